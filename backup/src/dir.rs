@@ -9,7 +9,7 @@ use env::Env;
 use types::{Error, Result};
 
 use crate::limits::BACKUP_FILE_SIZE_MAX;
-use crate::place::{Place, check_name};
+use crate::location::{BackupLocation, check_name};
 use crate::record::{self, is_name};
 
 /// A backup directory, created with the first backup.
@@ -32,7 +32,7 @@ impl Directory {
 }
 
 #[async_trait]
-impl Place for Directory {
+impl BackupLocation for Directory {
     async fn put(&self, backup: &str, file: &str, bytes: Bytes) -> Result<()> {
         let (dir, file) = (self.path_of(backup)?, file.to_owned());
         let write = move |disk: &dyn env::Disk| {

@@ -31,7 +31,7 @@ pub fn unwrap(mut file: Bytes) -> Result<Bytes> {
 /// Appends a page of rows as received from a partition.
 pub fn append(content: &mut BytesMut, rows: &Bytes) {
     let page = proto::encode(rows);
-    content.put_u32_le(u32::try_from(page.len()).expect("a page came in one message"));
+    content.put_u32_le(u32::try_from(page.len()).expect("a page fits in one message"));
     content.put_slice(&page);
 }
 
@@ -86,9 +86,9 @@ mod tests {
     proptest! {
         /// A damaged file is either rejected or decodes to its original content.
         #[test]
-        fn a_damaged_file_is_refused(at in 0..file().len(), rubbish in vec(any::<u8>(), 0..40)) {
+        fn a_damaged_file_is_refused(at in 0..file().len(), garbage in vec(any::<u8>(), 0..40)) {
             let good = file();
-            for bad in [[&good[..at], &rubbish].concat(), [&good[..at], &rubbish, &good[at..]].concat(), rubbish.clone()] {
+            for bad in [[&good[..at], &garbage].concat(), [&good[..at], &garbage, &good[at..]].concat(), garbage.clone()] {
                 match unwrap(bad.clone().into()) {
                     Ok(_) => prop_assert_eq!(&bad, &good),
                     Err(e) => prop_assert_eq!(e.kind(), ErrorKind::Corrupt),

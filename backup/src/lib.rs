@@ -7,15 +7,15 @@
 mod dir;
 mod file;
 mod limits;
+mod location;
+mod locations;
 mod make;
-mod place;
-mod places;
 mod record;
 mod s3;
 mod verify;
 
+pub use location::BackupLocation;
+pub use locations::{Contents, open_place, remove_old};
 pub use make::make;
-pub use place::Place;
-pub use places::{Contents, open_place, remove_old};
 pub use record::{BackupRecord, CopiedPartition};
 pub use verify::{Rows, find, verify};

@@ -22,31 +22,31 @@ use crate::limits::{
     BACKUP_FILE_SIZE_TARGET, BACKUP_KEEP_PERIOD, BACKUP_PARTITIONS_IN_FLIGHT, BACKUP_PAUSE,
     BACKUP_TRY_COUNT_MAX,
 };
-use crate::place::Place;
+use crate::location::BackupLocation;
 use crate::record::{self, BackupRecord, CopiedPartition};
-use crate::{file, places, verify};
+use crate::{file, locations, verify};
 
 /// Creates and verifies a backup, restarting if a partition's leader changes.
 #[boxed]
-pub async fn make(cluster: &Cluster, place: &dyn Place) -> Result<BackupInfo> {
+pub async fn make(cluster: &Cluster, location: &dyn BackupLocation) -> Result<BackupInfo> {
     let mut attempt = 1;
     loop {
         cluster.refresh_map(cluster.map().epoch).await;
         check_regions(&cluster.map())?;
-        let making = Making { cluster, place, backup: cluster.env.random.u64() };
+        let making = Making { cluster, location, backup: cluster.env.random.u64() };
         let made = making.run().await;
         // The partitions cannot know that the backup has ended.
         making.release_all().await;
         match made {
             Ok((name, record)) => {
-                verify::verify(place, &name, &record).await?;
+                verify::verify(location, &name, &record).await?;
                 info!(
                     name,
                     rows = record.row_count(),
                     bytes = record.size(),
                     "a backup was made and verified"
                 );
-                return Ok(places::info(name, &record));
+                return Ok(locations::info(name, &record));
             }
             Err(e)
                 if (e.is_transient() || e.kind() == ErrorKind::Conflict)
@@ -72,7 +72,7 @@ fn check_regions(map: &ClusterMap) -> Result<()> {
 
 struct Making<'a> {
     cluster: &'a Cluster,
-    place: &'a dyn Place,
+    location: &'a dyn BackupLocation,
     /// The backup id sent to partitions.
     backup: u64,
 }
@@ -94,7 +94,7 @@ impl Making<'_> {
             never = self.keep_all(&ids) => match never {},
         };
         let record = self.record(made, &map, &captured, partitions);
-        self.place.put(&name, record::FILE, file::wrap(&proto::encode(&record))).await?;
+        self.location.put(&name, record::FILE, file::wrap(&proto::encode(&record))).await?;
         Ok((name, record))
     }
 
@@ -136,7 +136,7 @@ impl Making<'_> {
             if content.len() >= BACKUP_FILE_SIZE_TARGET || page.is_done {
                 let bytes = file::wrap(&std::mem::take(&mut content));
                 let size = bytes.len() as u64;
-                self.place.put(name, &record::rows_file(id, files.len()), bytes).await?;
+                self.location.put(name, &record::rows_file(id, files.len()), bytes).await?;
                 files.push(size);
             }
             if page.is_done {

@@ -102,7 +102,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_are_in_the_order_of_time() {
+    fn names_sort_chronologically() {
         let times = [0, 1, 999, 1000, 1_767_225_600_000, 253_402_300_799_999].map(Millis);
         let names = times.map(name_at);
         assert_eq!(names.each_ref().map(|name| made_of(name)), times);

@@ -12,7 +12,7 @@ use types::{Error, Result};
 use crate::limits::{
     BACKUP_FILE_SIZE_MAX, BACKUP_PAUSE, BACKUP_REQUEST_COUNT_MAX, BACKUP_REQUEST_TIMEOUT, BACKUP_SIGNED_TIME,
 };
-use crate::place::{Place, check_name};
+use crate::location::{BackupLocation, check_name};
 use crate::record::{self, is_name};
 
 /// The default endpoint.
@@ -21,7 +21,7 @@ const REGION_DEFAULT: &str = "us-east-1";
 
 /// A bucket prefix that holds backups.
 #[derive(Debug)]
-pub struct S3Place {
+pub struct S3Location {
     web: WebClient,
     bucket: rusty_s3::Bucket,
     credentials: Credentials,
@@ -30,18 +30,18 @@ pub struct S3Place {
     env: Env,
 }
 
-impl S3Place {
+impl S3Location {
     /// Opens `BUCKET` or `BUCKET/PREFIX` using the standard AWS variables. `Invalid` names a missing one.
-    pub fn open(env: &Env, place: &str, variables: &[(String, String)]) -> Result<Self> {
+    pub fn open(env: &Env, location: &str, variables: &[(String, String)]) -> Result<Self> {
         let find = |names: &[&str]| {
             let known = |name: &&str| variables.iter().find(|(key, value)| key == name && !value.is_empty());
             names.iter().find_map(known).map(|(_, value)| value.clone())
         };
         let need = |name: &str| {
-            let missing = || Error::invalid(format!("set the variable {name} to access s3://{place}"));
+            let missing = || Error::invalid(format!("set the variable {name} to access s3://{location}"));
             find(&[name]).ok_or_else(missing)
         };
-        let (bucket, prefix) = place.split_once('/').unwrap_or((place, ""));
+        let (bucket, prefix) = location.split_once('/').unwrap_or((location, ""));
         let prefix = prefix.trim_end_matches('/');
         let prefix = if prefix.is_empty() { String::new() } else { format!("{prefix}/") };
         let endpoint = find(&["AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"]).unwrap_or(ENDPOINT_DEFAULT.into());
@@ -136,7 +136,7 @@ fn read(env: &Env, path: &str) -> Result<String> {
 }
 
 #[async_trait]
-impl Place for S3Place {
+impl BackupLocation for S3Location {
     async fn put(&self, backup: &str, file: &str, bytes: Bytes) -> Result<()> {
         let key = self.key(backup, file)?;
         let action = self.bucket.put_object(Some(&self.credentials), &key);

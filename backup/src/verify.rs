@@ -7,24 +7,24 @@ use tree::Digest;
 use types::{Error, Result};
 
 use crate::file;
-use crate::place::{Place, check_name};
-use crate::places::{Contents, load_record};
+use crate::location::{BackupLocation, check_name};
+use crate::locations::{Contents, load_record};
 use crate::record::{self, BackupRecord, CopiedPartition};
 
 /// Rows in key order, each with its value.
 pub type Rows = Vec<(Bytes, Bytes)>;
 
 /// The backup of this name, or the newest one that is not damaged. `NotFound` when there is none.
-pub async fn find(place: &dyn Place, name: Option<&str>) -> Result<(String, BackupRecord)> {
+pub async fn find(location: &dyn BackupLocation, name: Option<&str>) -> Result<(String, BackupRecord)> {
     if let Some(name) = name {
         check_name(name)?;
-        return Ok((name.to_owned(), load_record(place, name).await?));
+        return Ok((name.to_owned(), load_record(location, name).await?));
     }
-    let Contents { mut whole, damaged, .. } = Contents::of(place).await?;
-    if whole.is_empty() && damaged.is_empty() {
+    let Contents { mut complete, damaged, .. } = Contents::of(location).await?;
+    if complete.is_empty() && damaged.is_empty() {
         return Err(Error::not_found("there is no backup in this location"));
     }
-    let newest = whole.pop();
+    let newest = complete.pop();
     // An unreadable backup may be the newest and intact, so a transient failure must not select an older one.
     let is_missed = |name: &String| newest.as_ref().is_none_or(|(newest, _)| name > newest);
     if let Some((_, e)) = damaged.into_iter().find(|(name, e)| e.is_transient() && is_missed(name)) {
@@ -34,9 +34,9 @@ pub async fn find(place: &dyn Place, name: Option<&str>) -> Result<(String, Back
 }
 
 /// Reads all rows of a backup. `Corrupt` names the damaged file, or the partition whose digest differs.
-pub async fn verify(place: &dyn Place, name: &str, record: &BackupRecord) -> Result<()> {
+pub async fn verify(location: &dyn BackupLocation, name: &str, record: &BackupRecord) -> Result<()> {
     for partition in &record.partitions {
-        partition.read(place, name, |_| Ok(ControlFlow::Continue(()))).await?;
+        partition.read(location, name, |_| Ok(ControlFlow::Continue(()))).await?;
     }
     Ok(())
 }
@@ -45,7 +45,7 @@ impl CopiedPartition {
     /// Yields all rows page by page. They are verified only at the end, with `Corrupt` on a mismatch.
     pub async fn read(
         &self,
-        place: &dyn Place,
+        location: &dyn BackupLocation,
         backup: &str,
         mut take: impl FnMut(Rows) -> Result<ControlFlow<()>>,
     ) -> Result<()> {
@@ -53,7 +53,7 @@ impl CopiedPartition {
         for number in 0..self.files.len() {
             let name = record::rows_file(self.id, number);
             let at = |e: Error| e.context(format!("{name} of backup {backup}"));
-            let pages = place.get(backup, &name).await.and_then(file::unwrap).and_then(file::pages);
+            let pages = location.get(backup, &name).await.and_then(file::unwrap).and_then(file::pages);
             for rows in pages.map_err(at)? {
                 let pairs = rows.iter().map(|(key, value)| (&key[..], &value[..]));
                 digest = digest.plus(tree::digest_rows(self.kind, self.level, pairs).map_err(at)?);

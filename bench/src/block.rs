@@ -1,6 +1,7 @@
 //! Block layer benchmarks, each against its raw limit: erasure coding, a single disk, and cluster chunk I/O.
 //!
-//! Owns: what is measured and in which order. Knows nothing of: how disks and clusters work internally.
+//! Owns: what is measured and in which order.
+//! Knows nothing of: how disks and clusters work internally.
 
 mod append;
 mod chunks;

@@ -67,8 +67,8 @@ impl Caller {
         match answer.status() {
             StatusCode::OK | StatusCode::NO_CONTENT => Ok(answer),
             status => {
-                let said = &answer.body()[..answer.body().len().min(300)];
-                let text = String::from_utf8_lossy(said);
+                let excerpt = &answer.body()[..answer.body().len().min(300)];
+                let text = String::from_utf8_lossy(excerpt);
                 Err(Error::unavailable(format!("{method} {path}?{query}: {status}: {text}")))
             }
         }

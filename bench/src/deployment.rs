@@ -19,7 +19,7 @@ use crate::session::Session;
 /// How long a cluster may take to start or to restart.
 const START_TIMEOUT: Duration = Duration::from_secs(180);
 /// Polling interval while waiting for that.
-const LOOK_PERIOD: Duration = Duration::from_millis(20);
+const POLL_PERIOD: Duration = Duration::from_millis(20);
 /// The cluster's directory and the embedded cluster's log, relative to the deployment's directory.
 const DATA: &str = "data";
 const LOG: &str = "log";
@@ -136,15 +136,15 @@ impl Deployment {
     }
 
     /// The address that the embedded cluster prints after words such as "S3 on". It is serving by then.
-    pub async fn door(&self, words: &str) -> Result<String> {
+    pub async fn printed_address(&self, words: &str) -> Result<String> {
         let (words, deadline) = (format!("{words} http://"), env::time::now() + START_TIMEOUT);
         while env::time::now() < deadline {
-            let said = String::from_utf8_lossy(&self.env.disk.read(&self.dir.join(LOG))?).into_owned();
-            let rest = said.split_once(&words).map(|(_, rest)| rest);
+            let output = String::from_utf8_lossy(&self.env.disk.read(&self.dir.join(LOG))?).into_owned();
+            let rest = output.split_once(&words).map(|(_, rest)| rest);
             if let Some(address) = rest.and_then(|rest| rest.split_whitespace().next()) {
                 return Ok(address.trim_end_matches('.').to_owned());
             }
-            env::time::sleep(LOOK_PERIOD).await;
+            env::time::sleep(POLL_PERIOD).await;
         }
         Err(Error::unavailable(format!("`cloudsync up` did not print {words:?}")))
     }
@@ -226,10 +226,10 @@ impl Deployment {
             if !self.pids().into_iter().all(env::process::is_running) || env::time::now() >= deadline {
                 let words = self.env.disk.read(&self.dir.join(LOG)).unwrap_or_default();
                 return Err(
-                    e.context(format!("`cloudsync up` said {}", String::from_utf8_lossy(&words).trim()))
+                    e.context(format!("`cloudsync up` printed: {}", String::from_utf8_lossy(&words).trim()))
                 );
             }
-            env::time::sleep(LOOK_PERIOD).await;
+            env::time::sleep(POLL_PERIOD).await;
         }
         Ok(())
     }

@@ -6,7 +6,7 @@ use env::{Disk, Env, OpenMode};
 use types::limits::GIB;
 
 /// One line: processor, memory, kernel, file system, load and date.
-pub fn describe(env: &Env, place: &Path) -> String {
+pub fn describe(env: &Env, target: &Path) -> String {
     let read = |path: &str| read_proc(&*env.disk, path).unwrap_or_default();
     let cores = env::process::core_count();
     let processor =
@@ -19,17 +19,17 @@ pub fn describe(env: &Env, place: &Path) -> String {
         "{processor}, {cores} cores, {:.0} GiB memory, Linux {}, {}; load before the run {load}; {}",
         memory_kib * 1024.0 / GIB as f64,
         read("/proc/sys/kernel/osrelease").trim(),
-        file_system(&read("/proc/mounts"), place),
+        file_system(&read("/proc/mounts"), target),
         date(env)
     )
 }
 
-/// The file system that holds `place`: the mount point that is its longest prefix.
-fn file_system(mounts: &str, place: &Path) -> String {
-    let place = std::path::absolute(place).unwrap_or_else(|_| place.to_owned());
+/// The file system that holds `target`: the mount point that is its longest prefix.
+fn file_system(mounts: &str, target: &Path) -> String {
+    let target = std::path::absolute(target).unwrap_or_else(|_| target.to_owned());
     let fields = mounts.lines().map(|line| line.split_whitespace().collect::<Vec<_>>());
     fields
-        .filter(|fields| fields.len() > 2 && place.starts_with(fields[1]))
+        .filter(|fields| fields.len() > 2 && target.starts_with(fields[1]))
         .max_by_key(|fields| fields[1].len())
         .map_or_else(|| "unknown file system".to_owned(), |fields| format!("{} on {}", fields[2], fields[0]))
 }
@@ -61,12 +61,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_innermost_mount_holds_a_place() {
+    fn the_innermost_mount_is_chosen() {
         let mounts = "/dev/a / ext4 rw 0 0\nnone /tmp tmpfs rw 0 0\n/dev/b /tmp/x xfs rw 0 0\nbroken\n";
-        for (place, want) in
+        for (target, want) in
             [("/home", "ext4 on /dev/a"), ("/tmp/y", "tmpfs on none"), ("/tmp/x/y", "xfs on /dev/b")]
         {
-            assert_eq!(file_system(mounts, Path::new(place)), want);
+            assert_eq!(file_system(mounts, Path::new(target)), want);
         }
         assert_eq!(file_system("", Path::new("/")), "unknown file system");
     }

@@ -2,7 +2,8 @@
 //!
 //! Owns: what is measured and how it is reported: medians with their spread, next to the raw limits of the
 //! same run and to goals. Clusters are real processes of the `cloudsync` binary, clients are the `client`
-//! library in this process. Knows nothing of: why something is slow. No crate depends on it.
+//! library in this process.
+//! Knows nothing of: why something is slow. No crate depends on it.
 
 mod block;
 mod caller;
@@ -175,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn results_of_a_smoke_test_are_never_written_down() {
+    fn smoke_test_results_are_never_saved() {
         assert!(Args::try_parse_from(["bench", "--smoke", "--write"]).is_err());
         assert!(Args::try_parse_from(["bench", "--runs", "0"]).is_err());
         assert!(Args::try_parse_from(["bench", "--only", "limits", "--only", "cluster"]).is_ok());

@@ -126,11 +126,11 @@ async fn lists(bench: &Bench, systems: &[Box<dyn System>], results: &mut Compari
             let dir = load::full_dir(run % dirs.max(1));
             // Warm every system's caches.
             load::list(&mut *client, &dir, None, want, 1).await?;
-            let whole = load::list(&mut *client, &dir, None, want, LIST_COUNT).await?;
+            let full = load::list(&mut *client, &dir, None, want, LIST_COUNT).await?;
             let page =
                 load::list(&mut *client, &dir, Some(PAGE_COUNT), PAGE_COUNT.min(want), PAGE_READS).await?;
-            results.add(What::ListP50, index, whole.p50);
-            results.add(What::ListP99, index, whole.p99);
+            results.add(What::ListP50, index, full.p50);
+            results.add(What::ListP99, index, full.p99);
             results.add(What::PageP50, index, page.p50);
             results.add(What::PageP99, index, page.p99);
         }
@@ -144,14 +144,14 @@ async fn restarts(bench: &Bench, systems: &mut [Box<dyn System>], results: &mut 
         for (index, system) in systems.iter_mut().enumerate() {
             say(format_args!("metadata: restart of {}", system.name()));
             system.kill().await?;
-            let begun = env::time::now();
+            let started = env::time::now();
             system.start().await?;
             wait_until("it answers again", async || {
                 let mut client = system.connect().await?;
                 load::list(&mut *client, &load::full_dir(0), Some(PAGE_COUNT), want, 1).await
             })
             .await?;
-            results.add(What::Restart, index, begun.elapsed().as_secs_f64());
+            results.add(What::Restart, index, started.elapsed().as_secs_f64());
             let memory = usage::memory(&*bench.env.disk, &system.pids());
             results.add(What::MemoryAfter, index, memory as f64 / 1e6);
         }

@@ -1,6 +1,7 @@
 //! Benchmarks grants, revocations, permission checks and sign-in, against PostgreSQL where comparable.
 //!
-//! Owns: what is measured and in which order. Knows nothing of: how permissions are stored.
+//! Owns: what is measured and in which order.
+//! Knows nothing of: how permissions are stored.
 
 use std::sync::Arc;
 
@@ -33,7 +34,7 @@ const CHECKS: u32 = 1_000_000;
 const TENANT: TenantId = TenantId::FIRST;
 
 /// A cluster with user accounts.
-struct Town<'a> {
+struct Fixture<'a> {
     bench: &'a Bench,
     deployment: Deployment,
     cluster: Arc<Cluster>,
@@ -43,13 +44,13 @@ struct Town<'a> {
 
 /// Runs all account and permission benchmarks.
 pub async fn measure(bench: &Bench) -> Result<Vec<Figure>> {
-    let town = Town::found(bench).await?;
-    let mut figures = town.grants().await?;
-    figures.extend(town.revokes().await?);
-    figures.push(town.checks());
-    figures.extend(town.sign_ins().await?);
-    figures.extend(town.questions().await?);
-    town.deployment.stop().await;
+    let fixture = Fixture::create(bench).await?;
+    let mut figures = fixture.grants().await?;
+    figures.extend(fixture.revokes().await?);
+    figures.push(fixture.checks());
+    figures.extend(fixture.sign_ins().await?);
+    figures.extend(fixture.questions().await?);
+    fixture.deployment.stop().await;
     Ok(figures)
 }
 
@@ -57,8 +58,8 @@ fn ms(since: Instant) -> f64 {
     since.elapsed().as_secs_f64() * 1e3
 }
 
-impl<'a> Town<'a> {
-    async fn found(bench: &'a Bench) -> Result<Self> {
+impl<'a> Fixture<'a> {
+    async fn create(bench: &'a Bench) -> Result<Self> {
         let count = bench.plan.people_count;
         say(format_args!("people: {count} accounts"));
         let deployment = Deployment::start(bench, Kind::Meta).await?;
@@ -92,9 +93,9 @@ impl<'a> Town<'a> {
         say(format_args!("people: {count} grants"));
         let mut times = Vec::new();
         for _ in 0..self.bench.plan.runs * 10 {
-            let begun = now();
+            let started = now();
             self.change(&self.people, Some(AccessRole::Viewer)).await?;
-            times.push(ms(begun));
+            times.push(ms(started));
             self.change(&self.people, None).await?;
         }
         let p99 = Percentiles::of(times.clone()).p99;
@@ -123,9 +124,9 @@ impl<'a> Town<'a> {
         for who in self.people.iter().cycle().take(REVOKES) {
             let who = std::slice::from_ref(who);
             self.change(who, Some(AccessRole::Viewer)).await?;
-            let begun = now();
+            let started = now();
             self.change(who, None).await?;
-            times.push(ms(begun));
+            times.push(ms(started));
         }
         let Percentiles { p50, p99 } = Percentiles::of(times);
         let goal = self.bench.plan.goal(Goal::AtMost(20.0));
@@ -139,7 +140,7 @@ impl<'a> Town<'a> {
     fn checks(&self) -> Figure {
         let identity = Identity::User("p0".to_owned());
         let check = |_| {
-            let begun = env::process::cpu_seconds_of_thread();
+            let started = env::process::cpu_seconds_of_thread();
             for _ in 0..CHECKS {
                 let standing = Standing {
                     namespace: self.namespace,
@@ -152,7 +153,7 @@ impl<'a> Town<'a> {
                 let allowed = authorize(&identity, Action::UseNamespace(Ability::Read, standing));
                 assert!(std::hint::black_box(allowed).is_ok(), "owners may read their own namespaces");
             }
-            (env::process::cpu_seconds_of_thread() - begun) * 1e9 / f64::from(CHECKS)
+            (env::process::cpu_seconds_of_thread() - started) * 1e9 / f64::from(CHECKS)
         };
         let samples = (0..self.bench.plan.runs).map(check).collect();
         Figure::new("permission check", "ns", samples).with_goal(self.bench.plan.goal(Goal::AtMost(1_000.0)))
@@ -166,9 +167,9 @@ impl<'a> Town<'a> {
         let line = file.cluster_line()?;
         let client = Arc::new(Client::anonymous(&self.bench.env, &line.trust()?, ClientConfig::default())?);
         let before = usage::memory(&*self.bench.env.disk, &self.deployment.pids());
-        let (begun, mut all) = (now(), JoinSet::new());
+        let (started, mut all) = (now(), JoinSet::new());
         for who in &self.people[..count] {
-            let Principal::User(login) = who.clone() else { unreachable!("they are people") };
+            let Principal::User(login) = who.clone() else { unreachable!("they are user logins") };
             let (client, endpoints) = (client.clone(), line.endpoints.clone());
             all.spawn(async move {
                 let (password, device) = (PASSWORD.to_owned(), "bench".to_owned());
@@ -182,7 +183,7 @@ impl<'a> Town<'a> {
             most = most.max(usage::memory(&*self.bench.env.disk, &self.deployment.pids()));
         }
         Ok(vec![
-            Figure::new(format!("{count} concurrent password checks"), "ms", vec![ms(begun)]),
+            Figure::new(format!("{count} concurrent password checks"), "ms", vec![ms(started)]),
             Figure::new("memory used, all nodes", "MB", vec![(most - before) as f64 / 1e6]),
         ])
     }
@@ -201,12 +202,12 @@ impl<'a> Town<'a> {
         self.change(&self.people, Some(AccessRole::Editor)).await?;
         let (mut explained, mut reached) = (Vec::new(), Vec::new());
         for who in self.people.iter().cycle().take(REVOKES) {
-            let begun = now();
+            let started = now();
             self.cluster.explain_access(self.namespace, who).await?;
-            explained.push(ms(begun));
-            let begun = now();
+            explained.push(ms(started));
+            let started = now();
             self.cluster.list_reach(who).await?;
-            reached.push(ms(begun));
+            reached.push(ms(started));
         }
         let goal = self.bench.plan.goal(Goal::AtMost(50.0));
         let figure = |what: &str, times| {

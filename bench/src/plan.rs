@@ -217,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn the_full_plan_is_the_one_the_goals_are_about() {
+    fn goals_apply_only_to_the_full_plan() {
         let plan = Plan::full(3);
         assert_eq!((plan.file_size, plan.small_count, plan.small_size), (GIB, 10_000, 4096));
         assert_eq!(plan.commit_clients, [1, 64, 256]);

@@ -121,8 +121,8 @@ impl Report {
         let bytes = disk.read(page).map_err(|e| Error::from(e).context(page.display()))?;
         let mut text = String::from_utf8_lossy(&bytes).into_owned();
         for ((begin, end), results) in self.parts() {
-            let places = text.find(begin).zip(text.find(end)).filter(|(begin, end)| begin < end);
-            let Some((from, to)) = places else {
+            let span = text.find(begin).zip(text.find(end)).filter(|(begin, end)| begin < end);
+            let Some((from, to)) = span else {
                 return Err(Error::invalid(format!(
                     "{} has no lines {begin} and {end}: put them back",
                     page.display()
@@ -136,13 +136,13 @@ impl Report {
     /// The rendered results with their markers.
     fn parts(&self) -> Vec<((&str, &str), String)> {
         let alone = (!self.sections.is_empty()).then(|| (MARKERS, self.render()));
-        let beside = self.meta.as_ref().map(|meta| (META_MARKERS, self.render_meta(meta)));
+        let compared = self.meta.as_ref().map(|meta| (META_MARKERS, self.render_meta(meta)));
         let block = (!self.block.is_empty()).then(|| (BLOCK_MARKERS, self.render_block()));
         let people = (!self.people.is_empty()).then(|| (PEOPLE_MARKERS, self.render_figures(&self.people)));
         let web = (!self.web.is_empty()).then(|| (WEB_MARKERS, self.render_figures(&self.web)));
         let space = (!self.space.is_empty()).then(|| (SPACE_MARKERS, self.render_figures(&self.space)));
         let trace = (!self.trace.is_empty()).then(|| (TRACE_MARKERS, self.render_figures(&self.trace)));
-        [alone, beside, trace, people, web, space, block].into_iter().flatten().collect()
+        [alone, compared, trace, people, web, space, block].into_iter().flatten().collect()
     }
 
     fn render_figures(&self, figures: &[Figure]) -> String {

@@ -67,7 +67,7 @@ impl<'a> Site<'a> {
     async fn open(bench: &'a Bench) -> Result<Self> {
         let deployment = Deployment::start(bench, Kind::Embedded).await?;
         let session = Session::open(&bench.env, &deployment.credentials()).await?;
-        let address = deployment.door("In a browser:").await?;
+        let address = deployment.printed_address("In a browser:").await?;
         let mut browsers = Vec::new();
         for number in 0..PEOPLE.min(bench.plan.live_count) {
             let login = create(&session.cluster, session.namespace.id(), number).await?;
@@ -92,7 +92,7 @@ impl<'a> Site<'a> {
         self.session.store(&self.session.uploader(), path(&[FILE])?, bytes).await
     }
 
-    fn place(&self, name: &str) -> String {
+    fn location_query(&self, name: &str) -> String {
         format!("ns={}&path=/{name}", self.session.namespace.id())
     }
 
@@ -101,22 +101,22 @@ impl<'a> Site<'a> {
         let mut line = self.browsers[0].connect().await?;
         let mut times = Vec::new();
         for _ in 0..PAGES {
-            let begun = now();
-            line.get(&format!("/entries?limit=500&{}", self.place(FOLDER))).await?;
-            times.push(ms(begun));
+            let started = now();
+            line.get(&format!("/entries?limit=500&{}", self.location_query(FOLDER))).await?;
+            times.push(ms(started));
         }
         let page = Percentiles::of(times).p99;
-        let (mut whole, mut size) = (Vec::new(), 0);
+        let (mut full, mut size) = (Vec::new(), 0);
         for _ in 0..self.bench.plan.runs * 5 {
-            let begun = now();
-            size = line.get(&format!("/entries/all?{}", self.place(FOLDER))).await?.len();
-            whole.push(ms(begun));
+            let started = now();
+            size = line.get(&format!("/entries/all?{}", self.location_query(FOLDER))).await?.len();
+            full.push(ms(started));
         }
         let goal = |most| self.bench.plan.goal(Goal::AtMost(most));
         Ok(vec![
             Figure::new(format!("the first 500 of {count} entries, p99"), "ms", vec![page])
                 .with_goal(goal(5.0)),
-            Figure::new("all of them", "ms", whole).with_goal(goal(150.0)),
+            Figure::new("all of them", "ms", full).with_goal(goal(150.0)),
             Figure::new("response size", "MB", vec![size as f64 / 1e6]).with_goal(goal(4.0)),
         ])
     }
@@ -131,22 +131,22 @@ impl<'a> Site<'a> {
         let each = (memory() - before) / count as f64 / 1e3;
         let mut times = Vec::new();
         for number in 0..self.bench.plan.runs * 3 {
-            let begun = now();
+            let started = now();
             let seq = self.session.make_dir(&format!("news {number}")).await?;
-            times.extend(audience.hear(seq, begun).await?);
+            times.extend(audience.hear(seq, started).await?);
         }
-        let told = Percentiles::of(times);
+        let latency = Percentiles::of(times);
         let goal = |goal| self.bench.plan.goal(goal);
         let mut figures = vec![
-            Figure::new(format!("notifying {count} browsers of a change, p50"), "ms", vec![told.p50]),
-            Figure::new("the same, p99", "ms", vec![told.p99]).with_goal(goal(Goal::AtMost(250.0))),
+            Figure::new(format!("notifying {count} browsers of a change, p50"), "ms", vec![latency.p50]),
+            Figure::new("the same, p99", "ms", vec![latency.p99]).with_goal(goal(Goal::AtMost(250.0))),
             Figure::new("memory per waiting browser", "kB", vec![each]).with_goal(goal(Goal::AtMost(30.0))),
         ];
         // This takes a full repeat interval.
         if goal(Goal::AtLeast(100.0)).is_some() {
-            let begun = now();
+            let started = now();
             let seq = self.session.make_dir("news that is lost").await?;
-            let late = audience.hear_with_losses(seq, begun).await?;
+            let late = audience.hear_with_losses(seq, started).await?;
             let reached = late.len() as f64 / count as f64 * 100.0;
             let last = late.into_iter().fold(0.0, f64::max) / 1e3;
             figures.push(
@@ -164,14 +164,14 @@ impl<'a> Site<'a> {
         let size = self.bench.plan.download_size;
         let (mut line, mut caller) = (self.browsers[0].connect().await?, self.s3_caller().await?);
         let (mut web, mut s3) = (Vec::new(), Vec::new());
-        let rate = |begun| size as f64 / 1e3 / ms(begun);
+        let rate = |started| size as f64 / 1e3 / ms(started);
         for _ in 0..self.bench.plan.runs * 3 {
-            let begun = now();
-            line.get(&format!("/content?{}", self.place(FILE))).await?;
-            web.push(rate(begun));
-            let begun = now();
+            let started = now();
+            line.get(&format!("/content?{}", self.location_query(FILE))).await?;
+            web.push(rate(started));
+            let started = now();
             caller.ask("GET", (FILE, ""), Bytes::new()).await?;
-            s3.push(rate(begun));
+            s3.push(rate(started));
         }
         let ratio = crate::figure::median(&web) / crate::figure::median(&s3);
         Ok(vec![
@@ -187,7 +187,7 @@ impl<'a> Site<'a> {
         let made = self.sign_in(&login).await?.create_key(&login, new).await?;
         Caller::connect(&Target {
             env: self.bench.env.clone(),
-            server: self.deployment.door("S3 on").await?,
+            server: self.deployment.printed_address("S3 on").await?,
             bucket: "home".to_owned(),
             region: "us-east-1".to_owned(),
             key: made.key.to_string(),

@@ -19,7 +19,7 @@ use crate::gather::is_like;
 use crate::server::Blockserver;
 
 /// A shard and the disk that returned it.
-struct Testimony {
+struct ReturnedShard {
     disk: DiskId,
     key: ShardKey,
     bytes: Bytes,
@@ -38,24 +38,24 @@ impl Blockserver {
                     let wanted = GetShard { disk, chunk, slot, generation: None, range: None };
                     let (read_key, like, bytes) = self.get_shard_from(map, wanted).await.ok()?;
                     let is_like = is_like((*key, *meta), (read_key, like));
-                    is_like.then_some(Testimony { disk, key: read_key, bytes })
+                    is_like.then_some(ReturnedShard { disk, key: read_key, bytes })
                 });
             }
         }
-        let mut said: Vec<Testimony> = Vec::new();
+        let mut returned: Vec<ReturnedShard> = Vec::new();
         while let Some(read) = reads.next().await {
-            said.extend(read);
+            returned.extend(read);
         }
         drop(reads);
-        said.sort_by_key(|said| (said.key.slot, said.disk));
+        returned.sort_by_key(|returned| (returned.key.slot, returned.disk));
         let (key, bytes, corrupt_shards) = match meta.layout {
-            Layout::Replica => self.find_corrupt_copies(key.chunk.id, &said).await?,
+            Layout::Replica => self.find_corrupt_copies(key.chunk.id, &returned).await?,
             Layout::Shard { k, m } => {
-                self.find_corrupt_shards(key.chunk.id, *meta, Profile { k, m }, &said).await?
+                self.find_corrupt_shards(key.chunk.id, *meta, Profile { k, m }, &returned).await?
             }
         };
         for corrupt_shard in corrupt_shards {
-            let Testimony { disk, key, .. } = &said[corrupt_shard];
+            let ReturnedShard { disk, key, .. } = &returned[corrupt_shard];
             error!(chunk = %key.chunk, slot = key.slot, %disk, "a disk returned corrupt data with a valid checksum");
             if let Err(e) = self.distrust(map, *disk, *key).await {
                 warn!(%disk, "could not report the corruption: {e}");
@@ -67,11 +67,11 @@ impl Blockserver {
     async fn find_corrupt_copies(
         &self,
         id: ChunkId,
-        said: &[Testimony],
+        returned: &[ReturnedShard],
     ) -> Result<(SealKey, Bytes, Vec<usize>)> {
         let mut right = None;
         let mut corrupt_shards = Vec::new();
-        for (at, copy) in said.iter().enumerate() {
+        for (at, copy) in returned.iter().enumerate() {
             match self.opens(id, copy.bytes.clone()).await {
                 Some(key) => right = Some((key, copy.bytes.clone())),
                 None => corrupt_shards.push(at),
@@ -86,18 +86,22 @@ impl Blockserver {
         id: ChunkId,
         meta: ShardMeta,
         profile: Profile,
-        said: &[Testimony],
+        returned: &[ReturnedShard],
     ) -> Result<(SealKey, Bytes, Vec<usize>)> {
-        for without in exclusions(said.len(), profile) {
+        for without in exclusions(returned.len(), profile) {
             let mut shards = vec![None; profile.n()];
-            let trusted = said.iter().enumerate().filter(|(at, _)| !without.contains(at));
-            trusted.for_each(|(_, said)| shards[usize::from(said.key.slot)] = Some(said.bytes.clone()));
+            let trusted = returned.iter().enumerate().filter(|(at, _)| !without.contains(at));
+            trusted.for_each(|(_, returned)| {
+                shards[usize::from(returned.key.slot)] = Some(returned.bytes.clone())
+            });
             let Ok(bytes) = self.join_parts(profile, meta, shards).await else { continue };
             let Some(key) = self.opens(id, bytes.clone()).await else { continue };
             let (stripe, payload) = (self.stripes.get(profile)?, bytes.clone());
             let truth = env::task::blocking(move || stripe.encode(&payload)).await?;
-            let is_wrong = |(_, said): &(usize, &Testimony)| truth[usize::from(said.key.slot)] != said.bytes;
-            let corrupt_shards = said.iter().enumerate().filter(is_wrong).map(|(at, _)| at).collect();
+            let is_wrong = |(_, returned): &(usize, &ReturnedShard)| {
+                truth[usize::from(returned.key.slot)] != returned.bytes
+            };
+            let corrupt_shards = returned.iter().enumerate().filter(is_wrong).map(|(at, _)| at).collect();
             return Ok((key, bytes, corrupt_shards));
         }
         Err(Error::corrupt("too many of its shards are corrupt to identify them"))
@@ -132,7 +136,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn as_many_are_left_out_as_can_be_spared() {
+    fn exclusions_leave_enough_shards() {
         let check = |count: usize, want: usize| {
             let found = exclusions(count, Profile { k: 4, m: 2 });
             assert_eq!(found.len(), want, "{found:?}");

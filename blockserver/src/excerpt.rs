@@ -40,7 +40,7 @@ impl Blockserver {
         (offset, count): (u32, u32),
     ) -> Result<Option<Bytes>> {
         let sources = Sources::of(map, map.slots(map.pg(&chunk.id))?, None);
-        let (key, meta, _) = self.look_at(map, &sources, chunk).await?;
+        let (key, meta, _) = self.fetch_metadata(map, &sources, chunk).await?;
         let excerpt = Excerpt::new(meta.plain_size as usize, offset as usize, count as usize);
         let wanted = excerpt.sealed_range();
         if meta.compressed || wanted.len() >= meta.stored_size as usize / 2 {
@@ -56,7 +56,7 @@ impl Blockserver {
     }
 
     /// Fetches the metadata of a chunk's newest shards, without their bytes.
-    async fn look_at(&self, map: &ClusterMap, sources: &Sources, chunk: ChunkKey) -> Result<Found> {
+    async fn fetch_metadata(&self, map: &ClusterMap, sources: &Sources, chunk: ChunkKey) -> Result<Found> {
         let mut error = Error::not_found(format!("chunk {chunk} is on none of its disks"));
         let mut disks = self.in_turn(map, sources.all(), |disk| *disk);
         while let Some(disk) = disks.pop() {
@@ -90,7 +90,7 @@ impl Blockserver {
     /// Waits only for typical latency, since a full read can avoid a slow disk.
     async fn in_time(&self, map: &ClusterMap, wanted: GetShard) -> Result<Found> {
         let disk = wanted.disk;
-        let read = env::time::timeout(self.read_hedge_timer(), self.get_shard_from(map, wanted)).await;
+        let read = env::time::timeout(self.read_hedge_delay(), self.get_shard_from(map, wanted)).await;
         read.unwrap_or_else(|_| Err(Error::unavailable(format!("disk {disk} is slow"))))
     }
 }

@@ -42,7 +42,7 @@ impl Blockserver {
                     self.get_shard_from(map, GetShard { disk, chunk, slot: None, generation, range: None }),
                 );
             }
-            match env::time::timeout(self.read_hedge_timer(), reads.next()).await {
+            match env::time::timeout(self.read_hedge_delay(), reads.next()).await {
                 Ok(Some(Ok(found))) => return Ok(found),
                 Ok(Some(Err(e))) if is_gone(&e) => absent += 1,
                 Ok(Some(Err(e))) => error = e,
@@ -85,7 +85,7 @@ impl Blockserver {
             reads.extend(waiting.pop().map(read));
         }
         while shards.len() < k {
-            match env::time::timeout(self.read_hedge_timer(), reads.next()).await {
+            match env::time::timeout(self.read_hedge_delay(), reads.next()).await {
                 Ok(Some((slot, Ok(found)))) => {
                     shards.insert(slot, found);
                 }
@@ -126,7 +126,7 @@ impl Blockserver {
     }
 
     /// The delay before a shard read is hedged.
-    pub(crate) fn read_hedge_timer(&self) -> Duration {
+    pub(crate) fn read_hedge_delay(&self) -> Duration {
         self.reads.lock().expect("no panic while it is held").limit(SHARD_HEDGE_MIN, SHARD_HEDGE_AFTER)
     }
 
@@ -189,9 +189,9 @@ impl Blockserver {
     /// Reads and verifies a shard from a local or remote disk.
     pub(crate) async fn get_shard_from(&self, map: &ClusterMap, wanted: GetShard) -> Result<Found> {
         let GetShard { disk, chunk, slot, generation, .. } = wanted;
-        let begun = env::time::now();
+        let started = env::time::now();
         let note = || {
-            let took = env::time::now().saturating_duration_since(begun);
+            let took = env::time::now().saturating_duration_since(started);
             self.reads.lock().expect("no panic while it is held").note(took);
         };
         if let Some(local) = self.disks.get(&disk) {
@@ -312,10 +312,10 @@ fn check_answer(
     slot: Option<u8>,
     generation: Option<Generation>,
 ) -> Result<()> {
-    let asked = key.chunk == chunk
+    let is_requested = key.chunk == chunk
         && slot.is_none_or(|slot| key.slot == slot)
         && generation.is_none_or(|generation| key.generation == generation);
-    if !asked {
+    if !is_requested {
         return Err(Error::corrupt(format!("the answer {key:?} is about another shard of chunk {chunk}")));
     }
     meta.check(key.slot)

@@ -31,7 +31,7 @@ const SLOTS_PER_DISK: usize = 2;
 /// Damaged shards listed per batch.
 const PART_COUNT: usize = 256;
 /// Concurrent index lookups for those shards.
-const LOOK_UPS_IN_FLIGHT: usize = 16;
+const LOOKUPS_IN_FLIGHT: usize = 16;
 
 /// Repairs a server's disks until the server is dropped.
 pub fn run_repair(server: &Arc<Blockserver>) {
@@ -63,10 +63,10 @@ pub fn run_repair(server: &Arc<Blockserver>) {
                 Err(_) => pause = (pause * 2).min(HEAL_PERIOD_MAX),
             }
             let Some(server) = bringer.upgrade() else { return };
-            match server.bring_home().await {
+            match server.restore_displaced().await {
                 Ok(sum) if sum.made + sum.failed > 0 => pause = HEAL_PERIOD,
                 Ok(_) => {}
-                Err(e) => debug!("parts that are not at home could not be asked for, trying again: {e}"),
+                Err(e) => debug!("could not list displaced shards, trying again: {e}"),
             }
         }
     });
@@ -74,15 +74,15 @@ pub fn run_repair(server: &Arc<Blockserver>) {
         loop {
             env::time::sleep(HEAL_PERIOD).await;
             let Some(server) = mender.upgrade() else { return };
-            let mended = server.disks.open().into_iter().map(|(id, disk)| {
+            let rebuilds = server.disks.open().into_iter().map(|(id, disk)| {
                 let server = &server;
                 async move {
-                    if let Err(e) = server.mend(id, &disk).await {
+                    if let Err(e) = server.rebuild_damaged(id, &disk).await {
                         warn!(disk = %id, "damaged shards could not be rebuilt, trying again later: {e}");
                     }
                 }
             });
-            futures::future::join_all(mended).await;
+            futures::future::join_all(rebuilds).await;
         }
     });
     env::task::spawn(async move {
@@ -90,7 +90,7 @@ pub fn run_repair(server: &Arc<Blockserver>) {
             env::time::sleep(AUDIT_PAUSE).await;
             let Some(server) = auditor.upgrade() else { return };
             if !Mutant::Unreconciled.is_planted() {
-                server.look_through_doubtful().await;
+                server.reconcile_doubtful().await;
                 server.audit().await;
             }
         }
@@ -104,13 +104,13 @@ impl Blockserver {
         let open = self.disks.open();
         let mut tasks = Vec::new();
         for (pg, slots) in table.pgs.iter().enumerate() {
-            let is_whole =
+            let is_healthy =
                 |slot: &placement::PgSlot| slot.state == SlotState::Serving && map.is_readable(slot.disk);
-            let whole = slots.iter().filter(|slot| is_whole(slot)).count();
+            let healthy = slots.iter().filter(|slot| is_healthy(slot)).count();
             for (index, slot) in slots.iter().enumerate() {
                 if slot.state == state && open.contains_key(&slot.disk) {
                     let (pg, slot, disk, since) = (PgId(pg as u16), index as u8, slot.disk, slot.since);
-                    tasks.push((whole, Task { pg, slot, disk, since }));
+                    tasks.push((healthy, Task { pg, slot, disk, since }));
                 }
             }
         }
@@ -123,7 +123,7 @@ impl Blockserver {
     async fn fill(&self, failed: BTreeSet<Task>) -> BTreeSet<Task> {
         let mut running = FuturesUnordered::new();
         let mut running_on: BTreeMap<DiskId, usize> = BTreeMap::new();
-        let (mut epoch, mut waiting, mut begun) = (None, Vec::new(), BTreeSet::new());
+        let (mut epoch, mut waiting, mut started) = (None, Vec::new(), BTreeSet::new());
         let (mut still, mut complete) = (BTreeSet::new(), Vec::new());
         let mut reported = env::time::now();
         loop {
@@ -133,13 +133,13 @@ impl Blockserver {
                 let others = self.slots(&map, SlotState::Serving);
                 self.progress.plan(env::time::now(), &waiting, &others);
                 waiting.sort_by_key(|task| failed.contains(task));
-                waiting.retain(|task| !begun.contains(task));
+                waiting.retain(|task| !started.contains(task));
             }
             while running.len() < SLOTS_IN_FLIGHT
                 && let Some(next) = waiting.iter().position(|task| is_free(&running_on, task.disk))
             {
                 let task = waiting.remove(next);
-                begun.insert(task);
+                started.insert(task);
                 *running_on.entry(task.disk).or_default() += 1;
                 running.push(async move { (task, self.reconcile(task).await) });
             }
@@ -184,7 +184,7 @@ impl Blockserver {
     }
 
     /// Restores shards of this node's slots that the index lists as displaced or missing.
-    pub(crate) async fn bring_home(&self) -> Result<Reconciled> {
+    pub(crate) async fn restore_displaced(&self) -> Result<Reconciled> {
         let everything = (ChunkId([0; 32]), ChunkId([0xff; 32]));
         let (mut sum, mut after) = (Reconciled::default(), None);
         loop {
@@ -217,7 +217,7 @@ impl Blockserver {
     }
 
     /// Rebuilds the shards found damaged on a local disk.
-    async fn mend(&self, id: DiskId, disk: &DiskStore) -> Result<()> {
+    async fn rebuild_damaged(&self, id: DiskId, disk: &DiskStore) -> Result<()> {
         let mut after = None;
         loop {
             let lost = disk.lost(after, PART_COUNT).await?;
@@ -225,11 +225,11 @@ impl Blockserver {
             after = Some(*last);
             let map = self.current_map();
             let mut parts = Vec::new();
-            let looked = lost
+            let lookups = lost
                 .into_iter()
                 .map(|(key, _)| async move { self.links.look_up(key.chunk).await.map(|known| (key, known)) });
-            let mut looked = stream::iter(looked).buffered(LOOK_UPS_IN_FLIGHT);
-            while let Some((key, known)) = looked.try_next().await? {
+            let mut lookups = stream::iter(lookups).buffered(LOOKUPS_IN_FLIGHT);
+            while let Some((key, known)) = lookups.try_next().await? {
                 let known = known.filter(|known| known.stored.generation == key.generation);
                 let slots = map.slots(map.pg(&key.chunk.id))?;
                 let is_its = slots.get(usize::from(key.slot)).is_some_and(|slot| slot.disk == id);
@@ -248,14 +248,14 @@ impl Blockserver {
 
     /// Immediately audits disks whose index was rebuilt, since they cannot know what their unreadable regions
     /// held.
-    async fn look_through_doubtful(&self) {
+    async fn reconcile_doubtful(&self) {
         for (id, disk) in self.disks.open() {
             // Skip a disk whose index is still being rebuilt.
             let Ok(Some(doubt)) = disk.doubt().await else { continue };
             let mut is_known = true;
             for task in self.slots(&self.current_map(), SlotState::Serving) {
                 if task.disk == id {
-                    is_known &= self.look_through(task).await;
+                    is_known &= self.reconcile_slot(task).await;
                 }
             }
             if is_known && let Err(e) = disk.trust(doubt).await {
@@ -276,7 +276,7 @@ impl Blockserver {
             next
         };
         if let Some(task) = next {
-            self.look_through(task).await;
+            self.reconcile_slot(task).await;
             if let Err(e) = self.compare_one(task).await {
                 debug!(pg = task.pg.0, slot = task.slot, "no chunk could be compared with its parts: {e}");
             }
@@ -284,7 +284,7 @@ impl Blockserver {
     }
 
     /// Reconciles a slot. Returns true if it is now complete.
-    async fn look_through(&self, task: Task) -> bool {
+    async fn reconcile_slot(&self, task: Task) -> bool {
         let Task { pg, slot, .. } = task;
         match self.reconcile(task).await {
             Ok(sum) => {

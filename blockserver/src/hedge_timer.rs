@@ -70,7 +70,7 @@ mod tests {
     }
 
     #[test]
-    fn one_in_a_hundred_may_go_to_a_second_disk() {
+    fn one_request_in_a_hundred_may_be_hedged() {
         let mut hedge_timer = HedgeTimer::default();
         assert!(!hedge_timer.spend(), "not before there were others");
         let second = (0..1000).filter(|_| {
@@ -80,6 +80,6 @@ mod tests {
         assert_eq!(second.count(), 10);
         (0..10_000).for_each(|_| hedge_timer.note(Duration::from_millis(1)));
         assert!(hedge_timer.spend());
-        assert!(!hedge_timer.spend(), "what was not spent is not saved up");
+        assert!(!hedge_timer.spend(), "unused budget does not accumulate");
     }
 }

@@ -78,11 +78,11 @@ impl KnownKeys {
         if !Arc::ptr_eq(&known, seen) {
             return Ok(known);
         }
-        let told = self.links.fetch_keys().await?;
+        let fetched = self.links.fetch_keys().await?;
         let mut keys = self.keys.lock().expect("no panic while it is held");
         // This metaserver may lag behind one queried earlier.
-        if told.version >= keys.version {
-            *keys = Arc::new(told);
+        if fetched.version >= keys.version {
+            *keys = Arc::new(fetched);
         }
         Ok(keys.clone())
     }

@@ -1,9 +1,9 @@
 //! Keeps shards on disks and keeps them correct; coordinates a chunk over the disks of its placement group.
 //!
 //! Owns: distributing and acknowledging writes (I-ACK), degraded reads and corrupt shard detection (I-READ),
-//! reconciling disks with the index (I-HEAL), and encrypting everything on disk. Knows nothing of: the
-//! namespace; which chunks belong to which file; how a disk stores shards (`segments`); how other nodes are
-//! reached and where the keys are stored ([`ClusterLinks`]).
+//! reconciling disks with the index (I-HEAL), and encrypting everything on disk.
+//! Knows nothing of: the namespace; which chunks belong to which file; how a disk stores shards (`segments`);
+//! how other nodes are reached and where the keys are stored ([`ClusterLinks`]).
 
 mod corrupt_shards;
 mod detours;

@@ -30,7 +30,7 @@ pub const FILLED_REPORT_PERIOD: Duration = Duration::from_millis(500);
 /// Pause between slots in the background audit for missing shards.
 pub const AUDIT_PAUSE: Duration = Duration::from_secs(10);
 /// A shard write is hedged to a second disk once it takes longer than this and much longer than the others.
-pub const SHARD_PATIENCE_MIN: Duration = Duration::from_millis(50);
+pub const SHARD_WRITE_HEDGE_MIN: Duration = Duration::from_millis(50);
 /// Maximum percentage of shard writes that are hedged.
 pub const SHARD_HEDGE_PER_HUNDRED: u32 = 1;
 /// Maximum time a shard repair yields to user requests.

@@ -30,18 +30,18 @@ pub fn run_compaction(server: &Arc<Blockserver>) {
             env::time::sleep(HEAL_PERIOD).await;
             let Some(server) = this.upgrade() else { return };
             let epoch = server.current_map().gc_epoch;
-            let looked_after = server.disks.open().into_iter().map(|(id, disk)| {
-                let (server, is_tidy) = (&server, tidy.get(&id).copied().unwrap_or_default() >= epoch);
-                async move { (id, server.look_after(id, &disk, (!is_tidy).then_some(epoch)).await) }
+            let passes = server.disks.open().into_iter().map(|(id, disk)| {
+                let (server, is_clean) = (&server, tidy.get(&id).copied().unwrap_or_default() >= epoch);
+                async move { (id, server.clean_disk(id, &disk, (!is_clean).then_some(epoch)).await) }
             });
-            let done = futures::future::join_all(looked_after).await;
-            tidy.extend(done.into_iter().filter(|(_, is_tidy)| *is_tidy).map(|(id, _)| (id, epoch)));
+            let done = futures::future::join_all(passes).await;
+            tidy.extend(done.into_iter().filter(|(_, is_clean)| *is_clean).map(|(id, _)| (id, epoch)));
         }
     });
 }
 
 /// The garbage percentage at which a segment is compacted; lower on fuller disks.
-fn worth_it(free: u64, total: u64) -> u8 {
+fn garbage_threshold(free: u64, total: u64) -> u8 {
     match free.saturating_mul(100) / total.max(1) {
         20.. => 20,
         10.. => 10,
@@ -57,7 +57,7 @@ fn has_expired(key: &ShardKey, epoch: GcEpoch) -> bool {
 impl Blockserver {
     /// Deletes a disk's orphans if a cycle has run since the last pass, then compacts it. Returns true if no
     /// work remains.
-    async fn look_after(&self, id: DiskId, disk: &DiskStore, epoch: Option<GcEpoch>) -> bool {
+    async fn clean_disk(&self, id: DiskId, disk: &DiskStore, epoch: Option<GcEpoch>) -> bool {
         let deleted = match epoch {
             Some(epoch) => self.tidy(disk, epoch).await,
             None => Ok(0),
@@ -79,8 +79,9 @@ impl Blockserver {
             if stats.garbage == 0 || stats.is_rebuilding {
                 return Ok(());
             }
-            self.users.make_room(COMPACT_STEP_SIZE).await;
-            if disk.compact_step(COMPACT_STEP_SIZE, worth_it(stats.free, stats.total)).await?.is_done {
+            self.users.wait_for_budget(COMPACT_STEP_SIZE).await;
+            if disk.compact_step(COMPACT_STEP_SIZE, garbage_threshold(stats.free, stats.total)).await?.is_done
+            {
                 return Ok(());
             }
         }
@@ -99,7 +100,7 @@ impl Blockserver {
             deleted += orphans.len() as u64;
             let deletions = stream::iter(orphans).map(|key| disk.delete(key));
             deletions.buffer_unordered(DELETIONS_IN_FLIGHT).try_collect::<()>().await?;
-            self.users.make_room(GC_PART_COST).await;
+            self.users.wait_for_budget(GC_PART_COST).await;
             env::time::sleep(GC_PAUSE).await;
         }
     }
@@ -123,10 +124,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_full_disk_gives_back_more() {
+    fn a_full_disk_is_compacted_more_eagerly() {
         for (free, want) in [(100, 20), (20, 20), (19, 10), (10, 10), (9, 5), (0, 5)] {
-            assert_eq!(worth_it(free, 100), want, "{free} % free");
+            assert_eq!(garbage_threshold(free, 100), want, "{free} % free");
         }
-        assert_eq!(worth_it(0, 0), 5);
+        assert_eq!(garbage_threshold(0, 0), 5);
     }
 }

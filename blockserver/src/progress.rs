@@ -33,7 +33,7 @@ struct Repair {
     slots: BTreeMap<(PgId, u8), u64>,
     /// Slots completed since the backlog was last empty.
     complete: u64,
-    begun: Option<Instant>,
+    started: Option<Instant>,
     made: u64,
     bytes: u64,
     /// Per slot, the shards that could not be rebuilt in the last pass.
@@ -46,19 +46,19 @@ struct Repair {
 /// Bytes per second over the last complete [`HEAL_RATE_TIME`] window.
 #[derive(Debug, Default)]
 struct Rate {
-    begun: Option<Instant>,
+    started: Option<Instant>,
     bytes: u64,
     last: u64,
 }
 
 impl Rate {
     fn add(&mut self, now: Instant, bytes: u64) {
-        let begun = *self.begun.get_or_insert(now);
+        let started = *self.started.get_or_insert(now);
         self.bytes += bytes;
-        let took = now.saturating_duration_since(begun);
+        let took = now.saturating_duration_since(started);
         if took >= HEAL_RATE_TIME {
             self.last = (self.bytes as f64 / took.as_secs_f64()) as u64;
-            (self.begun, self.bytes) = (Some(now), 0);
+            (self.started, self.bytes) = (Some(now), 0);
         }
     }
 }
@@ -80,18 +80,18 @@ impl Progress {
             repair.slots = wanted.map(|slot| (slot, before.get(&slot).copied().unwrap_or(0))).collect();
             repair.aside.retain(|slot, _| held.get(id).is_some_and(|held| held.contains(slot)));
             if repair.slots.is_empty() {
-                (repair.begun, repair.complete) = (None, 0);
+                (repair.started, repair.complete) = (None, 0);
             } else {
-                repair.begun.get_or_insert(now);
+                repair.started.get_or_insert(now);
             }
         }
     }
 
     /// Records that a slot's scan has reached a chunk.
     pub(crate) fn at(&self, task: Task, (first, last): (ChunkId, ChunkId), chunk: ChunkId) {
-        let place = |id: ChunkId| u64::from_be_bytes(id.0[..8].try_into().expect("eight bytes"));
-        let done = u128::from(place(chunk).saturating_sub(place(first))) * 1000;
-        let share = done / u128::from((place(last) - place(first)).max(1));
+        let position = |id: ChunkId| u64::from_be_bytes(id.0[..8].try_into().expect("eight bytes"));
+        let done = u128::from(position(chunk).saturating_sub(position(first))) * 1000;
+        let share = done / u128::from((position(last) - position(first)).max(1));
         if let Some(known) = self.of(task.disk).slots.get_mut(&(task.pg, task.slot)) {
             *known = u64::try_from(share).expect("at most a thousand");
         }
@@ -173,7 +173,7 @@ impl Repair {
         let total = (self.complete + self.slots.len() as u64) * 1000;
         let done = self.complete * 1000 + self.slots.values().sum::<u64>();
         let per_mille = (done * 1000).checked_div(total).unwrap_or(1000);
-        let elapsed = self.begun.map(|begun| now.saturating_duration_since(begun));
+        let elapsed = self.started.map(|started| now.saturating_duration_since(started));
         let left = elapsed.filter(|_| done > 0).map(|elapsed| elapsed.as_secs() * (total - done) / done);
         DiskHealing {
             slots: self.slots.len() as u32,
@@ -219,26 +219,32 @@ mod tests {
     }
 
     #[test]
-    fn progress_is_the_share_of_keys_that_were_looked_through() {
-        let (progress, begun) = (Progress::default(), env::time::now());
-        let at = |seconds| begun + Duration::from_secs(seconds);
-        progress.plan(begun, &[task(0), task(1)], &[]);
-        let said = |seconds| progress.report(at(seconds)).remove(&DISK).unwrap();
-        assert_eq!((said(0).slots, said(0).per_mille, said(0).seconds_left), (2, 0, None));
+    fn progress_is_the_share_of_keys_scanned() {
+        let (progress, started) = (Progress::default(), env::time::now());
+        let at = |seconds| started + Duration::from_secs(seconds);
+        progress.plan(started, &[task(0), task(1)], &[]);
+        let report_at = |seconds| progress.report(at(seconds)).remove(&DISK).unwrap();
+        assert_eq!((report_at(0).slots, report_at(0).per_mille, report_at(0).seconds_left), (2, 0, None));
         let all = (ChunkId([0; 32]), ChunkId([0xff; 32]));
         progress.at(task(0), all, chunk(128));
-        assert_eq!((said(10).per_mille, said(10).seconds_left), (250, Some(30)));
+        assert_eq!((report_at(10).per_mille, report_at(10).seconds_left), (250, Some(30)));
         progress.end(task(0), 0);
         progress.plan(at(10), &[task(1)], &[task(0)]);
-        assert_eq!((said(10).slots, said(10).per_mille, said(10).seconds_left), (1, 500, Some(10)));
+        assert_eq!(
+            (report_at(10).slots, report_at(10).per_mille, report_at(10).seconds_left),
+            (1, 500, Some(10))
+        );
         progress.end(task(1), 0);
         progress.plan(at(20), &[], &[task(0), task(1)]);
-        assert_eq!((said(20).slots, said(20).per_mille, said(20).seconds_left), (0, 1000, None));
-        assert_eq!(said(20).limit, HealLimit::Nothing);
+        assert_eq!(
+            (report_at(20).slots, report_at(20).per_mille, report_at(20).seconds_left),
+            (0, 1000, None)
+        );
+        assert_eq!(report_at(20).limit, HealLimit::Nothing);
     }
 
     #[test]
-    fn the_slowest_work_is_the_limit() {
+    fn the_slowest_step_is_the_bottleneck() {
         let (progress, now) = (Progress::default(), env::time::now());
         progress.plan(now, &[task(0), task(1)], &[]);
         let limit = || progress.report(now)[&DISK].limit;
@@ -259,7 +265,7 @@ mod tests {
 
     /// The slot's new holder takes over its repair.
     #[test]
-    fn a_slot_that_another_disk_has_is_forgotten() {
+    fn a_reassigned_slot_is_forgotten() {
         let (progress, now) = (Progress::default(), env::time::now());
         progress.plan(now, &[], &[task(0), task(1)]);
         progress.end(task(0), 7);
@@ -274,15 +280,18 @@ mod tests {
     }
 
     #[test]
-    fn the_rate_is_that_of_the_last_span() {
-        let (progress, begun) = (Progress::default(), env::time::now());
+    fn the_rate_covers_the_last_window() {
+        let (progress, started) = (Progress::default(), env::time::now());
         let half = HEAL_RATE_TIME / 2;
         let rate = |at| progress.report(at)[&DISK].bytes_per_second;
-        progress.made(begun, DISK, 1_000_000);
-        assert_eq!(rate(begun + half), 0, "not known yet");
+        progress.made(started, DISK, 1_000_000);
+        assert_eq!(rate(started + half), 0, "not known yet");
         let want = (1_000_000.0 / HEAL_RATE_TIME.as_secs_f64()) as u64;
-        assert_eq!(rate(begun + 2 * half), want);
-        assert_eq!(rate(begun + 5 * half), 0, "nothing since");
-        assert_eq!((progress.report(begun)[&DISK].made, progress.report(begun)[&DISK].bytes), (1, 1_000_000));
+        assert_eq!(rate(started + 2 * half), want);
+        assert_eq!(rate(started + 5 * half), 0, "nothing since");
+        assert_eq!(
+            (progress.report(started)[&DISK].made, progress.report(started)[&DISK].bytes),
+            (1, 1_000_000)
+        );
     }
 }

@@ -63,16 +63,16 @@ impl Blockserver {
         let store = self.local(&disk)?;
         let range = pg.range(map.pg_count);
         let (mut sum, mut after) = (Reconciled::default(), None);
-        let spend = |step, begun: Instant| self.progress.spend(disk, step, begun.elapsed());
+        let spend = |step, started: Instant| self.progress.spend(disk, step, started.elapsed());
         loop {
             let map = self.current_map();
             let slots = map.slots(pg)?;
             if slots.get(usize::from(slot)).is_none_or(|slot| slot.disk != disk) {
                 return Err(Error::stale_epoch("the slot has moved to another disk"));
             }
-            let begun = env::time::now();
+            let started = env::time::now();
             let page = self.links.list_chunks(range, after, false, since).await?;
-            spend(Step::Index, begun);
+            spend(Step::Index, started);
             after = page.chunks.last().map(|known| known.stored.chunk);
             let here = held_by(&store, &page.chunks, slot).await?;
             let is_its = |known: &KnownChunk| slot < known.part_count(map.profile);
@@ -124,9 +124,9 @@ impl Blockserver {
         match self.obtain(map, known, (slot, disk), &store).await? {
             Obtained::Here => {}
             Obtained::Made(meta, bytes) => {
-                let (begun, size) = (env::time::now(), bytes.len() as u64);
+                let (started, size) = (env::time::now(), bytes.len() as u64);
                 store.put_shard(key_of(known, slot), meta, bytes, None, Purpose::Repair).await?;
-                self.progress.spend(disk, Step::Write, begun.elapsed());
+                self.progress.spend(disk, Step::Write, started.elapsed());
                 self.progress.made(env::time::now(), disk, size);
                 made = 1;
             }
@@ -172,8 +172,8 @@ impl Blockserver {
             return Ok(Obtained::Here);
         }
         let size = u64::from(known.stored.sizes.disk) / u64::from(known.part_count(map.profile).max(1));
-        self.progress.spend(disk, Step::Users, self.users.make_room(size).await);
-        let begun = env::time::now();
+        self.progress.spend(disk, Step::Users, self.users.wait_for_budget(size).await);
+        let started = env::time::now();
         let slots = map.slots(map.pg(&key.chunk.id))?;
         let sources = Sources::of(map, slots, Some(known));
         let everywhere = || {
@@ -191,7 +191,7 @@ impl Blockserver {
             }
             found => found?,
         };
-        self.progress.spend(disk, Step::Sources, begun.elapsed());
+        self.progress.spend(disk, Step::Sources, started.elapsed());
         Ok(match found {
             // The lost chunk could be rebuilt, so its other shards are back.
             Obtained::Made(..) if is_here => Obtained::Here,

@@ -21,7 +21,7 @@ use types::limits::DISK_FULL_RETRY_MS;
 use types::{Advice, DiskId, Error, Profile, Result};
 
 use crate::detours::Detours;
-use crate::limits::{DISK_SUSPECT_TIME, SHARD_PATIENCE_MIN, SHARD_STRAGGLER_TIMEOUT, SHARD_WRITE_TIMEOUT};
+use crate::limits::{DISK_SUSPECT_TIME, SHARD_STRAGGLER_TIMEOUT, SHARD_WRITE_HEDGE_MIN, SHARD_WRITE_TIMEOUT};
 use crate::server::Blockserver;
 
 /// One shard or replica, and the disk of its slot.
@@ -34,7 +34,7 @@ pub(crate) struct Part {
 /// Tracks the pending and completed shard writes.
 struct Scatter {
     /// By slot: the disks that were asked, in order.
-    asked: BTreeMap<u8, Vec<DiskId>>,
+    tried: BTreeMap<u8, Vec<DiskId>>,
     durable: BTreeMap<u8, DiskId>,
     /// Disks whose write failed.
     failed: BTreeSet<DiskId>,
@@ -43,13 +43,13 @@ struct Scatter {
 impl Scatter {
     /// Disks with a completed or pending write.
     fn held(&self) -> BTreeSet<DiskId> {
-        self.asked.values().flatten().filter(|disk| !self.failed.contains(disk)).copied().collect()
+        self.tried.values().flatten().filter(|disk| !self.failed.contains(disk)).copied().collect()
     }
 
     /// Slots whose shard is not yet durable and has not been hedged.
     fn waiting(&self) -> Vec<u8> {
-        let is_waiting = |slot: &u8| !self.durable.contains_key(slot) && self.asked[slot].len() < 2;
-        self.asked.keys().copied().filter(is_waiting).collect()
+        let is_waiting = |slot: &u8| !self.durable.contains_key(slot) && self.tried[slot].len() < 2;
+        self.tried.keys().copied().filter(is_waiting).collect()
     }
 }
 
@@ -68,34 +68,35 @@ impl Blockserver {
             false => durable_min(map.profile, meta.layout),
         };
         let mut scatter =
-            Scatter { asked: BTreeMap::new(), durable: BTreeMap::new(), failed: self.suspects() };
+            Scatter { tried: BTreeMap::new(), durable: BTreeMap::new(), failed: self.suspects() };
         let homes: BTreeSet<DiskId> = parts.iter().map(|part| part.home).collect();
         let by_slot: BTreeMap<u8, &Part> = parts.iter().map(|part| (part.key.slot, part)).collect();
         let mut writes = FuturesUnordered::new();
         let write = |slot: u8, disk: DiskId| {
             let Part { key, bytes, .. } = by_slot[&slot];
-            let begun = env::time::now();
+            let started = env::time::now();
             async move {
                 let written = self.put_shard_on(map, disk, *key, meta, bytes.clone()).await;
-                (slot, disk, written.map(|()| env::time::now().saturating_duration_since(begun)))
+                (slot, disk, written.map(|()| env::time::now().saturating_duration_since(started)))
             }
         };
         for part in &parts {
             let slot = part.key.slot;
             let is_up = map.is_live(part.home) && !scatter.failed.contains(&part.home);
             let disk = if is_up { Some(part.home) } else { self.detour(map, &scatter, &homes, part) };
-            scatter.asked.insert(slot, disk.into_iter().collect());
+            scatter.tried.insert(slot, disk.into_iter().collect());
             disk.into_iter().for_each(|disk| writes.push(write(slot, disk)));
         }
         let mut error = Error::unavailable("too few disks are accepting new chunks");
         // Disks that the map lists as full are not tried.
         let mut is_full = parts.iter().any(|part| map.state(part.home) == Some(DiskState::Full));
-        let mut hedge_timer = self.detours().hedge_timer.limit(SHARD_PATIENCE_MIN, SHARD_STRAGGLER_TIMEOUT);
+        let mut hedge_delay =
+            self.detours().hedge_timer.limit(SHARD_WRITE_HEDGE_MIN, SHARD_STRAGGLER_TIMEOUT);
         while scatter.durable.len() < count {
             if Mutant::AckAtK.is_planted() && scatter.durable.len() >= need {
                 break;
             }
-            let slots = match env::time::timeout(hedge_timer, writes.next()).await {
+            let slots = match env::time::timeout(hedge_delay, writes.next()).await {
                 Ok(None) => break,
                 Ok(Some((slot, disk, Ok(took)))) => {
                     self.detours().hedge_timer.note(took);
@@ -113,8 +114,8 @@ impl Blockserver {
                     if scatter.durable.contains_key(&slot) { Vec::new() } else { vec![slot] }
                 }
                 // The remaining writes are slow: hedge some of them.
-                Err(_) if hedge_timer < SHARD_STRAGGLER_TIMEOUT => {
-                    hedge_timer = SHARD_STRAGGLER_TIMEOUT;
+                Err(_) if hedge_delay < SHARD_STRAGGLER_TIMEOUT => {
+                    hedge_delay = SHARD_STRAGGLER_TIMEOUT;
                     let mut detours = self.detours();
                     scatter.waiting().into_iter().take_while(|_| detours.hedge_timer.spend()).collect()
                 }
@@ -129,7 +130,7 @@ impl Blockserver {
             };
             for slot in slots {
                 if let Some(disk) = self.detour(map, &scatter, &homes, by_slot[&slot]) {
-                    scatter.asked.entry(slot).or_default().push(disk);
+                    scatter.tried.entry(slot).or_default().push(disk);
                     writes.push(write(slot, disk));
                 }
             }

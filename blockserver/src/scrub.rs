@@ -75,7 +75,7 @@ impl Scrubber {
                 ScrubMode::Scheduled => false,
             };
             let budget = if is_now { SCRUB_STEP_SIZE } else { left.min(SCRUB_STEP_SIZE) };
-            self.users.make_room(budget).await;
+            self.users.wait_for_budget(budget).await;
             let progress = disk.scrub_step(budget).await?;
             left = left.saturating_sub(budget);
             self.scrubs.note(id, progress);

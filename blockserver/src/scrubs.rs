@@ -64,7 +64,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_pass_that_was_asked_for_ends_and_a_pause_does_not() {
+    fn a_requested_pass_ends_but_a_pause_does_not() {
         let (scrubs, id) = (Scrubs::default(), DiskId(3));
         let at = |passes, checked| ScrubProgress { passes, checked, ..ScrubProgress::default() };
         assert_eq!(scrubs.mode(id), ScrubMode::Scheduled);
@@ -77,6 +77,6 @@ mod tests {
         scrubs.control(id, Some(ScrubMode::Paused));
         scrubs.note(id, at(6, 0));
         assert_eq!(scrubs.control(id, None).mode, ScrubMode::Paused);
-        assert_eq!(scrubs.mode(DiskId(4)), ScrubMode::Scheduled, "others go on");
+        assert_eq!(scrubs.mode(DiskId(4)), ScrubMode::Scheduled, "the other readers continue");
     }
 }

@@ -95,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn the_likeliest_come_first_and_each_once() {
+    fn candidates_are_distinct_and_ordered_by_likelihood() {
         check(&[], &[], &[], &[]);
         check(&[(3, None), (1, None)], &[], &[&[3], &[1]], &[3, 1]);
         check(&[(3, Some(2)), (1, None)], &[], &[&[3, 2], &[1]], &[3, 2, 1]);

@@ -54,7 +54,7 @@ const ALICE: &str = "user/alice";
 pub use bench::*;
 
 #[tokio::test]
-async fn every_two_nodes_may_be_away_for_a_read() {
+async fn a_read_survives_any_two_nodes_being_down() {
     let bench = Bench::new();
     for bytes in samples() {
         bench.put(1, &bytes).await.unwrap();
@@ -101,14 +101,14 @@ async fn shards_of_absent_disks_go_to_substitutes_and_return() {
 
 /// Writes do not wait for a disk that the map marks down.
 #[tokio::test]
-async fn where_no_disk_is_left_a_chunk_is_thin_and_with_too_few_it_is_refused() {
+async fn without_spares_a_chunk_is_degraded_or_refused() {
     let bench = Bench::new();
     let (bytes, small) = (noise(7, 300_000), noise(8, 5_000));
     bench.away(&[3, 4, 7, 8]);
     let error = bench.put(1, &bytes).await.unwrap_err();
     assert_eq!(error.kind(), ErrorKind::Unavailable);
     assert!(error.message().contains("4 of 6 shards are durable, 5 are needed"), "{error}");
-    assert!(bench.world.index.lock().unwrap().is_empty(), "what is not durable is not known");
+    assert!(bench.world.index.lock().unwrap().is_empty(), "a chunk that is not durable is not registered");
 
     bench.away(&[4, 7, 8]);
     env::time::sleep(crate::limits::DISK_SUSPECT_TIME).await;
@@ -145,7 +145,7 @@ async fn a_chunk_is_refused_without_space() {
 
 /// Peer responses are untrusted: the reader gets correct bytes from other nodes, or an error.
 #[tokio::test]
-async fn answers_that_cannot_be_are_errors() {
+async fn impossible_responses_are_errors() {
     let bench = Bench::new();
     let bytes = noise(11, 300_000);
     bench.put(1, &bytes).await.unwrap();
@@ -155,9 +155,9 @@ async fn answers_that_cannot_be_are_errors() {
         |_, read| read.meta.layout = Layout::Shard { k: 0, m: 0 },
         |_, read| read.meta.stored_size = u32::MAX,
         |_, read| read.key.slot = 77,
-        |asked, read| read.key.slot = asked.slot.map_or(read.key.slot, |slot| (slot + 1) % 6),
-        |asked, read| {
-            read.key.generation = asked.generation.map_or(read.key.generation, |asked| asked.next())
+        |request, read| read.key.slot = request.slot.map_or(read.key.slot, |slot| (slot + 1) % 6),
+        |request, read| {
+            read.key.generation = request.generation.map_or(read.key.generation, |request| request.next())
         },
     ];
     for (which, lie) in lies.into_iter().enumerate() {
@@ -174,7 +174,7 @@ async fn answers_that_cannot_be_are_errors() {
 
 /// Authenticated encryption detects wrong bytes under a valid checksum, and the shard is rebuilt.
 #[tokio::test]
-async fn wrong_bytes_under_a_right_checksum_are_outvoted() {
+async fn corrupt_shards_with_valid_checksums_are_detected() {
     for bytes in [noise(12, 300_000), noise(13, 5_000)] {
         let bench = Bench::new();
         bench.put(1, &bytes).await.unwrap();
@@ -276,7 +276,7 @@ async fn invalid_requests_are_refused() {
     assert_eq!(missing.kind(), ErrorKind::NotFound);
     bench.away(&[4]);
     let unknown = bench.get(1, ChunkId([9; 32])).await.unwrap_err();
-    assert_eq!(unknown.kind(), ErrorKind::Unavailable, "somebody who may have it did not answer");
+    assert_eq!(unknown.kind(), ErrorKind::Unavailable, "a possible holder did not respond");
 }
 
 #[tokio::test]

@@ -20,19 +20,19 @@ pub(crate) struct Users(Mutex<Budget>);
 /// Guard for an in-flight user request.
 pub(crate) struct Busy<'a> {
     users: &'a Users,
-    begun: Instant,
+    started: Instant,
 }
 
 impl Users {
     /// Records the start of a user request.
     pub(crate) fn serve(&self) -> Busy<'_> {
-        let begun = env::time::now();
+        let started = env::time::now();
         self.budget().begin();
-        Busy { users: self, begun }
+        Busy { users: self, started }
     }
 
     /// Waits for the budget to move these bytes. The wait is capped, so that repair never starves (I-HEAL).
-    pub(crate) async fn make_room(&self, bytes: u64) -> Duration {
+    pub(crate) async fn wait_for_budget(&self, bytes: u64) -> Duration {
         let wait = self.budget().spend(env::time::now(), bytes);
         if !wait.is_zero() {
             env::time::sleep(wait).await;
@@ -48,7 +48,7 @@ impl Users {
 impl Drop for Busy<'_> {
     fn drop(&mut self) {
         let now = env::time::now();
-        self.users.budget().end(now, now.saturating_duration_since(self.begun));
+        self.users.budget().end(now, now.saturating_duration_since(self.started));
     }
 }
 
@@ -80,7 +80,7 @@ impl Budget {
     }
 
     fn end(&mut self, now: Instant, took: Duration) {
-        self.serving = self.serving.checked_sub(1).expect("who is served was counted");
+        self.serving = self.serving.checked_sub(1).expect("the request was counted when it started");
         self.last = Some(now);
         let took = took.as_secs_f64();
         if self.usual == 0.0 {
@@ -134,8 +134,12 @@ mod tests {
         assert_eq!(after(&[(2000, 10)]).0.rate, REPAIR_RATE_MAX, "all is as usual");
         assert_eq!(after(&[(2000, 10), (200, 40)]).0.rate, REPAIR_RATE_MIN, "it is not");
         let (budget, _) = after(&[(2000, 10), (200, 40), (64, 10)]);
-        assert!((REPAIR_RATE_MIN + 1..REPAIR_RATE_MAX).contains(&budget.rate), "it grows again by and by");
-        assert_eq!(after(&[(2000, 10), (20_000, 40)]).0.rate, REPAIR_RATE_MAX, "that is usual by now");
+        assert!((REPAIR_RATE_MIN + 1..REPAIR_RATE_MAX).contains(&budget.rate), "the rate recovers gradually");
+        assert_eq!(
+            after(&[(2000, 10), (20_000, 40)]).0.rate,
+            REPAIR_RATE_MAX,
+            "that latency is now the baseline"
+        );
     }
 
     #[test]

@@ -31,9 +31,9 @@ pub struct Stored {
 thread_local! {
     // Setting up zstd's tables costs more than compressing a small chunk with them.
     static COMPRESSOR: RefCell<Compressor<'static>> =
-        RefCell::new(Compressor::new(LEVEL).expect("level 1 exists and memory does not fail"));
+        RefCell::new(Compressor::new(LEVEL).expect("level 1 is valid and allocation does not fail"));
     static DECOMPRESSOR: RefCell<Decompressor<'static>> =
-        RefCell::new(Decompressor::new().expect("memory does not fail"));
+        RefCell::new(Decompressor::new().expect("in-memory zstd calls do not fail"));
 }
 
 /// Compresses a chunk if that saves at least an eighth; otherwise keeps it as it is, without copying.
@@ -85,10 +85,10 @@ pub fn shrink(plain: &[u8]) -> Option<Vec<u8>> {
 /// it.
 fn samples_shrink(plain: &[u8]) -> bool {
     let step = (plain.len() - SAMPLE_SIZE) / (SAMPLE_COUNT - 1);
-    let mut room = [0; SAMPLE_SIZE - SAMPLE_SIZE / 32];
+    let mut buffer = [0; SAMPLE_SIZE - SAMPLE_SIZE / 32];
     (0..SAMPLE_COUNT).any(|i| {
         let sample = &plain[i * step..i * step + SAMPLE_SIZE];
-        COMPRESSOR.with_borrow_mut(|zstd| zstd.compress_to_buffer(sample, &mut room[..]).is_ok())
+        COMPRESSOR.with_borrow_mut(|zstd| zstd.compress_to_buffer(sample, &mut buffer[..]).is_ok())
     })
 }
 

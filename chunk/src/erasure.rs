@@ -1,8 +1,9 @@
 //! Reed-Solomon coding: a payload becomes `k` data and `m` parity shards, any `k` of which restore it.
 //!
 //! Owns: the code (field, polynomial, matrix) and its name in records, the kernels that compute it, the
-//! start-up test. Knows nothing of: where shards are kept, generations, checksums. A wrong shard yields a
-//! wrong payload, so callers verify the shards before decoding and the chunk's BLAKE3 afterwards.
+//! start-up test.
+//! Knows nothing of: where shards are kept, generations, checksums. A wrong shard yields a wrong payload, so
+//! callers verify the shards before decoding and the chunk's BLAKE3 afterwards.
 
 mod code;
 mod codec;

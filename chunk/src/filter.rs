@@ -1,8 +1,8 @@
 //! An in-memory filter for chunks that are definitely not stored. A stale or false positive costs an exact
 //! lookup, never data.
 //!
-//! Owns: the filter and its persisted form (docs/formats/bloom-filter.md). Knows nothing of: the chunk index
-//! behind it, when it is rebuilt.
+//! Owns: the filter and its persisted form (docs/formats/bloom-filter.md).
+//! Knows nothing of: the chunk index behind it, when it is rebuilt.
 
 use std::hash::{Hash, Hasher};
 
@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn never_forgets_and_rarely_invents() {
+    fn no_false_negatives_and_few_false_positives() {
         let filter = filled(10_000, 10_000);
         assert!((0..10_000).all(|n| filter.may_contain(&id(n))));
         let wrong = (10_000..110_000).filter(|n| filter.may_contain(&id(*n))).count();

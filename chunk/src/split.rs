@@ -49,18 +49,18 @@ impl Splitter {
 
     /// Appends the next piece of the stream. Take the chunks out between pieces, so that the buffer stays small.
     pub fn push(&mut self, piece: &[u8]) {
-        self.make_room(piece.len());
+        self.reserve(piece.len());
         self.buffer.extend_from_slice(piece);
     }
 
     /// Lets `read` append the next piece, of up to `size` bytes, to the buffer the chunks are cut from: without a copy.
     /// Returns what `read` returns.
     pub fn push_with<R>(&mut self, size: usize, read: impl FnOnce(&mut BytesMut) -> R) -> R {
-        self.make_room(size);
+        self.reserve(size);
         read(&mut self.buffer)
     }
 
-    fn make_room(&mut self, size: usize) {
+    fn reserve(&mut self, size: usize) {
         assert!(!self.finished, "push() after finish()");
         if self.buffer.capacity() - self.buffer.len() < size {
             // A chunk that was returned pins the old buffer, so growing moves the unfinished remainder (less
@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn bytes_without_features_are_cut_at_the_maximum() {
+    fn uniform_bytes_are_cut_at_the_maximum() {
         let zeros = Bytes::from(vec![0; 5 * MIB / 2]);
         let sizes: Vec<usize> = SMALL.split(zeros).map(|chunk| chunk.len()).collect();
         assert_eq!(sizes, [MIB, MIB, MIB / 2]);
@@ -199,7 +199,7 @@ mod tests {
     proptest! {
         #![proptest_config(ProptestConfig::with_cases(24))]
         #[test]
-        fn cuts_are_the_library_s(
+        fn cuts_match_the_library(
             size in 0..6 * MIB,
             seed: u64,
             // Low-entropy input gives both clustered cuts and long gaps.

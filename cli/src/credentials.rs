@@ -38,12 +38,12 @@ pub fn path(env: &Env, global: &Global, administers: bool) -> PathBuf {
 pub fn load(env: &Env, global: &Global, path: &Path) -> Result<CredentialFile> {
     let is_missing = env.disk.metadata(path).is_err_and(|e| e.kind() == io::ErrorKind::NotFound);
     if global.credentials.is_none() && is_missing {
-        return Err(Error::not_found(nobody(env.disk.metadata(Path::new(INSTALLED)).is_ok())));
+        return Err(Error::not_found(missing_hint(env.disk.metadata(Path::new(INSTALLED)).is_ok())));
     }
     CredentialFile::load(&*env.disk, path)
 }
 
-fn nobody(is_installed: bool) -> String {
+fn missing_hint(is_installed: bool) -> String {
     let administrator = match is_installed {
         true => format!(
             "; the administrator of the node on this machine uses `sudo cloudsync --credentials {INSTALLED}/{ADMIN_FILE}`"
@@ -84,7 +84,7 @@ mod tests {
 
     #[test]
     fn missing_credentials_produce_a_fitting_hint() {
-        let (installed, other) = (nobody(true), nobody(false));
+        let (installed, other) = (missing_hint(true), missing_hint(false));
         for text in [&installed, &other] {
             assert!(text.contains("cloudsync login") && text.contains("CLOUDSYNC_CREDENTIALS"), "{text}");
         }

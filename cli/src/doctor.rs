@@ -58,11 +58,11 @@ impl Finding {
 
 /// Checks this machine and the cluster, and the local node if its configuration is given.
 pub async fn doctor(env: &Env, global: &Global, config: Option<&Path>) -> Outcome {
-    report(&look(env, global, config).await)
+    report(&run_checks(env, global, config).await)
 }
 
 /// Runs all checks in display order.
-pub async fn look(env: &Env, global: &Global, config: Option<&Path>) -> Vec<Finding> {
+pub async fn run_checks(env: &Env, global: &Global, config: Option<&Path>) -> Vec<Finding> {
     let now = env.clock.wall();
     let mut findings = vec![descriptors(env::process::descriptor_limits().ok())];
     let session = Session::open(env, global, true).await;
@@ -130,8 +130,8 @@ fn previews(is_installed: impl Fn(&ExternalTool) -> bool, can_confine_files: boo
 
 /// Compares the local clock with the majority of nodes.
 fn clock(now: Millis, status: Option<&ClusterStatus>) -> Finding {
-    let said = status.into_iter().flat_map(|status| status.nodes.values());
-    let walls = said.filter_map(|node| Some(node.last.as_ref()?.wall.plus(node.silent_ms?)));
+    let reports = status.into_iter().flat_map(|status| status.nodes.values());
+    let walls = reports.filter_map(|node| Some(node.last.as_ref()?.wall.plus(node.silent_ms?)));
     let mut walls: Vec<Millis> = walls.collect();
     walls.sort_unstable();
     let remedy =

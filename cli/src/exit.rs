@@ -134,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn every_kind_has_a_name_of_its_own() {
+    fn every_kind_has_a_unique_name() {
         let names: std::collections::BTreeSet<&str> = ErrorKind::ALL.into_iter().map(kind_name).collect();
         assert_eq!(names.len(), ErrorKind::ALL.len());
     }

@@ -19,7 +19,7 @@ mod watch;
 pub use change::{cp, ln, mkdir, mv, rm};
 pub use find::find;
 pub use get::{Fetch, fetched, get};
-pub use list::{Look, du, ls, rewind};
+pub use list::{ListOptions, du, ls, rewind};
 pub use put::put;
 pub use retain::retain;
 pub use show::{cat, stat};
@@ -41,7 +41,7 @@ use crate::output::{self, Outcome};
 use crate::session::Session;
 
 /// Failures listed per reason in text output. JSON output lists all of them.
-const COMPLAINTS_OF_A_KIND: usize = 20;
+const FAILURES_PER_REASON: usize = 20;
 
 /// Resolves a path, following shared folders.
 async fn follow(session: &Session, path: &Path) -> Result<(Arc<Namespace>, Path)> {
@@ -53,10 +53,10 @@ async fn follow_to_entry(session: &Session, path: &Path) -> Result<(Arc<Namespac
     session.namespace().await?.follow_to_entry(path).await
 }
 
-/// Rebases `found` from the resolved path `at` onto the requested path `asked`.
-fn seen_from(asked: &Path, at: &Path, found: &Path) -> Result<Path> {
+/// Rebases `found` from the resolved path `at` onto the `requested` path.
+fn seen_from(requested: &Path, at: &Path, found: &Path) -> Result<Path> {
     let below = &found.names()[at.names().len().min(found.names().len())..];
-    Path::try_from(asked.names().iter().chain(below).cloned().collect::<Vec<types::Name>>())
+    Path::try_from(requested.names().iter().chain(below).cloned().collect::<Vec<types::Name>>())
 }
 
 /// The entry at a path.
@@ -65,7 +65,7 @@ async fn entry(namespace: &Namespace, path: &Path) -> Result<Entry> {
 }
 
 /// The destination for `name`: inside `target` if that is, or is written as, a directory; otherwise `target` itself.
-async fn place(namespace: &Namespace, target: &Remote, name: &types::Name) -> Result<Path> {
+async fn resolve_target(namespace: &Namespace, target: &Remote, name: &types::Name) -> Result<Path> {
     let is_dir =
         target.is_dir || namespace.look_for(&target.path).await?.is_some_and(|entry| entry.kind == Kind::Dir);
     if is_dir { target.path.join(name.clone()) } else { Ok(target.path.clone()) }
@@ -200,9 +200,9 @@ fn reason(error: &Error) -> Vec<&str> {
 }
 
 fn first_few(mut lines: Vec<String>, kind: &str) -> Vec<String> {
-    let more = lines.len().saturating_sub(COMPLAINTS_OF_A_KIND);
+    let more = lines.len().saturating_sub(FAILURES_PER_REASON);
     if more > 0 {
-        lines.truncate(COMPLAINTS_OF_A_KIND);
+        lines.truncate(FAILURES_PER_REASON);
         lines.push(format!("and {more} more of this kind ({kind})"));
     }
     lines

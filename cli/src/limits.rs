@@ -18,7 +18,7 @@ pub const COMPARE_PAUSE: Duration = Duration::from_millis(100);
 pub const JOURNAL_CATCH_UP: Duration = Duration::from_secs(1);
 
 /// How long the CLI waits for a browser sign-in.
-pub const BROWSER_PATIENCE: Duration = Duration::from_secs(600);
+pub const BROWSER_SIGN_IN_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// Size at which a log file is rotated.
 pub const LOG_FILE_SIZE_MAX: u64 = 16 * MIB as u64;
@@ -50,7 +50,7 @@ pub const SYNC_SETTINGS_SIZE_MAX: u64 = MIB as u64;
 /// The lowest bandwidth limit, in bytes per second.
 pub const SYNC_RATE_MIN: u64 = 10_000;
 /// How long a command waits for another one that is editing the sync settings.
-pub const SYNC_LOCK_PATIENCE: Duration = Duration::from_secs(10);
+pub const SYNC_LOCK_TIMEOUT: Duration = Duration::from_secs(10);
 /// Delay between attempts to take that lock.
 pub const SYNC_LOCK_PAUSE: Duration = Duration::from_millis(20);
 /// Maximum size of a message on the sync daemon's socket.

@@ -21,7 +21,7 @@ use types::{Error, Result};
 use file::LogFile;
 
 /// This library warns on every failed heartbeat of every group.
-const TALKATIVE: &str = "openraft";
+const NOISY_LIBRARY: &str = "openraft";
 
 /// Logging options for servers.
 #[derive(Clone, Debug, Default, clap::Args)]
@@ -73,34 +73,34 @@ pub fn start(default: &str, logging: &Logging) -> Result<Option<LogFile>> {
         LogFormat::Text => lines.boxed(),
         LogFormat::Json => lines.json().flatten_event(true).with_current_span(false).boxed(),
     };
-    tracing_subscriber::registry().with(filter).with(lines.with_filter(Reminders::default())).init();
+    tracing_subscriber::registry().with(filter).with(lines.with_filter(RateLimiter::default())).init();
     Ok(file)
 }
 
 /// Rate-limits a noisy library's messages per call site.
 #[derive(Default)]
-struct Reminders(Mutex<HashMap<Identifier, Instant>>);
+struct RateLimiter(Mutex<HashMap<Identifier, Instant>>);
 
-impl Reminders {
+impl RateLimiter {
     /// Whether this call site may log now.
     fn is_due(&self, what: Identifier, now: Instant) -> bool {
-        let mut said = self.0.lock().expect("no panic while it is held");
-        let is_due = said.get(&what).is_none_or(|last| now >= *last + LOG_REMINDER_PERIOD);
+        let mut last_logged = self.0.lock().expect("no panic while it is held");
+        let is_due = last_logged.get(&what).is_none_or(|last| now >= *last + LOG_REMINDER_PERIOD);
         if is_due {
-            said.insert(what, now); // Bounded by the library's call sites.
+            last_logged.insert(what, now); // Bounded by the library's call sites.
         }
         is_due
     }
 }
 
-impl<S: Subscriber> Filter<S> for Reminders {
+impl<S: Subscriber> Filter<S> for RateLimiter {
     fn enabled(&self, _: &Metadata<'_>, _: &Context<'_, S>) -> bool {
         true
     }
 
     fn event_enabled(&self, event: &Event<'_>, _: &Context<'_, S>) -> bool {
         let metadata = event.metadata();
-        !metadata.target().starts_with(TALKATIVE) || self.is_due(metadata.callsite(), env::time::now())
+        !metadata.target().starts_with(NOISY_LIBRARY) || self.is_due(metadata.callsite(), env::time::now())
     }
 }
 
@@ -128,11 +128,11 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn the_same_is_said_once_in_a_while() {
+    async fn repeated_messages_are_rate_limited() {
         let lines = Lines::default();
         let writer = lines.clone();
         let layer = fmt::layer().with_ansi(false).with_writer(move || writer.clone());
-        let subscriber = tracing_subscriber::registry().with(layer.with_filter(Reminders::default()));
+        let subscriber = tracing_subscriber::registry().with(layer.with_filter(RateLimiter::default()));
         let _default = tracing::subscriber::set_default(subscriber);
         for _ in 0..1_000 {
             tracing::warn!(target: "openraft::core", "no heartbeat");

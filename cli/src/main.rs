@@ -134,8 +134,8 @@ async fn run(cli: Cli) -> exit::Result<Outcome> {
             until_stopped(async { files::get(&reader(reading).await?, fetch, &dest).await }).await?
         }
         Command::Ls { long, recursive, null, sort, reverse, ago, path, reading } => {
-            let look = files::Look { long, recursive, null, sort, reverse, ago };
-            files::ls(&reader(reading).await?, &path.path, look).await?
+            let list_options = files::ListOptions { long, recursive, null, sort, reverse, ago };
+            files::ls(&reader(reading).await?, &path.path, list_options).await?
         }
         Command::Find(args) => files::find(&session().await?, *args).await?,
         Command::Stat { path, reading } => files::stat(&reader(reading).await?, &path.path).await?,
@@ -166,8 +166,8 @@ async fn run(cli: Cli) -> exit::Result<Outcome> {
         Command::Extract(args) => preview::run(&env, &args).await,
         Command::Support(Support::Bundle(request)) => support::bundle(&env, &global, &request).await?,
         Command::Top { period, count } => {
-            let rhythm = top::Rhythm { period: Duration::from_secs(period), count };
-            top::top(&session().await?, rhythm, global.format).await?
+            let refresh = top::Refresh { period: Duration::from_secs(period), count };
+            top::top(&session().await?, refresh, global.format).await?
         }
         Command::Login(request) => people::login(&env, &global, request).await?,
         Command::Completions { shell } => manual::completions(shell)?,
@@ -271,7 +271,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn usage_errors_keep_their_lines_and_names_stay_in_theirs() {
+    fn arguments_cannot_forge_lines_in_usage_errors() {
         let explain = |line: &[&str]| {
             let args: Vec<OsString> = line.iter().map(OsString::from).collect();
             usage_text(Cli::try_parse_from(&args).unwrap_err(), &args)
@@ -286,7 +286,7 @@ mod tests {
     }
 
     #[test]
-    fn the_format_is_known_even_when_the_rest_is_not() {
+    fn the_format_is_found_in_invalid_arguments() {
         let wanted = |line: &str| wanted_format(line.split_whitespace().map(OsString::from));
         for line in ["c -o json ls x", "c ls --output json", "c ls -ojson", "c --output=json"] {
             assert_eq!(wanted(line), Format::Json, "{line}");

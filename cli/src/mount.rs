@@ -32,7 +32,7 @@ pub async fn run(env: &Env, global: &Global, args: MountArgs) -> Result<Outcome>
         tell(News::Ready);
         task::spawn(supervisor::send_keepalives());
         tokio::select! {
-            () = stop.told() => {}
+            () = stop.requested() => {}
             () = mount.unmounted() => {}
         }
     }

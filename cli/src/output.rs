@@ -254,7 +254,7 @@ mod tests {
     }
 
     #[test]
-    fn old_answers_are_marked() {
+    fn stale_results_are_marked() {
         let mut one = Outcome::ok("", serde_json::json!({ "a": 1 }));
         one.mark_stale();
         assert_eq!(one.json.to_string(), r#"{"a":1,"stale":true}"#);
@@ -282,7 +282,7 @@ mod tests {
     }
 
     #[test]
-    fn times_are_those_of_the_zone() {
+    fn times_use_the_local_zone() {
         // Noon UTC in summer: in Tokyo, and in New York.
         let noon = 1_719_835_200;
         for (offset, want) in [(0, "12:00:00"), (9 * 3600, "21:00:00"), (-4 * 3600, "08:00:00")] {

@@ -53,7 +53,7 @@ pub async fn run(session: &Session, command: Command) -> exit::Result<Outcome> {
         Command::Shared { command } => share::shared(session, command).await,
         Command::Link(command) => link::link(session, command).await,
         Command::Webhook(command) => webhook::webhook(session, command).await,
-        other => unreachable!("{other:?} is no command about people"),
+        other => unreachable!("{other:?} is not an account command"),
     }
 }
 
@@ -174,7 +174,7 @@ async fn passwd(session: &Session, args: PasswordArgs) -> exit::Result<Outcome> 
     }
     let changed = session.cluster.change_account(&login, AccountChange::ChangePassword { old, new }).await?;
     let text = format!("changed the password of {login} and revoked all other devices, keys and tokens");
-    Ok(Outcome::ok(text, report::told_json(changed.told)))
+    Ok(Outcome::ok(text, report::enforcement_json(changed.told)))
 }
 
 /// Turns two-factor authentication on or off.

@@ -111,13 +111,13 @@ fn line(state: State, width: usize) -> String {
     let State { done_bytes, total_bytes, done_files, total_files, per_second } = state;
     // A file may have grown since it was counted.
     let done_bytes = done_bytes.min(total_bytes);
-    let parts = |whole: u64| (done_bytes * whole).checked_div(total_bytes).unwrap_or(whole);
+    let parts = |scale: u64| (done_bytes * scale).checked_div(total_bytes).unwrap_or(scale);
     let filled = usize::try_from(parts(BAR_WIDTH as u64)).unwrap_or(BAR_WIDTH);
     let left = match (total_bytes - done_bytes).checked_div(per_second) {
         Some(seconds) => duration(seconds),
         None => "--:--".to_owned(),
     };
-    let said = [
+    let fields = [
         format!("{:>3}%", parts(100)),
         format!("{left} left"),
         format!("{} of {}", size(done_bytes), size(total_bytes)),
@@ -127,7 +127,7 @@ fn line(state: State, width: usize) -> String {
     ];
     // Writing to the last column would wrap the cursor.
     let fits = |line: &String| line.chars().count() < width;
-    let lines = (1..=said.len()).map(|count| said[..count].join("  "));
+    let lines = (1..=fields.len()).map(|count| fields[..count].join("  "));
     lines.take_while(fits).last().unwrap_or_default()
 }
 
@@ -189,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn the_rate_is_that_of_the_last_seconds() {
+    fn the_rate_covers_the_last_seconds() {
         let mut rate = Rate::default();
         assert_eq!(rate.push(0), 0);
         assert_eq!(rate.push(100), 1000);

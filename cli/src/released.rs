@@ -76,6 +76,6 @@ fn released_commands_are_still_offered() {
         return;
     }
     let gone: Vec<_> = released.difference(&offers).collect();
-    assert!(gone.is_empty(), "programs and people rely on what is gone: {gone:#?}");
+    assert!(gone.is_empty(), "released interfaces were removed: {gone:#?}");
     assert!(released.len() > 500, "the list is there");
 }

@@ -91,11 +91,11 @@ pub async fn up(env: Env, up: Up) -> exit::Result<Outcome> {
 }
 
 /// Uses the explicit listen address, or the default if it is free.
-fn choose(told: Option<ListenAddress>, usual: Option<SocketAddr>, else_what: &str) -> Option<SocketAddr> {
-    match (told, usual) {
+fn choose(explicit: Option<ListenAddress>, usual: Option<SocketAddr>, option: &str) -> Option<SocketAddr> {
+    match (explicit, usual) {
         (Some(ListenAddress(address)), _) => address,
         (None, Some(address)) if !node::is_free(address) => {
-            warn!("{address} is in use: {else_what} sets another address");
+            warn!("{address} is in use: {option} sets another address");
             None
         }
         (None, usual) => usual,
@@ -191,7 +191,7 @@ async fn start(env: &Env, platform: RealPlatform, config: NodeConfig, mut stop: 
     }
     tokio::select! {
         node = Node::start(env.clone(), Arc::new(platform), config) => node,
-        () = stop.told() => {
+        () = stop.requested() => {
             info!("stopped by a signal during startup");
             env::process::end_now(0)
         }
@@ -202,7 +202,7 @@ async fn start(env: &Env, platform: RealPlatform, config: NodeConfig, mut stop: 
 async fn serve(node: Node, mut stop: Stop) -> Result<()> {
     tell(News::Ready);
     let alive = env::task::spawn(supervisor::send_keepalives());
-    stop.told().await;
+    stop.requested().await;
     tell(News::Stopping);
     alive.abort();
     node.stop().await

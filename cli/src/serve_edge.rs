@@ -27,7 +27,7 @@ pub async fn run(env: &Env, global: &Global, args: EdgeArgs) -> Result<Outcome> 
         .print(global.format)?;
     tell(News::Ready);
     task::spawn(supervisor::send_keepalives());
-    stop.told().await;
+    stop.requested().await;
     tell(News::Stopping);
     let _ = time::timeout(STOP_TIMEOUT / 2, edge.stop()).await; // Longer downloads are cut off.
     Ok(Outcome::default())

@@ -58,9 +58,9 @@ impl Session {
         Ok(Self { env, cluster, credentials, path, format, name, signed, counters, edge, lan, stale: None })
     }
 
-    /// Lets a read-only command fall back to stale reads, setting `told` if it does.
-    pub fn accept_stale(self, told: &Arc<AtomicBool>) -> Self {
-        Self { stale: Some(told.clone()), ..self }
+    /// Lets a read-only command fall back to stale reads, setting `was_stale` if it does.
+    pub fn accept_stale(self, was_stale: &Arc<AtomicBool>) -> Self {
+        Self { stale: Some(was_stale.clone()), ..self }
     }
 
     /// The signed-in user's login; `Invalid` if there is none.
@@ -108,7 +108,7 @@ impl Session {
     pub async fn namespace(&self) -> Result<Arc<Namespace>> {
         let namespace = Namespace::of(self.cluster.clone(), self.namespace_id().await?);
         Ok(Arc::new(match &self.stale {
-            Some(told) => namespace.accept_stale(told.clone()),
+            Some(was_stale) => namespace.accept_stale(was_stale.clone()),
             None => namespace,
         }))
     }

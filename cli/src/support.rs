@@ -24,7 +24,7 @@ const NAMED: [&str; 10] =
 
 /// Collects and writes the bundle, recording an error for each source that fails.
 pub async fn bundle(env: &Env, global: &Global, request: &BundleRequest) -> Result<Outcome> {
-    let findings = doctor::report(&doctor::look(env, global, request.config.as_deref()).await).json;
+    let findings = doctor::report(&doctor::run_checks(env, global, request.config.as_deref()).await).json;
     let mut bundle = json!({
         "made": time(env.clock.wall()),
         "version": env!("CARGO_PKG_VERSION"),
@@ -44,8 +44,8 @@ pub async fn bundle(env: &Env, global: &Global, request: &BundleRequest) -> Resu
     let out = request.out.display();
     env.disk.write_atomic(&request.out, &text).map_err(|e| Error::from(e).context(&out))?;
     let hidden = if request.names { "names are not redacted" } else { "without names" };
-    let said = format!("{out}: {}, {hidden}; read it before you send it", size(text.len() as u64));
-    Ok(Outcome::ok(said, json!({ "file": request.out, "bytes": text.len() })))
+    let summary = format!("{out}: {}, {hidden}; read it before you send it", size(text.len() as u64));
+    Ok(Outcome::ok(summary, json!({ "file": request.out, "bytes": text.len() })))
 }
 
 async fn cluster(env: &Env, global: &Global) -> Result<[(&'static str, Value); 4]> {
@@ -132,7 +132,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_become_numbers_wherever_they_stand() {
+    fn names_are_redacted_everywhere() {
         let bundle = json!({
             "disks": [{ "path": "/home/ann/disk1", "used": 7 }, { "path": "/home/ann/disk10" }],
             "nodes": [{ "native": "10.0.0.5:7400", "zone": "a" }],
@@ -142,11 +142,12 @@ mod tests {
         for name in ["ann", "10.0.0.5"] {
             assert!(!hidden.contains(name), "{hidden}");
         }
-        let told = hidden.split("\"problems\":[\"").nth(1).and_then(|rest| rest.split('>').next()).unwrap();
+        let placeholder =
+            hidden.split("\"problems\":[\"").nth(1).and_then(|rest| rest.split('>').next()).unwrap();
         assert_eq!(
-            hidden.matches(told).count(),
+            hidden.matches(placeholder).count(),
             2,
-            "the disk and what is said of it have one number: {hidden}"
+            "a disk has the same placeholder everywhere: {hidden}"
         );
         assert!(hidden.contains("\"used\":7"));
     }

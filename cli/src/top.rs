@@ -30,7 +30,7 @@ struct Sample {
 
 /// The refresh interval and count.
 #[derive(Clone, Copy, Debug)]
-pub struct Rhythm {
+pub struct Refresh {
     /// Time between samples.
     pub period: Duration,
     /// `None` runs until interrupted on a terminal, and once otherwise.
@@ -38,8 +38,8 @@ pub struct Rhythm {
 }
 
 /// Shows nodes, disks, throughput and repair until stopped.
-pub async fn top(session: &Session, rhythm: Rhythm, format: Format) -> Result<Outcome> {
-    let Rhythm { period, count } = rhythm;
+pub async fn top(session: &Session, refresh: Refresh, format: Format) -> Result<Outcome> {
+    let Refresh { period, count } = refresh;
     let is_watched = std::io::stdout().is_terminal() && format == Format::Table && count.is_none();
     if is_watched {
         // Draw from the top left and clear the previous frame.
@@ -61,26 +61,26 @@ async fn watch(
     count: u64,
     draw: impl Fn(&Sample, &Sample) -> String,
 ) -> Result<()> {
-    let mut before = look(session).await?;
+    let mut before = take_sample(session).await?;
     for _ in 0..count {
         env::time::sleep(period).await;
-        let now = look(session).await?;
+        let now = take_sample(session).await?;
         write_out(draw(&before, &now).as_bytes())?;
         before = now;
     }
     Ok(())
 }
 
-async fn look(session: &Session) -> Result<Sample> {
+async fn take_sample(session: &Session) -> Result<Sample> {
     let status = session.cluster.fetch_status().await?;
     let nodes = status.map.nodes.iter().filter(|(_, node)| node.roles.contains(&Role::Block) && node.up);
-    let asked = nodes.map(|(id, _)| async move { (*id, session.cluster.fetch_healing(*id).await) });
-    let said = futures::future::join_all(asked).await;
+    let requests = nodes.map(|(id, _)| async move { (*id, session.cluster.fetch_healing(*id).await) });
+    let reports = futures::future::join_all(requests).await;
     let sum = |disks: Vec<DiskHealing>| {
         let rate = disks.iter().map(|disk| disk.bytes_per_second).sum();
         (rate, disks.iter().map(|disk| u64::from(disk.slots)).sum())
     };
-    let healing = said.into_iter().filter_map(|(id, healing)| {
+    let healing = reports.into_iter().filter_map(|(id, healing)| {
         let (rate, slots) = sum(healing.ok()?.disks.into_values().collect());
         (slots > 0).then_some((id, rate, slots))
     });
@@ -90,8 +90,8 @@ async fn look(session: &Session) -> Result<Sample> {
 
 /// A node's client traffic in and out since the previous sample, in bytes per second.
 fn rates(before: &Sample, now: &Sample, node: NodeId) -> (u64, u64) {
-    let said = |look: &Sample| look.status.nodes.get(&node).and_then(|node| node.last.clone());
-    let (Some(old), Some(new)) = (said(before), said(now)) else { return (0, 0) };
+    let report = |sample: &Sample| sample.status.nodes.get(&node).and_then(|node| node.last.clone());
+    let (Some(old), Some(new)) = (report(before), report(now)) else { return (0, 0) };
     let ms = now.at.saturating_duration_since(before.at).as_millis().max(1) as u64;
     // A restart resets the node's counters.
     let rate = |old: u64, new: u64| new.saturating_sub(old) * 1000 / ms;

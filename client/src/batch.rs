@@ -41,7 +41,10 @@ impl<T: Send + 'static, R: Send + 'static> Batcher<T, R> {
         F: Fn(Vec<T>) -> Fut + Send + Sync + 'static,
         Fut: Future<Output = Result<Vec<Result<R>>>> + Send + 'static,
     {
-        assert!(limits.count_max > 0 && limits.in_flight_max > 0, "a batch has room and a place: {limits:?}");
+        assert!(
+            limits.count_max > 0 && limits.in_flight_max > 0,
+            "batch limits must be positive: {limits:?}"
+        );
         let (queue, items) = mpsc::channel(limits.queue_count());
         env::task::spawn(run(limits, items, Arc::new(send)));
         Self { queue }
@@ -63,16 +66,16 @@ where
     F: Fn(Vec<T>) -> Fut + Send + Sync + 'static,
     Fut: Future<Output = Result<Vec<Result<R>>>> + Send + 'static,
 {
-    let places = Arc::new(Semaphore::new(limits.in_flight_max));
+    let permits = Arc::new(Semaphore::new(limits.in_flight_max));
     let mut next = items.recv().await;
     while let Some(first) = next.take() {
         // The queue fills while we wait for a permit, so batches are large under load and small when idle.
-        let place = places.clone().acquire_owned().await.expect("the semaphore is never closed");
+        let permit = permits.clone().acquire_owned().await.expect("the semaphore is never closed");
         let (batch, left_over) = collect(limits, first, &mut items);
         let send = send.clone();
         env::task::spawn(async move {
             perform(batch, &*send).await;
-            drop(place);
+            drop(permit);
         });
         next = match left_over {
             Some(item) => Some(item),
@@ -101,7 +104,10 @@ fn collect<T, R>(
         batch.push(item);
     }
     assert!(batch.len() <= limits.count_max, "the server refuses more (I-BOUND)");
-    assert!(batch.len() == 1 || size <= limits.size_max, "only a lone item is over the size (I-BOUND)");
+    assert!(
+        batch.len() == 1 || size <= limits.size_max,
+        "only a single item may exceed the size limit (I-BOUND)"
+    );
     (batch, left_over)
 }
 
@@ -154,7 +160,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn everybody_gets_their_own_result_and_batches_keep_their_limits() {
+    async fn callers_get_their_own_results_and_batches_respect_limits() {
         let (batcher, seen) = doubling(LIMITS);
         let results = join_all((0..20).map(|n| batcher.call(n, 1))).await;
         for (n, result) in results.into_iter().enumerate() {
@@ -165,7 +171,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_large_item_goes_alone() {
+    async fn a_large_item_is_sent_alone() {
         let (batcher, seen) = doubling(LIMITS);
         join_all((0..3).map(|n| batcher.call(n, 80))).await;
         assert!(seen.lock().unwrap().iter().all(|batch| batch.len() == 1));
@@ -181,8 +187,8 @@ mod tests {
     }
 
     #[tokio::test]
-    #[should_panic(expected = "a batch has room and a place")]
-    async fn a_batch_is_not_started_without_space() {
+    #[should_panic(expected = "batch limits must be positive")]
+    async fn zero_batch_limits_are_rejected() {
         doubling(BatchLimits { count_max: 0, ..LIMITS });
     }
 

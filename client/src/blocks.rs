@@ -24,7 +24,7 @@ use crate::batch::{BatchLimits, Batcher};
 use crate::cluster::Cluster;
 use crate::edge::EdgeLink;
 use crate::lan::LanPeers;
-use crate::limits::{INDEX_ASKED_COUNT_MAX, REGION_HOLDER_COUNT};
+use crate::limits::{INDEX_QUERY_COUNT_MAX, REGION_HOLDER_COUNT};
 use crate::regions::PolicyCache;
 use crate::single_flight::SingleFlight;
 
@@ -210,7 +210,7 @@ impl Blocks {
     pub async fn stats(&self) -> Result<IndexStats> {
         let partitions = self.cluster.map().live_index_partitions();
         let ask = async |partition| self.cluster.ask(partition, &FetchIndexStats { partition }).await;
-        let parts = stream::iter(partitions).map(ask).buffer_unordered(INDEX_ASKED_COUNT_MAX);
+        let parts = stream::iter(partitions).map(ask).buffer_unordered(INDEX_QUERY_COUNT_MAX);
         parts.try_fold(IndexStats::default(), async |sum, part| Ok(add(sum, part))).await
     }
 
@@ -219,7 +219,7 @@ impl Blocks {
         let partitions = self.cluster.map().live_index_partitions();
         let ask =
             async |partition| Ok((partition, self.cluster.ask(partition, &FetchFilter { partition }).await?));
-        stream::iter(partitions).map(ask).buffered(INDEX_ASKED_COUNT_MAX).try_collect().await
+        stream::iter(partitions).map(ask).buffered(INDEX_QUERY_COUNT_MAX).try_collect().await
     }
 
     /// Tries the holders of the chunk's slots in turn, starting with the first live one, until the deadline.
@@ -298,14 +298,14 @@ async fn renew(cluster: Arc<Cluster>, held: Vec<Held>) -> Result<Vec<Result<Tick
     let mut renewed: Vec<Result<Ticket>> = held.iter().map(|(_, ticket)| Ok(*ticket)).collect();
     let namespaces: BTreeSet<NamespaceId> = held.iter().map(|(_, ticket)| ticket.namespace).collect();
     for namespace in namespaces {
-        let places: Vec<usize> = (0..held.len()).filter(|at| held[*at].1.namespace == namespace).collect();
-        let tickets = places.iter().map(|at| held[*at]).collect();
+        let indices: Vec<usize> = (0..held.len()).filter(|at| held[*at].1.namespace == namespace).collect();
+        let tickets = indices.iter().map(|at| held[*at]).collect();
         let view = View { namespace, freshness: Freshness::Linearizable };
         match cluster.ask(namespace.slot(), &RenewTickets { view, tickets }).await {
             Ok(answer) => {
-                places.into_iter().zip(answer.tickets).for_each(|(at, ticket)| renewed[at] = Ok(ticket));
+                indices.into_iter().zip(answer.tickets).for_each(|(at, ticket)| renewed[at] = Ok(ticket));
             }
-            Err(e) => places.into_iter().for_each(|at| renewed[at] = Err(e.clone())),
+            Err(e) => indices.into_iter().for_each(|at| renewed[at] = Err(e.clone())),
         }
     }
     Ok(renewed)
@@ -320,8 +320,8 @@ async fn pin(
     let mut receipts = vec![Ok(None); wanted.len()];
     let scopes: BTreeSet<Scope> = wanted.iter().map(|(chunk, _)| chunk.scope).collect();
     for scope in scopes {
-        let places: Vec<usize> = (0..wanted.len()).filter(|at| wanted[*at].0.scope == scope).collect();
-        let chunks = places.iter().map(|at| (wanted[*at].0.id, wanted[*at].1)).collect();
+        let indices: Vec<usize> = (0..wanted.len()).filter(|at| wanted[*at].0.scope == scope).collect();
+        let chunks = indices.iter().map(|at| (wanted[*at].0.id, wanted[*at].1)).collect();
         let pin = Pin { partition, scope, chunks };
         let request = match copies {
             Copies::One => Request::of(&PinLocal(pin), Bytes::new()),
@@ -335,7 +335,7 @@ async fn pin(
             Err(e) if has_regions && e.is_transient() => continue,
             reply => reply?.answer::<Pin>()?,
         };
-        places.into_iter().zip(pinned.receipts).for_each(|(at, receipt)| receipts[at] = Ok(receipt));
+        indices.into_iter().zip(pinned.receipts).for_each(|(at, receipt)| receipts[at] = Ok(receipt));
     }
     Ok(receipts)
 }

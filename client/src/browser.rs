@@ -115,7 +115,7 @@ mod tests {
     }
 
     #[test]
-    fn no_two_questions_are_alike() {
+    fn authorization_requests_are_unique() {
         let random = Random::seeded(1);
         let [a, b] = [(); 2].map(|()| BrowserSignIn::new(&random, String::new()));
         let texts = [&a.state, &a.nonce, &a.verifier, &b.state, &b.nonce, &b.verifier];

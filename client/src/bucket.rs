@@ -7,7 +7,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use chunk::manifest::{Content as Place, Manifest};
+use chunk::manifest::{Content as ManifestContent, Manifest};
 use futures::stream::{self, BoxStream, Stream, StreamExt};
 use proto::Call;
 use proto::buckets::{
@@ -29,7 +29,7 @@ use crate::cipher::{Cipher, NONCE};
 use crate::cluster::Cluster;
 use crate::download::Download;
 use crate::namespace::Namespace;
-use crate::upload::{Progress, Uploader, no_room};
+use crate::upload::{Progress, Uploader, quota_exceeded};
 
 /// The bytes of an object, in order.
 pub type ObjectStream = BoxStream<'static, Result<Bytes>>;
@@ -85,7 +85,7 @@ impl Bucket {
 
     /// Checks that `size` bytes fit the quota before they are sent, allowing for the object they replace.
     pub async fn check_room(&self, key: &ObjectKey, size: u64) -> Result<()> {
-        let Some(room) = self.uploader.room_left(size).await?.filter(|room| *room < size) else {
+        let Some(quota) = self.uploader.quota_left(size).await?.filter(|quota| *quota < size) else {
             return Ok(());
         };
         let there = match self.open(key, None, Span::Nothing).await {
@@ -95,14 +95,14 @@ impl Bucket {
             Err(e) if e.kind() == ErrorKind::Denied => return Ok(()),
             Err(e) => return Err(e),
         };
-        if room.saturating_add(there) < size { Err(no_room(size, room)) } else { Ok(()) }
+        if quota.saturating_add(there) < size { Err(quota_exceeded(size, quota)) } else { Ok(()) }
     }
 
     /// Quota check for a multipart part that replaces one of `before` bytes. Earlier parts are already
     /// counted.
     pub async fn check_part_room(&self, before: u64, size: u64) -> Result<()> {
-        match self.uploader.room_left(size).await? {
-            Some(room) if room.saturating_add(before) < size => Err(no_room(size, room)),
+        match self.uploader.quota_left(size).await? {
+            Some(quota) if quota.saturating_add(before) < size => Err(quota_exceeded(size, quota)),
             _ => Ok(()),
         }
     }
@@ -191,8 +191,14 @@ impl Bucket {
     /// additional encryption layer.
     pub fn read(self: &Arc<Self>, opened: ObjectOpened, cipher: Option<Cipher>) -> ObjectStream {
         let (start, end) = opened.range;
-        if let [Piece { offset: 0, manifest: Manifest { content: Place::Inline(bytes), .. }, fields, .. }] =
-            &opened.pieces[..]
+        if let [
+            Piece {
+                offset: 0,
+                manifest: Manifest { content: ManifestContent::Inline(bytes), .. },
+                fields,
+                ..
+            },
+        ] = &opened.pieces[..]
             && end <= bytes.len() as u64
         {
             let bytes = bytes.slice(start as usize..end as usize);
@@ -257,7 +263,7 @@ impl Bucket {
         &self,
         pieces: Vec<Piece>,
         wanted: Range<u64>,
-        (cipher, whole, sender): (Option<&Cipher>, &str, &mpsc::Sender<Result<Bytes>>),
+        (cipher, object_nonce, sender): (Option<&Cipher>, &str, &mpsc::Sender<Result<Bytes>>),
     ) -> Result<Option<u64>> {
         let mut at = wanted.start;
         for Piece { offset, manifest, tickets, fields, .. } in pieces {
@@ -267,7 +273,7 @@ impl Bucket {
             }
             let range = at - offset.min(at)..behind - offset;
             let download = Download::of(self.blocks.clone(), (manifest, tickets), range.clone()).await?;
-            let nonce = fields.get(NONCE).map_or(whole, |nonce| &nonce[..]);
+            let nonce = fields.get(NONCE).map_or(object_nonce, |nonce| &nonce[..]);
             let mut open = cipher.map(|cipher| cipher.stream(nonce, range.start));
             let mut bytes = std::pin::pin!(download.read(range));
             while let Some(bytes) = bytes.next().await {
@@ -310,7 +316,7 @@ fn nonce_of<'a>(fields: &'a Fields, opened: &'a ObjectOpened) -> &'a str {
 
 fn weight(content: &Content) -> usize {
     let inline = match &content.manifest.content {
-        Place::Inline(bytes) => bytes.len(),
+        ManifestContent::Inline(bytes) => bytes.len(),
         _ => 0,
     };
     inline + content.receipts.len() * (size_of::<ChunkId>() + size_of::<Receipt>())

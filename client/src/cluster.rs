@@ -23,7 +23,7 @@ use tokio::sync::watch;
 use types::limits::{DISK_ADOPT_PATIENCE, LEADER_ATTEMPT_TIMEOUT, LOG_FULL_RETRY_MS};
 use types::{Advice, Epoch, Error, ErrorKind, NodeId, PartitionId, RegionId, Result};
 
-use crate::limits::{CLIENT_BACKOFF_MS, DIGEST_TIMEOUT, LOG_FULL_PATIENCE};
+use crate::limits::{CLIENT_BACKOFF_MS, DIGEST_TIMEOUT, LOG_FULL_TIMEOUT};
 use crate::mounts::KnownMounts;
 use crate::route::Route;
 use crate::seeds;
@@ -180,7 +180,7 @@ impl Cluster {
         attempt: Duration,
         deadline: Instant,
     ) -> Result<Reply> {
-        let (route, begun) = (route.into(), env::time::now());
+        let (route, started) = (route.into(), env::time::now());
         let is_local = self.map().has_regions() && reads::suits_any_replica(&request);
         // Keep the cause across rounds: the last round may report only a timeout.
         let mut reason = None;
@@ -196,7 +196,7 @@ impl Cluster {
                     }
                     Err(e) if !e.is_transient() => return Err(e),
                     // A voter with free disk space would have taken over by now.
-                    Err(e) if is_full(&e) && begun.elapsed() >= LOG_FULL_PATIENCE => return Err(e),
+                    Err(e) if is_full(&e) && started.elapsed() >= LOG_FULL_TIMEOUT => return Err(e),
                     Err(e) => error = Some(worse(error, e)),
                 }
                 if env::time::now() >= deadline {
@@ -204,8 +204,8 @@ impl Cluster {
                 }
             }
             self.leaders().remove(&partition);
-            let nobody = || Error::unavailable(format!("partition {partition} has no voters in the map"));
-            let error = worse(reason.take(), error.unwrap_or_else(nobody));
+            let no_voters = || Error::unavailable(format!("partition {partition} has no voters in the map"));
+            let error = worse(reason.take(), error.unwrap_or_else(no_voters));
             reason = Some(error.clone()).filter(|error| error.kind() == ErrorKind::Busy);
             let pause = Duration::from_millis(backoff_ms(round));
             if env::time::now() + pause >= deadline {
@@ -390,13 +390,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn pauses_grow_and_stay() {
+    fn backoff_grows_to_a_cap() {
         let pauses = [0, 1, 2, 3, 4, 5, usize::MAX].map(backoff_ms);
         assert_eq!(pauses, [10, 30, 60, 100, 150, 150, 150]);
     }
 
     #[test]
-    fn the_more_telling_error_is_kept() {
+    fn the_more_informative_error_is_kept() {
         let (away, full) = (Error::unavailable("unreachable"), Error::busy("full", LOG_FULL_RETRY_MS));
         let (other_leader, newer) = (Error::stale_epoch("not the leader"), Error::stale_epoch("nor this"));
         for (before, now, want) in [

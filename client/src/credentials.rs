@@ -162,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_comes_back() {
+    fn a_file_round_trips() {
         let disk = SimDisk::new(0);
         file().save(&disk, Path::new(PATH)).unwrap();
         let found = CredentialFile::load(&disk, Path::new(PATH)).unwrap();
@@ -189,10 +189,10 @@ mod tests {
         /// The file is hand-editable and has no checksum. Corruption is rejected here or when the identity is
         /// validated, or only changes the endpoints.
         #[test]
-        fn corruption_is_handled_safely(at: Index, rubbish in vec(any::<u8>(), 0..60), text in "[ -~\\n]{0,20}") {
+        fn corruption_is_handled_safely(at: Index, garbage in vec(any::<u8>(), 0..60), text in "[ -~\\n]{0,20}") {
             let good = file().to_text();
             let (before, after) = good.as_bytes().split_at(at.index(good.len()));
-            for bytes in [&rubbish[..], text.as_bytes()] {
+            for bytes in [&garbage[..], text.as_bytes()] {
                 let over = after.get(bytes.len()..).unwrap_or_default();
                 for bad in [bytes, &[before, bytes].concat(), &[before, bytes, over].concat(), &[before, bytes, after].concat()] {
                     match CredentialFile::parse(bad) {
@@ -244,7 +244,7 @@ mod tests {
     }
 
     #[test]
-    fn a_text_without_certificates_is_no_identity() {
+    fn an_identity_needs_certificates() {
         let file = CredentialFile { endpoints: Vec::new(), identity: "x".to_owned(), token: None };
         assert_eq!(file.credentials().unwrap_err().kind(), ErrorKind::Invalid);
     }

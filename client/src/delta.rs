@@ -2,7 +2,8 @@
 //!
 //! Owns: the API that sync and the mount use. `scan`, `store` and `nodes` upload; `fetch` downloads; `remote`
 //! reads a version's chunk list; `chunk_map` relates two chunk lists; `throttle` and `pace` decide when bytes
-//! may be transferred. Knows nothing of: paths, commits, when a file is synced to disk.
+//! may be transferred.
+//! Knows nothing of: paths, commits, when a file is synced to disk.
 
 mod calls;
 mod chunk_map;

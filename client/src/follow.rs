@@ -20,7 +20,7 @@ impl Namespace {
         let (mut namespace, mut path) = (self.clone(), path.clone());
         for _ in 0..MOUNT_DEPTH_MAX {
             match namespace.first_mount(&path).await? {
-                Some((id, rest)) => (namespace, path) = (Arc::new(namespace.beside(id)), rest),
+                Some((id, rest)) => (namespace, path) = (Arc::new(namespace.for_namespace(id)), rest),
                 None => return Ok((namespace, path)),
             }
         }
@@ -45,10 +45,10 @@ impl Namespace {
         let guess = lock().guess(self.id(), path);
         let mut search = Search::new(path.clone(), guess);
         loop {
-            let asked = search.question();
-            let found = search.take(self.stat(&asked).await)?;
-            if matches!(found, SearchStep::Mount(..)) || asked.names().len() == guess {
-                lock().note(self.id(), asked, matches!(found, SearchStep::Mount(..)));
+            let prefix = search.question();
+            let found = search.take(self.stat(&prefix).await)?;
+            if matches!(found, SearchStep::Mount(..)) || prefix.names().len() == guess {
+                lock().note(self.id(), prefix, matches!(found, SearchStep::Mount(..)));
             }
             match found {
                 SearchStep::Nothing => {}

@@ -1,12 +1,12 @@
 //! Fetches chunks from other computers on the local network, and serves the ones that this computer has downloaded
 //! (docs/lan.md).
 //!
-//! Owns: the sockets and the order of sources. `wire` is the protocol, `roster` knows the peers, and `shelf` holds
-//! the chunks on offer.
+//! Owns: the sockets and the order of sources. `wire` is the protocol, `roster` knows the peers, and `cache`
+//! holds the chunks on offer.
 //! Knows nothing of: files, manifests, how the cluster is reached.
 
+mod cache;
 mod roster;
-mod shelf;
 #[cfg(test)]
 mod tests;
 mod wire;
@@ -27,8 +27,8 @@ use types::{Error, Result};
 use crate::limits::{
     LAN_BEACON_PERIOD, LAN_OFFER_TIMEOUT, LAN_PEER_COUNT_MAX, LAN_SERVE_COUNT_MAX, LAN_TRANSFER_TIMEOUT,
 };
+use cache::ChunkCache;
 use roster::PeerRoster;
-use shelf::ChunkShelf;
 pub(crate) use wire::ChunkRight;
 
 /// LAN peer configuration.
@@ -55,7 +55,7 @@ pub struct LanPeers {
 #[derive(Debug)]
 struct LanState {
     env: Env,
-    shelf: ChunkShelf,
+    cache: ChunkCache,
     roster: Mutex<PeerRoster>,
     received: AtomicU64,
 }
@@ -69,9 +69,9 @@ impl LanPeers {
         let unusable = |e| Error::from(e).context(format!("listening for LAN peers on {}", config.listen));
         let listener = TcpListener::bind(config.listen).await.map_err(unusable)?;
         let (address, disk) = (listener.local_addr()?, env.disk.clone());
-        let shelf = blocking(move || Ok(ChunkShelf::open(disk, config.dir)?)).await?;
+        let cache = blocking(move || Ok(ChunkCache::open(disk, config.dir)?)).await?;
         let roster = Mutex::new(PeerRoster::new(&config.peers));
-        let shared = Arc::new(LanState { env: env.clone(), shelf, roster, received: AtomicU64::new(0) });
+        let shared = Arc::new(LanState { env: env.clone(), cache, roster, received: AtomicU64::new(0) });
         let mut tasks = JoinSet::new();
         tasks.spawn(shared.clone().serve(listener));
         if config.peers.is_empty() {
@@ -105,7 +105,7 @@ impl LanPeers {
         };
         let shared = self.shared.clone();
         blocking(move || {
-            shared.shelf.put(right, &bytes);
+            shared.cache.put(right, &bytes);
             Ok(bytes)
         })
         .await
@@ -157,9 +157,9 @@ impl LanState {
 
     async fn answer(self: Arc<Self>, mut stream: TcpStream) -> Result<()> {
         let tag = within(LAN_OFFER_TIMEOUT, wire::read_tag(&mut stream)).await?;
-        let Some(right) = self.shelf.find(tag) else { return Ok(()) };
+        let Some(right) = self.cache.find(tag) else { return Ok(()) };
         let nonce = self.env.random.bytes();
-        let load = move || self.shelf.read(tag);
+        let load = move || self.cache.read(tag);
         wire::send(stream, &right, nonce, load).await
     }
 

@@ -36,7 +36,7 @@ pub const LISTING_TRY_COUNT_MAX: usize = 8;
 /// Timeout for a partition digest, which reads every row at a few million per second.
 pub const DIGEST_TIMEOUT: Duration = Duration::from_secs(60);
 /// How long a command waits on a full log disk before failing. A voter with free space would lead by then.
-pub const LOG_FULL_PATIENCE: Duration = Duration::from_secs(3);
+pub const LOG_FULL_TIMEOUT: Duration = Duration::from_secs(3);
 /// An election takes about a second; by then the second round of voters has an answer.
 pub const CLIENT_BACKOFF_MS: [u64; 5] = [10, 30, 60, 100, 150];
 /// Head start of each seed address over the next, so that dead ones cost little.
@@ -55,7 +55,7 @@ pub const PAST_RECORD_COUNT_MAX: u64 = 100_000;
 /// Maximum number of files and folders in one point-in-time restore.
 pub const PAST_ENTRY_COUNT_MAX: usize = 5_000;
 /// Concurrent lookups of past file versions. Each takes a millisecond, and a folder may need thousands.
-pub const PAST_ASKED_COUNT_MAX: usize = 16;
+pub const PAST_LOOKUP_COUNT_MAX: usize = 16;
 
 /// The CLI discards a cached session token this close to expiry, since the command may outlast it.
 pub const SESSION_TOKEN_MARGIN_MS: u64 = 60_000;
@@ -72,7 +72,7 @@ pub const UPLOAD_ATTEMPT_COUNT_MAX: usize = 4;
 /// Checkpoint interval of a resumable upload, which bounds the data resent after a node failure.
 pub const UPLOAD_KEEP_PERIOD: Duration = Duration::from_secs(5);
 /// Existing uploads checked for expiry when a new one starts. Cleanup need not be prompt.
-pub const RESUMABLE_LOOK_COUNT: u32 = 100;
+pub const RESUMABLE_CHECK_COUNT: u32 = 100;
 /// Maximum number of open source files: enough to hide disk latency, yet safe with only 96 file descriptors.
 pub const SOURCE_FILE_COUNT_MAX: usize = 32;
 /// Directories scanned concurrently at the source and the target; each costs a round trip.
@@ -100,7 +100,7 @@ pub const CONFLICT_SEARCH_COUNT_MAX: usize = 200_000;
 /// Names tried for a conflicted copy.
 pub const CONFLICT_COPY_COUNT_MAX: usize = 100;
 /// Index partitions queried concurrently for statistics.
-pub const INDEX_ASKED_COUNT_MAX: usize = 16;
+pub const INDEX_QUERY_COUNT_MAX: usize = 16;
 
 /// Maximum number of renewals after a ticket is rejected.
 pub const TICKET_ATTEMPT_COUNT: usize = 4;
@@ -130,9 +130,9 @@ pub const LAN_BYPASS_TIME: Duration = Duration::from_secs(30);
 /// How often a beacon is broadcast.
 pub const LAN_BEACON_PERIOD: Duration = Duration::from_secs(30);
 /// Disk space for the chunks offered to LAN peers.
-pub const LAN_SHELF_SIZE_MAX: u64 = 2_000_000_000;
+pub const LAN_CACHE_SIZE_MAX: u64 = 2_000_000_000;
 /// Chunks offered to LAN peers, which bounds the index in memory.
-pub const LAN_SHELF_COUNT_MAX: usize = 50_000;
+pub const LAN_CACHE_COUNT_MAX: usize = 50_000;
 
 /// Maximum number of large files that `FileTransfers` chunks at once. Each holds a read buffer of up to 8 MiB.
 pub const SCAN_LARGE_COUNT_MAX: usize = 4;

@@ -20,7 +20,7 @@ const CLUSTER: &str = "cloudsync-at-1-";
 
 /// Writes a value as one line that begins with `prefix`.
 pub fn to_line<T: Serialize>(prefix: &str, value: &T) -> String {
-    let mut bytes = postcard::to_allocvec(value).expect("a line has nothing that cannot be written");
+    let mut bytes = postcard::to_allocvec(value).expect("a line is always serializable");
     bytes.extend_from_slice(&sum(&bytes));
     format!("{prefix}{}", URL_SAFE_NO_PAD.encode(bytes))
 }
@@ -87,7 +87,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_line_comes_back_whole_or_not_at_all() {
+    fn a_line_round_trips_or_is_rejected() {
         let endpoints = vec!["127.0.0.1:7400".parse().unwrap(), "[::1]:7402".parse().unwrap()];
         let line = ClusterLine { endpoints, authority: "-----BEGIN".to_owned() };
         let text = line.to_text();

@@ -58,15 +58,15 @@ pub async fn list_whole_tree(namespace: &Namespace, top: &Path) -> Result<BTreeM
         others.map(|(path, id)| (path.clone(), above.iter().copied().chain([id]).collect())).collect()
     };
     waiting.extend(mounts(&found, &[namespace.id()]));
-    while let Some((place, above)) = waiting.pop() {
-        let behind = namespace.beside(*above.last().expect("a mount stands for a namespace"));
+    while let Some((mount_path, above)) = waiting.pop() {
+        let behind = namespace.for_namespace(*above.last().expect("a mount stands for a namespace"));
         let listed = match list_tree(&behind, &Path::root()).await {
             Err(e) if matches!(e.kind(), ErrorKind::Denied | ErrorKind::NotFound) => continue,
             listed => listed?,
         };
         let mut below = BTreeMap::new();
         for (path, entry) in listed.into_iter().filter(|(path, _)| !path.is_root()) {
-            let names: Vec<Name> = place.names().iter().chain(path.names()).cloned().collect();
+            let names: Vec<Name> = mount_path.names().iter().chain(path.names()).cloned().collect();
             below.insert(Path::try_from(names)?, entry);
         }
         waiting.extend(mounts(&below, &above));

@@ -229,7 +229,7 @@ mod tests {
     }
 
     #[test]
-    fn a_directory_that_appears_with_something_in_it_is_listed() {
+    fn a_directory_that_appears_non_empty_is_listed() {
         let mut mirror = Mirror::new(ROOT, Seq(0));
         list(&mut mirror, 1, 0, &[dir(2, "d")]);
         list(&mut mirror, 2, 0, &[file(3, "f")]);
@@ -261,7 +261,7 @@ mod tests {
     }
 
     #[test]
-    fn records_come_one_after_the_other() {
+    fn records_must_be_consecutive() {
         let mut mirror = Mirror::new(ROOT, Seq(4));
         for seq in [4, 6] {
             assert!(mirror.apply(&created(seq, 1, file(3, "a"))).is_err());

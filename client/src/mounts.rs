@@ -54,7 +54,7 @@ pub struct Search {
     /// Length of a prefix known to go past a non-directory.
     beyond: Option<usize>,
     /// Length of the prefix being queried.
-    asked: usize,
+    queried: usize,
 }
 
 /// The outcome of one query.
@@ -70,13 +70,13 @@ pub enum SearchStep {
 
 impl Search {
     /// Starts with a prefix of the given number of components.
-    pub fn new(path: Path, asked: usize) -> Self {
-        Self { path, dirs: 0, beyond: None, asked }
+    pub fn new(path: Path, queried: usize) -> Self {
+        Self { path, dirs: 0, beyond: None, queried }
     }
 
     /// The prefix to query next.
     pub fn question(&self) -> Path {
-        first(&self.path, self.asked)
+        first(&self.path, self.queried)
     }
 
     /// Processes a query's result. An error means that the request failed, not that the path is bad.
@@ -85,21 +85,21 @@ impl Search {
         match answer {
             Ok(Some(entry)) => {
                 if let Some(namespace) = mount_of(&entry) {
-                    let rest = self.path.names()[self.asked..].to_vec();
+                    let rest = self.path.names()[self.queried..].to_vec();
                     return Ok(SearchStep::Mount(namespace, Path::try_from(rest)?));
                 }
-                if self.asked == all || !entry.is_dir() {
+                if self.queried == all || !entry.is_dir() {
                     return Ok(SearchStep::End);
                 }
-                self.dirs = self.asked;
+                self.dirs = self.queried;
             }
             Ok(None) => return Ok(SearchStep::End),
-            Err(e) if e.kind() == ErrorKind::Invalid => self.beyond = Some(self.asked),
+            Err(e) if e.kind() == ErrorKind::Invalid => self.beyond = Some(self.queried),
             // An upload-only caller sees neither files nor mounts.
             Err(e) if e.kind() == ErrorKind::Denied => return Ok(SearchStep::End),
             Err(e) => return Err(e),
         }
-        self.asked = match self.beyond {
+        self.queried = match self.beyond {
             Some(beyond) if beyond - self.dirs <= 1 => return Ok(SearchStep::End),
             Some(beyond) => self.dirs.midpoint(beyond),
             None => all,
@@ -110,7 +110,7 @@ impl Search {
 
 fn first(path: &Path, count: usize) -> Path {
     let names: Vec<Name> = path.names()[..count].to_vec();
-    Path::try_from(names).expect("a part of a path is shorter")
+    Path::try_from(names).expect("a prefix of a valid path is valid")
 }
 
 #[cfg(test)]
@@ -142,7 +142,7 @@ mod tests {
                 return Err(Error::invalid("a part is a file"));
             }
         }
-        unreachable!("a path that is asked about has a name")
+        unreachable!("a queried path is never the root")
     }
 
     /// Checks where the first mount leads and how many queries it takes to find.
@@ -161,7 +161,7 @@ mod tests {
     }
 
     #[test]
-    fn mounts_are_found_in_few_questions() {
+    fn mounts_are_found_in_few_queries() {
         check("/a/b", 2, None, 1);
         check("/a/new", 2, None, 1);
         check("/a/f", 2, None, 1);

@@ -47,18 +47,18 @@ impl Namespace {
             let done = self.copy_from(blocks, from, (target, replace)).await?;
             return leave().await.map(|()| done);
         }
-        let beside = self.copy_beside(blocks, (source, path), &moved, (target, replace)).await?;
+        let temporary = self.copy_to_temporary(blocks, (source, path), &moved, (target, replace)).await?;
         if source.describe(path).await?.and_then(|now| now.contents) != before.contents {
-            self.forget(beside).await;
+            self.forget(temporary).await;
             return Err(Error::conflict(format!(
                 "{path} changed during the copy and was not moved: move it again"
             )));
         }
         if Mutant::MoveRemovesFirst.is_planted() {
             leave().await?;
-            return self.name(&beside, target, replace).await;
+            return self.name(&temporary, target, replace).await;
         }
-        let done = self.name(&beside, target, replace).await?;
+        let done = self.name(&temporary, target, replace).await?;
         leave().await.map(|()| done)
     }
 
@@ -84,7 +84,7 @@ impl Namespace {
     }
 
     /// Copies the entry recursively to a temporary name in the target directory.
-    async fn copy_beside(
+    async fn copy_to_temporary(
         &self,
         blocks: &Blocks,
         (source, top): (&Self, &Path),
@@ -96,23 +96,23 @@ impl Namespace {
         }
         let (parent, _) = target.split_last().ok_or_else(|| Error::exists("/ is there already"))?;
         let name = format!("{MOVING}{:016x}", self.env().random.u64());
-        let beside = parent.join(Name::parse(&name)?)?;
-        match self.copy_all(blocks, (source, top), moved, &beside).await {
-            Ok(()) => Ok(beside),
+        let temporary = parent.join(Name::parse(&name)?)?;
+        match self.copy_all(blocks, (source, top), moved, &temporary).await {
+            Ok(()) => Ok(temporary),
             Err(e) => {
-                self.forget(beside).await;
+                self.forget(temporary).await;
                 Err(e)
             }
         }
     }
 
     /// Atomically renames the copy to its final name.
-    async fn name(&self, beside: &Path, target: &Path, replace: Expect) -> Result<Done> {
-        let (source, target) = (beside.clone(), target.clone());
+    async fn name(&self, temporary: &Path, target: &Path, replace: Expect) -> Result<Done> {
+        let (source, target) = (temporary.clone(), target.clone());
         let op = Op::Rename { source, expect: Expect::Any, target, replace };
         match self.apply_one(op).await {
             Err(e) if !e.is_transient() => {
-                self.forget(beside.clone()).await;
+                self.forget(temporary.clone()).await;
                 Err(e)
             }
             done => done,
@@ -120,8 +120,8 @@ impl Namespace {
     }
 
     /// Removes an abandoned copy, best effort.
-    async fn forget(&self, beside: Path) {
-        let _ = self.apply_one(Op::Remove { path: beside, expect: Expect::Any, recursive: true }).await;
+    async fn forget(&self, temporary: Path) {
+        let _ = self.apply_one(Op::Remove { path: temporary, expect: Expect::Any, recursive: true }).await;
     }
 
     async fn copy_all(
@@ -129,28 +129,30 @@ impl Namespace {
         blocks: &Blocks,
         (source, top): (&Self, &Path),
         moved: &BTreeMap<Path, Entry>,
-        beside: &Path,
+        temporary: &Path,
     ) -> Result<()> {
-        let place = |path: &Path| {
+        let destination = |path: &Path| {
             let below = &path.names()[top.names().len()..];
-            Path::try_from(beside.names().iter().chain(below).cloned().collect::<Vec<_>>())
+            Path::try_from(temporary.names().iter().chain(below).cloned().collect::<Vec<_>>())
         };
         let (mut dirs, mut files) = (Vec::new(), Vec::new());
         for (path, entry) in moved {
             match entry.kind {
                 Kind::Dir => {
                     let attributes = entry.attributes.clone();
-                    dirs.push(Op::Mkdir { path: place(path)?, parents: false, attributes });
+                    dirs.push(Op::Mkdir { path: destination(path)?, parents: false, attributes });
                 }
-                Kind::File | Kind::Symlink => files.push((path.clone(), entry.version, place(path)?)),
+                Kind::File | Kind::Symlink => files.push((path.clone(), entry.version, destination(path)?)),
             }
         }
         // Parents sort before their children.
         for some in dirs.chunks(BATCH_OP_COUNT_MAX) {
             self.apply_all(Mode::PerItem, some.to_vec()).await?.into_iter().collect::<Result<Vec<_>>>()?;
         }
-        let copies = stream::iter(files).map(|(path, version, place)| async move {
-            self.copy_from(blocks, (source, &path, Some(version)), (&place, Expect::Absent)).await.map(drop)
+        let copies = stream::iter(files).map(|(path, version, destination)| async move {
+            self.copy_from(blocks, (source, &path, Some(version)), (&destination, Expect::Absent))
+                .await
+                .map(drop)
         });
         copies.buffer_unordered(FILES_IN_FLIGHT).try_collect().await
     }

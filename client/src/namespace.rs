@@ -69,14 +69,14 @@ impl Namespace {
         Self { cluster, id, seen, writes, stale: None, scope: OnceCell::new() }
     }
 
-    /// Lets reads fall back to a possibly lagging replica when no leader responds, and sets `told` when they
-    /// do. For display only: never act on such a response.
-    pub fn accept_stale(self, told: Arc<AtomicBool>) -> Self {
-        Self { stale: Some(told), ..self }
+    /// Lets reads fall back to a possibly lagging replica when no leader responds, and sets `was_stale` when
+    /// they do. For display only: never act on such a response.
+    pub fn accept_stale(self, was_stale: Arc<AtomicBool>) -> Self {
+        Self { stale: Some(was_stale), ..self }
     }
 
     /// A handle to another namespace with the same read freshness.
-    pub(crate) fn beside(&self, id: NamespaceId) -> Self {
+    pub(crate) fn for_namespace(&self, id: NamespaceId) -> Self {
         Self { stale: self.stale.clone(), ..Self::of(self.cluster.clone(), id) }
     }
 
@@ -347,16 +347,16 @@ impl Namespace {
             0 => Freshness::Linearizable,
             seq => Freshness::AtLeast(Seq(seq)),
         };
-        let patience = env::time::now() + LEADER_PATIENCE;
+        let leader_deadline = env::time::now() + LEADER_PATIENCE;
         let (slot, deadline) = (self.id.slot(), self.cluster.deadline());
         let ask = |freshness, deadline| {
             let question = question(view(freshness));
             async move { self.cluster.ask_until(slot, &question, LEADER_ATTEMPT_TIMEOUT, deadline).await }
         };
-        match (ask(seen, patience.min(deadline)).await, &self.stale) {
-            (Err(e), Some(told)) if e.is_transient() => {
+        match (ask(seen, leader_deadline.min(deadline)).await, &self.stale) {
+            (Err(e), Some(was_stale)) if e.is_transient() => {
                 let answer = ask(Freshness::Stale, deadline).await.map_err(|_| e)?;
-                told.store(true, Ordering::Relaxed);
+                was_stale.store(true, Ordering::Relaxed);
                 Ok(answer)
             }
             (answer, _) => answer,
@@ -430,7 +430,7 @@ mod tests {
     }
 
     #[test]
-    fn pages_go_on_where_the_last_one_ended() {
+    fn pages_continue_where_the_last_one_ended() {
         check(&[], &[], false, Some(&[]));
         check(&["a"], &[], false, Some(&["a"]));
         check(&["a"], &["b", "c"], true, Some(&["a", "b", "c"]));

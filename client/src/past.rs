@@ -16,7 +16,7 @@ use proto::usage::{ManifestPlace, Top};
 use types::limits::LIST_PAGE_COUNT_MAX;
 use types::{Error, InodeId, Millis, Name, Path, Result, Seq, VersionId};
 
-use crate::limits::{PAST_ASKED_COUNT_MAX, PAST_ENTRY_COUNT_MAX, PAST_RECORD_COUNT_MAX};
+use crate::limits::{PAST_ENTRY_COUNT_MAX, PAST_LOOKUP_COUNT_MAX, PAST_RECORD_COUNT_MAX};
 use crate::namespace::Namespace;
 use journal::{Since, Was, Whereabouts};
 
@@ -87,7 +87,7 @@ impl Past {
     async fn list_dir(&mut self, dir: InodeId) -> Result<Vec<Entry>> {
         let was = self.was_in(dir).await?;
         let known = stream::iter(was).map(|(name, was)| self.known(name, was));
-        let known: Vec<Option<Entry>> = known.buffered(PAST_ASKED_COUNT_MAX).try_collect().await?;
+        let known: Vec<Option<Entry>> = known.buffered(PAST_LOOKUP_COUNT_MAX).try_collect().await?;
         let entries: Vec<Entry> = known.into_iter().flatten().collect();
         entries.iter().for_each(|entry| self.since.note(dir, &entry.name, entry.inode));
         Ok(entries)
@@ -194,7 +194,7 @@ impl Past {
             })?;
             match self.since.find(self.root, entry.inode) {
                 Whereabouts::Trash(removed, path) if path.is_root() => {
-                    self.make_room(&target, &entry).await?;
+                    self.clear_target(&target, &entry).await?;
                     let target = Some(target.clone());
                     self.apply(Op::RestoreRemoved { removed, target }).await?;
                     self.since.bring_back(dir, &entry.name, entry.inode);
@@ -231,7 +231,7 @@ impl Past {
     }
 
     /// Moves any file that now has the name to the trash.
-    async fn make_room(&self, target: &Path, entry: &Entry) -> Result<()> {
+    async fn clear_target(&self, target: &Path, entry: &Entry) -> Result<()> {
         match self.namespace.stat(target).await? {
             None => Ok(()),
             Some(now) if now.is_dir() || entry.is_dir() => {

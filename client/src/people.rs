@@ -248,7 +248,7 @@ impl Cluster {
             let mut after = 0;
             loop {
                 let page = self.ask(partition, &ListAuditEvents { partition, after }).await?;
-                let last = page.events.last().map(|(place, _)| *place);
+                let last = page.events.last().map(|(position, _)| *position);
                 found.extend(page.events.into_iter().map(|(_, event)| event));
                 match last.filter(|last| page.more && *last > after) {
                     Some(last) => after = last,

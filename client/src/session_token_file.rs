@@ -55,7 +55,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_pass_is_kept_for_its_token_until_it_ends() {
+    fn a_session_token_is_cached_per_device_until_it_expires() {
         let env = Env::simulated(1);
         let file = |device| SessionTokenFile::beside(&env, Path::new("/ann.cred"), DeviceId(device));
         let signed = |left| SignedIn {

@@ -31,11 +31,11 @@ pub async fn sign_in(
     proof: &Proof,
 ) -> Result<SignedIn> {
     let question = SignIn { proof: proof.clone(), from: None };
-    ask_in_turn(dial, endpoints, transport, &question, patience(proof)).await
+    ask_in_turn(dial, endpoints, transport, &question, sign_in_timeout(proof)).await
 }
 
 /// Sign-in timeout per node.
-pub(crate) fn patience(proof: &Proof) -> Duration {
+pub(crate) fn sign_in_timeout(proof: &Proof) -> Duration {
     match proof {
         // Password hashing is slow, especially with concurrent sign-ins.
         Proof::Password { .. } | Proof::Token(_) | Proof::Link { .. } => LEADER_ATTEMPT_TIMEOUT * 6,
@@ -56,10 +56,10 @@ pub(crate) async fn ask_in_turn<Q: Call>(
     let deadline = now() + LEADER_ATTEMPT_TIMEOUT * 2;
     loop {
         let mut is_in_transit = false;
-        let (mut left, begun, mut is_sorted) = (endpoints.to_vec(), now(), false);
+        let (mut left, started, mut is_sorted) = (endpoints.to_vec(), now(), false);
         while !left.is_empty() {
             // A silent node's neighbours may be silent too.
-            if !is_sorted && left.len() > 1 && begun.elapsed() >= SILENCE_MIN {
+            if !is_sorted && left.len() > 1 && started.elapsed() >= SILENCE_MIN {
                 prefer_live(dial, transport, &mut left).await;
                 is_sorted = true;
             }
@@ -85,7 +85,7 @@ pub struct SignedDial {
     env: Env,
     client: Client,
     /// An anonymous client for signing in, since a stale session token cannot open a connection.
-    door: Client,
+    anonymous: Client,
     client_identity: ClientIdentity,
     endpoints: Endpoints,
     /// The credential for renewals: a device token or a link.
@@ -119,11 +119,11 @@ impl SignedDial {
         kept: Option<SessionTokenFile>,
     ) -> Result<(Arc<Self>, SignedIn)> {
         let config = ClientConfig { tcp_connections: 1, quic_connections: 1 };
-        let door = Client::anonymous(env, client_identity.trust(), config)?;
+        let anonymous = Client::anonymous(env, client_identity.trust(), config)?;
         let signed = match kept.as_ref().and_then(SessionTokenFile::load) {
             Some(signed) => signed,
             None => {
-                let signed = sign_in(&door, &endpoints.addresses, endpoints.transport, &proof).await?;
+                let signed = sign_in(&anonymous, &endpoints.addresses, endpoints.transport, &proof).await?;
                 kept.iter().for_each(|kept| kept.save(&signed));
                 signed
             }
@@ -133,24 +133,34 @@ impl SignedDial {
         let renewed = tokio::sync::Mutex::new(now());
         let env = env.clone();
         Ok((
-            Arc::new(Self { env, client, door, client_identity, endpoints, proof, kept, expires, renewed }),
+            Arc::new(Self {
+                env,
+                client,
+                anonymous,
+                client_identity,
+                endpoints,
+                proof,
+                kept,
+                expires,
+                renewed,
+            }),
             signed,
         ))
     }
 
-    /// Renews the session token, unless another task has done so since `asked`.
-    async fn renew(&self, asked: Instant) -> Result<()> {
+    /// Renews the session token, unless another task has done so since `requested_at`.
+    async fn renew(&self, requested_at: Instant) -> Result<()> {
         let mut renewed = self.renewed.lock().await;
-        if *renewed > asked {
+        if *renewed > requested_at {
             return Ok(());
         }
-        let begun = now();
+        let started = now();
         let Endpoints { addresses, transport } = &self.endpoints;
-        let signed = sign_in(&self.door, addresses, *transport, &self.proof).await?;
+        let signed = sign_in(&self.anonymous, addresses, *transport, &self.proof).await?;
         self.kept.iter().for_each(|kept| kept.save(&signed));
         self.client_identity.show_pass(signed.pass);
         self.expires.store(signed.expires.0, Relaxed);
-        *renewed = begun;
+        *renewed = started;
         Ok(())
     }
 }
@@ -158,16 +168,16 @@ impl SignedDial {
 #[async_trait]
 impl Dial for SignedDial {
     async fn call(&self, target: &Target, request: Request, timeout: Duration) -> Result<Reply> {
-        let mut asked = now();
+        let mut requested_at = now();
         if self.env.clock.wall() > Millis(self.expires.load(Relaxed)) {
-            self.renew(asked).await?;
+            self.renew(requested_at).await?;
         }
         for _ in 1..SESSION_TOKEN_ATTEMPT_COUNT {
             match self.client.call(target, request.clone(), timeout).await {
                 // Safe to retry: the request was rejected for a stale session token.
                 Err(e) if e.code() == Some(ErrorCode::SignInAgain) => {
-                    self.renew(asked).await?;
-                    asked = now();
+                    self.renew(requested_at).await?;
+                    requested_at = now();
                 }
                 answer => return answer,
             }

@@ -21,18 +21,18 @@ impl Cluster {
 
     /// Waits for the end of the move in `status`, if any; `Unavailable` if it is aborted. Administrators only.
     pub async fn await_move(&self, mut status: SlotStatus) -> Result<SlotStatus> {
-        let Some(begun) = status.ledger.current else { return Ok(status) };
+        let Some(started) = status.ledger.current else { return Ok(status) };
         while status.ledger.failure.is_none()
-            && status.ledger.current.is_some_and(|current| current.id == begun.id)
+            && status.ledger.current.is_some_and(|current| current.id == started.id)
         {
             env::time::sleep(SLOT_POLL_PERIOD).await;
             status = self.ask_root(&ControlSlots::Show).await?;
         }
-        if status.slots.partition(begun.slot) != begun.target {
+        if status.slots.partition(started.slot) != started.target {
             let reason = status.ledger.failure.as_deref().unwrap_or("see the root leader's log");
             return Err(Error::unavailable(format!(
                 "slot {} stays in partition {}: {reason}",
-                begun.slot, begun.source
+                started.slot, started.source
             )));
         }
         if self.map().epoch < status.ledger.switched {

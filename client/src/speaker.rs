@@ -22,12 +22,12 @@ use types::{ErrorCode, ErrorKind, Millis, Result};
 use crate::browser::BrowserSignIn;
 use crate::cluster::Cluster;
 use crate::limits::SESSION_TOKEN_ATTEMPT_COUNT;
-use crate::sign_in::{ask_in_turn, patience};
+use crate::sign_in::{ask_in_turn, sign_in_timeout};
 
 impl Cluster {
     /// Signs in a front-end user connecting from `from`. Any meta node can serve this.
     pub async fn admit(&self, proof: Proof, from: Option<IpAddr>) -> Result<SignedIn> {
-        let timeout = patience(&proof);
+        let timeout = sign_in_timeout(&proof);
         let question = SignIn { proof, from };
         ask_in_turn(&*self.dial, &self.metas(), self.transport(), &question, timeout).await
     }
@@ -127,9 +127,10 @@ impl Dial for Speaker {
         for attempt in 1.. {
             shown = self.shown().clone();
             let Request { method, header, body } = request.clone();
-            let asked = AskFor { pass: shown.pass.clone(), method, header };
-            let asked = Request { method: Method::AskFor as u16, header: proto::encode(&asked), body };
-            match self.node.dial.call(target, asked, timeout).await {
+            let forwarded = AskFor { pass: shown.pass.clone(), method, header };
+            let forwarded =
+                Request { method: Method::AskFor as u16, header: proto::encode(&forwarded), body };
+            match self.node.dial.call(target, forwarded, timeout).await {
                 // Safe to retry: the request was rejected for a stale session token.
                 Err(e)
                     if attempt < SESSION_TOKEN_ATTEMPT_COUNT && e.code() == Some(ErrorCode::SignInAgain) =>

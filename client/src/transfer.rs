@@ -163,7 +163,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn times_are_compared_as_well_as_they_were_kept() {
+    fn times_are_compared_at_their_stored_resolution() {
         let second = 1_000_000_000;
         let exact = 1_700_000_001 * second + 123_456_789;
         for (other, want) in [

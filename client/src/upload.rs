@@ -2,7 +2,7 @@
 //!
 //! Owns: the upload API. For a file, `plan` and `store` decide, `flow` executes, and `source` and `cut` read.
 //! For a tree, `decide` classifies each entry, `tree` executes, `walk` scans the source and `target_listing`
-//! the target. `stream` uploads streams, and `room` checks quota before anything is sent.
+//! the target. `stream` uploads streams, and `quota` checks for space before anything is sent.
 //! Knows nothing of: chunk locations, request routing.
 //!
 //! Servers keep no upload session: an interrupted put is simply rerun, and pinning reveals which chunks exist
@@ -14,9 +14,9 @@ mod decide;
 mod ends;
 mod flow;
 mod plan;
+mod quota;
 mod reserve;
 mod resume;
-mod room;
 mod source;
 mod store;
 mod stream;
@@ -40,12 +40,12 @@ use crate::namespace::Namespace;
 pub(crate) use cut::{CutChunk, Cutter};
 pub use ends::{FileState, Uploaded};
 #[cfg(test)]
-pub(crate) use flow::tests::twin;
+pub(crate) use flow::tests::fake;
 pub use plan::has_bytes;
-use plan::{UploadPlan, Wishes};
-pub(crate) use reserve::no_room;
+use plan::{FileOptions, UploadPlan};
+use quota::QuotaAccount;
+pub(crate) use reserve::quota_exceeded;
 pub use resume::{Keeper, Kept, Resumed};
-use room::QuotaAccount;
 pub(crate) use source::{open, unreadable};
 pub(crate) use walk::is_own;
 
@@ -72,7 +72,7 @@ pub struct Uploader {
     blocks: Arc<Blocks>,
     window: Arc<Semaphore>,
     open_files: Arc<Semaphore>,
-    room: QuotaAccount,
+    quota: QuotaAccount,
     progress: Arc<Progress>,
 }
 
@@ -86,18 +86,18 @@ impl Uploader {
     ) -> Self {
         let window = Arc::new(Semaphore::new(UPLOAD_WINDOW_SIZE));
         let open_files = Arc::new(Semaphore::new(SOURCE_FILE_COUNT_MAX));
-        Self { cluster, namespace, blocks, window, open_files, room: QuotaAccount::default(), progress }
+        Self { cluster, namespace, blocks, window, open_files, quota: QuotaAccount::default(), progress }
     }
 
     /// An uploader for another namespace that shares this one's resources.
-    fn beside(&self, namespace: NamespaceId) -> Self {
+    fn for_namespace(&self, namespace: NamespaceId) -> Self {
         Self {
             cluster: self.cluster.clone(),
-            namespace: Arc::new(self.namespace.beside(namespace)),
+            namespace: Arc::new(self.namespace.for_namespace(namespace)),
             blocks: self.blocks.clone(),
             window: self.window.clone(),
             open_files: self.open_files.clone(),
-            room: QuotaAccount::default(),
+            quota: QuotaAccount::default(),
             progress: self.progress.clone(),
         }
     }
@@ -112,7 +112,7 @@ impl Uploader {
         target: &Path,
         state: &FileState,
     ) -> Result<Uploaded> {
-        let plan = UploadPlan::new(target, state, Wishes::default());
+        let plan = UploadPlan::new(target, state, FileOptions::default());
         self.perform(source, plan).await.map_err(|e| e.context(printable(source)))
     }
 }

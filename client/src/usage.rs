@@ -106,7 +106,7 @@ impl Mark for Sole {
 /// The chunks seen so far, with their sizes and references.
 struct Tally<'a, M> {
     blocks: &'a Blocks,
-    places: BTreeMap<ChunkId, usize>,
+    indices: BTreeMap<ChunkId, usize>,
     chunks: Vec<(u64, M)>,
     /// Cached manifest nodes with their chunks. Versions of a file share most nodes.
     nodes: BTreeMap<ChunkId, Arc<[usize]>>,
@@ -114,8 +114,8 @@ struct Tally<'a, M> {
 
 impl<'a, M: Mark> Tally<'a, M> {
     fn new(blocks: &'a Blocks) -> Self {
-        let (places, chunks, nodes) = Default::default();
-        Self { blocks, places, chunks, nodes }
+        let (indices, chunks, nodes) = Default::default();
+        Self { blocks, indices, chunks, nodes }
     }
 
     fn all(&self) -> impl Iterator<Item = &(u64, M)> {
@@ -155,7 +155,7 @@ impl<'a, M: Mark> Tally<'a, M> {
             Content::Inline(_) | Content::Sealed { .. } => self.chunks.push((listed.manifest.size, holder)),
             Content::Chunks(chunks) => {
                 for chunk in chunks {
-                    let at = self.place(chunk.id, chunk.size.into(), holder);
+                    let at = self.record_chunk(chunk.id, chunk.size.into(), holder);
                     self.chunks[at].1.add(holder);
                 }
             }
@@ -171,8 +171,8 @@ impl<'a, M: Mark> Tally<'a, M> {
         Ok(())
     }
 
-    fn place(&mut self, id: ChunkId, size: u64, holder: M) -> usize {
-        *self.places.entry(id).or_insert_with(|| {
+    fn record_chunk(&mut self, id: ChunkId, size: u64, holder: M) -> usize {
+        *self.indices.entry(id).or_insert_with(|| {
             self.chunks.push((size, holder));
             self.chunks.len() - 1
         })
@@ -190,7 +190,7 @@ impl<'a, M: Mark> Tally<'a, M> {
             let mut found = Vec::new();
             for (at, entry) in read.entries.iter().enumerate() {
                 if read.level == 0 {
-                    found.push(self.place(entry.id, entry.size, holder));
+                    found.push(self.record_chunk(entry.id, entry.size, holder));
                     continue;
                 }
                 let ticket = tickets.get(at).copied();

@@ -25,7 +25,7 @@ pub struct Proxy {
 
 impl Proxy {
     async fn respond(&self, from: HttpPeer, request: Request<Incoming>) -> Result<Response<HttpBody>> {
-        let (lease, asked) = (self.uplink.lease()?, self.uplink.now());
+        let (lease, requested_at) = (self.uplink.lease()?, self.uplink.now());
         let (mut head, body) = request.into_parts();
         prepare(&mut head, from);
         if head.method == Method::GET {
@@ -43,7 +43,7 @@ impl Proxy {
         let plan: ReadPlan = proto::decode(&plan.to_bytes())?;
         head.headers.remove(header::TRANSFER_ENCODING);
         head.headers.insert(header::CONTENT_LENGTH, plan.length.into());
-        let bytes = assemble(self.uplink.clone(), lease.key.clone(), plan, asked).await?;
+        let bytes = assemble(self.uplink.clone(), lease.key.clone(), plan, requested_at).await?;
         let frames = bytes.inspect_err(|e| debug!("a download ends early: {e}")).map_ok(Frame::data);
         Ok(Response::from_parts(head, StreamBody::new(frames.err_into()).boxed_unsync()))
     }

@@ -105,31 +105,31 @@ mod tests {
 
     /// Checks how a suspension appears on real and simulated clocks.
     #[tokio::test(start_paused = true)]
-    async fn the_boot_time_clock_goes_on() {
+    async fn the_boot_time_clock_runs_during_suspend() {
         let real = Clock::real();
         let (first, second) = (real.boot(), real.boot());
         assert!(Duration::ZERO < first && first <= second);
         let (clock, machine) = (Clock::simulated(), Owner::new("machine", crate::Random::seeded(1)));
-        let look = || {
+        let sample = || {
             let clock = clock.clone();
             let read = async move { (clock.boot(), crate::time::now()) };
             machine.spawn(read)
         };
-        let (boot, now) = look().await.unwrap();
+        let (boot, now) = sample().await.unwrap();
         machine.suspend();
-        let waiting = look();
+        let waiting = sample();
         crate::time::sleep(Duration::from_secs(5)).await;
         machine.resume();
         let (boot_after, now_after) = waiting.await.unwrap();
         assert_eq!((boot_after - boot, now_after - now), (Duration::from_secs(5), Duration::ZERO));
         let nap = async { (crate::time::sleep_until(crate::time::now() + Duration::from_secs(1))).await };
         machine.spawn(nap).await.unwrap();
-        let (boot_after, now_after) = look().await.unwrap();
+        let (boot_after, now_after) = sample().await.unwrap();
         assert_eq!((boot_after - boot, now_after - now), (Duration::from_secs(6), Duration::from_secs(1)));
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_clock_that_jumps_goes_on_from_there() {
+    async fn a_clock_keeps_running_after_a_jump() {
         let (clock, other) = (Clock::simulated(), Clock::simulated());
         clock.jump(-5_000);
         crate::time::sleep(std::time::Duration::from_secs(1)).await;

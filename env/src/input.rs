@@ -55,7 +55,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn all_of_it_comes_in_order_and_an_error_last() {
+    async fn input_arrives_in_order_and_an_error_comes_last() {
         let bytes: Vec<u8> = (0..3 * UPLOAD_READ_SIZE + 5).map(|n| n as u8).collect();
         let mut come = pieces(std::io::Cursor::new(bytes.clone()));
         let mut all = Vec::new();

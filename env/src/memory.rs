@@ -43,7 +43,7 @@ mod tests {
     }
 
     #[test]
-    fn the_option_is_the_one_it_is_taken_for() {
+    fn the_option_number_matches_mimalloc() {
         // SAFETY: as in `tune`.
         let get = || unsafe { mi_option_get(PURGE_DELAY) };
         assert_eq!(

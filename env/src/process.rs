@@ -419,7 +419,7 @@ mod tests {
     }
 
     #[test]
-    fn the_offset_is_one_that_zones_have() {
+    fn the_zone_offset_is_plausible() {
         // In any time zone, the offset is a multiple of 15 minutes and less than a day.
         for seconds in [1_719_835_200, 1_735_732_800] {
             let offset = super::zone_offset(seconds);

@@ -59,7 +59,7 @@ impl Choices {
         script.next += 1;
         match script.made.get(next) {
             Some((option, count)) => {
-                assert_eq!(*count, options.len(), "the same answers lead to the same questions");
+                assert_eq!(*count, options.len(), "the same choices lead to the same draws");
                 options[*option]
             }
             None => {
@@ -70,7 +70,7 @@ impl Choices {
     }
 
     fn lock(&self) -> std::sync::MutexGuard<'_, Script> {
-        self.0.lock().expect("never poisoned by what it asserts")
+        self.0.lock().expect("never poisoned")
     }
 }
 

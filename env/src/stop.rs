@@ -16,10 +16,10 @@ const CODE_UNFINISHED: i32 = 3;
 pub struct Stop(watch::Receiver<bool>);
 
 impl Stop {
-    /// Listens on a dedicated thread. If the process is still running `patience` after the first signal, it
+    /// Listens on a dedicated thread. If the process is still running `grace` after the first signal, it
     /// exits with code 3 and `why`. A second signal exits immediately.
-    pub fn listen(patience: Duration, why: &'static str) -> io::Result<Self> {
-        let (told, stop) = watch::channel(false);
+    pub fn listen(grace: Duration, why: &'static str) -> io::Result<Self> {
+        let (requested, stop) = watch::channel(false);
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
         let (mut interrupt, mut terminate) = {
             let _inside = runtime.enter();
@@ -33,12 +33,12 @@ impl Stop {
         };
         let listen = async move {
             next().await;
-            told.send_replace(true);
-            match tokio::time::timeout(patience, next()).await {
+            requested.send_replace(true);
+            match tokio::time::timeout(grace, next()).await {
                 // The shell's convention for death by signal.
                 Ok(signal) => end_now(128 + signal.as_raw_value()),
                 Err(_) => {
-                    eprintln!("not done after {} s: {why}", patience.as_secs());
+                    eprintln!("not done after {} s: {why}", grace.as_secs());
                     end_now(CODE_UNFINISHED)
                 }
             }
@@ -48,9 +48,9 @@ impl Stop {
     }
 
     /// Waits for a stop signal.
-    pub async fn told(&mut self) {
+    pub async fn requested(&mut self) {
         // The sender lives as long as the process.
-        let _ = self.0.wait_for(|told| *told).await;
+        let _ = self.0.wait_for(|requested| *requested).await;
     }
 }
 
@@ -83,7 +83,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_hangup_ends_nothing() {
+    fn a_hangup_does_not_stop_the_process() {
         let (sender, heard) = channel();
         on_hangup(move || sender.send(()).unwrap()).unwrap();
         for _ in 0..2 {

@@ -71,7 +71,7 @@ mod tests {
     }
 
     #[test]
-    fn a_supervisor_hears_at_both_kinds_of_sockets() {
+    fn both_kinds_of_socket_reach_the_supervisor() {
         let dir = temp_dir();
         let path = dir.join("notify");
         let abstract_name = format!("cloudsync-test-{}", std::process::id());

@@ -40,23 +40,23 @@ pub struct Load {
 
 impl Load {
     /// Gives every lane the same capacity.
-    pub fn even(connection_requests: usize, room: Allowance) -> Self {
-        let lanes = [room; Lane::ALL.len()];
+    pub fn even(connection_requests: usize, allowance: Allowance) -> Self {
+        let lanes = [allowance; Lane::ALL.len()];
         Self { connection_requests, client_connections: CONNECTION_CLIENT_COUNT_MAX, lanes }
     }
 }
 
 impl Default for Load {
     fn default() -> Self {
-        let room = |requests, bytes| Allowance { requests, bytes };
+        let allowance = |requests, bytes| Allowance { requests, bytes };
         Self {
             connection_requests: CONNECTION_REQUEST_COUNT_MAX as usize,
             client_connections: CONNECTION_CLIENT_COUNT_MAX,
             lanes: [
-                room(CONSENSUS_REQUEST_COUNT_MAX, CONSENSUS_REQUEST_BYTES_MAX),
-                room(CONTROL_REQUEST_COUNT_MAX, CONTROL_REQUEST_BYTES_MAX),
-                room(NODE_REQUEST_COUNT_MAX, NODE_REQUEST_BYTES_MAX),
-                room(NODE_REQUEST_COUNT_MAX, NODE_REQUEST_BYTES_MAX),
+                allowance(CONSENSUS_REQUEST_COUNT_MAX, CONSENSUS_REQUEST_BYTES_MAX),
+                allowance(CONTROL_REQUEST_COUNT_MAX, CONTROL_REQUEST_BYTES_MAX),
+                allowance(NODE_REQUEST_COUNT_MAX, NODE_REQUEST_BYTES_MAX),
+                allowance(NODE_REQUEST_COUNT_MAX, NODE_REQUEST_BYTES_MAX),
             ],
         }
     }
@@ -91,7 +91,7 @@ struct Origin {
 
 /// A request's connection, lane and size, whether or not it is currently admitted.
 #[derive(Clone, Debug)]
-pub(crate) struct Place {
+pub(crate) struct Claim {
     line: Line,
     lane: Lane,
     bytes: usize,
@@ -99,7 +99,7 @@ pub(crate) struct Place {
 
 /// A permit for one in-flight request.
 #[derive(Debug)]
-pub(crate) struct Permit(Place);
+pub(crate) struct Permit(Claim);
 
 impl Admission {
     pub(crate) fn new(load: Load, counters: Arc<Counters>) -> Arc<Self> {
@@ -139,11 +139,11 @@ impl Drop for Origin {
 impl Line {
     /// Admits a request of `bytes` before it is read, or reports the limit reached.
     pub(crate) fn admit(&self, method: u16, bytes: usize) -> Result<Permit> {
-        Place { line: self.clone(), lane: Lane::of(&self.0.identity, method), bytes }.take()
+        Claim { line: self.clone(), lane: Lane::of(&self.0.identity, method), bytes }.take()
     }
 }
 
-impl Place {
+impl Claim {
     /// Admits or readmits the request.
     pub(crate) fn take(self) -> Result<Permit> {
         let connection = &*self.line.0;
@@ -213,20 +213,20 @@ impl Permit {
     }
 
     /// A handle for readmitting the request after this permit is dropped.
-    pub(crate) fn place(&self) -> Place {
+    pub(crate) fn claim(&self) -> Claim {
         self.0.clone()
     }
 }
 
 impl Drop for Permit {
     fn drop(&mut self) {
-        let Place { line, lane, bytes } = &self.0;
+        let Claim { line, lane, bytes } = &self.0;
         let (connection, lane) = (&*line.0, *lane as usize);
         let mut held = connection.admission.lock();
         held.lanes[lane].remove(*bytes);
         let own = held.callers.get_mut(&connection.identity).expect("taken with the permit");
         own[lane].remove(*bytes);
-        if own.iter().all(|room| room.requests == 0) {
+        if own.iter().all(|allowance| allowance.requests == 0) {
             held.callers.remove(&connection.identity);
         }
         connection.requests.fetch_sub(1, Relaxed);
@@ -314,15 +314,15 @@ mod tests {
     }
 
     #[test]
-    fn a_place_can_be_left_and_taken_again() {
+    fn a_permit_can_be_released_and_reacquired() {
         let admission = admission(9, 1, 100);
         let [a, b] = ["ann", "bob"].map(|name| admission.connect(&user(name)).unwrap());
         let permit = a.admit(Method::PullJournal as u16, 10).unwrap();
-        let place = permit.place();
+        let claim = permit.claim();
         drop(permit);
         let other = b.admit(Method::Stat as u16, 10).unwrap();
-        refused(place.clone().take(), "the node has 1 requests");
+        refused(claim.clone().take(), "the node has 1 requests");
         drop(other);
-        assert!(place.take().is_ok());
+        assert!(claim.take().is_ok());
     }
 }

@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_question_reaches_its_handler_and_brings_its_answer() {
+    async fn a_request_reaches_its_handler_and_gets_its_response() {
         let reply = ask(Request::of(&FetchMap { have: Epoch(7) }, Bytes::new())).await.unwrap();
         assert_eq!(reply.answer::<FetchMap>().unwrap(), MapFetched { map: None });
         let error = ask(Request::of(&FetchMap { have: Epoch(8) }, Bytes::new())).await.unwrap_err();
@@ -166,7 +166,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn bytes_travel_beside_both() {
+    async fn requests_and_responses_carry_raw_bodies() {
         let question = FetchIndexStats { partition: PartitionId(1) };
         let reply = ask(Request::of(&question, Bytes::from_static(b"body"))).await.unwrap();
         assert_eq!(reply.answer::<FetchIndexStats>().unwrap().chunks, 7);
@@ -186,7 +186,7 @@ mod tests {
 
     #[test]
     #[should_panic(expected = "FetchMap has two handlers")]
-    fn a_verb_has_one_handler() {
+    fn a_method_has_one_handler() {
         let _ = routes().on(|s: &Server, caller, q| s.fetch_map(caller, q).boxed());
     }
 }

@@ -102,8 +102,8 @@ impl ClientIdentity {
     }
 
     /// Creates a watcher for the revocation of a peer's certificate.
-    pub(crate) fn ouster(&self, serial: Option<Serial>) -> Ouster {
-        Ouster { serial, revoked: self.revoked.subscribe() }
+    pub(crate) fn revocation_watcher(&self, serial: Option<Serial>) -> RevocationWatcher {
+        RevocationWatcher { serial, revoked: self.revoked.subscribe() }
     }
 
     fn certified(&self) -> Option<Arc<CertifiedKey>> {
@@ -137,12 +137,12 @@ impl ResolvesClientCert for ClientIdentity {
 
 /// Signals when a peer's certificate is revoked.
 #[derive(Clone)]
-pub(crate) struct Ouster {
+pub(crate) struct RevocationWatcher {
     serial: Option<Serial>,
     revoked: watch::Receiver<Arc<BTreeSet<Serial>>>,
 }
 
-impl Ouster {
+impl RevocationWatcher {
     /// Waits for the revocation. Never returns for a peer without a certificate.
     pub(crate) async fn wait(mut self) {
         let Some(serial) = self.serial else { return std::future::pending().await };

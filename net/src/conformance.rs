@@ -204,10 +204,10 @@ const LATE_COUNT_MAX: usize = 1_000;
 /// The caller has timed out, but the call still runs.
 async fn late(line: Line) {
     // On a busy machine a request may not arrive in time, so retry until one does.
-    let patience = Duration::from_millis(50);
+    let short_timeout = Duration::from_millis(50);
     loop {
-        line.check(line.call(request(WAIT, b"", ""), patience).await, ErrorKind::Unavailable, "");
-        if env::time::timeout(patience, line.service.started.notified()).await.is_ok() {
+        line.check(line.call(request(WAIT, b"", ""), short_timeout).await, ErrorKind::Unavailable, "");
+        if env::time::timeout(short_timeout, line.service.started.notified()).await.is_ok() {
             break;
         }
     }

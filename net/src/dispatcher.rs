@@ -12,7 +12,7 @@ use crate::admission::{Admission, Line, Load, Permit};
 use crate::frame::{Frame, Hello, Prefix};
 use crate::limits::FAREWELL_TIMEOUT;
 use crate::limits::{REQUEST_DEADLINE_MS_DEFAULT, REQUEST_DEADLINE_MS_MAX};
-use crate::seat::Seat;
+use crate::permit_slot::PermitSlot;
 use crate::{Caller, Counters, Guest, Request, Service, hello};
 
 /// Delivers a response, dropping it if the caller is gone.
@@ -29,13 +29,13 @@ pub(crate) struct Dispatcher {
 }
 
 /// The peer of a connection.
-pub(crate) struct Visitor {
+pub(crate) struct ConnectionPeer {
     pub caller: Arc<Caller>,
     pub line: Line,
     guest: Option<Guest>,
 }
 
-impl Visitor {
+impl ConnectionPeer {
     /// False once the session token has been invalidated.
     pub(crate) fn is_welcome(&self) -> bool {
         self.guest.as_ref().is_none_or(Guest::is_welcome)
@@ -74,13 +74,13 @@ impl Dispatcher {
     }
 
     /// Handles a connection's hello and authenticates any session token.
-    pub(crate) fn welcome(&self, caller: Caller, first: &Frame) -> Result<(Frame, Visitor)> {
+    pub(crate) fn welcome(&self, caller: Caller, first: &Frame) -> Result<(Frame, ConnectionPeer)> {
         let answer = self.greet(first)?;
-        Ok((answer, self.let_in(caller, first.pass())?))
+        Ok((answer, self.admit_caller(caller, first.pass())?))
     }
 
     /// Admits a caller's connection, with an optional session token.
-    pub(crate) fn let_in(&self, caller: Caller, pass: Option<&[u8]>) -> Result<Visitor> {
+    pub(crate) fn admit_caller(&self, caller: Caller, pass: Option<&[u8]>) -> Result<ConnectionPeer> {
         let guest = pass.map(|pass| self.service.recognise(pass)).transpose()?;
         let caller = match &guest {
             Some(guest) => {
@@ -90,7 +90,7 @@ impl Dispatcher {
             None => caller,
         };
         let line = self.connect(&caller)?;
-        Ok(Visitor { caller: Arc::new(caller), line, guest })
+        Ok(ConnectionPeer { caller: Arc::new(caller), line, guest })
     }
 
     /// Answers a peer's first frame; an error means that the connection ends here.
@@ -128,8 +128,8 @@ impl Dispatcher {
     ) {
         let Admitted { id, deadline, permit } = admitted;
         let lane = permit.lane();
-        let seat = Arc::new(Seat::new(permit));
-        let call = seat.clone().hold(self.service.call(caller, request, deadline));
+        let permit_slot = Arc::new(PermitSlot::new(permit));
+        let call = permit_slot.clone().hold(self.service.call(caller, request, deadline));
         let mut work = std::pin::pin!(AssertUnwindSafe(call).catch_unwind());
         let done = time::timeout_at(deadline, &mut work).await;
         let late = done.is_err();
@@ -152,7 +152,7 @@ impl Dispatcher {
                 broken(caller);
             }
         } else {
-            seat.leave();
+            permit_slot.leave();
             deliver.await;
         }
     }

@@ -82,11 +82,11 @@ impl HttpPeer {
             return self;
         }
         let lines = headers.get_all("x-forwarded-for").into_iter().filter_map(|line| line.to_str().ok());
-        let told: Vec<&str> = lines.flat_map(|line| line.split(',')).map(str::trim).collect();
+        let forwarded: Vec<&str> = lines.flat_map(|line| line.split(',')).map(str::trim).collect();
         let read = |text: &&str| {
             text.parse().ok().or_else(|| text.parse::<SocketAddr>().ok().map(|address| address.ip()))
         };
-        let known = told.iter().rev().map_while(read);
+        let known = forwarded.iter().rev().map_while(read);
         let mut last = self.address.ip();
         for ip in known {
             last = ip;
@@ -349,14 +349,14 @@ mod tests {
     }
 
     #[track_caller]
-    fn check_behind(from: &str, told: &[&str], want: &str) {
+    fn check_behind(from: &str, forwarded: &[&str], want: &str) {
         let (proxies, address) =
             (["10.0.0.2", "10.0.0.3"].map(|ip| ip.parse().unwrap()), from.parse().unwrap());
         let line = |text: &&str| (http::HeaderName::from_static("x-forwarded-for"), text.parse().unwrap());
         let mut headers = HeaderMap::new();
-        headers.extend(told.iter().map(line));
+        headers.extend(forwarded.iter().map(line));
         let peer = HttpPeer { address: SocketAddr::new(address, 7), is_secure: false };
-        assert_eq!(peer.behind(&proxies, &headers).address.ip().to_string(), want, "{from} {told:?}");
+        assert_eq!(peer.behind(&proxies, &headers).address.ip().to_string(), want, "{from} {forwarded:?}");
     }
 
     #[test]

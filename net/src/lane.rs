@@ -60,7 +60,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_verb_and_its_caller_decide_on_the_lane() {
+    fn the_method_and_caller_determine_the_lane() {
         let (node, user) = (Identity::Node(NodeId(1)), Identity::User("ann".into()));
         for (method, from_node, from_user) in [
             (Method::Raft, Lane::Consensus, Lane::Clients),

@@ -16,7 +16,7 @@ pub const GATEWAY_HEAD_TIMEOUT: Duration = Duration::from_secs(30);
 pub const UPSTREAM_IDLE_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// How long a request waits for an idle node to resume polling.
-pub const REVOCATION_PATIENCE: Duration = Duration::from_secs(1);
+pub const REVOCATION_WAIT_MAX: Duration = Duration::from_secs(1);
 
 /// Maximum response size. The largest providers' key sets take a few dozen KiB.
 pub const WEB_ANSWER_SIZE_MAX: usize = MIB;

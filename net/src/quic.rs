@@ -33,7 +33,7 @@ pub(crate) const ABANDONED: VarInt = VarInt::from_u32(1);
 /// The connection's owner is stopping.
 pub(crate) const STOPPING: VarInt = VarInt::from_u32(2);
 /// A connection whose hello was refused.
-pub(crate) const UNWELCOME: VarInt = VarInt::from_u32(3);
+pub(crate) const REJECTED: VarInt = VarInt::from_u32(3);
 
 /// A connection whose other end has vanished.
 pub(crate) const GONE: VarInt = VarInt::from_u32(4);

@@ -66,11 +66,12 @@ async fn wrong_callers() {
     let (ours, theirs) = (authority(1), authority(2));
     // An authority that signs for a cluster that is not its own, as a mistake or an attack would.
     let server = serve(&node(&ours, 1)).await;
-    let twin = authority(1);
+    let impostor = authority(1);
     for transport in Transport::ALL {
         let to = target(&server, transport);
         check(&client(&node(&theirs, 2)), to, ErrorKind::Denied, "belongs to cluster 0101").await;
-        check(&client(&node(&twin, 2)), to, ErrorKind::Denied, "not signed by our cluster's authority").await;
+        check(&client(&node(&impostor, 2)), to, ErrorKind::Denied, "not signed by our cluster's authority")
+            .await;
         check(&client(&expired(&ours, &Identity::User("a".into()))), to, ErrorKind::Denied, "has expired")
             .await;
     }
@@ -91,9 +92,9 @@ async fn wrong_callers() {
 /// The caller accepts the server, but its own certificate is from another authority.
 #[tokio::test]
 async fn callers_with_a_foreign_certificate() {
-    let (ours, twin) = (authority(1), authority(1));
+    let (ours, impostor) = (authority(1), authority(1));
     let server = serve(&node(&ours, 1)).await;
-    let foreign = node(&twin, 2).to_pem();
+    let foreign = node(&impostor, 2).to_pem();
     let (certificate, rest) =
         foreign.split_at(foreign.find("-----END").unwrap() + "-----END CERTIFICATE-----\n".len());
     let key = &rest[rest.find("-----BEGIN PRIVATE").unwrap()..];
@@ -322,7 +323,7 @@ async fn both_sides_count_bytes() {
 
 /// A caller that is killed while it sends: the service never sees the request, but its bytes are counted.
 #[tokio::test]
-async fn half_a_request_is_nothing() {
+async fn a_partial_request_is_never_served() {
     let ours = authority(1);
     let (own, service) = (node(&ours, 2), TestService::new());
     let server = Server::start(&Env::real(), loopback(), &node(&ours, 1), service.clone()).await.unwrap();

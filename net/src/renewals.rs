@@ -43,8 +43,9 @@ async fn a_revoked_peer_is_disconnected_and_notified_at_once() {
         for client in [&*caller, &other] {
             client.call(&to, request(ECHO, b"", ""), LONG).await.unwrap();
         }
-        let asked = caller.clone();
-        let waiting = env::task::spawn(async move { asked.call(&to, request(WAIT, b"", ""), LONG).await });
+        let shared_caller = caller.clone();
+        let waiting =
+            env::task::spawn(async move { shared_caller.call(&to, request(WAIT, b"", ""), LONG).await });
         service.started.notified().await;
         own.refuse(BTreeSet::from([eve.serial()]));
         let error = waiting.await.unwrap().unwrap_err();
@@ -61,7 +62,7 @@ async fn a_revoked_peer_is_disconnected_and_notified_at_once() {
 }
 
 #[tokio::test]
-async fn a_revoked_server_is_not_believed() {
+async fn a_revoked_server_is_not_trusted() {
     let (env, ours) = (Env::real(), authority(1));
     let eve = node(&ours, 1);
     let server = serve(&env, &ClientIdentity::from(&eve)).await;
@@ -115,7 +116,7 @@ async fn credentials_are_renewed_while_they_are_used() {
 
 /// The clock was ahead when they were signed, or is behind now.
 #[tokio::test]
-async fn credentials_from_tomorrow_are_good_today() {
+async fn future_dated_credentials_are_accepted() {
     const YEAR_MS: i64 = 365 * 24 * HOUR_MS;
     let (env, ours) = (env(), authority(1));
     let issue = |id| {
@@ -144,11 +145,11 @@ async fn credentials_from_tomorrow_are_good_today() {
 }
 
 #[test]
-fn a_passport_is_renewed_by_its_holder_alone() {
-    let (ours, twin) = (authority(1), authority(1));
+fn renewal_cannot_change_the_identity() {
+    let (ours, impostor) = (authority(1), authority(1));
     let own = ClientIdentity::from(&node(&ours, 1));
     own.renew(&node(&ours, 1)).unwrap();
-    for other in [node(&ours, 2), node(&twin, 1)] {
+    for other in [node(&ours, 2), node(&impostor, 1)] {
         assert_eq!(own.renew(&other).unwrap_err().kind(), ErrorKind::Invalid);
     }
     assert!(ClientIdentity::anonymous(ours.trust()).renew(&node(&ours, 1)).is_err());

@@ -15,7 +15,7 @@ use tokio::sync::watch;
 use types::limits::{REVOCATION_IDLE, REVOCATION_LEASE};
 use types::{Error, ErrorCode, PartitionId, Result, RevocationId};
 
-use crate::limits::REVOCATION_PATIENCE;
+use crate::limits::REVOCATION_WAIT_MAX;
 
 /// The revocation cache of a process. Clones share state.
 #[derive(Clone, Debug)]
@@ -61,9 +61,9 @@ impl Revocations {
         self.known = self.known.max(page.newest);
         if page.floor > self.floor {
             self.floor = page.floor;
-            self.about.retain(|_, told| {
-                told.retain(|(id, ..)| *id > page.floor);
-                !told.is_empty()
+            self.about.retain(|_, entries| {
+                entries.retain(|(id, ..)| *id > page.floor);
+                !entries.is_empty()
             });
         }
     }
@@ -78,12 +78,12 @@ impl Revocations {
 
     /// Whether a session token's claims may have changed.
     fn outdate(&self, pass: &SessionToken) -> bool {
-        let is_asked = |about: &About| {
+        let is_relevant = |about: &About| {
             let is_link = pass.bounds.opened.is_some() && matches!(about, About::Device(_));
             !(is_link && Mutant::LinkOutlived.is_planted())
         };
-        let mut told = self.of(pass.subjects().filter(is_asked));
-        pass.noticed < self.floor || told.any(|(id, ..)| id > pass.noticed)
+        let mut entries = self.of(pass.subjects().filter(is_relevant));
+        pass.noticed < self.floor || entries.any(|(id, ..)| id > pass.noticed)
     }
 }
 
@@ -103,12 +103,12 @@ impl RevocationCache {
         self.0.clock.boot()
     }
 
-    /// Applies the response to a poll that started at `begun`.
-    pub fn learn(&self, page: &RevocationPage, begun: Duration) {
+    /// Applies the response to a poll that was sent at `started`.
+    pub fn learn(&self, page: &RevocationPage, started: Duration) {
         let mut state = self.lock();
         state.revocations.learn(page);
         if !page.more {
-            state.lease = state.lease.max(begun + REVOCATION_LEASE);
+            state.lease = state.lease.max(started + REVOCATION_LEASE);
         }
         let State { revocations, guests, closed, .. } = &mut *state;
         let gone = guests.values().filter(|pass| revocations.outdate(pass)).count();
@@ -155,7 +155,7 @@ impl RevocationCache {
                 (fresh, _) = is_fresh();
             }
         };
-        time::timeout(REVOCATION_PATIENCE, wait).await.map_err(|time::Elapsed| {
+        time::timeout(REVOCATION_WAIT_MAX, wait).await.map_err(|time::Elapsed| {
             Error::unavailable("this node cannot check permissions at the moment: ask another, or try again")
         })
     }
@@ -184,8 +184,8 @@ impl RevocationCache {
     pub fn index_of(&self, pass: &SessionToken, partition: PartitionId) -> u64 {
         let state = self.lock();
         let subjects = pass.subjects().chain([About::SLOT_MOVE]);
-        let told = state.revocations.of(subjects).filter(|(_, from, _)| *from == partition);
-        told.map(|(.., index)| index).max().unwrap_or(0)
+        let entries = state.revocations.of(subjects).filter(|(_, from, _)| *from == partition);
+        entries.map(|(.., index)| index).max().unwrap_or(0)
     }
 
     /// The reader names that this user's tickets may be bound to, newest first.
@@ -320,19 +320,19 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn people_are_served_while_the_cluster_is_heard() {
+    async fn users_are_served_while_the_lease_is_valid() {
         let revocation_cache = RevocationCache::new(Env::simulated(0).clock);
         assert!(revocation_cache.wanted().now_or_never().is_none());
         let error = revocation_cache.freshen(Duration::ZERO).await.unwrap_err();
         assert_eq!(error.kind(), ErrorKind::Unavailable);
         revocation_cache.wanted().await;
-        let begun = revocation_cache.begin();
+        let started = revocation_cache.begin();
         let wait = async { revocation_cache.freshen(Duration::ZERO).await.unwrap() };
-        tokio::join!(wait, async { revocation_cache.learn(&page(&[], 1, 0), begun) });
+        tokio::join!(wait, async { revocation_cache.learn(&page(&[], 1, 0), started) });
         time::sleep(REVOCATION_LEASE).await;
         assert!(revocation_cache.freshen(Duration::ZERO).await.is_err());
-        revocation_cache.learn(&page(&[], 1, 0), begun);
-        assert!(revocation_cache.freshen(Duration::ZERO).await.is_err(), "an old question is no new lease");
+        revocation_cache.learn(&page(&[], 1, 0), started);
+        assert!(revocation_cache.freshen(Duration::ZERO).await.is_err(), "an old poll grants no new lease");
         assert!(revocation_cache.freshen(REVOCATION_LEASE * 9).await.is_ok());
         time::sleep(REVOCATION_IDLE).await;
         assert!(revocation_cache.wanted().now_or_never().is_none());

@@ -287,7 +287,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn an_idle_side_pings_and_a_silent_side_is_given_up() {
+    async fn an_idle_side_pings_and_a_silent_side_times_out() {
         let (mut near, far) = tokio::io::duplex(1 << 16);
         let counters = Arc::<Counters>::default();
         let (queue, mut queued) = mpsc::channel(1);

@@ -19,7 +19,7 @@ use types::limits::WEB_TIMEOUT;
 use types::{Error, Result};
 
 use crate::limits::UPSTREAM_IDLE_TIMEOUT;
-use crate::web::{Reach, WebClient, connect, place};
+use crate::web::{Reach, WebClient, connect, host_and_port};
 
 /// Forwards requests to one fixed server, whatever host they name.
 pub struct Upstream {
@@ -39,7 +39,7 @@ impl Upstream {
         let bad =
             || Error::invalid(format!("{url:?} is not https://HOST[:PORT]; http:// works only on loopback"));
         let url: Uri = url.parse().map_err(|_| bad())?;
-        let (host, _, is_plain) = place(&url).map_err(|_| bad())?;
+        let (host, _, is_plain) = host_and_port(&url).map_err(|_| bad())?;
         let is_local = host == "localhost" || host.parse().is_ok_and(|ip: std::net::IpAddr| ip.is_loopback());
         if url.path() != "/" || url.query().is_some() || (is_plain && !is_local) {
             return Err(bad());
@@ -92,7 +92,7 @@ struct Connector(TlsConnector);
 
 impl Connector {
     async fn open(self, url: Uri) -> Result<Box<dyn Socket>> {
-        let (host, port, is_plain) = place(&url)?;
+        let (host, port, is_plain) = host_and_port(&url)?;
         let stream = connect(&host, port, is_plain).await?;
         stream.set_nodelay(true)?;
         if is_plain {

@@ -96,7 +96,7 @@ impl WebClient {
     }
 
     async fn ask(&self, request: Request<Vec<u8>>) -> Result<Response<Vec<u8>>> {
-        let (host, port, is_plain) = place(request.uri())?;
+        let (host, port, is_plain) = host_and_port(request.uri())?;
         if is_plain && self.reach == Reach::Https {
             return Err(Error::denied("it does not use https, so the server cannot be authenticated"));
         }
@@ -148,7 +148,7 @@ impl Web for WebClient {
 }
 
 /// Host, port, and whether to use plain HTTP.
-pub(crate) fn place(uri: &Uri) -> Result<(String, u16, bool)> {
+pub(crate) fn host_and_port(uri: &Uri) -> Result<(String, u16, bool)> {
     let is_plain = match uri.scheme() {
         Some(scheme) if *scheme == Scheme::HTTPS => false,
         Some(scheme) if *scheme == Scheme::HTTP => true,
@@ -218,11 +218,11 @@ mod tests {
         let address = listener.local_addr().unwrap();
         env::task::spawn(async move {
             let (mut socket, _) = listener.accept().await.unwrap();
-            let mut asked = vec![0; 4096];
-            let size = socket.read(&mut asked).await.unwrap();
-            let asked = String::from_utf8_lossy(&asked[..size]).into_owned();
-            assert!(asked.starts_with("GET /a?b=c HTTP/1.1\r\n"), "{asked}");
-            assert!(asked.contains(&format!("host: {address}\r\n")), "{asked}");
+            let mut received = vec![0; 4096];
+            let size = socket.read(&mut received).await.unwrap();
+            let received = String::from_utf8_lossy(&received[..size]).into_owned();
+            assert!(received.starts_with("GET /a?b=c HTTP/1.1\r\n"), "{received}");
+            assert!(received.contains(&format!("host: {address}\r\n")), "{received}");
             let _ = socket.write_all(&answer).await;
             let _ = socket.read(&mut [0]).await;
         });
@@ -231,7 +231,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_question_is_answered() {
+    async fn a_request_is_answered() {
         let answer = b"HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\nhi".to_vec();
         assert_eq!(ask(Reach::Loopback, answer.clone()).await.unwrap().body(), b"hi");
         let error = ask(Reach::Https, answer).await.unwrap_err();
@@ -246,7 +246,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn an_answer_has_an_end() {
+    async fn responses_are_size_limited() {
         let head = format!("HTTP/1.1 200 OK\r\ncontent-length: {}\r\n\r\n", WEB_ANSWER_SIZE_MAX + 1);
         let answer = [head.as_bytes(), &vec![b'x'; WEB_ANSWER_SIZE_MAX + 1]].concat();
         assert_eq!(ask(Reach::Loopback, answer).await.unwrap_err().kind(), ErrorKind::Unavailable);
@@ -270,7 +270,7 @@ mod tests {
     }
 
     #[test]
-    fn some_addresses_are_never_asked() {
+    fn some_addresses_are_never_contacted() {
         for (address, plain, secure) in [
             ("127.0.0.1", true, true),
             ("::1", true, true),

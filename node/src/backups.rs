@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use backup::Place;
+use backup::BackupLocation;
 use client::Cluster;
 use proto::backup::BackupList;
 use types::Result;
@@ -24,7 +24,7 @@ impl OwnBackups {
         Self { cluster, place: config.backups(), kept: config.gc_backups_kept as usize }
     }
 
-    fn open(&self) -> Result<Arc<dyn Place>> {
+    fn open(&self) -> Result<Arc<dyn BackupLocation>> {
         backup::open_place(&self.cluster.env, &self.place, &variables())
     }
 }

@@ -8,7 +8,7 @@ use net::HttpCertificate;
 use tracing::{info, warn};
 use types::{Error, Result};
 
-use crate::limits::WEB_CERTIFICATE_LOOK_PERIOD;
+use crate::limits::WEB_CERTIFICATE_CHECK_PERIOD;
 
 /// A front end's certificate.
 pub struct Certificate {
@@ -55,7 +55,7 @@ impl Certificate {
         env::task::spawn(async move {
             let Self { shown, files, mut text } = self;
             loop {
-                env::time::sleep(WEB_CERTIFICATE_LOOK_PERIOD).await;
+                env::time::sleep(WEB_CERTIFICATE_CHECK_PERIOD).await;
                 let replaced = files.read().and_then(|found| {
                     if found != text {
                         shown.replace(&found.0, &found.1)?;

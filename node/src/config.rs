@@ -1,7 +1,8 @@
 //! Node configuration: a TOML file, overridden by `CLOUDSYNC_*` environment variables.
 //!
 //! Owns: the keys, their defaults and what each accepts. A configuration that was loaded is complete and
-//! consistent. Knows nothing of: how a node uses it.
+//! consistent.
+//! Knows nothing of: how a node uses it.
 
 mod keys;
 mod mail;
@@ -137,8 +138,8 @@ impl NodeConfig {
         if !self.gc_backups.is_empty() && !self.gc_backups.contains("://") {
             self.gc_backups = dir.join(&self.gc_backups).display().to_string();
         }
-        let doors = self.s3.paths().chain(self.web.paths());
-        let files = self.sign_in.paths().chain(doors).chain(self.mail.paths());
+        let listeners = self.s3.paths().chain(self.web.paths());
+        let files = self.sign_in.paths().chain(listeners).chain(self.mail.paths());
         for path in self.disks.iter_mut().chain(&mut self.cluster.passphrase_file).chain(files) {
             *path = dir.join(&*path);
         }

@@ -22,7 +22,7 @@ use net::ClientConfig;
 use proto::cluster::ClusterStatus;
 use types::{Error, PartitionId, Result};
 
-use crate::limits::{DEV_NOTICE_PATIENCE, DEV_QUESTION_TIMEOUT, DEV_START_PERIOD};
+use crate::limits::{DEV_NOTICE_TIMEOUT, DEV_QUESTION_TIMEOUT, DEV_START_PERIOD};
 
 use layout::no_cluster;
 pub use layout::{DevLayout, DevShape, NodePlan};
@@ -139,7 +139,7 @@ impl DevCluster {
         let layout = self.layout()?;
         let gone = layout.nodes.iter().filter(|node| numbers.contains(&node.number));
         let gone: Vec<SocketAddr> = gone.map(|node| node.native).collect();
-        let revocation = async {
+        let marked_down = async {
             loop {
                 let status = self.fetch_status().await;
                 let is_up = |status: &ClusterStatus| {
@@ -151,7 +151,7 @@ impl DevCluster {
                 env::time::sleep(DEV_START_PERIOD).await;
             }
         };
-        let _ = env::time::timeout(DEV_NOTICE_PATIENCE, revocation).await;
+        let _ = env::time::timeout(DEV_NOTICE_TIMEOUT, marked_down).await;
         Ok(())
     }
 

@@ -4,11 +4,11 @@
 //! Knows nothing of: the on-disk format, how the cluster handles a missing disk.
 
 mod adopt;
+mod dir_state;
 mod judge;
 mod keeper;
 mod naming;
 mod record;
-mod spot;
 
 pub use keeper::{DiskKeeper, Duties};
 pub use record::Record;

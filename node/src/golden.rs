@@ -73,7 +73,7 @@ fn use_record(record: StoreRecord) -> Result<Vec<u8>> {
 
 fn use_disks(record: Record) -> Result<Vec<u8>> {
     let mut used = record.clone();
-    for path in record.places(&[PathBuf::from("/a")]) {
+    for path in record.directories(&[PathBuf::from("/a")]) {
         used.see(DiskUuid([1; 16]), &path);
         used.name(DiskUuid([1; 16]), DiskId(9), Epoch(9));
     }
@@ -185,18 +185,18 @@ fn refused<T: Debug>(result: Result<T>) -> Option<T> {
 proptest! {
     /// A damaged file is either rejected or decodes to its original value.
     #[test]
-    fn damaged_files_of_a_node_are_refused(file: Index, at: Index, rubbish in vec(any::<u8>(), 0..80)) {
+    fn damaged_files_of_a_node_are_refused(file: Index, at: Index, garbage in vec(any::<u8>(), 0..80)) {
         let (env, home) = filled();
         let Kept { name, read } = file.get(&KEPT);
         let (path, want) = (home.join(name), read(&home));
         let good = env.disk.read(&path).unwrap();
         let (before, after) = good.split_at(at.index(good.len()));
-        let over = after.get(rubbish.len()..).unwrap_or_default();
+        let over = after.get(garbage.len()..).unwrap_or_default();
         for bad in [
-            rubbish.clone(),
-            [before, &rubbish].concat(),
-            [before, &rubbish, over].concat(),
-            [before, &rubbish, after].concat(),
+            garbage.clone(),
+            [before, &garbage].concat(),
+            [before, &garbage, over].concat(),
+            [before, &garbage, after].concat(),
         ] {
             env.disk.write_atomic(&path, &bad).unwrap();
             let found = read(&home);
@@ -206,18 +206,18 @@ proptest! {
 
     /// A valid checksum does not imply valid contents; anything accepted must be safe to use.
     #[test]
-    fn invalid_node_files_are_handled_safely(file: Index, at: Index, rubbish in vec(any::<u8>(), 0..80)) {
+    fn invalid_node_files_are_handled_safely(file: Index, at: Index, garbage in vec(any::<u8>(), 0..80)) {
         let (_, home) = filled();
         let Kept { name, read } = file.get(&KEPT);
         let good = home.read(name).unwrap();
         let (before, after) = good.split_at(at.index(good.len()));
-        let over = after.get(rubbish.len()..).unwrap_or_default();
+        let over = after.get(garbage.len()..).unwrap_or_default();
         for bad in [
-            rubbish.clone(),
-            [&[1, 0], &rubbish[..]].concat(),
-            [before, &rubbish].concat(),
-            [before, &rubbish, over].concat(),
-            [before, &rubbish, after].concat(),
+            garbage.clone(),
+            [&[1, 0], &garbage[..]].concat(),
+            [before, &garbage].concat(),
+            [before, &garbage, over].concat(),
+            [before, &garbage, after].concat(),
         ] {
             home.write(name, &bad).unwrap();
             refused(read(&home));

@@ -58,7 +58,7 @@ impl Health {
     /// Why the node is not ready to serve; empty when it is.
     pub fn reasons(&self) -> Vec<String> {
         let mut reasons: Vec<String> =
-            self.starting.iter().map(|room| format!("the {room} is starting")).collect();
+            self.starting.iter().map(|service| format!("the {service} is starting")).collect();
         if self.epoch == Epoch(0) {
             reasons.push("no cluster map is known".into());
         }
@@ -137,13 +137,13 @@ impl Health {
     }
 }
 
-fn add_answers(text: &mut Metrics, (name, door): (&str, &str), answered: &HttpCounters) {
-    let about = format!("Requests to {door}, by status class");
+fn add_answers(text: &mut Metrics, (name, endpoint): (&str, &str), answered: &HttpCounters) {
+    let about = format!("Requests to {endpoint}, by status class");
     text.family(&format!("{name}_requests_total"), "counter", &about);
     for (class, count) in (1..).zip(answered.answers()) {
         text.add(&format!("status=\"{class}xx\""), count);
     }
-    let about = format!("Time spent preparing responses for {door}");
+    let about = format!("Time spent preparing responses for {endpoint}");
     text.family(&format!("{name}_request_microseconds_total"), "counter", &about).add("", answered.micros());
 }
 

@@ -33,34 +33,38 @@ pub fn ignored(config: &NodeConfig, map: &ClusterMap, node: NodeId) -> Result<Ve
     } else {
         joined.region
     };
-    for (key, told, is) in [
+    for (key, configured, is) in [
         ("region", &config.region, region),
         ("zone", &config.zone, joined.zone),
         ("rack", &config.rack, joined.rack),
     ] {
-        if told != is {
-            lines.push(format!("key `{key}` is {told:?}, but node {node} joined in {is:?} and stays there: to move it, remove it and join again"));
+        if configured != is {
+            lines.push(format!("key `{key}` is {configured:?}, but node {node} joined in {is:?} and stays there: to move it, remove it and join again"));
         }
     }
     let count = |kind| map.of_kind(kind).count() as u32;
-    let (told, default) = (&config.cluster, ClusterConfig::default());
+    let (configured, default) = (&config.cluster, ClusterConfig::default());
     // A joined node may omit all of these.
     let keys = [
-        ("profile", told.profile != default.profile && told.profile != map.profile, map.profile.to_string()),
+        (
+            "profile",
+            configured.profile != default.profile && configured.profile != map.profile,
+            map.profile.to_string(),
+        ),
         (
             "pg_count",
-            told.pg_count != default.pg_count && told.pg_count != map.pg_count,
+            configured.pg_count != default.pg_count && configured.pg_count != map.pg_count,
             map.pg_count.to_string(),
         ),
         of_partitions(
             "tree_partitions",
-            told.tree_partitions,
+            configured.tree_partitions,
             default.tree_partitions,
             count(PartitionKind::Tree),
         ),
         of_partitions(
             "index_partitions",
-            told.index_partitions,
+            configured.index_partitions,
             default.index_partitions,
             count(PartitionKind::Index) / map.stores().count() as u32,
         ),
@@ -73,8 +77,13 @@ pub fn ignored(config: &NodeConfig, map: &ClusterMap, node: NodeId) -> Result<Ve
     Ok(lines)
 }
 
-fn of_partitions(key: &'static str, told: u32, default: u32, count: u32) -> (&'static str, bool, String) {
-    (key, told != default && told != count, count.to_string())
+fn of_partitions(
+    key: &'static str,
+    configured: u32,
+    default: u32,
+    count: u32,
+) -> (&'static str, bool, String) {
+    (key, configured != default && configured != count, count.to_string())
 }
 
 #[cfg(test)]
@@ -96,7 +105,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_that_count_only_once_are_named_when_they_are_changed() {
+    fn changes_to_fixed_keys_are_reported() {
         check(|_| {}, &[]);
         check(|config| config.zone = "zone9".into(), &["key `zone` is \"zone9\""]);
         check(
@@ -109,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_without_metadata_does_not_become_one_with() {
+    fn a_storage_node_cannot_become_a_meta_node() {
         let mut map = client::testing::status(3).map;
         map.nodes.get_mut(&NodeId(2)).unwrap().roles = vec![Role::Block];
         let error = ignored(&NodeConfig::default(), &map, NodeId(2)).unwrap_err();

@@ -1,8 +1,8 @@
 //! Assembles a node from its configuration: metaserver, blockserver and HTTP front ends.
 //!
 //! Owns: the configuration file, the data directory, the unlock key, joining, orderly start and stop,
-//! heartbeats; and [`dev`], clusters of real nodes on one machine. Knows nothing of: the command line;
-//! storage or consensus.
+//! heartbeats; and [`dev`], clusters of real nodes on one machine.
+//! Knows nothing of: the command line; storage or consensus.
 //!
 //! A node is prepared once, by [`init`] (the first of a cluster) or [`join`] (the others), and then started
 //! with [`Node::start`] as often as needed. [`prepare_embedded`] prepares a single-node cluster.

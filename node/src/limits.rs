@@ -15,20 +15,20 @@ pub const JOIN_PAUSE: Duration = Duration::from_millis(200);
 /// Delay between attempts to register new disks.
 pub const DISK_REGISTER_PAUSE: Duration = Duration::from_millis(500);
 /// How often a node probes its disk directories for presence and identity.
-pub const DISK_LOOK_PERIOD: Duration = Duration::from_secs(2);
+pub const DISK_PROBE_PERIOD: Duration = Duration::from_secs(2);
 /// How long a node waits for one disk probe.
-pub const DISK_LOOK_PATIENCE: Duration = Duration::from_millis(1_000);
+pub const DISK_PROBE_TIMEOUT: Duration = Duration::from_millis(1_000);
 /// A disk counts as failed once a probe has hung this long. Some recover after a minute, but that is too long
 /// to wait.
 pub const DISK_SILENCE_MAX: Duration = Duration::from_secs(10);
 /// How long a starting node waits for its disks before serving with those that are open.
-pub const DISK_OPEN_PATIENCE: Duration = Duration::from_secs(5);
+pub const DISK_OPEN_WAIT: Duration = Duration::from_secs(5);
 /// Initial backoff after a disk fails to open. Doubles with every failure.
 pub const DISK_OPEN_PAUSE_MIN: Duration = Duration::from_secs(1);
 /// The longest pause: each attempt may read much of the disk.
 pub const DISK_OPEN_PAUSE_MAX: Duration = Duration::from_secs(60);
 /// Polling interval while an added disk opens.
-pub const DISK_ADOPT_LOOK_PERIOD: Duration = Duration::from_millis(50);
+pub const DISK_ADOPT_POLL_PERIOD: Duration = Duration::from_millis(50);
 /// Allowed range for `meta_down_out`. The minimum ensures that the voter has really been down for a moment.
 pub const META_DOWN_OUT_RANGE: std::ops::RangeInclusive<u32> = 5..=86_400;
 /// Allowed length of a lifecycle-rule "day", in seconds. Short days are for testing rules.
@@ -40,7 +40,7 @@ pub const DEV_START_TIMEOUT: Duration = Duration::from_secs(120);
 /// Polling interval while a development cluster starts.
 pub const DEV_START_PERIOD: Duration = Duration::from_millis(200);
 /// How long a command that kills nodes waits until the cluster has noticed.
-pub const DEV_NOTICE_PATIENCE: Duration = Duration::from_secs(6);
+pub const DEV_NOTICE_TIMEOUT: Duration = Duration::from_secs(6);
 /// How long a node of a development cluster may take to stop on its own.
 pub const DEV_STOP_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long the join token of a development cluster is valid: all nodes join within seconds.
@@ -52,7 +52,7 @@ pub const BACKUP_KEPT_COUNT_DEFAULT: u32 = 3;
 /// Allowed range for the number of backups kept.
 pub const BACKUP_KEPT_COUNT_RANGE: std::ops::RangeInclusive<u32> = 1..=1000;
 /// How long a restored node checks for competing restores before serving. It keeps checking afterwards.
-pub const RIVAL_PATIENCE: Duration = Duration::from_secs(1);
+pub const RIVAL_CHECK_TIME: Duration = Duration::from_secs(1);
 
 /// Allowed range for the garbage collection interval, in seconds.
 pub const GC_PERIOD_RANGE: std::ops::RangeInclusive<u32> = 1..=31_536_000;
@@ -86,7 +86,7 @@ pub const ACCESS_LOG_PERIOD_RANGE: std::ops::RangeInclusive<u32> = 1..=3600;
 /// Default flush interval of access logs.
 pub const ACCESS_LOG_PERIOD_DEFAULT: Duration = Duration::from_secs(60);
 /// How often a node checks its HTTPS certificate files for changes.
-pub const WEB_CERTIFICATE_LOOK_PERIOD: Duration = Duration::from_secs(60);
+pub const WEB_CERTIFICATE_CHECK_PERIOD: Duration = Duration::from_secs(60);
 
 /// With regions, the timeout for one heartbeat or revocation poll.
 pub const DISTANT_ATTEMPT_TIMEOUT: Duration = Duration::from_secs(1);
@@ -101,7 +101,7 @@ pub const CERTIFICATE_RENEW_THIRDS: u64 = 2;
 /// Renewal jitter, as 1/N of the lifetime, so that nodes that joined together do not renew together.
 pub const CERTIFICATE_JITTER_PART: u64 = 20;
 /// Maximum interval between renewal checks, since clocks get adjusted and machines sleep.
-pub const CERTIFICATE_LOOK_PERIOD: Duration = Duration::from_secs(3600);
+pub const CERTIFICATE_CHECK_PERIOD: Duration = Duration::from_secs(3600);
 /// Maximum backoff between renewal attempts.
 pub const CERTIFICATE_RETRY_PAUSE_MAX: Duration = Duration::from_secs(600);
 /// Minimum backoff between renewal attempts.
@@ -111,10 +111,10 @@ const _: () = assert!(PG_COUNT_DEFAULT.is_power_of_two() && PG_COUNT_MAX.is_powe
 const _: () = assert!(ms(DEV_STOP_TIMEOUT) > ms(STOP_TIMEOUT));
 /// The renewal window leaves time for thousands of attempts.
 const _: () = assert!(CERTIFICATE_RENEW_THIRDS < 3 && CERTIFICATE_JITTER_PART > 3);
-const _: () = assert!(ms(NODE_CERTIFICATE_VALIDITY) > 100 * ms(CERTIFICATE_LOOK_PERIOD));
+const _: () = assert!(ms(NODE_CERTIFICATE_VALIDITY) > 100 * ms(CERTIFICATE_CHECK_PERIOD));
 const _: () = assert!(ms(JOIN_ATTEMPT_TIMEOUT) < ms(JOIN_TIMEOUT));
 /// A responsive disk never counts as failed, and a request to add a disk gets its response in time.
-const _: () = assert!(ms(DISK_SILENCE_MAX) > ms(DISK_LOOK_PERIOD) + ms(DISK_LOOK_PATIENCE));
+const _: () = assert!(ms(DISK_SILENCE_MAX) > ms(DISK_PROBE_PERIOD) + ms(DISK_PROBE_TIMEOUT));
 
 const fn ms(time: Duration) -> u64 {
     time.as_millis() as u64

@@ -42,7 +42,7 @@ struct Contact {
 #[derive(Debug)]
 struct Silence {
     since: Instant,
-    told: Instant,
+    logged: Instant,
 }
 
 impl Contact {
@@ -54,11 +54,11 @@ impl Contact {
     /// Records a failure. Returns the outage's length if it is time to log it.
     fn failed(&mut self, now: Instant) -> Option<Duration> {
         let is_new = self.silent.is_none();
-        let silence = self.silent.get_or_insert(Silence { since: now, told: now });
-        if !is_new && now < silence.told + LOG_REMINDER_PERIOD {
+        let silence = self.silent.get_or_insert(Silence { since: now, logged: now });
+        if !is_new && now < silence.logged + LOG_REMINDER_PERIOD {
             return None;
         }
-        silence.told = now;
+        silence.logged = now;
         Some(now.saturating_duration_since(silence.since))
     }
 }

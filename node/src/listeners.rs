@@ -80,7 +80,7 @@ impl Listeners {
         });
         let config = &config.web;
         let address = Some(config.address.clone()).filter(|address| !address.is_empty());
-        let told = api::Config {
+        let settings = api::Config {
             env: env.clone(),
             cluster,
             revocation_cache,
@@ -96,7 +96,7 @@ impl Listeners {
         };
         let certificate = Certificate::read(env, config.certificate_file.as_ref(), config.key_file.as_ref())?;
         self.web =
-            Some(WebListener::start(told, listen, certificate.as_ref().map(Certificate::shown)).await?);
+            Some(WebListener::start(settings, listen, certificate.as_ref().map(Certificate::shown)).await?);
         self.renewals.extend(certificate.map(Certificate::keep));
         Ok(())
     }
@@ -111,7 +111,7 @@ impl Listeners {
         view: View,
     ) -> Result<()> {
         let some = |domain: &str| (!domain.is_empty()).then(|| domain.to_owned());
-        let told = gateway::Config {
+        let settings = gateway::Config {
             env: env.clone(),
             secret,
             trust: Credentials::from_pem(credentials)?.trust().clone(),
@@ -127,7 +127,7 @@ impl Listeners {
             domain: some(&config.domain),
         };
         let certificate = Certificate::read(env, config.certificate_file.as_ref(), config.key_file.as_ref())?;
-        self.s3 = Some(Gateway::start(told, listen, certificate.as_ref().map(Certificate::shown)).await?);
+        self.s3 = Some(Gateway::start(settings, listen, certificate.as_ref().map(Certificate::shown)).await?);
         self.renewals.extend(certificate.map(Certificate::keep));
         Ok(())
     }

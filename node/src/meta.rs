@@ -124,7 +124,7 @@ impl MetaKeeper {
                 let is_alone = is_alone(&server);
                 self.close(server, trouble.error()).await;
                 let remedied = match &trouble {
-                    Trouble::Refused(e) => self.give_way(e, is_alone).await,
+                    Trouble::Refused(e) => self.yield_to_rival(e, is_alone).await,
                     Trouble::Log(e) if e.kind() == ErrorKind::Corrupt => self.give_up(e),
                     Trouble::Log(_) => Ok(()),
                     Trouble::State(e) => self.remedy(&OpenError::State(e.clone())).map(drop),
@@ -139,7 +139,7 @@ impl MetaKeeper {
                 Err(Failure::Other(e)) => self.say("cannot be opened, trying again", &e),
                 Err(Failure::Store(e)) => match self.remedy(&e) {
                     Ok(Remedy::Reopen) => self.say("cannot be opened, trying again", &e.into_error()),
-                    Ok(Remedy::Anew) => {}
+                    Ok(Remedy::Rebuild) => {}
                     Ok(Remedy::Replace) => self.replace(&e.into_error()).await,
                     Err(e) => self.say("is lost", &e),
                 },
@@ -202,7 +202,7 @@ impl MetaKeeper {
     fn remedy(&self, e: &OpenError) -> Result<Remedy> {
         let tried = self.trial().take().unwrap_or(self.record());
         let found = remedy(&tried, self.has_others(), e)?;
-        if let (Remedy::Anew, OpenError::State(e)) = (found, e) {
+        if let (Remedy::Rebuild, OpenError::State(e)) = (found, e) {
             self.say("is rebuilding its state", e);
             *self.trial() = Some(StoreRecord { states: tried.states + 1, fresh: true, ..tried });
         }
@@ -210,7 +210,7 @@ impl MetaKeeper {
     }
 
     /// Handles rejection by peers. After a restore, it may be the peers that have to yield.
-    async fn give_way(&self, why: &Error, is_alone: bool) -> Result<()> {
+    async fn yield_to_rival(&self, why: &Error, is_alone: bool) -> Result<()> {
         match self.rival().await {
             Some(rival) => self.give_up(&rival),
             None if is_alone && rivals::is_in_doubt(&self.cluster.map(), self.membership.node) => Ok(()),
@@ -257,8 +257,8 @@ impl MetaKeeper {
     async fn agree(&self, new: StoreRecord) -> Result<StoreRecord> {
         // Keep it short, since the old store is not being retried meanwhile.
         let deadline = env::time::now() + LEADER_ATTEMPT_TIMEOUT;
-        let asked = self.cluster.ask_until(ROOT, &FetchStatus {}, LEADER_ATTEMPT_TIMEOUT, deadline);
-        check_others(&asked.await?, self.membership.node)?;
+        let status = self.cluster.ask_until(ROOT, &FetchStatus {}, LEADER_ATTEMPT_TIMEOUT, deadline);
+        check_others(&status.await?, self.membership.node)?;
         self.register(new).await
     }
 

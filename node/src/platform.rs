@@ -198,7 +198,7 @@ impl Presence for RealPresence {
     }
 
     fn standing(&self) -> CredentialStatus {
-        let own = self.client_identity.credentials().expect("a presence begins with credentials");
+        let own = self.client_identity.credentials().expect("a presence is created with credentials");
         CredentialStatus { serial: own.serial(), issued: own.issued(), expires: own.expires() }
     }
 

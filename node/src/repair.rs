@@ -205,17 +205,17 @@ mod tests {
 
     use super::*;
 
-    struct Nobody;
+    struct Unreachable;
 
     #[async_trait]
-    impl raft::Network for Nobody {
+    impl raft::Network for Unreachable {
         async fn send(&self, _: NodeId, _: Bytes, _: std::time::Duration) -> Result<Bytes> {
-            Err(Error::unavailable("nobody is there"))
+            Err(Error::unavailable("no peer is reachable"))
         }
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_store_that_was_given_up_and_not_filled_again_is_still_found() {
+    async fn an_abandoned_store_is_found_until_its_replacement_is_filled() {
         let env = Env::simulated(1);
         let home = Home::lock(&env, Path::new("/data")).unwrap();
         let (node, uuid) = (NodeId(2), StoreUuid([7; 16]));
@@ -225,7 +225,8 @@ mod tests {
         let left = StoreRecord { number: Some(3), starts: 4, ..StoreRecord::first(uuid) };
         let (replica, start) = (left.replica(node).unwrap(), left.next_start(9));
         let config = HostConfig::new(replica, start, Default::default(), left.log_dir(&home));
-        let host = raft::Host::open(env.clone(), config, Arc::new(MemKv::new(1)), Arc::new(Nobody)).await;
+        let host =
+            raft::Host::open(env.clone(), config, Arc::new(MemKv::new(1)), Arc::new(Unreachable)).await;
         host.unwrap().shutdown().await;
         ["state0", "state2"].iter().for_each(|name| {
             env.disk.create_dir_durably(&home.join(format!("meta/{uuid}/{name}"))).unwrap();

@@ -8,7 +8,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use backup::{BackupRecord, Contents, Place};
+use backup::{BackupLocation, BackupRecord, Contents};
 use bytes::Bytes;
 use client::{ADMIN_FILE, CredentialFile};
 use env::Env;
@@ -36,7 +36,7 @@ use crate::unlock;
 #[derive(Debug)]
 pub struct Restoring<'a> {
     /// The backup location.
-    pub place: &'a dyn Place,
+    pub place: &'a dyn BackupLocation,
     /// The backup's name; defaults to the newest.
     pub name: Option<&'a str>,
     /// The node identity to assume if the data directory is empty; defaults to the first meta node.
@@ -75,7 +75,7 @@ pub async fn restore(
     let home = Home::lock(env, &config.data)?;
     let new = match home.is_prepared() {
         true => None,
-        false => Some(found_again(env, platform, config, &home, (from, &record, &rows, &map))?),
+        false => Some(recreate_home(env, platform, config, &home, (from, &record, &rows, &map))?),
     };
     let membership = match &new {
         Some((membership, _)) => membership.clone(),
@@ -85,7 +85,7 @@ pub async fn restore(
     let node = membership.node;
     check_others(platform, config, &membership, &map).await?;
     let mut newest = map.epoch;
-    for (_, other) in Contents::of(from.place).await?.whole {
+    for (_, other) in Contents::of(from.place).await?.complete {
         newest = newest.max(if other.cluster == record.cluster { other.epoch } else { newest });
     }
     if new.is_none() {
@@ -96,7 +96,7 @@ pub async fn restore(
     let others = map.nodes.keys().copied().filter(|id| *id != node && map.replica(*id).is_some()).collect();
     let known = if new.is_none() { home.map()?.gc_epoch } else { record.gc_epoch };
     let map = root::restored_map(map, &restorer)?;
-    let replica = map.replica(node).expect("a map that was restored has it");
+    let replica = map.replica(node).expect("a restored map has it");
     let store =
         StoreRecord { number: Some(replica.store()), founded: true, ..StoreRecord::first(restorer.store) };
     let filled = fill(env, platform, &home, (from.place, &name, &record), (&store, &restorer, &map)).await;
@@ -122,7 +122,7 @@ pub async fn restore(
 }
 
 /// Loads the root partition's rows, which are few and drive all other decisions.
-async fn read_root(place: &dyn Place, name: &str, record: &BackupRecord) -> Result<MemKv> {
+async fn read_root(place: &dyn BackupLocation, name: &str, record: &BackupRecord) -> Result<MemKv> {
     let root = record.partitions.iter().find(|partition| partition.id == ROOT);
     let root = root.ok_or_else(|| Error::corrupt(format!("backup {name} has no root partition")))?;
     let kv = MemKv::new(0);
@@ -137,7 +137,7 @@ async fn read_root(place: &dyn Place, name: &str, record: &BackupRecord) -> Resu
 }
 
 /// Recreates a lost data directory, deriving the node's identity from the backup and the unlock key.
-fn found_again(
+fn recreate_home(
     env: &Env,
     platform: &dyn Platform,
     config: &NodeConfig,
@@ -199,15 +199,15 @@ async fn check_others(
     map: &ClusterMap,
 ) -> Result<()> {
     let dial = platform.appear(config, &membership.credentials)?.dial()?;
-    let patience = Duration::from_millis(CONNECT_MS_MAX + HANDSHAKE_MS_MAX);
+    let timeout = Duration::from_millis(CONNECT_MS_MAX + HANDSHAKE_MS_MAX);
     let others = map.nodes.iter().filter(|(id, _)| **id != membership.node && map.replica(**id).is_some());
-    let asked = others.map(|(id, info)| {
+    let requests = others.map(|(id, info)| {
         let target = Target { transport: Transport::Tcp, address: info.native, node: Some(*id) };
         let request = Request::of(&FetchMap { have: Epoch(0) }, Bytes::new());
         let dial = dial.clone();
-        async move { dial.call(&target, request, patience).await.is_ok().then_some(*id) }
+        async move { dial.call(&target, request, timeout).await.is_ok().then_some(*id) }
     });
-    match join_all(asked).await.into_iter().flatten().next() {
+    match join_all(requests).await.into_iter().flatten().next() {
         Some(node) => Err(Error::conflict(format!(
             "node {node} is up: a running cluster cannot be rolled back. Stop all nodes first"
         ))),
@@ -220,7 +220,7 @@ async fn fill(
     env: &Env,
     platform: &dyn Platform,
     home: &Home,
-    (place, name, record): (&dyn Place, &str, &BackupRecord),
+    (place, name, record): (&dyn BackupLocation, &str, &BackupRecord),
     (store, restorer, map): (&StoreRecord, &Restorer, &ClusterMap),
 ) -> Result<()> {
     let kv: Arc<dyn Kv> = platform.open_kv(&store.state_dir(home))?;

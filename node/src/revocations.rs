@@ -17,19 +17,19 @@ use crate::limits::{DISTANT_ATTEMPT_TIMEOUT, DISTANT_LEADER_PATIENCE, REVOCATION
 pub async fn follow(cluster: Arc<Cluster>, node: NodeId, revocation_cache: RevocationCache) {
     loop {
         revocation_cache.wanted().await;
-        let begun = revocation_cache.begin();
+        let started = revocation_cache.begin();
         let question = FollowRevocations {
             node,
             known: revocation_cache.known(),
             closed: revocation_cache.take_closed(),
         };
         // A late response grants no usable lease, but finding a distant leader can take longer than one.
-        let (attempt, patience) = match cluster.map().has_regions() {
+        let (attempt, total) = match cluster.map().has_regions() {
             true => (DISTANT_ATTEMPT_TIMEOUT, DISTANT_LEADER_PATIENCE),
             false => (LEADER_ATTEMPT_TIMEOUT / 2, REVOCATION_LEASE),
         };
-        match cluster.ask_until(ROOT, &question, attempt, env::time::now() + patience).await {
-            Ok(page) => revocation_cache.learn(&page, begun),
+        match cluster.ask_until(ROOT, &question, attempt, env::time::now() + total).await {
+            Ok(page) => revocation_cache.learn(&page, started),
             Err(e) => {
                 debug!("cannot determine current access rights: {e}");
                 sleep(REVOCATION_RETRY).await;

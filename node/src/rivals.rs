@@ -20,7 +20,7 @@ use types::limits::NODE_REQUEST_DEADLINE;
 use types::{Epoch, Error, NodeId, Result, StoreUuid};
 
 use crate::home::Home;
-use crate::limits::RIVAL_PATIENCE;
+use crate::limits::RIVAL_CHECK_TIME;
 use crate::platform::Presence;
 use crate::store::StoreRecord;
 
@@ -61,12 +61,12 @@ pub async fn give_way(env: &Env, home: &Home, node: NodeId, presence: &dyn Prese
 /// A map served by another node that does not descend from ours.
 async fn served_map(cluster: &Cluster, node: NodeId) -> Option<ClusterMap> {
     let own = cluster.map();
-    let asked = others(&own, node).map(async |id| {
+    let requests = others(&own, node).map(async |id| {
         let question = Request::of(&FetchStatus {}, Bytes::new());
-        let answer = cluster.call_node(id, question, RIVAL_PATIENCE).await.ok()?;
+        let answer = cluster.call_node(id, question, RIVAL_CHECK_TIME).await.ok()?;
         Some(answer.answer::<FetchStatus>().ok()?.map)
     });
-    let maps = join_all(asked).await.into_iter().flatten();
+    let maps = join_all(requests).await.into_iter().flatten();
     maps.filter(|map| !is_one_history(map.epoch, own.epoch)).max_by_key(|map| map.epoch)
 }
 
@@ -78,12 +78,12 @@ pub async fn rival(cluster: &Cluster, node: NodeId, history: Epoch) -> Option<Er
     if !is_in_doubt(&own, node) {
         return None;
     }
-    let asked = others(&own, node).map(async |id| {
+    let requests = others(&own, node).map(async |id| {
         let question = Request::of(&FetchMap { have: own.epoch }, Bytes::new());
-        let answer = cluster.call_node(id, question, RIVAL_PATIENCE).await.ok()?;
+        let answer = cluster.call_node(id, question, RIVAL_CHECK_TIME).await.ok()?;
         answer.answer::<FetchMap>().ok()?.map
     });
-    join_all(asked).await.into_iter().flatten().for_each(|map| cluster.offer_map(map));
+    join_all(requests).await.into_iter().flatten().for_each(|map| cluster.offer_map(map));
     let why = "the cluster was also restored from a backup on another node, which takes precedence";
     is_rival(history, cluster.map().epoch).then(|| Error::conflict(why))
 }
@@ -112,7 +112,7 @@ mod tests {
     }
 
     #[test]
-    fn of_two_that_have_brought_a_cluster_back_one_gives_way() {
+    fn one_of_two_restored_nodes_yields() {
         let (one, two) = (brought_back(1, 500), brought_back(2, 900));
         assert!(is_in_doubt(&one, NodeId(1)) && is_in_doubt(&two, NodeId(2)));
         assert!(is_rival(one.epoch, two.epoch));
@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cluster_that_never_came_back_or_has_one_node_with_metadata_is_in_no_doubt() {
+    fn unrestored_and_single_meta_node_clusters_have_no_rivals() {
         let map = ClusterMap { epoch: Epoch(9), ..brought_back(1, 500) };
         assert!(!is_in_doubt(&map, NodeId(1)));
         let mut alone = brought_back(1, 500);

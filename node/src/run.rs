@@ -71,7 +71,7 @@ struct Start {
 }
 
 impl Start {
-    /// A view of the cluster over TLS/TCP, with dedicated connections, that shares the node's map.
+    /// A view of the cluster over TLS/TCP, with connections of its own, that shares the node's map.
     fn view(&self) -> Result<Arc<Cluster>> {
         self.view_through(self.presence.dial()?)
     }

@@ -130,9 +130,9 @@ impl NodeService {
 
     /// Records why the store is not open, as "is closed: …". Returns true if the reason changed.
     pub fn set_store_problem(&self, why: String) -> bool {
-        let mut said = self.store_problem.lock().expect("no panic while it is held");
-        let is_new = *said != why;
-        *said = why;
+        let mut current = self.store_problem.lock().expect("no panic while it is held");
+        let is_new = *current != why;
+        *current = why;
         is_new
     }
 

@@ -251,7 +251,7 @@ mod tests {
     }
 
     #[test]
-    fn no_cluster_begins_years_ago() {
+    fn a_cluster_is_not_created_with_a_clock_years_behind() {
         let env = Env::simulated(1);
         env.clock.jump(-30 * 365 * 24 * 3_600_000);
         let config = NodeConfig::default();

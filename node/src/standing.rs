@@ -16,7 +16,7 @@ use types::{Error, Millis, NodeId, Result};
 
 use crate::home::Home;
 use crate::limits::{
-    CERTIFICATE_JITTER_PART, CERTIFICATE_LOOK_PERIOD, CERTIFICATE_RENEW_THIRDS, CERTIFICATE_RETRY_PAUSE_MAX,
+    CERTIFICATE_CHECK_PERIOD, CERTIFICATE_JITTER_PART, CERTIFICATE_RENEW_THIRDS, CERTIFICATE_RETRY_PAUSE_MAX,
     CERTIFICATE_RETRY_PAUSE_MIN,
 };
 use crate::platform::{CredentialStatus, Platform, Presence};
@@ -58,7 +58,7 @@ fn wait(now: Millis, standing: &CredentialStatus, chance: u64) -> Option<Duratio
     let jitter = chance % (life / CERTIFICATE_JITTER_PART).max(1);
     let due = standing.issued.plus(life / 3 * CERTIFICATE_RENEW_THIRDS + jitter);
     let left = Duration::from_millis(due.since(now));
-    (!left.is_zero()).then(|| left.min(CERTIFICATE_LOOK_PERIOD))
+    (!left.is_zero()).then(|| left.min(CERTIFICATE_CHECK_PERIOD))
 }
 
 /// Backoff after a failed renewal, short enough for many more attempts.
@@ -82,7 +82,7 @@ impl Renewal {
     pub async fn run(self) {
         let chance = self.env.random.u64();
         // Reuse the request until it succeeds, so that a retry gets the same certificate.
-        let mut asked = None;
+        let mut pending = None;
         loop {
             let standing = self.presence.standing();
             let now = self.env.clock.wall();
@@ -92,13 +92,13 @@ impl Renewal {
                 env::time::sleep(time).await;
                 continue;
             }
-            match self.renew(&mut asked).await {
+            match self.renew(&mut pending).await {
                 Ok(()) => {
-                    asked = None;
+                    pending = None;
                     let new = self.presence.standing();
                     info!(serial = %new.serial, "the certificate of this node was renewed");
                     if is_early(&new) {
-                        env::time::sleep(CERTIFICATE_LOOK_PERIOD).await;
+                        env::time::sleep(CERTIFICATE_CHECK_PERIOD).await;
                     }
                 }
                 Err(e) => {
@@ -114,12 +114,12 @@ impl Renewal {
 
     /// Obtains a certificate for a new key, stores both, and only then uses them, so that a crash leaves
     /// valid credentials.
-    async fn renew(&self, asked: &mut Option<(String, String)>) -> Result<()> {
-        let (key, request) = match asked.take() {
+    async fn renew(&self, pending: &mut Option<(String, String)>) -> Result<()> {
+        let (key, request) = match pending.take() {
             Some(before) => before,
             None => self.platform.request()?,
         };
-        *asked = Some((key.clone(), request.clone()));
+        *pending = Some((key.clone(), request.clone()));
         let question = RenewCertificate { node: self.node, request, secret: None };
         let certificate = self.cluster.ask_root(&question).await?.certificate;
         let credentials = self.platform.credentials(&key, &certificate)?;
@@ -182,10 +182,10 @@ mod tests {
     }
 
     #[test]
-    fn a_certificate_is_renewed_after_two_thirds_of_its_life_and_not_by_all_at_once() {
+    fn renewal_is_due_after_two_thirds_of_the_lifetime_plus_jitter() {
         let counted = standing(Serial(7));
         let at = |days_x10: u64, chance| wait(Millis(1000 + days_x10 * DAY_MS / 10), &counted, chance);
-        let hour = Some(CERTIFICATE_LOOK_PERIOD);
+        let hour = Some(CERTIFICATE_CHECK_PERIOD);
         assert_eq!([0, 300, 599].map(|day| at(day, 0)), [hour; 3]);
         assert_eq!(wait(Millis(1000 + 60 * DAY_MS - 5000), &counted, 0), Some(Duration::from_secs(5)));
         assert_eq!([600, 700, 899, 2000].map(|day| at(day, 0)), [None; 4]);
@@ -214,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn attempts_are_made_more_often_towards_the_end() {
+    fn retries_speed_up_near_expiry() {
         let standing = standing(Serial(7));
         let left = |ms: u64| pause(Millis(standing.expires.0 - ms), &standing);
         assert_eq!(left(30 * DAY_MS), CERTIFICATE_RETRY_PAUSE_MAX);

@@ -100,7 +100,7 @@ pub enum Remedy {
     /// Try opening it again.
     Reopen,
     /// Rebuild its state from the log and from peers.
-    Anew,
+    Rebuild,
     /// Ask peers to fill a new store. Until they agree, keep retrying this one, which may only be unmounted.
     Replace,
 }
@@ -110,7 +110,7 @@ pub enum Remedy {
 pub fn remedy(record: &StoreRecord, others_vote: bool, e: &OpenError) -> Result<Remedy> {
     match e {
         OpenError::Other(_) => Ok(Remedy::Reopen),
-        OpenError::State(_) if others_vote || !record.fresh => Ok(Remedy::Anew),
+        OpenError::State(_) if others_vote || !record.fresh => Ok(Remedy::Rebuild),
         OpenError::Log(_) if others_vote => Ok(Remedy::Replace),
         OpenError::Log(e) | OpenError::State(e) => Err(lost(record, e)),
     }
@@ -167,7 +167,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn others_fill_a_store_only_when_they_have_all_that_it_had() {
+    fn peers_fill_a_store_only_if_they_hold_all_its_data() {
         let mut status = client::testing::status(3);
         status
             .map
@@ -182,11 +182,11 @@ mod tests {
         last.partitions[1].leading = false;
         assert!(check_others(&status, NodeId(2)).unwrap_err().message().contains("partition 1"));
         status.map.partitions[1].voters = vec![NodeId(1), NodeId(3)];
-        assert_eq!(check_others(&status, NodeId(2)), Ok(()), "it had no part in it");
+        assert_eq!(check_others(&status, NodeId(2)), Ok(()), "it was not a voter");
     }
 
     #[test]
-    fn the_time_is_written_down_now_and_then() {
+    fn the_time_is_persisted_periodically() {
         let env = Env::simulated(1);
         let home = Home::lock(&env, std::path::Path::new("/data")).unwrap();
         let (note, period) = (TimeNote::default(), TIME_NOTE_PERIOD.as_millis() as u64);
@@ -201,18 +201,18 @@ mod tests {
     }
 
     #[test]
-    fn a_store_is_given_up_only_when_others_can_fill_another() {
+    fn a_store_is_abandoned_only_if_peers_can_fill_a_new_one() {
         let kept = StoreRecord { starts: 4, mark: 9, ..StoreRecord::first(StoreUuid([7; 16])) };
-        let anew = StoreRecord { fresh: true, states: 1, ..kept };
+        let rebuilding = StoreRecord { fresh: true, states: 1, ..kept };
         let gone = || Error::corrupt("is gone");
         for (record, others_vote, error, want) in [
             (&kept, true, OpenError::Log(gone()), Some(Remedy::Replace)),
-            (&kept, true, OpenError::State(gone()), Some(Remedy::Anew)),
-            (&anew, true, OpenError::State(gone()), Some(Remedy::Anew)),
-            (&kept, false, OpenError::State(gone()), Some(Remedy::Anew)),
+            (&kept, true, OpenError::State(gone()), Some(Remedy::Rebuild)),
+            (&rebuilding, true, OpenError::State(gone()), Some(Remedy::Rebuild)),
+            (&kept, false, OpenError::State(gone()), Some(Remedy::Rebuild)),
             (&kept, false, OpenError::Other(gone()), Some(Remedy::Reopen)),
             (&kept, false, OpenError::Log(gone()), None),
-            (&anew, false, OpenError::State(gone()), None),
+            (&rebuilding, false, OpenError::State(gone()), None),
         ] {
             let found = remedy(record, others_vote, &error);
             assert_eq!(found.as_ref().ok().copied(), want, "{record:?} {others_vote} {error:?}");

@@ -85,7 +85,7 @@ mod tests {
     }
 
     #[test]
-    fn a_token_comes_back() {
+    fn a_token_round_trips() {
         assert_eq!(JoinToken::parse(&token().to_text()), Ok(token()));
         assert_eq!(JoinToken::parse(&format!(" {}\n", token().to_text())), Ok(token()));
     }

@@ -102,9 +102,9 @@ pub fn find(
 
 fn parse(bytes: &[u8]) -> Option<UnlockKey> {
     let digits = std::str::from_utf8(bytes).ok()?.trim_end();
-    let is_whole = digits.len() == 64 && digits.bytes().all(|digit| digit.is_ascii_hexdigit());
+    let is_valid = digits.len() == 64 && digits.bytes().all(|digit| digit.is_ascii_hexdigit());
     let byte = |at: usize| u8::from_str_radix(&digits[2 * at..2 * at + 2], 16).ok();
-    let bytes: Vec<u8> = is_whole.then(|| (0..32).map(byte).collect::<Option<_>>())??;
+    let bytes: Vec<u8> = is_valid.then(|| (0..32).map(byte).collect::<Option<_>>())??;
     Some(UnlockKey(bytes.try_into().ok()?))
 }
 
@@ -236,14 +236,14 @@ mod tests {
         /// the cluster's secrets.
         #[test]
         fn a_damaged_key_file_is_refused_or_another_key(
-            at: Index, rubbish in prop_oneof![vec(any::<u8>(), 0..80), vec(prop::sample::select(b"0189abefABEF\n ".to_vec()), 0..80)]
+            at: Index, garbage in prop_oneof![vec(any::<u8>(), 0..80), vec(prop::sample::select(b"0189abefABEF\n ".to_vec()), 0..80)]
         ) {
             let bench = Bench::new(None);
             save(&bench.env, &bench.home, &Unlock::File(UnlockKey([0xab; 32]))).unwrap();
             let good = bench.env.disk.read(&bench.home.join(KEY_FILE)).unwrap();
             let (before, after) = good.split_at(at.index(good.len()));
-            let over = after.get(rubbish.len()..).unwrap_or_default();
-            for bad in [&rubbish[..], &[before, &rubbish].concat(), &[before, &rubbish, over].concat()] {
+            let over = after.get(garbage.len()..).unwrap_or_default();
+            for bad in [&garbage[..], &[before, &garbage].concat(), &[before, &garbage, over].concat()] {
                 bench.write(KEY_FILE, bad);
                 match bench.load() {
                     Ok(UnlockKey(key)) => {

@@ -109,8 +109,8 @@ pub fn prepare_embedded(
     config.disks = (1..=count).map(|number| disk_path(&data, number)).collect();
     if created {
         // Record the disks now, so that an interruption cannot change their number.
-        let places = config.disks.iter().cloned().collect();
-        Record { places, ..Record::load(&home)? }.save(&home)?;
+        let directories = config.disks.iter().cloned().collect();
+        Record { directories, ..Record::load(&home)? }.save(&home)?;
     }
     drop(home);
     match created {
@@ -131,7 +131,7 @@ fn disk_path(data: &Path, number: usize) -> PathBuf {
 
 /// The highest disk number ever seen in the data directory.
 fn known_disk_count(env: &Env, home: &Home) -> Result<usize> {
-    let record = Record::load(home)?.places(&[]);
+    let record = Record::load(home)?.directories(&[]);
     let there = env.disk.read_dir(&home.join(""))?.into_iter().map(|name| home.join(name));
     let is_disk = |number: &usize, path: &PathBuf| *path == disk_path(&home.join(""), *number);
     let all: BTreeSet<PathBuf> = record.into_iter().chain(there).collect();
@@ -192,14 +192,14 @@ mod tests {
     fn check(remembered: &[&str], there: &[&str], want: usize) {
         let (env, data) = (Env::simulated(1), Path::new("/data"));
         let home = Home::lock(&env, data).unwrap();
-        let places = remembered.iter().map(PathBuf::from).collect();
-        Record { places, ..Record::default() }.save(&home).unwrap();
+        let directories = remembered.iter().map(PathBuf::from).collect();
+        Record { directories, ..Record::default() }.save(&home).unwrap();
         there.iter().for_each(|name| env.disk.create_dir_durably(&data.join(name)).unwrap());
         assert_eq!(known_disk_count(&env, &home), Ok(want));
     }
 
     #[test]
-    fn a_directory_is_foreign_until_a_cluster_was_begun_in_it() {
+    fn a_directory_is_foreign_until_it_has_held_a_cluster() {
         let (env, data) = (Env::simulated(1), Path::new("/mnt/data"));
         assert!(!is_foreign(&env, data), "nothing is there");
         env.disk.create_dir_durably(data).unwrap();
@@ -207,11 +207,11 @@ mod tests {
         assert!(Home::find(&env, data).unwrap_err().message().contains("mount the disk"));
         assert!(is_foreign(&env, data), "looking for a node changes nothing");
         drop(Home::lock(&env, data).unwrap());
-        assert!(!is_foreign(&env, data), "a creation that was interrupted goes on");
+        assert!(!is_foreign(&env, data), "an interrupted creation resumes");
     }
 
     #[test]
-    fn a_disk_that_is_not_mounted_is_found_out() {
+    fn an_unmounted_disk_is_detected() {
         let wanted = "# comment /mnt/c\nUUID=1 / ext4 defaults 0 1\nUUID=2 /mnt/a xfs noauto\nUUID=3 /mnt/my\\040disk xfs\nx none swap\n";
         let mounted = "/dev/sda1 / ext4 rw 0 0\n/dev/sdb /mnt/b xfs rw 0 0\n";
         let check = |mounted: &str, data: &str| unmounted_of(wanted, mounted, Path::new(data));
@@ -226,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn disks_that_were_there_are_counted() {
+    fn previous_disks_are_counted() {
         check(&[], &[], 0);
         check(&["/data/disk1", "/data/disk12", "/mnt/a"], &["disk1"], 12);
         check(&[], &["disk1", "disk3", "meta"], 3);

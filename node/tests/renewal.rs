@@ -72,16 +72,16 @@ impl Bench {
 }
 
 /// Polls until there is a result; fails after [`TIMEOUT`].
-async fn eventually<T>(what: &str, look: impl AsyncFn() -> Option<T>) -> T {
+async fn eventually<T>(what: &str, poll: impl AsyncFn() -> Option<T>) -> T {
     let found = async {
         loop {
-            if let Some(found) = look().await {
+            if let Some(found) = poll().await {
                 return found;
             }
             tokio::task::yield_now().await;
         }
     };
-    env::time::timeout(TIMEOUT, found).await.unwrap_or_else(|_| panic!("{what} does not come"))
+    env::time::timeout(TIMEOUT, found).await.unwrap_or_else(|_| panic!("timed out waiting for {what}"))
 }
 
 async fn start_node(env: Env, data: PathBuf, listen: SocketAddr, prepared: bool) -> Result<Node> {
@@ -135,11 +135,11 @@ async fn a_certificate_is_renewed_in_time_and_repaired_when_it_is_too_late() {
     // A single-node cluster must renew its own certificate.
     bench.start(false).await.unwrap();
     bench.until_renewed(4).await;
-    assert!(bench.connect().await.is_ok(), "the administrator's had run out as well");
+    assert!(bench.connect().await.is_ok(), "the administrator's certificate had expired too");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_node_keeps_in_mind_whom_it_turns_away() {
+async fn a_node_remembers_revoked_certificates() {
     let mut bench = Bench::new();
     bench.start(false).await.unwrap();
     let cluster = bench.connect().await.unwrap();
@@ -153,7 +153,7 @@ async fn a_node_keeps_in_mind_whom_it_turns_away() {
     bench.start(true).await.unwrap();
     // After a restart, it applies before the first heartbeat.
     let refused = async || match bench.connect().await {
-        Ok(_) => panic!("somebody who was revoked is let in"),
+        Ok(_) => panic!("a revoked certificate was accepted"),
         Err(e) => Some(e).filter(denied),
     };
     let second = eventually("a refusal", refused).await;

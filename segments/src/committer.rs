@@ -27,7 +27,7 @@ pub(crate) struct Committer {
     shared: Arc<CommitState>,
     root: PathBuf,
     health: Arc<Health>,
-    room: Arc<Semaphore>,
+    queue_bytes: Arc<Semaphore>,
     queue: DiskQueue,
 }
 
@@ -51,7 +51,7 @@ struct Changes {
 struct WaitingChange {
     change: Change,
     done: oneshot::Sender<Result<()>>,
-    _room: OwnedSemaphorePermit,
+    _permit: OwnedSemaphorePermit,
     _operation: Operation,
 }
 
@@ -64,7 +64,7 @@ impl Committer {
         let engine = Arc::new(Mutex::new(engine));
         let background = Background::start(&disk, &engine);
         let shared = Arc::new(CommitState { background, engine, changes: Mutex::default() });
-        Self { shared, root, health, room: Arc::new(Semaphore::new(QUEUE_SIZE_MAX)), queue }
+        Self { shared, root, health, queue_bytes: Arc::new(Semaphore::new(QUEUE_SIZE_MAX)), queue }
     }
 
     /// Applies a change durably. `Busy` if the queue is full.
@@ -91,8 +91,8 @@ impl Committer {
     pub(crate) fn enqueue(&self, change: Change) -> Result<oneshot::Receiver<Result<()>>> {
         let weight =
             u32::try_from(change.weight()).map_err(|_| Error::invalid("a shard of more than 4 GiB"))?;
-        let room = self.room.clone().try_acquire_many_owned(weight);
-        let room = room.map_err(|_| self.full("too many bytes are queued for writing"))?;
+        let permit = self.queue_bytes.clone().try_acquire_many_owned(weight);
+        let permit = permit.map_err(|_| self.full("too many bytes are queued for writing"))?;
         let (done, answer) = oneshot::channel();
         let must_schedule = {
             let mut changes = self.shared.changes();
@@ -101,7 +101,7 @@ impl Committer {
             }
             let kind = if change.is_awaited() { Kind::Sync } else { Kind::Upkeep };
             let _operation = self.health.begin(kind);
-            changes.waiting.push_back(WaitingChange { change, done, _room: room, _operation });
+            changes.waiting.push_back(WaitingChange { change, done, _permit: permit, _operation });
             !std::mem::replace(&mut changes.is_scheduled, true)
         };
         if must_schedule {
@@ -145,11 +145,13 @@ impl CommitState {
         while let Some(batch) = self.next_batch() {
             let (changes, waiting): (Vec<Change>, Vec<_>) = batch
                 .into_iter()
-                .map(|WaitingChange { change, done, _room, _operation }| (change, (done, _room, _operation)))
+                .map(|WaitingChange { change, done, _permit, _operation }| {
+                    (change, (done, _permit, _operation))
+                })
                 .unzip();
             let results = engine.commit(&changes);
             assert_eq!(results.len(), waiting.len(), "every waiter gets a response (I-ACK)");
-            for (result, (done, _room, operation)) in results.into_iter().zip(waiting) {
+            for (result, (done, _permit, operation)) in results.into_iter().zip(waiting) {
                 drop(operation);
                 // The caller may be gone.
                 let _ = done.send(result);

@@ -105,8 +105,8 @@ pub(crate) async fn step(
 /// Plans the next action. Unless the caller stores the returned progress, the segment starts over.
 pub(crate) fn next(shared: &Shared, percent: u8, budget: u64) -> Result<Next> {
     shared.check_writable()?;
-    let begun = shared.compaction().emptying.take();
-    if let Some(emptying) = begun
+    let in_progress = shared.compaction().emptying.take();
+    if let Some(emptying) = in_progress
         && emptying.tables.is_same(&shared.index.tables())
         && let Some(usage) = shared.ask(|tables| tables.usage(emptying.segment))?
     {
@@ -137,7 +137,7 @@ pub(crate) fn portion(shared: &Shared, mut emptying: Emptying, usage: Usage, bud
     let number = emptying.segment;
     let file = shared.files.get(number)?;
     let mut portion = Portion::default();
-    for step in Walk::over_headers(&*file, shared.place(number), emptying.offset, usage.end.into()) {
+    for step in Walk::over_headers(&*file, shared.segment_id(number), emptying.offset, usage.end.into()) {
         let step = step?;
         emptying.offset = step.end();
         // Index entries that point into unreadable regions are handled at the end.

@@ -16,7 +16,7 @@ use types::{Error, ErrorKind, Result};
 
 use crate::active::Active;
 use crate::change::Change;
-use crate::fault::{Fault, Meaning};
+use crate::fault::{Consequence, Fault};
 use crate::index::{Entry, IndexChange, Known, Loss, Mode, not_known};
 use crate::record::{self, ALIGNMENT, Content, Header, Replaced, Tail};
 use crate::segment::SEGMENT_HEADER_SIZE;
@@ -94,14 +94,14 @@ impl Engine {
     /// Ensures that the batch fits in the active segment, and returns the disk space.
     fn prepare(&mut self, changes: &[Change]) -> Result<Space, Fault> {
         let size: u64 = changes.iter().map(Change::size_max).sum();
-        let space = self.shared.look_at_space().map_err(Fault::Refused)?;
+        let space = self.shared.query_space().map_err(Fault::Refused)?;
         self.active.clean().map_err(Fault::Write)?;
         let has_records = self.active.end > SEGMENT_HEADER_SIZE;
         let is_long = self.active.end + size > self.segment_size;
         let active = self.active.number;
-        let is_asked =
+        let is_requested =
             changes.iter().any(|change| matches!(change, Change::Roll { segment } if *segment == active));
-        if has_records && (is_long || is_asked || self.active.is_suspect) {
+        if has_records && (is_long || is_requested || self.active.is_suspect) {
             self.active.roll(&self.shared).map_err(Fault::Write)?;
         }
         assert!(
@@ -178,7 +178,7 @@ impl Engine {
 
     /// Location of the record that the key's next record supersedes.
     fn replaced(&self, known: &Known) -> Replaced {
-        match (known.place(), known) {
+        match (known.location(), known) {
             (Some((segment, _)), _) => Replaced::In(segment),
             (None, Known::Unknown) => Replaced::UpTo(self.active.number - 1),
             (None, _) => Replaced::Nothing,
@@ -240,7 +240,7 @@ impl Engine {
             };
         }
         let size = group.size + record::record_size(payload.len());
-        if !space::has_room(group.space, size, purpose) {
+        if !space::has_space(group.space, size, purpose) {
             return Err(self.full(group));
         }
         self.store(group, key, meta, payload, tail, self.replaced(&known))
@@ -300,7 +300,7 @@ impl Engine {
             replaces,
         };
         assert!((header.offset as usize).is_multiple_of(ALIGNMENT), "a search finds every record");
-        let bytes = header.to_bytes(self.shared.place(self.active.number));
+        let bytes = header.to_bytes(self.shared.segment_id(self.active.number));
         let size = (bytes.len() + payload.len() + tail.bytes.len()) as u64;
         assert_eq!(size, record::record_size(payload.len()), "the next record begins where this one ends");
         group.parts.extend([Bytes::copy_from_slice(&bytes), payload.clone(), tail.bytes.into()]);
@@ -336,12 +336,12 @@ impl Engine {
     fn settle(&mut self, fault: Fault) -> Error {
         let is_sync = matches!(fault, Fault::Sync(_));
         match fault.meaning(&self.shared.root) {
-            Meaning::Answer(error) => error,
-            Meaning::Final(what, error) => self.shared.fail(what, &error),
+            Consequence::Answer(error) => error,
+            Consequence::Final(what, error) => self.shared.fail(what, &error),
             // The appended records stay durable but unacknowledged. No later batch can move the checkpoint
             // past them, since none runs until the index is rebuilt.
-            Meaning::IndexLost(error) => self.shared.lose_index(&self.shared.index.tables(), &error),
-            Meaning::Passing { answer, is_full } => {
+            Consequence::IndexLost(error) => self.shared.lose_index(&self.shared.index.tables(), &error),
+            Consequence::Transient { answer, is_full } => {
                 if is_full {
                     self.shared.status().out_of_space = Some(env::time::now());
                 }

@@ -25,11 +25,11 @@ pub(crate) enum Fault {
 
 /// The consequence of a failure.
 #[derive(Debug)]
-pub(crate) enum Meaning {
+pub(crate) enum Consequence {
     /// The disk's contents are unknown: never write to it again.
     Final(&'static str, Error),
     /// Transient: roll back the batch, return this error, and continue.
-    Passing { answer: Error, is_full: bool },
+    Transient { answer: Error, is_full: bool },
     /// The index is unusable, but the segments are intact.
     IndexLost(Error),
     /// Only return this error.
@@ -37,23 +37,23 @@ pub(crate) enum Meaning {
 }
 
 impl Fault {
-    pub(crate) fn meaning(self, root: &std::path::Path) -> Meaning {
+    pub(crate) fn meaning(self, root: &std::path::Path) -> Consequence {
         let (what, error) = match self {
             Fault::Write(error) => ("a write failed", error),
             Fault::Sync(error) => ("a sync failed", error),
-            Fault::Index(error) => return Meaning::IndexLost(error),
-            Fault::Refused(error) => return Meaning::Answer(error),
+            Fault::Index(error) => return Consequence::IndexLost(error),
+            Fault::Refused(error) => return Consequence::Answer(error),
         };
         let root = root.display();
         match Cause::of(&error) {
-            Cause::Medium | Cause::Device => Meaning::Final(what, error.into()),
+            Cause::Medium | Cause::Device => Consequence::Final(what, error.into()),
             Cause::Space => {
                 let text = format!("disk {root} is full: add a disk or delete files");
-                Meaning::Passing { answer: Error::busy(text, DISK_FULL_RETRY_MS), is_full: true }
+                Consequence::Transient { answer: Error::busy(text, DISK_FULL_RETRY_MS), is_full: true }
             }
             Cause::Resource => {
                 let text = format!("disk {root}: this machine is temporarily out of resources: {error}");
-                Meaning::Passing { answer: Error::busy(text, DISK_RESOURCE_RETRY_MS), is_full: false }
+                Consequence::Transient { answer: Error::busy(text, DISK_RESOURCE_RETRY_MS), is_full: false }
             }
         }
     }
@@ -64,16 +64,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_medium_ends_writing() {
+    fn only_media_errors_stop_writes() {
         let io = |kind: io::ErrorKind| io::Error::from(kind);
         let kind = |fault: Fault| match fault.meaning(std::path::Path::new("/disk")) {
-            Meaning::Final(..) => "final",
-            Meaning::Passing { answer, .. } => {
+            Consequence::Final(..) => "final",
+            Consequence::Transient { answer, .. } => {
                 assert_eq!(answer.kind(), types::ErrorKind::Busy);
                 "passing"
             }
-            Meaning::IndexLost(_) => "index",
-            Meaning::Answer(_) => "answer",
+            Consequence::IndexLost(_) => "index",
+            Consequence::Answer(_) => "answer",
         };
         assert_eq!(kind(Fault::Write(io(io::ErrorKind::StorageFull))), "passing");
         assert_eq!(kind(Fault::Sync(io(io::ErrorKind::OutOfMemory))), "passing");

@@ -98,7 +98,7 @@ impl Open {
         while self.files.len() > SEGMENT_OPEN_COUNT_MAX {
             let idle = self.files.iter().filter(|(number, _)| Some(**number) != self.active);
             let oldest = idle.min_by_key(|(_, used)| used.at).map(|(number, _)| *number);
-            self.files.remove(&oldest.expect("there are several, and one of them is written"));
+            self.files.remove(&oldest.expect("there are several segments, and one is active"));
         }
     }
 }

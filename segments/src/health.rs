@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn an_average_follows() {
+    fn the_average_follows_its_samples() {
         let after = |values: &[u64]| values.iter().fold(0, |average, value| moved(average, *value));
         assert_eq!(after(&[]), 0);
         assert_eq!(after(&[800]), 800);

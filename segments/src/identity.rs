@@ -95,6 +95,6 @@ mod tests {
         for name in ["SUPER.a", "SUPER.b"] {
             env.disk.open(&root.join(name), OpenMode::ReadWrite).unwrap().write_at(&[b"rubbish"], 0).unwrap();
         }
-        assert!(identify(&*env.disk, root).is_err(), "it holds something, but nobody knows whose");
+        assert!(identify(&*env.disk, root).is_err(), "it holds data of an unknown owner");
     }
 }

@@ -58,7 +58,7 @@ pub const DISK_RESERVE_AHEAD_PART: u64 = 64;
 /// A disk counts as failed while an operation has been pending for longer than this.
 pub const DISK_HANG_MAX: Duration = Duration::from_secs(10);
 /// Skip the free-space query once an operation has been pending this long, since it could hang too.
-pub const DISK_SPACE_PATIENCE: Duration = Duration::from_secs(1);
+pub const DISK_SPACE_SKIP_AFTER: Duration = Duration::from_secs(1);
 /// Backoff after a failed index rebuild.
 pub const REBUILD_PAUSE: Duration = Duration::from_secs(5);
 /// Retry delay when the machine is out of file descriptors or memory.

@@ -135,8 +135,9 @@ impl Reading<'_> {
 
     fn check_header(&self, bytes: &[u8]) -> Result<Header> {
         let bytes: &[u8; HEADER_SIZE] = bytes.try_into().expect("HEADER_SIZE bytes were read");
-        let place = self.shared.place(self.entry.segment);
-        let header = Header::parse(bytes, place, self.entry.offset).map_err(|flaw| self.damaged(flaw))?;
+        let segment_id = self.shared.segment_id(self.entry.segment);
+        let header =
+            Header::parse(bytes, segment_id, self.entry.offset).map_err(|flaw| self.damaged(flaw))?;
         let same = header.key == *self.key && Entry::of(&header, self.entry.segment) == Some(*self.entry);
         if same { Ok(header) } else { Err(self.damaged("another record is there")) }
     }

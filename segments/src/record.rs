@@ -32,7 +32,7 @@ const _: () = assert!(SEGMENT_SIZE_MAX <= 1 << 31);
 
 /// The segment a record belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Place {
+pub(crate) struct SegmentId {
     /// First bytes of the disk's uuid.
     pub(crate) disk: [u8; 8],
     pub(crate) segment: u32,
@@ -112,13 +112,13 @@ impl Content {
 pub(crate) type Flaw = &'static str;
 
 impl Header {
-    pub(crate) fn to_bytes(self, place: Place) -> [u8; HEADER_SIZE] {
+    pub(crate) fn to_bytes(self, segment_id: SegmentId) -> [u8; HEADER_SIZE] {
         // Never write a header that `parse` would reject as corrupt.
         assert!(self.payload_size as usize <= SEALED_SIZE_MAX, "plan_put() refuses larger payloads");
         assert!(self.batch_offset <= self.offset, "a record lies in its batch");
         assert!(
             self.replaces != Replaced::Nothing || matches!(self.content, Content::Shard(_)),
-            "a note is about something"
+            "a tombstone has a target"
         );
         let meta = self.content.meta();
         let code = match meta.map(|meta| meta.layout) {
@@ -156,14 +156,14 @@ impl Header {
             stored,
             self.payload_size,
             self.payload_crc,
-            place.segment,
+            segment_id.segment,
             self.offset,
             self.batch_offset,
             meta.map_or(0, |meta| meta.key.0),
         ] {
             put(&number.to_le_bytes());
         }
-        put(&place.disk);
+        put(&segment_id.disk);
         put(&self.key.chunk.scope.0.to_le_bytes());
         put(&replaces.to_le_bytes());
         assert_eq!(at, HEADER_SIZE, "the fields fill the header");
@@ -172,8 +172,12 @@ impl Header {
         bytes
     }
 
-    /// Reads the header of the record that should be at `offset` of `place`.
-    pub(crate) fn parse(bytes: &[u8; HEADER_SIZE], place: Place, offset: u32) -> Result<Header, Flaw> {
+    /// Reads the header of the record that should be at `offset` of `segment_id`.
+    pub(crate) fn parse(
+        bytes: &[u8; HEADER_SIZE],
+        segment_id: SegmentId,
+        offset: u32,
+    ) -> Result<Header, Flaw> {
         if bytes[..4] != MAGIC {
             return Err("no record begins here");
         }
@@ -186,7 +190,7 @@ impl Header {
         if bytes[9] != VERSION {
             return Err("the record has another version");
         }
-        if bytes[88..96] != place.disk || number(72) != place.segment || number(76) != offset {
+        if bytes[88..96] != segment_id.disk || number(72) != segment_id.segment || number(76) != offset {
             return Err("the record was written for another place");
         }
         let layout = match number(12) {
@@ -215,7 +219,7 @@ impl Header {
         let replaces = match (number(100), bytes[10] & FLAG_UP_TO != 0) {
             // Older tombstones do not record what they supersede.
             (0, false) if matches!(content, Content::Deleted | Content::Lost(_)) => {
-                Replaced::UpTo(place.segment.saturating_sub(1))
+                Replaced::UpTo(segment_id.segment.saturating_sub(1))
             }
             (0, false) => Replaced::Nothing,
             (segment, false) => Replaced::In(segment),
@@ -274,14 +278,14 @@ pub(crate) struct Tail {
 /// The tail of a payload; reads it once.
 pub(crate) fn tail(payload: &[u8]) -> Tail {
     let mut bytes = Vec::with_capacity(tail_size(payload.len()));
-    let mut whole = crc32fast::Hasher::new();
+    let mut combined = crc32fast::Hasher::new();
     for block in payload.chunks(RECORD_BLOCK_SIZE) {
         let mut crc = crc32fast::Hasher::new();
         crc.update(block);
-        whole.combine(&crc);
+        combined.combine(&crc);
         bytes.extend_from_slice(&crc.finalize().to_le_bytes());
     }
-    let payload_crc = whole.finalize();
+    let payload_crc = combined.finalize();
     let size = u32::try_from(payload.len()).expect("a payload is at most SEALED_SIZE_MAX");
     bytes.extend_from_slice(&payload_crc.to_le_bytes());
     bytes.extend_from_slice(&size.to_le_bytes());

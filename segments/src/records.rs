@@ -27,7 +27,7 @@ pub(crate) struct Bounds {
 
 /// Finds the end of an inactive segment's records. Returns only non-media errors.
 pub(crate) fn bounds(shared: &Shared, number: u32, file: &dyn File) -> io::Result<Bounds> {
-    if let Some(footer) = footer::read(file, shared.place(number))? {
+    if let Some(footer) = footer::read(file, shared.segment_id(number))? {
         return Ok(Bounds { end: footer.start, footer: Some(footer), is_certain: true });
     }
     let (len, end) = (file.len()?, end_of(shared, number)?);
@@ -62,7 +62,7 @@ pub(crate) fn visit(
             }
         }
     } else {
-        for step in Walk::new(file, shared.place(number), offset, end) {
+        for step in Walk::new(file, shared.segment_id(number), offset, end) {
             if visit(step?)?.is_break() {
                 break;
             }

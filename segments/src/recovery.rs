@@ -40,7 +40,7 @@ pub(crate) fn recover(shared: &Shared) -> Result<Active> {
         Err(error) => return Err(error),
     };
     assert!(numbers.iter().max() <= Some(&active.number), "no segment comes after the one that is written");
-    shared.unsealed().look_until(active.number);
+    shared.unsealed().check_until(active.number);
     Ok(active)
 }
 
@@ -132,7 +132,7 @@ fn continue_writing(
     // Keep all its contents, valid or not, since they may have been acknowledged.
     let footer = match shared.files.get(last) {
         Err(error) if Cause::of(&error) == Cause::Medium => None,
-        opened => footer::read(&*opened?, shared.place(last))?,
+        opened => footer::read(&*opened?, shared.segment_id(last))?,
     };
     let end = match footer {
         Some(footer) => footer.start,

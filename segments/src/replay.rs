@@ -41,7 +41,7 @@ pub(crate) struct Replay<'a> {
 struct Followed {
     /// The end of the last good record.
     end: u64,
-    is_whole: bool,
+    is_intact: bool,
     torn_at: Option<u64>,
 }
 
@@ -87,7 +87,7 @@ impl Replay<'_> {
         };
         // If the sync failed, the last batch may have been acknowledged, so keep and report it.
         let cuts = number == self.last && self.is_durable;
-        let mut followed = Followed { end: offset, is_whole: true, torn_at: None };
+        let mut followed = Followed { end: offset, is_intact: true, torn_at: None };
         let shared = self.shared;
         let mut change = shared.change();
         let visited = records::visit(shared, number, &*file, offset, &mut |step| {
@@ -103,7 +103,7 @@ impl Replay<'_> {
                 Step::Bad(bad) => {
                     self.lose(&mut change, number, &bad)?;
                     followed.end = bad.offset + bad.size;
-                    followed.is_whole = false;
+                    followed.is_intact = false;
                 }
             }
             if change.len() >= BATCH_COUNT_MAX {
@@ -115,7 +115,7 @@ impl Replay<'_> {
         })?;
         self.commit(change, number, followed.end)?;
         let is_last = number == self.last && !visited.has_footer;
-        if !is_last || !followed.is_whole || visited.end < offset {
+        if !is_last || !followed.is_intact || visited.end < offset {
             return Ok(None);
         }
         if let Some(torn) = followed.torn_at {

@@ -81,7 +81,7 @@ impl Scrub<'_> {
             None => self.end(number, &*file)?,
         };
         let mut uncached = progress.offset;
-        let mut walk = Walk::new(&*file, shared.place(number), progress.offset, end);
+        let mut walk = Walk::new(&*file, shared.segment_id(number), progress.offset, end);
         while progress.offset < end {
             if self.left == 0 || self.losses.len() >= SCRUB_FOUND_COUNT_MAX {
                 return Ok(false);

@@ -33,7 +33,7 @@ pub(crate) fn seal_all(shared: &Shared) {
     if shared.is_read_only() {
         return;
     }
-    let sealed = look_for_old(shared).and_then(|()| {
+    let sealed = seal_old(shared).and_then(|()| {
         loop {
             let Some(next) = shared.unsealed().waiting.pop_front() else { return Ok(()) };
             if let Err(failure) = seal(shared, next.number, next.end, next.headers.as_deref()) {
@@ -52,8 +52,8 @@ pub(crate) fn seal_all(shared: &Shared) {
 }
 
 /// Seals segments left by earlier processes, where the next header gives their end.
-fn look_for_old(shared: &Shared) -> Result<(), Failure> {
-    let until = std::mem::take(&mut shared.unsealed().look_until);
+fn seal_old(shared: &Shared) -> Result<(), Failure> {
+    let until = std::mem::take(&mut shared.unsealed().check_until);
     if until == 0 {
         return Ok(());
     }
@@ -65,7 +65,7 @@ fn look_for_old(shared: &Shared) -> Result<(), Failure> {
             Err(error) if Cause::of(&error) == Cause::Medium => continue,
             opened => opened?,
         };
-        if footer::read(&*file, shared.place(number))?.is_some() {
+        if footer::read(&*file, shared.segment_id(number))?.is_some() {
             continue;
         }
         let next = segment::opening(&*shared.files.get(pair[1])?, shared.superblock().uuid, pair[1])?;
@@ -87,10 +87,10 @@ fn seal(shared: &Shared, number: u32, end: u64, headers: Option<&[u8]>) -> Resul
         Err(error) if Cause::of(&error) == Cause::Medium => return Ok(()),
         opened => opened?,
     };
-    let place = shared.place(number);
+    let segment_id = shared.segment_id(number);
     let read = match headers {
         Some(_) => None,
-        None => match walk::headers(&*file, place, SEGMENT_HEADER_SIZE, end)? {
+        None => match walk::headers(&*file, segment_id, SEGMENT_HEADER_SIZE, end)? {
             Some(headers) => Some(headers),
             None => return Ok(()),
         },
@@ -98,9 +98,9 @@ fn seal(shared: &Shared, number: u32, end: u64, headers: Option<&[u8]>) -> Resul
     let headers = headers.or(read.as_deref()).expect("one of the two");
     // On a full disk, leave the remaining space to compaction; a footer can wait.
     let space = shared.disk.space(&shared.root)?;
-    if !space::has_room(space, footer::size(headers), Purpose::Repair) {
+    if !space::has_space(space, footer::size(headers), Purpose::Repair) {
         file.set_len(end)?; // Release the preallocated space.
         return Err(io::Error::from(io::ErrorKind::StorageFull).into());
     }
-    footer::write(&*file, place, end, headers).map_err(|error| Failure { error, is_write: true })
+    footer::write(&*file, segment_id, end, headers).map_err(|error| Failure { error, is_write: true })
 }

@@ -14,8 +14,8 @@ use crate::emptying::Compaction;
 use crate::files::SegmentFiles;
 use crate::health::Health;
 use crate::index::{Damage, IndexChange, Known, Mode, ShardIndex, Tables, Totals, not_known};
-use crate::limits::{DISK_FULL_HOLD, DISK_HANG_MAX, DISK_SPACE_PATIENCE};
-use crate::record::Place;
+use crate::limits::{DISK_FULL_HOLD, DISK_HANG_MAX, DISK_SPACE_SKIP_AFTER};
+use crate::record::SegmentId;
 use crate::space::{self, Purpose};
 use crate::state::DiskCondition;
 use crate::superblock::{self, Superblock};
@@ -64,12 +64,12 @@ impl Shared {
     }
 
     pub(crate) fn superblock(&self) -> Superblock {
-        *self.superblock.lock().expect("poisoned by a broken promise only")
+        *self.superblock.lock().expect("poisoned only by a failed assertion")
     }
 
     /// Writes the next generation of the superblock.
     pub(crate) fn update_superblock(&self, update: impl FnOnce(&mut Superblock)) -> Result<()> {
-        let mut held = self.superblock.lock().expect("poisoned by a broken promise only");
+        let mut held = self.superblock.lock().expect("poisoned only by a failed assertion");
         let mut next = Superblock { generation: held.generation + 1, ..*held };
         update(&mut next);
         next.check_after(&held);
@@ -78,9 +78,9 @@ impl Shared {
         Ok(())
     }
 
-    pub(crate) fn place(&self, segment: u32) -> Place {
+    pub(crate) fn segment_id(&self, segment: u32) -> SegmentId {
         let disk = self.superblock().uuid.0[..8].try_into().expect("a uuid has 16 bytes");
-        Place { disk, segment }
+        SegmentId { disk, segment }
     }
 
     /// Starts a change of the index.
@@ -144,7 +144,7 @@ impl Shared {
     }
 
     /// Queries the file system for free space.
-    pub(crate) fn look_at_space(&self) -> Result<Space> {
+    pub(crate) fn query_space(&self) -> Result<Space> {
         let space = self.disk.space(&self.root)?;
         *self.space.lock().expect("never poisoned: no panic inside") = space;
         Ok(space)
@@ -152,9 +152,9 @@ impl Shared {
 
     /// Queries free space, or returns the cached value if the disk may be hung.
     pub(crate) fn space_in_time(&self) -> Result<Space> {
-        match self.health.oldest() > DISK_SPACE_PATIENCE {
+        match self.health.oldest() > DISK_SPACE_SKIP_AFTER {
             true => Ok(*self.space.lock().expect("never poisoned: no panic inside")),
-            false => self.look_at_space(),
+            false => self.query_space(),
         }
     }
 
@@ -171,7 +171,7 @@ impl Shared {
         if let Some(reason) = &status.read_only {
             DiskCondition::ReadOnly(reason.clone())
         } else if status.out_of_space.is_some_and(|at| at.elapsed() < DISK_FULL_HOLD)
-            || !space::has_room(space, 0, Purpose::Store)
+            || !space::has_space(space, 0, Purpose::Store)
         {
             DiskCondition::Full
         } else if space::is_backfill_full(space) {

@@ -18,7 +18,7 @@ pub enum Purpose {
 }
 
 /// Whether `size` more bytes leave the required reserve.
-pub(crate) fn has_room(space: Space, size: u64, purpose: Purpose) -> bool {
+pub(crate) fn has_space(space: Space, size: u64, purpose: Purpose) -> bool {
     let percent = match purpose {
         Purpose::Store => DISK_FULL_PERCENT,
         Purpose::Repair => DISK_REPAIR_FULL_PERCENT,
@@ -46,7 +46,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn shares_are_kept_on_disks_of_every_size() {
+    fn reserves_scale_with_the_disk_size() {
         for total in [100, 4 << 20, 1 << 40, u64::MAX] {
             let at = |percent: u64| Space { total, free: total - total / 100 * percent };
             let one = total / 100;
@@ -60,8 +60,8 @@ mod tests {
                 (99, 0, false, false, true),
             ] {
                 let space = at(percent);
-                assert_eq!(has_room(space, size, Purpose::Store), store, "{total} {percent} {size}");
-                assert_eq!(has_room(space, size, Purpose::Repair), repair, "{total} {percent} {size}");
+                assert_eq!(has_space(space, size, Purpose::Store), store, "{total} {percent} {size}");
+                assert_eq!(has_space(space, size, Purpose::Repair), repair, "{total} {percent} {size}");
                 assert_eq!(is_backfill_full(space), backfill_full, "{total} {percent}");
             }
         }

@@ -163,10 +163,10 @@ impl DiskStore {
                     key.chunk == chunk
                         && slot.is_none_or(|slot| key.slot == slot)
                         && generation.is_none_or(|generation| key.generation == generation),
-                    "the index answers what it was asked: {key:?}"
+                    "the index returns the requested key: {key:?}"
                 );
-                let is_asked_only = range.as_ref().is_some_and(Range::is_empty);
-                let read = if is_asked_only {
+                let is_index_only = range.as_ref().is_some_and(Range::is_empty);
+                let read = if is_index_only {
                     Ok(Bytes::new())
                 } else {
                     read_record(shared, &key, &entry, range.clone())
@@ -267,8 +267,8 @@ impl DiskStore {
     /// unreadable then appear absent rather than lost, so only reconciliation can find them. `Unavailable`
     /// during an index rebuild.
     pub async fn doubt(&self) -> Result<Option<Doubt>> {
-        let look = |tables: &Tables| Ok((!tables.is_trusted()?).then(|| Doubt(tables.clone())));
-        self.blocking(move |shared| shared.ask(look)).await
+        let query = |tables: &Tables| Ok((!tables.is_trusted()?).then(|| Doubt(tables.clone())));
+        self.blocking(move |shared| shared.ask(query)).await
     }
 
     /// Records that the disk has been reconciled since this doubt arose.

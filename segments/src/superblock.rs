@@ -54,7 +54,7 @@ impl Superblock {
         assert_eq!(
             (self.cluster, self.uuid, self.node),
             (before.cluster, before.uuid, before.node),
-            "a disk stays whose it is (I-DISK)"
+            "a disk keeps its identity (I-DISK)"
         );
         assert!(before.disk.is_none() || self.disk == before.disk, "a disk keeps its id");
         assert!(!before.failed || self.failed, "a failed sync is final (I-DISK)");

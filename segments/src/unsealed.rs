@@ -9,7 +9,7 @@ use crate::limits::SEGMENT_UNSEALED_COUNT_MAX;
 pub(crate) struct Unsealed {
     pub(crate) waiting: VecDeque<Waiting>,
     /// Segments before this one come from an earlier process and are checked individually.
-    pub(crate) look_until: u32,
+    pub(crate) check_until: u32,
     /// The last attempt failed; retry when another segment is queued.
     pub(crate) rests: bool,
 }
@@ -25,8 +25,8 @@ impl Unsealed {
     /// Queues a segment, with its record `headers` if they are known.
     pub(crate) fn push(&mut self, number: u32, end: u64, headers: Option<Vec<u8>>) {
         self.rests = false;
-        let has_room = self.waiting.len() < SEGMENT_UNSEALED_COUNT_MAX;
-        self.waiting.push_back(Waiting { number, end, headers: headers.filter(|_| has_room) });
+        let has_space = self.waiting.len() < SEGMENT_UNSEALED_COUNT_MAX;
+        self.waiting.push_back(Waiting { number, end, headers: headers.filter(|_| has_space) });
     }
 
     /// Removes a segment that no longer needs a footer.
@@ -35,12 +35,12 @@ impl Unsealed {
     }
 
     /// Segments before `number` may have no footer.
-    pub(crate) fn look_until(&mut self, number: u32) {
-        self.look_until = number;
+    pub(crate) fn check_until(&mut self, number: u32) {
+        self.check_until = number;
     }
 
     /// True when there is something to do.
     pub(crate) fn is_due(&self) -> bool {
-        !self.rests && (!self.waiting.is_empty() || self.look_until > 0)
+        !self.rests && (!self.waiting.is_empty() || self.check_until > 0)
     }
 }

@@ -25,7 +25,7 @@ pub fn words(code: &str) -> impl Iterator<Item = Range<usize>> {
 }
 
 /// The positions of `word` as a whole word.
-pub fn places<'a>(code: &'a str, word: &'a str) -> impl Iterator<Item = usize> + 'a {
+pub fn positions<'a>(code: &'a str, word: &'a str) -> impl Iterator<Item = usize> + 'a {
     let bytes = code.as_bytes();
     let is_whole = move |at: &usize| {
         let end = at + word.len();

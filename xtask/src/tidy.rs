@@ -4,8 +4,8 @@ use std::path::Path;
 
 use crate::finding::Finding;
 use crate::rules::{
-    arrows, bounds, circles, docs, doors, formats, headers, identity, invariants, licences, limits, nouns,
-    proofs, sentences, sizes, unsafety, verbs, words,
+    arrows, bounds, circles, docs, formats, headers, identity, invariants, licences, limits, nouns, proofs,
+    sentences, sizes, unsafety, verbs, words, wrappers,
 };
 use crate::{libraries, metadata, tree};
 
@@ -20,7 +20,7 @@ pub fn run(root: &Path, only: Option<&str>) -> Result<bool, String> {
     let outcomes = vec![
         (arrows::RULE, arrows::check(&files, &crates)),
         (circles::RULE, circles::check(&files)),
-        (doors::RULE, doors::check(&files, &crates)),
+        (wrappers::RULE, wrappers::check(&files, &crates)),
         (identity::RULE, identity::check(&files)),
         (sentences::RULE, sentences::check(&files)),
         (unsafety::RULE, unsafety::check(&files)),
@@ -70,19 +70,19 @@ mod tests {
 
     #[test]
     fn a_summary_counts_both_kinds() {
-        let failure = Finding::new("doors", "a.rs", 1, "x");
-        let warning = Finding::warning("doors", "a.rs", 1, "x");
-        assert_eq!(summary("doors", &[]), "  doors       ok");
-        assert_eq!(summary("doors", &[failure, warning.clone()]), "  doors       1 to change, 1 warnings");
-        assert_eq!(summary("doors", &[warning]), "  doors       ok, 1 warnings");
+        let failure = Finding::new("wrappers", "a.rs", 1, "x");
+        let warning = Finding::warning("wrappers", "a.rs", 1, "x");
+        assert_eq!(summary("wrappers", &[]), "  wrappers    ok");
+        assert_eq!(summary("wrappers", &[failure, warning.clone()]), "  wrappers    1 to change, 1 warnings");
+        assert_eq!(summary("wrappers", &[warning]), "  wrappers    ok, 1 warnings");
     }
 
     #[test]
     fn one_rule_can_be_asked_for() {
-        let outcomes = || vec![("doors", Vec::new()), ("words", Vec::new())];
+        let outcomes = || vec![("wrappers", Vec::new()), ("words", Vec::new())];
         assert_eq!(select(outcomes(), None), Ok(outcomes()));
         assert_eq!(select(outcomes(), Some("words")), Ok(vec![("words", Vec::new())]));
         let problem = select(outcomes(), Some("word"));
-        assert_eq!(problem, Err("there is no rule word; the rules are doors, words".to_owned()));
+        assert_eq!(problem, Err("there is no rule word; the rules are wrappers, words".to_owned()));
     }
 }

@@ -229,7 +229,7 @@ mod tests {
     }
 
     #[test]
-    fn a_module_declared_for_tests_is_one() {
+    fn a_module_declared_for_tests_is_test_code() {
         let lib = "#[cfg(test)]\nmod refusals;\n#[cfg(test)]\npub(crate) mod deep;\nmod a;\n";
         let paths = ["net/src/refusals.rs", "net/src/deep/b.rs", "net/src/a.rs", "net/src/refusals_of.rs"];
         let mut files: Vec<SourceFile> = paths.iter().map(|path| SourceFile::new(path, "x")).collect();

@@ -58,7 +58,7 @@ pub async fn measure(bench: &Bench) -> Result<Appended> {
         }
     }
     let title = "Append to one disk, durable on return".to_owned();
-    let section = Section { title, beside: "plain loop, same syncs".to_owned(), rows };
+    let section = Section { title, baseline: "plain loop, same syncs".to_owned(), rows };
     Ok(Appended { section, limit: best })
 }
 
@@ -75,7 +75,7 @@ async fn compare(bench: &Bench, noise: &Bytes, size: usize, writers: usize) -> R
     let (group, limit) = (median(&grouped), median(&plain));
     let who = if writers == 1 { "1 writer".to_owned() } else { format!("{writers} writers") };
     let what = format!("{} KiB, {who} ({group:.0} per sync)", size / KIB);
-    let row = Row::new(what, "MB/s", ours).beside(plain).with_ratio_goal(bench.plan.goal(GOAL));
+    let row = Row::new(what, "MB/s", ours).baseline(plain).with_ratio_goal(bench.plan.goal(GOAL));
     Ok((row, limit))
 }
 
@@ -158,7 +158,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_plain_loop_writes_all_of_it() {
+    fn the_plain_loop_writes_every_byte() {
         let (disk, path) = (SimDisk::new(0), Path::new("/plain"));
         append_plainly(&disk, path, b"abcdefgh", &[3, 5, 2]).unwrap();
         assert_eq!(&disk.read(path).unwrap()[HEADER_SIZE as usize..], b"abcdefghab");

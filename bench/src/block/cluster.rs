@@ -89,11 +89,11 @@ async fn without_disks(
     rounds: &mut Rounds,
 ) -> Result<()> {
     say("blocks: get chunks without a disk");
-    repair::take_away(bench, deployment, FIRST).await?;
+    repair::kill_node(bench, deployment, FIRST).await?;
     rounds.get_degraded.push(chunks::get(bench, deployment, file).await?);
     say("blocks: repair, idle and busy");
     rounds.idle.push(repair::repair(bench, deployment, FIRST).await?);
-    repair::take_away(bench, deployment, SECOND).await?;
+    repair::kill_node(bench, deployment, SECOND).await?;
     let Repaired { rate, gets } =
         repair::repair_busy(bench, deployment, file, SECOND, &format!("busy {run}")).await?;
     rounds.busy.push(rate);
@@ -113,16 +113,16 @@ fn chunk_section(bench: &Bench, rounds: &Rounds, slowness: Slowness, have: Vec<R
         row("get: p50", p50(&rounds.get)),
         row("get: p99", p99(&rounds.get)),
         row(&format!("put 1 MiB, one disk slower by {slower}: p50"), p50(&rounds.put_slow))
-            .beside(p50(&rounds.put)),
-        row("the same: p99", p99(&rounds.put_slow)).beside(p99(&rounds.put)).with_ratio_goal(slow),
-        row("get, the same disk: p50", p50(&rounds.get_slow)).beside(p50(&rounds.get)),
-        row("the same: p99", p99(&rounds.get_slow)).beside(p99(&rounds.get)).with_ratio_goal(slow),
-        row("get, one node killed: p50", p50(&rounds.get_degraded)).beside(p50(&rounds.get)),
-        row("the same: p99", p99(&rounds.get_degraded)).beside(p99(&rounds.get)).with_ratio_goal(degraded),
-        row("get while a disk is repaired: p50", p50(&rounds.get_busy)).beside(p50(&rounds.get)),
-        row("the same: p99", p99(&rounds.get_busy)).beside(p99(&rounds.get)),
+            .baseline(p50(&rounds.put)),
+        row("the same: p99", p99(&rounds.put_slow)).baseline(p99(&rounds.put)).with_ratio_goal(slow),
+        row("get, the same disk: p50", p50(&rounds.get_slow)).baseline(p50(&rounds.get)),
+        row("the same: p99", p99(&rounds.get_slow)).baseline(p99(&rounds.get)).with_ratio_goal(slow),
+        row("get, one node killed: p50", p50(&rounds.get_degraded)).baseline(p50(&rounds.get)),
+        row("the same: p99", p99(&rounds.get_degraded)).baseline(p99(&rounds.get)).with_ratio_goal(degraded),
+        row("get while a disk is repaired: p50", p50(&rounds.get_busy)).baseline(p50(&rounds.get)),
+        row("the same: p99", p99(&rounds.get_busy)).baseline(p99(&rounds.get)),
     ];
     rows.extend(have);
     let title = format!("Chunks, {}", Kind::Cluster.title());
-    Section { title, beside: "without the fault".to_owned(), rows }
+    Section { title, baseline: "without the fault".to_owned(), rows }
 }

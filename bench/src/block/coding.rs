@@ -51,7 +51,7 @@ fn measure_on_this_thread(runs: usize, size: usize) -> Result<Coding> {
             payloads.iter().map(|payload| stripe.encode(payload)).collect::<Result<_>>()?;
         let ours = rates(&mut || payloads.iter().try_for_each(|payload| stripe.encode(payload).map(keep)))?;
         let theirs = rates(&mut || whole.iter().try_for_each(|shards| encode(&library, profile, shards)))?;
-        rows.push(Row::new(format!("encode {profile}"), "MB/s", ours).beside(theirs));
+        rows.push(Row::new(format!("encode {profile}"), "MB/s", ours).baseline(theirs));
 
         let mut lacking: Vec<Vec<Option<Bytes>>> =
             whole.iter().map(|shards| shards.iter().cloned().map(Some).collect()).collect();
@@ -69,10 +69,10 @@ fn measure_on_this_thread(runs: usize, size: usize) -> Result<Coding> {
         if rebuilt.is_empty() {
             rebuilt.clone_from(&ours);
         }
-        rows.push(Row::new(format!("rebuild a data shard of {profile}"), "MB/s", ours).beside(theirs));
+        rows.push(Row::new(format!("rebuild a data shard of {profile}"), "MB/s", ours).baseline(theirs));
     }
     let title = format!("Reed-Solomon, one thread, payloads of {} MiB", PAYLOAD_SIZE / MIB);
-    let section = Section { title, beside: "reed-solomon-erasure".to_owned(), rows };
+    let section = Section { title, baseline: "reed-solomon-erasure".to_owned(), rows };
     Ok(Coding { section, rebuild: median(&rebuilt) })
 }
 

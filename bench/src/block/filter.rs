@@ -10,7 +10,7 @@ use crate::figure::Goal;
 /// Target nanoseconds per negative lookup.
 const GOAL: Goal = Goal::AtMost(100.0);
 /// Number of lookups, chosen to exceed the CPU cache.
-const ASKED: u64 = 1_000_000;
+const LOOKUP_COUNT: u64 = 1_000_000;
 
 /// Looks up absent chunks in a full filter.
 pub async fn measure(bench: &Bench) -> Result<Row> {
@@ -26,7 +26,7 @@ fn misses(runs: usize, count: u64) -> Result<Vec<f64>> {
     let mut filter = BloomFilter::new(count, &[7; 32])?;
     (0..count).for_each(|n| filter.insert(&id(n)));
     let others: Vec<ChunkId> =
-        (count..count + count.min(ASKED)).map(id).filter(|id| !filter.may_contain(id)).collect();
+        (count..count + count.min(LOOKUP_COUNT)).map(id).filter(|id| !filter.may_contain(id)).collect();
     let one = |_| {
         let start = env::process::cpu_seconds_of_thread();
         let found = others.iter().filter(|id| filter.may_contain(id)).count();

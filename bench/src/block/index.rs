@@ -28,7 +28,7 @@ const PAYLOAD_SIZE: usize = 64;
 /// been in use.
 const SEGMENT_SIZE: u64 = 64 * MIB as u64;
 /// Number of shards looked up before memory is measured.
-const LOOKED_UP: u64 = 20_000;
+const LOOKUP_COUNT: u64 = 20_000;
 /// The command line options that make this program open a disk; see [`occupy`].
 const OCCUPY: &str = "--occupy";
 const RECORDS: &str = "--block-records";
@@ -61,7 +61,7 @@ pub async fn measure(bench: &Bench) -> Result<Section> {
         Row::new("the same, for 10000000 shards", "MB", scaled).with_goal(goal(MEMORY_GOAL)),
         filter::measure(bench).await?,
     ];
-    Ok(Section { title: "Index of one disk, and filter".to_owned(), beside: "limit".to_owned(), rows })
+    Ok(Section { title: "Index of one disk, and filter".to_owned(), baseline: "limit".to_owned(), rows })
 }
 
 fn open(env: &Env, root: &Path) -> OwnDisk {
@@ -100,9 +100,10 @@ async fn measure_memory(bench: &Bench, disk: &OwnDisk, count: u64) -> Result<Vec
         let (program, log) = (env::process::current_exe()?, bench.scratch.join(format!("occupy-{run}")));
         let args =
             [OCCUPY, &disk.root().display().to_string(), RECORDS, &count.to_string()].map(str::to_owned);
-        let said = env::process::run_detached(&program, &args, &log).await?;
-        let bytes: u64 =
-            said.parse().map_err(|_| Error::internal(format!("a process that opened a disk said {said}")))?;
+        let output = env::process::run_detached(&program, &args, &log).await?;
+        let bytes: u64 = output
+            .parse()
+            .map_err(|_| Error::internal(format!("the process that opened a disk printed: {output}")))?;
         all.push(bytes as f64 / 1e6);
     }
     Ok(all)
@@ -115,7 +116,7 @@ pub async fn occupy(env: &Env, root: &Path, count: u64) -> Result<u64> {
     let before = memory();
     let store = open(env, root).open().await?;
     store.settled().await;
-    for n in (0..count).step_by((count / LOOKED_UP).max(1) as usize) {
+    for n in (0..count).step_by((count / LOOKUP_COUNT).max(1) as usize) {
         if !store.has(key(n)).await? {
             return Err(Error::corrupt(format!("shard {n} is not there")));
         }

@@ -69,13 +69,13 @@ pub async fn measure(bench: &Bench) -> Result<Read> {
                 limit = MIB as f64 / median(&plain);
             }
             let what = format!("{}, {}", kind.what(), if pages == Pages::Warm { "warm" } else { "cold" });
-            rows.push(Row::new(what, "µs", ours).beside(plain));
+            rows.push(Row::new(what, "µs", ours).baseline(plain));
         }
         drop(store);
         disk.remove()?;
     }
     let title = "Read from one disk, one at a time, p50".to_owned();
-    Ok(Read { section: Section { title, beside: "pread".to_owned(), rows }, limit })
+    Ok(Read { section: Section { title, baseline: "pread".to_owned(), rows }, limit })
 }
 
 impl ReadKind {
@@ -175,7 +175,7 @@ fn middle(kind: ReadKind) -> u32 {
 
 /// A permutation of the numbers below `count`.
 fn order(count: usize) -> impl Iterator<Item = usize> {
-    assert!(!count.is_multiple_of(STRIDE), "then some would come twice");
+    assert!(!count.is_multiple_of(STRIDE), "the order would repeat numbers");
     (0..count).map(move |n| n * STRIDE % count)
 }
 

@@ -26,7 +26,7 @@ const K: f64 = 4.0;
 /// Number of writing clients, and of reading clients, during a repair.
 const CLIENTS: usize = 2;
 /// Polling interval and timeout.
-const LOOK_PERIOD: Duration = Duration::from_millis(20);
+const POLL_PERIOD: Duration = Duration::from_millis(20);
 const TIMEOUT: Duration = Duration::from_secs(600);
 
 /// The machine's individual limits, in MB/s.
@@ -64,18 +64,18 @@ impl Speeds {
 /// The table, with rows for an idle cluster and for one under client load.
 pub fn section(bench: &Bench, speeds: Speeds, idle: Vec<f64>, busy: Vec<f64>) -> Section {
     let (limit, what) = speeds.limit();
-    let beside = |row: Row, runs: usize| row.beside(vec![limit; runs]);
+    let baseline = |row: Row, runs: usize| row.baseline(vec![limit; runs]);
     let runs = idle.len();
     let rows = vec![
-        beside(Row::new("idle", "MB/s", idle), runs).with_ratio_goal(bench.plan.goal(GOAL)),
-        beside(Row::new(format!("busy: {CLIENTS} clients put, {CLIENTS} get"), "MB/s", busy), runs),
+        baseline(Row::new("idle", "MB/s", idle), runs).with_ratio_goal(bench.plan.goal(GOAL)),
+        baseline(Row::new(format!("busy: {CLIENTS} clients put, {CLIENTS} get"), "MB/s", busy), runs),
     ];
     let title = "Repair of a lost disk, to full redundancy".to_owned();
-    Section { title, beside: format!("limit: {what}"), rows }
+    Section { title, baseline: format!("limit: {what}"), rows }
 }
 
 /// Kills a node and waits until the cluster has noticed.
-pub async fn take_away(bench: &Bench, deployment: &Deployment, node: NodeId) -> Result<()> {
+pub async fn kill_node(bench: &Bench, deployment: &Deployment, node: NodeId) -> Result<()> {
     deployment.kill(node).await?;
     wait_until(bench, deployment, |map| map.nodes.get(&node).is_none_or(|info| !info.up)).await
 }
@@ -155,7 +155,7 @@ pub async fn replace_disks(bench: &Bench, deployment: &Deployment, nodes: &[Node
             if env::time::now() >= deadline {
                 return Err(e);
             }
-            env::time::sleep(LOOK_PERIOD).await;
+            env::time::sleep(POLL_PERIOD).await;
         }
     }
     deployment.bring_up().await
@@ -177,7 +177,7 @@ async fn wait_until(
         if env::time::now() >= deadline {
             return Err(Error::unavailable("the cluster did not reach the expected state"));
         }
-        env::time::sleep(LOOK_PERIOD).await;
+        env::time::sleep(POLL_PERIOD).await;
     }
     Ok(())
 }

@@ -85,7 +85,7 @@ mod tests {
     }
 
     #[test]
-    fn rules_are_about_one_disk() {
+    fn rules_apply_to_one_disk() {
         let slow = Slowness { sync: 18, read: 3 };
         assert_eq!(slow.rules(Path::new("/a/disk1")), "/a/disk1 sync delay 18\n/a/disk1 read delay 3\n");
         assert_eq!(slow.what(), "18 ms per sync, 3 ms per read");

@@ -9,7 +9,7 @@ pub struct Section {
     /// The section title.
     pub title: String,
     /// Heading of the baseline column.
-    pub beside: String,
+    pub baseline: String,
     /// In display order.
     pub rows: Vec<Row>,
 }
@@ -22,7 +22,7 @@ pub struct Row {
     /// One value per run, at least one.
     ours: Vec<f64>,
     /// One baseline value per run, in the same order as `ours`; empty without a baseline.
-    beside: Vec<f64>,
+    baseline: Vec<f64>,
     goal: Option<Goal>,
     /// The goal applies to the ratio rather than the value.
     is_relative: bool,
@@ -32,14 +32,14 @@ impl Row {
     /// A number without a baseline.
     pub fn new(what: impl Into<String>, unit: &'static str, ours: Vec<f64>) -> Self {
         assert!(!ours.is_empty(), "every measurement runs at least once");
-        Self { what: what.into(), unit, ours, beside: Vec::new(), goal: None, is_relative: false }
+        Self { what: what.into(), unit, ours, baseline: Vec::new(), goal: None, is_relative: false }
     }
 
     /// Adds a baseline measured in the same runs.
     #[must_use]
-    pub fn beside(self, beside: Vec<f64>) -> Self {
-        assert_eq!(self.ours.len(), beside.len(), "a run has both numbers");
-        Self { beside, ..self }
+    pub fn baseline(self, baseline: Vec<f64>) -> Self {
+        assert_eq!(self.ours.len(), baseline.len(), "a run has both numbers");
+        Self { baseline, ..self }
     }
 
     /// Sets an optional goal for the value.
@@ -51,13 +51,13 @@ impl Row {
     /// Sets an optional goal for the ratio to the baseline.
     #[must_use]
     pub fn with_ratio_goal(self, goal: Option<Goal>) -> Self {
-        assert!(!self.beside.is_empty(), "it is compared with something");
+        assert!(!self.baseline.is_empty(), "a ratio goal needs a baseline");
         Self { goal, is_relative: true, ..self }
     }
 
     /// The ratio to the baseline per run, so that noise cancels out.
     fn ratios(&self) -> Vec<f64> {
-        self.ours.iter().zip(&self.beside).map(|(ours, beside)| ours / beside).collect()
+        self.ours.iter().zip(&self.baseline).map(|(ours, baseline)| ours / baseline).collect()
     }
 
     fn verdict(&self) -> Option<String> {
@@ -67,14 +67,14 @@ impl Row {
     }
 
     fn render(&self, text: &mut String) {
-        let ratio = (!self.beside.is_empty()).then(|| format!("{}x", number(median(&self.ratios()))));
+        let ratio = (!self.baseline.is_empty()).then(|| format!("{}x", number(median(&self.ratios()))));
         let _ = writeln!(
             text,
             "| {} | {} | {} | {} | {} | {} |",
             self.what,
             self.unit,
             cell(&self.ours),
-            cell(&self.beside),
+            cell(&self.baseline),
             ratio.unwrap_or_default(),
             self.verdict().unwrap_or_default()
         );
@@ -85,7 +85,7 @@ impl Section {
     /// A heading and a table.
     pub fn render(&self) -> String {
         let mut text =
-            format!("### {}\n\n| | unit | CloudSync | {} | ratio | goal |\n", self.title, self.beside);
+            format!("### {}\n\n| | unit | CloudSync | {} | ratio | goal |\n", self.title, self.baseline);
         text.push_str("|---|---|---:|---:|---:|---|\n");
         self.rows.iter().for_each(|row| row.render(&mut text));
         text
@@ -98,7 +98,7 @@ mod tests {
 
     #[track_caller]
     fn check(row: Row, want: &str) {
-        let section = Section { title: "t".to_owned(), beside: "plain".to_owned(), rows: vec![row] };
+        let section = Section { title: "t".to_owned(), baseline: "plain".to_owned(), rows: vec![row] };
         let text = section.render();
         assert_eq!(text.lines().last(), Some(want), "{text}");
         assert!(text.starts_with("### t\n\n| | unit | CloudSync | plain | ratio | goal |\n|---|"), "{text}");
@@ -111,10 +111,10 @@ mod tests {
             Row::new("a", "ms", vec![6.0]).with_goal(Some(Goal::AtMost(5.0))),
             "| a | ms | 6.00 |  |  | ≤ 5.00 ms: 1.20x, **missed** |",
         );
-        let beside = || Row::new("a", "MB/s", vec![90.0, 10.0, 80.0]).beside(vec![100.0, 20.0, 100.0]);
-        check(beside(), "| a | MB/s | 80.0 (10.0..90.0) | 100 (20.0..100) | 0.80x |  |");
+        let baseline = || Row::new("a", "MB/s", vec![90.0, 10.0, 80.0]).baseline(vec![100.0, 20.0, 100.0]);
+        check(baseline(), "| a | MB/s | 80.0 (10.0..90.0) | 100 (20.0..100) | 0.80x |  |");
         check(
-            beside().with_ratio_goal(Some(Goal::AtLeast(0.85))),
+            baseline().with_ratio_goal(Some(Goal::AtLeast(0.85))),
             "| a | MB/s | 80.0 (10.0..90.0) | 100 (20.0..100) | 0.80x | ≥ 0.85 times: 0.94x, **missed** |",
         );
     }

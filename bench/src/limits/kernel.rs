@@ -40,7 +40,7 @@ pub enum Kernel {
 }
 
 /// Single-core throughput.
-pub struct Arithmetic {
+pub struct CpuLimits {
     /// Split, hash and encode one after the other, MB/s.
     pub chain: Figure,
     /// Seconds per GB of single steps.
@@ -48,12 +48,12 @@ pub struct Arithmetic {
 }
 
 /// Measures all steps on incompressible data, chunked like a 1 GiB file.
-pub async fn measure(bench: &Bench) -> Result<Arithmetic> {
+pub async fn measure(bench: &Bench) -> Result<CpuLimits> {
     let (runs, size) = (bench.plan.runs, bench.plan.kernel_size);
     env::task::blocking(move || measure_on_this_thread(runs, size)).await
 }
 
-fn measure_on_this_thread(runs: usize, size: usize) -> Result<Arithmetic> {
+fn measure_on_this_thread(runs: usize, size: usize) -> Result<CpuLimits> {
     let bytes = noise("kernel probe", size);
     let mut chunks = Vec::new();
     split(&bytes, |chunk| chunks.push(chunk));
@@ -78,7 +78,7 @@ fn measure_on_this_thread(runs: usize, size: usize) -> Result<Arithmetic> {
     });
     let rates = chain.iter().map(|seconds| 1000.0 / seconds).collect();
     let step = |kernel, what, samples| (kernel, Figure::new(what, "s/GB", samples));
-    Ok(Arithmetic {
+    Ok(CpuLimits {
         chain: Figure::new("split + hash + encode, one core", "MB/s", rates),
         steps: vec![
             step(Kernel::Split, "split", seconds_per_gb(&|| split(&bytes, keep))),

@@ -87,7 +87,7 @@ mod tests {
     fn gaps() {
         check(100, &[0, 90, 110, 120], 20);
         check(100, &[0, 90, 1500, 1510], 1410);
-        check(100, &[0, 80, 110, 900, 910], 790); // The request under way came through, the next one waited.
+        check(100, &[0, 80, 110, 900, 910], 790); // The request in flight succeeded; the next one waited.
         check(100, &[0, 70, 90], 0);
     }
 }

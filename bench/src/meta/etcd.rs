@@ -1,7 +1,8 @@
 //! etcd: three members, one value of 300 bytes per file, through its gRPC interface.
 //!
 //! Owns: starting the members, finding the leader, hand-written HTTP/2 requests, so that no client library's
-//! overhead counts against etcd. Knows nothing of: what is measured.
+//! overhead counts against etcd.
+//! Knows nothing of: what is measured.
 
 mod wire;
 

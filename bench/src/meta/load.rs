@@ -61,9 +61,9 @@ pub async fn commit(
         tasks.spawn(async move {
             let mut took = Vec::new();
             while start.elapsed() < time {
-                let begun = env::time::now();
+                let started = env::time::now();
                 worker.commit(batch).await?;
-                took.push(begun.elapsed().as_secs_f64() * 1000.0);
+                took.push(started.elapsed().as_secs_f64() * 1000.0);
             }
             Ok::<_, Error>((worker, took))
         });
@@ -128,9 +128,9 @@ pub async fn list(
 ) -> Result<Percentiles> {
     let mut took = Vec::new();
     for _ in 0..times {
-        let begun = env::time::now();
+        let started = env::time::now();
         let count = client.list(dir, limit).await?;
-        took.push(begun.elapsed().as_secs_f64() * 1000.0);
+        took.push(started.elapsed().as_secs_f64() * 1000.0);
         if count != want {
             return Err(Error::internal(format!("{count} entries of {dir} were listed instead of {want}")));
         }

@@ -13,7 +13,7 @@ const COUNT: u64 = 22_000;
 const TRIES: usize = 100;
 /// How long a killed server may hold its ports, and the polling interval.
 const FREE_TIMEOUT: Duration = Duration::from_secs(20);
-const LOOK_PERIOD: Duration = Duration::from_millis(10);
+const POLL_PERIOD: Duration = Duration::from_millis(10);
 
 /// Finds distinct unused ports.
 pub fn free_ports(env: &Env, count: usize) -> Result<Vec<u16>> {
@@ -43,7 +43,7 @@ pub async fn wait_until_free(ports: &[u16]) -> Result<()> {
             if env::time::now() >= deadline {
                 return Err(Error::unavailable(format!("port {port} of a killed server is still taken")));
             }
-            env::time::sleep(LOOK_PERIOD).await;
+            env::time::sleep(POLL_PERIOD).await;
         }
     }
     Ok(())

@@ -1,6 +1,7 @@
 //! PostgreSQL: a primary that waits for one of two synchronous replicas, the scenario's tables, one transaction per file.
 //!
-//! Owns: creating the three servers, their settings, the statements. Knows nothing of: what is measured.
+//! Owns: creating the three servers, their settings, the statements.
+//! Knows nothing of: what is measured.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -103,11 +104,11 @@ impl Postgres {
             "create table grants (namespace bigint, who text, role text, primary key (namespace, who))";
         client.batch_execute(table).await.map_err(broken)?;
         let grant = client.prepare("insert into grants values (1, $1, 'viewer')").await.map_err(broken)?;
-        let begun = env::time::now();
+        let started = env::time::now();
         for number in 0..count {
             client.execute(&grant, &[&format!("p{number}")]).await.map_err(broken)?;
         }
-        Ok(begun.elapsed())
+        Ok(started.elapsed())
     }
 
     fn data(&self, index: usize) -> PathBuf {
@@ -145,9 +146,9 @@ impl Postgres {
     /// Runs a program to completion. Its output is only for error messages; the next step shows whether it
     /// worked.
     async fn run(&self, program: &str, args: &[String]) -> Result<()> {
-        let said = env::process::run_detached(Path::new(program), args, &self.dir.join("log")).await?;
-        let is_bad = said.lines().any(|line| line.contains("error:") || line.contains("FATAL"));
-        if is_bad { Err(Error::internal(format!("{program} {}: {said}", args.join(" ")))) } else { Ok(()) }
+        let output = env::process::run_detached(Path::new(program), args, &self.dir.join("log")).await?;
+        let is_bad = output.lines().any(|line| line.contains("error:") || line.contains("FATAL"));
+        if is_bad { Err(Error::internal(format!("{program} {}: {output}", args.join(" ")))) } else { Ok(()) }
     }
 
     async fn open(&self) -> Result<tokio_postgres::Client> {

@@ -10,7 +10,7 @@ use crate::usage;
 /// How long a system may take to start.
 const START_TIMEOUT: Duration = Duration::from_secs(120);
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(60);
-const LOOK_PERIOD: Duration = Duration::from_millis(10);
+const POLL_PERIOD: Duration = Duration::from_millis(10);
 
 /// Running processes; they end when this is dropped.
 #[derive(Default)]
@@ -53,7 +53,7 @@ pub async fn wait_until<T>(what: &str, mut attempt: impl AsyncFnMut() -> Result<
         match done.unwrap_or_else(|_| Err(Error::unavailable("no answer"))) {
             Ok(value) => return Ok(value),
             Err(e) if env::time::now() >= deadline => return Err(e.context(format!("waiting until {what}"))),
-            Err(_) => env::time::sleep(LOOK_PERIOD).await,
+            Err(_) => env::time::sleep(POLL_PERIOD).await,
         }
     }
 }

@@ -175,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn systems_stand_side_by_side() {
+    fn systems_are_shown_side_by_side() {
         let want = "| | unit | CloudSync | etcd | PostgreSQL | to etcd | to PostgreSQL |\n\
                     |---|---|---:|---:|---:|---:|---:|\n\
                     | commits, 64 clients | per s | 300 | 100 | 200 | 3.00x | 1.50x |\n\
@@ -199,7 +199,7 @@ mod tests {
     }
 
     #[test]
-    fn alone_nothing_is_compared() {
+    fn a_single_system_has_no_comparison() {
         let mut alone = Comparison::new(vec!["CloudSync"], [1, 1, 1]);
         alone.add(What::Rate(1), 0, 10.0);
         alone.add(What::Rate(1), 0, 20.0);

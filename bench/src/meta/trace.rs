@@ -87,9 +87,9 @@ async fn commit(bench: &Bench, deployment: &Deployment) -> Result<Vec<(i64, i64)
     let (content, start) = (noise("trace", super::cloudsync::CONTENT_SIZE), env::time::now());
     let mut commits = Vec::new();
     while start.elapsed() < bench.plan.commit_time && commits.len() < COMMIT_COUNT_MAX {
-        let begun = micros(OffsetDateTime::now_utc());
+        let started = micros(OffsetDateTime::now_utc());
         session.commit_small("trace", &[format!("file-{:06}", commits.len())], &content).await?;
-        commits.push((begun, micros(OffsetDateTime::now_utc())));
+        commits.push((started, micros(OffsetDateTime::now_utc())));
     }
     Ok(commits)
 }
@@ -110,15 +110,15 @@ fn parse(log: &str) -> Events {
 }
 
 /// The duration of each step of one commit; `None` when an event is missing.
-fn critical_path(nodes: &[Events], (begun, ended): (i64, i64)) -> Option<Vec<f64>> {
+fn critical_path(nodes: &[Events], (started, ended): (i64, i64)) -> Option<Vec<f64>> {
     let find = |events: &Events, name: &str, from: i64| {
         let later = &events[events.partition_point(|(time, _)| *time < from)..];
         let mut during = later.iter().take_while(|(time, _)| *time <= ended);
         during.find(|(_, event)| event == name).map(|(time, _)| *time)
     };
-    let leader = nodes.iter().find(|events| find(events, STEPS[0].1, begun).is_some())?;
+    let leader = nodes.iter().find(|events| find(events, STEPS[0].1, started).is_some())?;
     let through = |follower: &Events| {
-        let mut times = vec![begun];
+        let mut times = vec![started];
         for (side, name, ..) in STEPS {
             times.push(find(if side == Side::Leader { leader } else { follower }, name, *times.last()?)?);
         }
@@ -137,10 +137,10 @@ async fn round_trip() -> Result<f64> {
     env::task::spawn(async move { tokio::io::copy(&mut input, &mut output).await });
     let (mut bytes, mut took) = ([0; COMMIT_SIZE], Vec::new());
     for _ in 0..PROBE_COUNT {
-        let begun = env::time::now();
+        let started = env::time::now();
         client.write_all(&bytes).await?;
         client.read_exact(&mut bytes).await?;
-        took.push(begun.elapsed().as_secs_f64() * 1e6);
+        took.push(started.elapsed().as_secs_f64() * 1e6);
     }
     Ok(median(&took))
 }
@@ -154,10 +154,10 @@ async fn parallel_syncs(bench: &Bench) -> Result<f64> {
             file.write_at(&[&vec![0; PROBE_COUNT * COMMIT_SIZE]], 0)?;
             file.sync_data()?;
             let sync = |index: usize| {
-                let begun = env::time::now();
+                let started = env::time::now();
                 file.write_at(&[&[1; COMMIT_SIZE]], (index * COMMIT_SIZE) as u64)?;
                 file.sync_data()?;
-                Ok(begun.elapsed().as_secs_f64() * 1e6)
+                Ok(started.elapsed().as_secs_f64() * 1e6)
             };
             (0..PROBE_COUNT).map(sync).collect::<Result<Vec<f64>>>()
         })
@@ -182,6 +182,6 @@ mod tests {
             node(Side::Follower, &[40, 50, 60, 70]),
         ];
         assert_eq!(critical_path(&nodes, (0, 120)), Some(vec![10.0; 12]));
-        assert_eq!(critical_path(&nodes, (0, 105)), None, "an event after the end is another commit's");
+        assert_eq!(critical_path(&nodes, (0, 105)), None, "an event after the end belongs to another commit");
     }
 }

@@ -18,7 +18,7 @@ pub struct Costs {
 
 /// The transfer direction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Way {
+enum Direction {
     Put,
     Get,
 }
@@ -29,25 +29,25 @@ const PUT_REMOTE: f64 = 5.0 / 4.0;
 const GET_REMOTE: f64 = 3.0 / 4.0;
 
 /// How often a step touches each byte of the file.
-fn passes(kernel: Kernel, kind: Kind, way: Way) -> f64 {
-    let remote = match (kind, way) {
+fn passes(kernel: Kernel, kind: Kind, direction: Direction) -> f64 {
+    let remote = match (kind, direction) {
         (Kind::Embedded, _) => 0.0,
-        (Kind::Cluster | Kind::Meta, Way::Put) => PUT_REMOTE,
-        (Kind::Cluster | Kind::Meta, Way::Get) => GET_REMOTE,
+        (Kind::Cluster | Kind::Meta, Direction::Put) => PUT_REMOTE,
+        (Kind::Cluster | Kind::Meta, Direction::Get) => GET_REMOTE,
     };
-    match (kernel, way) {
-        (Kernel::Split | Kernel::Compress | Kernel::Seal | Kernel::Encode, Way::Put) => 1.0,
-        (Kernel::Split | Kernel::Compress | Kernel::Seal | Kernel::Encode, Way::Get) => 0.0,
-        (Kernel::Open, Way::Put) => 0.0,
-        (Kernel::Open, Way::Get) => 1.0,
+    match (kernel, direction) {
+        (Kernel::Split | Kernel::Compress | Kernel::Seal | Kernel::Encode, Direction::Put) => 1.0,
+        (Kernel::Split | Kernel::Compress | Kernel::Seal | Kernel::Encode, Direction::Get) => 0.0,
+        (Kernel::Open, Direction::Put) => 0.0,
+        (Kernel::Open, Direction::Get) => 1.0,
         // A put hashes on the client and on the coordinator; a get only on the client.
-        (Kernel::Hash, Way::Put) => 2.0,
-        (Kernel::Hash, Way::Get) => 1.0,
+        (Kernel::Hash, Direction::Put) => 2.0,
+        (Kernel::Hash, Direction::Get) => 1.0,
         // In the record, and at both ends of a connection between nodes.
-        (Kernel::Crc, Way::Put) => AMPLIFICATION + 2.0 * remote,
-        (Kernel::Crc, Way::Get) => 1.0 + 2.0 * remote,
-        (Kernel::Disk, Way::Put) => AMPLIFICATION,
-        (Kernel::Disk, Way::Get) => 0.0,
+        (Kernel::Crc, Direction::Put) => AMPLIFICATION + 2.0 * remote,
+        (Kernel::Crc, Direction::Get) => 1.0 + 2.0 * remote,
+        (Kernel::Disk, Direction::Put) => AMPLIFICATION,
+        (Kernel::Disk, Direction::Get) => 0.0,
         (Kernel::Quic, _) => 1.0,
         (Kernel::Tcp, _) => remote,
     }
@@ -56,47 +56,52 @@ fn passes(kernel: Kernel, kind: Kind, way: Way) -> f64 {
 impl Costs {
     /// The table; empty when there is nothing to report.
     pub fn render(&self) -> String {
-        let columns: Vec<(Kind, Way, &CpuCost)> = self
+        let columns: Vec<(Kind, Direction, &CpuCost)> = self
             .measured
             .iter()
-            .flat_map(|(kind, put, get)| [(*kind, Way::Put, put), (*kind, Way::Get, get)])
+            .flat_map(|(kind, put, get)| [(*kind, Direction::Put, put), (*kind, Direction::Get, get)])
             .collect();
         if columns.is_empty() {
             return String::new();
         }
         let mut text = "\n### Processor time, seconds of a core per GB of file\n\n".to_owned();
-        row(&mut text, "", columns.iter().map(|(kind, way, _)| title(*kind, *way)));
+        row(&mut text, "", columns.iter().map(|(kind, direction, _)| title(*kind, *direction)));
         row(&mut text, "---", columns.iter().map(|_| "---:".to_owned()));
         row(&mut text, "client process", columns.iter().map(|(_, _, cost)| number(cost.client.median())));
         row(&mut text, "server processes", columns.iter().map(|(_, _, cost)| number(cost.servers.median())));
         for (kernel, figure) in &self.kernels {
-            let share = |(kind, way, _): &(Kind, Way, &CpuCost)| match passes(*kernel, *kind, *way) {
-                0.0 => String::new(),
-                passes => number(passes * figure.median()),
-            };
+            let share =
+                |(kind, direction, _): &(Kind, Direction, &CpuCost)| match passes(*kernel, *kind, *direction)
+                {
+                    0.0 => String::new(),
+                    passes => number(passes * figure.median()),
+                };
             row(&mut text, &format!("of which: {}", figure.what), columns.iter().map(share));
         }
         if !self.kernels.is_empty() {
-            let rest = columns.iter().map(|(kind, way, cost)| number(self.unexplained(*kind, *way, cost)));
+            let rest = columns
+                .iter()
+                .map(|(kind, direction, cost)| number(self.unexplained(*kind, *direction, cost)));
             row(&mut text, "of which: not explained by these steps", rest);
         }
         text
     }
 
-    fn unexplained(&self, kind: Kind, way: Way, cost: &CpuCost) -> f64 {
-        let steps = self.kernels.iter().map(|(kernel, figure)| passes(*kernel, kind, way) * figure.median());
+    fn unexplained(&self, kind: Kind, direction: Direction, cost: &CpuCost) -> f64 {
+        let steps =
+            self.kernels.iter().map(|(kernel, figure)| passes(*kernel, kind, direction) * figure.median());
         cost.client.median() + cost.servers.median() - steps.sum::<f64>()
     }
 }
 
-fn title(kind: Kind, way: Way) -> String {
+fn title(kind: Kind, direction: Direction) -> String {
     let kind = match kind {
         Kind::Cluster | Kind::Meta => "cluster",
         Kind::Embedded => "embedded",
     };
-    match way {
-        Way::Put => format!("put, {kind}"),
-        Way::Get => format!("get, {kind}"),
+    match direction {
+        Direction::Put => format!("put, {kind}"),
+        Direction::Get => format!("get, {kind}"),
     }
 }
 
@@ -114,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn steps_are_taken_from_the_sum() {
+    fn known_steps_are_subtracted_from_the_total() {
         let kernels = [(Kernel::Hash, "hash"), (Kernel::Tcp, "tcp")]
             .map(|(kernel, what)| (kernel, Figure::new(what, "s/GB", vec![0.5])));
         let measured = vec![(Kind::Cluster, cost(1.0, 3.0), cost(1.0, 1.0))];
@@ -129,7 +134,7 @@ mod tests {
 
     #[test]
     fn nodes_of_one_process_have_no_network_between_them() {
-        assert_eq!(passes(Kernel::Tcp, Kind::Embedded, Way::Put), 0.0);
-        assert!(passes(Kernel::Tcp, Kind::Cluster, Way::Put) > 1.0);
+        assert_eq!(passes(Kernel::Tcp, Kind::Embedded, Direction::Put), 0.0);
+        assert!(passes(Kernel::Tcp, Kind::Cluster, Direction::Put) > 1.0);
     }
 }

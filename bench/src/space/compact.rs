@@ -51,7 +51,7 @@ async fn compact(bench: &Bench) -> Result<(u64, f64)> {
         store.delete(key(n as u64)).await?;
     }
     store.settled().await;
-    let (begun, mut copied) = (env::time::now(), 0);
+    let (started, mut copied) = (env::time::now(), 0);
     loop {
         let done = store.compact_step(BUDGET, 20).await?;
         copied += done.copied;
@@ -59,7 +59,7 @@ async fn compact(bench: &Bench) -> Result<(u64, f64)> {
             break;
         }
     }
-    let seconds = begun.elapsed().as_secs_f64();
+    let seconds = started.elapsed().as_secs_f64();
     drop(store);
     disk.remove()?;
     Ok((copied.max(1), seconds))
@@ -70,13 +70,13 @@ async fn write(bench: &Bench, size: u64) -> Result<f64> {
     let (disk, path) = (bench.env.disk.clone(), bench.scratch.join("plain"));
     env::task::blocking(move || {
         let (file, block) = (disk.open(&path, OpenMode::Create)?, noise("plain", 4 * MIB));
-        let (begun, mut offset) = (env::time::now(), 0);
+        let (started, mut offset) = (env::time::now(), 0);
         while offset < size {
             file.write_at(&[&block[..]], offset)?;
             file.sync_data()?;
             offset += block.len() as u64;
         }
-        let seconds = begun.elapsed().as_secs_f64();
+        let seconds = started.elapsed().as_secs_f64();
         disk.remove_file(&path)?;
         Ok(seconds)
     })

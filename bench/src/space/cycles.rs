@@ -46,11 +46,11 @@ pub async fn measure(bench: &Bench) -> Result<Vec<Figure>> {
     let (mut rates, mut busy, mut swept) = (Vec::new(), Vec::new(), 0);
     // A large directory's rows are deleted gradually, and recently stored chunks need a third cycle.
     for cycle in 0.. {
-        let begun = now();
+        let started = now();
         let during = format!("during-{cycle}");
         let (tally, times) =
             tokio::join!(collect(&session), probe(&session, bench.plan.commit_time, &during));
-        let (tally, seconds) = tally.map(|(tally, ended)| (tally, (ended - begun).as_secs_f64()))?;
+        let (tally, seconds) = tally.map(|(tally, ended)| (tally, (ended - started).as_secs_f64()))?;
         rates.push((tally.marked + tally.chunks) as f64 / seconds);
         let times = times?;
         let Percentiles { p50, p99 } = Percentiles::of(times.clone());
@@ -118,8 +118,8 @@ async fn collect(session: &Session) -> Result<(GcTally, env::time::Instant)> {
 /// Repeatedly stores and reads a file, and returns each round's latency in milliseconds.
 async fn probe(session: &Session, time: Duration, label: &str) -> Result<Vec<f64>> {
     let (uploader, blocks) = (session.uploader(), session.blocks());
-    let (begun, mut times) = (now(), Vec::new());
-    while begun.elapsed() < time {
+    let (started, mut times) = (now(), Vec::new());
+    while started.elapsed() < time {
         let name = format!("probe-{label}-{}", times.len());
         let (bytes, at) = (noise(&name, PROBE_SIZE), path(&[&name])?);
         let start = now();

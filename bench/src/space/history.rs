@@ -43,9 +43,9 @@ pub async fn measure(bench: &Bench) -> Result<Vec<Figure>> {
     for n in 0..ASK_COUNT {
         let before = VersionId(n * 7919 % count as u64 + 1);
         let question = ListVersions { view, path: file.clone(), before: Some(before), limit: PAGE_COUNT };
-        let begun = env::time::now();
+        let started = env::time::now();
         session.cluster.ask(partition, &question).await?;
-        times.push(begun.elapsed().as_secs_f64() * 1e3);
+        times.push(started.elapsed().as_secs_f64() * 1e3);
     }
     deployment.stop().await;
     let Percentiles { p50, p99 } = Percentiles::of(times);

@@ -31,7 +31,7 @@ const KEY_SIZE: usize = 17;
 const SLOTS: u64 = 1024;
 
 /// Generated version rows, each with a distinct chunk.
-struct MadeRows {
+struct GeneratedRows {
     count: u64,
     /// The template row, and the offset of its chunk id.
     model: Bytes,
@@ -46,9 +46,9 @@ pub async fn measure(bench: &Bench) -> Result<Vec<Figure>> {
     let disk = bench.env.disk.clone();
     env::task::blocking(move || {
         let memory = || usage::memory(&*disk, &[std::process::id()]);
-        let rows = MadeRows { count, model, at };
+        let rows = GeneratedRows { count, model, at };
         let before = memory();
-        let begun = env::time::now();
+        let started = env::time::now();
         let mut marks = BloomFilter::with_rate(count + count / 8, GC_FALSE_MARK_RATE, &[7; 32])?;
         let (mut found, mut from) = (0, Some(Vec::new()));
         while let Some(next) = from {
@@ -57,7 +57,7 @@ pub async fn measure(bench: &Bench) -> Result<Vec<Figure>> {
             found += page.chunks.len() as u64;
             from = page.next;
         }
-        let rate = count as f64 / begun.elapsed().as_secs_f64();
+        let rate = count as f64 / started.elapsed().as_secs_f64();
         let taken = memory().saturating_sub(before) as f64 / 1e6;
         if found != count {
             return Err(Error::internal(format!("{found} references in {count} rows")));
@@ -112,7 +112,7 @@ fn model() -> Result<(Bytes, usize)> {
     model.ok_or_else(|| Error::internal("no row of a version names its chunk"))
 }
 
-impl MadeRows {
+impl GeneratedRows {
     fn per_slot(&self) -> u64 {
         self.count.div_ceil(SLOTS)
     }
@@ -138,7 +138,7 @@ impl MadeRows {
     }
 }
 
-impl Read for MadeRows {
+impl Read for GeneratedRows {
     fn get(&self, _: &[u8]) -> Result<Option<Bytes>> {
         Err(Error::internal("the marker reads whole pages"))
     }

@@ -23,12 +23,12 @@ pub struct Line {
 impl Browser {
     /// Signs in as the web app does.
     pub async fn sign_in(address: &str, login: &Login, password: &str) -> Result<Self> {
-        let told = serde_json::json!({ "login": login.as_str(), "password": password }).to_string();
+        let body = serde_json::json!({ "login": login.as_str(), "password": password }).to_string();
         let request = Request::post("/api/v1/session")
             .header(header::HOST, address)
             .header(header::ORIGIN, format!("http://{address}"))
             .header(header::CONTENT_TYPE, "application/json")
-            .body(Bytes::from(told))
+            .body(Bytes::from(body))
             .map_err(|e| Error::invalid(e.to_string()))?;
         let answer = check(HttpLine::open(address).await?.ask(request).await?)?;
         let cookie = answer.headers().get(header::SET_COOKIE).and_then(|value| value.to_str().ok());

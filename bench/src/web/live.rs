@@ -19,7 +19,7 @@ use super::browser::Browser;
 /// Browsers that connect at the same time.
 const AT_ONCE: usize = 32;
 /// Long enough for a message to arrive even after two are lost.
-const PATIENCE: Duration = LIVE_REPEAT_PERIOD.saturating_mul(4);
+const MESSAGE_TIMEOUT: Duration = LIVE_REPEAT_PERIOD.saturating_mul(4);
 
 type Socket = WebSocketStream<TcpStream>;
 
@@ -34,9 +34,9 @@ impl Audience {
         Ok(Self(sockets.buffer_unordered(AT_ONCE).try_collect().await?))
     }
 
-    /// Milliseconds from `begun` until each browser sees a position.
-    pub async fn hear(&self, seq: Seq, begun: Instant) -> Result<Vec<f64>> {
-        let heard = self.wait(seq, begun, 0).await;
+    /// Milliseconds from `started` until each browser sees a position.
+    pub async fn hear(&self, seq: Seq, started: Instant) -> Result<Vec<f64>> {
+        let heard = self.wait(seq, started, 0).await;
         if heard.len() < self.0.len() {
             return Err(Error::unavailable(format!("{} of {} were notified", heard.len(), self.0.len())));
         }
@@ -44,19 +44,19 @@ impl Audience {
     }
 
     /// Notification latency when one message in ten is lost.
-    pub async fn hear_with_losses(&self, seq: Seq, begun: Instant) -> Result<Vec<f64>> {
-        Ok(self.wait(seq, begun, 10).await)
+    pub async fn hear_with_losses(&self, seq: Seq, started: Instant) -> Result<Vec<f64>> {
+        Ok(self.wait(seq, started, 10).await)
     }
 
-    async fn wait(&self, seq: Seq, begun: Instant, one_in: usize) -> Vec<f64> {
+    async fn wait(&self, seq: Seq, started: Instant, one_in: usize) -> Vec<f64> {
         let waiting = self.0.iter().enumerate().map(|(number, socket)| async move {
             let mut socket = socket.lock().await;
             // A browser that loses the first message waits for the next.
             let mut is_lost = one_in > 0 && number % one_in == 0;
             loop {
-                let told = timeout(PATIENCE, read(&mut socket)).await.ok()?.ok()?;
-                if told >= seq && !std::mem::take(&mut is_lost) {
-                    return Some(begun.elapsed().as_secs_f64() * 1e3);
+                let update = timeout(MESSAGE_TIMEOUT, read(&mut socket)).await.ok()?.ok()?;
+                if update >= seq && !std::mem::take(&mut is_lost) {
+                    return Some(started.elapsed().as_secs_f64() * 1e3);
                 }
             }
         });
@@ -74,7 +74,7 @@ async fn open(browser: &Browser, namespace: NamespaceId) -> Result<Mutex<Socket>
     let (mut socket, _) = tokio_tungstenite::client_async(request, stream).await.map_err(broken)?;
     let watch = serde_json::json!({ "watch": [{ "id": "1", "ns": namespace.to_string(), "path": "/" }] });
     socket.send(Message::text(watch.to_string())).await.map_err(broken)?;
-    timeout(PATIENCE, read(&mut socket))
+    timeout(MESSAGE_TIMEOUT, read(&mut socket))
         .await
         .map_err(|_| Error::unavailable("no browser was notified"))??;
     Ok(Mutex::new(socket))
@@ -86,10 +86,10 @@ async fn read(socket: &mut Socket) -> Result<Seq> {
         let message = socket.next().await.ok_or_else(|| Error::unavailable("the connection has ended"))?;
         let message = message.map_err(|e| Error::unavailable(e.to_string()))?;
         let Message::Text(text) = message else { continue };
-        let told: Value = serde_json::from_str(&text).map_err(|e| Error::internal(e.to_string()))?;
-        if let Some(seq) = told["seq"].as_u64() {
+        let update: Value = serde_json::from_str(&text).map_err(|e| Error::internal(e.to_string()))?;
+        if let Some(seq) = update["seq"].as_u64() {
             return Ok(Seq(seq));
         }
-        return Err(Error::unavailable(format!("told {text}")));
+        return Err(Error::unavailable(format!("unexpected message: {text}")));
     }
 }

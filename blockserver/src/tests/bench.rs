@@ -6,7 +6,7 @@ use super::*;
 #[derive(Default)]
 pub struct World {
     pub keys: Mutex<Keys>,
-    pub keys_asked: AtomicUsize,
+    pub key_fetches: AtomicUsize,
     pub servers: Mutex<BTreeMap<NodeId, Arc<Blockserver>>>,
     pub away: Mutex<BTreeSet<NodeId>>,
     pub index: Mutex<BTreeMap<ChunkKey, KnownChunk>>,
@@ -103,7 +103,7 @@ impl ClusterLinks for WorldLinks {
     }
 
     async fn fetch_keys(&self) -> Result<Keys> {
-        self.0.keys_asked.fetch_add(1, Ordering::Relaxed);
+        self.0.key_fetches.fetch_add(1, Ordering::Relaxed);
         Ok(self.0.keys.lock().unwrap().clone())
     }
 
@@ -228,7 +228,7 @@ impl Bench {
     }
 
     /// Makes a node read its shard of every chunk, so that it detects damage.
-    pub async fn look_at(&self, node: u64, chunks: &[Bytes]) {
+    pub async fn read_shards(&self, node: u64, chunks: &[Bytes]) {
         for disk in self.server(node).disks.open().values() {
             for bytes in chunks {
                 let _ = disk.get_shard(chunk::chunk_id(bytes).within(SCOPE), None, None, None).await;

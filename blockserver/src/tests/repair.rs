@@ -31,7 +31,7 @@ async fn damaged_shards_are_rebuilt() {
     bench.away(&[1, 2, 3, 4, 5, 6, 7, 8]);
     for node in [2, 3] {
         bench.damage(node);
-        bench.look_at(node, &chunks).await;
+        bench.read_shards(node, &chunks).await;
     }
     assert!(bench.lost(2) > 0 && bench.lost(3) > 0);
     let report = report_of(&bench.server(2).disks.get(&DiskId(2)).unwrap(), String::new());
@@ -74,7 +74,7 @@ async fn inconsistent_shards_are_found_by_sampling() {
 }
 
 #[tokio::test]
-async fn damage_is_no_proof_that_a_chunk_was_never_there() {
+async fn damage_does_not_prove_that_a_chunk_never_existed() {
     let bench = Bench::new();
     let chunks = samples();
     for bytes in &chunks {
@@ -82,7 +82,7 @@ async fn damage_is_no_proof_that_a_chunk_was_never_there() {
     }
     for node in [2, 3, 4] {
         bench.damage(node);
-        bench.look_at(node, &chunks).await;
+        bench.read_shards(node, &chunks).await;
     }
     // One loss more than the code tolerates, but a node that may have shards is unreachable.
     bench.away(&[6]);
@@ -108,7 +108,7 @@ async fn lost_chunks_are_reported_and_healed_by_a_put() {
     let lost = &chunks[3];
     for node in [2, 3, 4] {
         bench.damage(node);
-        bench.look_at(node, &chunks).await;
+        bench.read_shards(node, &chunks).await;
     }
     bench.until(|| bench.state_of(lost) == ChunkState::Lost).await;
     let error = bench.get(5, chunk::chunk_id(lost)).await.unwrap_err();

@@ -15,14 +15,14 @@ async fn stored_data_is_encrypted_deterministically() {
     let (bench, again) = (Bench::new(), Bench::new());
     for bytes in samples() {
         let receipts = [bench.put(1, &bytes).await.unwrap(), again.put(2, &bytes).await.unwrap()];
-        assert_eq!(receipts[0], receipts[1], "the generation says what the bytes are");
+        assert_eq!(receipts[0], receipts[1], "the generation identifies the bytes");
         let runs: BTreeSet<&[u8]> = bytes.chunks_exact(16).collect();
         for node in 1..=6 {
             assert!(!stored(&bench, node).windows(16).any(|run| runs.contains(run)), "node {node}");
         }
     }
     bench.put(3, &samples()[3]).await.unwrap();
-    assert_eq!(stored(&bench, 1), stored(&again, 1), "what is written again is what is there");
+    assert_eq!(stored(&bench, 1), stored(&again, 1), "a rewrite produces identical bytes");
 }
 
 #[tokio::test]
@@ -44,7 +44,7 @@ async fn a_range_is_a_part_of_the_whole() {
 
 /// A range read transfers one frame, or two at a boundary.
 #[tokio::test]
-async fn a_range_moves_its_frames_only() {
+async fn a_range_read_transfers_only_its_frames() {
     let bench = Bench::new();
     let bytes = noise(5, 2_000_000);
     bench.put(1, &bytes).await.unwrap();
@@ -78,7 +78,7 @@ async fn old_keys_open_new_ones_seal_and_destroyed_ones_are_named() {
     let (old, new) = (noise(21, 300_000), noise(22, 300_000));
     let [first, second] = [&old, &new].map(|bytes| chunk::chunk_id(bytes));
     bench.put(1, &old).await.unwrap();
-    assert_eq!(bench.world.keys_asked.load(Ordering::Relaxed), 1, "kept once it is known");
+    assert_eq!(bench.world.key_fetches.load(Ordering::Relaxed), 1, "kept once it is known");
 
     // Node 2 learns the new key on a write, node 1 when it first encounters it.
     bench.set_keys(2, vec![key(2), key(4)], vec![]);
@@ -122,17 +122,21 @@ async fn old_keys_open_new_ones_seal_and_destroyed_ones_are_named() {
 /// A write with a newer key that was never finished hides nothing.
 #[tokio::test]
 async fn an_unfinished_write_does_not_hide_a_complete_one() {
-    for (whole, rest) in [(2, 4), (4, 2)] {
+    for (complete, rest) in [(2, 4), (4, 2)] {
         let bench = Bench::new();
         let bytes = noise(23, 300_000);
-        bench.set_keys(1, vec![key(whole)], vec![]);
+        bench.set_keys(1, vec![key(complete)], vec![]);
         bench.put(1, &bytes).await.unwrap();
         bench.set_keys(2, vec![key(2), key(4), key(rest)], vec![]);
         bench.away(&[3, 4, 5, 6, 7, 8]);
         assert_eq!(bench.put(2, &bytes).await.unwrap_err().kind(), ErrorKind::Unavailable);
         bench.away(&[]);
         for reader in [1, 2, 6, 8] {
-            assert_eq!(bench.get(reader, chunk::chunk_id(&bytes)).await.unwrap(), bytes, "{whole} {reader}");
+            assert_eq!(
+                bench.get(reader, chunk::chunk_id(&bytes)).await.unwrap(),
+                bytes,
+                "{complete} {reader}"
+            );
         }
     }
 }

@@ -1,7 +1,8 @@
 //! The inner loop: multiplies rows of a matrix over GF(2^8), polynomial 0x11D, with byte slices. A hot path.
 //!
 //! Owns: the choice of instructions at run time. All kernels produce identical bytes (property test in
-//! `tests.rs`). Knows nothing of: what the rows mean.
+//! `tests.rs`).
+//! Knows nothing of: what the rows mean.
 
 use reed_solomon_erasure::galois_8;
 use types::limits::KIB;

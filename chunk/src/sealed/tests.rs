@@ -56,7 +56,7 @@ fn sealed_bytes_are_frozen() {
 }
 
 #[test]
-fn payloads_come_back_in_whole_and_in_part() {
+fn payloads_round_trip_whole_and_in_ranges() {
     for size in [0, 1, 16, FRAME - 16, FRAME - 15, FRAME, 3 * SEALED_FRAME_SIZE, CHUNK_SIZE_MAX] {
         let plain = noise(size);
         let (key, id) = (key(1, 1), chunk_id(&plain));

@@ -37,7 +37,7 @@ pub(super) struct Scan {
 impl Scan {
     pub(super) fn new() -> Self {
         let (Cow::Borrowed(gear), _) = v2020::get_gear_with_seed(0) else {
-            unreachable!("without a seed the library lends its own table");
+            unreachable!("without a seed the library returns its static table");
         };
         Self { gear: gear.try_into().expect("one number per value of a byte"), hash: 0, done: 0 }
     }

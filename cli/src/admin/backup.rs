@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use backup::Place;
+use backup::BackupLocation;
 use env::Env;
 use node::RealPlatform;
 use node::config::{NodeConfig, variables};
@@ -48,7 +48,7 @@ pub async fn run(
     }
 }
 
-fn open(env: &Env, place: &str) -> Result<Arc<dyn Place>> {
+fn open(env: &Env, place: &str) -> Result<Arc<dyn BackupLocation>> {
     backup::open_place(env, place, &variables())
 }
 

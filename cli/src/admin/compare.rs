@@ -181,16 +181,16 @@ mod tests {
     }
 
     #[test]
-    fn copies_are_compared_where_they_were_met() {
+    fn replicas_are_compared_at_a_common_position() {
         let check = |heard: &[(u64, u64, u8)], want: &str| {
             let found = comparison(heard);
-            let said = format!(
+            let summary = format!(
                 "{} {} {:?}",
                 if found.is_decided() { "decided" } else { "ask again" },
                 if found.is_equal() { "equal" } else { "not equal" },
                 found.position().map(|(position, _)| position)
             );
-            assert_eq!(said, want, "{heard:?}");
+            assert_eq!(summary, want, "{heard:?}");
         };
         check(&[], "ask again not equal None");
         check(&[(1, 9, 7), (2, 9, 7)], "ask again not equal Some(9)");

@@ -79,7 +79,7 @@ pub async fn scrub(session: &Session, order: ScrubOrder, disk: Option<DiskId>) -
         ScrubOrder::Resume => Some(ScrubMode::Scheduled),
     };
     let map = session.cluster.map();
-    let is_asked = |node: &NodeId| {
+    let is_selected = |node: &NodeId| {
         let info = &map.nodes[node];
         let has_it = disk.is_none_or(|disk| map.disks.get(&disk).is_some_and(|disk| disk.node == *node));
         info.roles.contains(&Role::Block) && info.up && has_it
@@ -89,7 +89,7 @@ pub async fn scrub(session: &Session, order: ScrubOrder, disk: Option<DiskId>) -
     }
     let mut table = Table::new(&["disk", "node", "verified", ">this pass", ">found", ">passes", "last pass"]);
     let mut values = Vec::new();
-    for node in map.nodes.keys().copied().filter(is_asked) {
+    for node in map.nodes.keys().copied().filter(is_selected) {
         for (id, status) in session.cluster.control_scrub(node, ControlScrub { disk, mode }).await?.disks {
             let ScrubStatus { mode, checked, found, passes, last_pass } = status;
             let mode = match mode {

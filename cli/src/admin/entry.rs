@@ -265,8 +265,8 @@ mod tests {
             authority.issue(&Identity::Admin("ann".into()), life, &env).unwrap()
         };
         assert_eq!(warning(&own(31), now, CREDENTIALS_WARN_BEFORE), None);
-        let told = warning(&own(29), now, CREDENTIALS_WARN_BEFORE).unwrap();
-        assert!(told.starts_with("the credentials of admin/ann expire in 29 days"), "{told}");
+        let message = warning(&own(29), now, CREDENTIALS_WARN_BEFORE).unwrap();
+        assert!(message.starts_with("the credentials of admin/ann expire in 29 days"), "{message}");
     }
 
     #[test]

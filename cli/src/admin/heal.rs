@@ -12,17 +12,17 @@ use crate::output::{Outcome, Table, size};
 use crate::session::Session;
 
 /// A node's repair status, or the error from requesting it.
-type Said = (NodeId, Result<Vec<(DiskId, DiskHealing)>, String>);
+type NodeHealing = (NodeId, Result<Vec<(DiskId, DiskHealing)>, String>);
 
 /// Queries all live storage nodes.
 pub async fn status(session: &Session, status: &ClusterStatus) -> exit::Result<Outcome> {
     let nodes = status.map.nodes.iter().filter(|(_, node)| node.roles.contains(&Role::Block) && node.up);
-    let asked = nodes.map(|(id, _)| async move {
+    let requests = nodes.map(|(id, _)| async move {
         let healing = session.cluster.fetch_healing(*id).await;
         (*id, healing.map(|healing| healing.disks.into_iter().collect()).map_err(|e| e.to_string()))
     });
-    let said = futures::future::join_all(asked).await;
-    Ok(describe(&said, storm(&status.map).as_deref()))
+    let reports = futures::future::join_all(requests).await;
+    Ok(describe(&reports, storm(&status.map).as_deref()))
 }
 
 /// Describes a repair bottleneck.
@@ -45,14 +45,14 @@ fn left(seconds: u64) -> String {
     }
 }
 
-fn describe(said: &[Said], storm: Option<&str>) -> Outcome {
+fn describe(reports: &[NodeHealing], storm: Option<&str>) -> Outcome {
     let mut table = Table::new(&[
         "disk", "node", ">slots", ">done", ">aside", ">made", ">bytes", ">rate", "limit", "left",
     ]);
     let (mut values, mut complaints) = (Vec::new(), Vec::new());
     let (mut slots, mut aside) = (0, 0);
     complaints.extend(storm.map(str::to_owned));
-    for (node, healing) in said {
+    for (node, healing) in reports {
         let disks = match healing {
             Ok(disks) => disks,
             Err(e) => {
@@ -70,14 +70,14 @@ fn describe(said: &[Said], storm: Option<&str>) -> Outcome {
     if aside > 0 {
         complaints.push(format!("{aside} shards cannot be rebuilt yet: bring back the unavailable disks"));
     }
-    let is_whole = slots == 0 && complaints.is_empty();
-    let text = match (values.is_empty(), is_whole) {
+    let is_complete = slots == 0 && complaints.is_empty();
+    let text = match (values.is_empty(), is_complete) {
         (true, true) => "nothing to repair, and no repairs since the nodes started".to_owned(),
         (true, false) => String::new(),
         (false, true) => format!("{}nothing to repair", table.render()),
         (false, false) => table.render(),
     };
-    let exit = if is_whole { Exit::Ok } else { Exit::Degraded };
+    let exit = if is_complete { Exit::Ok } else { Exit::Degraded };
     let json = json!({ "disks": values, "slots": slots, "aside": aside, "storm": storm });
     Outcome { text, json, complaints, exit }
 }
@@ -132,8 +132,8 @@ mod tests {
     }
 
     #[track_caller]
-    fn check(said: &[Said], storm: Option<&str>, exit: Exit, want: Expect) {
-        let outcome = describe(said, storm);
+    fn check(reports: &[NodeHealing], storm: Option<&str>, exit: Exit, want: Expect) {
+        let outcome = describe(reports, storm);
         let complaints: String = outcome.complaints.iter().map(|line| format!("! {line}\n")).collect();
         assert_eq!(outcome.exit, exit);
         want.assert_eq(&format!("{}\n{complaints}", outcome.text.trim_end()));
@@ -152,13 +152,13 @@ mod tests {
         let busy = healing(12, 0, HealLimit::Users);
         let stuck = healing(2, 7, HealLimit::Missing);
         let done = healing(0, 0, HealLimit::Nothing);
-        let said = [
+        let reports = [
             (NodeId(1), Ok(vec![(DiskId(1), busy), (DiskId(2), stuck)])),
             (NodeId(2), Ok(vec![(DiskId(3), done)])),
             (NodeId(3), Err("unavailable: no answer".to_owned())),
         ];
         check(
-            &said,
+            &reports,
             Some("repair waits: 3 disks in 3 nodes are unavailable at once"),
             Exit::Degraded,
             expect![[r#"
@@ -172,7 +172,7 @@ mod tests {
         "#]],
         );
         check(
-            &said[1..2],
+            &reports[1..2],
             None,
             Exit::Ok,
             expect![[r#"

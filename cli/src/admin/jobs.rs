@@ -96,7 +96,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn failed_files_are_listed_and_only_a_troubled_node_is_degraded() {
+    fn failed_files_are_listed_and_only_node_problems_degrade() {
         let failed =
             FailedJob { namespace: NamespaceId(7), name: "a\n.jpg".into(), reason: "truncated".into() };
         let busy = NodeJobs {

@@ -49,9 +49,9 @@ pub async fn move_to_region(
     if !namespaces.iter().any(|info| info.id == id) {
         return Err(types::Error::not_found(format!("there is no namespace {target}")).into());
     }
-    let begun = cluster.ask_root(&ControlSlots::MoveToRegion(slot, region)).await?;
-    let (is_rehomed, others) = (begun.rehomed.is_some(), namespaces.len() as u64 - 1);
-    let partition = cluster.await_move(begun).await?.slots.partition(slot);
+    let started = cluster.ask_root(&ControlSlots::MoveToRegion(slot, region)).await?;
+    let (is_rehomed, others) = (started.rehomed.is_some(), namespaces.len() as u64 - 1);
+    let partition = cluster.await_move(started).await?.slots.partition(slot);
     let mut text = format!(
         "{target} is in partition {partition}, whose home is {name}; it shares slot {slot} with {}",
         counted(others, "other namespace")

@@ -15,7 +15,7 @@ fn with_node_2_down() -> ClusterStatus {
 }
 
 #[test]
-fn a_cluster_that_is_well() {
+fn a_healthy_cluster() {
     let outcome = cluster(&status(2), None);
     expect![[r#"
         cluster  01010101010101010101010101010101
@@ -56,7 +56,7 @@ fn a_partition_without_a_leader() {
 }
 
 #[test]
-fn a_cluster_that_is_not_well() {
+fn a_degraded_cluster() {
     let outcome = cluster(&with_node_2_down(), None);
     assert_eq!(outcome.exit, Exit::Degraded);
     assert!(outcome.text.contains("state    degraded\n"), "{}", outcome.text);
@@ -103,7 +103,7 @@ fn disk_lists() {
 }
 
 #[test]
-fn a_node_that_was_never_heard_of_has_empty_cells() {
+fn a_node_without_a_heartbeat_has_empty_cells() {
     let mut status = with_node_2_down();
     status.nodes.remove(&NodeId(2));
     assert!(nodes(&status).json[1]["bytes_received"].is_null());

@@ -427,7 +427,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sizes_are_typed_as_they_are_printed() {
+    fn sizes_parse_in_their_printed_form() {
         for (text, want) in
             [("0", 0), ("512", 512), ("10GB", 10_000_000_000), ("1 kB", 1000), ("2t", 2_000_000_000_000)]
         {

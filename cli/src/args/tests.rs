@@ -27,7 +27,7 @@ fn the_definition_is_sound() {
 }
 
 #[test]
-fn every_command_is_there() {
+fn every_command_exists() {
     for line in [
         "login ann --cluster l --code 1 --password-stdin",
         "login --sso --cluster l",
@@ -198,7 +198,7 @@ fn paths_that_are_not_text_are_usage_errors() {
 }
 
 #[test]
-fn asking_for_help_is_no_error() {
+fn help_is_not_an_error() {
     for (line, kind) in [("--help", ErrorKind::DisplayHelp), ("--version", ErrorKind::DisplayVersion)] {
         let error = parse(line).unwrap_err();
         assert_eq!((error.kind(), error.exit_code()), (kind, 0));

@@ -60,11 +60,11 @@ impl FromArgMatches for RuleArgs {
     fn from_arg_matches(matches: &ArgMatches) -> std::result::Result<Self, clap::Error> {
         let mut rules = Vec::new();
         for (name, takes, _) in OPTIONS {
-            let places = matches.indices_of(name).into_iter().flatten();
+            let indices = matches.indices_of(name).into_iter().flatten();
             let patterns = matches.get_many::<String>(name).into_iter().flatten();
-            rules.extend(places.zip(patterns).map(|(place, pattern)| (place, (pattern.clone(), takes))));
+            rules.extend(indices.zip(patterns).map(|(index, pattern)| (index, (pattern.clone(), takes))));
         }
-        rules.sort_by_key(|(place, _)| *place);
+        rules.sort_by_key(|(index, _)| *index);
         Ok(Self(rules.into_iter().map(|(_, rule)| rule).collect()))
     }
 

@@ -11,13 +11,13 @@ use crate::progress::{draw, is_drawable};
 pub struct Waiting {
     is_drawn: bool,
     /// Kinds of wait already printed.
-    said: Mutex<BTreeSet<String>>,
+    printed: Mutex<BTreeSet<String>>,
 }
 
 impl Waiting {
     /// Starts reporting on standard error.
     pub fn start() -> Self {
-        Self { is_drawn: is_drawable(), said: Mutex::default() }
+        Self { is_drawn: is_drawable(), printed: Mutex::default() }
     }
 
     /// Reports the current reason for waiting.
@@ -34,10 +34,10 @@ impl Waiting {
     }
 
     fn is_news(&self, what: &str) -> bool {
-        let mut said = self.said.lock().unwrap_or_else(|e| e.into_inner());
-        let count = said.len();
-        said.extend(kinds(what));
-        said.len() > count
+        let mut printed = self.printed.lock().unwrap_or_else(|e| e.into_inner());
+        let count = printed.len();
+        printed.extend(kinds(what));
+        printed.len() > count
     }
 }
 
@@ -64,8 +64,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_kind_is_news_once() {
-        let waiting = Waiting { is_drawn: false, said: Mutex::default() };
+    fn each_kind_of_wait_is_printed_once() {
+        let waiting = Waiting { is_drawn: false, printed: Mutex::default() };
         for (what, want) in [
             ("no answer yet", true),
             ("1 of 8 nodes up, 6 of 48 disks writable", true),

@@ -36,11 +36,11 @@ fn limits_and_clocks() {
 fn ports() {
     let held = TcpListener::bind("127.0.0.1:0").unwrap();
     assert!(port(held.local_addr().unwrap()).found.ends_with("while the node is running"));
-    assert!(port("192.0.2.1:7400".parse().unwrap()).remedy.is_some(), "an address of nobody");
+    assert!(port("192.0.2.1:7400".parse().unwrap()).remedy.is_some(), "an address that is not local");
 }
 
 #[test]
-fn a_missing_program_is_named_but_is_no_failure() {
+fn a_missing_program_is_reported_without_failing() {
     let outcome = report(&previews(|tool| tool.program != "ffmpeg", false));
     assert_eq!(outcome.exit, Exit::Ok);
     assert!(

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use types::limits::BATCH_OP_COUNT_MAX;
 use types::{Error, Millis, Name, Nanos, Path, VersionId, defused, printable};
 
-use super::{follow, follow_to_entry, place, seen_from};
+use super::{follow, follow_to_entry, resolve_target, seen_from};
 use crate::args::{Remote, Several};
 use crate::exit::{Exit, Failure, Result};
 use crate::output::{Outcome, size, time};
@@ -31,14 +31,14 @@ pub async fn mkdir(session: &Session, path: &Path, parents: bool) -> Result<Outc
 struct Destination<'a> {
     namespace: Arc<Namespace>,
     at: Remote,
-    asked: &'a Path,
+    requested: &'a Path,
 }
 
 impl Destination<'_> {
     /// The resolved and requested destination paths for `name`.
-    async fn place(&self, name: &Name) -> types::Result<(Path, Path)> {
-        let target = place(&self.namespace, &self.at, name).await?;
-        let seen = seen_from(self.asked, &self.at.path, &target)?;
+    async fn resolve_target(&self, name: &Name) -> types::Result<(Path, Path)> {
+        let target = resolve_target(&self.namespace, &self.at, name).await?;
+        let seen = seen_from(self.requested, &self.at.path, &target)?;
         Ok((target, seen))
     }
 }
@@ -59,7 +59,7 @@ async fn move_one(session: &Session, source: &Path, into: &Destination<'_>, forc
         .split_last()
         .ok_or_else(|| Failure::from(Error::invalid("/ cannot be moved: move its contents instead")))?;
     let (namespace, from) = follow_to_entry(session, source).await?;
-    let (target, seen) = into.place(name).await?;
+    let (target, seen) = into.resolve_target(name).await?;
     let replace = if force { Expect::Any } else { Expect::Absent };
     let done = if namespace.id() == into.namespace.id() {
         change(&namespace, Op::Rename { source: from, expect: Expect::Any, target, replace }).await?
@@ -92,7 +92,7 @@ async fn copy_one(
 ) -> Result<Outcome> {
     let (_, name) = source.split_last().ok_or_else(|| Error::invalid("/ cannot be copied"))?;
     let (from, at) = follow(session, source).await?;
-    let (target, seen) = into.place(name).await?;
+    let (target, seen) = into.resolve_target(name).await?;
     let is_dir = from.stat(&at).await?.is_some_and(|found| found.kind == Kind::Dir);
     if !is_dir {
         let expect = Expect::Absent;
@@ -158,7 +158,7 @@ async fn copy_tree(
 async fn destination<'a>(session: &Session, paths: &'a Several<Remote>) -> Result<Destination<'a>> {
     let Several { sources, target } = paths;
     let (namespace, at) = follow(session, &target.path).await?;
-    let into = Destination { namespace, at: Remote { path: at, ..target.clone() }, asked: &target.path };
+    let into = Destination { namespace, at: Remote { path: at, ..target.clone() }, requested: &target.path };
     if sources.len() == 1 {
         return Ok(into);
     }
@@ -305,7 +305,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn it_says_when_space_becomes_free() {
+    fn the_output_says_when_space_is_freed() {
         let policy = |trash_ms| Retention { trash_ms, ..Retention::default() };
         let found = |own, is_held| RetentionFound { own, cluster: policy(Some(1000)), is_held };
         for (bytes, found, want) in [
@@ -320,9 +320,13 @@ mod tests {
     }
 
     #[test]
-    fn several_things_fail_alone() {
+    fn sources_fail_independently() {
         let done = |name: &str| Ok(Outcome::ok(format!("removed {name}"), json!({ "path": name })));
-        assert_eq!(together(vec![done("/a")]).unwrap().json["path"], "/a", "one is told as ever");
+        assert_eq!(
+            together(vec![done("/a")]).unwrap().json["path"],
+            "/a",
+            "a single result keeps its usual form"
+        );
         let missing = Failure::from(Error::not_found("/b does not exist"));
         let full = Failure::refused("/c is not empty");
         let all = together(vec![done("/a"), Err(missing.clone()), done("/d"), Err(full)]).unwrap();

@@ -34,13 +34,13 @@ pub async fn get(session: &Session, fetch: Fetch, dest: &LocalPath) -> exit::Res
         return Ok(cat(session, &path, version, None).await?);
     }
     let (start, is_dry) = (env::time::now(), options.dry_run);
-    let (asked, (namespace, path)) = (path.clone(), follow(session, &path).await?);
+    let (requested, (namespace, path)) = (path.clone(), follow(session, &path).await?);
     let found = namespace.describe(&path).await?;
-    let mut found = found.ok_or_else(|| Error::not_found(format!("{asked} does not exist")))?;
+    let mut found = found.ok_or_else(|| Error::not_found(format!("{requested} does not exist")))?;
     if version.is_some() {
         found.entry = old_entry(found.entry, namespace.open_version(&path, version).await?.version);
     }
-    let place = if found.entry.is_dir() {
+    let local_path = if found.entry.is_dir() {
         dest.to_owned()
     } else {
         file_target(&*session.env.disk, &Name::parse(&found.entry.name)?, dest)?
@@ -51,17 +51,21 @@ pub async fn get(session: &Session, fetch: Fetch, dest: &LocalPath) -> exit::Res
     let progress = Arc::new(Progress::default());
     let (is_dir, blocks) = (found.entry.is_dir(), session.blocks());
     if options.delete && is_empty && !allow_empty && !is_dry {
-        let look = TransferOptions { dry_run: true, ..options.clone() };
-        let looker = Downloader::new(namespace.clone(), blocks.clone(), look, Arc::default());
-        refuse_to_empty(&asked, dest, &looker.download(&path, found.entry.clone(), &place).await)?;
+        let dry_run_options = TransferOptions { dry_run: true, ..options.clone() };
+        let previewer = Downloader::new(namespace.clone(), blocks.clone(), dry_run_options, Arc::default());
+        refuse_to_empty(
+            &requested,
+            dest,
+            &previewer.download(&path, found.entry.clone(), &local_path).await,
+        )?;
     }
     let bar = Bar::start(bytes, files, progress.clone());
     let downloader = Downloader::new(namespace, blocks, options, progress);
-    let mut report = downloader.download(&path, found.entry, &place).await;
+    let mut report = downloader.download(&path, found.entry, &local_path).await;
     bar.finish();
     // If the only file fails, the command fails.
     if !is_dir && let Some((_, error)) = report.failures.pop() {
-        return Err(error.context(printable(place)).into());
+        return Err(error.context(printable(local_path)).into());
     }
     Ok(fetched(&report, is_dry, session.received_bytes(), seconds(start)))
 }

@@ -17,7 +17,7 @@ use crate::session::Session;
 
 /// Listing options.
 #[derive(Clone, Copy, Debug)]
-pub struct Look {
+pub struct ListOptions {
     /// Show size, time and version.
     pub long: bool,
     /// Include subdirectories.
@@ -33,13 +33,13 @@ pub struct Look {
 }
 
 /// Lists a directory, or shows a file.
-pub async fn ls(session: &Session, path: &Path, look: Look) -> Result<Outcome> {
+pub async fn ls(session: &Session, path: &Path, list_options: ListOptions) -> Result<Outcome> {
     let (namespace, at) = follow(session, path).await?;
-    let listed = if let Some(ago) = look.ago {
+    let listed = if let Some(ago) = list_options.ago {
         let entries = past(session, &namespace, ago).await?.list(&at).await?;
         let named = |entry: Entry| Ok((at.join(Name::parse(&entry.name)?)?, entry));
         entries.into_iter().map(named).collect::<Result<_>>()?
-    } else if look.recursive {
+    } else if list_options.recursive {
         let mut found = list_whole_tree(&namespace, &at).await?;
         if found.is_empty() {
             return Err(Error::not_found(format!("{path} does not exist")));
@@ -50,16 +50,16 @@ pub async fn ls(session: &Session, path: &Path, look: Look) -> Result<Outcome> {
         found.into_iter().collect()
     } else {
         let top = entry(&namespace, &at).await.map_err(|e| if at == *path { e } else { e.context(path) })?;
-        if top.is_dir() { list_dir(&namespace, &at, look).await? } else { vec![(at.clone(), top)] }
+        if top.is_dir() { list_dir(&namespace, &at, list_options).await? } else { vec![(at.clone(), top)] }
     };
     let seen = listed.into_iter().map(|(found, entry)| Ok((seen_from(path, &at, &found)?, entry)));
     let listed: Vec<(Path, Entry)> = seen.collect::<Result<_>>()?;
-    if look.null {
+    if list_options.null {
         let names = listed.iter().map(|(at, entry)| format!("{}\0", name_below(path, at, entry)));
         write_out(names.collect::<String>().as_bytes())?;
         return Ok(Outcome::default());
     }
-    Ok(listing(path, &listed, look.long))
+    Ok(listing(path, &listed, list_options.long))
 }
 
 /// A view of the namespace from `ago` in the past.
@@ -79,8 +79,12 @@ pub async fn rewind(session: &Session, path: &Path, ago: Duration) -> Result<Out
     Ok(Outcome::ok(text, json!({ "path": path.to_string() })))
 }
 
-async fn list_dir(namespace: &Namespace, path: &Path, look: Look) -> Result<Vec<(Path, Entry)>> {
-    let order = match look.sort {
+async fn list_dir(
+    namespace: &Namespace,
+    path: &Path,
+    list_options: ListOptions,
+) -> Result<Vec<(Path, Entry)>> {
+    let order = match list_options.sort {
         SortBy::Name => OrderBy::Name,
         SortBy::Time => OrderBy::Modified,
         SortBy::Size => OrderBy::Size,
@@ -89,7 +93,7 @@ async fn list_dir(namespace: &Namespace, path: &Path, look: Look) -> Result<Vec<
     let mut after = None;
     loop {
         let (dir, limit) = (DirRef::Path(path.clone()), LIST_PAGE_COUNT_MAX as u32);
-        let page = namespace.list(dir, (order, look.reverse), after, limit).await?;
+        let page = namespace.list(dir, (order, list_options.reverse), after, limit).await?;
         for entry in page.entries {
             listed.push((path.join(Name::parse(&entry.name)?)?, entry));
         }

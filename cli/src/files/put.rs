@@ -8,7 +8,7 @@ use client::{Namespace, Progress, TransferOptions, TreeReport, Uploader};
 use proto::namespace::{Attributes, Kind, Op};
 use types::{Error, Name, Nanos, Path, Result, counted, printable};
 
-use super::{follow, place, seconds, seen_from, stdin, summary, to_make, transferred};
+use super::{follow, resolve_target, seconds, seen_from, stdin, summary, to_make, transferred};
 use crate::args::{Remote, Several};
 use crate::exit::{self, Failure};
 use crate::output::{Outcome, size};
@@ -21,10 +21,10 @@ pub async fn put(
     paths: &Several<PathBuf>,
     options: &TransferOptions,
 ) -> exit::Result<Outcome> {
-    let Several { sources, target: asked } = paths;
+    let Several { sources, target: requested } = paths;
     let start = env::time::now();
-    let (namespace, at) = follow(session, &asked.path).await?;
-    let target = &Remote { path: at, ..asked.clone() };
+    let (namespace, at) = follow(session, &requested.path).await?;
+    let target = &Remote { path: at, ..requested.clone() };
     let progress = Arc::new(Progress::default());
     let uploader =
         Uploader::new(session.cluster.clone(), namespace.clone(), session.blocks(), progress.clone());
@@ -37,7 +37,7 @@ pub async fn put(
         [source] => {
             let name = entry_name(&*session.env.disk, source)?;
             let path = match &name {
-                Some(name) => place(&namespace, target, name).await?,
+                Some(name) => resolve_target(&namespace, target, name).await?,
                 None => target.path.clone(),
             };
             let _bar = Bar::start(0, 0, progress.clone());
@@ -74,12 +74,12 @@ pub async fn put(
         }
     };
     for item in &mut report.items {
-        let seen = Path::parse(&item.path).and_then(|path| seen_from(&asked.path, &target.path, &path));
+        let seen = Path::parse(&item.path).and_then(|path| seen_from(&requested.path, &target.path, &path));
         item.path = seen.map_or(item.path.clone(), |path| path.to_string());
     }
     let mut outcome = outcome(&report, options.dry_run, session.sent_bytes(), seconds(start));
     if options.delete && is_emptied(&report) {
-        let path = &asked.path;
+        let path = &requested.path;
         let text = format!(
             "the source is empty: the contents of {path} are in the trash, see `cloudsync trash list`"
         );
@@ -180,7 +180,7 @@ mod tests {
     use crate::exit::Exit;
 
     #[test]
-    fn a_put_that_left_nothing_out() {
+    fn a_complete_put() {
         let report =
             TreeReport { files: 2, unchanged: 1, dirs: 1, bytes: 1_500_000, ..TreeReport::default() };
         let outcome = outcome(&report, false, 20_000, 1.25);
@@ -198,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_new_is_said_so() {
+    fn an_unchanged_source_is_reported() {
         let report = TreeReport { files: 2, unchanged: 2, bytes: 1_500_000, ..TreeReport::default() };
         let outcome = outcome(&report, false, 2000, 0.25);
         assert_eq!(outcome.text, "nothing new in 2 files, 1.5 MB; sent 2.0 kB in 0.2 s");
@@ -217,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn of_many_failures_the_first_are_named() {
+    fn only_the_first_failures_are_listed() {
         let mut report = TreeReport::default();
         for n in 0..12_000 {
             let error = if n % 2 == 0 { Error::denied("no") } else { Error::invalid("a pipe") };

@@ -57,7 +57,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn permissions_are_those_of_a_shell() {
+    fn permissions_match_shell_redirection() {
         let new = attributes(None, Millis(5), 0o027);
         assert_eq!((new.mode, new.executable, new.modified), (Some(0o640), false, Nanos(5_000_000)));
         let mut there = Entry::new("run", InodeId(1), Kind::File);

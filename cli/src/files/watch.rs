@@ -55,11 +55,11 @@ pub async fn watch(session: &Session, watch: Watch, format: Format) -> Result<Ou
     }
 }
 
-/// Rebases a record's paths from the resolved path `at` onto the requested path `asked`.
-fn as_seen(record: &Record, asked: &Path, at: &Path) -> Record {
+/// Rebases a record's paths from the resolved path `at` onto the `requested` path.
+fn as_seen(record: &Record, requested: &Path, at: &Path) -> Record {
     let seen = |text: &str| {
-        let path = Path::parse(text).ok().filter(|path| asked != at && path.is_within(at));
-        path.and_then(|path| seen_from(asked, at, &path).ok())
+        let path = Path::parse(text).ok().filter(|path| requested != at && path.is_within(at));
+        path.and_then(|path| seen_from(requested, at, &path).ok())
             .map_or(text.to_owned(), |path| path.to_string())
     };
     let mut record = Record { path: seen(&record.path), ..record.clone() };

@@ -22,12 +22,12 @@ type FileId = (u64, u64);
 
 /// The action to take before writing a line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Before {
+enum Preparation {
     Nothing,
     /// The file was renamed or deleted, so reopen the path.
     Open,
     /// The file is full, so rotate it.
-    PutAside,
+    Rotate,
 }
 
 impl LogFile {
@@ -58,9 +58,9 @@ impl Write for LogFile {
             let found = self.disk.metadata(&self.path).ok();
             // If rotation fails, keep writing: a misplaced or oversized log is better than none.
             let _ = match before(file, found.as_ref(), line.len()) {
-                Before::Nothing => Ok(()),
-                Before::Open => self.open_as(&mut open),
-                Before::PutAside => put_aside(&*self.disk, &self.path).and_then(|()| self.open_as(&mut open)),
+                Preparation::Nothing => Ok(()),
+                Preparation::Open => self.open_as(&mut open),
+                Preparation::Rotate => rotate(&*self.disk, &self.path).and_then(|()| self.open_as(&mut open)),
             };
         }
         io::stderr().write_all(line)?;
@@ -77,19 +77,19 @@ fn id(found: &Metadata) -> FileId {
 }
 
 /// Chooses the action from the file currently at the log's path.
-fn before(open: FileId, found: Option<&Metadata>, line_size: usize) -> Before {
+fn before(open: FileId, found: Option<&Metadata>, line_size: usize) -> Preparation {
     match found {
-        Some(found) if id(found) != open => Before::Open,
+        Some(found) if id(found) != open => Preparation::Open,
         Some(found) if found.size > 0 && found.size + line_size as u64 > LOG_FILE_SIZE_MAX => {
-            Before::PutAside
+            Preparation::Rotate
         }
-        Some(_) => Before::Nothing,
-        None => Before::Open,
+        Some(_) => Preparation::Nothing,
+        None => Preparation::Open,
     }
 }
 
 /// Renames `log` to `log.1`, `log.1` to `log.2` and so on, overwriting the oldest.
-fn put_aside(disk: &dyn Disk, path: &Path) -> io::Result<()> {
+fn rotate(disk: &dyn Disk, path: &Path) -> io::Result<()> {
     let numbered = |number: usize| {
         let mut name = path.as_os_str().to_owned();
         if number > 0 {
@@ -114,32 +114,36 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_log_follows_its_name() {
+    fn a_renamed_log_is_reopened() {
         let (disk, path) = (SimDisk::new(0), Path::new("/log"));
         let write = |size: usize| {
             disk.write_atomic(path, &vec![b'x'; size]).unwrap();
             disk.metadata(path).unwrap()
         };
         let found = write(10);
-        assert_eq!(before(id(&found), Some(&found), 5), Before::Nothing);
-        assert_eq!(before(id(&found), None, 5), Before::Open, "it was renamed");
-        assert_eq!(before(id(&found), Some(&write(10)), 5), Before::Open, "and another one made");
+        assert_eq!(before(id(&found), Some(&found), 5), Preparation::Nothing);
+        assert_eq!(before(id(&found), None, 5), Preparation::Open, "it was renamed");
+        assert_eq!(
+            before(id(&found), Some(&write(10)), 5),
+            Preparation::Open,
+            "it was renamed and a new file created"
+        );
         let full = write(LOG_FILE_SIZE_MAX as usize);
-        assert_eq!(before(id(&full), Some(&full), 1), Before::PutAside);
+        assert_eq!(before(id(&full), Some(&full), 1), Preparation::Rotate);
         assert_eq!(
             before(id(&full), Some(&Metadata { size: 0, ..full }), 1),
-            Before::Nothing,
+            Preparation::Nothing,
             "it was emptied"
         );
     }
 
     #[test]
-    fn so_many_files_are_kept() {
+    fn rotation_keeps_a_fixed_number_of_files() {
         let (disk, dir) = (SimDisk::new(0), Path::new("/logs"));
         disk.create_dir_all(dir).unwrap();
         for round in 0..2 * LOG_FILE_COUNT_MAX {
             disk.write_atomic(&dir.join("log"), round.to_string().as_bytes()).unwrap();
-            put_aside(&disk, &dir.join("log")).unwrap();
+            rotate(&disk, &dir.join("log")).unwrap();
         }
         let names = disk.read_dir(dir).unwrap();
         let want: Vec<OsString> =

@@ -4,7 +4,7 @@ use proto::shares::{AccessGrant, AccessRole, ChangeAccess, Told};
 use serde_json::{Value, json};
 use types::{Error, NamespaceId, Principal, Result, counted};
 
-use super::report::told_json;
+use super::report::enforcement_json;
 use crate::args::AccessCommand;
 use crate::exit::{self, Exit, Failure, kind_name};
 use crate::output::{Outcome, Table, time};
@@ -65,12 +65,15 @@ pub async fn access(session: &Session, command: AccessCommand) -> exit::Result<O
             let told = cluster.close_folder(namespace, true).await?;
             Ok(Outcome::ok(
                 "the folder no longer inherits access from its parents".to_owned(),
-                told_json(told),
+                enforcement_json(told),
             ))
         }
         AccessCommand::Open => {
             let told = cluster.close_folder(namespace, false).await?;
-            Ok(Outcome::ok("the folder now inherits access from its parents".to_owned(), told_json(told)))
+            Ok(Outcome::ok(
+                "the folder now inherits access from its parents".to_owned(),
+                enforcement_json(told),
+            ))
         }
         AccessCommand::Explain { who } => {
             let reasons = cluster.explain_access(namespace, &who).await?;
@@ -154,7 +157,7 @@ pub fn each(
         "failures": failed.iter().map(|(who, e)| {
             json!({ "who": who.to_string(), "kind": kind_name(e.kind()), "message": e.message() })
         }).collect::<Vec<_>>(),
-        "told": told_json(told),
+        "told": enforcement_json(told),
     });
     let text = match who {
         [alone] if done == 1 => format!("{alone} {what}"),

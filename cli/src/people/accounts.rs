@@ -12,7 +12,7 @@ use serde_json::json;
 use types::{Error, Login, Principal, Result, TenantId, counted, saved_text};
 
 use super::ask::read_password;
-use super::report::{account_json, account_text, audit_event_json, quota_text, state_word, told_json};
+use super::report::{account_json, account_text, audit_event_json, enforcement_json, quota_text, state_word};
 use super::table::{from_csv, to_csv};
 use crate::args::{AdminTenant, AdminUser, AuditRequest, BreakGlassRequest, Quota};
 use crate::exit::{self, Failure};
@@ -24,7 +24,7 @@ pub async fn user(session: &Session, command: AdminUser) -> exit::Result<Outcome
     let cluster = &session.cluster;
     let change = async |login: &Login, change: AccountChange, text: String| {
         let changed = cluster.change_account(login, change).await?;
-        let mut json = told_json(changed.told);
+        let mut json = enforcement_json(changed.told);
         json["login"] = login.as_str().into();
         json["secrets"] = changed.secrets.clone().into();
         if let [password] = &changed.secrets[..] {
@@ -248,12 +248,12 @@ pub async fn tenant(session: &Session, command: AdminTenant) -> exit::Result<Out
 /// Shows the audit log.
 pub async fn audit(session: &Session, request: AuditRequest) -> exit::Result<Outcome> {
     let now = session.env.clock.wall();
-    let is_asked = |event: &AuditEvent| {
+    let is_selected = |event: &AuditEvent| {
         request.since.is_none_or(|since| now.since(event.time) <= since.as_millis() as u64)
             && request.actor.as_ref().is_none_or(|actor| event.actor.who == *actor)
     };
     let events: Vec<AuditEvent> =
-        session.cluster.list_audit_events().await?.into_iter().filter(is_asked).collect();
+        session.cluster.list_audit_events().await?.into_iter().filter(is_selected).collect();
     let mut table = Table::new(&["time", "who", "from", "what", "to", "detail"]);
     for event in &events {
         let from = event.actor.from.map(|from| from.to_string()).unwrap_or_default();

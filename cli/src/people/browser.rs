@@ -11,7 +11,7 @@ use tokio::sync::watch;
 use types::{Error, Result};
 
 use super::ask::ask;
-use crate::limits::BROWSER_PATIENCE;
+use crate::limits::BROWSER_SIGN_IN_TIMEOUT;
 
 /// The redirect port. It is fixed because some providers require an exact redirect URI.
 const PORT: u16 = 7409;
@@ -72,14 +72,14 @@ async fn awaited(env: &Env, client: &Client, line: &ClusterLine, device: &str) -
         // Another sign-in is using the port.
         Err(_) => PageServer::start(at(0), show).await?,
     };
-    let begun = BrowserSignIn::new(&env.random, format!("http://{}/", server.address()));
-    let url = begun.url(client, &line.endpoints, Transport::Quic).await?;
-    let _ = sign_in.set(begun); // Set only here.
+    let pending = BrowserSignIn::new(&env.random, format!("http://{}/", server.address()));
+    let url = pending.url(client, &line.endpoints, Transport::Quic).await?;
+    let _ = sign_in.set(pending); // Set only here.
     eprintln!(
         "Sign in with your browser:\n\n  {url}\n\nNo browser on this machine? Stop this and add --paste."
     );
     let late = |_| Err(Error::unavailable("sign-in timed out after ten minutes: begin again"));
-    let back = env::time::timeout(BROWSER_PATIENCE, async {
+    let back = env::time::timeout(BROWSER_SIGN_IN_TIMEOUT, async {
         let found = finds.wait_for(Option::is_some).await.map_err(|_| Error::internal("the page is gone"))?;
         found.clone().expect("waited for")
     });

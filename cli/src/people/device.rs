@@ -76,5 +76,5 @@ pub fn devices(all: Vec<DeviceInfo>, kind: DeviceKind) -> Outcome {
 pub async fn remove(session: &Session, login: &Login, device: Option<DeviceId>) -> exit::Result<Outcome> {
     let told = session.cluster.remove_device(login, device).await?.told;
     let text = format!("signed out; {} closed", counted(told.connections.into(), "connection"));
-    Ok(Outcome::ok(text, report::told_json(told)))
+    Ok(Outcome::ok(text, report::enforcement_json(told)))
 }

@@ -97,14 +97,14 @@ fn membership(group: &GroupName, own: &GroupMember) -> Value {
 async fn files(session: &Session, namespace: &ReachedNamespace, dir: &LocalPath) -> TreeReport {
     let name =
         if namespace.name.is_empty() { format!("id-{}", namespace.id) } else { namespace.name.clone() };
-    let place = dir.join(name);
+    let local_path = dir.join(name);
     let source = Arc::new(Namespace::of(session.cluster.clone(), namespace.id));
     let mut report = TreeReport::default();
     let top = match source.describe(&Path::root()).await {
         Ok(Some(found)) => found.entry,
         Ok(None) => return report,
         Err(e) => {
-            report.fail(place, e);
+            report.fail(local_path, e);
             return report;
         }
     };
@@ -112,7 +112,7 @@ async fn files(session: &Session, namespace: &ReachedNamespace, dir: &LocalPath)
     let options =
         TransferOptions { xattrs: true, hard_links: true, one_namespace: true, ..TransferOptions::default() };
     let downloader = Downloader::new(source, session.blocks(), options, Arc::new(Progress::default()));
-    downloader.download(&Path::root(), top, &place).await
+    downloader.download(&Path::root(), top, &local_path).await
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use proto::groups::{GroupChange, GroupChanged};
 use serde_json::json;
 use types::{Principal, TenantId, counted};
 
-use super::report::told_json;
+use super::report::enforcement_json;
 use crate::args::GroupCommand;
 use crate::exit::{self, Failure};
 use crate::output::{Outcome, Table, time};
@@ -59,7 +59,7 @@ pub async fn group(session: &Session, command: GroupCommand) -> exit::Result<Out
         }
         GroupCommand::Delete { group, yes: true } => {
             let told = cluster.change_group(tenant, &group, GroupChange::Delete).await?.told;
-            Ok(Outcome::ok(format!("deleted group {group}"), told_json(told)))
+            Ok(Outcome::ok(format!("deleted group {group}"), enforcement_json(told)))
         }
         GroupCommand::Add { group, who, manager } => {
             let change = GroupChange::Add { members: who.clone(), as_managers: manager };

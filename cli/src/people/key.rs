@@ -64,7 +64,7 @@ async fn expire(
     let valid_ms = after.as_millis() as u64;
     let changed = session.cluster.expire_device(login, ExpireDevice { device, valid_ms }).await?;
     let expires = session.env.clock.wall().plus(valid_ms);
-    let mut json = report::told_json(changed.told);
+    let mut json = report::enforcement_json(changed.told);
     json["expires"] = expires.0.into();
     Ok(Outcome::ok(format!("key {device} expires at {} at the latest", time(expires)), json))
 }

@@ -84,14 +84,14 @@ fn log(uses: &[LinkUse]) -> Outcome {
         LinkAction::Download => "download",
         LinkAction::Upload => "upload",
     };
-    let mut told = Vec::new();
+    let mut values = Vec::new();
     for LinkUse { time: at, action, path, from } in uses {
         table.row([time(*at), name(*action).to_owned(), path.clone(), from.to_string()]);
-        told.push(
+        values.push(
             json!({ "time_ms": at.0, "action": name(*action), "path": path, "from": from.to_string() }),
         );
     }
-    Outcome::ok(table.render(), told.into())
+    Outcome::ok(table.render(), values.into())
 }
 
 /// A link as JSON.

@@ -102,7 +102,7 @@ pub fn audit_event_json(event: &AuditEvent) -> Value {
     })
 }
 
-pub fn told_json(told: Told) -> Value {
+pub fn enforcement_json(told: Told) -> Value {
     json!({ "nodes": told.nodes, "connections_closed": told.connections })
 }
 

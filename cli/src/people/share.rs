@@ -13,7 +13,7 @@ use crate::output::{Outcome, Table};
 use crate::session::Session;
 
 /// Revoked users who are individually checked for remaining access.
-const ASKED_COUNT_MAX: usize = 20;
+const ACCESS_CHECK_COUNT_MAX: usize = 20;
 
 /// Shares a folder in place.
 pub async fn share(session: &Session, request: ShareRequest) -> exit::Result<Outcome> {
@@ -55,7 +55,7 @@ pub async fn unshare(session: &Session, request: UnshareRequest) -> exit::Result
     let ended = counted(changed.told.connections.into(), "session");
     let what = format!("cannot use {shown} any more; {ended} ended");
     let mut outcome = each(&who, &changed.results, changed.told, &what, false)?;
-    for who in who.iter().take(ASKED_COUNT_MAX) {
+    for who in who.iter().take(ACCESS_CHECK_COUNT_MAX) {
         let reasons = session.cluster.explain_access(namespace, who).await.unwrap_or_default();
         if let Some(reason) = reasons.first() {
             let role = reason.grant.role;

@@ -195,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn every_name_comes_back_as_it_was() {
+    fn every_name_round_trips() {
         let names = [
             "Lee, \"Ann\"",
             "a\u{a0}b",

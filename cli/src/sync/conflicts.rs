@@ -62,7 +62,7 @@ async fn gather(session: &Session, profile: &SyncProfile) -> Result<Vec<PlacedCo
     let cluster = session.cluster.map().cluster.to_string();
     let mut folders: Vec<(NamespaceId, Path, PathBuf)> = Vec::new();
     for folder in profile.load()?.folders.into_iter().filter(|folder| folder.cluster == cluster) {
-        let (namespace, path) = folder.place()?;
+        let (namespace, path) = folder.remote_location()?;
         folders.push((namespace, path, folder.dir));
     }
     let own = session.namespace_id().await?;

@@ -182,7 +182,7 @@ impl SyncDaemon {
 
     /// Completes once battery mode is on.
     pub async fn battery_mode(&self) {
-        let _ = self.roster.subscribe().wait_for(|roster| roster.limits.battery).await; // The sender is ours.
+        let _ = self.roster.subscribe().wait_for(|roster| roster.limits.battery).await; // The daemon holds the sender.
     }
 
     /// Holds or releases large transfers, according to the limits and the power source.
@@ -290,7 +290,7 @@ impl Uplink {
                 "this folder belongs to another cluster: sign in there, or remove the folder and add it again",
             ));
         }
-        let (namespace, path) = entry.place()?;
+        let (namespace, path) = entry.remote_location()?;
         let config = FolderConfig {
             root: entry.dir.clone(),
             namespace,

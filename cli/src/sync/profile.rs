@@ -1,7 +1,7 @@
 //! The files that sync keeps beside a credential file: settings, locks and the daemon's socket.
 //!
-//! Owns: their names and permissions, and serialising concurrent edits of the settings. Knows nothing of:
-//! what the settings mean, the socket protocol.
+//! Owns: their names and permissions, and serialising concurrent edits of the settings.
+//! Knows nothing of: what the settings mean, the socket protocol.
 
 use std::io;
 use std::os::fd::AsRawFd;
@@ -14,7 +14,7 @@ use types::{Error, Result, printable};
 use super::settings::SyncSettings;
 use crate::args::Global;
 use crate::credentials;
-use crate::limits::{SYNC_LOCK_PATIENCE, SYNC_LOCK_PAUSE, SYNC_SETTINGS_SIZE_MAX};
+use crate::limits::{SYNC_LOCK_PAUSE, SYNC_LOCK_TIMEOUT, SYNC_SETTINGS_SIZE_MAX};
 
 /// The longest path that fits in a socket address on every Unix.
 const SOCKET_PATH_SIZE_MAX: usize = 103;
@@ -50,7 +50,7 @@ impl SyncProfile {
 
     /// Changes the settings atomically. Concurrent commands take turns.
     pub async fn edit<T>(&self, change: impl FnOnce(&mut SyncSettings) -> Result<T>) -> Result<T> {
-        let deadline = time::now() + SYNC_LOCK_PATIENCE;
+        let deadline = time::now() + SYNC_LOCK_TIMEOUT;
         let _lock = loop {
             match self.try_lock("settings.lock")? {
                 Some(lock) => break lock,

@@ -62,14 +62,14 @@ pub async fn run(profile: &SyncProfile, global: &Global, serving: Serving) -> Re
     let outcome = if serving.once {
         tokio::select! {
             report = daemon.flush(None) => Ok(report.outcome(true)),
-            () = stop.told() => Err(Error::unavailable("stopped: run the same command to continue")),
+            () = stop.requested() => Err(Error::unavailable("stopped: run the same command to continue")),
         }
     } else {
         tasks.spawn(connect(daemon.clone()));
         tasks.spawn(log_changes(daemon.clone()));
         info!("sync is running; `cloudsync sync status` shows its progress and the status page");
         tell(News::Ready);
-        stop.told().await;
+        stop.requested().await;
         tell(News::Stopping);
         Ok(Outcome::default())
     };

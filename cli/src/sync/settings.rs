@@ -79,7 +79,7 @@ impl SyncSettings {
     /// Adds a folder and returns true, or returns false if it is already there.
     pub fn insert(&mut self, new: &FolderEntry) -> Result<bool> {
         match self.folders.iter().find(|folder| folder.dir == new.dir) {
-            Some(old) if old.place()? == new.place()? => Ok(false),
+            Some(old) if old.remote_location()? == new.remote_location()? => Ok(false),
             Some(old) => Err(Error::exists(format!(
                 "{} is already synced with {}: run `cloudsync sync remove` on it first",
                 printable(&old.dir),
@@ -126,7 +126,7 @@ impl SyncSettings {
 
 impl FolderEntry {
     /// The namespace and the directory in it that the folder is bound to.
-    pub fn place(&self) -> Result<(NamespaceId, Path)> {
+    pub fn remote_location(&self) -> Result<(NamespaceId, Path)> {
         let id = self.namespace.parse().map_err(|_| Error::invalid("the namespace must be a number"))?;
         Ok((NamespaceId(id), Path::parse(&self.remote)?))
     }
@@ -135,7 +135,7 @@ impl FolderEntry {
         if !self.dir.is_absolute() || self.dir.to_str().is_none() {
             return Err(Error::invalid("a folder's path must be absolute and UTF-8"));
         }
-        self.place().map(drop)
+        self.remote_location().map(drop)
     }
 
     fn check_apart(&self, other: &Self) -> Result<()> {
@@ -145,7 +145,7 @@ impl FolderEntry {
                 "{dir} overlaps the synced folder {other_dir}: choose another"
             )));
         }
-        if self.cluster == other.cluster && self.place()? == other.place()? {
+        if self.cluster == other.cluster && self.remote_location()? == other.remote_location()? {
             return Err(Error::exists(format!("{} is already synced with {other_dir}", self.remote)));
         }
         Ok(())

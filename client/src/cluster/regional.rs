@@ -42,10 +42,10 @@ impl Cluster {
             request.body = Bytes::from(vec![self.region.0]);
         }
         self.check_doubtful(&map, node, left()).await?;
-        let begun = time::now();
+        let started = time::now();
         let (reply, is_alive) = self.call_and_ping(node, request.clone(), left()).await;
         match reply.as_ref().map_err(Error::kind) {
-            Err(ErrorKind::Unavailable) if begun.elapsed() >= SILENCE_MIN => {
+            Err(ErrorKind::Unavailable) if started.elapsed() >= SILENCE_MIN => {
                 if is_alive && !left().is_zero() {
                     return self.call_node(node, request, left()).await;
                 }
@@ -137,12 +137,12 @@ impl Cluster {
         let seed = seeds.min_by_key(|_| self.env.random.u64()).copied();
         targets.extend(seed.map(|address| Target { transport: self.transport(), address, node: None }));
         let timeout = LEADER_ATTEMPT_TIMEOUT / 3 + map.round_trip_max();
-        let mut asked = FuturesUnordered::from_iter(
+        let mut requests = FuturesUnordered::from_iter(
             targets.iter().map(|target| fetch_map(&*self.dial, target, have, timeout)),
         );
         let mut answer_count = 0;
         while answer_count < 2
-            && let Some(answer) = asked.next().await
+            && let Some(answer) = requests.next().await
         {
             match answer {
                 Ok(Some(newer)) => return self.offer_map(newer),

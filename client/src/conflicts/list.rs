@@ -25,7 +25,7 @@ pub async fn list_conflicts(namespace: &Arc<Namespace>) -> Result<Vec<SyncConfli
         for (found, mounts) in visited {
             conflicts.extend(found);
             let new = mounts.into_iter().filter(|(id, _)| seen.insert(*id));
-            level.extend(new.map(|(id, top)| (Arc::new(namespace.beside(id)), top)));
+            level.extend(new.map(|(id, top)| (Arc::new(namespace.for_namespace(id)), top)));
         }
     }
     conflicts.sort_by(|a, b| (&a.path, a.mine.changed).cmp(&(&b.path, b.mine.changed)));

@@ -33,7 +33,8 @@ pub async fn resolve_conflict(
     conflict: &SyncConflict,
     resolution: Resolution,
 ) -> Result<Path> {
-    let (records, files) = (namespace.beside(conflict.mine_at.0), namespace.beside(conflict.theirs_at.0));
+    let (records, files) =
+        (namespace.for_namespace(conflict.mine_at.0), namespace.for_namespace(conflict.theirs_at.0));
     let (record, mut target) = (conflict.mine_at.1.clone(), conflict.theirs_at.1.clone());
     let remove = Op::Remove { path: record, expect: unchanged(Some(&conflict.mine)), recursive: false };
     let mut expect = unchanged(conflict.theirs.as_ref());

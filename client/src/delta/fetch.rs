@@ -182,7 +182,7 @@ struct FileFetch<'a> {
 
 /// A chunk's position in the target.
 #[derive(Clone, Copy)]
-struct Place {
+struct Position {
     offset: u64,
     /// The target has other data there, so zeros must be written too.
     is_dirty: bool,
@@ -195,14 +195,14 @@ impl FileFetch<'_> {
             Counterpart::Near(_) => None,
         };
         let is_stale = offset < self.stale_size;
-        let mut place = Place { offset, is_dirty: false };
+        let mut position = Position { offset, is_dirty: false };
         if is_stale || source.is_some() || is_zeros(&chunk.id, chunk.size as usize) {
-            let _room = self.context.local_window.take(chunk.size).await;
+            let _permit = self.context.local_window.take(chunk.size).await;
             match self
                 .with_target(move |target| copy_locally(target, chunk, (offset, is_stale), source))
                 .await?
             {
-                Some(unfilled) => place = unfilled,
+                Some(unfilled) => position = unfilled,
                 None => return Ok(()),
             }
         }
@@ -211,27 +211,32 @@ impl FileFetch<'_> {
             Counterpart::Equal(index) => self.old.range(index),
             Counterpart::Near(range) => range,
         };
-        match self.try_patch(chunk, near, place).await {
+        match self.try_patch(chunk, near, position).await {
             Ok(Some(written)) => return written,
             Ok(None) => {}
             Err(e) => debug!(id = %chunk.id, "reading the whole chunk instead of a patch: {e}"),
         }
         self.context.download_throttle.take(chunk.size as usize).await;
-        let _room = self.context.download_window.take(chunk.size).await;
+        let _permit = self.context.download_window.take(chunk.size).await;
         let bytes = self.download(chunk).await?;
-        self.with_target(move |target| write(target, &bytes, place)).await
+        self.with_target(move |target| write(target, &bytes, position)).await
     }
 
     /// Downloads a chunk as a patch against the bytes around `near` in the basis, if that is promising. Returns the
     /// outcome of writing it.
-    async fn try_patch(&self, chunk: ChunkRef, near: Range<u64>, place: Place) -> Result<Option<Result<()>>> {
+    async fn try_patch(
+        &self,
+        chunk: ChunkRef,
+        near: Range<u64>,
+        position: Position,
+    ) -> Result<Option<Result<()>>> {
         let has_bytes = self.old.overlapping(near.clone(), PATCH_SIZE_MIN).next().is_some();
         let Some(basis) = self.basis.clone().filter(|_| has_bytes) else { return Ok(None) };
         let Some(_attempt) = self.odds.attempt().await else { return Ok(None) };
         // The margin catches bytes that an insertion or deletion has shifted.
         let margin = chunk.size / 8;
         let (start, size) = (near.start.saturating_sub(margin.into()), chunk.size + 2 * margin);
-        let room = self.context.download_window.take(size + chunk.size).await;
+        let permit = self.context.download_window.take(size + chunk.size).await;
         let sign = move || {
             let mut bytes = BytesMut::new();
             basis.read_append(&mut bytes, size as usize, start).map_err(unreadable)?;
@@ -242,8 +247,8 @@ impl FileFetch<'_> {
         let (bytes, patch_size) = self.remote.with_ticket(chunk.id, read).await?;
         self.odds.record(patch_size, bytes.len());
         let bytes = of_listed_size(bytes, chunk)?;
-        let written = self.with_target(move |target| write(target, &bytes, place)).await;
-        drop(room);
+        let written = self.with_target(move |target| write(target, &bytes, position)).await;
+        drop(permit);
         // The size of a patch is known only afterwards. The next attempts wait for this one.
         self.context.download_throttle.take(patch_size).await;
         Ok(Some(written))
@@ -294,25 +299,25 @@ fn copy_locally(
     chunk: ChunkRef,
     (offset, is_stale): (u64, bool),
     source: Option<(Arc<dyn File>, u64)>,
-) -> io::Result<Option<Place>> {
-    let place = Place { offset, is_dirty: is_stale && !is_blank(target, offset, chunk.size)? };
-    if place.is_dirty && read_chunk(target, chunk, offset)?.is_some() {
+) -> io::Result<Option<Position>> {
+    let position = Position { offset, is_dirty: is_stale && !is_blank(target, offset, chunk.size)? };
+    if position.is_dirty && read_chunk(target, chunk, offset)?.is_some() {
         return Ok(None);
     }
     if is_zeros(&chunk.id, chunk.size as usize) {
-        if place.is_dirty {
-            write(target, &vec![0; chunk.size as usize], place)?;
+        if position.is_dirty {
+            write(target, &vec![0; chunk.size as usize], position)?;
         }
         return Ok(None);
     }
     // An unreadable basis is treated as absent.
     match source.and_then(|(file, start)| read_chunk(&*file, chunk, start).ok().flatten()) {
-        Some(bytes) => write(target, &bytes, place).map(|()| None),
-        None => Ok(Some(place)),
+        Some(bytes) => write(target, &bytes, position).map(|()| None),
+        None => Ok(Some(position)),
     }
 }
 
-fn write(target: &dyn File, bytes: &[u8], Place { offset, is_dirty }: Place) -> io::Result<()> {
+fn write(target: &dyn File, bytes: &[u8], Position { offset, is_dirty }: Position) -> io::Result<()> {
     let write = if is_dirty { write_whole } else { write_sparse };
     write(target, bytes, offset)?;
     target.start_writeback(offset..offset + bytes.len() as u64);

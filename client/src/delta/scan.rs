@@ -53,11 +53,11 @@ impl FileScan<'_> {
     /// differs.
     async fn follow(&self, offset: u64, next: usize) -> Result<(u64, u64)> {
         let (expected, size) = (&self.old.chunks()[next..], self.size);
-        let place = move |end: &mut u64, chunk: ChunkRef| {
+        let with_offset = move |end: &mut u64, chunk: ChunkRef| {
             let start = std::mem::replace(end, *end + u64::from(chunk.size));
             (*end <= size).then_some((chunk, start))
         };
-        let placed = expected.iter().copied().scan(offset, place);
+        let placed = expected.iter().copied().scan(offset, with_offset);
         let found = &expected[..count_present(self.context, self.file, placed).await?];
         let end_of =
             |chunks: &[ChunkRef]| offset + chunks.iter().map(|chunk| u64::from(chunk.size)).sum::<u64>();
@@ -107,8 +107,8 @@ impl FileScan<'_> {
             let chunk = ChunkRef { id: cut.0, size: cut.2.len() as u32 };
             *offset += u64::from(chunk.size);
             let Some(index) = self.old.find(chunk.id, next) else {
-                let room = self.context.upload_window.take(chunk.size).await;
-                self.send(Scanned::Read(cut, room)).await?;
+                let permit = self.context.upload_window.take(chunk.size).await;
+                self.send(Scanned::Read(cut, permit)).await?;
                 continue;
             };
             self.send(Scanned::Unchanged(chunk)).await?;

@@ -130,7 +130,7 @@ async fn store_scanned(
     mut scanned: mpsc::Receiver<Scanned>,
 ) -> Result<(Vec<ChunkRef>, BTreeMap<ChunkId, Receipt>)> {
     let (mut chunks, mut receipts, mut started) = (Vec::new(), BTreeMap::new(), BTreeSet::new());
-    let (mut alignment, mut under_way) = (Alignment::default(), FuturesUnordered::new());
+    let (mut alignment, mut in_flight) = (Alignment::default(), FuturesUnordered::new());
     loop {
         tokio::select! {
             Some(next) = scanned.recv() => {
@@ -143,11 +143,11 @@ async fn store_scanned(
                     Some(Counterpart::Near(range)) => Some(range),
                     Some(Counterpart::Equal(_)) | None => None,
                 };
-                if let Scanned::Read(cut, room) = next && started.insert(chunk.id) {
-                    under_way.push(sender.store(cut, near).map_ok(move |receipt| (chunk.id, receipt, room)));
+                if let Scanned::Read(cut, permit) = next && started.insert(chunk.id) {
+                    in_flight.push(sender.store(cut, near).map_ok(move |receipt| (chunk.id, receipt, permit)));
                 }
             }
-            Some(stored) = under_way.next() => {
+            Some(stored) = in_flight.next() => {
                 let (id, receipt, _room) = stored?;
                 receipts.insert(id, receipt);
             }

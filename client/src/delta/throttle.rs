@@ -99,7 +99,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_new_limit_reaches_those_who_wait() {
+    async fn a_new_limit_applies_to_waiting_transfers() {
         for (before, after, want) in [(1, None, 5), (0, None, 5), (0, Some(100_000), 14)] {
             let throttle = limited(before);
             let change = async {

@@ -19,11 +19,11 @@ use proto::namespace::{Attributes, Entry, Kind};
 use types::{Error, ErrorKind, NamespaceId, Path, Result};
 
 use super::attributes::{Xattrs, set_attributes};
-use super::file::look;
+use super::file::existing_metadata;
 use super::partial::{is_partial, sweep};
 use super::remove::{Remover, Within};
 use super::rules::Rules;
-use super::target::{check_place, filling_mode, modified, refill_modes};
+use super::target::{check_destination, filling_mode, modified, refill_modes};
 use crate::local::local;
 use crate::transfer::{Change, IGNORE_FILE, Item, TransferOptions, TreeReport, is_one_time};
 
@@ -36,7 +36,7 @@ pub(super) struct Dir {
     /// Namespace of the enclosing shared folder; `None` for the namespace the download started in.
     pub namespace: Option<NamespaceId>,
     /// Local path.
-    pub place: PathBuf,
+    pub local_path: PathBuf,
     /// The path that filters match: relative to the top, with a trailing `/`; empty for the top.
     pub below: String,
     /// The parent directory; `None` for the top.
@@ -74,13 +74,13 @@ struct DirState {
 
 impl Dir {
     /// The top directory. It may be a symlink, since the user named it explicitly.
-    pub(super) fn top(disk: Arc<dyn Disk>, path: Path, place: PathBuf, entry: Entry) -> Self {
-        Self::new(disk, path, (place, String::new()), None, entry)
+    pub(super) fn top(disk: Arc<dyn Disk>, path: Path, local_path: PathBuf, entry: Entry) -> Self {
+        Self::new(disk, path, (local_path, String::new()), None, entry)
     }
 
     /// A directory in this one.
     pub(super) fn child(self: &Arc<Self>, path: Path, entry: Entry) -> Self {
-        let names = (self.place.join(&entry.name), format!("{}{}/", self.below, entry.name));
+        let names = (self.local_path.join(&entry.name), format!("{}{}/", self.below, entry.name));
         Self::new(self.disk.clone(), path, names, Some(self.clone()), entry)
     }
 
@@ -98,14 +98,26 @@ impl Dir {
     fn new(
         disk: Arc<dyn Disk>,
         path: Path,
-        (place, below): (PathBuf, String),
+        (local_path, below): (PathBuf, String),
         parent: Option<Arc<Dir>>,
         Entry { attributes, .. }: Entry,
     ) -> Self {
         let (has_changed, has_kept, state) = Default::default();
         let left = AtomicUsize::new(1);
         let namespace = parent.as_ref().and_then(|parent| parent.namespace);
-        Self { disk, path, namespace, place, below, parent, attributes, left, has_changed, has_kept, state }
+        Self {
+            disk,
+            path,
+            namespace,
+            local_path,
+            below,
+            parent,
+            attributes,
+            left,
+            has_changed,
+            has_kept,
+            state,
+        }
     }
 
     /// Prepares the directory on first use. Blocking.
@@ -118,11 +130,11 @@ impl Dir {
         if self.state().is_entered {
             return Ok(());
         }
-        let entered = match self.look()? {
+        let entered = match self.existing_metadata()? {
             Some(found) => self.open(&found, options)?,
             None => {
                 if options.dry_run {
-                    let (kind, path) = (Kind::Dir, self.place.display().to_string());
+                    let (kind, path) = (Kind::Dir, self.local_path.display().to_string());
                     report.items.push(Item { change: Change::Create, kind, path });
                 } else {
                     self.create()?;
@@ -142,25 +154,25 @@ impl Dir {
     /// Combines the inherited rules with the directory's own.
     fn read_rules(&self, stored: StoredList, report: &mut TreeReport) -> Rules {
         let above = self.parent.as_ref().map(|parent| parent.removal().0).unwrap_or_default();
-        let rules = above.with_local(&*self.disk, &self.place, &self.below);
+        let rules = above.with_local(&*self.disk, &self.local_path, &self.below);
         let rules = rules.and_then(|rules| match stored {
             Some(bytes) => rules.with_stored(&bytes?, &self.below),
             None => Ok(rules),
         });
         rules.unwrap_or_else(|e| {
-            report.fail(self.place.clone(), e.context("nothing in it is removed"));
+            report.fail(self.local_path.clone(), e.context("nothing in it is removed"));
             Rules::unknown()
         })
     }
 
     /// Metadata of the existing entry; fails if it cannot be used as the directory.
-    fn look(&self) -> Result<Option<Metadata>> {
-        let found = look(&*self.disk, &self.place)?;
+    fn existing_metadata(&self) -> Result<Option<Metadata>> {
+        let found = existing_metadata(&*self.disk, &self.local_path)?;
         let is_named_link = self.parent.is_none()
             && found.is_some_and(|found| found.kind == FileKind::Symlink)
-            && self.disk.read_dir(&self.place).is_ok();
+            && self.disk.read_dir(&self.local_path).is_ok();
         if !is_named_link {
-            check_place(Kind::Dir, found.as_ref())?;
+            check_destination(Kind::Dir, found.as_ref())?;
         }
         Ok(found)
     }
@@ -169,13 +181,13 @@ impl Dir {
         match &self.parent {
             Some(parent) => {
                 parent.touch();
-                self.disk.create_dir_all(&self.place).map_err(local)?;
+                self.disk.create_dir_all(&self.local_path).map_err(local)?;
             }
-            None => self.disk.create_dir_durably(&self.place).map_err(local)?,
+            None => self.disk.create_dir_durably(&self.local_path).map_err(local)?,
         }
         self.touch();
         match filling_mode(&self.attributes) {
-            Some(mode) => set_attributes(&*self.disk, &self.place, Some(mode), None).map_err(local),
+            Some(mode) => set_attributes(&*self.disk, &self.local_path, Some(mode), None).map_err(local),
             None => Ok(()),
         }
     }
@@ -184,13 +196,13 @@ impl Dir {
         let (before, mode_after) = refill_modes(&self.attributes, found.mode.filter(|_| found.is_dir()));
         if !options.dry_run && before.is_some() {
             // If this fails, writing the entries reports the error.
-            let _ = self.disk.set_attributes(&self.place, before, None);
+            let _ = self.disk.set_attributes(&self.local_path, before, None);
         }
-        let names = self.disk.read_dir(&self.place).map_err(local)?;
+        let names = self.disk.read_dir(&self.local_path).map_err(local)?;
         let leftovers = names.iter().filter(|name| is_partial(name)).cloned().collect();
         let others = if options.delete { names.into_iter().collect() } else { BTreeSet::new() };
         let mode_after = mode_after.filter(|_| !options.dry_run);
-        let device = self.disk.metadata(&self.place.join(".")).map_err(local)?.device;
+        let device = self.disk.metadata(&self.local_path.join(".")).map_err(local)?.device;
         Ok(DirState { others, leftovers, mode_after, device, ..DirState::default() })
     }
 
@@ -257,7 +269,7 @@ impl Dir {
         if state.is_listed && (state.has_entries || !is_other) {
             let mut remover = Remover { disk: &*self.disk, options, report, has_kept: false };
             let (rules, device) = (&state.rules, state.device);
-            let within = Within { place: &self.place, below: &self.below, rules, device };
+            let within = Within { local_path: &self.local_path, below: &self.below, rules, device };
             let (lists, others): (Vec<_>, Vec<_>) =
                 state.others.iter().filter(|name| !is_partial(name)).partition(|name| *name == IGNORE_FILE);
             removed = others.into_iter().filter(|name| remover.remove(within, name)).count();
@@ -271,33 +283,33 @@ impl Dir {
         if options.dry_run {
             return;
         }
-        sweep(&*self.disk, &self.place, &state.leftovers);
+        sweep(&*self.disk, &self.local_path, &state.leftovers);
         let xattrs = self.refresh(Xattrs::of(options));
         for done in [xattrs, self.finish(removed > 0, state.mode_after)] {
             if let Err(e) = done {
-                report.fail(self.place.clone(), e);
+                report.fail(self.local_path.clone(), e);
             }
         }
     }
 
     fn refresh(&self, xattrs: Xattrs) -> Result<()> {
-        if xattrs.are_missing(&*self.disk, &self.place, &self.attributes)? {
-            xattrs.set(&*self.disk, &self.place, &self.attributes)?;
+        if xattrs.are_missing(&*self.disk, &self.local_path, &self.attributes)? {
+            xattrs.set(&*self.disk, &self.local_path, &self.attributes)?;
         }
         Ok(())
     }
 
     fn finish(&self, has_removed: bool, mode: Option<u16>) -> Result<()> {
         if has_removed || self.has_changed.load(Relaxed) {
-            self.disk.sync_dir(&self.place).map_err(local)?;
+            self.disk.sync_dir(&self.local_path).map_err(local)?;
         }
-        let found = self.disk.metadata(&self.place).map_err(local)?;
+        let found = self.disk.metadata(&self.local_path).map_err(local)?;
         let modified = modified(&self.attributes);
         let modified = modified.filter(|time| !is_one_time(*time, found.modified) && found.is_dir());
         if mode.is_none() && modified.is_none() {
             return Ok(());
         }
-        match set_attributes(&*self.disk, &self.place, mode, modified).map_err(local) {
+        match set_attributes(&*self.disk, &self.local_path, mode, modified).map_err(local) {
             // Another user's directory, such as /tmp, is only a container for the download.
             Err(e) if e.kind() == ErrorKind::Denied && !found.is_own => Ok(()),
             done => done,
@@ -314,7 +326,7 @@ impl Drop for Dir {
         // After an error or cancellation, restore the permissions we widened.
         let mode = self.state.get_mut().ok().and_then(|state| state.mode_after);
         if mode.is_some() {
-            let _ = self.disk.set_attributes(&self.place, mode, None);
+            let _ = self.disk.set_attributes(&self.local_path, mode, None);
         }
     }
 }

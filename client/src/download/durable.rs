@@ -58,7 +58,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn one_that_does_not_reach_the_disk_is_named_alone() {
+    fn a_failed_sync_affects_only_its_file() {
         let disk = SimDisk::new(0);
         let rule = FaultRule { prefix: "/3".into(), fault: DiskFault::SyncError, when: When::Always };
         disk.set_faults(DiskFaults { rules: vec![rule], ..DiskFaults::default() });

@@ -1,7 +1,7 @@
 //! Downloads a single entry.
 //!
-//! Owns: creating and updating links, and refreshing files whose content already matches. Knows nothing of:
-//! the order of entries.
+//! Owns: creating and updating links, and refreshing files whose content already matches.
+//! Knows nothing of: the order of entries.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -17,11 +17,11 @@ use super::Download;
 use super::attributes::Xattrs;
 use super::dir::{Dir, StoredList};
 use super::error::DownloadError;
-use super::file::{NewFile, Writer, dir_of, look};
+use super::file::{NewFile, Writer, dir_of, existing_metadata};
 use super::hard_links::hard_link_key;
 use super::partial::partial_name;
 use super::remove::{Remover, Within};
-use super::target::{FileStep, check_place, file_step, is_replaced, modified};
+use super::target::{FileStep, check_destination, file_step, is_replaced, modified};
 use crate::blocks::Blocks;
 use crate::local::local;
 use crate::mounts::mount_of;
@@ -49,7 +49,7 @@ pub(super) struct FileJob {
     pub path: Path,
     /// Namespace of the enclosing shared folder, if any.
     pub namespace: Option<NamespaceId>,
-    pub place: PathBuf,
+    pub local_path: PathBuf,
     pub entry: Entry,
     step: FileStep,
     is_there: bool,
@@ -88,7 +88,7 @@ impl Site {
     pub(super) fn namespace_of(&self, id: Option<NamespaceId>) -> Arc<Namespace> {
         let Some(id) = id else { return self.namespace.clone() };
         let mut shared = self.shared.lock().expect("no panic while it is held");
-        shared.entry(id).or_insert_with(|| Arc::new(self.namespace.beside(id))).clone()
+        shared.entry(id).or_insert_with(|| Arc::new(self.namespace.for_namespace(id))).clone()
     }
 
     /// Handles the entries that need no cluster access. `stored` accompanies the first page. Blocking.
@@ -100,7 +100,7 @@ impl Site {
             let name = match Name::parse(&entry.name) {
                 Ok(name) => name,
                 Err(e) => {
-                    page.report.fail(dir.place.clone(), e);
+                    page.report.fail(dir.local_path.clone(), e);
                     continue;
                 }
             };
@@ -111,19 +111,22 @@ impl Site {
             if !self.options.filter.takes(&format!("{}{name}", dir.below), entry.is_dir()) {
                 continue;
             }
-            let place = dir.place.join(name.as_str());
+            let local_path = dir.local_path.join(name.as_str());
             let sorted = dir.path.join(name).and_then(|path| {
-                if self.options.delete && is_replaced(entry.kind, look(&*self.disk, &place)?.as_ref()) {
+                if self.options.delete
+                    && is_replaced(entry.kind, existing_metadata(&*self.disk, &local_path)?.as_ref())
+                {
                     let (disk, options, report) = (&*self.disk, &self.options, &mut page.report);
                     let mut remover = Remover { disk, options, report, has_kept: false };
                     let (rules, device) = dir.removal();
-                    let within = Within { place: &dir.place, below: &dir.below, rules: &rules, device };
+                    let within =
+                        Within { local_path: &dir.local_path, below: &dir.below, rules: &rules, device };
                     let is_gone = remover.remove(within, entry.name.as_ref());
                     if remover.has_kept {
                         dir.mark_kept();
                     }
                     if self.options.dry_run && is_gone {
-                        self.note(&mut page.report, Some(Change::Create), entry.kind, &place);
+                        self.note(&mut page.report, Some(Change::Create), entry.kind, &local_path);
                         return Ok(());
                     }
                     page.has_changed |= is_gone;
@@ -135,10 +138,10 @@ impl Site {
                     }));
                     return Ok(());
                 }
-                self.sort_one((dir.namespace, path), place.clone(), entry, &leftovers, &mut page)
+                self.sort_one((dir.namespace, path), local_path.clone(), entry, &leftovers, &mut page)
             });
             if let Err(e) = sorted {
-                page.report.fail(place, e);
+                page.report.fail(local_path, e);
             }
         }
         if page.has_changed {
@@ -147,21 +150,21 @@ impl Site {
         Ok(page)
     }
 
-    /// Classifies a single file or link destined for `place`. Blocking.
+    /// Classifies a single file or link destined for `local_path`. Blocking.
     pub(super) fn sort_one(
         &self,
         (namespace, path): (Option<NamespaceId>, Path),
-        place: PathBuf,
+        local_path: PathBuf,
         entry: Entry,
         leftovers: &Arc<[OsString]>,
         page: &mut Page,
     ) -> Result<()> {
-        let found = look(&*self.disk, &place)?;
+        let found = existing_metadata(&*self.disk, &local_path)?;
         if entry.kind == Kind::Symlink {
-            let change = self.place_link(&entry, &place, found)?;
+            let change = self.write_link(&entry, &local_path, found)?;
             page.report.links += 1;
             page.has_changed |= change.is_some() && !self.options.dry_run;
-            self.note(&mut page.report, change, Kind::Symlink, &place);
+            self.note(&mut page.report, change, Kind::Symlink, &local_path);
             return Ok(());
         }
         let step = file_step(&entry, found.as_ref(), self.options.checksum)?;
@@ -170,7 +173,7 @@ impl Site {
         let job = FileJob {
             path,
             namespace,
-            place,
+            local_path,
             entry,
             step,
             is_there: found.is_some(),
@@ -185,19 +188,19 @@ impl Site {
     }
 
     /// Creates or retargets a symlink.
-    fn place_link(
+    fn write_link(
         &self,
         entry: &Entry,
-        place: &LocalPath,
+        local_path: &LocalPath,
         found: Option<Metadata>,
     ) -> Result<Option<Change>> {
-        check_place(Kind::Symlink, found.as_ref())?;
+        check_destination(Kind::Symlink, found.as_ref())?;
         let target = LocalPath::new(&entry.target);
         // Links always carry a timestamp, so 1970 does not mean "unset".
         let modified = entry.attributes.modified;
         let change = match found {
             None => Change::Create,
-            Some(_) if self.disk.read_link(place).map_err(local)? != target => Change::Replace,
+            Some(_) if self.disk.read_link(local_path).map_err(local)? != target => Change::Replace,
             Some(found) if found.modified != modified => Change::Attributes,
             Some(_) => return Ok(None),
         };
@@ -205,23 +208,25 @@ impl Site {
             return Ok(Some(change));
         }
         match change {
-            Change::Create => self.disk.symlink(target, place).map_err(local)?,
-            Change::Replace => self.replace(place, |path| self.disk.symlink(target, path)).map_err(local)?,
+            Change::Create => self.disk.symlink(target, local_path).map_err(local)?,
+            Change::Replace => {
+                self.replace(local_path, |path| self.disk.symlink(target, path)).map_err(local)?
+            }
             Change::Attributes | Change::Remove => {}
         }
-        self.disk.set_attributes(place, None, Some(modified)).map_err(local)?;
+        self.disk.set_attributes(local_path, None, Some(modified)).map_err(local)?;
         Ok(Some(change))
     }
 
     /// Atomically replaces an entry with the one that `make` creates.
     fn replace(
         &self,
-        place: &LocalPath,
+        local_path: &LocalPath,
         make: impl FnOnce(&LocalPath) -> std::io::Result<()>,
     ) -> std::io::Result<()> {
-        let path = dir_of(place).join(partial_name(&types::ChunkId::default(), &self.random));
+        let path = dir_of(local_path).join(partial_name(&types::ChunkId::default(), &self.random));
         make(&path)?;
-        self.disk.rename(&path, place).inspect_err(|_| {
+        self.disk.rename(&path, local_path).inspect_err(|_| {
             // On failure, a later sweep removes it.
             let _ = self.disk.remove_file(&path);
         })
@@ -239,13 +244,13 @@ impl Site {
         let opened = self.ask(|| namespace.open_version(&file.path, Some(file.entry.version))).await?;
         let download = Download::open(self.blocks.clone(), opened, 0..u64::MAX).await;
         let download = download.map_err(DownloadError::there)?;
-        if file.step == FileStep::Compare && self.writer.is_equal(&download, &file.place).await? {
+        if file.step == FileStep::Compare && self.writer.is_equal(&download, &file.local_path).await? {
             return self.refresh(file).await;
         }
         if !self.options.dry_run {
-            let (place, leftovers) = (file.place.clone(), file.leftovers.clone());
+            let (local_path, leftovers) = (file.local_path.clone(), file.leftovers.clone());
             let (content, attributes) = (file.entry.content_root, file.entry.attributes.clone());
-            let new = NewFile { place, content, attributes, leftovers };
+            let new = NewFile { local_path, content, attributes, leftovers };
             self.writer.write(&download, new, &self.progress).await?;
         }
         Ok(change)
@@ -253,19 +258,20 @@ impl Site {
 
     /// Updates the time and attributes of a file whose content already matches.
     async fn refresh(self: &Arc<Self>, file: &FileJob) -> Result<Option<Change>, DownloadError> {
-        let (site, place, attributes) = (self.clone(), file.place.clone(), file.entry.attributes.clone());
+        let (site, local_path, attributes) =
+            (self.clone(), file.local_path.clone(), file.entry.attributes.clone());
         let refresh = move |disk: &dyn Disk| {
-            let found = disk.metadata(&place).map_err(local)?;
+            let found = disk.metadata(&local_path).map_err(local)?;
             let modified = modified(&attributes).filter(|time| !is_one_time(*time, found.modified));
             let xattrs = Xattrs::of(&site.options);
-            let lacks_xattrs = xattrs.are_missing(disk, &place, &attributes)?;
+            let lacks_xattrs = xattrs.are_missing(disk, &local_path, &attributes)?;
             if modified.is_none() && !lacks_xattrs {
                 return Ok(None);
             }
             if !site.options.dry_run {
-                disk.set_attributes(&place, None, modified).map_err(local)?;
+                disk.set_attributes(&local_path, None, modified).map_err(local)?;
                 if lacks_xattrs {
-                    xattrs.set(disk, &place, &attributes)?;
+                    xattrs.set(disk, &local_path, &attributes)?;
                 }
             }
             Ok(Some(Change::Attributes))
@@ -279,17 +285,18 @@ impl Site {
         file: &FileJob,
         first: PathBuf,
     ) -> Result<Option<Change>, DownloadError> {
-        let (site, place) = (self.clone(), file.place.clone());
+        let (site, local_path) = (self.clone(), file.local_path.clone());
         let link = move |disk: &dyn Disk| {
             let identity = |found: Metadata| (found.device, found.stamp.1);
-            let (first_is, found) = (look(disk, &first)?.map(identity), look(disk, &place)?);
-            check_place(Kind::File, found.as_ref())?;
+            let (first_is, found) =
+                (existing_metadata(disk, &first)?.map(identity), existing_metadata(disk, &local_path)?);
+            check_destination(Kind::File, found.as_ref())?;
             let change = if found.is_some() { Change::Replace } else { Change::Create };
             if found.map(identity) == first_is {
                 return Ok(None);
             }
             if !site.options.dry_run {
-                site.replace(&place, |path| disk.hard_link(&first, path)).map_err(local)?;
+                site.replace(&local_path, |path| disk.hard_link(&first, path)).map_err(local)?;
             }
             Ok(Some(change))
         };
@@ -307,12 +314,12 @@ impl Site {
             self.progress.bytes_done.fetch_add(size, Relaxed);
         }
         self.progress.files_done.fetch_add(1, Relaxed);
-        self.note(report, change, Kind::File, &file.place);
+        self.note(report, change, Kind::File, &file.local_path);
     }
 
-    fn note(&self, report: &mut TreeReport, change: Option<Change>, kind: Kind, place: &LocalPath) {
+    fn note(&self, report: &mut TreeReport, change: Option<Change>, kind: Kind, local_path: &LocalPath) {
         if let Some(change) = change.filter(|_| self.options.dry_run) {
-            report.items.push(Item { change, kind, path: place.display().to_string() });
+            report.items.push(Item { change, kind, path: local_path.display().to_string() });
         }
     }
 }

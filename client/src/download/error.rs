@@ -8,7 +8,7 @@ pub(super) enum DownloadError {
     /// Affects only this entry.
     Entry(Error),
     /// Affects every entry that needs disk space.
-    NoRoom(Error),
+    NoSpace(Error),
     /// Affects all entries: the cluster is unavailable.
     Cluster(Error),
 }
@@ -17,7 +17,7 @@ impl DownloadError {
     /// Classifies a local file system error.
     pub(super) fn here(error: Error) -> Self {
         if error.kind() == ErrorKind::Busy {
-            DownloadError::NoRoom(error)
+            DownloadError::NoSpace(error)
         } else {
             DownloadError::Entry(error)
         }
@@ -31,7 +31,7 @@ impl DownloadError {
     /// The underlying error.
     pub(super) fn into_error(self) -> Error {
         match self {
-            DownloadError::Entry(error) | DownloadError::NoRoom(error) | DownloadError::Cluster(error) => {
+            DownloadError::Entry(error) | DownloadError::NoSpace(error) | DownloadError::Cluster(error) => {
                 error
             }
         }

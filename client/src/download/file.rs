@@ -27,7 +27,7 @@ use super::error::DownloadError;
 use super::hole::{write_sparse, write_whole};
 use super::layout::ReadStep;
 use super::partial::Partial;
-use super::target::{check_place, file_mode, modified};
+use super::target::{check_destination, file_mode, modified};
 use crate::batch::Batcher;
 use crate::blocks::Blocks;
 use crate::limits::{DOWNLOAD_WINDOW_SIZE, SPACE_CHECK_SIZE_MIN};
@@ -50,7 +50,7 @@ pub(super) struct Writer {
 #[derive(Clone, Debug)]
 pub(super) struct NewFile {
     /// Destination path.
-    pub place: PathBuf,
+    pub local_path: PathBuf,
     /// Identifies its content.
     pub content: ChunkId,
     /// Attributes to apply.
@@ -78,7 +78,7 @@ pub async fn download_file(
 ) -> Result<u64> {
     let writer = Writer::new(disk.clone(), blocks.env().random.clone(), env::process::umask(), Xattrs::None);
     let (content, attributes) = (opened.version.content_root, opened.version.attributes.clone());
-    let file = NewFile { place: target.to_owned(), content, attributes, leftovers: Arc::new([]) };
+    let file = NewFile { local_path: target.to_owned(), content, attributes, leftovers: Arc::new([]) };
     let download = Download::open(blocks, opened, 0..u64::MAX).await?;
     let written = writer.write(&download, file, progress).await;
     written.map_err(|failure| failure.into_error().context(printable(target)))?;
@@ -111,7 +111,7 @@ impl Writer {
         }
         let data_size = download.layout.data_size();
         let begin = move |disk: &dyn Disk| {
-            Ok((writer.begin(&file, data_size)?, OldFile::open(disk, &file.place), file))
+            Ok((writer.begin(&file, data_size)?, OldFile::open(disk, &file.local_path), file))
         };
         let (partial, old, file) = self.disk.submit(begin).await.map_err(DownloadError::here)?;
         let steps = stream::iter(download.layout.read(0..size));
@@ -133,34 +133,37 @@ impl Writer {
         let write = move |_: &dyn Disk| {
             let partial = writer.begin(&file, size as u64)?;
             partial.file().write_at(&[&bytes], 0).map_err(local)?;
-            let refused = writer.dress(&partial, &file, size as u64)?;
+            let refused = writer.apply_metadata(&partial, &file, size as u64)?;
             let device = partial.file().metadata().map_err(local)?.device;
             let written =
-                Written { file: partial.file().clone(), dir: dir_of(&file.place).to_owned(), device };
+                Written { file: partial.file().clone(), dir: dir_of(&file.local_path).to_owned(), device };
             Ok((partial, file, refused, written))
         };
         let (partial, file, refused, written) = self.disk.submit(write).await.map_err(DownloadError::here)?;
         self.syncs.call(written, size).await.map_err(DownloadError::here)?;
         let writer = self.clone();
-        self.disk.submit(move |_| writer.place(partial, &file)).await.map_err(DownloadError::here)?;
+        self.disk
+            .submit(move |_| writer.rename_into_place(partial, &file))
+            .await
+            .map_err(DownloadError::here)?;
         refused.map_err(DownloadError::here)
     }
 
     /// Opens a temporary file, resuming an abandoned one with the same content if possible.
     fn begin(&self, file: &NewFile, data_size: u64) -> Result<Partial> {
-        let dir = dir_of(&file.place);
+        let dir = dir_of(&file.local_path);
         if let Some(partial) = Partial::take_over(&self.disk, dir, &file.content, &file.leftovers) {
             return Ok(partial);
         }
-        self.check_room(&file.place, data_size)?;
+        self.check_space(&file.local_path, data_size)?;
         let partial = Partial::create(self.disk.clone(), dir, &file.content, &self.random);
         partial.map_err(local)
     }
 
-    /// Returns `Busy` if `place` lacks disk space for a file of this size.
-    pub(super) fn check_room(&self, place: &LocalPath, size: u64) -> Result<()> {
+    /// Returns `Busy` if `local_path` lacks disk space for a file of this size.
+    pub(super) fn check_space(&self, local_path: &LocalPath, size: u64) -> Result<()> {
         let megabytes = |bytes: u64| bytes / 1_000_000;
-        match self.disk.space(dir_of(place)) {
+        match self.disk.space(dir_of(local_path)) {
             // Some file systems report a total size of zero.
             Ok(space) if size >= SPACE_CHECK_SIZE_MIN && space.total > 0 && space.free < size => {
                 let text = format!(
@@ -183,19 +186,19 @@ impl Writer {
         old: Option<&OldFile>,
         progress: &Progress,
     ) -> Result<(), DownloadError> {
-        let (offset, size, is_begun) = (step.offset(), step.size(), partial.is_begun());
+        let (offset, size, is_resumed) = (step.offset(), step.size(), partial.is_resumed());
         // A new file is a hole from the start.
-        if is_begun || !matches!(step, ReadStep::Zeros { .. }) {
-            let _room = self.window.acquire_many(size as u32).await.expect("the window is never closed");
+        if is_resumed || !matches!(step, ReadStep::Zeros { .. }) {
+            let _permit = self.window.acquire_many(size as u32).await.expect("the window is never closed");
             let known = self.find(&step, partial, old).await?;
-            if !(is_begun && known.is_some()) {
+            if !(is_resumed && known.is_some()) {
                 let bytes = match known {
                     Some(bytes) => bytes,
                     None => download.perform(step).await.map_err(DownloadError::there)?,
                 };
                 let file = partial.file().clone();
                 // A resumed file may hold garbage, so zeros must be written too.
-                let write = if is_begun { write_whole } else { write_sparse };
+                let write = if is_resumed { write_whole } else { write_sparse };
                 self.submit(move |_| write(&*file, &bytes, offset)).await?;
             }
         }
@@ -210,8 +213,8 @@ impl Writer {
         partial: &Partial,
         old: Option<&OldFile>,
     ) -> Result<Option<Bytes>, DownloadError> {
-        let (step, is_begun) = (step.clone(), partial.is_begun());
-        if is_begun {
+        let (step, is_resumed) = (step.clone(), partial.is_resumed());
+        if is_resumed {
             let file = partial.file().clone();
             return self.submit(move |_| find(&*file, &step, true)).await;
         }
@@ -224,18 +227,18 @@ impl Writer {
 
     /// Completes and syncs a file, then renames it into place.
     fn finish(&self, partial: Partial, file: &NewFile, size: u64) -> Result<()> {
-        let refused = self.dress(&partial, file, size)?;
+        let refused = self.apply_metadata(&partial, file, size)?;
         partial.file().sync_data().map_err(local)?;
-        self.place(partial, file)?;
+        self.rename_into_place(partial, file)?;
         refused
     }
 
     /// Sets a file's size and attributes. Rejected attributes are not fatal and are returned as the inner
     /// error.
-    fn dress(&self, partial: &Partial, file: &NewFile, size: u64) -> Result<Result<()>> {
+    fn apply_metadata(&self, partial: &Partial, file: &NewFile, size: u64) -> Result<Result<()>> {
         partial.file().set_len(size).map_err(local)?;
         let refused = self.xattrs.set(&*self.disk, partial.path(), &file.attributes);
-        let replaced = self.look(&file.place)?;
+        let replaced = self.existing_metadata(&file.local_path)?;
         let mode = file_mode(&file.attributes, replaced.and_then(|found| found.mode), self.umask);
         let modified = modified(&file.attributes);
         set_attributes(&*self.disk, partial.path(), Some(mode), modified).map_err(local)?;
@@ -244,15 +247,15 @@ impl Writer {
 
     /// Renames a durable file into place after rechecking the destination, since writing may have taken
     /// hours.
-    fn place(&self, partial: Partial, file: &NewFile) -> Result<()> {
-        self.look(&file.place)?;
-        partial.place(&file.place).map_err(local)
+    fn rename_into_place(&self, partial: Partial, file: &NewFile) -> Result<()> {
+        self.existing_metadata(&file.local_path)?;
+        partial.rename_into_place(&file.local_path).map_err(local)
     }
 
     /// Metadata of the file at the destination; `Exists` if the entry is not a file.
-    fn look(&self, place: &LocalPath) -> Result<Option<Metadata>> {
-        let found = look(&*self.disk, place)?;
-        check_place(Kind::File, found.as_ref())?;
+    fn existing_metadata(&self, local_path: &LocalPath) -> Result<Option<Metadata>> {
+        let found = existing_metadata(&*self.disk, local_path)?;
+        check_destination(Kind::File, found.as_ref())?;
         Ok(found)
     }
 
@@ -260,9 +263,9 @@ impl Writer {
     pub(super) async fn is_equal(
         &self,
         download: &Download,
-        place: &LocalPath,
+        local_path: &LocalPath,
     ) -> Result<bool, DownloadError> {
-        let path = place.to_owned();
+        let path = local_path.to_owned();
         let open = move |disk: &dyn Disk| {
             let file = disk.open(&path, OpenMode::ReadEntry)?;
             Ok((file.len()?, file))
@@ -272,14 +275,14 @@ impl Writer {
             return Ok(false);
         }
         let (file, steps) = (&file, stream::iter(download.layout.read(0..size)));
-        let mut looks = steps
+        let mut comparisons = steps
             .map(|step| async move {
-                let room = self.window.acquire_many(step.size() as u32).await;
-                let (_room, file) = (room.expect("the window is never closed"), file.clone());
+                let permit = self.window.acquire_many(step.size() as u32).await;
+                let (_permit, file) = (permit.expect("the window is never closed"), file.clone());
                 self.submit(move |_| Ok(find(&*file, &step, false)?.is_some())).await
             })
             .buffer_unordered(DOWNLOAD_CHUNK_COUNT_MAX);
-        while let Some(is_equal) = looks.next().await {
+        while let Some(is_equal) = comparisons.next().await {
             if !is_equal? {
                 return Ok(false);
             }
@@ -297,8 +300,8 @@ impl Writer {
 
 impl OldFile {
     /// Opens the existing file, if it is readable.
-    fn open(disk: &dyn Disk, place: &LocalPath) -> Option<Self> {
-        let file = disk.open(place, OpenMode::ReadEntry).ok()?;
+    fn open(disk: &dyn Disk, local_path: &LocalPath) -> Option<Self> {
+        let file = disk.open(local_path, OpenMode::ReadEntry).ok()?;
         Some(Self { file, hits: AtomicUsize::new(0), misses: AtomicUsize::new(0) })
     }
 
@@ -315,12 +318,12 @@ impl OldFile {
 
 /// Returns a step's bytes if the file has them at the right offset, or empty bytes for a matching hole. In a
 /// resumed file, a hole is a region not yet written.
-fn find(file: &dyn File, step: &ReadStep, is_begun: bool) -> io::Result<Option<Bytes>> {
+fn find(file: &dyn File, step: &ReadStep, is_resumed: bool) -> io::Result<Option<Bytes>> {
     let (offset, size) = (step.offset(), step.size());
     if file.next_data(offset)?.is_none_or(|data| data.start >= offset + size as u64) {
         match step {
             ReadStep::Zeros { .. } => return Ok(Some(Bytes::new())),
-            _ if is_begun => return Ok(None),
+            _ if is_resumed => return Ok(None),
             _ => {}
         }
     }
@@ -332,7 +335,7 @@ fn find(file: &dyn File, step: &ReadStep, is_begun: bool) -> io::Result<Option<B
 }
 
 /// Metadata of a path; `None` if it does not exist.
-pub(super) fn look(disk: &dyn Disk, path: &LocalPath) -> Result<Option<Metadata>> {
+pub(super) fn existing_metadata(disk: &dyn Disk, path: &LocalPath) -> Result<Option<Metadata>> {
     match disk.metadata(path) {
         Err(e) if e.kind() == io::ErrorKind::NotFound => Ok(None),
         found => found.map(Some).map_err(local),

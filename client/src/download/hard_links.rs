@@ -22,7 +22,7 @@ pub(super) struct HardLinks<F>(BTreeMap<HardLinkKey, State<F>>);
 #[derive(Debug)]
 enum State<F> {
     /// One name is being downloaded; these wait for it.
-    SingleFlight(Vec<F>),
+    Downloading(Vec<F>),
     /// Downloaded to this path.
     There(PathBuf),
 }
@@ -54,10 +54,10 @@ impl<F> HardLinks<F> {
     pub(super) fn begin(&mut self, key: HardLinkKey, name: F) -> Turn<F> {
         match self.0.get_mut(&key) {
             None => {
-                self.0.insert(key, State::SingleFlight(Vec::new()));
+                self.0.insert(key, State::Downloading(Vec::new()));
                 Turn::Fetch(name)
             }
-            Some(State::SingleFlight(waiting)) => {
+            Some(State::Downloading(waiting)) => {
                 waiting.push(name);
                 Turn::Wait
             }
@@ -72,7 +72,7 @@ impl<F> HardLinks<F> {
             None => self.0.remove(&key),
         };
         match before {
-            Some(State::SingleFlight(waiting)) => waiting,
+            Some(State::Downloading(waiting)) => waiting,
             _ => Vec::new(),
         }
     }
@@ -83,14 +83,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn one_of_them_is_fetched() {
+    fn only_one_hard_link_is_fetched() {
         let key = |n: u8| (Bytes::from_static(b"8:15"), ChunkId([n; 32]));
         let mut hard_links = HardLinks::new();
         assert_eq!(hard_links.begin(key(1), "a"), Turn::Fetch("a"));
         assert_eq!(hard_links.begin(key(2), "changed"), Turn::Fetch("changed"), "another file by now");
         assert_eq!(hard_links.begin(key(1), "b"), Turn::Wait);
         assert_eq!(hard_links.end(key(1), None), ["b"]);
-        assert_eq!(hard_links.begin(key(1), "b"), Turn::Fetch("b"), "the first one had bad luck");
+        assert_eq!(hard_links.begin(key(1), "b"), Turn::Fetch("b"), "the first download failed");
         assert_eq!(hard_links.begin(key(1), "c"), Turn::Wait);
         assert_eq!(hard_links.end(key(1), Some("/b".into())), ["c"]);
         assert_eq!(hard_links.begin(key(1), "c"), Turn::Link("c", "/b".into()));

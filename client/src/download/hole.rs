@@ -66,7 +66,7 @@ mod tests {
     const BLOCK: usize = HOLE_SIZE_MIN;
 
     #[test]
-    fn zeros_are_known_by_name() {
+    fn zero_chunks_are_recognized_by_id() {
         for size in [MIB, 4 * MIB] {
             assert!(is_zeros(&chunk::chunk_id(&vec![0; size]), size));
             assert!(!is_zeros(&chunk::chunk_id(&vec![1; size]), size));

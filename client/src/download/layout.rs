@@ -100,7 +100,7 @@ impl FileLayout {
     }
 
     fn push(&mut self, size: u64, source: PartSource) {
-        let end = self.size.checked_add(size).expect("memory does not hold parts for 2^64 bytes");
+        let end = self.size.checked_add(size).expect("parts that fit in memory total less than 2^64 bytes");
         self.parts.push(FilePart { offset: self.size, size, source });
         self.size = end;
     }

@@ -42,7 +42,7 @@ pub(super) struct Partial {
     disk: Arc<dyn Disk>,
     path: PathBuf,
     file: Arc<dyn File>,
-    is_begun: bool,
+    is_resumed: bool,
     is_placed: bool,
 }
 
@@ -60,7 +60,7 @@ impl Partial {
                 Err(e) if e.kind() == io::ErrorKind::AlreadyExists => continue,
                 file => file?,
             };
-            let partial = Self { disk: disk.clone(), path, file, is_begun: false, is_placed: false };
+            let partial = Self { disk: disk.clone(), path, file, is_resumed: false, is_placed: false };
             // Until locked, the file looks abandoned and another process may sweep it. Without lock support,
             // nothing sweeps it.
             if partial.file.try_lock().unwrap_or(true) && is_at(&*disk, &partial.path, &*partial.file)? {
@@ -88,7 +88,7 @@ impl Partial {
             }
             let file = disk.open(&path, OpenMode::ReadWrite).ok()?;
             let is_free = file.try_lock().unwrap_or(false) && is_at(&**disk, &path, &*file).unwrap_or(false);
-            is_free.then(|| Self { disk: disk.clone(), path, file, is_begun: true, is_placed: false })
+            is_free.then(|| Self { disk: disk.clone(), path, file, is_resumed: true, is_placed: false })
         })
     }
 
@@ -103,12 +103,12 @@ impl Partial {
     }
 
     /// Whether the file was resumed and may hold data.
-    pub(super) fn is_begun(&self) -> bool {
-        self.is_begun
+    pub(super) fn is_resumed(&self) -> bool {
+        self.is_resumed
     }
 
     /// Renames the file into place, replacing any existing file.
-    pub(super) fn place(mut self, target: &LocalPath) -> io::Result<()> {
+    pub(super) fn rename_into_place(mut self, target: &LocalPath) -> io::Result<()> {
         self.disk.rename(&self.path, target)?;
         self.is_placed = true;
         Ok(())

@@ -86,7 +86,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn pieces_begin_with_the_one_that_has_the_byte() {
+    fn pieces_start_at_the_chunk_containing_the_offset() {
         for (start, want) in [(0, (0, 3)), (4, (0, 3)), (5, (5, 2)), (11, (10, 1)), (15, (15, 0))] {
             let mut pieces = Pieces::default();
             (0..3).for_each(|id| pieces.push(ChunkRef { id: ChunkId([id; 32]), size: 5 }, start));

@@ -68,7 +68,7 @@ impl DownloadPlan {
                 Ok(self.after_node(tree))
             }
             (_, DownloadFact::Opened { .. }) => panic!("a version is opened once"),
-            (_, DownloadFact::NodeRead { id, .. }) => panic!("nobody asked for node {id}"),
+            (_, DownloadFact::NodeRead { id, .. }) => panic!("unexpected node {id}"),
         }
     }
 
@@ -164,7 +164,7 @@ impl TreeWalk {
     /// Takes the next node of this level.
     fn read(&mut self, id: ChunkId, bytes: &[u8], tickets: Vec<Ticket>) -> Result<()> {
         let wanted = self.wanted.pop_front().filter(|wanted| wanted.entry.id == id);
-        let wanted = wanted.unwrap_or_else(|| panic!("nobody asked for node {id} now"));
+        let wanted = wanted.unwrap_or_else(|| panic!("unexpected node {id} at this point"));
         let node = parse_node(bytes).map_err(|e| e.context(format!("node {id}")))?;
         self.check(&node, &wanted.entry)?;
         if tickets.len() != node.entries.len() {
@@ -189,15 +189,15 @@ impl TreeWalk {
     }
 
     /// The sums in a parsed node cannot overflow.
-    fn check(&self, node: &ManifestNode, said: &Entry) -> Result<()> {
+    fn check(&self, node: &ManifestNode, claimed: &Entry) -> Result<()> {
         let (size, count) = (node.size(), node.count());
-        if (node.level, size, count) == (self.level, said.size, said.count) {
+        if (node.level, size, count) == (self.level, claimed.size, claimed.count) {
             return Ok(());
         }
         Err(Error::corrupt(format!(
             "node {} of level {} holds {size} bytes in {count} chunks; its parent expects level {}, {} and \
              {}",
-            said.id, node.level, self.level, said.size, said.count
+            claimed.id, node.level, self.level, claimed.size, claimed.count
         )))
     }
 

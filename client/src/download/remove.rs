@@ -10,7 +10,7 @@ use std::path::Path as LocalPath;
 use env::{Disk, FileKind};
 use proto::namespace::Kind;
 
-use super::file::look;
+use super::file::existing_metadata;
 use super::partial::{is_partial, sweep};
 use super::rules::{Judgement, Rules};
 use super::target::opened_mode;
@@ -31,7 +31,7 @@ pub(super) struct Remover<'a> {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Within<'a> {
     /// Local path.
-    pub place: &'a LocalPath,
+    pub local_path: &'a LocalPath,
     /// The relative path that rules match against.
     pub below: &'a str,
     /// The rules for its entries.
@@ -43,12 +43,12 @@ pub(super) struct Within<'a> {
 impl Remover<'_> {
     /// Recursively removes the entry `name`. Returns false if anything remains.
     pub(super) fn remove(&mut self, dir: Within<'_>, name: &OsStr) -> bool {
-        let place = dir.place.join(name);
-        let found = match look(self.disk, &place) {
+        let local_path = dir.local_path.join(name);
+        let found = match existing_metadata(self.disk, &local_path) {
             Ok(Some(found)) => found,
             Ok(None) => return true,
             Err(e) => {
-                self.report.fail(place, e);
+                self.report.fail(local_path, e);
                 return false;
             }
         };
@@ -71,57 +71,60 @@ impl Remover<'_> {
             }
         }
         // The source would not include a file system mounted here.
-        let stays = |place: &LocalPath| found.device != dir.device || is_own(self.disk, place);
-        if kind == Kind::Dir && (stays(&place) || !self.empty_dir(dir, &place, &below)) {
+        let stays = |local_path: &LocalPath| found.device != dir.device || is_own(self.disk, local_path);
+        if kind == Kind::Dir && (stays(&local_path) || !self.empty_dir(dir, &local_path, &below)) {
             return false;
         }
         if self.options.dry_run {
-            let path = place.display().to_string();
+            let path = local_path.display().to_string();
             self.report.items.push(Item { change: Change::Remove, kind, path });
             return true;
         }
-        let removed =
-            if kind == Kind::Dir { self.disk.remove_dir(&place) } else { self.disk.remove_file(&place) };
+        let removed = if kind == Kind::Dir {
+            self.disk.remove_dir(&local_path)
+        } else {
+            self.disk.remove_file(&local_path)
+        };
         match removed {
             Ok(()) => self.report.removed += 1,
-            Err(e) => self.report.fail(place.clone(), local(e)),
+            Err(e) => self.report.fail(local_path.clone(), local(e)),
         }
-        !self.disk.exists(&place)
+        !self.disk.exists(&local_path)
     }
 
     /// Empties a directory, making it writable first if we own it. If anything remains, restores the
     /// permissions and returns false.
-    fn empty_dir(&mut self, above: Within<'_>, place: &LocalPath, below: &str) -> bool {
-        let found = self.disk.metadata(place).ok().filter(|found| found.is_own && !self.options.dry_run);
+    fn empty_dir(&mut self, above: Within<'_>, local_path: &LocalPath, below: &str) -> bool {
+        let found = self.disk.metadata(local_path).ok().filter(|found| found.is_own && !self.options.dry_run);
         let mode = found.and_then(|found| found.mode);
         let opened = mode.and_then(opened_mode);
         if opened.is_some() {
             // If this fails, the removals report the error.
-            let _ = self.disk.set_attributes(place, opened, None);
+            let _ = self.disk.set_attributes(local_path, opened, None);
         }
-        let is_empty = self.empty(above, place, &format!("{below}/"));
+        let is_empty = self.empty(above, local_path, &format!("{below}/"));
         if opened.is_some() && !is_empty {
-            let _ = self.disk.set_attributes(place, mode, None); // As above.
+            let _ = self.disk.set_attributes(local_path, mode, None); // As above.
         }
         is_empty
     }
 
-    fn empty(&mut self, above: Within<'_>, place: &LocalPath, below: &str) -> bool {
-        let names = self.disk.read_dir(place).map_err(local);
-        let read =
-            names.and_then(|names| Ok((names, above.rules.clone().with_local(self.disk, place, below)?)));
+    fn empty(&mut self, above: Within<'_>, local_path: &LocalPath, below: &str) -> bool {
+        let names = self.disk.read_dir(local_path).map_err(local);
+        let read = names
+            .and_then(|names| Ok((names, above.rules.clone().with_local(self.disk, local_path, below)?)));
         let (names, rules) = match read {
             Ok(read) => read,
             Err(e) => {
-                self.report.fail(place.to_owned(), e.context("nothing in it is removed"));
+                self.report.fail(local_path.to_owned(), e.context("nothing in it is removed"));
                 self.has_kept = true;
                 return false;
             }
         };
         if !self.options.dry_run {
-            sweep(self.disk, place, &names);
+            sweep(self.disk, local_path, &names);
         }
-        let within = Within { place, below, rules: &rules, device: above.device };
+        let within = Within { local_path, below, rules: &rules, device: above.device };
         let had_kept = std::mem::take(&mut self.has_kept);
         let (mut is_empty, mut has_list) = (true, false);
         for name in &names {
@@ -130,7 +133,7 @@ impl Remover<'_> {
                 true
             } else if is_partial(name) {
                 // Another process may be writing to it.
-                self.options.dry_run || !self.disk.exists(&place.join(name))
+                self.options.dry_run || !self.disk.exists(&local_path.join(name))
             } else {
                 self.remove(within, name)
             };

@@ -8,7 +8,7 @@ use std::path::Path as LocalPath;
 use env::Disk;
 use types::Result;
 
-use super::file::look;
+use super::file::existing_metadata;
 use crate::transfer::{IGNORE_FILE, IgnoreFiles, TransferOptions};
 
 /// The rules for one directory's entries.
@@ -32,12 +32,12 @@ pub(super) enum Judgement {
 }
 
 impl Rules {
-    /// Adds the ignore file of the local directory `place`, whose relative path is `below`.
-    pub(super) fn with_local(self, disk: &dyn Disk, place: &LocalPath, below: &str) -> Result<Self> {
-        if look(disk, &place.join(IGNORE_FILE))?.is_none() {
+    /// Adds the ignore file of the local directory `local_path`, whose relative path is `below`.
+    pub(super) fn with_local(self, disk: &dyn Disk, local_path: &LocalPath, below: &str) -> Result<Self> {
+        if existing_metadata(disk, &local_path.join(IGNORE_FILE))?.is_none() {
             return Ok(self);
         }
-        Ok(Self { here: self.here.with_file_of(disk, place, below)?, ..self })
+        Ok(Self { here: self.here.with_file_of(disk, local_path, below)?, ..self })
     }
 
     /// Adds a stored ignore file.

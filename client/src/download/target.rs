@@ -30,7 +30,7 @@ pub(super) enum FileStep {
 
 /// Chooses the action for a file given its destination; `Exists` if the destination is unusable.
 pub(super) fn file_step(wanted: &Entry, found: Option<&Metadata>, checksum: bool) -> Result<FileStep> {
-    check_place(Kind::File, found)?;
+    check_destination(Kind::File, found)?;
     let Some(found) = found else { return Ok(FileStep::Fetch) };
     let there = Attributes { modified: found.modified, ..Attributes::default() };
     Ok(match () {
@@ -43,7 +43,7 @@ pub(super) fn file_step(wanted: &Entry, found: Option<&Metadata>, checksum: bool
 }
 
 /// Returns `Exists` if an entry of this kind can neither merge into nor replace the existing one.
-pub(super) fn check_place(wanted: Kind, found: Option<&Metadata>) -> Result<()> {
+pub(super) fn check_destination(wanted: Kind, found: Option<&Metadata>) -> Result<()> {
     let Some(found) = found else { return Ok(()) };
     let fits = match wanted {
         Kind::File => FileKind::File,

@@ -88,16 +88,16 @@ impl Downloader {
         }))
     }
 
-    /// Downloads the entry at `path` to `place`, merging into an existing directory. Failed entries are
+    /// Downloads the entry at `path` to `local_path`, merging into an existing directory. Failed entries are
     /// reported and do not stop the rest.
-    pub async fn download(&self, path: &Path, entry: Entry, place: &LocalPath) -> TreeReport {
+    pub async fn download(&self, path: &Path, entry: Entry, local_path: &LocalPath) -> TreeReport {
         if entry.is_dir() {
-            let top = Arc::new(Dir::top(self.0.disk.clone(), path.clone(), place.to_owned(), entry));
+            let top = Arc::new(Dir::top(self.0.disk.clone(), path.clone(), local_path.to_owned(), entry));
             return Descent::new(self.0.clone(), top).run().await;
         }
         let mut report = TreeReport::default();
-        if let Err(e) = self.download_one(path, entry, place, &mut report).await {
-            report.fail(place.to_owned(), e);
+        if let Err(e) = self.download_one(path, entry, local_path, &mut report).await {
+            report.fail(local_path.to_owned(), e);
         }
         report
     }
@@ -106,21 +106,21 @@ impl Downloader {
         &self,
         path: &Path,
         entry: Entry,
-        place: &LocalPath,
+        local_path: &LocalPath,
         report: &mut TreeReport,
     ) -> Result<()> {
         let site = &self.0;
-        let (looker, path, target, dir) =
-            (site.clone(), path.clone(), place.to_owned(), dir_of(place).to_owned());
-        let look = move |disk: &dyn Disk| {
+        let (checker, path, target, dir) =
+            (site.clone(), path.clone(), local_path.to_owned(), dir_of(local_path).to_owned());
+        let blocking = move |disk: &dyn Disk| {
             // A directory can be writable without being listable.
             let names = disk.read_dir(&dir).unwrap_or_default();
             let leftovers: Arc<[OsString]> = names.into_iter().filter(|name| is_partial(name)).collect();
             let mut page = Page::default();
-            looker.sort_one((None, path), target, entry, &leftovers, &mut page)?;
+            checker.sort_one((None, path), target, entry, &leftovers, &mut page)?;
             Ok((page, leftovers))
         };
-        let (page, leftovers) = site.disk.submit(look).await?;
+        let (page, leftovers) = site.disk.submit(blocking).await?;
         let mut has_changed = page.has_changed;
         *report = page.report;
         for file in &page.files {
@@ -131,7 +131,7 @@ impl Downloader {
         if site.options.dry_run {
             return Ok(());
         }
-        let dir = dir_of(place).to_owned();
+        let dir = dir_of(local_path).to_owned();
         let finish = move |disk: &dyn Disk| {
             sweep(disk, &dir, &leftovers);
             if has_changed { disk.sync_dir(&dir).map_err(local) } else { Ok(()) }
@@ -150,7 +150,7 @@ struct Descent {
     /// Number of further files that ran out of disk space after the first.
     no_space_count: Option<u64>,
     /// Consecutive failures to reach the cluster.
-    setbacks: usize,
+    consecutive_failures: usize,
     /// The error that aborted the download.
     given_up: Option<Error>,
 }
@@ -160,31 +160,31 @@ impl Descent {
         // Raising the limit again is a no-op that returns it.
         let descriptors = env::process::raise_descriptor_limit().unwrap_or(0);
         let share = usize::try_from(descriptors).unwrap_or(usize::MAX) / DOWNLOAD_DESCRIPTOR_SHARE;
-        let (place, mut work_queue) = (top.place.clone(), WorkQueue::new(share));
+        let (local_path, mut work_queue) = (top.local_path.clone(), WorkQueue::new(share));
         work_queue.add_dir(DirJob::List(top, None));
-        let (report, no_space_count, setbacks, given_up) = Default::default();
+        let (report, no_space_count, consecutive_failures, given_up) = Default::default();
         Self {
             site,
-            top: place,
+            top: local_path,
             work_queue,
             hard_links: HardLinks::new(),
             report,
             no_space_count,
-            setbacks,
+            consecutive_failures,
             given_up,
         }
     }
 
     async fn run(mut self) -> TreeReport {
         let site = self.site.clone();
-        let mut under_way = FuturesUnordered::new();
+        let mut in_flight = FuturesUnordered::new();
         loop {
             while let Some(task) = self.work_queue.begin() {
                 if let Some(task) = self.prepare(task) {
-                    under_way.push(perform(&site, task));
+                    in_flight.push(perform(&site, task));
                 }
             }
-            match under_way.next().await {
+            match in_flight.next().await {
                 Some(ended) => self.take(ended),
                 None => break,
             }
@@ -201,11 +201,11 @@ impl Descent {
         if let Some(error) = self.given_up {
             let (dirs, files) = self.work_queue.into_rest();
             let dirs = dirs.into_iter().filter_map(|job| match job {
-                DirJob::List(dir, _) => Some(dir.place.clone()),
+                DirJob::List(dir, _) => Some(dir.local_path.clone()),
                 DirJob::Leave(_) => None,
             });
-            let left = files.into_iter().map(|file| file.job.place).chain(dirs);
-            left.for_each(|place| self.report.fail(place, error.clone()));
+            let left = files.into_iter().map(|file| file.job.local_path).chain(dirs);
+            left.for_each(|local_path| self.report.fail(local_path, error.clone()));
         }
         self.report.items.sort_by(|a, b| a.path.cmp(&b.path));
         self.report
@@ -233,10 +233,10 @@ impl Descent {
                 self.work_queue.end_dir();
                 match listed {
                     Ok((page, next)) => {
-                        self.setbacks = 0;
+                        self.consecutive_failures = 0;
                         self.add(&dir, page, next);
                     }
-                    Err(failure) => self.fail(dir.place.clone(), failure),
+                    Err(failure) => self.fail(dir.local_path.clone(), failure),
                 }
                 self.settle(dir);
             }
@@ -252,13 +252,13 @@ impl Descent {
                 self.end_hard_links(&file, fetched.is_ok());
                 match fetched {
                     Ok(change) => {
-                        self.setbacks = 0;
+                        self.consecutive_failures = 0;
                         if change.is_some() {
                             file.dir.touch();
                         }
                         self.site.count(&mut self.report, &file.job, change);
                     }
-                    Err(failure) => self.fail(file.job.place, failure),
+                    Err(failure) => self.fail(file.job.local_path, failure),
                 }
                 self.settle(file.dir);
             }
@@ -291,27 +291,27 @@ impl Descent {
         let key = hard_link_key(&file.job.entry)
             .filter(|_| self.site.options.hard_links && file.hard_link.is_none());
         if let Some(key) = key {
-            let waiting = self.hard_links.end(key, is_here.then(|| file.job.place.clone()));
+            let waiting = self.hard_links.end(key, is_here.then(|| file.job.local_path.clone()));
             waiting.into_iter().for_each(|file| self.work_queue.add_file(file));
         }
     }
 
-    fn fail(&mut self, place: PathBuf, failure: DownloadError) {
+    fn fail(&mut self, local_path: PathBuf, failure: DownloadError) {
         match (failure, &mut self.no_space_count) {
-            (DownloadError::NoRoom(_), Some(count)) => *count += 1,
-            (DownloadError::NoRoom(error), count) => {
+            (DownloadError::NoSpace(_), Some(count)) => *count += 1,
+            (DownloadError::NoSpace(error), count) => {
                 *count = Some(0);
-                self.report.fail(place, error);
+                self.report.fail(local_path, error);
             }
-            (DownloadError::Entry(error), _) => self.report.fail(place, error),
+            (DownloadError::Entry(error), _) => self.report.fail(local_path, error),
             // Perhaps only this file is unavailable. If failures persist, abort rather than time out on every
             // entry.
             (DownloadError::Cluster(error), _) => {
-                self.setbacks += 1;
-                if self.setbacks >= DOWNLOAD_ERROR_COUNT_MAX && !self.work_queue.close() {
+                self.consecutive_failures += 1;
+                if self.consecutive_failures >= DOWNLOAD_ERROR_COUNT_MAX && !self.work_queue.close() {
                     self.given_up = Some(error.clone().context("given up"));
                 }
-                self.report.fail(place, error);
+                self.report.fail(local_path, error);
             }
         }
     }
@@ -333,7 +333,7 @@ async fn perform(site: &Arc<Site>, task: Task<DirJob, TreeFile>) -> Ended {
             let report = site.disk.submit(leave).await;
             let report = report.unwrap_or_else(|e| {
                 let mut report = TreeReport::default();
-                report.fail(dir.place.clone(), e);
+                report.fail(dir.local_path.clone(), e);
                 report
             });
             Ended::Left(dir, report)
@@ -389,9 +389,10 @@ async fn fetch(site: &Arc<Site>, file: &TreeFile) -> Result<Option<Change>, Down
         return site.link(&file.job, hard_link.clone()).await;
     }
     if file.is_doubtful {
-        let (looker, place, size) = (site.clone(), file.job.place.clone(), file.job.entry.size);
-        let look = move |_: &dyn Disk| looker.writer.check_room(&place, size + SPACE_CHECK_SIZE_MIN);
-        site.disk.submit(look).await.map_err(DownloadError::here)?;
+        let (checker, local_path, size) = (site.clone(), file.job.local_path.clone(), file.job.entry.size);
+        let blocking =
+            move |_: &dyn Disk| checker.writer.check_space(&local_path, size + SPACE_CHECK_SIZE_MIN);
+        site.disk.submit(blocking).await.map_err(DownloadError::here)?;
     }
     site.fetch(&file.job).await
 }

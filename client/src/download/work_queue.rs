@@ -13,8 +13,8 @@ pub(super) struct WorkQueue<D, F> {
     /// A stack, so the walk is depth-first.
     dirs: Vec<D>,
     files: VecDeque<F>,
-    dirs_under_way: usize,
-    files_under_way: usize,
+    dirs_in_flight: usize,
+    files_in_flight: usize,
     dir_count_max: usize,
     file_count_max: usize,
     is_closed: bool,
@@ -36,8 +36,8 @@ impl<D, F> WorkQueue<D, F> {
         let at_most = |count: usize| count.min(descriptor_count).max(1);
         let (dir_count_max, file_count_max) =
             (at_most(DOWNLOAD_DIR_COUNT_MAX), at_most(DOWNLOAD_FILE_COUNT_MAX));
-        let (dirs_under_way, files_under_way, is_closed) = Default::default();
-        Self { dirs, files, dirs_under_way, files_under_way, dir_count_max, file_count_max, is_closed }
+        let (dirs_in_flight, files_in_flight, is_closed) = Default::default();
+        Self { dirs, files, dirs_in_flight, files_in_flight, dir_count_max, file_count_max, is_closed }
     }
 
     /// Queues a directory job ahead of the earlier ones.
@@ -55,28 +55,28 @@ impl<D, F> WorkQueue<D, F> {
         if self.is_closed {
             return None;
         }
-        if self.files_under_way < self.file_count_max
+        if self.files_in_flight < self.file_count_max
             && let Some(file) = self.files.pop_front()
         {
-            self.files_under_way += 1;
+            self.files_in_flight += 1;
             return Some(Task::File(file));
         }
-        if self.dirs_under_way == self.dir_count_max || self.files.len() >= DOWNLOAD_WAITING_COUNT_MAX {
+        if self.dirs_in_flight == self.dir_count_max || self.files.len() >= DOWNLOAD_WAITING_COUNT_MAX {
             return None;
         }
         let dir = self.dirs.pop()?;
-        self.dirs_under_way += 1;
+        self.dirs_in_flight += 1;
         Some(Task::Dir(dir))
     }
 
     /// Work on a directory has ended.
     pub(super) fn end_dir(&mut self) {
-        self.dirs_under_way -= 1;
+        self.dirs_in_flight -= 1;
     }
 
     /// Work on a file has ended.
     pub(super) fn end_file(&mut self) {
-        self.files_under_way -= 1;
+        self.files_in_flight -= 1;
     }
 
     /// Stops starting jobs. Returns true if already closed.
@@ -100,10 +100,10 @@ mod tests {
         let mut work_queue = WorkQueue::new(1000);
         work_queue.add_dir(depth);
         let (mut fetched, mut dirs_waiting, mut files_waiting) = (0, 0, 0);
-        let mut under_way = VecDeque::new();
+        let mut in_flight = VecDeque::new();
         loop {
-            under_way.extend(std::iter::from_fn(|| work_queue.begin()));
-            match under_way.pop_front() {
+            in_flight.extend(std::iter::from_fn(|| work_queue.begin()));
+            match in_flight.pop_front() {
                 None => return (fetched, dirs_waiting, files_waiting),
                 Some(Task::File(())) => {
                     work_queue.end_file();
@@ -123,7 +123,7 @@ mod tests {
     }
 
     #[test]
-    fn little_waits_in_a_large_tree() {
+    fn the_queue_stays_small_in_a_large_tree() {
         let (fetched, dirs, files) = walk(4, 20, 5);
         assert_eq!(fetched, (1 + 20 + 400 + 8_000 + 160_000) * 5);
         assert!(dirs <= DOWNLOAD_DIR_COUNT_MAX * 20 * 4, "{dirs}");

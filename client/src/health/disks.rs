@@ -31,10 +31,11 @@ pub fn disk_problem(status: &ClusterStatus, id: DiskId) -> Option<String> {
 
 /// Explains the cause and effect of a disk's state; may be empty.
 pub fn disk_trouble(status: &ClusterStatus, id: DiskId) -> String {
-    let said = disk_report(status, id).map(|report| report.problem.clone()).filter(|said| !said.is_empty());
+    let problem =
+        disk_report(status, id).map(|report| report.problem.clone()).filter(|problem| !problem.is_empty());
     let node = status.map.disks.get(&id).and_then(|disk| status.map.nodes.get(&disk.node));
     let waiting = waiting(status, id).filter(|_| node.is_some_and(|node| node.up));
-    said.into_iter().chain(waiting).collect::<Vec<_>>().join("; ")
+    problem.into_iter().chain(waiting).collect::<Vec<_>>().join("; ")
 }
 
 /// A node's disk problems that are not tied to a single disk.

@@ -18,7 +18,7 @@ fn check(status: &ClusterStatus, want: &[&str]) {
 }
 
 #[test]
-fn all_is_well() {
+fn a_healthy_cluster_has_no_problems() {
     check(&status(3), &[]);
     assert_eq!(Health::of(&status(3)).notes, [""; 0]);
 }
@@ -65,7 +65,7 @@ fn client_report(state: DiskState, problem: &str) -> proto::cluster::DiskReport 
 }
 
 #[test]
-fn directories_that_are_no_disk() {
+fn directories_that_are_not_disks() {
     let mut status = status(2);
     last(&mut status, 2).disk_problems = vec!["/mnt/x: belongs to another cluster".to_owned()];
     check(&status, &["node 2: /mnt/x: belongs to another cluster"]);
@@ -83,7 +83,7 @@ fn disks_of_nodes_that_are_down_are_waited_for_together() {
 }
 
 #[test]
-fn a_storm_is_no_failure() {
+fn a_mass_outage_is_not_treated_as_disk_failure() {
     let mut status = status(4);
     for disk in [1, 2, 3] {
         status.map.disks.get_mut(&DiskId(disk)).unwrap().state = DiskState::Missing;
@@ -95,7 +95,7 @@ fn a_storm_is_no_failure() {
 }
 
 #[test]
-fn chunks_that_are_not_whole() {
+fn degraded_chunks() {
     let judge = |displaced, thin, lost| {
         let mut health = Health::default();
         health.judge_chunks(&IndexStats { displaced, thin, lost, ..IndexStats::default() });
@@ -109,7 +109,7 @@ fn chunks_that_are_not_whole() {
 }
 
 #[test]
-fn clocks_that_are_apart() {
+fn skewed_clocks() {
     let mut status = status(4);
     status.nodes.get_mut(&NodeId(2)).unwrap().ahead_ms = CLOCK_APART_MS_MAX;
     check(&status, &[]);
@@ -127,7 +127,7 @@ fn clocks_that_are_apart() {
 }
 
 #[test]
-fn metadata_that_is_not_well() {
+fn metadata_problems() {
     let mut status = status(2);
     let last = status.nodes.get_mut(&NodeId(2)).unwrap().last.as_mut().unwrap();
     last.store_problem = "is closed: its log is gone".to_owned();
@@ -246,7 +246,7 @@ fn relaxed_placement_is_a_problem_of_clusters_only() {
 fn a_leader_is_up_and_has_the_newest_term() {
     let mut status = status(3);
     assert_eq!(leader(&status, ROOT), Some(NodeId(1)));
-    assert_eq!(leader(&status, PartitionId(7)), None, "nobody says so");
+    assert_eq!(leader(&status, PartitionId(7)), None, "no node claims to lead it");
     let mut says_leading = |node: u64, term| {
         let last = status.nodes.get_mut(&NodeId(node)).unwrap().last.as_mut().unwrap();
         last.partitions = vec![PartitionReport { term, ..report(ROOT, true) }];
@@ -257,29 +257,29 @@ fn a_leader_is_up_and_has_the_newest_term() {
     status.map.nodes.get_mut(&NodeId(2)).unwrap().up = false;
     assert_eq!(leader(&status, ROOT), Some(NodeId(3)));
     status.nodes.clear();
-    assert_eq!(leader(&status, ROOT), None, "not heard of is not leading");
+    assert_eq!(leader(&status, ROOT), None, "a node without a heartbeat is not the leader");
 }
 
 #[test]
 fn missing_members_are_reported() {
     let want = Complement { nodes: 3, disks: 3, voters: 1 };
-    let whole = || {
+    let healthy = || {
         let mut status = status(3);
         status.map.partitions.truncate(1);
         status
     };
-    assert_eq!(missing(&whole(), want), [""; 0]);
-    assert_eq!(missing(&whole(), Complement { voters: 3, ..want }), ["partition 0: 1 of 3 voters up"]);
+    assert_eq!(missing(&healthy(), want), [""; 0]);
+    assert_eq!(missing(&healthy(), Complement { voters: 3, ..want }), ["partition 0: 1 of 3 voters up"]);
 
-    let mut status = whole();
+    let mut status = healthy();
     status.map.nodes.get_mut(&NodeId(3)).unwrap().up = false;
     assert_eq!(missing(&status, want), ["2 of 3 nodes up", "2 of 3 disks writable"]);
     status.map.partitions[0].voters = vec![NodeId(1), NodeId(3)];
     let more = Complement { nodes: 2, disks: 2, voters: 2 };
     let lacking = ["partition 0: 1 of 2 voters up", "partition 0: the voters are 1, not 1, 3"];
-    assert_eq!(missing(&status, more), lacking, "one that is away has no vote to give");
+    assert_eq!(missing(&status, more), lacking, "a down node is ignored");
 
-    let mut status = whole();
+    let mut status = healthy();
     status.map.table.as_mut().unwrap().pgs[0][0].state = SlotState::Syncing;
     assert_eq!(missing(&status, want), ["1 slot to fill"]);
     status.map.table.as_mut().unwrap().pgs[1][0].state = SlotState::Offline;
@@ -287,7 +287,7 @@ fn missing_members_are_reported() {
     status.map.table = None;
     assert_eq!(missing(&status, want), ["3 disks, 2 needed"]);
 
-    let mut status = whole();
+    let mut status = healthy();
     status.nodes.get_mut(&NodeId(1)).unwrap().last = None;
     let leaderless = "partition 0: there is no leader: writes wait until one is elected";
     assert_eq!(missing(&status, want), [leaderless]);

@@ -34,7 +34,7 @@ async fn holder(right: ChunkRight, bytes: &[u8]) -> (LanPeers, TempDir) {
     let (dir, listen) = (temp_dir(), SocketAddr::from((Ipv4Addr::LOCALHOST, 0)));
     let config = LanConfig { listen, peers: vec![listen], authority: String::new(), dir: dir.join("lan") };
     let peer = LanPeers::start(&Env::real(), config).await.unwrap();
-    peer.shared.shelf.put(right, bytes);
+    peer.shared.cache.put(right, bytes);
     (peer, dir)
 }
 
@@ -46,7 +46,7 @@ async fn fetch(peer: &LanPeers, right: ChunkRight) -> Result<Option<Bytes>> {
 }
 
 #[tokio::test]
-async fn a_chunk_passes_only_while_both_have_the_right() {
+async fn a_chunk_transfers_only_while_both_peers_have_access() {
     for (holds, reads, passes) in [(1, 1, true), (1, 2, false), (1, 0, false), (0, 1, false)] {
         let (peer, _dir) = holder(right(holds), CONTENT).await;
         let got = fetch(&peer, right(reads)).await.unwrap();

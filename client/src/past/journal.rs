@@ -33,7 +33,7 @@ pub enum Whereabouts {
 pub struct Since {
     records: Vec<Record>,
     /// The last known parent directory and name of each entry.
-    places: BTreeMap<InodeId, (InodeId, String)>,
+    locations: BTreeMap<InodeId, (InodeId, String)>,
     /// Entries still in the trash, with the position of their removal.
     gone: BTreeMap<InodeId, Seq>,
 }
@@ -84,32 +84,32 @@ impl Since {
     }
 
     fn put(&mut self, dir: InodeId, entry: &Entry) {
-        self.places.insert(entry.inode, (dir, entry.name.clone()));
+        self.locations.insert(entry.inode, (dir, entry.name.clone()));
     }
 
     /// Records an entry's past location, which is still current unless a record says otherwise.
     pub fn note(&mut self, dir: InodeId, name: &str, inode: InodeId) {
-        self.places.entry(inode).or_insert_with(|| (dir, name.to_owned()));
+        self.locations.entry(inode).or_insert_with(|| (dir, name.to_owned()));
     }
 
     /// Records that an entry was restored, possibly to another location.
     pub fn bring_back(&mut self, dir: InodeId, name: &str, inode: InodeId) {
         self.gone.remove(&inode);
-        self.places.insert(inode, (dir, name.to_owned()));
+        self.locations.insert(inode, (dir, name.to_owned()));
     }
 
     /// Finds an entry's current location in the tree rooted at `root`.
     pub fn find(&self, root: InodeId, inode: InodeId) -> Whereabouts {
         let (mut at, mut names) = (inode, Vec::new());
         // Bound the walk: more steps than entries would mean a cycle.
-        for _ in 0..=self.places.len() {
+        for _ in 0..=self.locations.len() {
             if let Some(removed) = self.gone.get(&at) {
                 return Whereabouts::Trash(*removed, path_of(names).unwrap_or_default());
             }
             if at == root {
                 return Whereabouts::Tree(path_of(names));
             }
-            let Some((dir, name)) = self.places.get(&at) else { break };
+            let Some((dir, name)) = self.locations.get(&at) else { break };
             names.push(name.as_str());
             at = *dir;
         }
@@ -215,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn each_change_is_taken_back() {
+    fn each_change_is_undone() {
         let now = || vec![file(5, "kept", 1), file(6, "saved", 3), file(7, "new", 1), file(9, "here", 1)];
         let since = since(vec![
             Change::Removed { dir: DIR, entry: file(8, "gone", 2) },
@@ -243,7 +243,7 @@ mod tests {
     }
 
     #[test]
-    fn things_are_found_where_they_are_now() {
+    fn entries_are_found_at_their_current_location() {
         let dir = |inode, name: &str| Entry::new(name, InodeId(inode), Kind::Dir);
         let mut since = since(vec![
             moved((ROOT, "a"), ROOT, dir(2, "b"), None),
@@ -255,7 +255,7 @@ mod tests {
         let path = |text: &str| Path::parse(text).unwrap();
         assert_eq!(since.find(ROOT, InodeId(5)), Whereabouts::Tree(Some(path("/b/f"))));
         assert_eq!(since.find(ROOT, InodeId(6)), Whereabouts::Trash(Seq(11), path("/g")));
-        assert_eq!(since.find(ROOT, InodeId(99)), Whereabouts::Tree(None), "no record tells of it");
+        assert_eq!(since.find(ROOT, InodeId(99)), Whereabouts::Tree(None), "no record mentions it");
         since.bring_back(ROOT, "old", InodeId(3));
         assert_eq!(since.find(ROOT, InodeId(6)), Whereabouts::Tree(Some(path("/old/g"))));
     }

@@ -91,10 +91,10 @@ impl IgnoreFiles {
         saved_text(bytes).and_then(|text| self.with(dir, &text)).map_err(|e| e.context(IGNORE_FILE))
     }
 
-    /// Adds the ignore file of the local directory `place`, which must have one.
-    pub(crate) fn with_file_of(&self, disk: &dyn Disk, place: &LocalPath, dir: &str) -> Result<Self> {
+    /// Adds the ignore file of the local directory `local_path`, which must have one.
+    pub(crate) fn with_file_of(&self, disk: &dyn Disk, local_path: &LocalPath, dir: &str) -> Result<Self> {
         let read = || {
-            let (file, found) = open(disk, &place.join(IGNORE_FILE))?;
+            let (file, found) = open(disk, &local_path.join(IGNORE_FILE))?;
             if found.size > IGNORE_FILE_SIZE_MAX {
                 return Err(Error::invalid("it is too large for a list of patterns"));
             }

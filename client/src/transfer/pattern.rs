@@ -256,7 +256,7 @@ mod tests {
     }
 
     #[test]
-    fn signs_of_a_name() {
+    fn wildcards_in_a_name() {
         check("*.o", &["a.o", ".o", "d/a.b.o"], &["a.os"]);
         check("a*b*c", &["abc", "axbxbc"], &["ab", "acb"]);
         check("?.txt", &["a.txt", "ä.txt"], &[".txt", "ab.txt"]);
@@ -283,7 +283,7 @@ mod tests {
     }
 
     #[test]
-    fn lines_that_say_nothing_and_lines_that_cannot() {
+    fn blank_and_invalid_lines() {
         for line in ["", "  ", "# a", "/", "!"] {
             assert!(Pattern::parse(line).unwrap().is_none(), "{line:?}");
         }

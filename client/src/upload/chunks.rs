@@ -49,7 +49,7 @@ impl ChunkList {
     /// Records the receipt of the first chunk that lacks one.
     pub(super) fn stored(&mut self, id: ChunkId, receipt: Receipt) {
         let next = self.chunks.get(self.receipts.len());
-        assert!(next.is_some_and(|chunk| chunk.id == id), "nobody asked to store chunk {id} now");
+        assert!(next.is_some_and(|chunk| chunk.id == id), "unexpected receipt for chunk {id}");
         self.receipts.push(receipt);
         self.repeat();
     }

@@ -44,12 +44,12 @@ pub(super) struct CutOrder {
     pub end: u64,
 }
 
-/// Starts to read `source`, which stays open as long as `place` is held. The chunks come in file order; an
-/// error comes last.
+/// Starts to read `source`, which stays open as long as `file_permit` is held. The chunks come in file order;
+/// an error comes last.
 pub(super) fn read_pieces(
     disk: Arc<dyn Disk>,
     window: Arc<Semaphore>,
-    place: OwnedSemaphorePermit,
+    file_permit: OwnedSemaphorePermit,
     source: &LocalPath,
     order: CutOrder,
 ) -> mpsc::Receiver<Result<Piece>> {
@@ -59,7 +59,7 @@ pub(super) fn read_pieces(
         if let Err(e) = cut_file(&disk, cutter, &window, &sender).await {
             let _ = sender.send(Err(e)).await; // The upload may have failed already.
         }
-        drop(place);
+        drop(file_permit);
     });
     receiver
 }
@@ -201,13 +201,13 @@ impl Cutter {
         for _ in 0..2 {
             // Allocate more than expected, to detect a wrong size.
             let left = size.saturating_sub(self.offset).saturating_add(1);
-            let room =
+            let capacity =
                 left.clamp(INLINE_SIZE_MAX as u64, UPLOAD_READ_SIZE as u64).min(end - self.offset) as usize;
             let offset = self.offset;
             let read = |buffer: &mut BytesMut| {
-                if room == 0 { Ok(0) } else { file.read_append(buffer, room, offset) }
+                if capacity == 0 { Ok(0) } else { file.read_append(buffer, capacity, offset) }
             };
-            let count = self.splitter.push_with(room, read).map_err(unreadable)?;
+            let count = self.splitter.push_with(capacity, read).map_err(unreadable)?;
             self.offset += count as u64;
             has_ended = count == 0;
             if has_ended || self.offset < size {

@@ -92,7 +92,7 @@ impl SourceEntry {
             FileKind::Dir => Kind::Dir,
             FileKind::Symlink => Kind::Symlink,
             FileKind::File => Kind::File,
-            other => panic!("{other:?} is no entry that can be stored"),
+            other => panic!("{other:?} cannot be stored"),
         }
     }
 }

@@ -19,7 +19,7 @@ use types::{ChunkKey, ErrorCode, Possession, Result};
 
 use super::cut::{CutOrder, Piece, read_pieces};
 use super::plan::{UploadFact, UploadPlan, UploadStep};
-use super::source::{look_first, unreadable};
+use super::source::{inspect, unreadable};
 use super::store::{StorePlan, StoreStep};
 use super::{Uploaded, Uploader};
 
@@ -27,7 +27,7 @@ impl Uploader {
     /// Runs the plan to completion. Chunks upload concurrently within the memory window, and their results
     /// reach the plan in file order.
     pub(super) async fn perform(&self, source: &LocalPath, mut plan: UploadPlan<'_>) -> Result<Uploaded> {
-        let mut under_way: FuturesOrdered<BoxFuture<'_, Result<UploadFact>>> = FuturesOrdered::new();
+        let mut in_flight: FuturesOrdered<BoxFuture<'_, Result<UploadFact>>> = FuturesOrdered::new();
         let mut pieces: Option<mpsc::Receiver<Result<Piece>>> = None;
         let mut cut: Option<Piece> = None;
         let mut reserved = None;
@@ -35,8 +35,8 @@ impl Uploader {
         loop {
             match step {
                 UploadStep::Wait => {}
-                UploadStep::LookFirst => under_way.push_back(self.look_first(source).boxed()),
-                UploadStep::LookAgain => under_way.push_back(self.look_again(source).boxed()),
+                UploadStep::Inspect => in_flight.push_back(self.inspect(source).boxed()),
+                UploadStep::Recheck => in_flight.push_back(self.recheck(source).boxed()),
                 UploadStep::Cut(order) => {
                     drop(reserved.take()); // Release the previous attempt's reservation.
                     reserved = Some(self.reserve(order.size.saturating_sub(plan.size_there()), 0).await?);
@@ -44,17 +44,17 @@ impl Uploader {
                 }
                 UploadStep::StoreChunk(chunk) => {
                     let piece = cut.take().expect("a chunk is stored right after it was cut");
-                    under_way.push_back(self.store_piece(chunk, piece).boxed());
+                    in_flight.push_back(self.store_piece(chunk, piece).boxed());
                 }
                 UploadStep::RepeatChunk => {
                     let piece = cut.take().expect("a chunk is a repetition right after it was cut");
                     self.progress.bytes_done.fetch_add(piece.bytes.len() as u64, Ordering::Relaxed);
                 }
                 UploadStep::StoreNode(node, bytes) => {
-                    under_way.push_back(self.store_node(node, bytes).boxed())
+                    in_flight.push_back(self.store_node(node, bytes).boxed())
                 }
                 UploadStep::Commit { op, weight } => {
-                    under_way.push_back(self.commit_version(*op, weight).boxed())
+                    in_flight.push_back(self.commit_version(*op, weight).boxed())
                 }
                 UploadStep::Done { uploaded, inline_size } => {
                     self.count(&uploaded, inline_size);
@@ -69,32 +69,32 @@ impl Uploader {
                         UploadFact::Ended
                     }
                 },
-                Some(fact) = under_way.next() => fact?,
+                Some(fact) = in_flight.next() => fact?,
                 else => unreachable!("the plan waits only for work in progress"),
             };
             step = plan.step(fact)?;
         }
     }
 
-    async fn look_first(&self, source: &LocalPath) -> Result<UploadFact> {
-        let (source, _place) = (source.to_owned(), self.place().await);
-        self.cluster.env.disk.submit(move |disk| look_first(disk, &source)).await.map(UploadFact::Begun)
+    async fn inspect(&self, source: &LocalPath) -> Result<UploadFact> {
+        let (source, _file_permit) = (source.to_owned(), self.file_permit().await);
+        self.cluster.env.disk.submit(move |disk| inspect(disk, &source)).await.map(UploadFact::Inspected)
     }
 
-    async fn look_again(&self, source: &LocalPath) -> Result<UploadFact> {
+    async fn recheck(&self, source: &LocalPath) -> Result<UploadFact> {
         let source = source.to_owned();
-        let look = move |disk: &dyn Disk| disk.metadata(&source).map_err(unreadable);
-        self.cluster.env.disk.submit(look).await.map(UploadFact::Looked)
+        let stat = move |disk: &dyn Disk| disk.metadata(&source).map_err(unreadable);
+        self.cluster.env.disk.submit(stat).await.map(UploadFact::Rechecked)
     }
 
     async fn read(&self, source: &LocalPath, order: CutOrder) -> mpsc::Receiver<Result<Piece>> {
-        let place = self.place().await;
-        read_pieces(self.cluster.env.disk.clone(), self.window.clone(), place, source, order)
+        let file_permit = self.file_permit().await;
+        read_pieces(self.cluster.env.disk.clone(), self.window.clone(), file_permit, source, order)
     }
 
     /// Acquires a permit to open one more file.
-    pub(super) async fn place(&self) -> OwnedSemaphorePermit {
-        self.open_files.clone().acquire_owned().await.expect("the places are never closed")
+    pub(super) async fn file_permit(&self) -> OwnedSemaphorePermit {
+        self.open_files.clone().acquire_owned().await.expect("the semaphore is never closed")
     }
 
     async fn store_piece(&self, chunk: StorePlan, piece: Piece) -> Result<UploadFact> {
@@ -155,5 +155,5 @@ impl Piece {
 
 /// The next chunk of the file being read; `None` at the end.
 async fn next_piece(pieces: &mut Option<mpsc::Receiver<Result<Piece>>>) -> Option<Result<Piece>> {
-    pieces.as_mut().expect("asked for only while the file is read").recv().await
+    pieces.as_mut().expect("called only while the file is being read").recv().await
 }

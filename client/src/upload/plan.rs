@@ -5,8 +5,8 @@
 //! Knows nothing of: disks, servers, memory, concurrency. Pure and deterministic.
 //!
 //! ```text
-//! look first ─┬─ it is short ──────────────────────┬─ commit ── done
-//!             └─ cut ─── (nodes) ─── look again ───┼─ done: nothing is new
+//! inspect ────┬─ it is short ──────────────────────┬─ commit ── done
+//!             └─ cut ─── (nodes) ──── recheck ─────┼─ done: nothing is new
 //!                                                  └─ it changed: from the start
 //! ```
 
@@ -26,7 +26,7 @@ use super::chunks::ChunkList;
 use super::cut::CutOrder;
 use super::decide::attributes;
 use super::ends::{FileState, Uploaded};
-use super::source::FirstLook;
+use super::source::Inspection;
 use super::store::StorePlan;
 use super::tree_plan::TreePlan;
 use crate::limits::UPLOAD_TRY_COUNT_MAX;
@@ -34,14 +34,14 @@ use crate::limits::UPLOAD_TRY_COUNT_MAX;
 /// The result of a step.
 #[derive(Debug)]
 pub(super) enum UploadFact {
-    /// Result of [`UploadStep::LookFirst`].
-    Begun(FirstLook),
+    /// Result of [`UploadStep::Inspect`].
+    Inspected(Inspection),
     /// Repeated result of [`UploadStep::Cut`]: the next chunk, of `size` bytes.
     Cut { id: ChunkId, size: u32 },
     /// Final result of [`UploadStep::Cut`]: end of file.
     Ended,
-    /// Result of [`UploadStep::LookAgain`]: the current metadata at the file's path.
-    Looked(Metadata),
+    /// Result of [`UploadStep::Recheck`]: the current metadata at the file's path.
+    Rechecked(Metadata),
     /// Result of [`UploadStep::StoreChunk`] and [`UploadStep::StoreNode`], in request order.
     Stored { id: ChunkId, receipt: Receipt },
     /// Result of [`UploadStep::Commit`]; every commit of a file should have a version.
@@ -54,7 +54,7 @@ pub(super) enum UploadFact {
 #[derive(Debug)]
 pub(super) enum UploadStep {
     /// Open and stat the file, and read it if it is small.
-    LookFirst,
+    Inspect,
     /// Start reading and chunking the file.
     Cut(CutOrder),
     /// Store the chunk that was just cut. Do not wait for it.
@@ -64,7 +64,7 @@ pub(super) enum UploadStep {
     /// Store these bytes as a manifest node.
     StoreNode(StorePlan, Bytes),
     /// Check whether the file changed while it was read.
-    LookAgain,
+    Recheck,
     /// Wait for an operation in flight.
     Wait,
     /// Make the version, or its new attributes, visible; `weight` is roughly the bytes of `op`.
@@ -86,7 +86,7 @@ enum UploadState {
         size: u64,
         tree: TreePlan,
     },
-    LookingAgain {
+    Rechecking {
         before: Metadata,
         manifest: Manifest,
         receipts: Vec<Receipt>,
@@ -103,7 +103,7 @@ enum UploadState {
 
 /// Options for uploading one file.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Wishes {
+pub(super) struct FileOptions {
     /// Attributes beyond those from the file system. With `None`, a file with unchanged content also keeps
     /// its stored attributes.
     pub kept: Option<Attributes>,
@@ -116,7 +116,7 @@ pub(super) struct UploadPlan<'a> {
     target: &'a Path,
     /// The target state that the caller observed.
     seen: &'a FileState,
-    wishes: Wishes,
+    file_options: FileOptions,
     tries_left: usize,
     /// Hash of the previous read of a file that misreports its size, as many in /sys do.
     odd: Option<ChunkId>,
@@ -125,8 +125,15 @@ pub(super) struct UploadPlan<'a> {
 
 impl<'a> UploadPlan<'a> {
     /// A plan that stores a file at `target`, where the caller saw `seen`.
-    pub(super) fn new(target: &'a Path, seen: &'a FileState, wishes: Wishes) -> Self {
-        Self { target, seen, wishes, tries_left: UPLOAD_TRY_COUNT_MAX, odd: None, state: UploadState::New }
+    pub(super) fn new(target: &'a Path, seen: &'a FileState, file_options: FileOptions) -> Self {
+        Self {
+            target,
+            seen,
+            file_options,
+            tries_left: UPLOAD_TRY_COUNT_MAX,
+            odd: None,
+            state: UploadState::New,
+        }
     }
 
     /// Size of the file being replaced.
@@ -137,14 +144,14 @@ impl<'a> UploadPlan<'a> {
     /// The first step.
     pub(super) fn begin(&mut self) -> UploadStep {
         assert!(matches!(self.state, UploadState::New), "an upload begins once");
-        self.look_first()
+        self.inspect()
     }
 
     /// Takes a fact and returns the next step. An error ends the upload without a commit; a retry finds the
     /// stored chunks by pinning. Panics on an unexpected fact.
     pub(super) fn step(&mut self, fact: UploadFact) -> Result<UploadStep> {
         match (std::mem::replace(&mut self.state, UploadState::Over), fact) {
-            (UploadState::Beginning, UploadFact::Begun(look)) => self.choose_form(look),
+            (UploadState::Beginning, UploadFact::Inspected(inspection)) => self.choose_form(inspection),
             (UploadState::Cutting { before, mut list }, UploadFact::Cut { id, size }) => {
                 let is_new = list.cut(ChunkRef { id, size });
                 self.state = UploadState::Cutting { before, list };
@@ -166,7 +173,7 @@ impl<'a> UploadPlan<'a> {
                 tree.stored(id, receipt);
                 self.after_node(before, size, tree)
             }
-            (UploadState::LookingAgain { before, manifest, receipts }, UploadFact::Looked(after)) => {
+            (UploadState::Rechecking { before, manifest, receipts }, UploadFact::Rechecked(after)) => {
                 self.judge((before, after), manifest, receipts)
             }
             (UploadState::Committing { size, inline_size, is_version }, UploadFact::Committed(done)) => {
@@ -177,18 +184,18 @@ impl<'a> UploadPlan<'a> {
             }
             // Most chunks still exist, so the retry only pins them.
             (UploadState::Committing { .. }, UploadFact::Outdated) => self.start_over(),
-            (_, fact) => panic!("upload to {}: nobody asked for {fact:?}", self.target),
+            (_, fact) => panic!("upload to {}: unexpected {fact:?}", self.target),
         }
     }
 
-    fn look_first(&mut self) -> UploadStep {
+    fn inspect(&mut self) -> UploadStep {
         self.state = UploadState::Beginning;
-        UploadStep::LookFirst
+        UploadStep::Inspect
     }
 
     /// Small files are stored inline in the commit.
-    fn choose_form(&mut self, look: FirstLook) -> Result<UploadStep> {
-        let FirstLook { before, short } = look;
+    fn choose_form(&mut self, inspection: Inspection) -> Result<UploadStep> {
+        let Inspection { before, short } = inspection;
         if before.size > FILE_SIZE_MAX {
             return Err(Error::invalid("it exceeds the maximum file size"));
         }
@@ -209,7 +216,7 @@ impl<'a> UploadPlan<'a> {
     fn reading_end(&self, size: u64) -> u64 {
         match size {
             0 => LARGE_FILE_SIZE_MIN,
-            size if self.wishes.allow_growing => size,
+            size if self.file_options.allow_growing => size,
             size => size + 1,
         }
     }
@@ -226,7 +233,7 @@ impl<'a> UploadPlan<'a> {
             return self.after_node(before, size, TreePlan::new(&chunks, receipts));
         }
         let manifest = self.manifest(&before, size, Content::Chunks(chunks));
-        Ok(self.look_again(before, manifest, receipts))
+        Ok(self.recheck(before, manifest, receipts))
     }
 
     /// Stores nodes one at a time. The root's receipt covers the whole tree.
@@ -237,16 +244,16 @@ impl<'a> UploadPlan<'a> {
         }
         let (content, receipt) = tree.into_root();
         let manifest = self.manifest(&before, size, content);
-        Ok(self.look_again(before, manifest, vec![receipt]))
+        Ok(self.recheck(before, manifest, vec![receipt]))
     }
 
     fn manifest(&self, before: &Metadata, size: u64, content: Content) -> Manifest {
         Manifest { size, rule: SplitRule::for_size(before.size).id, content }
     }
 
-    fn look_again(&mut self, before: Metadata, manifest: Manifest, receipts: Vec<Receipt>) -> UploadStep {
-        self.state = UploadState::LookingAgain { before, manifest, receipts };
-        UploadStep::LookAgain
+    fn recheck(&mut self, before: Metadata, manifest: Manifest, receipts: Vec<Receipt>) -> UploadStep {
+        self.state = UploadState::Rechecking { before, manifest, receipts };
+        UploadStep::Recheck
     }
 
     /// The content read is consistent only if the file is unchanged since before the read, or has only grown.
@@ -260,7 +267,7 @@ impl<'a> UploadPlan<'a> {
         let is_same = (before.device, before.stamp.1) == (after.device, after.stamp.1);
         let is_still = is_same && (before.stamp, before.size) == (after.stamp, after.size);
         let has_grown = is_same && before.size <= size && size <= after.size;
-        if (is_still && size == before.size) || (has_grown && self.wishes.allow_growing) {
+        if (is_still && size == before.size) || (has_grown && self.file_options.allow_growing) {
             return Ok(self.commit_version(before, manifest, receipts));
         }
         // If the size is misreported, accept the content once two complete reads agree.
@@ -280,14 +287,15 @@ impl<'a> UploadPlan<'a> {
                  content with --allow-growing",
             ));
         }
-        Ok(self.look_first())
+        Ok(self.inspect())
     }
 
     fn commit_version(&mut self, before: Metadata, manifest: Manifest, receipts: Vec<Receipt>) -> UploadStep {
         let (size, inline_size) = (manifest.size, inline_size(&manifest));
-        let attributes = attributes(&before, self.wishes.kept.as_ref().unwrap_or(&Attributes::default()));
+        let attributes =
+            attributes(&before, self.file_options.kept.as_ref().unwrap_or(&Attributes::default()));
         if let Some(entry) = self.seen.entry().filter(|entry| is_content_of(&manifest, entry)) {
-            if self.wishes.kept.is_none() || entry.attributes == attributes {
+            if self.file_options.kept.is_none() || entry.attributes == attributes {
                 let uploaded = Uploaded { version: entry.version, size, seq: None };
                 return UploadStep::Done { uploaded, inline_size };
             }

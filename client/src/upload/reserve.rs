@@ -5,13 +5,13 @@ use types::limits::PART_SIZE_MIN;
 use types::{Error, ErrorCode, ErrorKind, Result};
 
 use super::Uploader;
-use super::room::{QuotaFound, Reserved};
+use super::quota::{QuotaFound, Reserved};
 
 impl Uploader {
     /// Reserves `more` bytes in addition to the `own` bytes that the caller already holds. Returns `Conflict`
     /// if that exceeds a quota.
     pub(crate) async fn reserve(&self, more: u64, own: u64) -> Result<Reserved<'_>> {
-        let account = &self.room;
+        let account = &self.quota;
         if more > 0 {
             account.found.lock().await.take(self, more, own).await?;
         }
@@ -19,8 +19,8 @@ impl Uploader {
     }
 
     /// The quota remaining for an upload of `wanted` bytes; `None` if unlimited.
-    pub(crate) async fn room_left(&self, wanted: u64) -> Result<Option<u64>> {
-        if wanted < PART_SIZE_MIN && *self.room.found.lock().await == QuotaFound::Unlimited {
+    pub(crate) async fn quota_left(&self, wanted: u64) -> Result<Option<u64>> {
+        if wanted < PART_SIZE_MIN && *self.quota.found.lock().await == QuotaFound::Unlimited {
             return Ok(None);
         }
         let left = match self.fetch_free_quota(wanted).await {
@@ -29,15 +29,15 @@ impl Uploader {
             left => left?,
         };
         // A quota may have been set since the last check.
-        *self.room.found.lock().await =
+        *self.quota.found.lock().await =
             if left.is_none() { QuotaFound::Unlimited } else { QuotaFound::Unknown };
         Ok(left)
     }
 
     /// Checks before sending that a file of `size` bytes fits the quota, given that it frees `free` bytes.
     pub async fn check_room(&self, size: u64, free: u64) -> Result<()> {
-        match self.room_left(size).await? {
-            Some(room) if room.saturating_add(free) < size => Err(no_room(size, room)),
+        match self.quota_left(size).await? {
+            Some(quota) if quota.saturating_add(free) < size => Err(quota_exceeded(size, quota)),
             _ => Ok(()),
         }
     }
@@ -54,7 +54,7 @@ impl Uploader {
 
 impl QuotaFound {
     async fn take(&mut self, uploader: &Uploader, more: u64, own: u64) -> Result<()> {
-        let mut under_way = uploader.room.under_way.subscribe();
+        let mut in_flight = uploader.quota.in_flight.subscribe();
         loop {
             match self {
                 Self::Unlimited => return Ok(()),
@@ -64,28 +64,28 @@ impl QuotaFound {
                 }
                 Self::Unknown | Self::Left(_) => {}
             }
-            let sending = *under_way.borrow_and_update();
-            let Some(room) = uploader.fetch_free_quota(sending.saturating_add(more)).await? else {
+            let sending = *in_flight.borrow_and_update();
+            let Some(quota) = uploader.fetch_free_quota(sending.saturating_add(more)).await? else {
                 *self = Self::Unlimited;
                 continue;
             };
-            if room.saturating_sub(own) < more {
-                return Err(no_room(more.saturating_add(own), room));
+            if quota.saturating_sub(own) < more {
+                return Err(quota_exceeded(more.saturating_add(own), quota));
             }
-            let left = room.saturating_sub(sending);
+            let left = quota.saturating_sub(sending);
             *self = Self::Left(left);
             if left < more {
                 // Other uploads may fail or may already be counted, so wait and recheck.
-                let _ = under_way.changed().await;
+                let _ = in_flight.changed().await;
             }
         }
     }
 }
 
 /// The quota-exceeded error.
-pub(crate) fn no_room(bytes: u64, room: u64) -> Error {
+pub(crate) fn quota_exceeded(bytes: u64, quota: u64) -> Error {
     Error::conflict(format!(
-        "the quota leaves {room} bytes, and this needs {bytes}: remove something, or ask an administrator for more"
+        "the quota leaves {quota} bytes, and this needs {bytes}: remove something, or ask an administrator for more"
     ))
     .with_code(ErrorCode::NoRoom)
 }

@@ -106,8 +106,8 @@ impl Resumed<'_> {
             (_, Some(Err(e))) => return Err(e.clone()),
             _ => {}
         }
-        let begun = done.get(1).and_then(|begun| begun.as_ref().ok()?.version);
-        self.kept.turn = begun.ok_or_else(|| Error::internal("a turn began without a number"))?;
+        let started = done.get(1).and_then(|started| started.as_ref().ok()?.version);
+        self.kept.turn = started.ok_or_else(|| Error::internal("a turn began without a number"))?;
         Ok(())
     }
 
@@ -129,7 +129,7 @@ impl Resumed<'_> {
         let (part, before) = added?;
         let offset = before + part.size();
         if offset == self.kept.length {
-            return Ok(Some(self.whole(part, before).await?));
+            return Ok(Some(self.assemble(part, before).await?));
         }
         if offset > self.offset {
             self.keep(&part, before).await?;
@@ -157,23 +157,23 @@ impl Resumed<'_> {
         mut pieces: mpsc::Receiver<Piece>,
     ) -> Result<(OpenPart, u64)> {
         let uploader = self.uploader;
-        let mut under_way: FuturesOrdered<BoxFuture<'_, Result<Stored>>> = FuturesOrdered::new();
+        let mut in_flight: FuturesOrdered<BoxFuture<'_, Result<Stored>>> = FuturesOrdered::new();
         let (mut has_ended, mut kept) = (false, now());
         loop {
             tokio::select! {
                 piece = pieces.recv(), if !has_ended => match piece {
-                    Some(piece) => under_way.push_back(store(uploader, piece).boxed()),
+                    Some(piece) => in_flight.push_back(store(uploader, piece).boxed()),
                     None => has_ended = true,
                 },
-                Some(stored) = under_way.next() => {
+                Some(stored) = in_flight.next() => {
                     if part.is_full() {
                         self.keep(&part, before).await?;
                         (before, part, kept) = (before + part.size(), part.next(), now());
                     }
                     part.chunks.push(stored?);
                     // Never checkpoint the full length: a client would conclude that the file exists.
-                    let is_whole = before + part.size() == self.kept.length;
-                    if kept.elapsed() > UPLOAD_KEEP_PERIOD && !is_whole {
+                    let is_complete = before + part.size() == self.kept.length;
+                    if kept.elapsed() > UPLOAD_KEEP_PERIOD && !is_complete {
                         self.keep(&part, before).await?;
                         kept = now();
                     }
@@ -203,7 +203,7 @@ impl Resumed<'_> {
     }
 
     /// Assembles the file's content once the last part has arrived.
-    async fn whole(&self, part: OpenPart, before: u64) -> Result<Content> {
+    async fn assemble(&self, part: OpenPart, before: u64) -> Result<Content> {
         let (mut all, mut at): (Vec<Stored>, u64) = (Vec::new(), 0);
         while at < before {
             let parts = self.keeper.open(&self.kept, Span::Range(at, before)).await?.pieces;

@@ -15,7 +15,7 @@ use types::{Error, ErrorKind, Result};
 
 /// The result of first opening a file.
 #[derive(Debug)]
-pub(super) struct FirstLook {
+pub(super) struct Inspection {
     /// Metadata at open time.
     pub before: Metadata,
     /// For a small file: its content, and the path's metadata after the read.
@@ -23,21 +23,21 @@ pub(super) struct FirstLook {
 }
 
 /// Stats a file and reads it completely if it is small. The reported size is only a hint.
-pub(super) fn look_first(disk: &dyn Disk, source: &LocalPath) -> Result<FirstLook> {
+pub(super) fn inspect(disk: &dyn Disk, source: &LocalPath) -> Result<Inspection> {
     let (file, before) = open(disk, source)?;
     if before.size > INLINE_SIZE_MAX as u64 {
-        return Ok(FirstLook { before, short: None });
+        return Ok(Inspection { before, short: None });
     }
     let mut bytes = BytesMut::new();
     loop {
-        let room = INLINE_SIZE_MAX + 1 - bytes.len();
-        if room == 0 {
-            return Ok(FirstLook { before, short: None });
+        let capacity = INLINE_SIZE_MAX + 1 - bytes.len();
+        if capacity == 0 {
+            return Ok(Inspection { before, short: None });
         }
         let offset = bytes.len() as u64;
-        if file.read_append(&mut bytes, room, offset).map_err(unreadable)? == 0 {
+        if file.read_append(&mut bytes, capacity, offset).map_err(unreadable)? == 0 {
             let after = disk.metadata(source).map_err(unreadable)?;
-            return Ok(FirstLook { before, short: Some((bytes.freeze(), after)) });
+            return Ok(Inspection { before, short: Some((bytes.freeze(), after)) });
         }
     }
 }
@@ -93,11 +93,11 @@ mod tests {
         for (size, is_short) in [(0, true), (1, true), (4096, true), (4097, false), (9000, false)] {
             let disk = SimDisk::new(0);
             write(&disk, &vec![7; size]);
-            let look = look_first(&disk, LocalPath::new(PATH)).unwrap();
-            assert_eq!(look.before.size, size as u64);
+            let inspection = inspect(&disk, LocalPath::new(PATH)).unwrap();
+            assert_eq!(inspection.before.size, size as u64);
             assert_eq!(
-                look.short.map(|(bytes, after)| (bytes.len(), after)),
-                is_short.then_some((size, look.before))
+                inspection.short.map(|(bytes, after)| (bytes.len(), after)),
+                is_short.then_some((size, inspection.before))
             );
         }
     }
@@ -105,19 +105,19 @@ mod tests {
     #[test]
     fn only_files_are_read() {
         let disk = SimDisk::new(0);
-        let look = |disk: &SimDisk| look_first(disk, LocalPath::new(PATH)).unwrap_err();
-        assert_eq!(look(&disk).kind(), ErrorKind::NotFound);
+        let error_of = |disk: &SimDisk| inspect(disk, LocalPath::new(PATH)).unwrap_err();
+        assert_eq!(error_of(&disk).kind(), ErrorKind::NotFound);
         for (kind, want) in [(FileKind::Pipe, "a named pipe"), (FileKind::Device, "a device")] {
             disk.put_special(LocalPath::new(PATH), kind);
-            assert_eq!(look(&disk).message(), format!("it is now {want}, not a file"));
+            assert_eq!(error_of(&disk).message(), format!("it is now {want}, not a file"));
         }
         disk.remove_file(LocalPath::new(PATH)).unwrap();
         disk.symlink(LocalPath::new("/g"), LocalPath::new(PATH)).unwrap();
-        assert!(!look(&disk).is_transient());
+        assert!(!error_of(&disk).is_transient());
     }
 
     #[test]
-    fn no_error_of_a_file_ends_a_whole_transfer() {
+    fn a_file_error_never_ends_the_transfer() {
         for code in 1..133 {
             let error = unreadable(io::Error::from_raw_os_error(code));
             assert!(!error.is_transient(), "{error}");

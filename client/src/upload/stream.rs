@@ -22,7 +22,7 @@ use super::chunks::ChunkList;
 use super::cut::Piece;
 use super::ends::{FileState, Uploaded};
 use super::plan::{UploadFact, commit_op, expect, is_content_of};
-use super::room::Reserved;
+use super::quota::Reserved;
 use super::store::StorePlan;
 use super::tree_plan::TreePlan;
 
@@ -112,7 +112,7 @@ impl Uploader {
         rule: SplitRule,
         mut pieces: mpsc::Receiver<Piece>,
     ) -> Result<(Manifest, Vec<Receipt>)> {
-        let mut under_way: FuturesOrdered<BoxFuture<'_, Result<UploadFact>>> = FuturesOrdered::new();
+        let mut in_flight: FuturesOrdered<BoxFuture<'_, Result<UploadFact>>> = FuturesOrdered::new();
         let (mut list, mut has_ended) = (ChunkList::default(), false);
         while !list.is_complete() {
             tokio::select! {
@@ -121,7 +121,7 @@ impl Uploader {
                         let Piece { id, possession, bytes, permit } = piece;
                         if list.cut(ChunkRef { id, size: bytes.len() as u32 }) {
                             let store = self.store(StorePlan::chunk(id), possession, bytes);
-                            under_way.push_back(store.inspect(move |_| drop(permit)).boxed());
+                            in_flight.push_back(store.inspect(move |_| drop(permit)).boxed());
                         }
                     }
                     None => {
@@ -129,7 +129,7 @@ impl Uploader {
                         has_ended = true;
                     }
                 },
-                Some(fact) = under_way.next() => {
+                Some(fact) = in_flight.next() => {
                     let (id, receipt) = stored(fact?)?;
                     list.stored(id, receipt);
                 }

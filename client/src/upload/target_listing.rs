@@ -17,7 +17,7 @@ use crate::namespace::Namespace;
 /// much as several listed entries.
 const LISTED_PER_NAME: usize = 8;
 /// Concurrent lookups: enough to hide latency without flooding the server.
-const QUESTIONS_IN_FLIGHT: usize = 64;
+const LOOKUPS_IN_FLIGHT: usize = 64;
 
 /// The entries of a target directory, consumed in name order.
 #[derive(Debug)]
@@ -40,18 +40,19 @@ pub(super) struct TargetList {
 }
 
 impl TargetListing {
-    /// Examines the directory on first use. The source has `name_count` names; `whole` forces a full listing.
-    pub(super) async fn look(
+    /// Examines the directory on first use. The source has `name_count` names; `list_all` forces a full
+    /// listing.
+    pub(super) async fn examine(
         self,
         namespace: &Namespace,
         dir: &Path,
         name_count: usize,
-        whole: bool,
+        list_all: bool,
     ) -> Result<Self> {
         if !matches!(self, TargetListing::Unknown) {
             return Ok(self);
         }
-        if name_count == 0 && !whole {
+        if name_count == 0 && !list_all {
             return Ok(TargetListing::Nothing);
         }
         let crowd = name_count.saturating_mul(LISTED_PER_NAME);
@@ -63,7 +64,7 @@ impl TargetListing {
             first => first?,
         };
         let is_crowded = first.next.is_some() && first.count > crowd as u64;
-        Ok(if is_crowded && !whole {
+        Ok(if is_crowded && !list_all {
             TargetListing::Crowded
         } else {
             TargetListing::Listed(TargetList::new(first))
@@ -100,7 +101,7 @@ impl TargetListing {
                         None => Ok(None),
                     }
                 };
-                stream::iter(paths).map(ask).buffered(QUESTIONS_IN_FLIGHT).try_collect().await
+                stream::iter(paths).map(ask).buffered(LOOKUPS_IN_FLIGHT).try_collect().await
             }
         }
     }

@@ -21,9 +21,9 @@ use proto::namespace::{Attributes, Entry, Expect, Kind, NewContent, Op};
 use types::{Error, Name, NamespaceId, Path, Result, printable};
 
 use super::decide::{Decision, SourceEntry, decide};
-use super::plan::Wishes;
+use super::plan::FileOptions;
 use super::target_listing::TargetListing;
-use super::walk::{Found, SourceDir, look_at_top};
+use super::walk::{Found, SourceDir, examine_top};
 use super::{FileState, Uploader};
 use crate::limits::{SOURCE_DIR_COUNT_MAX, SOURCE_ENTRY_COUNT_MAX, SOURCE_PAGE_COUNT};
 use crate::transfer::{Change, Item, TransferOptions, TreeReport};
@@ -117,8 +117,8 @@ impl Uploader {
         let checksum = options.checksum || (there.is_some() && self.is_anything_lost().await?);
         let options = Arc::new(TransferOptions { checksum, ..options.clone() });
         let (path, rules) = (source.to_owned(), options.clone());
-        let looked = self.cluster.env.disk.submit(move |disk| look_at_top(disk, path, &rules)).await;
-        let (entry, path) = looked.map_err(|e| e.context(printable(source)))?;
+        let examined = self.cluster.env.disk.submit(move |disk| examine_top(disk, path, &rules)).await;
+        let (entry, path) = examined.map_err(|e| e.context(printable(source)))?;
         let mut transfer = Transfer {
             uploader: self,
             options,
@@ -152,13 +152,13 @@ impl Uploader {
     }
 
     /// Scans the next page of a directory in the source and the target.
-    async fn look_at(&self, options: &Arc<TransferOptions>, visit: Visit) -> Result<UploadPage> {
+    async fn scan_page(&self, options: &Arc<TransferOptions>, visit: Visit) -> Result<UploadPage> {
         let Visit { dir, target, listing } = visit;
-        let (rules, place) = (options.clone(), self.place().await);
+        let (rules, file_permit) = (options.clone(), self.file_permit().await);
         let (dir, found) = self.cluster.env.disk.submit(move |disk| dir.read(disk, &rules)).await?;
-        drop(place);
+        drop(file_permit);
         let count = found.len() + dir.left();
-        let mut listing = listing.look(&self.namespace, &target, count, options.delete).await?;
+        let mut listing = listing.examine(&self.namespace, &target, count, options.delete).await?;
         let names: Vec<Option<Name>> = found.iter().map(|(name, _)| Name::parse_os(name).ok()).collect();
         let mut extra = Vec::new();
         let there = listing.find(&self.namespace, &target, &names, &mut extra).await?;
@@ -178,8 +178,8 @@ impl Uploader {
         let stored = |size, is_new, next| Effect::Stored { kind, size, is_new, next };
         let outcome = match work {
             Work::Upload(seen, kept) => {
-                let wishes = Wishes { kept: Some(kept), allow_growing: options.allow_growing };
-                let uploaded = self.insist(&source, &target, &seen, wishes).await;
+                let file_options = FileOptions { kept: Some(kept), allow_growing: options.allow_growing };
+                let uploaded = self.upload_with_retries(&source, &target, &seen, file_options).await;
                 uploaded.map(|uploaded| stored(uploaded.size, uploaded.seq.is_some(), None))
             }
             Work::Apply(op, next) => {
@@ -203,26 +203,26 @@ impl Transfer<'_> {
     /// Runs to completion, scanning a bounded distance ahead of the uploads.
     async fn run(mut self) -> Result<(TreeReport, Vec<Shared>)> {
         let (uploader, options) = (self.uploader, self.options.clone());
-        let (mut looks, mut under_way) = (FuturesUnordered::new(), FuturesUnordered::new());
+        let (mut scans, mut in_flight) = (FuturesUnordered::new(), FuturesUnordered::new());
         loop {
-            while looks.len() < SOURCE_DIR_COUNT_MAX
+            while scans.len() < SOURCE_DIR_COUNT_MAX
                 && self.tasks.len() < SOURCE_PAGE_COUNT
                 && let Some(visit) = self.visits.pop()
             {
                 let path = visit.dir.path.clone();
-                looks.push(uploader.look_at(&options, visit).map(move |page| (path, page)).boxed());
+                scans.push(uploader.scan_page(&options, visit).map(move |page| (path, page)).boxed());
             }
-            while under_way.len() < SOURCE_ENTRY_COUNT_MAX
+            while in_flight.len() < SOURCE_ENTRY_COUNT_MAX
                 && let Some(task) = self.tasks.pop_front()
             {
-                under_way.push(uploader.perform_task(&options, task).boxed());
+                in_flight.push(uploader.perform_task(&options, task).boxed());
             }
             tokio::select! {
-                Some((path, page)) = looks.next() => match page {
+                Some((path, page)) = scans.next() => match page {
                     Ok(page) => self.take_page(page),
                     Err(e) => self.fail(path, e)?,
                 },
-                Some(UploadDone { source, outcome }) = under_way.next() => match outcome {
+                Some(UploadDone { source, outcome }) = in_flight.next() => match outcome {
                     Ok(effect) => self.count(effect),
                     Err(e) => self.fail(source, e)?,
                 },
@@ -257,7 +257,7 @@ impl Transfer<'_> {
                     match there {
                         Some(old) if self.is_shared(&dir, &target, &entry, &old) => Ok(None),
                         Some(old) if self.options.delete && old.kind != entry.kind() => {
-                            self.plan_replacement(visit.dir.beside(), (dir, entry), target, old)
+                            self.plan_replacement(visit.dir.for_rules(), (dir, entry), target, old)
                         }
                         there => self.plan(dir, target, entry, there),
                     }

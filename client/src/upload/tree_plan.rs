@@ -45,7 +45,7 @@ impl TreePlan {
     /// The node is stored.
     pub(super) fn stored(&mut self, id: ChunkId, receipt: Receipt) {
         let storing = self.storing.take().filter(|(node, _)| *node == id);
-        let (_, level) = storing.unwrap_or_else(|| panic!("nobody asked to store node {id} now"));
+        let (_, level) = storing.unwrap_or_else(|| panic!("unexpected receipt for node {id}"));
         if self.below.len() == level + 1 {
             self.below.push(VecDeque::new());
         }

@@ -75,11 +75,11 @@ impl SourceDir {
     /// A placeholder for a nonexistent subdirectory, for evaluating rules.
     pub(super) fn ghost(&self, name: &Name) -> Self {
         let (path, below) = (self.path.join(name.as_str()), format!("{}{name}/", self.below));
-        Self { path, below, ..self.beside() }
+        Self { path, below, ..self.for_rules() }
     }
 
     /// A copy of this directory, for evaluating rules.
-    pub(super) fn beside(&self) -> Self {
+    pub(super) fn for_rules(&self) -> Self {
         let (path, below, ignored) = (self.path.clone(), self.below.clone(), self.ignored.clone());
         Self { path, below, ignored, above: None, names: None }
     }
@@ -118,7 +118,7 @@ impl SourceDir {
         };
         let page = names.by_ref().take(SOURCE_PAGE_COUNT);
         let found = page.map(|name| {
-            let found = self.look(disk, &name, options).unwrap_or_else(Found::Failed);
+            let found = self.examine(disk, &name, options).unwrap_or_else(Found::Failed);
             (name, found)
         });
         let found = found.collect();
@@ -126,7 +126,7 @@ impl SourceDir {
         Ok((self, found))
     }
 
-    fn look(&self, disk: &dyn Disk, name: &OsStr, options: &TransferOptions) -> Result<Found> {
+    fn examine(&self, disk: &dyn Disk, name: &OsStr, options: &TransferOptions) -> Result<Found> {
         let mut path = self.path.join(name);
         let mut metadata = disk.metadata(&path).map_err(unreadable)?;
         if options.follow_links && metadata.kind == FileKind::Symlink {
@@ -143,12 +143,12 @@ impl SourceDir {
         if metadata.is_file() && is_partial(name) {
             return Ok(Found::Skipped("a partial download"));
         }
-        look(disk, path, metadata, options)
+        examine(disk, path, metadata, options)
     }
 }
 
 /// Examines the source itself. An explicitly named symlink to a directory is followed.
-pub(super) fn look_at_top(
+pub(super) fn examine_top(
     disk: &dyn Disk,
     path: PathBuf,
     options: &TransferOptions,
@@ -162,11 +162,11 @@ pub(super) fn look_at_top(
             (path, found)
         }
     };
-    match look(disk, path, metadata, options)? {
+    match examine(disk, path, metadata, options)? {
         Found::Entry(entry, path) => Ok((entry, path)),
         Found::Skipped(what) => Err(Error::invalid(format!("it is {what}, which is not stored"))),
         Found::Excluded | Found::Failed(_) => {
-            unreachable!("no rule is about the top, and errors are returned")
+            unreachable!("no rule applies to the top, and errors are returned")
         }
     }
 }
@@ -190,7 +190,7 @@ pub(super) fn follow(disk: &dyn Disk, link: PathBuf) -> Result<(PathBuf, Metadat
 }
 
 /// Examines an entry, given its metadata.
-pub(super) fn look(
+pub(super) fn examine(
     disk: &dyn Disk,
     path: PathBuf,
     metadata: Metadata,

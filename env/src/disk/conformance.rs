@@ -154,7 +154,7 @@ fn open_files(disk: &dyn Disk, root: &Path) {
     assert_eq!(disk.read(&path).unwrap(), b"\0\0\0\0\0abc\0\0");
     file.write_at(&[], 100).unwrap();
     file.write_at(&[b""], 100).unwrap();
-    assert_eq!(reader.len().unwrap(), 10, "nothing makes nothing longer");
+    assert_eq!(reader.len().unwrap(), 10, "an empty write does not extend the file");
     assert_eq!(reader.read_at(&mut bytes, 100).unwrap(), 0);
     for refused in [reader.write_at(&[b"x"], 0), reader.set_len(0), reader.allocate(1)] {
         assert!(refused.is_err(), "it was opened for reading");
@@ -192,7 +192,7 @@ fn entries(disk: &dyn Disk, root: &Path) {
         }
         disk.set_attributes(&at("f"), None, Some(target.modified)).unwrap();
         disk.set_attributes(&at("l"), Some(0o600), Some(time)).unwrap();
-        assert_eq!(disk.metadata(&at("f")).unwrap(), target, "a link is changed, not what it points to");
+        assert_eq!(disk.metadata(&at("f")).unwrap(), target, "a link is changed, not its target");
     }
     for mode in [0o400, 0o755] {
         for name in ["d", "f"] {

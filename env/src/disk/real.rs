@@ -136,10 +136,10 @@ impl File for RealFile {
 
     fn read_append(&self, bytes: &mut BytesMut, count: usize, offset: u64) -> io::Result<usize> {
         bytes.reserve(count);
-        let room = &mut bytes.spare_capacity_mut()[..count];
-        // SAFETY: pread writes at most `count` bytes into `room`.
+        let spare = &mut bytes.spare_capacity_mut()[..count];
+        // SAFETY: pread writes at most `count` bytes into `spare`.
         let read = unsafe {
-            libc::pread(self.0.as_raw_fd(), room.as_mut_ptr().cast(), count, offset as libc::off_t)
+            libc::pread(self.0.as_raw_fd(), spare.as_mut_ptr().cast(), count, offset as libc::off_t)
         };
         let read = usize::try_from(read).map_err(|_| io::Error::last_os_error())?;
         // SAFETY: pread has filled this many bytes after the old length.
@@ -222,7 +222,7 @@ impl File for RealFile {
         // read it from the disk first.
         let end = range.end / page_size() * page_size();
         if end <= range.start {
-            return; // A length of 0 would mean all of the file.
+            return; // A length of 0 would mean the whole file.
         }
         let (offset, len) = (range.start as libc::off_t, (end - range.start) as libc::off_t);
         // SAFETY: posix_fadvise has no memory effects. Its failure only means that the advice was not taken.

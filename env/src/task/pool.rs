@@ -26,7 +26,7 @@ enum Workers {
     Simulated {
         owner: Owner,
         disk: Arc<dyn Disk>,
-        room: Arc<Semaphore>,
+        permits: Arc<Semaphore>,
     },
 }
 
@@ -34,8 +34,8 @@ impl DiskPool {
     /// Starts `count` threads for `disk`, with a queue of at most `waiting_max` jobs.
     pub fn start(name: &str, disk: &Arc<dyn Disk>, count: usize, waiting_max: usize) -> Self {
         if let Some(owner) = Owner::current() {
-            let room = Arc::new(Semaphore::new(count + waiting_max));
-            return Self(Workers::Simulated { owner, disk: disk.clone(), room });
+            let permits = Arc::new(Semaphore::new(count + waiting_max));
+            return Self(Workers::Simulated { owner, disk: disk.clone(), permits });
         }
         let (jobs, queued) = mpsc::sync_channel::<Job>(waiting_max);
         let (queued, busy) = (Arc::new(Mutex::new(queued)), Arc::new(AtomicUsize::new(0)));
@@ -55,13 +55,13 @@ impl DiskPool {
                 let jobs = jobs.as_ref().expect("only drop() takes it");
                 jobs.try_send(Box::new(job)).is_ok()
             }
-            Workers::Simulated { owner, disk, room } => {
-                let Ok(place) = room.clone().try_acquire_owned() else { return false };
+            Workers::Simulated { owner, disk, permits } => {
+                let Ok(permit) = permits.clone().try_acquire_owned() else { return false };
                 let (inner, disk) = (owner.clone(), disk.clone());
                 owner.spawn(async move {
                     wait_for(&inner, &*disk).await;
                     job();
-                    drop(place);
+                    drop(permit);
                 });
                 true
             }

@@ -1,5 +1,5 @@
-//! Goal: a node's tasks start, pause and die together, in an order that the seed determines. Method: a paused
-//! runtime and a few owners.
+//! Goal: a node's tasks start, pause and die together, in an order that the seed determines.
+//! Method: a paused runtime and a few owners.
 
 use std::sync::{Arc, Mutex};
 
@@ -19,7 +19,7 @@ fn say(seen: &Seen, what: &str) {
     seen.lock().unwrap().push(format!("{name} {what}"));
 }
 
-fn said(seen: &Seen) -> Vec<String> {
+fn recorded(seen: &Seen) -> Vec<String> {
     std::mem::take(&mut seen.lock().unwrap())
 }
 
@@ -54,36 +54,36 @@ async fn tasks_inherit_their_owner() {
         .await
         .unwrap();
     say(&seen, "outside");
-    assert_eq!(said(&seen), ["a in a set", "a below", "a blocks", "a itself", "nobody outside"]);
+    assert_eq!(recorded(&seen), ["a in a set", "a below", "a blocks", "a itself", "nobody outside"]);
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_killed_owner_runs_no_more() {
+async fn a_killed_owner_stops_running() {
     let (seen, owner) = (Seen::default(), owner("a"));
     owner.spawn(ticks(seen.clone(), "one"));
     owner.spawn(ticks(seen.clone(), "two"));
     time::sleep(Duration::from_millis(15)).await;
-    assert_eq!((said(&seen).len(), owner.task_count()), (2, 2));
+    assert_eq!((recorded(&seen).len(), owner.task_count()), (2, 2));
     owner.kill();
     time::sleep(Duration::from_millis(100)).await;
     owner.spawn(ticks(seen.clone(), "three"));
     time::sleep(Duration::from_millis(100)).await;
-    assert_eq!((said(&seen), owner.task_count()), (vec![], 0));
+    assert_eq!((recorded(&seen), owner.task_count()), (vec![], 0));
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_paused_owner_goes_on_later() {
+async fn a_paused_owner_resumes_later() {
     let (seen, owner) = (Seen::default(), owner("a"));
     owner.spawn(ticks(seen.clone(), "tick"));
     time::sleep(Duration::from_millis(15)).await;
     owner.pause();
     time::sleep(Duration::from_millis(100)).await;
-    assert_eq!(said(&seen).len(), 1);
+    assert_eq!(recorded(&seen).len(), 1);
     owner.resume();
     time::sleep(Duration::from_millis(1)).await;
-    assert_eq!(said(&seen).len(), 1, "the timer that ran out meanwhile");
+    assert_eq!(recorded(&seen).len(), 1, "the timer that ran out meanwhile");
     time::sleep(Duration::from_millis(25)).await;
-    assert_eq!(said(&seen).len(), 2);
+    assert_eq!(recorded(&seen).len(), 2);
 }
 
 #[tokio::test(start_paused = true)]
@@ -103,7 +103,7 @@ async fn values_are_dropped_as_their_owner() {
     time::sleep(Duration::from_millis(1)).await;
     owner.kill();
     time::sleep(Duration::from_millis(1)).await;
-    assert_eq!(said(&seen), ["a dropped"]);
+    assert_eq!(recorded(&seen), ["a dropped"]);
 }
 
 #[tokio::test(start_paused = true)]
@@ -123,10 +123,10 @@ async fn a_queue_keeps_the_order_and_dies_with_its_owner() {
         std::future::pending::<()>().await;
     });
     time::sleep(Duration::from_secs(1)).await;
-    assert_eq!(said(&seen), ["a 0", "a 1", "a 2", "a 3", "a 4"]);
+    assert_eq!(recorded(&seen), ["a 0", "a 1", "a 2", "a 3", "a 4"]);
     owner.kill();
     time::sleep(Duration::from_secs(1)).await;
-    assert_eq!(said(&seen), [""; 0]);
+    assert_eq!(recorded(&seen), [""; 0]);
 }
 
 #[test]
@@ -140,7 +140,7 @@ fn a_real_queue_finishes_its_jobs_before_it_is_gone() {
     }
     drop(queue);
     let want: Vec<String> = (0..100).map(|n| format!("nobody {n}")).collect();
-    assert_eq!(said(&seen), want);
+    assert_eq!(recorded(&seen), want);
 }
 
 #[tokio::test(start_paused = true)]
@@ -171,7 +171,7 @@ fn a_seed_decides_the_order() {
             }
             while set.join_next().await.is_some() {}
         });
-        said(&seen)
+        recorded(&seen)
     };
     assert_eq!(order(1), order(1));
     assert_ne!(order(1), order(2));
@@ -228,5 +228,5 @@ async fn a_pool_of_a_simulation_dies_with_its_owner() {
     });
     time::sleep(Duration::from_secs(2)).await;
     let refused = ["a refused 4", "a refused 5"];
-    assert_eq!(said(&seen), [&refused[..], &["a works"; 4]].concat());
+    assert_eq!(recorded(&seen), [&refused[..], &["a works"; 4]].concat());
 }

@@ -20,11 +20,11 @@ type Dialing = Shared<BoxFuture<'static, Result<Arc<Link>>>>;
 pub(super) struct Pool {
     target: Target,
     dialer: Arc<Dialer>,
-    stations: Vec<Station>,
+    slots: Vec<PoolSlot>,
 }
 
 #[derive(Default)]
-struct Station {
+struct PoolSlot {
     /// The connection and the session token it presented.
     dialing: Mutex<Option<(Dialing, Option<Bytes>)>>,
     in_flight: AtomicUsize,
@@ -32,23 +32,19 @@ struct Station {
 
 impl Pool {
     pub(super) fn new(target: Target, connections: usize, dialer: Arc<Dialer>) -> Self {
-        Self {
-            target,
-            dialer,
-            stations: std::iter::repeat_with(Station::default).take(connections).collect(),
-        }
+        Self { target, dialer, slots: std::iter::repeat_with(PoolSlot::default).take(connections).collect() }
     }
 
     /// Calls over the least busy connection. A request that was provably not sent is tried once more, over a new one.
     pub(super) async fn call(&self, request: Request, deadline: Instant) -> Result<Reply> {
         let share = if self.target.transport == Transport::Quic { QUIC_SHARED_REQUEST_COUNT } else { 1 };
-        let load = |station: &&Station| station.in_flight.load(Relaxed) / share;
-        let station = self.stations.iter().min_by_key(load).expect("a pool has a connection");
-        station.in_flight.fetch_add(1, Relaxed);
-        let _busy = Busy(station);
+        let load = |slot: &&PoolSlot| slot.in_flight.load(Relaxed) / share;
+        let slot = self.slots.iter().min_by_key(load).expect("a pool has a connection");
+        slot.in_flight.fetch_add(1, Relaxed);
+        let _busy = Busy(slot);
         let mut again = true;
         loop {
-            let link = self.link(station, deadline).await.map_err(|e| e.context(self.target))?;
+            let link = self.link(slot, deadline).await.map_err(|e| e.context(self.target))?;
             match link.call(request.clone(), deadline).await {
                 Ok(frame) => return frame.into_result(),
                 Err(failure) if failure.unsent && again => again = false,
@@ -57,8 +53,8 @@ impl Pool {
         }
     }
 
-    async fn link(&self, station: &Station, deadline: Instant) -> Result<Arc<Link>> {
-        let dialing = self.dialing(station);
+    async fn link(&self, slot: &PoolSlot, deadline: Instant) -> Result<Arc<Link>> {
+        let dialing = self.dialing(slot);
         if let Some(Ok(link)) = dialing.peek() {
             return Ok(link.clone());
         }
@@ -70,8 +66,8 @@ impl Pool {
     }
 
     /// Returns the connection, replacing it if it is broken, failed to open, or uses an old session token.
-    fn dialing(&self, station: &Station) -> Dialing {
-        let mut held = station.dialing.lock().expect("no panic while it is held");
+    fn dialing(&self, slot: &PoolSlot) -> Dialing {
+        let mut held = slot.dialing.lock().expect("no panic while it is held");
         let pass = self.dialer.own.pass();
         if let Some((dialing, shown)) = &*held
             && *shown == pass
@@ -97,7 +93,7 @@ impl Pool {
 }
 
 /// Counts a call against a connection until it completes or is cancelled.
-struct Busy<'a>(&'a Station);
+struct Busy<'a>(&'a PoolSlot);
 
 impl Drop for Busy<'_> {
     fn drop(&mut self) {

@@ -50,8 +50,8 @@ impl UnreachableWatcher {
 
     #[cfg(target_os = "linux")]
     async fn reported_later(&self) {
-        let look = || if self.is_refused() { Ok(()) } else { Err(io::ErrorKind::WouldBlock.into()) };
-        if self.0.socket.async_io(tokio::io::Interest::ERROR, look).await.is_err() {
+        let check_socket = || if self.is_refused() { Ok(()) } else { Err(io::ErrorKind::WouldBlock.into()) };
+        if self.0.socket.async_io(tokio::io::Interest::ERROR, check_socket).await.is_err() {
             std::future::pending().await
         }
     }

@@ -1,5 +1,5 @@
-//! Goal: the layout never changes by accident, and untrusted bytes can do no harm. Method: golden bytes,
-//! round trips at the limits, random bytes and random damage.
+//! Goal: the layout never changes by accident, and untrusted bytes can do no harm.
+//! Method: golden bytes, round trips at the limits, random bytes and random damage.
 
 use proptest::collection::vec;
 use proptest::prelude::*;
@@ -152,7 +152,7 @@ proptest! {
     }
 
     #[test]
-    fn corruption_is_handled_safely(at: Index, rubbish in vec(any::<u8>(), 0..40)) {
+    fn corruption_is_handled_safely(at: Index, garbage in vec(any::<u8>(), 0..40)) {
         let body = Bytes::from_static(b"a body");
         let request = Request { method: 7, header: Bytes::from_static(b"header"), body: body.clone() };
         let hello = Hello { version: 2, oldest: 1, cluster: ClusterId([0xcc; 16]) };
@@ -165,8 +165,8 @@ proptest! {
         ] {
             let good = bytes_of(&frame);
             let (before, after) = good.split_at(at.index(good.len()));
-            let over = after.get(rubbish.len()..).unwrap_or_default();
-            for bad in [[before, &rubbish].concat(), [before, &rubbish, over].concat(), [before, &rubbish, after].concat()] {
+            let over = after.get(garbage.len()..).unwrap_or_default();
+            for bad in [[before, &garbage].concat(), [before, &garbage, over].concat(), [before, &garbage, after].concat()] {
                 read(&bad);
             }
         }

@@ -20,7 +20,7 @@ fn terms(identity: Identity, serial: u64) -> Terms {
 
 /// The fields used to list, revoke and renew a certificate.
 #[test]
-fn certificates_say_their_serial_and_their_time() {
+fn certificates_carry_their_serial_and_validity() {
     let env = Env::real();
     let node = Identity::Node(NodeId(1));
     for serial in [1, 127, 128, 255, 256, 1 << 40, u64::MAX >> 1, u64::MAX] {

@@ -17,7 +17,7 @@ use types::limits::HANDSHAKE_MS_MAX;
 use types::{Error, Serial};
 
 use super::stop::Stop;
-use crate::client_identity::Ouster;
+use crate::client_identity::RevocationWatcher;
 use crate::limits::{ACCEPT_PAUSE, CONNECTION_COUNT_MAX};
 use crate::tls::{self, Socket};
 use crate::{Caller, ClientIdentity, Transport, explain};
@@ -45,7 +45,7 @@ impl Acceptor {
     /// Accepts connections until the server stops, each in its own task, and then waits for these tasks.
     pub(super) async fn accept<F>(
         mut self,
-        serve: impl Fn(TlsStream<Socket>, Caller, Ouster) -> F + Clone + Send + 'static,
+        serve: impl Fn(TlsStream<Socket>, Caller, RevocationWatcher) -> F + Clone + Send + 'static,
     ) where
         F: Future<Output = ()> + Send + 'static,
     {
@@ -63,7 +63,7 @@ impl Acceptor {
                     connections.spawn(async move {
                         if let Some((stream, caller, serial)) = secure(&tls, socket, address, transport).await
                         {
-                            serve(stream, caller, own.ouster(serial)).await;
+                            serve(stream, caller, own.revocation_watcher(serial)).await;
                         }
                     });
                 }

@@ -18,7 +18,7 @@ use types::Error;
 use super::acceptor::Acceptor;
 use crate::Caller;
 use crate::admission::Line;
-use crate::client_identity::Ouster;
+use crate::client_identity::RevocationWatcher;
 use crate::dispatcher::{Dispatcher, Outlet};
 use crate::frame::{Frame, Kind};
 use crate::grpc::{FirstFailure, FrameCodec, MESSAGE_SIZE_MAX, SERVICE, WINDOW, Watched};
@@ -32,13 +32,13 @@ pub(super) async fn serve(acceptor: Acceptor, dispatcher: Arc<Dispatcher>) {
     let (handover, secured) = mpsc::channel(HANDOVER_COUNT_MAX);
     let mut stop = acceptor.stop.clone();
     let (counters, greeter) = (dispatcher.counters.clone(), dispatcher.clone());
-    let accept = acceptor.accept(move |io, caller, ouster: Ouster| {
+    let accept = acceptor.accept(move |io, caller, revocation_watcher: RevocationWatcher| {
         let (handover, counters, line) = (handover.clone(), counters.clone(), greeter.connect(&caller));
         async move {
             let Ok(line) = line else { return };
             let (ended, end) = oneshot::channel();
             let owner = Owner { peer: Peer { caller: Arc::new(caller), line }, _ended: ended };
-            let cut = ouster.wait().boxed();
+            let cut = revocation_watcher.wait().boxed();
             let connection = Watched { io, counters, failure: FirstFailure::default(), cut, owner };
             if handover.send(connection).await.is_ok() {
                 // The connection counts against the limit until HTTP/2 drops it.

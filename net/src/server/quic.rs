@@ -14,12 +14,12 @@ use types::{Error, Result};
 use super::acceptor::bind_error;
 use super::stop::Stop;
 use crate::admission::Line;
-use crate::dispatcher::{Dispatcher, Outlet, Visitor};
+use crate::dispatcher::{ConnectionPeer, Dispatcher, Outlet};
 use crate::frame::{Frame, Kind};
 use crate::limits::FAREWELL_TIMEOUT;
 use crate::limits::{CONNECTION_COUNT_MAX, CONNECTION_REQUEST_COUNT_MAX, LATCH_COUNT};
 use crate::quic::{
-    ABANDONED, STOPPING, UNWELCOME, read_frame, read_payload, read_prefix, transport_config, write_frame,
+    ABANDONED, REJECTED, STOPPING, read_frame, read_payload, read_prefix, transport_config, write_frame,
 };
 use crate::{Caller, ClientIdentity, Counters, Transport, explain, quic};
 
@@ -75,13 +75,13 @@ pub(super) async fn serve(
 /// Serves a connection until it ends, or its caller's certificate is revoked.
 async fn welcome(accepted: Connection, dispatcher: Arc<Dispatcher>, own: &ClientIdentity, stop: Stop) {
     let Ok((identity, serial)) = quic::peer(&accepted) else {
-        return accepted.close(UNWELCOME, b"no identity");
+        return accepted.close(REJECTED, b"no identity");
     };
     let address = accepted.remote_address();
     let caller = Caller { identity, pass: None, address, transport: Transport::Quic };
     tokio::select! {
         () = connection(accepted.clone(), caller, dispatcher, stop) => {}
-        () = own.ouster(serial).wait() => accepted.close(UNWELCOME, b"the certificate was revoked"),
+        () = own.revocation_watcher(serial).wait() => accepted.close(REJECTED, b"the certificate was revoked"),
     }
 }
 
@@ -91,7 +91,7 @@ async fn connection(connection: Connection, caller: Caller, dispatcher: Arc<Disp
         Ok(peer) => peer,
         Err(error) => {
             tracing::debug!(%address, %error, "refused a caller");
-            return connection.close(UNWELCOME, error.message().as_bytes());
+            return connection.close(REJECTED, error.message().as_bytes());
         }
     };
     // Every request holds a sender, so the channel closes once all responses are delivered.
@@ -100,7 +100,7 @@ async fn connection(connection: Connection, caller: Caller, dispatcher: Arc<Disp
     loop {
         let stream = tokio::select! {
             () = stop.wait() => break,
-            () = peer.dismissed() => return connection.close(UNWELCOME, b"something about you has changed"),
+            () = peer.dismissed() => return connection.close(REJECTED, b"something about you has changed"),
             stream = connection.accept_bi() => stream,
         };
         let Ok((send, receive)) = stream else { break };
@@ -124,7 +124,7 @@ async fn connection(connection: Connection, caller: Caller, dispatcher: Arc<Disp
 }
 
 /// Reads the hello from the first stream. A refusal is delivered before the connection closes.
-async fn greet(caller: Caller, connection: &Connection, dispatcher: &Dispatcher) -> Result<Visitor> {
+async fn greet(caller: Caller, connection: &Connection, dispatcher: &Dispatcher) -> Result<ConnectionPeer> {
     let (mut send, mut receive) = connection.accept_bi().await.map_err(|e| explain::from_quic(&e))?;
     let first = read_frame(&mut receive, &dispatcher.counters).await;
     let (answer, result) = match first.and_then(|frame| dispatcher.welcome(caller, &frame)) {

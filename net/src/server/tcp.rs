@@ -10,8 +10,8 @@ use types::{Error, Result};
 
 use super::acceptor::{Acceptor, linger};
 use super::stop::Stop;
-use crate::client_identity::Ouster;
-use crate::dispatcher::{Dispatcher, Outlet, Visitor};
+use crate::client_identity::RevocationWatcher;
+use crate::dispatcher::{ConnectionPeer, Dispatcher, Outlet};
 use crate::frame::{Frame, Kind};
 use crate::limits::SERVER_SILENCE_MAX;
 use crate::tcp::{FrameReader, QUEUE_COUNT_MAX, write_frames, write_now};
@@ -24,13 +24,13 @@ const TLS_BUFFER_SIZE: usize = 256 * 1024;
 pub(super) async fn serve(acceptor: Acceptor, dispatcher: Arc<Dispatcher>) {
     let stop = acceptor.stop.clone();
     acceptor
-        .accept(move |stream, caller, ouster: Ouster| {
+        .accept(move |stream, caller, revocation_watcher: RevocationWatcher| {
             let connection = connection(stream, caller, dispatcher.clone(), stop.clone());
             async move {
                 // Close silently; the caller learns of the revocation when it reconnects.
                 tokio::select! {
                     () = connection => {}
-                    () = ouster.wait() => {}
+                    () = revocation_watcher.wait() => {}
                 }
             }
         })
@@ -97,7 +97,7 @@ async fn greet<R, W>(
     dispatcher: &Dispatcher,
     reader: &mut FrameReader<R>,
     write: &mut WriteHalf<W>,
-) -> Result<Visitor>
+) -> Result<ConnectionPeer>
 where
     R: AsyncRead + Unpin,
     W: AsyncWrite,
@@ -110,11 +110,11 @@ where
 /// Reads requests and starts them, until the caller ends the stream.
 async fn receive<R: AsyncRead + Unpin>(
     reader: &mut FrameReader<R>,
-    peer: &Visitor,
+    peer: &ConnectionPeer,
     dispatcher: &Arc<Dispatcher>,
     queue: mpsc::Sender<Frame>,
 ) -> Result<()> {
-    let Visitor { caller, line, .. } = peer;
+    let ConnectionPeer { caller, line, .. } = peer;
     while let Some(prefix) = reader.prefix().await? {
         if prefix.kind != Kind::Request {
             return Err(Error::invalid(format!("expected a request but got {:?}", prefix.kind)));

@@ -13,7 +13,7 @@ use types::{Identity, Result};
 use super::event::{Letter, LinkEventKind};
 use super::fabric::{Fabric, Side};
 use crate::Caller;
-use crate::dispatcher::{Dispatcher, Outlet, Visitor};
+use crate::dispatcher::{ConnectionPeer, Dispatcher, Outlet};
 use crate::frame::Frame;
 
 /// The service at each address.
@@ -68,42 +68,42 @@ impl Attached {
     }
 
     /// Sends a request here; `None` when it is lost at once.
-    pub(super) fn ask(&self, letter: Letter, card: Card, frame: Frame) -> Option<Inlet> {
+    pub(super) fn ask(&self, letter: Letter, identity: CallerIdentity, frame: Frame) -> Option<Inlet> {
         let arrival = self.fabric.send(&letter)?;
-        let copy = self.fabric.send_copy(&letter).map(|arrival| (arrival, card.clone(), frame.clone()));
+        let copy = self.fabric.send_copy(&letter).map(|arrival| (arrival, identity.clone(), frame.clone()));
         let (sender, inlet) = oneshot::channel();
-        let way_back = |outlet| WayBack { fabric: self.fabric.clone(), letter, outlet };
-        self.receive(arrival, way_back(Some(sender)), card, frame);
-        if let Some((arrival, card, frame)) = copy {
-            self.receive(arrival, way_back(None), card, frame);
+        let return_path = |outlet| ReturnPath { fabric: self.fabric.clone(), letter, outlet };
+        self.receive(arrival, return_path(Some(sender)), identity, frame);
+        if let Some((arrival, identity, frame)) = copy {
+            self.receive(arrival, return_path(None), identity, frame);
         }
         Some(inlet)
     }
 
-    fn receive(&self, arrival: Instant, way_back: WayBack, card: Card, frame: Frame) {
-        let open = self.fabric.open_call(way_back.letter.to, Side::Answering);
+    fn receive(&self, arrival: Instant, return_path: ReturnPath, identity: CallerIdentity, frame: Frame) {
+        let open = self.fabric.open_call(return_path.letter.to, Side::Answering);
         let (dispatcher, connections) = (self.dispatcher.clone(), self.connections.clone());
         let mut calls = self.lock_calls();
         let Some(calls) = calls.as_mut() else { return };
         while calls.try_join_next().is_some() {}
         calls.spawn_as(&self.owner, async move {
             let _open = open;
-            if !way_back.fabric.arrive(&way_back.letter, arrival).await {
-                way_back.lose();
+            if !return_path.fabric.arrive(&return_path.letter, arrival).await {
+                return_path.lose();
                 return;
             }
-            way_back.fabric.note(LinkEventKind::Delivered, &way_back.letter);
+            return_path.fabric.note(LinkEventKind::Delivered, &return_path.letter);
             let admitted = connections
-                .find(&dispatcher, card)
+                .find(&dispatcher, identity)
                 .map_err(|refused| Frame::error(frame.prefix.id, &refused))
-                .and_then(|visitor| {
-                    let admitted = dispatcher.admit(&visitor.caller, &visitor.line, &frame.prefix)?;
-                    Ok((visitor.caller.clone(), admitted))
+                .and_then(|peer| {
+                    let admitted = dispatcher.admit(&peer.caller, &peer.line, &frame.prefix)?;
+                    Ok((peer.caller.clone(), admitted))
                 });
             match admitted {
-                Err(refusal) => way_back.deliver(refusal).await,
+                Err(refusal) => return_path.deliver(refusal).await,
                 Ok((caller, ticket)) => {
-                    dispatcher.answer(&caller, ticket, frame.into_request(), way_back).await;
+                    dispatcher.answer(&caller, ticket, frame.into_request(), return_path).await;
                 }
             }
         });
@@ -116,7 +116,7 @@ impl Attached {
 
 /// The caller's identity as the server sees it.
 #[derive(Clone)]
-pub(super) struct Card {
+pub(super) struct CallerIdentity {
     pub caller: Caller,
     pub pass: Option<Bytes>,
 }
@@ -124,34 +124,38 @@ pub(super) struct Card {
 /// One connection per caller, session token and address. One with a stale token is closed when the next is
 /// opened; until then it can carry requests, like a real one.
 #[derive(Default)]
-struct Connections(Mutex<BTreeMap<ConnectionKey, Arc<Visitor>>>);
+struct Connections(Mutex<BTreeMap<ConnectionKey, Arc<ConnectionPeer>>>);
 
 /// Address, identity and session token.
 type ConnectionKey = (SocketAddr, Identity, Option<Bytes>);
 
 impl Connections {
-    fn find(&self, dispatcher: &Dispatcher, Card { caller, pass }: Card) -> Result<Arc<Visitor>> {
+    fn find(
+        &self,
+        dispatcher: &Dispatcher,
+        CallerIdentity { caller, pass }: CallerIdentity,
+    ) -> Result<Arc<ConnectionPeer>> {
         let mut all = self.0.lock().expect("no panic while it is held");
         let key = (caller.address, caller.identity.clone(), pass.clone());
         if let Some(known) = all.get(&key) {
             return Ok(known.clone());
         }
-        all.retain(|_, visitor| visitor.is_welcome());
-        let visitor = Arc::new(dispatcher.let_in(caller, pass.as_deref())?);
-        all.insert(key, visitor.clone());
-        Ok(visitor)
+        all.retain(|_, peer| peer.is_welcome());
+        let peer = Arc::new(dispatcher.admit_caller(caller, pass.as_deref())?);
+        all.insert(key, peer.clone());
+        Ok(peer)
     }
 }
 
 /// The return path to a caller.
-struct WayBack {
+struct ReturnPath {
     fabric: Arc<Fabric>,
     letter: Letter,
     /// `None` for a duplicated request.
     outlet: Option<oneshot::Sender<Option<Answer>>>,
 }
 
-impl WayBack {
+impl ReturnPath {
     fn lose(self) {
         if let Some(outlet) = self.outlet {
             let _ = outlet.send(None);
@@ -159,7 +163,7 @@ impl WayBack {
     }
 }
 
-impl Outlet for WayBack {
+impl Outlet for ReturnPath {
     async fn deliver(self, frame: Frame) {
         let letter = self.letter.answer(&frame);
         self.fabric.note(LinkEventKind::Answered, &letter);

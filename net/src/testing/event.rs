@@ -124,11 +124,11 @@ impl Letter {
     /// The response message that carries `frame`.
     pub(super) fn answer(&self, frame: &Frame) -> Self {
         let (header_size, body_size) = (frame.prefix.header_size, frame.prefix.body_size);
-        Self { header_size, body_size, ..self.revocation() }
+        Self { header_size, body_size, ..self.failure_notice() }
     }
 
     /// A failure notification from the remote machine rather than its service.
-    pub(super) fn revocation(&self) -> Self {
+    pub(super) fn failure_notice(&self) -> Self {
         Self { from: self.to, to: self.from, header_size: 0, body_size: 0, is_answer: true, ..*self }
     }
 

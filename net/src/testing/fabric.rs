@@ -28,10 +28,10 @@ type Hook = Box<dyn Fn(&LinkEvent) + Send + Sync>;
 pub(super) struct Fabric {
     start: Instant,
     hook: OnceLock<Hook>,
-    ground: Mutex<Ground>,
+    state: Mutex<FabricState>,
 }
 
-pub(super) struct Ground {
+pub(super) struct FabricState {
     random: Random,
     pub cuts: Cuts,
     pub default: LinkFaults,
@@ -60,7 +60,7 @@ pub(super) struct OpenCall {
 
 impl Fabric {
     pub(super) fn new(random: Random) -> Arc<Self> {
-        let ground = Ground {
+        let state = FabricState {
             random,
             cuts: Cuts::default(),
             default: LinkFaults::default(),
@@ -70,15 +70,15 @@ impl Fabric {
             open: BTreeMap::new(),
             call_count: 0,
         };
-        Arc::new(Self { start: time::world_now(), hook: OnceLock::new(), ground: Mutex::new(ground) })
+        Arc::new(Self { start: time::world_now(), hook: OnceLock::new(), state: Mutex::new(state) })
     }
 
     pub(super) fn set_hook(&self, hook: Hook) {
         assert!(self.hook.set(hook).is_ok(), "a network has one hook");
     }
 
-    pub(super) fn lock(&self) -> MutexGuard<'_, Ground> {
-        self.ground.lock().expect("no panic while it is held")
+    pub(super) fn lock(&self) -> MutexGuard<'_, FabricState> {
+        self.state.lock().expect("no panic while it is held")
     }
 
     /// An independent random generator.
@@ -88,9 +88,9 @@ impl Fabric {
 
     /// The message descriptor for `request`.
     pub(super) fn letter(&self, from: SocketAddr, to: SocketAddr, request: &Request) -> Letter {
-        let mut ground = self.lock();
-        ground.call_count += 1;
-        Letter::request(ground.call_count, from, to, request)
+        let mut state = self.lock();
+        state.call_count += 1;
+        Letter::request(state.call_count, from, to, request)
     }
 
     /// Counts and reports an event for `letter`.
@@ -114,8 +114,8 @@ impl Fabric {
     /// When a second copy of the request `letter` arrives, if there is one.
     pub(super) fn send_copy(&self, letter: &Letter) -> Option<Instant> {
         let is_duplicated = {
-            let ground = self.lock();
-            ground.link(letter).is_duplicated(&ground.random)
+            let state = self.lock();
+            state.link(letter).is_duplicated(&state.random)
         };
         if !is_duplicated {
             return None;
@@ -137,13 +137,13 @@ impl Fabric {
     }
 
     pub(super) fn open_call(self: &Arc<Self>, address: SocketAddr, side: Side) -> OpenCall {
-        let mut ground = self.lock();
-        *side.of(ground.open.entry(address).or_default()) += 1;
+        let mut state = self.lock();
+        *side.of(state.open.entry(address).or_default()) += 1;
         OpenCall { fabric: self.clone(), address, side }
     }
 }
 
-impl Ground {
+impl FabricState {
     pub(super) fn set_link(&mut self, from: SocketAddr, to: SocketAddr, faults: LinkFaults) {
         self.links.insert((from.ip(), to.ip()), faults);
     }
@@ -186,11 +186,11 @@ impl Side {
 
 impl Drop for OpenCall {
     fn drop(&mut self) {
-        let mut ground = self.fabric.lock();
-        let calls = ground.open.get_mut(&self.address).expect("it was counted when it began");
+        let mut state = self.fabric.lock();
+        let calls = state.open.get_mut(&self.address).expect("it was counted when it began");
         *self.side.of(calls) -= 1;
         if *calls == OpenCalls::default() {
-            ground.open.remove(&self.address);
+            state.open.remove(&self.address);
         }
     }
 }

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use env::time::{self, Duration};
 use types::{Error, Identity, Result};
 
-use super::attached::{Attachments, Card};
+use super::attached::{Attachments, CallerIdentity};
 use super::event::{Letter, LinkEventKind};
 use super::fabric::{Fabric, Side};
 use crate::frame::{Frame, check_size};
@@ -35,14 +35,15 @@ impl Port {
     ) -> Result<Frame> {
         self.fabric.note(LinkEventKind::Sent, letter);
         let Some(server) = self.attachments.find(target.address) else {
-            return Err(self.meet_nobody(letter).await);
+            return Err(self.send_to_closed_port(letter).await);
         };
         let ms = u32::try_from(timeout.as_millis()).unwrap_or(u32::MAX).max(1);
         let (identity, address, transport) = (self.identity.clone(), self.address, target.transport);
         let caller = Caller { identity, pass: None, address, transport };
-        let card = Card { caller, pass: self.pass.clone() };
-        let Some(inlet) = server.ask(*letter, card, Frame::request(letter.number, request, ms)) else {
-            return Err(self.hear_nothing(letter).await);
+        let caller_identity = CallerIdentity { caller, pass: self.pass.clone() };
+        let Some(inlet) = server.ask(*letter, caller_identity, Frame::request(letter.number, request, ms))
+        else {
+            return Err(self.wait_for_timeout(letter).await);
         };
         // Otherwise a waiting caller would keep a dead server alive.
         drop(server);
@@ -51,35 +52,35 @@ impl Port {
                 self.fabric.note(LinkEventKind::Returned, &answer.letter);
                 Ok(answer.frame)
             }
-            Ok(_) => Err(self.hear_nothing(letter).await),
+            Ok(_) => Err(self.wait_for_timeout(letter).await),
             Err(_) => Err(self.hear(LinkEventKind::Closed, explain::closed(), letter).await),
         }
     }
 
     /// Sends `letter` to an address where nothing listens.
-    async fn meet_nobody(&self, letter: &Letter) -> Error {
+    async fn send_to_closed_port(&self, letter: &Letter) -> Error {
         match self.fabric.send(letter) {
             Some(arrival) if self.fabric.arrive(letter, arrival).await => {
                 self.hear(LinkEventKind::Refused, explain::refused(), letter).await
             }
-            _ => self.hear_nothing(letter).await,
+            _ => self.wait_for_timeout(letter).await,
         }
     }
 
     /// Waits for the failure notification for `letter`, which travels like a response.
     async fn hear(&self, kind: LinkEventKind, error: Error, letter: &Letter) -> Error {
-        let revocation = letter.revocation();
-        match self.fabric.send(&revocation) {
-            Some(arrival) if self.fabric.arrive(&revocation, arrival).await => {
+        let failure_notice = letter.failure_notice();
+        match self.fabric.send(&failure_notice) {
+            Some(arrival) if self.fabric.arrive(&failure_notice, arrival).await => {
                 self.fabric.note(kind, letter);
                 error
             }
-            _ => self.hear_nothing(letter).await,
+            _ => self.wait_for_timeout(letter).await,
         }
     }
 
     /// Waits for the idle timeout.
-    async fn hear_nothing(&self, letter: &Letter) -> Error {
+    async fn wait_for_timeout(&self, letter: &Letter) -> Error {
         time::sleep(Duration::from_millis(PEER_SILENCE_MS_MAX)).await;
         self.fabric.note(LinkEventKind::TimedOut, letter);
         explain::silent()

@@ -293,8 +293,8 @@ impl fmt::Display for Given<'_> {
 }
 
 /// Stores a valid value.
-pub(super) fn store<T>(place: &mut T, value: Option<T>) -> Option<()> {
-    *place = value?;
+pub(super) fn store<T>(field: &mut T, value: Option<T>) -> Option<()> {
+    *field = value?;
     Some(())
 }
 

@@ -130,7 +130,7 @@ impl SignInConfig {
         let authorities = read("ca_file", &self.ca_file)?;
         let web = WebClient::new(env, reach, authorities.as_deref())
             .map_err(|e| e.context("the file of key `sign_in.ca_file`"))?;
-        let told = ProviderConfig {
+        let provider_config = ProviderConfig {
             issuer: self.issuer.clone(),
             client_id: self.client_id.clone(),
             client_secret: secret,
@@ -141,7 +141,7 @@ impl SignInConfig {
             tenant: TenantId(self.tenant),
             web_address: Some(web_address.to_owned()).filter(|address| !address.is_empty()),
         };
-        Ok(Some((told, Arc::new(web))))
+        Ok(Some((provider_config, Arc::new(web))))
     }
 }
 
@@ -172,19 +172,24 @@ mod tests {
     fn files_are_read_when_a_node_starts() {
         let env = Env::simulated(1);
         let path = PathBuf::from("/secret");
-        let told = SignInConfig {
+        let provider_config = SignInConfig {
             issuer: "https://id.example.org".into(),
             client_id: "c".into(),
             client_secret_file: Some(path.clone()),
             ..SignInConfig::default()
         };
-        assert!(told.open(&env, "").unwrap_err().message().contains("`sign_in.client_secret_file`"));
+        assert!(
+            provider_config.open(&env, "").unwrap_err().message().contains("`sign_in.client_secret_file`")
+        );
         env.disk.write_atomic(&path, b"\n").unwrap();
-        assert!(told.open(&env, "").unwrap_err().message().contains("secret_file` is empty"));
+        assert!(provider_config.open(&env, "").unwrap_err().message().contains("secret_file` is empty"));
         env.disk.write_atomic(&path, b"s3cret \nnot this\n").unwrap();
-        assert_eq!(told.open(&env, "").unwrap().unwrap().0.client_secret.as_deref(), Some("s3cret"));
-        let told = SignInConfig { ca_file: Some(path), ..told };
-        assert!(told.open(&env, "").unwrap_err().message().contains("`sign_in.ca_file`"));
+        assert_eq!(
+            provider_config.open(&env, "").unwrap().unwrap().0.client_secret.as_deref(),
+            Some("s3cret")
+        );
+        let provider_config = SignInConfig { ca_file: Some(path), ..provider_config };
+        assert!(provider_config.open(&env, "").unwrap_err().message().contains("`sign_in.ca_file`"));
         assert!(SignInConfig::default().open(&env, "").unwrap().is_none());
     }
 }

@@ -27,7 +27,7 @@ fn check_refused(text: &str, variables: &[(&str, &str)], want: &str) {
 }
 
 #[test]
-fn an_empty_file_is_a_whole_node() {
+fn an_empty_file_is_a_complete_configuration() {
     let config = load("", &[]).unwrap();
     assert_eq!(config.data, Path::new("/etc/cloudsync-data"));
     assert_eq!(config.disks, [Path::new("/etc/cloudsync-data/disk1")]);
@@ -222,7 +222,7 @@ const OF_KUBERNETES: [(&str, &str); 12] = [
 ];
 
 #[test]
-fn variables_of_kubernetes_are_not_meant_for_a_node() {
+fn kubernetes_variables_are_ignored() {
     assert_eq!(load("", &OF_KUBERNETES), load("", &[]));
     for (name, text) in [
         ("CLOUDSYNC_PORT", "7400"),
@@ -266,7 +266,7 @@ fn the_announced_address_can_differ_from_the_listen_address() {
 }
 
 #[test]
-fn unknown_keys_name_the_nearest() {
+fn unknown_keys_suggest_the_closest_match() {
     for (text, want) in [
         ("natvie = \"x\"", "unknown key `natvie`: did you mean `native`?"),
         ("zones = 1", "did you mean `zone`?"),

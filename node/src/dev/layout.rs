@@ -234,7 +234,7 @@ mod tests {
     }
 
     #[test]
-    fn zones_take_turns_and_the_first_of_each_is_meta() {
+    fn zones_alternate_and_each_starts_with_a_meta_node() {
         check(8, 3, "1m 2m 3m 1 2 3 1 2", 3);
         check(4, 1, "1m 1m 1m 1", 3);
         check(2, 2, "1m 2m", 1);
@@ -242,7 +242,7 @@ mod tests {
     }
 
     #[test]
-    fn a_layout_comes_back() {
+    fn a_layout_round_trips() {
         let (disk, dir) = (SimDisk::new(0), Path::new("/dev"));
         disk.create_dir_all(dir).unwrap();
         assert!(!DevLayout::exists(&disk, dir));
@@ -257,7 +257,7 @@ mod tests {
     }
 
     #[test]
-    fn configurations_are_readable_and_apart() {
+    fn configurations_are_readable_and_distinct() {
         let layout = plan(3, 3);
         let disk = SimDisk::new(0);
         let configs: Vec<NodeConfig> =

@@ -99,7 +99,7 @@ impl DevCluster {
     }
 
     /// The last lines of a node's log, which explain why it exited.
-    pub fn last_words(&self, node: &NodePlan) -> Vec<String> {
+    pub fn log_tail(&self, node: &NodePlan) -> Vec<String> {
         let log = self.log(node);
         let lines: Vec<&str> = log.lines().collect();
         lines[lines.len().saturating_sub(LOG_LINES)..].iter().map(|line| (*line).to_owned()).collect()

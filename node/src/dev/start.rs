@@ -48,8 +48,8 @@ impl DevCluster {
         if !was_up {
             self.start_all(&mut layout, say).await?;
         }
-        let whole = layout.complement();
-        let connection = self.wait_for(&layout, |status| missing(status, whole), say).await?;
+        let expected = layout.complement();
+        let connection = self.wait_for(&layout, |status| missing(status, expected), say).await?;
         Ok(Started { connection, nodes: layout.nodes.len(), was_up })
     }
 
@@ -151,7 +151,7 @@ impl DevCluster {
         say: &(dyn Fn(&str) + Sync),
     ) -> Result<Connection> {
         let mut deadline = env::time::now() + DEV_START_TIMEOUT;
-        let mut said = String::new();
+        let mut reported = String::new();
         let mut error = None;
         loop {
             self.check_processes(layout)?;
@@ -169,16 +169,16 @@ impl DevCluster {
                 }
                 Err(e) => return Err(e),
             };
-            if waiting != said {
+            if waiting != reported {
                 say(&waiting);
-                said = waiting;
+                reported = waiting;
                 deadline = env::time::now() + DEV_START_TIMEOUT;
             }
             if env::time::now() >= deadline {
                 let error =
                     error.map(|e| format!("; the last error was: {}", e.message())).unwrap_or_default();
                 return Err(Error::unavailable(format!(
-                    "nothing changed for {} s: {said}{error}; the logs are in {}/node*/log",
+                    "nothing changed for {} s: {reported}{error}; the logs are in {}/node*/log",
                     DEV_START_TIMEOUT.as_secs(),
                     self.dir.display()
                 )));
@@ -194,7 +194,7 @@ impl DevCluster {
                 "node {} exited; the last lines of {}:\n{}",
                 node.number,
                 node.log_file(&self.dir).display(),
-                self.last_words(node).join("\n")
+                self.log_tail(node).join("\n")
             ))),
         }
     }

@@ -13,10 +13,10 @@ use tracing::{info, warn};
 use types::limits::{DISK_ADOPT_PATIENCE, NODE_DISK_COUNT_MAX};
 use types::{DiskId, Error, ErrorKind, Result};
 
+use super::dir_state::Stage;
 use super::judge::{Finding, Use};
 use super::keeper::{DiskKeeper, find};
-use super::spot::Stage;
-use crate::limits::DISK_ADOPT_LOOK_PERIOD;
+use crate::limits::DISK_ADOPT_POLL_PERIOD;
 
 impl DiskKeeper {
     /// Adopts a directory and waits briefly for it to serve. `NotFound` if it does not exist, `Invalid` if it
@@ -27,9 +27,9 @@ impl DiskKeeper {
             return Err(Error::invalid(format!("{} is not an absolute path", path.display())));
         }
         let at = path.clone();
-        let look = self.duties.env.disk.submit(move |disk| Ok(find(disk, &at)));
-        let looked = env::time::timeout(DISK_ADOPT_PATIENCE, look).await;
-        let finding = looked.unwrap_or_else(|_| Err(Error::unavailable("it does not answer")));
+        let probe = self.duties.env.disk.submit(move |disk| Ok(find(disk, &at)));
+        let probed = env::time::timeout(DISK_ADOPT_PATIENCE, probe).await;
+        let finding = probed.unwrap_or_else(|_| Err(Error::unavailable("it does not answer")));
         let finding = finding.map_err(|e| e.context(path.display()))?;
         let from = self.accept(&path, &finding)?;
         self.save().await;
@@ -44,8 +44,8 @@ impl DiskKeeper {
         let refuse = |what: String| Err(Error::invalid(format!("{}: {what}", path.display())));
         let (membership, mut state) = (&self.duties.membership, self.state());
         let record = &mut state.record;
-        let places = record.places(&self.duties.configured);
-        if places.len() >= NODE_DISK_COUNT_MAX && !places.contains(path) {
+        let directories = record.directories(&self.duties.configured);
+        if directories.len() >= NODE_DISK_COUNT_MAX && !directories.contains(path) {
             return refuse(format!("a node can have at most {NODE_DISK_COUNT_MAX} disks"));
         }
         let mut from = None;
@@ -67,12 +67,12 @@ impl DiskKeeper {
             Finding::Disk(_) => {}
             Finding::Empty => drop(record.cleared.insert(path.to_owned())),
         }
-        record.places.insert(path.to_owned());
+        record.directories.insert(path.to_owned());
         // Retry any earlier failure immediately.
-        if let Some(spot) =
-            state.spots.get_mut(path).filter(|spot| matches!(spot.stage, Stage::Failed { .. }))
+        if let Some(dir) =
+            state.dir_states.get_mut(path).filter(|dir| matches!(dir.stage, Stage::Failed { .. }))
         {
-            spot.stage = Stage::Idle;
+            dir.stage = Stage::Idle;
         }
         Ok(from)
     }
@@ -84,13 +84,13 @@ impl DiskKeeper {
             let now = env::time::now();
             {
                 let state = self.state();
-                let spot = state.spots.get(path);
-                if let Some(Stage::Open(store, id)) = spot.map(|spot| &spot.stage) {
+                let dir = state.dir_states.get(path);
+                if let Some(Stage::Open(store, id)) = dir.map(|dir| &dir.stage) {
                     return Ok((Some(*id), Some(store.uuid())));
                 }
                 if now >= deadline {
                     // Report failure only now: a recently used disk may fail at first and succeed on retry.
-                    if let Some(Use::Failed(why)) = spot.and_then(|spot| spot.used(now)) {
+                    if let Some(Use::Failed(why)) = dir.and_then(|dir| dir.used(now)) {
                         return Err(Error::conflict(format!("{}: {why}", path.display())));
                     }
                     if let Some(problem) = state.problem_in(path) {
@@ -101,7 +101,7 @@ impl DiskKeeper {
                     return Ok((known.map(|(id, _)| id), uuid));
                 }
             }
-            env::time::sleep(DISK_ADOPT_LOOK_PERIOD).await;
+            env::time::sleep(DISK_ADOPT_POLL_PERIOD).await;
         }
     }
 
@@ -124,10 +124,10 @@ impl DiskKeeper {
                     }
                 }
             }
-            let spot = state.spots.entry(path).or_default();
+            let dir = state.dir_states.entry(path).or_default();
             match taken {
-                Ok(()) => spot.enter(Stage::Idle),
-                Err(e) => spot.fail(env::time::now(), e.message().to_owned(), pause),
+                Ok(()) => dir.enter(Stage::Idle),
+                Err(e) => dir.fail(env::time::now(), e.message().to_owned(), pause),
             }
         }
         self.save().await;

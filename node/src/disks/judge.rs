@@ -97,12 +97,9 @@ pub fn judge(facts: &Facts<'_>) -> Judgement {
     let mut judgement = Judgement::default();
     let found = facts.found(&mut judgement);
     facts.judge_uses(&mut judgement);
-    facts.judge_places(&found, &mut judgement);
+    facts.judge_directories(&found, &mut judgement);
     facts.judge_disks(&found, &mut judgement);
-    if found.is_empty()
-        && judgement.format.is_empty()
-        && judgement.take.is_empty()
-        && facts.is_looked_through()
+    if found.is_empty() && judgement.format.is_empty() && judgement.take.is_empty() && facts.is_fully_probed()
     {
         let why = "no disk was found: mount one, or add another with `cloudsync admin disk adopt`";
         judgement.problems.push(why.to_owned());
@@ -111,7 +108,7 @@ pub fn judge(facts: &Facts<'_>) -> Judgement {
 }
 
 impl Facts<'_> {
-    fn is_looked_through(&self) -> bool {
+    fn is_fully_probed(&self) -> bool {
         !self.findings.values().any(|finding| *finding == Finding::Silent)
             && self.record.disks.values().all(|disk| self.findings.contains_key(&disk.path))
     }
@@ -168,7 +165,7 @@ impl Facts<'_> {
         }
     }
 
-    fn judge_places(&self, found: &BTreeMap<DiskUuid, &Path>, judgement: &mut Judgement) {
+    fn judge_directories(&self, found: &BTreeMap<DiskUuid, &Path>, judgement: &mut Judgement) {
         for (path, finding) in self.findings {
             let used = self.uses.get(path);
             if matches!(used, Some(Use::Opening)) {
@@ -251,8 +248,8 @@ impl Facts<'_> {
             }
             return None;
         };
-        let is_told = found.contains_key(last) || self.is_ours(*last);
-        if is_told || *finding == Finding::Absent {
+        let is_accounted_for = found.contains_key(last) || self.is_ours(*last);
+        if is_accounted_for || *finding == Finding::Absent {
             return None;
         }
         Some(

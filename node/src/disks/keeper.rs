@@ -20,11 +20,11 @@ use tokio::sync::Notify;
 use tracing::{debug, info, warn};
 use types::{DiskId, DiskUuid, Error, Result};
 
+use super::dir_state::{DirState, Stage};
 use super::judge::{Away, Facts, Finding, Judgement, OPENING, judge};
 use super::record::Record;
-use super::spot::{Spot, Stage};
 use crate::home::{Home, Membership};
-use crate::limits::{DISK_LOOK_PATIENCE, DISK_LOOK_PERIOD, DISK_OPEN_PATIENCE};
+use crate::limits::{DISK_OPEN_WAIT, DISK_PROBE_PERIOD, DISK_PROBE_TIMEOUT};
 use crate::platform::Platform;
 
 /// The disk manager's dependencies.
@@ -57,13 +57,13 @@ pub struct DiskKeeper {
     /// Triggers an early probe.
     pub(super) wanted: Notify,
     /// New disks are being registered.
-    pub(super) is_naming: AtomicBool,
+    pub(super) is_registering: AtomicBool,
 }
 
 #[derive(Debug, Default)]
 pub(super) struct State {
     pub(super) record: Record,
-    pub(super) spots: BTreeMap<PathBuf, Spot>,
+    pub(super) dir_states: BTreeMap<PathBuf, DirState>,
     /// The last reported problems, for the log and heartbeats.
     problems: Vec<String>,
     away: BTreeMap<DiskId, Away>,
@@ -89,8 +89,8 @@ impl DiskKeeper {
         let home = duties.home.clone();
         let record = env::task::blocking(move || Record::load(&home)).await?;
         let state = Mutex::new(State { record, ..State::default() });
-        let (disks, saving, wanted, is_naming) = Default::default();
-        Ok(Arc::new(Self { duties, disks, state, saving, wanted, is_naming }))
+        let (disks, saving, wanted, is_registering) = Default::default();
+        Ok(Arc::new(Self { duties, disks, state, saving, wanted, is_registering }))
     }
 
     /// The open disks and the reports on the others.
@@ -108,7 +108,7 @@ impl DiskKeeper {
         loop {
             self.round().await;
             tokio::select! {
-                () = env::time::sleep(DISK_LOOK_PERIOD) => {}
+                () = env::time::sleep(DISK_PROBE_PERIOD) => {}
                 () = self.wanted.notified() => {}
             }
         }
@@ -116,27 +116,25 @@ impl DiskKeeper {
 
     /// Waits briefly for all present disks to open. The node starts serving without the slow ones.
     pub async fn wait_a_while(&self) {
-        let deadline = env::time::now() + DISK_OPEN_PATIENCE;
+        let deadline = env::time::now() + DISK_OPEN_WAIT;
         while env::time::now() < deadline && !self.is_settled() {
-            env::time::sleep(DISK_LOOK_PATIENCE / 20).await;
+            env::time::sleep(DISK_PROBE_TIMEOUT / 20).await;
         }
     }
 
     fn is_settled(&self) -> bool {
         let (state, now) = (self.state(), env::time::now());
-        let places = state.record.places(&self.duties.configured);
-        let is_done = |path| match state.spots.get(path) {
-            Some(spot) => {
-                spot.finding(now).is_some() && !matches!(spot.stage, Stage::Opening | Stage::New(_))
-            }
+        let directories = state.record.directories(&self.duties.configured);
+        let is_done = |path| match state.dir_states.get(path) {
+            Some(dir) => dir.finding(now).is_some() && !matches!(dir.stage, Stage::Opening | Stage::New(_)),
             None => false,
         };
         // Evaluate the findings before reporting completion.
-        places.iter().all(is_done) && self.judge(&state).is_idle()
+        directories.iter().all(is_done) && self.judge(&state).is_idle()
     }
 
     async fn round(self: &Arc<Self>) {
-        self.look().await;
+        self.probe_all().await;
         self.compare();
         let judgement = {
             // Hold the lock, so that no disk opens or closes between deciding and reporting.
@@ -145,8 +143,8 @@ impl DiskKeeper {
             for path in std::mem::take(&mut judgement.close) {
                 self.close(&mut state, &path);
             }
-            self.say_silent(&state);
-            self.tell(&mut state, &judgement);
+            self.report_silent(&state);
+            self.publish(&mut state, &judgement);
             judgement
         };
         self.perform(judgement).await;
@@ -165,63 +163,63 @@ impl DiskKeeper {
 
     fn judge(&self, state: &State) -> Judgement {
         let now = env::time::now();
-        let finding = |(path, spot): (&PathBuf, &Spot)| Some((path.clone(), spot.finding(now)?));
-        let used = |(path, spot): (&PathBuf, &Spot)| Some((path.clone(), spot.used(now)?));
+        let finding = |(path, dir): (&PathBuf, &DirState)| Some((path.clone(), dir.finding(now)?));
+        let used = |(path, dir): (&PathBuf, &DirState)| Some((path.clone(), dir.used(now)?));
         judge(&Facts {
             cluster: self.duties.membership.cluster,
             node: self.duties.membership.node,
             record: &state.record,
-            findings: &state.spots.iter().filter_map(finding).collect(),
-            uses: &state.spots.iter().filter_map(used).collect(),
+            findings: &state.dir_states.iter().filter_map(finding).collect(),
+            uses: &state.dir_states.iter().filter_map(used).collect(),
             map: &self.duties.cluster.map(),
         })
     }
 
     /// Probes all directories concurrently, without waiting for slow ones.
-    async fn look(self: &Arc<Self>) {
-        let mut looks = JoinSet::new();
-        for (path, number) in self.begin_looks() {
+    async fn probe_all(self: &Arc<Self>) {
+        let mut probes = JoinSet::new();
+        for (path, number) in self.begin_probes() {
             let keeper = self.clone();
-            looks.spawn(async move { keeper.look_at(path, number).await });
+            probes.spawn(async move { keeper.probe_dir(path, number).await });
         }
-        let all = async { while looks.join_next().await.is_some() {} };
-        let _ = env::time::timeout(DISK_LOOK_PATIENCE, all).await;
+        let all = async { while probes.join_next().await.is_some() {} };
+        let _ = env::time::timeout(DISK_PROBE_TIMEOUT, all).await;
         // Dropping the set would abort the probes, and these directories would never be probed again.
-        env::task::spawn(async move { while looks.join_next().await.is_some() {} });
+        env::task::spawn(async move { while probes.join_next().await.is_some() {} });
     }
 
-    fn begin_looks(&self) -> Vec<(PathBuf, u64)> {
+    fn begin_probes(&self) -> Vec<(PathBuf, u64)> {
         let (mut state, now) = (self.state(), env::time::now());
-        let places = state.record.places(&self.duties.configured);
-        let State { spots, .. } = &mut *state;
-        spots.retain(|path, spot| {
-            places.contains(path) || !matches!(spot.stage, Stage::Idle | Stage::Failed { .. })
+        let directories = state.record.directories(&self.duties.configured);
+        let State { dir_states, .. } = &mut *state;
+        dir_states.retain(|path, dir| {
+            directories.contains(path) || !matches!(dir.stage, Stage::Idle | Stage::Failed { .. })
         });
         let mut begin = |path: PathBuf| {
-            let number = spots.entry(path.clone()).or_default().begin_look(now)?;
+            let number = dir_states.entry(path.clone()).or_default().begin_probe(now)?;
             Some((path, number))
         };
-        places.into_iter().filter_map(&mut begin).collect()
+        directories.into_iter().filter_map(&mut begin).collect()
     }
 
-    async fn look_at(&self, path: PathBuf, number: u64) {
-        let open = match self.state().spots.get(&path).map(|spot| &spot.stage) {
+    async fn probe_dir(&self, path: PathBuf, number: u64) {
+        let open = match self.state().dir_states.get(&path).map(|dir| &dir.stage) {
             Some(Stage::Open(store, id)) => Some((store.clone(), *id)),
             _ => None,
         };
         let at = path.clone();
         let (store, id) = open.unzip();
-        let looked = self.duties.env.disk.submit(move |disk| {
+        let probed = self.duties.env.disk.submit(move |disk| {
             let report = store.map(|store| report_of(&store, at.display().to_string()));
             Ok((find(disk, &at), report))
         });
-        let (finding, report) = match looked.await {
-            Ok(looked) => looked,
+        let (finding, report) = match probed.await {
+            Ok(probed) => probed,
             Err(e) => (Finding::Unusable(e.message().to_owned()), None),
         };
         report.zip(id).into_iter().for_each(|(report, id)| self.disks.set_report(id, report));
-        if let Some(spot) = self.state().spots.get_mut(&path) {
-            spot.end_look(number, finding);
+        if let Some(dir) = self.state().dir_states.get_mut(&path) {
+            dir.end_probe(number, finding);
         }
     }
 
@@ -240,7 +238,7 @@ impl DiskKeeper {
             let pause = self.begin_open(&path);
             env::task::spawn(self.clone().take(path, identity, pause));
         }
-        self.begin_naming();
+        self.begin_registration();
     }
 
     fn forget(&self, uuid: &DiskUuid) {
@@ -252,35 +250,35 @@ impl DiskKeeper {
     }
 
     fn begin_open(&self, path: &Path) -> Duration {
-        self.state().spots.entry(path.to_owned()).or_default().begin_open()
+        self.state().dir_states.entry(path.to_owned()).or_default().begin_open()
     }
 
     /// Publishes missing disks and other problems, logging the new ones.
-    fn tell(&self, said: &mut State, judgement: &Judgement) {
+    fn publish(&self, reported: &mut State, judgement: &Judgement) {
         let Judgement { away, problems, .. } = judgement;
         for (id, Away { state, why, path }) in away {
             drop_later(self.disks.set_away(*id, *state, why.clone(), path.display().to_string()));
         }
         for (id, Away { state, why, path }) in
-            away.iter().filter(|(id, away)| said.away.get(id) != Some(away))
+            away.iter().filter(|(id, away)| reported.away.get(id) != Some(away))
         {
             match why == OPENING {
                 true => debug!(disk = %id, path = %path.display(), "{why}"),
                 false => warn!(disk = %id, path = %path.display(), "{}: {why}", state.name()),
             }
         }
-        for problem in problems.iter().filter(|problem| !said.problems.contains(problem)) {
+        for problem in problems.iter().filter(|problem| !reported.problems.contains(problem)) {
             warn!("{problem}");
         }
-        (said.away, said.problems) = (away.clone(), problems.clone());
+        (reported.away, reported.problems) = (away.clone(), problems.clone());
     }
 
     /// Reports open disks that hang and whose condition is unknown.
-    fn say_silent(&self, state: &State) {
+    fn report_silent(&self, state: &State) {
         let now = env::time::now();
         let mut reports = self.disks.reports();
-        for (path, spot) in state.spots.iter().filter(|(_, spot)| spot.is_silent(now)) {
-            let Stage::Open(_, id) = &spot.stage else { continue };
+        for (path, dir) in state.dir_states.iter().filter(|(_, dir)| dir.is_silent(now)) {
+            let Stage::Open(_, id) = &dir.stage else { continue };
             let Some(report) = reports.remove(id) else { continue };
             let (problem, path) = ("does not answer".to_owned(), path.display().to_string());
             self.disks.set_report(*id, DiskReport { state: DiskState::Failed, problem, path, ..report });
@@ -289,7 +287,7 @@ impl DiskKeeper {
 
     /// Closes the disk in a directory. In-flight requests run to completion.
     fn close(&self, state: &mut State, path: &Path) {
-        let stage = state.spots.get_mut(path).map(|spot| std::mem::take(&mut spot.stage));
+        let stage = state.dir_states.get_mut(path).map(|dir| std::mem::take(&mut dir.stage));
         if let Some(Stage::Open(store, id)) = stage {
             warn!(disk = %id, path = %path.display(), "closed: it is not there any more");
             let (why, path) = ("is not there any more".to_owned(), path.display().to_string());
@@ -304,10 +302,14 @@ impl DiskKeeper {
         let mut state = self.state();
         match opened {
             Ok((store, Some((id, report)))) => self.serve(&mut state, &path, store, id, report),
-            Ok((store, None)) => state.spots.entry(path).or_default().enter(Stage::New(store)),
+            Ok((store, None)) => state.dir_states.entry(path).or_default().enter(Stage::New(store)),
             Err(e) => {
                 warn!(path = %path.display(), "the disk cannot be opened: {e}");
-                state.spots.entry(path).or_default().fail(env::time::now(), e.message().to_owned(), pause);
+                state.dir_states.entry(path).or_default().fail(
+                    env::time::now(),
+                    e.message().to_owned(),
+                    pause,
+                );
             }
         }
         self.wanted.notify_one();
@@ -345,7 +347,7 @@ impl DiskKeeper {
     ) {
         info!(disk = %id, path = %path.display(), "open");
         self.disks.insert(id, store.clone(), report);
-        state.spots.entry(path.to_owned()).or_default().enter(Stage::Open(store, id));
+        state.dir_states.entry(path.to_owned()).or_default().enter(Stage::Open(store, id));
     }
 
     /// Persists the record. A failure is only logged, since disks carry their own identity.

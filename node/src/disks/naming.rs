@@ -13,40 +13,40 @@ use segments::DiskStore;
 use tracing::warn;
 use types::{DiskId, DiskUuid, Error, Result};
 
+use super::dir_state::Stage;
 use super::keeper::{DiskKeeper, State};
-use super::spot::Stage;
 use crate::limits::DISK_REGISTER_PAUSE;
 
 impl DiskKeeper {
     /// Registers the new disks, unless other possibly new ones are still opening.
-    pub(super) fn begin_naming(self: &Arc<Self>) {
+    pub(super) fn begin_registration(self: &Arc<Self>) {
         let new = self.unnamed(&self.state());
-        if new.is_empty() || self.is_naming.swap(true, Ordering::Relaxed) {
+        if new.is_empty() || self.is_registering.swap(true, Ordering::Relaxed) {
             return;
         }
         let keeper = self.clone();
         env::task::spawn(async move {
             keeper.name(new).await;
-            keeper.is_naming.store(false, Ordering::Relaxed);
+            keeper.is_registering.store(false, Ordering::Relaxed);
             keeper.wanted.notify_one();
         });
     }
 
     /// New disks, in configuration order; empty while another possibly new disk is still opening.
     fn unnamed(&self, state: &State) -> Vec<(PathBuf, Arc<DiskStore>)> {
-        let is_coming = |(path, spot): (&PathBuf, &super::spot::Spot)| {
-            matches!(spot.stage, Stage::Opening) && !state.record.has_named(path)
+        let is_coming = |(path, dir): (&PathBuf, &super::dir_state::DirState)| {
+            matches!(dir.stage, Stage::Opening) && !state.record.has_named(path)
         };
-        if state.spots.iter().any(is_coming) {
+        if state.dir_states.iter().any(is_coming) {
             return Vec::new();
         }
-        let new = state.spots.iter().filter_map(|(path, spot)| match &spot.stage {
+        let new = state.dir_states.iter().filter_map(|(path, dir)| match &dir.stage {
             Stage::New(store) => Some((path.clone(), store.clone())),
             _ => None,
         });
         let mut new: Vec<_> = new.collect();
-        let place = |path: &PathBuf| self.duties.configured.iter().position(|known| known == path);
-        new.sort_by_key(|(path, _)| (place(path).is_none(), place(path), path.clone()));
+        let rank = |path: &PathBuf| self.duties.configured.iter().position(|known| known == path);
+        new.sort_by_key(|(path, _)| (rank(path).is_none(), rank(path), path.clone()));
         new
     }
 
@@ -76,9 +76,9 @@ impl DiskKeeper {
             Err(e) => {
                 warn!("new disks have no id: {e}");
                 for (path, _) in new {
-                    let spot = state.spots.entry(path).or_default();
-                    let pause = spot.begin_open();
-                    spot.fail(env::time::now(), e.message().to_owned(), pause);
+                    let dir = state.dir_states.entry(path).or_default();
+                    let pause = dir.begin_open();
+                    dir.fail(env::time::now(), e.message().to_owned(), pause);
                 }
             }
         }

@@ -20,7 +20,7 @@ const VERSION: u8 = 2;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Record {
     /// Disk directories in addition to the configured ones.
-    pub places: BTreeSet<PathBuf>,
+    pub directories: BTreeSet<PathBuf>,
     /// The disk last seen in each directory. If such a directory is empty, its disk is missing; it is never
     /// formatted automatically.
     pub seen: BTreeMap<PathBuf, DiskUuid>,
@@ -73,9 +73,9 @@ impl Record {
     }
 
     /// All directories to probe, in order.
-    pub fn places(&self, configured: &[PathBuf]) -> BTreeSet<PathBuf> {
+    pub fn directories(&self, configured: &[PathBuf]) -> BTreeSet<PathBuf> {
         let last = self.disks.values().map(|disk| &disk.path);
-        configured.iter().chain(&self.places).chain(last).cloned().collect()
+        configured.iter().chain(&self.directories).chain(last).cloned().collect()
     }
 
     /// Records that a disk is in this directory.
@@ -107,7 +107,7 @@ mod tests {
     use super::*;
 
     fn record() -> Record {
-        let mut record = Record { places: [PathBuf::from("/b")].into(), ..Record::default() };
+        let mut record = Record { directories: [PathBuf::from("/b")].into(), ..Record::default() };
         record.see(DiskUuid([7; 16]), Path::new("/a"));
         record.name(DiskUuid([7; 16]), DiskId(3), Epoch(9));
         record.given.insert("/c".into(), DiskUuid([8; 16]));
@@ -145,13 +145,13 @@ mod tests {
     }
 
     #[test]
-    fn where_to_look() {
+    fn directories_to_probe() {
         let mut record = record();
         record.see(DiskUuid([9; 16]), Path::new("/e"));
         assert_eq!(["/a", "/e", "/x"].map(|path| record.has_named(Path::new(path))), [true, false, false]);
         record.see(DiskUuid([7; 16]), Path::new("/f"));
-        let places = record.places(&["/x".into(), "/b".into()]);
-        assert_eq!(places, ["/b", "/e", "/f", "/x"].map(PathBuf::from).into());
+        let directories = record.directories(&["/x".into(), "/b".into()]);
+        assert_eq!(directories, ["/b", "/e", "/f", "/x"].map(PathBuf::from).into());
         assert_eq!(record.seen[Path::new("/a")], DiskUuid([7; 16]), "it is not forgotten where it was");
         assert_eq!(record.disks[&DiskUuid([7; 16])].id, Some((DiskId(3), Epoch(9))));
     }

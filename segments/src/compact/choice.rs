@@ -1,7 +1,7 @@
 //! Chooses the next segment to compact.
 //!
-//! Owns: weighing the space freed against the live records and tombstones that must be rewritten. Knows
-//! nothing of: how a segment is compacted.
+//! Owns: weighing the space freed against the live records and tombstones that must be rewritten.
+//! Knows nothing of: how a segment is compacted.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -48,12 +48,12 @@ fn choose_with(
     notes: &mut BTreeMap<u32, Notes>,
 ) -> Result<Option<Chosen>> {
     let (active, start) = (shared.frontier().0, SEGMENT_HEADER_SIZE);
-    let room = space::space_for_compaction(shared.look_at_space()?);
+    let available = space::space_for_compaction(shared.query_space()?);
     let is_empty = |number: u32, usage: &Usage| usage.size() == 0 && number != active;
-    let is_asked = |number: u32, usage: &Usage| is_empty(number, usage) || is_worth(usage, 0, percent);
+    let is_candidate = |number: u32, usage: &Usage| is_empty(number, usage) || is_worth(usage, 0, percent);
     let mut found: Vec<(u64, u32)> = segments
         .iter()
-        .filter(|(number, usage)| is_asked(**number, usage))
+        .filter(|(number, usage)| is_candidate(**number, usage))
         .map(|(number, usage)| (usage.bytes * 1000 / usage.size().max(1), *number))
         .collect();
     found.sort_unstable();
@@ -61,7 +61,7 @@ fn choose_with(
     for (_, segment) in found {
         let usage = &segments[&segment];
         // An unreadable segment may hold unknown tombstones.
-        let Some(noted) = look(shared, notes, segment, usage)?.map(|notes| notes.size(files)) else {
+        let Some(noted) = scan_notes(shared, notes, segment, usage)?.map(|notes| notes.size(files)) else {
             continue;
         };
         if is_empty(segment, usage) {
@@ -69,14 +69,14 @@ fn choose_with(
                 return Ok(Some(Chosen { segment, start }));
             }
         } else if is_worth(usage, noted, percent) {
-            if segment == active || usage.bytes + noted <= room {
+            if segment == active || usage.bytes + noted <= available {
                 return Ok(Some(Chosen { segment, start }));
             }
             too_large = too_large.or(Some(segment));
         }
     }
     let Some(segment) = too_large else { return Ok(None) };
-    let start = end_that_fits(shared, segment, &segments[&segment], files, room)?;
+    let start = end_that_fits(shared, segment, &segments[&segment], files, available)?;
     Ok(start.map(|start| Chosen { segment, start }))
 }
 
@@ -86,11 +86,11 @@ fn end_that_fits(
     number: u32,
     usage: &Usage,
     files: &[u32],
-    room: u64,
+    available: u64,
 ) -> Result<Option<u64>> {
     let file = shared.files.get(number)?;
     let mut needs = Vec::new();
-    for step in Walk::over_headers(&*file, shared.place(number), SEGMENT_HEADER_SIZE, usage.end.into()) {
+    for step in Walk::over_headers(&*file, shared.segment_id(number), SEGMENT_HEADER_SIZE, usage.end.into()) {
         let step = step?;
         let Some(header) = step.header() else {
             // This region's contents are unknown, so it can only be removed with the whole segment.
@@ -103,7 +103,7 @@ fn end_that_fits(
         let noted = if header.replaces.is_in(files) { record_size(0) } else { 0 };
         needs.push((u64::from(header.offset), copied + noted));
     }
-    let (mut left, mut start) = (room, None);
+    let (mut left, mut start) = (available, None);
     for (offset, need) in needs.into_iter().rev() {
         let Some(rest) = left.checked_sub(need) else { break };
         (left, start) = (rest, Some(offset));
@@ -118,7 +118,7 @@ fn is_worth(usage: &Usage, notes: u64, percent: u8) -> bool {
 }
 
 /// Scans the not yet examined records of a segment for those they supersede; `None` if it cannot be opened.
-fn look<'a>(
+fn scan_notes<'a>(
     shared: &Shared,
     notes: &'a mut BTreeMap<u32, Notes>,
     number: u32,
@@ -134,12 +134,12 @@ fn look<'a>(
     if notes.offset >= end {
         return Ok(Some(notes));
     }
-    let place = shared.place(number);
-    let footer = if notes.offset == SEGMENT_HEADER_SIZE { footer::read(&*file, place)? } else { None };
+    let segment_id = shared.segment_id(number);
+    let footer = if notes.offset == SEGMENT_HEADER_SIZE { footer::read(&*file, segment_id)? } else { None };
     match footer {
         Some(footer) => footer.headers.iter().for_each(|header| notes.add(number, header)),
         None => {
-            for step in Walk::over_headers(&*file, place, notes.offset, end) {
+            for step in Walk::over_headers(&*file, segment_id, notes.offset, end) {
                 step?.header().into_iter().for_each(|header| notes.add(number, header));
             }
         }

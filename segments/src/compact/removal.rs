@@ -70,5 +70,5 @@ pub(super) fn is_end_needed(shared: &Shared, number: u32) -> io::Result<bool> {
         Err(error) if Cause::of(&error) == Cause::Medium => return Ok(true),
         opened => opened?,
     };
-    Ok(file.len()? > SEGMENT_HEADER_SIZE && footer::read(&*file, shared.place(before))?.is_none())
+    Ok(file.len()? > SEGMENT_HEADER_SIZE && footer::read(&*file, shared.segment_id(before))?.is_none())
 }

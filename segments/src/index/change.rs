@@ -110,7 +110,10 @@ impl IndexChange {
 
     fn uncount(&mut self, key: &ShardKey, old: &Entry) {
         let Totals { records, bytes, .. } = self.totals;
-        assert!(records > 0 && bytes >= old.payload_size.into(), "what is taken away was counted: {old:?}");
+        assert!(
+            records > 0 && bytes >= old.payload_size.into(),
+            "a removed record must have been counted: {old:?}"
+        );
         self.totals.records -= 1;
         self.totals.bytes -= u64::from(old.payload_size);
         self.batch.delete(&key_bytes(SHARDS, key));
@@ -118,7 +121,7 @@ impl IndexChange {
 
     /// Counts the record behind an entry as live or dead.
     fn count(&mut self, known: &Known, is_needed: bool) -> Result<()> {
-        let Some((segment, size)) = known.place() else { return Ok(()) };
+        let Some((segment, size)) = known.location() else { return Ok(()) };
         let counted = self.segment(segment)?;
         match (&mut counted.now, is_needed) {
             (Some(usage), _) => usage.count(size, is_needed),

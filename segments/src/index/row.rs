@@ -63,7 +63,7 @@ impl Known {
     }
 
     /// Segment and size of the record behind this state.
-    pub(crate) fn place(&self) -> Option<(u32, u64)> {
+    pub(crate) fn location(&self) -> Option<(u32, u64)> {
         match self {
             Known::Stored(entry) => Some((entry.segment, record_size(entry.payload_size as usize))),
             Known::Lost(loss) => Some((loss.segment, record_size(0))),
@@ -73,7 +73,7 @@ impl Known {
 
     /// Whether the record behind this state has been superseded.
     pub(crate) fn is_replaced(&self, replaced: Replaced) -> bool {
-        self.place().is_some_and(|(segment, _)| replaced.covers(segment))
+        self.location().is_some_and(|(segment, _)| replaced.covers(segment))
     }
 }
 

@@ -112,7 +112,7 @@ impl Tables {
             let key = ShardKey { chunk, generation, slot };
             return Ok(self.get(table, &key, parse)?.map(|row| (key, row)));
         }
-        let asked = |key: &ShardKey| {
+        let is_match = |key: &ShardKey| {
             slot.is_none_or(|slot| key.slot == slot)
                 && generation.is_none_or(|generation| key.generation == generation)
         };
@@ -120,7 +120,7 @@ impl Tables {
         let prefix = [&[table], &chunk.to_bytes()[..]].concat();
         self.kv.scan(&prefix, &kv::prefix_end(&prefix), Order::Backward, &mut |key, value| {
             match parse_key(key) {
-                Ok(key) if !asked(&key) => return ControlFlow::Continue(()),
+                Ok(key) if !is_match(&key) => return ControlFlow::Continue(()),
                 Ok(key) => found = parse(value).map(|row| Some((key, row))),
                 Err(error) => found = Err(error),
             }
@@ -139,14 +139,14 @@ impl Tables {
         self.list_in(SHARDS, (range, after, limit), |_| true, Entry::parse)
     }
 
-    /// Up to `limit` entries that match `asked`, in order, after `after`. A full scan, so use it rarely.
+    /// Up to `limit` entries that satisfy `is_match`, in order, after `after`. A full scan, so use it rarely.
     pub(crate) fn find(
         &self,
-        asked: &dyn Fn(&Entry) -> bool,
+        is_match: &dyn Fn(&Entry) -> bool,
         after: Option<ShardKey>,
         limit: usize,
     ) -> Result<Vec<(ShardKey, Entry)>> {
-        self.list_in(SHARDS, (ALL, after, limit), asked, Entry::parse)
+        self.list_in(SHARDS, (ALL, after, limit), is_match, Entry::parse)
     }
 
     /// Up to `limit` lost shards that have not been rewritten, in order, after `after`.
@@ -164,7 +164,7 @@ impl Tables {
         &self,
         table: u8,
         ((first, last), after, limit): ((ChunkId, ChunkId), Option<ShardKey>, usize),
-        asked: impl Fn(&T) -> bool,
+        is_match: impl Fn(&T) -> bool,
         parse: fn(&[u8]) -> Result<T>,
     ) -> Result<Vec<(ShardKey, T)>> {
         let mut start = [&[table], &first.0[..]].concat();
@@ -180,7 +180,7 @@ impl Tables {
                 return ControlFlow::Break(());
             }
             match parse_key(key).and_then(|key| Ok((key, parse(value)?))) {
-                Ok((_, row)) if !asked(&row) => {}
+                Ok((_, row)) if !is_match(&row) => {}
                 Ok(pair) => {
                     let last = list.last().map(|(key, _)| *key).or(after);
                     assert!(last < Some(pair.0), "a listing is in order, each shard once");
@@ -238,18 +238,18 @@ impl Tables {
 
     /// Visits all rows of a table.
     fn each(&self, table: u8, mut row: impl FnMut(&[u8], &[u8]) -> Result<()>) -> Result<()> {
-        let mut looked = Ok(());
+        let mut result = Ok(());
         self.kv.scan(&[table], &kv::prefix_end(&[table]), Order::Forward, &mut |key, value| {
-            looked = row(key, value);
-            if looked.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
+            result = row(key, value);
+            if result.is_ok() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) }
         })?;
-        looked
+        result
     }
 
     /// Counts live records, including loss markers, in total and per segment. A full scan.
     pub(crate) fn count_live(&self) -> Result<(Totals, BTreeMap<u32, Usage>)> {
         let (mut totals, mut segments) = (Totals::default(), BTreeMap::new());
-        let mut count = |known: Known| match known.place() {
+        let mut count = |known: Known| match known.location() {
             Some((segment, size)) => segments.entry(segment).or_insert(Usage::EMPTY).count(size, true),
             None => Ok(()),
         };

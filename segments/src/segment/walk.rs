@@ -1,7 +1,7 @@
 //! Scans and verifies a segment's records.
 //!
-//! Owns: distinguishing torn tails, corruption and unreadable regions. Knows nothing of: the index, what is
-//! live, how damage is handled.
+//! Owns: distinguishing torn tails, corruption and unreadable regions.
+//! Knows nothing of: the index, what is live, how damage is handled.
 
 use std::io;
 use std::ops::Range;
@@ -11,7 +11,7 @@ use env::mutant::Mutant;
 use types::limits::KIB;
 
 use super::{Bytes, read_twice};
-use crate::record::{self, ALIGNMENT, Flaw, HEADER_SIZE, Header, Place};
+use crate::record::{self, ALIGNMENT, Flaw, HEADER_SIZE, Header, SegmentId};
 
 /// Bytes read at once when searching for the next record.
 const SEARCH_SIZE: usize = 4 * KIB;
@@ -61,7 +61,7 @@ pub(crate) struct Bad {
 /// Walks from one offset to another.
 pub(crate) struct Walk<'a> {
     file: &'a dyn File,
-    place: Place,
+    segment_id: SegmentId,
     offset: u64,
     end: u64,
     checks_payloads: bool,
@@ -81,17 +81,17 @@ struct Defect {
 
 impl<'a> Walk<'a> {
     /// Scans the records between `offset` and `end`.
-    pub(crate) fn new(file: &'a dyn File, place: Place, offset: u64, end: u64) -> Self {
-        Self { file, place, offset, end, checks_payloads: true }
+    pub(crate) fn new(file: &'a dyn File, segment_id: SegmentId, offset: u64, end: u64) -> Self {
+        Self { file, segment_id, offset, end, checks_payloads: true }
     }
 
     /// Scans headers only, without verifying payloads.
-    pub(crate) fn over_headers(file: &'a dyn File, place: Place, offset: u64, end: u64) -> Self {
-        Self { checks_payloads: false, ..Self::new(file, place, offset, end) }
+    pub(crate) fn over_headers(file: &'a dyn File, segment_id: SegmentId, offset: u64, end: u64) -> Self {
+        Self { checks_payloads: false, ..Self::new(file, segment_id, offset, end) }
     }
 
     fn step(&mut self) -> io::Result<Step> {
-        let header = match read_header(self.file, self.place, self.offset)? {
+        let header = match read_header(self.file, self.segment_id, self.offset)? {
             Ok(header) => header,
             Err(fault) => return Ok(Step::Bad(self.bad(fault, None)?)),
         };
@@ -158,13 +158,13 @@ impl<'a> Walk<'a> {
                 Bytes::Unreadable => self.read_sectors(&mut window[..size], at)?,
             };
             met_unreadable |= !holes.is_empty();
-            let is_whole = |start: usize| {
+            let is_clear = |start: usize| {
                 holes.iter().all(|hole| hole.end <= start || start + HEADER_SIZE <= hole.start)
             };
             let last = (size - HEADER_SIZE).min(SEARCH_SIZE - ALIGNMENT);
-            let next = (0..=last).step_by(ALIGNMENT).filter(|i| is_whole(*i)).find_map(|i| {
+            let next = (0..=last).step_by(ALIGNMENT).filter(|i| is_clear(*i)).find_map(|i| {
                 let bytes = window[i..i + HEADER_SIZE].try_into().expect("HEADER_SIZE bytes");
-                Header::parse(bytes, self.place, u32::try_from(at + i as u64).ok()?).ok()
+                Header::parse(bytes, self.segment_id, u32::try_from(at + i as u64).ok()?).ok()
             });
             if next.is_some() {
                 return Ok(Search { next, met_unreadable });
@@ -201,7 +201,7 @@ impl Iterator for Walk<'_> {
         if step.is_err() {
             self.offset = self.end; // Not a media error, so the caller must restart the scan.
         }
-        assert!(self.offset > before, "a walk goes on, whatever it meets: {step:?}");
+        assert!(self.offset > before, "a scan always advances: {step:?}");
         Some(step)
     }
 }
@@ -214,12 +214,12 @@ fn fault(read: Bytes) -> Defect {
 }
 
 /// The header of the record at `offset`.
-fn read_header(file: &dyn File, place: Place, offset: u64) -> io::Result<Result<Header, Defect>> {
+fn read_header(file: &dyn File, segment_id: SegmentId, offset: u64) -> io::Result<Result<Header, Defect>> {
     let mut bytes = [0; HEADER_SIZE];
     Ok(match read_twice(file, &mut bytes, offset)? {
         Bytes::Read => u32::try_from(offset)
             .map_err(|_| "no segment is this long")
-            .and_then(|offset| Header::parse(&bytes, place, offset))
+            .and_then(|offset| Header::parse(&bytes, segment_id, offset))
             .map_err(|flaw| Defect { flaw, is_unreadable: false }),
         other => Err(fault(other)),
     })
@@ -227,14 +227,19 @@ fn read_header(file: &dyn File, place: Place, offset: u64) -> io::Result<Result<
 
 /// The raw headers of the records from `offset` to `end`; `None` if any is bad. Also verifies the last
 /// batch's payloads, since a torn batch remains if the index was lost.
-pub(crate) fn headers(file: &dyn File, place: Place, offset: u64, end: u64) -> io::Result<Option<Vec<u8>>> {
+pub(crate) fn headers(
+    file: &dyn File,
+    segment_id: SegmentId,
+    offset: u64,
+    end: u64,
+) -> io::Result<Option<Vec<u8>>> {
     let (mut bytes, mut at, mut batch) = (Vec::new(), offset, offset);
     while at < end {
-        let Ok(header) = read_header(file, place, at)? else { return Ok(None) };
-        bytes.extend_from_slice(&header.to_bytes(place));
+        let Ok(header) = read_header(file, segment_id, at)? else { return Ok(None) };
+        bytes.extend_from_slice(&header.to_bytes(segment_id));
         (at, batch) = (header.end(), header.batch_offset.into());
     }
-    for step in Walk::new(file, place, batch, end) {
+    for step in Walk::new(file, segment_id, batch, end) {
         if let Step::Bad(_) = step? {
             return Ok(None);
         }

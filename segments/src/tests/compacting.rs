@@ -82,7 +82,11 @@ fn space_is_reclaimed() {
     let left = segments(&disk);
     assert!(left.starts_with(&[4, 6, 7, 9, 10, 11]) && left.len() <= 8, "{left:?}");
     let engine = check_always(&disk, &kv, engine, &[4, 6, 7, 9, 10, 11], &[]);
-    assert_eq!(engine.shared.status().damage.quarantined, 0, "what was removed on purpose is not missed");
+    assert_eq!(
+        engine.shared.status().damage.quarantined,
+        0,
+        "a deliberately removed segment does not count as missing"
+    );
 }
 
 #[test]
@@ -142,7 +146,7 @@ fn tombstones_last_as_long_as_their_targets() {
 
 /// A segment full of needed tombstones is not garbage, and is not rewritten repeatedly.
 #[test]
-fn notes_that_are_needed_are_left_alone() {
+fn needed_tombstones_are_left_alone() {
     let (disk, kv) = (FaultyDisk::new(1), MemKv::new(1));
     let mut engine = open(&disk, &kv).unwrap();
     let all: Vec<u64> = (1..=16).collect();
@@ -214,7 +218,7 @@ fn the_end_of_a_segment_without_a_footer_stays_known() {
     assert_eq!(size(&disk, 3), segment::SEGMENT_HEADER_SIZE);
     drop(engine);
     let engine = open(&disk, &MemKv::new(2)).unwrap();
-    assert_eq!(engine.shared.status().damage.quarantined, 1, "the record, not what comes behind it");
+    assert_eq!(engine.shared.status().damage.quarantined, 1, "only the record, not what follows it");
     drop(engine);
     let mut engine = open(&disk, &kv).unwrap();
     delete(&mut engine, &[2]);
@@ -224,7 +228,7 @@ fn the_end_of_a_segment_without_a_footer_stays_known() {
 }
 
 #[test]
-fn a_file_that_goes_by_accident_is_missed_among_those_that_went_on_purpose() {
+fn a_lost_segment_is_detected_among_compacted_ones() {
     let (disk, kv, mut engine) = filled(8);
     delete(&mut engine, &[2, 5]);
     compact(&mut engine, 50).unwrap();

@@ -150,8 +150,8 @@ impl Crashed {
                 }
                 Action::LoseIndex if !self.disk.is_cut() => {
                     engine.shared.index.set_mode(Mode::Lost);
-                    let begun = engine.begin_rebuild();
-                    assert!(begun.is_ok() || self.disk.is_cut(), "{begun:?}");
+                    let started = engine.begin_rebuild();
+                    assert!(started.is_ok() || self.disk.is_cut(), "{started:?}");
                 }
                 Action::RebuildIndex if !self.disk.is_cut() => {
                     let restored = restore(engine);

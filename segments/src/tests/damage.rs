@@ -43,7 +43,7 @@ fn check_reads(engine: &Engine, allowed: &[ErrorKind], when: &str) -> usize {
 }
 
 /// Bits all over the file: every byte of some small records, and samples of the large one.
-fn places(engine: &Engine) -> Vec<(u64, u8)> {
+fn bit_positions(engine: &Engine) -> Vec<(u64, u8)> {
     let large_end = 4096 + 200_300;
     let bit = |offset: u64| (offset, u8::try_from(offset % 8).unwrap());
     (0..large_end).step_by(997).chain(large_end..engine.active.end).map(bit).collect()
@@ -52,7 +52,7 @@ fn places(engine: &Engine) -> Vec<(u64, u8)> {
 #[test]
 fn a_flipped_bit_is_never_read() {
     let (disk, _, engine) = filled(1);
-    for (offset, bit) in places(&engine) {
+    for (offset, bit) in bit_positions(&engine) {
         disk.sim.flip_bit(&segment_path(1), offset, bit);
         let when = format!("bit {bit} at {offset}");
         assert!(check_reads(&engine, &[ErrorKind::Corrupt], &when) <= 1, "{when}");
@@ -83,10 +83,10 @@ fn ranges_are_checked_too() {
 #[test]
 fn a_rebuild_loses_only_what_is_damaged() {
     let (disk, _, engine) = filled(3);
-    let places = places(&engine);
+    let bit_positions = bit_positions(&engine);
     let len = engine.active.end;
     drop(engine);
-    for (offset, bit) in places.into_iter().step_by(29) {
+    for (offset, bit) in bit_positions.into_iter().step_by(29) {
         disk.sim.flip_bit(&segment_path(1), offset, bit);
         let engine = open(&disk, &MemKv::new(3)).unwrap();
         let when = format!("bit {bit} at {offset}");
@@ -194,8 +194,8 @@ fn an_index_with_impossible_values_is_damaged() {
 }
 
 #[test]
-#[should_panic(expected = "what is taken away was counted")]
-fn totals_do_not_fall_below_nothing() {
+#[should_panic(expected = "a removed record must have been counted")]
+fn totals_do_not_underflow() {
     let (_, _, engine) = filled(14);
     let status = engine.shared.status().clone();
     let mut change = crate::index::IndexChange::new(
@@ -208,7 +208,7 @@ fn totals_do_not_fall_below_nothing() {
 }
 
 #[test]
-fn a_segment_after_which_there_is_none_is_refused() {
+fn the_highest_segment_number_is_refused() {
     let (disk, kv, engine) = filled(13);
     drop(engine);
     let file = env::Disk::open(&disk.sim, &segment_path(u32::MAX), env::OpenMode::Create).unwrap();
@@ -283,7 +283,7 @@ fn a_shortened_segment_is_noticed_and_the_rest_is_found() {
 }
 
 #[test]
-fn footers_give_the_index_back_even_where_one_is_damaged() {
+fn the_index_is_rebuilt_from_footers_even_if_one_is_damaged() {
     let (disk, kv) = (FaultyDisk::new(9), MemKv::new(9));
     let mut engine = open(&disk, &kv).unwrap();
     engine.segment_size = 4 << 10;

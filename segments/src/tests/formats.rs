@@ -12,11 +12,11 @@ use types::{DiskId, DiskUuid, Millis};
 use super::*;
 use crate::index::{Damage, Entry, IndexChange, Loss, Tables, Totals};
 use crate::progress::ScrubProgress;
-use crate::record::{self, Content, HEADER_SIZE, Header, Place, Replaced};
+use crate::record::{self, Content, HEADER_SIZE, Header, Replaced, SegmentId};
 use crate::segment::{self, Ended, Opening, footer};
 use crate::superblock::Superblock;
 
-const PLACE: Place = Place { disk: *b"diskuuid", segment: 0x0a0b };
+const SEGMENT_ID: SegmentId = SegmentId { disk: *b"diskuuid", segment: 0x0a0b };
 
 fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|b| format!("{b:02x}")).collect()
@@ -44,17 +44,17 @@ fn check_header(content: Content, payload: &[u8], want: Expect) {
 
 #[track_caller]
 fn check_bytes(header: Header, want: Expect) {
-    let bytes = header.to_bytes(PLACE);
+    let bytes = header.to_bytes(SEGMENT_ID);
     want.assert_eq(&hex(&bytes));
-    assert_eq!(Header::parse(&bytes, PLACE, 8192), Ok(header));
+    assert_eq!(Header::parse(&bytes, SEGMENT_ID, 8192), Ok(header));
     for bit in 0..bytes.len() * 8 {
         let mut bad = bytes;
         bad[bit / 8] ^= 1 << (bit % 8);
-        assert!(Header::parse(&bad, PLACE, 8192).is_err(), "bit {bit}");
+        assert!(Header::parse(&bad, SEGMENT_ID, 8192).is_err(), "bit {bit}");
     }
-    assert!(Header::parse(&bytes, PLACE, 8200).is_err());
-    assert!(Header::parse(&bytes, Place { segment: 1, ..PLACE }, 8192).is_err());
-    assert!(Header::parse(&bytes, Place { disk: *b"another1", ..PLACE }, 8192).is_err());
+    assert!(Header::parse(&bytes, SEGMENT_ID, 8200).is_err());
+    assert!(Header::parse(&bytes, SegmentId { segment: 1, ..SEGMENT_ID }, 8192).is_err());
+    assert!(Header::parse(&bytes, SegmentId { disk: *b"another1", ..SEGMENT_ID }, 8192).is_err());
 }
 
 #[test]
@@ -129,8 +129,8 @@ fn records_of_compaction() {
 fn old_tombstones_do_not_identify_their_target() {
     let old = "43535243c71602f90301000300000000c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c1c10605040302010000000000000000000000000000000000000b0a00000020000000100000000000006469736b757569640605000000000000";
     let bytes = std::array::from_fn(|i| u8::from_str_radix(&old[2 * i..2 * i + 2], 16).unwrap());
-    let found = Header::parse(&bytes, PLACE, 8192).unwrap();
-    let replaces = Replaced::UpTo(PLACE.segment - 1);
+    let found = Header::parse(&bytes, SEGMENT_ID, 8192).unwrap();
+    let replaces = Replaced::UpTo(SEGMENT_ID.segment - 1);
     assert_eq!(found, Header { replaces, ..header(Content::Deleted, b"") });
 }
 
@@ -189,8 +189,8 @@ fn a_block_without_a_checksum_is_not_good() {
 
 #[test]
 #[should_panic(expected = "a record lies in its batch")]
-fn a_header_that_no_reader_takes_is_not_written() {
-    let _ = Header { batch_offset: 9000, ..header(Content::Deleted, b"") }.to_bytes(PLACE);
+fn an_unparsable_header_is_never_written() {
+    let _ = Header { batch_offset: 9000, ..header(Content::Deleted, b"") }.to_bytes(SEGMENT_ID);
 }
 
 #[test]
@@ -221,14 +221,14 @@ fn a_sealed_segment() {
     let root = Path::new("/disk");
     disk.create_dir_all(&segment::directory(root)).unwrap();
     let uuid = DiskUuid(*b"diskuuid-and-the");
-    let before = Some(Ended { segment: PLACE.segment - 1, end: 0x0102_0304 });
-    let file = segment::create(&disk, root, uuid, PLACE.segment, before).unwrap();
+    let before = Some(Ended { segment: SEGMENT_ID.segment - 1, end: 0x0102_0304 });
+    let file = segment::create(&disk, root, uuid, SEGMENT_ID.segment, before).unwrap();
     let content = Content::Shard(meta(1));
     let header = Header { offset: 4096, batch_offset: 4096, ..header(content, b"payload") };
-    let record = header.to_bytes(PLACE);
+    let record = header.to_bytes(SEGMENT_ID);
     file.write_at(&[&record, b"payload", &record::tail(b"payload").bytes], 4096).unwrap();
-    footer::write(&*file, PLACE, header.end(), &record).unwrap();
-    let bytes = disk.read(&segment::path(root, PLACE.segment)).unwrap();
+    footer::write(&*file, SEGMENT_ID, header.end(), &record).unwrap();
+    let bytes = disk.read(&segment::path(root, SEGMENT_ID.segment)).unwrap();
     expect![
         "43535345474d5400020000000b0a00006469736b757569642d616e642d7468650a0a0000040302015cf7dc8b00000000"
     ]
@@ -238,9 +238,9 @@ fn a_sealed_segment() {
     assert_eq!(bytes[end..end + HEADER_SIZE], record);
     expect!["4353464f4f5445520b0a000001000000881000009035154a6469736b757569649aba186000000000"]
         .assert_eq(&hex(&bytes[end + HEADER_SIZE..]));
-    let found = footer::read(&*file, PLACE).unwrap().unwrap();
+    let found = footer::read(&*file, SEGMENT_ID).unwrap().unwrap();
     assert_eq!((found.start, found.headers), (header.end(), vec![header]));
-    assert_eq!(segment::opening(&*file, uuid, PLACE.segment).unwrap(), Opening::Good(before));
+    assert_eq!(segment::opening(&*file, uuid, SEGMENT_ID.segment).unwrap(), Opening::Good(before));
     assert_eq!(segment::opening(&*file, uuid, 1).unwrap(), Opening::Other);
 }
 

@@ -31,7 +31,7 @@ async fn get(store: &DiskStore, n: u64) -> Result<Bytes> {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_disk_that_hangs_says_so_and_comes_back() {
+async fn a_hung_disk_is_reported_and_recovers() {
     simulate(async {
         let disk = SimDisk::new(1);
         let store = store(&disk);
@@ -71,7 +71,7 @@ async fn a_disk_that_hangs_says_so_and_comes_back() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_slow_disk_shows_it() {
+async fn a_slow_disk_is_reported() {
     simulate(async {
         let disks = [1, 2, 3].map(SimDisk::new);
         let stores = disks.each_ref().map(store);

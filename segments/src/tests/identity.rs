@@ -108,7 +108,7 @@ fn formatting_survives_a_power_cut_at_any_operation() {
 }
 
 #[test]
-fn an_index_of_another_disk_is_not_believed() {
+fn an_index_of_another_disk_is_not_trusted() {
     let kv = MemKv::new(1);
     let mut engine = open(&FaultyDisk::new(1), &kv).unwrap();
     assert_eq!(engine.commit(&[put(1)]), [Ok(())]);
@@ -131,7 +131,7 @@ fn an_index_that_cannot_be_opened_is_rebuilt() {
 }
 
 #[test]
-#[should_panic(expected = "a disk stays whose it is")]
+#[should_panic(expected = "a disk keeps its identity")]
 fn a_disk_is_not_given_away() {
     let engine = open(&FaultyDisk::new(1), &MemKv::new(1)).unwrap();
     let _ = engine.shared.update_superblock(|superblock| superblock.node = NodeId(8));

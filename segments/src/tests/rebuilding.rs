@@ -179,7 +179,7 @@ async fn an_index_that_rots_is_rebuilt() {
 
 /// After any reset, the index is suspect until it has been compared with the expected contents.
 #[tokio::test]
-async fn an_index_that_may_lack_something_is_in_doubt() {
+async fn a_possibly_incomplete_index_is_in_doubt() {
     let (disk, kv, engine) = filled();
     drop(engine);
     let trust = async |kv: &MemKv, want: bool| {

@@ -12,28 +12,28 @@ use proptest::sample::Index;
 use types::{DiskId, DiskUuid, ErrorKind};
 
 use super::*;
-use crate::record::{self, Content, HEADER_SIZE, Header, Place, Replaced};
+use crate::record::{self, Content, HEADER_SIZE, Header, Replaced, SegmentId};
 use crate::segment::walk::{Step, Walk};
 use crate::segment::{self, Ended, Opening, footer};
 use crate::superblock::{self, Superblock};
 
 const UUID: DiskUuid = DiskUuid(*b"diskuuid-and-the");
-const PLACE: Place = Place { disk: *b"diskuuid", segment: 3 };
+const SEGMENT_ID: SegmentId = SegmentId { disk: *b"diskuuid", segment: 3 };
 const ROOT: &str = "/disk";
 
 /// Overwrites part of a valid buffer; `cuts` truncates it there.
 #[derive(Clone, Debug)]
 struct Damage {
     at: Index,
-    rubbish: Vec<u8>,
+    garbage: Vec<u8>,
     cuts: bool,
 }
 
 impl Damage {
     fn of(&self, good: &[u8]) -> Vec<u8> {
         let (before, after) = good.split_at(self.at.index(good.len()));
-        let after = if self.cuts { &[][..] } else { after.get(self.rubbish.len()..).unwrap_or_default() };
-        [before, &self.rubbish, after].concat()
+        let after = if self.cuts { &[][..] } else { after.get(self.garbage.len()..).unwrap_or_default() };
+        [before, &self.garbage, after].concat()
     }
 
     /// The same for a fixed-size buffer.
@@ -45,7 +45,7 @@ impl Damage {
 
 fn damage(size: usize) -> impl Strategy<Value = Damage> {
     (any::<Index>(), vec(any::<u8>(), 0..size), prop::bool::weighted(0.2))
-        .prop_map(|(at, rubbish, cuts)| Damage { at, rubbish, cuts })
+        .prop_map(|(at, garbage, cuts)| Damage { at, garbage, cuts })
 }
 
 /// Recomputes the checksum.
@@ -85,16 +85,16 @@ fn sealed() -> (SimDisk, Arc<dyn File>, u64) {
     let disk = SimDisk::new(1);
     disk.create_dir_all(&segment::directory(Path::new(ROOT))).unwrap();
     let before = Some(Ended { segment: 2, end: 5000 });
-    let file = segment::create(&disk, Path::new(ROOT), UUID, PLACE.segment, before).unwrap();
+    let file = segment::create(&disk, Path::new(ROOT), UUID, SEGMENT_ID.segment, before).unwrap();
     let mut headers = Vec::new();
     let mut end = 4096;
     for (header, payload) in records() {
-        let bytes = header.to_bytes(PLACE);
+        let bytes = header.to_bytes(SEGMENT_ID);
         file.write_at(&[&bytes, &payload, &record::tail(&payload).bytes], end).unwrap();
         headers.extend_from_slice(&bytes);
         end = header.end();
     }
-    footer::write(&*file, PLACE, end, &headers).unwrap();
+    footer::write(&*file, SEGMENT_ID, end, &headers).unwrap();
     (disk, file, end)
 }
 
@@ -107,19 +107,19 @@ fn overwrite(file: &dyn File, bytes: &[u8]) {
 fn walk(file: &dyn File) {
     let written: Vec<Header> = records().into_iter().map(|(header, _)| header).collect();
     let end = file.len().unwrap();
-    for step in Walk::new(file, PLACE, 4096, end) {
+    for step in Walk::new(file, SEGMENT_ID, 4096, end) {
         match step.unwrap() {
             Step::Record(header) => assert!(written.contains(&header), "{header:?} was never written"),
             Step::Bad(bad) => assert!(bad.offset + bad.size <= end && bad.size > 0, "{bad:?}"),
         }
     }
-    let _ = segment::walk::headers(file, PLACE, 4096, end).unwrap();
+    let _ = segment::walk::headers(file, SEGMENT_ID, 4096, end).unwrap();
 }
 
 /// Damaged bytes decode to the original header or to nothing.
 fn check_header(bytes: &[u8; HEADER_SIZE], offset: u32) {
-    if let Ok(found) = Header::parse(bytes, PLACE, offset) {
-        assert_eq!(Header::parse(&found.to_bytes(PLACE), PLACE, offset), Ok(found));
+    if let Ok(found) = Header::parse(bytes, SEGMENT_ID, offset) {
+        assert_eq!(Header::parse(&found.to_bytes(SEGMENT_ID), SEGMENT_ID, offset), Ok(found));
         assert!(found.end() > u64::from(offset));
     }
 }
@@ -156,17 +156,17 @@ proptest! {
     #[test]
     fn a_damaged_header_of_a_record_is_refused(damage in damage(HEADER_SIZE), bytes: [u8; 32], n in 0usize..6) {
         let header = records()[n].0;
-        let good = header.to_bytes(PLACE);
+        let good = header.to_bytes(SEGMENT_ID);
         let bad = damage.within(good);
         if bad != good {
-            prop_assert!(Header::parse(&bad, PLACE, header.offset).is_err());
+            prop_assert!(Header::parse(&bad, SEGMENT_ID, header.offset).is_err());
         }
         // With a valid checksum, and sometimes with the fields that every header has.
         let mut random = damage.within(good);
         random[40..72].copy_from_slice(&bytes);
         for start in [bad, random] {
             let mut resealed = start;
-            let fixed = Header { offset: header.offset, ..header }.to_bytes(PLACE);
+            let fixed = Header { offset: header.offset, ..header }.to_bytes(SEGMENT_ID);
             for kept in [0..4, 9..10, 72..80, 88..96] {
                 resealed[kept.clone()].copy_from_slice(&fixed[kept]);
             }
@@ -186,7 +186,7 @@ proptest! {
     }
 
     #[test]
-    fn a_damaged_beginning_of_a_segment_is_no_other(damage in damage(60)) {
+    fn a_damaged_segment_header_is_not_misread(damage in damage(60)) {
         let (disk, file, _) = sealed();
         let good = disk.read(&segment::path(Path::new(ROOT), 3)).unwrap();
         let mut start = damage.within(*good.first_chunk::<4096>().unwrap());
@@ -215,10 +215,10 @@ proptest! {
         let good = disk.read(&segment::path(Path::new(ROOT), 3)).unwrap();
         let (records, sealed_part) = good.split_at(usize::try_from(end).unwrap());
         let (headers, tail) = sealed_part.split_at(sealed_part.len() - 40);
-        let want = footer::read(&*file, PLACE).unwrap();
+        let want = footer::read(&*file, SEGMENT_ID).unwrap();
         let bad = if in_tail { [headers, &damage.of(tail)].concat() } else { damage.of(sealed_part) };
         overwrite(&*file, &[records, &bad].concat());
-        let found = footer::read(&*file, PLACE).unwrap();
+        let found = footer::read(&*file, SEGMENT_ID).unwrap();
         prop_assert!(found.is_none() || found == want);
 
         let mut tail = damage.within(*tail.first_chunk::<40>().unwrap());
@@ -226,7 +226,7 @@ proptest! {
         tail[16..20].copy_from_slice(&start.to_le_bytes());
         reseal(&mut tail, 0..32, 32);
         overwrite(&*file, &[records, headers, &tail].concat());
-        let found = footer::read(&*file, PLACE).unwrap();
+        let found = footer::read(&*file, SEGMENT_ID).unwrap();
         prop_assert!(found.is_none() || found == want);
     }
 

@@ -114,7 +114,7 @@ async fn a_footer_that_is_damaged_is_written_again() {
     assert_eq!(pass(&disk, &kv, 1 << 30, false).await.found, 0);
     let engine = open(&disk, &kv).unwrap();
     let file = engine.shared.files.get(2).unwrap();
-    assert!(segment::footer::read(&*file, engine.shared.place(2)).unwrap().is_some());
+    assert!(segment::footer::read(&*file, engine.shared.segment_id(2)).unwrap().is_some());
 }
 
 #[tokio::test]

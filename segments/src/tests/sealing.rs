@@ -21,7 +21,7 @@ fn filled(count: u64) -> (FaultyDisk, MemKv, Engine) {
 fn sealed(engine: &Engine) -> Vec<u32> {
     let has_footer = |number: &u32| {
         let file = engine.shared.files.get(*number).unwrap();
-        footer::read(&*file, engine.shared.place(*number)).unwrap().is_some()
+        footer::read(&*file, engine.shared.segment_id(*number)).unwrap().is_some()
     };
     (1..=engine.active.number).filter(has_footer).collect()
 }
@@ -34,7 +34,7 @@ fn check_reads(engine: &Engine, count: u64, when: &str) {
 }
 
 #[test]
-fn segments_are_sealed_after_the_next_one_was_begun() {
+fn segments_are_sealed_after_the_next_one_starts() {
     let (_, _, engine) = filled(6);
     assert_eq!(engine.active.number, 6);
     assert_eq!(sealed(&engine), []);
@@ -58,7 +58,7 @@ fn the_next_process_seals_unsealed_segments() {
 
 /// A footer torn by a crash does not count as damage, since the next segment records where the records end.
 #[test]
-fn a_torn_footer_is_no_damage() {
+fn a_torn_footer_is_not_damage() {
     for lost_bytes in [1, 39, 60, HEADER_SIZE as u64 + 30] {
         let (disk, kv, engine) = filled(4);
         seal::seal_all(&engine.shared);
@@ -87,5 +87,5 @@ fn few_files_stay_open() {
         engine.shared.files.get(number).unwrap();
         assert!(engine.shared.files.count() <= types::limits::SEGMENT_OPEN_COUNT_MAX);
     }
-    assert_eq!(read(&engine, 1).unwrap(), payload(1), "the one that is written stays");
+    assert_eq!(read(&engine, 1).unwrap(), payload(1), "the active segment stays open");
 }

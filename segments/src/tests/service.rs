@@ -162,7 +162,7 @@ async fn writers_share_a_sync_and_a_full_queue_says_so() {
 }
 
 #[tokio::test]
-async fn bulk_that_is_durable_does_not_stay_in_memory() {
+async fn durable_bulk_writes_leave_the_page_cache() {
     let disk = FaultyDisk::new(1);
     let store = store_with(&disk, &MemKv::new(1), DiskConfig { segment_size: 1 << 20, ..config() });
     store.put_shard(key(1), meta(1), Bytes::from(vec![1; 1000]), None, Purpose::Store).await.unwrap();

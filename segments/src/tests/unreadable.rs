@@ -115,7 +115,7 @@ fn set_totals(batch: &mut kv::Batch, kv: &MemKv) {
 }
 
 #[tokio::test]
-async fn a_rebuild_knows_whose_damaged_record_it_was_by_its_header() {
+async fn a_rebuild_identifies_a_damaged_record_by_its_header() {
     let (disk, _, engine) = filled(1 << 20);
     let entry = engine.shared.index.tables().entry(&key(4)).unwrap().unwrap();
     let last = engine.shared.index.tables().entry(&key(6)).unwrap().unwrap();
@@ -172,7 +172,7 @@ async fn a_distrusted_shard_stays_lost_without_the_index() {
 
 /// An unmounted file system has no files, but nothing counts as lost.
 #[test]
-fn a_disk_that_is_not_there_has_lost_nothing() {
+fn an_unmounted_disk_has_lost_nothing() {
     let (disk, kv, engine) = filled(4096 + 900);
     drop(engine);
     let engine = open(&disk, &kv).unwrap();

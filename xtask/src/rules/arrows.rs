@@ -14,22 +14,22 @@ use crate::tree::SourceFile;
 pub const RULE: &str = "arrows";
 
 /// The page with the layering diagram.
-pub const PICTURE: &str = "docs/ARCHITECTURE.md";
+pub const DIAGRAM_PAGE: &str = "docs/ARCHITECTURE.md";
 
 /// Compares the diagram with cargo's dependencies.
 pub fn check(files: &[SourceFile], crates: &[Crate]) -> Vec<Finding> {
-    let Some(file) = files.iter().find(|file| file.path == PICTURE) else {
+    let Some(file) = files.iter().find(|file| file.path == DIAGRAM_PAGE) else {
         return vec![Finding::new(
             RULE,
-            PICTURE,
+            DIAGRAM_PAGE,
             1,
-            "is missing; it holds the picture of the allowed arrows",
+            "is missing; it holds the diagram of the allowed arrows",
         )];
     };
-    let (picture, mut findings) = parse(&file.text);
-    findings.extend(strangers(&picture, crates));
+    let (diagram, mut findings) = parse(&file.text);
+    findings.extend(mismatches(&diagram, crates));
     for krate in crates {
-        let Some(entry) = picture.iter().find(|entry| entry.krate == krate.name) else { continue };
+        let Some(entry) = diagram.iter().find(|entry| entry.krate == krate.name) else { continue };
         let manifest = format!("{}/Cargo.toml", krate.name);
         let text = files.iter().find(|file| file.path == manifest).map_or("", |file| file.text.as_str());
         for dependency in krate.dependencies.iter().filter(|dependency| !dependency.is_dev) {
@@ -37,8 +37,8 @@ pub fn check(files: &[SourceFile], crates: &[Crate]) -> Vec<Finding> {
             if !entry.allowed.contains(target) {
                 let line = line_of(text, &dependency.package);
                 let advice = format!(
-                    "{} may not import {target}: move the concept to a crate both may see, or change the picture \
-                     in {PICTURE} and say why in docs/decisions/",
+                    "{} may not import {target}: move the concept to a crate both may see, or change the \
+                     diagram in {DIAGRAM_PAGE} and say why in docs/decisions/",
                     krate.name
                 );
                 findings.push(Finding::new(RULE, &manifest, line, advice));
@@ -58,37 +58,37 @@ struct Entry {
 }
 
 /// Crates missing from the diagram or from the workspace.
-fn strangers(picture: &[Entry], crates: &[Crate]) -> Vec<Finding> {
+fn mismatches(diagram: &[Entry], crates: &[Crate]) -> Vec<Finding> {
     let unknown =
-        crates.iter().filter(|krate| picture.iter().all(|entry| entry.krate != krate.name)).map(|krate| {
-            let advice = format!("{} is not in the picture: add it to {PICTURE}", krate.name);
+        crates.iter().filter(|krate| diagram.iter().all(|entry| entry.krate != krate.name)).map(|krate| {
+            let advice = format!("{} is not in the diagram: add it to {DIAGRAM_PAGE}", krate.name);
             Finding::new(RULE, &format!("{}/Cargo.toml", krate.name), 1, advice)
         });
     let gone =
-        picture.iter().filter(|entry| crates.iter().all(|krate| krate.name != entry.krate)).map(|entry| {
-            let advice = format!("{} is no member of the workspace: take it out of the picture", entry.krate);
-            Finding::new(RULE, PICTURE, entry.line, advice)
+        diagram.iter().filter(|entry| crates.iter().all(|krate| krate.name != entry.krate)).map(|entry| {
+            let advice = format!("{} is no member of the workspace: take it out of the diagram", entry.krate);
+            Finding::new(RULE, DIAGRAM_PAGE, entry.line, advice)
         });
     unknown.chain(gone).collect()
 }
 
 /// Parses the diagram, top layer first.
 fn parse(text: &str) -> (Vec<Entry>, Vec<Finding>) {
-    let mut picture: Vec<Entry> = Vec::new();
+    let mut diagram: Vec<Entry> = Vec::new();
     let mut findings = Vec::new();
     // Bottom up, so that every allowed dependency is already known.
     let block = markdown::block(text, "arrows");
     if block.is_empty() {
-        findings.push(Finding::new(RULE, PICTURE, 1, "has no block that begins with ```arrows"));
+        findings.push(Finding::new(RULE, DIAGRAM_PAGE, 1, "has no block that begins with ```arrows"));
     }
     for (line, row) in block.into_iter().rev() {
         let words: Vec<&str> = row.split_whitespace().collect();
         let [layer, krate, "->", targets @ ..] = &words[..] else {
-            findings.push(Finding::new(RULE, PICTURE, line, "write `layer crate -> crate crate …`"));
+            findings.push(Finding::new(RULE, DIAGRAM_PAGE, line, "write `layer crate -> crate crate …`"));
             continue;
         };
         let below: BTreeMap<&str, &str> =
-            picture.iter().map(|entry| (entry.krate.as_str(), entry.layer.as_str())).collect();
+            diagram.iter().map(|entry| (entry.krate.as_str(), entry.layer.as_str())).collect();
         let allowed: Vec<String> = match targets {
             ["nothing"] => Vec::new(),
             ["everything", "below"] => {
@@ -99,18 +99,18 @@ fn parse(text: &str) -> (Vec<Entry>, Vec<Finding>) {
         for target in allowed.iter().filter(|target| !below.contains_key(target.as_str())) {
             let advice =
                 format!("{krate} -> {target} does not point down: list {target} further below, or drop it");
-            findings.push(Finding::new(RULE, PICTURE, line, advice));
+            findings.push(Finding::new(RULE, DIAGRAM_PAGE, line, advice));
         }
-        picture.push(Entry { layer: (*layer).to_owned(), krate: (*krate).to_owned(), line, allowed });
+        diagram.push(Entry { layer: (*layer).to_owned(), krate: (*krate).to_owned(), line, allowed });
     }
-    picture.reverse();
-    (picture, findings)
+    diagram.reverse();
+    (diagram, findings)
 }
 
 /// The diagram's crates, bottom up.
 pub fn crates_from_below(files: &[SourceFile]) -> Vec<String> {
-    let picture = files.iter().find(|file| file.path == PICTURE).map(|file| parse(&file.text).0);
-    picture.unwrap_or_default().into_iter().rev().map(|entry| entry.krate).collect()
+    let diagram = files.iter().find(|file| file.path == DIAGRAM_PAGE).map(|file| parse(&file.text).0);
+    diagram.unwrap_or_default().into_iter().rev().map(|entry| entry.krate).collect()
 }
 
 /// The line of a manifest that names this package.
@@ -139,21 +139,21 @@ mod tests {
     }
 
     #[track_caller]
-    fn check_arrows(picture: &str, arrows: &[(&str, &str)], want: &[&str]) {
+    fn check_arrows(diagram: &str, arrows: &[(&str, &str)], want: &[&str]) {
         let files = [
-            SourceFile::new(PICTURE, picture),
+            SourceFile::new(DIAGRAM_PAGE, diagram),
             SourceFile::new("a/Cargo.toml", "[dependencies]\nb.workspace = true\n"),
         ];
         expect(&check(&files, &crates(arrows)), want);
     }
 
     #[test]
-    fn arrows_in_the_picture_are_allowed() {
+    fn dependencies_in_the_diagram_are_allowed() {
         check_arrows(GOOD, &[("cli", "a"), ("cli", "types"), ("a", "kv"), ("kv", "types")], &[]);
     }
 
     #[test]
-    fn other_arrows_are_not() {
+    fn other_dependencies_are_forbidden() {
         check_arrows(GOOD, &[("a", "b")], &["a/Cargo.toml:2 a may not import b"]);
         check_arrows(GOOD, &[("kv", "a")], &["kv may not import a"]);
         check_arrows(GOOD, &[("b", "types")], &["b may not import types"]);
@@ -162,17 +162,17 @@ mod tests {
     }
 
     #[test]
-    fn imports_of_tests_only_are_not_drawn() {
+    fn dev_dependencies_are_ignored() {
         let mut crates = crates(&[("a", "b")]);
         crates
             .iter_mut()
             .flat_map(|krate| &mut krate.dependencies)
             .for_each(|dependency| dependency.is_dev = true);
-        expect(&check(&[SourceFile::new(PICTURE, GOOD)], &crates), &[]);
+        expect(&check(&[SourceFile::new(DIAGRAM_PAGE, GOOD)], &crates), &[]);
     }
 
     #[test]
-    fn the_picture_itself_is_checked() {
+    fn the_diagram_itself_is_checked() {
         check_arrows(
             &GOOD.replace("kv -> types", "kv -> a"),
             &[],
@@ -181,9 +181,9 @@ mod tests {
         check_arrows(
             &GOOD.replace("b -> kv", "b kv"),
             &[],
-            &["write `layer crate ->", "b is not in the picture"],
+            &["write `layer crate ->", "b is not in the diagram"],
         );
-        check_arrows(&GOOD.replace("servers b -> kv\n", ""), &[], &["b is not in the picture"]);
+        check_arrows(&GOOD.replace("servers b -> kv\n", ""), &[], &["b is not in the diagram"]);
         check_arrows(&GOOD.replace("tools cli", "tools x -> nothing\ntools cli"), &[], &["x is no member"]);
         assert_eq!(check(&[], &crates(&[])).len(), 1);
     }

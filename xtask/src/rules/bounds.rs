@@ -24,7 +24,7 @@ const SIZED: &[[&str; 2]] = &[
 const UNSIZED: &[[&str; 2]] = &[["mpsc", "unbounded_channel"], ["mpsc", "unbounded"]];
 
 /// A position in the code, and the advice for it.
-type Spot = (usize, String);
+type Violation = (usize, String);
 
 /// Checks product code, except for the limits files.
 pub fn check(files: &[SourceFile]) -> Vec<Finding> {
@@ -35,15 +35,15 @@ pub fn check(files: &[SourceFile]) -> Vec<Finding> {
 fn check_file(file: &SourceFile) -> Vec<Finding> {
     let code = file.product_code();
     let lines = LineIndex::new(&code);
-    let mut places: Vec<Spot> = [times(&code), literals(&code), queues(&code)].concat();
+    let mut positions: Vec<Violation> = [times(&code), literals(&code), queues(&code)].concat();
     // Report a constant with a literal once, not twice.
-    places.sort_by_key(|(at, _)| *at);
-    places.dedup_by_key(|(at, _)| lines.line(*at));
-    places.into_iter().map(|(at, advice)| Finding::new(RULE, &file.path, lines.line(at), advice)).collect()
+    positions.sort_by_key(|(at, _)| *at);
+    positions.dedup_by_key(|(at, _)| lines.line(*at));
+    positions.into_iter().map(|(at, advice)| Finding::new(RULE, &file.path, lines.line(at), advice)).collect()
 }
 
 /// Finds duration constants, by their type or by the unit in their name.
-fn times(code: &str) -> Vec<Spot> {
+fn times(code: &str) -> Vec<Violation> {
     let time = |at: usize| {
         let (head, _) = code[at + "const".len()..].split_once('=')?;
         let (name, kind) = head.split_once(':')?;
@@ -56,7 +56,7 @@ fn times(code: &str) -> Vec<Spot> {
         (is_time && is_constant)
             .then(|| (at, format!("move {name} to {PAGE}, with its reason and its relation to others")))
     };
-    rust::places(code, "const").filter_map(time).collect()
+    rust::positions(code, "const").filter_map(time).collect()
 }
 
 fn is_integer(kind: &str) -> bool {
@@ -64,7 +64,7 @@ fn is_integer(kind: &str) -> bool {
 }
 
 /// `Duration::from_secs(5)` and its relatives.
-fn literals(code: &str) -> Vec<Spot> {
+fn literals(code: &str) -> Vec<Violation> {
     let time = |(at, _): (usize, &str)| {
         let open = at + code[at..].find('(')?;
         let is_literal = code[open + 1..].trim_start().starts_with(|c: char| c.is_ascii_digit());
@@ -75,7 +75,7 @@ fn literals(code: &str) -> Vec<Spot> {
 }
 
 /// Finds unbounded queues, and queues and semaphores with a literal size.
-fn queues(code: &str) -> Vec<Spot> {
+fn queues(code: &str) -> Vec<Violation> {
     let calls = calls(code);
     let queue = |(at, name, arguments): &(usize, [String; 2], &str)| {
         let is = |list: &[[&str; 2]]| list.iter().any(|known| name == known);
@@ -102,8 +102,8 @@ fn calls(code: &str) -> Vec<(usize, [String; 2], &str)> {
     let rest = rust::without_imports(code);
     // A directly imported function is called by a single name.
     let short = imports.iter().flat_map(|import| {
-        let places = rust::places(&rest, import.alias.as_deref().unwrap_or_default());
-        places.filter(|at| !rest[..*at].ends_with([':', '.'])).map(|at| (at, import.segments.clone()))
+        let positions = rust::positions(&rest, import.alias.as_deref().unwrap_or_default());
+        positions.filter(|at| !rest[..*at].ends_with([':', '.'])).map(|at| (at, import.segments.clone()))
     });
     full.chain(short)
         .filter_map(|(at, segments)| {
@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn times_stand_on_the_page() {
+    fn durations_belong_in_the_limits_file() {
         for code in [
             "const PERIOD: Duration = period();",
             "pub const PERIOD: std::time::Duration = Duration::from_secs(1);",
@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn queues_are_bounded_by_the_page() {
+    fn queue_bounds_come_from_the_limits_file() {
         for code in [
             "use tokio::sync::mpsc; fn f() { mpsc::channel(4) }",
             "tokio::sync::mpsc::channel::<Vec<u8>>(COUNT_MAX * 2)",

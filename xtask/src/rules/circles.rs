@@ -28,7 +28,7 @@ fn check_with(files: &[SourceFile], known: &[(&str, &str)]) -> Vec<Finding> {
     let graph = Graph::new(modules::arrows(files));
     let is_known = |arrow: &Arrow| known.iter().any(|(from, to)| *from == arrow.from && *to == arrow.to);
     let others = graph.without(is_known);
-    let stale = known.iter().filter(|(from, to)| !graph.has(from, to) || others.way(to, from).is_none());
+    let stale = known.iter().filter(|(from, to)| !graph.has(from, to) || others.route(to, from).is_none());
     let stale = stale.map(|(from, to)| {
         let advice = format!("{from} -> {to} closes no circle any more: take it off the list");
         Finding::new(RULE, ITSELF, 1, advice)
@@ -39,8 +39,8 @@ fn check_with(files: &[SourceFile], known: &[(&str, &str)]) -> Vec<Finding> {
 /// Reports a cycle at the source of its first edge.
 fn finding(circle: &[Arrow]) -> Finding {
     let steps: Vec<String> = circle.iter().map(|arrow| format!("{}:{}", arrow.from, arrow.line)).collect();
-    let (first, way) = (&circle[0], steps.join(" -> "));
-    let advice = format!("{way} -> {} is a circle: move what both need below both", first.from);
+    let (first, route) = (&circle[0], steps.join(" -> "));
+    let advice = format!("{route} -> {} is a circle: move what both need below both", first.from);
     Finding::new(RULE, &first.from, first.line, advice)
 }
 

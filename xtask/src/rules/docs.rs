@@ -55,7 +55,7 @@ mod tests {
     }
 
     #[test]
-    fn two_words_may_be() {
+    fn two_words_are_enough() {
         for comment in ["Counted from 1.", "Free bytes.", "`k+m`.", "The holder's id."] {
             check_comment(&format!("/// {comment}\npub id: u8,\n"), &[]);
         }

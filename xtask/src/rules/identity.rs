@@ -49,9 +49,9 @@ fn variants(code: &str) -> Vec<Range<usize>> {
         let end = if code[fields..].starts_with('(') { rust::after_bracket(code, fields) } else { end };
         is_variant.then(|| path_start(code, at)..end)
     };
-    let places =
-        |name: &String| rust::places(code, name).filter_map(|at| variant(name, at)).collect::<Vec<_>>();
-    let mut variants: Vec<Range<usize>> = names.iter().flat_map(places).collect();
+    let positions =
+        |name: &String| rust::positions(code, name).filter_map(|at| variant(name, at)).collect::<Vec<_>>();
+    let mut variants: Vec<Range<usize>> = names.iter().flat_map(positions).collect();
     variants.sort_by_key(|variant| variant.start);
     variants
 }
@@ -183,7 +183,7 @@ mod tests {
     }
 
     #[test]
-    fn making_one_is_free() {
+    fn constructing_an_identity_is_allowed() {
         for code in [
             "let identity = Identity::Node(NodeId(1));",
             "match role { a => Identity::User(name), b => Identity::Anonymous, _ => return }",

@@ -20,7 +20,7 @@ const GLOSSARY: &str = "docs/glossary.md";
 const EXEMPT: &str = "Config Change Content News Op Role";
 
 /// Where a type is defined.
-struct Place<'a> {
+struct Definition<'a> {
     file: &'a SourceFile,
     line: usize,
 }
@@ -34,11 +34,9 @@ pub fn check(files: &[SourceFile]) -> Vec<Finding> {
     let types = types(files);
     types
         .iter()
-        .flat_map(
-            |(name, places)| {
-                if nouns.contains(name) { shared(name, places) } else { redefined(name, places, files) }
-            },
-        )
+        .flat_map(|(name, definitions)| {
+            if nouns.contains(name) { shared(name, definitions) } else { redefined(name, definitions, files) }
+        })
         .collect()
 }
 
@@ -54,26 +52,26 @@ fn camel_case(words: &str) -> String {
 }
 
 /// All product types by name. Lower crates come first, because their names take precedence.
-fn types(files: &[SourceFile]) -> BTreeMap<String, Vec<Place<'_>>> {
+fn types(files: &[SourceFile]) -> BTreeMap<String, Vec<Definition<'_>>> {
     let crates = arrows::crates_from_below(files);
     let height = |file: &SourceFile| {
         crates.iter().position(|krate| krate == file.crate_name()).unwrap_or(crates.len())
     };
     let mut sources: Vec<&SourceFile> = files.iter().filter(|file| file.is_rust()).collect();
     sources.sort_by_key(|file| height(file));
-    let mut types: BTreeMap<String, Vec<Place<'_>>> = BTreeMap::new();
+    let mut types: BTreeMap<String, Vec<Definition<'_>>> = BTreeMap::new();
     for file in sources {
         for (name, line) in rust::types(&file.product_code()) {
-            types.entry(name).or_default().push(Place { file, line });
+            types.entry(name).or_default().push(Definition { file, line });
         }
     }
     types
 }
 
 /// A noun may be defined once in the workspace.
-fn shared(name: &str, places: &[Place<'_>]) -> Vec<Finding> {
-    let (first, others) = places.split_first().expect("a name comes from a place");
-    let finding = |other: &Place<'_>| {
+fn shared(name: &str, definitions: &[Definition<'_>]) -> Vec<Finding> {
+    let (first, others) = definitions.split_first().expect("a name has at least one definition");
+    let finding = |other: &Definition<'_>| {
         let advice = format!(
             "{name} is a word of the glossary and already the type at {}:{}: give the second a name of its own",
             first.file.path, first.line
@@ -84,13 +82,13 @@ fn shared(name: &str, places: &[Place<'_>]) -> Vec<Finding> {
 }
 
 /// Any other name may be exported by one crate only.
-fn redefined(name: &str, places: &[Place<'_>], files: &[SourceFile]) -> Vec<Finding> {
-    if places.len() == 1 || EXEMPT.split_whitespace().any(|exempt| exempt == name) {
+fn redefined(name: &str, definitions: &[Definition<'_>], files: &[SourceFile]) -> Vec<Finding> {
+    if definitions.len() == 1 || EXEMPT.split_whitespace().any(|exempt| exempt == name) {
         return Vec::new();
     }
-    let mut exported = places.iter().filter(|place| is_exported(name, place, files));
+    let mut exported = definitions.iter().filter(|definition| is_exported(name, definition, files));
     let Some(first) = exported.next() else { return Vec::new() };
-    let finding = |other: &Place<'_>| {
+    let finding = |other: &Definition<'_>| {
         let advice = format!(
             "{name} is already a public type at {}:{}: use that type or choose another name",
             first.file.path, first.line
@@ -101,11 +99,12 @@ fn redefined(name: &str, places: &[Place<'_>], files: &[SourceFile]) -> Vec<Find
 }
 
 /// Whether a type is `pub` and can be reached from the crate root, through public modules or a re-export by one of them.
-fn is_exported(name: &str, place: &Place<'_>, files: &[SourceFile]) -> bool {
-    let is_pub = place.file.code.lines().nth(place.line - 1).is_some_and(|line| line.starts_with("pub "));
-    let mut directory = format!("{}/src", place.file.crate_name());
+fn is_exported(name: &str, definition: &Definition<'_>, files: &[SourceFile]) -> bool {
+    let is_pub =
+        definition.file.code.lines().nth(definition.line - 1).is_some_and(|line| line.starts_with("pub "));
+    let mut directory = format!("{}/src", definition.file.crate_name());
     let mut parent_path = format!("{directory}/lib.rs");
-    for module in place.file.path.trim_end_matches(".rs").split('/').skip(2) {
+    for module in definition.file.path.trim_end_matches(".rs").split('/').skip(2) {
         let Some(parent) = files.iter().find(|file| file.path == parent_path) else { return false };
         if module == "lib" || reexports(parent, name) {
             break;
@@ -131,12 +130,12 @@ mod tests {
 
     const WORDS: &str = "# Glossary\n| word | meaning |\n|---|---|\n| **shard** | A piece of a **stripe**. |\n\
                          | **placement group**, PG | Chunks. |\n| **zone / rack** | Domains. |\n";
-    const PICTURE: &str =
+    const DIAGRAM: &str =
         "```arrows\ntools cli -> everything below\nengines kv -> types\nground types -> nothing\n```\n";
 
     #[track_caller]
     fn check_types(sources: &[(&str, &str)], want: &[&str]) {
-        let pages = [(GLOSSARY, WORDS), (arrows::PICTURE, PICTURE)];
+        let pages = [(GLOSSARY, WORDS), (arrows::DIAGRAM_PAGE, DIAGRAM)];
         let files = pages.iter().chain(sources).map(|(path, text)| SourceFile::new(path, text));
         expect(&check(&files.collect::<Vec<_>>()), want);
     }

@@ -71,7 +71,7 @@ mod tests {
     }
 
     #[test]
-    fn code_that_does_not_run_is_no_proof() {
+    fn code_that_does_not_run_is_not_a_proof() {
         check_cited("kv/src/a.rs", "// Keeps I-GC.\n#[cfg(test)]\nmod tests { }", false);
         check_cited("kv/src/tests.rs", "// I-GCX, I-LIN", false);
         check_cited("oracle/src/worker.rs", "// I-GC", false);

@@ -23,10 +23,10 @@ pub fn check(files: &[SourceFile]) -> Vec<Finding> {
 fn check_file(file: &SourceFile) -> Vec<Finding> {
     let code = file.product_code();
     let lines = LineIndex::new(&code);
-    let asked = code.match_indices(WORDS).map(|(at, _)| start_of(&code, at)..at + WORDS.len());
-    let asked: Vec<Range<usize>> = asked.collect();
-    let named = asked.iter().flat_map(|words| uses(&code, words));
-    let mut found: Vec<usize> = asked
+    let accesses = code.match_indices(WORDS).map(|(at, _)| start_of(&code, at)..at + WORDS.len());
+    let accesses: Vec<Range<usize>> = accesses.collect();
+    let named = accesses.iter().flat_map(|words| uses(&code, words));
+    let mut found: Vec<usize> = accesses
         .iter()
         .cloned()
         .chain(named)
@@ -54,7 +54,7 @@ fn uses(code: &str, words: &Range<usize>) -> Vec<Range<usize>> {
     };
     let Some(name) = variable() else { return Vec::new() };
     let block = &code[words.end..end_of_block(code, words.end)];
-    rust::places(block, name).map(|at| words.end + at..words.end + at + name.len()).collect()
+    rust::positions(block, name).map(|at| words.end + at..words.end + at + name.len()).collect()
 }
 
 fn end_of_block(code: &str, from: usize) -> usize {
@@ -87,7 +87,7 @@ mod tests {
     }
 
     #[test]
-    fn words_do_not_decide() {
+    fn branching_on_a_message_is_forbidden() {
         for code in [
             "if e.message() == OLD {}",
             "if OLD != e.message() {}",
@@ -101,7 +101,7 @@ mod tests {
     }
 
     #[test]
-    fn words_are_for_people() {
+    fn displaying_a_message_is_allowed() {
         for code in [
             "println!(\"{}\", e.message());",
             "Error::denied(e.message())",

@@ -8,9 +8,9 @@ use crate::tree::SourceFile;
 pub const RULE: &str = "sizes";
 
 const FILE_LINES_GOOD: usize = 400;
-const FILE_LINES_MAX: usize = 600; // Above the aim, so that a file may grow while its next split is thought out.
+const FILE_LINES_MAX: usize = 600; // Above the target, so that a file can grow until it is split.
 const TEST_FILE_LINES_MAX: usize = 900; // Tables of cases are long and still easy to read.
-const FUNCTION_LINES_MAX: usize = 100; // The aim is one screen; this is where it stops being a matter of taste.
+const FUNCTION_LINES_MAX: usize = 100; // The target is one screen; this is the hard limit.
 
 /// Measures every Rust file.
 pub fn check(files: &[SourceFile]) -> Vec<Finding> {
@@ -61,7 +61,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_over_the_aim_only_warns() {
+    fn a_file_over_the_target_size_only_warns() {
         let findings = check(&[SourceFile::new("kv/src/a.rs", &"//\n".repeat(600))]);
         expect(&findings, &["600 lines, the aim is 400"]);
         assert!(!findings[0].fails);

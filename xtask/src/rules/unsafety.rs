@@ -28,24 +28,25 @@ pub fn check(files: &[SourceFile]) -> Vec<Finding> {
 }
 
 fn check_with(files: &[SourceFile], allowed: &[&str]) -> Vec<Finding> {
-    let places: Vec<(&SourceFile, Vec<usize>)> =
-        files.iter().filter(|file| file.is_rust()).map(|file| (file, places(file))).collect();
+    let positions: Vec<(&SourceFile, Vec<usize>)> =
+        files.iter().filter(|file| file.is_rust()).map(|file| (file, positions(file))).collect();
     let stale = allowed
         .iter()
-        .filter(|path| !places.iter().any(|(file, lines)| file.path == **path && !lines.is_empty()));
+        .filter(|path| !positions.iter().any(|(file, lines)| file.path == **path && !lines.is_empty()));
     let stale = stale.map(|path| {
         let advice = format!("{path} has nothing unsafe: take it off the list");
         Finding::new(RULE, ITSELF, 1, advice)
     });
-    let found =
-        places.iter().flat_map(|(file, lines)| lines.iter().filter_map(|line| judge(file, *line, allowed)));
+    let found = positions
+        .iter()
+        .flat_map(|(file, lines)| lines.iter().filter_map(|line| judge(file, *line, allowed)));
     found.chain(stale).collect()
 }
 
 /// The lines that contain the keyword.
-fn places(file: &SourceFile) -> Vec<usize> {
+fn positions(file: &SourceFile) -> Vec<usize> {
     let lines = LineIndex::new(&file.code);
-    rust::places(&file.code, "unsafe").map(|at| lines.line(at)).collect()
+    rust::positions(&file.code, "unsafe").map(|at| lines.line(at)).collect()
 }
 
 fn judge(file: &SourceFile, line: usize, allowed: &[&str]) -> Option<Finding> {
@@ -80,7 +81,7 @@ mod tests {
     }
 
     #[test]
-    fn a_reason_stands_above() {
+    fn a_justification_must_precede_it() {
         let path = "kv/src/rocks.rs";
         check_text(path, "// SAFETY: it outlives us.\nlet a =\n    unsafe { b() };", &[]);
         check_text(path, "unsafe { b() } // SAFETY: no pointers.", &[]);
@@ -95,7 +96,7 @@ mod tests {
     }
 
     #[test]
-    fn other_files_may_not() {
+    fn unlisted_files_may_not_use_it() {
         let known = "// SAFETY: a.\nunsafe { b() }";
         let files = |path| [SourceFile::new("kv/src/rocks.rs", known), SourceFile::new(path, known)];
         expect(

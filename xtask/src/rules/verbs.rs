@@ -3,7 +3,7 @@
 //! The operations are listed in the `verbs` block of docs/ARCHITECTURE.md, one per line, as
 //! `verb crate crate …`.
 
-use super::arrows::PICTURE;
+use super::arrows::DIAGRAM_PAGE;
 use crate::finding::Finding;
 use crate::markdown;
 use crate::rust;
@@ -14,10 +14,10 @@ pub const RULE: &str = "verbs";
 
 /// Checks that each listed crate has a function with the operation's name.
 pub fn check(files: &[SourceFile]) -> Vec<Finding> {
-    let page = files.iter().find(|file| file.path == PICTURE).map_or("", |file| file.text.as_str());
+    let page = files.iter().find(|file| file.path == DIAGRAM_PAGE).map_or("", |file| file.text.as_str());
     let block = markdown::block(page, "verbs");
     if block.is_empty() {
-        return vec![Finding::new(RULE, PICTURE, 1, "has no block that begins with ```verbs")];
+        return vec![Finding::new(RULE, DIAGRAM_PAGE, 1, "has no block that begins with ```verbs")];
     }
     block.into_iter().flat_map(|(line, row)| check_row(files, line, row)).collect()
 }
@@ -26,14 +26,14 @@ fn check_row(files: &[SourceFile], line: usize, row: &str) -> Vec<Finding> {
     let words: Vec<&str> = row.split_whitespace().collect();
     let [verb, crates @ ..] = &words[..] else { return Vec::new() };
     if crates.is_empty() {
-        return vec![Finding::new(RULE, PICTURE, line, "write `verb crate crate …`")];
+        return vec![Finding::new(RULE, DIAGRAM_PAGE, line, "write `verb crate crate …`")];
     }
     let missing = crates.iter().filter(|krate| !has_function(files, krate, verb));
     let finding = |krate: &&str| {
         let advice = format!(
             "{krate} has no function {verb}: call this step of the path so, or take {krate} off the line"
         );
-        Finding::new(RULE, PICTURE, line, advice)
+        Finding::new(RULE, DIAGRAM_PAGE, line, advice)
     };
     missing.map(finding).collect()
 }
@@ -55,7 +55,7 @@ mod tests {
         let page = format!("# Map\n```verbs\n{block}\n```\n");
         let sources = sources.iter().map(|(path, text)| SourceFile::new(path, text));
         let files: Vec<SourceFile> =
-            std::iter::once(SourceFile::new(PICTURE, &page)).chain(sources).collect();
+            std::iter::once(SourceFile::new(DIAGRAM_PAGE, &page)).chain(sources).collect();
         expect(&check(&files), want);
     }
 
@@ -69,7 +69,7 @@ mod tests {
     }
 
     #[test]
-    fn other_words_are_no_functions() {
+    fn other_words_do_not_count_as_functions() {
         for (path, code) in [
             ("client/src/a.rs", "fn put_chunks() { put_chunk() }"),
             ("client/src/a.rs", "// fn put_chunk()"),

@@ -93,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn no_paths_of_one_machine() {
+    fn machine_specific_paths_are_forbidden() {
         check_one("a.sh", "cd /root/x", &["/root/"]);
         check_one("a.sh", "cd /home/anna/x", &["/home/anna/"]);
         check_one("a.rs", "Path::parse(\"/home/berta/x\") // chroot/root/x ./root/x", &[]);

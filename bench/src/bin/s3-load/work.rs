@@ -53,37 +53,37 @@ const LARGE_COUNT: usize = 8;
 /// Runs a case and returns its result as JSON. Failed requests count only as errors.
 pub async fn measure(target: &Target, load: &Load, case: Case) -> Result<String> {
     let clients = if matches!(case, Case::Parts64m | Case::Get64m) { 4 } else { load.clients };
-    let stock = Arc::new(Stock::prepare(target, load, case).await?);
+    let fixtures = Arc::new(Fixtures::prepare(target, load, case).await?);
     let mut workers = Vec::new();
     for number in 0..clients {
         let client = Caller::connect(target).await?;
         let random = Random::seeded(target.env.random.u64());
-        workers.push(Asker {
+        workers.push(Requester {
             number,
             client,
             target: target.clone(),
             random,
-            stock: stock.clone(),
+            fixtures: fixtures.clone(),
             latest: None,
         });
     }
-    let (begun, time) = (now(), load.time);
+    let (started, time) = (now(), load.time);
     let gap = load.rate.map(|rate| Duration::from_secs(1) * clients as u32 / rate);
     let mut all = JoinSet::new();
     for (index, mut worker) in workers.into_iter().enumerate() {
         all.spawn(async move {
             let (mut took, mut bytes, mut errors) = (Vec::new(), 0, Vec::new());
             // Stagger the clients' start times.
-            let mut due = begun + gap.unwrap_or_default() * index as u32 / clients as u32;
-            while begun.elapsed() < time {
+            let mut due = started + gap.unwrap_or_default() * index as u32 / clients as u32;
+            while started.elapsed() < time {
                 if gap.is_some() {
                     sleep_until(due).await;
                 }
-                let asked = if gap.is_some() { due } else { now() };
+                let sent_at = if gap.is_some() { due } else { now() };
                 match worker.act(case).await {
                     Ok(None) => break,
                     Ok(Some(size)) => {
-                        took.push(asked.elapsed().as_secs_f64() * 1e3);
+                        took.push(sent_at.elapsed().as_secs_f64() * 1e3);
                         bytes += size;
                     }
                     Err(e) => errors.push(e),
@@ -103,7 +103,7 @@ pub async fn measure(target: &Target, load: &Load, case: Case) -> Result<String>
     if took.is_empty() {
         return Err(errors.pop().unwrap_or_else(|| Error::unavailable("no responses were received")));
     }
-    let (seconds, count) = (begun.elapsed().as_secs_f64(), took.len());
+    let (seconds, count) = (started.elapsed().as_secs_f64(), took.len());
     let Percentiles { p50, p99 } = Percentiles::of(took);
     let name = case.to_possible_value().map_or_else(String::new, |value| value.get_name().to_owned());
     let line = json!({
@@ -115,7 +115,7 @@ pub async fn measure(target: &Target, load: &Load, case: Case) -> Result<String>
 }
 
 /// Data prepared before timing starts.
-struct Stock {
+struct Fixtures {
     /// Keys that can be read: a prefix, and a number below this.
     count: usize,
     /// Bytes of large objects, no two alike.
@@ -123,24 +123,24 @@ struct Stock {
     next: AtomicU64,
 }
 
-impl Stock {
+impl Fixtures {
     async fn prepare(target: &Target, load: &Load, case: Case) -> Result<Self> {
         let large = matches!(case, Case::Parts64m | Case::Get64m);
         let large = (0..if large { LARGE_COUNT } else { 0 }).map(|_| noise(target, LARGE)).collect();
         let count = if case == Case::Get64m { LARGE_COUNT } else { load.objects };
-        let stock = Self { count, large, next: AtomicU64::new(0) };
+        let fixtures = Self { count, large, next: AtomicU64::new(0) };
         let (prefix, size) = match case {
             Case::Get4k | Case::Mixed => ("4k", 4 * KIB),
             Case::Get64k => ("64k", 64 * KIB),
             Case::List => ("list", 1),
             Case::Delete => ("gone", 1),
             Case::Get64m => ("64m", LARGE),
-            _ => return Ok(stock),
+            _ => return Ok(fixtures),
         };
         let mut all = JoinSet::new();
         for first in 0..load.clients {
             let (target, clients) = (target.clone(), load.clients);
-            let large = stock.large.clone();
+            let large = fixtures.large.clone();
             all.spawn(async move {
                 let mut client = Caller::connect(&target).await?;
                 for number in (first..count).step_by(clients) {
@@ -153,7 +153,7 @@ impl Stock {
         while let Some(done) = all.join_next().await {
             done.map_err(|e| Error::internal(e.to_string()))??;
         }
-        Ok(stock)
+        Ok(fixtures)
     }
 }
 
@@ -165,17 +165,17 @@ fn noise(target: &Target, size: usize) -> Bytes {
     bytes.into()
 }
 
-struct Asker {
+struct Requester {
     number: usize,
     client: Caller,
     target: Target,
     random: Random,
-    stock: Arc<Stock>,
+    fixtures: Arc<Fixtures>,
     /// The last object that it stored, unless that has been removed.
     latest: Option<String>,
 }
 
-impl Asker {
+impl Requester {
     /// Runs one operation. Returns the object bytes transferred, or `None` if no work remains.
     async fn act(&mut self, case: Case) -> Result<Option<u64>> {
         let done = match case {
@@ -202,7 +202,7 @@ impl Asker {
     }
 
     fn new_key(&self) -> String {
-        format!("new/{}-{}", self.number, self.stock.next.fetch_add(1, Ordering::Relaxed))
+        format!("new/{}-{}", self.number, self.fixtures.next.fetch_add(1, Ordering::Relaxed))
     }
 
     async fn put(&mut self, size: usize) -> Result<u64> {
@@ -213,21 +213,21 @@ impl Asker {
     }
 
     async fn get(&mut self, prefix: &str) -> Result<u64> {
-        let key = format!("{prefix}/{:07}", self.random.below(self.stock.count as u64));
+        let key = format!("{prefix}/{:07}", self.random.below(self.fixtures.count as u64));
         let answer = self.client.ask("GET", (&key, ""), Bytes::new()).await?;
         Ok(answer.body().len() as u64)
     }
 
     async fn list(&mut self, prefix: &str) -> Result<u64> {
-        let from = self.random.below(self.stock.count.saturating_sub(1000).max(1) as u64);
+        let from = self.random.below(self.fixtures.count.saturating_sub(1000).max(1) as u64);
         let query = format!("list-type=2&max-keys=1000&prefix={prefix}%2F&start-after={prefix}%2F{from:07}");
         self.client.ask("GET", ("", &query), Bytes::new()).await.map(|_| 0)
     }
 
     /// Removes the next thousand objects.
     async fn delete(&mut self) -> Result<Option<u64>> {
-        let first = self.stock.next.fetch_add(1000, Ordering::Relaxed);
-        let end = (first + 1000).min(self.stock.count as u64);
+        let first = self.fixtures.next.fetch_add(1000, Ordering::Relaxed);
+        let end = (first + 1000).min(self.fixtures.count as u64);
         if first >= end {
             return Ok(None);
         }
@@ -239,10 +239,10 @@ impl Asker {
 
     async fn upload(&mut self) -> Result<u64> {
         let key = format!("{}-{:x}", self.new_key(), self.random.u64());
-        let bytes = self.stock.large[self.random.below(LARGE_COUNT as u64) as usize].clone();
-        let begun = self.client.ask("POST", (&key, "uploads="), Bytes::new()).await?;
-        let begun = String::from_utf8_lossy(begun.body()).into_owned();
-        let id = begun.split_once("<UploadId>").and_then(|(_, rest)| rest.split_once("</UploadId>"));
+        let bytes = self.fixtures.large[self.random.below(LARGE_COUNT as u64) as usize].clone();
+        let started = self.client.ask("POST", (&key, "uploads="), Bytes::new()).await?;
+        let started = String::from_utf8_lossy(started.body()).into_owned();
+        let id = started.split_once("<UploadId>").and_then(|(_, rest)| rest.split_once("</UploadId>"));
         let id = id.ok_or_else(|| Error::unavailable("an upload began without an id"))?.0.to_owned();
         let mut all = JoinSet::new();
         for number in 1..=LARGE / PART {

@@ -113,8 +113,8 @@ pub fn count_pairs(response: &[u8]) -> Result<usize> {
     for (field, value) in fields(response)? {
         if let (2, Value::Bytes(pair)) = (field, value) {
             let pair = fields(pair)?;
-            let is_whole = [1, 5].iter().all(|want| pair.iter().any(|(field, _)| field == want));
-            count += usize::from(is_whole);
+            let is_complete = [1, 5].iter().all(|want| pair.iter().any(|(field, _)| field == want));
+            count += usize::from(is_complete);
         }
     }
     Ok(count)

@@ -1,4 +1,4 @@
--- Files, their versions and who may do what with them, as the scenario describes them.
+-- Files, their versions and their permissions.
 create table files (
     id bigint generated always as identity primary key,
     parent bigint not null,

@@ -84,5 +84,5 @@ fn local_files_absent_from_the_source_are_removed_on_request() {
     assert_eq!(run(&delete, true).removed, 6);
     assert_eq!(disk.read_dir(LocalPath::new("/d")).unwrap(), ["kept", "mixed"]);
     assert_eq!(disk.read_dir(LocalPath::new("/d/mixed")).unwrap(), ["cache"], "a rule leaves it out");
-    assert!(disk.exists(LocalPath::new("/outside/f")), "a link is removed, not what it leads to");
+    assert!(disk.exists(LocalPath::new("/outside/f")), "a link is removed, not its target");
 }

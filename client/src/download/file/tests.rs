@@ -10,12 +10,12 @@ use types::{ErrorKind, Nanos};
 
 use super::*;
 
-const PLACE: &str = "/d/f";
+const TARGET: &str = "/d/f";
 const OLD: &[u8] = b"what was there before";
 
 fn new_file(leftovers: Vec<OsString>) -> NewFile {
     let attributes = Attributes { modified: Nanos(7), mode: Some(0o640), ..Attributes::default() };
-    NewFile { place: PLACE.into(), content: ChunkId([1; 32]), attributes, leftovers: leftovers.into() }
+    NewFile { local_path: TARGET.into(), content: ChunkId([1; 32]), attributes, leftovers: leftovers.into() }
 }
 
 fn writer(disk: Arc<dyn Disk>) -> Writer {
@@ -25,7 +25,7 @@ fn writer(disk: Arc<dyn Disk>) -> Writer {
 fn disk_with_old_file() -> SimDisk {
     let disk = SimDisk::new(0);
     disk.create_dir_durably(LocalPath::new("/d")).unwrap();
-    disk.write_atomic(LocalPath::new(PLACE), OLD).unwrap();
+    disk.write_atomic(LocalPath::new(TARGET), OLD).unwrap();
     disk
 }
 
@@ -40,15 +40,15 @@ fn write(writer: &Writer, file: &NewFile, bytes: &[u8]) -> Result<()> {
 
 /// A disk that checks, before every directory operation, what a power cut would leave.
 #[derive(Debug)]
-struct Doomed {
+struct CrashCheckDisk {
     disk: SimDisk,
     new: Vec<u8>,
 }
 
-impl Doomed {
-    fn look(&self) {
+impl CrashCheckDisk {
+    fn check_crash_states(&self) {
         for seed in 0..20 {
-            let left = self.disk.after_crash(&Random::seeded(seed)).read(LocalPath::new(PLACE)).unwrap();
+            let left = self.disk.after_crash(&Random::seeded(seed)).read(LocalPath::new(TARGET)).unwrap();
             assert!(
                 left == OLD || left == self.new,
                 "{} bytes are neither the old nor the new ones",
@@ -58,13 +58,13 @@ impl Doomed {
     }
 }
 
-impl Disk for Doomed {
+impl Disk for CrashCheckDisk {
     fn open(&self, path: &LocalPath, mode: OpenMode) -> io::Result<Arc<dyn File>> {
-        self.look();
+        self.check_crash_states();
         self.disk.open(path, mode)
     }
     fn metadata(&self, path: &LocalPath) -> io::Result<Metadata> {
-        self.look();
+        self.check_crash_states();
         self.disk.metadata(path)
     }
     fn read_dir(&self, path: &LocalPath) -> io::Result<Vec<OsString>> {
@@ -74,9 +74,9 @@ impl Disk for Doomed {
         self.disk.create_dir_all(path)
     }
     fn rename(&self, source: &LocalPath, target: &LocalPath) -> io::Result<()> {
-        self.look();
+        self.check_crash_states();
         self.disk.rename(source, target)?;
-        self.look();
+        self.check_crash_states();
         Ok(())
     }
     fn remove_file(&self, path: &LocalPath) -> io::Result<()> {
@@ -92,7 +92,7 @@ impl Disk for Doomed {
         self.disk.space(path)
     }
     fn set_attributes(&self, path: &LocalPath, mode: Option<u16>, modified: Option<Nanos>) -> io::Result<()> {
-        self.look();
+        self.check_crash_states();
         self.disk.set_attributes(path, mode, modified)
     }
 }
@@ -101,10 +101,10 @@ impl Disk for Doomed {
 async fn a_power_cut_leaves_the_old_file_or_the_new_one() {
     let new = vec![7; 20 * KIB];
     let disk = disk_with_old_file();
-    let doomed = Doomed { disk: disk.clone(), new: new.clone() };
-    write(&writer(Arc::new(doomed)), &new_file(Vec::new()), &new).unwrap();
-    assert!(disk.read(LocalPath::new(PLACE)).unwrap() == new);
-    let found = disk.metadata(LocalPath::new(PLACE)).unwrap();
+    let checked_disk = CrashCheckDisk { disk: disk.clone(), new: new.clone() };
+    write(&writer(Arc::new(checked_disk)), &new_file(Vec::new()), &new).unwrap();
+    assert!(disk.read(LocalPath::new(TARGET)).unwrap() == new);
+    let found = disk.metadata(LocalPath::new(TARGET)).unwrap();
     assert_eq!(found.modified, Nanos(7));
 }
 
@@ -117,7 +117,7 @@ async fn errors_leave_the_old_file_and_nothing_else() {
         let error = write(&writer(Arc::new(disk.clone())), &new_file(Vec::new()), &[7; 9000]).unwrap_err();
         assert_eq!(error.kind(), ErrorKind::Corrupt, "{error}");
         assert_eq!(disk.read_dir(LocalPath::new("/d")).unwrap(), ["f"], "{fault:?}");
-        assert_eq!(disk.read(LocalPath::new(PLACE)).unwrap(), OLD);
+        assert_eq!(disk.read(LocalPath::new(TARGET)).unwrap(), OLD);
     }
 }
 
@@ -132,7 +132,7 @@ async fn a_full_disk_keeps_the_old_file() {
         assert_eq!(error.kind(), ErrorKind::Busy, "{error}");
         assert!(error.message().to_lowercase().contains("no space left"), "{error}");
         assert_eq!(disk.read_dir(LocalPath::new("/d")).unwrap(), ["f"]);
-        assert_eq!(disk.read(LocalPath::new(PLACE)).unwrap(), OLD);
+        assert_eq!(disk.read(LocalPath::new(TARGET)).unwrap(), OLD);
     }
 }
 
@@ -141,10 +141,10 @@ async fn a_target_that_is_no_longer_a_file_is_not_replaced() {
     let disk = disk_with_old_file();
     let (writer, file) = (writer(Arc::new(disk.clone())), new_file(Vec::new()));
     let partial = writer.begin(&file, 0).unwrap();
-    disk.remove_file(LocalPath::new(PLACE)).unwrap();
-    disk.symlink(LocalPath::new("elsewhere"), LocalPath::new(PLACE)).unwrap();
+    disk.remove_file(LocalPath::new(TARGET)).unwrap();
+    disk.symlink(LocalPath::new("elsewhere"), LocalPath::new(TARGET)).unwrap();
     assert_eq!(writer.finish(partial, &file, 0).unwrap_err().kind(), ErrorKind::Exists);
-    assert_eq!(disk.read_link(LocalPath::new(PLACE)).unwrap(), PathBuf::from("elsewhere"));
+    assert_eq!(disk.read_link(LocalPath::new(TARGET)).unwrap(), PathBuf::from("elsewhere"));
     assert_eq!(disk.read_dir(LocalPath::new("/d")).unwrap(), ["f"]);
 }
 
@@ -163,5 +163,5 @@ fn bytes_are_found_only_where_they_belong() {
     assert!(find(&*file, &zeros, true).unwrap().is_some(), "a hole is all that is needed");
     let few = ReadStep::Take { offset: 0, bytes: Bytes::from_static(&[0; 9]) };
     assert!(find(&*file, &few, false).unwrap().is_some());
-    assert!(find(&*file, &few, true).unwrap().is_none(), "nobody had come to it");
+    assert!(find(&*file, &few, true).unwrap().is_none(), "that region was never written");
 }

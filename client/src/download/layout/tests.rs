@@ -51,7 +51,7 @@ fn check(layout: &FileLayout, range: Range<u64>, want: &str) {
 }
 
 #[test]
-fn few_bytes_are_asked_for_alone() {
+fn small_ranges_use_partial_reads() {
     let layout = chunks(&[100, 100]);
     let excerpts = |range: Range<u64>| {
         let steps = layout.read(range).map(|step| match step {
@@ -85,7 +85,7 @@ fn inside_one_chunk() {
 }
 
 #[test]
-fn at_the_borders_of_chunks() {
+fn at_chunk_boundaries() {
     let file = chunks(&[10, 20, 30]);
     check(&file, 0..10, "0[0..10]@0");
     check(&file, 10..30, "1[0..20]@10");

@@ -28,7 +28,7 @@ fn leave(disk: &SimDisk, content: ChunkId, seed: u64) -> SimDisk {
 }
 
 #[test]
-fn only_their_form_makes_names_ours() {
+fn partial_files_are_recognized_by_name() {
     let name = partial_name(&CONTENT, &Random::seeded(1));
     assert!(name.len() < 64 && is_partial(OsStr::new(&name)), "{name}");
     let digits = "0123456789abcdef0123456789abcdef";
@@ -53,7 +53,7 @@ fn an_unplaced_partial_file_is_removed() {
     drop(partial);
     assert!(disk.read_dir(dir()).unwrap().is_empty());
     let partial = create(&disk, CONTENT, 1);
-    partial.place(LocalPath::new("/f")).unwrap();
+    partial.rename_into_place(LocalPath::new("/f")).unwrap();
     assert_eq!(disk.read_dir(dir()).unwrap(), ["f"]);
 }
 
@@ -69,14 +69,14 @@ fn a_partial_file_of_a_killed_process_is_taken_over_once() {
     let disk = leave(&SimDisk::new(0), CONTENT, 1);
     assert!(take_over(&disk, OTHER).is_none(), "another content");
     let taken = take_over(&disk, CONTENT).unwrap();
-    assert!(taken.is_begun());
-    assert!(take_over(&disk, CONTENT).is_none(), "somebody writes to it");
+    assert!(taken.is_resumed());
+    assert!(take_over(&disk, CONTENT).is_none(), "another process is writing to it");
     drop(taken);
     assert!(disk.read_dir(dir()).unwrap().is_empty());
 }
 
 #[test]
-fn traps_are_not_taken_over() {
+fn unsafe_partial_files_are_not_resumed() {
     let disk = SimDisk::new(0);
     disk.write_atomic(LocalPath::new("/theirs"), b"theirs").unwrap();
     let name = partial_name(&CONTENT, &Random::seeded(1));

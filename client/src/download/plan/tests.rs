@@ -113,7 +113,7 @@ fn open_range(answers: &Answers, range: Range<u64>) -> (String, Result<FileLayou
                 trace += &show(&layout);
                 return (trace, Ok(layout));
             }
-            Ok(DownloadStep::Wait) => panic!("a level has been read and leads nowhere"),
+            Ok(DownloadStep::Wait) => panic!("a level was read but yielded no next step"),
             Ok(DownloadStep::ReadNodes(nodes)) => {
                 trace += &format!("read {} > ", nodes.len());
                 step = read_level(&mut plan, answers, &nodes);
@@ -207,20 +207,20 @@ fn a_range_reads_its_nodes_only() {
 }
 
 #[test]
-fn chunks_and_nodes_may_come_twice() {
+fn chunks_and_nodes_may_repeat() {
     let chunk = ChunkRef { id: id(3), size: 10 };
     check(&tree_of(&[chunk; 64 * 64 * 2]), "read 1 > read 2 > read 128 > 81920 bytes: 3@0 … 3@81910 (8192)");
 }
 
 #[test]
-fn the_rule_is_the_writer_s() {
+fn any_split_rule_is_readable() {
     let mut answers = list(7, &[7]);
     answers.manifest.rule = 200;
     assert!(open(&answers).1.is_ok(), "a reader need not know how a file was cut");
 }
 
 #[test]
-fn tickets_must_be_as_many_as_chunks() {
+fn ticket_and_chunk_counts_must_match() {
     for count in [0, 1, 3] {
         let mut answers = list(30, &[10, 20]);
         answers.tickets = vec![ticket(id(0)); count];
@@ -264,7 +264,7 @@ fn chunks_of_impossible_sizes() {
 }
 
 #[test]
-fn heights_that_cannot_be() {
+fn impossible_heights_are_rejected() {
     for bad in [0, TREE_HEIGHT_MAX + 1, 255] {
         let answers = tree(65).claim(|_, height, _| *height = bad);
         check_refused(&answers, ErrorKind::Corrupt, &format!("invalid height of {bad}"));
@@ -339,11 +339,11 @@ fn check_broken(facts: &[&str], want: &str) {
 }
 
 #[test]
-fn facts_out_of_turn_stop_the_process() {
-    check_broken(&["root"], "nobody asked for node");
+fn unexpected_facts_panic() {
+    check_broken(&["root"], "unexpected node");
     check_broken(&["open", "open"], "a version is opened once");
-    check_broken(&["open", "0"], "nobody asked for node");
-    check_broken(&["open", "root", "1"], "nobody asked for node");
-    check_broken(&["open", "root", "0", "0"], "nobody asked for node");
-    check_broken(&["open", "root", "0", "1", "2", "2"], "nobody asked for node");
+    check_broken(&["open", "0"], "unexpected node");
+    check_broken(&["open", "root", "1"], "unexpected node");
+    check_broken(&["open", "root", "0", "0"], "unexpected node");
+    check_broken(&["open", "root", "0", "1", "2", "2"], "unexpected node");
 }

@@ -35,17 +35,17 @@ fn files_are_skipped_compared_or_fetched() {
 }
 
 #[test]
-fn like_replaces_like() {
+fn entries_replace_only_their_own_kind() {
     use FileKind::{Device, Dir, File, Pipe, Socket, Symlink};
     for (wanted, fits) in [(Kind::File, File), (Kind::Dir, Dir), (Kind::Symlink, Symlink)] {
-        assert_eq!(check_place(wanted, None), Ok(()));
+        assert_eq!(check_destination(wanted, None), Ok(()));
         for kind in [File, Dir, Symlink, Pipe, Socket, Device] {
-            let checked = check_place(wanted, Some(&found(kind, 0, 0)));
+            let checked = check_destination(wanted, Some(&found(kind, 0, 0)));
             assert_eq!(checked.is_ok(), kind == fits, "{wanted:?} at {kind:?}");
         }
     }
     let advice =
-        |wanted, kind| check_place(wanted, Some(&found(kind, 0, 0))).unwrap_err().message().to_owned();
+        |wanted, kind| check_destination(wanted, Some(&found(kind, 0, 0))).unwrap_err().message().to_owned();
     assert!(advice(Kind::File, Pipe).contains("`cloudsync cat`"));
     assert!(advice(Kind::Dir, Symlink).contains("nothing is written through it"));
 }
@@ -70,7 +70,7 @@ fn permissions_of_files() {
 }
 
 #[test]
-fn permissions_of_directories_that_are_there() {
+fn permissions_of_existing_directories() {
     // Stored mode, existing mode, mode before filling, final mode.
     for (stored, found, before, after) in [
         (Some(0o755), 0o755, None, None),

@@ -9,7 +9,7 @@ use types::{ErrorKind, Nanos};
 use super::*;
 use crate::download::partial::partial_name;
 use crate::transfer::{Filter, Item};
-use crate::upload::twin::{Twin, noise};
+use crate::upload::fake::{FakeCluster, noise};
 
 const TOP: &str = "/top";
 const BACK: &str = "/back";
@@ -44,9 +44,9 @@ fn show(disk: &SimDisk, top: &str) -> String {
 }
 
 /// A cluster that has a tree, and its source.
-async fn stored() -> Twin {
-    let twin = Twin::start().await;
-    let disk = &twin.disk;
+async fn stored() -> FakeCluster {
+    let fake = FakeCluster::start().await;
+    let disk = &fake.disk;
     for dir in ["/top/d/empty", "/top/closed"] {
         disk.create_dir_all(LocalPath::new(dir)).unwrap();
     }
@@ -59,22 +59,22 @@ async fn stored() -> Twin {
     for (dir, mode) in [("/top/d/empty", 0o700), ("/top/d", 0o755), ("/top/closed", 0o555), ("/top", 0o711)] {
         disk.set_attributes(LocalPath::new(dir), Some(mode), Some(Nanos(16))).unwrap();
     }
-    put(&twin).await;
-    twin
+    put(&fake).await;
+    fake
 }
 
-async fn put(twin: &Twin) {
+async fn put(fake: &FakeCluster) {
     let target = Path::parse("/t").unwrap();
-    let report = twin.uploader.upload_tree(LocalPath::new(TOP), &target, &TransferOptions::default()).await;
+    let report = fake.uploader.upload_tree(LocalPath::new(TOP), &target, &TransferOptions::default()).await;
     assert_eq!(report.unwrap().failures.len(), 0);
 }
 
-async fn get(twin: &Twin, path: &str, place: &str, options: TransferOptions) -> TreeReport {
+async fn get(fake: &FakeCluster, path: &str, local_path: &str, options: TransferOptions) -> TreeReport {
     let path = Path::parse(path).unwrap();
-    let entry = twin.namespace.stat(&path).await.unwrap().unwrap();
+    let entry = fake.namespace.stat(&path).await.unwrap().unwrap();
     let progress = Arc::new(Progress::default());
-    let downloader = Downloader::new(twin.namespace.clone(), twin.blocks.clone(), options, progress);
-    downloader.download(&path, entry, LocalPath::new(place)).await
+    let downloader = Downloader::new(fake.namespace.clone(), fake.blocks.clone(), options, progress);
+    downloader.download(&path, entry, LocalPath::new(local_path)).await
 }
 
 fn counts(report: &TreeReport) -> [u64; 5] {
@@ -82,80 +82,80 @@ fn counts(report: &TreeReport) -> [u64; 5] {
 }
 
 #[tokio::test]
-async fn a_tree_comes_back_as_it_was() {
-    let twin = stored().await;
-    let report = get(&twin, "/t", BACK, TransferOptions::default()).await;
+async fn a_tree_round_trips() {
+    let fake = stored().await;
+    let report = get(&fake, "/t", BACK, TransferOptions::default()).await;
     assert_eq!((counts(&report), report.failures.len()), ([4, 0, 4, 1, 0], 0), "{:?}", report.failures);
-    assert_eq!(show(&twin.disk, BACK), show(&twin.disk, TOP));
+    assert_eq!(show(&fake.disk, BACK), show(&fake.disk, TOP));
 
-    let fetched = twin.fetched();
+    let fetched = fake.fetched();
     for checksum in [false, true] {
-        let report = get(&twin, "/t", BACK, TransferOptions { checksum, ..TransferOptions::default() }).await;
+        let report = get(&fake, "/t", BACK, TransferOptions { checksum, ..TransferOptions::default() }).await;
         assert_eq!(counts(&report), [4, 4, 4, 1, 0]);
     }
-    assert_eq!(twin.fetched(), fetched, "all of it is here");
+    assert_eq!(fake.fetched(), fetched, "all of it is here");
 }
 
 #[tokio::test]
 async fn only_changed_files_are_fetched() {
-    let twin = stored().await;
-    get(&twin, "/t", BACK, TransferOptions::default()).await;
+    let fake = stored().await;
+    get(&fake, "/t", BACK, TransferOptions::default()).await;
     let mut bytes = noise(2 * MIB);
     bytes[MIB] ^= 1;
-    write(&twin.disk, "/top/d/large", &bytes, 23);
-    write(&twin.disk, "/top/a", b"one", 21);
-    put(&twin).await;
+    write(&fake.disk, "/top/d/large", &bytes, 23);
+    write(&fake.disk, "/top/a", b"one", 21);
+    put(&fake).await;
     let options = || TransferOptions { dry_run: true, ..TransferOptions::default() };
     let item =
         |change, path: &str| Item { change, kind: proto::namespace::Kind::File, path: path.to_owned() };
-    let dry = get(&twin, "/t", BACK, options()).await;
+    let dry = get(&fake, "/t", BACK, options()).await;
     let want = [item(Change::Attributes, "/back/a"), item(Change::Replace, "/back/d/large")];
     assert_eq!(dry.items, want);
-    let fetched = twin.fetched();
-    get(&twin, "/t", BACK, TransferOptions::default()).await;
-    assert_eq!(twin.fetched(), fetched + 1, "one chunk is other than before");
-    assert!(twin.disk.read(LocalPath::new("/back/d/large")).unwrap() == bytes);
-    assert_eq!(show(&twin.disk, BACK), show(&twin.disk, TOP));
+    let fetched = fake.fetched();
+    get(&fake, "/t", BACK, TransferOptions::default()).await;
+    assert_eq!(fake.fetched(), fetched + 1, "one chunk has changed");
+    assert!(fake.disk.read(LocalPath::new("/back/d/large")).unwrap() == bytes);
+    assert_eq!(show(&fake.disk, BACK), show(&fake.disk, TOP));
 }
 
 #[tokio::test]
 async fn a_killed_get_resumes_without_refetching() {
-    let twin = stored().await;
-    let entry = twin.namespace.stat(&Path::parse("/t/d/large").unwrap()).await.unwrap().unwrap();
+    let fake = stored().await;
+    let entry = fake.namespace.stat(&Path::parse("/t/d/large").unwrap()).await.unwrap().unwrap();
     let left = format!("/{}", partial_name(&entry.content_root, &Random::seeded(9)));
     // The first half is correct, followed by other data, and the end is missing.
-    let (bytes, disk) = (noise(2 * MIB), &twin.disk);
+    let (bytes, disk) = (noise(2 * MIB), &fake.disk);
     write(disk, &left, &[&bytes[..MIB], &[7; 100 * KIB]].concat(), 0);
     let all = chunk::split::SplitRule::for_size(0).split(bytes.clone().into()).count();
-    let report = get(&twin, "/t/d/large", "/f", TransferOptions::default()).await;
+    let report = get(&fake, "/t/d/large", "/f", TransferOptions::default()).await;
     assert_eq!((counts(&report), report.failures.len()), ([1, 0, 0, 0, 0], 0), "{:?}", report.failures);
     assert!(disk.read(LocalPath::new("/f")).unwrap() == bytes);
-    assert!(twin.fetched() < all, "{} of {all} chunks", twin.fetched());
+    assert!(fake.fetched() < all, "{} of {all} chunks", fake.fetched());
     assert_eq!(disk.read_dir(LocalPath::new("/")).unwrap(), ["f", "top"]);
 }
 
 #[tokio::test]
 async fn holes_are_not_fetched() {
-    let twin = Twin::start().await;
-    twin.disk.create_dir_all(LocalPath::new(TOP)).unwrap();
+    let fake = FakeCluster::start().await;
+    fake.disk.create_dir_all(LocalPath::new(TOP)).unwrap();
     let mut bytes = vec![0; 6 * MIB];
     bytes[0] = 1;
-    write(&twin.disk, "/top/f", &bytes, 1);
-    put(&twin).await;
-    get(&twin, "/t", BACK, TransferOptions::default()).await;
-    assert!(twin.disk.read(LocalPath::new("/back/f")).unwrap() == bytes);
-    assert!(twin.fetched() <= 2, "{}", twin.fetched());
+    write(&fake.disk, "/top/f", &bytes, 1);
+    put(&fake).await;
+    get(&fake, "/t", BACK, TransferOptions::default()).await;
+    assert!(fake.disk.read(LocalPath::new("/back/f")).unwrap() == bytes);
+    assert!(fake.fetched() <= 2, "{}", fake.fetched());
 }
 
 #[tokio::test]
 async fn an_obstructed_path_does_not_block_other_files() {
-    let twin = stored().await;
-    let disk = &twin.disk;
+    let fake = stored().await;
+    let disk = &fake.disk;
     disk.create_dir_all(LocalPath::new("/outside")).unwrap();
     disk.create_dir_all(LocalPath::new("/back/d/b")).unwrap();
     disk.put_special(LocalPath::new("/back/a"), FileKind::Pipe);
     disk.symlink(LocalPath::new("/outside"), LocalPath::new("/back/closed")).unwrap();
-    let report = get(&twin, "/t", BACK, TransferOptions::default()).await;
+    let report = get(&fake, "/t", BACK, TransferOptions::default()).await;
     let mut failed: Vec<(&str, ErrorKind)> =
         report.failures.iter().map(|(path, e)| (path.to_str().unwrap(), e.kind())).collect();
     failed.sort_by_key(|(path, _)| *path);
@@ -168,36 +168,36 @@ async fn an_obstructed_path_does_not_block_other_files() {
 
 #[tokio::test]
 async fn a_full_disk_is_reported_once() {
-    let twin = stored().await;
+    let fake = stored().await;
     for n in 0..300 {
-        write(&twin.disk, &format!("/top/closed/{n}"), &noise(20 * KIB), n);
+        write(&fake.disk, &format!("/top/closed/{n}"), &noise(20 * KIB), n);
     }
-    put(&twin).await;
+    put(&fake).await;
     let used: usize = 2 * (2 * MIB + 300 * 20 * KIB);
-    twin.disk.set_capacity(used as u64 - 3 * MIB as u64);
-    let report = get(&twin, "/t", BACK, TransferOptions::default()).await;
+    fake.disk.set_capacity(used as u64 - 3 * MIB as u64);
+    let report = get(&fake, "/t", BACK, TransferOptions::default()).await;
     let left_out = report.failures.len() as u64 + report.more_failures;
     assert!(report.failures.len() <= 2 && left_out > 2, "{:?}", report.failures);
     assert!(report.failures.iter().all(|(_, e)| e.message().to_lowercase().contains("no space left")));
     assert_eq!(report.files + left_out, 304);
-    let left = twin.disk.read_dir(LocalPath::new("/back/closed")).unwrap();
+    let left = fake.disk.read_dir(LocalPath::new("/back/closed")).unwrap();
     assert!(!left.iter().any(|name| is_partial(name)), "{left:?}");
 }
 
 #[tokio::test]
-async fn rules_are_about_both_sides() {
-    let twin = stored().await;
-    get(&twin, "/t", BACK, TransferOptions::default()).await;
-    write(&twin.disk, "/back/mine", b"", 1);
-    write(&twin.disk, "/back/d/mine.log", b"", 1);
-    write(&twin.disk, "/back/a", b"changed", 1);
+async fn rules_apply_to_both_sides() {
+    let fake = stored().await;
+    get(&fake, "/t", BACK, TransferOptions::default()).await;
+    write(&fake.disk, "/back/mine", b"", 1);
+    write(&fake.disk, "/back/d/mine.log", b"", 1);
+    write(&fake.disk, "/back/a", b"changed", 1);
     let filter = Filter::new([("*.log", false), ("/a", false)]).unwrap();
     let options = TransferOptions { delete: true, filter, ..TransferOptions::default() };
-    let report = get(&twin, "/t", BACK, options).await;
+    let report = get(&fake, "/t", BACK, options).await;
     assert_eq!(counts(&report), [3, 3, 4, 1, 1]);
-    assert_eq!(twin.disk.read(LocalPath::new("/back/a")).unwrap(), b"changed");
-    assert_eq!(twin.disk.read_dir(LocalPath::new(BACK)).unwrap(), ["a", "closed", "d"]);
-    assert!(twin.disk.exists(LocalPath::new("/back/d/mine.log")));
+    assert_eq!(fake.disk.read(LocalPath::new("/back/a")).unwrap(), b"changed");
+    assert_eq!(fake.disk.read_dir(LocalPath::new(BACK)).unwrap(), ["a", "closed", "d"]);
+    assert!(fake.disk.exists(LocalPath::new("/back/d/mine.log")));
 }
 
 fn delete() -> TransferOptions {
@@ -215,21 +215,21 @@ async fn ignored_files_are_not_removed() {
     for (is_stored, text) in
         [(true, &b".env\ncache/\n"[..]), (false, b".env\ncache/"), (false, b"\xef\xbb\xbf.env\r\ncache/\r\n")]
     {
-        let twin = stored().await;
-        let disk = &twin.disk;
-        get(&twin, "/t", BACK, TransferOptions::default()).await;
+        let fake = stored().await;
+        let disk = &fake.disk;
+        get(&fake, "/t", BACK, TransferOptions::default()).await;
         disk.create_dir_all(LocalPath::new("/back/d/cache/deep")).unwrap();
         for name in [".env", "gone", "d/.env", "d/gone", "d/cache/deep/x"] {
             write(disk, &format!("/back/{name}"), b"mine", 1);
         }
         let list = if is_stored { "/top/.cloudsyncignore" } else { "/back/.cloudsyncignore" };
         write(disk, list, text, 5);
-        put(&twin).await;
+        put(&fake).await;
         // A local-only ignore file is still needed on the second run.
         for removed in [2, 0] {
-            let dry = get(&twin, "/t", BACK, TransferOptions { dry_run: true, ..delete() }).await;
+            let dry = get(&fake, "/t", BACK, TransferOptions { dry_run: true, ..delete() }).await;
             let gone = dry.items.iter().filter(|item| item.change == Change::Remove).count();
-            let report = get(&twin, "/t", BACK, delete()).await;
+            let report = get(&fake, "/t", BACK, delete()).await;
             assert_eq!((report.removed, gone, report.failures.len()), (removed, removed as usize, 0));
         }
         assert_eq!(names(disk, BACK), [".cloudsyncignore", ".env", "a", "closed", "d"]);
@@ -240,48 +240,48 @@ async fn ignored_files_are_not_removed() {
 
 /// An ignore file that protects nothing is treated like any other file. A nested one protects its subtree.
 #[tokio::test]
-async fn a_list_goes_with_the_last_thing_that_it_keeps() {
-    let twin = stored().await;
-    let disk = &twin.disk;
-    get(&twin, "/t", BACK, TransferOptions::default()).await;
+async fn an_ignore_file_is_removed_once_it_protects_nothing() {
+    let fake = stored().await;
+    let disk = &fake.disk;
+    get(&fake, "/t", BACK, TransferOptions::default()).await;
     disk.create_dir_all(LocalPath::new("/back/old/sub")).unwrap();
     write(disk, "/back/.cloudsyncignore", b"nothing-like-it", 1);
     write(disk, "/back/old/.cloudsyncignore", b"secret", 1);
     write(disk, "/back/old/sub/secret", b"", 1);
     write(disk, "/back/old/sub/other", b"", 1);
     for removed in [1, 0] {
-        assert_eq!(get(&twin, "/t", BACK, delete()).await.removed, removed);
+        assert_eq!(get(&fake, "/t", BACK, delete()).await.removed, removed);
         assert_eq!(names(disk, "/back/old"), [".cloudsyncignore", "sub"]);
         assert_eq!(names(disk, "/back/old/sub"), ["secret"]);
     }
     disk.remove_file(LocalPath::new("/back/old/sub/secret")).unwrap();
-    assert_eq!(get(&twin, "/t", BACK, delete()).await.removed, 4);
+    assert_eq!(get(&fake, "/t", BACK, delete()).await.removed, 4);
     assert_eq!(names(disk, BACK), ["a", "closed", "d"]);
 }
 
 /// Ignored files are also protected when they are in the way.
 #[tokio::test]
 async fn ignored_files_are_never_displaced() {
-    let twin = stored().await;
-    let disk = &twin.disk;
+    let fake = stored().await;
+    let disk = &fake.disk;
     disk.create_dir_all(LocalPath::new("/back/a")).unwrap();
     write(disk, "/back/a/secret", b"", 1);
     write(disk, "/back/.cloudsyncignore", b"secret", 1);
-    let report = get(&twin, "/t", BACK, delete()).await;
+    let report = get(&fake, "/t", BACK, delete()).await;
     let failed: Vec<&str> = report.failures.iter().map(|(path, _)| path.to_str().unwrap()).collect();
     assert_eq!(failed, ["/back/a"]);
     assert_eq!(names(disk, "/back/a"), ["secret"]);
 }
 
 #[tokio::test]
-async fn nothing_is_removed_by_rules_that_cannot_be_read() {
-    let twin = stored().await;
-    let disk = &twin.disk;
-    get(&twin, "/t", BACK, TransferOptions::default()).await;
+async fn nothing_is_removed_if_the_rules_are_unreadable() {
+    let fake = stored().await;
+    let disk = &fake.disk;
+    get(&fake, "/t", BACK, TransferOptions::default()).await;
     write(disk, "/back/d/.cloudsyncignore", b"l\xf6sung\n", 1);
     write(disk, "/back/d/other", b"", 1);
     write(disk, "/back/gone", b"", 1);
-    let report = get(&twin, "/t", BACK, delete()).await;
+    let report = get(&fake, "/t", BACK, delete()).await;
     assert_eq!(report.removed, 1);
     let [(path, error)] = &report.failures[..] else { panic!("{:?}", report.failures) };
     assert_eq!(path, LocalPath::new("/back/d"));
@@ -291,16 +291,16 @@ async fn nothing_is_removed_by_rules_that_cannot_be_read() {
 
 /// A user who can make a read-only directory writable can also empty it.
 #[tokio::test]
-async fn read_only_directories_do_not_resist() {
-    let twin = stored().await;
-    let disk = &twin.disk;
+async fn read_only_directories_can_be_removed() {
+    let fake = stored().await;
+    let disk = &fake.disk;
     disk.create_dir_all(LocalPath::new("/back/old/kept")).unwrap();
     write(disk, "/back/old/f", b"", 1);
     disk.put_special(LocalPath::new("/back/old/kept/pipe"), FileKind::Pipe);
     for dir in ["/back/old/kept", "/back/old"] {
         disk.set_attributes(LocalPath::new(dir), Some(0o555), None).unwrap();
     }
-    assert_eq!(get(&twin, "/t", BACK, delete()).await.removed, 1);
+    assert_eq!(get(&fake, "/t", BACK, delete()).await.removed, 1);
     for dir in ["/back/old/kept", "/back/old"] {
         assert_eq!(disk.metadata(LocalPath::new(dir)).unwrap().mode, Some(0o555), "{dir} is closed again");
     }
@@ -309,17 +309,17 @@ async fn read_only_directories_do_not_resist() {
 /// Every unreadable file is reported, and none delays the others.
 #[tokio::test(start_paused = true)]
 async fn every_unreadable_file_is_reported() {
-    let twin = Twin::start().await;
-    twin.disk.create_dir_all(LocalPath::new("/top/d")).unwrap();
+    let fake = FakeCluster::start().await;
+    fake.disk.create_dir_all(LocalPath::new("/top/d")).unwrap();
     for n in 0..20u8 {
         let content = [&[n][..], &noise(20 * KIB)].concat();
-        write(&twin.disk, &format!("/top/d/{n:02}"), &content, n.into());
+        write(&fake.disk, &format!("/top/d/{n:02}"), &content, n.into());
     }
-    put(&twin).await;
+    put(&fake).await;
     for n in 0..12u8 {
-        twin.hide(&[&[n][..], &noise(20 * KIB)].concat());
+        fake.hide(&[&[n][..], &noise(20 * KIB)].concat());
     }
-    let report = get(&twin, "/t", BACK, TransferOptions::default()).await;
+    let report = get(&fake, "/t", BACK, TransferOptions::default()).await;
     let mut failed: Vec<String> =
         report.failures.iter().map(|(path, _)| path.display().to_string()).collect();
     failed.sort();

@@ -74,7 +74,7 @@ fn holes_at_the_edges() {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(24))]
     #[test]
-    fn holes_are_cut_as_their_zeros(
+    fn holes_are_chunked_like_zeros(
         parts in prop::collection::vec((0..600 * KIB, 0..6 * MIB), 1..5),
     ) {
         let disk = SimDisk::new(0);
@@ -86,7 +86,7 @@ proptest! {
 }
 
 #[test]
-fn a_size_is_a_hint_and_an_end_is_none() {
+fn the_size_is_a_hint_but_the_end_is_binding() {
     let (disk, rule) = (SimDisk::new(0), SplitRule::for_size(0));
     let bytes = write(&disk, &[(3 * MIB, 0)]);
     for size in [0, 1, MIB as u64, 3 * MIB as u64, 9 * MIB as u64] {

@@ -99,7 +99,7 @@ fn writer_attributes_are_compared() {
             other => panic!("{other:?}"),
         }
     };
-    assert_eq!(kept(&file, false, false), stored.attributes, "what nobody asked for stays");
+    assert_eq!(kept(&file, false, false), stored.attributes, "unspecified attributes are kept");
     assert_eq!(kept(&file, true, false).xattrs, file.xattrs);
     assert_eq!(kept(&file, true, false).media_type, "text/plain");
     assert_eq!(kept(&file, false, true), stored.attributes, "it has one name");

@@ -78,8 +78,8 @@ struct Script<'a> {
 
 impl<'a> Script<'a> {
     fn new(target: &'a Path, seen: &'a FileState) -> Self {
-        let mut plan = UploadPlan::new(target, seen, Wishes::default());
-        assert!(matches!(plan.begin(), UploadStep::LookFirst));
+        let mut plan = UploadPlan::new(target, seen, FileOptions::default());
+        assert!(matches!(plan.begin(), UploadStep::Inspect));
         Self { plan, node: (None, 0) }
     }
 
@@ -100,10 +100,12 @@ impl<'a> Script<'a> {
                 let [before, size, after] = rest.split(' ').collect::<Vec<_>>()[..] else { panic!("{line}") };
                 let bytes = vec![b'x'; size.parse().unwrap()].into();
                 let short = Some((bytes, metadata(after)));
-                self.plan.step(UploadFact::Begun(FirstLook { before: metadata(before), short }))
+                self.plan.step(UploadFact::Inspected(Inspection { before: metadata(before), short }))
             }
-            "long" => self.plan.step(UploadFact::Begun(FirstLook { before: metadata(rest), short: None })),
-            "look" => self.plan.step(UploadFact::Looked(metadata(rest))),
+            "long" => {
+                self.plan.step(UploadFact::Inspected(Inspection { before: metadata(rest), short: None }))
+            }
+            "look" => self.plan.step(UploadFact::Rechecked(metadata(rest))),
             "cut" => {
                 let (chunks, size) = rest.split_once(':').unwrap();
                 let size = size.parse().unwrap();
@@ -149,8 +151,8 @@ fn check(seen: &FileState, script: &str, want: Expect) {
 
 fn show(step: &UploadStep) -> String {
     match step {
-        UploadStep::LookFirst => "look first".to_owned(),
-        UploadStep::LookAgain => "look again".to_owned(),
+        UploadStep::Inspect => "inspect".to_owned(),
+        UploadStep::Recheck => "recheck".to_owned(),
         UploadStep::Cut(order) => format!("cut by rule {}", order.rule.id),
         UploadStep::RepeatChunk => "it repeats".to_owned(),
         UploadStep::StoreChunk(chunk) => format!("store chunk {}", number(chunk.id())),

@@ -16,7 +16,7 @@ use super::part::Stored;
 use crate::blocks::Blocks;
 use crate::cluster::Cluster;
 use crate::download::Download;
-use crate::limits::RESUMABLE_LOOK_COUNT;
+use crate::limits::RESUMABLE_CHECK_COUNT;
 
 /// Key prefix of resumable uploads. S3 clients that list uploads see them too.
 pub(super) const PREFIX: &str = ".uploads/";
@@ -89,7 +89,7 @@ impl Keeper {
         after: Option<ObjectMark>,
     ) -> Result<Vec<Upload>> {
         let view = View { namespace, freshness: Freshness::Linearizable };
-        let question = ListUploads { view, prefix: prefix.to_owned(), after, limit: RESUMABLE_LOOK_COUNT };
+        let question = ListUploads { view, prefix: prefix.to_owned(), after, limit: RESUMABLE_CHECK_COUNT };
         Ok(self.ask(namespace, &question).await?.uploads)
     }
 
@@ -189,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn an_upload_ends_when_nothing_has_come_for_long() {
+    fn an_idle_upload_expires() {
         let time_max = RESUMABLE_TIME_MAX.as_millis() as u64;
         let rows = [row("a", 1, 0), row("a", 9, 5), row("b", 2, 0), row("b", 3, 1), row("c", 4, 0)];
         let ended = |now| {

@@ -11,21 +11,21 @@ use types::{ErrorKind, Path, Result};
 
 use crate::limits::UPLOAD_ATTEMPT_COUNT_MAX;
 use crate::transfer::looks_equal;
-use crate::upload::plan::{UploadPlan, Wishes};
+use crate::upload::plan::{FileOptions, UploadPlan};
 use crate::upload::source::unreadable;
 use crate::upload::{FileState, Uploaded, Uploader};
 
 impl Uploader {
     /// Uploads a file, retrying on timeouts, which can be sporadic on a busy machine.
-    pub(super) async fn insist(
+    pub(super) async fn upload_with_retries(
         &self,
         source: &LocalPath,
         target: &Path,
         seen: &FileState,
-        wishes: Wishes,
+        file_options: FileOptions,
     ) -> Result<Uploaded> {
         for attempt in 1.. {
-            let uploaded = self.perform(source, UploadPlan::new(target, seen, wishes.clone())).await;
+            let uploaded = self.perform(source, UploadPlan::new(target, seen, file_options.clone())).await;
             let error = match uploaded {
                 Err(error) => error,
                 uploaded => return uploaded,
@@ -45,8 +45,8 @@ impl Uploader {
     /// The target's version, if it appears to match the source.
     async fn find_stored(&self, source: &LocalPath, target: &Path) -> Result<Option<Uploaded>> {
         let source = source.to_owned();
-        let look = move |disk: &dyn Disk| disk.metadata(&source).map_err(unreadable);
-        let found = self.cluster.env.disk.submit(look).await?;
+        let stat = move |disk: &dyn Disk| disk.metadata(&source).map_err(unreadable);
+        let found = self.cluster.env.disk.submit(stat).await?;
         let here = Attributes { modified: found.modified, ..Attributes::default() };
         let there = self.namespace.look_for(target).await?;
         let there = there.filter(|there| looks_equal((found.size, &here), (there.size, &there.attributes)));

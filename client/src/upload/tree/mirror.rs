@@ -51,7 +51,7 @@ impl Transfer<'_> {
     /// Plans to remove an entry of another kind before uploading its replacement.
     pub(super) fn plan_replacement(
         &mut self,
-        beside: SourceDir,
+        rules_dir: SourceDir,
         (dir, entry): (SourceDir, SourceEntry),
         target: Path,
         old: Entry,
@@ -62,7 +62,7 @@ impl Transfer<'_> {
             return self.plan(dir, target, entry, None);
         }
         let (source, kind) = (dir.path.clone(), old.kind);
-        let work = Work::Replace(old, beside, Box::new((dir, entry)));
+        let work = Work::Replace(old, rules_dir, Box::new((dir, entry)));
         self.tasks.push_back(UploadTask { source, target, kind, size: 0, work });
         Ok(None)
     }
@@ -82,7 +82,7 @@ impl Transfer<'_> {
                 self.report.items.push(item);
             }
             Ok(target) => {
-                let (kind, dir) = (entry.kind, visit.dir.beside());
+                let (kind, dir) = (entry.kind, visit.dir.for_rules());
                 let work = Work::Remove(entry, dir);
                 self.tasks.push_back(UploadTask { source, target, kind, size: 0, work });
             }

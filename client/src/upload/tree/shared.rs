@@ -35,7 +35,7 @@ impl Uploader {
     ) -> BoxFuture<'a, Result<TreeReport>> {
         async move {
             let Shared { source, target, namespace } = folder;
-            let uploader = self.beside(namespace);
+            let uploader = self.for_namespace(namespace);
             let mut report = uploader.upload_tree(&source, &Path::root(), options).await?;
             for item in &mut report.items {
                 item.path = format!("{target}{}", item.path);

@@ -8,7 +8,7 @@ use types::Nanos;
 
 use super::*;
 use crate::transfer::Filter;
-use crate::upload::flow::tests::twin::{Twin, noise};
+use crate::upload::flow::tests::fake::{FakeCluster, noise};
 
 const TOP: &str = "/top";
 /// A temporary file left by a killed `get`.
@@ -44,9 +44,9 @@ fn set(disk: &SimDisk, name: &str, mode: u16, modified: i64) {
     disk.set_attributes(&path, Some(mode), Some(Nanos(modified))).unwrap();
 }
 
-async fn put(twin: &Twin, options: &TransferOptions) -> TreeReport {
+async fn put(fake: &FakeCluster, options: &TransferOptions) -> TreeReport {
     let target = Path::parse("/t").unwrap();
-    twin.uploader.upload_tree(LocalPath::new(TOP), &target, options).await.unwrap()
+    fake.uploader.upload_tree(LocalPath::new(TOP), &target, options).await.unwrap()
 }
 
 fn counts(report: &TreeReport) -> [u64; 5] {
@@ -62,11 +62,11 @@ fn failures(report: &TreeReport) -> String {
 
 #[tokio::test]
 async fn a_tree_is_stored_as_it_is() {
-    let twin = Twin::start().await;
-    fill(&twin.disk, &["a one", "d/", "d/empty", "d/e/", "d/l -> ../a", "dangling -> /nowhere"]);
-    write(&twin.disk, "large", &noise(100_000));
-    set(&twin.disk, "large", 0o4755, -5);
-    let report = put(&twin, &TransferOptions::default()).await;
+    let fake = FakeCluster::start().await;
+    fill(&fake.disk, &["a one", "d/", "d/empty", "d/e/", "d/l -> ../a", "dangling -> /nowhere"]);
+    write(&fake.disk, "large", &noise(100_000));
+    set(&fake.disk, "large", 0o4755, -5);
+    let report = put(&fake, &TransferOptions::default()).await;
     assert_eq!((counts(&report), report.bytes), ([3, 0, 3, 2, 0], 100_003));
     expect![[r#"
         0755 1 /t/
@@ -78,28 +78,28 @@ async fn a_tree_is_stored_as_it_is() {
         0000 105 /t/dangling -> /nowhere
         4755 -5 /t/large of 100000 bytes
     "#]]
-    .assert_eq(&twin.show());
+    .assert_eq(&fake.show());
 
-    let (stored, sent) = (twin.show(), twin.sent());
-    let again = put(&twin, &TransferOptions::default()).await;
+    let (stored, sent) = (fake.show(), fake.sent());
+    let again = put(&fake, &TransferOptions::default()).await;
     assert_eq!((counts(&again), again.bytes), ([3, 3, 3, 2, 0], 100_003));
-    assert_eq!((twin.show(), twin.sent()), (stored, sent));
+    assert_eq!((fake.show(), fake.sent()), (stored, sent));
 }
 
 /// Checks the stored tree after changing the source.
 async fn check_changes(change: fn(&SimDisk), options: &TransferOptions, want: Expect) {
-    let twin = Twin::start().await;
-    fill(&twin.disk, &["a one", "b two", "d/", "d/c three", "l -> a"]);
-    put(&twin, &TransferOptions::default()).await;
-    change(&twin.disk);
-    let report = put(&twin, options).await;
+    let fake = FakeCluster::start().await;
+    fill(&fake.disk, &["a one", "b two", "d/", "d/c three", "l -> a"]);
+    put(&fake, &TransferOptions::default()).await;
+    change(&fake.disk);
+    let report = put(&fake, options).await;
     let items: String =
         report.items.iter().map(|item| format!("{} {}\n", item.change.sign(), item.path)).collect();
-    want.assert_eq(&format!("{items}{}{}{:?}", twin.show(), failures(&report), counts(&report)));
+    want.assert_eq(&format!("{items}{}{}{:?}", fake.show(), failures(&report), counts(&report)));
 }
 
 #[tokio::test]
-async fn changes_are_stored_at_their_own_price() {
+async fn only_changes_are_stored() {
     let options = TransferOptions::default();
     check_changes(
         |disk| set(disk, "a", 0o600, 100),
@@ -274,37 +274,37 @@ async fn remote_files_absent_from_the_source_are_removed_on_request() {
 
 #[tokio::test]
 async fn a_directory_that_cannot_be_read_loses_nothing_at_the_target() {
-    let twin = Twin::start().await;
-    fill(&twin.disk, &["a one", "d/", "d/c three"]);
-    put(&twin, &TransferOptions::default()).await;
-    let stored = twin.show();
-    write(&twin.disk, "d/.cloudsyncignore", b"[z-a]");
-    let report = put(&twin, &TransferOptions { delete: true, ..TransferOptions::default() }).await;
+    let fake = FakeCluster::start().await;
+    fill(&fake.disk, &["a one", "d/", "d/c three"]);
+    put(&fake, &TransferOptions::default()).await;
+    let stored = fake.show();
+    write(&fake.disk, "d/.cloudsyncignore", b"[z-a]");
+    let report = put(&fake, &TransferOptions { delete: true, ..TransferOptions::default() }).await;
     assert!(
         failures(&report).starts_with("/top/d: invalid: .cloudsyncignore: line 1: \"[z-a]\" is no pattern")
     );
-    assert_eq!(twin.show(), stored);
+    assert_eq!(fake.show(), stored);
 }
 
 #[tokio::test]
 async fn unstorable_files_are_reported_and_the_rest_is_stored() {
     use std::os::unix::ffi::OsStrExt;
-    let twin = Twin::start().await;
+    let fake = FakeCluster::start().await;
     fill(
-        &twin.disk,
+        &fake.disk,
         &["a one", "bad two", "d/", "gone three", "own/", "own/SUPER.b CSSUPER\0...", "z four", LEFTOVER],
     );
     let at = |name: &[u8]| LocalPath::new(TOP).join(std::ffi::OsStr::from_bytes(name));
     for (name, kind) in [("pipe", FileKind::Pipe), ("socket", FileKind::Socket), ("device", FileKind::Device)]
     {
-        twin.disk.put_special(&at(name.as_bytes()), kind);
+        fake.disk.put_special(&at(name.as_bytes()), kind);
     }
     for name in [&b"\xfe"[..], b"\xff"] {
-        twin.disk.open(&at(name), OpenMode::Create).unwrap();
+        fake.disk.open(&at(name), OpenMode::Create).unwrap();
     }
-    twin.disk.symlink(&at(b"\xfe"), &at(b"link")).unwrap();
-    twin.disk.fail_reads(&at(b"bad"));
-    let report = put(&twin, &TransferOptions::default()).await;
+    fake.disk.symlink(&at(b"\xfe"), &at(b"link")).unwrap();
+    fake.disk.fail_reads(&at(b"bad"));
+    let report = put(&fake, &TransferOptions::default()).await;
     expect![[r#"
         /top/\xfe: invalid: name \xfe is not UTF-8: rename it to store it
         /top/\xff: invalid: name \xff is not UTF-8: rename it to store it
@@ -323,13 +323,13 @@ async fn unstorable_files_are_reported_and_the_rest_is_stored() {
 
 #[tokio::test]
 async fn an_entry_never_replaces_one_of_another_kind() {
-    let twin = Twin::start().await;
-    fill(&twin.disk, &["a one", "d/", "d/c three", "l -> a"]);
-    put(&twin, &TransferOptions::default()).await;
-    twin.disk.remove_file(LocalPath::new("/top/a")).unwrap();
-    twin.disk.remove_dir_all(LocalPath::new("/top/d")).unwrap();
-    fill(&twin.disk, &["a/", "a/x new", "d now a file", "n new"]);
-    let report = put(&twin, &TransferOptions::default()).await;
+    let fake = FakeCluster::start().await;
+    fill(&fake.disk, &["a one", "d/", "d/c three", "l -> a"]);
+    put(&fake, &TransferOptions::default()).await;
+    fake.disk.remove_file(LocalPath::new("/top/a")).unwrap();
+    fake.disk.remove_dir_all(LocalPath::new("/top/d")).unwrap();
+    fill(&fake.disk, &["a/", "a/x new", "d now a file", "n new"]);
+    let report = put(&fake, &TransferOptions::default()).await;
     expect![[r#"
         /top/a: already exists: it is a directory locally but a file remotely: remove the remote entry first
         /top/d: already exists: it is a file locally but a directory remotely: remove the remote entry first
@@ -398,27 +398,27 @@ async fn a_mirror_replaces_entries_of_another_kind() {
 /// Re-uploading heals a file: while chunks are lost, files that look unchanged are not skipped.
 #[tokio::test]
 async fn lost_chunks_are_restored_by_the_next_put() {
-    let twin = Twin::start().await;
-    fill(&twin.disk, &["a one"]);
-    write(&twin.disk, "large", &noise(100_000));
-    put(&twin, &TransferOptions::default()).await;
-    let sent = twin.sent();
-    twin.lose_chunks();
-    assert_eq!(counts(&put(&twin, &TransferOptions::default()).await), [2, 2, 1, 0, 0]);
-    assert_eq!(twin.sent(), 2 * sent);
-    put(&twin, &TransferOptions::default()).await;
-    assert_eq!(twin.sent(), 2 * sent);
+    let fake = FakeCluster::start().await;
+    fill(&fake.disk, &["a one"]);
+    write(&fake.disk, "large", &noise(100_000));
+    put(&fake, &TransferOptions::default()).await;
+    let sent = fake.sent();
+    fake.lose_chunks();
+    assert_eq!(counts(&put(&fake, &TransferOptions::default()).await), [2, 2, 1, 0, 0]);
+    assert_eq!(fake.sent(), 2 * sent);
+    put(&fake, &TransferOptions::default()).await;
+    assert_eq!(fake.sent(), 2 * sent);
 }
 
 #[tokio::test]
 async fn rules_keep_entries_out() {
-    let twin = Twin::start().await;
+    let fake = FakeCluster::start().await;
     let ignore = ".cloudsyncignore *.o\n/build";
-    fill(&twin.disk, &[ignore, "a.o", "a.c", "build/", "build/x", "d/", "d/b.o", "d/build", "d/secret"]);
-    fill(&twin.disk, &["d/.cloudsyncignore !b.o"]);
+    fill(&fake.disk, &[ignore, "a.o", "a.c", "build/", "build/x", "d/", "d/b.o", "d/build", "d/secret"]);
+    fill(&fake.disk, &["d/.cloudsyncignore !b.o"]);
     let filter = Filter::new([("secret", false)]).unwrap();
-    put(&twin, &TransferOptions { filter, ..TransferOptions::default() }).await;
-    let shown = twin.show();
+    put(&fake, &TransferOptions { filter, ..TransferOptions::default() }).await;
+    let shown = fake.show();
     let names: Vec<&str> = shown.lines().filter_map(|line| line.split(' ').nth(2)).collect();
     assert_eq!(
         names,
@@ -428,12 +428,12 @@ async fn rules_keep_entries_out() {
 
 #[tokio::test]
 async fn links_are_followed_on_request() {
-    let twin = Twin::start().await;
+    let fake = FakeCluster::start().await;
     fill(
-        &twin.disk,
+        &fake.disk,
         &["a one", "d/", "d/to-a -> ../a", "d/up -> ..", "d/round -> round", "to-d -> d", "gone -> x"],
     );
-    let report = put(&twin, &TransferOptions { follow_links: true, ..TransferOptions::default() }).await;
+    let report = put(&fake, &TransferOptions { follow_links: true, ..TransferOptions::default() }).await;
     expect![[r#"
         0755 1 /t/
         0640 100 /t/a "one"
@@ -447,53 +447,53 @@ async fn links_are_followed_on_request() {
         /top/d/up: invalid: it is a link to one of its own parent directories
         /top/gone: not found: entity not found
     "#]]
-    .assert_eq(&(twin.show() + &failures(&report)));
+    .assert_eq(&(fake.show() + &failures(&report)));
 }
 
 /// Unrelated entries in the target directory add no cost.
 #[tokio::test]
-async fn the_cost_follows_the_source() {
-    let twin = Twin::start().await;
+async fn the_cost_is_proportional_to_the_source() {
+    let fake = FakeCluster::start().await;
     let many: Vec<String> = (0..3000).map(|n| format!("{n:04}")).collect();
-    fill(&twin.disk, &many.iter().map(String::as_str).collect::<Vec<_>>());
-    put(&twin, &TransferOptions::default()).await;
-    twin.disk.remove_dir_all(LocalPath::new(TOP)).unwrap();
-    fill(&twin.disk, &["0007", "2999 x", "new"]);
-    let (listed, asked) = twin.asked();
-    let report = put(&twin, &TransferOptions::default()).await;
+    fill(&fake.disk, &many.iter().map(String::as_str).collect::<Vec<_>>());
+    put(&fake, &TransferOptions::default()).await;
+    fake.disk.remove_dir_all(LocalPath::new(TOP)).unwrap();
+    fill(&fake.disk, &["0007", "2999 x", "new"]);
+    let (listed, queried) = fake.queried();
+    let report = put(&fake, &TransferOptions::default()).await;
     assert_eq!(counts(&report), [3, 1, 1, 0, 0]);
-    let (listed, asked) = (twin.asked().0 - listed, twin.asked().1 - asked);
-    assert!(listed <= 24 && asked == 4, "{listed} entries were listed and {asked} asked for");
+    let (listed, queried) = (fake.queried().0 - listed, fake.queried().1 - queried);
+    assert!(listed <= 24 && queried == 4, "{listed} entries were listed and {queried} asked for");
 }
 
 /// Both the local and the remote listing are paged.
 #[tokio::test]
 async fn a_directory_larger_than_a_page() {
-    let twin = Twin::start().await;
+    let fake = FakeCluster::start().await;
     let many: Vec<String> = (0..2500).map(|n| format!("{n:04}")).collect();
-    fill(&twin.disk, &many.iter().map(String::as_str).collect::<Vec<_>>());
+    fill(&fake.disk, &many.iter().map(String::as_str).collect::<Vec<_>>());
     let delete = TransferOptions { delete: true, ..TransferOptions::default() };
-    assert_eq!(counts(&put(&twin, &delete).await), [2500, 0, 1, 0, 0]);
-    assert_eq!(counts(&put(&twin, &delete).await), [2500, 2500, 1, 0, 0]);
-    many.iter().skip(10).for_each(|name| twin.disk.remove_file(&LocalPath::new(TOP).join(name)).unwrap());
-    assert_eq!(counts(&put(&twin, &delete).await), [10, 10, 1, 0, 2490]);
-    assert_eq!(twin.show().lines().count(), 11);
+    assert_eq!(counts(&put(&fake, &delete).await), [2500, 0, 1, 0, 0]);
+    assert_eq!(counts(&put(&fake, &delete).await), [2500, 2500, 1, 0, 0]);
+    many.iter().skip(10).for_each(|name| fake.disk.remove_file(&LocalPath::new(TOP).join(name)).unwrap());
+    assert_eq!(counts(&put(&fake, &delete).await), [10, 10, 1, 0, 2490]);
+    assert_eq!(fake.show().lines().count(), 11);
 }
 
 #[tokio::test]
 async fn one_file_or_link_becomes_the_target() {
-    let twin = Twin::start().await;
-    fill(&twin.disk, &["a one", "l -> a", "d/"]);
+    let fake = FakeCluster::start().await;
+    fill(&fake.disk, &["a one", "l -> a", "d/"]);
     for (name, want) in [("a", "/x/a \"one\""), ("l", "/x/l -> a")] {
         let target = Path::parse(&format!("/x/{name}")).unwrap();
         let source = LocalPath::new(TOP).join(name);
-        let report = twin.uploader.upload_tree(&source, &target, &TransferOptions::default()).await.unwrap();
+        let report = fake.uploader.upload_tree(&source, &target, &TransferOptions::default()).await.unwrap();
         assert_eq!(report.files + report.links, 1);
-        assert!(twin.show().contains(want), "{}", twin.show());
+        assert!(fake.show().contains(want), "{}", fake.show());
     }
     let put = |name: &str| {
         let (source, target) = (LocalPath::new(TOP).join(name), Path::parse("/x/a").unwrap());
-        let uploader = &twin.uploader;
+        let uploader = &fake.uploader;
         async move { uploader.upload_tree(&source, &target, &TransferOptions::default()).await.unwrap_err() }
     };
     assert!(put("missing").await.message().starts_with("/top/missing: "));
@@ -503,31 +503,31 @@ async fn one_file_or_link_becomes_the_target() {
 /// An upload must survive a machine that is busy for a minute.
 #[tokio::test(start_paused = true)]
 async fn unanswered_requests_are_retried() {
-    let twin = Twin::start().await;
-    fill(&twin.disk, &["a one"]);
-    write(&twin.disk, "large", &noise(100_000));
-    twin.stop_storing(env::time::Duration::from_secs(50));
-    let report = put(&twin, &TransferOptions::default()).await;
+    let fake = FakeCluster::start().await;
+    fill(&fake.disk, &["a one"]);
+    write(&fake.disk, "large", &noise(100_000));
+    fake.stop_storing(env::time::Duration::from_secs(50));
+    let report = put(&fake, &TransferOptions::default()).await;
     assert_eq!((counts(&report), report.failures.len()), ([2, 0, 1, 0, 0], 0));
 }
 
 /// Files over quota are not sent. Files that fit are, however many upload concurrently.
 #[tokio::test]
-async fn a_quota_is_asked_for_before_anything_is_sent() {
-    let twin = Twin::start().await;
-    twin.set_quota(50_000);
-    fill(&twin.disk, &["small one"]);
+async fn the_quota_is_checked_before_anything_is_sent() {
+    let fake = FakeCluster::start().await;
+    fake.set_quota(50_000);
+    fill(&fake.disk, &["small one"]);
     for (name, size) in [("a", 100_000), ("b", 100_001), ("c", 300_000), ("d", 400_000)] {
-        write(&twin.disk, name, &noise(size));
+        write(&fake.disk, name, &noise(size));
     }
-    let report = put(&twin, &TransferOptions::default()).await;
+    let report = put(&fake, &TransferOptions::default()).await;
     let lines = failures(&report);
-    assert_eq!((report.files, twin.sent()), (1, 0), "{lines}");
+    assert_eq!((report.files, fake.sent()), (1, 0), "{lines}");
     assert!(
         lines.lines().count() == 4 && lines.lines().all(|line| line.contains("the quota leaves")),
         "{lines}"
     );
-    twin.set_quota(250_000);
-    let report = put(&twin, &TransferOptions::default()).await;
+    fake.set_quota(250_000);
+    let report = put(&fake, &TransferOptions::default()).await;
     assert_eq!((report.files, report.failures.len()), (3, 2), "a and b have room: {}", failures(&report));
 }

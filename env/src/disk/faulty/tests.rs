@@ -75,7 +75,7 @@ fn faults_affect_only_their_target() {
     say(dir, "DIR/bad open EMFILE");
     assert_eq!(disk.open(&dir.join("bad/f"), OpenMode::Read).unwrap_err().raw_os_error(), Some(libc::EMFILE));
     say(dir, "rubbish");
-    assert!(disk.open(&dir.join("bad/f"), OpenMode::Read).is_err(), "the rules before stay");
+    assert!(disk.open(&dir.join("bad/f"), OpenMode::Read).is_err(), "the previous rules stay in force");
     RealDisk.remove_file(&dir.join("rules")).unwrap();
     assert!(disk.open(&dir.join("bad/f"), OpenMode::Read).is_ok());
 }

@@ -76,7 +76,7 @@ pub(super) fn set_attributes(path: &Path, mode: Option<u16>, modified: Option<Na
 pub(super) fn xattrs(path: &Path) -> io::Result<Vec<(OsString, Vec<u8>)>> {
     let path = c_path(path)?;
     // SAFETY: the kernel writes at most `size` bytes, and nothing when that is 0.
-    let names = fill(|room, size| unsafe { libc::llistxattr(path.as_ptr(), room.cast(), size) });
+    let names = fill(|buffer, size| unsafe { libc::llistxattr(path.as_ptr(), buffer.cast(), size) });
     let names = match names {
         Err(e) if e.raw_os_error() == Some(libc::ENOTSUP) => return Ok(Vec::new()),
         names => names?,
@@ -88,8 +88,9 @@ pub(super) fn xattrs(path: &Path) -> io::Result<Vec<(OsString, Vec<u8>)>> {
     {
         let name = CStr::from_bytes_with_nul(name).map_err(io::Error::other)?;
         // SAFETY: as above.
-        let value =
-            fill(|room, size| unsafe { libc::lgetxattr(path.as_ptr(), name.as_ptr(), room.cast(), size) });
+        let value = fill(|buffer, size| unsafe {
+            libc::lgetxattr(path.as_ptr(), name.as_ptr(), buffer.cast(), size)
+        });
         match value {
             // Removed since the names were listed.
             Err(e) if e.raw_os_error() == Some(libc::ENODATA) => {}

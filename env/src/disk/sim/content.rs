@@ -192,8 +192,8 @@ impl Content {
         for change in std::mem::take(&mut self.pending) {
             match (random.below(5), change) {
                 (0, _) => losses.lost += 1,
-                (way @ 1..=3, Change::Write(offset, bytes)) => {
-                    let sectors = way.checked_sub(2).map(|index| SECTOR_SIZES[index as usize]);
+                (outcome @ 1..=3, Change::Write(offset, bytes)) => {
+                    let sectors = outcome.checked_sub(2).map(|index| SECTOR_SIZES[index as usize]);
                     let kept = torn(offset, &bytes, sectors, random);
                     losses.torn += 1;
                     kept.into_iter().for_each(|piece| piece.apply(&mut self.durable));

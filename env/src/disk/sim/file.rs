@@ -58,7 +58,7 @@ impl SimFile {
     }
 }
 
-fn no_room() -> io::Error {
+fn no_space() -> io::Error {
     io::Error::from_raw_os_error(libc::ENOSPC)
 }
 
@@ -95,9 +95,9 @@ impl File for SimFile {
             bytes.truncate(state.dice.random.below(bytes.len() as u64) as usize);
             result = Err(io_error());
         }
-        if let Err(end) = state.room(self.inode, offset.saturating_add(bytes.len() as u64)) {
+        if let Err(end) = state.check_space(self.inode, offset.saturating_add(bytes.len() as u64)) {
             bytes.truncate(usize::try_from(end.saturating_sub(offset)).unwrap_or(usize::MAX));
-            result = Err(no_room());
+            result = Err(no_space());
         }
         if bytes.is_empty() {
             return result;
@@ -132,14 +132,14 @@ impl File for SimFile {
     fn set_len(&self, len: u64) -> io::Result<()> {
         let mut state = self.lock_to_write()?;
         // Holes count as used space here, so that a wrong length cannot exhaust memory.
-        state.room(self.inode, len).map_err(|_| no_room())?;
+        state.check_space(self.inode, len).map_err(|_| no_space())?;
         state.tree.edit(self.inode, |body| body.content.set_len(len));
         Ok(())
     }
 
     fn allocate(&self, len: u64) -> io::Result<()> {
         let mut state = self.lock_to_write()?;
-        state.room(self.inode, len).map_err(|_| no_room())?;
+        state.check_space(self.inode, len).map_err(|_| no_space())?;
         state.tree.edit(self.inode, |body| body.content.reserve(len));
         Ok(())
     }

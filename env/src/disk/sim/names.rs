@@ -34,7 +34,7 @@ pub struct Links {
 #[derive(Clone, Debug, Default)]
 struct Names {
     children: BTreeMap<(InodeNumber, OsString), InodeNumber>,
-    places: BTreeMap<InodeNumber, (InodeNumber, OsString)>,
+    locations: BTreeMap<InodeNumber, (InodeNumber, OsString)>,
 }
 
 /// A creation, a rename or a removal.
@@ -67,13 +67,13 @@ impl Links {
     }
 
     /// Directory and name of `inode`; `None` for the root and for removed inodes.
-    pub fn place(&self, inode: InodeNumber) -> Option<&(InodeNumber, OsString)> {
-        self.current.places.get(&inode)
+    pub fn location(&self, inode: InodeNumber) -> Option<&(InodeNumber, OsString)> {
+        self.current.locations.get(&inode)
     }
 
     /// Whether `inode` is linked now, durably, or possibly after a crash.
     pub fn remembers(&self, inode: InodeNumber) -> bool {
-        let has = |names: &Names| names.places.contains_key(&inode);
+        let has = |names: &Names| names.locations.contains_key(&inode);
         has(&self.current) || has(&self.durable) || self.pending.iter().any(|change| change.inode == inode)
     }
 
@@ -90,7 +90,7 @@ impl Links {
     /// Links or moves `inode`. Returns the inode that it replaces.
     pub fn link(&mut self, inode: InodeNumber, dir: InodeNumber, name: OsString) -> Option<InodeNumber> {
         let replaced = self.child(dir, &name);
-        let source = self.place(inode).map(|(dir, _)| *dir);
+        let source = self.location(inode).map(|(dir, _)| *dir);
         let dirs = [Some(dir), source, replaced].into_iter().flatten().collect();
         self.push(Relink { inode, target: Some((dir, name)), replaced, dirs, is_rename: source.is_some() });
         replaced
@@ -98,7 +98,7 @@ impl Links {
 
     /// Removes the link to `inode`.
     pub fn unlink(&mut self, inode: InodeNumber) {
-        let parent = self.place(inode).map(|(dir, _)| *dir);
+        let parent = self.location(inode).map(|(dir, _)| *dir);
         let dirs = parent.into_iter().chain([inode]).collect();
         self.push(Relink { inode, target: None, replaced: None, dirs, is_rename: false });
     }
@@ -163,13 +163,13 @@ impl Names {
 
     /// Applies a change and returns the inode that it unlinks.
     fn apply(&mut self, change: &Relink) -> Option<InodeNumber> {
-        if let Some(place) = self.places.remove(&change.inode) {
-            self.children.remove(&place);
+        if let Some(location) = self.locations.remove(&change.inode) {
+            self.children.remove(&location);
         }
         let Some(target) = &change.target else { return Some(change.inode) };
         let replaced = self.children.insert(target.clone(), change.inode);
-        replaced.iter().for_each(|replaced| drop(self.places.remove(replaced)));
-        self.places.insert(change.inode, target.clone());
+        replaced.iter().for_each(|replaced| drop(self.locations.remove(replaced)));
+        self.locations.insert(change.inode, target.clone());
         replaced
     }
 
@@ -193,7 +193,7 @@ impl Names {
             if Some(at) == without {
                 return false;
             }
-            let Some((parent, _)) = self.places.get(&at) else { return false };
+            let Some((parent, _)) = self.locations.get(&at) else { return false };
             at = *parent;
         }
         true
@@ -201,15 +201,15 @@ impl Names {
 
     /// `dir` and its linked ancestors.
     fn at_and_above(&self, dir: InodeNumber) -> impl Iterator<Item = InodeNumber> {
-        std::iter::successors(Some(dir), |at| self.places.get(at).map(|(parent, _)| *parent))
+        std::iter::successors(Some(dir), |at| self.locations.get(at).map(|(parent, _)| *parent))
     }
 
     /// Drops the contents of unreachable directories.
     fn forget_unreachable(&mut self) {
-        let lost = self.places.keys().copied().filter(|inode| !self.leads_to(*inode, None));
+        let lost = self.locations.keys().copied().filter(|inode| !self.leads_to(*inode, None));
         for inode in lost.collect::<Vec<_>>() {
-            let place = self.places.remove(&inode).expect("these are keys");
-            self.children.remove(&place);
+            let location = self.locations.remove(&inode).expect("these are keys");
+            self.children.remove(&location);
         }
     }
 }

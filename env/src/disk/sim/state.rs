@@ -100,7 +100,7 @@ impl State {
     }
 
     /// Whether `inode` may grow to `end` bytes; `Err` is the end that fits.
-    pub fn room(&mut self, inode: InodeNumber, end: u64) -> Result<(), u64> {
+    pub fn check_space(&mut self, inode: InodeNumber, end: u64) -> Result<(), u64> {
         let free = self.dice.plan.capacity.saturating_sub(self.tree.used());
         let taken = self.tree.file(inode).map_or(0, |body| body.content.footprint());
         if end <= taken + free {

@@ -116,7 +116,7 @@ fn a_rule_follows_the_file_to_its_new_name() {
 }
 
 #[test]
-fn a_probability_is_one() {
+fn faults_follow_their_probability() {
     for (chance, want) in [(0, 0..=0), (250_000, 900..=1_100), (1_000_000, 4_000..=4_000)] {
         let disk = SimDisk::new(7);
         store(&disk, "/a", b"bytes");
@@ -163,7 +163,7 @@ fn a_full_disk_takes_what_fits() {
 }
 
 #[test]
-fn old_handles_are_worth_nothing() {
+fn stale_handles_fail() {
     let ends: [fn(&SimDisk) -> SimDisk; 2] = [
         |disk| {
             disk.crash();
@@ -199,7 +199,7 @@ fn old_handles_are_worth_nothing() {
 }
 
 #[test]
-fn a_process_that_is_gone_has_no_disk() {
+fn an_exited_process_cannot_use_the_disk() {
     let disk = SimDisk::new(1);
     store(&disk, "/a", b"bytes");
     disk.open(path("/new"), OpenMode::CreateNew).unwrap();

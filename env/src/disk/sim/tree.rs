@@ -74,7 +74,7 @@ impl Tree {
                 Component::Normal(name) => {
                     self.links.child(at, &name.to_owned()).ok_or(io::ErrorKind::NotFound)?
                 }
-                Component::ParentDir => self.links.place(at).map_or(ROOT, |(dir, _)| *dir),
+                Component::ParentDir => self.links.location(at).map_or(ROOT, |(dir, _)| *dir),
                 Component::RootDir | Component::CurDir | Component::Prefix(_) => at,
             };
         }
@@ -91,7 +91,7 @@ impl Tree {
     pub fn path(&self, inode: InodeNumber) -> PathBuf {
         let mut names = Vec::new();
         let mut at = inode;
-        while let Some((dir, name)) = self.links.place(at) {
+        while let Some((dir, name)) = self.links.location(at) {
             names.push(name);
             at = *dir;
         }
@@ -131,12 +131,12 @@ impl Tree {
 
     /// All files that have a name, oldest first.
     pub fn files(&self) -> impl Iterator<Item = InodeNumber> {
-        self.files.keys().copied().filter(|inode| self.links.place(*inode).is_some())
+        self.files.keys().copied().filter(|inode| self.links.location(*inode).is_some())
     }
 
     /// The file and all others in its directory, sorted by name; only itself when it has no name.
     pub fn siblings(&self, inode: InodeNumber) -> Vec<InodeNumber> {
-        let Some((dir, _)) = self.links.place(inode) else { return vec![inode] };
+        let Some((dir, _)) = self.links.location(inode) else { return vec![inode] };
         self.links.children(*dir).map(|(_, inode)| inode).filter(|i| self.files.contains_key(i)).collect()
     }
 
@@ -238,7 +238,7 @@ impl Tree {
     /// Decrements a file's handle count.
     pub fn close(&mut self, inode: InodeNumber) {
         self.edit(inode, |body| body.handles -= 1);
-        if self.links.place(inode).is_none() {
+        if self.links.location(inode).is_none() {
             self.release(inode);
             self.forget([inode]);
         }

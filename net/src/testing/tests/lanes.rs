@@ -58,7 +58,7 @@ impl World {
 }
 
 #[tokio::test(start_paused = true)]
-async fn nodes_hear_each_other_whatever_clients_do() {
+async fn clients_cannot_starve_node_traffic() {
     let world = World::new();
     let polls = join_all((0..POLL_COUNT).map(|client| world.ask(client, Method::PullJournal)));
     // One request over capacity, while all the other clients poll journals.
@@ -74,7 +74,7 @@ async fn nodes_hear_each_other_whatever_clients_do() {
         let admin = Identity::Admin("admin".into());
         world.ask_as(admin, address(9), Method::FetchStatus).await.unwrap();
         let stranger = world.ask_as(Identity::Anonymous, address(9), Method::Raft).await.unwrap_err();
-        assert_eq!(stranger.kind(), ErrorKind::Busy, "the verb alone opens no lane");
+        assert_eq!(stranger.kind(), ErrorKind::Busy, "the method alone does not grant a lane");
         world.service.changes.add_permits(1);
         time::sleep(ms(10)).await;
         world.service.reads.add_permits(NODE_REQUEST_COUNT_MAX);
@@ -87,7 +87,7 @@ async fn nodes_hear_each_other_whatever_clients_do() {
         refused.inspect(|e| assert!(e.kind() == ErrorKind::Busy, "{e}")).count()
     };
     assert_eq!(busy(&reads), 1);
-    assert_eq!(busy(&polls), 1, "who has waited comes back like everybody else: one came too early");
+    assert_eq!(busy(&polls), 1, "a request that waited is readmitted like any other: one came too early");
 }
 
 /// One caller leaves capacity for others, however many connections it has.

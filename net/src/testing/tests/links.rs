@@ -190,7 +190,7 @@ fn cuts_are_sets_of_pairs() {
         step(&mut cuts);
         assert_eq!(hears(&cuts), want, "after step {index}");
     }
-    assert!(cuts.is_cut(a, address(9)) && cuts.is_cut(address(9), a), "who comes later");
+    assert!(cuts.is_cut(a, address(9)) && cuts.is_cut(address(9), a), "an address added later");
 }
 
 #[tokio::test(start_paused = true)]
@@ -255,7 +255,7 @@ async fn a_refusal_travels_as_well() {
 
 /// A setting for one port applies to its whole machine.
 #[tokio::test(start_paused = true)]
-async fn a_machine_always_hears_itself() {
+async fn a_machine_always_reaches_itself() {
     let two = Two::new();
     let (control, recorder) = (SocketAddr::new(two.b.ip(), 2), Arc::new(Recorder::default()));
     two.network.attach(control, recorder);

@@ -164,7 +164,7 @@ async fn a_paused_caller_finds_its_answer() {
 
 /// Restarts the server while a call is at each of its stages.
 #[tokio::test(start_paused = true)]
-async fn one_life_knows_nothing_of_the_calls_of_another() {
+async fn a_restarted_server_never_sees_earlier_calls() {
     for restarted_after in [0, 5, 10, 15] {
         let owned = Owned::new().await;
         let call = owned.call(WAIT, TIMEOUT);

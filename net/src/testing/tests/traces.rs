@@ -1,5 +1,5 @@
-//! Goal: a seed determines everything that happens on the network, and a trace shows all of it. Method: calls
-//! over a bad network on a simulated runtime, and the list of its events.
+//! Goal: a seed determines everything that happens on the network, and a trace shows all of it.
+//! Method: calls over a bad network on a simulated runtime, and the list of its events.
 
 use std::collections::BTreeMap;
 
@@ -72,7 +72,7 @@ async fn a_hook_may_act() {
 
 #[tokio::test]
 #[should_panic(expected = "one hook")]
-async fn a_second_hook_is_a_mistake() {
+async fn a_second_hook_panics() {
     let network = Switchboard::new();
     network.on_event(|_| {});
     network.on_event(|_| {});
@@ -204,7 +204,7 @@ mod seeded {
     }
 
     #[test]
-    fn the_counts_are_those_of_the_trace_and_everything_was_exercised() {
+    fn counts_match_the_trace_and_cover_every_event() {
         let (mut all, mut unseen) = (0, BTreeSet::new());
         for seed in 1..=5 {
             let (events, counts) = run(seed, true);
@@ -232,7 +232,7 @@ mod seeded {
 
     /// Every call completes exactly once, unless its caller was killed.
     #[test]
-    fn every_call_has_one_end() {
+    fn every_call_completes_once() {
         let (events, _) = run(3, true);
         let mut ends: BTreeMap<u64, u64> = BTreeMap::new();
         let mut at = Duration::ZERO;

@@ -76,19 +76,19 @@ impl World {
         done.extend(judgement.close.iter().map(|path| format!("close {}", path.display())));
         done.extend(judgement.forget.iter().map(|uuid| format!("forget {}", uuid.0[0])));
         assert_eq!(done, doing);
-        let said = |(id, away): (&DiskId, &Away)| {
+        let line = |(id, away): (&DiskId, &Away)| {
             format!("{id} {} {}: {}", away.state.name(), away.path.display(), away.why)
         };
-        let said: Vec<String> = judgement.away.iter().map(said).collect();
-        fit(&said, away);
+        let lines: Vec<String> = judgement.away.iter().map(line).collect();
+        fit(&lines, away);
         fit(&judgement.problems, problems);
     }
 }
 
 #[track_caller]
-fn fit(said: &[String], want: &[&str]) {
-    let fits = said.len() == want.len() && said.iter().zip(want).all(|(said, want)| said.contains(want));
-    assert!(fits, "{said:#?} is not {want:#?}");
+fn fit(lines: &[String], want: &[&str]) {
+    let fits = lines.len() == want.len() && lines.iter().zip(want).all(|(line, want)| line.contains(want));
+    assert!(fits, "{lines:#?} is not {want:#?}");
 }
 
 const ALL: [&str; 3] = ["open /1 1", "open /2 2", "open /3 3"];

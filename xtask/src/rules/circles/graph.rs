@@ -42,7 +42,7 @@ impl Graph {
     }
 
     /// A shortest path with at least one edge.
-    pub fn way(&self, from: &str, to: &str) -> Option<Vec<&Arrow>> {
+    pub fn route(&self, from: &str, to: &str) -> Option<Vec<&Arrow>> {
         // The arrow by which each file was reached first.
         let mut reached: BTreeMap<&str, &Arrow> = BTreeMap::new();
         let mut next = VecDeque::from([from]);
@@ -54,12 +54,12 @@ impl Graph {
                 }
             }
         }
-        let mut way = vec![*reached.get(to)?];
-        while let Some(first) = way.last().filter(|arrow| arrow.from != from) {
-            way.push(reached[first.from.as_str()]);
+        let mut route = vec![*reached.get(to)?];
+        while let Some(first) = route.last().filter(|arrow| arrow.from != from) {
+            route.push(reached[first.from.as_str()]);
         }
-        way.reverse();
-        Some(way)
+        route.reverse();
+        Some(route)
     }
 
     /// One shortest cycle per strongly connected component.
@@ -71,11 +71,11 @@ impl Graph {
                 continue;
             }
             let is_mutual =
-                |other: &&String| self.way(file, other).is_some() && self.way(other, file).is_some();
+                |other: &&String| self.route(file, other).is_some() && self.route(other, file).is_some();
             let group: Vec<&String> = self.0.keys().filter(is_mutual).collect();
             seen.extend(group.iter().map(|file| file.as_str()));
-            let ways = group.iter().filter_map(|file| self.way(file, file));
-            circles.extend(ways.min_by_key(Vec::len).map(|way| way.into_iter().cloned().collect()));
+            let routes = group.iter().filter_map(|file| self.route(file, file));
+            circles.extend(routes.min_by_key(Vec::len).map(|route| route.into_iter().cloned().collect()));
         }
         circles
     }

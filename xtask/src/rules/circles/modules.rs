@@ -126,12 +126,12 @@ fn module_path(file: &SourceFile) -> ModulePath {
 /// A re-export is a dependency only if the file also uses the name.
 fn is_needed(path: &CodePath, rest: &str) -> bool {
     let is_use = |at: usize| !["::", ".", "mod "].iter().any(|before| rest[..at].ends_with(before));
-    !path.is_export || path.alias.as_ref().is_some_and(|alias| rust::places(rest, alias).any(is_use))
+    !path.is_export || path.alias.as_ref().is_some_and(|alias| rust::positions(rest, alias).any(is_use))
 }
 
 fn declares(code: &str, name: &str) -> bool {
     const KEYWORDS: &[&str] = &["struct", "enum", "trait", "type", "fn", "const", "static", "mod", "union"];
-    rust::places(code, name).any(|at| {
+    rust::positions(code, name).any(|at| {
         let before = code[..at].trim_end();
         KEYWORDS.iter().any(|keyword| before.ends_with(keyword))
     })

@@ -41,7 +41,7 @@ fn a_file_and_the_one_it_is_part_of() {
 }
 
 #[test]
-fn a_long_way_round() {
+fn an_indirect_cycle() {
     check_files(
         &[
             ("a.rs", "use crate::b::B;"),
@@ -63,7 +63,7 @@ fn each_group_is_one_finding() {
 }
 
 #[test]
-fn naming_is_not_needing() {
+fn a_declaration_is_not_a_dependency() {
     let child = ("a/b.rs", "use super::A; pub struct B;");
     for parent in [
         "mod b; pub struct A;",

@@ -23,23 +23,23 @@ fn check_broken(script: &str, want: &str) {
 }
 
 #[test]
-fn facts_out_of_turn() {
-    check_broken("look 1@1", "upload to /t: nobody asked for Looked");
-    check_broken("end", "nobody asked for Ended");
-    check_broken("committed 1", "nobody asked for Committed");
-    check_broken("long 1@1; look 1@1", "nobody asked for Looked");
-    check_broken("long 5000@1; short 1@1 1 1@1", "nobody asked for Begun");
-    check_broken("cut 0:1", "nobody asked for Cut");
-    check_broken("long 5000@1; look 5000@1", "nobody asked for Looked");
-    check_broken("long 5000@1; cut 0:5000; end; stored 0; stored 0", "nobody asked for Stored");
+fn facts_out_of_order() {
+    check_broken("look 1@1", "upload to /t: unexpected Rechecked");
+    check_broken("end", "unexpected Ended");
+    check_broken("committed 1", "unexpected Committed");
+    check_broken("long 1@1; look 1@1", "unexpected Rechecked");
+    check_broken("long 5000@1; short 1@1 1 1@1", "unexpected Inspected");
+    check_broken("cut 0:1", "unexpected Cut");
+    check_broken("long 5000@1; look 5000@1", "unexpected Rechecked");
+    check_broken("long 5000@1; cut 0:5000; end; stored 0; stored 0", "unexpected Stored");
     check_broken("short 1@1 1 1@1; committed 1; committed 1", "asked for Committed");
 }
 
 #[test]
 fn chunks_out_of_order() {
-    check_broken("long 5000@1; stored 0", "nobody asked to store chunk 0000");
-    check_broken("long 5000@1; cut 0..2:2500; stored 1", "nobody asked to store chunk 0100");
-    check_broken("long 5000@1; cut 0:2500; stored 0; stored 0", "nobody asked to store chunk 0000");
+    check_broken("long 5000@1; stored 0", "unexpected receipt for chunk 0000");
+    check_broken("long 5000@1; cut 0..2:2500; stored 1", "unexpected receipt for chunk 0100");
+    check_broken("long 5000@1; cut 0:2500; stored 0; stored 0", "unexpected receipt for chunk 0000");
     check_broken("long 5000@1; cut 0:2500; end; end", "a file ends once");
     check_broken("long 5000@1; cut 0:2500; end; cut 1:2500", "after the end of the file");
 }
@@ -56,16 +56,16 @@ fn nodes_out_of_order() {
     check_broken("long 65000@1; cut 0..65:1000; end; stored 0..65; stored 0", "to store node 0000");
     check_broken(
         "long 65000@1; cut 0..65:1000; end; stored 0..65; stored node; stored node",
-        "nobody asked for Stored",
+        "unexpected Stored",
     );
 }
 
 #[test]
-fn a_refusal_is_the_end() {
+fn an_error_ends_the_plan() {
     let target = Path::parse("/t").unwrap();
     let mut script = Script::new(&target, &FileState::Absent);
     script.feed("long 1125899906842625@1").unwrap_err();
-    assert!(message(|| drop(script.feed("long 1@1"))).contains("nobody asked for Begun"));
+    assert!(message(|| drop(script.feed("long 1@1"))).contains("unexpected Inspected"));
 }
 
 #[test]

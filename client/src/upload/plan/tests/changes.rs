@@ -5,7 +5,7 @@ use expect_test::expect;
 use super::*;
 
 #[test]
-fn grown_beyond_inline_between_look_and_read() {
+fn grown_beyond_inline_between_stat_and_read() {
     check(
         &FileState::Absent,
         "long 10@1; cut 0:5000; end; stored 0; look 5000@2; long 5000@2",
@@ -13,8 +13,8 @@ fn grown_beyond_inline_between_look_and_read() {
             long 10@1              -> cut by rule 1
             cut 0:5000             -> store chunk 0
             end                    -> wait
-            stored 0               -> look again
-            look 5000@2            -> look first
+            stored 0               -> recheck
+            look 5000@2            -> inspect
             long 5000@2            -> cut by rule 1
         "#]],
     );
@@ -29,12 +29,12 @@ fn grown_within_one_tick_of_the_file_system_s_clock() {
             long 10@1              -> cut by rule 1
             cut 0:4097             -> store chunk 0
             end                    -> wait
-            stored 0               -> look again
-            look 4097@1            -> look first
+            stored 0               -> recheck
+            look 4097@1            -> inspect
             long 4097@1            -> cut by rule 1
             cut 0:4097             -> store chunk 0
             end                    -> wait
-            stored 0               -> look again
+            stored 0               -> recheck
             look 4097@1            -> commit /t on Absent changed at 1: 4097 bytes by rule 1, chunks [0], receipts [0], weight 78
         "#]],
     );
@@ -42,7 +42,7 @@ fn grown_within_one_tick_of_the_file_system_s_clock() {
         &FileState::Absent,
         "short 10@1 20 20@1; short 20@1 20 20@1",
         expect![[r#"
-            short 10@1 20 20@1     -> look first
+            short 10@1 20 20@1     -> inspect
             short 20@1 20 20@1     -> commit /t on Absent changed at 1: 20 bytes by rule 1, 20 bytes inline, receipts [], weight 22
         "#]],
     );
@@ -54,7 +54,7 @@ fn grown_after_it_was_read() {
         &FileState::Absent,
         "short 10@1 10 11@1; long 11@2",
         expect![[r#"
-            short 10@1 10 11@1     -> look first
+            short 10@1 10 11@1     -> inspect
             long 11@2              -> cut by rule 1
         "#]],
     );
@@ -65,8 +65,8 @@ fn grown_after_it_was_read() {
             long 5000@1            -> cut by rule 1
             cut 0:5000             -> store chunk 0
             end                    -> wait
-            stored 0               -> look again
-            look 6000@2            -> look first
+            stored 0               -> recheck
+            look 6000@2            -> inspect
             long 6000@2            -> cut by rule 1
         "#]],
     );
@@ -81,8 +81,8 @@ fn shrunk_while_it_was_read() {
             long 5000@1            -> cut by rule 1
             cut 0:4500             -> store chunk 0
             end                    -> wait
-            stored 0               -> look again
-            look 4500@2            -> look first
+            stored 0               -> recheck
+            look 4500@2            -> inspect
             long 4500@2            -> cut by rule 1
         "#]],
     );
@@ -91,8 +91,8 @@ fn shrunk_while_it_was_read() {
         "long 5000@1; end; look 0@2; short 0@2 0 0@2",
         expect![[r#"
             long 5000@1            -> cut by rule 1
-            end                    -> look again
-            look 0@2               -> look first
+            end                    -> recheck
+            look 0@2               -> inspect
             short 0@2 0 0@2        -> commit /t on Absent changed at 2: 0 bytes by rule 1, 0 bytes inline, receipts [], weight 2
         "#]],
     );
@@ -100,18 +100,18 @@ fn shrunk_while_it_was_read() {
         &FileState::Absent,
         "short 10@1 3 10@1",
         expect![[r#"
-            short 10@1 3 10@1      -> look first
+            short 10@1 3 10@1      -> inspect
         "#]],
     );
 }
 
 #[test]
-fn rewritten_with_as_many_bytes() {
+fn rewritten_with_the_same_size() {
     check(
         &FileState::Absent,
         "short 10@1 10 10@2",
         expect![[r#"
-            short 10@1 10 10@2     -> look first
+            short 10@1 10 10@2     -> inspect
         "#]],
     );
 }
@@ -123,14 +123,14 @@ fn replaced_by_a_file_with_the_same_times() {
     for other in [Metadata { stamp: (1, 2), ..metadata("10@1") }, Metadata { device: 7, ..metadata("10@1") }]
     {
         let short = Some((Bytes::from_static(b"0123456789"), other));
-        let look = FirstLook { before: metadata("10@1"), short };
-        let step = script.plan.step(UploadFact::Begun(look)).unwrap();
-        assert!(matches!(step, UploadStep::LookFirst), "{step:?}");
+        let inspection = Inspection { before: metadata("10@1"), short };
+        let step = script.plan.step(UploadFact::Inspected(inspection)).unwrap();
+        assert!(matches!(step, UploadStep::Inspect), "{step:?}");
     }
 }
 
 #[test]
-fn changed_twice_then_still() {
+fn changed_twice_then_stable() {
     check(
         &FileState::Absent,
         "long 5000@1; cut 0:5000; end; stored 0; look 5000@2; short 10@3 10 10@4; long 5000@5; cut 1:5000; end; stored 1; look 5000@5; committed 9",
@@ -138,13 +138,13 @@ fn changed_twice_then_still() {
             long 5000@1            -> cut by rule 1
             cut 0:5000             -> store chunk 0
             end                    -> wait
-            stored 0               -> look again
-            look 5000@2            -> look first
-            short 10@3 10 10@4     -> look first
+            stored 0               -> recheck
+            look 5000@2            -> inspect
+            short 10@3 10 10@4     -> inspect
             long 5000@5            -> cut by rule 1
             cut 1:5000             -> store chunk 1
             end                    -> wait
-            stored 1               -> look again
+            stored 1               -> recheck
             look 5000@5            -> commit /t on Absent changed at 5: 5000 bytes by rule 1, chunks [1], receipts [1], weight 78
             committed 9            -> done: new version 9 of 5000 bytes, 0 inline
         "#]],
@@ -157,8 +157,8 @@ fn changing_all_the_time() {
         &FileState::Absent,
         "short 1@1 1 1@2; short 1@3 1 1@4; short 1@5 1 1@6",
         expect![[r#"
-            short 1@1 1 1@2        -> look first
-            short 1@3 1 1@4        -> look first
+            short 1@1 1 1@2        -> inspect
+            short 1@3 1 1@4        -> inspect
             short 1@5 1 1@6        -> refuse: conflict: it keeps changing while being read: try again when its writer is done, or store its current content with --allow-growing
         "#]],
     );
@@ -174,8 +174,8 @@ fn grown_beyond_all_limits_between_two_tries() {
             long 5000@1            -> cut by rule 1
             cut 0:5000             -> store chunk 0
             end                    -> wait
-            stored 0               -> look again
-            look 6000@2            -> look first
+            stored 0               -> recheck
+            look 6000@2            -> inspect
             long 1125899906842625@3 -> refuse: invalid: it exceeds the maximum file size
         "#]],
     );
@@ -189,7 +189,7 @@ fn equal_content_that_was_touched_while_it_was_read() {
         &there,
         script,
         expect![[r#"
-            short 3@1 3 3@2        -> look first
+            short 3@1 3 3@2        -> inspect
             short 3@2 3 3@2        -> done: old version 4 of 3 bytes, 3 inline
         "#]],
     );
@@ -197,12 +197,12 @@ fn equal_content_that_was_touched_while_it_was_read() {
 
 /// Like files in /proc, which report size zero, and in /sys, which report one page.
 #[test]
-fn sizes_that_were_never_true() {
+fn misreported_sizes() {
     check(
         &FileState::Absent,
         "short 0@1 20 0@1; short 0@1 20 0@1",
         expect![[r#"
-        short 0@1 20 0@1       -> look first
+        short 0@1 20 0@1       -> inspect
         short 0@1 20 0@1       -> commit /t on Absent changed at 1: 20 bytes by rule 1, 20 bytes inline, receipts [], weight 22
     "#]],
     );
@@ -210,7 +210,7 @@ fn sizes_that_were_never_true() {
         &FileState::Absent,
         "short 4096@1 3 4096@1; short 4096@1 3 4096@1",
         expect![[r#"
-        short 4096@1 3 4096@1  -> look first
+        short 4096@1 3 4096@1  -> inspect
         short 4096@1 3 4096@1  -> commit /t on Absent changed at 1: 3 bytes by rule 1, 3 bytes inline, receipts [], weight 5
     "#]],
     );
@@ -221,12 +221,12 @@ fn sizes_that_were_never_true() {
             long 0@1               -> cut by rule 1
             cut 0:9000             -> store chunk 0
             end                    -> wait
-            stored 0               -> look again
-            look 0@1               -> look first
+            stored 0               -> recheck
+            look 0@1               -> inspect
             long 0@1               -> cut by rule 1
             cut 0:9000             -> store chunk 0
             end                    -> wait
-            stored 0               -> look again
+            stored 0               -> recheck
             look 0@1               -> commit /t on Absent changed at 1: 9000 bytes by rule 1, chunks [0], receipts [0], weight 78
         "#]],
     );
@@ -234,8 +234,8 @@ fn sizes_that_were_never_true() {
         &FileState::Absent,
         "short 0@1 20 0@1; short 0@1 21 0@1; short 0@1 20 0@1",
         expect![[r#"
-        short 0@1 20 0@1       -> look first
-        short 0@1 21 0@1       -> look first
+        short 0@1 20 0@1       -> inspect
+        short 0@1 21 0@1       -> inspect
         short 0@1 20 0@1       -> refuse: conflict: it keeps changing while being read: try again when its writer is done, or store its current content with --allow-growing
     "#]],
     );
@@ -244,7 +244,7 @@ fn sizes_that_were_never_true() {
 #[test]
 fn files_that_may_grow() {
     let target = Path::parse("/t").unwrap();
-    let wishes = Wishes { allow_growing: true, ..Wishes::default() };
+    let file_options = FileOptions { allow_growing: true, ..FileOptions::default() };
     let mut trace = String::new();
     for script in [
         "short 10@1 12 15@2",
@@ -254,21 +254,21 @@ fn files_that_may_grow() {
         "long 5000@1; cut 0:4000; end; stored 0; look 4000@2",
     ] {
         let mut feeder = Script::new(&target, &FileState::Absent);
-        feeder.plan.wishes = wishes.clone();
+        feeder.plan.file_options = file_options.clone();
         let last = script.split("; ").map(|line| feeder.feed(line).unwrap()).last().unwrap();
         trace += &format!("{script}: {}\n", show(&last));
     }
     expect![[r#"
         short 10@1 12 15@2: commit /t on Absent changed at 1: 12 bytes by rule 1, 12 bytes inline, receipts [], weight 14
         short 0@1 12 15@2: commit /t on Absent changed at 1: 12 bytes by rule 1, 12 bytes inline, receipts [], weight 14
-        short 10@1 12 11@2: look first
+        short 10@1 12 11@2: inspect
         long 5000@1; cut 0:5000; end; stored 0; look 9000@2: commit /t on Absent changed at 1: 5000 bytes by rule 1, chunks [0], receipts [0], weight 78
-        long 5000@1; cut 0:4000; end; stored 0; look 4000@2: look first
+        long 5000@1; cut 0:4000; end; stored 0; look 4000@2: inspect
     "#]].assert_eq(&trace);
 }
 
 #[test]
-fn no_file_is_read_for_ever() {
+fn no_file_is_read_forever() {
     let target = Path::parse("/t").unwrap();
     for (size, allow_growing, want) in [
         (5000, false, 5001),
@@ -277,7 +277,7 @@ fn no_file_is_read_for_ever() {
         (0, true, LARGE_FILE_SIZE_MIN),
     ] {
         let mut script = Script::new(&target, &FileState::Absent);
-        script.plan.wishes.allow_growing = allow_growing;
+        script.plan.file_options.allow_growing = allow_growing;
         let step = script.feed(&format!("long {size}@1")).unwrap();
         let UploadStep::Cut(order) = step else { panic!("{step:?}") };
         assert_eq!((order.size, order.end), (size, want));
@@ -285,11 +285,11 @@ fn no_file_is_read_for_ever() {
 }
 
 #[test]
-fn other_attributes_alone_are_no_version() {
+fn changed_attributes_alone_create_no_version() {
     let there = present(chunk::chunk_id(b"xxx"), 3);
     let target = Path::parse("/t").unwrap();
     let mut script = Script::new(&target, &there);
-    script.plan.wishes.kept = Some(Attributes::default());
+    script.plan.file_options.kept = Some(Attributes::default());
     let step = script.feed("short 3@8 3 3@8").unwrap();
     let UploadStep::Commit { op, .. } = step else { panic!("{step:?}") };
     let Op::SetAttributes { attributes, .. } = *op else { panic!("{op:?}") };

@@ -39,7 +39,7 @@ fn the_smallest_file_of_chunks() {
             long 4097@1            -> cut by rule 1
             cut 0:4097             -> store chunk 0
             end                    -> wait
-            stored 0               -> look again
+            stored 0               -> recheck
             look 4097@1            -> commit /t on Absent changed at 1: 4097 bytes by rule 1, chunks [0], receipts [0], weight 78
             committed 9            -> done: new version 9 of 4097 bytes, 0 inline
         "#]],
@@ -59,14 +59,14 @@ fn chunks_are_stored_while_more_are_cut() {
             cut 2:3000             -> store chunk 2
             stored 1               -> wait
             end                    -> wait
-            stored 2               -> look again
+            stored 2               -> recheck
             look 6000@1            -> commit /t on Absent changed at 1: 6000 bytes by rule 1, chunks [0, 1, 2], receipts [0, 1, 2], weight 230
         "#]],
     );
 }
 
 #[test]
-fn all_is_stored_before_the_end_is_known() {
+fn all_chunks_are_stored_before_the_end_is_known() {
     check(
         &FileState::Absent,
         "long 5000@1; cut 0:2000; cut 1:3000; stored 0..2; end; look 5000@1",
@@ -75,14 +75,14 @@ fn all_is_stored_before_the_end_is_known() {
             cut 0:2000             -> store chunk 0
             cut 1:3000             -> store chunk 1
             stored 0..2            -> wait
-            end                    -> look again
+            end                    -> recheck
             look 5000@1            -> commit /t on Absent changed at 1: 5000 bytes by rule 1, chunks [0, 1], receipts [0, 1], weight 154
         "#]],
     );
 }
 
 #[test]
-fn chunks_that_are_there_between_chunks_that_are_not() {
+fn existing_chunks_between_new_ones() {
     check(
         &FileState::Absent,
         "long 5000@1; cut 0..5:1000; stored 0; pinned 1; pinned 2; end; stored 3; pinned 4; look 5000@1",
@@ -94,7 +94,7 @@ fn chunks_that_are_there_between_chunks_that_are_not() {
             pinned 2               -> wait
             end                    -> wait
             stored 3               -> wait
-            pinned 4               -> look again
+            pinned 4               -> recheck
             look 5000@1            -> commit /t on Absent changed at 1: 5000 bytes by rule 1, chunks [0, 1, 2, 3, 4], receipts [0, 501, 502, 3, 504], weight 382
         "#]],
     );
@@ -108,7 +108,7 @@ fn chunks_that_are_there_between_chunks_that_are_not() {
             end                    -> wait
             pinned 0..65           -> wait
             stored 65              -> store a node
-            stored node            -> look again
+            stored node            -> recheck
             look 66000@1           -> commit /t on Absent changed at 1: 66000 bytes by rule 1, a tree of 66 chunks and height 1, receipts [9000], weight 78
         "#]],
     );
@@ -129,7 +129,7 @@ fn a_chunk_that_repeats_is_stored_once() {
             cut 5:2000             -> it repeats
             end                    -> wait
             stored 6               -> wait
-            stored 5               -> look again
+            stored 5               -> recheck
             look 9000@1            -> commit /t on Absent changed at 1: 9000 bytes by rule 1, chunks [5, 5, 6, 5, 5], receipts [5, 5, 6, 5, 5], weight 382
         "#]],
     );
@@ -144,7 +144,7 @@ fn the_longest_list() {
             long 64000@1           -> cut by rule 1
             cut 0..64:1000         -> store chunk 63
             end                    -> wait
-            stored 0..64           -> look again
+            stored 0..64           -> recheck
             look 64000@1           -> commit /t on Absent changed at 1: 64000 bytes by rule 1, chunks [0 … 63] (64), receipts [0 … 63] (64), weight 4866
         "#]],
     );
@@ -161,7 +161,7 @@ fn the_smallest_tree() {
             end                    -> wait
             stored 0..64           -> wait
             stored 64              -> store a node
-            stored node            -> look again
+            stored node            -> recheck
             look 65000@1           -> commit /t on Absent changed at 1: 65000 bytes by rule 1, a tree of 65 chunks and height 1, receipts [9000], weight 78
             committed 9            -> done: new version 9 of 65000 bytes, 0 inline
         "#]],
@@ -180,7 +180,7 @@ fn a_tree_of_several_nodes() {
             stored 0..1025         -> store a node
             stored node            -> store a node
             stored node            -> store a node
-            stored node            -> look again
+            stored node            -> recheck
             look 1025000@1         -> commit /t on Absent changed at 1: 1025000 bytes by rule 1, a tree of 1025 chunks and height 2, receipts [9002], weight 78
         "#]],
     );
@@ -203,7 +203,7 @@ fn large_files_are_cut_into_large_chunks() {
             cut 0..256:4194304     -> store chunk 255
             end                    -> wait
             stored 0..256          -> store a node
-            stored node            -> look again
+            stored node            -> recheck
             look 1073741824@1      -> commit /t on Absent changed at 1: 1073741824 bytes by rule 2, a tree of 256 chunks and height 1, receipts [9000], weight 78
         "#]],
     );
@@ -236,7 +236,7 @@ fn a_commit_names_the_version_that_the_caller_saw() {
             long 4097@1            -> cut by rule 1
             cut 0:4097             -> store chunk 0
             end                    -> wait
-            stored 0               -> look again
+            stored 0               -> recheck
             look 4097@1            -> commit /t on Version(VersionId(4)) changed at 1: 4097 bytes by rule 1, chunks [0], receipts [0], weight 78
             committed 9            -> done: new version 9 of 4097 bytes, 0 inline
         "#]],
@@ -261,7 +261,7 @@ fn equal_content_is_not_committed() {
             long 4097@1            -> cut by rule 1
             cut 0:4097             -> store chunk 0
             end                    -> wait
-            stored 0               -> look again
+            stored 0               -> recheck
             look 4097@1            -> done: old version 4 of 4097 bytes, 0 inline
         "#]],
     );
@@ -275,7 +275,7 @@ fn equal_content_is_not_committed() {
             long 5000@1            -> cut by rule 1
             cut 0..2:2500          -> store chunk 1
             end                    -> wait
-            stored 0..2            -> look again
+            stored 0..2            -> recheck
             look 5000@1            -> done: old version 4 of 5000 bytes, 0 inline
         "#]],
     );
@@ -295,14 +295,14 @@ fn an_equal_tree_is_not_committed() {
             cut 0..65:1000         -> store chunk 64
             end                    -> wait
             stored 0..65           -> store a node
-            stored node            -> look again
+            stored node            -> recheck
             look 65000@1           -> done: old version 4 of 65000 bytes, 0 inline
         "#]],
     );
 }
 
 #[test]
-fn an_equal_name_with_another_size_is_other_content() {
+fn an_equal_id_with_another_size_is_different_content() {
     let script = "long 4097@1; cut 0:4097; end; stored 0; look 4097@1";
     check(
         &present(id(0), 4098),
@@ -311,14 +311,14 @@ fn an_equal_name_with_another_size_is_other_content() {
             long 4097@1            -> cut by rule 1
             cut 0:4097             -> store chunk 0
             end                    -> wait
-            stored 0               -> look again
+            stored 0               -> recheck
             look 4097@1            -> commit /t on Version(VersionId(4)) changed at 1: 4097 bytes by rule 1, chunks [0], receipts [0], weight 78
         "#]],
     );
 }
 
 #[test]
-fn an_empty_file_that_is_there() {
+fn an_existing_empty_file() {
     check(
         &present(chunk_id(b""), 0),
         "short 0@1 0 0@1",
@@ -329,7 +329,7 @@ fn an_empty_file_that_is_there() {
 }
 
 #[test]
-fn a_commit_without_a_version_is_our_mistake() {
+fn a_commit_without_a_version_is_an_internal_error() {
     check(
         &FileState::Absent,
         "short 1@1 1 1@1; committed -",

@@ -70,7 +70,7 @@ fn a_creation_needs_a_sync_of_its_directory() {
 }
 
 #[test]
-fn a_directory_needs_a_sync_of_the_one_above() {
+fn a_directory_needs_a_sync_of_its_parent() {
     check("dir /d", &["", "d/"]);
     check("dir /d; new /d/a; sync /d", &["", "d/ d/a=1"]);
     check("dir /d; sync /; new /d/a", &["d/", "d/ d/a=1"]);
@@ -79,7 +79,7 @@ fn a_directory_needs_a_sync_of_the_one_above() {
 }
 
 #[test]
-fn a_removal_needs_one_too() {
+fn a_removal_needs_a_sync_of_its_directory() {
     check("new /a; sync /; rm /a", &["", "a=1"]);
     check("new /a; sync /; rm /a; sync /", &[""]);
     check("new /a; sync /; rm /a; new /a", &["", "a=1", "a=2"]);
@@ -90,7 +90,7 @@ fn a_removal_needs_one_too() {
 }
 
 #[test]
-fn a_rename_happens_as_a_whole_or_not() {
+fn a_rename_is_atomic() {
     check("new /a; sync /; mv /a /b", &["a=1", "b=1"]);
     check("new /a; sync /; mv /a /b; sync /", &["b=1"]);
     check("new /a; mv /a /b", &["", "a=1", "b=1"]);
@@ -133,7 +133,7 @@ fn an_atomic_write_is_atomic() {
 }
 
 #[test]
-fn many_names_are_made_durable_without_being_asked() {
+fn a_backlog_of_names_becomes_durable_without_a_sync() {
     let disk = SimDisk::new(1);
     for index in 0..5_000 {
         disk.open(path(&format!("/{index:04}")), OpenMode::CreateNew).unwrap();
@@ -146,7 +146,7 @@ fn many_names_are_made_durable_without_being_asked() {
 
 /// Lists the kinds of outcome when a 64 KiB write over durable zeros is lost or torn.
 #[test]
-fn a_write_is_lost_whole_cut_or_full_of_holes() {
+fn a_write_is_lost_intact_truncated_or_torn() {
     let mut outcomes = BTreeSet::new();
     for seed in 0..SEEDS {
         let disk = SimDisk::new(seed);
@@ -192,7 +192,7 @@ fn changes_survive_independently() {
 }
 
 #[test]
-fn old_changes_are_written_back_without_being_asked() {
+fn old_changes_are_written_back_without_a_sync() {
     let disk = SimDisk::new(1);
     store(&disk, "/a", b"");
     let file = open(&disk, "/a");
@@ -204,7 +204,7 @@ fn old_changes_are_written_back_without_being_asked() {
 }
 
 #[test]
-fn a_durable_directory_stays_with_all_above_it() {
+fn a_durable_directory_survives_with_its_ancestors() {
     check("durable /a/b", &["a/ a/b/"]);
     check("dir /a; durable /a/b/c; new /a/b/c/d; sync /a/b/c", &["a/ a/b/ a/b/c/ a/b/c/d=1"]);
 }

@@ -39,7 +39,7 @@ fn changes(before: &[String], damaged: &[String]) -> Vec<String> {
 }
 
 #[test]
-fn short_reads_are_no_errors() {
+fn short_reads_are_not_errors() {
     let mut counts = BTreeSet::new();
     for seed in 0..SEEDS {
         let disk = SimDisk::new(seed);
@@ -49,14 +49,18 @@ fn short_reads_are_no_errors() {
         let count = file.read_at(&mut bytes, 0).unwrap();
         assert_eq!(bytes[..count], b"0123456789"[..count]);
         counts.insert(count);
-        assert_eq!(disk.read(path("/a")).unwrap(), b"0123456789", "whoever goes on gets all");
+        assert_eq!(
+            disk.read(path("/a")).unwrap(),
+            b"0123456789",
+            "a caller that keeps reading gets everything"
+        );
         assert_eq!(file.read_at(&mut [0], 10).unwrap(), 0, "the end is still the end");
     }
     assert_eq!(counts, (1..=9).collect());
 }
 
 #[test]
-fn a_short_write_is_an_error_and_leaves_a_beginning() {
+fn a_short_write_is_an_error_and_leaves_a_prefix() {
     let mut kept = BTreeSet::new();
     for seed in 0..SEEDS {
         let disk = SimDisk::new(seed);
@@ -176,7 +180,7 @@ fn rot_flips_bits_below_a_prefix() {
 }
 
 #[test]
-fn a_directory_can_be_set_back() {
+fn a_directory_can_be_rolled_back() {
     for seed in 0..SEEDS {
         let disk = SimDisk::new(seed);
         for (name, bytes) in [("/d/a", b"old"), ("/d/e/b", b"old"), ("/f/c", b"old")] {

@@ -42,20 +42,20 @@ pub fn noise(size: usize) -> Vec<u8> {
 }
 
 /// A client and its fake cluster.
-pub struct Twin {
+pub struct FakeCluster {
     pub disk: Arc<SimDisk>,
     pub namespace: Arc<Namespace>,
     pub blocks: Arc<Blocks>,
     pub uploader: Uploader,
     pub progress: Arc<Progress>,
-    server: Arc<TwinServer>,
+    server: Arc<FakeServer>,
 }
 
-impl Twin {
+impl FakeCluster {
     pub async fn start() -> Self {
         let disk = Arc::new(SimDisk::new(1));
         let env = Env { disk: disk.clone(), ..Env::simulated(1) };
-        let server = Arc::new(TwinServer { state: Mutex::default(), disk: disk.clone() });
+        let server = Arc::new(FakeServer { state: Mutex::default(), disk: disk.clone() });
         let (network, address) = (Switchboard::new(), "10.0.0.1:1".parse().unwrap());
         network.attach(address, server.clone());
         let dial = network.dialer("10.0.0.2:1".parse().unwrap(), Identity::User("anna".to_owned()));
@@ -99,7 +99,7 @@ impl Twin {
     }
 
     /// Numbers of entries listed and looked up individually.
-    pub fn asked(&self) -> (usize, usize) {
+    pub fn queried(&self) -> (usize, usize) {
         let state = self.server.state.lock().unwrap();
         (state.listed_count, state.question_count)
     }
@@ -192,8 +192,8 @@ fn one_node(address: std::net::SocketAddr) -> ClusterMap {
 }
 
 /// The fake's server side.
-struct TwinServer {
-    state: Mutex<TwinState>,
+struct FakeServer {
+    state: Mutex<FakeState>,
     disk: Arc<SimDisk>,
 }
 
@@ -201,7 +201,7 @@ struct TwinServer {
 type Interrupt = (usize, fn(&SimDisk));
 
 #[derive(Default)]
-struct TwinState {
+struct FakeState {
     chunks: BTreeMap<ChunkId, bytes::Bytes>,
     files: BTreeMap<Path, (Entry, Manifest)>,
     versions: u64,
@@ -218,7 +218,7 @@ struct TwinState {
 }
 
 #[async_trait]
-impl Service for TwinServer {
+impl Service for FakeServer {
     async fn call(&self, caller: &Caller, request: Request, _deadline: Instant) -> Result<Reply> {
         let mut state = self.state.lock().unwrap();
         let reader = caller.identity.to_string();
@@ -264,7 +264,7 @@ impl Service for TwinServer {
                 let OpenVersion { path, .. } = proto::decode(&request.header)?;
                 proto::encode(&state.open_version(&reader, &path)?)
             }
-            other => panic!("{other:?} is no part of a transfer"),
+            other => panic!("{other:?} is not part of a transfer"),
         };
         Ok(Reply { header, body: bytes::Bytes::new() })
     }
@@ -275,7 +275,7 @@ fn receipt(chunk: ChunkId) -> Receipt {
     SECRET.receipt(&chunk.within(Scope::FIRST), Generation(1), GcEpoch(1), 1)
 }
 
-impl TwinState {
+impl FakeState {
     fn pin(&self, pin: &Pin) -> Pinned {
         let found = |(chunk, possession): &(ChunkId, Possession)| {
             let bytes = self.chunks.get(chunk)?;

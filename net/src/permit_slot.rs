@@ -8,27 +8,28 @@ use types::Result;
 use crate::admission::Permit;
 
 tokio::task_local! {
-    static CURRENT: Arc<Seat>;
+    static CURRENT: Arc<PermitSlot>;
 }
 
 /// Awaits a future without counting the request as in flight. For long waits that the caller bounds. The
 /// request is then readmitted or fails with `Busy`. Outside a server, it simply waits.
 pub async fn step_aside<T>(wait: impl Future<Output = T>) -> Result<T> {
-    let Ok(seat) = CURRENT.try_with(Clone::clone) else { return Ok(wait.await) };
-    let place = seat.0.lock().unwrap_or_else(PoisonError::into_inner).take().map(|permit| permit.place());
+    let Ok(permit_slot) = CURRENT.try_with(Clone::clone) else { return Ok(wait.await) };
+    let claim =
+        permit_slot.0.lock().unwrap_or_else(PoisonError::into_inner).take().map(|permit| permit.claim());
     let found = wait.await;
-    if let Some(place) = place {
-        let permit = place.take()?;
-        *seat.0.lock().unwrap_or_else(PoisonError::into_inner) = Some(permit);
+    if let Some(claim) = claim {
+        let permit = claim.take()?;
+        *permit_slot.0.lock().unwrap_or_else(PoisonError::into_inner) = Some(permit);
     }
     Ok(found)
 }
 
 /// Holds the permit of a request that is being answered.
 #[derive(Debug)]
-pub(crate) struct Seat(Mutex<Option<Permit>>);
+pub(crate) struct PermitSlot(Mutex<Option<Permit>>);
 
-impl Seat {
+impl PermitSlot {
     pub(crate) fn new(permit: Permit) -> Self {
         Self(Mutex::new(Some(permit)))
     }

@@ -11,23 +11,23 @@ use types::{ClusterId, Error, ErrorKind, Result};
 
 use crate::dir::Directory;
 use crate::file;
-use crate::place::Place;
+use crate::location::BackupLocation;
 use crate::record::{self, BackupRecord};
-use crate::s3::S3Place;
+use crate::s3::S3Location;
 
 /// Opens a directory or `s3://BUCKET/PREFIX`. A bucket is configured by the standard `variables`:
 /// `AWS_ENDPOINT_URL`, `AWS_ACCESS_KEY_ID` and so on.
-pub fn open_place(env: &Env, name: &str, variables: &[(String, String)]) -> Result<Arc<dyn Place>> {
+pub fn open_place(env: &Env, name: &str, variables: &[(String, String)]) -> Result<Arc<dyn BackupLocation>> {
     match name.strip_prefix("s3://") {
-        Some(place) => Ok(Arc::new(S3Place::open(env, place, variables)?)),
+        Some(location) => Ok(Arc::new(S3Location::open(env, location, variables)?)),
         None => Ok(Arc::new(Directory::new(env, Path::new(name)))),
     }
 }
 
 /// Loads a backup's record; `NotFound` if the backup is incomplete.
-pub async fn load_record(place: &dyn Place, name: &str) -> Result<BackupRecord> {
+pub async fn load_record(location: &dyn BackupLocation, name: &str) -> Result<BackupRecord> {
     let read = async || {
-        let bytes = file::unwrap(place.get(name, record::FILE).await?)?;
+        let bytes = file::unwrap(location.get(name, record::FILE).await?)?;
         proto::decode(&bytes)
     };
     read().await.map_err(|e| e.context(format!("backup {name}")))
@@ -37,25 +37,25 @@ pub async fn load_record(place: &dyn Place, name: &str) -> Result<BackupRecord> 
 #[derive(Debug, Default)]
 pub struct Contents {
     /// Backups with a valid record, oldest first.
-    pub whole: Vec<(String, BackupRecord)>,
+    pub complete: Vec<(String, BackupRecord)>,
     /// Backups with an unreadable or corrupt record, and the error.
     pub damaged: Vec<(String, Error)>,
     /// Backups that are incomplete or in progress.
-    pub begun: Vec<String>,
+    pub incomplete: Vec<String>,
 }
 
 impl Contents {
     /// Reads all records, continuing past unreadable ones.
-    pub async fn of(place: &dyn Place) -> Result<Self> {
+    pub async fn of(location: &dyn BackupLocation) -> Result<Self> {
         let mut found = Self::default();
-        for name in place.names().await? {
-            match load_record(place, &name).await {
-                Ok(record) => found.whole.push((name, record)),
-                Err(e) if e.kind() == ErrorKind::NotFound => found.begun.push(name),
+        for name in location.names().await? {
+            match load_record(location, &name).await {
+                Ok(record) => found.complete.push((name, record)),
+                Err(e) if e.kind() == ErrorKind::NotFound => found.incomplete.push(name),
                 Err(e) => found.damaged.push((name, e)),
             }
         }
-        found.whole = in_order(found.whole);
+        found.complete = in_order(found.complete);
         Ok(found)
     }
 
@@ -67,7 +67,7 @@ impl Contents {
             row_count: 0,
             size: 0,
         });
-        damaged.chain(self.whole.iter().map(|(name, record)| info(name.clone(), record))).collect()
+        damaged.chain(self.complete.iter().map(|(name, record)| info(name.clone(), record))).collect()
     }
 
     /// The backups to prune: each cluster's oldest beyond the count kept, and unusable ones older than all
@@ -75,14 +75,14 @@ impl Contents {
     fn old(&self, kept: usize, newest: Option<&str>) -> Vec<&str> {
         let mut left: BTreeMap<ClusterId, usize> = BTreeMap::new();
         let (mut stay, mut go) = (Vec::new(), Vec::new());
-        for (name, record) in self.whole.iter().rev() {
+        for (name, record) in self.complete.iter().rev() {
             let count = left.entry(record.cluster).or_default();
             *count += 1;
             let stays = *count <= kept.max(1) || newest == Some(name);
             if stays { stay.push(&name[..]) } else { go.push(&name[..]) }
         }
         let Some(first) = stay.iter().min() else { return Vec::new() };
-        let rest = self.damaged.iter().map(|(name, _)| name).chain(&self.begun).map(|name| &name[..]);
+        let rest = self.damaged.iter().map(|(name, _)| name).chain(&self.incomplete).map(|name| &name[..]);
         go.extend(rest.filter(|name| name < first));
         go
     }
@@ -110,9 +110,9 @@ pub fn info(name: String, record: &BackupRecord) -> BackupInfo {
 
 /// Prunes old, incomplete and damaged backups, always keeping `newest`. A failed removal is reported but does
 /// not block new backups.
-pub async fn remove_old(place: &dyn Place, kept: usize, newest: Option<&str>) -> Result<()> {
-    for name in Contents::of(place).await?.old(kept, newest) {
-        if let Err(e) = place.remove(name).await {
+pub async fn remove_old(location: &dyn BackupLocation, kept: usize, newest: Option<&str>) -> Result<()> {
+    for name in Contents::of(location).await?.old(kept, newest) {
+        if let Err(e) = location.remove(name).await {
             warn!(name, "an old backup cannot be removed: {e}");
         }
     }
@@ -133,7 +133,7 @@ mod tests {
     const DAY_MS: u64 = 24 * 3_600_000;
 
     /// Creates a backup with the given cluster, day, map `epoch` and command count.
-    async fn put(place: &dyn Place, cluster: u8, day: u64, epoch: u64, commands: u64) -> String {
+    async fn put(location: &dyn BackupLocation, cluster: u8, day: u64, epoch: u64, commands: u64) -> String {
         let partition = CopiedPartition {
             id: PartitionId(0),
             kind: PartitionKind::Root,
@@ -152,69 +152,69 @@ mod tests {
             partitions: vec![partition],
         };
         let name = name_at(record.made);
-        place.put(&name, record::FILE, file::wrap(&proto::encode(&record))).await.unwrap();
+        location.put(&name, record::FILE, file::wrap(&proto::encode(&record))).await.unwrap();
         name
     }
 
-    fn place() -> Directory {
+    fn location() -> Directory {
         Directory::new(&Env::simulated(1), Path::new("/backups"))
     }
 
-    async fn names(place: &dyn Place) -> Vec<String> {
-        Contents::of(place).await.unwrap().whole.into_iter().map(|(name, _)| name).collect()
+    async fn names(location: &dyn BackupLocation) -> Vec<String> {
+        Contents::of(location).await.unwrap().complete.into_iter().map(|(name, _)| name).collect()
     }
 
     #[tokio::test]
-    async fn the_newest_is_the_one_that_was_made_last_whatever_the_clock_said() {
-        let place = place();
-        let first = put(&place, 1, 100, 5, 10).await;
-        let ahead = put(&place, 1, 400, 5, 20).await;
-        let now = put(&place, 1, 101, 5, 30).await;
-        assert_eq!(names(&place).await, [&first[..], &ahead, &now]);
-        assert_eq!(find(&place, None).await.unwrap().0, now);
+    async fn the_newest_backup_is_found_regardless_of_the_clock() {
+        let location = location();
+        let first = put(&location, 1, 100, 5, 10).await;
+        let ahead = put(&location, 1, 400, 5, 20).await;
+        let now = put(&location, 1, 101, 5, 30).await;
+        assert_eq!(names(&location).await, [&first[..], &ahead, &now]);
+        assert_eq!(find(&location, None).await.unwrap().0, now);
         // The backup just made is kept, along with the newest of the others.
-        remove_old(&place, 2, Some(&now)).await.unwrap();
-        assert_eq!(names(&place).await, [&ahead[..], &now]);
-        remove_old(&place, 1, Some(&now)).await.unwrap();
-        assert_eq!(names(&place).await, [&now[..]]);
+        remove_old(&location, 2, Some(&now)).await.unwrap();
+        assert_eq!(names(&location).await, [&ahead[..], &now]);
+        remove_old(&location, 1, Some(&now)).await.unwrap();
+        assert_eq!(names(&location).await, [&now[..]]);
         // A cluster restored from a backup has a later map and fewer commands.
-        let restored = put(&place, 1, 99, 6, 3).await;
-        assert_eq!(find(&place, None).await.unwrap().0, restored);
+        let restored = put(&location, 1, 99, 6, 3).await;
+        assert_eq!(find(&location, None).await.unwrap().0, restored);
     }
 
     #[tokio::test]
-    async fn a_damaged_backup_is_named_and_ages_away() {
-        let place = place();
+    async fn a_damaged_backup_is_reported_and_eventually_pruned() {
+        let location = location();
         for day in [1, 2, 3] {
-            put(&place, 1, day, day, day).await;
+            put(&location, 1, day, day, day).await;
         }
         let bad = name_at(Millis(2 * DAY_MS));
-        for rubbish in [&b""[..], b"CSBK", b"something else"] {
-            place.put(&bad, record::FILE, Bytes::copy_from_slice(rubbish)).await.unwrap();
-            let found = Contents::of(&place).await.unwrap();
-            assert_eq!((found.whole.len(), found.damaged.len()), (2, 1));
+        for garbage in [&b""[..], b"CSBK", b"something else"] {
+            location.put(&bad, record::FILE, Bytes::copy_from_slice(garbage)).await.unwrap();
+            let found = Contents::of(&location).await.unwrap();
+            assert_eq!((found.complete.len(), found.damaged.len()), (2, 1));
             let infos = found.infos();
             let damaged: Vec<_> = infos.iter().filter(|info| info.row_count == 0).collect();
             assert_eq!((&damaged[0].name, damaged[0].made), (&bad, Millis(2 * DAY_MS)));
-            assert!(find(&place, Some(&bad)).await.is_err(), "nobody comes back from it");
+            assert!(find(&location, Some(&bad)).await.is_err(), "a damaged backup cannot be restored");
         }
-        remove_old(&place, 2, None).await.unwrap();
-        assert_eq!(place.names().await.unwrap().len(), 3, "it is younger than one that stays");
-        remove_old(&place, 1, None).await.unwrap();
-        assert_eq!(place.names().await.unwrap(), [name_at(Millis(3 * DAY_MS))]);
+        remove_old(&location, 2, None).await.unwrap();
+        assert_eq!(location.names().await.unwrap().len(), 3, "it is newer than a backup that is kept");
+        remove_old(&location, 1, None).await.unwrap();
+        assert_eq!(location.names().await.unwrap(), [name_at(Millis(3 * DAY_MS))]);
         // If the newest is damaged, the previous one is used.
         let newest = name_at(Millis(4 * DAY_MS));
-        place.put(&newest, record::FILE, Bytes::from_static(b"?")).await.unwrap();
-        assert_eq!(find(&place, None).await.unwrap().0, name_at(Millis(3 * DAY_MS)));
+        location.put(&newest, record::FILE, Bytes::from_static(b"?")).await.unwrap();
+        assert_eq!(find(&location, None).await.unwrap().0, name_at(Millis(3 * DAY_MS)));
     }
 
     #[tokio::test]
-    async fn clusters_that_share_a_place_leave_each_other_their_backups() {
-        let place = place();
-        let others = put(&place, 2, 50, 1000, 1000).await;
-        let [old, new] = [put(&place, 1, 40, 1, 1).await, put(&place, 1, 60, 1, 2).await];
-        assert_eq!(names(&place).await, [&others[..], &old, &new]);
-        remove_old(&place, 1, None).await.unwrap();
-        assert_eq!(names(&place).await, [&others[..], &new]);
+    async fn clusters_sharing_a_location_keep_each_others_backups() {
+        let location = location();
+        let others = put(&location, 2, 50, 1000, 1000).await;
+        let [old, new] = [put(&location, 1, 40, 1, 1).await, put(&location, 1, 60, 1, 2).await];
+        assert_eq!(names(&location).await, [&others[..], &old, &new]);
+        remove_old(&location, 1, None).await.unwrap();
+        assert_eq!(names(&location).await, [&others[..], &new]);
     }
 }

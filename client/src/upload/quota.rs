@@ -10,7 +10,7 @@ use tokio::sync::{Mutex, watch};
 pub(super) struct QuotaAccount {
     pub(super) found: Mutex<QuotaFound>,
     /// Bytes in flight that the cluster has not counted yet.
-    pub(super) under_way: watch::Sender<u64>,
+    pub(super) in_flight: watch::Sender<u64>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -33,7 +33,7 @@ pub(crate) struct Reserved<'a> {
 
 impl<'a> Reserved<'a> {
     pub(super) fn new(account: &'a QuotaAccount, bytes: u64) -> Self {
-        account.under_way.send_modify(|sum| *sum += bytes);
+        account.in_flight.send_modify(|sum| *sum += bytes);
         Self { account, bytes }
     }
 
@@ -49,6 +49,6 @@ impl<'a> Reserved<'a> {
 
 impl Drop for Reserved<'_> {
     fn drop(&mut self) {
-        self.account.under_way.send_modify(|sum| *sum -= self.bytes);
+        self.account.in_flight.send_modify(|sum| *sum -= self.bytes);
     }
 }

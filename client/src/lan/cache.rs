@@ -10,25 +10,25 @@ use env::{Disk, OpenMode};
 use types::Result;
 
 use super::wire::{ChunkRight, ChunkTag};
-use crate::limits::{LAN_SHELF_COUNT_MAX, LAN_SHELF_SIZE_MAX};
+use crate::limits::{LAN_CACHE_COUNT_MAX, LAN_CACHE_SIZE_MAX};
 
 /// Methods that touch files are blocking.
 #[derive(Debug)]
-pub(super) struct ChunkShelf {
+pub(super) struct ChunkCache {
     disk: Arc<dyn Disk>,
     dir: PathBuf,
-    index: Mutex<ShelfIndex>,
+    index: Mutex<CacheIndex>,
 }
 
 #[derive(Debug, Default)]
-struct ShelfIndex {
+struct CacheIndex {
     rights: BTreeMap<ChunkTag, ChunkRight>,
     /// Oldest first, with sizes.
     order: VecDeque<(ChunkTag, u64)>,
     size: u64,
 }
 
-impl ChunkShelf {
+impl ChunkCache {
     pub(super) fn open(disk: Arc<dyn Disk>, dir: PathBuf) -> io::Result<Self> {
         if disk.exists(&dir) {
             disk.remove_dir_all(&dir)?;
@@ -59,7 +59,7 @@ impl ChunkShelf {
             index.order.push_back((tag, size));
             index.size += size;
         }
-        while index.size > LAN_SHELF_SIZE_MAX || index.order.len() > LAN_SHELF_COUNT_MAX {
+        while index.size > LAN_CACHE_SIZE_MAX || index.order.len() > LAN_CACHE_COUNT_MAX {
             let (victim, size) = index.order.pop_front().expect("something takes the space");
             index.rights.remove(&victim);
             index.size -= size;
@@ -70,14 +70,14 @@ impl ChunkShelf {
     }
 
     fn delete(&self, tag: ChunkTag) {
-        let _ = self.disk.remove_file(&self.path(tag)); // The next start clears what stays behind.
+        let _ = self.disk.remove_file(&self.path(tag)); // The next start removes any leftovers.
     }
 
     fn path(&self, tag: ChunkTag) -> PathBuf {
         self.dir.join(types::hex(tag))
     }
 
-    fn index(&self) -> MutexGuard<'_, ShelfIndex> {
+    fn index(&self) -> MutexGuard<'_, CacheIndex> {
         self.index.lock().expect("no panic while it is held")
     }
 }

@@ -9,7 +9,7 @@ use crate::rust::{self, CodePath};
 use crate::tree::SourceFile;
 
 /// Name of the rule.
-pub const RULE: &str = "doors";
+pub const RULE: &str = "wrappers";
 
 /// Restricted paths, the crates allowed to use them, and the alternative. `xtask` is exempt.
 const RESTRICTED_PATHS: &[(&[&str], &[&str], &str)] = &[
@@ -93,8 +93,9 @@ fn check_waiting(file: &SourceFile) -> Vec<Finding> {
     let code = file.product_code();
     let lines = code.lines().enumerate();
     let refused = |line: &str| {
-        let mut doors = WAITING.iter().filter(|(_, crates, _)| !crates.contains(&krate));
-        doors.find_map(|(calls, _, advice)| Some((calls.iter().find(|call| line.contains(**call))?, *advice)))
+        let mut restrictions = WAITING.iter().filter(|(_, crates, _)| !crates.contains(&krate));
+        restrictions
+            .find_map(|(calls, _, advice)| Some((calls.iter().find(|call| line.contains(**call))?, *advice)))
     };
     lines
         .filter_map(|(index, line)| {
@@ -131,11 +132,11 @@ fn check_code(file: &SourceFile) -> Vec<Finding> {
 
 /// The alternative to using `path` in `krate`; `None` if the path is allowed.
 fn refusal(krate: &str, path: &CodePath) -> Option<String> {
-    let door = RESTRICTED_PATHS.iter().find(|(outside, crates, _)| {
+    let restriction = RESTRICTED_PATHS.iter().find(|(outside, crates, _)| {
         !crates.contains(&krate) && outside.iter().any(|outside| touches(&path.segments, outside))
     });
     let library = path.segments.first().and_then(|first| owner(&first.replace('_', "-")));
-    match (door, library) {
+    match (restriction, library) {
         (Some((_, _, advice)), _) => Some((*advice).to_owned()),
         (None, Some(owner)) if owner != krate => Some(format!("use what {owner} offers")),
         _ => None,

@@ -8,7 +8,7 @@ use crate::record::is_name;
 
 /// A directory or bucket prefix. Returns `Unavailable` if unreachable and `NotFound` for a missing item.
 #[async_trait]
-pub trait Place: Send + Sync + std::fmt::Debug {
+pub trait BackupLocation: Send + Sync + std::fmt::Debug {
     /// Writes a backup file atomically and durably.
     async fn put(&self, backup: &str, file: &str, bytes: Bytes) -> Result<()>;
     /// Reads a file of a backup.

@@ -14,12 +14,12 @@ use crate::limits::{DISK_OPEN_PAUSE_MAX, DISK_OPEN_PAUSE_MIN, DISK_SILENCE_MAX};
 
 /// A directory's probe result and current use.
 #[derive(Debug, Default)]
-pub struct Spot {
+pub struct DirState {
     /// The last probe result.
     found: Option<Finding>,
     /// Number and start time of the running probe.
-    look: Option<(u64, Instant)>,
-    look_count: u64,
+    probe: Option<(u64, Instant)>,
+    probe_count: u64,
     /// The directory's lifecycle stage.
     pub stage: Stage,
 }
@@ -47,23 +47,23 @@ pub enum Stage {
     },
 }
 
-impl Spot {
+impl DirState {
     /// Starts a probe and returns its number; `None` if one is already running.
-    pub fn begin_look(&mut self, now: Instant) -> Option<u64> {
-        if self.look.is_some() {
+    pub fn begin_probe(&mut self, now: Instant) -> Option<u64> {
+        if self.probe.is_some() {
             return None;
         }
-        self.look_count += 1;
-        self.look = Some((self.look_count, now));
-        Some(self.look_count)
+        self.probe_count += 1;
+        self.probe = Some((self.probe_count, now));
+        Some(self.probe_count)
     }
 
     /// Records a probe result, ignoring one that started before the last stage change.
-    pub fn end_look(&mut self, number: u64, found: Finding) {
-        if self.look.is_none_or(|(current, _)| current != number) {
+    pub fn end_probe(&mut self, number: u64, found: Finding) {
+        if self.probe.is_none_or(|(current, _)| current != number) {
             return;
         }
-        self.look = None;
+        self.probe = None;
         if self.found.as_ref() != Some(&found) && matches!(self.stage, Stage::Failed { .. }) {
             // The problem may have cleared.
             self.stage = Stage::Idle;
@@ -73,7 +73,7 @@ impl Spot {
 
     /// Changes the stage, which invalidates earlier probes.
     pub fn enter(&mut self, stage: Stage) {
-        (self.found, self.look, self.stage) = (None, None, stage);
+        (self.found, self.probe, self.stage) = (None, None, stage);
     }
 
     /// The current finding, if any.
@@ -83,7 +83,7 @@ impl Spot {
 
     /// Whether the running probe has hung.
     pub fn is_silent(&self, now: Instant) -> bool {
-        self.look.is_some_and(|(_, since)| now.saturating_duration_since(since) > DISK_SILENCE_MAX)
+        self.probe.is_some_and(|(_, since)| now.saturating_duration_since(since) > DISK_SILENCE_MAX)
     }
 
     /// The current use. A failure is reported until the retry is due.
@@ -115,59 +115,59 @@ impl Spot {
 mod tests {
     use super::*;
 
-    fn look(spot: &mut Spot, now: Instant, found: Finding) {
-        let number = spot.begin_look(now).expect("nobody looks at it");
-        spot.end_look(number, found);
+    fn probe(dir_state: &mut DirState, now: Instant, found: Finding) {
+        let number = dir_state.begin_probe(now).expect("no probe is running");
+        dir_state.end_probe(number, found);
     }
 
     #[test]
-    fn a_look_that_does_not_end_is_silence() {
-        let (mut spot, start) = (Spot::default(), env::time::now());
-        look(&mut spot, start, Finding::Absent);
-        assert_eq!(spot.finding(start), Some(Finding::Absent));
-        let number = spot.begin_look(start).unwrap();
-        assert_eq!(spot.begin_look(start), None, "one at a time");
-        assert_eq!(spot.finding(start + DISK_SILENCE_MAX), Some(Finding::Absent));
+    fn a_hung_probe_counts_as_silent() {
+        let (mut dir_state, start) = (DirState::default(), env::time::now());
+        probe(&mut dir_state, start, Finding::Absent);
+        assert_eq!(dir_state.finding(start), Some(Finding::Absent));
+        let number = dir_state.begin_probe(start).unwrap();
+        assert_eq!(dir_state.begin_probe(start), None, "one at a time");
+        assert_eq!(dir_state.finding(start + DISK_SILENCE_MAX), Some(Finding::Absent));
         let late = start + DISK_SILENCE_MAX * 2;
-        assert_eq!(spot.finding(late), Some(Finding::Silent));
-        spot.end_look(number, Finding::Absent);
-        assert_eq!(spot.finding(late), Some(Finding::Absent));
+        assert_eq!(dir_state.finding(late), Some(Finding::Silent));
+        dir_state.end_probe(number, Finding::Absent);
+        assert_eq!(dir_state.finding(late), Some(Finding::Absent));
     }
 
     #[test]
     fn observations_from_before_a_change_are_ignored() {
-        let (mut spot, now) = (Spot::default(), env::time::now());
-        look(&mut spot, now, Finding::Empty);
-        let before = spot.begin_look(now).unwrap();
-        spot.enter(Stage::Idle);
-        assert_eq!(spot.finding(now), None);
-        spot.end_look(before, Finding::Empty);
-        assert_eq!(spot.finding(now), None);
-        let after = spot.begin_look(now).unwrap();
-        spot.end_look(before, Finding::Empty);
-        assert_eq!(spot.finding(now), None);
-        spot.end_look(after, Finding::Absent);
-        assert_eq!(spot.finding(now), Some(Finding::Absent));
+        let (mut dir_state, now) = (DirState::default(), env::time::now());
+        probe(&mut dir_state, now, Finding::Empty);
+        let before = dir_state.begin_probe(now).unwrap();
+        dir_state.enter(Stage::Idle);
+        assert_eq!(dir_state.finding(now), None);
+        dir_state.end_probe(before, Finding::Empty);
+        assert_eq!(dir_state.finding(now), None);
+        let after = dir_state.begin_probe(now).unwrap();
+        dir_state.end_probe(before, Finding::Empty);
+        assert_eq!(dir_state.finding(now), None);
+        dir_state.end_probe(after, Finding::Absent);
+        assert_eq!(dir_state.finding(now), Some(Finding::Absent));
     }
 
     #[test]
-    fn opening_is_tried_again_later_and_later_and_at_once_when_something_changes() {
-        let (mut spot, mut now) = (Spot::default(), env::time::now());
+    fn opening_backs_off_and_retries_at_once_after_a_change() {
+        let (mut dir_state, mut now) = (DirState::default(), env::time::now());
         let mut pauses = Vec::new();
-        look(&mut spot, now, Finding::Empty);
+        probe(&mut dir_state, now, Finding::Empty);
         for _ in 0..10 {
-            let pause = spot.begin_open();
-            assert_eq!(spot.used(now), Some(Use::Opening));
-            spot.fail(now, "x".into(), pause);
-            assert_eq!(spot.used(now), Some(Use::Failed("x".into())));
+            let pause = dir_state.begin_open();
+            assert_eq!(dir_state.used(now), Some(Use::Opening));
+            dir_state.fail(now, "x".into(), pause);
+            assert_eq!(dir_state.used(now), Some(Use::Failed("x".into())));
             now += pause;
-            assert_eq!(spot.used(now), None);
+            assert_eq!(dir_state.used(now), None);
             pauses.push(pause);
         }
         assert!(pauses.is_sorted() && pauses[0] == DISK_OPEN_PAUSE_MIN && pauses[9] == DISK_OPEN_PAUSE_MAX);
-        look(&mut spot, now, Finding::Empty);
-        assert!(matches!(spot.stage, Stage::Failed { .. }), "nothing has changed");
-        look(&mut spot, now, Finding::Absent);
-        assert_eq!(spot.begin_open(), DISK_OPEN_PAUSE_MIN);
+        probe(&mut dir_state, now, Finding::Empty);
+        assert!(matches!(dir_state.stage, Stage::Failed { .. }), "nothing has changed");
+        probe(&mut dir_state, now, Finding::Absent);
+        assert_eq!(dir_state.begin_open(), DISK_OPEN_PAUSE_MIN);
     }
 }
