@@ -15,8 +15,8 @@ url=$(sed -n 's/^In a browser: //p' "$work/up.out")
 check "an account is created" create ann
 cookie=$(python3 - "$url" "$(cat "$work/ann.password")" <<'PYTHON'
 import json, sys, urllib.request
-told = json.dumps({"login": "ann", "password": sys.argv[2]}).encode()
-request = urllib.request.Request(f"{sys.argv[1]}/api/v1/session", told, {"content-type": "application/json"})
+payload = json.dumps({"login": "ann", "password": sys.argv[2]}).encode()
+request = urllib.request.Request(f"{sys.argv[1]}/api/v1/session", payload, {"content-type": "application/json"})
 print(urllib.request.urlopen(request).headers["set-cookie"].split(";")[0])
 PYTHON
 )

@@ -21,7 +21,7 @@ export XDG_CONFIG_HOME=$work/config GIT_CONFIG_GLOBAL=/dev/null GIT_CONFIG_NOSYS
 # Keeps the programs away from the desktop's services.
 export DBUS_SYSTEM_BUS_ADDRESS=unix:path=$work/no-bus DBUS_SESSION_BUS_ADDRESS=unix:path=$work/no-bus
 rounds=${ROUNDS:-20}
-patience=60
+wait_seconds=60
 
 # Each program works in $here, and the second device shows it in $there. saved PATH [COUNT] counts saves.
 saved() { for _ in $(seq "${2:-1}"); do echo "$1"; done >>"$work/saves"; }

@@ -3,7 +3,7 @@
 # its disks.
 #
 #   scripts/accept-backup.sh               with 1,000,000 files, in about fifteen minutes
-#   FILES=2000 scripts/accept-backup.sh    in one
+#   FILES=2000 scripts/accept-backup.sh    in about one minute
 set -uo pipefail
 cd "$(dirname "$0")/.."
 bin=$(realpath "$(scripts/binary.sh)") || exit 1
@@ -46,12 +46,12 @@ digests >"$work/digests"
 check "both are listed" eval '[ "$(cloudsync admin backup list "$backups" | wc -l)" -eq 3 ]'
 
 # --- S3 destination and damaged backups
-door=$(free_ports 1)
-opens() { CLOUDSYNC_S3__LISTEN=127.0.0.1:$door dev restart 1 && votes; }
+s3_port=$(free_ports 1)
+opens() { CLOUDSYNC_S3__LISTEN=127.0.0.1:$s3_port dev restart 1 && votes; }
 check "a node serves S3" opens
 source scripts/people.sh
 source scripts/s3-clients.sh
-has_key() { create ann && signs_in ann && eval "$(as ann key create backups)" && export AWS_ENDPOINT_URL=http://127.0.0.1:$door; }
+has_key() { create ann && signs_in ann && eval "$(as ann key create backups)" && export AWS_ENDPOINT_URL=http://127.0.0.1:$s3_port; }
 check "a user creates a bucket" eval 'has_key && "$aws" s3 mb s3://backups'
 check "a backup is written to the bucket" cloudsync admin backup create s3://backups/here
 check "the backup in the bucket verifies" says "is intact" cloudsync admin backup verify s3://backups/here

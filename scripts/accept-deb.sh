@@ -2,7 +2,7 @@
 # Installs the package in a fresh Debian 12 root and starts it with the packaged unit, user and configuration. Runs the
 # README tour, then checks that removing and purging the package keeps the data.
 #
-#   scripts/accept-deb.sh            in about three minutes; as root, with a Debian mirror in reach
+#   scripts/accept-deb.sh            in about three minutes; as root, with access to a Debian mirror
 #
 # The root has no systemd, so the script runs the unit's command and listens for its notifications.
 set -uo pipefail
@@ -72,19 +72,19 @@ check "a private network is created" alone
 echo 127.0.0.1 localhost >"$root/etc/hosts"
 check "the first node is prepared" as_user cloudsync init --config /etc/cloudsync/node.toml
 read -ra start <<<"$(unit ExecStart)"
-python3 - "$root/run/notify" >"$work/told" <<'PYTHON' &
+python3 - "$root/run/notify" >"$work/notifications" <<'PYTHON' &
 import os, socket, sys
-told = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
-told.bind(sys.argv[1])
+listener = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+listener.bind(sys.argv[1])
 os.chmod(sys.argv[1], 0o777)
 while True:
-    print(told.recv(100).decode(), flush=True)
+    print(listener.recv(100).decode(), flush=True)
 PYTHON
 until [ -S "$root/run/notify" ]; do sleep 0.05; done
 as_user env NOTIFY_SOCKET=/run/notify "${start[@]}" >"$work/log" 2>&1 &
 node=$!
 is_ready() {
-    until grep -q READY=1 "$work/told"; do
+    until grep -q READY=1 "$work/notifications"; do
         kill -0 "$node" 2>/dev/null || { cat "$work/log"; return 1; }
         sleep 0.1
     done

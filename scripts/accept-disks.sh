@@ -127,11 +127,11 @@ fault_hang() { while_running hang 1 failed "does not answer" "1 any hang"; }
 fault_hang_stop() {
     fault "1 any hang"
     check "hang_stop: the disk is reported as failed" disk_is 1 failed "does not answer"
-    local begun=$SECONDS
+    local started=$SECONDS
     kill -TERM "$server"
     wait "$server"
-    echo "      ended with $? after $((SECONDS - begun)) s"
-    check "hang_stop: SIGTERM stops the node" test $((SECONDS - begun)) -lt 45
+    echo "      ended with $? after $((SECONDS - started)) s"
+    check "hang_stop: SIGTERM stops the node" test $((SECONDS - started)) -lt 45
     fault
     check "hang_stop: it starts" start
     check "hang_stop: healthy again" whole 120
@@ -233,10 +233,10 @@ check "the cluster is healthy at once" whole 30
 check "files are stored" fill_up
 for fault in ${*:-$FAULTS}; do
     echo "-- $fault"
-    begun=$(now)
+    started=$(now)
     "fault_$fault"
     check "$fault: no node panicked" no_panic
-    echo "      $(($(now) - begun)) s"
+    echo "      $(($(now) - started)) s"
 done
 check "SIGTERM stops it, exit code 0" stop TERM 0
 sum_up

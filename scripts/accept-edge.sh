@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Measures an edge with room for a tenth of the content, 50 ms from its cluster: byte hit rate under a Zipf load, origin
-# reads per chunk, and the start of a video. ZIPF sets the exponent. Needs unprivileged network namespaces.
+# Measures an edge that can cache a tenth of the content, 50 ms from its cluster: byte hit rate under a Zipf load,
+# origin reads per chunk, and the start of a video. ZIPF sets the exponent. Needs unprivileged network namespaces.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 source scripts/checks.sh

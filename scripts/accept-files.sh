@@ -2,7 +2,7 @@
 # Round-trips a tree of edge cases through eight nodes: into empty and existing directories, after kill -9 and Ctrl-C,
 # onto a full disk, with few descriptors, and without root. An independent tool compares the results.
 #
-#   scripts/accept-files.sh                 in about three minutes; mounts a small tmpfs if it may
+#   scripts/accept-files.sh                 in about three minutes; mounts a small tmpfs if permitted
 set -uo pipefail
 cd "$(dirname "$0")/.."
 bin=$(realpath "$(scripts/binary.sh)") || exit 1

@@ -150,8 +150,8 @@ check "the state is unchanged after the kill" cmp "$work/before" "$work/after"
 echo "-- the journal"
 cursor=$(head_of_journal)
 printf 'x' >"$work/g"
-tell() { printf '%s\n' "$1" >>"$work/told"; }
-: >"$work/told"
+tell() { printf '%s\n' "$1" >>"$work/expected"; }
+: >"$work/expected"
 {
     cloudsync mkdir /j && tell 'created /j dir'
     cloudsync put "$work/g" /j/g && tell 'created /j/g file'
@@ -160,12 +160,12 @@ tell() { printf '%s\n' "$1" >>"$work/told"; }
     cloudsync cp /j/g /j/h && tell 'created /j/h file'
     cloudsync mv /j/h /j/i && tell 'moved /j/i file from /j/h'
 } >"$work/acts" 2>&1
-check "all six changes were made" test "$(wc -l <"$work/told")" -eq 6
+check "all six changes were made" test "$(wc -l <"$work/expected")" -eq 6
 # happened FILE: formats watch output like `tell`.
 happened() { value "$1" '"\n".join(" ".join([r["action"], r["path"], r["kind"]] + (["from", r["from"]] if "from" in r else [])) for r in v)'; }
 same_as_told() {
     changes "$1" now.json && happened "$work/now.json" | tail -n "$2" >"$work/happened"
-    diff "$work/happened" <(tail -n "$2" "$work/told") && holds "$work/now.json" "[r['cursor'] for r in v] == list(range($1 + 1, $1 + 1 + $2))"
+    diff "$work/happened" <(tail -n "$2" "$work/expected") && holds "$work/now.json" "[r['cursor'] for r in v] == list(range($1 + 1, $1 + 1 + $2))"
 }
 check "a watch from a cursor reports exactly those changes" same_as_told "$cursor" 6
 check "a watch from a later cursor reports the rest" same_as_told $((cursor + 4)) 2
@@ -206,7 +206,7 @@ for ((i = 0; i < 300; i++)); do [ "$(wc -l <"$work/live.out")" -ge 7 ] && break;
 kill "$watch" 2>/dev/null
 wait "$watch" 2>/dev/null
 python3 -c 'import json, sys; print(json.dumps([json.loads(line) for line in sys.stdin]))' <"$work/live.out" >"$work/live.json"
-check "a continuous watch saw each change once" diff <(happened "$work/live.json") <(tail -n 7 "$work/told")
+check "a continuous watch saw each change once" diff <(happened "$work/live.json") <(tail -n 7 "$work/expected")
 changes "$cursor" below.json /j/l
 check "a watch on a path reports only changes to that path" \
     holds "$work/below.json" '[r["path"] for r in v] == ["/j", "/j/l"]'

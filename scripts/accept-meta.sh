@@ -4,7 +4,7 @@
 # it suggests.
 #
 #   scripts/accept-meta.sh                      all faults, in about ten minutes
-#   scripts/accept-meta.sh short                those of `make test`
+#   scripts/accept-meta.sh short                the subset that `make test` runs
 #   scripts/accept-meta.sh FAULT…               these functions, such as fault_removed
 #
 # WORK sets the working directory and keeps it afterwards. Its `history.*` files record the reads and writes.
@@ -66,7 +66,7 @@ lose_leaders() {
         "$lose" "$leader" >/dev/null
         sleep 2.5
         "$return" "$leader" >/dev/null
-        votes 30 >/dev/null || echo "      not whole after the leader's return: $leader"
+        votes 30 >/dev/null || echo "      not healthy after the leader's return: $leader"
     done
     scripts/history.py gaps "$work/history.$name" "${times[@]}" >"$work/gaps.json"
     value "$work/gaps.json" '"      %(times)d times: writes waited %(largest_ms)d ms at most, %(median_ms)d ms in half of the cases; 99 %% of %(writes)d writes within %(p99_of_writes_ms)d ms of the one before" % v'

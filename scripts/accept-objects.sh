@@ -3,7 +3,7 @@
 # with its idle latency.
 #
 #   scripts/accept-objects.sh                   in about fifteen minutes
-#   OBJECTS=100000 scripts/accept-objects.sh    in two
+#   OBJECTS=100000 scripts/accept-objects.sh    in about two minutes
 set -uo pipefail
 cd "$(dirname "$0")/.."
 source scripts/checks.sh

@@ -2,7 +2,7 @@
 # Kills a 1 GiB put at ten random points, resuming it each time. The nodes must receive at most 1.05 times the file's
 # size and return it intact.
 #
-#   scripts/accept-resume.sh [SIZE_MIB]       WORK names the directory to work in, which is then kept
+#   scripts/accept-resume.sh [SIZE_MIB]       WORK sets the working directory and keeps it afterwards
 set -uo pipefail
 cd "$(dirname "$0")/.."
 source scripts/checks.sh

@@ -29,7 +29,7 @@ eval "$(as ann key create s3)"
 export S3_GATEWAYS AWS_ENDPOINT_URL=http://127.0.0.1:${ports[0]}
 
 watch_logs
-"$python" scripts/storm.py storm "$work/stop" "$work/well" 2>"$work/storm" &
+"$python" scripts/storm.py storm "$work/stop" "$work/healthy" 2>"$work/storm" &
 storm=$!
 background+=("$storm")
 sleep 5
@@ -46,7 +46,7 @@ done
 check "the clients still work" kill -0 "$storm"
 touch "$work/stop"
 check "the cluster is healthy at the end" heals 120
-touch "$work/well"
+touch "$work/healthy"
 check "nothing acknowledged is lost or wrong, one retry was enough" wait "$storm"
 tail -3 "$work/storm"
 check "no node panicked" no_panic

@@ -3,7 +3,7 @@
 # cycle.
 #
 #   scripts/accept-space.sh            with 2 GB, in about five minutes
-#   MB=64 scripts/accept-space.sh      in one
+#   MB=64 scripts/accept-space.sh      in about one minute
 set -uo pipefail
 cd "$(dirname "$0")/.."
 source scripts/checks.sh

@@ -14,12 +14,12 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-PATIENCE_SECONDS = 900
+TIMEOUT_SECONDS = 900
 
 
 def until(is_done: Callable[[], object], what: str, pause: float = 0.02) -> None:
     """Polls a condition, and ends the benchmark if it never holds."""
-    deadline = time.monotonic() + PATIENCE_SECONDS
+    deadline = time.monotonic() + TIMEOUT_SECONDS
     while not is_done():
         if time.monotonic() > deadline:
             sys.exit(f"bench-find: gave up waiting until {what}")
@@ -28,13 +28,13 @@ def until(is_done: Callable[[], object], what: str, pause: float = 0.02) -> None
 
 def timed(work: Callable[[], object]) -> float:
     """Seconds that a call takes."""
-    begun = time.monotonic()
+    started = time.monotonic()
     work()
-    return time.monotonic() - begun
+    return time.monotonic() - started
 
 
 def run(*command: str | Path, text: str = "", environment: dict[str, str] | None = None) -> str:
-    """Runs a command to its end, and ends the benchmark if it fails."""
+    """Runs a command to completion, and ends the benchmark if it fails."""
     done = subprocess.run(command, input=text, capture_output=True, text=True, env=environment, check=False)
     if done.returncode:
         sys.exit(f"bench-find: {command}: {done.stdout[-500:]}{done.stderr[-500:]}")
@@ -45,7 +45,7 @@ class Api:
     """A persistent connection to the web API."""
 
     def __init__(self, token: str) -> None:
-        self.connection = http.client.HTTPConnection("127.0.0.1", 7490, timeout=PATIENCE_SECONDS)
+        self.connection = http.client.HTTPConnection("127.0.0.1", 7490, timeout=TIMEOUT_SECONDS)
         self.headers = {"authorization": f"Bearer {token}"}
 
     def ask(self, method: str, endpoint: str, body: bytes | None = None, **query: str | int) -> bytes:
@@ -120,6 +120,6 @@ class Node:
         return jobs
 
     def peak_memory(self) -> int:
-        """The most memory that the process has used, in bytes, without its workers."""
+        """The peak memory use of the process in bytes, excluding its workers."""
         status = Path(f"/proc/{self.process.pid}/status").read_text()
         return int(status.split("VmHWM:")[1].split()[0]) * 1024

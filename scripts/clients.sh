@@ -2,7 +2,7 @@
 # Runs real S3 clients: 1,000 files each way, a 200 MB multipart upload, versions and presigned URLs. Uses HTTP with
 # path addressing and HTTPS with virtual hosts. Needs root, to define host names in a private mount namespace.
 #
-#   scripts/clients.sh              FILES=100 for less
+#   scripts/clients.sh              FILES=100 makes a shorter run
 set -uo pipefail
 cd "$(dirname "$0")/.."
 [ "${IS_INSIDE:-}" = 1 ] || IS_INSIDE=1 exec unshare --mount "$0"

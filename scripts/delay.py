@@ -1,4 +1,4 @@
-"""Relays connections with a round-trip time: delay.py MILLISECONDS FROM=TO…
+"""Relays connections with an added round-trip delay: delay.py MILLISECONDS FROM=TO…
 
 An address is a loopback port or the path of a Unix socket. Connecting costs one round trip. Bandwidth limits, loss and
 TCP slow start are not modelled.
@@ -13,7 +13,7 @@ import time
 ONE_WAY = float(sys.argv[1]) / 2000
 
 
-async def carry(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+async def forward(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
     queue: asyncio.Queue[tuple[float, bytes]] = asyncio.Queue(1024)
 
     async def receive() -> None:
@@ -35,8 +35,8 @@ async def carry(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> N
 async def relay(target: str, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
     await asyncio.sleep(2 * ONE_WAY)
     opening = asyncio.open_connection("127.0.0.1", target) if target.isdigit() else asyncio.open_unix_connection(target)
-    far_reader, far_writer = await opening
-    await asyncio.gather(carry(reader, far_writer), carry(far_reader, writer))
+    target_reader, target_writer = await opening
+    await asyncio.gather(forward(reader, target_writer), forward(target_reader, writer))
 
 
 async def main() -> None:

@@ -2,7 +2,7 @@
 # shellcheck shell=bash
 
 declare -A daemons=()
-# Keeps the tray icon off the desktop of whoever runs the tests.
+# Keeps the tray icon off the developer's desktop.
 unset DBUS_SESSION_BUS_ADDRESS
 
 # joins DEVICE USER: signs a device in.

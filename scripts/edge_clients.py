@@ -33,7 +33,7 @@ def get(url: str, headers: dict[str, str]) -> http.client.HTTPResponse:
 
 
 def s3() -> Any:
-    import boto3  # Slow to load, and most cases do without.
+    import boto3  # Slow to load, and most cases do not need it.
 
     key = json.loads((WORK / "key.json").read_text())
     session = boto3.Session(key["access_key"], key["secret_key"], region_name="us-east-1")
@@ -72,35 +72,35 @@ def presign() -> None:
 def websocket(token: str) -> None:
     parts = urlsplit(address("web"))
     plain = socket.create_connection((parts.hostname, parts.port), timeout=60)
-    line = ssl.create_default_context(cafile=WORK / "ca.pem").wrap_socket(plain, server_hostname="localhost")
-    line.sendall(
+    tls = ssl.create_default_context(cafile=WORK / "ca.pem").wrap_socket(plain, server_hostname="localhost")
+    tls.sendall(
         f"GET /api/v1/live HTTP/1.1\r\nHost: {parts.netloc}\r\nAuthorization: Bearer {token}\r\nConnection: Upgrade\r\n"
         f"Upgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: {'A' * 22}==\r\n\r\n".encode()
     )
-    assert b" 101 " in line.recv(4096)
-    line.sendall(b"\x89\x84\0\0\0\0ping")
-    while b"\x8a\x04ping" not in (received := line.recv(4096)):
+    assert b" 101 " in tls.recv(4096)
+    tls.sendall(b"\x89\x84\0\0\0\0ping")
+    while b"\x8a\x04ping" not in (received := tls.recv(4096)):
         assert received, "closed without a pong"
 
 
-def download_around(url: str, token: str, *command: str) -> bytes:
-    """Pauses a download of the film while a command runs, and returns all that arrives."""
+def download_across_command(url: str, token: str, *command: str) -> bytes:
+    """Pauses a download of the film while a command runs, and returns the bytes received."""
     response = get(url, {"Authorization": f"Bearer {token}"} if token else {})
     assert response.status == 200, response.status
     subprocess.run(command, check=True)
     time.sleep(REVOCATION_SECONDS)
     try:
         return response.read()
-    except http.client.IncompleteRead as cut:
-        return cut.partial
+    except http.client.IncompleteRead as error:
+        return error.partial
 
 
 def completes(*arguments: str) -> None:
-    assert download_around(*arguments) == FILM
+    assert download_across_command(*arguments) == FILM
 
 
 def cut_short(*arguments: str) -> None:
-    received = download_around(*arguments)
+    received = download_across_command(*arguments)
     assert len(received) < len(FILM) // 2 and FILM.startswith(received), len(received)
 
 

@@ -1,4 +1,4 @@
-"""The content, load and report of scripts/accept-edge.sh. Every downloaded byte is compared."""
+"""Generates the content, load and report for scripts/accept-edge.sh. Every downloaded byte is verified."""
 
 import contextlib
 import http.client
@@ -22,11 +22,11 @@ EDGE, METRICS, DISTANT = 7490, 7491, 7492
 
 
 def create() -> None:
-    chance = random.Random(1)
-    sizes = {str(n): chance.randrange(50_000, 250_000) for n in range(FILES)} | {"video": VIDEO_SIZE, "clip": CLIP_SIZE}
+    rng = random.Random(1)
+    sizes = {str(n): rng.randrange(50_000, 250_000) for n in range(FILES)} | {"video": VIDEO_SIZE, "clip": CLIP_SIZE}
     (WORK / "media").mkdir()
     for name, size in sizes.items():
-        (WORK / "media" / name).write_bytes(chance.randbytes(size))
+        (WORK / "media" / name).write_bytes(rng.randbytes(size))
 
 
 @contextlib.contextmanager
@@ -56,11 +56,11 @@ def read(name: str, start: int = 0, count: int | None = None, port: int = EDGE) 
     """Requests an open range on a new connection, like a player. Returns the milliseconds until `count` bytes arrive."""
     token = tomllib.loads((WORK / "ann.cred").read_text())["token"]
     headers = {"Authorization": f"Bearer {token}", "Range": f"bytes={start}-"}
-    begun = time.monotonic()
+    started = time.monotonic()
     with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port)) as connection:
         connection.request("GET", f"/api/v1/content?path=/media/{name}", headers=headers)
         received = connection.getresponse().read(count)
-        elapsed = time.monotonic() - begun
+        elapsed = time.monotonic() - started
     with (WORK / "media" / name).open("rb") as file:
         file.seek(start)
         assert received == file.read(count), (name, received[:200])
@@ -79,25 +79,25 @@ def hit_rate(growth: Counter[str]) -> float:
 
 
 def results(exponent: float) -> Iterator[tuple[bool, str]]:
-    crowd = load(["clip"] * READERS)
-    reads, chunks = crowd["origin_reads_total"], crowd["cache_chunks"]
-    is_once = reads == chunks and crowd["origin_bytes_total"] == CLIP_SIZE
+    cold = load(["clip"] * READERS)
+    reads, chunks = cold["origin_reads_total"], cold["cache_chunks"]
+    is_once = reads == chunks and cold["origin_bytes_total"] == CLIP_SIZE
     yield is_once, f"{READERS} readers of a cold file: {reads} origin reads for {chunks} chunks (goal 1 each)"
 
-    names, chance = [str(n) for n in range(FILES)], random.Random(2)
+    names, rng = [str(n) for n in range(FILES)], random.Random(2)
     weights = [rank**-exponent for rank in range(1, FILES + 1)]
-    rate = hit_rate(load(chance.choices(names, weights, k=REQUESTS)))
+    rate = hit_rate(load(rng.choices(names, weights, k=REQUESTS)))
     yield rate >= 0.6, f"Zipf {exponent}, {REQUESTS} requests from cold: {rate:.1%} of bytes hit (goal 60%)"
     load(names[FILES // 2 :])
     rate = hit_rate(load(names[:30]))
     yield rate >= 0.9, f"after a scan of 5 times the cache: {rate:.1%} of the 30 most popular files hit"
 
     offsets = range(0, VIDEO_SIZE, VIDEO_SIZE // 4)
-    places = {"cold": EDGE, "cached": EDGE, f"cached, viewer {ROUND_TRIP_MS} ms from the edge": DISTANT}
-    rounds = [[(read("video", at, START_SIZE, port), metrics())[0] for port in places.values()] for at in offsets]
-    for place, times in zip(places, zip(*rounds)):
+    scenarios = {"cold": EDGE, "cached": EDGE, f"cached, viewer {ROUND_TRIP_MS} ms from the edge": DISTANT}
+    rounds = [[(read("video", at, START_SIZE, port), metrics())[0] for port in scenarios.values()] for at in offsets]
+    for scenario, times in zip(scenarios, zip(*rounds)):
         figures = f"median {statistics.median(times):.0f} ms, worst {max(times):.0f} ms of {len(times)}"
-        yield max(times) < 500, f"first MiB of a video, {place}: {figures} (goal 500)"
+        yield max(times) < 500, f"first MiB of a video, {scenario}: {figures} (goal 500)"
 
 
 def measure(binary: str, native: str, web: str, exponent: str) -> None:

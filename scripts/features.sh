@@ -11,7 +11,7 @@ all=$(features --workspace)
 for program in cloudsync bench chaos sim; do
     differs=$(comm -13 <(echo "$all") <(features --package "$program"))
     [ -z "$differs" ] && continue
-    printf '%s asks for other features than the whole workspace: name these in env/Cargo.toml\n%s\n' "$program" "$differs"
+    printf '%s enables different features than the workspace does: list these in env/Cargo.toml\n%s\n' "$program" "$differs"
     failed=1
 done
 exit "${failed:-0}"

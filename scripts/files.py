@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Generates a tree with every kind of entry, and compares two trees independently of CloudSync.
 
-  scripts/files.py make DIR [--seed N]    makes the tree: boundary sizes, odd names, modes, times, links, holes
-  scripts/files.py change DIR [--seed N]  changes a part of it: contents, times, kinds of change that a next run must see
+  scripts/files.py make DIR [--seed N]    creates the tree: boundary sizes, odd names, modes, times, links, holes
+  scripts/files.py change DIR [--seed N]  modifies contents, times and links in ways that the next transfer must detect
   scripts/files.py compare A B            exit code 0 when they are equal: names, kinds, bytes, permissions, times to the
                                           nanosecond, links, hard links, extended attributes, holes; otherwise 1, with a diff
 """
@@ -32,12 +32,12 @@ DIR_MODES = [0o755, 0o700, 0o555, 0o711, 0o1777, 0o2755]
 TIMES = [-2**31 * 10**9, -1, -10**9, -1_500_000_001, 0, 1, 2**31 * 10**9 + 999_999_999, 7_258_118_400 * 10**9 + 123_456_789, 1_700_000_000_000_000_001]
 
 
-class Maker:
-    def __init__(self, top, seed):
-        self.top, self.random, self.times = top, random.Random(seed), []
+class TreeBuilder:
+    def __init__(self, root, seed):
+        self.root, self.random, self.times = root, random.Random(seed), []
 
     def path(self, *names):
-        path = os.path.join(self.top, *names)
+        path = os.path.join(self.root, *names)
         os.makedirs(os.path.dirname(path), exist_ok=True)
         return path
 
@@ -69,41 +69,41 @@ class Maker:
         self.time(path)
 
     def finish(self):
-        dirs = [path for path, _, _ in os.walk(self.top)]
+        dirs = [path for path, _, _ in os.walk(self.root)]
         for path in sorted(dirs, key=len, reverse=True):
             self.time(path)
         for path, time in self.times:
             os.utime(path, ns=(time, time), follow_symlinks=False)
 
 
-def make(top, seed):
-    os.makedirs(top)
-    maker = Maker(top, seed)
+def make(root, seed):
+    os.makedirs(root)
+    builder = TreeBuilder(root, seed)
     for size in SIZES:
-        maker.file("sizes", str(size), size=size)
-    maker.file("sizes", "zeros", data=bytes(5 * MIB))
+        builder.file("sizes", str(size), size=size)
+    builder.file("sizes", "zeros", data=bytes(5 * MIB))
     for name in NAMES:
-        maker.file("names", name)
-        maker.file("dirs", name, "f")
+        builder.file("names", name)
+        builder.file("dirs", name, "f")
     for mode in MODES:
-        maker.file("modes", f"{mode:o}", mode=mode)
+        builder.file("modes", f"{mode:o}", mode=mode)
     for time in TIMES:
-        maker.file("times", str(time), time=time)
+        builder.file("times", str(time), time=time)
     for n in range(2100):
-        maker.file("many", f"{n:04}", size=n % 50)
-    maker.file(*["deep"] * 60, "f")
-    os.makedirs(maker.path("empty", "also empty"))
+        builder.file("many", f"{n:04}", size=n % 50)
+    builder.file(*["deep"] * 60, "f")
+    os.makedirs(builder.path("empty", "also empty"))
     for target, name in [("../sizes/1", "relative"), ("/etc/passwd", "absolute"), ("nowhere", "dangling"), (".", "loop"),
                          ("../sizes", "directory"), ("l" * 4000, "long"), ("a\nb\x1b[31m", "odd"), ("..", "up")]:
-        maker.link(target, "links", name)
-    maker.holes("whole", 64 * MIB)
-    maker.holes("start", 40 * MIB, (40 * MIB - 5000, 5000))
-    maker.holes("end", 40 * MIB + 7, (0, 5000))
-    maker.holes("middle", 40 * MIB, (0, MIB), (20 * MIB + 3, 3 * MIB), (39 * MIB, 100))
-    first = maker.file("twins", "first", size=100_000, mode=0o644)
+        builder.link(target, "links", name)
+    builder.holes("whole", 64 * MIB)
+    builder.holes("start", 40 * MIB, (40 * MIB - 5000, 5000))
+    builder.holes("end", 40 * MIB + 7, (0, 5000))
+    builder.holes("middle", 40 * MIB, (0, MIB), (20 * MIB + 3, 3 * MIB), (39 * MIB, 100))
+    first = builder.file("hard-links", "first", size=100_000, mode=0o644)
     for name in ["a/second", "b/third"]:
-        os.link(first, maker.path("twins", name))
-    tagged = maker.file("xattrs", "tagged", mode=0o644)
+        os.link(first, builder.path("hard-links", name))
+    tagged = builder.file("xattrs", "tagged", mode=0o644)
     try:
         os.setxattr(tagged, "user.comment", "grün".encode())
         os.setxattr(tagged, "user.binary", bytes(range(256)))
@@ -111,44 +111,44 @@ def make(top, seed):
     except OSError as error:
         print(f"no extended attributes here: {error}", file=sys.stderr)
     for mode in DIR_MODES:
-        maker.file("dir-modes", f"{mode:o}", "f")
-        os.makedirs(maker.path("dir-modes", f"{mode:o}", "d"))
-        os.chmod(maker.path("dir-modes", f"{mode:o}"), mode)
-    maker.finish()
+        builder.file("dir-modes", f"{mode:o}", "f")
+        os.makedirs(builder.path("dir-modes", f"{mode:o}", "d"))
+        os.chmod(builder.path("dir-modes", f"{mode:o}"), mode)
+    builder.finish()
 
 
-def change(top, seed):
+def change(root, seed):
     """Every content change alters the size or time, since transfers detect changes by those."""
-    maker = Maker(top, seed)
-    maker.file("sizes", str(4 * KIB), size=5000, mode=0o644)
-    maker.file("sizes", "0", size=10, mode=0o644)
-    with open(os.path.join(top, "sizes", str(24 * MIB)), "r+b") as file:
+    builder = TreeBuilder(root, seed)
+    builder.file("sizes", str(4 * KIB), size=5000, mode=0o644)
+    builder.file("sizes", "0", size=10, mode=0o644)
+    with open(os.path.join(root, "sizes", str(24 * MIB)), "r+b") as file:
         file.seek(13 * MIB)
         file.write(b"in the middle")
-    maker.file("many", "0007", data=b"x" * 7, mode=0o644, time=42)
-    os.utime(os.path.join(top, "many", "0008"), ns=(43, 43))
-    maker.file("many", "new")
-    os.remove(os.path.join(top, "links", "relative"))
-    maker.link("../sizes/0", "links", "relative")
-    maker.times = maker.times[:]
-    for path, time in maker.times:
+    builder.file("many", "0007", data=b"x" * 7, mode=0o644, time=42)
+    os.utime(os.path.join(root, "many", "0008"), ns=(43, 43))
+    builder.file("many", "new")
+    os.remove(os.path.join(root, "links", "relative"))
+    builder.link("../sizes/0", "links", "relative")
+    builder.times = builder.times[:]
+    for path, time in builder.times:
         os.utime(path, ns=(time, time), follow_symlinks=False)
 
 
-def entries(top):
+def entries(root):
     """All entries by relative path, as bytes because names need not be UTF-8."""
-    found, dirs = {b".": os.lstat(top)}, [b"."]
+    found, dirs = {b".": os.lstat(root)}, [b"."]
     while dirs:
         dir = dirs.pop()
-        for name in os.listdir(os.path.join(os.fsencode(top), dir)):
+        for name in os.listdir(os.path.join(os.fsencode(root), dir)):
             path = os.path.normpath(os.path.join(dir, name))
-            found[path] = os.lstat(os.path.join(os.fsencode(top), path))
+            found[path] = os.lstat(os.path.join(os.fsencode(root), path))
             if stat.S_ISDIR(found[path].st_mode):
                 dirs.append(path)
     return found
 
 
-def twins(found):
+def hard_links(found):
     """Maps each hard link to its file's first name."""
     first = {}
     for path in sorted(found):
@@ -162,32 +162,32 @@ def xattrs(path):
     return {name: os.getxattr(path, name, follow_symlinks=False) for name in names}
 
 
-def differences(top_a, top_b):
-    a, b = entries(top_a), entries(top_b)
-    twins_a, twins_b = twins(a), twins(b)
+def differences(root_a, root_b):
+    a, b = entries(root_a), entries(root_b)
+    links_a, links_b = hard_links(a), hard_links(b)
     for path in sorted(a.keys() | b.keys()):
         if path not in a or path not in b:
-            yield path, f"only in {top_a if path in a else top_b}"
+            yield path, f"only in {root_a if path in a else root_b}"
             continue
-        here, there = os.path.join(os.fsencode(top_a), path), os.path.join(os.fsencode(top_b), path)
+        path_a, path_b = os.path.join(os.fsencode(root_a), path), os.path.join(os.fsencode(root_b), path)
         if stat.S_IFMT(a[path].st_mode) != stat.S_IFMT(b[path].st_mode):
-            yield path, "another kind"
+            yield path, "different kinds"
             continue
         if a[path].st_mtime_ns != b[path].st_mtime_ns:
             yield path, f"time: {a[path].st_mtime_ns} and {b[path].st_mtime_ns}"
         if stat.S_ISLNK(a[path].st_mode):
-            if os.readlink(here) != os.readlink(there):
-                yield path, "links elsewhere"
+            if os.readlink(path_a) != os.readlink(path_b):
+                yield path, "different link targets"
             continue
         if a[path].st_mode != b[path].st_mode:
             yield path, f"permissions: {a[path].st_mode:o} and {b[path].st_mode:o}"
-        if xattrs(here) != xattrs(there):
+        if xattrs(path_a) != xattrs(path_b):
             yield path, "extended attributes"
         if stat.S_ISREG(a[path].st_mode):
-            if a[path].st_size != b[path].st_size or not filecmp.cmp(here, there, shallow=False):
+            if a[path].st_size != b[path].st_size or not filecmp.cmp(path_a, path_b, shallow=False):
                 yield path, f"content, of {a[path].st_size} and {b[path].st_size} bytes"
-            if twins_a[path] != twins_b[path]:
-                yield path, f"is one file with {twins_a[path]} and {twins_b[path]}"
+            if links_a[path] != links_b[path]:
+                yield path, f"hard links: {links_a[path]} and {links_b[path]}"
             # Allow a few allocated blocks at the edges of a hole.
             if b[path].st_blocks * 512 > a[path].st_blocks * 512 + 512 * KIB:
                 yield path, f"takes {a[path].st_blocks * 512} and {b[path].st_blocks * 512} bytes: holes were filled"
@@ -196,15 +196,15 @@ def differences(top_a, top_b):
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("command", choices=["make", "change", "compare"])
-    parser.add_argument("top")
+    parser.add_argument("root")
     parser.add_argument("other", nargs="?")
     parser.add_argument("--seed", type=int, default=1)
     options = parser.parse_args()
     if options.command != "compare":
-        {"make": make, "change": change}[options.command](options.top, options.seed)
+        {"make": make, "change": change}[options.command](options.root, options.seed)
         return 0
     count = 0
-    for count, (path, what) in enumerate(differences(options.top, options.other), 1):
+    for count, (path, what) in enumerate(differences(options.root, options.other), 1):
         if count <= 40:
             print(ascii(os.fsdecode(path)), what)
     print(f"{count} differences")

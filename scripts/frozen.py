@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
 """Packs, unpacks and verifies frozen data directories.
 
-  scripts/frozen.py describe BIN LISTEN LINE     what a running cluster shows, as JSON; LINE is its connection string, "" when the
-                                                 cluster is older than accounts
+  scripts/frozen.py describe BIN LISTEN LINE     prints a running cluster's state as JSON; LINE is its connection string, or "" if the
+                                                 cluster predates accounts
   scripts/frozen.py sign-in BIN LINE DIR         signs ann in; DIR/cred is for commands, DIR/key for S3 clients
-  scripts/frozen.py same WANT NOW ASPECT         exit code 0 when an aspect of WANT is in NOW; more may be there
-  scripts/frozen.py contents BIN MANIFEST DIR    exit code 0 when every version that a file ever had reads as it was; copies
-                                                 of old ones are made in DIR
+  scripts/frozen.py same WANT NOW ASPECT         exit code 0 if NOW contains that aspect of WANT; NOW may have more
+  scripts/frozen.py contents BIN MANIFEST DIR    exit code 0 if every version of every file reads back unchanged; old
+                                                 versions are copied to DIR
   scripts/frozen.py pack DIR ARCHIVE
   scripts/frozen.py unpack ARCHIVE DIR
 
@@ -24,13 +24,13 @@ import urllib.request
 
 
 # Programs parse these commands' JSON output, so its fields must stay.
-PRINTED = """
+JSON_COMMANDS = """
 admin backup list | admin bloom status | admin cert list | admin cluster status | admin disk list | admin gc status | admin key list
 admin lost list | admin meta compare | admin namespace list | admin node list | admin tenant list | admin token list | admin user list
 admin user show ann | access list | du / | group list | group members family | history /dir/versions | ls -R / | policy preview
 policy show | stat /dir/chunked | trash list | version
 """
-PRINTED_FOR_PEOPLE = "access reach | device list | key list | token list | whoami"
+USER_JSON_COMMANDS = "access reach | device list | key list | token list | whoami"
 
 
 class Cluster:
@@ -44,7 +44,7 @@ class Cluster:
         """Acts as the namespace's owner, since administrators cannot read user files."""
         if namespace not in self.credentials:
             found = self.json("admin", "namespace", "list")
-            owner = next(one["owner"] for one in found if namespace in (one["name"], f"id:{one['namespace']}"))
+            owner = next(item["owner"] for item in found if namespace in (item["name"], f"id:{item['namespace']}"))
             self.credentials[namespace] = []
             if owner.startswith("user/"):
                 file = os.path.join(tempfile.mkdtemp(), "owner.cred")
@@ -55,49 +55,49 @@ class Cluster:
     def run(self, *args):
         if "--namespace" in args:
             args = (*self.as_owner(args[args.index("--namespace") + 1]), *args)
-        done = subprocess.run([self.binary, *args], capture_output=True)
-        if done.returncode != 0:
-            sys.exit(f"{' '.join(args)}: {done.stderr.decode(errors='replace')}")
-        return done.stdout
+        result = subprocess.run([self.binary, *args], capture_output=True)
+        if result.returncode != 0:
+            sys.exit(f"{' '.join(args)}: {result.stderr.decode(errors='replace')}")
+        return result.stdout
 
     def json(self, *args):
         return json.loads(self.run("-o", "json", *args))
 
     def printed(self, *args):
         """A command's JSON output. Some commands report degraded health in their exit code."""
-        done = subprocess.run([self.binary, "-o", "json", *args], capture_output=True)
-        if done.returncode not in (0, 3):
-            sys.exit(f"{' '.join(args)}: {done.stderr.decode(errors='replace')}")
-        return json.loads(done.stdout)
+        result = subprocess.run([self.binary, "-o", "json", *args], capture_output=True)
+        if result.returncode not in (0, 3):
+            sys.exit(f"{' '.join(args)}: {result.stderr.decode(errors='replace')}")
+        return json.loads(result.stdout)
 
     def digest(self, namespace, path):
         return hashlib.sha256(self.run("--namespace", namespace, "cat", path)).hexdigest()
 
 
 def describe_namespace(cluster, name):
-    ask = lambda *args: cluster.json("--namespace", name, *args)
-    entries = {entry["path"]: entry for entry in ask("ls", "-R", "/")}
+    query = lambda *args: cluster.json("--namespace", name, *args)
+    entries = {entry["path"]: entry for entry in query("ls", "-R", "/")}
     files = [path for path, entry in entries.items() if entry["kind"] == "file"]
     dirs = ["/"] + [path for path, entry in entries.items() if entry["kind"] == "dir"]
     journal = cluster.run("-o", "json", "--namespace", name, "watch", "--after", "0", "--once").decode().splitlines()
     return {
         "entries": entries,
-        "totals": {path: {key: value for key, value in ask("du", path).items() if key != "cluster"} for path in dirs},
-        "history": {path: {str(one["version"]): one for one in ask("history", path)} for path in files},
+        "totals": {path: {key: value for key, value in query("du", path).items() if key != "cluster"} for path in dirs},
+        "history": {path: {str(item["version"]): item for item in query("history", path)} for path in files},
         "contents": {path: cluster.digest(name, path) for path in files},
-        "trash": {str(one["id"]): one for one in ask("trash", "list")},
-        "journal": {str(one["cursor"]): one for one in map(json.loads, journal)},
+        "trash": {str(item["id"]): item for item in query("trash", "list")},
+        "journal": {str(item["cursor"]): item for item in map(json.loads, journal)},
     }
 
 
 def fields(value, path=""):
     """All field names, except keys that are numbers or dates."""
     if isinstance(value, dict):
-        for name, below in value.items():
-            yield from fields(below, f"{path}.{name}" if not name[:1].isdigit() else path)
+        for name, child in value.items():
+            yield from fields(child, f"{path}.{name}" if not name[:1].isdigit() else path)
     elif isinstance(value, list):
-        for below in value:
-            yield from fields(below, f"{path}[]")
+        for child in value:
+            yield from fields(child, f"{path}[]")
     else:
         yield path
 
@@ -105,7 +105,7 @@ def fields(value, path=""):
 def describe_people(cluster):
     """Accounts, groups and grants."""
     return {
-        "accounts": {one["login"]: {**one, "signed_in_ms": None} for one in cluster.json("admin", "user", "list")},
+        "accounts": {item["login"]: {**item, "signed_in_ms": None} for item in cluster.json("admin", "user", "list")},
         "groups": cluster.json("group", "list"),
         "members": cluster.json("group", "members", "family"),
         "access": cluster.json("access", "list"),
@@ -142,20 +142,20 @@ def metrics(listen):
 def describe(binary, listen, line):
     cluster = Cluster(binary)
     namespaces = cluster.json("admin", "namespace", "list")
-    names = [one["name"] or f"id:{one['namespace']}" for one in namespaces]
+    names = [item["name"] or f"id:{item['namespace']}" for item in namespaces]
     keys = cluster.json("admin", "key", "list")["keys"]
     described = {
-        "namespaces": {str(one["namespace"]): one for one in namespaces},
-        "keys": {str(one["key"]): one for one in keys},
+        "namespaces": {str(item["namespace"]): item for item in namespaces},
+        "keys": {str(item["key"]): item for item in keys},
         "trees": {name: describe_namespace(cluster, name) for name in names},
         "metrics": metrics(listen),
-        "policies": {str(one["namespace"]): one["policy"] for one in cluster.json("admin", "region", "lag")},
+        "policies": {str(item["namespace"]): item["policy"] for item in cluster.json("admin", "region", "lag")},
     }
     if line:
         with tempfile.TemporaryDirectory() as directory:
             credentials = sign_in(binary, line, directory)
-            for_people = printed(cluster, PRINTED_FOR_PEOPLE, "--credentials", credentials)
-        described |= {"people": describe_people(cluster), "fields": printed(cluster, PRINTED) | for_people}
+            user_fields = printed(cluster, USER_JSON_COMMANDS, "--credentials", credentials)
+        described |= {"people": describe_people(cluster), "fields": printed(cluster, JSON_COMMANDS) | user_fields}
     return described
 
 
@@ -200,14 +200,14 @@ def contents(binary, manifest, target):
 
 
 def pack(directory, archive):
-    def plain(info):
+    def strip_owner(info):
         info.uid = info.gid = 0
         info.uname = info.gname = ""
         return info
 
     # Preallocated space is beyond the end of a file, so it does not enlarge the archive.
     with tarfile.open(archive, "w:xz", preset=9) as tar:
-        tar.add(directory, arcname="data", filter=plain)
+        tar.add(directory, arcname="data", filter=strip_owner)
     return True
 
 

@@ -33,9 +33,9 @@ end_mount() {
     [ "$code" -eq "$3" ] || { echo "exit code $code instead of $3"; cat "$work/$1.log"; return 1; }
 }
 
-# soon COMMAND…: succeeds once the command does, or fails after `patience` seconds.
+# soon COMMAND…: succeeds once the command does, or fails after `wait_seconds` seconds.
 soon() {
-    local end=$((SECONDS + ${patience:-30}))
+    local end=$((SECONDS + ${wait_seconds:-30}))
     until "$@" >/dev/null 2>&1; do
         [ "$SECONDS" -lt "$end" ] || { "$@"; return; }
         sleep 0.1

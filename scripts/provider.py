@@ -3,7 +3,7 @@
 
     provider.py FILE ADDRESS     FILE has the claims as JSON; the provider's URL is written to ADDRESS once it listens
 
-Claims below `user_info` are not in tokens, but at the UserInfo endpoint.
+Claims under `user_info` are served by the UserInfo endpoint instead of being put in tokens.
 """
 
 import base64
@@ -39,7 +39,7 @@ def prime():
             return n
 
 
-def text(data):
+def base64url(data):
     return base64.urlsafe_b64encode(data).rstrip(b"=").decode()
 
 
@@ -50,14 +50,14 @@ SHA256 = bytes.fromhex("3031300d060960864801650304020105000420")
 
 def sign(claims):
     """Signs a token with RS256 (RFC 8017, 8.2.1)."""
-    head = text(json.dumps({"alg": "RS256", "kid": "1"}).encode())
-    signed = f"{head}.{text(json.dumps(claims).encode())}"
+    head = base64url(json.dumps({"alg": "RS256", "kid": "1"}).encode())
+    signed = f"{head}.{base64url(json.dumps(claims).encode())}"
     tail = SHA256 + hashlib.sha256(signed.encode()).digest()
     padded = b"\0\1" + b"\xff" * (SIZE // 8 - 3 - len(tail)) + b"\0" + tail
-    return f"{signed}.{text(pow(int.from_bytes(padded, 'big'), SECRET, MODULUS).to_bytes(SIZE // 8, 'big'))}"
+    return f"{signed}.{base64url(pow(int.from_bytes(padded, 'big'), SECRET, MODULUS).to_bytes(SIZE // 8, 'big'))}"
 
 
-def person():
+def user_claims():
     with open(sys.argv[1]) as file:
         return json.load(file)
 
@@ -65,7 +65,7 @@ def person():
 class Provider(BaseHTTPRequestHandler):
     grants = {}
 
-    def answer(self, status, content, **headers):
+    def respond(self, status, content, **headers):
         body = json.dumps(content).encode()
         self.send_response(status)
         for name, value in {"Content-Type": "application/json", "Content-Length": str(len(body)), **headers}.items():
@@ -76,7 +76,7 @@ class Provider(BaseHTTPRequestHandler):
     def do_GET(self):
         url = urlsplit(self.path)
         if url.path == "/.well-known/openid-configuration":
-            self.answer(200, {
+            self.respond(200, {
                 "issuer": issuer,
                 "authorization_endpoint": issuer + "/authorize",
                 "token_endpoint": issuer + "/token",
@@ -87,30 +87,30 @@ class Provider(BaseHTTPRequestHandler):
                 "id_token_signing_alg_values_supported": ["RS256"],
             })
         elif url.path == "/userinfo" and self.headers["Authorization"] == "Bearer a":
-            claims = person()
-            self.answer(200, {"sub": claims["sub"], **claims.get("user_info", {})})
+            claims = user_claims()
+            self.respond(200, {"sub": claims["sub"], **claims.get("user_info", {})})
         elif url.path == "/keys":
-            numbers = {"n": text(MODULUS.to_bytes(SIZE // 8, "big")), "e": text(EXPONENT.to_bytes(3, "big"))}
-            self.answer(200, {"keys": [{"kty": "RSA", "use": "sig", "kid": "1", **numbers}]})
+            numbers = {"n": base64url(MODULUS.to_bytes(SIZE // 8, "big")), "e": base64url(EXPONENT.to_bytes(3, "big"))}
+            self.respond(200, {"keys": [{"kty": "RSA", "use": "sig", "kid": "1", **numbers}]})
         elif url.path == "/authorize":
-            asked = {name: values[0] for name, values in parse_qs(url.query).items()}
+            params = {name: values[0] for name, values in parse_qs(url.query).items()}
             code = str(random.getrandbits(64))
-            self.grants[code] = asked
-            back = f"{asked['redirect_uri']}?code={code}&state={quote(asked['state'])}"
-            self.answer(302, {}, Location=back)
+            self.grants[code] = params
+            redirect = f"{params['redirect_uri']}?code={code}&state={quote(params['state'])}"
+            self.respond(302, {}, Location=redirect)
         else:
-            self.answer(404, {})
+            self.respond(404, {})
 
     def do_POST(self):
-        asked = parse_qs(self.rfile.read(int(self.headers["Content-Length"])).decode())
-        grant = self.grants.pop(asked["code"][0], None)
-        challenge = text(hashlib.sha256(asked["code_verifier"][0].encode()).digest())
+        params = parse_qs(self.rfile.read(int(self.headers["Content-Length"])).decode())
+        grant = self.grants.pop(params["code"][0], None)
+        challenge = base64url(hashlib.sha256(params["code_verifier"][0].encode()).digest())
         if grant is None or grant["code_challenge"] != challenge:
-            return self.answer(400, {"error": "invalid_grant"})
+            return self.respond(400, {"error": "invalid_grant"})
         now = int(time.time())
         claims = {"iss": issuer, "aud": grant["client_id"], "iat": now, "exp": now + 300, "nonce": grant["nonce"]}
-        claims.update({name: value for name, value in person().items() if name != "user_info"})
-        self.answer(200, {"access_token": "a", "token_type": "Bearer", "id_token": sign(claims)})
+        claims.update({name: value for name, value in user_claims().items() if name != "user_info"})
+        self.respond(200, {"access_token": "a", "token_type": "Bearer", "id_token": sign(claims)})
 
     def log_message(self, *_):
         pass

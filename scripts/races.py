@@ -2,7 +2,7 @@
 """Repeatedly stores, reads and deletes the same contents during GC, and records what must survive.
 
   races.py run BIN CREDENTIALS DIR SECONDS     six clients; some of them are killed in the middle of a put
-  races.py check BIN CREDENTIALS DIR           all that was acknowledged can be read, as it was stored
+  races.py check BIN CREDENTIALS DIR           verifies that every acknowledged file reads back intact
 
 Storing content that another client just purged reuses condemned chunks, which must be saved or uploaded again. DIR
 holds the contents and each client's expected state.
@@ -15,9 +15,9 @@ CONTENTS = 12
 # In MB: a replicated chunk, one stripe, several chunks, and a manifest tree.
 SIZES = [0.05, 0.2, 1, 20]
 # The response deadline under injected faults.
-PATIENCE = 90
+TIMEOUT_SECONDS = 90
 
-program, credentials, place = sys.argv[2:5]
+program, credentials, work_dir = sys.argv[2:5]
 os.environ["CLOUDSYNC_CREDENTIALS"] = credentials
 counts, problems = {}, []
 lock = threading.Lock()
@@ -28,7 +28,7 @@ def count(what):
         counts[what] = counts.get(what, 0) + 1
 
 
-def ask(*arguments, kill_after=None):
+def run_command(*arguments, kill_after=None):
     """A command's exit code and stderr; None if it was killed."""
     process = subprocess.Popen([program, "--timeout", "20", *arguments], stdout=subprocess.DEVNULL, stderr=subprocess.PIPE)
     try:
@@ -41,7 +41,7 @@ def ask(*arguments, kill_after=None):
 
 
 def content(n):
-    return os.path.join(place, f"content-{n}")
+    return os.path.join(work_dir, f"content-{n}")
 
 
 def make_contents():
@@ -55,15 +55,15 @@ def digest(path):
 
 
 def read(path, wanted):
-    """Returns None if the file has an allowed content, otherwise the problem. An empty list allows absence."""
-    local = os.path.join(place, f"read-{threading.get_ident()}")
-    deadline = time.time() + PATIENCE
+    """Returns None if the file has an allowed content, otherwise the problem. None in `wanted` allows absence."""
+    local = os.path.join(work_dir, f"read-{threading.get_ident()}")
+    deadline = time.time() + TIMEOUT_SECONDS
     while True:
-        code, errors = ask("get", "--checksum", path, local)
+        code, errors = run_command("get", "--checksum", path, local)
         if code == 0:
             found = digest(local)
             os.remove(local)
-            return None if found in [digest(content(n)) for n in wanted if n is not None] else f"{path} has other bytes"
+            return None if found in [digest(content(n)) for n in wanted if n is not None] else f"{path} has the wrong content"
         if None in wanted and "does not exist" in errors:
             return None
         if time.time() > deadline:
@@ -73,33 +73,33 @@ def read(path, wanted):
 
 def client(number, until):
     """Returns each path's allowed contents: several after a killed command, and None for absence."""
-    chance, files = random.Random(number * 1000 + int(until)), {}
+    rng, files = random.Random(number * 1000 + int(until)), {}
     home = f"/races/{number}"
-    ask("mkdir", "-p", home)
+    run_command("mkdir", "-p", home)
     while time.time() < until:
-        path = f"{home}/{chance.randrange(8)}"
+        path = f"{home}/{rng.randrange(8)}"
         known = files.get(path, [None])
-        act = chance.random()
-        if act < 0.5:
-            n = chance.randrange(CONTENTS)
-            code, _ = ask("put", content(n), path, kill_after=chance.random() * 0.4 if chance.random() < 0.3 else None)
+        roll = rng.random()
+        if roll < 0.5:
+            n = rng.randrange(CONTENTS)
+            code, _ = run_command("put", content(n), path, kill_after=rng.random() * 0.4 if rng.random() < 0.3 else None)
             files[path] = [n] if code == 0 else [*known, n]
             count("stored" if code == 0 else "killed while storing" if code is None else "failed to store")
-        elif act < 0.75:
-            code, _ = ask("rm", path)
+        elif roll < 0.75:
+            code, _ = run_command("rm", path)
             if code == 0:
                 files[path] = [None]
                 count("removed")
             elif code is not None:
                 files[path] = [*known, None]
-            code, _ = ask("trash", "empty", home, "--yes")
+            code, _ = run_command("trash", "empty", home, "--yes")
             count("purged" if code == 0 else "failed to purge")
         elif known != [None]:
             problem = read(path, known)
             count("read")
             if problem:
                 problems.append(problem)
-    with open(os.path.join(place, f"client-{number}.json"), "w") as file:
+    with open(os.path.join(work_dir, f"client-{number}.json"), "w") as file:
         json.dump(files, file)
 
 
@@ -115,9 +115,9 @@ def run(seconds):
 
 def check():
     for number in range(CLIENTS):
-        for path, wanted in json.load(open(os.path.join(place, f"client-{number}.json"))).items():
+        for path, wanted in json.load(open(os.path.join(work_dir, f"client-{number}.json"))).items():
             problem = read(path, wanted)
-            count("as it was stored" if not problem else "lost")
+            count("intact" if not problem else "lost")
             if problem:
                 problems.append(problem)
 

@@ -2,7 +2,7 @@
 """Tests S3 with boto3: `s3.py CASE` runs a case, and `s3.py` lists them. Each case creates its own buckets.
 
 AWS_ENDPOINT_URL, AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY give the endpoint and user. OTHER_ACCESS_KEY_ID and
-OTHER_SECRET_ACCESS_KEY belong to a second user. ENDED_…, ELSEWHERE_… and READING_… are further keys of the first: one
+OTHER_SECRET_ACCESS_KEY belong to a second user. EXPIRED_…, SCOPED_… and READ_ONLY_… are further keys of the first: one
 expired, one limited to another bucket, and one read-only.
 """
 
@@ -47,26 +47,26 @@ def other():
 s3 = client()
 
 
-def bucket(**more):
+def bucket(**extra):
     name = f"case-{uuid.uuid4().hex[:16]}"
-    s3.create_bucket(Bucket=name, **more)
+    s3.create_bucket(Bucket=name, **extra)
     return name
 
 
-def refused(code, call, *args, **more):
-    """The call fails with this code, or with one of several."""
+def assert_error(code, call, *args, **extra):
+    """Asserts that the call fails with this error code or status. `|` separates alternatives."""
     try:
-        call(*args, **more)
+        call(*args, **extra)
     except ClientError as error:
         got = error.response["Error"]["Code"]
         status = str(error.response["ResponseMetadata"]["HTTPStatusCode"])
         assert got in code.split("|") or status in code.split("|"), f"{got} ({status}) instead of {code}: {error}"
         return error.response
-    raise AssertionError(f"it was not refused: {code}")
+    raise AssertionError(f"the call succeeded instead of failing with {code}")
 
 
-def body(answer):
-    return answer["Body"].read()
+def body(response):
+    return response["Body"].read()
 
 
 def keys(page):
@@ -80,17 +80,17 @@ def buckets():
     assert s3.get_bucket_location(Bucket=name)["LocationConstraint"] is None
     # In us-east-1, recreating a bucket is a no-op unless the settings differ.
     s3.create_bucket(Bucket=name)
-    refused("BucketAlreadyOwnedByYou", s3.create_bucket, Bucket=name, ACL="public-read")
-    refused("BucketAlreadyExists", other().create_bucket, Bucket=name)
-    refused("AccessDenied|403", other().head_bucket, Bucket=name)
-    refused("AccessDenied", other().list_objects_v2, Bucket=name)
-    refused("AccessDenied", other().put_object, Bucket=name, Key="k", Body=b"x")
+    assert_error("BucketAlreadyOwnedByYou", s3.create_bucket, Bucket=name, ACL="public-read")
+    assert_error("BucketAlreadyExists", other().create_bucket, Bucket=name)
+    assert_error("AccessDenied|403", other().head_bucket, Bucket=name)
+    assert_error("AccessDenied", other().list_objects_v2, Bucket=name)
+    assert_error("AccessDenied", other().put_object, Bucket=name, Key="k", Body=b"x")
     s3.put_object(Bucket=name, Key="k", Body=b"x")
-    refused("BucketNotEmpty", s3.delete_bucket, Bucket=name)
+    assert_error("BucketNotEmpty", s3.delete_bucket, Bucket=name)
     s3.delete_object(Bucket=name, Key="k")
     s3.delete_bucket(Bucket=name)
-    refused("NoSuchBucket|404", s3.head_bucket, Bucket=name)
-    refused("NoSuchBucket", s3.put_object, Bucket=name, Key="k", Body=b"x")
+    assert_error("NoSuchBucket|404", s3.head_bucket, Bucket=name)
+    assert_error("NoSuchBucket", s3.put_object, Bucket=name, Key="k", Body=b"x")
     # The name can be reused, whatever the gateway cached about the old bucket.
     s3.create_bucket(Bucket=name)
     s3.put_object(Bucket=name, Key="k", Body=b"y")
@@ -109,14 +109,14 @@ def objects():
             part = s3.get_object(Bucket=name, Key=f"o{size}", Range=f"bytes={size // 2}-")
             assert (body(part), part["ResponseMetadata"]["HTTPStatusCode"]) == (data[size // 2 :], 206)
             assert body(s3.get_object(Bucket=name, Key=f"o{size}", Range="bytes=-1")) == data[-1:]
-            refused("InvalidRange", s3.get_object, Bucket=name, Key=f"o{size}", Range=f"bytes={size}-")
-    said = {"ContentType": "text/x", "CacheControl": "no-store", "ContentLanguage": "de", "Metadata": {"Mtime": "1.5"}}
-    s3.put_object(Bucket=name, Key="m", Body=b"m", **said, Expires=datetime.datetime(2030, 1, 2))
+            assert_error("InvalidRange", s3.get_object, Bucket=name, Key=f"o{size}", Range=f"bytes={size}-")
+    attributes = {"ContentType": "text/x", "CacheControl": "no-store", "ContentLanguage": "de", "Metadata": {"Mtime": "1.5"}}
+    s3.put_object(Bucket=name, Key="m", Body=b"m", **attributes, Expires=datetime.datetime(2030, 1, 2))
     got = s3.head_object(Bucket=name, Key="m")
     assert got["ContentType"] == "text/x" and got["CacheControl"] == "no-store" and got["Metadata"] == {"mtime": "1.5"}
     assert got["ContentLanguage"] == "de" and got["LastModified"] is not None
-    refused("NoSuchKey", s3.get_object, Bucket=name, Key="none")
-    refused("404", s3.head_object, Bucket=name, Key="none")
+    assert_error("NoSuchKey", s3.get_object, Bucket=name, Key="none")
+    assert_error("404", s3.head_object, Bucket=name, Key="none")
 
 
 def odd_keys():
@@ -127,7 +127,7 @@ def odd_keys():
     assert keys(s3.list_objects_v2(Bucket=name)) == sorted(odd, key=str.encode)
     for key in odd:
         assert body(s3.get_object(Bucket=name, Key=key)) == key.encode(), key
-    refused("KeyTooLongError|InvalidArgument", s3.put_object, Bucket=name, Key="x" * 1025, Body=b"")
+    assert_error("KeyTooLongError|InvalidArgument", s3.put_object, Bucket=name, Key="x" * 1025, Body=b"")
 
 
 def listings():
@@ -152,7 +152,7 @@ def versions():
     ids = [s3.put_object(Bucket=name, Key="k", Body=b"%d" % n)["VersionId"] for n in range(3)]
     marker = s3.delete_object(Bucket=name, Key="k")
     assert marker["DeleteMarker"] is True
-    refused("NoSuchKey", s3.get_object, Bucket=name, Key="k")
+    assert_error("NoSuchKey", s3.get_object, Bucket=name, Key="k")
     assert keys(s3.list_objects_v2(Bucket=name)) == []
     assert body(s3.get_object(Bucket=name, Key="k", VersionId=ids[1])) == b"1"
     assert body(s3.get_object(Bucket=name, Key="k", VersionId="null")) == b"null"
@@ -178,14 +178,14 @@ def parts():
     tags = [put(n) for n in range(3)]
     found = s3.list_parts(Bucket=name, Key="k", UploadId=upload)["Parts"]
     assert [(p["PartNumber"], p["Size"]) for p in found] == [(1, size), (2, size), (3, 3)]
-    refused("404", s3.head_object, Bucket=name, Key="k")
+    assert_error("404", s3.head_object, Bucket=name, Key="k")
     done = lambda order: s3.complete_multipart_upload(
         Bucket=name,
         Key="k",
         UploadId=upload,
         MultipartUpload={"Parts": [{"PartNumber": n + 1, "ETag": tags[n]} for n in order]},
     )
-    refused("InvalidPartOrder", done, [1, 0])
+    assert_error("InvalidPartOrder", done, [1, 0])
     etag = done([0, 1, 2])["ETag"]
     digests = b"".join(hashlib.md5(part).digest() for part in data)
     assert etag == f'"{hashlib.md5(digests).hexdigest()}-3"'
@@ -193,15 +193,15 @@ def parts():
     assert body(got) == b"".join(data) and got["ContentType"] == "a/b"
     assert body(s3.get_object(Bucket=name, Key="k", PartNumber=3)) == b"end"
     assert body(s3.get_object(Bucket=name, Key="k", Range=f"bytes={size - 2}-{size + 1}")) == data[0][-2:] + data[1][:2]
-    assert done([0, 1, 2])["ETag"] == etag, "the answer was lost, and it is asked once more"
-    given_up = s3.create_multipart_upload(Bucket=name, Key="k")["UploadId"]
-    s3.upload_part(Bucket=name, Key="k", UploadId=given_up, PartNumber=1, Body=b"x")
-    s3.abort_multipart_upload(Bucket=name, Key="k", UploadId=given_up)
-    refused("NoSuchUpload", s3.list_parts, Bucket=name, Key="k", UploadId=given_up)
+    assert done([0, 1, 2])["ETag"] == etag, "a retried completion must return the same ETag"
+    aborted = s3.create_multipart_upload(Bucket=name, Key="k")["UploadId"]
+    s3.upload_part(Bucket=name, Key="k", UploadId=aborted, PartNumber=1, Body=b"x")
+    s3.abort_multipart_upload(Bucket=name, Key="k", UploadId=aborted)
+    assert_error("NoSuchUpload", s3.list_parts, Bucket=name, Key="k", UploadId=aborted)
     assert "Uploads" not in s3.list_multipart_uploads(Bucket=name)
 
 
-def between():
+def concurrent_writes():
     """An object is written or deleted during an upload to the same key."""
     name = bucket()
     put = lambda: s3.put_object(Bucket=name, Key="k", Body=b"x")["ETag"]
@@ -216,17 +216,17 @@ def between():
     ]:
         before()
         upload = s3.create_multipart_upload(Bucket=name, Key="k", ChecksumAlgorithm="CRC32")["UploadId"]
-        what = {"Bucket": name, "Key": "k", "UploadId": upload}
-        part = s3.upload_part(PartNumber=1, Body=b"part", ChecksumAlgorithm="CRC32", **what)
+        params = {"Bucket": name, "Key": "k", "UploadId": upload}
+        part = s3.upload_part(PartNumber=1, Body=b"part", ChecksumAlgorithm="CRC32", **params)
         listed = s3.list_multipart_uploads(Bucket=name)["Uploads"][0]
-        for found in [listed, s3.list_parts(**what)]:
+        for found in [listed, s3.list_parts(**params)]:
             assert (found["ChecksumAlgorithm"], found["ChecksumType"]) == ("CRC32", "COMPOSITE"), found
         meanwhile()
         parts = {"Parts": [{"PartNumber": 1, "ETag": part["ETag"], "ChecksumCRC32": part["ChecksumCRC32"]}]}
-        complete = lambda: s3.complete_multipart_upload(MultipartUpload=parts, **what, **condition)
+        complete = lambda: s3.complete_multipart_upload(MultipartUpload=parts, **params, **condition)
         if want:
-            refused(want, complete)
-            s3.abort_multipart_upload(**what)
+            assert_error(want, complete)
+            s3.abort_multipart_upload(**params)
         else:
             complete()
 
@@ -235,11 +235,11 @@ def copies():
     name, target = bucket(), bucket()
     data = os.urandom(2 * MIB)
     s3.put_object(Bucket=name, Key="a", Body=data, Metadata={"x": "1"}, ContentType="a/b")
-    for place in [name, target]:
-        s3.copy_object(Bucket=place, Key="b", CopySource={"Bucket": name, "Key": "a"})
-        got = s3.get_object(Bucket=place, Key="b")
+    for destination in [name, target]:
+        s3.copy_object(Bucket=destination, Key="b", CopySource={"Bucket": name, "Key": "a"})
+        got = s3.get_object(Bucket=destination, Key="b")
         assert body(got) == data and got["Metadata"] == {"x": "1"} and got["ContentType"] == "a/b"
-    refused("InvalidRequest", s3.copy_object, Bucket=name, Key="a", CopySource={"Bucket": name, "Key": "a"})
+    assert_error("InvalidRequest", s3.copy_object, Bucket=name, Key="a", CopySource={"Bucket": name, "Key": "a"})
     replace = {"MetadataDirective": "REPLACE", "Metadata": {"y": "2"}}
     s3.copy_object(Bucket=name, Key="a", CopySource={"Bucket": name, "Key": "a"}, **replace)
     assert s3.head_object(Bucket=name, Key="a")["Metadata"] == {"y": "2"}
@@ -254,27 +254,27 @@ def copies():
     s3.copy_object(Bucket=name, Key="e", CopySource={"Bucket": target, "Key": "c"})
     assert body(s3.get_object(Bucket=name, Key="e")) == data[100:300000]
     once = {"Bucket": name, "Key": "e", "CopySource": {"Bucket": name, "Key": "a"}}
-    refused("PreconditionFailed", s3.copy_object, IfNoneMatch="*", **once)
-    refused("PreconditionFailed", s3.copy_object, IfMatch='"0"', **once)
+    assert_error("PreconditionFailed", s3.copy_object, IfNoneMatch="*", **once)
+    assert_error("PreconditionFailed", s3.copy_object, IfMatch='"0"', **once)
     s3.copy_object(IfMatch=s3.head_object(Bucket=name, Key="e")["ETag"], **once)
-    refused("AccessDenied", other().copy_object, Bucket=name, Key="z", CopySource={"Bucket": name, "Key": "a"})
+    assert_error("AccessDenied", other().copy_object, Bucket=name, Key="z", CopySource={"Bucket": name, "Key": "a"})
     # An explicit setting counts as a change even if it is the same; metadata counts only with REPLACE.
     itself = {"Bucket": name, "Key": "a", "CopySource": {"Bucket": name, "Key": "a"}}
     s3.copy_object(StorageClass="STANDARD", **itself)
-    refused("InvalidRequest", s3.copy_object, Metadata={"z": "3"}, **itself)
-    sum_of_all = base64.b64encode(hashlib.sha256(data).digest()).decode()
+    assert_error("InvalidRequest", s3.copy_object, Metadata={"z": "3"}, **itself)
+    checksum = base64.b64encode(hashlib.sha256(data).digest()).decode()
     got = s3.copy_object(ChecksumAlgorithm="SHA256", **once)["CopyObjectResult"]
-    assert (got["ChecksumSHA256"], got["ChecksumType"]) == (sum_of_all, "FULL_OBJECT")
+    assert (got["ChecksumSHA256"], got["ChecksumType"]) == (checksum, "FULL_OBJECT")
     upload = s3.create_multipart_upload(Bucket=name, Key="sum", ChecksumAlgorithm="SHA256")["UploadId"]
     source = {"Bucket": name, "Key": "sum", "UploadId": upload, "CopySource": {"Bucket": name, "Key": "a"}}
     got = s3.upload_part_copy(PartNumber=1, **source)["CopyPartResult"]
-    assert got["ChecksumSHA256"] == sum_of_all
-    parts = {"Parts": [{"PartNumber": 1, "ETag": got["ETag"], "ChecksumSHA256": sum_of_all}]}
+    assert got["ChecksumSHA256"] == checksum
+    parts = {"Parts": [{"PartNumber": 1, "ETag": got["ETag"], "ChecksumSHA256": checksum}]}
     done = s3.complete_multipart_upload(Bucket=name, Key="sum", UploadId=upload, MultipartUpload=parts)
     assert done["Location"].startswith("http") and done["Location"].endswith(f"/{name}/sum"), done["Location"]
 
 
-def links():
+def presigned_urls():
     name = bucket()
     put = s3.generate_presigned_url("put_object", {"Bucket": name, "Key": "k"}, ExpiresIn=60)
     urllib.request.urlopen(urllib.request.Request(put, data=b"by a link", method="PUT"))
@@ -307,12 +307,12 @@ def conditions():
     assert len(winners) == 1, winners
     got = s3.get_object(Bucket=name, Key="lock")
     assert body(got) == b"%d" % winners[0]
-    refused("PreconditionFailed", s3.put_object, Bucket=name, Key="lock", Body=b"", IfMatch='"0"')
+    assert_error("PreconditionFailed", s3.put_object, Bucket=name, Key="lock", Body=b"", IfMatch='"0"')
     s3.put_object(Bucket=name, Key="lock", Body=b"next", IfMatch=got["ETag"])
-    refused("PreconditionFailed", s3.get_object, Bucket=name, Key="lock", IfMatch=got["ETag"])
+    assert_error("PreconditionFailed", s3.get_object, Bucket=name, Key="lock", IfMatch=got["ETag"])
     new = s3.head_object(Bucket=name, Key="lock")["ETag"]
-    refused("304", s3.get_object, Bucket=name, Key="lock", IfNoneMatch=new)
-    refused("PreconditionFailed", s3.delete_object, Bucket=name, Key="lock", IfMatch=got["ETag"])
+    assert_error("304", s3.get_object, Bucket=name, Key="lock", IfNoneMatch=new)
+    assert_error("PreconditionFailed", s3.delete_object, Bucket=name, Key="lock", IfMatch=got["ETag"])
 
 
 def checksums():
@@ -321,12 +321,12 @@ def checksums():
         put = s3.put_object(Bucket=name, Key=kind, Body=b"hello", ChecksumAlgorithm=kind)
         got = s3.get_object(Bucket=name, Key=kind, ChecksumMode="ENABLED")
         assert got[f"Checksum{kind}"] == put[f"Checksum{kind}"] and body(got) == b"hello"
-    refused("BadDigest", s3.put_object, Bucket=name, Key="bad", Body=b"hello", ChecksumCRC32="AAAAAA==")
-    refused("BadDigest", s3.put_object, Bucket=name, Key="bad", Body=b"hello", ContentMD5="AAAAAAAAAAAAAAAAAAAAAA==")
-    refused("404", s3.head_object, Bucket=name, Key="bad")
+    assert_error("BadDigest", s3.put_object, Bucket=name, Key="bad", Body=b"hello", ChecksumCRC32="AAAAAA==")
+    assert_error("BadDigest", s3.put_object, Bucket=name, Key="bad", Body=b"hello", ContentMD5="AAAAAAAAAAAAAAAAAAAAAA==")
+    assert_error("404", s3.head_object, Bucket=name, Key="bad")
 
 
-def many():
+def bulk_delete():
     name = bucket()
     names = [f"k{n:04}" for n in range(1000)]
     with concurrent.futures.ThreadPoolExecutor(16) as pool:
@@ -344,20 +344,20 @@ def tags():
     assert s3.get_object(Bucket=name, Key="k")["TagCount"] == 1
     s3.delete_object_tagging(Bucket=name, Key="k")
     assert s3.get_object_tagging(Bucket=name, Key="k")["TagSet"] == []
-    refused("NoSuchTagSet", s3.get_bucket_tagging, Bucket=name)
+    assert_error("NoSuchTagSet", s3.get_bucket_tagging, Bucket=name)
     s3.put_bucket_tagging(Bucket=name, Tagging={"TagSet": [{"Key": "team", "Value": "x"}]})
     assert s3.get_bucket_tagging(Bucket=name)["TagSet"] == [{"Key": "team", "Value": "x"}]
     # Tags can be set when the bucket is created.
     new = b"<CreateBucketConfiguration><Tags><Tag><Key>a b</Key><Value>1</Value></Tag></Tags></CreateBucketConfiguration>"
-    assert ask("PUT", f"/{name}-new", {}, new)[0] == 200
+    assert raw_request("PUT", f"/{name}-new", {}, new)[0] == 200
     assert s3.get_bucket_tagging(Bucket=name + "-new")["TagSet"] == [{"Key": "a b", "Value": "1"}]
     # A delete marker has no tags or ACL.
     s3.put_bucket_versioning(Bucket=name, VersioningConfiguration={"Status": "Enabled"})
     s3.delete_object(Bucket=name, Key="k")
-    refused("MethodNotAllowed", s3.get_object_tagging, Bucket=name, Key="k")
-    refused("MethodNotAllowed", s3.put_object_tagging, Bucket=name, Key="k", Tagging={"TagSet": []})
-    refused("MethodNotAllowed", s3.get_object_acl, Bucket=name, Key="k")
-    refused("NoSuchKey", s3.get_object_tagging, Bucket=name, Key="none")
+    assert_error("MethodNotAllowed", s3.get_object_tagging, Bucket=name, Key="k")
+    assert_error("MethodNotAllowed", s3.put_object_tagging, Bucket=name, Key="k", Tagging={"TagSet": []})
+    assert_error("MethodNotAllowed", s3.get_object_acl, Bucket=name, Key="k")
+    assert_error("NoSuchKey", s3.get_object_tagging, Bucket=name, Key="none")
     gone = s3.delete_objects(Bucket=name, Delete={"Objects": [{"Key": "k", "VersionId": "made-up"}]})
     assert gone["Errors"][0]["Code"] == "NoSuchVersion", gone
 
@@ -368,10 +368,10 @@ def locks():
     lock = {"ObjectLockMode": "GOVERNANCE", "ObjectLockRetainUntilDate": until}
     version = s3.put_object(Bucket=name, Key="k", Body=b"x", **lock)["VersionId"]
     assert s3.get_object_retention(Bucket=name, Key="k")["Retention"]["Mode"] == "GOVERNANCE"
-    refused("AccessDenied", s3.delete_object, Bucket=name, Key="k", VersionId=version)
-    refused("NoSuchObjectLockConfiguration", s3.get_object_legal_hold, Bucket=name, Key="k")
+    assert_error("AccessDenied", s3.delete_object, Bucket=name, Key="k", VersionId=version)
+    assert_error("NoSuchObjectLockConfiguration", s3.get_object_legal_hold, Bucket=name, Key="k")
     s3.put_object_legal_hold(Bucket=name, Key="k", LegalHold={"Status": "ON"})
-    refused("AccessDenied", s3.delete_object, Bucket=name, Key="k", VersionId=version, BypassGovernanceRetention=True)
+    assert_error("AccessDenied", s3.delete_object, Bucket=name, Key="k", VersionId=version, BypassGovernanceRetention=True)
     s3.put_object_legal_hold(Bucket=name, Key="k", LegalHold={"Status": "OFF"})
     assert s3.get_object_legal_hold(Bucket=name, Key="k")["LegalHold"]["Status"] == "OFF"
     s3.delete_object(Bucket=name, Key="k", VersionId=version, BypassGovernanceRetention=True)
@@ -381,9 +381,9 @@ def settings():
     name = bucket()
     assert s3.get_bucket_request_payment(Bucket=name)["Payer"] == "BucketOwner"
     assert "LoggingEnabled" not in s3.get_bucket_logging(Bucket=name)
-    refused("NoSuchWebsiteConfiguration", s3.get_bucket_website, Bucket=name)
-    refused("ReplicationConfigurationNotFoundError", s3.get_bucket_replication, Bucket=name)
-    refused("NoSuchBucket", s3.get_bucket_cors, Bucket=name + "-none")
+    assert_error("NoSuchWebsiteConfiguration", s3.get_bucket_website, Bucket=name)
+    assert_error("ReplicationConfigurationNotFoundError", s3.get_bucket_replication, Bucket=name)
+    assert_error("NoSuchBucket", s3.get_bucket_cors, Bucket=name + "-none")
     rule = {"ID": "old", "Status": "Enabled", "Filter": {"Prefix": "logs/"}, "Expiration": {"Days": 30}}
     cors = {"AllowedMethods": ["GET"], "AllowedOrigins": ["https://*.example.org"]}
     # Everything is encrypted, whatever the bucket's configuration.
@@ -399,70 +399,70 @@ def settings():
         ("cors", "NoSuchCORSConfiguration", {"CORSConfiguration": {"CORSRules": [cors]}}),
     ]:
         get, put = getattr(s3, f"get_bucket_{kind}"), getattr(s3, f"put_bucket_{kind}")
-        refused(code, get, Bucket=name)
+        assert_error(code, get, Bucket=name)
         put(Bucket=name, **wanted)
         assert "Rules" in str(get(Bucket=name)), kind
         getattr(s3, f"delete_bucket_{kind.removesuffix('_configuration')}")(Bucket=name)
-        refused(code, get, Bucket=name)
-    refused("InvalidArgument", s3.put_bucket_lifecycle_configuration, Bucket=name, LifecycleConfiguration={"Rules": [rule, rule]})
+        assert_error(code, get, Bucket=name)
+    assert_error("InvalidArgument", s3.put_bucket_lifecycle_configuration, Bucket=name, LifecycleConfiguration={"Rules": [rule, rule]})
     del rule["Filter"]
-    refused("MalformedXML", s3.put_bucket_lifecycle_configuration, Bucket=name, LifecycleConfiguration={"Rules": [rule]})
-    grant = lambda who: {"Bucket": name, "GrantRead": f"id={who}"}
-    refused("InvalidArgument", s3.put_bucket_acl, **grant("nobody-has-this"))
-    refused("InvalidArgument", s3.put_object, Key="k", Body=b"x", **grant("nobody-has-this"))
+    assert_error("MalformedXML", s3.put_bucket_lifecycle_configuration, Bucket=name, LifecycleConfiguration={"Rules": [rule]})
+    grant = lambda caller: {"Bucket": name, "GrantRead": f"id={caller}"}
+    assert_error("InvalidArgument", s3.put_bucket_acl, **grant("nobody-has-this"))
+    assert_error("InvalidArgument", s3.put_object, Key="k", Body=b"x", **grant("nobody-has-this"))
     s3.put_bucket_acl(**grant(other().list_buckets()["Owner"]["ID"]))
 
 
 def fetch(url, method="GET", headers={}, data=None):
     """Sends an unsigned request and returns its status and headers."""
     try:
-        answer = urllib.request.urlopen(urllib.request.Request(url, data=data, method=method, headers=headers))
-        return answer.status, answer.headers
+        response = urllib.request.urlopen(urllib.request.Request(url, data=data, method=method, headers=headers))
+        return response.status, response.headers
     except urllib.error.HTTPError as error:
         return error.status, error.headers
 
 
-def ask(method, path, headers={}, data=b"", in_chunks=False):
+def raw_request(method, path, headers={}, data=b"", in_chunks=False):
     """Signs and sends a raw request; returns status, headers and body. With `expect`, the body is withheld."""
     address = os.environ["AWS_ENDPOINT_URL"]
     request = AWSRequest(method, address + path, headers, data)
     request.context["checksum"] = {"request_algorithm": {"in": "trailer"}} if in_chunks else {}
     S3SigV4Auth(boto3.Session().get_credentials(), "s3", "us-east-1").add_auth(request)
     connection = http.client.HTTPConnection(address.split("://")[1])
-    said = {**dict(request.headers), "content-length": str(len(data))}
-    connection.request(method, path, None if "expect" in headers else data, said)
-    answer = connection.getresponse()
-    return answer.status, answer.headers, answer.read()
+    signed = {**dict(request.headers), "content-length": str(len(data))}
+    connection.request(method, path, None if "expect" in headers else data, signed)
+    response = connection.getresponse()
+    return response.status, response.headers, response.read()
 
 
-def streams():
+def chunked_bodies():
     """Unsigned chunked bodies, which many clients send as a single chunk."""
     name, data = bucket(), os.urandom(20 * MIB)
-    sum_of = lambda data: base64.b64encode(zlib.crc32(data).to_bytes(4, "big"))
+    checksum_of = lambda data: base64.b64encode(zlib.crc32(data).to_bytes(4, "big"))
     headers = {"x-amz-trailer": "x-amz-checksum-crc32", "content-encoding": "aws-chunked"}
     last = b"\r\n0\r\nx-amz-checksum-crc32:"
     for key, end, want in [
-        ("whole", last + sum_of(data) + b"\r\n\r\n", 200),
-        ("other", last + sum_of(b"other") + b"\r\n\r\n", 400),
+        ("whole", last + checksum_of(data) + b"\r\n\r\n", 200),
+        ("other", last + checksum_of(b"other") + b"\r\n\r\n", 400),
         ("no checksum", b"\r\n0\r\n\r\n", 400),
         ("no last chunk", b"\r\n", 400),
     ]:
-        said = {**headers, "x-amz-decoded-content-length": str(len(data))}
+        request_headers = {**headers, "x-amz-decoded-content-length": str(len(data))}
         path = f"/{name}/{key.replace(' ', '%20')}"
-        status, _, text = ask("PUT", path, said, b"%x\r\n" % len(data) + data + end, in_chunks=True)
+        status, _, text = raw_request("PUT", path, request_headers, b"%x\r\n" % len(data) + data + end, in_chunks=True)
         assert status == want, (key, status, text)
     assert keys(s3.list_objects_v2(Bucket=name)) == ["whole"]
     got = s3.get_object(Bucket=name, Key="whole")
     assert body(got) == data and "ContentEncoding" not in got
 
 
-def said_in_links():
+def presigned_headers():
     """Presigned URLs carry header values in the query."""
     name = bucket()
     url = f"{os.environ['AWS_ENDPOINT_URL']}/{name}/"
     old = client(version="s3")
-    said = {"Bucket": name, "Key": "old", "Metadata": {"a": "1 2"}, "ACL": "public-read", "ContentType": "a/b"}
-    link = old.generate_presigned_url("put_object", said, ExpiresIn=60)
+    params = {"Bucket": name, "Key": "old", "Metadata": {"a": "1 2"}, "ACL": "public-read", "ContentType": "a/b"}
+    link = old.generate_presigned_url("put_object", params, ExpiresIn=60)
     assert fetch(link, "PUT", {"Content-Type": "a/b"}, b"x")[0] == 200
     got = s3.head_object(Bucket=name, Key="old")
     assert (got["Metadata"], got["ContentType"], fetch(url + "old")[0]) == ({"a": "1 2"}, "a/b", 200)
@@ -479,8 +479,8 @@ def said_in_links():
     assert body(s3.get_object(Bucket=name, Key="new")) == b"x"
     assert new("copy", {"x-amz-copy-source": f"{name}/new"}, b"") == 200
     assert body(s3.get_object(Bucket=name, Key="copy")) == b"x"
-    said = {"Bucket": name, "Key": "new", "ResponseContentType": "a/c"}
-    assert fetch(s3.generate_presigned_url("get_object", said))[1]["Content-Type"] == "a/c"
+    params = {"Bucket": name, "Key": "new", "ResponseContentType": "a/c"}
+    assert fetch(s3.generate_presigned_url("get_object", params))[1]["Content-Type"] == "a/c"
     assert fetch(url + "old?response-content-type=text%2Fhtml")[0] == 400
 
 
@@ -500,27 +500,27 @@ def odd_headers():
         ({"if-none-match": f'"x", {tag}'}, (304, b"")),
         ({"if-modified-since": "yesterday"}, (200, b"0123456789")),
     ]:
-        status, said, text = ask("GET", path, headers)
+        status, received, text = raw_request("GET", path, headers)
         assert (status, text if want[1] is not None else None) == want, headers
         if status == 200:
-            assert said["content-disposition"].encode("latin-1").decode() == disposition
-    status, said, _ = ask("HEAD", path, {"range": "bytes=0-1"})
-    assert (status, said["content-range"]) == (206, "bytes 0-1/10")
-    assert ask("PUT", f"/{name}/e", {"expires": "5d"}, b"x")[0] == 200
-    assert ask("GET", f"/{name}/e")[1]["expires"] == "5d"
-    status, said, text = ask("PUT", path, {"if-none-match": "*"}, b"x")
+            assert received["content-disposition"].encode("latin-1").decode() == disposition
+    status, received, _ = raw_request("HEAD", path, {"range": "bytes=0-1"})
+    assert (status, received["content-range"]) == (206, "bytes 0-1/10")
+    assert raw_request("PUT", f"/{name}/e", {"expires": "5d"}, b"x")[0] == 200
+    assert raw_request("GET", f"/{name}/e")[1]["expires"] == "5d"
+    status, received, text = raw_request("PUT", path, {"if-none-match": "*"}, b"x")
     assert status == 412 and b"<Condition>If-None-Match</Condition>" in text and b"<Message>" in text, text
     # A rejection before the body is read announces that the connection will close.
-    status, said, _ = ask("PUT", f"/{name}-none/k", {"expect": "100-continue"}, b"x" * MIB)
-    assert (status, said["connection"]) == (404, "close")
+    status, received, _ = raw_request("PUT", f"/{name}-none/k", {"expect": "100-continue"}, b"x" * MIB)
+    assert (status, received["connection"]) == (404, "close")
     # A client that sends everything before reading still gets the error.
-    status, said, _ = ask("PUT", f"/{name}-none/k", {}, b"x" * 20 * MIB)
-    assert (status, said["connection"]) == (404, "close")
-    page = ask("GET", f"/{name}?encoding-type=url&prefix=a%2Bb%2F")[2]
+    status, received, _ = raw_request("PUT", f"/{name}-none/k", {}, b"x" * 20 * MIB)
+    assert (status, received["connection"]) == (404, "close")
+    page = raw_request("GET", f"/{name}?encoding-type=url&prefix=a%2Bb%2F")[2]
     assert b"<Prefix>a%2Bb/</Prefix>" in page, page
 
 
-def openness():
+def policies_and_acls():
     """Access through policies and ACLs."""
     name = bucket()
     url = f"{os.environ['AWS_ENDPOINT_URL']}/{name}"
@@ -533,31 +533,31 @@ def openness():
     s3.put_bucket_policy(Bucket=name, Policy=json.dumps({"Statement": [allow, deny]}))
     other().put_object(Bucket=name, Key="a/k", Body=b"by bob")
     assert body(s3.get_object(Bucket=name, Key="a/k")) == b"by bob" and fetch(url + "/a/k")[0] == 200
-    refused("AccessDenied", other().put_object, Bucket=name, Key="k", Body=b"x")
+    assert_error("AccessDenied", other().put_object, Bucket=name, Key="k", Body=b"x")
     # Permission to upload does not include setting ACLs or retention.
-    refused("AccessDenied", other().put_object, Bucket=name, Key="a/l", Body=b"x", ACL="public-read")
-    refused("AccessDenied", other().put_object, Bucket=name, Key="a/l", Body=b"x", Tagging="a=b")
-    refused("AccessDenied", s3.put_object, Bucket=name, Key="a/b/k", Body=b"x")
-    refused("AccessDenied", other().get_bucket_acl, Bucket=name)
-    refused("AccessDenied", other().get_bucket_policy_status, Bucket=name)
+    assert_error("AccessDenied", other().put_object, Bucket=name, Key="a/l", Body=b"x", ACL="public-read")
+    assert_error("AccessDenied", other().put_object, Bucket=name, Key="a/l", Body=b"x", Tagging="a=b")
+    assert_error("AccessDenied", s3.put_object, Bucket=name, Key="a/b/k", Body=b"x")
+    assert_error("AccessDenied", other().get_bucket_acl, Bucket=name)
+    assert_error("AccessDenied", other().get_bucket_policy_status, Bucket=name)
     gone = other().delete_objects(Bucket=name, Delete={"Objects": [{"Key": "a/k"}, {"Key": "closed"}]})
     assert ([d["Key"] for d in gone["Deleted"]], gone["Errors"][0]["Code"]) == (["a/k"], "AccessDenied")
     s3.put_public_access_block(
         Bucket=name, PublicAccessBlockConfiguration={"IgnorePublicAcls": True, "RestrictPublicBuckets": True}
     )
     assert (fetch(url + "/open")[0], fetch(url + "/a/k")[0]) == (403, 403)
-    refused("MalformedPolicy", s3.put_bucket_policy, Bucket=name, Policy="{}")
+    assert_error("MalformedPolicy", s3.put_bucket_policy, Bucket=name, Policy="{}")
     # Permission to delete versions does not override locks.
     name = bucket(ObjectLockEnabledForBucket=True)
     until = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(days=1)
     lock = {"ObjectLockMode": "GOVERNANCE", "ObjectLockRetainUntilDate": until}
     version = s3.put_object(Bucket=name, Key="k", Body=b"x", **lock)["VersionId"]
-    what = {"Bucket": name, "Key": "k", "VersionId": version, "BypassGovernanceRetention": True}
+    params = {"Bucket": name, "Key": "k", "VersionId": version, "BypassGovernanceRetention": True}
     allow = {**allow, "Action": "s3:DeleteObjectVersion", "Resource": f"arn:aws:s3:::{name}/*"}
     s3.put_bucket_policy(Bucket=name, Policy=json.dumps({"Statement": allow}))
-    refused("AccessDenied", other().delete_object, **what)
+    assert_error("AccessDenied", other().delete_object, **params)
     s3.put_bucket_policy(Bucket=name, Policy=json.dumps({"Statement": {**allow, "Action": "s3:*"}}))
-    other().delete_object(**what)
+    other().delete_object(**params)
 
 
 def send_form(form, file):
@@ -568,16 +568,16 @@ def send_form(form, file):
     return fetch(form["url"], "POST", {"Content-Type": "multipart/form-data; boundary=x"}, data)
 
 
-def pages():
+def cors_and_forms():
     """CORS preflights and form uploads."""
     name = bucket(ACL="public-read")
     rule = {"AllowedMethods": ["PUT"], "AllowedOrigins": ["https://*.example.org"], "AllowedHeaders": ["x-amz-*"]}
     s3.put_bucket_cors(Bucket=name, CORSConfiguration={"CORSRules": [rule]})
     url = f"{os.environ['AWS_ENDPOINT_URL']}/{name}"
-    asks = {"Origin": "https://a.example.org", "Access-Control-Request-Method": "PUT"}
-    status, headers = fetch(url + "/k", "OPTIONS", asks)
-    assert (status, headers["Access-Control-Allow-Origin"]) == (200, asks["Origin"])
-    assert fetch(url + "/k", "OPTIONS", {**asks, "Origin": "https://example.com"})[0] == 403
+    preflight = {"Origin": "https://a.example.org", "Access-Control-Request-Method": "PUT"}
+    status, headers = fetch(url + "/k", "OPTIONS", preflight)
+    assert (status, headers["Access-Control-Allow-Origin"]) == (200, preflight["Origin"])
+    assert fetch(url + "/k", "OPTIONS", {**preflight, "Origin": "https://example.com"})[0] == 403
     form = s3.generate_presigned_post(name, "up/${filename}", Conditions=[["content-length-range", 1, 10]], ExpiresIn=60)
     for file, want in [(b"by a form", 204), (b"more than it may have", 400), (b"", 400)]:
         status, headers = send_form(form, file)
@@ -586,20 +586,20 @@ def pages():
     assert body(s3.get_object(Bucket=name, Key="up/f")) == b"by a form"
 
 
-def secrets():
+def encryption():
     """SSE-C and SSE-KMS objects."""
     name, data = bucket(), os.urandom(6 * MIB)
     key = {"SSECustomerAlgorithm": "AES256", "SSECustomerKey": "k" * 32}
     s3.put_object(Bucket=name, Key="k", Body=data, **key)
     assert body(s3.get_object(Bucket=name, Key="k", Range="bytes=100-5000000", **key)) == data[100:5000001]
-    refused("400", s3.get_object, Bucket=name, Key="k")
-    refused("403", s3.get_object, Bucket=name, Key="k", **{**key, "SSECustomerKey": "l" * 32})
+    assert_error("400", s3.get_object, Bucket=name, Key="k")
+    assert_error("403", s3.get_object, Bucket=name, Key="k", **{**key, "SSECustomerKey": "l" * 32})
     source = {f"CopySource{name}": value for name, value in key.items()}
     s3.copy_object(Bucket=name, Key="plain", CopySource={"Bucket": name, "Key": "k"}, **source)
     assert body(s3.get_object(Bucket=name, Key="plain")) == data
     upload = s3.create_multipart_upload(Bucket=name, Key="m", **key)["UploadId"]
     part = {"Bucket": name, "Key": "m", "UploadId": upload, "Body": data}
-    refused("400", s3.upload_part, PartNumber=1, **part, **{**key, "SSECustomerKey": "l" * 32})
+    assert_error("400", s3.upload_part, PartNumber=1, **part, **{**key, "SSECustomerKey": "l" * 32})
     put = lambda n: s3.upload_part(PartNumber=n, **part, **key)["ETag"]
     parts = {"Parts": [{"PartNumber": n, "ETag": put(n)} for n in [1, 2]]}
     # Completion encrypts nothing, so it needs no key.
@@ -630,9 +630,9 @@ def folders(name):
     got = s3.get_object(Bucket=name, Key="new/deep/k")
     assert (body(got), got["ContentType"], got["Metadata"], got["ETag"]) == (b"by S3", "a/b", {"x": "1"}, put["ETag"])
     for key in ["a//b", "../b", "/a"]:
-        refused("InvalidArgument", s3.put_object, Bucket=name, Key=key, Body=b"x")
-    refused("409", s3.put_object, Bucket=name, Key="new", Body=b"x")
-    refused("PreconditionFailed", s3.put_object, Bucket=name, Key="new/deep/k", Body=b"", IfNoneMatch="*")
+        assert_error("InvalidArgument", s3.put_object, Bucket=name, Key=key, Body=b"x")
+    assert_error("409", s3.put_object, Bucket=name, Key="new", Body=b"x")
+    assert_error("PreconditionFailed", s3.put_object, Bucket=name, Key="new/deep/k", Body=b"", IfNoneMatch="*")
     data = os.urandom(5 * MIB)
     upload = s3.create_multipart_upload(Bucket=name, Key="big")["UploadId"]
     put = lambda n: s3.upload_part(Bucket=name, Key="big", UploadId=upload, PartNumber=n, Body=data)["ETag"]
@@ -647,13 +647,13 @@ def folders(name):
     assert keys(page) == ["note.txt"] and [p["Prefix"] for p in page["CommonPrefixes"]] == ["copy/", "new/"]
 
 
-def sites():
+def websites():
     """Website hosting at `NAME.web.test`."""
     name = bucket()
     site = {"IndexDocument": {"Suffix": "index.html"}, "ErrorDocument": {"Key": "oops"}}
     rule = {"Condition": {"KeyPrefixEquals": "old/"}, "Redirect": {"ReplaceKeyPrefixWith": "new/"}}
     bad = {**rule, "Redirect": {"Protocol": "ftp"}}
-    refused("InvalidRequest", s3.put_bucket_website, Bucket=name, WebsiteConfiguration={**site, "RoutingRules": [bad]})
+    assert_error("InvalidRequest", s3.put_bucket_website, Bucket=name, WebsiteConfiguration={**site, "RoutingRules": [bad]})
     site["RoutingRules"] = [rule]
     s3.put_bucket_website(Bucket=name, WebsiteConfiguration=site)
     for key in ["index.html", "new/index.html", "oops"]:
@@ -670,17 +670,17 @@ def sites():
     ]:
         connection = http.client.HTTPConnection(address)
         connection.request("GET", path, headers={"Host": f"{name}.web.test"})
-        answer = connection.getresponse()
-        assert (answer.status, answer.getheader("Location") or answer.read()) == want, path
+        response = connection.getresponse()
+        assert (response.status, response.getheader("Location") or response.read()) == want, path
 
 
 def events():
     """Event notifications, delivered to HOOK_PORT."""
-    name, told = bucket(), queue.Queue()
+    name, received = bucket(), queue.Queue()
 
     class Hook(http.server.BaseHTTPRequestHandler):
         def do_POST(self):
-            told.put(json.loads(self.rfile.read(int(self.headers["Content-Length"])))["Records"][0])
+            received.put(json.loads(self.rfile.read(int(self.headers["Content-Length"])))["Records"][0])
             self.send_response(204)
             self.end_headers()
 
@@ -692,21 +692,21 @@ def events():
     topic = {"TopicArn": "arn:cloudsync:s3:::webhook", "Events": ["s3:ObjectCreated:*"]}
     s3.put_bucket_notification_configuration(Bucket=name, NotificationConfiguration={"TopicConfigurations": [topic]})
     s3.put_object(Bucket=name, Key="a b", Body=b"123")
-    event = told.get(timeout=20)
+    event = received.get(timeout=20)
     assert (event["eventName"], event["s3"]["object"]["key"], event["s3"]["object"]["size"]) == ("ObjectCreated:Put", "a+b", 3)
     me = s3.list_buckets()["Owner"]["ID"]
     assert (event["userIdentity"]["principalId"], event["requestParameters"]["sourceIPAddress"]) == (me, "127.0.0.1")
     assert event["responseElements"]["x-amz-request-id"]
     form = s3.generate_presigned_post(name, "form")
     assert send_form(form, b"x")[0] == 204
-    event = told.get(timeout=20)
+    event = received.get(timeout=20)
     assert (event["eventName"], event["userIdentity"]["principalId"]) == ("ObjectCreated:Post", me), event
     for wrong in [{"TopicArn": "arn:aws:sns:us-east-1:1:x"}, {"Events": ["s3:ObjectTagging:*"]}]:
         bad = {"TopicConfigurations": [{**topic, **wrong}]}
-        refused("InvalidArgument", s3.put_bucket_notification_configuration, Bucket=name, NotificationConfiguration=bad)
+        assert_error("InvalidArgument", s3.put_bucket_notification_configuration, Bucket=name, NotificationConfiguration=bad)
 
 
-def ends():
+def expiration():
     """Lifecycle expiration, with a one-second day."""
     name = bucket()
     rule = {"ID": "old", "Status": "Enabled", "Filter": {"Prefix": "logs/"}, "Expiration": {"Days": 1}}
@@ -717,32 +717,32 @@ def ends():
         pass
 
 
-def strangers():
+def bad_credentials():
     name = bucket()
     key = os.environ["AWS_ACCESS_KEY_ID"]
-    refused("SignatureDoesNotMatch", client(key, "0" * 64).list_objects_v2, Bucket=name)
-    refused("InvalidAccessKeyId", client("AKIAIOSFODNN7EXAMPLE", "x").list_objects_v2, Bucket=name)
-    refused("SignatureDoesNotMatch|AccessDenied", client(key[:-1] + "0", "0" * 64).put_object, Bucket=name, Key="k", Body=b"")
-    refused("NotImplemented", s3.put_bucket_accelerate_configuration, Bucket=name, AccelerateConfiguration={"Status": "Enabled"})
-    refused("403", client(key, "0" * 64).put_object, Bucket=name, Key="k", Body=b"x")
+    assert_error("SignatureDoesNotMatch", client(key, "0" * 64).list_objects_v2, Bucket=name)
+    assert_error("InvalidAccessKeyId", client("AKIAIOSFODNN7EXAMPLE", "x").list_objects_v2, Bucket=name)
+    assert_error("SignatureDoesNotMatch|AccessDenied", client(key[:-1] + "0", "0" * 64).put_object, Bucket=name, Key="k", Body=b"")
+    assert_error("NotImplemented", s3.put_bucket_accelerate_configuration, Bucket=name, AccelerateConfiguration={"Status": "Enabled"})
+    assert_error("403", client(key, "0" * 64).put_object, Bucket=name, Key="k", Body=b"x")
 
 
-def groups():
+def upload_listings():
     """Upload listings group common prefixes, like object listings."""
     name = bucket()
     names = [f"{a}/{b}" for a in "ac" for b in range(4)] + ["b", "b", "d"]
     for key in names:
         s3.create_multipart_upload(Bucket=name, Key=key)
     for size in [1, 2, 3, 1000]:
-        found, more = [], {}
+        found, extra = [], {}
         while True:
-            page = s3.list_multipart_uploads(Bucket=name, Delimiter="/", MaxUploads=size, **more)
+            page = s3.list_multipart_uploads(Bucket=name, Delimiter="/", MaxUploads=size, **extra)
             lines = [u["Key"] for u in page.get("Uploads", [])] + [p["Prefix"] for p in page.get("CommonPrefixes", [])]
             assert len(lines) <= size and (lines or not page["IsTruncated"])
             found += lines
             if not page["IsTruncated"]:
                 break
-            more = {"KeyMarker": page["NextKeyMarker"], "UploadIdMarker": page.get("NextUploadIdMarker", "")}
+            extra = {"KeyMarker": page["NextKeyMarker"], "UploadIdMarker": page.get("NextUploadIdMarker", "")}
         assert sorted(found) == ["a/", "b", "b", "c/", "d"], (size, found)
 
 
@@ -752,7 +752,7 @@ def operations():
         return re.findall(r"^    (\w+): \w+Input =>", source.read(), re.M)
 
 
-def least(shape, known, name=""):
+def minimal_arguments(shape, known, name=""):
     """The minimal arguments for an operation."""
     if name in known:
         return known[name]
@@ -760,14 +760,14 @@ def least(shape, known, name=""):
     if kind == "structure":
         wanted = shape.required_members or (list(shape.members)[:1] if name else [])
         documents = [n for n, m in shape.members.items() if not name and m.type_name == "structure"]
-        return {n: least(shape.members[n], known, n) for n in {*wanted, *documents}}
+        return {n: minimal_arguments(shape.members[n], known, n) for n in {*wanted, *documents}}
     if kind == "list":
-        return [least(shape.member, known, "item")]
+        return [minimal_arguments(shape.member, known, "item")]
     simple = {"integer": 1, "long": 1, "boolean": True, "blob": b"x", "map": {}}
     return simple.get(kind, datetime.datetime(2030, 1, 1)) if kind != "string" else (shape.enum or ["x"])[0]
 
 
-def doors():
+def access_matrix():
     """Every operation rejects every kind of insufficient credential, without side effects."""
     name, own = bucket(ObjectLockEnabledForBucket=True), os.environ["AWS_ACCESS_KEY_ID"]
     for key in ["k", "l"]:
@@ -794,32 +794,32 @@ def doors():
         "WebsiteConfiguration": {"IndexDocument": {"Suffix": "index.html"}},
     }
     key = lambda kind: client(os.environ[f"{kind}_ACCESS_KEY_ID"], os.environ[f"{kind}_SECRET_ACCESS_KEY"])
-    ways = {
+    callers = {
         "a wrong secret": client(own, "0" * 64),
         "an unknown key": client("AKIAIOSFODNN7EXAMPLE", "x"),
         "no signature": client(version=UNSIGNED),
-        "somebody else's key": other(),
-        "a key that has ended": key("ENDED"),
-        "a key for another bucket": key("ELSEWHERE"),
-        "a key that only reads": key("READING"),
+        "another user's key": other(),
+        "an expired key": key("EXPIRED"),
+        "a key for another bucket": key("SCOPED"),
+        "a read-only key": key("READ_ONLY"),
     }
-    before, let_in = s3.list_object_versions(Bucket=name)["Versions"], []
+    before, admitted = s3.list_object_versions(Bucket=name)["Versions"], []
     for operation in operations():
-        for way, who in ways.items():
-            is_signed = way in ["somebody else's key", "a key for another bucket", "a key that only reads"]
-            if is_signed and (operation in ["list_buckets", "create_bucket"] or ("reads" in way and READS.match(operation))):
+        for credential, caller in callers.items():
+            is_signed = credential in ["another user's key", "a key for another bucket", "a read-only key"]
+            if is_signed and (operation in ["list_buckets", "create_bucket"] or ("read-only" in credential and READS.match(operation))):
                 continue
-            call = getattr(who, operation)
-            shape = who.meta.service_model.operation_model(who.meta.method_to_api_mapping[operation]).input_shape
+            call = getattr(caller, operation)
+            shape = caller.meta.service_model.operation_model(caller.meta.method_to_api_mapping[operation]).input_shape
             try:
-                answer = call(**least(shape, known))
+                response = call(**minimal_arguments(shape, known))
                 # Batch operations return one error per object.
-                is_refused = answer.get("Errors", [{}])[0].get("Code") == "AccessDenied"
+                is_refused = response.get("Errors", [{}])[0].get("Code") == "AccessDenied"
             except ClientError as error:
-                answer, is_refused = error, error.response["ResponseMetadata"]["HTTPStatusCode"] == 403
+                response, is_refused = error, error.response["ResponseMetadata"]["HTTPStatusCode"] == 403
             if not is_refused:
-                let_in.append(f"{operation} with {way}: {answer}")
-    assert not let_in, "\n".join(let_in)
+                admitted.append(f"{operation} with {credential}: {response}")
+    assert not admitted, "\n".join(admitted)
     assert s3.list_object_versions(Bucket=name)["Versions"] == before
 
 
@@ -830,18 +830,18 @@ READS = re.compile("(get|head|list)_")
 def logs():
     """Access logs are delivered to a bucket whose policy allows it."""
     name, target = bucket(), bucket()
-    place = {"LoggingEnabled": {"TargetBucket": target, "TargetPrefix": "log/"}}
-    refused("AccessDenied", s3.put_bucket_logging, Bucket=name, BucketLoggingStatus=place)
+    config = {"LoggingEnabled": {"TargetBucket": target, "TargetPrefix": "log/"}}
+    assert_error("AccessDenied", s3.put_bucket_logging, Bucket=name, BucketLoggingStatus=config)
     allow = {"Effect": "Allow", "Principal": {"Service": "logging.s3.amazonaws.com"}, "Action": "s3:PutObject"}
     allow |= {"Resource": f"arn:aws:s3:::{target}/log/*", "Condition": {"ArnLike": {"aws:SourceArn": f"arn:aws:s3:::{name}"}}}
     s3.put_bucket_policy(Bucket=target, Policy=json.dumps({"Statement": allow}))
-    s3.put_bucket_logging(Bucket=name, BucketLoggingStatus=place)
+    s3.put_bucket_logging(Bucket=name, BucketLoggingStatus=config)
     assert s3.get_bucket_logging(Bucket=name)["LoggingEnabled"]["TargetBucket"] == target
     s3.put_object(Bucket=name, Key="a b", Body=b"123")
-    refused("NoSuchKey", s3.get_object, Bucket=name, Key="none")
+    assert_error("NoSuchKey", s3.get_object, Bucket=name, Key="none")
     # s3s does not implement this operation, but its caller must still be logged.
-    assert ask("PUT", f"/{name}/c?renameObject=", {"x-amz-rename-source": "a%20b"})[0] == 200
-    assert ask("PUT", f"/{name}/a%20b?renameObject=", {"x-amz-rename-source": "c"})[0] == 200
+    assert raw_request("PUT", f"/{name}/c?renameObject=", {"x-amz-rename-source": "a%20b"})[0] == 200
+    assert raw_request("PUT", f"/{name}/a%20b?renameObject=", {"x-amz-rename-source": "c"})[0] == 200
     s3.delete_objects(Bucket=name, Delete={"Objects": [{"Key": "a b"}]})
     lines = ""
     while "BATCH.DELETE.OBJECT a+b" not in lines:
@@ -849,14 +849,14 @@ def logs():
         lines = "".join(body(s3.get_object(Bucket=target, Key=key)).decode() for key in found)
     assert 'REST.PUT.OBJECT a%20b "PUT' in lines and "404 NoSuchKey" in lines, lines
     renames = [line.split(" ") for line in lines.splitlines() if "renameObject" in line]
-    assert len(renames) == 2 and all(line[0] == line[5] for line in renames), "the owner has renamed it"
+    assert len(renames) == 2 and all(line[0] == line[5] for line in renames), "renames must be logged as the owner's"
     s3.put_bucket_logging(Bucket=name, BucketLoggingStatus={})
     assert "LoggingEnabled" not in s3.get_bucket_logging(Bucket=name)
 
 
 CASES = [
-    buckets, objects, odd_keys, listings, versions, parts, between, copies, links, conditions, checksums, many, tags, locks, settings,
-    streams, said_in_links, odd_headers, openness, pages, secrets, renames, strangers, groups, doors,
+    buckets, objects, odd_keys, listings, versions, parts, concurrent_writes, copies, presigned_urls, conditions, checksums, bulk_delete, tags, locks, settings,
+    chunked_bodies, presigned_headers, odd_headers, policies_and_acls, cors_and_forms, encryption, renames, bad_credentials, upload_listings, access_matrix,
 ]
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs the tools that cargo cannot fetch. Needs no network if they are already present.
 #
-#   scripts/setup.sh            what a build needs
+#   scripts/setup.sh            the build tools
 #   scripts/setup.sh clients    also the test clients, and any other packages named
 set -euo pipefail
 

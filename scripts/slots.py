@@ -12,12 +12,12 @@ def main(binary: str, url: str, login: str, password: str) -> None:
     browser = Browser(url)
     sign_in(browser, login, password)
     live = browser.live()
-    live.say({"watch": [{"id": "a"}]})
+    live.send({"watch": [{"id": "a"}]})
     for partition in range(1, 5):
         subprocess.run([binary, "admin", "slot", "move", f"~{login}", str(partition)], check=True)
         expect(browser.put(f"/{partition}", b"new"), 200)
-        while (told := live.hear()).get("seq", 0) < partition:
-            assert told.keys() <= {"id", "seq"}, told
+        while (message := live.receive()).get("seq", 0) < partition:
+            assert message.keys() <= {"id", "seq"}, message
 
 
 if __name__ == "__main__":

@@ -18,10 +18,10 @@ passed=$((passed + $(grep -c '^ok ' "$work/api.out")))
 failed=$((failed + $(grep -c '^FAIL ' "$work/api.out")))
 check "every case of api.py ran" grep -q ' passed, ' "$work/api.out"
 password=$(sed -n 's/^  sign in as me with the password //p' "$work/up.out")
-python3 scripts/past_and_people.py "$url" me "$password" | tee "$work/past.out" | grep -v ' passed, '
-passed=$((passed + $(grep -c '^ok ' "$work/past.out")))
-failed=$((failed + $(grep -c '^FAIL ' "$work/past.out")))
-check "every case of past_and_people.py ran" grep -q ' passed, ' "$work/past.out"
+python3 scripts/history_and_accounts.py "$url" me "$password" | tee "$work/history.out" | grep -v ' passed, '
+passed=$((passed + $(grep -c '^ok ' "$work/history.out")))
+failed=$((failed + $(grep -c '^FAIL ' "$work/history.out")))
+check "every case of history_and_accounts.py ran" grep -q ' passed, ' "$work/history.out"
 
 # A stock tus client on an unreliable connection, across a server restart.
 session() {
@@ -35,7 +35,7 @@ check "a stock client is cut off ten times" uploads /film 10
 check "the uploaded file is intact" is_whole /film
 uploads /film-2 5 >"$work/uploads.out" 2>&1 &
 client=$!
-until grep -q begun "$work/uploads.out" || ! kill -0 "$client"; do sleep 0.1; done
+until grep -q started "$work/uploads.out" || ! kill -0 "$client"; do sleep 0.1; done
 sleep 1
 check "the server is killed meanwhile" stop KILL 137
 check "the server starts again" start --web "${url#http://}"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The benchmark at a tiny size: every measurement runs once and works. It fails on errors, never on speed.
+# Runs every benchmark once, at a tiny size. It fails on errors, never on speed.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 source scripts/checks.sh

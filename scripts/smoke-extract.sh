@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# The real binary as its own sandboxed worker, with each external program. extract/tests/sandbox.rs tests the confinement.
+# Runs the real binary as its own sandboxed worker, with each external program. extract/tests/sandbox.rs tests the
+# confinement.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 source scripts/checks.sh
@@ -36,7 +37,7 @@ for file in photo.jpg photo.heic film.mp4; do
     check "$file has a thumbnail" says "640 x 360" "$bin" extract --thumbnail 256 --save . "$file"
     check "of the size asked for" says 256,144 ffprobe -v error -show_entries stream=width,height -of csv=p=0 "$file.jpeg"
 done
-check "a bomb ends at the memory limit" says "bomb.svgz: damaged" "$bin" extract --thumbnail 256 bomb.svgz
+check "a decompression bomb stops at the memory limit" says "bomb.svgz: damaged" "$bin" extract --thumbnail 256 bomb.svgz
 check "and the next file is not affected" says "640 x 360" "$bin" extract --thumbnail 256 bomb.svgz photo.jpg
 check "a failure sets the exit code" exits 1 "$bin" extract film.mp4
 sum_up

@@ -40,7 +40,7 @@ check "the root is listed" lists "$a" "big docs pinned team"
 check "a range is read" cmp -i 41000000 -n 100 "$work/big" "$b/big"
 check "without the rest of the file" cached_below b 8000000
 check "a file larger than the cache is read" cmp "$work/big" "$a/big"
-check "the cache keeps its bound" cached_below a 32100000
+check "the cache stays within its limit" cached_below a 32100000
 check "a small file is read" shows "$a/docs/note" one
 store /docs/note "two, longer"
 check "a new version replaces what the kernel cached" soon shows "$a/docs/note" "two, longer"
@@ -66,7 +66,7 @@ echo four >"$a/docs/moved"
 echo lock | tee "$a/docs/.moved.swp" >"$a/docs/film.part"
 rm -r "$a/docs/new"
 check "removals arrive, and working files stay local" soon lists "$b/docs" moved
-check "each save made one version, and equal content none" versions /docs/moved 4
+check "each save made one version, unless the content was unchanged" versions /docs/moved 4
 
 exec 3>>"$a/docs/moved"
 echo mine >&3
@@ -132,7 +132,7 @@ check "and without cached content" soon cmp "$work/medium" "$work/d/renamed"
 check "leaving nothing to send" end_mount d TERM 0
 check "and nothing behind" eval '! cloudsync ls / | grep move-'
 
-# A mount namespace of its own gives this mount a small disk, and takes both away with the process.
+# A private mount namespace gives this mount a small disk. Both disappear when the process exits.
 if unshare --mount true 2>/dev/null; then
     mkdir "$work/e.state"
     # shellcheck disable=SC2016
@@ -142,7 +142,7 @@ if unshare --mount true 2>/dev/null; then
     check "pinning reports a full disk" soon grep "incomplete.*the cache cannot be written" "$work/e.log"
     check "instead of success" exits 1 grep "available offline" "$work/e.log"
     rm "/proc/${mounts[e]}/root$work/e.state/filler"
-    check "and finishes once there is room" soon grep "available offline" "$work/e.log"
+    check "and finishes once there is space" soon grep "available offline" "$work/e.log"
     end_mount e TERM 0
 fi
 sum_up

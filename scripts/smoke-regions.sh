@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Three regions of real processes lose one under load. Time limits only catch hangs; accept-regions.sh measures.
+# Runs three regions of real processes under load and kills one. Time limits only catch hangs; accept-regions.sh
+# measures.
 # Options go to `dev cluster up`.
 set -uo pipefail
 cd "$(dirname "$0")/.."

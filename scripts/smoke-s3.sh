@@ -32,17 +32,17 @@ for case in $("$python" scripts/s3.py); do
 done
 
 : >"$work/acknowledged"
-"$python" scripts/storm.py pour "$work/acknowledged" &
-pour=$!
-while kill -0 "$pour" 2>/dev/null && [ "$(wc -l <"$work/acknowledged")" -lt 500 ]; do sleep 0.05; done
+"$python" scripts/storm.py write_until_failure "$work/acknowledged" &
+writer=$!
+while kill -0 "$writer" 2>/dev/null && [ "$(wc -l <"$work/acknowledged")" -lt 500 ]; do sleep 0.05; done
 check "kill -9 while objects are stored" stop KILL 137
-wait "$pour"
+wait "$writer"
 check "500 were acknowledged" test "$(wc -l <"$work/acknowledged")" -ge 500
 HOOK_PORT=$(python3 -c 'import socket; s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])')
 export HOOK_PORT
 check "it starts again" serve '[meta]' 'expiry_day = 1' '[s3]' "listen = \"${AWS_ENDPOINT_URL#http://}\"" \
     'web_domain = "web.test"' 'log_period = 1' "webhook = \"http://127.0.0.1:$HOOK_PORT/\""
-check "each of them is there" "$python" scripts/storm.py recall "$work/acknowledged"
+check "each of them is there" "$python" scripts/storm.py read_back "$work/acknowledged"
 
 echo "by hand" >"$work/note.txt"
 check "files are stored in a namespace" \
@@ -51,7 +51,7 @@ check "the files are visible as objects" "$python" scripts/s3.py folders team
 check "an object stored through S3 is visible as a file" \
     eval '[ "$(as ann --namespace team cat /new/deep/k)" = "by S3" ]'
 
-for case in sites events ends logs; do
+for case in websites events expiration logs; do
     check "boto3: $case" timeout 60 "$python" scripts/s3.py "$case"
 done
 

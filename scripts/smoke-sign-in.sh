@@ -16,7 +16,7 @@ until [ -s "$work/issuer" ]; do sleep 0.05; done
 printf '[sign_in]\nissuer = "%s"\nclient_id = "cloudsync"\ncreate = true\n' "$(cat "$work/issuer")" >"$work/sign-in.toml"
 start --sign-in "$work/sign-in.toml" >"$work/start.out" 2>&1
 
-# The address that the command line has printed.
+# The sign-in URL that the CLI printed.
 address() { grep -om1 'http://[^ ]*/authorize[^ ]*' "$1"; }
 
 # browse URL [once]: follows redirects and prints the page. With `once`, prints the first redirect.

@@ -44,14 +44,14 @@ check "the folder is listed" answers '[f["remote"] for f in v] == ["/box"]' a sy
 check "the daemon starts" launch a
 check "a second daemon is refused" says "already running" as a sync daemon
 check "only the user can reach its socket" test "$(stat -c %a "$work/a.sync")" = 700
-check "a half-present folder syncs in the foreground" launch b "$b" /box
+check "a partly populated folder syncs in the foreground" launch b "$b" /box
 check "both folders are equal" agree
 check "the file that was present is not replaced" test "$(stat -c %i "$b/docs/large")" = "$kept"
 check "and gets no second version" answers 'len(v) == 1' a history /box/docs/large
 
 echo "-- changes"
 echo two >"$a/docs/deep/one"
-check "an edit arrives without being asked for" waits has "$b/docs/deep/one" two
+check "an edit arrives automatically" waits has "$b/docs/deep/one" two
 id=$(inode /box/docs/deep/one)
 mv "$b/docs/deep" "$b/moved"
 echo x >"$a/x" && echo y >"$a/y"
@@ -66,7 +66,7 @@ printf '#!/bin/sh\n' >"$a/run" && chmod +x "$a/run"
 printf X | dd of="$a/docs/large" bs=1 seek=700000 conv=notrunc status=none
 rm "$a/from-b"
 check "a swap, an atomic save, a link, a hole and a deletion arrive" agree
-check "the swap is a swap" has "$b/x" y
+check "the swapped names are exchanged" has "$b/x" y
 check "the atomic save is a version of the same file" test "$(inode /box/moved/one)" = "$id"
 check "the hole stays a hole" test "$(du -k "$b/sparse" | cut -f1)" -lt 16384
 check "the executable bit arrives" test -x "$b/run"
@@ -77,12 +77,12 @@ mkfifo "$a/pipe" && echo x >"$bad" && echo x >"$a/.x.swp" && echo '*.o' >"$a/.cl
 echo fine >"$a/fine"
 check "a name that is not UTF-8 is a problem" exits 1 as a sync status --wait
 check "the status names it" shows a 'any("bad" in p["path"] for p in f["problems"])'
-check "other files go on" waits has "$b/fine" fine
+check "other files still sync" waits has "$b/fine" fine
 check "pipes and ignored files stay here" test ! -e "$b/pipe" -a ! -e "$b/.x.swp" -a ! -e "$b/x.o"
 check "why explains an ignored file" says "ignore" as a sync why "$a/x.o"
 check "why confirms a synced file" answers 'v["is_synced"]' a sync why "$a/fine"
 rm "$a/pipe" "$bad" "$a/.x.swp" "$a/x.o"
-check "the problem goes with the file" agree
+check "removing the file clears the problem" agree
 
 echo "-- conflicts"
 check "two devices edit different lines" diverge 'sed -i 1s/1/first/ "$a/docs/notes.txt"; sed -i 9s/9/last/ "$b/docs/notes.txt"'
@@ -145,7 +145,7 @@ check "they both edit it" eval 'as c sync pause && echo ann >"$a/docs/from-bob" 
 check "ann sees bob's conflict" answers '[c["path"] for c in v] == ["/box/docs/from-bob"]' a sync conflicts
 check "bob resolves it" as c sync resolve --theirs "$c/team/from-bob"
 check "b excludes a directory" as b sync exclude "$b/moved"
-check "it leaves b only" eval 'settles b a && test ! -e "$b/moved" -a -e "$a/moved/one"'
+check "it is removed from b only" eval 'settles b a && test ! -e "$b/moved" -a -e "$a/moved/one"'
 check "b includes it again" as b sync include "$b/moved"
 check "it returns" agree
 
@@ -161,7 +161,7 @@ echo "-- guards"
 guarded() { exits 4 as "$1" -o json sync status --wait >"$work/guard.json" && holds "$work/guard.json" "'$2' in str(v['folders'][0]['guard'])"; }
 mkdir "$a/many" && for ((i = 0; i < 80; i++)); do echo "$i" >"$a/many/$i"; done
 check "many files are synced" agree
-check "an answer without a guard is refused" says "no guard" as a sync resume --restore "$a"
+check "resume --restore is refused if no guard has tripped" says "no guard" as a sync resume --restore "$a"
 mv "$a/many" "$work/away"
 check "a mass deletion is held back" guarded a mass-deletion
 check "the cluster still has the files" says 79 as a cat /box/many/79
@@ -174,9 +174,9 @@ mv "$b" "$work/disk" && mkdir "$b"
 check "an unmounted disk stops sync" exits 4 as b sync --once "$b"
 check "the daemon starts anyway" launch b
 check "it names the cause" guarded b folder-missing
-check "--delete does not answer that" says "does not answer" as b sync resume --delete "$b"
+check "--delete does not clear that guard" says "does not answer" as b sync resume --delete "$b"
 rmdir "$b" && mv "$work/disk" "$b"
-check "sync goes on when the disk is back" eval 'as b sync resume && agree && test -e "$a/film"'
+check "sync resumes when the disk is back" eval 'as b sync resume && agree && test -e "$a/film"'
 quits b
 cp -a "$b" "$work/backup" && rm -r "$b" "$work/backup/small" && mv "$work/backup" "$b"
 launch b
@@ -191,7 +191,7 @@ check "a removed remote directory stops sync" guarded a remote-missing
 check "the local files stay" has "$a/small" small
 check "--restore uploads them again" eval 'as a sync resume --restore "$a" && settles a && says small as a cat /box/small'
 check "a folder is removed" as b sync remove "$b"
-check "its files stay and its database goes" test -e "$b/small" -a ! -e "$b/.cloudsync/state.db"
+check "its files stay and its database is deleted" test -e "$b/small" -a ! -e "$b/.cloudsync/state.db"
 quits b
 
 echo "-- status page, tray icon and restarts"

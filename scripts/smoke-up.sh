@@ -6,7 +6,7 @@ source scripts/checks.sh
 source scripts/server.sh
 export CLOUDSYNC_BIN=$bin
 
-# True when a page of the node has this status and matches this pattern.
+# Succeeds if the node's monitoring page has this status and matches this pattern.
 page() {
     python3 - "http://127.0.0.1:$((port + 2))$1" "$2" "$3" <<'PYTHON'
 import re, sys, urllib.error, urllib.request
@@ -57,7 +57,7 @@ check "errors are available as JSON" says '{"error":{"kind":"invalid"' cloudsync
 start >"$work/start.out" 2>&1
 check "the node starts" kill -0 "$server"
 check "it says what to try next" grep -q "cloudsync put README.md" "$work/up.out"
-check "credentials are for their owner only" test "$(stat -c %a "$work/data/admin.cred")" = 600
+check "credentials are readable only by their owner" test "$(stat -c %a "$work/data/admin.cred")" = 600
 check "a second start on the same data is refused" says "in use by a running node" cloudsync up --data "$work/data" --listen "127.0.0.1:$port"
 check "a port in use is named" says "127.0.0.1:$port" timeout 20 "$bin" up --data "$work/other" --listen "127.0.0.1:$port"
 check "and is an error" exits 1 timeout 20 "$bin" up --data "$work/other" --listen "127.0.0.1:$port"

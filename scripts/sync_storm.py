@@ -35,7 +35,7 @@ SETTLE_SECONDS = 180
 
 
 def digest(content: bytes) -> str:
-    """Identifies a content."""
+    """The hash that identifies a file's content."""
     return hashlib.sha256(content).hexdigest()
 
 
@@ -78,7 +78,7 @@ class Device:
             sys.exit(f"{self.name}: {' '.join(arguments)}: {done.stderr.decode()}")
         return done.stdout
 
-    def ask(self, *arguments: str) -> Any:
+    def query(self, *arguments: str) -> Any:
         """Runs a command and parses its JSON."""
         return json.loads(self.run("-o", "json", *arguments))
 
@@ -87,7 +87,7 @@ class Device:
         self.namespace = linked_namespace(f"to-{self.name}", number)
 
     def prefix(self) -> list[str]:
-        """The words that run a command in the device's network."""
+        """The prefix that runs a command in the device's network namespace."""
         return entering(self.namespace) if self.namespace else []
 
     def set_link(self, state: str) -> None:
@@ -118,12 +118,12 @@ class Device:
 class User:
     """Works in one folder, and records the contents that must survive."""
 
-    def __init__(self, device: Device, chance: random.Random) -> None:
-        self.root, self.name, self.chance = device.root, device.name, chance
+    def __init__(self, device: Device, rng: random.Random) -> None:
+        self.root, self.name, self.rng = device.root, device.name, rng
         self.outside = device.root.with_name(f"{device.name}.deleted")
         self.count = 0
-        # What this user wrote and has not overwritten or deleted since: the size and first path, by digest.
-        self.owed: dict[str, tuple[int, Path]] = {}
+        # Content that this user wrote and has not overwritten or deleted since: the size and first path, by digest.
+        self.expected: dict[str, tuple[int, Path]] = {}
 
     def act(self) -> bool:
         """Makes one random change. False if it was impossible, for example because sync had moved the file."""
@@ -132,46 +132,46 @@ class User:
             self.make_dir: 6, self.move_dir: 5, self.delete_dir: 1, self.link: 2, self.toggle_executable: 3,
         }  # fmt: skip
         try:
-            self.chance.choices(list(weights), list(weights.values()))[0]()
+            self.rng.choices(list(weights), list(weights.values()))[0]()
         except (OSError, IndexError):
             return False
         return True
 
     def file(self) -> Path:
         """A random file."""
-        return self.chance.choice([path for path in walk(self.root) if path.is_file() and not path.is_symlink()])
+        return self.rng.choice([path for path in walk(self.root) if path.is_file() and not path.is_symlink()])
 
     def dirs(self) -> list[Path]:
         """All directories below the root."""
         return [path for path in walk(self.root) if path.is_dir()]
 
-    def place(self, names: list[str]) -> Path:
-        """A random path that is free."""
+    def free_path(self, names: list[str]) -> Path:
+        """A random unused path."""
         shallow = [path for path in self.dirs() if len(path.relative_to(self.root).parts) < 3]
-        path = self.chance.choice([self.root, *shallow]) / self.chance.choice(names)
+        path = self.rng.choice([self.root, *shallow]) / self.rng.choice(names)
         if os.path.lexists(path):
             raise FileExistsError(path)
         return path
 
     def content(self, path: Path, old: bytes) -> bytes:
-        """A content that nobody has written before: text with a changed line, or binary data."""
+        """Generates unique content: text with a changed line, or binary data."""
         self.count += 1
         mark = f"{self.name} {self.count}\n".encode()
         if path.suffix == ".txt" and b"\0" not in old:
             lines = old.splitlines(keepends=True) or [f"line {number}\n".encode() for number in range(30)]
-            lines[self.chance.randrange(len(lines))] = mark
+            lines[self.rng.randrange(len(lines))] = mark
             return b"".join(lines)
-        size = self.chance.choices([100, 20_000, 1_500_000], [70, 27, 3])[0]
-        return b"\0" + mark + (old[100:size] or self.chance.randbytes(size))
+        size = self.rng.choices([100, 20_000, 1_500_000], [70, 27, 3])[0]
+        return b"\0" + mark + (old[100:size] or self.rng.randbytes(size))
 
     def wrote(self, path: Path, new: bytes, old: bytes = b"") -> None:
         """Records that `new` replaced `old`."""
-        self.owed.pop(digest(old), None)
-        self.owed[digest(new)] = (len(new), path)
+        self.expected.pop(digest(old), None)
+        self.expected[digest(new)] = (len(new), path)
 
     def create(self) -> None:
         """Creates a file."""
-        path = self.place(FILE_NAMES)
+        path = self.free_path(FILE_NAMES)
         new = self.content(path, b"")
         with path.open("xb") as file:
             file.write(new)
@@ -201,7 +201,7 @@ class User:
 
     def move(self) -> None:
         """Moves a file."""
-        self.file().rename(self.place(FILE_NAMES))
+        self.file().rename(self.free_path(FILE_NAMES))
 
     def swap(self) -> None:
         """Exchanges the names of two files."""
@@ -218,26 +218,26 @@ class User:
         path = self.file()
         with path.open("rb") as old:
             path.unlink()
-            self.owed.pop(digest(old.read()), None)
+            self.expected.pop(digest(old.read()), None)
 
     def make_dir(self) -> None:
         """Creates a directory."""
-        self.place(DIR_NAMES).mkdir()
+        self.free_path(DIR_NAMES).mkdir()
 
     def move_dir(self) -> None:
-        """Moves a directory, possibly into one that another device moves into it."""
-        self.chance.choice(self.dirs()).rename(self.place(DIR_NAMES))
+        """Moves a directory, possibly creating a cycle with a move on another device."""
+        self.rng.choice(self.dirs()).rename(self.free_path(DIR_NAMES))
 
     def delete_dir(self) -> None:
         """Moves a directory out of the folder, as a file manager's trash does."""
-        self.chance.choice(self.dirs()).rename(self.outside)
+        self.rng.choice(self.dirs()).rename(self.outside)
         for gone in digests(self.outside):
-            self.owed.pop(gone, None)
+            self.expected.pop(gone, None)
         shutil.rmtree(self.outside)
 
     def link(self) -> None:
         """Creates a dangling symbolic link."""
-        self.place(["link"]).symlink_to(f"nowhere-{self.chance.randrange(3)}")
+        self.free_path(["link"]).symlink_to(f"nowhere-{self.rng.randrange(3)}")
 
     def toggle_executable(self) -> None:
         """Flips a file's executable bit."""
@@ -245,7 +245,7 @@ class User:
         path.chmod(path.stat().st_mode ^ 0o111)
 
 
-def begin_fault(kind: str, device: Device, cluster: str, chance: random.Random) -> Callable[[], object]:
+def begin_fault(kind: str, device: Device, cluster: str, rng: random.Random) -> Callable[[], object]:
     """Starts a fault and returns the function that ends it."""
     if kind == "kills":
         device.send(signal.SIGKILL)
@@ -256,26 +256,26 @@ def begin_fault(kind: str, device: Device, cluster: str, chance: random.Random) 
     if kind == "cuts":
         device.set_link("down")
         return lambda: device.set_link("up")
-    node = str(chance.randint(1, 3))
+    node = str(rng.randint(1, 3))
     device.run("dev", "cluster", "--dir", cluster, "kill", node)
     return lambda: device.run("dev", "cluster", "--dir", cluster, "restart", node)
 
 
 def storm(devices: list[Device], users: list[User], options: argparse.Namespace) -> Counter[str]:
     """Runs the work and the faults, and counts them."""
-    chance, counts = random.Random(options.seed), Counter[str]()
+    rng, counts = random.Random(options.seed), Counter[str]()
     kinds = ["kills", "suspends", *(["cuts"] if devices[0].namespace else []), *(["node kills"] if options.cluster else [])]
     faults: dict[str, tuple[int, Callable[[], object]]] = {}
     for step in range(options.steps):
-        counts["changes"] += chance.choice(users).act()
+        counts["changes"] += rng.choice(users).act()
         # Mostly bursts, with pauses in which sync catches up.
-        time.sleep(chance.choices([0, 0.03, 0.6], [50, 47, 3])[0])
+        time.sleep(rng.choices([0, 0.03, 0.6], [50, 47, 3])[0])
         for victim in [victim for victim, (end, _) in faults.items() if end <= step]:
             faults.pop(victim)[1]()
-        kind, device = chance.choice(kinds), chance.choice(devices)
+        kind, device = rng.choice(kinds), rng.choice(devices)
         victim = "cluster" if kind == "node kills" else device.name
-        if chance.random() < (0.015 if victim == "cluster" else 0.03) and victim not in faults:
-            faults[victim] = (step + chance.randint(1, 80), begin_fault(kind, device, options.cluster, chance))
+        if rng.random() < (0.015 if victim == "cluster" else 0.03) and victim not in faults:
+            faults[victim] = (step + rng.randint(1, 80), begin_fault(kind, device, options.cluster, rng))
             counts[kind] += 1
     for _, end in faults.values():
         end()
@@ -308,32 +308,32 @@ def versions(device: Device, top: str, sizes: set[int]) -> set[str]:
     """The contents of all versions below a remote directory that have one of the sizes."""
 
     def read(path: str) -> list[str]:
-        wanted = [str(version["version"]) for version in device.ask("history", path) if version["size"] in sizes]
+        wanted = [str(version["version"]) for version in device.query("history", path) if version["size"] in sizes]
         return [digest(device.run("cat", "--version", version, path)) for version in wanted]
 
     if not sizes or not device.run("stat", top, check=False):
         return set()
-    files = [entry for entry in device.ask("ls", "-R", top) if entry["kind"] == "file"]
+    files = [entry for entry in device.query("ls", "-R", top) if entry["kind"] == "file"]
     with ThreadPoolExecutor(4) as pool:
         found = pool.map(read, [entry["path"] for entry in files if entry["version"] > 1 or entry["size"] in sizes])
         return {content for contents in found for content in contents}
 
 
-def account(devices: list[Device], owed: dict[str, tuple[int, Path]]) -> Counter[str]:
-    """Finds every content that must survive, and counts where. Removes what it finds from `owed`."""
+def find_contents(devices: list[Device], expected: dict[str, tuple[int, Path]]) -> Counter[str]:
+    """Counts the expected contents found in each location, and removes them from `expected`."""
     first = devices[0]
 
     def sizes() -> set[int]:
-        return {size for size, _ in owed.values()}
+        return {size for size, _ in expected.values()}
 
     def cluster_trash() -> set[str]:
         first.run("mkdir", "/recovered")
-        ids = [str(entry["id"]) for entry in first.ask("trash", "list")] if owed else []
+        ids = [str(entry["id"]) for entry in first.query("trash", "list")] if expected else []
         with ThreadPoolExecutor(4) as pool:
             list(pool.map(lambda id: first.run("trash", "restore", id, f"/recovered/{id}"), ids))
         return versions(first, "/recovered", sizes())
 
-    places: dict[str, Callable[[], set[str]]] = {
+    locations: dict[str, Callable[[], set[str]]] = {
         "tree": lambda: digests(first.root),
         "conflict list": lambda: versions(first, "/.cloudsync/conflicts", sizes()),
         "history": lambda: versions(first, REMOTE, sizes()),
@@ -341,13 +341,13 @@ def account(devices: list[Device], owed: dict[str, tuple[int, Path]]) -> Counter
         "local trash": lambda: {content for device in devices for content in digests(device.root / ".cloudsync/trash")},
     }
     counts = Counter[str]()
-    for name, contents in places.items():
-        counts[name] = sum(owed.pop(content, None) is not None for content in contents())
+    for name, contents in locations.items():
+        counts[name] = sum(expected.pop(content, None) is not None for content in contents())
     return counts
 
 
-def listed(counts: Counter[str]) -> str:
-    """Counts as text."""
+def format_counts(counts: Counter[str]) -> str:
+    """Formats the counts on one line."""
     return ", ".join(f"{name} {count}" for name, count in counts.items())
 
 
@@ -375,7 +375,7 @@ def main() -> None:
         began = time.monotonic()
         counts = storm(devices, users, options)
         ended = time.monotonic()
-        print(f"work for {ended - began:.0f} s: {listed(counts)}", flush=True)
+        print(f"work for {ended - began:.0f} s: {format_counts(counts)}", flush=True)
         settle(devices)
         print(f"all trees are equal {time.monotonic() - ended:.0f} s later", flush=True)
         for device in devices:
@@ -384,10 +384,10 @@ def main() -> None:
     devices[0].run("get", REMOTE, str(copy))
     if snapshot(copy) != snapshot(devices[0].root):
         sys.exit(f"the cluster's tree in {copy} differs from the devices'")
-    owed = {content: where for user in users for content, where in user.owed.items()}
-    print(f"{len(owed)} contents must survive; found in: {listed(account(devices, owed))}; lost {len(owed)}")
-    if owed:
-        sys.exit("\n".join(f"lost: {size} bytes written to {path}" for size, path in owed.values()))
+    expected = {content: where for user in users for content, where in user.expected.items()}
+    print(f"{len(expected)} contents must survive; found in: {format_counts(find_contents(devices, expected))}; lost {len(expected)}")
+    if expected:
+        sys.exit("\n".join(f"lost: {size} bytes written to {path}" for size, path in expected.values()))
 
 
 if __name__ == "__main__":

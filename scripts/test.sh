@@ -29,17 +29,17 @@ step() {
     { flock 9; echo "== $name"; cat "$logs/$name.log"; } 9>"$logs/lock"
 }
 
-declare -A budgets=([sync]=150 [lan]=120 [bench]=180 [chaos]=150 [cluster]=150 [disks]=270 [files]=90 [freeze]=150 [meta]=120 [people]=90 [s3]=150 [service]=90 [sign-in]=90 [space]=120 [sharing]=90 [tree]=90 [up]=90 [web]=120 [api]=60 [letters]=60)
+declare -A budgets=([sync]=150 [lan]=120 [bench]=180 [chaos]=150 [cluster]=150 [disks]=270 [files]=90 [freeze]=150 [meta]=120 [people]=90 [s3]=150 [service]=90 [sign-in]=90 [space]=120 [sharing]=90 [tree]=90 [up]=90 [web]=120 [api]=60 [mail]=60)
 for name in "${!budgets[@]}"; do export "BUDGET_${name//-/_}=${budgets[$name]}"; done
 
 # smoke SCRIPT: runs a step in a network namespace, if the system allows one.
 smoke() {
-    local name budget apart=()
+    local name budget isolate=()
     name=$(basename "$1" .sh)
     budget=BUDGET_${name#smoke-}
     budget=${budget//-/_}
-    unshare --net true 2>/dev/null && apart=(unshare --net -- bash -c 'ip link set lo up && exec "$@"' apart)
-    step "$name" "${!budget:-90}" "${apart[@]}" "$1"
+    unshare --net true 2>/dev/null && isolate=(unshare --net -- bash -c 'ip link set lo up && exec "$@"' isolate)
+    step "$name" "${!budget:-90}" "${isolate[@]}" "$1"
 }
 export -f step smoke
 
@@ -78,7 +78,7 @@ cp "$(dirname "$CLOUDSYNC_BIN")/sim" "$SIM_BIN"
 # Slowest first. Without network namespaces they run sequentially.
 lanes=2
 unshare --net true 2>/dev/null || lanes=1
-waiting=(disks s3 sync cluster freeze web meta space people sharing api up files tree sign-in letters push service)
+waiting=(disks s3 sync cluster freeze web meta space people sharing api up files tree sign-in mail push service)
 for script in scripts/smoke-*.sh; do
     name=$(basename "${script#scripts/smoke-}" .sh)
     [[ " ${waiting[*]} bench chaos regions " = *" $name "* ]] || waiting+=("$name")

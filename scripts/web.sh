@@ -3,7 +3,7 @@
 #
 #   scripts/web.sh             builds it
 #   scripts/web.sh check       format, lints, types and tests; the last line is `N passed, N failed`
-#   scripts/web.sh test […]    only the tests; with CLOUDSYNC_WEB_URL those for a real cluster at that address
+#   scripts/web.sh test […]    only the tests; with CLOUDSYNC_WEB_URL, the tests for a real cluster at that URL
 #   scripts/web.sh run …       any command with the right Node.js: scripts/web.sh run npm run dev
 set -euo pipefail
 cd "$(dirname "$0")/.."

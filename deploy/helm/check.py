@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Renders the chart with Helm's own code and compares what comes out with the schemas of Kubernetes.
+"""Renders the chart with Helm's own code and validates the output against the Kubernetes schemas.
 
     python3 -m venv V && V/bin/pip install helm-python-sdk kubernetes-validate pyyaml && V/bin/python deploy/helm/check.py
 """
@@ -28,5 +28,5 @@ with helm.Chart.load(CHART) as chart:
                 count += 1
 found = helm.lint(CHART)
 print(*found["messages"], sep="\n")
-print(f"{count} objects are what Kubernetes expects, {len(found['errors'])} errors")
+print(f"{count} objects are valid, {len(found['errors'])} errors")
 sys.exit(1 if found["errors"] or not count else 0)

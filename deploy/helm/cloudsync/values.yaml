@@ -1,10 +1,10 @@
-# The image that deploy/Containerfile makes.
+# The image built from deploy/Containerfile.
 image:
   repository: cloudsync
   tag: ""  # the chart's appVersion
   pullPolicy: IfNotPresent
 
-# Nodes. Three survive the loss of one.
+# Number of nodes. A cluster of three survives the loss of one.
 replicas: 3
 # Used when the cluster is created; cannot be changed later.
 profile: "4+2"

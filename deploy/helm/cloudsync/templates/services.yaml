@@ -1,4 +1,4 @@
-# One Service for clients, and one per node, which keeps its address when the pod's changes.
+# One Service for clients, and one per node, which gives the node a stable address across pod restarts.
 apiVersion: v1
 kind: Service
 metadata:

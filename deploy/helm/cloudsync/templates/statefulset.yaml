@@ -46,7 +46,7 @@ spec:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
-          # Others reach a node through its own Service.
+          # Peers reach a node through its own Service.
           command: [sh, -c]
           args: ["ADVERTISE_NAME={{ .Release.Name }}-node-${POD##*-} exec /usr/lib/cloudsync/start-container"]
           env:

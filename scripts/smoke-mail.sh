@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Tests invitation emails and webhooks against real mail and web servers (scripts/letters.py).
+# Tests invitation emails and webhooks against real mail and web servers (scripts/mail_and_hooks.py).
 set -uo pipefail
 cd "$(dirname "$0")/.."
 source scripts/checks.sh
@@ -9,10 +9,10 @@ source scripts/web-clients.sh
 export XDG_CONFIG_HOME=$work/config
 
 issue_localhost_certificate
-"$python" scripts/letters.py "$work" 2>"$work/letters.log" &
-letters=$!
-trap 'kill $letters; finish' EXIT
-until [ -e "$work/ports" ]; do kill -0 $letters || { cat "$work/letters.log"; exit 1; }; sleep 0.1; done
+"$python" scripts/mail_and_hooks.py "$work" 2>"$work/receivers.log" &
+receivers=$!
+trap 'kill $receivers; finish' EXIT
+until [ -e "$work/ports" ]; do kill -0 $receivers || { cat "$work/receivers.log"; exit 1; }; sleep 0.1; done
 read -r mail hook <"$work/ports"
 
 start >"$work/start.out" 2>&1
@@ -41,10 +41,10 @@ check "a second invitation is refused" says exists ask ann invitations '{"email"
 check "ann creates a webhook for her home" eval "as ann webhook create https://localhost:$hook/changes >'$work/secret'"
 check "bob cannot create one there" exits 1 as bob --namespace '~ann' webhook create "https://localhost:$hook/changes"
 check "ann's home changes" as ann mkdir /new
-told() { until [ -s "$work/told" ]; do kill -0 $letters && [ ! -e "$work/refused" ] || { cat "$work/refused"; return 1; }; sleep 0.1; done; }
+told() { until [ -s "$work/deliveries" ]; do kill -0 $receivers && [ ! -e "$work/refused" ] || { cat "$work/refused"; return 1; }; sleep 0.1; done; }
 check "the webhook receives a signed event" told
 check "the event has its type and journal position" \
-    holds "$work/told" 'v["type"] == "namespace.changed" and v["data"]["seq"] > 0'
+    holds "$work/deliveries" 'v["type"] == "namespace.changed" and v["data"]["seq"] > 0'
 as ann -o json webhook list >"$work/hooks.json"
 check "the webhook reports no problem" holds "$work/hooks.json" 'v[0]["problem"] == ""'
 check "the webhook is removed" as ann webhook remove "$(value "$work/hooks.json" 'v[0]["webhook"]')"

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""A mail server and a webhook receiver: `letters.py DIRECTORY` writes their ports to `ports` in that directory.
+"""A mail server and a webhook receiver: `mail_and_hooks.py DIRECTORY` writes their ports to `ports` in that directory.
 
-Emails are saved in `mail`. Webhooks are verified with the secret in `secret` and appended to `told`. The receiver
+Emails are saved in `mail`. Webhooks are verified with the secret in `secret` and appended to `deliveries`. The receiver
 uses the certificate `web.pem` and the key `web.key`.
 """
 
@@ -32,8 +32,8 @@ class Hook(BaseHTTPRequestHandler):
             (work / "refused").write_text(f"{error!r} {body!r} {self.headers}")
             self.send_error(401)
             return
-        with (work / "told").open("ab") as told:
-            told.write(body + b"\n")
+        with (work / "deliveries").open("ab") as deliveries:
+            deliveries.write(body + b"\n")
         self.send_response(204)
         self.end_headers()
 
