@@ -47,8 +47,8 @@ check "both are listed" eval '[ "$(cloudsync admin backup list "$backups" | wc -
 
 # --- S3 destination and damaged backups
 s3_port=$(free_ports 1)
-opens() { CLOUDSYNC_S3__LISTEN=127.0.0.1:$s3_port dev restart 1 && votes; }
-check "a node serves S3" opens
+enable_s3() { CLOUDSYNC_S3__LISTEN=127.0.0.1:$s3_port dev restart 1 && votes; }
+check "a node serves S3" enable_s3
 source scripts/people.sh
 source scripts/s3-clients.sh
 has_key() { create ann && signs_in ann && eval "$(as ann key create backups)" && export AWS_ENDPOINT_URL=http://127.0.0.1:$s3_port; }
@@ -81,10 +81,10 @@ check "restore refuses a second node while the first runs" eval 'dev restart 1 &
 check "the other nodes replicate from the first" eval 'dev restart 2 3 && heals 300'
 digests >"$work/digests.after"
 check "partition digests are unchanged" diff "$work/digests" "$work/digests.after"
-there() {
+lists_all_files() {
     cloudsync -o json ls -R /tree >"$work/listed.json" && [ "$(grep -o '"kind":"file"' "$work/listed.json" | wc -l)" -eq "$files" ]
 }
-check "all files are listed" there
+check "all files are listed" lists_all_files
 check "all files are readable" eval 'cloudsync get /tree "$work/again" && diff -r "$work/tree" "$work/again"'
 check "chunked files are readable" \
     eval 'cloudsync get /more "$work/more" && cmp "$work/base/12" "$work/more/12" && cmp README.md "$work/more/5"'

@@ -24,7 +24,7 @@ at_start() {
     check "$name: all files are intact" files_there
     check "$name: a put works" puts "-$name"
     "$repair" "$disk"
-    check "$name: the cluster heals without a restart" whole 120
+    check "$name: the cluster heals without a restart" until_healthy 120
 }
 away() { mv "$(dir "$1")" "$work/away"; }
 back() {
@@ -81,7 +81,7 @@ fault_exchanged() {
     swap "$(dir 1)" "$(dir 2)"
     swap "$(dir 3)" "$(dir 12)"
     check "exchanged: it starts" start
-    check "exchanged: the cluster is healthy" whole 60
+    check "exchanged: the cluster is healthy" until_healthy 60
     check "exchanged: all files are intact" files_there
 }
 
@@ -91,7 +91,7 @@ index() {
     check "$name: it stops" stop TERM 0
     check "$name: the index is damaged" "$2" "$(dir 3)/index"
     check "$name: it starts" start
-    check "$name: the cluster is healthy" whole 120
+    check "$name: the cluster is healthy" until_healthy 120
     check "$name: all files are intact" files_there
 }
 index_gone() { rm -r "$1"; }
@@ -120,7 +120,7 @@ while_running() {
     [ -z "$state" ] || check "$name: the disk is $state: $text" disk_is "$disk" "$state" "$text"
     check "$name: all files are intact" files_there
     fault
-    check "$name: healthy again" whole 180
+    check "$name: healthy again" until_healthy 180
 }
 fault_hang() { while_running hang 1 failed "does not answer" "1 any hang"; }
 # Shutdown must not wait for a hung disk.
@@ -134,7 +134,7 @@ fault_hang_stop() {
     check "hang_stop: SIGTERM stops the node" test $((SECONDS - started)) -lt 45
     fault
     check "hang_stop: it starts" start
-    check "hang_stop: healthy again" whole 120
+    check "hang_stop: healthy again" until_healthy 120
     check "hang_stop: all files are intact" files_there
 }
 fault_slow() { while_running slow 2 "" "" "2 read delay 300" "2 sync delay 300"; }
@@ -148,7 +148,7 @@ fault_vanishes() {
     check "vanishes: all files are intact" files_there
     check "vanishes: a put works" puts -vanishes
     mv "$work/away" "$(dir 7)"
-    check "vanishes: healthy again" whole 120
+    check "vanishes: healthy again" until_healthy 120
 }
 # A write error is permanent: the disk is evacuated, then replaced.
 fault_eio_writes() {
@@ -176,7 +176,7 @@ fault_eio_writes() {
     check "eio_writes: the old disk is missing" disk_is 8 missing
     check "eio_writes: the old disk is removed without --force" cloudsync admin disk remove-lost "$lost" --yes
     check "eio_writes: a new disk is adopted" cloudsync admin disk adopt "$(dir 8)"
-    check "eio_writes: healthy again" whole 180
+    check "eio_writes: healthy again" until_healthy 180
 }
 
 # wiped DISK…: wipes the disks and declares them lost.
@@ -229,7 +229,7 @@ fault_wiped() {
 FAULTS="missing emptied cloned foreign other_cluster superblocks read_only unreadable exchanged index_gone index_current
     index_bit hang hang_stop slow full lies eio_reads descriptors vanishes eio_writes wiped"
 check "a node starts with twelve disks" start --disks 12
-check "the cluster is healthy at once" whole 30
+check "the cluster is healthy at once" until_healthy 30
 check "files are stored" fill_up
 for fault in ${*:-$FAULTS}; do
     echo "-- $fault"

@@ -16,8 +16,8 @@ json() {
     shift
     cloudsync -o json "$@" >"$work/$file"
 }
-# begins TARGET BYTES: waits until a download has written BYTES into TARGET.
-begins() {
+# until_written TARGET BYTES: waits until a download has written BYTES into TARGET.
+until_written() {
     local i size
     for ((i = 0; i < 1000; i++)); do
         size=$(find "$1" -name '.cloudsync-*.part' -printf '%b\n' 2>/dev/null | awk '{ sum += $1 } END { print sum * 512 }')
@@ -61,7 +61,7 @@ check "a large file is uploaded" cloudsync put "$work/large" /large
 mkdir "$work/killed" "$work/stopped"
 "$bin" get /large "$work/killed/f" >"$work/get.out" 2>&1 &
 get=$!
-check "its download starts" begins "$work/killed" 150000000
+check "its download starts" until_written "$work/killed" 150000000
 kill -9 "$get"
 wait "$get" 2>/dev/null
 check "a killed get leaves only a temporary file" bash -c "[ ! -e '$work/killed/f' ] && ls -A '$work/killed' | grep -q '^[.]cloudsync-'"
@@ -74,13 +74,13 @@ check "no temporary file is left" no_leftovers "$work/killed"
 
 "$bin" get /large "$work/stopped/f" >"$work/get.out" 2>&1 &
 get=$!
-check "another download starts" begins "$work/stopped" 50000000
+check "another download starts" until_written "$work/stopped" 50000000
 kill -INT "$get"
 check "Ctrl-C stops it: exit code 130" exits 130 wait "$get"
 check "the interrupted get leaves no file" test -z "$(ls -A "$work/stopped")"
 "$bin" get /tree "$work/stopped/tree" >"$work/get.out" 2>&1 &
 get=$!
-check "a tree download starts" begins "$work/stopped" 1
+check "a tree download starts" until_written "$work/stopped" 1
 kill -TERM "$get"
 check "SIGTERM stops it: exit code 143" exits 143 wait "$get"
 check "no temporary file is left" no_leftovers "$work/stopped"

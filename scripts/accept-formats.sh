@@ -150,26 +150,26 @@ check "the state is unchanged after the kill" cmp "$work/before" "$work/after"
 echo "-- the journal"
 cursor=$(head_of_journal)
 printf 'x' >"$work/g"
-tell() { printf '%s\n' "$1" >>"$work/expected"; }
+expect_change() { printf '%s\n' "$1" >>"$work/expected"; }
 : >"$work/expected"
 {
-    cloudsync mkdir /j && tell 'created /j dir'
-    cloudsync put "$work/g" /j/g && tell 'created /j/g file'
-    printf 'yz' >"$work/g" && cloudsync put "$work/g" /j/g && tell 'modified /j/g file'
-    cloudsync ln there /j/l && tell 'created /j/l link'
-    cloudsync cp /j/g /j/h && tell 'created /j/h file'
-    cloudsync mv /j/h /j/i && tell 'moved /j/i file from /j/h'
+    cloudsync mkdir /j && expect_change 'created /j dir'
+    cloudsync put "$work/g" /j/g && expect_change 'created /j/g file'
+    printf 'yz' >"$work/g" && cloudsync put "$work/g" /j/g && expect_change 'modified /j/g file'
+    cloudsync ln there /j/l && expect_change 'created /j/l link'
+    cloudsync cp /j/g /j/h && expect_change 'created /j/h file'
+    cloudsync mv /j/h /j/i && expect_change 'moved /j/i file from /j/h'
 } >"$work/acts" 2>&1
 check "all six changes were made" test "$(wc -l <"$work/expected")" -eq 6
-# happened FILE: formats watch output like `tell`.
-happened() { value "$1" '"\n".join(" ".join([r["action"], r["path"], r["kind"]] + (["from", r["from"]] if "from" in r else [])) for r in v)'; }
-same_as_told() {
-    changes "$1" now.json && happened "$work/now.json" | tail -n "$2" >"$work/happened"
+# format_changes FILE: formats watch output like `expect_change`.
+format_changes() { value "$1" '"\n".join(" ".join([r["action"], r["path"], r["kind"]] + (["from", r["from"]] if "from" in r else [])) for r in v)'; }
+matches_expected() {
+    changes "$1" now.json && format_changes "$work/now.json" | tail -n "$2" >"$work/happened"
     diff "$work/happened" <(tail -n "$2" "$work/expected") && holds "$work/now.json" "[r['cursor'] for r in v] == list(range($1 + 1, $1 + 1 + $2))"
 }
-check "a watch from a cursor reports exactly those changes" same_as_told "$cursor" 6
-check "a watch from a later cursor reports the rest" same_as_told $((cursor + 4)) 2
-check "a watch from the newest cursor reports nothing" same_as_told $((cursor + 6)) 0
+check "a watch from a cursor reports exactly those changes" matches_expected "$cursor" 6
+check "a watch from a later cursor reports the rest" matches_expected $((cursor + 4)) 2
+check "a watch from the newest cursor reports nothing" matches_expected $((cursor + 6)) 0
 cp "$work/now.json" "$work/empty.json"
 changes "$cursor" first.json
 
@@ -193,20 +193,20 @@ check "the server stops" again TERM 0
 changes "$cursor" second.json
 check "after a restart the journal is the same" cmp "$work/first.json" "$work/second.json"
 {
-    cloudsync mv -f /j/i /j/g && tell 'moved /j/g file from /j/i'
-    cloudsync rm /j/g && tell 'removed /j/g file'
-    cloudsync restore /j/g && tell 'restored /j/g file'
+    cloudsync mv -f /j/i /j/g && expect_change 'moved /j/g file from /j/i'
+    cloudsync rm /j/g && expect_change 'removed /j/g file'
+    cloudsync restore /j/g && expect_change 'restored /j/g file'
 } >>"$work/acts" 2>&1
 check "the server is killed" again KILL 137
 {
-    cloudsync put "$work/f" /j/last && tell 'created /j/last file'
+    cloudsync put "$work/f" /j/last && expect_change 'created /j/last file'
 } >>"$work/acts" 2>&1
-check "a watch reports the changes before and after the restarts" same_as_told "$cursor" 10
+check "a watch reports the changes before and after the restarts" matches_expected "$cursor" 10
 for ((i = 0; i < 300; i++)); do [ "$(wc -l <"$work/live.out")" -ge 7 ] && break; sleep 0.1; done
 kill "$watch" 2>/dev/null
 wait "$watch" 2>/dev/null
 python3 -c 'import json, sys; print(json.dumps([json.loads(line) for line in sys.stdin]))' <"$work/live.out" >"$work/live.json"
-check "a continuous watch saw each change once" diff <(happened "$work/live.json") <(tail -n 7 "$work/expected")
+check "a continuous watch saw each change once" diff <(format_changes "$work/live.json") <(tail -n 7 "$work/expected")
 changes "$cursor" below.json /j/l
 check "a watch on a path reports only changes to that path" \
     holds "$work/below.json" '[r["path"] for r in v] == ["/j", "/j/l"]'

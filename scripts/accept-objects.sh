@@ -25,10 +25,10 @@ check "a node starts with ten-second lifecycle days" serve '[meta]' 'expiry_day 
 [ "$failed" -eq 0 ] || exit 1
 "$aws" s3 mb s3://large >/dev/null && "$aws" s3 mb s3://other >/dev/null
 
-# asks BUCKET OPTIONS…: runs s3-load.
-asks() { "$load" --server "$address" --bucket "$@"; }
+# run_load BUCKET OPTIONS…: runs s3-load.
+run_load() { "$load" --server "$address" --bucket "$@"; }
 # Background load: 100 requests per second, mostly reads, timed from their scheduled start.
-others() { asks other --clients 16 --rate 100 --objects 500 --seconds "$1" mixed >"$work/$2.json"; }
+background_load() { run_load other --clients 16 --rate 100 --objects 500 --seconds "$1" mixed >"$work/$2.json"; }
 p99() { value "$work/$1.json" 'round(v["p99_ms"], 1)'; }
 left() {
     "$python" - <<'PYTHON'
@@ -39,15 +39,15 @@ PYTHON
 }
 
 SECONDS=0
-check "$count objects are stored" asks large --clients 64 --objects "$count" --seconds 1 list
+check "$count objects are stored" run_load large --clients 64 --objects "$count" --seconds 1 list
 echo "      in $SECONDS s"
-others 10 idle
-others 10 listed &
+background_load 10 idle
+background_load 10 listed &
 SECONDS=0
 check "all of them are listed" test "$(left)" -eq "$count"
 echo "      in $SECONDS s"
 wait $!
-others 10 deleted &
+background_load 10 deleted &
 other=$!
 SECONDS=0
 check "half of them are deleted, a thousand at a time" "$python" - "$count" <<'PYTHON'
@@ -66,7 +66,7 @@ rule='{"Rules": [{"ID": "all", "Status": "Enabled", "Filter": {"Prefix": ""}, "E
 SECONDS=0
 check "a lifecycle rule expires the rest" \
     "$aws" s3api put-bucket-lifecycle-configuration --bucket large --lifecycle-configuration "$rule"
-others 20 expired
+background_load 20 expired
 for _ in $(seq $((60 + count / 1000))); do [ "$(left)" -ne 0 ] || break; sleep 1; done
 check "the bucket is empty" test "$(left)" -eq 0
 echo "      in $SECONDS s"

@@ -13,12 +13,12 @@ nodes=5
 
 check "five nodes start" dev up --nodes $nodes --zones 3 --profile 2+1
 [ "$failed" -eq 0 ] || exit 1
-hurries() { # Delete garbage after two cycles, with no grace period.
+speed_up_gc() { # Delete garbage after two cycles, with no grace period.
     local node
     for node in $(seq $nodes); do sed -i 's/^period = .*/period = 3/; s/^grace = .*/grace = 0/' "$(config "$node")"; done
     dev restart $(seq $nodes) && dev up
 }
-check "GC runs every three seconds" hurries
+check "GC runs every three seconds" speed_up_gc
 check "every partition has its voters" votes
 mkdir -p "$work/races"
 

@@ -44,14 +44,14 @@ check "kill -9 in the middle of a cycle" stop KILL 137
 check "it starts again" serve '[gc]' 'period = 31536000' 'grace = 0'
 # A large directory is erased incrementally, so continue until a cycle finds nothing.
 is_last() { [ "$(swept)" -gt 0 ] && holds "$work/gc.json" 'v["cycles"][-1]["condemned"]["chunks"] + v["cycles"][-1]["swept"]["chunks"] == 0'; }
-goes() { for _ in $(seq 60); do cycle && is_last && return; sleep 1; done; false; }
-check "a few cycles later its chunks are gone" goes
+until_swept() { for _ in $(seq 60); do cycle && is_last && return; sleep 1; done; false; }
+check "a few cycles later its chunks are gone" until_swept
 
 # 4+2 uses 1.5 times the size, small chunks have three copies, and segments preallocate space.
 live=$((megabytes * 500000))
 most=$(((megabytes * 400000 * 3 / 2 + megabytes * 100000 * 3) * 105 / 100 + 6 * ${RESERVED:-17000000}))
-comes_down() { for _ in $(seq 240); do [ "$(disks)" -le "$most" ] && return; sleep 0.5; done; false; }
-check "the disk space is reclaimed" comes_down
+until_reclaimed() { for _ in $(seq 240); do [ "$(disks)" -le "$most" ] && return; sleep 0.5; done; false; }
+check "the disk space is reclaimed" until_reclaimed
 echo "      $((full / 1000000)) MB before, $(($(disks) / 1000000)) MB after $SECONDS s, for $((live / 1000000)) MB of files"
 check "the remaining files are intact" same
 check "a large file is appended to" eval 'head -c 30000000 /dev/urandom >"$work/long" && "$bin" put "$work/long" /long && echo more >>"$work/long" && "$bin" put "$work/long" /long'

@@ -47,7 +47,7 @@ for i in $(seq "${FILES:-1000}"); do
 done
 head -c 200000000 /dev/urandom >"$work/large"
 same() { diff -r "$work/tree" "$1" && rm -rf "$1"; }
-whole() { cmp "$work/large" "$1" && rm "$1"; }
+matches_large() { cmp "$work/large" "$1" && rm "$1"; }
 
 # Round trips, with one bucket per client.
 
@@ -57,8 +57,8 @@ uses_aws() {
     check "$bucket: files round-trip" eval '"$aws" s3 mb "s3://$bucket" && "$aws" s3 sync --quiet "$work/tree" "s3://$bucket/t" &&
         "$aws" s3 sync --quiet "s3://$bucket/t" "$work/back" && same "$work/back"'
     check "$bucket: a 200 MB file round-trips" eval '"$aws" s3 cp --quiet "$work/large" "s3://$bucket/l" &&
-        "$aws" s3 cp --quiet "s3://$bucket/l" "$work/l" && whole "$work/l"'
-    check "$bucket: a presigned URL works" eval 'curl -sf "$("$aws" s3 presign "s3://$bucket/l")" -o "$work/l" && whole "$work/l"'
+        "$aws" s3 cp --quiet "s3://$bucket/l" "$work/l" && matches_large "$work/l"'
+    check "$bucket: a presigned URL works" eval 'curl -sf "$("$aws" s3 presign "s3://$bucket/l")" -o "$work/l" && matches_large "$work/l"'
 }
 
 uses_rclone() {
@@ -72,7 +72,7 @@ uses_rclone() {
     check "$bucket: files round-trip" eval 'rclone copy "$work/tree" "cs:$bucket/t" && rclone check "$work/tree" "cs:$bucket/t" &&
         rclone copy "cs:$bucket/t" "$work/back" && same "$work/back"'
     check "$bucket: a 200 MB file round-trips" eval 'rclone copyto "$work/large" "cs:$bucket/l" &&
-        rclone copyto "cs:$bucket/l" "$work/l" && whole "$work/l"'
+        rclone copyto "cs:$bucket/l" "$work/l" && matches_large "$work/l"'
 }
 
 uses_s3cmd() {
@@ -85,10 +85,10 @@ uses_s3cmd() {
     s3cmd() { command s3cmd -qc "$work/s3cfg" --multipart-chunk-size-mb=10 "$@"; }
     check "$bucket: files round-trip" eval 's3cmd mb "s3://$bucket" && s3cmd sync "$work/tree/" "s3://$bucket/t/" &&
         mkdir "$work/back" && s3cmd sync "s3://$bucket/t/" "$work/back/" && same "$work/back"'
-    check "$bucket: a 200 MB upload is interrupted" breaks_off l
+    check "$bucket: a 200 MB upload is interrupted" interrupt_upload l
     check "$bucket: the upload resumes" s3cmd --continue-put --upload-id="$id" put "$work/large" "s3://$bucket/l"
-    check "$bucket: the object is intact" eval 's3cmd get "s3://$bucket/l" "$work/l" && whole "$work/l"'
-    check "$bucket: another upload is interrupted" breaks_off m
+    check "$bucket: the object is intact" eval 's3cmd get "s3://$bucket/l" "$work/l" && matches_large "$work/l"'
+    check "$bucket: another upload is interrupted" interrupt_upload m
     check "$bucket: the upload is aborted" s3cmd abortmp "s3://$bucket/m" "$id"
     check "$bucket: the aborted upload leaves nothing" \
         eval '[ "$(uploads "length(Uploads || \`[]\`)")" = 0 ] && [ -z "$(s3cmd ls "s3://$bucket/m")" ]'
@@ -96,8 +96,8 @@ uses_s3cmd() {
 
 uploads() { "$aws" s3api list-multipart-uploads --bucket "$bucket" --query "$1" --output text; }
 
-# breaks_off KEY: kills an upload after two parts and sets `id`.
-breaks_off() {
+# interrupt_upload KEY: kills an upload after two parts and sets `id`.
+interrupt_upload() {
     local upload count=0
     command s3cmd -qc "$work/s3cfg" --multipart-chunk-size-mb=10 --limit-rate=20m put "$work/large" "s3://$bucket/$1" &
     upload=$!

@@ -24,8 +24,8 @@ until_disks() {
 # disk_is DISK STATE [TEXT]: waits until the disk is reported in STATE with the reason TEXT.
 disk_is() { until_disks 30 "any(d['path'] == '$(dir "$1")' and d['state'] == '$2' and '''${3:-}''' in d['problem'] for d in v)"; }
 
-# whole [SECONDS]: waits until the cluster is healthy.
-whole() {
+# until_healthy [SECONDS]: waits until the cluster is healthy.
+until_healthy() {
     local deadline=$((SECONDS + ${1:-120}))
     until cloudsync --timeout 5 admin cluster status >"$work/status.out" 2>&1 && cloudsync admin disk list >/dev/null; do
         [ "$SECONDS" -lt "$deadline" ] || { cat "$work/status.out"; cloudsync admin disk list; return 1; }

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Packs, unpacks and verifies frozen data directories.
 
-  scripts/frozen.py describe BIN LISTEN LINE     prints a running cluster's state as JSON; LINE is its connection string, or "" if the
+  scripts/frozen.py describe BIN LISTEN LINE     prints a cluster's state as JSON; LINE is its connection string, or "" if the
                                                  cluster predates accounts
   scripts/frozen.py sign-in BIN LINE DIR         signs ann in; DIR/cred is for commands, DIR/key for S3 clients
   scripts/frozen.py same WANT NOW ASPECT         exit code 0 if NOW contains that aspect of WANT; NOW may have more

@@ -29,10 +29,10 @@ session() {
 }
 cookie=$(session)
 head -c 40000000 /dev/urandom >"$work/film"
-is_whole() { curl -s -H "Cookie: $cookie" "$url/api/v1/content?path=$1" | cmp - "$work/film"; }
+is_intact() { curl -s -H "Cookie: $cookie" "$url/api/v1/content?path=$1" | cmp - "$work/film"; }
 uploads() { "$python" scripts/uploads.py "$url" "$cookie" "$work/film" "$@"; }
 check "a stock client is cut off ten times" uploads /film 10
-check "the uploaded file is intact" is_whole /film
+check "the uploaded file is intact" is_intact /film
 uploads /film-2 5 >"$work/uploads.out" 2>&1 &
 client=$!
 until grep -q started "$work/uploads.out" || ! kill -0 "$client"; do sleep 0.1; done
@@ -40,5 +40,5 @@ sleep 1
 check "the server is killed meanwhile" stop KILL 137
 check "the server starts again" start --web "${url#http://}"
 check "the upload resumes by itself" wait "$client"
-check "the second file is intact" is_whole /film-2
+check "the second file is intact" is_intact /film-2
 sum_up

@@ -62,7 +62,7 @@ reached() {
 }
 
 # Stores small files in a loop and records each completion time.
-write_on() {
+write_loop() {
     local i=0
     while :; do
         i=$((i + 1))
@@ -81,7 +81,7 @@ cloudsync mkdir /probe
 
 # Nodes without metadata: only meta nodes vote.
 victims=(5 7)
-write_on &
+write_loop &
 writer=$!
 stored_before=$(stored)
 # A busy machine can briefly have no leader.
@@ -155,11 +155,11 @@ cloudsync -o json admin cluster status >"$work/status.json"
 mapfile -t voters < <(value "$work/status.json" '"\n".join(map(str, v["partitions"][0]["voters"]))')
 check "two of ${#voters[@]} voters are killed" dev kill "${voters[0]}" "${voters[1]}"
 # No election can finish within the leader's 250 ms lease, so its state stays current until then.
-lapses() {
+until_lease_expires() {
     local deadline=$((SECONDS + 3))
     while "$bin" --timeout 5 ls / >/dev/null 2>&1; do [ "$SECONDS" -lt "$deadline" ] || return; done
 }
-check "a surviving leader stops answering" lapses
+check "a surviving leader stops answering" until_lease_expires
 check "a read fails promptly" exits 1 timeout 15 "$bin" ls /
 check "the error names the partition without a leader" says "no leader of partition" "$bin" ls /
 check "--stale-ok returns a result" bash -c "'$bin' ls / --stale-ok -o json >'$work/stale.json' 2>'$work/stale.err'"
@@ -208,17 +208,17 @@ check "the first is refused with the reason" refused_soon
 check "a node's certificate is revoked" "$bin" --credentials "$work/bob.cred" admin cert revoke node/8
 # Ignore the exit code: the cluster is degraded because the spare node never started.
 node_8_is() { grep -E "^ *8 .* $1 " <<<"$("$bin" --credentials "$work/bob.cred" admin node list)"; }
-until_so() {
+wait_until() {
     local deadline=$((SECONDS + $1))
     shift
     until "$@"; do [ "$SECONDS" -lt "$deadline" ] || return; sleep 0.2; done
 }
-check "the revoked node is reported down" until_so 30 node_8_is down
+check "the revoked node is reported down" wait_until 30 node_8_is down
 dev kill 8
 renewal=$("$bin" --credentials "$work/bob.cred" admin token create --renew 8)
 check "a token renews its certificate" cloudsync renew --config "$(ls "$work"/cluster/node8/*.toml)" --token "$renewal"
 dev restart 8
-check "the node is up again" until_so 60 node_8_is up
+check "the node is up again" wait_until 60 node_8_is up
 
 check "all nodes stop when asked" dev down
 sum_up

@@ -8,7 +8,7 @@ source scripts/server.sh
 source scripts/disk-faults.sh
 
 check "the cluster starts with eight disks" start --disks 8
-check "it is healthy at once: all disks were named together" whole 20
+check "it is healthy at once: all disks were named together" until_healthy 20
 check "files are stored" fill_up
 check "the node stops" stop TERM 0
 check "fewer disks than it has are refused" says "this cluster has 8 disks" cloudsync up --data "$home/data" --listen "$listen" --disks 6
@@ -35,7 +35,7 @@ mv "$work/three" "$(dir 3)"
 rmdir "$(dir 6)"
 mv "$work/six" "$(dir 6)"
 check "both come back: they serve without a restart" until_disks 30 "all(d['state'] == 'healthy' for d in v)"
-check "the cluster is healthy" whole 60
+check "the cluster is healthy" until_healthy 60
 
 mv "$(dir 2)" "$work/two"
 check "a disk vanishes while it runs: it is missing" disk_is 2 missing
@@ -45,7 +45,7 @@ check "removing it is refused while data depends on it" exits 4 cloudsync admin 
 check "with --force the plan is shown first" exits 4 cloudsync admin disk remove-lost "$lost" --force
 check "with --yes the disk is removed" cloudsync admin disk remove-lost "$lost" --force --yes
 check "the node forgets it" until_disks 20 "len(v) == 7"
-check "its shards are rebuilt on other disks" whole 120
+check "its shards are rebuilt on other disks" until_healthy 120
 check "heal status exits with 0" exits 0 cloudsync admin heal status
 check "heal status counts the rebuilt shards" bash -c "'$bin' admin heal status -o json | python3 -c 'import json, sys; sys.exit(sum(d[\"made\"] for d in json.load(sys.stdin)[\"disks\"]) == 0)'"
 mv "$work/two" "$(dir 2)"
@@ -55,12 +55,12 @@ mkdir "$(dir 2)"
 check "the wiped disk is reported and left alone" problem "is empty, but previously held a disk"
 check "its directory stays empty" is_empty "$(dir 2)"
 check "the node adopts it as a new disk" cloudsync admin disk adopt "$(dir 2)"
-check "the cluster is healthy" whole 120
+check "the cluster is healthy" until_healthy 120
 mkdir "$work/extra"
 check "a directory outside the configuration can be adopted" cloudsync admin disk adopt "$work/extra"
 check "a missing directory is refused" exits 1 cloudsync admin disk adopt "$work/nothing"
 check "a directory with other files is refused" exits 1 cloudsync admin disk adopt "$work/base"
-check "the cluster is healthy" whole 120
+check "the cluster is healthy" until_healthy 120
 check "the node stops" stop TERM 0
 check "the node starts again" start
 check "all nine disks are healthy" until_disks 20 "len(v) == 9 and all(d['state'] == 'healthy' for d in v)"
@@ -74,7 +74,7 @@ check "it answers again: it serves again" disk_is 1 healthy
 fault "7/seg read EIO" "8/seg read flip"
 check "one disk is unreadable and another corrupts reads: all files are there" files_there
 fault
-check "lost shards are rebuilt" whole 120
+check "lost shards are rebuilt" until_healthy 120
 check "nothing is lost" says "nothing is lost" cloudsync admin lost list
 check "lost list exits with 0" exits 0 cloudsync admin lost list
 check "no node panicked" no_panic

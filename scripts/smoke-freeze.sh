@@ -13,8 +13,8 @@ trap 'end_server; [ -n "${WORK:-}" ] || rm -rf "$work"' EXIT
 describe() { "$here/scripts/frozen.py" describe "$bin" "$listen" "$line" >"$1"; }
 same() { "$here/scripts/frozen.py" same "$@"; }
 
-# opens ARCHIVE: all checks on one frozen directory.
-opens() {
+# check_fixture ARCHIVE: all checks on one frozen directory.
+check_fixture() {
     local manifest=${1%.tar.xz}.json name aspect line aspects=(entries totals history contents trash journal namespaces keys)
     name=$(basename "${1%.tar.xz}")
     echo "-- $name"
@@ -75,7 +75,7 @@ if [ ${#archives[@]} -eq 0 ]; then
 fi
 check "at least one fixture exists" test ${#archives[@]} -gt 0
 for archive in "${archives[@]}"; do
-    opens "$archive"
+    check_fixture "$archive"
     cd "$here" || exit 1
 done
 sum_up

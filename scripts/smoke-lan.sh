@@ -20,13 +20,13 @@ ip address add 10.77.0.1/24 dev switch && ip link set switch up
 listen=10.77.0.1:$port
 size=12000000
 
-is_apart() { [ "$(readlink "/proc/$1/ns/net")" != "$(readlink /proc/self/ns/net)" ]; }
+is_isolated() { [ "$(readlink "/proc/$1/ns/net")" != "$(readlink /proc/self/ns/net)" ]; }
 
 # host NAME NUMBER USER: adds a computer at 10.77.0.NUMBER. The program $work/NAME.bin runs cloudsync there.
 host() {
     unshare --net sleep infinity &
     hosts[$1]=$!
-    soon is_apart $! && ip link add "to-$1" type veth peer name eth0 netns $! && ip link set "to-$1" master switch up &&
+    soon is_isolated $! && ip link add "to-$1" type veth peer name eth0 netns $! && ip link set "to-$1" master switch up &&
         nsenter -t $! -n sh -c "ip link set lo up && ip address add 10.77.0.$2/24 dev eth0 && ip link set eth0 up &&
             ip route add default via 10.77.0.1" || return
     printf '#!/usr/bin/env bash\nXDG_CACHE_HOME=%q exec nsenter -t %s -n %q "$@"\n' "$work/$1.cache" $! "$bin" >"$work/$1.bin"

@@ -22,27 +22,27 @@ url=http://127.0.0.1:$((port + 2))
 check "a node with a mail server is up" serve '[web]' "listen = \"${url#http://}\"" "address = \"$url\"" 'invite = true' \
     "hook_ca_file = \"$work/ca.pem\"" '[mail]' "server = \"smtp://127.0.0.1:$mail\"" 'from = "CloudSync <files@example.org>"'
 
-# ask COOKIES PATH JSON
-ask() { curl -sS --fail-with-body -b "$work/$1.cookies" -c "$work/$1.cookies" "$url/api/v1/$2" --json "$3"; }
-enters() { ask "$1" session "{\"login\": \"$2\", \"password\": \"$3\"}"; }
-check "ann signs in" enters ann ann "$(cat "$work/ann.password")"
-check "she invites carol" eval "ask ann invitations '{\"email\": \"Carol@example.org\"}' >'$work/invited.json'"
+# post COOKIES PATH JSON
+post() { curl -sS --fail-with-body -b "$work/$1.cookies" -c "$work/$1.cookies" "$url/api/v1/$2" --json "$3"; }
+open_session() { post "$1" session "{\"login\": \"$2\", \"password\": \"$3\"}"; }
+check "ann signs in" open_session ann ann "$(cat "$work/ann.password")"
+check "she invites carol" eval "post ann invitations '{\"email\": \"Carol@example.org\"}' >'$work/invited.json'"
 check "an email is sent" holds "$work/invited.json" 'v["is_sent"] and v["login"] == "carol@example.org"'
-letter() { cat "$work"/mail/new/*; }
-check "the email is addressed to carol" says 'To: Carol@example.org' letter
-invitation=$("$python" -c 'import email, sys; print(email.message_from_file(sys.stdin).get_payload(decode=True).decode())' < <(letter) | grep -o 'http.*/join#.*')
+saved_mail() { cat "$work"/mail/new/*; }
+check "the email is addressed to carol" says 'To: Carol@example.org' saved_mail
+invitation=$("$python" -c 'import email, sys; print(email.message_from_file(sys.stdin).get_payload(decode=True).decode())' < <(saved_mail) | grep -o 'http.*/join#.*')
 check "the email contains the invitation URL" [ "$invitation" = "$(value "$work/invited.json" 'v["url"]')" ]
 first=${invitation##*:}
-check "carol signs in" enters carol carol@example.org "$first"
-check "and chooses a password" ask carol password "{\"old\": \"$first\", \"new\": \"carol likes long words\"}"
-check "the invitation no longer works" says wrong_password enters other carol@example.org "$first"
-check "a second invitation is refused" says exists ask ann invitations '{"email": "carol@example.org"}'
+check "carol signs in" open_session carol carol@example.org "$first"
+check "and chooses a password" post carol password "{\"old\": \"$first\", \"new\": \"carol likes long words\"}"
+check "the invitation no longer works" says wrong_password open_session other carol@example.org "$first"
+check "a second invitation is refused" says exists post ann invitations '{"email": "carol@example.org"}'
 
 check "ann creates a webhook for her home" eval "as ann webhook create https://localhost:$hook/changes >'$work/secret'"
 check "bob cannot create one there" exits 1 as bob --namespace '~ann' webhook create "https://localhost:$hook/changes"
 check "ann's home changes" as ann mkdir /new
-told() { until [ -s "$work/deliveries" ]; do kill -0 $receivers && [ ! -e "$work/refused" ] || { cat "$work/refused"; return 1; }; sleep 0.1; done; }
-check "the webhook receives a signed event" told
+until_delivered() { until [ -s "$work/deliveries" ]; do kill -0 $receivers && [ ! -e "$work/refused" ] || { cat "$work/refused"; return 1; }; sleep 0.1; done; }
+check "the webhook receives a signed event" until_delivered
 check "the event has its type and journal position" \
     holds "$work/deliveries" 'v["type"] == "namespace.changed" and v["data"]["seq"] > 0'
 as ann -o json webhook list >"$work/hooks.json"

@@ -67,26 +67,26 @@ check "the user creates a bucket" eval '[ "$(puts 0 small)" = "200 0" ]'
 check "an object within the quota is stored" eval '[ "$(puts 2000000 small/key)" = "200 2000000" ]'
 check "an overwrite within the quota is stored" eval '[ "$(puts 2500000 small/key)" = "200 2500000" ]'
 check "an object over the quota is refused before its body is sent" eval '[ "$(puts 20000000 small/key)" = "409 0" ]'
-quinn_asks() {
+quinn_s3api() {
     AWS_ACCESS_KEY_ID=$(value "$work/quinn.key" 'v["access_key"]') AWS_SECRET_ACCESS_KEY=$(value "$work/quinn.key" 'v["secret_key"]') \
         "$aws" s3api "$@"
 }
-# begins BUCKET starts a multipart upload of `key`, part NUMBER SIZE sends a part, and `completes` finishes the upload
+# start_upload BUCKET starts a multipart upload of `key`, part NUMBER SIZE sends a part, and `complete_upload` finishes the upload
 # with the last part sent.
-begins() { place=$1 upload=$(quinn_asks create-multipart-upload --bucket "$1" --key key --query UploadId --output text); }
+start_upload() { place=$1 upload=$(quinn_s3api create-multipart-upload --bucket "$1" --key key --query UploadId --output text); }
 part() { puts "$2" "$place/key?partNumber=$1&uploadId=$upload"; }
-completes() {
-    quinn_asks complete-multipart-upload --bucket "$place" --key key --upload-id "$upload" \
+complete_upload() {
+    quinn_s3api complete-multipart-upload --bucket "$place" --key key --upload-id "$upload" \
         --multipart-upload "Parts=[{PartNumber=1,ETag=$(md5sum <"$work/body" | cut -c 1-32)}]"
 }
-check "a multipart upload starts" begins small
+check "a multipart upload starts" start_upload small
 check "a part within the quota is stored" eval '[ "$(part 1 300000)" = "200 300000" ]'
 check "a part over the quota is refused before its body is sent" eval '[ "$(part 2 300000)" = "409 0" ]'
 check "the first part can be replaced" eval '[ "$(part 1 400000)" = "200 400000" ]'
-check "completion counts the replaced object as freed" completes
+check "completion counts the replaced object as freed" complete_upload
 check "multipart uploads to a folder bucket are not counted twice" \
-    eval 'cloudsync admin namespace create papers --owner user/quinn && begins papers &&
-    [ "$(part 1 2000000)" = "200 2000000" ] && completes'
+    eval 'cloudsync admin namespace create papers --owner user/quinn && start_upload papers &&
+    [ "$(part 1 2000000)" = "200 2000000" ] && complete_upload'
 
 mkdir -p "$work/tree/a/b"
 for i in $(seq 40); do head -c $((i * 700)) /dev/urandom >"$work/tree/a/file $i"; done

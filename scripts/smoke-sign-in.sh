@@ -38,8 +38,8 @@ while True:
 PYTHON
 }
 
-# comes NAME: signs in with a browser.
-comes() {
+# sign_in_with_browser NAME: signs in with a browser.
+sign_in_with_browser() {
     : >"$work/browser.err" # Discard the previous URL.
     as "$1" login --sso --cluster "$(cat "$work/line")" 2>"$work/browser.err" &
     local login=$!
@@ -55,8 +55,8 @@ comes() {
 back() { browse "$1" once; }
 guess() { sed 's/.*[?&]state=\([^&]*\).*/?code=guess\&state=\1/' <<<"$1"; }
 
-# pastes NAME back|guess: signs in from a machine without a browser.
-pastes() {
+# sign_in_by_paste NAME back|guess: signs in from a machine without a browser.
+sign_in_by_paste() {
     rm -f "$work/typed" && mkfifo "$work/typed" && : >"$work/paste.err"
     as "$1" login --sso --paste --cluster "$(cat "$work/line")" <"$work/typed" 2>"$work/paste.err" &
     local login=$!
@@ -72,28 +72,28 @@ pastes() {
 
 check "an account with a password is created" create bob
 check "a group is created" cloudsync group create design
-check "ann signs in through the provider" says "You can close this page" comes ann
+check "ann signs in through the provider" says "You can close this page" sign_in_with_browser ann
 check "ann gets an account" says "user/ann" as ann whoami
 check "ann gets a home" as ann put README.md /README.md
 check "ann joins the group in her claim" says "user/ann" cloudsync group members design
 is 7 ann-lee
-check "she signs in under a new name from a machine without a browser" pastes ann2 back
+check "she signs in under a new name from a machine without a browser" sign_in_by_paste ann2 back
 check "she gets the same account" says "user/ann" as ann2 whoami
 check "she leaves the group when the claim is gone" exits 1 says "user/ann" cloudsync group members design
 is 8 bob
-check "a matching name does not grant an existing account" says "admin user link bob --subject ID" comes eve
-check "the refusal shows the user's provider ID" says "at the provider is 8" comes eve
+check "a matching name does not grant an existing account" says "admin user link bob --subject ID" sign_in_with_browser eve
+check "the refusal shows the user's provider ID" says "at the provider is 8" sign_in_with_browser eve
 check "linking by a user-chosen name is refused" says "could claim the name bob" cloudsync admin user link bob
 check "that refusal exits with code 1" exits 1 cloudsync admin user link bob
 check "the account is linked to a provider ID" cloudsync admin user link bob --subject 8
 is 10 bob
-check "another user named bob is refused" says "your ID at the provider is 10" comes eve
+check "another user named bob is refused" says "your ID at the provider is 10" sign_in_with_browser eve
 is 8 robert
-check "bob signs in whatever his name at the provider" comes bob2
+check "bob signs in whatever his name at the provider" sign_in_with_browser bob2
 check "he gets bob's account" says "user/bob" as bob2 whoami
 web=$(sed -n 's/^In a browser: //p' "$work/up.out")
-# surfs PATH: browses with cookies, and prints the final URL and the signed-in user.
-surfs() {
+# browse_with_cookies PATH: browses with cookies, and prints the final URL and the signed-in user.
+browse_with_cookies() {
     python3 - "$web" "$1" <<'PYTHON'
 import sys, urllib.request
 from http.cookiejar import CookieJar
@@ -104,17 +104,17 @@ print(browser.open(web + "/api/v1/session").read().decode())
 PYTHON
 }
 check "the web application offers the provider" says '{"provider":true}' curl -s "$web/api/v1/sign-in"
-check "bob signs in there with a browser" says '"login":"bob"' surfs "/api/v1/sign-in/provider?then=/files/a"
-check "he is redirected to the requested page" says "/files/a" surfs "/api/v1/sign-in/provider?then=/files/a"
-check "redirects stay within the application" says '/' surfs "/api/v1/sign-in/provider?then=//example.org"
+check "bob signs in there with a browser" says '"login":"bob"' browse_with_cookies "/api/v1/sign-in/provider?then=/files/a"
+check "he is redirected to the requested page" says "/files/a" browse_with_cookies "/api/v1/sign-in/provider?then=/files/a"
+check "redirects stay within the application" says '/' browse_with_cookies "/api/v1/sign-in/provider?then=//example.org"
 check "a callback without a pending sign-in is refused" \
     says "begin again" curl -s "$web/api/v1/sign-in/return?code=x&state=y"
 printf '{"sub": "9", "aud": ["cloudsync", "project"], "azp": "cloudsync", "user_info": {"preferred_username": "dora"}}' >"$work/person.json"
-check "dora signs in with a minimal ID token" comes dora
+check "dora signs in with a minimal ID token" sign_in_with_browser dora
 check "she is still identified" says "user/dora" as dora whoami
 check "the audit log records the link" says "account.linked" cloudsync admin audit
-check "a forged code is refused" says "does not know this code" pastes carl guess
+check "a forged code is refused" says "does not know this code" sign_in_by_paste carl guess
 kill "$provider"
-check "an unreachable provider is reported" says "cannot be reached" pastes carl guess
+check "an unreachable provider is reported" says "cannot be reached" sign_in_by_paste carl guess
 check "existing sessions keep working" as ann ls /
 sum_up

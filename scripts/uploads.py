@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """A stock tus client on an unreliable connection: `uploads.py URL COOKIE FILE PATH CUTS`.
 
-The connection is cut CUTS times, each time after an equal share of the file. The client retries dropped connections and server
+The connection is cut CUTS times, at even intervals. The client retries dropped connections and server
 outages. Prints the total number of bytes sent.
 """
 

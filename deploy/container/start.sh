@@ -13,7 +13,7 @@ host=$(hostname)
 # A container's address changes on every start, so advertise the current one.
 if [ -z "${CLOUDSYNC_ADVERTISE:-}" ]; then
     name=${ADVERTISE_NAME:-$host}
-    found=$(getent ahostsv4 "$name" || getent ahosts "$name") || { echo "no address is known of $name" >&2; exit 1; }
+    found=$(getent ahostsv4 "$name" || getent ahosts "$name") || { echo "cannot resolve $name" >&2; exit 1; }
     export CLOUDSYNC_ADVERTISE="${found%% *}"
 fi
 
