@@ -18,7 +18,7 @@ export default tseslint.config(
         'error',
         { ignoreRestSiblings: true, varsIgnorePattern: '^_', argsIgnorePattern: '^_' },
       ],
-      // TanStack Virtual tells React of every change itself.
+      // TanStack Virtual triggers its own re-renders.
       'react-hooks/incompatible-library': 'off',
     },
   },

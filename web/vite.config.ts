@@ -2,7 +2,7 @@ import react from '@vitejs/plugin-react';
 import { defineConfig } from 'vitest/config';
 import { embed } from './build/embed.ts';
 
-// Where `npm run dev` finds the API: a cluster that `cloudsync up` has started.
+// Where `npm run dev` finds the API: a cluster started by `cloudsync up`.
 const api = process.env['CLOUDSYNC_WEB_URL'] ?? 'http://127.0.0.1:7490';
 
 export default defineConfig({

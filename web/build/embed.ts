@@ -18,7 +18,7 @@ const TYPES: Record<string, string> = {
   '.webmanifest': 'application/manifest+json',
   '.woff2': 'font/woff2',
 };
-/** These are compressed already. */
+/** File types that are already compressed. */
 const PACKED = ['.bcmap', '.pfb', '.png', '.woff2'];
 
 const QUICK_SIZE_MIN = 200_000;
@@ -70,7 +70,7 @@ async function describe(directory: string, file: string): Promise<string> {
 }
 
 async function pack(name: string, file: string, bytes: Buffer): Promise<string[]> {
-  // For large files, the last few per cent cost seconds.
+  // For large files, the last few per cent of compression take seconds.
   const quality = bytes.length > QUICK_SIZE_MIN ? 9 : constants.BROTLI_MAX_QUALITY;
   const params = {
     [constants.BROTLI_PARAM_SIZE_HINT]: bytes.length,

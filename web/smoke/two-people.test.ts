@@ -60,12 +60,12 @@ async function begin(page: Page, login: string, view: string) {
   await page.getByRole('navigation', { name: 'Main' }).waitFor();
 }
 
-test('Ann signs in with her first password and chooses another', async () => {
+test('Ann signs in with her initial password and changes it', async () => {
   await begin(ann, 'ann', '/');
   await ann.getByText('This folder is empty').waitFor();
 });
 
-test('she drops a folder with 200 files in folders, which come as they are', async () => {
+test('she drops a tree of 200 files, which keeps its structure', async () => {
   const trip = join(files, 'trip');
   for (let number = 0; number < 200; number++) {
     const folder = join(trip, `day ${number % 5}`, number % 2 === 0 ? 'photos' : '');
@@ -137,7 +137,7 @@ test('Bob finds text and a picture that Ann has shared', async () => {
   await row(bob, 'diary.txt').waitFor();
 });
 
-test('a new version takes the place of the old one, which can come back', async () => {
+test('a new version replaces the old one, which can be restored', async () => {
   const text = { name: 'from Bob.txt', mimeType: 'text/plain', buffer: Buffer.from('hello again, Ann') };
   await ann.getByLabel('Files to upload').setInputFiles(text);
   await ann.getByRole('button', { name: 'Replace' }).click();

@@ -20,7 +20,7 @@ async function open(on = page) {
 /** The value of a field with a copy button. */
 const shown = (label: string) => page.getByRole('textbox', { name: label }).textContent();
 
-test('a name and an address are changed, and other devices are signed out', async () => {
+test('the name and email address can be changed, and other devices are signed out', async () => {
   await open();
   await picture(page, 'account');
   await expectAccessible(page);
@@ -37,7 +37,7 @@ test('a name and an address are changed, and other devices are signed out', asyn
   await expectAccessible(page);
 });
 
-test('a key for S3 and a token for scripts are shown once, with lines to paste', async () => {
+test('an S3 key and an API token are shown once, with commands to paste', async () => {
   await open();
   await page.getByRole('button', { name: 'New S3 key' }).click();
   await page.getByLabel('Name', { exact: true }).fill('Backup of the laptop');
@@ -75,7 +75,7 @@ test('a key for S3 and a token for scripts are shown once, with lines to paste',
   await picture(page, 'keys');
 });
 
-test('codes besides the password are turned on with a phone, and off again', async () => {
+test('two-factor authentication can be turned on and off', async () => {
   await open();
   await page.getByRole('button', { name: 'Turn on 2FA' }).click();
   await page.getByRole('img', { name: 'QR image for your authenticator app' }).waitFor();
@@ -116,7 +116,7 @@ test('the page is available in German before sign-in', async () => {
   await page.getByRole('heading', { name: 'Where you are signed in' }).waitFor();
 });
 
-test('an invitation that was cut off says so', async () => {
+test('a truncated invitation URL is reported', async () => {
   await page.goto('/join');
   await page.getByText('This link is incomplete').waitFor();
   await picture(page, 'join-cut-off');

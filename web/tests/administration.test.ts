@@ -81,7 +81,7 @@ test('the cluster page groups nodes by region and shows the background jobs', as
   await expectAccessible(page);
 });
 
-test('a person gets an account, a limit, another password, and is shut out and let in again', async () => {
+test('an account is created, given a quota, reset, disabled and enabled again', async () => {
   await open('people');
   await row(/Jörg/).waitFor();
   await picture(page, 'people');
@@ -184,7 +184,7 @@ test('groups have members and managers', async () => {
   await page.getByText('No groups found').waitFor();
 });
 
-test('the audit is searched, and saved for a spreadsheet', async () => {
+test('the audit log can be searched and exported as CSV', async () => {
   const line = { who: 'ann', from: '10.0.0.9', detail: '', time: Date.now() };
   administered(cluster).audit.push(
     { ...line, action: 'account.disable', target: 'mira' },

@@ -47,7 +47,7 @@ export async function openPage(
 export const complaints: string[] = [];
 
 export async function signIn(page: Page, login: string, password = 'secret') {
-  // In whatever language.
+  // This selector works in any language.
   const form = page.locator('form:has(input[autocomplete=username])');
   await form.locator('input[autocomplete=username]').fill(login);
   await form.locator('input[type=password]').fill(password);

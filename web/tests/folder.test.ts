@@ -34,10 +34,10 @@ async function open(address = '/') {
   await page.getByRole('grid').waitFor();
 }
 
-/** The names of the list, from the top. */
+/** The names in the list, from top to bottom. */
 const names = () => page.locator('.grid-row .entry-text .name').allTextContents();
 
-test('names are text and nothing else, in the list and in the address', async () => {
+test('names are treated as plain text in the list and in the URL', async () => {
   const odd = ['100% <b>sure', 'a #1?', 'שלום\u200f', 'gpj.\u202eexe', '👩‍👩‍👧 & co', '%2Fetc', ' two  spaces '];
   for (const name of odd) home.mkdir([name, 'inner', 'end'], true);
   await open();
@@ -92,7 +92,7 @@ test('everything can be done with the keyboard', async () => {
   expect(await page.getByRole('toolbar').count()).toBe(0);
 });
 
-test('the mouse sorts, chooses, drags and opens a menu', async () => {
+test('the mouse sorts, selects, drags and opens a menu', async () => {
   await open();
   await page.getByRole('button', { name: 'Size' }).click();
   expect((await names())[3]).toBe('Walk along the coast.mp4');
@@ -184,7 +184,7 @@ test('favourites, recent files and everything else are two keys away', async () 
   await row('Yard').waitFor();
 });
 
-test('files are copied, also beside themselves', async () => {
+test('files can be copied, including into their own folder', async () => {
   await open();
   await row(/notes/).click({ button: 'right' });
   await page.getByRole('menuitem', { name: 'Copy' }).click();
@@ -213,7 +213,7 @@ test('the app is shown in German to German readers', async () => {
   await german.context().close();
 });
 
-test('a refusal says why, and nothing is lost', async () => {
+test('a rejected change is explained, and nothing is lost', async () => {
   await open();
   await page.getByRole('button', { name: 'New folder' }).click();
   await page.getByRole('textbox', { name: 'Name' }).fill('Photos');
@@ -247,7 +247,7 @@ test('changes by others appear automatically, even after a disconnect', async ()
   await expect.poll(() => page.getByText('Not connected.').count()).toBe(0);
 });
 
-test('a file has its versions, the trash gives back', async () => {
+test('old versions and deleted files can be restored', async () => {
   home.write(['notes.md'], Buffer.from('second'), 'bob');
   await open();
   await row(/notes/).hover();
@@ -266,14 +266,14 @@ test('a file has its versions, the trash gives back', async () => {
   await expectAccessible(page);
   home.write(['notes.md'], Buffer.from('another'), 'bob');
   await page.getByRole('button', { name: 'Restore', exact: true }).click();
-  // Its name is taken: it can go elsewhere.
+  // Its name is taken, so it can be restored to another folder.
   await page.getByRole('dialog').getByRole('button', { name: 'Plans' }).click();
   await page.getByRole('button', { name: 'Restore here' }).click();
   await page.getByText('“notes.md” restored.').waitFor();
   expect(home.need(['Plans', 'notes.md']).versions).toHaveLength(3);
 });
 
-test('a hundred thousand files are there at once, and the last is one key away', async () => {
+test('a hundred thousand files load at once, and one key jumps to the last', async () => {
   const many = home.mkdir(['Many'], false);
   for (let number = 0; number < 100_000; number++) home.write(['Many', `photo ${number}.jpg`], EMPTY, 'ann');
   await open();
@@ -289,7 +289,7 @@ test('a hundred thousand files are there at once, and the last is one key away',
   await picture(page, 'many');
 });
 
-test('it looks good in the dark and on a phone', async () => {
+test('it looks good in the dark theme and on a phone', async () => {
   await open();
   await page.emulateMedia({ colorScheme: 'dark' });
   await picture(page, 'files-dark');

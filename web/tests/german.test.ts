@@ -15,7 +15,7 @@ setStage(
 
 const alert = (text: string) => page.getByRole('alert').getByText(text).first().waitFor();
 
-test('sign-in, names and sharing are refused in German', async () => {
+test('errors from sign-in, naming and sharing are shown in German', async () => {
   await page.goto('/');
   await signIn(page, 'ann', 'wrong');
   await alert('Der Name oder das Passwort stimmt nicht.');

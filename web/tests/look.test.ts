@@ -26,7 +26,7 @@ const view = () => page.locator('.look');
 const title = () => view().getByRole('heading', { level: 1 });
 const titled = (name: string) => expect.poll(() => title().textContent()).toBe(name);
 
-test('one goes through the pictures of a folder, and back to it', async () => {
+test('the user steps through the pictures in a folder and returns to it', async () => {
   home.mkdir(['Album'], false);
   put('a 1.png', png(1200, 800), 'image/png');
   put('b <2>.png', png(600, 900, 40), 'image/png');
@@ -103,7 +103,7 @@ export function greet(name: string): string {
 }
 `;
 
-test('text is read however it was saved', async () => {
+test('text is shown correctly in any common encoding', async () => {
   put('greet.ts', CODE, 'video/vnd.dlna.mpeg-tts');
   put('old.txt', Buffer.from('Gr\xfc\xdfe, 10 \x80\r\nzweite', 'latin1'), 'text/plain');
   put('wide.txt', Buffer.from('\ufeffשלום, world', 'utf16le'), 'text/plain');
@@ -154,7 +154,7 @@ We start at **nine** at the old harbour and follow the path to the lighthouse. B
 [Elsewhere](https://example.org/) <a href="javascript:alert(1)">Not this</a>
 `;
 
-test('Markdown looks as it is meant, and nothing in it acts', async () => {
+test('Markdown is rendered without active content', async () => {
   put('harbour.png', png(900, 300), 'image/png');
   put('walk.md', MARKDOWN, 'text/markdown');
   await open('walk.md');
@@ -205,7 +205,7 @@ test('a document is read page by page', async () => {
   await view().getByText('Your browser cannot show this kind of file.').waitFor();
 });
 
-test('a table of any length has its head in sight', async () => {
+test('a table of any length keeps its header visible', async () => {
   const rows = Array.from({ length: 50_000 }, (_, at) => `${at + 1};"Boat; no. ${at}";${(at * 7) % 100},50`);
   put('boats.csv', `Number;Name;Price\r\n${rows.join('\r\n')}\r\n`, 'text/csv');
   await open('boats.csv');
@@ -236,7 +236,7 @@ test('a file removed while open shows a notice', async () => {
 const editor = () => view().getByRole('textbox', { name: /notes/ });
 const textOf = (name: string) => home.need([name]).versions[0]?.bytes.toString('latin1');
 
-test('text is written in place, and the file stays as it was otherwise', async () => {
+test('text is edited in place, and the rest of the file is unchanged', async () => {
   put('notes.txt', Buffer.from('Gr\xfc\xdfe\r\nzwei\r\n', 'latin1'), 'text/plain');
   await open('notes.txt');
   await view().getByText('zwei').waitFor();
@@ -396,7 +396,7 @@ async function swipe(from: number, to: number) {
   await session.detach();
 }
 
-test('it looks good in the dark and on a phone', async () => {
+test('it looks good in the dark theme and on a phone', async () => {
   put(`A very long name ${'that goes on '.repeat(12)}.png`, png(1200, 800), 'image/png');
   put('walk.md', MARKDOWN.replace('harbour.png', 'none.png'), 'text/markdown');
   put('greet.ts', CODE, 'text/plain');

@@ -104,7 +104,7 @@ test('a failed restore says why, and a time without history offers a next step',
   await row(/seeds.csv/).waitFor();
 });
 
-test('a version is kept for ever, and compared with the one of today', async () => {
+test('a version can be pinned, and compared with the current one', async () => {
   home.write(['Garden', 'plan.md'], Buffer.from(plan('Basil')), 'ann');
   await open('/files/Garden');
   await row(/plan/).click({ button: 'right' });
@@ -172,7 +172,7 @@ test('pictures are compared with a slider', async () => {
   await expectAccessible(page);
 });
 
-test('the past looks good in the dark and on a phone', async () => {
+test('folder history looks good in the dark theme and on a phone', async () => {
   await open(`/past/${now - 7 * DAY}/files/Garden`);
   await row(/seeds.csv/).waitFor();
   await page.emulateMedia({ colorScheme: 'dark' });

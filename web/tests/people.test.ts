@@ -23,7 +23,7 @@ async function openFolder() {
   await ann.getByRole('row', { name: /roof.txt/ }).waitFor();
 }
 
-test('signing in: a wrong password, a code, a first password that is changed; and out again', async () => {
+test('sign-in handles a wrong password, a code and an initial password, then sign-out', async () => {
   await ann.goto('/files/Plans');
   await signIn(ann, 'bob', 'wrong');
   await ann.getByRole('alert').getByText('wrong name or password').waitFor();
@@ -37,7 +37,7 @@ test('signing in: a wrong password, a code, a first password that is changed; an
   await picture(ann, 'choose-password');
   await expectAccessible(ann);
   await ann.keyboard.press('Enter');
-  // Bob has no such folder: the address has stayed.
+  // The URL is unchanged, and Bob has no such folder.
   await ann.getByText('/Plans does not exist').waitFor();
   await ann.getByRole('button', { name: 'bob' }).click();
   await ann.getByRole('menuitem', { name: 'Account' }).click();
@@ -76,7 +76,7 @@ test('a folder is shared, seen by the recipient, and unshared', async () => {
   expect(await bob.getByRole('row').count()).toBe(0);
 });
 
-test('a thousand names are one request; groups are offered; everybody can be explained', async () => {
+test('a thousand names take one request, groups are suggested, and access is explained', async () => {
   cluster.addPerson('group/design', 'bob cy');
   for (let number = 0; number < 1000; number++) cluster.addPerson(`p${number}@example.org`, '');
   await openFolder();

@@ -28,7 +28,7 @@ async function choose(page: Page, name: RegExp, action: string) {
   await page.getByRole('menuitem', { name: action }).click();
 }
 
-/** Every screen of the application, in the order of a visit. */
+/** Every screen of the application, in the order a user would visit them. */
 export const SCREENS: Screen[] = [
   {
     name: 'sign-in',

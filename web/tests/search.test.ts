@@ -78,7 +78,7 @@ test('more results are shown on request, and indexing is reported until it ends'
   await page.getByText('Still indexing').waitFor({ state: 'detached' });
 });
 
-test('the palette and the folder filter hand their words to the search', async () => {
+test('the palette and the folder filter pass their text to the search', async () => {
   await visit('/files/Letters');
   await page.getByLabel('Find in this folder').fill('harbour');
   await page.getByRole('button', { name: 'Search subfolders and text' }).click();

@@ -46,7 +46,7 @@ async function expectKept(counts: [number, number]) {
   await expect.poll(kept, { timeout: 15_000 }).toEqual(counts);
 }
 
-test('a file goes on by itself where it was', async () => {
+test('an upload resumes automatically where it stopped', async () => {
   const bytes = randomBytes(20e6);
   const stalled = cluster.stall('PATCH /uploads', 8e6);
   await choose(write('film.mp4', bytes));
@@ -60,7 +60,7 @@ test('a file goes on by itself where it was', async () => {
   await expectKept([0, 0]);
 });
 
-test('a file that is too large to be kept goes on when it is chosen again', async () => {
+test('a file too large to persist resumes when it is selected again', async () => {
   const bytes = randomBytes(80e6);
   const stalled = cluster.stall('PATCH /uploads', 40e6);
   const path = write('film.mp4', bytes);

@@ -22,7 +22,7 @@ beforeEach(async () => {
   await page.getByRole('row', { name: 'disk.img' }).waitFor();
 });
 
-/** Says how many bytes were sent. */
+/** Replaces the file and returns the number of bytes sent. */
 async function replace(bytes: Buffer): Promise<number> {
   writeFileSync(join(files, 'disk.img'), bytes);
   await page.getByLabel('Files to upload').setInputFiles(join(files, 'disk.img'));
@@ -41,16 +41,16 @@ function changed(): Buffer {
   return bytes;
 }
 
-test('a changed byte sends its surroundings', async () => {
+test('changing one byte sends only the data around it', async () => {
   expect(await replace(changed())).toBeLessThan(3 * MB);
 });
 
-test('so does something that is put in', async () => {
+test('an insertion sends only the data around it', async () => {
   const bytes = Buffer.concat([OLD.subarray(0, 7 * MB), Buffer.from('new'), OLD.subarray(7 * MB)]);
   expect(await replace(bytes)).toBeLessThan(3 * MB);
 });
 
-test('all is sent when nothing can be copied', async () => {
+test('the whole file is sent when nothing can be copied', async () => {
   const copied = page.waitForResponse((response) => response.url().endsWith('/copy'));
   cluster.refuse('POST /uploads/', 'not_found');
   expect(await replace(changed())).toBe(OLD.length);

@@ -26,7 +26,7 @@ function write(...names: string[]): string[] {
 const textOf = (...names: string[]) => home.need(names).versions[0]?.bytes.toString();
 const answer = (name: string) => page.getByRole('group').getByRole('button', { name }).click();
 
-test('a folder with 200 files in folders comes as it is, and so does an empty one', async () => {
+test('a tree of 200 files and an empty folder are uploaded intact', async () => {
   const trip = join(files, 'trip');
   mkdirSync(join(trip, 'nothing yet'), { recursive: true });
   for (let number = 0; number < 200; number++) {
@@ -45,7 +45,7 @@ test('a folder with 200 files in folders comes as it is, and so does an empty on
   await expectAccessible(page);
 });
 
-test('a name that is taken is asked about', async () => {
+test('a name conflict prompts the user', async () => {
   for (const name of ['a', 'b', 'c', 'd']) home.write([name], Buffer.from(`old ${name}`), 'ann');
   await dropPaths(page, write('a', 'b', 'c', 'd', 'e'));
   await page.getByText('3 more so far').waitFor();
@@ -78,7 +78,7 @@ test('a failed upload says why and is retried', async () => {
   expect(textOf('b')).toBe('new b');
 });
 
-test('small files go together, whatever they are called, and also by a link', async () => {
+test('small files are batched, whatever their names, including through a link', async () => {
   const names = ['Überraschung.txt', '写真 1.txt', 'صورة.txt', 'a+b %20&c.txt', 'e\u0301.txt', '🎉'];
   writeFileSync(join(files, 'empty'), '');
   await dropPaths(page, [...write(...names), join(files, 'empty')]);
@@ -102,7 +102,7 @@ test('small files go together, whatever they are called, and also by a link', as
   ]);
 });
 
-test('a file that is gone since it was chosen holds up no other', async () => {
+test('a file deleted after being selected blocks no others', async () => {
   for (const name of ['a', 'b']) home.write([name], Buffer.from(`old ${name}`), 'ann');
   await dropPaths(page, write('a', 'b'));
   await page.getByText('1 more so far').waitFor();

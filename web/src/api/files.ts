@@ -48,7 +48,7 @@ export async function makeChanges(place: Place, changes: readonly Change[]): Pro
   return results;
 }
 
-/** Makes one change; throws when it is refused. */
+/** Applies one change; throws if it is rejected. */
 export async function makeChange(place: Place, change: Change): Promise<Extract<Outcome, { ok: true }>> {
   const [outcome] = await makeChanges(place, [change]);
   if (outcome?.ok) return outcome;

@@ -40,7 +40,7 @@ export interface Activity {
   who: string;
   what: Happening;
   path: string;
-  /** Where it was before it was moved. */
+  /** The path before a move. */
   from?: string;
 }
 

@@ -18,13 +18,13 @@ export class Problem extends Error {
     this.retryAfter = document.retry_after_ms ?? undefined;
   }
 
-  /** True when the same request can succeed in a moment. */
+  /** Whether the error is transient, so that a retry may succeed. */
   get isPassing(): boolean {
     return ['offline', 'busy', 'unavailable'].includes(this.code);
   }
 }
 
-/** The server was not reached. */
+/** The error for an unreachable server. */
 export function offline(): Problem {
   const detail = t('The server cannot be reached. Check your connection.');
   return new Problem({ title: 'Offline', status: 0, code: 'offline', detail });
@@ -45,7 +45,7 @@ export function parseProblem(status: number, text: string): Problem {
   return new Problem({ title: 'Refused', status, code, detail }, detail);
 }
 
-/** Whatever was thrown, as a problem. */
+/** Converts any thrown value to a `Problem`. */
 export function toProblem(error: unknown): Problem {
   if (error instanceof Problem) return error;
   const detail = error instanceof Error ? error.message : String(error);

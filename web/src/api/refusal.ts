@@ -32,7 +32,7 @@ const DETAILS: [RegExp, Words][] = [
   [/^(?<name>[^:]+) does not exist/, '{name} does not exist or has been removed.'],
 ];
 
-/** What to do about each code of the API. */
+/** The advice shown for each API error code. */
 const CODES: Record<Reason, Words> = {
   sign_in_needed: 'You are signed out. Sign in again.',
   wrong_password: 'Incorrect password.',

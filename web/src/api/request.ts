@@ -4,7 +4,7 @@ export const API = '/api/v1';
 
 export type Query = Record<string, string | number | readonly string[] | undefined>;
 
-/** An address with its query; what is undefined is left out, lists are repeated. */
+/** Appends a query to a URL. Undefined values are omitted, and an array repeats its parameter. */
 export function withQuery(address: string, query: Query): string {
   const pairs = new URLSearchParams();
   for (const [name, value] of Object.entries(query)) {

@@ -3,7 +3,7 @@ import type { Terms } from '../places/terms';
 import { API, ask, withQuery, type Query } from './request';
 import type { Matches } from './types';
 
-/** The most hits that the server returns. */
+/** Maximum number of hits that the server returns. */
 export const HIT_COUNT_MAX = 1000;
 
 const DAY = 24 * 3600 * 1000;
@@ -15,7 +15,7 @@ const SIZES = {
   huge: { size_min: 1e9 + 1 },
 };
 
-/** `folder` is searched if the terms ask for it, and otherwise everything. */
+/** Searches only `folder` if the terms say so, and otherwise all files. */
 export function fetchMatches(
   terms: Terms,
   folder: Place,

@@ -6,7 +6,7 @@ import type { Entry } from './types';
 /** A write's precondition: the file is unchanged, the file does not exist, or none. */
 export type Condition = { is: Pick<Entry, 'etag'> } | 'new' | 'any';
 
-/** The bytes of a file as an entry describes it: not those of a later version. */
+/** Fetches the version that an entry describes, even if the file has a newer one. */
 export async function fetchBytes(
   place: Place,
   version: number,
@@ -17,7 +17,7 @@ export async function fetchBytes(
   return new Uint8Array(await response.arrayBuffer());
 }
 
-/** Stores bytes as the newest version of a file. Refused as `changed` or `exists` when the condition does not hold. */
+/** Saves a new version of a file. Fails with `changed` or `exists` if the precondition does not hold. */
 export async function storeBytes(
   place: Place,
   bytes: Uint8Array<ArrayBuffer>,

@@ -4,7 +4,7 @@ import { offline, parseProblem } from './problem';
 import { withQuery } from './request';
 import type { Entry } from './types';
 
-/** Pictures that browsers cannot show, so the server renders them. Few systems know all their media types. */
+/** Formats that the server renders because browsers cannot. Their media types are often missing. */
 export const RENDERED = /\.(heic|heif|hif|tiff?|arw|cr[23]|dng|nef|nrw|orf|pef|raf|rw2|sr[2w])$/i;
 const VISUAL = /^(image|video)\/|^application\/pdf/;
 /** Systems label TypeScript as video. */
@@ -17,7 +17,10 @@ export function hasThumbnail({ kind, size, name, media_type }: Entry): boolean {
   );
 }
 
-/** The URL names the content, so browsers keep the image. Through a link, sizes above 256 count as downloads. */
+/**
+ * A thumbnail's URL. It includes the ETag, so browsers can cache the image. Through a link, sizes above 256
+ * count as downloads.
+ */
 export function thumbnailAddress(place: Place, { etag }: Entry, size: 256 | 1024 | 2048): string {
   return withQuery(`${apiBaseOf(place)}/thumbnail`, { ns: place.ns, path: place.path, size, etag });
 }

@@ -16,7 +16,7 @@ export interface Session {
   is_admin: boolean;
   /** Two-factor authentication is enabled. */
   has_codes: boolean;
-  /** Recovery codes that are left. */
+  /** Number of unused recovery codes. */
   recovery_count: number;
 }
 
@@ -32,7 +32,7 @@ export interface Device {
 
 export interface Entry {
   name: string;
-  /** Stays the same wherever the entry moves. */
+  /** A stable id that survives moves. */
   id: string;
   kind: Kind;
   size: number;
@@ -40,7 +40,7 @@ export interface Entry {
   version: number;
   media_type: string;
   etag: string;
-  /** A folder that is a namespace of its own, `ns`. */
+  /** Whether this is a shared folder with its own namespace, `ns`. */
   shared: boolean;
   ns?: string;
   /** Only in listings, once the thumbnail has been made. */
@@ -60,7 +60,7 @@ export interface FileMatch {
 export interface Matches {
   hits: FileMatch[];
   more: boolean;
-  /** The percentage that is indexed; `null` once everything is. */
+  /** The percentage of files indexed; `null` once indexing is complete. */
   indexing: number | null;
 }
 
@@ -104,7 +104,7 @@ export interface Listing {
 
 export type Change =
   | { op: 'mkdir'; path: string; parents?: boolean }
-  /** `to_ns`: into another namespace. */
+  /** `to_ns` is the destination namespace, if different. */
   | { op: 'move'; path: string; to: string; to_ns?: string; replace?: boolean }
   | { op: 'copy'; path: string; to: string; to_ns?: string; version?: number }
   | { op: 'remove'; path: string }

@@ -47,7 +47,7 @@ async function part(request: Request): Promise<Response> {
   return answer;
 }
 
-/** Every view is the same page. */
+/** Serves the app shell, which all views share. */
 async function page(request: Request): Promise<Response> {
   const cache = await caches.open(PAGE);
   try {
@@ -88,7 +88,7 @@ async function keep(cache: Cache, request: Request, answer: Response, countMax: 
   await Promise.all(all.slice(0, Math.max(0, all.length - countMax)).map((old) => cache.delete(old)));
 }
 
-/** Keeps files until the page that opens now asks where they belong. */
+/** Caches files shared by another app until the page has asked the user where to store them. */
 async function takeFiles(request: Request): Promise<Response> {
   const cache = await caches.open(INCOMING);
   const files = (await request.formData()).getAll('files').filter((each) => each instanceof File);

@@ -17,7 +17,7 @@ const NAMES = [
   'v1.2',
 ];
 
-test('every name is found again in the address', () => {
+test('every name round-trips through the URL', () => {
   const views: View[] = NAMES.flatMap((name) => [
     { view: 'folder', place: { path: `/${name}/${name}` } },
     { view: 'folder', place: { ns: '35', path: `/${name}` } },
@@ -33,7 +33,7 @@ test('every name is found again in the address', () => {
   }
 });
 
-test('the other views have addresses, too', () => {
+test('the other views have URLs too', () => {
   for (const address of [
     '/files',
     '/shared',

@@ -11,7 +11,7 @@ export type View =
   | { view: 'look'; place: Place }
   /** A folder as it was at a time, in milliseconds since 1970. */
   | { view: 'past'; place: Place; time: number }
-  /** `folder` is the one that the search can be limited to. */
+  /** `folder` is the folder that the search can be limited to. */
   | { view: 'search'; folder: Place; terms: Terms }
   | { view: 'favourites' }
   | { view: 'recent' }
@@ -60,7 +60,7 @@ function addressOfPlace(place: Place): string[] {
   return [...start, ...namesOf(place)];
 }
 
-/** `query` is the URL's part from `?`. */
+/** Parses a URL into a view. `query` includes the leading `?`. */
 export function viewOf(pathname: string, query = ''): View {
   const names = split(pathname);
   if (names === null) return { view: 'nothing' };

@@ -15,7 +15,7 @@ export function namesOf(place: Place): string[] {
   return place.path.split('/').filter((name) => name !== '');
 }
 
-/** The last name; empty for the root. */
+/** The last path component; empty for the root. */
 export function nameOf(place: Place): string {
   return namesOf(place).at(-1) ?? '';
 }

@@ -25,7 +25,7 @@ export function replaceView(view: View) {
   for (const listener of listeners) listener();
 }
 
-/** The view that the address names. */
+/** The view that the current URL selects. */
 export function useView(): View {
   const pathname = useSyncExternalStore(subscribe, () => location.pathname);
   const query = useSyncExternalStore(subscribe, () => location.search);

@@ -22,7 +22,7 @@ export const FILTERS = {
 export type Filter = keyof typeof FILTERS;
 export type FilterValue<Name extends Filter> = (typeof FILTERS)[Name][number];
 
-/** A search as it appears in the URL. An empty value is no restriction. */
+/** A search as it appears in the URL. An empty value means no filter. */
 export type Terms = { q: string; owner: string } & { [Name in Filter]: FilterValue<Name> | '' };
 
 export const NO_TERMS: Terms = { q: '', owner: '', kind: '', time: '', size: '', access: '', scope: '' };

@@ -17,7 +17,7 @@ export function useChanges() {
   return useMemo(() => new Changes(client), [client]);
 }
 
-/** Copies of one name in one folder. */
+/** Maximum number of numbered copies of one name in a folder. */
 const COPIES_MAX = 100;
 
 export class Changes {
@@ -61,7 +61,7 @@ export class Changes {
     });
   }
 
-  /** Copies files to a folder, which may be in another tree. Where a name is taken the copy has a number. */
+  /** Copies files to a folder, which may be in another tree. If a name is taken, the copy is numbered. */
   async copy(folder: Place, files: readonly Entry[], target: Place) {
     const to_ns = target.ns ?? 'home';
     let left = files;
@@ -96,7 +96,7 @@ export class Changes {
     notify(text, { label: t('Undo'), run: undo });
   }
 
-  /** Brings something back from the trash, into another folder if one is named. */
+  /** Restores an entry from the trash, into `folder` if given. */
   async restoreRemoved(tree: Place, removed: Removed, folder?: Place) {
     const name = nameOf({ path: removed.path });
     const to = folder && below(folder, name).path;

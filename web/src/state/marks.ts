@@ -9,7 +9,7 @@ export interface Mark {
   name: string;
   kind: Kind;
   media_type: string;
-  /** When it was marked, or opened last. */
+  /** When it was starred or last opened. */
   time: number;
 }
 
@@ -58,7 +58,7 @@ export class Marks {
     return this.read().some((mark) => isSame(mark.place, place));
   }
 
-  /** Puts it first. */
+  /** Adds a mark at the front of the list. */
   add(mark: Omit<Mark, 'time'>) {
     const others = this.read().filter(({ place }) => !isSame(place, mark.place));
     this.#write([{ ...mark, time: Date.now() }, ...others].slice(0, RECENT_COUNT_MAX * 4));
@@ -69,7 +69,7 @@ export class Marks {
   }
 }
 
-/** Guests with a link have none. */
+/** The user's marks of one kind. Link guests have none. */
 export function useMarks(kind: MarkKind): { marks: Marks; all: Mark[] } {
   const home = use(SessionContext)?.home ?? 'nobody';
   const marks = useMemo(() => new Marks(kind, home), [kind, home]);

@@ -9,7 +9,7 @@ export interface Notice {
   action?: { label: string; run: () => unknown };
 }
 
-/** More would cover the page. */
+/** Maximum number of toasts shown; more would cover the page. */
 const COUNT_MAX = 3;
 
 let notices: readonly Notice[] = [];

@@ -3,7 +3,7 @@ const isThere = 'serviceWorker' in navigator && 'caches' in window;
 
 export function keepForLater() {
   if (!isThere || import.meta.env.DEV) return;
-  // Without it the page works as well, as long as there is a connection.
+  // If registration fails, the app still works online.
   navigator.serviceWorker.register('/worker.js').catch(() => undefined);
 }
 
@@ -12,7 +12,7 @@ export async function forgetSeen(): Promise<void> {
   if (isThere) await caches.delete('seen');
 }
 
-/** Files that another app has shared with this one, once. */
+/** Returns the files that another app has shared, and removes them from the cache. */
 export async function takeIncoming(): Promise<File[]> {
   if (!isThere || !(await caches.has('incoming'))) return [];
   const cache = await caches.open('incoming');

@@ -8,7 +8,7 @@ function check(selection: Selection, chosen: string, active?: string) {
   expect(selection.active).toBe(active);
 }
 
-test('one, some, and a range from there', () => {
+test('one row, several rows or a range can be selected', () => {
   check(only('b'), 'b', 'b');
   check(toggle(only('b'), 'd'), 'bd', 'd');
   check(toggle(only('b'), 'b'), '', 'b');

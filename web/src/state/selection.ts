@@ -19,7 +19,7 @@ export function toggle(selection: Selection, id: string): Selection {
   return { chosen, active: id, anchor: id };
 }
 
-/** Everything from the anchor to here, and nothing else. */
+/** Selects exactly the rows from the anchor to this one. */
 export function extend(selection: Selection, ids: readonly string[], id: string): Selection {
   const anchor = selection.anchor ?? selection.active ?? ids[0];
   const places = [anchor === undefined ? -1 : ids.indexOf(anchor), ids.indexOf(id)].map((place) =>

@@ -36,7 +36,7 @@ export function useSession(): Session {
   return session;
 }
 
-/** Signs this browser out, and forgets all that it has seen. */
+/** Signs this browser out and clears its cached data. */
 export function useSignOut() {
   const client = useQueryClient();
   return async () => {

@@ -13,7 +13,7 @@ function check(by: SortKey, isDescending: boolean, want: string) {
   expect(names.join(' ')).toBe(want);
 }
 
-test('folders come first, numbers count', () => {
+test('folders come first, and numbers sort by value', () => {
   check('name', false, 'a/ z/ B2 b10 c');
   check('name', true, 'z/ a/ c b10 B2');
   check('size', false, 'a/ z/ B2 c b10');

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { Turns } from './turns';
 
-test('tasks wait for a free turn, and cancelled ones never start', async () => {
+test('tasks wait for a free slot, and cancelled ones never start', async () => {
   const turns = new Turns(1);
   const started: string[] = [];
   const take = (name: string, signal: AbortSignal, work: Promise<unknown> = Promise.resolve()) =>

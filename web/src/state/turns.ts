@@ -7,7 +7,7 @@ export class Turns {
     this.#free = count;
   }
 
-  /** Runs the task in its turn. If `signal` has aborted by then, rejects instead. */
+  /** Runs the task once a slot is free. Rejects instead if `signal` has aborted by then. */
   async take<T>(task: () => Promise<T>, signal: AbortSignal): Promise<T> {
     if (this.#free > 0) this.#free -= 1;
     else await new Promise<void>((start) => this.#waiting.add(start));

@@ -15,13 +15,13 @@ test('sizes are short', () => {
   for (const [bytes, want] of cases) expect(formatSize(bytes)).toBe(want);
 });
 
-test('times say as much as is needed', () => {
+test('times show only as much detail as needed', () => {
   const now = new Date(2026, 5, 15, 12, 0);
   expect(formatTime(new Date(2026, 5, 15, 9, 5).getTime(), now)).toMatch(/09:05/);
   expect(formatTime(new Date(2026, 2, 3).getTime(), now)).not.toContain('2026');
   expect(formatTime(new Date(2024, 2, 3).getTime(), now)).toContain('2024');
 });
 
-test('names cannot change the sentence that they are in', () => {
+test('a name cannot alter the sentence around it', () => {
   expect(quoted('gpj.\u202eexe')).toBe('“gpj.exe”');
 });

@@ -7,7 +7,7 @@ const NUMBERS = [0, 1].map(
   (maximumFractionDigits) => new Intl.NumberFormat(language(), { maximumFractionDigits, useGrouping: false }),
 );
 
-/** `1.2 MB`; units of 1000, as disks are sold and as the command line has it. */
+/** Formats a size such as `1.2 MB`, in decimal units like disk vendors and the CLI. */
 export function formatSize(bytes: number): string {
   let [value, unit] = [bytes, 0];
   while (value >= 999.5 && unit < UNITS.length - 1) [value, unit] = [value / 1000, unit + 1];
@@ -31,7 +31,7 @@ export function formatFullTime(time: number): string {
   return FULL.format(new Date(time));
 }
 
-/** `40 s`, `12 min`, `3 h`: how long something still takes. */
+/** Formats a remaining time: `40 s`, `12 min`, `3 h`. */
 export function formatDuration(seconds: number): string {
   if (seconds < 90) return `${Math.max(1, Math.round(seconds))} s`;
   return seconds < 5400 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3600)} h`;
@@ -53,5 +53,5 @@ export function initialOf(name: string): string {
   return String.fromCodePoint(name.codePointAt(0) ?? 63).toUpperCase();
 }
 
-/** Characters that cannot be seen and change how others are: control characters, and overrides of the direction. */
+/** Invisible characters that change how text is displayed: control characters and bidirectional overrides. */
 export const TRICKS = /([\u0000-\u001f\u007f-\u009f\u2028\u2029\u202a-\u202e\u2066-\u2069])/g;

@@ -13,7 +13,7 @@ import {
 import type { Entry } from '../api/types';
 import './icons.css';
 
-/** A cloud that is a disk. */
+/** The logo: a cloud combined with a disk. */
 export function Logo() {
   return (
     <svg className="logo" viewBox="0 0 32 32" aria-hidden>

@@ -11,7 +11,7 @@ export interface Part {
 const LOOK_SIZE = 64 * 1024 * 1024;
 
 /**
- * Finds what a file has in common with its older version: all parts of it from `start` on, in order.
+ * Compares a file with its previous version, and yields all its ranges from `start` on, in order.
  *
  * Each old chunk is tried at its old offset and at that offset shifted by an insertion or deletion. This
  * covers typical edits to large files without reimplementing the server's chunker.

@@ -137,7 +137,7 @@ export class Keeper {
   }
 }
 
-/** Waits until no other page has the lock, and keeps it. */
+/** Acquires a page's lock once it is free, and holds it. */
 function hold(page: string): Promise<void> {
   return new Promise((held) => {
     void navigator.locks.request(`cloudsync.uploads.${page}`, () => {

@@ -54,7 +54,7 @@ export class Older {
     this.#wake?.();
   }
 
-  /** What to do with the bytes from `offset` on; waits until that is known. */
+  /** The range to copy or upload at `offset`. Waits until the comparison has reached it. */
   async next(offset: number): Promise<Part> {
     for (;;) {
       if (this.#hasFailed) return { start: offset, end: this.#size };

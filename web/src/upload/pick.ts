@@ -37,7 +37,7 @@ function together(picked: Picked[]): Picked {
   };
 }
 
-/** A browser gives a hundred at a time, and then none. */
+/** Reads all entries. Browsers return them a hundred at a time, followed by an empty batch. */
 async function readAll(reader: FileSystemDirectoryReader): Promise<FileSystemEntry[]> {
   const all: FileSystemEntry[] = [];
   for (;;) {

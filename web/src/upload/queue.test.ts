@@ -75,7 +75,7 @@ async function settled() {
 
 const states = () => queue.uploads.map((upload: Upload) => upload.state).join(' ');
 
-test('folders first, then small files together', async () => {
+test('folders are created first, then small files are batched', async () => {
   add('a/b/1', 'a/2', 'a/empty/', '3');
   await settled();
   expect(server.folders).toEqual(['a/empty', 'a/b']);
@@ -97,14 +97,14 @@ test('large files are sent separately from other files, five at a time', async (
   expect(server.requests.slice(6)).toEqual([2, 1]);
 });
 
-test('ten thousand files are few requests', async () => {
+test('ten thousand files take few requests', async () => {
   add(...Array.from({ length: 10_000 }, (_, place) => String(place)));
   await settled();
   expect(server.requests).toHaveLength(100);
   expect(new Set(server.files).size).toBe(10_000);
 });
 
-test('one that fails holds up no other, and can be tried again', async () => {
+test('a failed upload blocks no others, and can be retried', async () => {
   server.refuses.set('/in/1', ['no_room']).set('/in/2', ['busy', 'offline']);
   add('1', '2', '3', 'taken/4');
   await settled();
@@ -115,7 +115,7 @@ test('one that fails holds up no other, and can be tried again', async () => {
   expect(states()).toBe('done done done failed');
 });
 
-test('a name that is taken is asked about, once for all if one likes', async () => {
+test('a name conflict prompts the user, whose choice can apply to all', async () => {
   server.files = ['/in/a.txt', '/in/a (2).txt', '/in/b', '/in/c', '/in/d'];
   add('a.txt', 'b', 'c', 'd', 'new');
   await settled();
@@ -143,7 +143,7 @@ test('a cancelled upload stops at once', async () => {
   expect(queue.uploads).toEqual([]);
 });
 
-test('one that is cancelled takes no other with it', async () => {
+test('cancelling one upload does not cancel others', async () => {
   server.isHeld = true;
   add('1', '2', '3');
   await expect.poll(() => server.sending).toBe(1);
@@ -158,7 +158,7 @@ test('one that is cancelled takes no other with it', async () => {
   expect(first.sent).toBe(1);
 });
 
-test('copies have names that one understands', () => {
+test('copies get numbered names', () => {
   const cases = {
     'a.txt': 'a (2).txt',
     'a.tar.gz': 'a (2).tar.gz',

@@ -31,9 +31,9 @@ export interface Upload {
   readonly folder: Place;
   /** The path from that folder to the file. */
   readonly names: readonly string[];
-  /** A folder that is empty. */
+  /** Whether this is an empty folder rather than a file. */
   readonly isFolder: boolean;
-  /** None for a folder, and while it is missing. */
+  /** Undefined for a folder, and while the state is `missing`. */
   file?: File;
   readonly size: number;
   readonly modified: number;
@@ -76,7 +76,7 @@ export interface Outside {
   stored(): void;
 }
 
-/** Browsers have six connections to a server: one is left for the page. */
+/** Browsers open six connections per server, so leave one for the page. */
 const AT_ONCE = 5;
 /** Files up to this size are batched, since request overhead dominates. */
 const SMALL_SIZE_MAX = 256 * 1024;
@@ -92,7 +92,10 @@ interface Group {
   control: AbortController;
 }
 
-/** Uploads several files at a time. One that fails holds up no other, and nothing is forgotten until it is cleared. */
+/**
+ * Uploads several files at a time. A failed upload does not block the others, and stays listed until it is
+ * cleared.
+ */
 export class UploadQueue {
   uploads: readonly Upload[] = [];
 
@@ -234,7 +237,7 @@ export class UploadQueue {
     }
   }
 
-  /** Creates the folders first: then files can come in any order. */
+  /** Creates the folders first, so that files can be uploaded in any order. */
   async #prepareIn(folder: Place, all: readonly Upload[]) {
     const uploads = all.filter(({ state }) => state === 'waiting');
     const paths = deepest(uploads.map(folderNames));

@@ -44,7 +44,7 @@ class Server implements Wire {
 const send = (server: Server, begun = {}, signal = new AbortController().signal) =>
   sendOn(server, 10, signal, begun);
 
-test('it goes on where it broke off', async () => {
+test('an upload resumes where it was interrupted', async () => {
   const server = new Server([3, 0, 4]);
   await send(server);
   expect(server.said).toEqual([
@@ -65,14 +65,14 @@ test('an upload that the server has forgotten restarts', async () => {
   expect(server.said).toEqual(['begin', 'send 0', 'look 3', 'send 3', 'begin', 'send 0']);
 });
 
-test('a refusal ends it, and so do many tries that bring nothing', async () => {
+test('an upload fails on a rejection, or after many attempts without progress', async () => {
   await expect(send(new Server(['no_room']))).rejects.toThrow(Problem);
   const server = new Server(Array<number>(100).fill(0));
   await expect(send(server)).rejects.toThrow(Problem);
   expect(server.steps.length).toBeGreaterThan(50);
 });
 
-test('a later attempt goes on with an earlier one', async () => {
+test('a later attempt continues an earlier one', async () => {
   const [server, begun] = [new Server([4, 'no_room', 10]), {}];
   await expect(send(server, begun)).rejects.toThrow(Problem);
   await send(server, begun);

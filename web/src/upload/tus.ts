@@ -20,7 +20,7 @@ export function giveUp(address: string) {
   post({ method: 'DELETE', address, headers: VERSION }).catch(() => undefined);
 }
 
-/** Speaks tus 1.0.0. */
+/** A tus 1.0.0 client for one file. */
 export function wireOf(sending: Sending, onSent: (bytes: number) => void, signal: AbortSignal): Wire {
   const { file, to, isNew } = sending;
   /** Reusable data from the old version. Without it, everything is sent. */
@@ -66,7 +66,7 @@ export function wireOf(sending: Sending, onSent: (bytes: number) => void, signal
   };
 }
 
-/** Names and values, as tus has them: text in Base64. */
+/** Encodes tus metadata: names with Base64 values. */
 function encode(said: Record<string, string | undefined>): string {
   const value = (text: string) => btoa(String.fromCharCode(...new TextEncoder().encode(text)));
   const pairs = Object.entries(said).filter(([, text]) => text !== undefined && text !== '');

@@ -96,7 +96,7 @@ async function withSent(kept: Kept): Promise<Kept> {
   return { ...kept, sent: await look(begun.address).catch(() => 0) };
 }
 
-/** Guests have no account: what they upload belongs to their tab. */
+/** The owner id for a guest. Guests have no account, so their uploads belong to their tab. */
 function guest(): string {
   const KEY = 'cloudsync.guest';
   const known = sessionStorage.getItem(KEY) ?? `guest ${Math.random()}`;

@@ -10,7 +10,7 @@ const sources = readdirSync(SOURCE, { recursive: true, encoding: 'utf8' })
   .map((name) => readFileSync(join(SOURCE, name), 'utf8'))
   .join('\n');
 
-test('every translated text is one that the page has, and stands in one list only', async () => {
+test('every translated string is used by the app and appears in only one list', async () => {
   const seen = new Set<string>();
   for (const file of readdirSync(LISTS).filter((name) => !/^(index|nouns)\./.test(name))) {
     const { default: words } = (await import(join(LISTS, file))) as { default: Record<string, string> };
@@ -20,7 +20,7 @@ test('every translated text is one that the page has, and stands in one list onl
       const quoted = [`'${text.replaceAll("'", "\\'")}'`, `"${text}"`, `\`${text}\``];
       expect(
         quoted.some((each) => sources.includes(each)),
-        `not on the page: ${text}`,
+        `unused: ${text}`,
       ).toBe(true);
       const names = (of: string) => [...of.matchAll(/\{\w+\}/g)].map(String).sort();
       expect(names(german), text).toEqual(names(text));

@@ -15,7 +15,7 @@ export interface Person {
   password: string;
   isTemporary: boolean;
   code?: string;
-  /** Recovery codes that are left. */
+  /** Unused recovery codes. */
   recovery?: string[];
   isAdmin?: boolean;
   home: Space;
@@ -63,7 +63,7 @@ export class Cluster {
   /** The percentage that searches report as indexed. */
   indexing: number | null = null;
 
-  /** Bytes of uploads that were sent. */
+  /** Upload bytes received. */
   received = 0;
 
   #refusals: [string, Code, string][] = [];
@@ -72,7 +72,7 @@ export class Cluster {
   #stalls: { what: string; size: number; hasStalled: () => void }[] = [];
   #server: Server | undefined;
 
-  /** The next request of this kind is refused: `refuse('PUT /content /a', 'no_room')`. */
+  /** Fails the next matching request: `refuse('PUT /content /a', 'no_room')`. */
   refuse(what: string, code: Code, detail = `refused: ${code}`) {
     this.#refusals.push([what, code, detail]);
   }

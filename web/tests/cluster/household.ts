@@ -140,7 +140,7 @@ function boats(): string {
   return `Number;Name;Length in m;Built\r\n${rows.join('\r\n')}\r\n`;
 }
 
-/** Folders of others that Ann may use, one of her own that others use, and a link. */
+/** Adds folders shared with Ann, a folder that she shares, and a link. */
 function shareThings(cluster: Cluster) {
   const since = Date.now() - 30 * DAY;
   const theirs = [

@@ -93,7 +93,7 @@ export function answerPast(cluster: Cluster, person: Person, question: Question)
     }
     case 'GET /groups': {
       const names = [...cluster.people.keys()].filter((login) => login.startsWith('group/'));
-      // Others are made by administrators.
+      // Other groups are created by administrators.
       if (names.length === 0) return undefined;
       return { json: { groups: names.map((login) => ({ name: login.slice(6), created: 0, members: 3 })) } };
     }
@@ -116,7 +116,7 @@ export function answerPast(cluster: Cluster, person: Person, question: Question)
   }
 }
 
-/** Groups are people whose names begin with `group/`; their full name says who is in them. */
+/** Groups are users whose login starts with `group/`; their display name lists the members. */
 const isIn = (cluster: Cluster, who: string, group: string) =>
   cluster.people.get(group)?.name.split(' ').includes(who) ?? false;
 

@@ -45,7 +45,7 @@ export class Space {
     return login === this.owner ? 'owner' : this.grants.get(login)?.role;
   }
 
-  /** The node at a path, in this namespace or in one on the way, and its path there. */
+  /** Resolves a path, following shared folders, to its namespace, its node and its path there. */
   find(names: readonly string[]): { space: Space; node: Node | undefined; rest: string[] } {
     let [space, node, rest]: [Space, Node | undefined, string[]] = [this, this.root, []];
     for (const name of names) {

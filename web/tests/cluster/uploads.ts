@@ -21,7 +21,7 @@ const PIECE_SIZE = 1024 * 1024;
 
 const split = (path: string) => path.split('/').filter((name) => name !== '');
 
-/** Stores the file if nothing is in its way. */
+/** Stores the file unless it conflicts with an existing entry. */
 function store(upload: Omit<Upload, 'length'>, login: string): number {
   const { space, names, bytes, isNew, modified, mediaType } = upload;
   if (isNew && space.find(names).node !== undefined) throw new Refusal('exists', 'the name is taken');

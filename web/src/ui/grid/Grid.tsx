@@ -27,7 +27,7 @@ export interface Column<Row> {
 export interface GridProps<Row> {
   /** The list's accessible name. */
   label: string;
-  /** Widths of the columns: a class. */
+  /** The CSS class that sets the column widths. */
   className: string;
   rows: readonly Row[];
   columns: readonly Column<Row>[];

@@ -25,10 +25,10 @@ export function stepOf(
   }
 }
 
-/** Letters that come faster than this belong to one word. */
+/** Keystrokes less than this many milliseconds apart form one prefix. */
 const PAUSE = 800;
 
-/** Finds the next row whose text begins with what is typed. */
+/** Finds the next row whose text starts with the typed prefix. */
 export function useTyping(textsOf: () => string[]) {
   const typed = useRef({ text: '', time: 0 });
   return (event: KeyboardEvent, active: number): number | undefined => {

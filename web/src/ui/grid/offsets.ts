@@ -1,4 +1,4 @@
-/** How far each list was scrolled when it was left. */
+/** Each list's scroll position when the user left it. */
 const offsets = new Map<string, number>();
 
 export function remember(name: string | undefined, offset: number) {

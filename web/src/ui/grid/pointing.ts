@@ -1,7 +1,7 @@
 import type { KeyboardEvent, MouseEvent } from 'react';
 import { extend, only, toggle, type Selection } from '../../state/selection';
 
-/** React also bubbles events from menus rendered in a portal. */
+/** Whether the event is for this element. React also bubbles events from menus rendered in a portal. */
 export function isMeant(event: MouseEvent | KeyboardEvent): boolean {
   return event.currentTarget.contains(event.target as Node);
 }

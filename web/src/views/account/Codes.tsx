@@ -6,7 +6,7 @@ import { EndCodes } from './EndCodes';
 import { NewCodes } from './NewCodes';
 import { Section } from './Section';
 
-/** With fewer recovery codes it is time for new ones. */
+/** Suggest new recovery codes when few are left. */
 const FEW = 3;
 
 /** Two-factor authentication settings. */

@@ -35,7 +35,7 @@ async function copyFrom(element: HTMLElement): Promise<boolean> {
     await navigator.clipboard.writeText(element.textContent);
     return true;
   } catch {
-    // eslint-disable-next-line @typescript-eslint/no-deprecated -- there is no other one without encryption
+    // eslint-disable-next-line @typescript-eslint/no-deprecated -- plain HTTP has no other clipboard API
     return document.execCommand('copy');
   }
 }

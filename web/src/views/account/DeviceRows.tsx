@@ -54,7 +54,7 @@ export function DeviceRows({ devices, label }: { devices: Device[]; label: strin
 
 const DAY = 24 * 60 * 60 * 1000;
 
-/** The server remembers only the day, of its own time zone. */
+/** The server records only the day, in its own time zone. */
 function isToday(time: number): boolean {
   return Math.floor(time / DAY) === Math.floor(Date.now() / DAY);
 }

@@ -6,7 +6,7 @@ import { t } from '../../words/words';
 import { Copyable } from './Copyable';
 import { curlLines, PROGRAMS, type Program } from './lines';
 
-/** A new key for S3, and what to do with it. */
+/** Shows a new S3 key with setup instructions. */
 export function KeyShown({ created, onClose }: { created: NewKey; onClose: () => void }) {
   const { access_key, secret_key, endpoint } = created;
   return (

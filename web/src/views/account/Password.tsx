@@ -33,7 +33,7 @@ export function Password() {
       note={t('Changing your password signs you out everywhere else and revokes your keys and tokens.')}
     >
       <form onSubmit={send}>
-        {/* Password managers ask whose it is. */}
+        {/* Tells password managers which account this is. */}
         <input type="hidden" name="username" value={login} autoComplete="username" />
         <PasswordField label={t('Current password')} value={old} onChange={setOld} />
         <PasswordField

@@ -15,7 +15,7 @@ interface Props {
   onAdd: (change: MemberChange) => Promise<unknown>;
 }
 
-/** Takes one name or many, as they are pasted. */
+/** Adds members from one name or a pasted list. */
 export function AddMembers({ isBusy, onAdd }: Props) {
   const [names, setNames] = useState('');
   const [standing, setStanding] = useState<Standing>('member');

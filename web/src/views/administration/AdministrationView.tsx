@@ -20,7 +20,7 @@ const PAGES: Record<AdministrationPage, [label: string, page: ComponentType]> = 
   audit: [t('Audit'), AuditPage],
 };
 
-/** People, groups, and the cluster. */
+/** The administration pages for users, groups and the cluster. */
 export default function AdministrationView({ page }: { page: AdministrationPage }) {
   const { is_admin } = useSession();
   const [label, Page] = PAGES[page];

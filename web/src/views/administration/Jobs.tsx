@@ -5,7 +5,7 @@ import type { GcState } from '../../api/schema';
 import { formatSize, formatTime } from '../../text/text';
 import { language, t, type Words } from '../../words/words';
 
-/** Listing backups can mean a request to another provider's bucket, so it is rare. */
+/** Poll rarely, because listing backups may query another provider's bucket. */
 const PERIOD = 60_000;
 
 const GC_STATES = {

@@ -39,7 +39,7 @@ export function NodeCard({ node, history }: { node: Node; history: Traffic[] }) 
   );
 }
 
-/** A chart of recent traffic, scaled to its peak. The current figures stand above it. */
+/** A chart of recent traffic, scaled to its peak. The current figures appear above it. */
 function Sparkline({ values }: { values: number[] }) {
   const peak = Math.max(1, ...values);
   const shown = values.length === 1 ? [...values, ...values] : values;

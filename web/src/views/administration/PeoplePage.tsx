@@ -51,7 +51,7 @@ export function PeoplePage() {
 
   const readMore = (count: number) => {
     setWanted(count + READ_COUNT);
-    // It may have stopped at an error.
+    // Loading may have stopped after an error.
     void query.fetchNextPage();
   };
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { csvOf } from './csv';
 
-test('a spreadsheet reads texts, and no formulas', () => {
+test('cells are exported as text, never as formulas', () => {
   const rows = [
     ['ann', 'two, or "three"', ''],
     ['=1+1', '+49 30', '-x'],

@@ -8,7 +8,7 @@ const VALUES: Record<string, (account: Account) => number> = {
   state: ({ state }) => ['active', 'disabled', 'deleted'].indexOf(state),
 };
 
-/** By login, or by something else first. */
+/** Sorts by the chosen column, then by login. */
 export function sortAccounts(accounts: readonly Account[], { by, isDescending }: AccountOrder): Account[] {
   const valueOf = VALUES[by] ?? (() => 0);
   const sign = isDescending ? -1 : 1;

@@ -1,6 +1,6 @@
 import { plain } from '../../text/text';
 
-/** True when every word of the search is somewhere in the texts, whatever accents and capitals they have. */
+/** Whether every search word occurs in the texts, ignoring case and accents. */
 export function isFound(search: string, texts: readonly string[]): boolean {
   const text = plain(texts.join('\n'));
   return plain(search)

@@ -22,7 +22,7 @@ export function useAddActions(place: Place, createFolder: () => void): Add {
   const folder = useRef<HTMLInputElement>(null);
   const onChosen = ({ target }: ChangeEvent<HTMLInputElement>) => {
     queue.add(place, pickChosen(target.files ?? []));
-    // The same file can be chosen again.
+    // Reset the input, so that the same file can be chosen again.
     target.value = '';
   };
   return { createFolder, onChosen, files, folder };

@@ -39,13 +39,13 @@ interface Props {
   place: Place;
   role: Role;
   start: readonly Crumb[];
-  /** More buttons beside those that add something. */
+  /** Extra toolbar buttons, shown next to the add buttons. */
   tools?: ReactNode;
   /** Shown beside the folder summary. */
   note?: ReactNode;
 }
 
-/** A folder with all that can be done there. */
+/** A folder's listing, toolbar and actions. */
 export function FolderPane({ place, role, start, tools, note }: Props) {
   const rights = rightsOf(role);
   const folder = useFolder(place);
@@ -206,7 +206,7 @@ interface ContentProps {
   list: ReactNode;
 }
 
-/** The list, or why there is none. */
+/** The list, or a loading, empty or error state. */
 function Content({ data, error, refetch, canAdd, list }: ContentProps) {
   // Hide cached contents once access is lost.
   if (error && (isShut(error) || data === undefined)) return <Failed error={error} onRetry={refetch} />;

@@ -17,7 +17,7 @@ export function SelectionBar({
   onClear: () => void;
 }) {
   const isLong = actions.length > SHOWN_MAX;
-  // The last one deletes, or undoes: it is always in sight.
+  // The last action deletes or undoes, so always keep it visible.
   const shown = isLong ? [...actions.slice(0, SHOWN_MAX - 2), ...actions.slice(-1)] : actions;
   return (
     <div className="pane-bar pane-chosen" role="toolbar" aria-label={t('Selection')}>

@@ -12,14 +12,14 @@ import './thumbnail.css';
 /** Browsers open six connections to a server. Thumbnails that are still being made must not hold them all. */
 const turns = new Turns(4);
 
-/** Pictures that can stand in for their own thumbnail on a server that makes none. */
+/** Pictures that can stand in for their own thumbnail if the server generates none. */
 const ORIGINALS = /^image\/(jpeg|png|gif|webp|avif)$/;
 const ORIGINAL_SIZE_MAX = 4_000_000;
 
 interface Props {
   place: Place;
   entry: Entry;
-  /** It fills its container instead of taking the place of an icon. */
+  /** Fills its container instead of being icon-sized. */
   isLarge?: boolean;
 }
 

@@ -12,9 +12,9 @@ let dragged: Dragged | undefined;
 
 interface Wishes {
   canAdd: boolean;
-  /** Files from outside. */
+  /** Handles files dropped from outside the page. */
   onFiles: (folder: Place, data: DataTransfer) => void;
-  /** Entries of a list. */
+  /** Handles entries dragged from a list. */
   onEntries: (from: Place, entries: readonly Entry[], to: Place) => void;
 }
 

@@ -2,7 +2,7 @@ import { useDeferredValue, useMemo, useState } from 'react';
 import type { Entry } from '../../api/types';
 import { plain } from '../../text/text';
 
-/** Only the entries that have all of what is typed in their names. */
+/** Filters entries to those whose names contain every typed word. */
 export function useFilter(entries: readonly Entry[]) {
   const [text, setText] = useState('');
   const wanted = useDeferredValue(text);

@@ -93,7 +93,7 @@ export function useFolderActions(folder: Place, rights: Rights, ask: (asked: Ask
   };
 }
 
-/** Saves one file as it is, and everything else as an archive. */
+/** Downloads a single file directly, and any other selection as an archive. */
 export function download(folder: Place, entries: readonly Entry[]) {
   const [entry] = entries;
   if (entries.length === 1 && entry?.kind === 'file') {

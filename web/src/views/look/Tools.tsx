@@ -4,7 +4,7 @@ import { createPortal } from 'react-dom';
 /** The toolbar slot for the viewer's buttons. */
 export const ToolsSlot = createContext<HTMLElement | null>(null);
 
-/** Puts buttons into the bar. */
+/** Renders buttons in the toolbar. */
 export function Tools({ children }: { children: ReactNode }) {
   const slot = use(ToolsSlot);
   return slot && createPortal(children, slot);

@@ -167,7 +167,7 @@ function useItems(): Item[] {
   }, [client, view, favourites, recent, signOut]);
 }
 
-/** The item that hands the words to the search. */
+/** The item that runs a full search for the typed text. */
 function searchFor(q: string, view: View): Item[] {
   if (q === '') return [];
   const run = () => goTo({ ...searchFrom(view), terms: { ...NO_TERMS, q } });

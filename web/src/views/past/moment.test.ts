@@ -6,7 +6,7 @@ beforeEach(() => {
   vi.stubGlobal('navigator', { languages: ['en-GB'] });
 });
 
-test('a moment is typed by the clock of the reader, also on the days when it is changed', async () => {
+test('times are entered in local time, including on daylight saving days', async () => {
   const { fromField, toField } = await import('./moment');
   for (const text of ['2026-03-29T03:00', '2026-10-25T01:59', '2026-07-01T00:00', '2026-12-31T23:59']) {
     expect(toField(fromField(text) ?? 0)).toBe(text);
@@ -14,7 +14,7 @@ test('a moment is typed by the clock of the reader, also on the days when it is 
   expect(fromField('')).toBeUndefined();
 });
 
-test('a day is a day, however long it is', async () => {
+test('days are counted by the calendar, not as 24 hours', async () => {
   const { formatAgo, formatDay, quickMoments } = await import('./moment');
   const now = new Date('2026-03-30T12:00').getTime();
   const noon = new Date('2026-03-29T12:00').getTime();

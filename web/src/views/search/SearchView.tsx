@@ -18,7 +18,7 @@ const TYPING_PAUSE = 120;
 /** While files are being indexed, the search repeats at this interval. */
 const INDEXING_PERIOD = 2000;
 const FIRST_HIT_COUNT = 20;
-/** At most 1,024 bytes in any script, which is the server's limit. */
+/** Keeps a query in any writing system within the server's limit of 1,024 bytes. */
 const TEXT_LENGTH_MAX = 340;
 
 /** Search by name and text. `folder` is where the user came from. */

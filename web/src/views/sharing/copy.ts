@@ -6,7 +6,7 @@ export async function copyText(text: string): Promise<boolean> {
   } catch {
     const field = document.querySelector<HTMLInputElement>('input[readonly]');
     field?.select();
-    // eslint-disable-next-line @typescript-eslint/no-deprecated -- there is no other one without encryption
+    // eslint-disable-next-line @typescript-eslint/no-deprecated -- plain HTTP has no other clipboard API
     return field?.value === text && document.execCommand('copy');
   }
 }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { complete, offersFor, readWhom } from './whom';
 
-test('names are read as people paste them', () => {
+test('pasted lists of names are parsed', () => {
   expect(readWhom('bob, ann@example.org;group/design\n bob')).toEqual([
     'bob',
     'ann@example.org',

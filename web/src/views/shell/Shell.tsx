@@ -65,7 +65,7 @@ function Shown({ view }: { view: View }) {
   switch (view.view) {
     case 'folder':
       return <FolderView place={view.place} />;
-    case 'look': // The folder stays below the file.
+    case 'look': // The folder stays mounted beneath the preview.
       return <FolderView place={above(view.place)} />;
     case 'past':
       return <PastView place={view.place} time={view.time} />;
@@ -84,7 +84,7 @@ function Shown({ view }: { view: View }) {
       return <ConflictsView />;
     case 'account':
       return <AccountView />;
-    case 'join': // Shown before anybody has signed in.
+    case 'join': // Shown only before sign-in.
     case 'nothing':
       return <Nothing />;
   }

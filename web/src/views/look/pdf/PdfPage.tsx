@@ -34,7 +34,7 @@ export function PdfPage({ document, number, scale, size, onSize }: Props) {
       (found) => {
         if (isWanted) show(found);
       },
-      () => undefined, // It stays white.
+      () => undefined, // The page stays blank.
     );
     return () => {
       isWanted = false;

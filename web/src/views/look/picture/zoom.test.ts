@@ -10,7 +10,7 @@ test('the point under the pointer stays fixed', () => {
   expect(zoomAt(zoom, 100, { x: 0, y: 0 }, room).scale).toBe(8);
 });
 
-test('a picture cannot be pushed away', () => {
+test('a picture cannot be dragged out of view', () => {
   expect(move(FITTED, 50, 50, room)).toEqual(FITTED);
   expect(move({ scale: 4, x: 0, y: 0 }, 1000, -1000, room)).toEqual({ scale: 4, x: 600, y: -200 });
 });

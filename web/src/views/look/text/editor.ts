@@ -128,7 +128,7 @@ const colours = HighlightStyle.define(
   defaultHighlightStyle.specs.map((spec) => {
     const known = COLOURS[spec['color'] as string];
     if (known !== undefined) return { ...spec, color: `light-dark(${known.join()})` };
-    // A heading is bold already.
+    // Headings are already bold.
     return spec['fontWeight'] === undefined ? spec : { ...spec, textDecoration: 'none' };
   }),
 );

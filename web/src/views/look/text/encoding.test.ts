@@ -4,7 +4,7 @@ import { joinLike, linesOf } from './lines';
 
 const TEXTS = ['', 'plain', 'Grüße, 10 €', 'שלום 👩‍👩‍👧', 'a\r\nb\n'];
 
-test('text comes back as it was written', () => {
+test('text round-trips in its original encoding', () => {
   for (const text of TEXTS) {
     for (const encoding of ['utf-8', 'utf-16le', 'utf-16be'] as const) {
       const form = { encoding, hasMark: true };
@@ -25,7 +25,7 @@ test('binary data is not shown as text', () => {
   expect(decode(Uint8Array.of(0x7f, 0x45, 0x4c, 0x46, 0, 0, 0, 1, 2, 3))).toBeUndefined();
 });
 
-test('lines keep their ends', () => {
+test('line endings are preserved', () => {
   const change = (text: string, by: (lines: string[]) => string[]) => joinLike(text, by(linesOf(text)));
   for (const text of ['', 'a', 'a\n', 'a\r\nb\r\n', 'a\rb', 'a\r\nb\nc\r\nd\re']) {
     expect(change(text, (lines) => lines)).toBe(text);

@@ -12,7 +12,7 @@ test('tables are read as spreadsheets write them', () => {
   expect(readTable('Name|Price\n\n\nTea, green|3,50\n\n')).toEqual(expected);
 });
 
-test('quotation marks hold anything', () => {
+test('quoted cells can contain anything', () => {
   expect(readTable('a,b\n"two\nlines","say ""hi"""\n')).toEqual([
     ['a', 'b'],
     ['two\nlines', 'say "hi"'],
@@ -23,7 +23,7 @@ test('quotation marks hold anything', () => {
   ]);
 });
 
-test('cells may be empty, rows short', () => {
+test('cells may be empty and rows may be short', () => {
   expect(readTable('a,b,c\n1,,\n,2\n,,\n')).toEqual([
     ['a', 'b', 'c'],
     ['1', '', ''],

@@ -30,7 +30,7 @@ export function readTable(text: string, separator = separatorOf(text)): string[]
 function readQuoted(text: string, start: number): [string, number] {
   let end = text.indexOf('"', start + 1);
   while (end >= 0 && text[end + 1] === '"') end = text.indexOf('"', end + 2);
-  if (end < 0) return ['', start]; // It is no quotation: the mark is all that there is of it.
+  if (end < 0) return ['', start]; // No closing quote, so treat the cell as unquoted.
   return [text.slice(start + 1, end).replaceAll('""', '"'), end + 1];
 }
 
