@@ -29,7 +29,7 @@ afterAll(async () => {
   rmSync(files, { recursive: true });
 });
 
-function tell(what: string, value: number, unit: string, goal: number) {
+function report(what: string, value: number, unit: string, goal: number) {
   const shown = value < 10 ? value.toFixed(1) : value.toFixed(0);
   console.log(`figure ${what}: ${shown} ${unit} (goal: at most ${goal} ${unit})`);
 }
@@ -41,26 +41,26 @@ function median(values: number[]): number {
 /** Milliseconds from a user action to the resulting paint. */
 async function until(selector: string, act: () => Promise<unknown>): Promise<number> {
   await page.evaluate((wanted) => {
-    const times = { begun: 0, seen: 0 };
+    const times = { started: 0, seen: 0 };
     Object.assign(window, { times });
-    const begin = () => (times.begun ||= performance.now());
+    const begin = () => (times.started ||= performance.now());
     for (const event of ['click', 'keydown'])
       window.addEventListener(event, begin, { capture: true, once: true });
-    const look = () => {
-      if (times.begun > 0 && document.querySelector(wanted) !== null) times.seen = performance.now();
-      else requestAnimationFrame(look);
+    const poll = () => {
+      if (times.started > 0 && document.querySelector(wanted) !== null) times.seen = performance.now();
+      else requestAnimationFrame(poll);
     };
-    requestAnimationFrame(look);
+    requestAnimationFrame(poll);
   }, selector);
   await act();
   const seen = await page.waitForFunction(() => {
-    const { times } = window as unknown as { times: { begun: number; seen: number } };
-    return times.seen > 0 && times.seen - times.begun;
+    const { times } = window as unknown as { times: { started: number; seen: number } };
+    return times.seen > 0 && times.seen - times.started;
   });
   return seen.jsonValue() as Promise<number>;
 }
 
-async function ask(method: string, path: string, json: unknown): Promise<void> {
+async function callApi(method: string, path: string, json: unknown): Promise<void> {
   const status = await page.evaluate(
     async ([method, path, body]) => {
       const headers = { 'Content-Type': 'application/json' };
@@ -77,7 +77,7 @@ test('sign-in', { timeout: 600_000 }, async () => {
   await page.getByLabel('New password').fill('ann likes long words');
   await page.keyboard.press('Enter');
   await page.getByText('This folder is empty').waitFor();
-  await ask('POST', '/changes', {
+  await callApi('POST', '/changes', {
     changes: [
       { op: 'mkdir', path: '/many' },
       { op: 'mkdir', path: '/few' },
@@ -89,7 +89,7 @@ test('sign-in', { timeout: 600_000 }, async () => {
       const name = `photo ${String(start + place).padStart(6, '0')}.jpg`;
       return { op: 'copy', path: '/seed.jpg', to: `/many/${name}` };
     };
-    await ask('POST', '/changes', { changes: Array.from({ length: 500 }, copy) });
+    await callApi('POST', '/changes', { changes: Array.from({ length: 500 }, copy) });
   }
   const times: number[] = [];
   for (let run = 0; run < RUNS; run++) {
@@ -99,26 +99,26 @@ test('sign-in', { timeout: 600_000 }, async () => {
     await page.getByLabel('Password').fill('ann likes long words');
     times.push(await until('.grid-row', () => page.keyboard.press('Enter')));
   }
-  tell('sign-in to first rows', median(times), 'ms', 300);
+  report('sign-in to first rows', median(times), 'ms', 300);
 });
 
 test('bytes transferred for the first screen of a large folder', { timeout: 600_000 }, async () => {
   const session = await page.context().newCDPSession(page);
-  const asked = new Set<string>();
+  const apiRequests = new Set<string>();
   let size = 0;
   session.on('Network.requestWillBeSent', ({ requestId, request }) => {
     const { pathname, searchParams } = new URL(request.url);
     // Later pages load while the user reads the first.
-    if (pathname.startsWith('/api/') && !searchParams.has('after')) asked.add(requestId);
+    if (pathname.startsWith('/api/') && !searchParams.has('after')) apiRequests.add(requestId);
   });
   session.on('Network.loadingFinished', ({ requestId, encodedDataLength }) => {
-    if (asked.has(requestId)) size += encodedDataLength;
+    if (apiRequests.has(requestId)) size += encodedDataLength;
   });
   await session.send('Network.enable');
   await page.goto('/files/many');
   await page.locator('.grid-row').first().waitFor();
   await session.detach();
-  tell(`answers of the API until ${ENTRY_COUNT} rows begin to be shown`, size / 1000, 'kB', 30);
+  report(`answers of the API until ${ENTRY_COUNT} rows begin to be shown`, size / 1000, 'kB', 30);
   await page.goto('/');
 });
 
@@ -140,15 +140,15 @@ test('a hundred thousand rows', { timeout: 600_000 }, async () => {
   await page.mouse.move(700, 500);
   for (let step = 0; step < 200; step++) await page.mouse.wheel(0, 3000);
   const longest = await page.evaluate(() => Math.max(0, ...(window as unknown as { tasks: number[] }).tasks));
-  tell(`longest task while ${ENTRY_COUNT} rows are scrolled (0: none above 50)`, longest, 'ms', 50);
+  report(`longest task while ${ENTRY_COUNT} rows are scrolled (0: none above 50)`, longest, 'ms', 50);
   const session = await page.context().newCDPSession(page);
   await session.send('HeapProfiler.collectGarbage');
   const { usedSize } = await session.send('Runtime.getHeapUsage');
-  tell('heap with them', usedSize / 1e6, 'MB', 150);
+  report('heap with them', usedSize / 1e6, 'MB', 150);
 });
 
-test('a folder that was seen before', { timeout: 600_000 }, async () => {
-  await ask('POST', '/changes', { changes: [{ op: 'mkdir', path: '/few/inside' }] });
+test('a cached folder', { timeout: 600_000 }, async () => {
+  await callApi('POST', '/changes', { changes: [{ op: 'mkdir', path: '/few/inside' }] });
   const times: number[] = [];
   for (let run = 0; run <= RUNS; run++) {
     await page.getByRole('link', { name: 'My files' }).first().click();
@@ -156,7 +156,7 @@ test('a folder that was seen before', { timeout: 600_000 }, async () => {
     const link = page.getByRole('link', { name: 'few' });
     times.push(await until('.grid-row a[href="/files/few/inside"]', () => link.click()));
   }
-  tell('a folder that was seen before', median(times.slice(1)), 'ms', 50);
+  report('a folder that was seen before', median(times.slice(1)), 'ms', 50);
 });
 
 test('changes by others', { timeout: 600_000 }, async () => {
@@ -183,7 +183,7 @@ test('changes by others', { timeout: 600_000 }, async () => {
     times.push(Math.max(0, (await seen) - made));
   }
   await other.context().close();
-  tell('a change by somebody else is seen after', median(times), 'ms', 300);
+  report('a change by somebody else is seen after', median(times), 'ms', 300);
 });
 
 test('a thousand files', { timeout: 600_000 }, async () => {
@@ -192,8 +192,8 @@ test('a thousand files', { timeout: 600_000 }, async () => {
   for (let number = 0; number < 1000; number++) {
     writeFileSync(join(folder, `${number}.bin`), Buffer.alloc(10_000, `${number} `));
   }
-  const begun = performance.now();
+  const started = performance.now();
   await dropPaths(page, [folder]);
   await page.getByText('1,000 files uploaded').waitFor();
-  tell('1,000 files of 10 kB uploaded', (performance.now() - begun) / 1000, 's', 10);
+  report('1,000 files of 10 kB uploaded', (performance.now() - started) / 1000, 's', 10);
 });

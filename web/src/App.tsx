@@ -12,14 +12,14 @@ import { t } from './words/words';
 
 export function App() {
   const view = useView();
-  const isPlace = view.view === 'folder' || view.view === 'look';
+  const isPlace = view.view === 'folder' || view.view === 'preview';
   if (isPlace && view.place.link !== undefined) {
     return (
       <LinkPage
         key={view.place.link}
         token={view.place.link}
         place={view.place}
-        isOpen={view.view === 'look'}
+        isOpen={view.view === 'preview'}
       />
     );
   }

@@ -5,7 +5,7 @@ import { App } from './App';
 import { createClient } from './state/client';
 import { keepForLater } from './state/offline';
 import { saveNotificationTexts } from './state/push';
-import { Mishap } from './ui/Mishap';
+import { ErrorBoundary } from './ui/ErrorBoundary';
 
 export function start() {
   keepForLater();
@@ -15,11 +15,11 @@ export function start() {
   if (root === null) throw new Error('index.html has no root');
   createRoot(root).render(
     <StrictMode>
-      <Mishap>
+      <ErrorBoundary>
         <QueryClientProvider client={createClient()}>
           <App />
         </QueryClientProvider>
-      </Mishap>
+      </ErrorBoundary>
     </StrictMode>,
   );
 }

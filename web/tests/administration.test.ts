@@ -221,5 +221,5 @@ test('a user who is not an administrator sees a notice', async () => {
   await page.getByText('Administrators only').waitFor();
   await picture(page, 'no-administrator');
   expect(await page.getByRole('link', { name: 'Administration' }).count()).toBe(0);
-  expect(cluster.asked.some((asked) => asked.includes('/accounts'))).toBe(false);
+  expect(cluster.requestLog.some((line) => line.includes('/accounts'))).toBe(false);
 });

@@ -72,7 +72,7 @@ export async function dropPaths(page: Page, paths: string[], onto = page.getByRo
 }
 
 /** The rules that depend on colours and sizes rather than content. */
-export const LOOK_RULES = ['color-contrast', 'scrollable-region-focusable'];
+export const VISUAL_RULES = ['color-contrast', 'scrollable-region-focusable'];
 
 /**
  * Asserts that the page is accessible to screen reader and keyboard users. Checks everything unless `rules`
@@ -81,11 +81,11 @@ export const LOOK_RULES = ['color-contrast', 'scrollable-region-focusable'];
 export async function expectAccessible(page: Page, rules?: readonly string[]) {
   // Do not measure colours in mid-transition.
   await page.evaluate(() => {
-    const isPassing = (each: Animation) => each.effect?.getComputedTiming().endTime !== Infinity;
+    const isTransient = (each: Animation) => each.effect?.getComputedTiming().endTime !== Infinity;
     return Promise.allSettled(
       document
         .getAnimations()
-        .filter(isPassing)
+        .filter(isTransient)
         .map(({ finished }) => finished),
     );
   });

@@ -100,7 +100,7 @@ test('a thousand names take one request, groups are suggested, and access is exp
   await ann.getByRole('dialog').getByRole('button', { name: 'Share' }).click();
   await ann.getByText('there is no nobody').waitFor();
   expect(await names.inputValue()).toBe('nobody');
-  expect(cluster.asked.filter((asked) => asked.startsWith('POST /access'))).toHaveLength(1);
+  expect(cluster.requestLog.filter((line) => line.startsWith('POST /access'))).toHaveLength(1);
   await ann.getByText('Does someone else have access?').click();
   await ann.getByLabel('Who', { exact: true }).fill('cy');
   await ann.keyboard.press('Enter');

@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { expectAccessible, LOOK_RULES, picture } from './browser';
+import { expectAccessible, VISUAL_RULES, picture } from './browser';
 import { fillHousehold } from './cluster/household';
 import { SCREENS } from './screens';
 import { browser, cluster, files, page, setStage } from './stage';
@@ -38,7 +38,7 @@ test.each(SCREENS)('$name', async ({ name, address, isPublic, near, show }) => {
       // Check each size and theme once, since all combinations are slow.
       const isOther = size.width < 700;
       if (isOther === (colorScheme === 'dark'))
-        await expectAccessible(page, isOther ? LOOK_RULES : undefined);
+        await expectAccessible(page, isOther ? VISUAL_RULES : undefined);
       forms.push(isWriting ? await page.screenshot() : Buffer.alloc(0));
     }
   }

@@ -23,7 +23,7 @@ setStage((cluster) => {
 
 const box = () => page.getByRole('searchbox');
 const hits = () => page.locator('.hit-name').allTextContents();
-const thumbnailsAsked = () => cluster.asked.filter((line) => line.startsWith('GET /thumbnail'));
+const thumbnailRequests = () => cluster.requestLog.filter((line) => line.startsWith('GET /thumbnail'));
 
 async function visit(address: string) {
   await page.goto(address);
@@ -106,7 +106,7 @@ test('only thumbnails on the screen are requested, and scrolling cancels them', 
   await page.getByRole('grid').press('End');
   await cancelled;
   await expect.poll(() => image('IMG_299').getAttribute('src')).toMatch(/^blob:/);
-  expect(thumbnailsAsked().length).toBeLessThan(PHOTO_COUNT / 4);
+  expect(thumbnailRequests().length).toBeLessThan(PHOTO_COUNT / 4);
 });
 
 test('a broken picture keeps its icon, and the viewer shows a rendering of HEIC', async () => {
@@ -127,7 +127,7 @@ test('tiles show the originals if the server makes no thumbnails', async () => {
   await visit('/files/Photos');
   await page.getByRole('button', { name: 'Grid view' }).click();
   await page.getByRole('option', { name: 'IMG_100' }).locator('img').waitFor();
-  expect(cluster.asked).toContain('GET /content /Photos/IMG_100.png');
+  expect(cluster.requestLog).toContain('GET /content /Photos/IMG_100.png');
 });
 
 test('an administrator retries the files that failed', async () => {

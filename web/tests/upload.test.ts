@@ -96,7 +96,7 @@ test('small files are batched, whatever their names, including through a link', 
   await dropPaths(page, write('one', 'two'));
   await page.getByText('2 files uploaded').waitFor();
   expect(textOf('for guests', 'two')).toBe('new two');
-  expect(cluster.asked.filter((asked) => asked.includes('/content'))).toEqual([
+  expect(cluster.requestLog.filter((line) => line.includes('/content'))).toEqual([
     'POST /content/batch ',
     'POST /link/letmein/content/batch ',
   ]);
@@ -122,9 +122,9 @@ test('leaving asks for confirmation if it would end an upload', async () => {
   home.write(['a'], Buffer.from('old'), 'ann');
   await page.getByLabel('Files to upload').setInputFiles(file);
   await page.getByText('already exists in this folder').waitFor();
-  const asked = page.waitForEvent('dialog');
+  const prompt = page.waitForEvent('dialog');
   await page.evaluate(() => setTimeout(() => location.reload()));
-  const dialog = await asked;
+  const dialog = await prompt;
   expect(dialog.type()).toBe('beforeunload');
   await dialog.dismiss();
   await answer('Replace');

@@ -1,5 +1,5 @@
 import { Problem } from './problem';
-import { API, ask } from './request';
+import { API, callApi } from './request';
 import type { Authenticator, KeyWish, NewKey, NewToken, RecoveryCodes, Usage } from './schema';
 import type { Device, Session } from './types';
 
@@ -8,7 +8,7 @@ export type { Authenticator, KeyWish, NewKey, NewToken };
 /** The current session; `null` if signed out. */
 export async function fetchSession(signal?: AbortSignal): Promise<Session | null> {
   try {
-    return await ask<Session>('GET', `${API}/session`, signal ? { signal } : {});
+    return await callApi<Session>('GET', `${API}/session`, signal ? { signal } : {});
   } catch (error) {
     if (error instanceof Problem && error.code === 'sign_in_needed') return null;
     throw error;
@@ -23,16 +23,16 @@ export interface Credentials {
 }
 
 export function signIn(credentials: Credentials): Promise<Session> {
-  return ask('POST', `${API}/session`, { json: credentials });
+  return callApi('POST', `${API}/session`, { json: credentials });
 }
 
 export function signOut(): Promise<void> {
-  return ask('DELETE', `${API}/session`);
+  return callApi('DELETE', `${API}/session`);
 }
 
 /** Whether single sign-on is available. */
-export function fetchWaysIn(): Promise<{ provider: boolean }> {
-  return ask('GET', `${API}/sign-in`);
+export function fetchSignInMethods(): Promise<{ provider: boolean }> {
+  return callApi('GET', `${API}/sign-in`);
 }
 
 export function providerAddress(then: string): string {
@@ -40,51 +40,51 @@ export function providerAddress(then: string): string {
 }
 
 export function changePassword(old: string, chosen: string): Promise<void> {
-  return ask('POST', `${API}/password`, { json: { old, new: chosen } });
+  return callApi('POST', `${API}/password`, { json: { old, new: chosen } });
 }
 
 export async function fetchDevices(): Promise<Device[]> {
-  return (await ask<{ devices: Device[] }>('GET', `${API}/devices`)).devices;
+  return (await callApi<{ devices: Device[] }>('GET', `${API}/devices`)).devices;
 }
 
 export function removeDevice(id: string): Promise<void> {
-  return ask('DELETE', `${API}/devices/${encodeURIComponent(id)}`);
+  return callApi('DELETE', `${API}/devices/${encodeURIComponent(id)}`);
 }
 
 export function removeOtherDevices(): Promise<void> {
-  return ask('DELETE', `${API}/devices`);
+  return callApi('DELETE', `${API}/devices`);
 }
 
 /** The user's storage usage. Aborting cancels the computation. */
 export function fetchUsage({ signal }: { signal: AbortSignal }): Promise<Usage> {
-  return ask('GET', `${API}/usage`, { signal });
+  return callApi('GET', `${API}/usage`, { signal });
 }
 
 /** Updates the display name and email address. */
 export function changeProfile(profile: { name: string; email: string }): Promise<void> {
-  return ask('POST', `${API}/profile`, { json: profile });
+  return callApi('POST', `${API}/profile`, { json: profile });
 }
 
 /** Requests an authenticator secret, which stays inactive until confirmed with a code. */
 export function prepareCodes(): Promise<Authenticator> {
-  return ask('POST', `${API}/codes/new`);
+  return callApi('POST', `${API}/codes/new`);
 }
 
 /** Enables two-factor authentication and returns the recovery codes, only once. */
 export async function startCodes(code: string, sealed: string): Promise<string[]> {
-  return (await ask<RecoveryCodes>('POST', `${API}/codes`, { json: { code, sealed } })).codes;
+  return (await callApi<RecoveryCodes>('POST', `${API}/codes`, { json: { code, sealed } })).codes;
 }
 
 export function endCodes(code: string): Promise<void> {
-  return ask('POST', `${API}/codes/end`, { json: { code } });
+  return callApi('POST', `${API}/codes/end`, { json: { code } });
 }
 
 /** Creates an S3 access key. Its secret is returned only once. */
-export function createKey(wish: KeyWish): Promise<NewKey> {
-  return ask('POST', `${API}/keys`, { json: wish });
+export function createKey(params: KeyWish): Promise<NewKey> {
+  return callApi('POST', `${API}/keys`, { json: params });
 }
 
 /** Creates an API token, which is returned only once. */
-export function createToken(wish: KeyWish): Promise<NewToken> {
-  return ask('POST', `${API}/tokens`, { json: wish });
+export function createToken(params: KeyWish): Promise<NewToken> {
+  return callApi('POST', `${API}/tokens`, { json: params });
 }

@@ -1,4 +1,4 @@
-import { API, ask, withQuery } from './request';
+import { API, callApi, withQuery } from './request';
 import type {
   AccountLine as Account,
   Accounts,
@@ -36,55 +36,55 @@ export type Node = Overview['nodes'][number];
 export type Disk = Node['disks'][number];
 
 export function fetchCluster(): Promise<Overview> {
-  return ask('GET', `${API}/cluster`);
+  return callApi('GET', `${API}/cluster`);
 }
 
 export function fetchMaintenance(): Promise<Maintenance> {
-  return ask('GET', `${API}/cluster/maintenance`);
+  return callApi('GET', `${API}/cluster/maintenance`);
 }
 
 export function fetchJobs(): Promise<JobReport> {
-  return ask('GET', `${API}/cluster/jobs`);
+  return callApi('GET', `${API}/cluster/jobs`);
 }
 
 export function retryJobs(): Promise<JobReport> {
-  return ask('POST', `${API}/cluster/jobs/retry`);
+  return callApi('POST', `${API}/cluster/jobs/retry`);
 }
 
 /** A page of accounts: the one after `after`, or the first. */
 export function fetchAccounts(after: string | undefined): Promise<Accounts> {
-  return ask('GET', withQuery(`${API}/accounts`, { after }));
+  return callApi('GET', withQuery(`${API}/accounts`, { after }));
 }
 
-export function createAccount(wish: AccountWish): Promise<NewAccount> {
-  return ask('POST', `${API}/accounts`, { json: wish });
+export function createAccount(params: AccountWish): Promise<NewAccount> {
+  return callApi('POST', `${API}/accounts`, { json: params });
 }
 
 export function changeAccount(login: string, step: AccountStep): Promise<AccountStepDone> {
-  return ask('POST', `${API}/accounts/${encodeURIComponent(login)}`, { json: step });
+  return callApi('POST', `${API}/accounts/${encodeURIComponent(login)}`, { json: step });
 }
 
 export async function fetchGroups(): Promise<Group[]> {
-  return (await ask<Groups>('GET', `${API}/groups`)).groups;
+  return (await callApi<Groups>('GET', `${API}/groups`)).groups;
 }
 
 export function createGroup(name: string): Promise<void> {
-  return ask('POST', `${API}/groups`, { json: { name } });
+  return callApi('POST', `${API}/groups`, { json: { name } });
 }
 
 export function removeGroup(name: string): Promise<void> {
-  return ask('DELETE', `${API}/groups/${encodeURIComponent(name)}`);
+  return callApi('DELETE', `${API}/groups/${encodeURIComponent(name)}`);
 }
 
 export async function fetchMembers(group: string): Promise<Member[]> {
-  return (await ask<Members>('GET', `${API}/groups/${encodeURIComponent(group)}`)).members;
+  return (await callApi<Members>('GET', `${API}/groups/${encodeURIComponent(group)}`)).members;
 }
 
 export function changeMembers(group: string, changes: MemberChanges): Promise<MembersChanged> {
-  return ask('POST', `${API}/groups/${encodeURIComponent(group)}`, { json: changes });
+  return callApi('POST', `${API}/groups/${encodeURIComponent(group)}`, { json: changes });
 }
 
 /** The audit log, newest first. */
 export async function fetchAudit(): Promise<AuditLine[]> {
-  return (await ask<Audit>('GET', `${API}/audit`)).lines;
+  return (await callApi<Audit>('GET', `${API}/audit`)).lines;
 }

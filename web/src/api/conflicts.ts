@@ -1,12 +1,12 @@
-import { API, ask } from './request';
+import { API, callApi } from './request';
 import type { FileConflict, KeptSide } from './types';
 
 /** The conflicts of the user's home and of the shared folders in it. */
 export async function fetchConflicts(): Promise<FileConflict[]> {
-  return (await ask<{ conflicts: FileConflict[] }>('GET', `${API}/conflicts`)).conflicts;
+  return (await callApi<{ conflicts: FileConflict[] }>('GET', `${API}/conflicts`)).conflicts;
 }
 
 /** Fails if the file has changed since the conflict was fetched. */
 export function resolveConflict({ id, theirs }: FileConflict, keep: KeptSide): Promise<{ path: string }> {
-  return ask('POST', `${API}/conflicts`, { json: { id, keep, version: theirs?.version } });
+  return callApi('POST', `${API}/conflicts`, { json: { id, keep, version: theirs?.version } });
 }

@@ -1,7 +1,7 @@
 import type { Place } from '../places/place';
 import { t } from '../words/words';
 import { Problem, toProblem } from './problem';
-import { API, ask, withQuery } from './request';
+import { API, callApi, withQuery } from './request';
 import type { Change, Details, Entry, Listing, Outcome, Removed, Version } from './types';
 
 const FIRST_ENTRY_COUNT = 100;
@@ -27,13 +27,13 @@ export async function fetchEntries(
 ): Promise<Listing> {
   const limit = after === undefined ? FIRST_ENTRY_COUNT : ENTRY_COUNT_MAX;
   const query = { ns: place.ns, path: place.path, limit, after };
-  const page = await ask<Listing>('GET', withQuery(`${apiBaseOf(place)}/entries`, query), { signal });
+  const page = await callApi<Listing>('GET', withQuery(`${apiBaseOf(place)}/entries`, query), { signal });
   return { ...page, entries: page.entries.filter((entry) => entry.name !== SYNC_DIR || !isFolder(entry)) };
 }
 
 export function fetchEntry(place: Place, signal?: AbortSignal): Promise<Details> {
   const address = withQuery(`${apiBaseOf(place)}/entry`, { ns: place.ns, path: place.path });
-  return ask('GET', address, signal ? { signal } : {});
+  return callApi('GET', address, signal ? { signal } : {});
 }
 
 /** Applies changes in the namespace of `place`. Each succeeds or fails independently. */
@@ -42,7 +42,7 @@ export async function makeChanges(place: Place, changes: readonly Change[]): Pro
   for (let start = 0; start < changes.length; start += CHANGE_COUNT_MAX) {
     const json = { ns: place.ns, mode: 'each', changes: changes.slice(start, start + CHANGE_COUNT_MAX) };
     const headers = { 'Idempotency-Key': randomKey() };
-    const done = await ask<{ results: Outcome[] }>('POST', `${apiBaseOf(place)}/changes`, { json, headers });
+    const done = await callApi<{ results: Outcome[] }>('POST', `${apiBaseOf(place)}/changes`, { json, headers });
     results.push(...done.results);
   }
   return results;
@@ -70,7 +70,7 @@ export function contentAddress(place: Place, isDownload: boolean, version?: numb
 }
 
 /** The upload URL of a file. */
-export function intakeAddress(place: Place, modified: number): string {
+export function uploadAddress(place: Place, modified: number): string {
   return withQuery(`${apiBaseOf(place)}/content`, { ns: place.ns, path: place.path, modified });
 }
 
@@ -85,11 +85,11 @@ export function fetchVersions(
   place: Place,
   before?: number,
 ): Promise<{ versions: Version[]; more: boolean }> {
-  return ask('GET', withQuery(`${apiBaseOf(place)}/versions`, { ns: place.ns, path: place.path, before }));
+  return callApi('GET', withQuery(`${apiBaseOf(place)}/versions`, { ns: place.ns, path: place.path, before }));
 }
 
 export function fetchTrash(place: Place, before?: number): Promise<{ removed: Removed[]; more: boolean }> {
-  return ask('GET', withQuery(`${apiBaseOf(place)}/trash`, { ns: place.ns, path: place.path, before }));
+  return callApi('GET', withQuery(`${apiBaseOf(place)}/trash`, { ns: place.ns, path: place.path, before }));
 }
 
 export function isFolder(entry: Pick<Entry, 'kind'>): boolean {

@@ -19,7 +19,7 @@ export class Problem extends Error {
   }
 
   /** Whether the error is transient, so that a retry may succeed. */
-  get isPassing(): boolean {
+  get isTransient(): boolean {
     return ['offline', 'busy', 'unavailable'].includes(this.code);
   }
 }

@@ -22,7 +22,7 @@ interface Request {
 }
 
 /** Calls the API. Throws a `Problem` on error and returns `undefined` for an empty body. */
-export async function ask<T>(
+export async function callApi<T>(
   method: string,
   address: string,
   { json, headers, signal }: Request = {},

@@ -1,6 +1,6 @@
 import type { Place } from '../places/place';
 import type { Terms } from '../places/terms';
-import { API, ask, withQuery, type Query } from './request';
+import { API, callApi, withQuery, type Query } from './request';
 import type { Matches } from './types';
 
 /** Maximum number of hits that the server returns. */
@@ -22,7 +22,7 @@ export function fetchMatches(
   limit: number,
   signal: AbortSignal,
 ): Promise<Matches> {
-  return ask('GET', withQuery(`${API}/search`, { ...queryOf(terms, folder, Date.now()), limit }), { signal });
+  return callApi('GET', withQuery(`${API}/search`, { ...queryOf(terms, folder, Date.now()), limit }), { signal });
 }
 
 export function queryOf(

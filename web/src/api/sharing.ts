@@ -1,8 +1,8 @@
 import type { Place } from '../places/place';
-import { API, ask, withQuery } from './request';
+import { API, callApi, withQuery } from './request';
 import type {
   Grant,
-  LinkDeed,
+  LinkUse,
   LinkRole,
   LinkTarget,
   ProblemDocument,
@@ -12,12 +12,12 @@ import type {
 } from './types';
 
 export async function fetchShared(): Promise<SharedFolder[]> {
-  return (await ask<{ namespaces: SharedFolder[] }>('GET', `${API}/shared`)).namespaces;
+  return (await callApi<{ namespaces: SharedFolder[] }>('GET', `${API}/shared`)).namespaces;
 }
 
 /** Converts a folder into a shared folder and returns its namespace. */
 export async function makeShareable(place: Place): Promise<string> {
-  return (await ask<{ ns: string }>('POST', `${API}/shares`, { json: { ns: place.ns, path: place.path } }))
+  return (await callApi<{ ns: string }>('POST', `${API}/shares`, { json: { ns: place.ns, path: place.path } }))
     .ns;
 }
 
@@ -29,7 +29,7 @@ export interface Access {
 }
 
 export function fetchAccess(ns: string): Promise<Access> {
-  return ask('GET', withQuery(`${API}/access`, { ns }));
+  return callApi('GET', withQuery(`${API}/access`, { ns }));
 }
 
 export interface AccessChanged {
@@ -42,12 +42,12 @@ export function changeAccess(
   ns: string,
   changes: { who: string; role: Role | null }[],
 ): Promise<AccessChanged> {
-  return ask('POST', `${API}/access`, { json: { ns, changes } });
+  return callApi('POST', `${API}/access`, { json: { ns, changes } });
 }
 
 /** Disables or re-enables access inherited from parent folders. */
 export function closeFolder(ns: string, closed: boolean): Promise<AccessChanged> {
-  return ask('POST', `${API}/access`, { json: { ns, changes: [], closed } });
+  return callApi('POST', `${API}/access`, { json: { ns, changes: [], closed } });
 }
 
 export interface NewLink {
@@ -61,17 +61,17 @@ export interface NewLink {
 
 /** Creates a link. Its URL is returned only once. */
 export function createLink(place: Place, link: NewLink): Promise<{ id: string; url: string }> {
-  return ask('POST', `${API}/links`, { json: { ns: place.ns, path: place.path, ...link } });
+  return callApi('POST', `${API}/links`, { json: { ns: place.ns, path: place.path, ...link } });
 }
 
 export async function fetchLinks(place: Place): Promise<ShareLink[]> {
   const address = withQuery(`${API}/links`, { ns: place.ns, path: place.path });
-  return (await ask<{ links: ShareLink[] }>('GET', address)).links;
+  return (await callApi<{ links: ShareLink[] }>('GET', address)).links;
 }
 
 /** A link's recent accesses, newest first. */
-export async function fetchLinkLog(id: string): Promise<LinkDeed[]> {
-  return (await ask<{ uses: LinkDeed[] }>('GET', `${API}/links/${encodeURIComponent(id)}`)).uses;
+export async function fetchLinkLog(id: string): Promise<LinkUse[]> {
+  return (await callApi<{ uses: LinkUse[] }>('GET', `${API}/links/${encodeURIComponent(id)}`)).uses;
 }
 
 export interface Invited {
@@ -84,25 +84,25 @@ export interface Invited {
 
 /** Creates an account for an invitee. */
 export function invite(email: string): Promise<Invited> {
-  return ask('POST', `${API}/invitations`, { json: { email } });
+  return callApi('POST', `${API}/invitations`, { json: { email } });
 }
 
 export function removeLink(id: string): Promise<void> {
-  return ask('DELETE', `${API}/links/${encodeURIComponent(id)}`);
+  return callApi('DELETE', `${API}/links/${encodeURIComponent(id)}`);
 }
 
 /** A link's target. Fails with `wrong_password` until the link has been unlocked. */
 export function fetchLinkTarget(token: string): Promise<LinkTarget> {
-  return ask('GET', `${API}/link/${encodeURIComponent(token)}`);
+  return callApi('GET', `${API}/link/${encodeURIComponent(token)}`);
 }
 
 export function openLink(token: string, password: string): Promise<void> {
-  return ask('POST', `${API}/link/${encodeURIComponent(token)}`, { json: { password } });
+  return callApi('POST', `${API}/link/${encodeURIComponent(token)}`, { json: { password } });
 }
 
 /** Leaves a shared folder. Access through a group is unaffected. */
 export function leaveFolder(ns: string): Promise<void> {
-  return ask('DELETE', `${API}/shared/${encodeURIComponent(ns)}`);
+  return callApi('DELETE', `${API}/shared/${encodeURIComponent(ns)}`);
 }
 
 export interface AccessReason {
@@ -118,7 +118,7 @@ export interface AccessReason {
 /** Explains a user's access to a folder; empty if they have none. */
 export async function fetchReasons(ns: string, who: string): Promise<AccessReason[]> {
   const address = withQuery(`${API}/access/why`, { ns, who });
-  return (await ask<{ reasons: AccessReason[] }>('GET', address)).reasons;
+  return (await callApi<{ reasons: AccessReason[] }>('GET', address)).reasons;
 }
 
 export interface Group {
@@ -128,5 +128,5 @@ export interface Group {
 }
 
 export async function fetchGroups(): Promise<Group[]> {
-  return (await ask<{ groups: Group[] }>('GET', `${API}/groups`)).groups;
+  return (await callApi<{ groups: Group[] }>('GET', `${API}/groups`)).groups;
 }

@@ -1,5 +1,5 @@
 import type { Place } from '../places/place';
-import { contentAddress, intakeAddress } from './files';
+import { contentAddress, uploadAddress } from './files';
 import { offline, parseProblem } from './problem';
 import type { Entry } from './types';
 
@@ -28,7 +28,7 @@ export async function storeBytes(
   if (condition === 'new') headers['If-None-Match'] = '*';
   else if (condition !== 'any') headers['If-Match'] = `"${condition.is.etag}"`;
   const init = { method: 'PUT', headers, body: bytes, credentials: 'same-origin' } as const;
-  const response = await send(intakeAddress(place, Date.now()), init);
+  const response = await send(uploadAddress(place, Date.now()), init);
   return (await response.json()) as Entry;
 }
 

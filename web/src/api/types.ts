@@ -173,7 +173,7 @@ export interface ShareLink {
 }
 
 /** A recorded link access. */
-export interface LinkDeed {
+export interface LinkUse {
   time: number;
   action: 'download' | 'upload';
   path: string;

@@ -1,13 +1,13 @@
 import type { Place } from '../places/place';
 
 /** A watch's journal position. No `seq` means that it is gone or no longer accessible. */
-export interface News {
+export interface WatchUpdate {
   readonly seq: number | undefined;
 }
 
 interface Watch {
   place: Place;
-  tell: (news: News) => void;
+  onUpdate: (news: WatchUpdate) => void;
   seq?: number | undefined;
 }
 
@@ -26,17 +26,17 @@ export class Live {
   readonly #watches = new Map<string, Watch>();
   readonly #listeners = new Set<() => void>();
   readonly #address: string;
-  readonly #onDoubt: () => void;
+  readonly #onSessionSuspect: () => void;
   #socket: WebSocket | undefined;
   #count = 0;
   #failures = 0;
   #timer: ReturnType<typeof setTimeout> | undefined;
-  #isTold = true;
+  #isSent = true;
 
-  /** `onDoubt` is called when the session may have ended. */
-  constructor(door: string, onDoubt: () => void) {
-    this.#address = `${location.origin.replace(/^http/, 'ws')}${door}/live`;
-    this.#onDoubt = onDoubt;
+  /** `onSessionSuspect` is called when the session may have ended. */
+  constructor(apiBase: string, onSessionSuspect: () => void) {
+    this.#address = `${location.origin.replace(/^http/, 'ws')}${apiBase}/live`;
+    this.#onSessionSuspect = onSessionSuspect;
   }
 
   start() {
@@ -47,17 +47,17 @@ export class Live {
   stop() {
     window.removeEventListener('online', this.#connect);
     clearTimeout(this.#timer);
-    this.#leave();
+    this.#disconnect();
   }
 
   /** Subscribes to changes at a location and returns the unsubscribe function. */
-  watch(place: Place, tell: (news: News) => void): () => void {
+  watch(place: Place, onUpdate: (news: WatchUpdate) => void): () => void {
     const id = String(++this.#count);
-    this.#watches.set(id, { place, tell });
-    this.#say();
+    this.#watches.set(id, { place, onUpdate });
+    this.#sendWatches();
     return () => {
       this.#watches.delete(id);
-      this.#say();
+      this.#sendWatches();
     };
   }
 
@@ -70,32 +70,32 @@ export class Live {
   };
 
   readonly #connect = () => {
-    this.#leave();
+    this.#disconnect();
     const socket = new WebSocket(this.#address);
     this.#socket = socket;
     socket.onopen = () => {
       this.#failures = 0;
       this.#setLost(false);
-      this.#say();
+      this.#sendWatches();
       this.#wait(SILENCE_MAX);
     };
     socket.onmessage = ({ data }) => {
       this.#wait(SILENCE_MAX);
-      this.#hear(JSON.parse(String(data)) as Message);
+      this.#onMessage(JSON.parse(String(data)) as Message);
     };
     socket.onclose = () => {
       this.#failures += 1;
       // Do not report a drop that reconnects immediately.
       if (this.#failures > 1) {
         this.#setLost(true);
-        this.#onDoubt();
+        this.#onSessionSuspect();
       }
       this.#wait(Math.min(PAUSE_MIN * 2 ** (this.#failures - 1), PAUSE_MAX));
     };
   };
 
   /** Closes the connection without firing its handlers. */
-  #leave() {
+  #disconnect() {
     const socket = this.#socket;
     if (socket === undefined) return;
     socket.onopen = socket.onmessage = socket.onclose = null;
@@ -110,11 +110,11 @@ export class Live {
   }
 
   /** Sends the full set of watches, coalescing simultaneous updates. */
-  #say() {
-    if (!this.#isTold) return;
-    this.#isTold = false;
+  #sendWatches() {
+    if (!this.#isSent) return;
+    this.#isSent = false;
     queueMicrotask(() => {
-      this.#isTold = true;
+      this.#isSent = true;
       if (this.#socket?.readyState !== WebSocket.OPEN) return;
       const watch = [...this.#watches].map(([id, { place }]) => ({
         id,
@@ -125,17 +125,17 @@ export class Live {
     });
   }
 
-  #hear(message: Message) {
+  #onMessage(message: Message) {
     if (message.signed_out) {
-      this.#onDoubt();
+      this.#onSessionSuspect();
       return;
     }
     const watch = this.#watches.get(message.id ?? '');
     if (watch === undefined) return;
     // The folder may have become a shared folder with its own journal, so have the server resolve it again.
-    if (message.seq !== watch.seq) this.#say();
+    if (message.seq !== watch.seq) this.#sendWatches();
     watch.seq = message.seq;
-    watch.tell({ seq: message.seq });
+    watch.onUpdate({ seq: message.seq });
   }
 
   #setLost(isLost: boolean) {

@@ -22,7 +22,7 @@ test('every name round-trips through the URL', () => {
     { view: 'folder', place: { path: `/${name}/${name}` } },
     { view: 'folder', place: { ns: '35', path: `/${name}` } },
     { view: 'folder', place: { link: 'tOk-en_', path: `/${name}` } },
-    { view: 'look', place: { ns: '35', path: `/${name}` } },
+    { view: 'preview', place: { ns: '35', path: `/${name}` } },
     { view: 'past', place: { path: `/${name}` }, time: 1_766_332_800_000 },
   ]);
   for (const view of views) {

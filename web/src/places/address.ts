@@ -8,7 +8,7 @@ export type AdministrationPage = (typeof ADMINISTRATION_PAGES)[number];
 export type View =
   | { view: 'folder'; place: Place }
   /** A file in its folder. */
-  | { view: 'look'; place: Place }
+  | { view: 'preview'; place: Place }
   /** A folder as it was at a time, in milliseconds since 1970. */
   | { view: 'past'; place: Place; time: number }
   /** `folder` is the folder that the search can be limited to. */
@@ -34,7 +34,7 @@ export function addressOf(view: View): string {
   switch (view.view) {
     case 'folder':
       return join(addressOfPlace(view.place));
-    case 'look':
+    case 'preview':
       return join(['look', ...addressOfPlace(view.place)]);
     case 'past':
       return join(['past', String(view.time), ...addressOfPlace(view.place)]);
@@ -71,7 +71,7 @@ export function viewOf(pathname: string, query = ''): View {
       return { view: 'folder', place: at({ path: '/' }, []) };
     case 'look': {
       const file = placeOf(names.slice(1));
-      return file === undefined ? { view: 'nothing' } : { view: 'look', place: file };
+      return file === undefined ? { view: 'nothing' } : { view: 'preview', place: file };
     }
     case 'past': {
       const [folder, time] = [placeOf(rest), Number(first)];

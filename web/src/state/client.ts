@@ -17,7 +17,7 @@ export function createClient(): QueryClient {
       queries: {
         // Ignore the browser's online status: a local server needs no internet.
         networkMode: 'always',
-        retry: (count, error) => error instanceof Problem && error.isPassing && count < TRIES_MAX,
+        retry: (count, error) => error instanceof Problem && error.isTransient && count < TRIES_MAX,
         retryDelay: (count, error) => (error instanceof Problem && error.retryAfter) || 300 * 2 ** count,
       },
       mutations: { networkMode: 'always' },

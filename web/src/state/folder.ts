@@ -2,7 +2,7 @@ import { useQuery, useQueryClient, type QueryClient } from '@tanstack/react-quer
 import { useEffect, useRef } from 'react';
 import { fetchEntries, fetchEntry } from '../api/files';
 import type { Entry } from '../api/types';
-import { useNews } from '../live/useNews';
+import { useWatch } from '../live/useWatch';
 import type { Place } from '../places/place';
 
 export interface Folder {
@@ -46,7 +46,7 @@ function useRereading(
   { data, isFetching, refetch }: { data: Folder | undefined; isFetching: boolean; refetch: () => unknown },
   client: QueryClient,
 ) {
-  const news = useNews(place);
+  const news = useWatch(place);
   const answered = useRef<typeof news>(undefined);
   useEffect(() => {
     if (news === undefined || news === answered.current || isFetching) return;

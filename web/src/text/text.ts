@@ -40,7 +40,7 @@ export function formatDuration(seconds: number): string {
 /** Quotes a name for use in a sentence, removing bidirectional overrides. */
 export function quoted(name: string): string {
   const [open, close] = language() === 'de' ? '„“' : '“”';
-  return `${open ?? ''}${name.replace(TRICKS, '')}${close ?? ''}`;
+  return `${open ?? ''}${name.replace(BIDI_AND_CONTROLS, '')}${close ?? ''}`;
 }
 
 /** Normalizes text for search: lower case, without accents. */
@@ -54,4 +54,4 @@ export function initialOf(name: string): string {
 }
 
 /** Invisible characters that change how text is displayed: control characters and bidirectional overrides. */
-export const TRICKS = /([\u0000-\u001f\u007f-\u009f\u2028\u2029\u202a-\u202e\u2066-\u2069])/g;
+export const BIDI_AND_CONTROLS = /([\u0000-\u001f\u007f-\u009f\u2028\u2029\u202a-\u202e\u2066-\u2069])/g;

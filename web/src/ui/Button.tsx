@@ -1,13 +1,13 @@
 import type { ComponentProps } from 'react';
 import './button.css';
 
-interface Look {
+interface VariantProps {
   /** `main` for the primary action, `quiet` for buttons in a row. */
-  look?: 'main' | 'plain' | 'quiet' | 'danger';
+  variant?: 'main' | 'plain' | 'quiet' | 'danger';
 }
 
-export function Button({ look = 'plain', className = '', ...props }: Look & ComponentProps<'button'>) {
-  return <button type="button" {...props} className={`button button-${look} ${className}`} />;
+export function Button({ variant = 'plain', className = '', ...props }: VariantProps & ComponentProps<'button'>) {
+  return <button type="button" {...props} className={`button button-${variant} ${className}`} />;
 }
 
 /** An icon-only button. `label` is its accessible name. */

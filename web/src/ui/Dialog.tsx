@@ -25,8 +25,8 @@ export function Dialog({ title, onClose, isWide = false, children }: Props) {
     return () => {
       shown?.close();
       // The previously focused element, such as a menu item, may be gone.
-      const isThere = before instanceof HTMLElement && before.isConnected && before !== document.body;
-      (isThere ? before : document.querySelector<HTMLElement>('[role=grid]'))?.focus();
+      const canRefocus = before instanceof HTMLElement && before.isConnected && before !== document.body;
+      (canRefocus ? before : document.querySelector<HTMLElement>('[role=grid]'))?.focus();
     };
   }, []);
   const closeOutside = (event: MouseEvent) => {

@@ -17,10 +17,10 @@ import './icons.css';
 export function Logo() {
   return (
     <svg className="logo" viewBox="0 0 32 32" aria-hidden>
-      <rect className="logo-ground" width="32" height="32" rx="8" />
+      <rect className="logo-background" width="32" height="32" rx="8" />
       <path d="M9.6 25a6.3 6.3 0 0 1-1.3-12.46 8.3 8.3 0 0 1 15.6-1.04A6.9 6.9 0 0 1 23.3 25z" />
       <path
-        className="logo-ground"
+        className="logo-background"
         d="M10.4 19h7.2a1 1 0 0 1 0 2h-7.2a1 1 0 0 1 0-2zM21.2 20a1.2 1.2 0 1 1 2.4 0 1.2 1.2 0 0 1-2.4 0z"
       />
     </svg>
@@ -61,6 +61,6 @@ const KINDS: [RegExp, LucideIcon, string][] = [
 export function EntryIcon({ kind, media_type, shared }: Pick<Entry, 'kind'> & Partial<Entry>) {
   if (kind === 'dir') return <FolderIcon isShared={shared ?? false} />;
   const found = KINDS.find(([pattern]) => pattern.test(media_type ?? ''));
-  const [Icon, look] = kind === 'link' ? [Link2, 'other'] : found ? [found[1], found[2]] : [File, 'other'];
-  return <Icon className={`file-icon file-${look}`} aria-hidden />;
+  const [Icon, style] = kind === 'link' ? [Link2, 'other'] : found ? [found[1], found[2]] : [File, 'other'];
+  return <Icon className={`file-icon file-${style}`} aria-hidden />;
 }

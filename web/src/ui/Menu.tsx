@@ -24,7 +24,7 @@ export function Menu({ actions, children }: { actions: readonly Action[]; childr
       <DropdownMenu.Portal>
         <DropdownMenu.Content className="menu" align="end" sideOffset={6} collisionPadding={8}>
           {actions.map((action) => (
-            <DropdownMenu.Item key={action.label} className={look(action)} onSelect={() => void action.run()}>
+            <DropdownMenu.Item key={action.label} className={classOf(action)} onSelect={() => void action.run()}>
               <ActionText {...action} />
             </DropdownMenu.Item>
           ))}
@@ -35,14 +35,14 @@ export function Menu({ actions, children }: { actions: readonly Action[]; childr
 }
 
 /** An area with a context menu, opened by right-click or long press. */
-export function PlaceWithMenu({ actions, children }: { actions: readonly Action[]; children: ReactNode }) {
+export function ContextMenuArea({ actions, children }: { actions: readonly Action[]; children: ReactNode }) {
   return (
     <ContextMenu.Root modal={false}>
       <ContextMenu.Trigger asChild>{children}</ContextMenu.Trigger>
       <ContextMenu.Portal>
         <ContextMenu.Content className="menu" collisionPadding={8} hidden={actions.length === 0}>
           {actions.map((action) => (
-            <ContextMenu.Item key={action.label} className={look(action)} onSelect={() => void action.run()}>
+            <ContextMenu.Item key={action.label} className={classOf(action)} onSelect={() => void action.run()}>
               <ActionText {...action} />
             </ContextMenu.Item>
           ))}
@@ -67,7 +67,7 @@ export function MoreButton() {
   );
 }
 
-function look({ isDangerous }: Action): string {
+function classOf({ isDangerous }: Action): string {
   return isDangerous ? 'menu-item menu-danger' : 'menu-item';
 }
 

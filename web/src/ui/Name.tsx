@@ -1,16 +1,16 @@
-import { TRICKS } from '../text/text';
+import { BIDI_AND_CONTROLS } from '../text/text';
 import './name.css';
 
 /** Renders a name safely, showing bidirectional control characters as code points. */
 export function Name({ children }: { children: string }) {
   return (
     <bdi className="name">
-      {children.split(TRICKS).map((part, place) => {
+      {children.split(BIDI_AND_CONTROLS).map((part, place) => {
         // Odd parts are the control characters.
         if (place % 2 === 0) return part;
         const code = part.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0');
         return (
-          <span key={place} className="name-trick" data-code={`U+${code}`}>
+          <span key={place} className="name-control" data-code={`U+${code}`}>
             {part}
           </span>
         );

@@ -8,7 +8,7 @@ import './states.css';
 export function Loading({ label = t('Loading') }: { label?: string }) {
   return (
     <div className="state" role="status">
-      <LoaderCircle className="state-turning" aria-hidden />
+      <LoaderCircle className="state-spinner" aria-hidden />
       <span className="unseen">{label}</span>
     </div>
   );

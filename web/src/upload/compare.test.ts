@@ -10,16 +10,16 @@ async function check(old: string, text: string, want: string, start = 0) {
   const hashes = old.match(/.{1,4}/g) ?? [];
   const pieces = hashes.map((hash) => ({ hash, size: hash.length }));
   const hashOf = (first: number, last: number) => Promise.resolve(text.slice(first, last));
-  let [said, end] = ['', start];
+  let [rendered, end] = ['', start];
   for await (const part of compare(pieces, text.length, start, hashOf)) {
     expect(part.start).toBe(end);
     end = part.end;
     const bytes = text.slice(part.start, part.end);
     if (part.old !== undefined) expect(old.slice(part.old, part.old + bytes.length)).toBe(bytes);
-    said += part.old === undefined ? `[${bytes}]` : bytes;
+    rendered += part.old === undefined ? `[${bytes}]` : bytes;
   }
   expect(end).toBe(text.length);
-  expect(said.replaceAll('][', '')).toBe(want);
+  expect(rendered.replaceAll('][', '')).toBe(want);
 }
 
 test('only new data is sent', async () => {

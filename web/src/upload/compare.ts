@@ -8,7 +8,7 @@ export interface Part {
 }
 
 /** Give up if nothing has matched within this many bytes. */
-const LOOK_SIZE = 64 * 1024 * 1024;
+const PROBE_SIZE = 64 * 1024 * 1024;
 
 /**
  * Compares a file with its previous version, and yields all its ranges from `start` on, in order.
@@ -24,27 +24,27 @@ export async function* compare(
 ): AsyncGenerator<Part> {
   const moved = size - pieces.reduce((sum, piece) => sum + piece.size, 0);
   const shifts = moved === 0 ? [0] : [0, moved];
-  let [told, old, isAlike] = [start, 0, false];
+  let [emitted, old, hasMatch] = [start, 0, false];
   for (const piece of pieces) {
     for (const shift of shifts) {
       const [first, last] = [old + shift, old + shift + piece.size];
-      if (first < told || last > size || (await hashOf(first, last)) !== piece.hash) continue;
-      if (first > told) yield { start: told, end: first };
+      if (first < emitted || last > size || (await hashOf(first, last)) !== piece.hash) continue;
+      if (first > emitted) yield { start: emitted, end: first };
       yield { start: first, end: last, old };
-      told = last;
-      isAlike = true;
+      emitted = last;
+      hasMatch = true;
       // The next chunk has probably moved by the same amount.
       if (shift !== shifts[0]) shifts.reverse();
       break;
     }
     old += piece.size;
-    if (!isAlike && old >= LOOK_SIZE) break;
+    if (!hasMatch && old >= PROBE_SIZE) break;
     // No later chunk can match before this offset.
     const passed = Math.min(size, old + Math.min(0, moved));
-    if (passed > told) {
-      yield { start: told, end: passed };
-      told = passed;
+    if (passed > emitted) {
+      yield { start: emitted, end: passed };
+      emitted = passed;
     }
   }
-  if (told < size) yield { start: told, end: size };
+  if (emitted < size) yield { start: emitted, end: size };
 }

@@ -4,17 +4,17 @@ import type { Piece } from '../api/schema';
 import { compare } from './compare';
 
 /** A comparison request. It runs in a worker, since it takes a second per 80 MB. */
-export interface Wanted {
+export interface CompareRequest {
   file: File;
   pieces: Piece[];
   start: number;
 }
 
-self.onmessage = ({ data }: MessageEvent<Wanted>) => {
+self.onmessage = ({ data }: MessageEvent<CompareRequest>) => {
   tellParts(data).then(() => self.close(), reportError);
 };
 
-async function tellParts({ file, pieces, start }: Wanted) {
+async function tellParts({ file, pieces, start }: CompareRequest) {
   const hashOf = async (first: number, last: number) =>
     bytesToHex(blake3(new Uint8Array(await file.slice(first, last).arrayBuffer())));
   for await (const part of compare(pieces, file.size, start, hashOf)) self.postMessage(part);

@@ -1,19 +1,19 @@
 import { beforeEach, expect, test } from 'vitest';
 import { Problem } from '../api/problem';
 import type { Place } from '../places/place';
-import type { Kept } from './kept';
+import type { SavedUpload } from './saved';
 import { copyName } from './names';
-import { placeOf, UploadQueue, type Outside, type Sending, type Upload } from './queue';
+import { placeOf, UploadQueue, type QueueDeps, type Sending, type Upload } from './queue';
 
 const FOLDER: Place = { path: '/in' };
 const refusal = (code: string) => new Problem({ title: '', status: 0, code, detail: code });
 
 /** A fake server that stores uploads, except those that `refuses` rejects. */
-class Server implements Outside {
+class Server implements QueueDeps {
   stored = () => undefined;
   changed = () => undefined;
   pause = () => Promise.resolve();
-  giveUp = (address: string) => void this.givenUp.push(address);
+  discardUpload = (address: string) => void this.givenUp.push(address);
   files: string[] = [];
   folders: string[] = [];
   refuses = new Map<string, string[]>();
@@ -171,7 +171,7 @@ test('copies get numbered names', () => {
 
 test('uploads left by a closed page resume, or are matched with the next selection', async () => {
   const common = { folder: FOLDER, isFolder: false, modified: 7, copy: 2, begun: {} };
-  const kept = (name: string, more: Partial<Kept> = {}): Kept => {
+  const kept = (name: string, more: Partial<SavedUpload> = {}): SavedUpload => {
     return { ...common, batch: {}, names: ['a', name], size: 3, ...more };
   };
   const file = (text: string) => new File([text], 'x', { lastModified: 7 });

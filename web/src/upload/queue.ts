@@ -1,6 +1,6 @@
 import { toProblem, type Problem } from '../api/problem';
 import { below, type Place } from '../places/place';
-import type { Kept } from './kept';
+import type { SavedUpload } from './saved';
 import type { Picked } from './pick';
 import { copyName } from './names';
 
@@ -9,15 +9,15 @@ export type UploadState =
   'waiting' | 'sending' | 'asking' | 'missing' | 'done' | 'failed' | 'skipped' | 'cancelled';
 
 /** How to resolve a name conflict: add a new version, use another name, or skip the file. */
-export type Answer = 'replace' | 'keep-both' | 'skip';
+export type ConflictResolution = 'replace' | 'keep-both' | 'skip';
 
 /** Files dropped together. One conflict choice can apply to all. */
 interface Batch {
-  answer?: Answer;
+  answer?: ConflictResolution;
 }
 
 /** Server-side state from an earlier attempt. */
-export interface Begun {
+export interface UploadAttempt {
   /** Some data was sent, so an existing file of this name may be this upload. */
   isSent?: boolean;
   /** The resumable upload's URL. */
@@ -41,11 +41,11 @@ export interface Upload {
   /** Bytes sent. */
   sent: number;
   problem?: Problem;
-  answer?: Answer;
+  answer?: ConflictResolution;
   /** The copy number for "keep both", starting at 2. */
   copy: number;
   tries: number;
-  begun: Begun;
+  begun: UploadAttempt;
 }
 
 /** A file being uploaded. */
@@ -54,11 +54,11 @@ export interface Sending {
   to: Place;
   /** Must not overwrite an existing file. */
   isNew: boolean;
-  begun: Begun;
+  begun: UploadAttempt;
 }
 
 /** The queue's dependencies. */
-export interface Outside {
+export interface QueueDeps {
   /** Uploads files and returns each one's error, if any. Throws if all fail for one reason. */
   send(
     files: readonly Sending[],
@@ -66,7 +66,7 @@ export interface Outside {
     signal: AbortSignal,
   ): Promise<(Problem | undefined)[]>;
   /** Discards a partial upload on the server. */
-  giveUp(address: string): void;
+  discardUpload(address: string): void;
   /** Creates folders with their parents and returns each one's error, if any. */
   createFolders(folder: Place, paths: string[][]): Promise<(Problem | undefined)[]>;
   pause(time: number): Promise<void>;
@@ -77,12 +77,12 @@ export interface Outside {
 }
 
 /** Browsers open six connections per server, so leave one for the page. */
-const AT_ONCE = 5;
+const CONCURRENCY_MAX = 5;
 /** Files up to this size are batched, since request overhead dominates. */
 const SMALL_SIZE_MAX = 256 * 1024;
 /** Batch limits in files and bytes, so that little is resent after a dropped connection. */
-const TOGETHER_COUNT_MAX = 100;
-const TOGETHER_SIZE_MAX = 4 * 1024 * 1024;
+const BATCH_COUNT_MAX = 100;
+const BATCH_SIZE_MAX = 4 * 1024 * 1024;
 const TRIES_MAX = 5;
 const COPIES_MAX = 100;
 
@@ -99,14 +99,14 @@ interface Group {
 export class UploadQueue {
   uploads: readonly Upload[] = [];
 
-  readonly #outside: Outside;
+  readonly #deps: QueueDeps;
   readonly #sending = new Set<Group>();
   #waiting: Upload[] = [];
   #count = 0;
   #isHeld = false;
 
-  constructor(outside: Outside) {
-    this.#outside = outside;
+  constructor(deps: QueueDeps) {
+    this.#deps = deps;
   }
 
   get isBusy(): boolean {
@@ -122,7 +122,7 @@ export class UploadQueue {
   hold(isHeld: boolean) {
     this.#isHeld = isHeld;
     if (isHeld) this.#sending.forEach((group) => this.#stop(group));
-    this.#goOn();
+    this.#pump();
   }
 
   add(folder: Place, { files, folders }: Picked) {
@@ -140,25 +140,25 @@ export class UploadQueue {
     // Drop earlier uploads that succeeded.
     const isShown = ({ state }: Upload) => state === 'failed' || state === 'missing';
     this.uploads = [...(this.isBusy ? this.uploads : this.uploads.filter(isShown)), ...added];
-    this.#outside.changed();
+    this.#deps.changed();
     this.#prepare([...found.values(), ...added]);
   }
 
   /** Resumes uploads left by a closed page. */
-  restore(kept: readonly Kept[]): readonly Upload[] {
-    const batches = new Map<Answer | undefined, Batch>();
+  restore(kept: readonly SavedUpload[]): readonly Upload[] {
+    const batches = new Map<ConflictResolution | undefined, Batch>();
     const restored = kept.map((each) => {
       const batch = batches.get(each.batch.answer) ?? each.batch;
       batches.set(batch.answer, batch);
       return this.#create({ ...each, batch });
     });
     this.uploads = [...this.uploads, ...restored];
-    this.#outside.changed();
+    this.#deps.changed();
     this.#prepare(restored);
     return restored;
   }
 
-  #create(what: Kept): Upload {
+  #create(what: SavedUpload): Upload {
     const isMissing = what.file === undefined && !what.isFolder;
     const state = !isMissing ? 'waiting' : what.sent === what.size ? 'done' : 'missing';
     return { sent: 0, ...what, id: ++this.#count, state, tries: 0 };
@@ -185,26 +185,26 @@ export class UploadQueue {
   }
 
   /** Resolves a name conflict for one upload or its whole batch. */
-  answer(asked: Upload, answer: Answer, isForAll: boolean) {
-    if (isForAll) asked.batch.answer = answer;
-    const isMeant = (upload: Upload) => upload === asked || (isForAll && upload.batch === asked.batch);
+  answer(target: Upload, answer: ConflictResolution, isForAll: boolean) {
+    if (isForAll) target.batch.answer = answer;
+    const isAffected = (upload: Upload) => upload === target || (isForAll && upload.batch === target.batch);
     for (const upload of this.uploads) {
-      if (upload.state === 'asking' && isMeant(upload)) this.#follow(upload, answer);
+      if (upload.state === 'asking' && isAffected(upload)) this.#follow(upload, answer);
     }
-    this.#goOn();
+    this.#pump();
   }
 
   cancel(uploads: readonly Upload[]) {
     const meant = new Set(uploads.filter((upload) => isOpen(upload) || upload.state === 'missing'));
     for (const upload of meant) {
       upload.state = 'cancelled';
-      if (upload.begun.address !== undefined) this.#outside.giveUp(upload.begun.address);
+      if (upload.begun.address !== undefined) this.#deps.discardUpload(upload.begun.address);
     }
     // Other files in the same request are sent again.
     for (const group of this.#sending) {
       if (group.uploads.some((upload) => meant.has(upload))) this.#stop(group);
     }
-    this.#goOn();
+    this.#pump();
   }
 
   cancelAll() {
@@ -216,7 +216,7 @@ export class UploadQueue {
     const failed = this.uploads.filter(({ state }) => state === 'failed');
     for (const upload of failed)
       Object.assign(upload, { state: 'waiting', sent: 0, tries: 0, problem: undefined });
-    this.#outside.changed();
+    this.#deps.changed();
     this.#prepare(failed);
   }
 
@@ -224,7 +224,7 @@ export class UploadQueue {
   clear() {
     this.cancel(this.uploads.filter(({ state }) => state === 'missing'));
     this.uploads = this.uploads.filter(isOpen);
-    this.#outside.changed();
+    this.#deps.changed();
   }
 
   #prepare(uploads: readonly Upload[]) {
@@ -256,15 +256,15 @@ export class UploadQueue {
       ...ready.filter(isSmall),
       ...ready.filter((upload) => !isSmall(upload)),
     ];
-    if (paths.length > 0) this.#outside.stored();
-    this.#goOn();
+    if (paths.length > 0) this.#deps.stored();
+    this.#pump();
   }
 
   /** Returns the folders that failed, with their errors. */
   async #createFolders(folder: Place, paths: string[][]): Promise<Map<string, Problem>> {
     const refused = new Map<string, Problem>();
     if (paths.length === 0) return refused;
-    const problems = await this.#outside.createFolders(folder, paths).catch((error: unknown) => {
+    const problems = await this.#deps.createFolders(folder, paths).catch((error: unknown) => {
       return paths.map(() => toProblem(error));
     });
     problems.forEach((problem, place) => {
@@ -273,13 +273,13 @@ export class UploadQueue {
     return refused;
   }
 
-  #goOn() {
-    while (!this.#isHeld && this.#sending.size < AT_ONCE) {
+  #pump() {
+    while (!this.#isHeld && this.#sending.size < CONCURRENCY_MAX) {
       const uploads = this.#next();
       if (uploads.length === 0) break;
       void this.#send({ uploads, control: new AbortController() });
     }
-    this.#outside.changed();
+    this.#deps.changed();
   }
 
   /** Takes the next upload, batched with the following ones if they are small. */
@@ -290,8 +290,8 @@ export class UploadQueue {
       if (upload.state === 'waiting') {
         size += upload.size;
         const [first] = uploads;
-        const isFull = uploads.length === TOGETHER_COUNT_MAX || size > TOGETHER_SIZE_MAX;
-        if (first !== undefined && (isFull || !canGoTogether(first, upload))) break;
+        const isFull = uploads.length === BATCH_COUNT_MAX || size > BATCH_SIZE_MAX;
+        if (first !== undefined && (isFull || !canShareBatch(first, upload))) break;
         uploads.push(upload);
       }
       taken += 1;
@@ -311,14 +311,14 @@ export class UploadQueue {
         upload.sent = Math.min(rest, upload.size);
         rest -= upload.sent;
       }
-      this.#outside.changed();
+      this.#deps.changed();
     };
-    const problems = await this.#outside
+    const problems = await this.#deps
       .send(uploads.flatMap(sendingOf), onSent, control.signal)
       .catch((error: unknown) => uploads.map(() => toProblem(error)));
     // It may have been stopped meanwhile.
     if (this.#sending.delete(group)) this.#settle(uploads, problems);
-    this.#goOn();
+    this.#pump();
   }
 
   /** Aborts a request in flight. */
@@ -337,7 +337,7 @@ export class UploadQueue {
       const problem = problems[place];
       if (problem === undefined) {
         Object.assign(upload, { state: 'done', sent: upload.size });
-      } else if (problem.isPassing && (upload.tries < TRIES_MAX || problem.code === 'offline')) {
+      } else if (problem.isTransient && (upload.tries < TRIES_MAX || problem.code === 'offline')) {
         // Retry automatically after a lost connection.
         Object.assign(upload, { state: 'waiting', sent: 0 });
         later.push(upload);
@@ -347,7 +347,7 @@ export class UploadQueue {
       }
     });
     if (later.length > 0) void this.#tryLater(later, pause);
-    if (uploads.some(({ state }) => state === 'done')) this.#outside.stored();
+    if (uploads.some(({ state }) => state === 'done')) this.#deps.stored();
   }
 
   #hasFailed(upload: Upload, problem: Problem) {
@@ -363,12 +363,12 @@ export class UploadQueue {
   }
 
   async #tryLater(uploads: readonly Upload[], time: number) {
-    await this.#outside.pause(time);
+    await this.#deps.pause(time);
     this.#waiting = [...uploads, ...this.#waiting];
-    this.#goOn();
+    this.#pump();
   }
 
-  #follow(upload: Upload, answer: Answer) {
+  #follow(upload: Upload, answer: ConflictResolution) {
     if (upload.answer === 'keep-both') upload.copy += 1;
     upload.answer = answer;
     upload.begun = {};
@@ -387,7 +387,7 @@ function isSmall({ size }: Upload): boolean {
 }
 
 /** Whether both are small and go to the same namespace. */
-function canGoTogether(one: Upload, other: Upload): boolean {
+function canShareBatch(one: Upload, other: Upload): boolean {
   const isSameTree = one.folder.ns === other.folder.ns && one.folder.link === other.folder.link;
   return isSmall(one) && isSmall(other) && isSameTree;
 }

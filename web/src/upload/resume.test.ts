@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { offline, Problem } from '../api/problem';
-import { sendOn, type Wire } from './resume';
+import { sendResumable, type UploadTransport } from './resume';
 
 /** A fake server for a ten-byte upload. Each step is the number of bytes received before the next event. */
-class Server implements Wire {
-  said: string[] = [];
+class Server implements UploadTransport {
+  calls: string[] = [];
   offset = 0;
 
   constructor(readonly steps: (number | string)[]) {}
@@ -16,18 +16,18 @@ class Server implements Wire {
   }
 
   begin() {
-    this.said.push('begin');
+    this.calls.push('begin');
     this.offset = 0;
     return Promise.resolve('/a');
   }
 
-  look() {
-    this.said.push(`look ${this.offset}`);
+  fetchOffset() {
+    this.calls.push(`offset ${this.offset}`);
     return Promise.resolve(this.offset);
   }
 
   async send(_: string, offset: number) {
-    this.said.push(`send ${offset}`);
+    this.calls.push(`send ${offset}`);
     await Promise.resolve();
     expect(offset).toBe(this.offset);
     const count = this.#next();
@@ -42,19 +42,19 @@ class Server implements Wire {
 }
 
 const send = (server: Server, begun = {}, signal = new AbortController().signal) =>
-  sendOn(server, 10, signal, begun);
+  sendResumable(server, 10, signal, begun);
 
 test('an upload resumes where it was interrupted', async () => {
   const server = new Server([3, 0, 4]);
   await send(server);
-  expect(server.said).toEqual([
+  expect(server.calls).toEqual([
     'begin',
     'send 0',
-    'look 3',
+    'offset 3',
     'send 3',
-    'look 3',
+    'offset 3',
     'send 3',
-    'look 7',
+    'offset 7',
     'send 7',
   ]);
 });
@@ -62,7 +62,7 @@ test('an upload resumes where it was interrupted', async () => {
 test('an upload that the server has forgotten restarts', async () => {
   const server = new Server([3, 'not_found', 10]);
   await send(server);
-  expect(server.said).toEqual(['begin', 'send 0', 'look 3', 'send 3', 'begin', 'send 0']);
+  expect(server.calls).toEqual(['begin', 'send 0', 'offset 3', 'send 3', 'begin', 'send 0']);
 });
 
 test('an upload fails on a rejection, or after many attempts without progress', async () => {
@@ -76,7 +76,7 @@ test('a later attempt continues an earlier one', async () => {
   const [server, begun] = [new Server([4, 'no_room', 10]), {}];
   await expect(send(server, begun)).rejects.toThrow(Problem);
   await send(server, begun);
-  expect(server.said.slice(-2)).toEqual(['look 4', 'send 4']);
+  expect(server.calls.slice(-2)).toEqual(['offset 4', 'send 4']);
 });
 
 test('a stopped upload ends at once and resumes from there', async () => {
@@ -84,5 +84,5 @@ test('a stopped upload ends at once and resumes from there', async () => {
   control.abort();
   await expect(send(server, begun, control.signal)).rejects.toThrow(Problem);
   await send(server, begun);
-  expect(server.said).toEqual(['begin', 'send 0', 'look 3', 'send 3']);
+  expect(server.calls).toEqual(['begin', 'send 0', 'offset 3', 'send 3']);
 });

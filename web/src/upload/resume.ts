@@ -1,11 +1,11 @@
 import { toProblem } from '../api/problem';
 
 /** The server side of a resumable upload. */
-export interface Wire {
+export interface UploadTransport {
   /** Starts an upload and returns its URL. */
   begin(): Promise<string>;
   /** Returns the upload's current offset. */
-  look(address: string): Promise<number>;
+  fetchOffset(address: string): Promise<number>;
   /** Sends some or all bytes from an offset and returns the new offset. */
   send(address: string, offset: number): Promise<number>;
   pause(time: number): Promise<void>;
@@ -16,8 +16,8 @@ const PAUSE_MAX = 30_000;
 const TRIES_MAX = 35;
 
 /** Uploads a file, resuming for as long as there is progress. `begun` is an earlier attempt's state. */
-export async function sendOn(
-  wire: Wire,
+export async function sendResumable(
+  transport: UploadTransport,
   size: number,
   signal: AbortSignal,
   begun: { address?: string | undefined },
@@ -26,13 +26,13 @@ export async function sendOn(
   let isKnown = begun.address === undefined;
   for (;;) {
     try {
-      begun.address ??= await wire.begin();
-      const known = isKnown ? offset : await wire.look(begun.address);
+      begun.address ??= await transport.begin();
+      const known = isKnown ? offset : await transport.fetchOffset(begun.address);
       if (known > offset) tries = 0;
       offset = known;
       isKnown = false;
       if (offset < size) {
-        offset = await wire.send(begun.address, offset);
+        offset = await transport.send(begun.address, offset);
         tries = 0;
       }
       isKnown = true;
@@ -42,10 +42,10 @@ export async function sendOn(
       const problem = toProblem(error);
       const isGone = problem.code === 'not_found' && begun.address !== undefined;
       // A conflict may come from another sender or our previous connection, so recheck the offset.
-      const isPassing = problem.isPassing || problem.code === 'conflict' || isGone;
-      if (!isPassing || tries >= TRIES_MAX) throw error;
+      const isTransient = problem.isTransient || problem.code === 'conflict' || isGone;
+      if (!isTransient || tries >= TRIES_MAX) throw error;
       if (isGone) [begun.address, offset, isKnown] = [undefined, 0, true];
-      await wire.pause(problem.retryAfter ?? Math.min(500 * 2 ** tries, PAUSE_MAX));
+      await transport.pause(problem.retryAfter ?? Math.min(500 * 2 ** tries, PAUSE_MAX));
       tries += 1;
     }
   }

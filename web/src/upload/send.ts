@@ -1,12 +1,12 @@
-import { fetchEntry, intakeAddress, makeChanges } from '../api/files';
-import { fetchVersion } from '../api/past';
+import { fetchEntry, uploadAddress, makeChanges } from '../api/files';
+import { fetchVersion } from '../api/history';
 import { Problem, toProblem } from '../api/problem';
 import { below, type Place } from '../places/place';
 import { post } from './post';
 import type { Sending } from './queue';
-import { sendOn } from './resume';
-import { sendTogether } from './together';
-import { wireOf } from './tus';
+import { sendResumable } from './resume';
+import { sendBatch } from './batch';
+import { transportOf } from './tus';
 
 /** Larger files use resumable uploads; smaller ones are simply resent. */
 const WHOLE_SIZE_MAX = 8 * 1024 * 1024;
@@ -20,19 +20,19 @@ export async function sendFiles(
   const [first, ...others] = files;
   const wasSent = first?.begun.isSent ?? false;
   for (const { begun } of files) begun.isSent = true;
-  if (first === undefined || others.length > 0) return sendTogether(files, onSent, signal);
-  if (wasSent && (await isThere(first, signal))) return [undefined];
+  if (first === undefined || others.length > 0) return sendBatch(files, onSent, signal);
+  if (wasSent && (await isAlreadyStored(first, signal))) return [undefined];
   return [await sendOne(first, onSent, signal).then(() => undefined, toProblem)];
 }
 
 async function sendOne(sending: Sending, onSent: (bytes: number) => void, signal: AbortSignal) {
   const { file, to, isNew, begun } = sending;
-  if (file.size > WHOLE_SIZE_MAX) return sendOn(wireOf(sending, onSent, signal), file.size, signal, begun);
+  if (file.size > WHOLE_SIZE_MAX) return sendResumable(transportOf(sending, onSent, signal), file.size, signal, begun);
   const headers = {
     'Content-Type': file.type || 'application/octet-stream',
     ...(isNew && { 'If-None-Match': '*' }),
   };
-  const address = intakeAddress(to, file.lastModified);
+  const address = uploadAddress(to, file.lastModified);
   await post({ method: 'PUT', address, headers, body: file, onSent, signal });
 }
 
@@ -40,7 +40,7 @@ async function sendOne(sending: Sending, onSent: (bytes: number) => void, signal
  * Whether an earlier attempt succeeded and only its response was lost. For batches and resumable uploads, the
  * server detects this.
  */
-async function isThere({ file, to }: Sending, signal: AbortSignal): Promise<boolean> {
+async function isAlreadyStored({ file, to }: Sending, signal: AbortSignal): Promise<boolean> {
   if (file.size > WHOLE_SIZE_MAX) return false;
   try {
     const { size, version } = await fetchEntry(to, signal);

@@ -1,8 +1,8 @@
 import { apiBaseOf } from '../api/files';
-import { Older } from './older';
+import { PreviousVersion } from './previous';
 import { post } from './post';
 import type { Sending } from './queue';
-import type { Wire } from './resume';
+import type { UploadTransport } from './resume';
 
 const VERSION = { 'Tus-Resumable': '1.0.0' };
 
@@ -11,44 +11,44 @@ function offsetIn(answer: XMLHttpRequest): number {
 }
 
 /** Returns the upload's current offset. */
-export async function look(address: string, signal?: AbortSignal): Promise<number> {
+export async function fetchOffset(address: string, signal?: AbortSignal): Promise<number> {
   return offsetIn(await post({ method: 'HEAD', address, headers: VERSION, ...(signal && { signal }) }));
 }
 
 /** Discards an upload on the server, which would otherwise expire after a week. */
-export function giveUp(address: string) {
+export function discardUpload(address: string) {
   post({ method: 'DELETE', address, headers: VERSION }).catch(() => undefined);
 }
 
 /** A tus 1.0.0 client for one file. */
-export function wireOf(sending: Sending, onSent: (bytes: number) => void, signal: AbortSignal): Wire {
+export function transportOf(sending: Sending, onSent: (bytes: number) => void, signal: AbortSignal): UploadTransport {
   const { file, to, isNew } = sending;
   /** Reusable data from the old version. Without it, everything is sent. */
-  let older: Promise<Older | undefined> | undefined;
+  let older: Promise<PreviousVersion | undefined> | undefined;
   return {
     async begin() {
-      const said = {
+      const metadata = {
         path: to.path,
         ns: to.ns,
         modified: String(file.lastModified),
         filetype: file.type,
         replace: String(!isNew),
       };
-      const headers = { ...VERSION, 'Upload-Length': String(file.size), 'Upload-Metadata': encode(said) };
+      const headers = { ...VERSION, 'Upload-Length': String(file.size), 'Upload-Metadata': encode(metadata) };
       const answer = await post({ method: 'POST', address: `${apiBaseOf(to)}/uploads`, headers, signal });
       return answer.getResponseHeader('Location') ?? '';
     },
-    look: (address) => look(address, signal),
+    fetchOffset: (address) => fetchOffset(address, signal),
     async send(address, offset) {
       older ??= isNew
         ? Promise.resolve(undefined)
-        : Older.look(sending, offset, signal).catch(() => undefined);
+        : PreviousVersion.compareWith(sending, offset, signal).catch(() => undefined);
       const known = await older;
       const part = await known?.next(offset);
       if (known !== undefined && part?.old !== undefined) {
         const end = await known.copy(address, part).catch(() => {
           known.end();
-          return look(address, signal);
+          return fetchOffset(address, signal);
         });
         onSent(end);
         return end;
@@ -67,8 +67,8 @@ export function wireOf(sending: Sending, onSent: (bytes: number) => void, signal
 }
 
 /** Encodes tus metadata: names with Base64 values. */
-function encode(said: Record<string, string | undefined>): string {
+function encode(metadata: Record<string, string | undefined>): string {
   const value = (text: string) => btoa(String.fromCharCode(...new TextEncoder().encode(text)));
-  const pairs = Object.entries(said).filter(([, text]) => text !== undefined && text !== '');
+  const pairs = Object.entries(metadata).filter(([, text]) => text !== undefined && text !== '');
   return pairs.map(([name, text]) => `${name} ${value(text ?? '')}`).join(',');
 }

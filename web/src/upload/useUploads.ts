@@ -2,11 +2,11 @@ import { useQueryClient, type QueryClient } from '@tanstack/react-query';
 import { createContext, use, useEffect, useState, useSyncExternalStore } from 'react';
 import { refreshFolders } from '../state/folder';
 import { SESSION, SessionContext } from '../state/session';
-import { Keeper, type Kept } from './kept';
+import { UploadStore, type SavedUpload } from './saved';
 import { UploadQueue, type Upload } from './queue';
 import { createFolders, sendFiles } from './send';
 import { Speed } from './speed';
-import { giveUp, look } from './tus';
+import { discardUpload, fetchOffset } from './tus';
 
 /** A snapshot of the queue for rendering. */
 export interface UploadsView {
@@ -26,15 +26,15 @@ export class Uploads {
   #isRefreshing = false;
   readonly #listeners = new Set<() => void>();
   readonly #client: QueryClient;
-  readonly #keeper: Keeper;
+  readonly #keeper: UploadStore;
 
   constructor(client: QueryClient, owner: string) {
     this.#client = client;
-    this.#keeper = new Keeper(owner);
+    this.#keeper = new UploadStore(owner);
     const pause = (time: number) => new Promise<void>((done) => void setTimeout(done, time));
     const changed = () => this.#changed();
     const stored = () => void this.#refresh();
-    this.queue = new UploadQueue({ send: sendFiles, giveUp, createFolders, pause, changed, stored });
+    this.queue = new UploadQueue({ send: sendFiles, discardUpload, createFolders, pause, changed, stored });
   }
 
   readonly subscribe = (listener: () => void) => {
@@ -54,10 +54,10 @@ export class Uploads {
     });
   }
 
-  /** Stops all uploads; `isForGood` on sign-out. */
-  end(isForGood: boolean) {
+  /** Stops all uploads; `isPermanent` on sign-out. */
+  end(isPermanent: boolean) {
     this.queue.cancelAll();
-    if (isForGood) this.#keeper.forget().catch(() => undefined);
+    if (isPermanent) this.#keeper.forget().catch(() => undefined);
   }
 
   /** Whether closing the page would lose an upload. */
@@ -90,10 +90,10 @@ export class Uploads {
 }
 
 /** Fetches the server's offset for a file that must be picked again. */
-async function withSent(kept: Kept): Promise<Kept> {
+async function withSent(kept: SavedUpload): Promise<SavedUpload> {
   const { file, begun } = kept;
   if (file !== undefined || begun.address === undefined) return kept;
-  return { ...kept, sent: await look(begun.address).catch(() => 0) };
+  return { ...kept, sent: await fetchOffset(begun.address).catch(() => 0) };
 }
 
 /** The owner id for a guest. Guests have no account, so their uploads belong to their tab. */
@@ -112,13 +112,13 @@ export function useNewUploads(): Uploads {
   const session = use(SessionContext);
   const [uploads] = useState(() => new Uploads(client, session?.home ?? guest()));
   useEffect(() => {
-    const ask = (event: BeforeUnloadEvent) => {
+    const confirmLeave = (event: BeforeUnloadEvent) => {
       if (uploads.needsPage) event.preventDefault();
     };
-    window.addEventListener('beforeunload', ask);
+    window.addEventListener('beforeunload', confirmLeave);
     uploads.start().catch(() => undefined);
     return () => {
-      window.removeEventListener('beforeunload', ask);
+      window.removeEventListener('beforeunload', confirmLeave);
       uploads.end(client.getQueryData(SESSION) === null);
     };
   }, [uploads, client]);

@@ -25,8 +25,8 @@ export function language(): Language {
 
 /** The user's choice, or else the browser's preferred language. */
 function wantedLanguage(): Language {
-  const wishes = [localStorage.getItem(KEY) ?? '', ...navigator.languages];
-  const known = wishes.map((wish) => wish.slice(0, 2)).find((wish) => wish in LANGUAGES);
+  const preferences = [localStorage.getItem(KEY) ?? '', ...navigator.languages];
+  const known = preferences.map((tag) => tag.slice(0, 2)).find((tag) => tag in LANGUAGES);
   return (known ?? 'en') as Language;
 }
 

@@ -1,5 +1,5 @@
 import type { Device, Role } from '../../src/api/types';
-import type { Answered, Question } from './answers';
+import type { HandlerResult, HandlerRequest } from './handlers';
 import type { Cluster, Person } from './cluster';
 import { Refusal } from './refusal';
 import { nextId } from './space';
@@ -21,7 +21,7 @@ export function devicesOf(person: Person): Device[] {
 }
 
 /** Handles requests about a user's keys, tokens and codes. */
-export function answerAccount(cluster: Cluster, person: Person, { what, path, json }: Question): Answered {
+export function answerAccount(cluster: Cluster, person: Person, { what, path, json }: HandlerRequest): HandlerResult {
   const done = { json: undefined };
   switch (what) {
     case 'GET /devices':
@@ -76,8 +76,8 @@ export function answerAccount(cluster: Cluster, person: Person, { what, path, js
   }
 }
 
-function addDevice(person: Person, kind: Device['kind'], wish: Record<string, unknown>): string {
-  const { name, valid_ms } = wish as { name: string; role?: Role; valid_ms?: number };
+function addDevice(person: Person, kind: Device['kind'], params: Record<string, unknown>): string {
+  const { name, valid_ms } = params as { name: string; role?: Role; valid_ms?: number };
   const [id, now] = [nextId(), Date.now()];
   const expires = valid_ms === undefined ? null : now + valid_ms;
   devicesOf(person).push({ id, name, kind, created: now, used: now, expires, is_this: false });

@@ -1,6 +1,6 @@
 import type { Account, AccountStep, AuditLine, Member, Node, Overview } from '../../src/api/administration';
 import type { JobReport, Maintenance } from '../../src/api/schema';
-import type { Answered, Question } from './answers';
+import type { HandlerResult, HandlerRequest } from './handlers';
 import type { Cluster, Person } from './cluster';
 import { Refusal } from './refusal';
 
@@ -68,8 +68,8 @@ function newJobs(): JobReport {
 const PAGE = 40;
 
 /** Handles requests about accounts, groups, the audit log and the cluster. */
-export function answerAdministration(cluster: Cluster, person: Person, question: Question): Answered {
-  const { what, path, query, json } = question;
+export function answerAdministration(cluster: Cluster, person: Person, call: HandlerRequest): HandlerResult {
+  const { what, path, query, json } = call;
   const [, area, name = ''] = path.split('/').map(decodeURIComponent);
   if (!['cluster', 'accounts', 'groups', 'audit'].includes(area ?? '')) return undefined;
   if (!person.isAdmin) throw new Refusal('denied', 'this is for administrators');
@@ -91,15 +91,15 @@ export function answerAdministration(cluster: Cluster, person: Person, question:
       return { json: { accounts: accounts.slice(start, start + PAGE), next } };
     }
     case 'POST /accounts': {
-      const wish = json() as Pick<Account, 'login' | 'name' | 'email'>;
-      if (accounts.some(({ login }) => login === wish.login)) {
-        throw new Refusal('exists', `${wish.login} is taken: names are given once`);
+      const params = json() as Pick<Account, 'login' | 'name' | 'email'>;
+      if (accounts.some(({ login }) => login === params.login)) {
+        throw new Refusal('exists', `${params.login} is taken: names are given once`);
       }
-      accounts.push(newAccount(wish.login, wish));
-      note('account.create', wish.login);
+      accounts.push(newAccount(params.login, params));
+      note('account.create', params.login);
       const password = 'plum-kite-4711';
-      const url = `${cluster.address}/join#${wish.login}:${password}`;
-      return { json: { login: wish.login, password, url, alike: [] } };
+      const url = `${cluster.address}/join#${params.login}:${password}`;
+      return { json: { login: params.login, password, url, alike: [] } };
     }
     case 'POST /accounts/':
       return { json: changeAccount(accounts, name, json() as unknown as AccountStep, note) };
@@ -136,20 +136,20 @@ function changeAccount(
 ) {
   const account = accounts.find((each) => each.login === login);
   if (account === undefined) throw new Refusal('not_found', `there is no ${login}`);
-  const { change, ...told } = step;
+  const { change, ...payload } = step;
   const states = { disable: 'disabled', enable: 'active', delete: 'deleted' } as const;
   if (change === 'quota') account.quota = step.limit ?? null;
-  else if (change === 'describe') Object.assign(account, told);
+  else if (change === 'describe') Object.assign(account, payload);
   else if (change !== 'reset') account.state = states[change];
   note(`account.${change}`, login);
   return { password: change === 'reset' ? 'oak-reed-0815' : null, sessions: 1 };
 }
 
 /** Applies all changes or none. */
-function changeGroup(cluster: Cluster, group: string, told: Record<string, unknown>) {
-  const wish = told as { add?: string[]; as_managers?: boolean; remove?: string[] };
+function changeGroup(cluster: Cluster, group: string, payload: Record<string, unknown>) {
+  const params = payload as { add?: string[]; as_managers?: boolean; remove?: string[] };
   const { groups, accounts } = administered(cluster);
-  const { add = [], as_managers = false, remove = [] } = wish;
+  const { add = [], as_managers = false, remove = [] } = params;
   const isKnown = (who: string) => accounts.some(({ login }) => login === who) || groups.has(who.slice(6));
   const results = [...add, ...remove].map((who) =>
     isKnown(who)

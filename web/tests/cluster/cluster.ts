@@ -1,8 +1,8 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { WebSocketServer, type WebSocket } from 'ws';
-import type { LinkDeed, LinkRole } from '../../src/api/types';
-import { answer } from './answers';
+import type { LinkUse, LinkRole } from '../../src/api/types';
+import { answer } from './handlers';
 import { servePage } from './page';
 import { Refusal, type Code } from './refusal';
 import { Space } from './space';
@@ -33,7 +33,7 @@ export interface Link {
   by: string;
   download_limit: number | null;
   download_count: number;
-  uses: LinkDeed[];
+  uses: LinkUse[];
 }
 
 export interface Listener {
@@ -58,7 +58,7 @@ export class Cluster {
   /** Large uploads in progress. */
   uploads = new Map<string, Upload>();
   /** The request log: `PUT /content /a`. */
-  asked: string[] = [];
+  requestLog: string[] = [];
   address = '';
   /** The percentage that searches report as indexed. */
   indexing: number | null = null;
@@ -108,17 +108,17 @@ export class Cluster {
   /** Notifies watchers of a change. */
   changed(space: Space) {
     space.seq += 1;
-    for (const listener of this.listeners) this.tell(listener, space);
+    for (const listener of this.listeners) this.notify(listener, space);
   }
 
-  tell(listener: Listener, only?: Space) {
+  notify(listener: Listener, only?: Space) {
     const { login, link } = listener;
     for (const { id, ns, path } of listener.watch) {
       const top = link?.space ?? (ns === 'home' ? this.people.get(login)?.home : this.spaces.get(ns));
       const names = [...(link?.names ?? []), ...path.split('/').filter((name) => name !== '')];
       const { space, node } = top?.find(names) ?? {};
-      const isLetIn = link === undefined ? space?.roleOf(login) !== undefined : this.links.includes(link);
-      const isAllowed = isLetIn && node !== undefined;
+      const hasAccess = link === undefined ? space?.roleOf(login) !== undefined : this.links.includes(link);
+      const isAllowed = hasAccess && node !== undefined;
       if (only !== undefined && space !== only && isAllowed) continue;
       listener.socket.send(JSON.stringify(isAllowed ? { id, seq: space?.seq } : { id, code: 'denied' }));
     }
@@ -141,7 +141,7 @@ export class Cluster {
       socket.on('close', () => this.listeners.delete(listener));
       socket.on('message', (text: Buffer) => {
         listener.watch = (JSON.parse(text.toString()) as Pick<Listener, 'watch'>).watch;
-        this.tell(listener);
+        this.notify(listener);
       });
     });
     const port = this.address === '' ? 0 : Number(new URL(this.address).port);
@@ -169,7 +169,7 @@ export class Cluster {
     const body = await this.#read(request, what);
     if (body === undefined) return;
     const where = `${what} ${url.searchParams.get('path') ?? ''}`;
-    this.asked.push(where);
+    this.requestLog.push(where);
     try {
       this.check(where);
       answer(this, { request, what, path, query: url.searchParams, body }, response);

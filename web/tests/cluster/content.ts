@@ -1,5 +1,5 @@
 import type { ServerResponse } from 'node:http';
-import type { Asked } from './answers';
+import type { ApiRequest } from './handlers';
 import { Refusal } from './refusal';
 import { describe, type Node, type Space } from './space';
 
@@ -7,7 +7,7 @@ import { describe, type Node, type Space } from './space';
 export function serveContent(
   node: Node,
   name: string,
-  { request, query }: Pick<Asked, 'request' | 'query'>,
+  { request, query }: Pick<ApiRequest, 'request' | 'query'>,
   response: ServerResponse,
 ) {
   const wanted = query.get('version');
@@ -47,13 +47,13 @@ export function storeContent(
   space: Space,
   names: readonly string[],
   login: string,
-  { request, query, body }: Pick<Asked, 'request' | 'query' | 'body'>,
+  { request, query, body }: Pick<ApiRequest, 'request' | 'query' | 'body'>,
 ): Node {
   const { node } = space.find(names);
   const { 'if-match': match, 'if-none-match': noneMatch, 'content-type': type = '' } = request.headers;
   if (node !== undefined && noneMatch === '*') throw new Refusal('exists', 'the name is taken');
   if (match !== undefined && (node === undefined || match !== `"${describe('', node).etag}"`))
     throw new Refusal('changed', `/${names.join('/')} is not as it was: look at it again`);
-  const said = type === 'application/octet-stream' ? '' : type;
-  return space.write(names, body, login, Number(query.get('modified')), said);
+  const declaredType = type === 'application/octet-stream' ? '' : type;
+  return space.write(names, body, login, Number(query.get('modified')), declaredType);
 }

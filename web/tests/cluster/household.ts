@@ -1,7 +1,7 @@
 import { devicesOf } from './account';
 import { administered, newAccount } from './administration';
 import type { Cluster, Link } from './cluster';
-import { happen } from './past';
+import { recordEvent } from './history';
 import { pdf } from './pdf';
 import { png } from './samples';
 
@@ -101,22 +101,22 @@ function fillHome(cluster: Cluster) {
   put('Walk along the coast.md', WALK, 'text/markdown', 0.3);
   put('greet.ts', CODE, 'text/plain', 8);
 
-  happen(home, now - 40 * DAY, 'ann', 'created', '/Plans');
+  recordEvent(home, now - 40 * DAY, 'ann', 'created', '/Plans');
   put('Plans/garden.md', PLAN.join('\n'), 'text/markdown', 9);
-  happen(home, now - 9 * DAY, 'ann', 'created', '/Plans/garden.md');
+  recordEvent(home, now - 9 * DAY, 'ann', 'created', '/Plans/garden.md');
   put('Plans/seeds.csv', 'bean,3\n', 'text/csv', 8, 'mira');
   put('Plans/north.txt', 'shade', 'text/plain', 8, 'mira');
-  happen(home, now - 8 * DAY, 'mira', 'created', '/Plans/seeds.csv');
+  recordEvent(home, now - 8 * DAY, 'mira', 'created', '/Plans/seeds.csv');
   put('Plans/garden.md', [...PLAN, 'Peas'].join('\n').replace('Beans', 'Mint'), 'text/markdown', 2, 'mira');
-  happen(home, now - 2 * DAY, 'mira', 'changed', '/Plans/garden.md');
+  recordEvent(home, now - 2 * DAY, 'mira', 'changed', '/Plans/garden.md');
   for (const number of [1, 2, 3, 4, 5]) {
     put(`Plans/sketch ${number}.png`, png(60, 40), 'image/png', 0, 'mira');
-    happen(home, now - 50 * MINUTE + number, 'mira', 'created', `/Plans/sketch ${number}.png`);
+    recordEvent(home, now - 50 * MINUTE + number, 'mira', 'created', `/Plans/sketch ${number}.png`);
   }
   home.remove(['Plans', 'seeds.csv'], 'ann');
-  happen(home, now - 30 * MINUTE, 'ann', 'removed', '/Plans/seeds.csv');
+  recordEvent(home, now - 30 * MINUTE, 'ann', 'removed', '/Plans/seeds.csv');
   home.move(['Plans', 'north.txt'], ['Plans', 'Beds', 'north.txt']);
-  happen(home, now - 10 * MINUTE, 'ann', 'moved', '/Plans/Beds/north.txt', '/Plans/north.txt');
+  recordEvent(home, now - 10 * MINUTE, 'ann', 'moved', '/Plans/Beds/north.txt', '/Plans/north.txt');
   for (const name of ['Letters/Invoice 118.pdf', 'Party.mov', 'Photos/Blurred.png']) {
     Object.assign(put(name, '', '').versions[0] ?? {}, { size: name === 'Party.mov' ? 96e6 : 120e3 });
     home.remove(name.split('/'), 'ann');

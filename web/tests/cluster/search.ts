@@ -1,13 +1,13 @@
 import type { ServerResponse } from 'node:http';
 import type { FileMatch, Matches } from '../../src/api/types';
-import type { Answered, Question } from './answers';
+import type { HandlerResult, HandlerRequest } from './handlers';
 import type { Cluster, Person } from './cluster';
 import { Refusal } from './refusal';
 import { png } from './samples';
 import { describe, type Node } from './space';
 
 /** Finds one word in names and plain text. Of the filters, only the folder is applied. */
-export function answerSearch(cluster: Cluster, person: Person, { what, query, tree }: Question): Answered {
+export function answerSearch(cluster: Cluster, person: Person, { what, query, tree }: HandlerRequest): HandlerResult {
   if (what !== 'GET /search') return undefined;
   const word = (query.get('q') ?? '').toLowerCase();
   const hits: FileMatch[] = [];

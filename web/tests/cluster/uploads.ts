@@ -2,7 +2,7 @@ import { blake3 } from '@noble/hashes/blake3.js';
 import { bytesToHex } from '@noble/hashes/utils.js';
 import type { ServerResponse } from 'node:http';
 import type { Cluster } from './cluster';
-import type { Asked, Guest } from './answers';
+import type { ApiRequest, Guest } from './handlers';
 import { Refusal } from './refusal';
 import { nextId, type Space } from './space';
 
@@ -32,11 +32,11 @@ function store(upload: Omit<Upload, 'length'>, login: string): number {
 export function answerUploads(
   cluster: Cluster,
   { login, tree, below }: Guest,
-  { request, path, query, body }: Asked,
+  { request, path, query, body }: ApiRequest,
   what: string,
   response: ServerResponse,
 ): boolean {
-  const say = (status: number, headers: Record<string, string | number>, json?: unknown) => {
+  const reply = (status: number, headers: Record<string, string | number>, json?: unknown) => {
     response.writeHead(status, { 'Content-Type': 'application/json', ...headers });
     response.end(json === undefined ? undefined : JSON.stringify(json));
     return true;
@@ -44,13 +44,13 @@ export function answerUploads(
   switch (what) {
     case 'POST /content/batch': {
       const end = body.indexOf('\n');
-      const told = JSON.parse(body.toString('utf8', 0, end)) as {
+      const payload = JSON.parse(body.toString('utf8', 0, end)) as {
         ns?: string;
         files: { path: string; size: number; modified: number; type: string; replace: boolean }[];
       };
-      const space = tree(told.ns);
+      const space = tree(payload.ns);
       let start = end + 1;
-      const results = told.files.map(({ path, size, modified, type: mediaType, replace }) => {
+      const results = payload.files.map(({ path, size, modified, type: mediaType, replace }) => {
         const bytes = body.subarray(start, (start += size));
         const names = [...below, ...split(path)];
         try {
@@ -66,7 +66,7 @@ export function answerUploads(
         }
       });
       cluster.changed(space);
-      return say(200, {}, { results });
+      return reply(200, {}, { results });
     }
     case 'GET /content/pieces': {
       const [newest] = tree(query.get('ns')).need([...below, ...split(query.get('path') ?? '')]).versions;
@@ -75,24 +75,24 @@ export function answerUploads(
         const bytes = newest.bytes.subarray(place * PIECE_SIZE, (place + 1) * PIECE_SIZE);
         return { hash: bytesToHex(blake3(bytes)), size: bytes.length };
       });
-      return say(200, {}, { version: newest.version, size: newest.size, start: 0, pieces });
+      return reply(200, {}, { version: newest.version, size: newest.size, start: 0, pieces });
     }
     case 'POST /uploads': {
-      const said = metadata(request.headers['upload-metadata']);
+      const fields = metadata(request.headers['upload-metadata']);
       const upload: Upload = {
-        space: tree(said['ns']),
-        names: [...below, ...split(said['path'] ?? '')],
+        space: tree(fields['ns']),
+        names: [...below, ...split(fields['path'] ?? '')],
         length: Number(request.headers['upload-length']),
         bytes: Buffer.alloc(0),
-        isNew: said['replace'] === 'false',
-        modified: Number(said['modified']),
-        mediaType: said['filetype'] ?? '',
+        isNew: fields['replace'] === 'false',
+        modified: Number(fields['modified']),
+        mediaType: fields['filetype'] ?? '',
       };
       if (upload.isNew && upload.space.find(upload.names).node !== undefined)
         throw new Refusal('exists', 'the name is taken');
       const id = nextId();
       cluster.uploads.set(id, upload);
-      return say(201, { Location: `/api/v1${path}/${id}`, 'Upload-Offset': 0 });
+      return reply(201, { Location: `/api/v1${path}/${id}`, 'Upload-Offset': 0 });
     }
   }
   const [, verb = '', id = '', isCopy] = /^(\w+) \/uploads\/(\d+)(\/copy)?$/.exec(what) ?? [];
@@ -101,17 +101,17 @@ export function answerUploads(
   if (upload === undefined) throw new Refusal('not_found', 'there is no such upload');
   if (verb === 'DELETE') {
     cluster.uploads.delete(id);
-    return say(204, {});
+    return reply(204, {});
   }
-  if (verb === 'HEAD') return say(200, { 'Upload-Offset': upload.bytes.length });
+  if (verb === 'HEAD') return reply(200, { 'Upload-Offset': upload.bytes.length });
 
   let [offset, bytes] = [Number(request.headers['upload-offset']), body];
   if (isCopy !== undefined) {
-    const told = JSON.parse(body.toString()) as Record<'offset' | 'version' | 'start' | 'end', number>;
+    const payload = JSON.parse(body.toString()) as Record<'offset' | 'version' | 'start' | 'end', number>;
     const { versions } = upload.space.need(upload.names);
-    const old = versions.find(({ version }) => version === told.version);
+    const old = versions.find(({ version }) => version === payload.version);
     if (old === undefined) throw new Refusal('not_found', 'there is no such version');
-    [offset, bytes] = [told.offset, old.bytes.subarray(told.start, told.end)];
+    [offset, bytes] = [payload.offset, old.bytes.subarray(payload.start, payload.end)];
   }
   if (offset !== upload.bytes.length) throw new Refusal('conflict', `go on at ${upload.bytes.length}`);
   upload.bytes = Buffer.concat([upload.bytes, bytes]);
@@ -120,8 +120,8 @@ export function answerUploads(
     cluster.changed(upload.space);
   }
   return isCopy === undefined
-    ? say(204, { 'Upload-Offset': upload.bytes.length })
-    : say(200, {}, { offset: upload.bytes.length });
+    ? reply(204, { 'Upload-Offset': upload.bytes.length })
+    : reply(200, {}, { offset: upload.bytes.length });
 }
 
 function metadata(text: string | string[] | undefined): Record<string, string> {

@@ -1,10 +1,10 @@
 import type { Usage } from '../../src/api/schema';
-import type { Answered, Question } from './answers';
+import type { HandlerResult, HandlerRequest } from './handlers';
 import type { Cluster, Person } from './cluster';
 import type { Node } from './space';
 
 /** Reports storage usage. The fake does not deduplicate. */
-export function answerUsage(_: Cluster, { home }: Person, { what }: Question): Answered {
+export function answerUsage(_: Cluster, { home }: Person, { what }: HandlerRequest): HandlerResult {
   if (what !== 'GET /usage') return undefined;
   const [newest, old] = sizesOf(home.root);
   const trash = home.trash.reduce((sum, { node }) => sum + sizesOf(node)[0] + sizesOf(node)[1], 0);

@@ -2,10 +2,10 @@ import { useVirtualizer } from '@tanstack/react-virtual';
 import { ArrowDown, ArrowUp, Check } from 'lucide-react';
 import { useId, useMemo, useRef, type HTMLAttributes, type KeyboardEvent, type ReactNode } from 'react';
 import { all, extend, NOTHING, only, toggle, type Selection } from '../../state/selection';
-import { PlaceWithMenu, type Action } from '../Menu';
+import { ContextMenuArea, type Action } from '../Menu';
 import { stepOf, useTyping } from './keys';
 import { offsetOf, remember } from './offsets';
-import { isMeant } from './pointing';
+import { isOwnEvent } from './pointing';
 import { GridRow } from './Row';
 import { useShift } from './useShift';
 import { t } from '../../words/words';
@@ -80,7 +80,7 @@ export function Grid<Row>(props: GridProps<Row>) {
   };
 
   const onKeyDown = (event: KeyboardEvent<HTMLElement>) => {
-    if (!isMeant(event) || (event.target as Element).closest('button')) return;
+    if (!isOwnEvent(event) || (event.target as Element).closest('button')) return;
     const page = Math.floor((event.currentTarget.clientHeight - HEAD_HEIGHT) / ROW_HEIGHT) - 1;
     const step = stepOf(event, activeIndex, rows.length, page);
     const active = rows[activeIndex];
@@ -101,7 +101,7 @@ export function Grid<Row>(props: GridProps<Row>) {
 
   const isActiveSeen = seen.some(({ index }) => index === activeIndex);
   return (
-    <PlaceWithMenu actions={props.actions}>
+    <ContextMenuArea actions={props.actions}>
       <div
         ref={box}
         role="grid"
@@ -138,7 +138,7 @@ export function Grid<Row>(props: GridProps<Row>) {
           })}
         </div>
       </div>
-    </PlaceWithMenu>
+    </ContextMenuArea>
   );
 }
 

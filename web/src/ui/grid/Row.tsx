@@ -2,7 +2,7 @@ import { Check } from 'lucide-react';
 import { memo } from 'react';
 import { only } from '../../state/selection';
 import type { GridProps } from './Grid';
-import { choose, isMeant } from './pointing';
+import { choose, isOwnEvent } from './pointing';
 
 interface Props<Row> {
   /** The list's props; stable while only the scroll position changes. */
@@ -31,11 +31,11 @@ export const GridRow = memo(function GridRow<Row>(props: Props<Row>) {
       style={{ transform: `translateY(${top}px)` }}
       onClick={(event) => {
         const isButton = (event.target as Element).closest('button') !== null;
-        if (isMeant(event) && !isButton) onSelect(choose(selection, ids, id, event));
+        if (isOwnEvent(event) && !isButton) onSelect(choose(selection, ids, id, event));
       }}
       onDoubleClick={(event) => {
         const isLink = (event.target as Element).closest('a, button') !== null;
-        if (isMeant(event) && !isLink) list.onOpen?.(row);
+        if (isOwnEvent(event) && !isLink) list.onOpen?.(row);
       }}
       onContextMenu={() => {
         if (!isChosen) onSelect(only(id));

@@ -12,10 +12,10 @@ import {
 } from 'react';
 import { all, extend, NOTHING, only, toggle, type Selection } from '../../state/selection';
 import { t } from '../../words/words';
-import { PlaceWithMenu, type Action } from '../Menu';
+import { ContextMenuArea, type Action } from '../Menu';
 import { useTyping } from './keys';
 import { offsetOf, remember } from './offsets';
-import { choose, isMeant } from './pointing';
+import { choose, isOwnEvent } from './pointing';
 import './tiles.css';
 
 const WIDTH_MIN = 168;
@@ -72,7 +72,7 @@ export function Tiles<Row>(props: Props<Row>) {
   };
 
   const onKeyDown = (event: KeyboardEvent<HTMLElement>) => {
-    if (!isMeant(event)) return;
+    if (!isOwnEvent(event)) return;
     const step = stepOf(event.key, activeIndex, rows.length, columns);
     const active = rows[activeIndex];
     if (step !== undefined) goTo(step, event.shiftKey);
@@ -97,7 +97,7 @@ export function Tiles<Row>(props: Props<Row>) {
   const seen = side > 0 ? virtual.getVirtualItems() : [];
   const isSeen = seen.some(({ index }) => index === Math.floor(activeIndex / columns));
   return (
-    <PlaceWithMenu actions={props.actions}>
+    <ContextMenuArea actions={props.actions}>
       <div
         ref={box}
         role="listbox"
@@ -128,10 +128,10 @@ export function Tiles<Row>(props: Props<Row>) {
                   aria-posinset={index + 1}
                   style={{ transform: `translate(${left}px, ${line.start}px)`, width: side, height }}
                   onClick={(event) => {
-                    if (isMeant(event)) onSelect(choose(selection, ids, idOf(row), event));
+                    if (isOwnEvent(event)) onSelect(choose(selection, ids, idOf(row), event));
                   }}
                   onDoubleClick={(event) => {
-                    if (isMeant(event)) props.onOpen(row);
+                    if (isOwnEvent(event)) props.onOpen(row);
                   }}
                   onContextMenu={() => {
                     if (!selection.chosen.has(idOf(row))) onSelect(only(idOf(row)));
@@ -148,7 +148,7 @@ export function Tiles<Row>(props: Props<Row>) {
           )}
         </div>
       </div>
-    </PlaceWithMenu>
+    </ContextMenuArea>
   );
 }
 

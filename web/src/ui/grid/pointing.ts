@@ -2,7 +2,7 @@ import type { KeyboardEvent, MouseEvent } from 'react';
 import { extend, only, toggle, type Selection } from '../../state/selection';
 
 /** Whether the event is for this element. React also bubbles events from menus rendered in a portal. */
-export function isMeant(event: MouseEvent | KeyboardEvent): boolean {
+export function isOwnEvent(event: MouseEvent | KeyboardEvent): boolean {
   return event.currentTarget.contains(event.target as Node);
 }
 

@@ -12,7 +12,7 @@ const FEW = 3;
 /** Two-factor authentication settings. */
 export function Codes() {
   const { has_codes, recovery_count } = useSession();
-  const [asked, ask] = useState<'new' | 'end'>();
+  const [dialog, openDialog] = useState<'new' | 'end'>();
   return (
     <Section
       title={t('Two-factor authentication')}
@@ -24,13 +24,13 @@ export function Codes() {
           {recovery_count < FEW && (
             <p className="soft">{t('To get new recovery codes, turn 2FA off and on again.')}</p>
           )}
-          <Button onClick={() => ask('end')}>{t('Turn off 2FA')}</Button>
+          <Button onClick={() => openDialog('end')}>{t('Turn off 2FA')}</Button>
         </>
       ) : (
-        <Button onClick={() => ask('new')}>{t('Turn on 2FA')}</Button>
+        <Button onClick={() => openDialog('new')}>{t('Turn on 2FA')}</Button>
       )}
-      {asked === 'new' && <NewCodes onClose={() => ask(undefined)} />}
-      {asked === 'end' && <EndCodes onClose={() => ask(undefined)} />}
+      {dialog === 'new' && <NewCodes onClose={() => openDialog(undefined)} />}
+      {dialog === 'end' && <EndCodes onClose={() => openDialog(undefined)} />}
     </Section>
   );
 }

@@ -4,7 +4,7 @@ import { endCodes } from '../../api/account';
 import { notify } from '../../state/notices';
 import { SESSION } from '../../state/session';
 import { t } from '../../words/words';
-import { Question } from './Question';
+import { ConfirmDialog } from './ConfirmDialog';
 import { CodeField } from './CodeField';
 
 export function EndCodes({ onClose }: { onClose: () => void }) {
@@ -19,7 +19,7 @@ export function EndCodes({ onClose }: { onClose: () => void }) {
     },
   });
   return (
-    <Question
+    <ConfirmDialog
       title={t('Turn off 2FA?')}
       submit={t('Turn off 2FA')}
       isDangerous
@@ -35,6 +35,6 @@ export function EndCodes({ onClose }: { onClose: () => void }) {
         onChange={setCode}
         first="all"
       />
-    </Question>
+    </ConfirmDialog>
   );
 }

@@ -5,8 +5,8 @@ import type { Role } from '../../api/types';
 import { ROLES } from '../../places/rights';
 import { Choice, Field } from '../../ui/Field';
 import { t } from '../../words/words';
-import { Question } from './Question';
-import { KeyShown, TokenShown } from './KeyShown';
+import { ConfirmDialog } from './ConfirmDialog';
+import { NewKeyDetails, NewTokenDetails } from './NewKeyDetails';
 
 export type KeyKind = 'key' | 'token';
 
@@ -36,15 +36,15 @@ export function KeyDialog({ kind, onClose }: { kind: KeyKind; onClose: () => voi
   const token = useMutation({ mutationFn: createToken, onSuccess });
   const create = kind === 'key' ? key : token;
   const submit = () => {
-    const wish: KeyWish = { name: name.trim() };
-    if (role !== '') wish.role = role;
-    if (end !== '') wish.valid_ms = Number(end);
-    create.mutate(wish);
+    const params: KeyWish = { name: name.trim() };
+    if (role !== '') params.role = role;
+    if (end !== '') params.valid_ms = Number(end);
+    create.mutate(params);
   };
-  if (key.data) return <KeyShown created={key.data} onClose={onClose} />;
-  if (token.data) return <TokenShown token={token.data.token} onClose={onClose} />;
+  if (key.data) return <NewKeyDetails created={key.data} onClose={onClose} />;
+  if (token.data) return <NewTokenDetails token={token.data.token} onClose={onClose} />;
   return (
-    <Question
+    <ConfirmDialog
       title={TITLES[kind]}
       submit={t('Create')}
       isBusy={create.isPending}
@@ -63,6 +63,6 @@ export function KeyDialog({ kind, onClose }: { kind: KeyKind; onClose: () => voi
       />
       <Choice label={t('Maximum access')} value={role} choices={BOUNDS} onChoose={setRole} />
       <Choice label={t('Expires')} value={end} choices={ENDS} onChoose={setEnd} />
-    </Question>
+    </ConfirmDialog>
   );
 }

@@ -11,7 +11,7 @@ import { Section } from './Section';
 /** API tokens and S3 access keys. */
 export function Keys() {
   const devices = useQuery({ queryKey: ['devices'], queryFn: fetchDevices });
-  const [asked, ask] = useState<KeyKind>();
+  const [dialog, openDialog] = useState<KeyKind>();
   return (
     <Section
       title={t('Keys and tokens')}
@@ -22,16 +22,16 @@ export function Keys() {
         label={t('Keys and tokens')}
       />
       <div className="account-buttons">
-        <Button onClick={() => ask('key')}>
+        <Button onClick={() => openDialog('key')}>
           <KeyRound aria-hidden />
           {t('New S3 key')}
         </Button>
-        <Button onClick={() => ask('token')}>
+        <Button onClick={() => openDialog('token')}>
           <Terminal aria-hidden />
           {t('New API token')}
         </Button>
       </div>
-      {asked && <KeyDialog kind={asked} onClose={() => ask(undefined)} />}
+      {dialog && <KeyDialog kind={dialog} onClose={() => openDialog(undefined)} />}
     </Section>
   );
 }

@@ -5,7 +5,7 @@ import { SESSION } from '../../state/session';
 import { Dialog } from '../../ui/Dialog';
 import { Failed, Loading } from '../../ui/States';
 import { t } from '../../words/words';
-import { Question } from './Question';
+import { ConfirmDialog } from './ConfirmDialog';
 import { CodeField } from './CodeField';
 import { Copyable } from './Copyable';
 import { QrCode } from './QrCode';
@@ -37,7 +37,7 @@ export function NewCodes({ onClose }: { onClose: () => void }) {
   }
   const { uri, secret, sealed } = prepared.data;
   return (
-    <Question
+    <ConfirmDialog
       title={title}
       submit={t('Turn on 2FA')}
       isBusy={start.isPending}
@@ -54,6 +54,6 @@ export function NewCodes({ onClose }: { onClose: () => void }) {
         onChange={setCode}
         first="all"
       />
-    </Question>
+    </ConfirmDialog>
   );
 }

@@ -14,10 +14,10 @@ export function Profile() {
   const session = useSession();
   const [name, setName] = useState(session.name);
   const [email, setEmail] = useState(session.email);
-  const told = { name: name.trim(), email: email.trim() };
-  const isChanged = told.name !== session.name || told.email !== session.email;
+  const profile = { name: name.trim(), email: email.trim() };
+  const isChanged = profile.name !== session.name || profile.email !== session.email;
   const change = useMutation({
-    mutationFn: () => changeProfile(told),
+    mutationFn: () => changeProfile(profile),
     onSuccess: async () => {
       await client.invalidateQueries({ queryKey: SESSION });
       notify(t('Profile saved.'));

@@ -16,12 +16,12 @@ export function RecoveryCodes({ codes, onClose }: { codes: string[]; onClose: ()
         )}
       </p>
       <Copyable label={t('Recovery codes')} text={text} />
-      <div className="dialog-feet">
+      <div className="dialog-footer">
         <Button onClick={() => saveText('cloudsync-recovery-codes.txt', 'text/plain', `${text}\n`)}>
           <Download aria-hidden />
           {t('Save as a file')}
         </Button>
-        <Button look="main" onClick={onClose}>
+        <Button variant="main" onClick={onClose}>
           {t('Done')}
         </Button>
       </div>

@@ -14,7 +14,7 @@ export function Usage() {
   if (usage.data === undefined) {
     return (
       <div className="usage soft" role="status">
-        <div className="usage-bar usage-coming" />
+        <div className="usage-bar usage-loading" />
         {t('Calculating storage use…')}
       </div>
     );

@@ -5,18 +5,18 @@ import { Reset } from './Reset';
 import { SetState, type StateStep } from './SetState';
 
 /** The requested action and its accounts. */
-export type Asked =
+export type AccountDialogRequest =
   { what: 'describe' | 'reset'; account: Account } | { what: 'quota' | StateStep; accounts: Account[] };
 
-export function AccountDialog({ asked, onClose }: { asked: Asked; onClose: () => void }) {
-  switch (asked.what) {
+export function AccountDialog({ dialog, onClose }: { dialog: AccountDialogRequest; onClose: () => void }) {
+  switch (dialog.what) {
     case 'describe':
-      return <Describe account={asked.account} onClose={onClose} />;
+      return <Describe account={dialog.account} onClose={onClose} />;
     case 'reset':
-      return <Reset account={asked.account} onClose={onClose} />;
+      return <Reset account={dialog.account} onClose={onClose} />;
     case 'quota':
-      return <Quota accounts={asked.accounts} onClose={onClose} />;
+      return <Quota accounts={dialog.accounts} onClose={onClose} />;
     default:
-      return <SetState step={asked.what} accounts={asked.accounts} onClose={onClose} />;
+      return <SetState step={dialog.what} accounts={dialog.accounts} onClose={onClose} />;
   }
 }

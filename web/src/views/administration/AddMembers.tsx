@@ -4,11 +4,11 @@ import { Choice, Field } from '../../ui/Field';
 import { t } from '../../words/words';
 import type { MemberChange } from './GroupDialog';
 
-export const STANDINGS = [
+export const MEMBER_ROLES = [
   ['member', t('Member')],
   ['manager', t('Manager')],
 ] as const;
-export type Standing = (typeof STANDINGS)[number][0];
+export type MemberRole = (typeof MEMBER_ROLES)[number][0];
 
 interface Props {
   isBusy: boolean;
@@ -18,12 +18,12 @@ interface Props {
 /** Adds members from one name or a pasted list. */
 export function AddMembers({ isBusy, onAdd }: Props) {
   const [names, setNames] = useState('');
-  const [standing, setStanding] = useState<Standing>('member');
+  const [memberRole, setMemberRole] = useState<MemberRole>('member');
   const send = async (event: SubmitEvent) => {
     event.preventDefault();
     const add = [...new Set(names.split(/[\s,;]+/).filter((name) => name !== ''))];
     try {
-      await onAdd({ add, as_managers: standing === 'manager' });
+      await onAdd({ add, as_managers: memberRole === 'manager' });
       setNames('');
     } catch {
       // The error shows below; keep the names for correction.
@@ -42,8 +42,8 @@ export function AddMembers({ isBusy, onAdd }: Props) {
         spellCheck={false}
         required
       />
-      <Choice label={t('As')} value={standing} choices={STANDINGS} onChoose={setStanding} />
-      <Button type="submit" look="main" disabled={isBusy}>
+      <Choice label={t('As')} value={memberRole} choices={MEMBER_ROLES} onChoose={setMemberRole} />
+      <Button type="submit" variant="main" disabled={isBusy}>
         {t('Add')}
       </Button>
     </form>

@@ -8,7 +8,7 @@ import { Name } from '../../ui/Name';
 import { Empty } from '../../ui/States';
 import { t } from '../../words/words';
 import { saveText } from '../account/saveText';
-import { Answer } from './Answer';
+import { QueryResult } from './QueryResult';
 import { csvOf } from './csv';
 import { actionLabel } from './actionLabels';
 import { Search } from './Search';
@@ -39,7 +39,7 @@ export function AuditPage() {
           {t('Save as CSV')}
         </Button>
       </div>
-      <Answer query={audit}>{() => <Lines lines={lines} />}</Answer>
+      <QueryResult query={audit}>{() => <Lines lines={lines} />}</QueryResult>
     </div>
   );
 }

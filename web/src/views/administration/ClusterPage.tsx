@@ -4,10 +4,10 @@ import { useState } from 'react';
 import { fetchCluster, type Disk, type Node, type Overview } from '../../api/administration';
 import { formatSize } from '../../text/text';
 import { counted, t } from '../../words/words';
-import { Answer } from './Answer';
+import { QueryResult } from './QueryResult';
 import { Jobs } from './Jobs';
 import { NodeCard } from './NodeCard';
-import { trafficHistory, type Look, type Traffic } from './traffic';
+import { trafficHistory, type Sample, type Traffic } from './traffic';
 import './cluster.css';
 
 /** Polling interval. The second poll comes early, since traffic needs two samples. */
@@ -26,17 +26,17 @@ export function ClusterPage() {
   return (
     // Focusable, so that it can be scrolled by keyboard.
     <div className="administration-page" role="region" aria-label={t('Cluster')} tabIndex={0}>
-      <Answer query={cluster}>
+      <QueryResult query={cluster}>
         {(overview) => <Picture overview={overview} time={cluster.dataUpdatedAt} />}
-      </Answer>
+      </QueryResult>
     </div>
   );
 }
 
-function Picture({ overview, time }: Look) {
-  const [looks, setLooks] = useState<Look[]>([{ overview, time }]);
-  if (looks.at(-1)?.time !== time) setLooks([...looks, { overview, time }].slice(-SAMPLES));
-  const traffic = trafficHistory(looks);
+function Picture({ overview, time }: Sample) {
+  const [samples, setSamples] = useState<Sample[]>([{ overview, time }]);
+  if (samples.at(-1)?.time !== time) setSamples([...samples, { overview, time }].slice(-SAMPLES));
+  const traffic = trafficHistory(samples);
   const regions = Map.groupBy(overview.nodes, ({ region }) => region);
   return (
     <>
@@ -111,7 +111,7 @@ function Totals({ overview: { nodes, profile, stored } }: { overview: Overview }
   const good = disks.filter((disk) => !disk.problem).length;
   return (
     <dl className="totals">
-      <div className="totals-room">
+      <div className="totals-capacity">
         <dt>{t('Total disk usage')}</dt>
         <dd>
           {t('{used} of {size}', { used: formatSize(used), size: formatSize(used + free) })}

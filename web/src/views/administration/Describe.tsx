@@ -3,21 +3,21 @@ import type { Account } from '../../api/administration';
 import { quoted } from '../../text/text';
 import { Field } from '../../ui/Field';
 import { t } from '../../words/words';
-import { Question } from '../account/Question';
+import { ConfirmDialog } from '../account/ConfirmDialog';
 import { useStep } from './useStep';
 
 export function Describe({ account, onClose }: { account: Account; onClose: () => void }) {
   const [name, setName] = useState(account.name);
   const [email, setEmail] = useState(account.email);
   const change = useStep([account], onClose);
-  const told = { name: name.trim(), email: email.trim() };
+  const profile = { name: name.trim(), email: email.trim() };
   return (
-    <Question
+    <ConfirmDialog
       title={t('Name and email for {who}', { who: quoted(account.login) })}
       submit={t('Save')}
       isBusy={change.isPending}
       error={change.error}
-      onSubmit={() => change.mutate({ step: { change: 'describe', ...told }, changed: told })}
+      onSubmit={() => change.mutate({ step: { change: 'describe', ...profile }, changed: profile })}
       onClose={onClose}
     >
       <Field
@@ -34,6 +34,6 @@ export function Describe({ account, onClose }: { account: Account; onClose: () =
         onChange={(event) => setEmail(event.target.value)}
         autoComplete="off"
       />
-    </Question>
+    </ConfirmDialog>
   );
 }

@@ -15,8 +15,8 @@ export function FirstPassword({ url, password, onClose }: Props) {
       <p>{t('Send them one of these. Both are shown only once and work until they choose a password.')}</p>
       {url && <Copyable label={t('Link to set a password')} text={url} />}
       <Copyable label={t('Or a temporary password')} text={password} />
-      <div className="dialog-feet">
-        <Button look="main" onClick={onClose}>
+      <div className="dialog-footer">
+        <Button variant="main" onClick={onClose}>
           {t('Done')}
         </Button>
       </div>

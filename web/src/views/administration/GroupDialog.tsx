@@ -10,9 +10,9 @@ import { Dialog } from '../../ui/Dialog';
 import { ProblemLine } from '../../ui/States';
 import { t } from '../../words/words';
 import { AddMembers } from './AddMembers';
-import { Answer } from './Answer';
+import { QueryResult } from './QueryResult';
 import { Members } from './Members';
-import { Question } from '../account/Question';
+import { ConfirmDialog } from '../account/ConfirmDialog';
 
 export interface MemberChange {
   add?: string[];
@@ -26,9 +26,9 @@ export function GroupDialog({ group, onClose }: { group: string; onClose: () => 
   const queryKey = ['members', group];
   const members = useQuery({ queryKey, queryFn: () => fetchMembers(group) });
   const change = useMutation({
-    mutationFn: async (wish: MemberChange) => {
-      const { results } = await changeMembers(group, wish);
-      const who = [...(wish.add ?? []), ...(wish.remove ?? [])];
+    mutationFn: async (update: MemberChange) => {
+      const { results } = await changeMembers(group, update);
+      const who = [...(update.add ?? []), ...(update.remove ?? [])];
       const refused = results.findIndex(({ ok }) => !ok);
       const problem = results[refused]?.problem;
       if (problem) throw toProblem(`${who[refused] ?? ''}: ${new Problem(problem).message}`);
@@ -45,12 +45,12 @@ export function GroupDialog({ group, onClose }: { group: string; onClose: () => 
     <Dialog title={t('Group {name}', { name: quoted(group) })} onClose={onClose} isWide>
       <AddMembers isBusy={change.isPending} onAdd={change.mutateAsync} />
       <ProblemLine error={change.error} />
-      <Answer query={members}>
+      <QueryResult query={members}>
         {(all) => (
-          <Members members={all} isBusy={change.isPending} onChange={(wish) => change.mutate(wish)} />
+          <Members members={all} isBusy={change.isPending} onChange={(update) => change.mutate(update)} />
         )}
-      </Answer>
-      <Button look="quiet" className="group-end" onClick={() => setEnding(true)}>
+      </QueryResult>
+      <Button variant="quiet" className="group-end" onClick={() => setEnding(true)}>
         <Trash2 aria-hidden />
         {t('Delete this group')}
       </Button>
@@ -69,7 +69,7 @@ function EndGroup({ group, onBack, onClose }: { group: string; onBack: () => voi
     },
   });
   return (
-    <Question
+    <ConfirmDialog
       title={t('Delete {who}?', { who: quoted(group) })}
       submit={t('Delete')}
       isDangerous
@@ -83,6 +83,6 @@ function EndGroup({ group, onBack, onClose }: { group: string; onBack: () => voi
           'Members will lose any access they have only through this group. Their accounts are kept. This cannot be undone.',
         )}
       </p>
-    </Question>
+    </ConfirmDialog>
   );
 }

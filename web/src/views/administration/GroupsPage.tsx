@@ -6,7 +6,7 @@ import { formatTime } from '../../text/text';
 import { Button } from '../../ui/Button';
 import { Empty } from '../../ui/States';
 import { counted, t } from '../../words/words';
-import { Answer } from './Answer';
+import { QueryResult } from './QueryResult';
 import { GroupDialog } from './GroupDialog';
 import { NewGroup } from './NewGroup';
 import { Search } from './Search';
@@ -26,14 +26,14 @@ export function GroupsPage() {
     <div className="administration-page">
       <div className="people-tools groups-tools">
         <Search label={t('Search groups')} value={search} onChange={setSearch} />
-        <Button look="main" onClick={() => setCreating(true)}>
+        <Button variant="main" onClick={() => setCreating(true)}>
           <UsersRound aria-hidden />
           {t('New group')}
         </Button>
       </div>
-      <Answer query={groups}>
+      <QueryResult query={groups}>
         {(all) => <Groups groups={all.filter(({ name }) => isFound(search, [name]))} onOpen={open} />}
-      </Answer>
+      </QueryResult>
       {isCreating && <NewGroup onClose={() => setCreating(false)} onCreated={open} />}
       {opened !== undefined && <GroupDialog group={opened} onClose={() => open(undefined)} />}
     </div>

@@ -6,7 +6,7 @@ import { formatDuration, formatSize } from '../../text/text';
 import { Button } from '../../ui/Button';
 import { Name } from '../../ui/Name';
 import { counted, language, t } from '../../words/words';
-import { Answer } from './Answer';
+import { QueryResult } from './QueryResult';
 import './indexing.css';
 
 const PERIOD = 3000;
@@ -18,7 +18,7 @@ export function IndexingPage() {
   return (
     // Focusable, so that it can be scrolled by keyboard.
     <div className="administration-page indexing" role="region" aria-label={t('Jobs')} tabIndex={0}>
-      <Answer query={jobs}>
+      <QueryResult query={jobs}>
         {({ nodes }) => (
           <>
             <h2>{t('Search index and thumbnails')}</h2>
@@ -30,7 +30,7 @@ export function IndexingPage() {
             <Failures nodes={nodes} />
           </>
         )}
-      </Answer>
+      </QueryResult>
     </div>
   );
 }

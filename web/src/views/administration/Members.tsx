@@ -5,7 +5,7 @@ import { initialOf } from '../../text/text';
 import { Button } from '../../ui/Button';
 import { Choice } from '../../ui/Field';
 import { counted, t } from '../../words/words';
-import { STANDINGS } from './AddMembers';
+import { MEMBER_ROLES } from './AddMembers';
 import type { MemberChange } from './GroupDialog';
 
 interface Props {
@@ -59,9 +59,9 @@ export function Members({ members, isBusy, onChange }: Props) {
                 label={t('Role for {who}', { who })}
                 isLabelSeen={false}
                 value={is_manager ? 'manager' : 'member'}
-                choices={STANDINGS}
+                choices={MEMBER_ROLES}
                 disabled={isBusy}
-                onChoose={(standing) => onChange({ add: [who], as_managers: standing === 'manager' })}
+                onChoose={(memberRole) => onChange({ add: [who], as_managers: memberRole === 'manager' })}
               />
             </li>
           );

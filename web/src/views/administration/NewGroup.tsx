@@ -2,7 +2,7 @@ import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
 import { createGroup } from '../../api/administration';
 import { t } from '../../words/words';
-import { Question } from '../account/Question';
+import { ConfirmDialog } from '../account/ConfirmDialog';
 import { NameField } from './NameField';
 
 interface Props {
@@ -23,7 +23,7 @@ export function NewGroup({ onClose, onCreated }: Props) {
     },
   });
   return (
-    <Question
+    <ConfirmDialog
       title={t('New group')}
       submit={t('Create group')}
       isBusy={create.isPending}
@@ -32,6 +32,6 @@ export function NewGroup({ onClose, onCreated }: Props) {
       onClose={onClose}
     >
       <NameField label={t('Name')} value={name} onChange={setName} />
-    </Question>
+    </ConfirmDialog>
   );
 }

@@ -6,7 +6,7 @@ import { Dialog } from '../../ui/Dialog';
 import { Field } from '../../ui/Field';
 import { t } from '../../words/words';
 import { FirstPassword } from './FirstPassword';
-import { Question } from '../account/Question';
+import { ConfirmDialog } from '../account/ConfirmDialog';
 import { NameField } from './NameField';
 import { bytesOf, QuotaField } from './QuotaField';
 import { usePatchAccounts } from './useAccounts';
@@ -20,9 +20,9 @@ export function NewPerson({ onClose }: { onClose: () => void }) {
   const [gigabytes, setGigabytes] = useState('');
   const create = useMutation({
     mutationFn: async () => {
-      const wish = { name: name.trim(), email: email.trim(), quota: bytesOf(gigabytes) };
-      const created = await createAccount({ login: login.trim(), ...wish });
-      const account = { login: created.login, ...wish, created: Date.now(), has_codes: false };
+      const params = { name: name.trim(), email: email.trim(), quota: bytesOf(gigabytes) };
+      const created = await createAccount({ login: login.trim(), ...params });
+      const account = { login: created.login, ...params, created: Date.now(), has_codes: false };
       patch.add({ ...account, state: 'active' });
       return created;
     },
@@ -41,7 +41,7 @@ export function NewPerson({ onClose }: { onClose: () => void }) {
     );
   }
   return (
-    <Question
+    <ConfirmDialog
       title={t('New user')}
       submit={t('Create account')}
       isBusy={create.isPending}
@@ -64,6 +64,6 @@ export function NewPerson({ onClose }: { onClose: () => void }) {
         autoComplete="off"
       />
       <QuotaField value={gigabytes} onChange={setGigabytes} />
-    </Question>
+    </ConfirmDialog>
   );
 }

@@ -9,8 +9,8 @@ import { Empty } from '../../ui/States';
 import { counted, t } from '../../words/words';
 import { SelectionBar } from '../files/SelectionBar';
 import { accountColumns } from './accountColumns';
-import { AccountDialog, type Asked } from './AccountDialog';
-import { Answer } from './Answer';
+import { AccountDialog, type AccountDialogRequest } from './AccountDialog';
+import { QueryResult } from './QueryResult';
 import { NewPerson } from './NewPerson';
 import { sortAccounts, type AccountOrder } from './order';
 import { Search } from './Search';
@@ -35,9 +35,9 @@ export function PeoplePage() {
   const [shown, setShown] = useState<Shown>('present');
   const [order, setOrder] = useState<AccountOrder>({ by: 'person', isDescending: false });
   const [selection, select] = useState<Selection>(NOTHING);
-  const [asked, ask] = useState<Asked>();
+  const [dialog, openDialog] = useState<AccountDialogRequest>();
   const [isCreating, setCreating] = useState(false);
-  const actionsOf = useAccountActions(ask);
+  const actionsOf = useAccountActions(openDialog);
 
   const sought = useDeferredValue(search);
   const rows = useMemo(() => {
@@ -60,12 +60,12 @@ export function PeoplePage() {
       <div className="people-tools">
         <Search label={t('Search people')} value={search} onChange={setSearch} />
         <Choice label={t('Status')} isLabelSeen={false} value={shown} choices={STATES} onChoose={setShown} />
-        <Button look="main" onClick={() => setCreating(true)}>
+        <Button variant="main" onClick={() => setCreating(true)}>
           <UserPlus aria-hidden />
           {t('New user')}
         </Button>
       </div>
-      <Answer query={{ ...query, data: accounts, error: query.error }}>
+      <QueryResult query={{ ...query, data: accounts, error: query.error }}>
         {(all) => (
           <>
             {chosen.length > 0 ? (
@@ -79,7 +79,7 @@ export function PeoplePage() {
                 {counted(rows.length, 'account')}
                 {!isWhole && ` · ${t('{count} loaded so far', { count: all.length })}`}
                 {!isWhole && !isReading && (
-                  <Button look="quiet" onClick={() => readMore(all.length)}>
+                  <Button variant="quiet" onClick={() => readMore(all.length)}>
                     {t('Load more')}
                   </Button>
                 )}
@@ -101,16 +101,16 @@ export function PeoplePage() {
                 onOrder={orderBy}
                 selection={selection}
                 onSelect={select}
-                onOpen={(account) => ask({ what: 'describe', account })}
+                onOpen={(account) => openDialog({ what: 'describe', account })}
                 actions={actionsOf(chosen)}
                 memory="people"
               />
             )}
           </>
         )}
-      </Answer>
+      </QueryResult>
       {isCreating && <NewPerson onClose={() => setCreating(false)} />}
-      {asked && <AccountDialog asked={asked} onClose={() => ask(undefined)} />}
+      {dialog && <AccountDialog dialog={dialog} onClose={() => openDialog(undefined)} />}
     </div>
   );
 }

@@ -3,7 +3,7 @@ import type { Account } from '../../api/administration';
 import { notify } from '../../state/notices';
 import { t } from '../../words/words';
 import { bytesOf, gigabytesOf, QuotaField } from './QuotaField';
-import { Question } from '../account/Question';
+import { ConfirmDialog } from '../account/ConfirmDialog';
 import { whoOf } from './SetState';
 import { useStep } from './useStep';
 
@@ -16,7 +16,7 @@ export function Quota({ accounts, onClose }: { accounts: Account[]; onClose: () 
   });
   const limit = bytesOf(gigabytes);
   return (
-    <Question
+    <ConfirmDialog
       title={t('Storage limit for {who}', { who: whoOf(accounts) })}
       submit={t('Save')}
       isBusy={change.isPending}
@@ -25,6 +25,6 @@ export function Quota({ accounts, onClose }: { accounts: Account[]; onClose: () 
       onClose={onClose}
     >
       <QuotaField value={gigabytes} onChange={setGigabytes} first="all" />
-    </Question>
+    </ConfirmDialog>
   );
 }

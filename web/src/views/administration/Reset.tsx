@@ -4,7 +4,7 @@ import { quoted } from '../../text/text';
 import { Dialog } from '../../ui/Dialog';
 import { t } from '../../words/words';
 import { FirstPassword } from './FirstPassword';
-import { Question } from '../account/Question';
+import { ConfirmDialog } from '../account/ConfirmDialog';
 import { usePatchAccounts } from './useAccounts';
 
 /** Resets the account of a locked-out user. */
@@ -24,7 +24,7 @@ export function Reset({ account: { login }, onClose }: { account: Account; onClo
     );
   }
   return (
-    <Question
+    <ConfirmDialog
       title={t('Reset password for {who}?', { who })}
       submit={t('Generate password')}
       isBusy={reset.isPending}
@@ -37,6 +37,6 @@ export function Reset({ account: { login }, onClose }: { account: Account; onClo
           'Their current password and authenticator codes will stop working. They will be signed out everywhere and asked to choose a new password at their next sign-in.',
         )}
       </p>
-    </Question>
+    </ConfirmDialog>
   );
 }

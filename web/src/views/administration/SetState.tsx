@@ -2,7 +2,7 @@ import type { Account } from '../../api/administration';
 import { notify } from '../../state/notices';
 import { quoted } from '../../text/text';
 import { counted, t, type Words } from '../../words/words';
-import { Question } from '../account/Question';
+import { ConfirmDialog } from '../account/ConfirmDialog';
 import { useStep } from './useStep';
 
 export type StateStep = 'disable' | 'enable' | 'delete';
@@ -60,7 +60,7 @@ export function SetState({
     onClose();
   });
   return (
-    <Question
+    <ConfirmDialog
       title={t(title, { who })}
       submit={submit}
       isDangerous={step === 'delete'}
@@ -70,7 +70,7 @@ export function SetState({
       onClose={onClose}
     >
       <p>{what}</p>
-    </Question>
+    </ConfirmDialog>
   );
 }
 

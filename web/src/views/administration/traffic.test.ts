@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
 import type { Node } from '../../api/administration';
-import { trafficBetween, trafficHistory, type Look } from './traffic';
+import { trafficBetween, trafficHistory, type Sample } from './traffic';
 
-const look = (time: number, nodes: Partial<Node>[]) => ({ time, overview: { nodes } }) as Look;
+const sample = (time: number, nodes: Partial<Node>[]) => ({ time, overview: { nodes } }) as Sample;
 
 test('traffic is measured since the last poll, for nodes that have not restarted', () => {
-  const before = look(1000, [
+  const before = sample(1000, [
     { id: '1', received: 100, sent: 0 },
     { id: '2', received: 500, sent: 500 },
   ]);
-  const now = look(3000, [
+  const now = sample(3000, [
     { id: '1', received: 300, sent: 0 },
     { id: '2', received: 10, sent: 600 },
     { id: '3', received: 10, sent: 10 },
@@ -19,7 +19,7 @@ test('traffic is measured since the last poll, for nodes that have not restarted
 });
 
 test('the history skips the sample in which a node restarted', () => {
-  const looks = [0, 10, 5, 25].map((sent, second) => look(second * 1000, [{ id: '1', received: 0, sent }]));
-  const history = trafficHistory(looks).get('1');
+  const samples = [0, 10, 5, 25].map((sent, second) => sample(second * 1000, [{ id: '1', received: 0, sent }]));
+  const history = trafficHistory(samples).get('1');
   expect(history?.map(({ sent }) => sent)).toEqual([10, 20]);
 });

@@ -1,7 +1,7 @@
 import type { Overview } from '../../api/administration';
 
 /** A timestamped cluster sample. */
-export interface Look {
+export interface Sample {
   overview: Overview;
   time: number;
 }
@@ -13,7 +13,7 @@ export interface Traffic {
 }
 
 /** Each node's traffic between two samples. A restarted node's counters begin at zero. */
-export function trafficBetween(before: Look, now: Look): Map<string, Traffic> {
+export function trafficBetween(before: Sample, now: Sample): Map<string, Traffic> {
   const seconds = (now.time - before.time) / 1000;
   const known = new Map(before.overview.nodes.map((node) => [node.id, node]));
   const traffic = new Map<string, Traffic>();
@@ -29,10 +29,10 @@ export function trafficBetween(before: Look, now: Look): Map<string, Traffic> {
 }
 
 /** Each node's traffic over consecutive samples, oldest first. */
-export function trafficHistory(looks: Look[]): Map<string, Traffic[]> {
+export function trafficHistory(samples: Sample[]): Map<string, Traffic[]> {
   const history = new Map<string, Traffic[]>();
-  looks.forEach((now, place) => {
-    const before = looks[place - 1];
+  samples.forEach((now, place) => {
+    const before = samples[place - 1];
     for (const [id, traffic] of before ? trafficBetween(before, now) : []) {
       history.set(id, [...(history.get(id) ?? []), traffic]);
     }

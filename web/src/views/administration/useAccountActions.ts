@@ -3,10 +3,10 @@ import type { Account } from '../../api/administration';
 import { useSession } from '../../state/session';
 import type { Action } from '../../ui/Menu';
 import { t } from '../../words/words';
-import type { Asked } from './AccountDialog';
+import type { AccountDialogRequest } from './AccountDialog';
 
 /** The actions available for accounts. Administrators cannot lock themselves out. */
-export function useAccountActions(ask: (asked: Asked) => void): (accounts: Account[]) => Action[] {
+export function useAccountActions(openDialog: (dialog: AccountDialogRequest) => void): (accounts: Account[]) => Action[] {
   const { login } = useSession();
   return (accounts) => {
     const [account] = accounts;
@@ -16,30 +16,30 @@ export function useAccountActions(ask: (asked: Asked) => void): (accounts: Accou
       accounts.length === 1 && {
         label: t('Name and email'),
         icon: Pencil,
-        run: () => ask({ what: 'describe', account }),
+        run: () => openDialog({ what: 'describe', account }),
       },
-      { label: t('Storage limit'), icon: Database, run: () => ask({ what: 'quota', accounts }) },
+      { label: t('Storage limit'), icon: Database, run: () => openDialog({ what: 'quota', accounts }) },
       accounts.length === 1 &&
         others.length === 1 && {
           label: t('Reset password'),
           icon: KeyRound,
-          run: () => ask({ what: 'reset', account }),
+          run: () => openDialog({ what: 'reset', account }),
         },
       others.some(({ state }) => state !== 'active') && {
         label: t('Enable'),
         icon: UserCheck,
-        run: () => ask({ what: 'enable', accounts: others.filter(({ state }) => state !== 'active') }),
+        run: () => openDialog({ what: 'enable', accounts: others.filter(({ state }) => state !== 'active') }),
       },
       others.some(({ state }) => state === 'active') && {
         label: t('Disable'),
         icon: UserX,
-        run: () => ask({ what: 'disable', accounts: others.filter(({ state }) => state === 'active') }),
+        run: () => openDialog({ what: 'disable', accounts: others.filter(({ state }) => state === 'active') }),
       },
       others.some(({ state }) => state !== 'deleted') && {
         label: t('Delete'),
         icon: Trash2,
         isDangerous: true,
-        run: () => ask({ what: 'delete', accounts: others.filter(({ state }) => state !== 'deleted') }),
+        run: () => openDialog({ what: 'delete', accounts: others.filter(({ state }) => state !== 'deleted') }),
       },
     ];
     return actions.filter((action) => action !== false);

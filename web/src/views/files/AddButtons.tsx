@@ -46,7 +46,7 @@ export function AddButtons({ add, canCreate }: { add: Add; canCreate: boolean })
         </Button>
       )}
       <Menu actions={actions}>
-        <Button look="main">
+        <Button variant="main">
           <Upload aria-hidden />
           {t('Upload')}
           <ChevronDown aria-hidden />

@@ -48,7 +48,7 @@ export function FolderChooser({
   const names = namesOf(place);
   return (
     <Dialog title={title} onClose={onClose} isWide>
-      <nav className="chooser-way" aria-label={t('Path')}>
+      <nav className="chooser-path" aria-label={t('Path')}>
         {canLeave && start.ns !== undefined && (
           <Choice
             label={t('Where')}
@@ -87,10 +87,10 @@ export function FolderChooser({
           </li>
         ))}
       </ul>
-      <div className="dialog-feet">
+      <div className="dialog-footer">
         <Button onClick={onClose}>{t('Cancel')}</Button>
         <Button
-          look="main"
+          variant="main"
           disabled={!canStay && isSame(place, start)}
           onClick={() => {
             onClose();

@@ -2,7 +2,7 @@ import type { Entry } from '../../api/types';
 import { below, type Place } from '../../places/place';
 import { useChanges } from '../../state/changes';
 import { quoted } from '../../text/text';
-import { ActivityDialog } from '../past/ActivityDialog';
+import { ActivityDialog } from '../history/ActivityDialog';
 import { ShareDialog } from '../sharing/ShareDialog';
 import { FolderChooser } from './FolderChooser';
 import { NameDialog } from './NameDialog';
@@ -10,7 +10,7 @@ import { VersionsDialog } from './VersionsDialog';
 import { counted, t } from '../../words/words';
 
 /** The dialog currently open. */
-export type Asked =
+export type FolderDialogRequest =
   | { what: 'create' }
   | { what: 'rename'; entry: Entry }
   | { what: 'move'; entries: readonly Entry[] }
@@ -21,14 +21,14 @@ export type Asked =
 
 interface Props {
   folder: Place;
-  asked: Asked | undefined;
+  dialog: FolderDialogRequest | undefined;
   onClose: () => void;
   onCreated: (id: string) => void;
 }
 
-export function FolderDialogs({ folder, asked, onClose, onCreated }: Props) {
+export function FolderDialogs({ folder, dialog, onClose, onCreated }: Props) {
   const changes = useChanges();
-  switch (asked?.what) {
+  switch (dialog?.what) {
     case undefined:
       return null;
     case 'create': {
@@ -36,7 +36,7 @@ export function FolderDialogs({ folder, asked, onClose, onCreated }: Props) {
       return <NameDialog title={t('New folder')} submit={t('Create')} onClose={onClose} onName={create} />;
     }
     case 'rename': {
-      const { entry } = asked;
+      const { entry } = dialog;
       const rename = (name: string) => changes.rename(folder, entry, name);
       return (
         <NameDialog
@@ -49,7 +49,7 @@ export function FolderDialogs({ folder, asked, onClose, onCreated }: Props) {
       );
     }
     case 'move': {
-      const { entries } = asked;
+      const { entries } = dialog;
       const name = entries.length === 1 ? quoted(entries[0]?.name ?? '') : counted(entries.length, 'item');
       const title = t('Move {name}', { name });
       const move = (target: Place) => changes.move(folder, entries, target);
@@ -65,7 +65,7 @@ export function FolderDialogs({ folder, asked, onClose, onCreated }: Props) {
       );
     }
     case 'copy': {
-      const { entries } = asked;
+      const { entries } = dialog;
       const name = entries.length === 1 ? quoted(entries[0]?.name ?? '') : counted(entries.length, 'item');
       const copy = (target: Place) => changes.copy(folder, entries, target);
       return (
@@ -81,10 +81,10 @@ export function FolderDialogs({ folder, asked, onClose, onCreated }: Props) {
       );
     }
     case 'activity':
-      return <ActivityDialog place={asked.place} onClose={onClose} />;
+      return <ActivityDialog place={dialog.place} onClose={onClose} />;
     case 'versions':
-      return <VersionsDialog file={below(folder, asked.entry.name)} onClose={onClose} />;
+      return <VersionsDialog file={below(folder, dialog.entry.name)} onClose={onClose} />;
     case 'share':
-      return <ShareDialog place={asked.place} entry={asked.entry} onClose={onClose} />;
+      return <ShareDialog place={dialog.place} entry={dialog.entry} onClose={onClose} />;
   }
 }

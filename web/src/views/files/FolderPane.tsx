@@ -23,7 +23,7 @@ import { AddButtons, useAddActions } from './AddButtons';
 import { columnsOf } from './columns';
 import { Crumbs, type Crumb } from './Crumbs';
 import { FilterField } from './FilterField';
-import { FolderDialogs, type Asked } from './FolderDialogs';
+import { FolderDialogs, type FolderDialogRequest } from './FolderDialogs';
 import { SelectionBar } from './SelectionBar';
 import { Summary } from './Summary';
 import { Tile } from './Tile';
@@ -31,7 +31,7 @@ import { dragProps, useDrop } from './useDrop';
 import { useFilter } from './useFilter';
 import { useFolderActions } from './useFolderActions';
 import { useOrder } from './useOrder';
-import { useShape, type Shape } from './useShape';
+import { useLayout, type Layout } from './useLayout';
 import './folder.css';
 import './tile.css';
 
@@ -53,18 +53,18 @@ export function FolderPane({ place, role, start, tools, note }: Props) {
   const { queue } = useUploads();
   const [order, orderBy] = useOrder();
   const [picked, select] = useState(NOTHING);
-  const [asked, ask] = useState<Asked>();
+  const [dialog, openDialog] = useState<FolderDialogRequest>();
 
-  const isOpen = !isShut(folder.error);
+  const isOpen = !isInaccessible(folder.error);
   const known = isOpen ? folder.data?.entries : undefined;
   const entries = useMemo(() => sorted(known ?? [], order), [known, order]);
   const { text, setText, shown } = useFilter(entries);
   const selection = useMemo(() => keep(picked, shown, idOf), [picked, shown]);
   const chosen = useMemo(() => shown.filter(({ id }) => selection.chosen.has(id)), [shown, selection]);
-  const [shape, setShape] = useShape();
-  const actionsOf = useFolderActions(place, rights, ask);
+  const [layout, setLayout] = useLayout();
+  const actionsOf = useFolderActions(place, rights, openDialog);
   useOffer(chosen.length === 1 ? (chosen[0]?.name ?? '') : counted(chosen.length, 'item'), actionsOf(chosen));
-  const add = useAddActions(place, () => ask({ what: 'create' }));
+  const add = useAddActions(place, () => openDialog({ what: 'create' }));
   const dropProps = useDrop({
     canAdd: rights.canAdd,
     onFiles: (target, data) => {
@@ -75,7 +75,7 @@ export function FolderPane({ place, role, start, tools, note }: Props) {
 
   const open = (entry: Entry) => {
     const target = below(place, entry.name);
-    if (entry.kind !== 'link') goTo({ view: entry.kind === 'dir' ? 'folder' : 'look', place: target });
+    if (entry.kind !== 'link') goTo({ view: entry.kind === 'dir' ? 'folder' : 'preview', place: target });
   };
   const searchBelow = () =>
     goTo({ view: 'search', folder: place, terms: { ...NO_TERMS, q: text, scope: 'folder' } });
@@ -83,7 +83,7 @@ export function FolderPane({ place, role, start, tools, note }: Props) {
     const [entry] = chosen;
     if (!rights.canChange || entry === undefined) return;
     if (event.key === 'Delete') void changes.remove(place, chosen);
-    if (event.key === 'F2' && chosen.length === 1) ask({ what: 'rename', entry });
+    if (event.key === 'F2' && chosen.length === 1) openDialog({ what: 'rename', entry });
   };
   const rowProps = (entry: Entry) => {
     const isChosen = selection.chosen.has(entry.id);
@@ -132,7 +132,7 @@ export function FolderPane({ place, role, start, tools, note }: Props) {
             <div className="pane-bar">
               <Summary place={place} folder={folder.data} note={note} />
               {entries.length > 0 && <FilterField text={text} onText={setText} />}
-              {entries.length > 0 && <ShapeButtons shape={shape} onChoose={setShape} />}
+              {entries.length > 0 && <LayoutButtons layout={layout} onChoose={setLayout} />}
             </div>
           )}
           <Content
@@ -148,7 +148,7 @@ export function FolderPane({ place, role, start, tools, note }: Props) {
                     )}
                   </div>
                 </Empty>
-              ) : shape === 'tiles' ? (
+              ) : layout === 'tiles' ? (
                 <Tiles {...list} tile={(entry) => <Tile folder={place} entry={entry} />} />
               ) : (
                 <Grid
@@ -165,15 +165,15 @@ export function FolderPane({ place, role, start, tools, note }: Props) {
       )}
       <FolderDialogs
         folder={place}
-        asked={asked}
-        onClose={() => ask(undefined)}
+        dialog={dialog}
+        onClose={() => openDialog(undefined)}
         onCreated={(id) => select(only(id))}
       />
     </section>
   );
 }
 
-function ShapeButtons({ shape, onChoose }: { shape: Shape; onChoose: (shape: Shape) => void }) {
+function LayoutButtons({ layout, onChoose }: { layout: Layout; onChoose: (layout: Layout) => void }) {
   const shapes = [
     ['list', t('List view'), List],
     ['tiles', t('Grid view'), LayoutGrid],
@@ -181,7 +181,7 @@ function ShapeButtons({ shape, onChoose }: { shape: Shape; onChoose: (shape: Sha
   return (
     <div className="shapes" role="group" aria-label={t('View')}>
       {shapes.map(([each, label, Icon]) => (
-        <IconButton key={each} label={label} aria-pressed={shape === each} onClick={() => onChoose(each)}>
+        <IconButton key={each} label={label} aria-pressed={layout === each} onClick={() => onChoose(each)}>
           <Icon />
         </IconButton>
       ))}
@@ -194,7 +194,7 @@ function idOf({ id }: Entry): string {
 }
 
 /** Whether the folder is missing or inaccessible. */
-function isShut(error: unknown): boolean {
+function isInaccessible(error: unknown): boolean {
   return error instanceof Problem && ['denied', 'not_found', 'wrong_password'].includes(error.code);
 }
 
@@ -209,7 +209,7 @@ interface ContentProps {
 /** The list, or a loading, empty or error state. */
 function Content({ data, error, refetch, canAdd, list }: ContentProps) {
   // Hide cached contents once access is lost.
-  if (error && (isShut(error) || data === undefined)) return <Failed error={error} onRetry={refetch} />;
+  if (error && (isInaccessible(error) || data === undefined)) return <Failed error={error} onRetry={refetch} />;
   if (data === undefined) return <Loading />;
   if (data.entries.length > 0) return list;
   return (

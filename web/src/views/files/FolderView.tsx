@@ -11,7 +11,7 @@ import { useOffer } from '../../state/offers';
 import { findTree } from '../../state/tree';
 import { Button, IconButton } from '../../ui/Button';
 import { Menu } from '../../ui/Menu';
-import { ActivityDialog } from '../past/ActivityDialog';
+import { ActivityDialog } from '../history/ActivityDialog';
 import { ShareDialog } from '../sharing/ShareDialog';
 import type { Crumb } from './Crumbs';
 import { FolderPane } from './FolderPane';
@@ -51,7 +51,7 @@ export function FolderView({ place }: { place: Place }) {
         key={`${place.ns ?? ''}:${place.path}`}
         place={place}
         role={role}
-        start={wayTo(place, top?.name ?? '…')}
+        start={crumbsTo(place, top?.name ?? '…')}
         note={
           ns !== undefined &&
           rightsOf(role).canChange && (
@@ -86,7 +86,7 @@ export function FolderView({ place }: { place: Place }) {
   );
 }
 
-function wayTo(place: Place, sharedName: string): Crumb[] {
+function crumbsTo(place: Place, sharedName: string): Crumb[] {
   const root = { view: 'folder', place: at(place, []) } as const;
   if (place.ns === undefined) return [{ name: t('My files'), to: root }];
   return [

@@ -39,9 +39,9 @@ export function NameDialog({ title, submit, name = '', onClose, onName }: Props)
           required
         />
         <ProblemLine error={change.error} />
-        <div className="dialog-feet">
+        <div className="dialog-footer">
           <Button onClick={onClose}>{t('Cancel')}</Button>
-          <Button type="submit" look="main" disabled={change.isPending || hasSlash}>
+          <Button type="submit" variant="main" disabled={change.isPending || hasSlash}>
             {submit}
           </Button>
         </div>

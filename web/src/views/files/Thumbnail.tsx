@@ -5,12 +5,12 @@ import { Problem } from '../../api/problem';
 import { fetchImage, hasThumbnail, thumbnailAddress } from '../../api/thumbnails';
 import type { Entry } from '../../api/types';
 import type { Place } from '../../places/place';
-import { Turns } from '../../state/turns';
+import { TaskLimiter } from '../../state/limiter';
 import { EntryIcon } from '../../ui/Icons';
 import './thumbnail.css';
 
 /** Browsers open six connections to a server. Thumbnails that are still being made must not hold them all. */
-const turns = new Turns(4);
+const limiter = new TaskLimiter(4);
 
 /** Pictures that can stand in for their own thumbnail if the server generates none. */
 const ORIGINALS = /^image\/(jpeg|png|gif|webp|avif)$/;
@@ -72,7 +72,7 @@ function useImageInView(address: string, original: string | undefined) {
     let request: AbortController | undefined;
     let image: string | undefined;
     const load = async (signal: AbortSignal) => {
-      const blob = await turns
+      const blob = await limiter
         .take(() => fetchEither(address, original, signal), signal)
         .catch(() => undefined);
       if (signal.aborted) return;

@@ -11,8 +11,8 @@ import { Dialog } from '../../ui/Dialog';
 import { Name } from '../../ui/Name';
 import { Failed, Loading, ProblemLine } from '../../ui/States';
 import { t } from '../../words/words';
-import { CompareDialog } from '../past/CompareDialog';
-import { VersionRow } from '../past/VersionRow';
+import { CompareDialog } from '../history/CompareDialog';
+import { VersionRow } from '../history/VersionRow';
 
 /** A file's versions, each of which can be restored. */
 export function VersionsDialog({ file, onClose }: { file: Place; onClose: () => void }) {

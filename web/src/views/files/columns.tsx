@@ -53,7 +53,7 @@ function NameCell({ folder, entry }: { folder: Place; entry: Entry }) {
           </ViewLink>
         )}
         {kind === 'file' && (
-          <ViewLink to={{ view: 'look', place }} draggable={false} tabIndex={-1} onClick={onlyPlain}>
+          <ViewLink to={{ view: 'preview', place }} draggable={false} tabIndex={-1} onClick={onlyPlain}>
             <Name>{name}</Name>
           </ViewLink>
         )}

@@ -10,7 +10,7 @@ interface Dragged {
 /** The entries being dragged. Browsers hide drag data until the drop. */
 let dragged: Dragged | undefined;
 
-interface Wishes {
+interface DropOptions {
   canAdd: boolean;
   /** Handles files dropped from outside the page. */
   onFiles: (folder: Place, data: DataTransfer) => void;
@@ -21,7 +21,7 @@ interface Wishes {
 type DropProps = HTMLAttributes<HTMLElement> & { 'data-drop'?: true | undefined };
 
 /** Makes elements drop targets. */
-export function useDrop({ canAdd, onFiles, onEntries }: Wishes) {
+export function useDrop({ canAdd, onFiles, onEntries }: DropOptions) {
   const [over, setOver] = useState<Place>();
   const accepts = (event: DragEvent, target: Place): boolean => {
     if (dragged !== undefined) return canMove(dragged, target);

@@ -20,11 +20,11 @@ import { notifyProblem } from '../../state/notices';
 import { useChanges } from '../../state/changes';
 import { useMarks } from '../../state/marks';
 import type { Action } from '../../ui/Menu';
-import type { Asked } from './FolderDialogs';
+import type { FolderDialogRequest } from './FolderDialogs';
 import { t } from '../../words/words';
 
 /** The actions for a folder's entries, shared by the toolbar, menus and shortcuts. */
-export function useFolderActions(folder: Place, rights: Rights, ask: (asked: Asked) => void) {
+export function useFolderActions(folder: Place, rights: Rights, openDialog: (dialog: FolderDialogRequest) => void) {
   const changes = useChanges();
   const { marks } = useMarks('favourites');
   return (entries: readonly Entry[]): Action[] => {
@@ -44,23 +44,23 @@ export function useFolderActions(folder: Place, rights: Rights, ask: (asked: Ask
       ...action(isOne && rights.canShare && !isGuest, {
         label: t('Share'),
         icon: Share2,
-        run: () => ask({ what: 'share', place: below(folder, entry.name), entry }),
+        run: () => openDialog({ what: 'share', place: below(folder, entry.name), entry }),
       }),
       ...action(isOne && rights.canChange, {
         label: t('Rename'),
         icon: Pencil,
         keys: 'F2',
-        run: () => ask({ what: 'rename', entry }),
+        run: () => openDialog({ what: 'rename', entry }),
       }),
       ...action(rights.canChange, {
         label: t('Move'),
         icon: FolderInput,
-        run: () => ask({ what: 'move', entries }),
+        run: () => openDialog({ what: 'move', entries }),
       }),
       ...action(rights.canChange && entries.every(({ kind }) => kind === 'file'), {
         label: t('Copy'),
         icon: Copy,
-        run: () => ask({ what: 'copy', entries }),
+        run: () => openDialog({ what: 'copy', entries }),
       }),
       ...action(isOne && !isGuest, {
         label: isFavourite ? t('Unfavourite') : t('Favourite'),
@@ -70,12 +70,12 @@ export function useFolderActions(folder: Place, rights: Rights, ask: (asked: Ask
       ...action(isOne && entry.kind === 'file' && !isGuest, {
         label: t('Versions'),
         icon: History,
-        run: () => ask({ what: 'versions', entry }),
+        run: () => openDialog({ what: 'versions', entry }),
       }),
       ...action(isOne && !isGuest && rights.canSee, {
         label: t('Activity'),
         icon: ScrollText,
-        run: () => ask({ what: 'activity', place }),
+        run: () => openDialog({ what: 'activity', place }),
       }),
       ...action(isOne && !isGuest && rights.canSee && entry.kind === 'dir', {
         label: t('Folder history'),

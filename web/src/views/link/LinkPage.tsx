@@ -5,7 +5,7 @@ import { contentAddress, apiBaseOf, zipAddress } from '../../api/files';
 import { Problem } from '../../api/problem';
 import { fetchLinkTarget, openLink } from '../../api/sharing';
 import type { LinkTarget } from '../../api/types';
-import { LiveContext, useNewLive } from '../../live/useNews';
+import { LiveContext, useLiveConnection } from '../../live/useWatch';
 import { above, at, type Place } from '../../places/place';
 import { rightsOf } from '../../places/rights';
 import { useDetails } from '../../state/folder';
@@ -21,8 +21,8 @@ import { UploadsContext, useNewUploads } from '../../upload/useUploads';
 import { FolderPane } from '../files/FolderPane';
 import { Thumbnail } from '../files/Thumbnail';
 import { save } from '../files/useFolderActions';
-import { LookView } from '../look/lazy';
-import { LostLine } from '../shell/LostLine';
+import { PreviewView } from '../preview/lazy';
+import { OfflineBanner } from '../shell/OfflineBanner';
 import { useStrayDrops } from '../shell/Shell';
 import { ClosedGate, Gate } from '../sign-in/Gate';
 import { UploadPanel } from '../uploads/UploadPanel';
@@ -89,7 +89,7 @@ function SharedFolder({
 }) {
   useStrayDrops();
   const client = useQueryClient();
-  const live = useNewLive(
+  const live = useLiveConnection(
     apiBaseOf(place),
     () => void client.invalidateQueries({ queryKey: ['link', place.link] }),
   );
@@ -104,7 +104,7 @@ function SharedFolder({
             <p>{t('{who} shared this with you', { who: target.owner })}</p>
           </header>
           <main className="shell-main">
-            <LostLine />
+            <OfflineBanner />
             <FolderPane
               key={place.path}
               place={place}
@@ -120,7 +120,7 @@ function SharedFolder({
               }
             />
           </main>
-          {file && <LookView place={file} role={target.role} />}
+          {file && <PreviewView place={file} role={target.role} />}
           <UploadPanel />
           <Notices />
         </div>
@@ -146,7 +146,7 @@ function SharedFile({ place, target }: { place: Place; target: LinkTarget }) {
           {t('{who} shared this with you', { who: target.owner })}
           {details.data && ` · ${formatSize(details.data.size)}`}
         </p>
-        <Button look="main" onClick={() => save(contentAddress(place, true))}>
+        <Button variant="main" onClick={() => save(contentAddress(place, true))}>
           <Download aria-hidden />
           {t('Download')}
         </Button>

@@ -63,12 +63,12 @@ function Line({
   isRecent: boolean;
 }) {
   return (
-    <ViewLink to={{ view: kind === 'dir' ? 'folder' : 'look', place }}>
+    <ViewLink to={{ view: kind === 'dir' ? 'folder' : 'preview', place }}>
       <EntryIcon kind={kind} media_type={media_type} />
       <span className="rows-text">
         <Name>{name}</Name>
         <span className="soft">
-          <Name>{whereabouts(place)}</Name>
+          <Name>{parentPathOf(place)}</Name>
         </span>
       </span>
       {isRecent && <time title={formatFullTime(time)}>{formatTime(time)}</time>}
@@ -77,7 +77,7 @@ function Line({
 }
 
 /** The item's parent folders. */
-function whereabouts(place: Place): string {
+function parentPathOf(place: Place): string {
   const start = place.ns === undefined ? t('My files') : t('Shared with me');
   return [start, ...namesOf(above(place))].join(' / ');
 }

@@ -139,14 +139,14 @@ function useItems(): Item[] {
   const recent = useMarks('recent').all;
   const signOut = useSignOut();
   return useMemo(() => {
-    const folder = view.view === 'folder' ? view.place : view.view === 'look' ? above(view.place) : undefined;
+    const folder = view.view === 'folder' ? view.place : view.view === 'preview' ? above(view.place) : undefined;
     const known = folder && client.getQueryData<Known>(folderKey(folder));
     const place = (to: Place, name: string, kind: string, media_type: string): Item => ({
       key: JSON.stringify(to),
       text: name,
       hint: namesOf(above(to)).join(' / '),
       icon: <EntryIcon kind={kind === 'dir' ? 'dir' : 'file'} media_type={media_type} />,
-      run: () => goTo({ view: kind === 'dir' ? 'folder' : 'look', place: to }),
+      run: () => goTo({ view: kind === 'dir' ? 'folder' : 'preview', place: to }),
     });
     const all = [
       ...PAGES.map(([text, Icon, to]): Item => {

@@ -93,7 +93,7 @@ export function Filters({ terms, folder, onChange }: Props) {
       {fixed('size')}
       {fixed('access')}
       {hasFilter(terms) && (
-        <Button look="quiet" onClick={() => onChange({ ...NO_TERMS, q: terms.q })}>
+        <Button variant="quiet" onClick={() => onChange({ ...NO_TERMS, q: terms.q })}>
           {t('Clear filters')}
         </Button>
       )}

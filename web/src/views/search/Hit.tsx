@@ -1,7 +1,7 @@
 import type { FileMatch } from '../../api/types';
 import { above, namesOf, type Place } from '../../places/place';
 import { ViewLink } from '../../places/router';
-import { formatFullTime, formatSize, formatTime, TRICKS } from '../../text/text';
+import { formatFullTime, formatSize, formatTime, BIDI_AND_CONTROLS } from '../../text/text';
 import { Name } from '../../ui/Name';
 import { t } from '../../words/words';
 import { Thumbnail } from '../files/Thumbnail';
@@ -11,7 +11,7 @@ export function Hit({ hit: { ns, path, entry, owner, snippet } }: { hit: FileMat
   const place: Place = ns === undefined ? { path } : { ns, path };
   const folder = { view: 'folder', place: above(place) } as const;
   const start = ns === undefined ? t('My files') : t('Shared by {who}', { who: owner });
-  const view = entry.kind === 'dir' ? 'folder' : 'look';
+  const view = entry.kind === 'dir' ? 'folder' : 'preview';
   return (
     <li className="hit">
       <Thumbnail place={place} entry={entry} />
@@ -30,7 +30,7 @@ export function Hit({ hit: { ns, path, entry, owner, snippet } }: { hit: FileMat
         {snippet.length > 0 && (
           <p className="hit-snippet" dir="auto">
             {snippet.map(({ text, is_match }, index) => {
-              const plain = text.replace(TRICKS, ' ');
+              const plain = text.replace(BIDI_AND_CONTROLS, ' ');
               return is_match ? <mark key={index}>{plain}</mark> : plain;
             })}
           </p>

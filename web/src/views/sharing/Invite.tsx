@@ -7,8 +7,8 @@ import { t } from '../../words/words';
 import { GIVEN, MEANINGS } from './roles';
 import { useDraft } from './useDraft';
 import { useKnown } from './useKnown';
-import { readWhom } from './whom';
-import { WhomField } from './WhomField';
+import { parseRecipients } from './recipients';
+import { RecipientField } from './RecipientField';
 
 interface Props {
   /** Identifies the shared item, which keys the draft of entered names. */
@@ -25,7 +25,7 @@ export function Invite({ what, isBusy, onInvite }: Props) {
   const known = useKnown();
   const send = async (event: SubmitEvent) => {
     event.preventDefault();
-    const people = readWhom(names);
+    const people = parseRecipients(names);
     if (people.length === 0) return;
     try {
       setNames((await onInvite(people.map((who) => ({ who, role })))).join(', '));
@@ -35,14 +35,14 @@ export function Invite({ what, isBusy, onInvite }: Props) {
   };
   return (
     <form className="invite" onSubmit={(event) => void send(event)}>
-      <WhomField text={names} known={known} onType={setNames} />
+      <RecipientField text={names} known={known} onType={setNames} />
       <Choice
         label={t('Permission')}
         value={role}
         choices={GIVEN.map((each) => [each, ROLES[each]] as const)}
         onChoose={setRole}
       />
-      <Button type="submit" look="main" disabled={isBusy}>
+      <Button type="submit" variant="main" disabled={isBusy}>
         {t('Share')}
       </Button>
       <p className="soft invite-meaning">{MEANINGS[role]}</p>

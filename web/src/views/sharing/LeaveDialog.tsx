@@ -39,11 +39,11 @@ export function LeaveDialog({ folder, onClose }: { folder: SharedFolder; onClose
         )}
       </p>
       <ProblemLine error={leave.error} />
-      <div className="dialog-feet">
+      <div className="dialog-footer">
         <Button onClick={onClose} data-first>
           {t('Cancel')}
         </Button>
-        <Button look="danger" disabled={leave.isPending} onClick={() => leave.mutate()}>
+        <Button variant="danger" disabled={leave.isPending} onClick={() => leave.mutate()}>
           {t('Leave')}
         </Button>
       </div>

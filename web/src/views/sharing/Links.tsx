@@ -58,7 +58,7 @@ export function Links({ place, isFolder }: { place: Place; isFolder: boolean }) 
       <ul className="rows" aria-label={t('Links')}>
         {links.data?.map((link) => (
           <li key={link.id}>
-            <Told link={link} />
+            <LinkDetails link={link} />
             <IconButton
               label={t('Remove this link')}
               disabled={remove.isPending}
@@ -73,7 +73,7 @@ export function Links({ place, isFolder }: { place: Place; isFolder: boolean }) 
   );
 }
 
-function Told({ link }: { link: ShareLink }) {
+function LinkDetails({ link }: { link: ShareLink }) {
   const { role, created, expires, has_password, download_limit, download_count } = link;
   const downloads = counted(download_count, 'download');
   const more = [
@@ -141,9 +141,9 @@ function NewLinkForm({ isFolder, error, isBusy, onCancel, onCreate }: FormProps)
         onChange={(event) => setLimit(event.target.value)}
       />
       <ProblemLine error={error} />
-      <div className="dialog-feet">
+      <div className="dialog-footer">
         <Button onClick={onCancel}>{t('Cancel')}</Button>
-        <Button type="submit" look="main" disabled={isBusy}>
+        <Button type="submit" variant="main" disabled={isBusy}>
           {t('Create link')}
         </Button>
       </div>

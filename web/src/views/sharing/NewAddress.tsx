@@ -17,7 +17,7 @@ export function NewAddress({ label, address }: { label: string; address: string 
         onFocus={(event) => event.target.select()}
         note={t('Copy it now. It will not be shown again.')}
       />
-      <Button look="main" onClick={() => void copyText(address).then(setCopied)}>
+      <Button variant="main" onClick={() => void copyText(address).then(setCopied)}>
         <Copy aria-hidden />
         <span aria-live="polite">{isCopied ? t('Copied') : t('Copy')}</span>
       </Button>

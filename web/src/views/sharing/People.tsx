@@ -8,7 +8,7 @@ import { counted, t } from '../../words/words';
 import { Invite } from './Invite';
 import { PeopleList } from './PeopleList';
 import { ReasonsForm } from './Reasons';
-import { Stranger } from './Stranger';
+import { Invitee } from './Invitee';
 import { usePeople, type Refused, type RoleChange } from './usePeople';
 
 /** A folder's members and their roles. */
@@ -18,9 +18,9 @@ export function People({ folder, known }: { folder: Place; known: string | undef
   const [refused, setRefused] = useState<Refused[]>([]);
   const make = async (changes: RoleChange[], keeps: (refused: Refused) => boolean = () => true) => {
     const done = await change.mutateAsync(changes);
-    const asked = new Set(changes.map(({ who }) => who));
+    const requested = new Set(changes.map(({ who }) => who));
     setRefused((before) => [
-      ...before.filter((each) => keeps(each) && !asked.has(each.who)),
+      ...before.filter((each) => keeps(each) && !requested.has(each.who)),
       ...done.refused,
     ]);
     return done;
@@ -31,8 +31,8 @@ export function People({ folder, known }: { folder: Place; known: string | undef
   };
   const invite = async (changes: RoleChange[]) => {
     // Invalid names have been corrected in the field. Unknown email addresses stay until they are invited.
-    const done = await make(changes, ({ isStranger }) => isStranger);
-    return done.refused.filter(({ isStranger }) => !isStranger).map(({ who }) => who);
+    const done = await make(changes, ({ isInvitable }) => isInvitable);
+    return done.refused.filter(({ isInvitable }) => !isInvitable).map(({ who }) => who);
   };
   const setRole = async (who: string, role: Role | null) => {
     const { sessions, refused } = await make([{ who, role }]);
@@ -54,10 +54,10 @@ export function People({ folder, known }: { folder: Place; known: string | undef
       <ProblemLine error={change.error} />
       {refused.length > 0 && (
         <ul className="refusals" aria-label={t('Not added')}>
-          {refused.map(({ who, role, reason, isStranger }) => (
+          {refused.map(({ who, role, reason, isInvitable }) => (
             <li key={who}>
-              {isStranger ? (
-                <Stranger email={who} onInvited={(login) => letIn(login, role)} />
+              {isInvitable ? (
+                <Invitee email={who} onInvited={(login) => letIn(login, role)} />
               ) : (
                 <>
                   <b>{who}</b> <span className="soft">{reason}</span>

@@ -4,7 +4,7 @@ import type { Role } from '../../api/types';
 import { ROLES } from '../../places/rights';
 import { Field } from '../../ui/Field';
 import { counted, t } from '../../words/words';
-import { Face } from './Face';
+import { Avatar } from './Avatar';
 import { Person } from './Person';
 
 /** Longer lists get a search field. */
@@ -36,7 +36,7 @@ export function PeopleList({ owner, ns, access, isBusy, onRole }: Props) {
       )}
       <ul className="rows" aria-label={t('People with access')}>
         <li>
-          <Face who={owner} />
+          <Avatar who={owner} />
           <span className="rows-text">{owner}</span>
           <span className="soft">{ROLES.owner}</span>
         </li>

@@ -6,7 +6,7 @@ import { formatTime } from '../../text/text';
 import { IconButton } from '../../ui/Button';
 import { Choice } from '../../ui/Field';
 import { t } from '../../words/words';
-import { Face, GROUP } from './Face';
+import { Avatar, GROUP } from './Avatar';
 import { Reasons } from './Reasons';
 import { GIVEN } from './roles';
 
@@ -28,7 +28,7 @@ export function Person({ ns, grant: { who, role, until }, isBusy, onRole }: Prop
   ];
   return (
     <li className="person">
-      <Face who={who} />
+      <Avatar who={who} />
       <button
         type="button"
         className="rows-text person-name"
@@ -42,7 +42,7 @@ export function Person({ ns, grant: { who, role, until }, isBusy, onRole }: Prop
         </span>
         {more.length > 0 && <span className="soft">{more.join(' · ')}</span>}
       </button>
-      <span className="person-deeds">
+      <span className="person-actions">
         <Choice
           label={t('Access level for {who}', { who })}
           isLabelSeen={false}

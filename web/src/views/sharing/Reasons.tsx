@@ -6,7 +6,7 @@ import { Button } from '../../ui/Button';
 import { Field } from '../../ui/Field';
 import { Loading, ProblemLine } from '../../ui/States';
 import { t } from '../../words/words';
-import { GROUP } from './Face';
+import { GROUP } from './Avatar';
 import { roleWithin } from './roles';
 
 /** Explains a user's access: who granted it, or through which groups. */
@@ -19,16 +19,16 @@ export function Reasons({ ns, who }: { ns: string; who: string }) {
       {reasons.data?.length === 0 && <p>{t('{who} has no access.', { who })}</p>}
       <ul>
         {reasons.data?.map((reason) => (
-          <li key={`${reason.who} ${reason.role}`}>{told(reason, who)}</li>
+          <li key={`${reason.who} ${reason.role}`}>{describeReason(reason, who)}</li>
         ))}
       </ul>
     </div>
   );
 }
 
-function told({ who, role, through, by, until }: AccessReason, asked: string): string {
+function describeReason({ who, role, through, by, until }: AccessReason, subject: string): string {
   const may = roleWithin(role);
-  const groups = [...through, ...(GROUP.test(who) && who !== asked ? [who] : [])].map((group) =>
+  const groups = [...through, ...(GROUP.test(who) && who !== subject ? [who] : [])].map((group) =>
     group.replace(GROUP, ''),
   );
   const reason =

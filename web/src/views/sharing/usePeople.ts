@@ -15,7 +15,7 @@ export interface RoleChange {
 export interface Refused extends RoleChange {
   reason: string;
   /** An email address without an account, which can be invited. */
-  isStranger: boolean;
+  isInvitable: boolean;
 }
 
 /** A folder's members. The first grant turns it into a shared folder. */
@@ -37,11 +37,11 @@ export function usePeople(folder: Place, known: string | undefined) {
       await client.invalidateQueries({ queryKey: ['access', shared] });
       void client.invalidateQueries({ queryKey: ['reasons', shared] });
       void refreshFolders(client);
-      const refused = changes.flatMap((asked, index): Refused[] => {
+      const refused = changes.flatMap((requested, index): Refused[] => {
         const problem = results[index]?.problem;
         if (problem === undefined) return [];
-        const isStranger = asked.who.includes('@') && problem.code === 'not_found';
-        return [{ ...asked, reason: new Problem(problem).message, isStranger }];
+        const isInvitable = requested.who.includes('@') && problem.code === 'not_found';
+        return [{ ...requested, reason: new Problem(problem).message, isInvitable }];
       });
       return { refused, sessions };
     },

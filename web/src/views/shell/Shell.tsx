@@ -1,7 +1,7 @@
 import { useQueryClient } from '@tanstack/react-query';
 import { lazy, Suspense, useEffect } from 'react';
 import { API } from '../../api/request';
-import { LiveContext, useNewLive } from '../../live/useNews';
+import { LiveContext, useLiveConnection } from '../../live/useWatch';
 import { above } from '../../places/place';
 import { useView } from '../../places/router';
 import type { View } from '../../places/address';
@@ -12,7 +12,7 @@ import { UploadsContext, useNewUploads } from '../../upload/useUploads';
 import { AccountView } from '../account/AccountView';
 import { ConflictsView } from '../conflicts/ConflictsView';
 import { FolderView } from '../files/FolderView';
-import { LookView } from '../look/lazy';
+import { PreviewView } from '../preview/lazy';
 import { MarksView } from '../marks/MarksView';
 import { PaletteKey } from '../palette/Palette';
 import { SearchView } from '../search/SearchView';
@@ -21,20 +21,20 @@ import { SharedView } from '../sharing/SharedView';
 import { TrashView } from '../trash/TrashView';
 import { UploadPanel } from '../uploads/UploadPanel';
 import { Incoming } from './Incoming';
-import { LostLine } from './LostLine';
+import { OfflineBanner } from './OfflineBanner';
 import { Nothing } from './Nothing';
 import { Sidebar } from './Sidebar';
 import { useVisits } from './useVisits';
 import './shell.css';
 
 // These views load on first use.
-const PastView = lazy(() => import('../past/PastView'));
+const PastView = lazy(() => import('../history/PastView'));
 const AdministrationView = lazy(() => import('../administration/AdministrationView'));
 
 /** The signed-in layout: persistent navigation around the routed view. */
 export function Shell() {
   const client = useQueryClient();
-  const live = useNewLive(API, () => void client.invalidateQueries({ queryKey: SESSION }));
+  const live = useLiveConnection(API, () => void client.invalidateQueries({ queryKey: SESSION }));
   useStrayDrops();
   const view = useView();
   useVisits(view);
@@ -45,12 +45,12 @@ export function Shell() {
         <div className="shell">
           <Sidebar view={view} />
           <main className="shell-main">
-            <LostLine />
+            <OfflineBanner />
             <Suspense fallback={<Loading />}>
               <Shown view={view} />
             </Suspense>
           </main>
-          {view.view === 'look' && <LookView place={view.place} />}
+          {view.view === 'preview' && <PreviewView place={view.place} />}
           <UploadPanel />
           <PaletteKey />
           <Incoming />
@@ -65,7 +65,7 @@ function Shown({ view }: { view: View }) {
   switch (view.view) {
     case 'folder':
       return <FolderView place={view.place} />;
-    case 'look': // The folder stays mounted beneath the preview.
+    case 'preview': // The folder stays mounted beneath the preview.
       return <FolderView place={above(view.place)} />;
     case 'past':
       return <PastView place={view.place} time={view.time} />;

@@ -29,7 +29,7 @@ interface Link {
 }
 
 const isIn = (view: View, isOwn: boolean) =>
-  (view.view === 'folder' || view.view === 'look' || view.view === 'past') &&
+  (view.view === 'folder' || view.view === 'preview' || view.view === 'past') &&
   (view.place.ns === undefined) === isOwn;
 
 const LINKS: Link[] = [

@@ -10,12 +10,12 @@ export function useVisits(view: View) {
   const client = useQueryClient();
   const { marks } = useMarks('recent');
   useEffect(() => {
-    const isPlace = view.view === 'look' || (view.view === 'folder' && view.place.path !== '/');
+    const isPlace = view.view === 'preview' || (view.view === 'folder' && view.place.path !== '/');
     if (!isPlace) return;
     const { place } = view;
     const known = client.getQueryData<Folder>(folderKey(above(place)));
     const entry = known?.entries.find(({ name }) => name === nameOf(place));
-    const kind = view.view === 'look' ? 'file' : 'dir';
+    const kind = view.view === 'preview' ? 'file' : 'dir';
     marks.add({ place, name: nameOf(place), kind, media_type: entry?.media_type ?? '' });
   }, [client, marks, view]);
 }

@@ -32,7 +32,7 @@ export function Gate({ title, note, error, isBusy, submit, onSubmit, children, a
         {note && <p className="soft">{note}</p>}
         {children}
         <ProblemLine error={error} />
-        <Button type="submit" look="main" disabled={isBusy}>
+        <Button type="submit" variant="main" disabled={isBusy}>
           {submit}
         </Button>
         {after}

@@ -1,6 +1,6 @@
 import { useMutation, useQuery, useQueryClient, type Query } from '@tanstack/react-query';
 import { useState } from 'react';
-import { fetchWaysIn, providerAddress, signIn } from '../../api/account';
+import { fetchSignInMethods, providerAddress, signIn } from '../../api/account';
 import { Problem } from '../../api/problem';
 import { SESSION } from '../../state/session';
 import { Field } from '../../ui/Field';
@@ -20,11 +20,11 @@ export function SignIn({ expected = '', note, onSignedIn }: Props) {
   const [login, setLogin] = useState(expected);
   const [password, setPassword] = useState('');
   const [code, setCode] = useState('');
-  const ways = useQuery({ queryKey: ['ways-in'], queryFn: fetchWaysIn, retry: false });
+  const ways = useQuery({ queryKey: ['ways-in'], queryFn: fetchSignInMethods, retry: false });
   const entry = useMutation({
     mutationFn: signIn,
     // A cluster that has just started may not be ready yet.
-    retry: (count, error) => error instanceof Problem && error.isPassing && count < 3,
+    retry: (count, error) => error instanceof Problem && error.isTransient && count < 3,
     onSuccess: (session) => {
       onSignedIn(password);
       // Drop the previous user's cached data.

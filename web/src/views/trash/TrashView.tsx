@@ -4,7 +4,7 @@ import { useEffect, useMemo, useState } from 'react';
 import { fetchTrash } from '../../api/files';
 import { Problem } from '../../api/problem';
 import type { Removed } from '../../api/types';
-import { useNews } from '../../live/useNews';
+import { useWatch } from '../../live/useWatch';
 import { above, nameOf, type Place } from '../../places/place';
 import { useChanges } from '../../state/changes';
 import { notifyProblem } from '../../state/notices';
@@ -35,7 +35,7 @@ const COLUMNS: Column<Removed>[] = [
 export function TrashView({ tree }: { tree: Place }) {
   const changes = useChanges();
   const [picked, select] = useState(NOTHING);
-  const [homeless, setHomeless] = useState<Removed>();
+  const [displaced, setDisplaced] = useState<Removed>();
   const trash = useInfiniteQuery({
     queryKey: ['trash', tree.ns],
     queryFn: ({ pageParam }) => fetchTrash(tree, pageParam),
@@ -43,7 +43,7 @@ export function TrashView({ tree }: { tree: Place }) {
     getNextPageParam: ({ removed, more }) => (more ? removed.at(-1)?.removed : undefined),
   });
   const { refetch } = trash;
-  const seq = useNews(tree)?.seq;
+  const seq = useWatch(tree)?.seq;
   useEffect(() => {
     if (seq !== undefined) void refetch();
   }, [seq, refetch]);
@@ -60,7 +60,7 @@ export function TrashView({ tree }: { tree: Place }) {
         await changes.restoreRemoved(tree, removed);
       } catch (error) {
         const hasNoPlace = error instanceof Problem && ['exists', 'not_found'].includes(error.code);
-        if (hasNoPlace && some.length === 1) setHomeless(removed);
+        if (hasNoPlace && some.length === 1) setDisplaced(removed);
         else notifyProblem(error);
       }
     }
@@ -68,7 +68,7 @@ export function TrashView({ tree }: { tree: Place }) {
   const actions = [
     { label: t('Restore'), icon: RotateCcw, run: () => restore(chosen) },
     ...(chosen.length === 1
-      ? [{ label: t('Restore to…'), icon: FolderInput, run: () => setHomeless(chosen[0]) }]
+      ? [{ label: t('Restore to…'), icon: FolderInput, run: () => setDisplaced(chosen[0]) }]
       : []),
   ];
   return (
@@ -107,14 +107,14 @@ export function TrashView({ tree }: { tree: Place }) {
           {t('Show earlier')}
         </Button>
       )}
-      {homeless && (
+      {displaced && (
         <FolderChooser
-          title={t('Restore {name} to', { name: quoted(nameOf({ path: homeless.path })) })}
+          title={t('Restore {name} to', { name: quoted(nameOf({ path: displaced.path })) })}
           submit={t('Restore here')}
           start={{ ...tree, path: '/' }}
           canStay
-          onClose={() => setHomeless(undefined)}
-          onChoose={(folder) => changes.restoreRemoved(tree, homeless, folder).catch(notifyProblem)}
+          onClose={() => setDisplaced(undefined)}
+          onChoose={(folder) => changes.restoreRemoved(tree, displaced, folder).catch(notifyProblem)}
         />
       )}
     </section>

@@ -3,7 +3,7 @@ import { nameOf } from '../../places/place';
 import { t } from '../../words/words';
 import { Button } from '../../ui/Button';
 import { quoted } from '../../text/text';
-import type { Answer, Upload, UploadQueue } from '../../upload/queue';
+import type { ConflictResolution, Upload, UploadQueue } from '../../upload/queue';
 
 interface Props {
   upload: Upload;
@@ -15,7 +15,7 @@ interface Props {
 /** Asks how to resolve a name conflict. Other uploads continue meanwhile. */
 export function TakenName({ upload, others, queue }: Props) {
   const [isForAll, setForAll] = useState(false);
-  const answer = (answer: Answer) => () => queue.answer(upload, answer, isForAll);
+  const answer = (answer: ConflictResolution) => () => queue.answer(upload, answer, isForAll);
   const name = quoted(upload.names.at(-1) ?? '');
   const where = upload.names.at(-2) ?? nameOf(upload.folder);
   return (
@@ -27,7 +27,7 @@ export function TakenName({ upload, others, queue }: Props) {
       </p>
       <div className="taken-answers">
         <Button
-          look="main"
+          variant="main"
           onClick={answer('replace')}
           title={t('The existing file is kept as an older version')}
         >

@@ -54,7 +54,7 @@ export function UploadPanel() {
           )}
           {isBusy && <Button onClick={() => queue.cancelAll()}>{t('Cancel all')}</Button>}
           {failed > 0 && (
-            <Button look="main" onClick={() => queue.retry()}>
+            <Button variant="main" onClick={() => queue.retry()}>
               {t('Retry {files}', { files: counted(failed, 'file') })}
             </Button>
           )}

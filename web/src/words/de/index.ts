@@ -1,8 +1,8 @@
 import administration from './administration';
 import account from './account';
 import files from './files';
-import look from './look';
-import past from './past';
+import preview from './preview';
+import history from './history';
 import refusals from './refusals';
 import search from './search';
 import sharing from './sharing';
@@ -14,8 +14,8 @@ export default {
   ...files,
   ...search,
   ...sharing,
-  ...look,
-  ...past,
+  ...preview,
+  ...history,
   ...account,
   ...administration,
   ...refusals,

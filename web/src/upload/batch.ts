@@ -1,0 +1,40 @@
+import { apiBaseOf } from '../api/files';
+import { Problem, toProblem } from '../api/problem';
+import type { ProblemDocument } from '../api/types';
+import { post, reasonOf } from './post';
+import type { Sending } from './queue';
+
+interface Result {
+  ok: boolean;
+  problem?: ProblemDocument;
+}
+
+/** Uploads small files to one namespace in a single request: a header line, then their content. */
+export async function sendBatch(
+  files: readonly Sending[],
+  onSent: (bytes: number) => void,
+  signal: AbortSignal,
+): Promise<(Problem | undefined)[]> {
+  const [first] = files;
+  if (first === undefined) return [];
+  const manifest = files.map(({ file: { size, lastModified: modified, type }, to: { path }, isNew }) => {
+    return { path, size, modified, type, replace: !isNew };
+  });
+  const line = new TextEncoder().encode(`${JSON.stringify({ ns: first.to.ns, files: manifest })}\n`);
+  try {
+    const answer = await post({
+      method: 'POST',
+      address: `${apiBaseOf(first.to)}/content/batch`,
+      headers: { 'Content-Type': 'application/octet-stream' },
+      body: new Blob([line, ...files.map(({ file }) => file)]),
+      onSent: (bytes) => onSent(Math.max(0, bytes - line.length)),
+      signal,
+    });
+    const { results } = JSON.parse(answer.responseText) as { results: Result[] };
+    return results.map(({ problem }) => problem && new Problem(problem));
+  } catch (error) {
+    // An unreadable file would block the rest of the batch forever.
+    if (signal.aborted || toProblem(error).code !== 'offline') throw error;
+    return Promise.all(files.map(({ file }) => reasonOf(file)));
+  }
+}

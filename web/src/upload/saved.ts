@@ -1,0 +1,148 @@
+import type { Upload } from './queue';
+import { change, list, type Key } from './store';
+
+/** The persisted state of an upload. */
+export type SavedUpload = Pick<
+  Upload,
+  'batch' | 'folder' | 'names' | 'isFolder' | 'size' | 'modified' | 'copy' | 'begun'
+> &
+  Partial<Pick<Upload, 'answer' | 'file' | 'sent'>>;
+
+/**
+ * Browsers copy the files that they store, so both single and total sizes are capped. Larger files are kept
+ * by name only.
+ */
+const FILE_SIZE_MAX = 64e6;
+const ALL_SIZE_MAX = 1e9;
+/** Matches the server's expiry of partial uploads. */
+const TIME_MAX = 7 * 24 * 60 * 60 * 1000;
+/** Uploads that finish sooner are not worth persisting. */
+const PAUSE = 1500;
+
+/**
+ * Persists uploads in the browser, so that they resume when the page reopens. Without storage, uploads still
+ * work but end with the page.
+ *
+ * Each page holds a lock while it is open. A page that acquires another's lock takes over its uploads.
+ */
+export class UploadStore {
+  readonly #owner: string;
+  readonly #page = `${Date.now()}-${Math.random()}`;
+  readonly #known = new Map<Upload, { key: Key; snapshot: string; hasFile: boolean }>();
+  #isReady = false;
+  #isSaving = false;
+  #isSaved = true;
+  #freeBytes = ALL_SIZE_MAX;
+
+  /** `owner` is the only user who can see these uploads. */
+  constructor(owner: string) {
+    this.#owner = owner;
+  }
+
+  /** Takes over the uploads of closed pages. Web Locks need localhost or HTTPS. */
+  async start(resume: (kept: SavedUpload[]) => Promise<readonly Upload[]>) {
+    if (!('locks' in navigator) || !('indexedDB' in window)) return;
+    await hold(this.#page);
+    const all = (await list('facts')).map(([key]) => key);
+    const old = all.filter(([, page]) => Date.now() - parseInt(page) > TIME_MAX);
+    await change(({ facts, files }) => old.forEach((key) => [facts.delete(key), files.delete(key)]));
+    const pages = new Set(all.filter(([owner]) => owner === this.#owner).map(([, page]) => page));
+    for (const page of pages) {
+      hold(page)
+        .then(() => this.#takeOver(page, resume))
+        .catch(() => undefined);
+    }
+    this.#isReady = true;
+  }
+
+  async #takeOver(page: string, resume: (kept: SavedUpload[]) => Promise<readonly Upload[]>) {
+    const files = new Map(
+      (await list<File>('files', [this.#owner, page])).map(([[, , id], file]) => [id, file]),
+    );
+    const facts = await list<SavedUpload>('facts', [this.#owner, page]);
+    const kept = facts.map(([[, , id], fact]) => {
+      const file = files.get(id);
+      return file === undefined ? fact : { ...fact, file };
+    });
+    const uploads = await resume(kept);
+    facts.forEach(([key], place) => {
+      const upload = uploads[place];
+      if (upload) this.#known.set(upload, { key, snapshot: '', hasFile: files.has(key[2]) });
+    });
+  }
+
+  /** Whether the upload would resume by itself after a reload. */
+  has(upload: Upload): boolean {
+    return upload.isFolder || (this.#known.get(upload)?.hasFile ?? false);
+  }
+
+  /** Schedules a debounced save. */
+  async saveSoon(uploads: () => readonly Upload[]) {
+    this.#isSaved = false;
+    if (this.#isSaving) return;
+    this.#isSaving = true;
+    while (!this.#isSaved) {
+      await new Promise((done) => setTimeout(done, PAUSE));
+      this.#isSaved = true;
+      // If storage is full, uploads end with the page.
+      if (this.#isReady) await this.#save(uploads()).catch(() => undefined);
+    }
+    this.#isSaving = false;
+  }
+
+  /** Saves changed, unfinished uploads and deletes finished ones. */
+  async #save(uploads: readonly Upload[]) {
+    const open = new Set(uploads.filter(({ state }) => !['done', 'skipped', 'cancelled'].includes(state)));
+    const over = [...this.#known].filter(([upload]) => !open.has(upload));
+    const added: Upload[] = [];
+    await change(({ facts, files }) => {
+      for (const [upload, { key, hasFile }] of over) {
+        facts.delete(key);
+        files.delete(key);
+        if (hasFile) this.#freeBytes += upload.size;
+        this.#known.delete(upload);
+      }
+      for (const upload of open) {
+        const { batch, folder, names, isFolder, size, modified, copy, begun, answer } = upload;
+        const snapshot = JSON.stringify([batch, copy, begun, answer]);
+        const known = this.#known.get(upload);
+        if (known?.snapshot === snapshot) continue;
+        const key: Key = known?.key ?? [this.#owner, this.#page, upload.id];
+        const kept: SavedUpload = { batch, folder, names, isFolder, size, modified, copy, begun };
+        facts.put(answer === undefined ? kept : { ...kept, answer }, key);
+        this.#known.set(upload, { key, snapshot, hasFile: known?.hasFile ?? false });
+        if (known === undefined) added.push(upload);
+      }
+    });
+    await this.#saveFiles(added);
+  }
+
+  async #saveFiles(uploads: readonly Upload[]) {
+    const kept = uploads.filter(({ file, size }) => {
+      const fits = file !== undefined && size <= Math.min(FILE_SIZE_MAX, this.#freeBytes);
+      if (fits) this.#freeBytes -= size;
+      return fits;
+    });
+    if (kept.length === 0) return;
+    const known = kept.flatMap((upload) => this.#known.get(upload) ?? []);
+    await change(({ files }) => known.forEach(({ key }, place) => files.put(kept[place]?.file, key)));
+    for (const each of known) each.hasFile = true;
+  }
+
+  /** Deletes all of this owner's uploads. */
+  async forget() {
+    this.#isReady = false;
+    const all = IDBKeyRange.bound([this.#owner], [this.#owner, []]);
+    await change(({ facts, files }) => [facts.delete(all), files.delete(all)]);
+  }
+}
+
+/** Acquires a page's lock once it is free, and holds it. */
+function hold(page: string): Promise<void> {
+  return new Promise((held) => {
+    void navigator.locks.request(`cloudsync.uploads.${page}`, () => {
+      held();
+      return new Promise(() => undefined);
+    });
+  });
+}

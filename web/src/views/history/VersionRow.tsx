@@ -1,0 +1,127 @@
+import { Download, Columns2, Pin, PinOff, RotateCcw } from 'lucide-react';
+import { useState, type SubmitEvent } from 'react';
+import { contentAddress } from '../../api/files';
+import type { Version } from '../../api/types';
+import type { Place } from '../../places/place';
+import { formatSize, initialOf } from '../../text/text';
+import { Button, IconButton } from '../../ui/Button';
+import { Name } from '../../ui/Name';
+import { t } from '../../words/words';
+import { save } from '../files/useFolderActions';
+import { formatDayAndClock, formatMoment } from './moment';
+import './versions.css';
+
+interface Props {
+  file: Place;
+  version: Version;
+  isNewest: boolean;
+  canChange: boolean;
+  isBusy: boolean;
+  onRestore: () => void;
+  /** Pins the version under a name, or unpins it. Throws on failure. */
+  onPin: (name: string | null) => Promise<unknown>;
+  /** Undefined if this is the only version. */
+  onCompare: (() => void) | undefined;
+}
+
+export function VersionRow(props: Props) {
+  const { file, version, isNewest, canChange, isBusy, onRestore, onPin, onCompare } = props;
+  const [isNaming, setNaming] = useState(false);
+  return (
+    <li>
+      <span className="avatar" aria-hidden>
+        {initialOf(version.author)}
+      </span>
+      <VersionDetails version={version} isNewest={isNewest} />
+      <div className="version-actions">
+        {onCompare && (
+          <IconButton label={t('Compare')} onClick={onCompare}>
+            <Columns2 />
+          </IconButton>
+        )}
+        {canChange && version.pin === null && (
+          <IconButton
+            label={t('Keep forever')}
+            aria-expanded={isNaming}
+            disabled={isBusy}
+            onClick={() => setNaming(!isNaming)}
+          >
+            <Pin />
+          </IconButton>
+        )}
+        {canChange && version.pin !== null && (
+          <IconButton
+            label={t('Stop keeping forever')}
+            disabled={isBusy}
+            onClick={() => void onPin(null).catch(() => undefined)}
+          >
+            <PinOff />
+          </IconButton>
+        )}
+        <IconButton
+          label={t('Download this version')}
+          onClick={() => save(contentAddress(file, true, version.version))}
+        >
+          <Download />
+        </IconButton>
+        {canChange && !isNewest && (
+          <Button disabled={isBusy} onClick={onRestore} aria-label={t('Restore')} title={t('Restore')}>
+            <RotateCcw aria-hidden />
+            <span className="wide-only">{t('Restore')}</span>
+          </Button>
+        )}
+      </div>
+      {isNaming && <PinForm onPin={onPin} onDone={() => setNaming(false)} />}
+    </li>
+  );
+}
+
+function VersionDetails({ version, isNewest }: { version: Version; isNewest: boolean }) {
+  const { committed, author, size, pin } = version;
+  return (
+    <div className="rows-text">
+      <time title={formatMoment(committed)}>{formatDayAndClock(committed)}</time>
+      <span className="soft">
+        {author} · {formatSize(size)}
+      </span>
+      {(isNewest || pin !== null) && (
+        <span className="version-marks">
+          {isNewest && <span>{t('Current')}</span>}
+          {pin !== null && (
+            <span>
+              <Pin aria-hidden />
+              <Name>{pin}</Name>
+            </span>
+          )}
+        </span>
+      )}
+    </div>
+  );
+}
+
+/** Prompts for a pinned version's name. */
+function PinForm({ onPin, onDone }: Pick<Props, 'onPin'> & { onDone: () => void }) {
+  const [name, setName] = useState('');
+  const send = (event: SubmitEvent) => {
+    event.preventDefault();
+    // On failure the error appears above the list and the field keeps its value.
+    void onPin(name.trim()).then(onDone, () => undefined);
+  };
+  return (
+    <form className="version-pin field" onSubmit={send}>
+      <input
+        aria-label={t('Version label')}
+        placeholder={t('Label, such as “Sent to the printer”')}
+        value={name}
+        onChange={(event) => setName(event.target.value)}
+        pattern=".*\S.*"
+        dir="auto"
+        autoFocus
+        required
+      />
+      <Button type="submit" variant="main">
+        {t('Keep')}
+      </Button>
+    </form>
+  );
+}

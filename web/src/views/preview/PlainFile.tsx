@@ -1,0 +1,31 @@
+import { Download } from 'lucide-react';
+import { contentAddress } from '../../api/files';
+import type { Entry } from '../../api/types';
+import type { Place } from '../../places/place';
+import { formatFullTime, formatSize } from '../../text/text';
+import { Button } from '../../ui/Button';
+import { EntryIcon } from '../../ui/Icons';
+import { Name } from '../../ui/Name';
+import { t } from '../../words/words';
+import { save } from '../files/useFolderActions';
+import './plain.css';
+
+/** The fallback for files without a preview: metadata and a download button. */
+export function PlainFile({ place, entry, note }: { place: Place; entry: Entry; note?: string }) {
+  return (
+    <div className="plain-file">
+      <EntryIcon {...entry} />
+      <h2>
+        <Name>{entry.name}</Name>
+      </h2>
+      <p className="soft">
+        {formatSize(entry.size)} · <time>{formatFullTime(entry.modified)}</time>
+      </p>
+      {note !== undefined && <p>{note}</p>}
+      <Button variant="main" onClick={() => save(contentAddress(place, true))}>
+        <Download aria-hidden />
+        {t('Download')}
+      </Button>
+    </div>
+  );
+}

@@ -1,0 +1,56 @@
+import { ChevronLeft, ChevronRight, Download, X } from 'lucide-react';
+import type { Ref } from 'react';
+import { contentAddress } from '../../api/files';
+import type { Entry } from '../../api/types';
+import { nameOf, type Place } from '../../places/place';
+import { formatSize } from '../../text/text';
+import { IconButton } from '../../ui/Button';
+import { Name } from '../../ui/Name';
+import { t } from '../../words/words';
+import { save } from '../files/useFolderActions';
+import type { Siblings } from './useSiblings';
+import './bar.css';
+
+interface Props {
+  place: Place;
+  entry: Entry | undefined;
+  siblings: Siblings;
+  onShow: (file: Entry | undefined) => void;
+  onLeave: () => void;
+  /** The slot for the viewer's own buttons. */
+  ref: Ref<HTMLDivElement>;
+}
+
+/** The file's name, its position in the folder, and the actions common to all files. */
+export function PreviewBar({ place, entry, siblings, onShow, onLeave, ref }: Props) {
+  const { index, count, previous, next } = siblings;
+  const position = index < 0 || count === 1 ? '' : t('{index} of {count}', { index: index + 1, count });
+  const size = entry && formatSize(entry.size);
+  return (
+    <header className="preview-bar">
+      <IconButton label={t('Back to folder')} onClick={onLeave}>
+        <X />
+      </IconButton>
+      <div className="preview-name">
+        <h1>
+          <Name>{nameOf(place)}</Name>
+        </h1>
+        <p className="soft">{[position, size].filter(Boolean).join(' · ')}</p>
+      </div>
+      <div ref={ref} className="preview-tools" />
+      <IconButton label={t('Download this file')} onClick={() => save(contentAddress(place, true))}>
+        <Download />
+      </IconButton>
+      {count > 1 && (
+        <div className="preview-steps">
+          <IconButton label={t('Previous file')} aria-disabled={!previous} onClick={() => onShow(previous)}>
+            <ChevronLeft />
+          </IconButton>
+          <IconButton label={t('Next file')} aria-disabled={!next} onClick={() => onShow(next)}>
+            <ChevronRight />
+          </IconButton>
+        </div>
+      )}
+    </header>
+  );
+}

@@ -1,0 +1,92 @@
+import { FileX } from 'lucide-react';
+import { useEffect, useState, type ReactNode } from 'react';
+import { Problem } from '../../api/problem';
+import type { Entry, Role } from '../../api/types';
+import type { View } from '../../places/address';
+import { above, below, nameOf, type Place } from '../../places/place';
+import { rightsOf } from '../../places/rights';
+import { goTo } from '../../places/router';
+import { useDetails } from '../../state/folder';
+import { Empty, Failed, Loading } from '../../ui/States';
+import { t } from '../../words/words';
+import { Frame } from './Frame';
+import { LeaveGuardContext, type LeaveGuard } from './leaving';
+import { viewerOf } from './kind';
+import { PreviewBar } from './PreviewBar';
+import { Viewer } from './Viewer';
+import { LostText } from './text/LostText';
+import { ToolsSlot } from './Tools';
+import { useKeys } from './useKeys';
+import { useSiblings } from './useSiblings';
+import { useSwipe } from './useSwipe';
+
+/** A file preview, overlaid on its folder. */
+export default function PreviewView({ place, role }: { place: Place; role?: Role }) {
+  const folder = above(place);
+  const siblings = useSiblings(place);
+  const details = useDetails(place);
+  const [slot, setSlot] = useState<HTMLElement | null>(null);
+  const entry = siblings.entry ?? details.data;
+  const viewer = entry && viewerOf(entry);
+  const rights = rightsOf(role ?? details.data?.role ?? 'viewer');
+
+  const [keeper, setKeeper] = useState<LeaveGuard>();
+  const go = (view: View) => {
+    if (keeper === undefined) goTo(view);
+    else keeper(() => goTo(view));
+  };
+  const leave = () => go({ view: 'folder', place: folder });
+  const show = (file: Entry | undefined) => {
+    if (file !== undefined) go({ view: 'preview', place: below(folder, file.name) });
+  };
+  useKeys({ ArrowLeft: () => show(siblings.previous), ArrowRight: () => show(siblings.next) });
+  const swipeProps = useSwipe((step) => show(step < 0 ? siblings.previous : siblings.next));
+  useTitle(nameOf(place));
+
+  return (
+    <Frame label={nameOf(place)} isDark={viewer === 'picture' || viewer === 'video'} onLeave={leave}>
+      <PreviewBar place={place} entry={entry} siblings={siblings} onShow={show} onLeave={leave} ref={setSlot} />
+      <div className="preview-stage" {...swipeProps}>
+        <LeaveGuardContext value={setKeeper}>
+          <ToolsSlot value={slot}>
+            <Content place={place} error={keeper ? undefined : details.error} onRetry={details.refetch}>
+              {entry && <Viewer key={place.path} place={place} entry={entry} canChange={rights.canChange} />}
+            </Content>
+          </ToolsSlot>
+        </LeaveGuardContext>
+      </div>
+    </Frame>
+  );
+}
+
+interface ContentProps {
+  place: Place;
+  error: unknown;
+  onRetry: () => unknown;
+  children: ReactNode;
+}
+
+/** The file, or the error that prevents showing it. Content is hidden as soon as access is lost. */
+function Content({ place, error, onRetry, children }: ContentProps) {
+  const code = error instanceof Problem ? error.code : undefined;
+  if (code === 'not_found') {
+    return (
+      <Empty icon={<FileX />} title={t('This file is no longer here')}>
+        {t('It has been moved, renamed or deleted.')}
+        <LostText key={place.path} place={place} />
+      </Empty>
+    );
+  }
+  if (error && (code === 'denied' || !children)) return <Failed error={error} onRetry={onRetry} />;
+  return children ?? <Loading />;
+}
+
+function useTitle(name: string) {
+  useEffect(() => {
+    const before = document.title;
+    document.title = `${name} – CloudSync`;
+    return () => {
+      document.title = before;
+    };
+  }, [name]);
+}

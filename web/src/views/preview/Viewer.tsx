@@ -1,0 +1,52 @@
+import { lazy, Suspense, useState } from 'react';
+import type { Entry } from '../../api/types';
+import type { Place } from '../../places/place';
+import { Loading } from '../../ui/States';
+import { t } from '../../words/words';
+import { viewerOf } from './kind';
+import { MediaView } from './MediaView';
+import { PictureView } from './picture/PictureView';
+import { PlainFile } from './PlainFile';
+
+// The document and text viewers load on first use.
+const PdfView = lazy(() => import('./pdf/PdfView'));
+const TextView = lazy(() => import('./text/TextView'));
+
+interface Props {
+  place: Place;
+  entry: Entry;
+  canChange: boolean;
+}
+
+/** Picks a viewer by file kind. Falls back to the name if the browser cannot render the file. */
+export function Viewer({ place, entry, canChange }: Props) {
+  const [isUnreadable, setUnreadable] = useState(false);
+  const viewer = viewerOf(entry);
+  const onUnreadable = () => setUnreadable(true);
+  if (isUnreadable) {
+    return <PlainFile place={place} entry={entry} note={t('Your browser cannot show this kind of file.')} />;
+  }
+  switch (viewer) {
+    case 'picture':
+      return <PictureView place={place} entry={entry} onUnreadable={onUnreadable} />;
+    case 'video':
+    case 'audio':
+      return <MediaView place={place} entry={entry} isVideo={viewer === 'video'} onUnreadable={onUnreadable} />;
+    case 'markdown':
+    case 'table':
+    case 'text':
+      return (
+        <Suspense fallback={<Loading />}>
+          <TextView place={place} entry={entry} viewer={viewer} canChange={canChange} />
+        </Suspense>
+      );
+    case 'pdf':
+      return (
+        <Suspense fallback={<Loading />}>
+          <PdfView place={place} entry={entry} onUnreadable={onUnreadable} />
+        </Suspense>
+      );
+    case 'other':
+      return <PlainFile place={place} entry={entry} />;
+  }
+}

@@ -1,0 +1,86 @@
+import { TextLayer, type PDFDocumentProxy, type PDFPageProxy } from 'pdfjs-dist';
+import { useEffect, useEffectEvent, useRef, useState, type CSSProperties } from 'react';
+
+/** The maximum canvas size in some browsers. */
+const PIXELS_MAX = 16_000_000;
+
+export interface Size {
+  width: number;
+  height: number;
+}
+
+interface Props {
+  document: PDFDocumentProxy;
+  number: number;
+  scale: number;
+  size: Size;
+  /** Called when the page's actual size differs from the estimate. */
+  onSize: (size: Size) => void;
+}
+
+/** One page: a canvas under a text layer for selection and screen readers. */
+export function PdfPage({ document, number, scale, size, onSize }: Props) {
+  const picture = useRef<HTMLDivElement>(null);
+  const letters = useRef<HTMLDivElement>(null);
+  const [page, setPage] = useState<PDFPageProxy>();
+  const show = useEffectEvent((found: PDFPageProxy) => {
+    const { width, height } = found.getViewport({ scale: 1 });
+    if (width !== size.width || height !== size.height) onSize({ width, height });
+    setPage(found);
+  });
+  useEffect(() => {
+    let isWanted = true;
+    document.getPage(number).then(
+      (found) => {
+        if (isWanted) show(found);
+      },
+      () => undefined, // The page stays blank.
+    );
+    return () => {
+      isWanted = false;
+    };
+  }, [document, number]);
+
+  useEffect(() => {
+    if (page === undefined) return undefined;
+    const canvas = window.document.createElement('canvas');
+    const { width, height } = page.getViewport({ scale });
+    const ratio = Math.min(devicePixelRatio, Math.sqrt(PIXELS_MAX / (width * height)));
+    const viewport = page.getViewport({ scale: scale * ratio });
+    [canvas.width, canvas.height] = [Math.round(viewport.width), Math.round(viewport.height)];
+    const task = page.render({ canvas, viewport });
+    // Keep the previous rendering until this one is ready.
+    task.promise.then(
+      () => picture.current?.replaceChildren(canvas),
+      () => undefined,
+    );
+    return () => task.cancel();
+  }, [page, scale]);
+
+  useEffect(() => {
+    const container = letters.current;
+    if (page === undefined || container === null) return undefined;
+    const layer = new TextLayer({
+      textContentSource: page.streamTextContent(),
+      container,
+      viewport: page.getViewport({ scale: 1 }),
+    });
+    layer.render().catch(() => undefined);
+    return () => {
+      layer.cancel();
+      container.replaceChildren();
+    };
+  }, [page]);
+
+  const style: CSSProperties & { '--total-scale-factor': number } = {
+    width: size.width * scale,
+    height: size.height * scale,
+    '--total-scale-factor': scale,
+  };
+  return (
+    <div className="pdf-page" style={style}>
+      <div ref={picture} />
+      <div ref={letters} className="pdf-text-layer" />
+    </div>
+  );
+}

@@ -1,0 +1,124 @@
+import { useVirtualizer } from '@tanstack/react-virtual';
+import { ZoomIn, ZoomOut } from 'lucide-react';
+import type { PDFDocumentProxy } from 'pdfjs-dist';
+import { useEffect, useLayoutEffect, useRef, useState } from 'react';
+import { contentAddress } from '../../../api/files';
+import type { Entry } from '../../../api/types';
+import type { Place } from '../../../places/place';
+import { IconButton } from '../../../ui/Button';
+import { Loading } from '../../../ui/States';
+import { t } from '../../../words/words';
+import { Tools } from '../Tools';
+import { useKeys } from '../useKeys';
+import { PageNumber } from './PageNumber';
+import { Password } from './Password';
+import { PdfPage, type Size } from './PdfPage';
+import { useDocument } from './useDocument';
+import './pdf.css';
+
+interface Props {
+  place: Place;
+  entry: Entry;
+  /** Called when the document cannot be parsed. */
+  onUnreadable: () => void;
+}
+
+export default function PdfView({ place, entry, onUnreadable }: Props) {
+  const state = useDocument(contentAddress(place, false, entry.version), onUnreadable);
+  if (state?.submitPassword) return <Password isWrong={state.isWrong} onPassword={state.submitPassword} />;
+  return state?.document ? <Pages name={entry.name} {...state} /> : <Loading />;
+}
+
+const [STEP, ZOOM_MIN, ZOOM_MAX] = [1.25, 0.25, 6];
+const GAP = 16;
+/** Roughly the width of a physical sheet of paper. */
+const WIDTH_MAX = 900;
+
+interface PagesProps {
+  name: string;
+  document: PDFDocumentProxy;
+  /** The first page's size, assumed for other pages until they are rendered. */
+  size: Size;
+}
+
+/** A vertical list of all pages. Only visible pages are rendered. */
+function Pages({ name, document, size }: PagesProps) {
+  const box = useRef<HTMLDivElement>(null);
+  const list = useRef<HTMLDivElement>(null);
+  const [availableWidth, setAvailableWidth] = useState(0);
+  const [zoom, setZoom] = useState(1);
+  /** Sizes of the pages that differ from the first. */
+  const [sizes, setSizes] = useState<ReadonlyMap<number, Size>>(new Map());
+  const scale = (Math.min(availableWidth - 2 * GAP, WIDTH_MAX) / size.width) * zoom;
+  const pages = useVirtualizer({
+    count: availableWidth > 0 ? document.numPages : 0,
+    getScrollElement: () => box.current,
+    estimateSize: (index) => (sizes.get(index) ?? size).height * scale + GAP,
+    overscan: 1,
+  });
+  useEffect(() => {
+    const observer = new ResizeObserver(([entry]) => setAvailableWidth(entry?.contentRect.width ?? 0));
+    if (box.current) observer.observe(box.current);
+    return () => observer.disconnect();
+  }, []);
+  // Preserve the scroll position when zooming.
+  const drawn = useRef(scale);
+  useLayoutEffect(() => {
+    const ratio = scale / drawn.current;
+    drawn.current = scale;
+    pages.measure();
+    if (box.current === null || list.current === null || !(ratio > 0 && Number.isFinite(ratio))) return;
+    list.current.style.height = `${pages.getTotalSize()}px`;
+    box.current.scrollTop *= ratio;
+  }, [scale, sizes, pages]);
+
+  const zoomBy = (factor: number) =>
+    setZoom((before) => Math.min(Math.max(before * factor, ZOOM_MIN), ZOOM_MAX));
+  const enlarge = () => zoomBy(STEP);
+  const reduce = () => zoomBy(1 / STEP);
+  useKeys({ '+': enlarge, '=': enlarge, '-': reduce, '0': () => setZoom(1) });
+
+  const middle = (pages.scrollOffset ?? 0) + (box.current?.clientHeight ?? 0) / 2;
+  const current = pages.getVirtualItems().findLast(({ start }) => start <= middle)?.index ?? 0;
+  return (
+    <div
+      ref={box}
+      className="pdf"
+      role="document"
+      tabIndex={0}
+      aria-label={name}
+      data-moves={zoom > 1 || undefined}
+    >
+      <Tools>
+        <PageNumber
+          page={current + 1}
+          count={document.numPages}
+          onPage={(page) => pages.scrollToIndex(page - 1, { align: 'start' })}
+        />
+        <IconButton label={t('Zoom out')} className="preview-wide" onClick={reduce}>
+          <ZoomOut />
+        </IconButton>
+        <IconButton label={t('Zoom in')} className="preview-wide" onClick={enlarge}>
+          <ZoomIn />
+        </IconButton>
+      </Tools>
+      <div
+        ref={list}
+        className="pdf-pages"
+        style={{ height: pages.getTotalSize(), minWidth: size.width * scale }}
+      >
+        {pages.getVirtualItems().map(({ index, start }) => (
+          <div key={index} className="pdf-place" style={{ transform: `translateY(${start}px)` }}>
+            <PdfPage
+              document={document}
+              number={index + 1}
+              scale={scale}
+              size={sizes.get(index) ?? size}
+              onSize={(found) => setSizes((known) => new Map(known).set(index, found))}
+            />
+          </div>
+        ))}
+      </div>
+    </div>
+  );
+}

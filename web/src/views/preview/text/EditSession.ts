@@ -1,0 +1,130 @@
+import { unifiedMergeView } from '@codemirror/merge';
+import { Compartment, type Text } from '@codemirror/state';
+import { EditorView } from '@codemirror/view';
+import { t } from '../../../words/words';
+import { dropDraft, keepDraft, type Draft } from './drafts';
+import { openEditor } from './editor';
+import { encode, type Decoded } from './encoding';
+import { joinLike, linesOf } from './lines';
+
+/** Idle time before the draft is stored. */
+const PAUSE = 300;
+
+export interface EditSessionInit {
+  name: string;
+  /** The draft's key in browser storage. */
+  key: string;
+  /** The file's stored text and its version. */
+  original: Decoded;
+  etag: string;
+  draft: Draft | undefined;
+}
+
+/** An editing session. Keeps a draft in the browser until the text is saved to the server. */
+export class EditSession {
+  readonly #view: EditorView;
+  readonly #key: string;
+  readonly #difference = new Compartment();
+  readonly #onChange: (isChanged: boolean) => void;
+  /** The last known content on the server. */
+  #original: Decoded;
+  #originalEtag: string;
+  /** The ETag of the version that a save replaces. */
+  #etag: string;
+  #saved: Text;
+  #timer: ReturnType<typeof setTimeout> | undefined;
+
+  constructor(host: HTMLElement, begin: EditSessionInit, onChange: (isChanged: boolean) => void) {
+    const { name, key, original, draft } = begin;
+    const listener = EditorView.updateListener.of((update) => {
+      if (!update.docChanged) return;
+      this.#onChange(this.isChanged);
+      this.#timer ??= setTimeout(() => this.keep(), PAUSE);
+    });
+    const extensions = [listener, this.#difference.of([])];
+    this.#view = openEditor(host, { name, text: original.text, isReadOnly: false, extensions });
+    this.#key = key;
+    this.#onChange = onChange;
+    this.#original = original;
+    this.#originalEtag = begin.etag;
+    this.#etag = draft?.etag ?? begin.etag;
+    this.#saved = this.#view.state.doc;
+    if (draft !== undefined) this.#write(draft.text);
+    this.#view.focus();
+  }
+
+  get isChanged(): boolean {
+    return !this.#view.state.doc.eq(this.#saved);
+  }
+
+  get etag(): string {
+    return this.#etag;
+  }
+
+  /** Encodes the text in the file's original format, or as UTF-8 if that cannot represent it. */
+  read(): { doc: Text; decoded: Decoded; bytes: Uint8Array<ArrayBuffer>; isConverted: boolean } {
+    const { doc } = this.#view.state;
+    const { text: before, form } = this.#original;
+    const text = joinLike(before, linesOf(doc.toString()));
+    const bytes = encode(text, form);
+    if (bytes !== undefined) return { doc, decoded: { text, form }, bytes, isConverted: false };
+    const wide = { encoding: 'utf-8', hasMark: false } as const;
+    return { doc, decoded: { text, form: wide }, bytes: new TextEncoder().encode(text), isConverted: true };
+  }
+
+  /** Records a successful save. The user may have typed more since. */
+  noteSaved(doc: Text, original: Decoded, etag: string) {
+    this.#follow(doc, original, etag);
+    this.#view.dispatch({ effects: this.#difference.reconfigure([]) });
+  }
+
+  /** Shows a diff against another version, which becomes the base for the next save. */
+  compare(other: Decoded, etag: string) {
+    const original = this.#view.state.toText(other.text);
+    this.#follow(original, other, etag);
+    const mergeControls = (type: 'accept' | 'reject', action: (event: MouseEvent) => void) => {
+      const button = document.createElement('button');
+      button.className = 'cm-button';
+      button.textContent = type === 'accept' ? t('Keep mine') : t('Use theirs');
+      button.type = 'button';
+      // Also supports the keyboard.
+      button.addEventListener('click', action);
+      return button;
+    };
+    const shown = unifiedMergeView({ original, mergeControls, allowInlineDiffs: true });
+    this.#view.dispatch({ effects: this.#difference.reconfigure(shown) });
+  }
+
+  /** Returns false if browser storage is full. */
+  keep(): boolean {
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+    if (this.isChanged) {
+      const text = this.#view.state.doc.toString();
+      return keepDraft(this.#key, { text, etag: this.#etag, time: Date.now() });
+    }
+    dropDraft(this.#key);
+    return true;
+  }
+
+  discard() {
+    this.#etag = this.#originalEtag;
+    this.#write(this.#saved.toString());
+    this.keep();
+  }
+
+  close() {
+    this.keep();
+    this.#view.destroy();
+  }
+
+  #follow(saved: Text, original: Decoded, etag: string) {
+    [this.#saved, this.#original, this.#originalEtag, this.#etag] = [saved, original, etag, etag];
+    this.keep();
+    this.#onChange(this.isChanged);
+  }
+
+  #write(text: string) {
+    this.#view.dispatch({ changes: { from: 0, to: this.#view.state.doc.length, insert: text } });
+  }
+}

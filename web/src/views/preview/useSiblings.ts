@@ -1,0 +1,43 @@
+import { useEffect, useMemo } from 'react';
+import { pictureAddress } from '../../api/thumbnails';
+import type { Entry } from '../../api/types';
+import { above, below, nameOf, type Place } from '../../places/place';
+import { useFolder } from '../../state/folder';
+import { sorted } from '../../state/sorting';
+import { useOrder } from '../files/useOrder';
+import { viewerOf } from './kind';
+
+export interface Siblings {
+  entry: Entry | undefined;
+  /** Position among the folder's files in the current sort order; -1 until known. */
+  index: number;
+  count: number;
+  previous: Entry | undefined;
+  next: Entry | undefined;
+}
+
+/** A file's neighbours in its folder. */
+export function useSiblings(place: Place): Siblings {
+  const folder = above(place);
+  const { data } = useFolder(folder);
+  const [order] = useOrder();
+  const files = useMemo(
+    () => sorted(data?.entries.filter(({ kind }) => kind === 'file') ?? [], order),
+    [data, order],
+  );
+  const name = nameOf(place);
+  const index = useMemo(() => files.findIndex((file) => file.name === name), [files, name]);
+  const [previous, next] = index < 0 ? [] : [files[index - 1], files[index + 1]];
+  usePictureAhead(folder, next);
+  usePictureAhead(folder, previous);
+  return { entry: files[index], index, count: files.length, previous, next };
+}
+
+/** Preloads an image, except through a share link, where every download is counted. */
+function usePictureAhead(folder: Place, file: Entry | undefined) {
+  const isWanted = folder.link === undefined && file !== undefined && viewerOf(file) === 'picture';
+  const address = isWanted ? pictureAddress(below(folder, file.name), file) : undefined;
+  useEffect(() => {
+    if (address !== undefined) new Image().src = address;
+  }, [address]);
+}

@@ -1,0 +1,17 @@
+import { CloudOff } from 'lucide-react';
+import { useIsLost } from '../../live/useWatch';
+import { t } from '../../words/words';
+
+/** A banner shown while live updates are disconnected. */
+export function OfflineBanner() {
+  return (
+    <div role="status">
+      {useIsLost() && (
+        <p className="offline-banner">
+          <CloudOff aria-hidden />
+          {t('Not connected. Changes will appear once the connection is restored.')}
+        </p>
+      )}
+    </div>
+  );
+}
