@@ -8,7 +8,7 @@ use proto::accounts::AccountChange;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::input::Told;
+use crate::input::JsonBody;
 use crate::problem::{Problem, Result};
 use crate::visitor::Visitor;
 
@@ -28,7 +28,7 @@ pub struct ProfileChange {
 )]
 pub async fn describe(
     visitor: Visitor,
-    Told(ProfileChange { name, email }): Told<ProfileChange>,
+    JsonBody(ProfileChange { name, email }): JsonBody<ProfileChange>,
 ) -> Result<StatusCode> {
     let change = AccountChange::Describe { name, email };
     visitor.cluster.change_account(&visitor.login, change).await?;
@@ -75,12 +75,15 @@ pub struct RecoveryCodes {
     post, path = "/codes", tag = "session", request_body = FirstCode,
     responses((status = 200, body = RecoveryCodes), Problem)
 )]
-pub async fn use_codes(visitor: Visitor, Told(told): Told<FirstCode>) -> Result<Json<RecoveryCodes>> {
-    let sealed = STANDARD.decode(&told.sealed);
+pub async fn use_codes(
+    visitor: Visitor,
+    JsonBody(payload): JsonBody<FirstCode>,
+) -> Result<Json<RecoveryCodes>> {
+    let sealed = STANDARD.decode(&payload.sealed);
     let sealed = sealed
         .map_err(|_| Problem::invalid("'sealed' does not match the value returned during setup"))?
         .into();
-    let change = AccountChange::UseCodes { code: told.code, sealed };
+    let change = AccountChange::UseCodes { code: payload.code, sealed };
     let changed = visitor.cluster.change_account(&visitor.login, change).await?;
     Ok(Json(RecoveryCodes { codes: changed.secrets }))
 }
@@ -97,7 +100,10 @@ pub struct LastCode {
     post, path = "/codes/end", tag = "session", request_body = LastCode,
     responses((status = 204, description = "One-time codes are off"), Problem)
 )]
-pub async fn drop_codes(visitor: Visitor, Told(LastCode { code }): Told<LastCode>) -> Result<StatusCode> {
+pub async fn drop_codes(
+    visitor: Visitor,
+    JsonBody(LastCode { code }): JsonBody<LastCode>,
+) -> Result<StatusCode> {
     visitor.cluster.change_account(&visitor.login, AccountChange::DropCodes { code }).await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -14,7 +14,7 @@ use utoipa::{IntoParams, ToSchema};
 
 use crate::app::App;
 use crate::history::person_of;
-use crate::input::{Asked, Told};
+use crate::input::{JsonBody, QueryParams};
 use crate::origin::address_of;
 use crate::problem::{Problem, Result};
 use crate::visitor::Visitor;
@@ -85,7 +85,10 @@ pub struct Accounts {
 
 /// Lists accounts, each page sorted by name. Administrators only.
 #[utoipa::path(get, path = "/accounts", tag = "administration", params(After), responses((status = 200, body = Accounts), Problem))]
-pub async fn list(visitor: Visitor, Asked(After { after }): Asked<After>) -> Result<Json<Accounts>> {
+pub async fn list(
+    visitor: Visitor,
+    QueryParams(After { after }): QueryParams<After>,
+) -> Result<Json<Accounts>> {
     let bad = || Problem::invalid("'after' must be the 'next' value of the previous page");
     let (from, login) =
         match after.as_deref().map(|after| after.split_once('/').ok_or_else(bad)).transpose()? {
@@ -143,7 +146,7 @@ pub async fn create(
     Extension(peer): Extension<HttpPeer>,
     headers: HeaderMap,
     visitor: Visitor,
-    Told(wish): Told<AccountWish>,
+    JsonBody(wish): JsonBody<AccountWish>,
 ) -> Result<Json<NewAccount>> {
     let AccountWish { login, name, email, quota } = wish;
     let login = Login::parse(&login)?;
@@ -203,7 +206,7 @@ pub struct AccountStepDone {
 pub async fn change(
     visitor: Visitor,
     Path(login): Path<String>,
-    Told(step): Told<AccountStep>,
+    JsonBody(step): JsonBody<AccountStep>,
 ) -> Result<Json<AccountStepDone>> {
     let change = match step {
         AccountStep::Disable => AccountChange::Disable,
@@ -251,6 +254,6 @@ pub async fn audit(visitor: Visitor) -> Result<Json<Audit>> {
         target: event.target,
         detail: event.detail,
     };
-    let deeds = visitor.cluster.list_newest_audit_events().await?;
-    Ok(Json(Audit { lines: deeds.into_iter().map(line).collect() }))
+    let events = visitor.cluster.list_newest_audit_events().await?;
+    Ok(Json(Audit { lines: events.into_iter().map(line).collect() }))
 }

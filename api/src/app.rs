@@ -42,11 +42,11 @@ impl S3Endpoint {
 /// Configuration supplied by the hosting node.
 #[derive(Debug)]
 pub struct Config {
-    /// Clock and randomness of this machine.
+    /// The machine's clock and source of randomness.
     pub env: Env,
     /// A cluster view with the node's own permissions.
     pub cluster: Arc<Cluster>,
-    /// Answers the downloads of edges with read plans.
+    /// Serves read plans to edges in place of downloads.
     pub edges: Arc<edge::EdgeOrigin>,
     /// The node's revocation cache.
     pub revocation_cache: RevocationCache,
@@ -114,8 +114,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_api_is_served_beside_the_web_app() {
-        let door = |domain: Option<&str>, is_encrypted| S3Endpoint {
+    fn the_s3_url_follows_the_web_url() {
+        let endpoint = |domain: Option<&str>, is_encrypted| S3Endpoint {
             port: 7480,
             is_encrypted,
             domain: domain.map(str::to_owned),
@@ -127,7 +127,7 @@ mod tests {
             ("http://[::1]:7490", None, false, "http://[::1]:7480"),
             ("https://files.example.org", Some("s3.example.org"), true, "https://s3.example.org:7480"),
         ] {
-            assert_eq!(door(domain, is_encrypted).address(here), want);
+            assert_eq!(endpoint(domain, is_encrypted).address(here), want);
         }
     }
 }

@@ -29,7 +29,7 @@ const NAME: &str = "cloudsync.zip";
 /// The entries to download.
 #[derive(Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
-#[expect(dead_code, reason = "names the parameters; `read` takes them, as one comes several times")]
+#[expect(dead_code, reason = "only documents the parameters; `read` parses them, since `path` repeats")]
 struct Selection {
     /// Namespace id. Defaults to `home`, the caller's own files.
     ns: Option<String>,
@@ -39,7 +39,7 @@ struct Selection {
     name: Option<String>,
 }
 
-/// Files and folders as a ZIP archive.
+/// Downloads files and folders as a ZIP archive.
 #[utoipa::path(
     get, path = "/zip", tag = "files", params(Selection),
     responses((status = 200, description = "The archive", content_type = "application/zip", body = Vec<u8>), Problem)
@@ -130,7 +130,7 @@ impl Archive {
                     let mut below = space.namespace.list_whole_dir(&path).await?;
                     below.reverse(); // The stack pops from the end.
                     for entry in below {
-                        let name = format!("{name}/{}", harmless(&entry.name));
+                        let name = format!("{name}/{}", sanitize(&entry.name));
                         open.push((path.join(Name::parse(&entry.name)?)?, name, entry));
                     }
                 }
@@ -157,7 +157,7 @@ impl Archive {
     }
 
     fn unused(&mut self, name: &str) -> String {
-        let name = harmless(name);
+        let name = sanitize(name);
         let others = (2..).map(|number| format!("{name} ({number})"));
         let mut free = std::iter::once(name.clone()).chain(others).filter(|name| !self.names.contains(name));
         let name = free.next().unwrap_or(name);
@@ -167,6 +167,6 @@ impl Archive {
 }
 
 /// Sanitizes a name against path traversal on any system.
-fn harmless(name: &str) -> String {
+fn sanitize(name: &str) -> String {
     name.replace(['\\', ':'], "_")
 }

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use types::{Path, RequestId, Seq, VersionId};
 use utoipa::ToSchema;
 
-use crate::input::Told;
+use crate::input::JsonBody;
 use crate::limits::WEB_CHANGE_COUNT_MAX;
 use crate::person::{Person, Space};
 use crate::problem::{Problem, Result};
@@ -92,7 +92,7 @@ pub enum Change {
     },
 }
 
-/// Changes of one namespace.
+/// A batch of changes to one namespace.
 #[derive(Clone, Debug, Deserialize, ToSchema)]
 pub struct Changes {
     /// Namespace id. Defaults to `home`, the caller's own files.
@@ -136,8 +136,12 @@ pub struct Changed {
     post, path = "/changes", tag = "files", request_body = Changes,
     responses((status = 200, body = Changed), Problem)
 )]
-pub async fn apply(visitor: Visitor, headers: HeaderMap, Told(told): Told<Changes>) -> Result<Json<Changed>> {
-    let Changes { ns, mode, changes } = told;
+pub async fn apply(
+    visitor: Visitor,
+    headers: HeaderMap,
+    JsonBody(payload): JsonBody<Changes>,
+) -> Result<Json<Changed>> {
+    let Changes { ns, mode, changes } = payload;
     if changes.len() > WEB_CHANGE_COUNT_MAX {
         return Err(Problem::invalid(format!("at most {WEB_CHANGE_COUNT_MAX} changes in one request")));
     }
@@ -166,18 +170,18 @@ pub async fn apply(visitor: Visitor, headers: HeaderMap, Told(told): Told<Change
         let Some((_, first)) = group.first() else { continue };
         let space = first.space.clone();
         let mode = if mode == Together::All { Mode::Atomic } else { Mode::PerItem };
-        let (places, steps): (Vec<usize>, Vec<Step>) = group.into_iter().unzip();
+        let (indexes, steps): (Vec<usize>, Vec<Step>) = group.into_iter().unzip();
         let removes: Vec<bool> = steps.iter().map(|step| matches!(step.op, Op::Remove { .. })).collect();
         let done = match &steps[..] {
-            [Step { from: Some(from), op, .. }] => vec![visitor.bring(from, &space, op).await],
+            [Step { from: Some(from), op, .. }] => vec![visitor.transfer_from(from, &space, op).await],
             _ => {
                 let ops = steps.into_iter().map(|step| step.op).collect();
                 space.namespace.apply_all_as(request, mode, ops).await?
             }
         };
-        for ((place, is_removal), done) in places.into_iter().zip(removes).zip(done) {
+        for ((position, is_removal), done) in indexes.into_iter().zip(removes).zip(done) {
             seq = done.as_ref().map_or(seq, |done| seq.max(done.seq));
-            results[place] = outcome(done, is_removal);
+            results[position] = outcome(done, is_removal);
         }
     }
     Ok(Json(Changed { seq: seq.0, results }))
@@ -297,7 +301,7 @@ impl Person {
     }
 
     /// Moves or copies an entry from another namespace without copying its data.
-    async fn bring(&self, from: &Space, space: &Space, op: &Op) -> types::Result<Done> {
+    async fn transfer_from(&self, from: &Space, space: &Space, op: &Op) -> types::Result<Done> {
         let (from, blocks) = (&*from.namespace, self.blocks());
         match op {
             Op::Rename { source, target, replace, .. } => {

@@ -8,7 +8,7 @@ use types::{Error, NamespaceId, Path};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::entries::modified;
-use crate::input::{Asked, Told};
+use crate::input::{JsonBody, QueryParams};
 use crate::problem::{Problem, Result};
 use crate::visitor::Visitor;
 
@@ -59,7 +59,10 @@ pub struct ConflictListing {
     get, path = "/conflicts", tag = "files", params(ConflictScope),
     responses((status = 200, body = ConflictListing), Problem)
 )]
-pub async fn list(visitor: Visitor, Asked(scope): Asked<ConflictScope>) -> Result<Json<ConflictListing>> {
+pub async fn list(
+    visitor: Visitor,
+    QueryParams(scope): QueryParams<ConflictScope>,
+) -> Result<Json<ConflictListing>> {
     let space = visitor.space(visitor.namespace(scope.ns.as_deref())?);
     let conflicts = list_conflicts(&space.namespace).await?;
     Ok(Json(ConflictListing { conflicts: conflicts.into_iter().map(FileConflict::from).collect() }))
@@ -100,7 +103,10 @@ pub struct ResolvedConflict {
     post, path = "/conflicts", tag = "files", request_body = ConflictChoice,
     responses((status = 200, body = ResolvedConflict), Problem)
 )]
-pub async fn resolve(visitor: Visitor, Told(choice): Told<ConflictChoice>) -> Result<Json<ResolvedConflict>> {
+pub async fn resolve(
+    visitor: Visitor,
+    JsonBody(choice): JsonBody<ConflictChoice>,
+) -> Result<Json<ResolvedConflict>> {
     let space = visitor.space(visitor.namespace(choice.ns.as_deref())?);
     let conflicts = list_conflicts(&space.namespace).await?;
     let conflict = conflicts.iter().find(|conflict| conflict.mine.name == choice.id);

@@ -28,7 +28,7 @@ use utoipa::IntoParams;
 
 use crate::app::App;
 use crate::entries::{Entry, etag};
-use crate::input::Asked;
+use crate::input::QueryParams;
 use crate::person::{Person, Space};
 use crate::problem::{Problem, Reason, Result};
 use crate::visitor::Visitor;
@@ -39,7 +39,7 @@ use served::{Part, disposition, part_of, shown_as};
 /// Selects a file version.
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
-pub struct Wanted {
+pub struct ContentParameters {
     /// Namespace id. Defaults to `home`, the caller's own files.
     ns: Option<String>,
     /// Absolute path of the file.
@@ -54,7 +54,7 @@ pub struct Wanted {
 
 /// Downloads a file. Supports `Range`, `If-Range` and `If-None-Match`.
 #[utoipa::path(
-    get, path = "/content", tag = "files", params(Wanted),
+    get, path = "/content", tag = "files", params(ContentParameters),
     responses(
         (status = 200, description = "The full content", content_type = "application/octet-stream", body = Vec<u8>),
         (status = 206, description = "The requested range", content_type = "application/octet-stream", body = Vec<u8>),
@@ -66,27 +66,28 @@ pub struct Wanted {
 pub async fn read(
     State(app): State<Arc<App>>,
     visitor: Visitor,
-    Asked(wanted): Asked<Wanted>,
+    QueryParams(params): QueryParams<ContentParameters>,
     method: Method,
     headers: HeaderMap,
 ) -> Result<Response> {
-    let (space, path) = visitor.find(wanted.ns.as_deref(), Some(&wanted.path)).await?;
+    let (space, path) = visitor.find(params.ns.as_deref(), Some(&params.path)).await?;
     let mut name = path.split_last().map(|(_, name)| name.to_string()).unwrap_or_default();
-    let version = wanted.version.map(VersionId);
+    let version = params.version.map(VersionId);
     let opened = open(&visitor, &space, &path, version).await?;
     if visitor.opened.is_some_and(|opened| opened.is_file) {
         name = visitor.describe_file(&space, path.clone()).await?.map_or(name, |found| found.entry.name);
     }
-    if let Some(wanted) = &wanted.name {
-        name = Name::parse(wanted)?.into();
+    if let Some(params) = &params.name {
+        name = Name::parse(params)?.into();
     }
     let tag = format!("\"{}\"", opened.version.content_root);
     let mut answer = Response::new(Body::empty());
-    let said = answer.headers_mut();
-    serve_safely(said, &name, &opened.version.attributes.media_type, wanted.download.is_some());
-    said.insert(header::ACCEPT_RANGES, HeaderValue::from_static("bytes"));
-    said.insert(header::CACHE_CONTROL, HeaderValue::from_static("private, no-cache"));
-    said.insert(header::ETAG, HeaderValue::from_str(&tag).map_err(|_| Error::internal("a hash is ASCII"))?);
+    let response_headers = answer.headers_mut();
+    serve_safely(response_headers, &name, &opened.version.attributes.media_type, params.download.is_some());
+    response_headers.insert(header::ACCEPT_RANGES, HeaderValue::from_static("bytes"));
+    response_headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("private, no-cache"));
+    response_headers
+        .insert(header::ETAG, HeaderValue::from_str(&tag).map_err(|_| Error::internal("a hash is ASCII"))?);
     if is_listed(&headers, header::IF_NONE_MATCH, &tag) {
         *answer.status_mut() = StatusCode::NOT_MODIFIED;
         return Ok(answer);
@@ -138,8 +139,8 @@ pub async fn open(
 }
 
 /// Sets headers so that browsers display only passive content, isolated from our origin.
-fn serve_safely(headers: &mut HeaderMap, name: &str, said: &str, is_download: bool) {
-    let media_type = crate::entries::media_type(name, said);
+fn serve_safely(headers: &mut HeaderMap, name: &str, declared: &str, is_download: bool) {
+    let media_type = crate::entries::media_type(name, declared);
     let shown = shown_as(&media_type).filter(|_| !is_download);
     insert(headers, header::CONTENT_TYPE, shown.unwrap_or("application/octet-stream"));
     insert(headers, header::CONTENT_DISPOSITION, &disposition(name, shown.is_some()));
@@ -199,7 +200,7 @@ pub struct Target {
 )]
 pub async fn write(
     visitor: Visitor,
-    Asked(target): Asked<Target>,
+    QueryParams(target): QueryParams<Target>,
     headers: HeaderMap,
     body: Body,
 ) -> Result<Json<Entry>> {
@@ -215,8 +216,12 @@ async fn store(visitor: &Visitor, target: &Target, headers: &HeaderMap, intake: 
     let (space, path) = visitor.find(target.ns.as_deref(), Some(&target.path)).await?;
     let there = space.namespace.look_for(&path).await?;
     check_conditions(headers, &path, there.as_ref())?;
-    let said = Said { modified: target.modified, media_type: said_type(headers), size: length_of(headers) };
-    let uploaded = put_bytes(visitor, (&space, &path), there, said, intake.bytes()).await?;
+    let declared = UploadMetadata {
+        modified: target.modified,
+        media_type: declared_type(headers),
+        size: length_of(headers),
+    };
+    let uploaded = put_bytes(visitor, (&space, &path), there, declared, intake.bytes()).await?;
     let name = path.split_last().map(|(_, name)| name.to_string()).unwrap_or_default();
     // An upload-only caller cannot see the existing file.
     let seen = space.namespace.look_for(&path).await?;
@@ -230,24 +235,24 @@ async fn store(visitor: &Visitor, target: &Target, headers: &HeaderMap, intake: 
 }
 
 /// Client-supplied metadata of an upload.
-struct Said<'a> {
+struct UploadMetadata<'a> {
     modified: Option<u64>,
     media_type: &'a str,
     size: Option<u64>,
 }
 
-/// Stores bytes as the newest version at a path that currently holds `there`.
+/// Stores bytes as the newest version of a file. `there` is the existing entry, if any.
 async fn put_bytes(
     visitor: &Visitor,
     (space, path): (&Space, &Path),
     there: Option<FileEntry>,
-    said: Said<'_>,
+    declared: UploadMetadata<'_>,
     bytes: impl Stream<Item = Result<Bytes, Error>> + Send,
 ) -> Result<Uploaded> {
-    let attributes = attributes(visitor, there.as_ref(), said.modified, said.media_type);
+    let attributes = attributes(visitor, there.as_ref(), declared.modified, declared.media_type);
     let state = FileState::of(path, there)?;
-    if let Some(size) = said.size {
-        check_room(space, &state, size).await?;
+    if let Some(size) = declared.size {
+        check_quota(space, &state, size).await?;
     }
     let uploaded = space.uploader.upload_stream(bytes, path, &state, attributes).await?;
     visitor.note_upload(&path.to_string()).await;
@@ -259,16 +264,16 @@ pub fn attributes(
     person: &Person,
     there: Option<&FileEntry>,
     modified: Option<u64>,
-    said: &str,
+    declared: &str,
 ) -> Attributes {
     let known = there.map(|entry| entry.attributes.clone()).unwrap_or_default();
     let modified = modified.map_or_else(|| person.cluster.env.clock.wall(), Millis);
-    let media_type = if said == "application/octet-stream" { String::new() } else { said.to_owned() };
+    let media_type = if declared == "application/octet-stream" { String::new() } else { declared.to_owned() };
     Attributes { modified: Nanos::from(modified), media_type, ..known }
 }
 
 /// Checks the quota before the upload, allowing for the file it replaces.
-pub async fn check_room(space: &Space, state: &FileState, size: u64) -> Result<()> {
+pub async fn check_quota(space: &Space, state: &FileState, size: u64) -> Result<()> {
     let free = match state {
         FileState::Present(entry) => entry.size,
         FileState::Absent => 0,
@@ -283,7 +288,7 @@ pub fn length_of(headers: &HeaderMap) -> Option<u64> {
     headers.get(header::CONTENT_LENGTH)?.to_str().ok()?.parse().ok()
 }
 
-fn said_type(headers: &HeaderMap) -> &str {
+fn declared_type(headers: &HeaderMap) -> &str {
     headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default()
 }
 
@@ -294,10 +299,10 @@ pub fn check_conditions(headers: &HeaderMap, path: &Path, there: Option<&FileEnt
     if there.is_some() && is_any(header::IF_NONE_MATCH) {
         return Err(Problem::new(Reason::Exists, format!("{path} exists")));
     }
-    let wanted = headers.contains_key(header::IF_MATCH);
+    let params = headers.contains_key(header::IF_MATCH);
     let is_met =
         tag.is_some_and(|tag| is_any(header::IF_MATCH) || is_listed(headers, header::IF_MATCH, &tag));
-    if wanted && !is_met {
+    if params && !is_met {
         return Err(Problem::new(Reason::Changed, format!("{path} has changed: reload it")));
     }
     Ok(())

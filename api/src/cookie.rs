@@ -46,7 +46,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_token_comes_by_cookie_or_header() {
+    fn a_token_is_read_from_a_cookie_or_header() {
         let token = DeviceToken { id: DeviceId(7), secret: [9; 32] };
         let text = line::token_line(&token);
         let read = |header: header::HeaderName, value: String| {

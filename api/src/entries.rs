@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use types::{ChunkId, Name, NamespaceId, Nanos, Principal};
 use utoipa::{IntoParams, ToSchema};
 
-use crate::input::Asked;
+use crate::input::QueryParams;
 use crate::limits::{WEB_ENTRY_COUNT_DEFAULT, WEB_ENTRY_COUNT_MAX, WEB_PLACEHOLDER_TIMEOUT};
 use crate::person::Person;
 use crate::place::Place;
@@ -50,12 +50,12 @@ pub struct Entry {
     /// The shared folder's namespace id.
     #[serde(skip_serializing_if = "Option::is_none")]
     ns: Option<String>,
-    /// Only in listings, and only if the thumbnail has been made already.
+    /// Only in listings, and only if the thumbnail already exists.
     #[serde(skip_serializing_if = "Option::is_none")]
     picture: Option<PictureInfo>,
 }
 
-/// What to show until a thumbnail has loaded.
+/// A placeholder to show until the thumbnail has loaded.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
 pub struct PictureInfo {
     /// A ThumbHash in Base64.
@@ -123,11 +123,11 @@ pub fn etag(content: &ChunkId) -> String {
 }
 
 /// The stored media type, or else one inferred from the name.
-pub fn media_type(name: &str, said: &str) -> String {
-    if said.is_empty() {
+pub fn media_type(name: &str, declared: &str) -> String {
+    if declared.is_empty() {
         mime_guess::from_path(name).first_raw().unwrap_or_default().to_owned()
     } else {
-        said.to_owned()
+        declared.to_owned()
     }
 }
 
@@ -135,12 +135,12 @@ pub fn media_type(name: &str, said: &str) -> String {
 #[derive(Clone, Copy, Debug, Default, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Order {
-    /// Bytes of the name.
+    /// By name, bytewise.
     #[default]
     Name,
-    /// The time of the last change.
+    /// By modification time.
     Modified,
-    /// Bytes of the content.
+    /// By size.
     Size,
 }
 
@@ -179,7 +179,7 @@ pub struct Listing {
 
 /// Lists a folder.
 #[utoipa::path(get, path = "/entries", tag = "files", params(Page), responses((status = 200, body = Listing), Problem))]
-pub async fn list(visitor: Visitor, Asked(page): Asked<Page>) -> Result<Json<Listing>> {
+pub async fn list(visitor: Visitor, QueryParams(page): QueryParams<Page>) -> Result<Json<Listing>> {
     let (space, path) = visitor.find(page.ns.as_deref(), page.path.as_deref()).await?;
     let order = match page.order {
         Order::Name => OrderBy::Name,
@@ -198,7 +198,7 @@ pub async fn list(visitor: Visitor, Asked(page): Asked<Page>) -> Result<Json<Lis
     }))
 }
 
-/// Names have no `/`.
+/// Parses a page cursor. `/` is a safe separator because names cannot contain it.
 fn read_token(text: &str) -> Result<PageToken> {
     let bad = || Problem::invalid("'after' must be the 'next' value of the previous page");
     let (value, name) = text.split_once('/').ok_or_else(bad)?;
@@ -209,13 +209,13 @@ fn read_token(text: &str) -> Result<PageToken> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Role {
-    /// Sees and reads everything.
+    /// Can list and read everything.
     Viewer,
     /// Can add files but not see any.
     Uploader,
     /// A viewer who may also comment.
     Commenter,
-    /// Changes everything.
+    /// Can change everything.
     Editor,
     /// An editor who can also manage access.
     Manager,
@@ -272,11 +272,11 @@ pub struct Details {
 
 /// Returns an entry's details.
 #[utoipa::path(get, path = "/entry", tag = "files", params(Place), responses((status = 200, body = Details), Problem))]
-pub async fn show(visitor: Visitor, Asked(place): Asked<Place>) -> Result<Json<Details>> {
+pub async fn show(visitor: Visitor, QueryParams(place): QueryParams<Place>) -> Result<Json<Details>> {
     let (space, path) = visitor.find(place.ns.as_deref(), place.path.as_deref()).await?;
     let namespace = space.namespace.id();
     // The root of a shared folder or of another user's namespace.
-    let behind = (path.is_root() && namespace != visitor.home).then(|| namespace.to_string());
+    let mounted = (path.is_root() && namespace != visitor.home).then(|| namespace.to_string());
     let found = visitor.describe_file(&space, path).await?;
     let found = found
         .ok_or_else(|| Problem::not_found(format!("{} does not exist", place.path.unwrap_or_default())))?;
@@ -288,13 +288,13 @@ pub async fn show(visitor: Visitor, Asked(place): Asked<Place>) -> Result<Json<D
         dirs: of(|contents| contents.totals.dirs),
         bytes: of(|contents| contents.totals.bytes),
         role,
-        entry: Entry { shared: behind.is_some(), ns: behind, ..found.entry.into() },
+        entry: Entry { shared: mounted.is_some(), ns: mounted, ..found.entry.into() },
     }))
 }
 
 impl Person {
-    /// Converts listed entries and adds their placeholders. Those are only decoration, so they are left out if search
-    /// is off, failing or slow.
+    /// Converts listed entries and adds their placeholders. Placeholders are optional, so they are left out
+    /// if search is off, failing or slow.
     async fn with_pictures(&self, namespace: NamespaceId, rows: Vec<proto::namespace::Entry>) -> Vec<Entry> {
         let mut entries: Vec<Entry> = rows.iter().cloned().map(Entry::from).collect();
         let (pictures, files): (Vec<_>, Vec<_>) =
@@ -327,7 +327,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_page_goes_on_where_the_last_one_ended() {
+    fn a_page_continues_where_the_last_one_ended() {
         let token = read_token("-5/a b").unwrap();
         assert_eq!((token.value, token.name.as_str()), (-5, "a b"));
         for bad in ["", "5", "x/a", "5/", "5/a/b"] {

@@ -12,7 +12,7 @@ use crate::limits::{LIVE_PAUSE, LIVE_POLL_TIME, LIVE_RETRY_PAUSE};
 
 type Watched = BTreeMap<NamespaceId, watch::Sender<Option<Seq>>>;
 
-/// All namespaces that are watched at this node.
+/// The namespaces that this node's clients are watching.
 #[derive(Clone, Debug)]
 pub struct Follower {
     node: Arc<Cluster>,
@@ -50,10 +50,10 @@ impl Follower {
         }
         all.entry(partition).or_default().insert(id, sender);
         let this = self.clone();
-        env::task::spawn(async move { this.look(partition, id).await });
+        env::task::spawn(async move { this.fetch_head(partition, id).await });
     }
 
-    /// Passes on the namespaces whose slots have left the partition.
+    /// Reassigns the namespaces whose slots have moved to another partition.
     fn hand_over(&self, partition: PartitionId) {
         let (mut all, map) = (self.watched(), self.node.map());
         let Some(watched) = all.get_mut(&partition) else { return };
@@ -75,11 +75,11 @@ impl Follower {
             let polled = net::rerouted(self.node.watch_map(), poll).await;
             match polled {
                 Ok(news) => {
-                    news.heads.into_iter().for_each(|(id, seq)| self.tell(partition, id, seq));
+                    news.heads.into_iter().for_each(|(id, seq)| self.publish(partition, id, seq));
                     if news.has_gap {
                         let ids: Vec<_> =
                             self.watched().get(&partition).into_iter().flatten().map(|(id, _)| *id).collect();
-                        join_all(ids.into_iter().map(|id| self.look(partition, id))).await;
+                        join_all(ids.into_iter().map(|id| self.fetch_head(partition, id))).await;
                     }
                     after = news.index;
                     env::time::sleep(LIVE_PAUSE).await;
@@ -90,11 +90,11 @@ impl Follower {
     }
 
     /// Fetches a namespace's head. If it is gone, watchers find out on their next read.
-    async fn look(&self, partition: PartitionId, id: NamespaceId) {
+    async fn fetch_head(&self, partition: PartitionId, id: NamespaceId) {
         while let Err(e) = Namespace::of(self.node.clone(), id)
             .fetch_namespace()
             .await
-            .map(|stats| self.tell(partition, id, stats.seq))
+            .map(|stats| self.publish(partition, id, stats.seq))
         {
             if !e.is_transient() || !self.watched().get(&partition).is_some_and(|all| all.contains_key(&id)) {
                 return;
@@ -103,7 +103,7 @@ impl Follower {
         }
     }
 
-    fn tell(&self, partition: PartitionId, id: NamespaceId, seq: Seq) {
+    fn publish(&self, partition: PartitionId, id: NamespaceId, seq: Seq) {
         if let Some(sender) = self.watched().get(&partition).and_then(|watched| watched.get(&id)) {
             sender.send_if_modified(|known| {
                 let is_news = *known < Some(seq);

@@ -9,7 +9,7 @@ use types::GroupName;
 use utoipa::ToSchema;
 
 use crate::history::person_of;
-use crate::input::Told;
+use crate::input::JsonBody;
 use crate::problem::{Problem, Result};
 use crate::sharing::{AccessOutcome, read_principal};
 use crate::visitor::Visitor;
@@ -53,7 +53,10 @@ pub struct GroupWish {
     post, path = "/groups", tag = "administration", request_body = GroupWish,
     responses((status = 204, description = "The group was created"), Problem)
 )]
-pub async fn create(visitor: Visitor, Told(GroupWish { name }): Told<GroupWish>) -> Result<StatusCode> {
+pub async fn create(
+    visitor: Visitor,
+    JsonBody(GroupWish { name }): JsonBody<GroupWish>,
+) -> Result<StatusCode> {
     let name = GroupName::parse(&name)?;
     visitor.cluster.change_group(visitor.tenant(), &name, GroupChange::Create).await?;
     Ok(StatusCode::NO_CONTENT)
@@ -131,15 +134,15 @@ pub struct MembersChanged {
 pub async fn change(
     visitor: Visitor,
     Path(name): Path<String>,
-    Told(told): Told<MemberChanges>,
+    JsonBody(payload): JsonBody<MemberChanges>,
 ) -> Result<Json<MembersChanged>> {
     let (name, tenant) = (GroupName::parse(&name)?, visitor.tenant());
     let read = |who: &Vec<String>| who.iter().map(|who| read_principal(who)).collect::<Result<Vec<_>>>();
-    let (members, gone, as_managers) = (read(&told.add)?, read(&told.remove)?, told.as_managers);
+    let (members, gone, as_managers) = (read(&payload.add)?, read(&payload.remove)?, payload.as_managers);
     let mut results = Vec::new();
     let changes = [
-        Some(GroupChange::Add { members, as_managers }).filter(|_| !told.add.is_empty()),
-        Some(GroupChange::Remove(gone)).filter(|_| !told.remove.is_empty()),
+        Some(GroupChange::Add { members, as_managers }).filter(|_| !payload.add.is_empty()),
+        Some(GroupChange::Remove(gone)).filter(|_| !payload.remove.is_empty()),
     ];
     for change in changes.into_iter().flatten() {
         let changed = visitor.cluster.change_group(tenant, &name, change).await?;

@@ -8,7 +8,7 @@ use types::{Seq, VersionId};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::entries::{Entry, Kind};
-use crate::input::Asked;
+use crate::input::QueryParams;
 use crate::problem::{Problem, Result};
 use crate::visitor::Visitor;
 
@@ -31,7 +31,7 @@ pub struct FileVersion {
     size: u64,
     /// Client-supplied modification time, in milliseconds since 1970.
     modified: u64,
-    /// Modification time.
+    /// When the version was committed.
     committed: u64,
     author: String,
     /// The pin's label, if the version is pinned.
@@ -43,15 +43,15 @@ pub struct FileVersion {
 pub struct Versions {
     /// Sorted newest first.
     versions: Vec<FileVersion>,
-    /// There are older ones.
+    /// Whether older versions exist.
     more: bool,
 }
 
-/// The versions of a file, the newest first.
+/// Lists a file's versions, newest first.
 #[utoipa::path(get, path = "/versions", tag = "files", params(Before), responses((status = 200, body = Versions), Problem))]
-pub async fn versions(visitor: Visitor, Asked(asked): Asked<Before>) -> Result<Json<Versions>> {
-    let (space, path) = visitor.find(asked.ns.as_deref(), asked.path.as_deref()).await?;
-    let page = space.namespace.list_versions(&path, asked.before.map(VersionId)).await?;
+pub async fn versions(visitor: Visitor, QueryParams(params): QueryParams<Before>) -> Result<Json<Versions>> {
+    let (space, path) = visitor.find(params.ns.as_deref(), params.path.as_deref()).await?;
+    let page = space.namespace.list_versions(&path, params.before.map(VersionId)).await?;
     let pins = space.namespace.list_pins(&path).await?;
     let mut pins: BTreeMap<VersionId, String> = pins.into_iter().map(|pin| (pin.version, pin.name)).collect();
     let version = |version: proto::namespace::Version| FileVersion {
@@ -96,9 +96,9 @@ pub struct TrashListing {
 
 /// Lists the trash below a folder, most recent first.
 #[utoipa::path(get, path = "/trash", tag = "files", params(Before), responses((status = 200, body = TrashListing), Problem))]
-pub async fn trash(visitor: Visitor, Asked(asked): Asked<Before>) -> Result<Json<TrashListing>> {
-    let (space, path) = visitor.find(asked.ns.as_deref(), asked.path.as_deref()).await?;
-    let page = space.namespace.list_trash(&path, asked.before.map(Seq)).await?;
+pub async fn trash(visitor: Visitor, QueryParams(params): QueryParams<Before>) -> Result<Json<TrashListing>> {
+    let (space, path) = visitor.find(params.ns.as_deref(), params.path.as_deref()).await?;
+    let page = space.namespace.list_trash(&path, params.before.map(Seq)).await?;
     let removed = |removed: proto::namespace::Removed| {
         let size = removed.contents.map_or(removed.entry.size, |contents| contents.totals.bytes);
         Removed {

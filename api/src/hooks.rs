@@ -7,9 +7,9 @@ use http::StatusCode;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::input::{Asked, Told};
+use crate::input::{JsonBody, QueryParams};
 use crate::problem::{Problem, Result};
-use crate::sharing::Which;
+use crate::sharing::NamespaceParameter;
 use crate::visitor::Visitor;
 
 /// Parameters for a new webhook.
@@ -34,7 +34,10 @@ pub struct NewHook {
     post, path = "/hooks", tag = "live", request_body = HookWish,
     responses((status = 200, body = NewHook), Problem)
 )]
-pub async fn create(visitor: Visitor, Told(HookWish { ns, url }): Told<HookWish>) -> Result<Json<NewHook>> {
+pub async fn create(
+    visitor: Visitor,
+    JsonBody(HookWish { ns, url }): JsonBody<HookWish>,
+) -> Result<Json<NewHook>> {
     let created = visitor.cluster.create_hook(visitor.namespace(ns.as_deref())?, url).await?;
     Ok(Json(NewHook { id: created.id.to_string(), secret: hook_secret_text(&created) }))
 }
@@ -59,9 +62,12 @@ pub struct Hooks {
 }
 
 /// Lists a namespace's webhooks. Managers only.
-#[utoipa::path(get, path = "/hooks", tag = "live", params(Which), responses((status = 200, body = Hooks), Problem))]
-pub async fn list(visitor: Visitor, Asked(which): Asked<Which>) -> Result<Json<Hooks>> {
-    let hooks = visitor.cluster.list_hooks(visitor.namespace(which.ns.as_deref())?).await?;
+#[utoipa::path(get, path = "/hooks", tag = "live", params(NamespaceParameter), responses((status = 200, body = Hooks), Problem))]
+pub async fn list(
+    visitor: Visitor,
+    QueryParams(params): QueryParams<NamespaceParameter>,
+) -> Result<Json<Hooks>> {
+    let hooks = visitor.cluster.list_hooks(visitor.namespace(params.ns.as_deref())?).await?;
     let hook = |hook: proto::hooks::HookInfo| Hook {
         id: hook.id.to_string(),
         url: hook.url,
@@ -74,15 +80,15 @@ pub async fn list(visitor: Visitor, Asked(which): Asked<Which>) -> Result<Json<H
 
 /// Removes a webhook.
 #[utoipa::path(
-    delete, path = "/hooks/{id}", tag = "live", params(("id" = String, Path, description = "Webhook id"), Which),
+    delete, path = "/hooks/{id}", tag = "live", params(("id" = String, Path, description = "Webhook id"), NamespaceParameter),
     responses((status = 204, description = "The webhook was removed"), Problem)
 )]
 pub async fn remove(
     visitor: Visitor,
     Path(id): Path<String>,
-    Asked(which): Asked<Which>,
+    QueryParams(params): QueryParams<NamespaceParameter>,
 ) -> Result<StatusCode> {
     let id = id.parse().map_err(|_| Problem::not_found(format!("there is no webhook {id:?}")))?;
-    visitor.cluster.remove_hook(visitor.namespace(which.ns.as_deref())?, id).await?;
+    visitor.cluster.remove_hook(visitor.namespace(params.ns.as_deref())?, id).await?;
     Ok(StatusCode::NO_CONTENT)
 }

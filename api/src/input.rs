@@ -7,13 +7,13 @@ use http::{HeaderMap, header};
 use http_body_util::{BodyExt, Limited};
 use serde::de::DeserializeOwned;
 
-use crate::limits::WEB_QUESTION_SIZE_MAX;
+use crate::limits::WEB_JSON_SIZE_MAX;
 use crate::problem::{Problem, Reason, Result};
 
 /// The query parameters.
-pub struct Asked<T>(pub T);
+pub struct QueryParams<T>(pub T);
 
-impl<S: Sync, T: DeserializeOwned> FromRequestParts<S> for Asked<T> {
+impl<S: Sync, T: DeserializeOwned> FromRequestParts<S> for QueryParams<T> {
     type Rejection = Problem;
 
     async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self> {
@@ -23,9 +23,9 @@ impl<S: Sync, T: DeserializeOwned> FromRequestParts<S> for Asked<T> {
 }
 
 /// A JSON request body.
-pub struct Told<T>(pub T);
+pub struct JsonBody<T>(pub T);
 
-impl<S: Sync, T: DeserializeOwned> FromRequest<S> for Told<T> {
+impl<S: Sync, T: DeserializeOwned> FromRequest<S> for JsonBody<T> {
     type Rejection = Problem;
 
     async fn from_request(request: Request, _: &S) -> Result<Self> {
@@ -33,8 +33,8 @@ impl<S: Sync, T: DeserializeOwned> FromRequest<S> for Told<T> {
             return Err(Problem::invalid("the request needs the header 'Content-Type: application/json'"));
         }
         let bytes = read(request).await?;
-        let told = serde_json::from_slice(&bytes);
-        Ok(Self(told.map_err(|e| Problem::invalid(format!("invalid JSON in the request: {e}")))?))
+        let payload = serde_json::from_slice(&bytes);
+        Ok(Self(payload.map_err(|e| Problem::invalid(format!("invalid JSON in the request: {e}")))?))
     }
 }
 
@@ -45,11 +45,11 @@ fn is_json(headers: &HeaderMap) -> bool {
 }
 
 async fn read(request: Request) -> Result<Bytes> {
-    let body = Limited::new(request.into_body(), WEB_QUESTION_SIZE_MAX).collect().await;
+    let body = Limited::new(request.into_body(), WEB_JSON_SIZE_MAX).collect().await;
     let body = body.map_err(|_| {
         Problem::new(
             Reason::TooLarge,
-            format!("the request body is incomplete or larger than {WEB_QUESTION_SIZE_MAX} bytes"),
+            format!("the request body is incomplete or larger than {WEB_JSON_SIZE_MAX} bytes"),
         )
     })?;
     Ok(body.to_bytes())

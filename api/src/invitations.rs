@@ -11,7 +11,7 @@ use types::Login;
 use utoipa::ToSchema;
 
 use crate::app::App;
-use crate::input::Told;
+use crate::input::JsonBody;
 use crate::mail::read_address;
 use crate::origin::address_of;
 use crate::problem::{Problem, Reason, Result};
@@ -46,7 +46,7 @@ pub async fn invite(
     Extension(peer): Extension<HttpPeer>,
     headers: HeaderMap,
     visitor: Visitor,
-    Told(Invitation { email }): Told<Invitation>,
+    JsonBody(Invitation { email }): JsonBody<Invitation>,
 ) -> Result<Json<Invited>> {
     if !app.config.can_invite || visitor.opened.is_some() {
         return Err(Problem::new(

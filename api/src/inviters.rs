@@ -17,9 +17,9 @@ impl Inviters {
     /// Counts an invitation; `busy` over the limit.
     pub fn count(&self, login: &Login) -> Result<()> {
         let mut held = self.0.lock().expect("no panic while it is held");
-        let (begun, counts) = &mut *held;
-        if begun.is_none_or(|begun| begun.elapsed() >= INVITATION_PERIOD) {
-            (*begun, *counts) = (Some(now()), BTreeMap::new());
+        let (window_start, counts) = &mut *held;
+        if window_start.is_none_or(|window_start| window_start.elapsed() >= INVITATION_PERIOD) {
+            (*window_start, *counts) = (Some(now()), BTreeMap::new());
         }
         let count = counts.entry(login.clone()).or_default();
         if *count >= INVITATION_COUNT_MAX {

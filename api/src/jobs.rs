@@ -19,7 +19,7 @@ pub struct JobReport {
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct NodeJobReport {
     node: u64,
-    /// What stops its work, such as a full disk; `null` if nothing does.
+    /// The problem that blocks its work, such as a full disk; `null` if there is none.
     problem: Option<String>,
     /// Files and folders in its index.
     names: u64,
@@ -30,18 +30,18 @@ pub struct NodeJobReport {
     running: u32,
     /// Jobs finished since the node started.
     done: u64,
-    /// Age of the oldest change or job that waits.
+    /// Age of the oldest pending change or job.
     oldest_ms: u64,
     /// Files that could not be read.
     failed: u64,
-    /// The first of those.
+    /// The first of the failed files.
     failures: Vec<JobFailure>,
     index_bytes: u64,
     /// Size of its thumbnails and extracted text.
     cache_bytes: u64,
 }
 
-/// A file whose text or thumbnail could not be made.
+/// A file whose text or thumbnail could not be extracted.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct JobFailure {
     /// Namespace id.
@@ -85,7 +85,7 @@ pub async fn show(visitor: Visitor) -> Result<Json<JobReport>> {
     Ok(Json(visitor.cluster.control_jobs(false).await?.into()))
 }
 
-/// Queues the failed jobs again. Administrators only.
+/// Requeues the failed jobs. Administrators only.
 #[utoipa::path(
     post, path = "/cluster/jobs/retry", tag = "administration", responses((status = 200, body = JobReport), Problem)
 )]

@@ -14,7 +14,7 @@ use utoipa::ToSchema;
 
 use crate::app::App;
 use crate::entries::Role;
-use crate::input::Told;
+use crate::input::JsonBody;
 use crate::origin::address_of;
 use crate::person::Person;
 use crate::problem::{Problem, Result};
@@ -64,7 +64,7 @@ pub async fn create_key(
     Extension(peer): Extension<HttpPeer>,
     headers: HeaderMap,
     visitor: Visitor,
-    Told(wish): Told<KeyWish>,
+    JsonBody(wish): JsonBody<KeyWish>,
 ) -> Result<Json<NewKey>> {
     let bounds = wish.bounds(&visitor)?;
     let new = CreateKey { name: wish.name, bounds, valid_ms: wish.valid_ms };
@@ -74,8 +74,8 @@ pub async fn create_key(
         id: created.key.device.to_string(),
         access_key: created.key.to_string(),
         secret_key: secret_text(&created.secret),
-        endpoint: app.config.s3.as_ref().map(|door| door.address(&here)),
-        region: app.config.s3.as_ref().map_or_else(String::new, |door| door.region.clone()),
+        endpoint: app.config.s3.as_ref().map(|s3| s3.address(&here)),
+        region: app.config.s3.as_ref().map_or_else(String::new, |s3| s3.region.clone()),
     }))
 }
 
@@ -92,7 +92,7 @@ pub struct NewToken {
     post, path = "/tokens", tag = "session", request_body = KeyWish,
     responses((status = 200, body = NewToken), Problem)
 )]
-pub async fn create_token(visitor: Visitor, Told(wish): Told<KeyWish>) -> Result<Json<NewToken>> {
+pub async fn create_token(visitor: Visitor, JsonBody(wish): JsonBody<KeyWish>) -> Result<Json<NewToken>> {
     let bounds = wish.bounds(&visitor)?;
     let new = CreateDevice { name: wish.name, bounds, valid_ms: wish.valid_ms };
     let token = visitor.cluster.create_device(&visitor.login, new).await?;

@@ -19,7 +19,7 @@ pub const WEB_SESSION_REQUEST_COUNT_MAX: usize = 64;
 /// Maximum number of namespaces that a session keeps open.
 pub const WEB_SESSION_SPACE_COUNT_MAX: usize = 64;
 /// Maximum size of a JSON request body; fits 500 changes with long paths.
-pub const WEB_QUESTION_SIZE_MAX: usize = 4 * MIB;
+pub const WEB_JSON_SIZE_MAX: usize = 4 * MIB;
 /// Maximum number of changes per request: one cluster batch.
 pub const WEB_CHANGE_COUNT_MAX: usize = 500;
 /// Maximum number of files stored per request: one cluster batch.
@@ -27,14 +27,14 @@ pub const WEB_BATCH_FILE_COUNT_MAX: usize = 500;
 /// Maximum size of a file in a batch. Larger files gain nothing from batching.
 pub const WEB_BATCH_FILE_SIZE_MAX: usize = 256 * KIB;
 /// Files of a batch that are stored concurrently, and thus held in memory.
-pub const WEB_BATCH_UNDER_WAY_MAX: usize = 64;
+pub const WEB_BATCH_IN_FLIGHT_MAX: usize = 64;
 /// Entries per page of a folder.
 pub const WEB_ENTRY_COUNT_MAX: u32 = 1000;
 /// Default page size.
 pub const WEB_ENTRY_COUNT_DEFAULT: u32 = 500;
 /// Default number of search hits: one screen.
 pub const WEB_HIT_COUNT_DEFAULT: u32 = 20;
-/// How long a listing waits for the placeholders of its pictures before it goes without them.
+/// How long a listing waits for the placeholders of its pictures before omitting them.
 pub const WEB_PLACEHOLDER_TIMEOUT: Duration = Duration::from_millis(30);
 /// Maximum number of entries in an unpaginated folder listing. At 40 bytes each, any browser can handle it.
 pub const WEB_WHOLE_FOLDER_COUNT_MAX: u64 = 200_000;
@@ -69,7 +69,7 @@ pub const LIVE_PAUSE: Duration = Duration::from_millis(100);
 pub const LIVE_POLL_TIME: Duration = Duration::from_secs(30);
 /// A live client that reads nothing for this long is disconnected and must reconnect.
 pub const LIVE_SEND_TIMEOUT: Duration = Duration::from_secs(10);
-/// After an error a follower waits this long.
+/// How long a follower waits after an error.
 pub const LIVE_RETRY_PAUSE: Duration = Duration::from_secs(1);
 /// Maximum number of entries in an archive, whose listing stays in memory until the end.
 pub const ARCHIVE_ENTRY_COUNT_MAX: usize = 200_000;
@@ -78,9 +78,9 @@ pub const ARCHIVE_QUEUE_COUNT_MAX: usize = 4;
 /// Activity events per page.
 pub const ACTIVITY_PAGE_COUNT: usize = 100;
 /// Maximum number of journal pages scanned per activity page.
-pub const ACTIVITY_LOOK_COUNT_MAX: usize = 5;
+pub const ACTIVITY_SCAN_COUNT_MAX: usize = 5;
 /// Read buffer size of a live connection. Browsers send only short messages.
 pub const LIVE_BUFFER_SIZE: usize = 2 * KIB;
 
-/// Chunks of large files have a MiB or more on average.
+/// Chunks of large files average at least 1 MiB.
 const _: () = assert!(RESUMABLE_SIZE_MAX < (PART_COUNT_MAX * MANIFEST_INLINE_COUNT_MAX * MIB) as u64);

@@ -19,7 +19,7 @@ use utoipa::ToSchema;
 use crate::app::App;
 use crate::entries::{Kind, Role};
 use crate::history::person_of;
-use crate::input::{Asked, Told};
+use crate::input::{JsonBody, QueryParams};
 use crate::link_key::{LINK_PREFIX, admit, closed, cookie_name, read_token};
 use crate::origin::{address_of, is_secure};
 use crate::place::Place;
@@ -33,7 +33,7 @@ pub struct LinkWish {
     ns: Option<String>,
     /// The file or folder.
     path: String,
-    /// `viewer`, `uploader` or `editor`; with a file only `viewer`.
+    /// `viewer`, `uploader` or `editor`; only `viewer` for a file.
     role: Role,
     /// An optional password.
     password: Option<String>,
@@ -61,7 +61,7 @@ pub async fn create(
     Extension(peer): Extension<HttpPeer>,
     headers: HeaderMap,
     visitor: Visitor,
-    Told(wish): Told<LinkWish>,
+    JsonBody(wish): JsonBody<LinkWish>,
 ) -> Result<Json<NewAddress>> {
     let (space, path) = visitor.find(wish.ns.as_deref(), Some(&wish.path)).await?;
     let entry = space.namespace.stat(&path).await?;
@@ -108,9 +108,9 @@ pub struct Links {
     links: Vec<Link>,
 }
 
-/// Your links to a file or folder; all of them when no path is given.
+/// Lists your links to a file or folder, or all your links if no path is given.
 #[utoipa::path(get, path = "/links", tag = "sharing", params(Place), responses((status = 200, body = Links), Problem))]
-pub async fn list(visitor: Visitor, Asked(place): Asked<Place>) -> Result<Json<Links>> {
+pub async fn list(visitor: Visitor, QueryParams(place): QueryParams<Place>) -> Result<Json<Links>> {
     let mut links = visitor.cluster.list_links(&visitor.login).await?;
     if place.path.is_some() {
         let (space, path) = visitor.find(place.ns.as_deref(), place.path.as_deref()).await?;
@@ -159,7 +159,7 @@ pub struct LinkLog {
 )]
 pub async fn log(visitor: Visitor, Path(id): Path<String>) -> Result<Json<LinkLog>> {
     let uses = visitor.cluster.list_link_uses(&visitor.login, read_id(&id)?).await?;
-    let deed = |LinkUse { time, action, path, from }| LinkDeed {
+    let to_entry = |LinkUse { time, action, path, from }| LinkDeed {
         time: time.0,
         action: match action {
             LinkAction::Download => "download",
@@ -168,7 +168,7 @@ pub async fn log(visitor: Visitor, Path(id): Path<String>) -> Result<Json<LinkLo
         path,
         from: from.to_string(),
     };
-    Ok(Json(LinkLog { uses: uses.into_iter().rev().map(deed).collect() }))
+    Ok(Json(LinkLog { uses: uses.into_iter().rev().map(to_entry).collect() }))
 }
 
 fn read_id(text: &str) -> Result<DeviceId> {
@@ -233,7 +233,7 @@ pub async fn open(
     Extension(peer): Extension<HttpPeer>,
     headers: HeaderMap,
     Path(text): Path<String>,
-    Told(Word { password }): Told<Word>,
+    JsonBody(Word { password }): JsonBody<Word>,
 ) -> Result<Response> {
     let token = read_token(&text)?;
     let proof = Proof::Link { token, password: Some(password.clone()), is_counted: true };

@@ -1,6 +1,6 @@
 //! Live connections, which notify a client when a watched namespace changes so that it can reload.
 //!
-//! Owns: making a lost message cost only seconds, and never notifying a client that has lost access.
+//! Owns: recovering from a lost message within seconds, and never notifying a client that has lost access.
 
 use std::sync::Arc;
 
@@ -23,12 +23,12 @@ use crate::visitor::Visitor;
 
 /// A client message: its complete set of watches.
 #[derive(Deserialize)]
-struct Wish {
-    watch: Vec<WatchWish>,
+struct ClientMessage {
+    watch: Vec<WatchRequest>,
 }
 
 #[derive(Clone, Deserialize)]
-struct WatchWish {
+struct WatchRequest {
     id: String,
     ns: Option<String>,
     path: Option<String>,
@@ -37,7 +37,7 @@ struct WatchWish {
 /// A server message.
 #[derive(Serialize)]
 #[serde(untagged)]
-enum News<'a> {
+enum ServerMessage<'a> {
     /// A watch's namespace is at this journal position.
     At { id: &'a str, seq: u64 },
     /// The watched path is gone or no longer accessible.
@@ -58,13 +58,13 @@ pub async fn connect(
 ) -> Result<Response> {
     let upgrade = upgrade
         .map_err(|e| Problem::invalid(format!("this endpoint requires a WebSocket: {}", e.body_text())))?;
-    let place = app.live.clone().try_acquire_owned();
-    let place = place.map_err(|_| Problem::new(Reason::Busy, "this node has too many live connections"))?;
+    let permit = app.live.clone().try_acquire_owned();
+    let permit = permit.map_err(|_| Problem::new(Reason::Busy, "this node has too many live connections"))?;
     let person = visitor.person.clone();
-    // The library's default buffer would take four times the rest of a connection's memory.
+    // The library's default buffer is four times the size of all other per-connection state.
     let upgrade = upgrade.max_message_size(LIVE_MESSAGE_SIZE_MAX).read_buffer_size(LIVE_BUFFER_SIZE);
     Ok(upgrade
-        .on_upgrade(move |socket| Live { app, person, socket, watches: Vec::new(), _place: place }.run()))
+        .on_upgrade(move |socket| Live { app, person, socket, watches: Vec::new(), _permit: permit }.run()))
 }
 
 struct Live {
@@ -72,18 +72,18 @@ struct Live {
     person: Arc<Person>,
     socket: WebSocket,
     watches: Vec<Watch>,
-    _place: OwnedSemaphorePermit,
+    _permit: OwnedSemaphorePermit,
 }
 
 struct Watch {
-    wanted: WatchWish,
+    wanted: WatchRequest,
     space: Arc<Space>,
     seen: watch::Receiver<Option<Seq>>,
 }
 
 /// An event on a live connection.
 enum Event {
-    Said(Option<Message>),
+    Received(Option<Message>),
     /// The watch at this index has changed.
     Changed(usize),
     Repeat,
@@ -97,18 +97,18 @@ impl Live {
         let Some(mut guest) = self.guest() else { return };
         loop {
             let is_over = match self.next(&guest, repeat).await {
-                Event::Said(Some(Message::Text(text))) => self.hear(&text).await.is_none(),
-                Event::Said(Some(Message::Close(_)) | None) => true,
-                Event::Said(Some(_)) => false,
-                Event::Changed(index) => self.tell(index).await.is_none(),
+                Event::Received(Some(Message::Text(text))) => self.on_message(&text).await.is_none(),
+                Event::Received(Some(Message::Close(_)) | None) => true,
+                Event::Received(Some(_)) => false,
+                Event::Changed(index) => self.notify(index).await.is_none(),
                 Event::Repeat => {
                     repeat = now() + LIVE_REPEAT_PERIOD;
                     self.tell_all().await.is_none()
                 }
-                Event::Dismissed => match self.stay().await {
+                Event::Dismissed => match self.renew_session().await {
                     Some(welcome) => {
                         guest = welcome;
-                        self.look_again().await.is_none()
+                        self.reauthorize().await.is_none()
                     }
                     None => true,
                 },
@@ -126,7 +126,7 @@ impl Live {
             false => select_all(changes).map(|(_, index, _)| index).boxed(),
         };
         tokio::select! {
-            said = self.socket.recv() => Event::Said(said.and_then(std::result::Result::ok)),
+            message = self.socket.recv() => Event::Received(message.and_then(std::result::Result::ok)),
             index = changed => Event::Changed(index),
             () = sleep_until(repeat) => Event::Repeat,
             () = guest.dismissed() => Event::Dismissed,
@@ -140,13 +140,13 @@ impl Live {
     }
 
     /// Renews the session token, or tells the client that it is signed out.
-    async fn stay(&mut self) -> Option<Guest> {
+    async fn renew_session(&mut self) -> Option<Guest> {
         let old = self.person.speaker.pass();
         match self.person.speaker.renew(&old).await {
             Ok(()) => self.guest(),
             Err(e) => {
                 if e.kind() == ErrorKind::Denied {
-                    self.send(&News::SignedOut { signed_out: true }).await;
+                    self.send(&ServerMessage::SignedOut { signed_out: true }).await;
                 }
                 None
             }
@@ -154,8 +154,8 @@ impl Live {
     }
 
     /// Replaces the set of watches. `None` ends the connection.
-    async fn hear(&mut self, text: &str) -> Option<()> {
-        let Wish { watch } = serde_json::from_str(text).ok()?;
+    async fn on_message(&mut self, text: &str) -> Option<()> {
+        let ClientMessage { watch } = serde_json::from_str(text).ok()?;
         if watch.len() > LIVE_WATCH_COUNT_MAX {
             return None;
         }
@@ -164,20 +164,22 @@ impl Live {
     }
 
     /// Reauthorizes all watches after a permission change.
-    async fn look_again(&mut self) -> Option<()> {
+    async fn reauthorize(&mut self) -> Option<()> {
         let watches = std::mem::take(&mut self.watches);
         self.watch(watches.into_iter().map(|watch| watch.wanted).collect()).await
     }
 
-    async fn watch(&mut self, wanted: Vec<WatchWish>) -> Option<()> {
+    async fn watch(&mut self, wanted: Vec<WatchRequest>) -> Option<()> {
         for wanted in wanted {
-            match look(&self.person, &wanted).await {
+            match resolve_watch(&self.person, &wanted).await {
                 Ok(space) => {
                     let seen = self.app.follower.follow(space.namespace.id());
                     self.watches.push(Watch { wanted, space, seen });
-                    self.tell(self.watches.len() - 1).await?;
+                    self.notify(self.watches.len() - 1).await?;
                 }
-                Err(problem) => self.send(&News::Gone { id: &wanted.id, code: problem.code() }).await?,
+                Err(problem) => {
+                    self.send(&ServerMessage::Gone { id: &wanted.id, code: problem.code() }).await?
+                }
             }
         }
         Some(())
@@ -185,12 +187,12 @@ impl Live {
 
     async fn tell_all(&mut self) -> Option<()> {
         for index in 0..self.watches.len() {
-            self.tell(index).await?;
+            self.notify(index).await?;
         }
         Some(())
     }
 
-    async fn tell(&mut self, index: usize) -> Option<()> {
+    async fn notify(&mut self, index: usize) -> Option<()> {
         let watch = &mut self.watches[index];
         let Some(seq) = *watch.seen.borrow_and_update() else {
             return Some(()); // The position is sent once it is known.
@@ -198,17 +200,17 @@ impl Live {
         // The client's next read must reflect this position.
         watch.space.namespace.see(seq);
         let id = watch.wanted.id.clone();
-        self.send(&News::At { id: &id, seq: seq.0 }).await
+        self.send(&ServerMessage::At { id: &id, seq: seq.0 }).await
     }
 
-    async fn send(&mut self, news: &News<'_>) -> Option<()> {
-        let text = serde_json::to_string(news).ok()?;
+    async fn send(&mut self, message: &ServerMessage<'_>) -> Option<()> {
+        let text = serde_json::to_string(message).ok()?;
         timeout(LIVE_SEND_TIMEOUT, self.socket.send(Message::text(text))).await.ok()?.ok()
     }
 }
 
 /// Authorizes and resolves a watched path.
-async fn look(person: &Person, wanted: &WatchWish) -> Result<Arc<Space>> {
+async fn resolve_watch(person: &Person, wanted: &WatchRequest) -> Result<Arc<Space>> {
     let (space, path) = person.find(wanted.ns.as_deref(), wanted.path.as_deref()).await?;
     let found = space.namespace.stat(&path).await?;
     found.ok_or_else(|| Problem::not_found(format!("{path} does not exist")))?;

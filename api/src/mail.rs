@@ -41,10 +41,10 @@ impl Mailer {
         let bad = || {
             Error::invalid(format!("{address:?} is not a mail server URL such as smtps://mail.example.org"))
         };
-        let (scheme, place) = address.trim_end_matches('/').split_once("://").ok_or_else(bad)?;
-        let (host, port) = match place.rsplit_once(':') {
+        let (scheme, authority) = address.trim_end_matches('/').split_once("://").ok_or_else(bad)?;
+        let (host, port) = match authority.rsplit_once(':') {
             Some((host, port)) if !port.ends_with(']') => (host, Some(port.parse().map_err(|_| bad())?)),
-            _ => (place, None),
+            _ => (authority, None),
         };
         let host = host.trim_matches(['[', ']']);
         let builder = match scheme {
@@ -68,10 +68,10 @@ impl Mailer {
     /// Sends an email. `Invalid` for a malformed address; `Unavailable` if the server rejects it.
     pub async fn send(&self, to: &str, subject: &str, text: String) -> Result<()> {
         let to = Mailbox::new(None, read_address(to)?);
-        let letter = Message::builder().from(self.from.clone()).to(to).subject(subject);
-        let letter = letter.header(ContentType::TEXT_PLAIN).body(text);
-        let letter = letter.map_err(|e| Error::internal(format!("cannot compose the email: {e}")))?;
-        let sent = self.transport.send(letter).await;
+        let email = Message::builder().from(self.from.clone()).to(to).subject(subject);
+        let email = email.header(ContentType::TEXT_PLAIN).body(text);
+        let email = email.map_err(|e| Error::internal(format!("cannot compose the email: {e}")))?;
+        let sent = self.transport.send(email).await;
         sent.map(drop)
             .map_err(|e| Error::unavailable(format!("the mail server did not accept the email: {e}")))
     }
@@ -95,7 +95,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn servers_have_addresses() {
+    async fn server_urls_are_validated() {
         for (address, want) in [
             ("smtps://mail.example.org", true),
             ("smtp://mail.example.org:587", true),
@@ -110,18 +110,18 @@ mod tests {
     }
 
     /// A fake SMTP server that accepts everything and returns what it received.
-    async fn take_letter(listener: TcpListener) -> String {
+    async fn receive_email(listener: TcpListener) -> String {
         let (socket, _) = listener.accept().await.unwrap();
         let (reader, mut writer) = socket.into_split();
-        let (mut lines, mut told, mut is_letter) = (BufReader::new(reader).lines(), String::new(), false);
+        let (mut lines, mut transcript, mut is_data) = (BufReader::new(reader).lines(), String::new(), false);
         writer.write_all(b"220 hello\r\n").await.unwrap();
         while let Some(line) = lines.next_line().await.unwrap() {
-            told += &format!("{line}\n");
-            is_letter = (is_letter || line == "DATA") && line != ".";
+            transcript += &format!("{line}\n");
+            is_data = (is_data || line == "DATA") && line != ".";
             let answer = match &line[..] {
                 "DATA" => "354 go on\r\n",
                 "QUIT" => break,
-                _ if is_letter => "",
+                _ if is_data => "",
                 _ => "250 yes\r\n",
             };
             writer.write_all(answer.as_bytes()).await.unwrap();
@@ -129,20 +129,23 @@ mod tests {
                 break;
             }
         }
-        told
+        transcript
     }
 
     #[tokio::test]
-    async fn a_letter_is_handed_in() {
+    async fn an_email_is_submitted() {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = format!("smtp://{}", listener.local_addr().unwrap());
-        let taken = env::task::spawn(take_letter(listener));
+        let taken = env::task::spawn(receive_email(listener));
         let mailer = Mailer::new(server(&address)).unwrap();
         // An attempted header injection stays in the subject.
         mailer.send("ann@example.org", "Änn\r\nBcc: bob@example.org", "open this".into()).await.unwrap();
-        let told = taken.await.unwrap();
-        assert!(told.contains("RCPT TO:<ann@example.org>") && told.contains("open this"), "{told}");
-        assert!(!told.contains("\nBcc:") && !told.contains("RCPT TO:<bob"), "{told}");
+        let transcript = taken.await.unwrap();
+        assert!(
+            transcript.contains("RCPT TO:<ann@example.org>") && transcript.contains("open this"),
+            "{transcript}"
+        );
+        assert!(!transcript.contains("\nBcc:") && !transcript.contains("RCPT TO:<bob"), "{transcript}");
         let error = mailer.send("ann@example.org>\r\nRCPT TO:<bob@example.org", "a", String::new()).await;
         assert_eq!(error.unwrap_err().kind(), ErrorKind::Invalid);
     }

@@ -31,8 +31,8 @@ pub fn is_secure(peer: HttpPeer, headers: &HeaderMap) -> bool {
 }
 
 /// The public URL without a trailing slash: as configured, or else from the request.
-pub fn address_of(told: Option<&str>, peer: HttpPeer, headers: &HeaderMap) -> String {
-    if let Some(address) = told {
+pub fn address_of(configured: Option<&str>, peer: HttpPeer, headers: &HeaderMap) -> String {
+    if let Some(address) = configured {
         return address.trim_end_matches('/').to_owned();
     }
     let host = ["x-forwarded-host", "host"].into_iter().find_map(|name| headers.get(name)?.to_str().ok());
@@ -55,7 +55,7 @@ mod tests {
     }
 
     #[test]
-    fn other_sites_change_nothing() {
+    fn cross_site_writes_are_rejected() {
         let host = ("host", "files.example.org");
         check("POST", &[host, ("origin", "https://files.example.org")], true);
         check("POST", &[host, ("origin", "https://evil.example.org")], false);
@@ -69,7 +69,7 @@ mod tests {
             false,
         );
         check("DELETE", &[host, ("sec-fetch-site", "same-origin")], true);
-        let behind = [("host", "10.0.0.1:7490"), ("x-forwarded-host", "files.example.org")];
-        check("POST", &[behind[0], behind[1], ("origin", "https://files.example.org")], true);
+        let proxied = [("host", "10.0.0.1:7490"), ("x-forwarded-host", "files.example.org")];
+        check("POST", &[proxied[0], proxied[1], ("origin", "https://files.example.org")], true);
     }
 }

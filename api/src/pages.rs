@@ -8,7 +8,7 @@ use web_assets::Asset;
 use crate::problem::Problem;
 
 /// Cache policy for assets whose content never changes under their name.
-const FOR_EVER: &str = "public, max-age=31536000, immutable";
+const IMMUTABLE: &str = "public, max-age=31536000, immutable";
 
 /// Serves a page or asset.
 pub async fn show(method: Method, uri: Uri, headers: HeaderMap) -> Response {
@@ -31,12 +31,12 @@ pub async fn show(method: Method, uri: Uri, headers: HeaderMap) -> Response {
 
 fn serve(asset: Asset, known: &str) -> Response {
     let mut answer = Response::new(Body::empty());
-    let mut say = |name, value| answer.headers_mut().insert(name, HeaderValue::from_static(value));
-    say(header::CONTENT_TYPE, asset.media_type);
-    say(header::ETAG, asset.etag);
-    say(header::VARY, "accept-encoding");
-    say(header::CACHE_CONTROL, if asset.is_immutable { FOR_EVER } else { "no-cache" });
-    asset.encoding.map(|encoding| say(header::CONTENT_ENCODING, encoding));
+    let mut set_header = |name, value| answer.headers_mut().insert(name, HeaderValue::from_static(value));
+    set_header(header::CONTENT_TYPE, asset.media_type);
+    set_header(header::ETAG, asset.etag);
+    set_header(header::VARY, "accept-encoding");
+    set_header(header::CACHE_CONTROL, if asset.is_immutable { IMMUTABLE } else { "no-cache" });
+    asset.encoding.map(|encoding| set_header(header::CONTENT_ENCODING, encoding));
     if known.split(',').any(|tag| tag.trim() == asset.etag) {
         *answer.status_mut() = StatusCode::NOT_MODIFIED;
     } else {
@@ -50,12 +50,12 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn places_are_pages_and_the_api_is_not() {
-        let ask = async |path: &str| show(Method::GET, path.parse().unwrap(), HeaderMap::new()).await;
-        let page = ask("/files/photos").await;
+    async fn app_routes_get_the_page_and_api_paths_do_not() {
+        let get = async |path: &str| show(Method::GET, path.parse().unwrap(), HeaderMap::new()).await;
+        let page = get("/files/photos").await;
         assert_eq!(page.status(), StatusCode::OK);
         assert_eq!(page.headers()[header::CACHE_CONTROL], "no-cache");
-        assert_eq!(ask("/api/v1/nothing").await.status(), StatusCode::NOT_FOUND);
+        assert_eq!(get("/api/v1/nothing").await.status(), StatusCode::NOT_FOUND);
         let known = HeaderMap::from_iter([(header::IF_NONE_MATCH, page.headers()[header::ETAG].clone())]);
         let again = show(Method::GET, "/".parse().unwrap(), known).await;
         assert_eq!(again.status(), StatusCode::NOT_MODIFIED);

@@ -12,15 +12,15 @@ use utoipa::{IntoParams, ToSchema};
 
 use crate::entries::Entry;
 use crate::history::person_of;
-use crate::input::{Asked, Told};
-use crate::limits::{ACTIVITY_LOOK_COUNT_MAX, ACTIVITY_PAGE_COUNT};
+use crate::input::{JsonBody, QueryParams};
+use crate::limits::{ACTIVITY_PAGE_COUNT, ACTIVITY_SCAN_COUNT_MAX};
 use crate::problem::{Problem, Result};
 use crate::visitor::Visitor;
 
 /// A folder and a point in time.
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
-pub struct Moment {
+pub struct PastParameters {
     /// Namespace id. Defaults to `home`, the caller's own files.
     ns: Option<String>,
     /// Absolute path of the folder at that time. Defaults to `/`.
@@ -38,9 +38,12 @@ pub struct PastFolder {
 }
 
 /// Lists a folder as it was at a given time.
-#[utoipa::path(get, path = "/past", tag = "files", params(Moment), responses((status = 200, body = PastFolder), Problem))]
-pub async fn list(visitor: Visitor, Asked(moment): Asked<Moment>) -> Result<Json<PastFolder>> {
-    let Moment { ns, path, time } = moment;
+#[utoipa::path(get, path = "/past", tag = "files", params(PastParameters), responses((status = 200, body = PastFolder), Problem))]
+pub async fn list(
+    visitor: Visitor,
+    QueryParams(moment): QueryParams<PastParameters>,
+) -> Result<Json<PastFolder>> {
+    let PastParameters { ns, path, time } = moment;
     let (space, path) = visitor.find(ns.as_deref(), path.as_deref()).await?;
     let mut past = Past::open(space.namespace.clone(), Millis(time)).await?;
     let entries = past.list(&path).await?.into_iter().map(Entry::from).collect();
@@ -82,7 +85,7 @@ pub struct AllBroughtBack {
     post, path = "/past", tag = "files", request_body = PastWish,
     responses((status = 200, body = AllBroughtBack), Problem)
 )]
-pub async fn restore(visitor: Visitor, Told(wish): Told<PastWish>) -> Result<Json<AllBroughtBack>> {
+pub async fn restore(visitor: Visitor, JsonBody(wish): JsonBody<PastWish>) -> Result<Json<AllBroughtBack>> {
     let PastWish { ns, path, time, names } = wish;
     let names = names.iter().map(|name| Name::parse(name)).collect::<types::Result<Vec<Name>>>()?;
     let (space, path) = visitor.find(ns.as_deref(), Some(&path)).await?;
@@ -139,7 +142,7 @@ pub struct Activities {
 /// Selects the activity to list.
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
-pub struct Where {
+pub struct ActivityParameters {
     /// Namespace id. Defaults to `home`, the caller's own files.
     ns: Option<String>,
     /// Absolute path of a file or folder. Defaults to `/`.
@@ -149,20 +152,23 @@ pub struct Where {
 }
 
 /// Lists the activity of a file or folder, most recent first. An empty page may still have a next page.
-#[utoipa::path(get, path = "/activity", tag = "files", params(Where), responses((status = 200, body = Activities), Problem))]
-pub async fn activity(visitor: Visitor, Asked(asked): Asked<Where>) -> Result<Json<Activities>> {
-    let (space, path) = visitor.find(asked.ns.as_deref(), asked.path.as_deref()).await?;
+#[utoipa::path(get, path = "/activity", tag = "files", params(ActivityParameters), responses((status = 200, body = Activities), Problem))]
+pub async fn activity(
+    visitor: Visitor,
+    QueryParams(params): QueryParams<ActivityParameters>,
+) -> Result<Json<Activities>> {
+    let (space, path) = visitor.find(params.ns.as_deref(), params.path.as_deref()).await?;
     let stats = space.namespace.fetch_namespace().await?;
-    let mut end = asked.before.map_or(stats.seq, |before| Seq(before.saturating_sub(1)).min(stats.seq));
+    let mut end = params.before.map_or(stats.seq, |before| Seq(before.saturating_sub(1)).min(stats.seq));
     let mut activities = Vec::new();
-    for _ in 0..ACTIVITY_LOOK_COUNT_MAX {
+    for _ in 0..ACTIVITY_SCAN_COUNT_MAX {
         if end <= stats.floor || activities.len() >= ACTIVITY_PAGE_COUNT {
             break;
         }
         let start = Seq(end.0.saturating_sub(JOURNAL_PAGE_COUNT_MAX as u64)).max(stats.floor);
         let page = space.namespace.pull_journal(start, Duration::ZERO).await?;
         let records = page.records.into_iter().filter(|record| record.seq <= end);
-        let found: Vec<Activity> = records.filter_map(|record| told(record, &path)).collect();
+        let found: Vec<Activity> = records.filter_map(|record| to_activity(record, &path)).collect();
         activities.extend(found.into_iter().rev());
         end = start;
     }
@@ -175,7 +181,7 @@ pub async fn activity(visitor: Visitor, Asked(asked): Asked<Where>) -> Result<Js
 }
 
 /// Converts a journal record to an event, if it is at or below the path.
-fn told(record: proto::namespace::Record, under: &Path) -> Option<Activity> {
+fn to_activity(record: proto::namespace::Record, under: &Path) -> Option<Activity> {
     let (what, from) = match record.change {
         Change::Created { .. } => (Happening::Created, None),
         Change::Versioned { .. } => (Happening::Changed, None),

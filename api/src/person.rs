@@ -50,7 +50,7 @@ pub struct Person {
     blocks: OnceLock<Arc<Blocks>>,
     spaces: Mutex<BTreeMap<NamespaceId, Arc<Space>>>,
     /// Limits concurrent requests.
-    pub places: Arc<Semaphore>,
+    pub permits: Arc<Semaphore>,
 }
 
 /// A namespace opened by a session.
@@ -147,7 +147,7 @@ impl Person {
         let speaker = Arc::new(Speaker::new(node.clone(), proof, &signed));
         let cluster = Arc::new(speaker.view());
         let SignedIn { login, home, is_temporary, link: opened, .. } = signed;
-        let places = Arc::new(Semaphore::new(WEB_SESSION_REQUEST_COUNT_MAX));
+        let permits = Arc::new(Semaphore::new(WEB_SESSION_REQUEST_COUNT_MAX));
         let (blocks, spaces) = Default::default();
         Self {
             login,
@@ -159,7 +159,7 @@ impl Person {
             cluster,
             blocks,
             spaces,
-            places,
+            permits,
         }
     }
 

@@ -15,7 +15,7 @@ use utoipa::{IntoParams, ToSchema};
 
 use crate::app::App;
 use crate::cookie;
-use crate::input::Asked;
+use crate::input::QueryParams;
 use crate::origin::{address_of, is_secure};
 use crate::problem::{Problem, Result};
 use crate::session::device_name;
@@ -43,36 +43,36 @@ pub async fn ways(State(app): State<Arc<App>>) -> Json<WaysIn> {
 /// The page to return to after sign-in.
 #[derive(Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
-pub struct Then {
-    /// A path of the application.
+pub struct ReturnTarget {
+    /// A path within the application.
     then: Option<String>,
 }
 
 /// State of a pending sign-in.
 #[derive(Serialize, Deserialize)]
-struct Away {
+struct PendingSignIn {
     sign_in: BrowserSignIn,
     then: String,
 }
 
 /// Sends the browser to the organisation's provider.
 #[utoipa::path(
-    get, path = "/sign-in/provider", tag = "session", params(Then),
+    get, path = "/sign-in/provider", tag = "session", params(ReturnTarget),
     responses((status = 303, description = "Redirect to the provider"), Problem)
 )]
 pub async fn leave(
     State(app): State<Arc<App>>,
     Extension(peer): Extension<HttpPeer>,
     headers: HeaderMap,
-    Asked(Then { then }): Asked<Then>,
+    QueryParams(ReturnTarget { then }): QueryParams<ReturnTarget>,
 ) -> Result<Response> {
     let redirect = format!("{}{RETURN}", address_of(app.config.address.as_deref(), peer, &headers));
     let sign_in = BrowserSignIn::new(&app.config.env.random, redirect);
     let url = app.config.cluster.sign_in_address(&sign_in).await?;
-    let then = then.filter(|then| is_own(then)).unwrap_or_else(|| "/".to_owned());
-    let value = line::to_line("", &Away { sign_in, then });
+    let then = then.filter(|then| is_local(then)).unwrap_or_else(|| "/".to_owned());
+    let value = line::to_line("", &PendingSignIn { sign_in, then });
     let secure = if is_secure(peer, &headers) { "; Secure" } else { "" };
-    // Lax: the browser comes back from another site.
+    // Use SameSite=Lax, because the callback is a navigation from another site.
     let cookie =
         format!("{COOKIE}={value}; Path={RETURN}; Max-Age={COOKIE_AGE}; HttpOnly; SameSite=Lax{secure}");
     Ok(go(&url, Some(&cookie)))
@@ -83,15 +83,16 @@ pub async fn leave(
     get, path = "/sign-in/return", tag = "session",
     responses((status = 303, description = "Redirect to the application, signed in"), Problem)
 )]
-pub async fn come_back(
+pub async fn callback(
     State(app): State<Arc<App>>,
     Extension(peer): Extension<HttpPeer>,
     headers: HeaderMap,
     RawQuery(query): RawQuery,
 ) -> Result<Response> {
     let unknown = || Problem::invalid("no sign-in was started in this browser: begin again");
-    let away = cookie::value_in(&headers, COOKIE).and_then(|text| line::from_line::<Away>("", text).ok());
-    let Away { sign_in, then } = away.ok_or_else(unknown)?;
+    let pending =
+        cookie::value_in(&headers, COOKIE).and_then(|text| line::from_line::<PendingSignIn>("", text).ok());
+    let PendingSignIn { sign_in, then } = pending.ok_or_else(unknown)?;
     let agent = headers.get(header::USER_AGENT).and_then(|agent| agent.to_str().ok()).unwrap_or_default();
     let proof = sign_in.read(&query.unwrap_or_default(), &device_name(agent)).ok_or_else(unknown)??;
     let (token, _) = app.people.sign_in(proof, peer.address.ip()).await?;
@@ -100,7 +101,7 @@ pub async fn come_back(
 }
 
 /// Whether the path is local. `//elsewhere` and `/\elsewhere` are not.
-fn is_own(path: &str) -> bool {
+fn is_local(path: &str) -> bool {
     path.starts_with('/') && !path[1..].starts_with(['/', '\\']) && !path.contains(char::is_control)
 }
 
@@ -119,7 +120,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn people_end_in_the_application() {
+    fn redirects_stay_within_the_application() {
         for (path, want) in [
             ("/", true),
             ("/files/a?b#c", true),
@@ -129,7 +130,7 @@ mod tests {
             ("/\t/evil.example.org", false),
             ("", false),
         ] {
-            assert_eq!(is_own(path), want, "{path}");
+            assert_eq!(is_local(path), want, "{path}");
         }
     }
 }

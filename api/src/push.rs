@@ -8,7 +8,7 @@ use proto::push::{PushChange, PushSubscription, Subscriber};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::input::Told;
+use crate::input::JsonBody;
 use crate::problem::{Problem, Result};
 use crate::visitor::Visitor;
 
@@ -56,7 +56,7 @@ pub async fn show(visitor: Visitor) -> Result<Json<PushSettings>> {
 pub async fn subscribe(
     visitor: Visitor,
     headers: HeaderMap,
-    Told(new): Told<NewSubscription>,
+    JsonBody(new): JsonBody<NewSubscription>,
 ) -> Result<StatusCode> {
     let subscription = PushSubscription {
         endpoint: new.endpoint,

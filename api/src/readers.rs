@@ -20,7 +20,7 @@ pub struct Readers(Mutex<Lists>);
 struct Lists {
     young: BTreeSet<Reader>,
     old: BTreeSet<Reader>,
-    begun: Option<Instant>,
+    started: Option<Instant>,
 }
 
 impl Readers {
@@ -30,21 +30,21 @@ impl Readers {
     }
 
     /// Whether this download started recently and may continue.
-    pub fn has_begun(&self, reader: &Reader) -> bool {
+    pub fn has_started(&self, reader: &Reader) -> bool {
         self.current(|lists| lists.young.contains(reader) || lists.old.contains(reader))
     }
 
-    fn current<T>(&self, look: impl FnOnce(&mut Lists) -> T) -> T {
+    fn current<T>(&self, action: impl FnOnce(&mut Lists) -> T) -> T {
         let mut lists = self.0.lock().expect("no panic while it is held");
-        let age = lists.begun.get_or_insert_with(now).elapsed();
+        let age = lists.started.get_or_insert_with(now).elapsed();
         if age >= LINK_READER_TIME || lists.young.len() >= LINK_READER_COUNT_MAX {
             lists.old = std::mem::take(&mut lists.young);
             if age >= LINK_READER_TIME * 2 {
                 lists.old.clear();
             }
-            lists.begun = Some(now());
+            lists.started = Some(now());
         }
-        look(&mut lists)
+        action(&mut lists)
     }
 }
 
@@ -57,15 +57,15 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn a_started_reader_may_continue_for_a_while() {
+    async fn a_started_download_may_continue_for_a_while() {
         let readers = Readers::default();
         let reader = |path: &str| (DeviceId(1), Ipv4Addr::LOCALHOST.into(), path.to_owned());
         readers.note(reader("/a"));
         sleep(LINK_READER_TIME).await;
-        assert!(readers.has_begun(&reader("/a")));
-        assert!(!readers.has_begun(&reader("/b")));
+        assert!(readers.has_started(&reader("/a")));
+        assert!(!readers.has_started(&reader("/b")));
         sleep(LINK_READER_TIME).await;
-        assert!(!readers.has_begun(&reader("/a")));
+        assert!(!readers.has_started(&reader("/a")));
         (0..3 * LINK_READER_COUNT_MAX).for_each(|number| readers.note(reader(&number.to_string())));
         let lists = readers.0.lock().unwrap();
         assert!(lists.young.len() + lists.old.len() <= 2 * LINK_READER_COUNT_MAX);

@@ -53,7 +53,7 @@ fn api() -> OpenApiRouter<Arc<App>> {
         .routes(routes!(session::change_password))
         .routes(routes!(provider::ways))
         .routes(routes!(provider::leave))
-        .routes(routes!(provider::come_back))
+        .routes(routes!(provider::callback))
         .routes(routes!(devices::list, devices::remove_others))
         .routes(routes!(devices::remove))
         .routes(routes!(keys::create_key))
@@ -68,7 +68,7 @@ fn api() -> OpenApiRouter<Arc<App>> {
         .routes(routes!(content::batch::write))
         .routes(routes!(content::pieces::list))
         .routes(routes!(uploads::describe, uploads::begin))
-        .routes(routes!(uploads::look, uploads::go_on, uploads::give_up))
+        .routes(routes!(uploads::status, uploads::append, uploads::terminate))
         .routes(routes!(uploads::copy))
         .routes(routes!(archive::download))
         .routes(routes!(search::find))
@@ -149,7 +149,7 @@ mod tests {
     /// Clients are generated from this document, so changes must be compatible. `UPDATE_EXPECT=1` rewrites
     /// it.
     #[test]
-    fn the_document_is_the_one_that_others_have() {
+    fn the_openapi_document_matches_the_published_one() {
         expect_file!["../openapi.json"].assert_eq(&(super::document() + "\n"));
     }
 }

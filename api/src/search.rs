@@ -8,7 +8,7 @@ use utoipa::{IntoParams, ToSchema};
 
 use crate::entries::Entry;
 use crate::history::person_of;
-use crate::input::Asked;
+use crate::input::QueryParams;
 use crate::limits::WEB_HIT_COUNT_DEFAULT;
 use crate::problem::{Problem, Result};
 use crate::visitor::Visitor;
@@ -107,7 +107,7 @@ pub struct FileMatch {
     snippet: Vec<TextRun>,
 }
 
-/// A piece of a passage.
+/// A run of text in a snippet.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct TextRun {
     /// Plain text from the file. Never treat it as markup.
@@ -134,11 +134,14 @@ impl FileMatch {
 #[utoipa::path(
     get, path = "/search", tag = "files", params(SearchParameters), responses((status = 200, body = Matches), Problem)
 )]
-pub async fn find(visitor: Visitor, Asked(asked): Asked<SearchParameters>) -> Result<Json<Matches>> {
-    let start = visitor.namespace(asked.ns.as_deref())?;
-    let folder = Path::parse(asked.path.as_deref().unwrap_or("/"))?;
-    let everywhere = asked.ns.is_none() && asked.path.is_none();
-    let results = visitor.space(start).namespace.search(&folder, asked.query()?, everywhere).await?;
+pub async fn find(
+    visitor: Visitor,
+    QueryParams(params): QueryParams<SearchParameters>,
+) -> Result<Json<Matches>> {
+    let start = visitor.namespace(params.ns.as_deref())?;
+    let folder = Path::parse(params.path.as_deref().unwrap_or("/"))?;
+    let everywhere = params.ns.is_none() && params.path.is_none();
+    let results = visitor.space(start).namespace.search(&folder, params.query()?, everywhere).await?;
     let start = (start != visitor.home).then(|| start.to_string());
     Ok(Json(Matches {
         hits: results.hits.into_iter().map(|hit| FileMatch::new(hit, start.clone())).collect(),

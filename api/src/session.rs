@@ -17,7 +17,7 @@ use utoipa::ToSchema;
 
 use crate::app::App;
 use crate::cookie;
-use crate::input::Told;
+use crate::input::JsonBody;
 use crate::origin::is_secure;
 use crate::person::Person;
 use crate::problem::{Problem, Reason, Result};
@@ -50,7 +50,7 @@ pub struct Session {
     is_admin: bool,
     /// Two-factor authentication is enabled.
     has_codes: bool,
-    /// Recovery codes that are left.
+    /// Number of unused recovery codes.
     recovery_count: u32,
 }
 
@@ -63,12 +63,12 @@ pub async fn sign_in(
     State(app): State<Arc<App>>,
     Extension(peer): Extension<HttpPeer>,
     headers: HeaderMap,
-    Told(told): Told<Credentials>,
+    JsonBody(payload): JsonBody<Credentials>,
 ) -> Result<Response> {
-    let login = Login::parse(&told.login).map_err(|_| wrong("wrong name or password"))?;
+    let login = Login::parse(&payload.login).map_err(|_| wrong("wrong name or password"))?;
     let agent = headers.get(header::USER_AGENT).and_then(|agent| agent.to_str().ok()).unwrap_or_default();
-    let code = told.code.filter(|code| !code.trim().is_empty());
-    let proof = Proof::Password { login, password: told.password, code, device: device_name(agent) };
+    let code = payload.code.filter(|code| !code.trim().is_empty());
+    let proof = Proof::Password { login, password: payload.password, code, device: device_name(agent) };
     let (token, person) = app.people.sign_in(proof, peer.address.ip()).await.map_err(|e| match e.kind() {
         ErrorKind::Denied => wrong(e.message()),
         _ => e.into(),
@@ -113,8 +113,11 @@ pub struct PasswordChange {
     post, path = "/password", tag = "session", request_body = PasswordChange,
     responses((status = 204, description = "Updated"), Problem)
 )]
-pub async fn change_password(visitor: Visitor, Told(told): Told<PasswordChange>) -> Result<StatusCode> {
-    let change = AccountChange::ChangePassword { old: told.old, new: told.new };
+pub async fn change_password(
+    visitor: Visitor,
+    JsonBody(payload): JsonBody<PasswordChange>,
+) -> Result<StatusCode> {
+    let change = AccountChange::ChangePassword { old: payload.old, new: payload.new };
     visitor.cluster.change_account(&visitor.login, change).await?;
     visitor.is_temporary.store(false, Ordering::Relaxed);
     Ok(StatusCode::NO_CONTENT)
@@ -183,7 +186,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn people_recognise_their_browsers() {
+    fn device_names_are_derived_from_user_agents() {
         for (agent, want) in [
             ("Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0", "Firefox on Linux"),
             (

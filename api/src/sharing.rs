@@ -12,7 +12,7 @@ use utoipa::{IntoParams, ToSchema};
 
 use crate::entries::Role;
 use crate::history::person_of;
-use crate::input::{Asked, Told};
+use crate::input::{JsonBody, QueryParams};
 use crate::problem::{Problem, Result};
 use crate::visitor::Visitor;
 
@@ -54,7 +54,7 @@ pub async fn shared(visitor: Visitor) -> Result<Json<Shared>> {
     Ok(Json(Shared { namespaces: others.filter_map(folder).collect() }))
 }
 
-/// A folder that is to be shared.
+/// The folder to share.
 #[derive(Clone, Debug, Deserialize, ToSchema)]
 pub struct Share {
     /// Namespace id. Defaults to `home`, the caller's own files.
@@ -75,8 +75,8 @@ pub struct Shareable {
     post, path = "/shares", tag = "sharing", request_body = Share,
     responses((status = 200, body = Shareable), Problem)
 )]
-pub async fn share(visitor: Visitor, Told(told): Told<Share>) -> Result<Json<Shareable>> {
-    let (space, path) = visitor.find(told.ns.as_deref(), Some(&told.path)).await?;
+pub async fn share(visitor: Visitor, JsonBody(payload): JsonBody<Share>) -> Result<Json<Shareable>> {
+    let (space, path) = visitor.find(payload.ns.as_deref(), Some(&payload.path)).await?;
     let namespace = space.namespace.share(DirRef::Path(path)).await?;
     Ok(Json(Shareable { ns: namespace.to_string() }))
 }
@@ -84,7 +84,7 @@ pub async fn share(visitor: Visitor, Told(told): Told<Share>) -> Result<Json<Sha
 /// The target namespace.
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
-pub struct Which {
+pub struct NamespaceParameter {
     /// Namespace id. Defaults to `home`, the caller's own files.
     pub ns: Option<String>,
 }
@@ -110,9 +110,12 @@ pub struct Access {
 }
 
 /// Lists a namespace's grants. Managers only.
-#[utoipa::path(get, path = "/access", tag = "sharing", params(Which), responses((status = 200, body = Access), Problem))]
-pub async fn access(visitor: Visitor, Asked(which): Asked<Which>) -> Result<Json<Access>> {
-    let list = visitor.cluster.list_access(visitor.namespace(which.ns.as_deref())?).await?;
+#[utoipa::path(get, path = "/access", tag = "sharing", params(NamespaceParameter), responses((status = 200, body = Access), Problem))]
+pub async fn access(
+    visitor: Visitor,
+    QueryParams(params): QueryParams<NamespaceParameter>,
+) -> Result<Json<Access>> {
+    let list = visitor.cluster.list_access(visitor.namespace(params.ns.as_deref())?).await?;
     let grant = |grant: proto::shares::AccessGrant| AccessLine {
         who: person_of(&grant.who.to_string()),
         role: grant.role.into(),
@@ -173,26 +176,29 @@ pub struct AccessChanged {
     post, path = "/access", tag = "sharing", request_body = AccessChanges,
     responses((status = 200, body = AccessChanged), Problem)
 )]
-pub async fn change_access(visitor: Visitor, Told(told): Told<AccessChanges>) -> Result<Json<AccessChanged>> {
-    let namespace = visitor.namespace(told.ns.as_deref())?;
-    let (mut results, mut changes, mut places) = (Vec::new(), Vec::new(), Vec::new());
-    for (place, RoleChange { who, role }) in told.changes.into_iter().enumerate() {
+pub async fn change_access(
+    visitor: Visitor,
+    JsonBody(payload): JsonBody<AccessChanges>,
+) -> Result<Json<AccessChanged>> {
+    let namespace = visitor.namespace(payload.ns.as_deref())?;
+    let (mut results, mut changes, mut indexes) = (Vec::new(), Vec::new(), Vec::new());
+    for (index, RoleChange { who, role }) in payload.changes.into_iter().enumerate() {
         let read = read_principal(&who);
         results.push(AccessOutcome { ok: false, problem: read.as_ref().err().cloned() });
         if let Ok(who) = read {
-            places.push(place);
+            indexes.push(index);
             changes.push((who, role.map(Into::into)));
         }
     }
     let mut sessions = 0;
-    if let Some(is_closed) = told.closed {
+    if let Some(is_closed) = payload.closed {
         sessions += visitor.cluster.close_folder(namespace, is_closed).await?.connections;
     }
-    let question = ChangeAccess { namespace, changes, valid_ms: told.valid_ms, partly: true };
+    let question = ChangeAccess { namespace, changes, valid_ms: payload.valid_ms, partly: true };
     let changed = visitor.cluster.change_access(question).await?;
     sessions += changed.told.connections;
-    for (place, done) in places.into_iter().zip(changed.results) {
-        results[place] = done.into();
+    for (index, done) in indexes.into_iter().zip(changed.results) {
+        results[index] = done.into();
     }
     Ok(Json(AccessChanged { results, sessions }))
 }
@@ -214,7 +220,7 @@ pub async fn leave(visitor: Visitor, Path(ns): Path<String>) -> Result<StatusCod
 /// The principal whose access to explain.
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
-pub struct Whose {
+pub struct ExplainParameters {
     /// Namespace id. Defaults to `home`, the caller's own files.
     ns: Option<String>,
     /// `bob`, or `group/design`.
@@ -242,11 +248,11 @@ pub struct AccessReasons {
 
 /// Explains a principal's access to a namespace. For its managers and that user.
 #[utoipa::path(
-    get, path = "/access/why", tag = "sharing", params(Whose), responses((status = 200, body = AccessReasons), Problem)
+    get, path = "/access/why", tag = "sharing", params(ExplainParameters), responses((status = 200, body = AccessReasons), Problem)
 )]
 pub async fn explain(
     visitor: Visitor,
-    Asked(Whose { ns, who }): Asked<Whose>,
+    QueryParams(ExplainParameters { ns, who }): QueryParams<ExplainParameters>,
 ) -> Result<Json<AccessReasons>> {
     let namespace = visitor.namespace(ns.as_deref())?;
     let reasons = visitor.cluster.explain_access(namespace, &read_principal(&who)?).await?;

@@ -24,19 +24,19 @@ use crate::{cookie, link_key, origin, pages, routes};
 pub struct Site {
     app: Arc<App>,
     router: Router,
-    places: Semaphore,
+    permits: Semaphore,
 }
 
 impl Site {
     pub fn new(config: Config) -> Self {
         let app = Arc::new(App::new(config));
         let router = routes::router(app.clone()).fallback(pages::show);
-        Self { app, router, places: Semaphore::new(GATEWAY_REQUEST_COUNT_MAX) }
+        Self { app, router, permits: Semaphore::new(GATEWAY_REQUEST_COUNT_MAX) }
     }
 
     /// Handles one request with any body type.
     pub async fn respond(&self, from: HttpPeer, request: Request<Body>) -> Response {
-        let Ok(_place) = self.places.try_acquire() else {
+        let Ok(_permit) = self.permits.try_acquire() else {
             return Problem::new(Reason::Busy, "too many requests in progress: try again").into_response();
         };
         let (mut head, body) = request.into_parts();
@@ -83,10 +83,10 @@ fn protect(headers: &mut HeaderMap) {
 #[async_trait]
 impl HttpService for Site {
     async fn answer(&self, from: HttpPeer, request: Request<Incoming>) -> Option<Response<HttpBody>> {
-        let (begun, method, path) = (now(), request.method().clone(), request.uri().path().to_owned());
+        let (started, method, path) = (now(), request.method().clone(), request.uri().path().to_owned());
         let from = from.behind(&self.app.config.proxies, request.headers());
         let answer = self.respond(from, request.map(Body::new)).await;
-        let (status, time) = (answer.status(), begun.elapsed());
+        let (status, time) = (answer.status(), started.elapsed());
         self.app.config.counters.count(status, time);
         debug!(%method, path, status = status.as_u16(), from = %from.address, micros = time.as_micros() as u64, "web request");
         Some(answer.map(|body| body.map_err(Into::into).boxed_unsync()))

@@ -9,11 +9,11 @@ use utoipa::IntoParams;
 
 use crate::content::is_listed;
 use crate::entries::etag;
-use crate::input::Asked;
+use crate::input::QueryParams;
 use crate::problem::{Problem, Result};
 use crate::visitor::Visitor;
 
-/// The only size that a link hands out without counting a download.
+/// The only size that a link serves without counting a download.
 const TILE_SIZE: u32 = THUMBNAIL_SIZES[0];
 
 /// Selects a thumbnail.
@@ -30,7 +30,7 @@ pub struct ThumbnailParameters {
     etag: Option<String>,
 }
 
-/// Returns a thumbnail of a file's newest version, and waits if it has to be made first. `not_found` says why a
+/// Returns a thumbnail of a file's newest version, generating it first if necessary. `not_found` says why a
 /// file has none. Through a link, sizes above 256 count as a download. Supports `If-None-Match`.
 #[utoipa::path(
     get, path = "/thumbnail", tag = "files", params(ThumbnailParameters),
@@ -42,20 +42,20 @@ pub struct ThumbnailParameters {
 )]
 pub async fn read(
     visitor: Visitor,
-    Asked(asked): Asked<ThumbnailParameters>,
+    QueryParams(params): QueryParams<ThumbnailParameters>,
     method: Method,
     headers: HeaderMap,
 ) -> Result<Response> {
-    let (space, path) = visitor.find(asked.ns.as_deref(), Some(&asked.path)).await?;
+    let (space, path) = visitor.find(params.ns.as_deref(), Some(&params.path)).await?;
     let found = visitor.describe_file(&space, path.clone()).await?;
-    let entry = found.ok_or_else(|| Problem::not_found(format!("{} does not exist", asked.path)))?.entry;
+    let entry = found.ok_or_else(|| Problem::not_found(format!("{} does not exist", params.path)))?.entry;
     if entry.is_dir() {
         return Err(Problem::not_found("a folder has no thumbnail"));
     }
-    let size = snap(asked.size.unwrap_or(TILE_SIZE));
+    let size = snap(params.size.unwrap_or(TILE_SIZE));
     let tag = |content: &ChunkId| format!("\"{content}-{size}\"");
     let caching = |content: &ChunkId| {
-        let is_named = asked.etag.as_ref() == Some(&etag(content));
+        let is_named = params.etag.as_ref() == Some(&etag(content));
         let rule = if is_named { "private, max-age=31536000, immutable" } else { "private, no-cache" };
         [(header::ETAG, tag(content)), (header::CACHE_CONTROL, rule.to_owned())]
     };
@@ -70,7 +70,8 @@ pub async fn read(
     }
     // A decoder made these bytes from an untrusted file, so only passive types are ever declared.
     let media_type = if info.media_type == "image/png" { "image/png" } else { "image/jpeg" };
-    // The file may have changed since it was looked up, so the headers name what the image shows.
+    // The file may have changed since it was looked up, so derive the headers from the content actually
+    // rendered.
     Ok((caching(&info.content_root), [(header::CONTENT_TYPE, media_type)], image).into_response())
 }
 

@@ -3,7 +3,7 @@
 //! Owns: translating tus to cluster requests, and keeping each upload private to its sender.
 //! Knows nothing of: how received data is stored.
 
-mod said;
+mod destination;
 mod turns;
 
 use std::fmt;
@@ -29,21 +29,21 @@ use types::{Error, ErrorKind, Millis, NamespaceId, Path, VersionId};
 use utoipa::ToSchema;
 
 use crate::app::App;
-use crate::content::{Intake, attributes, bytes_of, check_conditions, check_room, length_of, open};
-use crate::input::Told;
+use crate::content::{Intake, attributes, bytes_of, check_conditions, check_quota, length_of, open};
+use crate::input::JsonBody;
 use crate::limits::RESUMABLE_SIZE_MAX;
 use crate::link_key::{BASE, LinkKey};
 use crate::person::{Person, Space};
 use crate::problem::{Problem, Reason, Result};
 use crate::visitor::Visitor;
-use said::METADATA;
+use destination::METADATA;
 pub use turns::Turns;
 
 /// The version of the protocol.
 const VERSION: HeaderValue = HeaderValue::from_static("1.0.0");
 const RESUMABLE: HeaderName = HeaderName::from_static("tus-resumable");
 /// The header that lists the supported versions.
-const SPOKEN: HeaderName = HeaderName::from_static("tus-version");
+const SUPPORTED_VERSIONS: HeaderName = HeaderName::from_static("tus-version");
 const OFFSET: HeaderName = HeaderName::from_static("upload-offset");
 const LENGTH: HeaderName = HeaderName::from_static("upload-length");
 const EXPIRES: HeaderName = HeaderName::from_static("upload-expires");
@@ -86,9 +86,9 @@ impl UploadId {
 }
 
 /// Extractor that requires a supported tus version.
-pub struct Spoken;
+pub struct TusVersion;
 
-impl<S: Sync> FromRequestParts<S> for Spoken {
+impl<S: Sync> FromRequestParts<S> for TusVersion {
     type Rejection = Response;
 
     async fn from_request_parts(head: &mut Parts, _: &S) -> Result<Self, Response> {
@@ -97,7 +97,7 @@ impl<S: Sync> FromRequestParts<S> for Spoken {
         }
         let text = "the request needs the header 'Tus-Resumable: 1.0.0'";
         let mut answer = respond(Err(Problem::new(Reason::Changed, text)));
-        answer.headers_mut().insert(SPOKEN, VERSION);
+        answer.headers_mut().insert(SUPPORTED_VERSIONS, VERSION);
         Err(answer)
     }
 }
@@ -107,7 +107,7 @@ impl<S: Sync> FromRequestParts<S> for Spoken {
 pub async fn describe() -> Response {
     let extensions = HeaderValue::from_static("creation,creation-with-upload,expiration,termination");
     let headers = [
-        (SPOKEN, VERSION),
+        (SUPPORTED_VERSIONS, VERSION),
         (HeaderName::from_static("tus-extension"), extensions),
         (HeaderName::from_static("tus-max-size"), RESUMABLE_SIZE_MAX.into()),
     ];
@@ -128,7 +128,7 @@ pub async fn describe() -> Response {
     responses((status = 201, description = "`Location` is the upload URL"), Problem)
 )]
 pub async fn begin(
-    _: Spoken,
+    _: TusVersion,
     State(app): State<Arc<App>>,
     visitor: Visitor,
     link: Option<Extension<LinkKey>>,
@@ -136,8 +136,8 @@ pub async fn begin(
     body: Body,
 ) -> Response {
     let intake = Intake::new(body);
-    let begun = create(&app, &visitor, &headers).await;
-    let id = match begun {
+    let created = create(&app, &visitor, &headers).await;
+    let id = match created {
         Ok(id) => id,
         Err(problem) => {
             intake.linger().await;
@@ -150,9 +150,11 @@ pub async fn begin(
     let has_bytes = is_bytes(&headers) || number(&headers, &LENGTH) == Some(0);
     let added = match has_bytes {
         true => receive(app, visitor, (id, 0), headers, intake).await,
-        false => Ok(stands_at(&app, 0)),
+        false => Ok(offset_headers(&app, 0)),
     };
-    respond(added.map(|said| (StatusCode::CREATED, [(header::LOCATION, address)], said).into_response()))
+    respond(added.map(|reply_headers| {
+        (StatusCode::CREATED, [(header::LOCATION, address)], reply_headers).into_response()
+    }))
 }
 
 async fn create(app: &App, visitor: &Visitor, headers: &HeaderMap) -> Result<UploadId> {
@@ -162,8 +164,8 @@ async fn create(app: &App, visitor: &Visitor, headers: &HeaderMap) -> Result<Upl
         let text = format!("at most {RESUMABLE_SIZE_MAX} bytes can be sent this way: use PUT {BASE}/content");
         return Err(Problem::new(Reason::TooLarge, text));
     }
-    let fields = said::keep(headers)?;
-    let (headers, target) = (said::recall(&fields), said::target(headers)?);
+    let fields = destination::keep(headers)?;
+    let (headers, target) = (destination::recall(&fields), destination::target(headers)?);
     let (space, path) = visitor.find(target.ns.as_deref(), Some(&target.path)).await?;
     let there = space.namespace.look_for(&path).await?;
     check_conditions(&headers, &path, there.as_ref())?;
@@ -175,7 +177,7 @@ async fn create(app: &App, visitor: &Visitor, headers: &HeaderMap) -> Result<Upl
     let id = UploadId { namespace: space.namespace.id(), secret };
     let name = id.name(visitor);
     app.keeper.forget_old(id.namespace, &name).await?;
-    check_room(&space, &state, length).await?;
+    check_quota(&space, &state, length).await?;
     space.uploader.begin(&name, length, fields).await?;
     Ok(id)
 }
@@ -195,25 +197,26 @@ async fn check_folder(space: &Space, path: &Path) -> Result<()> {
     head, path = "/uploads/{id}", tag = "uploads", params(("id" = String, Path)),
     responses((status = 200, description = "`Upload-Offset` is the number of bytes received"), Problem)
 )]
-pub async fn look(
-    _: Spoken,
+pub async fn status(
+    _: TusVersion,
     State(app): State<Arc<App>>,
     visitor: Visitor,
     Address(id): Address<String>,
 ) -> Response {
-    let look = async {
+    let status = async {
         let id: UploadId = id.parse()?;
         let name = id.name(&visitor);
         // A client asks only after it has stopped sending, so first persist the data in flight.
         let _turn = app.turns.take(&name).await;
         let kept = app.keeper.find(id.namespace, &name).await?;
-        let mut said = stands_at(&app, app.keeper.offset(&kept).await?);
-        said.insert(LENGTH, kept.length.into());
-        said.insert(EXPIRES, expiry(kept.changed));
-        said.extend(said::recall(&kept.fields).remove(METADATA).map(|metadata| (METADATA, metadata)));
-        Ok(said.into_response())
+        let mut reply_headers = offset_headers(&app, app.keeper.offset(&kept).await?);
+        reply_headers.insert(LENGTH, kept.length.into());
+        reply_headers.insert(EXPIRES, expiry(kept.changed));
+        reply_headers
+            .extend(destination::recall(&kept.fields).remove(METADATA).map(|metadata| (METADATA, metadata)));
+        Ok(reply_headers.into_response())
     };
-    respond(look.await)
+    respond(status.await)
 }
 
 /// Continues an upload at `Upload-Offset`. Received data is kept even if the connection drops, and the last
@@ -228,24 +231,24 @@ pub async fn look(
     request_body(content = Vec<u8>, content_type = "application/offset+octet-stream"),
     responses((status = 204, description = "`Upload-Offset` is the number of bytes received"), Problem)
 )]
-pub async fn go_on(
-    _: Spoken,
+pub async fn append(
+    _: TusVersion,
     State(app): State<Arc<App>>,
     visitor: Visitor,
     Address(id): Address<String>,
     headers: HeaderMap,
     body: Body,
 ) -> Response {
-    let go_on = async {
+    let append = async {
         if !is_bytes(&headers) {
             return Err(Problem::invalid(format!("the request needs the header 'Content-Type: {BYTES}'")));
         }
         let offset = number(&headers, &OFFSET)
             .ok_or_else(|| Problem::invalid("Upload-Offset must be the number of bytes already uploaded"))?;
-        let said = receive(app, visitor, (id.parse()?, offset), headers, Intake::new(body)).await?;
-        Ok((StatusCode::NO_CONTENT, said).into_response())
+        let reply_headers = receive(app, visitor, (id.parse()?, offset), headers, Intake::new(body)).await?;
+        Ok((StatusCode::NO_CONTENT, reply_headers).into_response())
     };
-    respond(go_on.await)
+    respond(append.await)
 }
 
 /// Aborts an upload and discards its data.
@@ -253,13 +256,13 @@ pub async fn go_on(
     delete, path = "/uploads/{id}", tag = "uploads", params(("id" = String, Path)),
     responses((status = 204, description = "Deleted"), Problem)
 )]
-pub async fn give_up(
-    _: Spoken,
+pub async fn terminate(
+    _: TusVersion,
     State(app): State<Arc<App>>,
     visitor: Visitor,
     Address(id): Address<String>,
 ) -> Response {
-    let give_up = async {
+    let terminate = async {
         let id: UploadId = id.parse()?;
         let name = id.name(&visitor);
         let _turn = app.turns.take(&name).await;
@@ -267,7 +270,7 @@ pub async fn give_up(
         visitor.space(id.namespace).uploader.give_up(&kept).await?;
         Ok(StatusCode::NO_CONTENT.into_response())
     };
-    respond(give_up.await)
+    respond(terminate.await)
 }
 
 /// A range to copy from an existing version.
@@ -299,12 +302,12 @@ pub async fn copy(
     State(app): State<Arc<App>>,
     visitor: Visitor,
     Address(id): Address<String>,
-    Told(told): Told<Copied>,
+    JsonBody(payload): JsonBody<Copied>,
 ) -> Result<Json<Standing>> {
-    let Copied { offset, version, start, end } = told;
+    let Copied { offset, version, start, end } = payload;
     let id: UploadId = id.parse()?;
     let kept = app.keeper.find(id.namespace, &id.name(&visitor)).await?;
-    let target = said::target(&said::recall(&kept.fields))?;
+    let target = destination::target(&destination::recall(&kept.fields))?;
     let (space, path) = visitor.find(target.ns.as_deref(), Some(&target.path)).await?;
     let opened = open(&visitor, &space, &path, Some(VersionId(version))).await?;
     let size = opened.version.size;
@@ -326,12 +329,12 @@ async fn receive(
 ) -> Result<HeaderMap> {
     // The request is cancelled with its connection, but the data received must still be persisted.
     let receive = async move {
-        let (coming, bytes) = (length_of(&headers), intake.bytes().boxed());
-        let added = add(&app, &visitor, (id, offset), coming, bytes).await;
+        let (incoming_size, bytes) = (length_of(&headers), intake.bytes().boxed());
+        let added = add(&app, &visitor, (id, offset), incoming_size, bytes).await;
         if added.is_err() {
             intake.linger().await;
         }
-        added.map(|offset| stands_at(&app, offset))
+        added.map(|offset| offset_headers(&app, offset))
     };
     let received = env::task::spawn(receive).await;
     received.unwrap_or_else(|e| Err(Error::internal(format!("an upload was not taken: {e}")).into()))
@@ -341,7 +344,7 @@ async fn add(
     app: &App,
     visitor: &Visitor,
     (id, offset): (UploadId, u64),
-    coming: Option<u64>,
+    incoming_size: Option<u64>,
     bytes: BoxStream<'static, Result<Bytes, Error>>,
 ) -> Result<u64> {
     let name = id.name(visitor);
@@ -349,7 +352,7 @@ async fn add(
     let kept = app.keeper.find(id.namespace, &name).await?;
     let (length, is_done) = (kept.length, kept.is_done());
     let rest = length.saturating_sub(offset);
-    if coming.is_some_and(|coming| coming > rest) {
+    if incoming_size.is_some_and(|incoming_size| incoming_size > rest) {
         return Err(Problem::invalid(format!("the data exceeds the declared length of {length} bytes")));
     }
     if is_done && offset == length {
@@ -385,8 +388,8 @@ async fn add(
 
 /// Commits a complete upload as a file.
 async fn commit(visitor: &Visitor, kept: &Kept, upload: Resumed<'_>, content: Content) -> Result<()> {
-    let headers = said::recall(&kept.fields);
-    let target = said::target(&headers)?;
+    let headers = destination::recall(&kept.fields);
+    let target = destination::target(&headers)?;
     let (space, path) = visitor.find(target.ns.as_deref(), Some(&target.path)).await?;
     if space.namespace.id() != kept.namespace {
         let text = format!("{path} is now in a different shared folder: start a new upload");
@@ -401,7 +404,7 @@ async fn commit(visitor: &Visitor, kept: &Kept, upload: Resumed<'_>, content: Co
     Ok(())
 }
 
-fn stands_at(app: &App, offset: u64) -> HeaderMap {
+fn offset_headers(app: &App, offset: u64) -> HeaderMap {
     let expires = expiry(app.config.env.clock.wall());
     HeaderMap::from_iter([(OFFSET, HeaderValue::from(offset)), (EXPIRES, expires)])
 }
@@ -436,12 +439,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_upload_ends_a_week_after_the_last_change() {
+    fn an_upload_expires_a_week_after_the_last_change() {
         assert_eq!(expiry(Millis(1_000)), "Thu, 08 Jan 1970 00:00:01 GMT");
     }
 
     #[test]
-    fn an_address_names_an_upload() {
+    fn a_url_identifies_an_upload() {
         let id = UploadId { namespace: NamespaceId(7), secret: 255 };
         assert_eq!(id.to_string(), "7-000000000000000000000000000000ff");
         assert_eq!(id.to_string().parse(), Ok(id));

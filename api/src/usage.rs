@@ -4,7 +4,7 @@ use axum::Json;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::input::Asked;
+use crate::input::QueryParams;
 use crate::place::Place;
 use crate::problem::{Problem, Result};
 use crate::visitor::Visitor;
@@ -25,7 +25,7 @@ pub struct Usage {
 /// Returns storage usage, including old versions and the trash. Computed on demand, which is slow for many
 /// files.
 #[utoipa::path(get, path = "/usage", tag = "files", params(Place), responses((status = 200, body = Usage), Problem))]
-pub async fn show(visitor: Visitor, Asked(place): Asked<Place>) -> Result<Json<Usage>> {
+pub async fn show(visitor: Visitor, QueryParams(place): QueryParams<Place>) -> Result<Json<Usage>> {
     let (space, path) = visitor.find(place.ns.as_deref(), place.path.as_deref()).await?;
     let client::Usage { newest, old, trash, purgeable } =
         client::usage(visitor.blocks(), &space.namespace, &path).await?;

@@ -24,7 +24,7 @@ pub struct Visitor {
     pub person: Arc<Person>,
     app: Arc<App>,
     from: IpAddr,
-    _place: OwnedSemaphorePermit,
+    _permit: OwnedSemaphorePermit,
 }
 
 impl Deref for Visitor {
@@ -51,10 +51,10 @@ impl FromRequestParts<Arc<App>> for Visitor {
                 })?
             }
         };
-        let place = person.places.clone().try_acquire_owned().map_err(|_| {
+        let permit = person.permits.clone().try_acquire_owned().map_err(|_| {
             Problem::new(Reason::Busy, "you have too many requests in progress: wait for some to finish")
         })?;
-        Ok(Self { person, app: app.clone(), from: peer.address.ip(), _place: place })
+        Ok(Self { person, app: app.clone(), from: peer.address.ip(), _permit: permit })
     }
 }
 
@@ -81,7 +81,7 @@ impl Visitor {
 
     async fn count_download(&self, path: &str, may_continue: bool) -> Result<()> {
         let reader = (self.device, self.from, path.to_owned());
-        if self.opened.is_none() || (may_continue && self.app.readers.has_begun(&reader)) {
+        if self.opened.is_none() || (may_continue && self.app.readers.has_started(&reader)) {
             return Ok(());
         }
         self.use_link(LinkAction::Download, path).await?;

@@ -6,7 +6,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::entries::modified;
-use crate::input::Asked;
+use crate::input::QueryParams;
 use crate::limits::WEB_WHOLE_FOLDER_COUNT_MAX;
 use crate::place::Place;
 use crate::problem::{Problem, Reason, Result};
@@ -18,7 +18,7 @@ pub struct WholeFolder {
     /// The journal position of this state. Later states have higher numbers.
     seq: u64,
     names: Vec<String>,
-    /// A letter for each: `d` for a folder, `s` for a shared one, `f` for a file, `l` for a symbolic link.
+    /// One letter per entry: `d` for a folder, `s` for a shared one, `f` for a file, `l` for a symbolic link.
     kinds: String,
     /// Bytes; 0 for folders.
     sizes: Vec<u64>,
@@ -46,7 +46,7 @@ impl WholeFolder {
 #[utoipa::path(
     get, path = "/entries/all", tag = "files", params(Place), responses((status = 200, body = WholeFolder), Problem)
 )]
-pub async fn list(visitor: Visitor, Asked(place): Asked<Place>) -> Result<Json<WholeFolder>> {
+pub async fn list(visitor: Visitor, QueryParams(place): QueryParams<Place>) -> Result<Json<WholeFolder>> {
     let (space, path) = visitor.find(place.ns.as_deref(), place.path.as_deref()).await?;
     let mut folder = WholeFolder::default();
     let mut after = None;
@@ -76,7 +76,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_entry_is_at_the_same_place_in_each_column() {
+    fn an_entry_has_the_same_index_in_each_column() {
         let mut folder = WholeFolder::default();
         let attributes = Attributes { modified: Nanos(1_999_999_999), ..Attributes::default() };
         let file = Row { size: 5, attributes, ..Row::new("a", InodeId(1), RowKind::File) };

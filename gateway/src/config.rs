@@ -14,7 +14,7 @@ use tokio::sync::watch;
 /// Configuration supplied by the hosting node.
 #[derive(Debug)]
 pub struct Config {
-    /// Clock, files and randomness of this machine.
+    /// The machine's clock, file system and source of randomness.
     pub env: Env,
     /// The secret from which access key secrets are derived.
     pub secret: ClusterSecret,
@@ -22,7 +22,7 @@ pub struct Config {
     pub trust: Trust,
     /// A cluster view with the node's own permissions.
     pub cluster: Arc<Cluster>,
-    /// Answers the downloads of edges with read plans.
+    /// Serves read plans to edges in place of downloads.
     pub edges: Arc<edge::EdgeOrigin>,
     /// The cluster map, kept current by the node.
     pub map: watch::Sender<Arc<ClusterMap>>,

@@ -12,9 +12,9 @@ pub const GATEWAY_SESSION_COUNT_MAX: usize = 256;
 pub const GATEWAY_BUCKET_COUNT_MAX: usize = 1024;
 /// How long a gateway caches a rejected access key, since clients retry persistently.
 pub const GATEWAY_REFUSED_TIME: Duration = Duration::from_secs(10);
-/// How long a gateway caches the bucket and key data it decides by. A new policy takes up to this long to
-/// reach other gateways.
-pub const GATEWAY_KNOWN_TIME_MAX: Duration = Duration::from_secs(1);
+/// How long a gateway caches the bucket and key data that it uses for authorization. A new policy takes up to
+/// this long to reach other gateways.
+pub const GATEWAY_CACHE_AGE_MAX: Duration = Duration::from_secs(1);
 /// Maximum number of event notifications awaiting delivery.
 pub const EVENT_QUEUE_COUNT_MAX: usize = 10_000;
 /// Maximum number of delivery attempts per event.
@@ -31,7 +31,7 @@ pub const ACCESS_LOG_SIZE_MAX: usize = 64 * MIB;
 pub const ACCESS_LOG_OBJECT_SIZE: usize = 4 * MIB;
 /// A user who can see this many buckets and namespaces cannot create another, as in AWS.
 pub const BUCKET_COUNT_MAX: usize = 10_000;
-/// A chunk of a signed stream is verified as a whole, so it is in memory: clients send 64 KiB to 1 MiB.
+/// A chunk of a signed stream must be buffered to be verified. Clients send 64 KiB to 1 MiB.
 pub const SIGNED_CHUNK_SIZE_MAX: usize = 16 * MIB;
 /// Maximum size of an XML request body; fits a batch delete of 1,000 keys.
 pub const XML_SIZE_MAX: usize = 8 * MIB;

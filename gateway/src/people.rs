@@ -1,4 +1,4 @@
-//! Sessions per access key. Each key has its own cluster connections, by which the cluster authorizes it.
+//! Sessions per access key. Each key has its own cluster connections, which carry its permissions.
 //!
 //! Owns: signing in once per key, and limiting open connections.
 //! Knows nothing of: signatures.
@@ -22,7 +22,7 @@ use types::{Error, ErrorCode, ErrorKind, Login, NamespaceName, Result};
 
 use crate::config::Config;
 use crate::limits::{
-    GATEWAY_BUCKET_COUNT_MAX, GATEWAY_KNOWN_TIME_MAX, GATEWAY_REFUSED_TIME, GATEWAY_SESSION_COUNT_MAX,
+    GATEWAY_BUCKET_COUNT_MAX, GATEWAY_CACHE_AGE_MAX, GATEWAY_REFUSED_TIME, GATEWAY_SESSION_COUNT_MAX,
 };
 
 /// Runs an idempotent operation on a bucket: `with_bucket!(session, &name, bucket => future)`. If the cached
@@ -62,13 +62,13 @@ struct Known {
     used: u64,
 }
 
-/// The view of the cluster that one access key has, or the gateway itself.
+/// The cluster view of one access key, or of the gateway itself.
 #[derive(Debug)]
 pub struct Session {
     /// The key's owner; `None` for the gateway.
     pub login: Option<Login>,
     /// The key has all its owner's permissions.
-    pub is_whole: bool,
+    pub is_unrestricted: bool,
     /// The session's cluster view.
     pub cluster: Arc<Cluster>,
     /// When the cluster last confirmed the key.
@@ -137,26 +137,26 @@ impl People {
         let (dial, signed) = SignedDial::open(env, client, client_identity, endpoints.clone(), token).await?;
         let cluster = Cluster::new(env.clone(), dial, endpoints, map.clone(), GATEWAY_DEADLINE);
         let cluster = Arc::new(cluster.with_region(self.config.cluster.region()));
-        let is_whole = secret.open_session_token(&signed.pass)?.bounds == DeviceBounds::default();
-        Ok(Arc::new(Session::new(Some(signed.login), is_whole, cluster)))
+        let is_unrestricted = secret.open_session_token(&signed.pass)?.bounds == DeviceBounds::default();
+        Ok(Arc::new(Session::new(Some(signed.login), is_unrestricted, cluster)))
     }
 }
 
 impl Session {
-    fn new(login: Option<Login>, is_whole: bool, cluster: Arc<Cluster>) -> Self {
+    fn new(login: Option<Login>, is_unrestricted: bool, cluster: Arc<Cluster>) -> Self {
         let blocks = Arc::new(Blocks::new(cluster.clone()));
         let (confirmed, buckets) = (Mutex::new(now()), Mutex::default());
-        Self { login, is_whole, cluster, confirmed, blocks, buckets }
+        Self { login, is_unrestricted, cluster, confirmed, blocks, buckets }
     }
 
     /// Revalidates the key for requests that do not otherwise use it. Returns `Denied` within a second of its
     /// revocation.
     pub async fn confirm(&self) -> Result<()> {
         let confirmed = || self.confirmed.lock().expect("no panic while it is held");
-        if confirmed().elapsed() >= GATEWAY_KNOWN_TIME_MAX {
-            let (asked, have) = (now(), self.cluster.map().epoch);
+        if confirmed().elapsed() >= GATEWAY_CACHE_AGE_MAX {
+            let (requested_at, have) = (now(), self.cluster.map().epoch);
             self.cluster.ask(ROOT, &FetchMap { have }).await?;
-            *confirmed() = asked;
+            *confirmed() = requested_at;
         }
         Ok(())
     }

@@ -118,7 +118,7 @@ impl S3Frontend {
         let app = AppState { people, rules, webhook, limiter, logs };
         let mut limits = S3Config::default();
         limits.xml_max_body_size = XML_SIZE_MAX;
-        // The library would keep a form in memory; `post.rs` does not.
+        // The library would buffer a form in memory, so `post.rs` streams forms instead.
         limits.post_object_max_file_size = 0;
         limits.presigned_url_max_skew_time_secs = REQUEST_SKEW_MAX.as_secs() as u32;
         let limits = Arc::new(StaticConfigProvider::new(Arc::new(limits)));
@@ -152,7 +152,7 @@ impl S3Frontend {
         subject: &Subject,
         request_context: RequestContext,
     ) -> S3Result<Option<Response<HttpBody>>> {
-        request_context.take(&self.app.limiter, LimitKey::Everybody)?;
+        request_context.take(&self.app.limiter, LimitKey::All)?;
         head.extensions.insert(from);
         head.extensions.insert(request_context.clone());
         let (config, bucket) = (self.app.people.config(), subject.bucket.as_deref());
@@ -193,7 +193,7 @@ impl S3Frontend {
     /// Appends to the bucket's access log, if it has one.
     fn note(
         &self,
-        (asked, subject, request_context): (&Logged, &Subject, &RequestContext),
+        (logged, subject, request_context): (&Logged, &Subject, &RequestContext),
         answer: &Response<HttpBody>,
         time: Duration,
     ) {
@@ -203,8 +203,8 @@ impl S3Frontend {
         let id = answer.headers().get("x-amz-request-id").and_then(|id| id.to_str().ok()).unwrap_or("-");
         let (who, removed) = (request_context.who(), request_context.take_removed());
         let people = (rules.owner.as_ref(), who.as_ref());
-        let lines = asked.lines(subject, people, &removed, (id, time.as_millis()), answer);
-        self.app.logs.add(&rules, permit, asked.at, &lines);
+        let lines = logged.lines(subject, people, &removed, (id, time.as_millis()), answer);
+        self.app.logs.add(&rules, permit, logged.at, &lines);
     }
 }
 
@@ -219,11 +219,11 @@ impl HttpService for S3Frontend {
     async fn answer(&self, from: HttpPeer, request: Request<Incoming>) -> Option<Response<HttpBody>> {
         let config = self.app.people.config();
         let from = from.behind(&config.proxies, request.headers());
-        let (id, begun) = (format!("{:016X}", config.env.random.u64()), env::time::now());
+        let (id, started) = (format!("{:016X}", config.env.random.u64()), env::time::now());
         let (head, body) = request.into_parts();
         // Omit the query string, which holds a presigned URL's signature.
         let (method, path) = (head.method.clone(), head.uri.path().to_owned());
-        let (subject, asked) =
+        let (subject, logged) =
             (Subject::of(config, &head), Logged::new(config.env.clock.wall(), from, &head));
         let (request_context, unread) = (RequestContext::new(&id, from), Unread::default());
         let body = intake::watch(&head, body, &unread);
@@ -231,10 +231,10 @@ impl HttpService for S3Frontend {
             Ok(answer) => answer?,
             Err(refused) => as_answer(refused)?,
         };
-        let (status, time) = (answer.status(), begun.elapsed());
+        let (status, time) = (answer.status(), started.elapsed());
         config.counters.count(status, time);
         debug!(%id, %method, path, status = status.as_u16(), from = %from.address, micros = time.as_micros() as u64, "request");
-        let mut answer = refusal::mend(answer, &id, &config.region).await;
+        let mut answer = refusal::fix_up(answer, &id, &config.region).await;
         if !unread.skip(&head).await && head.version <= Version::HTTP_11 {
             answer.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
         }
@@ -244,7 +244,7 @@ impl HttpService for S3Frontend {
         if let Ok(id) = HeaderValue::from_str(&id) {
             answer.headers_mut().insert("x-amz-request-id", id);
         }
-        self.note((&asked, &subject, &request_context), &answer, time);
+        self.note((&logged, &subject, &request_context), &answer, time);
         Some(answer)
     }
 }

@@ -15,15 +15,15 @@ const FILES: &[File] = &[File {
     gzip: None,
 }];
 
-/// Every view of the application is this page; the script in it reads the address.
+/// The page served for every view; its script routes by URL.
 const INDEX: &str = "/index.html";
-/// Names of files in here change with their content.
+/// Files under this prefix have content-hashed names.
 const HASHED: &str = "/assets/";
 
-/// False when there is only a page that says how to build the application.
+/// False if only the placeholder page with build instructions is embedded.
 pub const IS_BUILT: bool = cfg!(web_is_built);
 
-/// One file in all its forms. `web/build/embed.ts` writes the list.
+/// One file in all its encodings. `web/build/embed.ts` writes the list.
 struct File {
     path: &'static str,
     media_type: &'static str,
@@ -55,7 +55,7 @@ pub fn find(path: &str, accepted: &str) -> Option<Asset> {
     let view = || FILES.iter().find(|file| file.path == INDEX && !path.starts_with(HASHED));
     let file = file.or_else(view)?;
     let packed = |name: &'static str, bytes: Option<&'static [u8]>| {
-        bytes.filter(|_| takes(accepted, name)).map(|bytes| (bytes, Some(name)))
+        bytes.filter(|_| accepts(accepted, name)).map(|bytes| (bytes, Some(name)))
     };
     let (bytes, encoding) =
         packed("br", file.brotli).or_else(|| packed("gzip", file.gzip)).unwrap_or((file.plain, None));
@@ -63,8 +63,8 @@ pub fn find(path: &str, accepted: &str) -> Option<Asset> {
     Some(Asset { bytes, media_type: file.media_type, encoding, etag: file.etag, is_immutable })
 }
 
-/// True when a browser takes this encoding: it is in the list, and not with the weight 0.
-fn takes(accepted: &str, name: &str) -> bool {
+/// Whether `Accept-Encoding` lists this encoding with a non-zero weight.
+fn accepts(accepted: &str, name: &str) -> bool {
     accepted.split(',').any(|item| {
         let (found, weight) = item.split_once(';').unwrap_or((item, ""));
         let weight = weight.trim().strip_prefix("q=").map_or(1.0, |weight| weight.parse().unwrap_or(0.0));
@@ -77,7 +77,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_place_in_the_application_is_its_page() {
+    fn every_app_route_gets_the_index_page() {
         let page = find(INDEX, "").unwrap();
         for path in ["/", "/files/photos/2024", "/files/v1.2/cat.jpg", "/s/token", "/shared"] {
             assert_eq!(find(path, ""), Some(page), "{path}");

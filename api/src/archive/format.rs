@@ -6,9 +6,9 @@
 
 use crc32fast::Hasher;
 
-/// Files from this size on need zip64, allowing for block overhead.
+/// Files of this size or more need zip64, allowing for block overhead.
 const LARGE_SIZE_MIN: u64 = 0xFFF0_0000;
-/// Bytes of a block.
+/// Maximum size of a stored block.
 const BLOCK_SIZE_MAX: usize = 0xFFFF;
 /// An empty final block.
 const LAST_BLOCK: [u8; 5] = [1, 0, 0, 0xFF, 0xFF];
@@ -17,14 +17,14 @@ const DEFLATED: u16 = 8;
 /// The name is UTF-8.
 const UTF8: u16 = 1 << 11;
 /// Sizes follow the content in a data descriptor.
-const BEHIND: u16 = 1 << 3;
+const HAS_DESCRIPTOR: u16 = 1 << 3;
 /// Placeholder for a value stored in a zip64 field.
-const ELSEWHERE: u32 = u32::MAX;
+const IN_ZIP64: u32 = u32::MAX;
 
 /// Writes an archive piece by piece.
 #[derive(Debug, Default)]
 pub struct Writer {
-    /// Bytes so far.
+    /// Bytes written so far.
     offset: u64,
     count: u64,
     /// The central directory.
@@ -44,7 +44,7 @@ pub struct OpenFile {
 }
 
 impl Writer {
-    /// A folder; its name is the whole path, without a slash at the end. `modified` is in seconds since 1970.
+    /// Adds a folder. `name` is its full path, without a trailing slash. `modified` is in seconds since 1970.
     pub fn folder(&mut self, name: &str, modified: i64) -> Vec<u8> {
         let (name, time, offset) = (format!("{name}/"), dos_time(modified), self.offset);
         let head = local_header(&name, (UTF8, STORED), time, false);
@@ -56,7 +56,7 @@ impl Writer {
     /// Begins a file of `size` bytes.
     pub fn begin(&mut self, name: &str, modified: i64, size: u64) -> (Vec<u8>, OpenFile) {
         let (time, is_large) = (dos_time(modified), size >= LARGE_SIZE_MIN);
-        let head = local_header(name, (UTF8 | BEHIND, DEFLATED), time, is_large);
+        let head = local_header(name, (UTF8 | HAS_DESCRIPTOR, DEFLATED), time, is_large);
         let offset = self.offset;
         self.offset += head.len() as u64;
         let (sum, name) = (Hasher::new(), name.to_owned());
@@ -94,7 +94,7 @@ impl Writer {
             }
         }
         self.offset += out.len() as u64;
-        self.list(&name, (UTF8 | BEHIND, DEFLATED), time, (sum, packed, size), offset);
+        self.list(&name, (UTF8 | HAS_DESCRIPTOR, DEFLATED), time, (sum, packed, size), offset);
         out
     }
 
@@ -108,8 +108,8 @@ impl Writer {
     ) {
         self.count += 1;
         let large: Vec<u64> =
-            [size, packed, offset].into_iter().filter(|value| *value >= u64::from(ELSEWHERE)).collect();
-        let short = |value: u64| u32::try_from(value).unwrap_or(ELSEWHERE);
+            [size, packed, offset].into_iter().filter(|value| *value >= u64::from(IN_ZIP64)).collect();
+        let short = |value: u64| u32::try_from(value).unwrap_or(IN_ZIP64);
         let extra = if large.is_empty() { 0 } else { 4 + 8 * large.len() as u16 };
         // World-readable Unix modes, for tools that honour them.
         let mode: u32 = if name.ends_with('/') { 0o040_755 } else { 0o100_644 };
@@ -127,11 +127,11 @@ impl Writer {
         }
     }
 
-    /// The end of the archive.
+    /// Returns the central directory and end records.
     pub fn finish(self) -> Vec<u8> {
         let Self { offset, count, directory: mut out } = self;
         let size = out.len() as u64;
-        let is_large = count > 0xFFFE || offset >= u64::from(ELSEWHERE) || size >= u64::from(ELSEWHERE);
+        let is_large = count > 0xFFFE || offset >= u64::from(IN_ZIP64) || size >= u64::from(IN_ZIP64);
         if is_large {
             out.extend(0x0606_4b50_u32.to_le_bytes());
             out.extend(44_u64.to_le_bytes());
@@ -143,7 +143,7 @@ impl Writer {
             out.extend((offset + size).to_le_bytes());
             out.extend(1_u32.to_le_bytes());
         }
-        let short = |value: u64| u32::try_from(value).unwrap_or(ELSEWHERE);
+        let short = |value: u64| u32::try_from(value).unwrap_or(IN_ZIP64);
         let count = u16::try_from(count).unwrap_or(u16::MAX);
         out.extend(0x0605_4b50_u32.to_le_bytes());
         [0, 0, count, count].iter().for_each(|field: &u16| out.extend(field.to_le_bytes()));
@@ -154,7 +154,7 @@ impl Writer {
 }
 
 fn local_header(name: &str, (flags, method): (u16, u16), time: [u8; 4], is_large: bool) -> Vec<u8> {
-    let (version, extra, size): (u16, u16, u32) = if is_large { (45, 20, ELSEWHERE) } else { (20, 0, 0) };
+    let (version, extra, size): (u16, u16, u32) = if is_large { (45, 20, IN_ZIP64) } else { (20, 0, 0) };
     let mut out = 0x0403_4b50_u32.to_le_bytes().to_vec();
     [version, flags, method].iter().for_each(|field| out.extend(field.to_le_bytes()));
     out.extend(time);
@@ -196,7 +196,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn dates_are_those_of_the_calendar() {
+    fn dates_match_the_calendar() {
         for (seconds, want) in [
             (0, (1970, 1, 1)),
             (951_782_400, (2000, 2, 29)),
@@ -232,7 +232,7 @@ mod tests {
     }
 
     #[test]
-    fn many_files_take_the_larger_form() {
+    fn many_files_use_zip64() {
         let mut writer = Writer::default();
         (0..70_000).for_each(|i| drop(writer.folder(&i.to_string(), 0)));
         let end = writer.finish();

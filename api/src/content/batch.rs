@@ -9,9 +9,9 @@ use serde::{Deserialize, Serialize};
 use types::Error;
 use utoipa::ToSchema;
 
-use super::{Intake, Said, put_bytes};
+use super::{Intake, UploadMetadata, put_bytes};
 use crate::limits::{
-    WEB_BATCH_FILE_COUNT_MAX, WEB_BATCH_FILE_SIZE_MAX, WEB_BATCH_UNDER_WAY_MAX, WEB_QUESTION_SIZE_MAX,
+    WEB_BATCH_FILE_COUNT_MAX, WEB_BATCH_FILE_SIZE_MAX, WEB_BATCH_IN_FLIGHT_MAX, WEB_JSON_SIZE_MAX,
 };
 use crate::problem::{Problem, Reason, Result};
 use crate::visitor::Visitor;
@@ -85,15 +85,15 @@ async fn store_all(
     visitor: &Visitor,
     source: BoxStream<'static, Result<Bytes, Error>>,
 ) -> Result<Vec<StoredFile>> {
-    let mut coming = Coming { source, rest: Bytes::new() };
-    let line = coming.line().await?;
+    let mut reader = BatchReader { source, rest: Bytes::new() };
+    let line = reader.line().await?;
     let FileBatch { ns, files } = serde_json::from_slice(&line)
         .map_err(|e| Problem::invalid(format!("the first line of the request: {e}")))?;
     check(&files)?;
-    let files = stream::try_unfold((coming, files.into_iter()), async |(mut coming, mut files)| {
+    let files = stream::try_unfold((reader, files.into_iter()), async |(mut reader, mut files)| {
         let Some(file) = files.next() else { return Ok(None) };
-        let bytes = coming.take(file.size).await?;
-        Ok::<_, Problem>(Some(((file, bytes), (coming, files))))
+        let bytes = reader.take(file.size).await?;
+        Ok::<_, Problem>(Some(((file, bytes), (reader, files))))
     });
     let store = |(file, bytes)| {
         let ns = ns.as_deref();
@@ -103,7 +103,7 @@ async fn store_all(
                 .unwrap_or_else(|problem| StoredFile { problem: Some(problem), ..StoredFile::default() }))
         }
     };
-    files.map_ok(store).try_buffered(WEB_BATCH_UNDER_WAY_MAX).try_collect().await
+    files.map_ok(store).try_buffered(WEB_BATCH_IN_FLIGHT_MAX).try_collect().await
 }
 
 fn check(files: &[BatchFile]) -> Result<()> {
@@ -132,21 +132,22 @@ async fn store(visitor: &Visitor, ns: Option<&str>, file: BatchFile, bytes: Byte
             there.version
         }
         there => {
-            let said = Said { modified: file.modified, media_type: &file.media_type, size: Some(size) };
-            put_bytes(visitor, (&space, &path), there, said, stream::iter([Ok(bytes)])).await?.version
+            let declared =
+                UploadMetadata { modified: file.modified, media_type: &file.media_type, size: Some(size) };
+            put_bytes(visitor, (&space, &path), there, declared, stream::iter([Ok(bytes)])).await?.version
         }
     };
     Ok(StoredFile { ok: true, version: Some(version.0), problem: None })
 }
 
 /// Reads the header line and then the files from a body.
-struct Coming {
+struct BatchReader {
     source: BoxStream<'static, Result<Bytes, Error>>,
     /// Bytes received but not yet consumed.
     rest: Bytes,
 }
 
-impl Coming {
+impl BatchReader {
     /// Reads a line, without its terminator.
     async fn line(&mut self) -> Result<Bytes> {
         let mut line = BytesMut::new();
@@ -157,9 +158,8 @@ impl Coming {
                 return Ok(line.freeze());
             }
             line.extend_from_slice(&self.rest);
-            if line.len() > WEB_QUESTION_SIZE_MAX {
-                let text =
-                    format!("the first line of the request must be at most {WEB_QUESTION_SIZE_MAX} bytes");
+            if line.len() > WEB_JSON_SIZE_MAX {
+                let text = format!("the first line of the request must be at most {WEB_JSON_SIZE_MAX} bytes");
                 return Err(Problem::new(Reason::TooLarge, text));
             }
             self.rest =
@@ -192,26 +192,26 @@ impl Coming {
 mod tests {
     use super::*;
 
-    fn coming(pieces: &[&'static str]) -> Coming {
+    fn reader(pieces: &[&'static str]) -> BatchReader {
         let pieces: Vec<_> = pieces.iter().map(|piece| Ok(Bytes::from(*piece))).collect();
-        Coming { source: stream::iter(pieces).boxed(), rest: Bytes::new() }
+        BatchReader { source: stream::iter(pieces).boxed(), rest: Bytes::new() }
     }
 
     #[tokio::test]
-    async fn files_come_in_any_pieces() {
+    async fn files_are_read_however_the_body_is_split() {
         for pieces in [&["{}\nabcde"][..], &["{", "}", "\n", "a", "", "bcd", "e"], &["{}\na", "bcde"]] {
-            let mut coming = coming(pieces);
-            assert_eq!(coming.line().await.unwrap(), "{}");
+            let mut reader = reader(pieces);
+            assert_eq!(reader.line().await.unwrap(), "{}");
             for (size, want) in [(2, "ab"), (0, ""), (3, "cde"), (0, "")] {
-                assert_eq!(coming.take(size).await.unwrap(), want, "{pieces:?}");
+                assert_eq!(reader.take(size).await.unwrap(), want, "{pieces:?}");
             }
-            assert_eq!(coming.take(1).await.unwrap_err().code(), Reason::Invalid);
+            assert_eq!(reader.take(1).await.unwrap_err().code(), Reason::Invalid);
         }
-        assert_eq!(coming(&["{}"]).line().await.unwrap_err().code(), Reason::Invalid);
+        assert_eq!(reader(&["{}"]).line().await.unwrap_err().code(), Reason::Invalid);
     }
 
     #[test]
-    fn large_files_and_too_many_are_refused() {
+    fn oversized_files_and_batches_are_refused() {
         let file = |size| BatchFile {
             path: "/a".into(),
             size,

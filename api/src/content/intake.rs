@@ -75,7 +75,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_rest_is_taken_after_a_refusal() {
+    async fn the_body_is_drained_after_a_rejection() {
         let intake = body(vec![Ok("a"), Ok("b"), Ok("c")]);
         assert_eq!(intake.bytes().boxed().next().await, Some(Ok(Bytes::from("a"))));
         intake.linger().await;

@@ -7,7 +7,7 @@ use types::VersionId;
 use utoipa::{IntoParams, ToSchema};
 
 use super::open;
-use crate::input::Asked;
+use crate::input::QueryParams;
 use crate::limits::WEB_PIECE_COUNT_MAX;
 use crate::problem::{Problem, Result};
 use crate::visitor::Visitor;
@@ -15,7 +15,7 @@ use crate::visitor::Visitor;
 /// Selects a file version.
 #[derive(Clone, Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
-pub struct WantedPieces {
+pub struct PieceParameters {
     /// Namespace id. Defaults to `home`, the caller's own files.
     ns: Option<String>,
     /// Absolute path of the file.
@@ -50,13 +50,16 @@ pub struct PiecePage {
 
 /// Lists a file's chunks. An upload can reuse matching ones with `POST /uploads/{id}/copy`.
 #[utoipa::path(
-    get, path = "/content/pieces", tag = "files", params(WantedPieces),
+    get, path = "/content/pieces", tag = "files", params(PieceParameters),
     responses((status = 200, body = PiecePage), Problem)
 )]
-pub async fn list(visitor: Visitor, Asked(wanted): Asked<WantedPieces>) -> Result<Json<PiecePage>> {
-    let (space, path) = visitor.find(wanted.ns.as_deref(), Some(&wanted.path)).await?;
-    let opened = open(&visitor, &space, &path, wanted.version.map(VersionId)).await?;
-    let found = visitor.blocks().list_pieces(&opened, wanted.start.unwrap_or(0), WEB_PIECE_COUNT_MAX).await?;
+pub async fn list(
+    visitor: Visitor,
+    QueryParams(params): QueryParams<PieceParameters>,
+) -> Result<Json<PiecePage>> {
+    let (space, path) = visitor.find(params.ns.as_deref(), Some(&params.path)).await?;
+    let opened = open(&visitor, &space, &path, params.version.map(VersionId)).await?;
+    let found = visitor.blocks().list_pieces(&opened, params.start.unwrap_or(0), WEB_PIECE_COUNT_MAX).await?;
     let (end, size) = (found.end(), opened.version.size);
     let Pieces { start, chunks } = found;
     let pieces = chunks.iter().map(|chunk| Piece { hash: chunk.id.to_string(), size: chunk.size }).collect();

@@ -94,7 +94,7 @@ mod tests {
     }
 
     #[test]
-    fn tags_are_found_in_lists() {
+    fn etags_are_found_in_lists() {
         let listed = headers(&[(header::IF_NONE_MATCH, "\"a\", W/\"b\"")]);
         assert!(is_listed(&listed, header::IF_NONE_MATCH, "\"b\""));
         assert!(!is_listed(&listed, header::IF_NONE_MATCH, "\"c\""));

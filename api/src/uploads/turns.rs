@@ -4,25 +4,25 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, Weak};
 
-use tokio::sync::{Mutex as Place, OwnedMutexGuard, watch};
+use tokio::sync::{Mutex as AsyncMutex, OwnedMutexGuard, watch};
 
 /// Active uploads by name.
 #[derive(Debug, Default)]
-pub struct Turns(Mutex<BTreeMap<String, Weak<Line>>>);
+pub struct Turns(Mutex<BTreeMap<String, Weak<WriterQueue>>>);
 
 /// The writers queued for one upload.
 #[derive(Debug, Default)]
-struct Line {
+struct WriterQueue {
     newest: watch::Sender<u64>,
-    place: Arc<Place<()>>,
+    mutex: Arc<AsyncMutex<()>>,
 }
 
 /// Exclusive access to an upload on this node, until dropped.
 #[derive(Debug)]
 pub struct Turn {
     number: u64,
-    line: Arc<Line>,
-    _place: OwnedMutexGuard<()>,
+    line: Arc<WriterQueue>,
+    _guard: OwnedMutexGuard<()>,
 }
 
 impl Turns {
@@ -33,17 +33,17 @@ impl Turns {
             *newest += 1;
             number = *newest;
         });
-        let place = line.place.clone().lock_owned().await;
-        Turn { number, line, _place: place }
+        let guard = line.mutex.clone().lock_owned().await;
+        Turn { number, line, _guard: guard }
     }
 
-    fn line(&self, name: &str) -> Arc<Line> {
+    fn line(&self, name: &str) -> Arc<WriterQueue> {
         let mut lines = self.0.lock().expect("no panic while it is held");
         lines.retain(|_, line| line.strong_count() > 0);
         if let Some(line) = lines.get(name).and_then(Weak::upgrade) {
             return line;
         }
-        let line = Arc::<Line>::default();
+        let line = Arc::<WriterQueue>::default();
         lines.insert(name.to_owned(), Arc::downgrade(&line));
         line
     }
@@ -67,7 +67,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn the_newest_goes_on() {
+    async fn the_newest_writer_takes_over() {
         let (turns, done) = (Arc::new(Turns::default()), Arc::new(AtomicUsize::new(0)));
         let mut tasks = Vec::new();
         for _ in 0..2 {
@@ -87,6 +87,6 @@ mod tests {
         let other = turns.take("b").await;
         drop((last, other));
         turns.line("c");
-        assert_eq!(turns.0.lock().unwrap().len(), 1, "nothing is remembered of those that are over");
+        assert_eq!(turns.0.lock().unwrap().len(), 1, "finished uploads must be forgotten");
     }
 }

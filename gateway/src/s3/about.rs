@@ -22,7 +22,7 @@ pub const REDIRECT: &str = "x-amz-website-redirect-location";
 const OWN_SIZE_MAX: usize = 2048;
 /// The Expires header, which may hold arbitrary text.
 const EXPIRES: &str = "expires";
-/// Headers of an upload that come back with the object.
+/// Upload headers that are stored and returned with the object.
 const KEPT: [&str; 7] = [
     "cache-control",
     "content-disposition",
@@ -54,8 +54,8 @@ pub fn take_odd(headers: &mut HeaderMap) -> OddHeaders {
     OddHeaders(odd)
 }
 
-/// The headers of an upload, whichever kind it is.
-macro_rules! said_about {
+/// Collects the metadata headers of any kind of upload request.
+macro_rules! details_of {
     ($request:expr) => {{
         let (input, odd) = (&$request.input, $request.extensions.get::<$crate::s3::about::OddHeaders>());
         if input.storage_class.as_ref().is_some_and(|class| class.as_str() != "STANDARD") {
@@ -84,9 +84,9 @@ macro_rules! said_about {
         $crate::s3::about::about(fields, lock)
     }};
 }
-pub(crate) use said_about;
+pub(crate) use details_of;
 
-/// Headers and metadata as fields.
+/// Converts headers and user metadata to fields.
 pub fn fields(headers: &[(&str, Option<&str>)], metadata: Option<&Metadata>) -> S3Result<Fields> {
     let mut fields = Fields::new();
     for (name, value) in headers {
@@ -119,7 +119,7 @@ pub async fn prepare<T>(
     about: &mut Details,
 ) -> S3Result<Option<Cipher>> {
     let rules = app.rules_of(bucket).await?;
-    app.admit_besides(request, &rules, (bucket, key)).await?;
+    app.admit_implied(request, &rules, (bucket, key)).await?;
     let acl = acl::of_new(app, request, &rules).await?;
     about.fields.extend(acl.map(|acl| (gate::ACL.to_owned(), acl)));
     if about.lock.until == Millis(0) {
@@ -170,7 +170,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn headers_come_back_as_they_were_sent() {
+    fn headers_round_trip() {
         for (name, sent, want) in [
             (
                 "content-disposition",
@@ -204,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn a_checksum_is_of_the_whole_unless_it_says_otherwise() {
+    fn checksums_default_to_full_object() {
         let field = |name: &str, value: &str| (name.to_owned(), value.to_owned());
         let (sum, kind) = (field("x-amz-checksum-sha1", "x"), field(CHECKSUM_TYPE, "COMPOSITE"));
         let type_of = |fields: &[(String, String)]| checksum_type(&fields.iter().cloned().collect());

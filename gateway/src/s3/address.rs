@@ -44,7 +44,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_object_is_found_where_it_was_asked_for() {
+    fn object_urls_use_the_requested_host() {
         let from = |is_secure| HttpPeer { address: "127.0.0.1:1".parse().unwrap(), is_secure };
         for (host, is_secure, want) in [
             ("127.0.0.1:7480", false, "http://127.0.0.1:7480/b/m%20%C3%BC/%2B"),
@@ -53,16 +53,16 @@ mod tests {
         ] {
             let mut headers = HeaderMap::from_iter([(header::HOST, HeaderValue::from_static(host))]);
             let peer = from(is_secure);
-            let place = (Some(&peer), Some("s3.example.org"));
-            assert_eq!(of(&headers, place, ("b", "m ü/+")), want);
+            let origin = (Some(&peer), Some("s3.example.org"));
+            assert_eq!(of(&headers, origin, ("b", "m ü/+")), want);
             headers.insert("x-forwarded-proto", HeaderValue::from_static("https"));
-            assert!(of(&headers, place, ("b", "k")).starts_with("https://"));
+            assert!(of(&headers, origin, ("b", "k")).starts_with("https://"));
         }
         assert_eq!(of(&HeaderMap::new(), (None, None), ("b", "a b")), "/b/a%20b");
     }
 
     #[test]
-    fn keys_are_in_paths_and_back() {
+    fn keys_round_trip_through_paths() {
         for key in ["", "a b/ü+&=%", "?x#y", "a//b"] {
             assert_eq!(decoded(&encoded(key)), key);
         }

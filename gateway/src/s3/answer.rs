@@ -107,9 +107,9 @@ pub fn key(text: &str) -> S3Result<ObjectKey> {
 }
 
 /// Makes a byte stream `Sync`, as the library requires. Only one thread reads it.
-struct Handed<E>(Mutex<BoxStream<'static, Result<Bytes, E>>>);
+struct SyncStream<E>(Mutex<BoxStream<'static, Result<Bytes, E>>>);
 
-impl<E> Stream for Handed<E> {
+impl<E> Stream for SyncStream<E> {
     type Item = Result<Bytes, E>;
 
     fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
@@ -121,7 +121,7 @@ impl<E> Stream for Handed<E> {
 pub fn body<E: std::error::Error + Send + Sync + 'static>(
     bytes: BoxStream<'static, Result<Bytes, E>>,
 ) -> Option<StreamingBlob> {
-    Some(StreamingBlob::wrap(Handed(Mutex::new(bytes))))
+    Some(StreamingBlob::wrap(SyncStream(Mutex::new(bytes))))
 }
 
 #[cfg(test)]
@@ -130,12 +130,12 @@ mod tests {
 
     /// minio-js read the upload `0000000000000035` as 35.
     #[test]
-    fn ids_are_no_numbers() {
+    fn ids_do_not_look_like_numbers() {
         for number in [1, 0x35, 0x0e35, u64::MAX] {
             let text = version(VersionId(number), false);
             assert!(text.starts_with(|letter: char| letter.is_ascii_alphabetic()), "{text}");
             assert_eq!(id(&text), Some(VersionId(number)));
-            assert_eq!(id(&format!("{number:016x}")), Some(VersionId(number)), "one that was kept");
+            assert_eq!(id(&format!("{number:016x}")), Some(VersionId(number)), "an id without the prefix");
         }
         assert_eq!(version(VersionId(7), true), NULL);
         for bad in ["", "v", "35", "v35", "vv00000000000000", "v000000000000003g", "null"] {

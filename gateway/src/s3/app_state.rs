@@ -7,7 +7,7 @@ use types::NamespaceName;
 
 use super::limiter::ConcurrencyLimiter;
 use super::log::Logs;
-use super::rules::{KnownRules, Rules};
+use super::rules::{Rules, RulesCache};
 use super::webhook::Webhook;
 use crate::people::People;
 
@@ -15,7 +15,7 @@ use crate::people::People;
 #[derive(Clone, Debug)]
 pub struct AppState {
     pub people: Arc<People>,
-    pub rules: Arc<KnownRules>,
+    pub rules: Arc<RulesCache>,
     pub webhook: Webhook,
     pub limiter: ConcurrencyLimiter,
     pub logs: Logs,

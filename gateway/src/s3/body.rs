@@ -53,7 +53,7 @@ pub struct Incoming {
 pub struct Received {
     /// Size in bytes.
     pub size: u64,
-    /// Hexadecimal digits.
+    /// The ETag, in hexadecimal.
     pub etag: String,
     /// The requested checksums; CRC-64 by default.
     pub sums: Checksum,
@@ -66,11 +66,11 @@ impl Incoming {
     pub fn new<T>(
         request: &S3Request<T>,
         source: Option<StreamingBlob>,
-        said: (Option<i64>, Option<String>),
+        declared: (Option<i64>, Option<String>),
         usual: Option<&str>,
     ) -> S3Result<Self> {
         let source = source.ok_or_else(|| s3_error!(IncompleteBody, "there is no body"))?;
-        Self::of(&request.headers, request.extensions.get(), source, said, usual)
+        Self::of(&request.headers, request.extensions.get(), source, declared, usual)
     }
 
     fn of(
@@ -167,8 +167,8 @@ pub async fn checked(headers: &HeaderMap, trailers: Option<&Trailers>, body: Bod
         return Ok(body);
     }
     let length = text("content-length").and_then(|length| length.parse().ok());
-    let said = (length, text("content-md5").map(str::to_owned));
-    let mut incoming = Incoming::of(headers, trailers, body.into(), said, None)?;
+    let declared = (length, text("content-md5").map(str::to_owned));
+    let mut incoming = Incoming::of(headers, trailers, body.into(), declared, None)?;
     let mut document = Vec::new();
     while let Some(bytes) = incoming.next().await {
         document.extend_from_slice(&bytes.map_err(|e| incoming.refused(e))?);
@@ -189,7 +189,7 @@ impl Received {
 }
 
 /// Checks the quota before reading the body.
-pub async fn check_room(bucket: &Bucket, key: &ObjectKey, length: Option<i64>) -> S3Result<()> {
+pub async fn check_quota(bucket: &Bucket, key: &ObjectKey, length: Option<i64>) -> S3Result<()> {
     match large(length) {
         Some(length) => bucket.check_room(key, length).await.map_err(refused),
         None => Ok(()),
@@ -197,7 +197,7 @@ pub async fn check_room(bucket: &Bucket, key: &ObjectKey, length: Option<i64>) -
 }
 
 /// Checks the quota for part `number`. `there` is the first existing part from that number on.
-pub async fn check_part_room(
+pub async fn check_part_quota(
     bucket: &Bucket,
     there: Option<&Part>,
     (number, length): (u32, Option<i64>),
@@ -234,7 +234,7 @@ pub async fn store(
     Ok((content, Received { etag: cipher.tag(&received.etag), nonce: Some(nonce), ..received }))
 }
 
-/// Checksums as fields.
+/// Converts checksums to fields.
 pub fn of_sums(sums: &Checksum) -> Fields {
     let field = |(name, sum): &Algorithm| Some(((*name).to_owned(), sum(sums).clone()?));
     ALGORITHMS.iter().filter_map(field).collect()
@@ -260,7 +260,7 @@ pub fn hasher(wanted: Option<&str>) -> S3Result<ChecksumHasher> {
 }
 
 /// The error for a truncated body. The library's error types are private, so they are matched by message.
-fn broken_off(error: StdError) -> S3Error {
+fn truncation_error(error: StdError) -> S3Error {
     let error = match error.downcast::<S3Error>() {
         Ok(refusal) => return *refusal,
         Err(error) => error.to_string(),
@@ -288,10 +288,10 @@ impl Stream for Incoming {
         let next = ready!(Pin::new(&mut this.source).poll_next(context));
         Poll::Ready(next.map(|next| {
             let bytes = next.map_err(|e| match e.downcast::<Error>() {
-                // From an object being re-read.
+                // The error came from re-reading a stored object.
                 Ok(error) => *error,
                 Err(e) => {
-                    let refusal = this.refusal.insert(broken_off(e));
+                    let refusal = this.refusal.insert(truncation_error(e));
                     Error::invalid(refusal.message().unwrap_or_default().to_owned())
                 }
             })?;
@@ -325,9 +325,9 @@ mod tests {
     /// The error for the body `hello` with these headers and trailers.
     async fn wrong(
         before: &[(&'static str, &'static str)],
-        behind: &[(&'static str, &'static str)],
+        after: &[(&'static str, &'static str)],
     ) -> String {
-        let trailers = Trailers::Unsigned(Arc::new(Mutex::new(Some(headers(behind)))));
+        let trailers = Trailers::Unsigned(Arc::new(Mutex::new(Some(headers(after)))));
         let checked = checked(&headers(before), Some(&trailers), Body::from("hello".to_owned())).await;
         checked.err().map_or(String::new(), |e| e.code().as_str().to_owned())
     }
@@ -336,7 +336,7 @@ mod tests {
     async fn announced_checksums_must_arrive() {
         const SUM: (&str, &str) = ("x-amz-checksum-crc32", "NhCmhg==");
         const AWAITED: (&str, &str) = ("x-amz-trailer", "x-amz-checksum-crc32");
-        for (before, behind, want) in [
+        for (before, after, want) in [
             (&[][..], &[][..], ""),
             (&[SUM], &[], ""),
             (&[AWAITED], &[SUM], ""),
@@ -350,13 +350,13 @@ mod tests {
             (&[("content-md5", "AAAA")], &[], "InvalidDigest"),
             (&[("content-length", "6"), SUM], &[], "IncompleteBody"),
         ] {
-            assert_eq!(wrong(before, behind).await, want, "{before:?} {behind:?}");
+            assert_eq!(wrong(before, after).await, want, "{before:?} {after:?}");
         }
     }
 
     #[tokio::test]
-    async fn a_body_says_why_it_broke_off() {
-        let of = |error: StdError| broken_off(error).code().as_str().to_owned();
+    async fn a_truncated_body_reports_its_cause() {
+        let of = |error: StdError| truncation_error(error).code().as_str().to_owned();
         for (error, want) in [
             (Box::new(s3_error!(EntityTooLarge)) as StdError, "EntityTooLarge"),
             ("AwsChunkedStreamError: SignatureMismatch".into(), "SignatureDoesNotMatch"),

@@ -111,7 +111,7 @@ pub async fn create(
         if e.code() != Some(ErrorCode::BucketIsYours) {
             return Err(refused(e));
         }
-        if !is_so(&*app.rules_of(&input.bucket).await?, &changes) {
+        if !has_settings(&*app.rules_of(&input.bucket).await?, &changes) {
             return Err(s3_error!(
                 BucketAlreadyOwnedByYou,
                 "you already own this bucket, with different settings"
@@ -123,22 +123,22 @@ pub async fn create(
     let location = match &config.region[..] {
         "us-east-1" => format!("/{name}"),
         _ => {
-            let place = (request.extensions.get::<HttpPeer>(), config.domain.as_deref());
-            address::of(&request.headers, place, (name.as_str(), ""))
+            let origin = (request.extensions.get::<HttpPeer>(), config.domain.as_deref());
+            address::of(&request.headers, origin, (name.as_str(), ""))
         }
     };
     Ok(S3Response::new(CreateBucketOutput { location: Some(location) }))
 }
 
-/// True when a bucket has been created with these changes, and no others.
-fn is_so(rules: &Rules, changes: &[BucketChange]) -> bool {
-    let said = |wanted: &str| {
+/// Whether a bucket has exactly the settings that these changes would create.
+fn has_settings(rules: &Rules, changes: &[BucketChange]) -> bool {
+    let requested = |wanted: &str| {
         changes.iter().find_map(|change| match change {
             BucketChange::Set(name, text) if name == wanted => text.clone(),
             _ => None,
         })
     };
-    let is_same = |name: &str| said(name).as_ref() == rules.objects.settings.get(name);
+    let is_same = |name: &str| requested(name).as_ref() == rules.objects.settings.get(name);
     let is_lockable = changes.contains(&BucketChange::Lockable);
     [name::ACL, name::OWNERSHIP, TAGGING].into_iter().all(is_same) && is_lockable == rules.objects.is_lockable
 }
@@ -220,7 +220,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_can_be_hosts() {
+    fn bucket_names_are_valid_host_labels() {
         for good in ["abc", "my-bucket.1", "0-9"] {
             assert!(check_name(good).is_ok(), "{good}");
         }

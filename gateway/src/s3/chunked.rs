@@ -172,7 +172,7 @@ fn add(text: &mut Vec<u8>, bytes: &[u8]) -> S3Result<()> {
     Ok(())
 }
 
-/// `1f`, or `1f;name=value`.
+/// Parses a size line: `1f`, or `1f;name=value`.
 fn size(line: &[u8]) -> S3Result<u64> {
     let digits = line.split(|byte| *byte == b';').next().unwrap_or_default().trim_ascii();
     let text =
@@ -187,7 +187,7 @@ mod tests {
 
     use super::*;
 
-    /// The bytes and the trailers of a body that comes in pieces of this size, or the code of its error.
+    /// Decodes a body split into pieces of this size. Returns its bytes and trailers, or the error code.
     fn read(text: &str, size: usize) -> Result<(String, HeaderMap), String> {
         let (mut chunks, mut found) = (Chunks::default(), Vec::new());
         let code = |error: s3s::S3Error| error.code().as_str().to_owned();
@@ -201,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn chunks_are_taken_apart_however_they_come() {
+    fn chunks_are_decoded_however_the_input_is_split() {
         let text =
             "5\r\nhello\r\nA;x=y\r\n, world\r\n!\r\n0\r\nx-amz-checksum-crc32:AAAAAA==\r\nb: c\r\n\r\n";
         for size in 1..=text.len() {
@@ -214,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn a_body_that_was_cut_off_is_none() {
+    fn a_truncated_body_is_rejected() {
         for (text, want) in [
             ("", "IncompleteBody"),
             ("5\r\nhel", "IncompleteBody"),

@@ -16,9 +16,9 @@ use super::about::{self, CHECKSUM_TYPE};
 use super::app_state::{AppState, bucket_name};
 use super::body::{self, ALGORITHMS, Incoming, of_sums};
 use super::encryption;
-use super::error::{refused, usual_message};
+use super::error::{default_message, refused};
 use super::events::Event;
-use super::open::look;
+use super::open::open_with;
 use super::request_context::RequestContext;
 use super::rules::Rules;
 use super::upload::{part_number, upload_id};
@@ -85,11 +85,11 @@ async fn all_parts(
     let mut parts: Vec<StoredPart> = Vec::new();
     loop {
         let after = parts.last().map_or(0, |part| part.number);
-        let PartPage { upload: begun, parts: page, more, .. } =
+        let PartPage { upload: started, parts: page, more, .. } =
             bucket.list_parts(key, upload, after, OBJECT_PAGE_COUNT_MAX as u32).await?;
         parts.extend(page);
         if !more {
-            return Ok(((begun.fields, begun.begun), parts));
+            return Ok(((started.fields, started.begun), parts));
         }
     }
 }
@@ -113,7 +113,7 @@ fn choose(wanted: &[CompletedPart]) -> S3Result<Vec<(u32, String)>> {
     Ok(parts)
 }
 
-/// The checksums that a document or a request has, in the order of [`ALGORITHMS`].
+/// The checksums in a document or request, in the order of [`ALGORITHMS`].
 macro_rules! sums {
     ($from:expr) => {
         [
@@ -144,7 +144,7 @@ fn check_parts(wanted: &[CompletedPart], stored: &[StoredPart]) -> S3Result<()> 
 /// Verifies the client's expectations for the whole object.
 fn check_whole(
     input: &CompleteMultipartUploadInput,
-    (said, fields): (&Fields, &Fields),
+    (initial, fields): (&Fields, &Fields),
     size: u64,
 ) -> S3Result<()> {
     if input.mpu_object_size.is_some_and(|wanted| u64::try_from(wanted) != Ok(size)) {
@@ -153,11 +153,11 @@ fn check_whole(
             "The provided 'x-amz-mp-object-size' header does not match what was computed: {size}"
         ));
     }
-    let kinds = (input.checksum_type.as_ref().map(ChecksumType::as_str), said.get(CHECKSUM_TYPE));
-    if let (Some(wanted), Some(begun)) = kinds
-        && wanted != begun
+    let kinds = (input.checksum_type.as_ref().map(ChecksumType::as_str), initial.get(CHECKSUM_TYPE));
+    if let (Some(wanted), Some(started)) = kinds
+        && wanted != started
     {
-        return Err(s3_error!(BadDigest, "the upload was created with checksum type {begun}"));
+        return Err(s3_error!(BadDigest, "the upload was created with checksum type {started}"));
     }
     let mut sums = ALGORITHMS.iter().zip(sums!(input)).filter(|(_, sum)| sum.is_some());
     match sums.find(|((name, _), sum)| fields.get(*name) != sum.as_ref()) {
@@ -175,9 +175,9 @@ pub async fn complete(
         (bucket_name(&input.bucket)?, answer::key(&input.key)?, upload_id(&input.upload_id)?);
     let wanted = input.multipart_upload.as_ref().and_then(|upload| upload.parts.clone()).unwrap_or_default();
     let parts = choose(&wanted)?;
-    let ((said, begun), mut stored) = match with_bucket!(session, &name, bucket => all_parts(&bucket, &key, upload))
+    let ((initial, started), mut stored) = match with_bucket!(session, &name, bucket => all_parts(&bucket, &key, upload))
     {
-        // It may have completed with its response lost; if so, respond as before.
+        // An earlier attempt may have completed and lost its response; if so, respond as before.
         Err(e) if e.code() == Some(ErrorCode::NoUpload) => Default::default(),
         found => found.map_err(refused)?,
     };
@@ -186,15 +186,15 @@ pub async fn complete(
     let etag = tag_of_parts(parts.iter().map(|(_, tag)| &tag[..]))?;
     let kind = input.checksum_type.as_ref().map(|kind| kind.as_str());
     let fields =
-        sum_of_parts(&stored, kind.or(said.get(CHECKSUM_TYPE).map(|kind| &kind[..]))).unwrap_or_default();
+        sum_of_parts(&stored, kind.or(initial.get(CHECKSUM_TYPE).map(|kind| &kind[..]))).unwrap_or_default();
     let size = stored.iter().map(|part| part.size).sum();
     if !stored.is_empty() {
-        encryption::check_named(&request.headers, &said)?;
-        check_whole(input, (&said, &fields), size)?;
+        encryption::check_named(&request.headers, &initial)?;
+        check_whole(input, (&initial, &fields), size)?;
     }
     let condition = object::condition(input.if_match.as_ref(), input.if_none_match.as_ref());
     if !stored.is_empty() {
-        conflict::check(&session, (&input.bucket, &input.key), (begun, &said), &condition).await?;
+        conflict::check(&session, (&input.bucket, &input.key), (started, &initial), &condition).await?;
     }
     let rules = app.rules_of(&input.bucket).await?;
     if rules.objects.has_files && !stored.is_empty() {
@@ -205,29 +205,29 @@ pub async fn complete(
                 "all parts must be listed, and each but the last must be at least 5 MiB"
             ));
         }
-        let all = said.clone().into_iter().chain(fields.clone()).collect();
+        let all = initial.clone().into_iter().chain(fields.clone()).collect();
         let about = Details { etag: etag.clone(), fields: all, ..Details::default() };
         let app = app.clone();
         let store = async move {
             let done = as_file(&app, &session, (&name, &key, upload), condition, about).await?;
-            tell(&app, &rules, &request, (size, &etag, done));
-            Ok(respond(&app, &request, &etag, done, (&said, &fields)))
+            publish(&app, &rules, &request, (size, &etag, done));
+            Ok(respond(&app, &request, &etag, done, (&initial, &fields)))
         };
         return if size > SILENT_SIZE_MAX { Ok(later(store)) } else { Box::pin(store).await };
     }
     let about = Details { etag: etag.clone(), fields: fields.clone(), ..Details::default() };
     let op = ObjectOp::CompleteUpload { key, upload, condition, parts, part_size_min: PART_SIZE_MIN, about };
     let done = session.apply(&name, &op).await.map_err(refused)?;
-    tell(app, &rules, &request, (size, &etag, done));
-    let (said, fields) = match stored.is_empty() {
+    publish(app, &rules, &request, (size, &etag, done));
+    let (initial, fields) = match stored.is_empty() {
         // A retry: reconstruct the response from the object.
         true => {
-            let found = look(&session, (&input.bucket, &input.key, None), Span::Nothing).await?.1.fields;
+            let found = open_with(&session, (&input.bucket, &input.key, None), Span::Nothing).await?.1.fields;
             (found.clone(), found)
         }
-        false => (said, fields),
+        false => (initial, fields),
     };
-    Ok(respond(app, &request, &etag, done, (&said, &fields)))
+    Ok(respond(app, &request, &etag, done, (&initial, &fields)))
 }
 
 /// Responds immediately and sends whitespace until the result is ready, so that clients do not time out.
@@ -237,7 +237,7 @@ fn later(
     let store = async move {
         store.await.map(|response| response.output).map_err(|mut error| {
             if error.message().is_none() {
-                error.set_message(usual_message(error.code().as_str()));
+                error.set_message(default_message(error.code().as_str()));
             }
             error
         })
@@ -245,7 +245,7 @@ fn later(
     S3Response::new(CompleteMultipartUploadOutput { future: Some(Box::pin(store)), ..Default::default() })
 }
 
-fn tell(
+fn publish(
     app: &AppState,
     rules: &Rules,
     request: &S3Request<CompleteMultipartUploadInput>,
@@ -254,7 +254,7 @@ fn tell(
     let (name, request_context) =
         ("ObjectCreated:CompleteMultipartUpload", RequestContext::of(&request.extensions));
     let CompleteMultipartUploadInput { bucket, key, .. } = &request.input;
-    app.tell(rules, &Event { name, bucket, key, size, etag, done, request_context });
+    app.publish(rules, &Event { name, bucket, key, size, etag, done, request_context });
 }
 
 fn respond(
@@ -262,15 +262,15 @@ fn respond(
     request: &S3Request<CompleteMultipartUploadInput>,
     etag: &str,
     done: Done,
-    (said, fields): (&Fields, &Fields),
+    (initial, fields): (&Fields, &Fields),
 ) -> S3Response<CompleteMultipartUploadOutput> {
-    let (input, shown) = (&request.input, encryption::shown(said));
+    let (input, shown) = (&request.input, encryption::shown(initial));
     let sum = |at: usize| about::header(fields, ALGORITHMS[at].0);
-    let place = (request.extensions.get::<HttpPeer>(), app.people.config().domain.as_deref());
+    let origin = (request.extensions.get::<HttpPeer>(), app.people.config().domain.as_deref());
     let mut response = S3Response::new(CompleteMultipartUploadOutput {
         bucket: Some(input.bucket.clone()),
         key: Some(input.key.clone()),
-        location: Some(address::of(&request.headers, place, (&input.bucket, &input.key))),
+        location: Some(address::of(&request.headers, origin, (&input.bucket, &input.key))),
         e_tag: answer::tag(etag),
         version_id: answer::new_version(done.version),
         checksum_crc32: sum(0),
@@ -283,7 +283,7 @@ fn respond(
         ssekms_key_id: shown.named,
         ..CompleteMultipartUploadOutput::default()
     });
-    response.headers.extend(encryption::customer_headers(said));
+    response.headers.extend(encryption::customer_headers(initial));
     response
 }
 
@@ -315,7 +315,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_tag_of_parts_is_that_of_s3() {
+    fn the_multipart_etag_matches_s3() {
         // MD5 of the MD5s of "a" and "b".
         let tags = ["0cc175b9c0f1b6a831c399e269772661", "92eb5ffee6ae2fec3ad71c777531578f"];
         assert_eq!(tag_of_parts(tags.into_iter()).unwrap(), "96e024ba2074fe77e8e965ba43a704be-2");
@@ -325,11 +325,11 @@ mod tests {
     #[test]
     fn an_upload_is_checked_against_the_expectations_of_its_caller() {
         let field = |name: &str, value: &str| Fields::from([(name.to_owned(), value.to_owned())]);
-        let (said, fields) = (field(CHECKSUM_TYPE, "COMPOSITE"), field("x-amz-checksum-crc32", "x-2"));
+        let (initial, fields) = (field(CHECKSUM_TYPE, "COMPOSITE"), field("x-amz-checksum-crc32", "x-2"));
         let check = |change: fn(&mut CompleteMultipartUploadInput)| {
             let mut input = CompleteMultipartUploadInput::default();
             change(&mut input);
-            let found = check_whole(&input, (&said, &fields), 10);
+            let found = check_whole(&input, (&initial, &fields), 10);
             found.err().map_or(String::new(), |e| e.code().as_str().to_owned())
         };
         for (change, want) in [

@@ -7,7 +7,7 @@ use s3s::{S3ErrorCode, S3Result};
 use types::Millis;
 
 use super::error::named;
-use super::open::look;
+use super::open::open_with;
 use super::rules::Rules;
 use crate::people::Session;
 
@@ -16,7 +16,7 @@ const REPLACES: &str = "upload-replaces";
 
 /// Records whether the upload replaces an object. Skipped for files, whose metadata is visible to users.
 pub async fn note(session: &Session, rules: &Rules, key: &str, fields: &mut Fields) {
-    if !rules.objects.has_files && look(session, (&rules.name, key, None), Span::Nothing).await.is_ok() {
+    if !rules.objects.has_files && open_with(session, (&rules.name, key, None), Span::Nothing).await.is_ok() {
         fields.insert(REPLACES.to_owned(), "true".to_owned());
     }
 }
@@ -25,18 +25,18 @@ pub async fn note(session: &Session, rules: &Rules, key: &str, fields: &mut Fiel
 pub async fn check(
     session: &Session,
     (bucket, key): (&str, &str),
-    (begun, said): (Millis, &Fields),
+    (started, initial): (Millis, &Fields),
     condition: &Condition,
 ) -> S3Result<()> {
     if condition.matches.is_none() && condition.none_matches.is_none() {
         return Ok(());
     }
-    let is_between = match look(session, (bucket, key, None), Span::Nothing).await {
+    let is_between = match open_with(session, (bucket, key, None), Span::Nothing).await {
         Ok((_, found)) => {
-            condition.matches.as_ref() == Some(&found.entry.etag) && found.entry.modified > begun
+            condition.matches.as_ref() == Some(&found.entry.etag) && found.entry.modified > started
         }
         Err(e) if *e.code() == S3ErrorCode::NoSuchKey => {
-            condition.none_matches.is_some() && said.contains_key(REPLACES)
+            condition.none_matches.is_some() && initial.contains_key(REPLACES)
         }
         // Completion reports the error.
         Err(_) => false,

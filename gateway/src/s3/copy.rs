@@ -1,4 +1,4 @@
-//! Copies: the new object refers to the chunks of the old one, and no bytes move.
+//! Object copies. The new object references the source's chunks, so no data moves.
 
 use std::sync::Arc;
 
@@ -9,13 +9,13 @@ use s3s::dto::*;
 use s3s::{S3Request, S3Response, S3Result, s3_error};
 use types::{ObjectKey, Result};
 
-use super::about::{self, said_about};
+use super::about::{self, details_of};
 use super::app_state::{AppState, bucket_name};
 use super::body::{self, ALGORITHMS, Incoming, Received};
 use super::encryption::{self, encrypted};
 use super::error::refused;
 use super::events::Event;
-use super::open::look;
+use super::open::open_with;
 use super::request_context::RequestContext;
 use super::tags::TAGGING;
 use super::upload::{self, part_number, upload_id};
@@ -51,7 +51,7 @@ impl Source {
     ) -> S3Result<(Arc<Bucket>, ObjectOpened, Option<Cipher>)> {
         let what = (&self.bucket[..], &self.key[..], self.version.as_ref());
         let session = app.admit_also(request, "s3:GetObject", what).await?;
-        let (bucket, opened) = look(&session, what, span).await?;
+        let (bucket, opened) = open_with(&session, what, span).await?;
         let cipher = encryption::of_known(app, &request.headers, &opened.fields, encryption::SOURCE)?;
         Ok((bucket, opened, cipher))
     }
@@ -82,7 +82,7 @@ fn target_condition(headers: &http::HeaderMap) -> Condition {
     Condition { matches: tag("if-match"), none_matches: tag("if-none-match"), ..Condition::default() }
 }
 
-/// Stores contents one after the other as one object.
+/// Stores the concatenated contents as one object.
 async fn store(
     bucket: &Bucket,
     key: &ObjectKey,
@@ -131,16 +131,16 @@ pub async fn object(
         (bucket_name(&input.bucket)?, answer::key(&input.key)?, Source::new(&input.copy_source)?);
     let (found, opened, opener) = source.open(app, &request, Span::Range(0, u64::MAX)).await?;
     check_source(&request, &opened)?;
-    let said: Details = said_about!(request);
+    let declared: Details = details_of!(request);
     let replaces = |directive: Option<&str>| directive == Some("REPLACE");
     let replaces_all = replaces(input.metadata_directive.as_ref().map(MetadataDirective::as_str));
     let replaces_tags = replaces(input.tagging_directive.as_ref().map(TaggingDirective::as_str));
     let mut about =
-        Details { etag: opened.entry.etag.clone(), fields: opened.fields.clone(), lock: said.lock };
+        Details { etag: opened.entry.etag.clone(), fields: opened.fields.clone(), lock: declared.lock };
     // The ACL, encryption, legal hold and redirect are not copied.
     let is_new = |name: &str| [gate::ACL, about::REDIRECT, lock::HOLD].contains(&name);
     about.fields.retain(|name, _| !is_new(name) && !encryption::is_about(name));
-    let redirect = said.fields.get(about::REDIRECT).map(|to| (about::REDIRECT.to_owned(), to.clone()));
+    let redirect = declared.fields.get(about::REDIRECT).map(|to| (about::REDIRECT.to_owned(), to.clone()));
     about.fields.extend(redirect);
     let cipher = about::prepare(app, &request, (&input.bucket, &input.key), &mut about).await?;
     let is_itself = source.bucket == input.bucket && source.key == input.key && source.version.is_none();
@@ -158,12 +158,12 @@ pub async fn object(
             is_of_bytes(name) || name == TAGGING || name == gate::ACL || encryption::is_about(name)
         };
         about.fields.retain(|name, _| kept(name));
-        let said = said.fields.iter().filter(|(name, _)| *name != TAGGING);
-        about.fields.extend(said.map(|(name, value)| (name.clone(), value.clone())));
+        let declared = declared.fields.iter().filter(|(name, _)| *name != TAGGING);
+        about.fields.extend(declared.map(|(name, value)| (name.clone(), value.clone())));
     }
     if replaces_tags {
         about.fields.remove(TAGGING);
-        about.fields.extend(said.fields.get(TAGGING).map(|tags| (TAGGING.to_owned(), tags.clone())));
+        about.fields.extend(declared.fields.get(TAGGING).map(|tags| (TAGGING.to_owned(), tags.clone())));
     }
     let version = opened.shown.map(|version| answer::version(version, false));
     let is_whole = opened.part_count == 0 || !app.rules_of(&input.bucket).await?.objects.has_files;
@@ -174,7 +174,7 @@ pub async fn object(
         _ => {
             // Different keys require re-encryption.
             let bucket = with_bucket!(session, &name, bucket => bucket.ready()).map_err(refused)?;
-            body::check_room(&bucket, &key, answer::size(opened.entry.size)).await?;
+            body::check_quota(&bucket, &key, answer::size(opened.entry.size)).await?;
             let target = (&*bucket, cipher.as_ref(), algorithm.as_deref());
             let (content, received) = read_again(app, (&found, opened, opener), target).await?;
             about.fields.retain(|name, _| !is_of_bytes(name));
@@ -193,7 +193,7 @@ pub async fn object(
     let rules = app.rules_of(&input.bucket).await?;
     let request_context = RequestContext::of(&request.extensions);
     let (name, size, etag) = ("ObjectCreated:Copy", stored.entry.size, &about.etag[..]);
-    app.tell(
+    app.publish(
         &rules,
         &Event { name, bucket: &input.bucket, key: &input.key, size, etag, done, request_context },
     );
@@ -219,7 +219,7 @@ pub async fn object(
     )))
 }
 
-/// `bytes=0-9`.
+/// Parses a source range such as `bytes=0-9`.
 fn range(text: &str) -> S3Result<(u64, u64)> {
     let parts = text.strip_prefix("bytes=").and_then(|text| text.split_once('-'));
     let range = parts.and_then(|(first, last)| Some((first.parse::<u64>().ok()?, last.parse::<u64>().ok()?)));
@@ -242,9 +242,9 @@ pub async fn part(
     let span =
         wanted.map_or(Span::Range(0, u64::MAX), |(first, last)| Span::Range(first, last.saturating_add(1)));
     let (found, opened, opener) = source.open(app, &request, span).await?;
-    let begun = with_bucket!(session, &name, bucket => bucket.list_parts(&key, upload, number - 1, 1));
-    let begun = begun.map_err(refused)?;
-    let cipher = encryption::of_upload(app, &request.headers, &begun.upload.fields)?;
+    let existing = with_bucket!(session, &name, bucket => bucket.list_parts(&key, upload, number - 1, 1));
+    let existing = existing.map_err(refused)?;
+    let cipher = encryption::of_upload(app, &request.headers, &existing.upload.fields)?;
     check_source(&request, &opened)?;
     if wanted.is_some_and(|(_, last)| last >= opened.entry.size) {
         return Err(s3_error!(InvalidRange, "the source has {} bytes", opened.entry.size));
@@ -252,8 +252,8 @@ pub async fn part(
     let version = opened.shown.map(|version| answer::version(version, false));
     let is_whole = opened.range == (0, opened.entry.size) && opened.part_count == 0;
     let is_plain = opener.is_none() && cipher.is_none();
-    // All parts of an upload have the checksum that was named when it began.
-    let algorithm = begun.upload.fields.get(upload::ALGORITHM).cloned();
+    // All parts of an upload use the checksum algorithm chosen when it was created.
+    let algorithm = existing.upload.fields.get(upload::ALGORITHM).cloned();
     let is_summed = algorithm.as_deref().is_none_or(|algorithm| has_sum(&opened.fields, algorithm));
     let (content, about) = if is_plain && is_whole && is_summed && opened.entry.etag.len() == 32 {
         let sums = ALGORITHMS.iter().filter_map(|(name, _)| opened.fields.get_key_value(*name));
@@ -267,7 +267,7 @@ pub async fn part(
         // Re-chunk the range; interior chunks deduplicate.
         let bucket = with_bucket!(session, &name, bucket => bucket.ready()).map_err(refused)?;
         let size = answer::size(opened.range.1 - opened.range.0);
-        body::check_part_room(&bucket, begun.parts.first(), (number, size)).await?;
+        body::check_part_quota(&bucket, existing.parts.first(), (number, size)).await?;
         let target = (&*bucket, cipher.as_ref(), algorithm.as_deref());
         let (content, received) = read_again(app, (&found, opened, opener), target).await?;
         (content, Details { etag: received.etag.clone(), fields: received.fields(), ..Details::default() })
@@ -291,7 +291,7 @@ pub async fn part(
             copy_source_version_id: version,
             ..UploadPartCopyOutput::default()
         },
-        &begun.upload.fields
+        &existing.upload.fields
     )))
 }
 
@@ -311,7 +311,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ranges_of_sources_have_two_ends() {
+    fn source_ranges_need_both_ends() {
         assert_eq!(range("bytes=0-9").unwrap(), (0, 9));
         for bad in ["0-9", "bytes=9-0", "bytes=-9", "bytes=1-", "bytes=a-b", "bytes=0-1,3-4"] {
             assert!(range(bad).is_err(), "{bad}");
@@ -319,7 +319,7 @@ mod tests {
     }
 
     #[test]
-    fn a_copy_onto_itself_renews_what_it_names() {
+    fn a_self_copy_needs_an_explicit_setting() {
         for (name, want) in [
             ("x-amz-storage-class", true),
             ("x-amz-server-side-encryption", true),
@@ -333,7 +333,7 @@ mod tests {
     }
 
     #[test]
-    fn a_checksum_of_parts_is_none_of_a_copy() {
+    fn a_copy_does_not_inherit_a_composite_checksum() {
         let fields = |names: &[(&str, &str)]| {
             names.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect::<Fields>()
         };

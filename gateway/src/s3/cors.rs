@@ -148,7 +148,7 @@ mod tests {
         };
         let rules =
             [rule(&["https://*.example.org"], &["GET", "PUT"], &["x-amz-*"]), rule(&["*"], &["HEAD"], &[])];
-        let ask = |origin: &str, method: &str, headers: &[&str]| {
+        let allowed = |origin: &str, method: &str, headers: &[&str]| {
             let headers: Vec<String> = headers.iter().map(|text| (*text).to_owned()).collect();
             answer(&rules, origin, method, &headers)
                 .map(|headers| headers["access-control-allow-origin"].clone())
@@ -158,15 +158,15 @@ mod tests {
             answer(&rules, origin, method, &[]).unwrap().contains_key("access-control-allow-credentials")
         };
         assert!(cookies(own, "GET") && !cookies(own, "HEAD"));
-        assert_eq!(ask(own, "PUT", &["x-amz-date"]).unwrap(), own);
-        assert_eq!(ask("https://evil.org", "HEAD", &[]).unwrap(), "*");
+        assert_eq!(allowed(own, "PUT", &["x-amz-date"]).unwrap(), own);
+        assert_eq!(allowed("https://evil.org", "HEAD", &[]).unwrap(), "*");
         for (origin, method, headers) in [
             ("https://evil.org", "GET", &[][..]),
             (own, "DELETE", &[]),
             (own, "PUT", &["authorization"]),
             ("https://.example.or", "GET", &[]),
         ] {
-            assert_eq!(ask(origin, method, headers), None, "{origin} {method}");
+            assert_eq!(allowed(origin, method, headers), None, "{origin} {method}");
         }
         assert!(!fits("ab*ba", "aba"));
     }

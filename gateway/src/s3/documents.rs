@@ -28,7 +28,7 @@ pub fn write<D: Serialize>(document: &D) -> S3Result<Bytes> {
     Ok(text.into())
 }
 
-/// The document of this name that a bucket has.
+/// Parses a bucket's stored document of this name.
 pub fn read<D>(objects: &ObjectBucket, name: &str) -> S3Result<Option<D>>
 where
     D: for<'xml> Deserialize<'xml>,

@@ -19,7 +19,7 @@ pub const CUSTOMER: &str = "x-amz-server-side-encryption-customer-";
 /// Prefix of those headers for a copy source.
 pub const SOURCE: &str = "x-amz-copy-source-server-side-encryption-customer-";
 /// The default key name.
-const USUAL_KEY: &str = "aws/s3";
+const DEFAULT_KEY: &str = "aws/s3";
 
 fn text<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
     headers.get(name).and_then(|value| value.to_str().ok())
@@ -30,7 +30,7 @@ fn decode(text: &str) -> Option<Vec<u8>> {
     base64::engine::general_purpose::STANDARD.decode(text).ok()
 }
 
-/// The key that a request has, and its MD5; `None` when it has none.
+/// The request's customer key and its MD5; `None` if there is no key.
 fn customer_key(headers: &HeaderMap, prefix: &str) -> S3Result<Option<([u8; 32], String)>> {
     let header = |name: &str| text(headers, &format!("{prefix}{name}"));
     let (algorithm, key, md5) = match (header("algorithm"), header("key"), header("key-md5")) {
@@ -72,7 +72,7 @@ pub fn of_new(app: &AppState, headers: &HeaderMap, rules: &Rules) -> S3Result<(F
     match (kind.as_deref(), named) {
         (None | Some(ServerSideEncryption::AES256), None) => Ok((Fields::new(), None)),
         (Some(ServerSideEncryption::AWS_KMS), named) => {
-            let named = named.unwrap_or_else(|| USUAL_KEY.to_owned());
+            let named = named.unwrap_or_else(|| DEFAULT_KEY.to_owned());
             let cipher = named_key(app, &named);
             let kind = ServerSideEncryption::AWS_KMS.to_owned();
             Ok(([(KIND.to_owned(), kind), (NAMED.to_owned(), named)].into(), Some(cipher)))
@@ -123,9 +123,9 @@ pub fn of_known(
 }
 
 /// The key for an upload's part. A mismatch is a client error rather than an access violation.
-pub fn of_upload(app: &AppState, headers: &HeaderMap, said: &Fields) -> S3Result<Option<Cipher>> {
-    check_named(headers, said)?;
-    of_known(app, headers, said, CUSTOMER)
+pub fn of_upload(app: &AppState, headers: &HeaderMap, initial: &Fields) -> S3Result<Option<Cipher>> {
+    check_named(headers, initial)?;
+    of_known(app, headers, initial, CUSTOMER)
 }
 
 /// Rejects a customer key that does not match. A metadata-only request may omit the key.

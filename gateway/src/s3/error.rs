@@ -64,7 +64,7 @@ impl Unmet {
     }
 }
 
-/// An error that the library has no name for.
+/// Builds an error whose code the library does not define.
 pub fn named(code: &'static str, status: StatusCode, message: impl Into<String>) -> S3Error {
     let mut error = S3Error::with_message(S3ErrorCode::Custom(code.into()), message.into());
     error.set_status_code(status);
@@ -72,7 +72,7 @@ pub fn named(code: &'static str, status: StatusCode, message: impl Into<String>)
 }
 
 /// The default message for an error code. Clients expect one.
-pub fn usual_message(code: &str) -> String {
+pub fn default_message(code: &str) -> String {
     let known = match code {
         "AccessDenied" => "Access Denied",
         "BucketNotEmpty" => "The bucket you tried to delete is not empty",
@@ -101,7 +101,7 @@ pub fn usual_message(code: &str) -> String {
     known.to_owned()
 }
 
-/// `NoSuchTagSet` as `No such tag set`.
+/// Turns `NoSuchTagSet` into `No such tag set`.
 fn words(code: &str) -> String {
     let mut text = String::new();
     for letter in code.chars() {
@@ -118,7 +118,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn refusals_have_the_names_that_programs_look_for() {
+    fn errors_have_the_codes_that_clients_expect() {
         for (error, want) in [
             (Error::not_found("in any words").with_code(ErrorCode::NoObject), "NoSuchKey"),
             (Error::not_found("there is no object of this key"), "NoSuchBucket"),

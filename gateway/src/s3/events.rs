@@ -18,7 +18,7 @@ use super::settings::{self, name};
 pub const TOPIC: &str = "arn:cloudsync:s3:::webhook";
 
 /// The supported events. A subscription to any other would never fire.
-const TOLD: [&str; 6] = [
+const SUPPORTED: [&str; 6] = [
     "ObjectCreated:Put",
     "ObjectCreated:Post",
     "ObjectCreated:Copy",
@@ -29,7 +29,7 @@ const TOLD: [&str; 6] = [
 
 /// An object event.
 pub struct Event<'a> {
-    /// One of [`TOLD`].
+    /// One of [`SUPPORTED`].
     pub name: &'a str,
     pub bucket: &'a str,
     pub key: &'a str,
@@ -70,8 +70,8 @@ impl Event<'_> {
 
 impl AppState {
     /// Publishes an event if the bucket subscribes to it.
-    pub fn tell(&self, rules: &Rules, event: &Event<'_>) {
-        if !self.webhook.is_there() {
+    pub fn publish(&self, rules: &Rules, event: &Event<'_>) {
+        if !self.webhook.is_configured() {
             return;
         }
         let wanted: Option<NotificationConfiguration> =
@@ -81,16 +81,16 @@ impl AppState {
         let time = super::answer::iso(config.env.clock.wall());
         for topic in topics.iter().filter(|topic| is_wanted(topic, event)) {
             let record = event.record(topic, rules.owner.as_ref(), (&config.region, &time));
-            self.webhook.tell(json!({ "Records": [record] }).to_string());
+            self.webhook.publish(json!({ "Records": [record] }).to_string());
         }
     }
 }
 
 /// Whether the name or wildcard (`ObjectCreated:*`) matches a supported event.
-fn is_told(name: &str) -> bool {
+fn is_supported(name: &str) -> bool {
     match name.trim_start_matches("s3:").strip_suffix('*') {
-        Some(start) => start.ends_with(':') && TOLD.iter().any(|told| told.starts_with(start)),
-        None => TOLD.contains(&name.trim_start_matches("s3:")),
+        Some(start) => start.ends_with(':') && SUPPORTED.iter().any(|supported| supported.starts_with(start)),
+        None => SUPPORTED.contains(&name.trim_start_matches("s3:")),
     }
 }
 
@@ -143,15 +143,15 @@ pub async fn set(
         return Err(s3_error!(InvalidArgument, "the only supported destination is the topic {TOPIC}"));
     }
     let mut names = topics.iter().flat_map(|topic| &topic.events);
-    if let Some(name) = names.find(|name| !is_told(name.as_ref())) {
+    if let Some(name) = names.find(|name| !is_supported(name.as_ref())) {
         return Err(s3_error!(
             InvalidArgument,
             "event {} is not supported; use s3:{}",
             name.as_ref(),
-            TOLD.join(", s3:")
+            SUPPORTED.join(", s3:")
         ));
     }
-    if !topics.is_empty() && !app.webhook.is_there() {
+    if !topics.is_empty() && !app.webhook.is_configured() {
         return Err(s3_error!(InvalidArgument, "no event receiver is configured (s3.webhook)"));
     }
     let document = if topics.is_empty() { None } else { Some(settings::write(wanted)?) };
@@ -200,7 +200,7 @@ mod tests {
         }
         let ann = Login::parse("ann").unwrap();
         let record = event.record(&topic(&[], ""), Some(&ann), ("eu", "2026-08-01T00:00:00.000Z"));
-        for (place, want) in [
+        for (pointer, want) in [
             ("/eventName", json!("ObjectCreated:Put")),
             // An anonymous upload.
             ("/userIdentity/principalId", json!(null)),
@@ -209,7 +209,7 @@ mod tests {
             ("/s3/bucket/ownerIdentity/principalId", json!("ann")),
             ("/s3/object/key", json!("a%2F1")),
         ] {
-            assert_eq!(record.pointer(place), Some(&want), "{place}");
+            assert_eq!(record.pointer(pointer), Some(&want), "{pointer}");
         }
     }
 
@@ -225,7 +225,7 @@ mod tests {
             ("s3:*", false),
             ("", false),
         ] {
-            assert_eq!(is_told(name), want, "{name}");
+            assert_eq!(is_supported(name), want, "{name}");
         }
     }
 }

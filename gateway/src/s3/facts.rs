@@ -34,7 +34,7 @@ pub fn is_fact(name: &str) -> bool {
 }
 
 /// The additional actions implied by an upload's headers.
-pub fn actions_besides(headers: &HeaderMap) -> Vec<&'static str> {
+pub fn implied_actions(headers: &HeaderMap) -> Vec<&'static str> {
     let has = |start: &str| headers.keys().any(|name| name.as_str().starts_with(start));
     // These grant nothing to anyone but the bucket owner.
     let is_closed = |acl: &http::HeaderValue| acl == "private" || acl == "bucket-owner-full-control";
@@ -56,7 +56,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn headers_of_an_upload_are_rights_of_their_own() {
+    fn upload_headers_need_their_own_permissions() {
         for (name, value, want) in [
             ("x-amz-acl", "public-read", &["s3:PutObjectAcl"][..]),
             ("x-amz-acl", "private", &[]),
@@ -67,7 +67,7 @@ mod tests {
             ("x-amz-meta-a", "b", &[]),
         ] {
             let headers = [(HeaderName::from_static(name), HeaderValue::from_static(value))];
-            assert_eq!(actions_besides(&headers.into_iter().collect()), want, "{name}: {value}");
+            assert_eq!(implied_actions(&headers.into_iter().collect()), want, "{name}: {value}");
         }
     }
 

@@ -14,19 +14,19 @@ use super::guard;
 use super::intake::ChunkSizes;
 use super::{cors, documents, lifecycle, website};
 
-struct Nobody;
+struct DenyAll;
 
-impl S3 for Nobody {}
+impl S3 for DenyAll {}
 
 #[async_trait]
-impl S3Auth for Nobody {
+impl S3Auth for DenyAll {
     async fn get_secret_key(&self, _key: &str) -> S3Result<SecretKey> {
         Ok(SecretKey::from("a secret that no fuzzer knows: 0b9a3c1f6d27".to_owned()))
     }
 }
 
 #[async_trait]
-impl S3Access for Nobody {
+impl S3Access for DenyAll {
     async fn check(&self, context: &mut S3AccessContext<'_>) -> S3Result<()> {
         assert!(context.credentials().is_none(), "a signature was made without the secret");
         Err(s3_error!(AccessDenied))
@@ -46,15 +46,15 @@ pub fn request(data: &[u8]) {
     let Ok(request) = request.body(Body::from(body.to_owned())) else { return };
     let (head, body) = request.into_parts();
     let is_good = guard::check_subject(&head).is_ok() && guard::check_head(&head, Millis(0)).is_ok();
-    let _ = guard::place(&head.uri, &head.headers, Some("s3.test"));
+    let _ = guard::bucket_and_path(&head.uri, &head.headers, Some("s3.test"));
     if !is_good || head.method == Method::OPTIONS {
         return;
     }
-    let mut builder = S3ServiceBuilder::new(Nobody);
-    builder.set_auth(Nobody);
-    builder.set_access(Nobody);
+    let mut builder = S3ServiceBuilder::new(DenyAll);
+    builder.set_auth(DenyAll);
+    builder.set_access(DenyAll);
     let answer = futures::executor::block_on(builder.build().call(Request::from_parts(head, body)));
-    assert!(answer.is_ok_and(|answer| !answer.status().is_success()), "nobody was let in");
+    assert!(answer.is_ok_and(|answer| !answer.status().is_success()), "an unsigned request was admitted");
 }
 
 /// The chunk size check of a signed stream must not depend on how the input is split.

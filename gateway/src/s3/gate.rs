@@ -16,8 +16,8 @@ use types::Login;
 
 use super::app_state::{AppState, bucket_name};
 use super::error::refused;
-use super::facts::actions_besides;
-use super::open::look;
+use super::facts::implied_actions;
+use super::open::open_with;
 use super::rules::Rules;
 use super::signer::Signer;
 use crate::people::Session;
@@ -54,7 +54,7 @@ pub struct AccessRequest<'a> {
 }
 
 impl Visit {
-    /// Creates one for a verified signer or an anonymous caller.
+    /// Creates a visit for a verified signer or an anonymous caller.
     pub fn new(caller: Option<Arc<Session>>, signer: Signer, from: Option<HttpPeer>) -> Self {
         Self { caller, signer, from, session: None }
     }
@@ -114,7 +114,7 @@ impl AppState {
 
     /// Authorizes the additional actions of an upload. The owner and members may perform all of them unless
     /// the policy denies it.
-    pub async fn admit_besides<T>(
+    pub async fn admit_implied<T>(
         &self,
         request: &S3Request<T>,
         rules: &Rules,
@@ -124,7 +124,7 @@ impl AppState {
         let is_let_in =
             visit.session.as_ref().is_some_and(|session| Arc::ptr_eq(session, self.people.gateway()));
         let is_granted = has_grant(rules, visit.login(), "s3:PutObject");
-        for action in actions_besides(headers) {
+        for action in implied_actions(headers) {
             let access_request =
                 AccessRequest { action, bucket, key: Some(key), version: None, headers, uri };
             match self.ask_policy(rules, visit, &access_request).await? {
@@ -160,7 +160,7 @@ impl AppState {
             return Err(s3_error!(AccessDenied, "the bucket policy denies this request"));
         }
         if let Some(caller) = &visit.caller
-            && (is_owner || !caller.is_whole)
+            && (is_owner || !caller.is_unrestricted)
         {
             return Ok(caller.clone());
         }
@@ -188,9 +188,12 @@ impl AppState {
         let mut facts = self.facts(visit, access_request);
         if let Some(key) = access_request.key.filter(|_| policy.asks_for("s3:existingobjecttag")) {
             let version = access_request.version.map(str::to_owned);
-            let found =
-                look(self.people.gateway(), (access_request.bucket, key, version.as_ref()), Span::Nothing)
-                    .await;
+            let found = open_with(
+                self.people.gateway(),
+                (access_request.bucket, key, version.as_ref()),
+                Span::Nothing,
+            )
+            .await;
             add_tags(
                 &mut facts,
                 "s3:existingobjecttag/",
@@ -275,7 +278,8 @@ impl AppState {
         };
         let Some(key) = access_request.key.filter(|_| rules.has_acls) else { return Ok(false) };
         let version = access_request.version.map(str::to_owned);
-        match look(self.people.gateway(), (access_request.bucket, key, version.as_ref()), Span::Nothing).await
+        match open_with(self.people.gateway(), (access_request.bucket, key, version.as_ref()), Span::Nothing)
+            .await
         {
             Ok((_, found)) => {
                 let acl = acl_of(&found.fields, rules.owner.as_ref())?;
@@ -335,7 +339,7 @@ fn check_owner(rules: &Rules, access_request: &AccessRequest<'_>) -> S3Result<()
     Ok(())
 }
 
-/// True when the grants of a bucket allow an action.
+/// Whether the bucket's ACL allows an action.
 fn has_grant(rules: &Rules, who: Option<&Login>, action: &str) -> bool {
     let permission = match action {
         "s3:ListBucket" | "s3:ListBucketVersions" | "s3:ListBucketMultipartUploads" => Permission::Read,

@@ -15,7 +15,7 @@ const PRESIGNED: &str = "X-Amz-Signature";
 /// May be unsigned, since it is verified against the body anyway.
 const UNSIGNED: [&str; 1] = ["x-amz-content-sha256"];
 
-/// Rejects a request whose signature does not cover all that it asks for.
+/// Rejects a request whose signature does not cover all its S3 headers.
 pub fn check_head(head: &Parts, now: Millis) -> S3Result<()> {
     let query = head.uri.query().unwrap_or_default();
     let query: Vec<(String, String)> = form_urlencoded::parse(query.as_bytes()).into_owned().collect();
@@ -59,13 +59,13 @@ pub fn check_head(head: &Parts, now: Millis) -> S3Result<()> {
     };
     let signed: Vec<&str> = signed.trim().split(';').collect();
     // Headers that repeat a presigned URL's query are allowed.
-    let said = if find(PRESIGNED).is_some() { links::headers(&head.uri) } else { HeaderMap::new() };
+    let from_query = if find(PRESIGNED).is_some() { links::headers(&head.uri) } else { HeaderMap::new() };
     for (name, value) in &head.headers {
         let text = name.as_str();
         if text.starts_with("x-amz-")
             && !signed.contains(&text)
             && !UNSIGNED.contains(&text)
-            && said.get(name) != Some(value)
+            && from_query.get(name) != Some(value)
         {
             return Err(s3_error!(AccessDenied, "the header {text} is not signed"));
         }
@@ -151,7 +151,11 @@ pub fn bucket_of_host<'h>(host: &'h str, domain: &str) -> Option<&'h str> {
 }
 
 /// A request's bucket, from its host or path, and the rest of the path.
-pub fn place<'u>(uri: &'u Uri, headers: &HeaderMap, domain: Option<&str>) -> Option<(String, &'u str)> {
+pub fn bucket_and_path<'u>(
+    uri: &'u Uri,
+    headers: &HeaderMap,
+    domain: Option<&str>,
+) -> Option<(String, &'u str)> {
     let host = headers.get(http::header::HOST).and_then(|host| host.to_str().ok());
     let host = host.or(uri.host()).unwrap_or_default();
     let path = uri.path().strip_prefix('/').unwrap_or_default();
@@ -202,9 +206,9 @@ mod tests {
             ("127.0.0.1", "/", None),
         ] {
             let head = head(path, &[("host", host)]);
-            let found = place(&head.uri, &head.headers, Some("s3.example.org"));
+            let found = bucket_and_path(&head.uri, &head.headers, Some("s3.example.org"));
             assert_eq!(found.as_ref().map(|(bucket, key)| (&bucket[..], *key)), want, "{host}{path}");
-            // The library finds the same.
+            // The library must resolve the same bucket.
             let domain = Domain("s3.example.org".to_owned());
             let is_host = domain.parse_host_header(host).unwrap().bucket().is_some();
             assert_eq!(is_host, host.starts_with("b."), "{host}");
@@ -219,7 +223,7 @@ mod tests {
 
     /// RustFS GHSA-g8w9: a presigned URL authorized more than its signer intended.
     #[test]
-    fn headers_of_s3_are_signed() {
+    fn s3_headers_must_be_signed() {
         let link = "/b/k?X-Amz-Signature=1&X-Amz-Expires=60&X-Amz-SignedHeaders=host";
         assert!(check(&head(link, &[("content-type", "a/b")])).is_ok());
         assert!(check(&head(link, &[("x-amz-acl", "public-read")])).is_err());
@@ -241,14 +245,14 @@ mod tests {
 
     /// Such a request could be replayed forever with a different body.
     #[test]
-    fn headers_have_no_signature_of_version_2() {
+    fn version_2_header_signatures_are_rejected() {
         let refused =
             check(&head("/b/k", &[("authorization", "AWS CS1:c2ln"), ("date", "now")])).unwrap_err();
         assert_eq!(refused.code().as_str(), "InvalidRequest");
     }
 
     #[test]
-    fn links_end_after_a_week() {
+    fn presigned_urls_expire_within_a_week() {
         let old = |seconds: u64| format!("Signature=1&Expires={}", NOW + seconds);
         for (query, is_good) in [
             ("X-Amz-Signature=1&X-Amz-Expires=604800", true),

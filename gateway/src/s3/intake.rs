@@ -26,7 +26,7 @@ pub fn watch(head: &Parts, body: Incoming, unread: &Unread) -> Body {
     let is_signed = kind.is_some_and(|kind| kind.starts_with("STREAMING-") && kind != chunked::UNSIGNED);
     let chunks = is_signed.then(ChunkSizes::default);
     let (body, unread) = (Some(body), unread.clone());
-    Body::http_body_unsync(Watched { body, is_begun: false, chunks, silence: None, unread })
+    Body::http_body_unsync(Watched { body, is_started: false, chunks, silence: None, unread })
 }
 
 /// Maximum bytes drained after a rejection. Local, since nothing else depends on it.
@@ -40,19 +40,19 @@ pub struct Unread(Arc<Mutex<Option<Rest>>>);
 struct Rest {
     body: Incoming,
     /// Reading has started.
-    is_begun: bool,
+    is_started: bool,
 }
 
 impl Unread {
     /// Drains a small remainder. Otherwise returns false, so that the connection closes, and drains while the
     /// response is sent, since many clients read only after sending everything.
     pub async fn skip(&self, head: &Parts) -> bool {
-        let Some(Rest { body, is_begun }) = self.lock().take().filter(|rest| !rest.body.is_end_stream())
+        let Some(Rest { body, is_started }) = self.lock().take().filter(|rest| !rest.body.is_end_stream())
         else {
             return true;
         };
         // A client waiting for 100 Continue gets the final response instead and sends no body.
-        if !is_begun && head.headers.contains_key(http::header::EXPECT) {
+        if !is_started && head.headers.contains_key(http::header::EXPECT) {
             return false;
         }
         if body.size_hint().upper().is_some_and(|size| size <= GATEWAY_HEAD_SIZE_MAX as u64) {
@@ -88,7 +88,7 @@ async fn drain(mut body: Incoming) -> bool {
 struct Watched {
     /// `None` after the end.
     body: Option<Incoming>,
-    is_begun: bool,
+    is_started: bool,
     chunks: Option<ChunkSizes>,
     /// The idle timeout.
     silence: Option<BoxFuture<'static, ()>>,
@@ -104,7 +104,7 @@ impl HttpBody for Watched {
         context: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, Self::Error>>> {
         let this = &mut *self;
-        this.is_begun = true;
+        this.is_started = true;
         let frame = match &mut this.body {
             None => None,
             Some(body) => {
@@ -150,8 +150,8 @@ impl HttpBody for Watched {
 
 impl Drop for Watched {
     fn drop(&mut self) {
-        let is_begun = self.is_begun;
-        *self.unread.lock() = self.body.take().map(|body| Rest { body, is_begun });
+        let is_started = self.is_started;
+        *self.unread.lock() = self.body.take().map(|body| Rest { body, is_started });
     }
 }
 
@@ -182,7 +182,7 @@ impl ChunkSizes {
                 (b'\n', _) => {
                     let size = self.digits.take().unwrap_or(0);
                     (self.is_behind_digits, self.is_over) = (false, size == 0);
-                    // The last one has no bytes; trailers follow.
+                    // The last chunk is empty; trailers follow.
                     self.left = if size == 0 { u64::MAX } else { size + 2 };
                 }
                 (_, Some(digit)) if !self.is_behind_digits => {
@@ -230,7 +230,7 @@ mod tests {
         }
     }
 
-    /// s3cmd #778: a broken pipe instead of the reason.
+    /// s3cmd #778: the client saw a broken pipe instead of the error.
     #[tokio::test]
     async fn a_client_that_sends_its_whole_body_first_learns_why_it_was_refused() {
         let server =
@@ -247,7 +247,7 @@ mod tests {
 
     /// s3s #709: the library buffers a chunk before verifying it.
     #[test]
-    fn no_chunk_is_large() {
+    fn oversized_chunks_are_rejected() {
         let good = format!("5;chunk-signature=abc\r\nhello\r\n{:x}\r\n", SIGNED_CHUNK_SIZE_MAX);
         let bad = format!("5;chunk-signature=fffffff\r\nhello\r\n{:x}", SIGNED_CHUNK_SIZE_MAX + 1);
         let end = "5\r\nhello\r\n0\r\nx-amz-checksum-crc32:ffffffffff\r\n\r\n";

@@ -19,9 +19,9 @@ pub struct ConcurrencyLimiter(Arc<Mutex<BTreeMap<LimitKey, usize>>>);
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum LimitKey {
     /// All requests.
-    Everybody,
+    All,
     /// All anonymous requests.
-    Strangers,
+    Anonymous,
     /// One user, across all keys.
     Person(Login),
     /// One access key.
@@ -39,9 +39,9 @@ impl ConcurrencyLimiter {
     /// Acquires a permit; `SlowDown` over the limit.
     pub fn take(&self, limit_key: LimitKey) -> S3Result<Permit> {
         let count_max = match limit_key {
-            LimitKey::Everybody => GATEWAY_REQUEST_COUNT_MAX,
+            LimitKey::All => GATEWAY_REQUEST_COUNT_MAX,
             LimitKey::Key(_) => GATEWAY_KEY_REQUEST_COUNT_MAX,
-            LimitKey::Strangers | LimitKey::Person(_) => GATEWAY_PERSON_REQUEST_COUNT_MAX,
+            LimitKey::Anonymous | LimitKey::Person(_) => GATEWAY_PERSON_REQUEST_COUNT_MAX,
         };
         let mut taken = self.lock();
         let count = taken.entry(limit_key.clone()).or_default();
@@ -79,9 +79,9 @@ mod tests {
         let taken: Vec<Permit> =
             (0..GATEWAY_PERSON_REQUEST_COUNT_MAX).map(|_| limiter.take(person("ann")).unwrap()).collect();
         assert_eq!(limiter.take(person("ann")).unwrap_err().code().as_str(), "SlowDown");
-        assert!(limiter.take(person("bob")).is_ok() && limiter.take(LimitKey::Strangers).is_ok());
+        assert!(limiter.take(person("bob")).is_ok() && limiter.take(LimitKey::Anonymous).is_ok());
         drop(taken);
         assert!(limiter.take(person("ann")).is_ok());
-        assert!(limiter.lock().is_empty(), "nobody is remembered who asks nothing");
+        assert!(limiter.lock().is_empty(), "idle callers must be forgotten");
     }
 }

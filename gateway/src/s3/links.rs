@@ -38,7 +38,7 @@ const PLAIN: [HeaderName; 10] = [
 ];
 
 /// Parameters that override response headers.
-const ANSWERS: [(&str, HeaderName); 6] = [
+const RESPONSE_OVERRIDES: [(&str, HeaderName); 6] = [
     ("response-cache-control", header::CACHE_CONTROL),
     ("response-content-disposition", header::CONTENT_DISPOSITION),
     ("response-content-encoding", header::CONTENT_ENCODING),
@@ -80,7 +80,7 @@ fn pairs(uri: &Uri) -> form_urlencoded::Parse<'_> {
 
 /// The headers in a presigned URL, skipping invalid values.
 pub fn headers(uri: &Uri) -> HeaderMap {
-    let said = pairs(uri).filter_map(|(name, value)| {
+    let found = pairs(uri).filter_map(|(name, value)| {
         let name = name.to_lowercase();
         let is_header = name.starts_with("x-amz-") || PLAIN.iter().any(|plain| plain.as_str() == name);
         let name = HeaderName::try_from(name)
@@ -88,12 +88,12 @@ pub fn headers(uri: &Uri) -> HeaderMap {
             .filter(|name| is_header && !SIGNATURE.contains(&name.as_str()))?;
         Some((name, HeaderValue::from_bytes(value.as_bytes()).ok()?))
     });
-    said.collect()
+    found.collect()
 }
 
 /// Copies a presigned URL's headers into the request. Ignores its checksum, which clients compute over an
 /// empty body.
-pub fn say(uri: &Uri, to: &mut HeaderMap) {
+pub fn copy_headers(uri: &Uri, to: &mut HeaderMap) {
     for (name, value) in headers(uri).iter() {
         match ALGORITHMS.iter().any(|(sum, _)| *sum == name.as_str()) {
             true => drop(to.remove(name)),
@@ -104,10 +104,10 @@ pub fn say(uri: &Uri, to: &mut HeaderMap) {
 
 /// The response header overrides. Signed requests only: otherwise uploaded text could be served as a scripted
 /// page on this host.
-pub fn answers(uri: &Uri, is_signed: bool) -> S3Result<HeaderMap> {
-    let mut said = HeaderMap::new();
+pub fn response_overrides(uri: &Uri, is_signed: bool) -> S3Result<HeaderMap> {
+    let mut overrides = HeaderMap::new();
     for (name, value) in pairs(uri) {
-        let Some((_, header)) = ANSWERS.iter().find(|(known, _)| *known == name) else { continue };
+        let Some((_, header)) = RESPONSE_OVERRIDES.iter().find(|(known, _)| *known == name) else { continue };
         if !is_signed {
             return Err(s3_error!(
                 InvalidRequest,
@@ -115,9 +115,9 @@ pub fn answers(uri: &Uri, is_signed: bool) -> S3Result<HeaderMap> {
             ));
         }
         let value = HeaderValue::from_bytes(value.as_bytes());
-        said.insert(header, value.map_err(|e| s3_error!(e, InvalidArgument, "{name} is no header"))?);
+        overrides.insert(header, value.map_err(|e| s3_error!(e, InvalidArgument, "{name} is no header"))?);
     }
-    Ok(said)
+    Ok(overrides)
 }
 
 /// The URI without consumed parameters and empty numeric ones.
@@ -126,9 +126,9 @@ pub fn rest(uri: Uri) -> S3Result<Uri> {
     let is_left = |part: &&str| {
         form_urlencoded::parse(part.as_bytes()).next().is_none_or(|(name, value)| {
             let is_read = SIGNATURE.contains(&&name.to_lowercase()[..])
-                || ANSWERS.iter().any(|(known, _)| *known == name);
-            let is_not_said = value.is_empty() && NUMBERS.contains(&&name[..]);
-            !is_read && !is_not_said
+                || RESPONSE_OVERRIDES.iter().any(|(known, _)| *known == name);
+            let is_blank = value.is_empty() && NUMBERS.contains(&&name[..]);
+            !is_read && !is_blank
         })
     };
     let left: Vec<&str> = query.split('&').filter(is_left).collect();
@@ -148,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn a_link_says_headers() {
+    fn presigned_parameters_become_headers() {
         for (query, want) in [
             ("x-amz-meta-a=1%202&x-amz-acl=public-read", "x-amz-meta-a: 1 2, x-amz-acl: public-read"),
             ("X-Amz-Meta-A=%C3%BC&X-Amz-Copy-Source=b%2Fk", "x-amz-meta-a: ü, x-amz-copy-source: b/k"),
@@ -157,7 +157,7 @@ mod tests {
             ("x-amz-meta-a=%0A&x-amz-meta-b%20=1", ""),
         ] {
             let mut headers = HeaderMap::new();
-            say(&uri(query), &mut headers);
+            copy_headers(&uri(query), &mut headers);
             let text = |(name, value): (&HeaderName, &HeaderValue)| {
                 format!("{name}: {}", String::from_utf8_lossy(value.as_bytes()))
             };
@@ -167,29 +167,29 @@ mod tests {
 
     /// Clients put the checksum of an empty body in presigned upload URLs.
     #[test]
-    fn a_link_knows_no_checksum() {
+    fn a_presigned_checksum_is_ignored() {
         let mut headers = HeaderMap::from_iter([(header::IF_MATCH, HeaderValue::from_static("\"1\""))]);
         headers.insert("x-amz-checksum-crc32", HeaderValue::from_static("AAAAAA=="));
-        say(
+        copy_headers(
             &uri("x-amz-checksum-crc32=AAAAAA%3D%3D&x-amz-sdk-checksum-algorithm=CRC32&if-match=%222%22"),
             &mut headers,
         );
         assert_eq!(headers.get("x-amz-checksum-crc32"), None);
         assert_eq!(headers["x-amz-sdk-checksum-algorithm"], "CRC32");
-        assert_eq!(headers["if-match"], "\"2\"", "who opens it says no other condition");
+        assert_eq!(headers["if-match"], "\"2\"", "the caller must not override a signed condition");
     }
 
     #[test]
     fn the_signer_of_a_link_sets_its_response_headers() {
-        let asked =
+        let requested =
             uri("response-content-type=text%2Fhtml&response-expires=0&response-content-disposition=%C3%BC");
-        let said = answers(&asked, true).unwrap();
-        assert_eq!(said["content-type"], "text/html");
-        assert_eq!(said["expires"], "0");
-        assert_eq!(said["content-disposition"].as_bytes(), "ü".as_bytes());
-        assert_eq!(answers(&asked, false).unwrap_err().code().as_str(), "InvalidRequest");
-        assert!(answers(&uri("x-id=GetObject"), false).unwrap().is_empty());
-        assert!(answers(&uri("response-content-type=%0A"), true).is_err());
+        let overrides = response_overrides(&requested, true).unwrap();
+        assert_eq!(overrides["content-type"], "text/html");
+        assert_eq!(overrides["expires"], "0");
+        assert_eq!(overrides["content-disposition"].as_bytes(), "ü".as_bytes());
+        assert_eq!(response_overrides(&requested, false).unwrap_err().code().as_str(), "InvalidRequest");
+        assert!(response_overrides(&uri("x-id=GetObject"), false).unwrap().is_empty());
+        assert!(response_overrides(&uri("response-content-type=%0A"), true).is_err());
     }
 
     #[test]
@@ -206,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn a_link_has_its_signature_in_it() {
+    fn the_signature_version_is_read_from_the_url() {
         for (query, want) in [
             ("Signature=1", Some(LinkVersion::Two)),
             ("X-Amz-Signature=1", Some(LinkVersion::Four)),

@@ -13,7 +13,7 @@ use super::texts::Texts;
 use crate::people::{Session, with_bucket};
 
 /// Their common parameters.
-struct Asked<'a> {
+struct ListParameters<'a> {
     name: NamespaceName,
     prefix: &'a str,
     delimiter: &'a str,
@@ -21,7 +21,7 @@ struct Asked<'a> {
     texts: Texts,
 }
 
-impl<'a> Asked<'a> {
+impl<'a> ListParameters<'a> {
     fn new(
         bucket: &str,
         (prefix, delimiter): (&'a Option<String>, &'a Option<String>),
@@ -76,7 +76,7 @@ impl<'a> Asked<'a> {
         self.texts.write(text)
     }
 
-    fn said_delimiter(&self) -> Option<String> {
+    fn echoed_delimiter(&self) -> Option<String> {
         (!self.delimiter.is_empty()).then(|| self.text(self.delimiter))
     }
 
@@ -124,22 +124,22 @@ pub async fn v1(
     let session = app.session(&request)?;
     let input = &request.input;
     let texts = (&input.prefix, &input.delimiter);
-    let asked = Asked::new(&input.bucket, texts, input.max_keys, input.encoding_type.as_ref())?;
+    let params = ListParameters::new(&input.bucket, texts, input.max_keys, input.encoding_type.as_ref())?;
     let marker = input.marker.clone().unwrap_or_default();
-    let (lines, next) = asked.page(&session, mark(&marker), false).await?;
-    let owner = owner_of(&session, &asked.name).await?;
+    let (lines, next) = params.page(&session, mark(&marker), false).await?;
+    let owner = owner_of(&session, &params.name).await?;
     Ok(S3Response::new(ListObjectsOutput {
         name: Some(input.bucket.clone()),
-        prefix: Some(asked.texts.write_prefix(asked.prefix)),
-        marker: Some(asked.text(&marker)),
-        max_keys: Some(asked.limit),
+        prefix: Some(params.texts.write_prefix(params.prefix)),
+        marker: Some(params.text(&marker)),
+        max_keys: Some(params.limit),
         is_truncated: Some(next.is_some()),
         // Without a delimiter, clients continue after the last key.
-        next_marker: next.filter(|_| !asked.delimiter.is_empty()).map(|next| asked.text(&next.key)),
-        contents: asked.objects(&lines, owner.as_ref()),
-        common_prefixes: asked.prefixes(&lines),
-        delimiter: asked.said_delimiter(),
-        encoding_type: asked.texts.encoding(),
+        next_marker: next.filter(|_| !params.delimiter.is_empty()).map(|next| params.text(&next.key)),
+        contents: params.objects(&lines, owner.as_ref()),
+        common_prefixes: params.prefixes(&lines),
+        delimiter: params.echoed_delimiter(),
+        encoding_type: params.texts.encoding(),
         ..ListObjectsOutput::default()
     }))
 }
@@ -151,29 +151,29 @@ pub async fn v2(
     let session = app.session(&request)?;
     let input = &request.input;
     let texts = (&input.prefix, &input.delimiter);
-    let asked = Asked::new(&input.bucket, texts, input.max_keys, input.encoding_type.as_ref())?;
+    let params = ListParameters::new(&input.bucket, texts, input.max_keys, input.encoding_type.as_ref())?;
     let after = match &input.continuation_token {
         // An empty token means the start and is echoed back.
         Some(token) if token.is_empty() => None,
         Some(token) => Some(open_token(token)?),
         None => mark(input.start_after.as_deref().unwrap_or_default()),
     };
-    let (lines, next) = asked.page(&session, after, false).await?;
+    let (lines, next) = params.page(&session, after, false).await?;
     let wants_owner = input.fetch_owner.unwrap_or(false);
-    let owner = if wants_owner { owner_of(&session, &asked.name).await? } else { None };
+    let owner = if wants_owner { owner_of(&session, &params.name).await? } else { None };
     Ok(S3Response::new(ListObjectsV2Output {
         name: Some(input.bucket.clone()),
-        prefix: Some(asked.texts.write_prefix(asked.prefix)),
-        max_keys: Some(asked.limit),
+        prefix: Some(params.texts.write_prefix(params.prefix)),
+        max_keys: Some(params.limit),
         key_count: Some(lines.len() as i32),
         continuation_token: input.continuation_token.clone(),
         is_truncated: Some(next.is_some()),
         next_continuation_token: next.as_ref().map(token),
-        contents: asked.objects(&lines, owner.as_ref()),
-        common_prefixes: asked.prefixes(&lines),
-        delimiter: asked.said_delimiter(),
-        encoding_type: asked.texts.encoding(),
-        start_after: input.start_after.as_ref().map(|text| asked.text(text)),
+        contents: params.objects(&lines, owner.as_ref()),
+        common_prefixes: params.prefixes(&lines),
+        delimiter: params.echoed_delimiter(),
+        encoding_type: params.texts.encoding(),
+        start_after: input.start_after.as_ref().map(|text| params.text(text)),
         ..ListObjectsV2Output::default()
     }))
 }
@@ -212,7 +212,7 @@ pub async fn versions(
     let session = app.session(&request)?;
     let input = &request.input;
     let texts = (&input.prefix, &input.delimiter);
-    let asked = Asked::new(&input.bucket, texts, input.max_keys, input.encoding_type.as_ref())?;
+    let params = ListParameters::new(&input.bucket, texts, input.max_keys, input.encoding_type.as_ref())?;
     let after = input.key_marker.as_ref().filter(|key| !key.is_empty());
     let version = input.version_id_marker.as_ref().filter(|text| !text.is_empty());
     let version = match version {
@@ -222,11 +222,11 @@ pub async fn versions(
         None => None,
     };
     let after = after.map(|key| ObjectMark { key: key.clone(), version });
-    let (lines, next) = asked.page(&session, after, true).await?;
-    let owner = owner_of(&session, &asked.name).await?;
+    let (lines, next) = params.page(&session, after, true).await?;
+    let owner = owner_of(&session, &params.name).await?;
     let id = |entry: &ObjectEntry| Some(answer::version(entry.version, entry.is_null));
     let version = |entry: &ObjectEntry| ObjectVersion {
-        key: Some(asked.text(entry.key.as_str())),
+        key: Some(params.text(entry.key.as_str())),
         version_id: id(entry),
         is_latest: Some(entry.is_newest),
         e_tag: answer::tag(&entry.etag),
@@ -237,7 +237,7 @@ pub async fn versions(
         ..ObjectVersion::default()
     };
     let marker = |entry: &ObjectEntry| DeleteMarkerEntry {
-        key: Some(asked.text(entry.key.as_str())),
+        key: Some(params.text(entry.key.as_str())),
         version_id: id(entry),
         is_latest: Some(entry.is_newest),
         last_modified: Some(answer::seconds(entry.modified)),
@@ -245,21 +245,21 @@ pub async fn versions(
     };
     Ok(S3Response::new(ListObjectVersionsOutput {
         name: Some(input.bucket.clone()),
-        prefix: Some(asked.texts.write_prefix(asked.prefix)),
-        delimiter: asked.said_delimiter(),
-        key_marker: Some(asked.text(input.key_marker.as_deref().unwrap_or_default())),
+        prefix: Some(params.texts.write_prefix(params.prefix)),
+        delimiter: params.echoed_delimiter(),
+        key_marker: Some(params.text(input.key_marker.as_deref().unwrap_or_default())),
         version_id_marker: Some(input.version_id_marker.clone().unwrap_or_default()),
-        max_keys: Some(asked.limit),
+        max_keys: Some(params.limit),
         is_truncated: Some(next.is_some()),
-        next_key_marker: next.as_ref().map(|next| asked.text(&next.key)),
+        next_key_marker: next.as_ref().map(|next| params.text(&next.key)),
         // Use the numeric id even for the `null` version, since it marks a position.
         next_version_id_marker: next
             .and_then(|next| next.version)
             .map(|version| answer::version(version, false)),
         versions: Some(entries(&lines).filter(|entry| !entry.is_marker).map(version).collect()),
         delete_markers: Some(entries(&lines).filter(|entry| entry.is_marker).map(marker).collect()),
-        common_prefixes: asked.prefixes(&lines),
-        encoding_type: asked.texts.encoding(),
+        common_prefixes: params.prefixes(&lines),
+        encoding_type: params.texts.encoding(),
         ..ListObjectVersionsOutput::default()
     }))
 }
@@ -271,7 +271,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_token_says_where_a_listing_goes_on() {
+    fn continuation_tokens_round_trip() {
         for (key, version) in [("a", None), ("ä/\n.x", Some(VersionId(300)))] {
             let mark = ObjectMark { key: key.to_owned(), version };
             assert_eq!(open_token(&token(&mark)).unwrap(), mark);

@@ -16,7 +16,7 @@ use super::settings::{self, name};
 /// The field of a version whose legal hold has been set or cleared.
 pub const HOLD: &str = "legal-hold";
 
-/// A version, with its lock.
+/// Fetches a version with its lock.
 async fn fetch<T>(
     app: &AppState,
     request: &S3Request<T>,

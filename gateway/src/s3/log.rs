@@ -3,9 +3,9 @@
 mod buffer;
 mod delivery;
 mod line;
-mod place;
+mod target;
 
 pub use buffer::Logs;
 pub use delivery::{deliver, keep};
 pub use line::{Logged, Refused};
-pub use place::{get, set};
+pub use target::{get, set};

@@ -9,7 +9,7 @@ use s3s::dto::*;
 use s3s::{S3Request, S3Response, S3Result, s3_error};
 use types::ObjectKey;
 
-use super::about::{self, said_about};
+use super::about::{self, details_of};
 use super::app_state::{AppState, bucket_name};
 use super::body::{self, ALGORITHMS, Incoming, Received};
 use super::encryption::{self, CUSTOMER, encrypted};
@@ -40,7 +40,7 @@ pub async fn put(
 ) -> S3Result<S3Response<PutObjectOutput>> {
     let session = app.session(&request)?;
     let (name, key) = (bucket_name(&request.input.bucket)?, answer::key(&request.input.key)?);
-    let mut about: Details = said_about!(request);
+    let mut about: Details = details_of!(request);
     let length = request.input.content_length;
     if length.is_some_and(|length| length as u64 > PART_SIZE_MAX) {
         return Err(s3_error!(EntityTooLarge));
@@ -51,7 +51,7 @@ pub async fn put(
     let body = Incoming::new(&request, source, (length, request.input.content_md5.clone()), None)?;
     // Check the bucket and the caller's access before reading any data.
     let bucket = with_bucket!(session, &name, bucket => bucket.ready()).map_err(refused)?;
-    body::check_room(&bucket, &key, length).await?;
+    body::check_quota(&bucket, &key, length).await?;
     let (content, received) = body::store(app, &bucket, body, cipher.as_ref()).await?;
     about.etag = received.etag.clone();
     about.fields.extend(received.fields());
@@ -71,7 +71,7 @@ pub async fn put(
     let name = if request.method == http::Method::POST { "ObjectCreated:Post" } else { "ObjectCreated:Put" };
     let (size, etag, request_context) =
         (received.size, &received.etag[..], RequestContext::of(&request.extensions));
-    app.tell(
+    app.publish(
         &rules,
         &Event { name, bucket: &input.bucket, key: &input.key, size, etag, done, request_context },
     );
@@ -161,7 +161,7 @@ macro_rules! known {
 }
 
 /// A read's conditions and range; `None` for the whole object.
-fn asked<T>(request: &S3Request<T>, part: Option<i32>) -> S3Result<(Wanted, Option<Span>)> {
+fn read_options<T>(request: &S3Request<T>, part: Option<i32>) -> S3Result<(Wanted, Option<Span>)> {
     let wanted: Wanted = request.extensions.get().cloned().unwrap_or_default();
     let span = match (wanted.range, part) {
         (Some(_), Some(_)) => {
@@ -191,7 +191,7 @@ pub async fn get(
     app: &AppState,
     request: S3Request<GetObjectInput>,
 ) -> S3Result<S3Response<GetObjectOutput>> {
-    let (wanted, mut span) = asked(&request, request.input.part_number)?;
+    let (wanted, mut span) = read_options(&request, request.input.part_number)?;
     let GetObjectInput { bucket, key, version_id, checksum_mode, .. } = &request.input;
     encryption::check_read(&request.headers)?;
     let what = (&bucket[..], &key[..], version_id.as_ref());
@@ -211,7 +211,7 @@ pub async fn get(
         (matches!(span, Some(Span::Part(_))) && opened.part_count > 0).then_some(opened.part_count as i32);
     let mut headers: http::HeaderMap = about::odd_headers(&opened.fields).collect();
     let edges = &app.people.config().edges;
-    // An edge gets no keys, so an object with a key of its own passes through it uncached.
+    // Edges get no keys, so an object with its own encryption key passes through uncached.
     let mut bytes = match edges.wants_plan(&request.headers).filter(|_| cipher.is_none()) {
         Some(challenge) => {
             let plan = edges
@@ -237,7 +237,7 @@ pub async fn head(
     app: &AppState,
     request: S3Request<HeadObjectInput>,
 ) -> S3Result<S3Response<HeadObjectOutput>> {
-    let (wanted, mut span) = asked(&request, request.input.part_number)?;
+    let (wanted, mut span) = read_options(&request, request.input.part_number)?;
     let HeadObjectInput { bucket, key, version_id, checksum_mode, .. } = &request.input;
     encryption::check_read(&request.headers)?;
     // Only the size is needed, not the content's location.

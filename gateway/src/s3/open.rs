@@ -20,7 +20,7 @@ pub async fn open(
     what: (&str, &str, Option<&String>),
     span: Span,
 ) -> S3Result<(Arc<Bucket>, ObjectOpened)> {
-    look(&*app.session(request)?, what, span).await
+    open_with(&*app.session(request)?, what, span).await
 }
 
 /// Opens a version for its tags or ACL. A delete marker is distinguished from a missing object.
@@ -41,7 +41,7 @@ pub async fn open_known(
 }
 
 /// Opens a version with a given session.
-pub async fn look(
+pub async fn open_with(
     session: &Session,
     (bucket, key, version): (&str, &str, Option<&String>),
     span: Span,

@@ -58,7 +58,7 @@ pub async fn object(
     let sizes = SizeLimit::new().per_field(FORM_FIELD_SIZE_MAX).for_field("file", PART_SIZE_MAX);
     let form =
         Multipart::with_constraints(body.into_data_stream(), boundary, Constraints::new().size_limit(sizes));
-    let (mut form, mut said) = (form, Form::new());
+    let (mut form, mut submitted) = (form, Form::new());
     let (file, name) = loop {
         let Some(field) = form.next_field().await.map_err(|e| bad(&e))? else {
             return Err(s3_error!(InvalidArgument, "POST requires exactly one file upload per request."));
@@ -68,23 +68,23 @@ pub async fn object(
             let name = field.file_name().unwrap_or_default().to_owned();
             break (field, name);
         }
-        said.insert(name, field.text().await.map_err(|e| bad(&e))?);
-        if said.iter().map(|(name, text)| name.len() + text.len()).sum::<usize>() > FORM_SIZE_MAX {
+        submitted.insert(name, field.text().await.map_err(|e| bad(&e))?);
+        if submitted.iter().map(|(name, text)| name.len() + text.len()).sum::<usize>() > FORM_SIZE_MAX {
             return Err(s3_error!(MaxPostPreDataLengthExceededError));
         }
     };
-    let key = said.get("key").ok_or_else(|| s3_error!(InvalidArgument, "the form has no key"))?;
-    said.insert("key".to_owned(), key.replace("${filename}", &name));
-    said.insert("bucket".to_owned(), bucket.to_owned());
-    let (caller, signer) = sign_in(app, &said).await?;
-    let (min, max) = match (said.get("policy"), &caller) {
-        (Some(policy), _) => check(policy, &said, app.people.config().env.clock.wall())?,
+    let key = submitted.get("key").ok_or_else(|| s3_error!(InvalidArgument, "the form has no key"))?;
+    submitted.insert("key".to_owned(), key.replace("${filename}", &name));
+    submitted.insert("bucket".to_owned(), bucket.to_owned());
+    let (caller, signer) = sign_in(app, &submitted).await?;
+    let (min, max) = match (submitted.get("policy"), &caller) {
+        (Some(policy), _) => check(policy, &submitted, app.people.config().env.clock.wall())?,
         (None, Some(_)) => return Err(s3_error!(InvalidArgument, "a signature requires a policy")),
         (None, None) => (0, u64::MAX),
     };
     let visit = Visit::new(caller, signer, Some(from));
     RequestContext::of(&head.extensions).enter(&app.limiter, visit.login(), signer.key)?;
-    let (headers, key) = (headers(&said)?, said["key"].clone());
+    let (headers, key) = (headers(&submitted)?, submitted["key"].clone());
     let access_request = AccessRequest {
         action: "s3:PutObject",
         bucket,
@@ -114,13 +114,13 @@ pub async fn object(
             Err(s3_error!(EntityTooSmall, "the policy requires at least {min} bytes"))
         }
     });
-    let place = (Some(&from), app.people.config().domain.as_deref());
-    let location = address::of(&head.headers, place, (bucket, &key));
-    let input = input(&said, (bucket, &key), answer::body(bytes.chain(end).boxed()))?;
+    let origin = (Some(&from), app.people.config().domain.as_deref());
+    let location = address::of(&head.headers, origin, (bucket, &key));
+    let input = input(&submitted, (bucket, &key), answer::body(bytes.chain(end).boxed()))?;
     let mut extensions = http::Extensions::new();
     extensions.insert(visit);
     extensions.insert(RequestContext::of(&head.extensions));
-    let expires = said.get_key_value("expires").map(|(name, text)| (name.clone(), text.clone()));
+    let expires = submitted.get_key_value("expires").map(|(name, text)| (name.clone(), text.clone()));
     extensions.insert(OddHeaders(expires.into_iter().collect()));
     let request = S3Request {
         input,
@@ -135,12 +135,15 @@ pub async fn object(
     };
     let stored = object::put(app, request).await?.output;
     let etag = stored.e_tag.as_ref().map_or("", ETag::value);
-    respond(&said, (bucket, &key, etag), &location)
+    respond(&submitted, (bucket, &key, etag), &location)
 }
 
 /// The policy's signer; `None` if it is unsigned.
-async fn sign_in(app: &AppState, said: &Form) -> S3Result<(Option<Arc<crate::people::Session>>, Signer)> {
-    let field = |name: &str| said.get(name).map(|text| &text[..]);
+async fn sign_in(
+    app: &AppState,
+    submitted: &Form,
+) -> S3Result<(Option<Arc<crate::people::Session>>, Signer)> {
+    let field = |name: &str| submitted.get(name).map(|text| &text[..]);
     let (id, scope) = match (field("x-amz-credential"), field("awsaccesskeyid")) {
         (Some(credential), _) => {
             credential.split_once('/').ok_or_else(|| s3_error!(InvalidArgument, "no credential"))?
@@ -161,7 +164,8 @@ async fn sign_in(app: &AppState, said: &Form) -> S3Result<(Option<Arc<crate::peo
     Ok((Some(caller), Signer::of_form(key, scope.is_empty())))
 }
 
-/// Version 4 when there is a scope (`date/region/s3/aws4_request`), otherwise version 2.
+/// Verifies a policy's signature: version 4 if there is a scope (`date/region/s3/aws4_request`), otherwise
+/// version 2.
 fn is_signed(secret: &str, scope: &str, policy: &str, signature: &str) -> bool {
     use base64::Engine;
     if scope.is_empty() {
@@ -179,13 +183,13 @@ fn is_signed(secret: &str, scope: &str, policy: &str, signature: &str) -> bool {
     signature.is_some_and(|signature| hmac::verify(&key, policy.as_bytes(), &signature).is_ok())
 }
 
-/// A number, which some programs write as text.
+/// Parses a number, which some clients send as a string.
 fn number(value: &Value) -> Option<u64> {
     value.as_u64().or_else(|| value.as_str()?.parse().ok())
 }
 
 /// Checks a form against its policy and returns the allowed size range.
-fn check(policy: &str, said: &Form, now: Millis) -> S3Result<(u64, u64)> {
+fn check(policy: &str, submitted: &Form, now: Millis) -> S3Result<(u64, u64)> {
     use base64::Engine;
     let malformed = || s3_error!(InvalidPolicyDocument, "a policy must have an expiration and conditions");
     let text = base64::engine::general_purpose::STANDARD.decode(policy).map_err(|_| malformed())?;
@@ -223,7 +227,7 @@ fn check(policy: &str, said: &Form, now: Millis) -> S3Result<(u64, u64)> {
             }
             _ => return Err(malformed()),
         };
-        let found = said.get(&name).map_or("", |text| &text[..]);
+        let found = submitted.get(&name).map_or("", |text| &text[..]);
         // Every listed media type must have the prefix.
         let mut kinds = found.split(',').map(str::trim);
         let holds = match is_start {
@@ -245,17 +249,18 @@ fn check(policy: &str, said: &Form, now: Millis) -> S3Result<(u64, u64)> {
             || name.starts_with("x-amz-checksum-")
             || allowed.contains(name)
     };
-    if let Some(extra) = said.keys().find(|name| !is_free(name)) {
+    if let Some(extra) = submitted.keys().find(|name| !is_free(name)) {
         return Err(s3_error!(AccessDenied, "Invalid according to Policy: Extra input fields: {extra}"));
     }
     Ok(sizes)
 }
 
 /// Converts the form to headers, so that the usual upload logic applies.
-fn headers(said: &Form) -> S3Result<HeaderMap> {
+fn headers(submitted: &Form) -> S3Result<HeaderMap> {
     let mut headers = HeaderMap::new();
-    let named =
-        said.iter().filter(|(name, _)| name.starts_with("x-amz-") || *name == "acl" || *name == "tagging");
+    let named = submitted
+        .iter()
+        .filter(|(name, _)| name.starts_with("x-amz-") || *name == "acl" || *name == "tagging");
     for (name, value) in named {
         let (name, value) = match &name[..] {
             "acl" => ("x-amz-acl", value.clone()),
@@ -277,9 +282,13 @@ fn tagging(text: &str) -> S3Result<String> {
     Ok(tags::write(&tagging.tag_set))
 }
 
-fn input(said: &Form, (bucket, key): (&str, &str), body: Option<StreamingBlob>) -> S3Result<PutObjectInput> {
-    let field = |name: &str| said.get(name).cloned();
-    let own = said
+fn input(
+    submitted: &Form,
+    (bucket, key): (&str, &str),
+    body: Option<StreamingBlob>,
+) -> S3Result<PutObjectInput> {
+    let field = |name: &str| submitted.get(name).cloned();
+    let own = submitted
         .iter()
         .filter_map(|(name, value)| Some((name.strip_prefix("x-amz-meta-")?.to_owned(), value.clone())));
     Ok(PutObjectInput {
@@ -292,19 +301,19 @@ fn input(said: &Form, (bucket, key): (&str, &str), body: Option<StreamingBlob>) 
         key: key.to_owned(),
         metadata: Some(own.collect()),
         storage_class: field("x-amz-storage-class").map(StorageClass::from),
-        tagging: said.get("tagging").map(|text| tagging(text)).transpose()?,
+        tagging: submitted.get("tagging").map(|text| tagging(text)).transpose()?,
         website_redirect_location: field("x-amz-website-redirect-location"),
         ..PutObjectInput::default()
     })
 }
 
 fn respond(
-    said: &Form,
+    submitted: &Form,
     (bucket, key, etag): (&str, &str, &str),
     location: &str,
 ) -> S3Result<Response<HttpBody>> {
     let mut answer = Response::builder().header(header::ETAG, format!("\"{etag}\""));
-    let redirect = said.get("success_action_redirect").or(said.get("redirect"));
+    let redirect = submitted.get("success_action_redirect").or(submitted.get("redirect"));
     let mut text = String::new();
     if let Some(page) = redirect.filter(|page| page.starts_with("http")) {
         let etag = format!("\"{etag}\"");
@@ -315,7 +324,7 @@ fn respond(
             answer.status(StatusCode::SEE_OTHER).header(header::LOCATION, format!("{page}{joint}{query}"));
     } else {
         answer = answer.header(header::LOCATION, location);
-        let status = match said.get("success_action_status").map(|status| &status[..]) {
+        let status = match submitted.get("success_action_status").map(|status| &status[..]) {
             Some("200") => StatusCode::OK,
             Some("201") => {
                 let escape =
@@ -347,23 +356,23 @@ mod tests {
 
     /// RustFS GHSA-w5fh: a signed policy was not enforced.
     #[test]
-    fn a_form_is_as_its_policy_says() {
+    fn a_form_must_satisfy_its_policy() {
         use base64::Engine;
-        let ask = |conditions: &str, said: &Form| {
+        let evaluate = |conditions: &str, submitted: &Form| {
             let policy = format!(r#"{{"expiration": "2030-01-01T00:00:00Z", "conditions": {conditions}}}"#);
             let policy = base64::engine::general_purpose::STANDARD.encode(policy);
-            check(&policy, said, NOW).map_err(|e| e.code().as_str().to_owned())
+            check(&policy, submitted, NOW).map_err(|e| e.code().as_str().to_owned())
         };
-        let said = form(&[("bucket", "b"), ("key", "a/1"), ("x-ignore-me", "1"), ("policy", "…")]);
+        let submitted = form(&[("bucket", "b"), ("key", "a/1"), ("x-ignore-me", "1"), ("policy", "…")]);
         let all = r#"[{"bucket": "b"}, ["starts-with", "$key", "a/"], ["content-length-range", 1, 9]]"#;
-        assert_eq!(ask(all, &said), Ok((1, 9)));
-        assert_eq!(ask(&all.replace("1, 9", "\"1\", \"9\""), &said), Ok((1, 9)));
+        assert_eq!(evaluate(all, &submitted), Ok((1, 9)));
+        assert_eq!(evaluate(&all.replace("1, 9", "\"1\", \"9\""), &submitted), Ok((1, 9)));
         for (kinds, is_good) in
             [("image/png", true), ("image/png, image/gif", true), ("image/png,text/html", false)]
         {
-            let said = form(&[("content-type", kinds)]);
-            let asked = ask(r#"[["starts-with", "$Content-Type", "image/"]]"#, &said);
-            assert_eq!(asked.is_ok(), is_good, "{kinds}");
+            let submitted = form(&[("content-type", kinds)]);
+            let result = evaluate(r#"[["starts-with", "$Content-Type", "image/"]]"#, &submitted);
+            assert_eq!(result.is_ok(), is_good, "{kinds}");
         }
         for (conditions, want) in [
             (r#"[{"bucket": "b"}]"#, "AccessDenied"),
@@ -375,11 +384,11 @@ mod tests {
             ("[]", "InvalidPolicyDocument"),
             ("[[]]", "InvalidPolicyDocument"),
         ] {
-            assert_eq!(ask(conditions, &said), Err(want.to_owned()), "{conditions}");
+            assert_eq!(evaluate(conditions, &submitted), Err(want.to_owned()), "{conditions}");
         }
         let old = base64::engine::general_purpose::STANDARD
             .encode(r#"{"expiration": "2020-01-01T00:00:00Z", "conditions": [{"bucket": "b"}]}"#);
-        assert!(check(&old, &said, NOW).is_err());
+        assert!(check(&old, &submitted, NOW).is_err());
     }
 
     /// The example from the AWS documentation.

@@ -6,12 +6,12 @@ use http_body_util::{BodyExt, Full};
 use net::HttpBody;
 
 use super::attributes::Unquoted;
-use super::error::{Unmet, usual_message};
+use super::error::{Unmet, default_message};
 use super::log::Refused;
 
 /// Fixes up the library's XML: adds a message, the request id and, where relevant, the correct region to
 /// errors, and unquotes one ETag.
-pub async fn mend(answer: Response<HttpBody>, id: &str, region: &str) -> Response<HttpBody> {
+pub async fn fix_up(answer: Response<HttpBody>, id: &str, region: &str) -> Response<HttpBody> {
     let is_error = answer.status().is_client_error() || answer.status().is_server_error();
     let is_unquoted = answer.extensions().get::<Unquoted>().is_some();
     // Leave a website's error page alone.
@@ -20,7 +20,7 @@ pub async fn mend(answer: Response<HttpBody>, id: &str, region: &str) -> Respons
         return answer;
     }
     let (mut head, body) = answer.into_parts();
-    // It is in memory already.
+    // The body is already in memory.
     let text = body.collect().await.map(|body| body.to_bytes()).unwrap_or_default();
     let mut text = String::from_utf8_lossy(&text).into_owned();
     if is_error {
@@ -38,7 +38,7 @@ pub async fn mend(answer: Response<HttpBody>, id: &str, region: &str) -> Respons
 fn complete(text: &str, code: &str, condition: Option<Unmet>, (id, region): (&str, &str)) -> String {
     let message = match text.contains("<Message>") {
         true => String::new(),
-        false => format!("<Message>{}</Message>", usual_message(code)),
+        false => format!("<Message>{}</Message>", default_message(code)),
     };
     let condition =
         condition.filter(|_| ["PreconditionFailed", "ConditionalRequestConflict"].contains(&code));
@@ -68,13 +68,13 @@ mod tests {
                 "{text}"
             );
         }
-        let said = "<Error><Code>AccessDenied</Code><Message>no</Message></Error>";
-        let text = complete(said, "AccessDenied", None, ("7", "x"));
-        assert_eq!(text, said.replace("</Error>", "<RequestId>7</RequestId></Error>"));
+        let original = "<Error><Code>AccessDenied</Code><Message>no</Message></Error>";
+        let text = complete(original, "AccessDenied", None, ("7", "x"));
+        assert_eq!(text, original.replace("</Error>", "<RequestId>7</RequestId></Error>"));
     }
 
     #[test]
-    fn a_condition_that_failed_has_its_name() {
+    fn a_failed_precondition_is_named() {
         for (method, headers, want) in [
             (Method::PUT, &["if-none-match"][..], Some("If-None-Match")),
             (Method::PUT, &["if-match"], Some("If-Match")),

@@ -1,4 +1,4 @@
-//! Removing objects and their versions, one or a thousand at a time.
+//! Deletes objects and versions, singly or in batches of up to 1,000.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use types::limits::{BATCH_OP_COUNT_MAX, OBJECT_PAGE_COUNT_MAX};
 use types::{ErrorKind, ObjectKey, ObjectVersion};
 
 use super::app_state::{AppState, bucket_name};
-use super::error::{refused, usual_message};
+use super::error::{default_message, refused};
 use super::events::Event;
 use super::request_context::RequestContext;
 use super::rules::Rules;
@@ -43,7 +43,7 @@ fn outcome(done: Done, version: Option<ObjectVersion>) -> (Option<bool>, Option<
     (is_marker, named, marker)
 }
 
-fn tell(
+fn publish(
     app: &AppState,
     rules: &Rules,
     request_context: &RequestContext,
@@ -52,7 +52,7 @@ fn tell(
 ) {
     let name =
         if done.version.is_some() { "ObjectRemoved:DeleteMarkerCreated" } else { "ObjectRemoved:Delete" };
-    app.tell(
+    app.publish(
         rules,
         &Event { name, bucket, key, size: 0, etag: "", done, request_context: request_context.clone() },
     );
@@ -72,7 +72,7 @@ pub async fn one(
     let op = remove(answer::key(&input.key)?, version, bypass, (tag, input.if_match_size, modified));
     let done = session.apply(&name, &op).await.map_err(refused)?;
     let rules = app.rules_of(&input.bucket).await?;
-    tell(app, &rules, &RequestContext::of(&request.extensions), (&input.bucket, &input.key), done);
+    publish(app, &rules, &RequestContext::of(&request.extensions), (&input.bucket, &input.key), done);
     let (delete_marker, named, marker) = outcome(done, version);
     Ok(S3Response::new(DeleteObjectOutput {
         delete_marker,
@@ -99,12 +99,12 @@ pub async fn many(
             code: Some(error.code().as_str().to_owned()),
             key: Some(object.key.clone()),
             message: Some(
-                error.message().map_or_else(|| usual_message(error.code().as_str()), str::to_owned),
+                error.message().map_or_else(|| default_message(error.code().as_str()), str::to_owned),
             ),
             version_id: object.version_id.clone(),
         });
     };
-    let mut asked = Vec::new();
+    let mut deletions = Vec::new();
     for object in objects {
         let tag = object.e_tag.as_ref().map(|tag| tag.value().to_owned());
         let condition = (tag, object.size, object.last_modified_time.as_ref());
@@ -119,14 +119,14 @@ pub async fn many(
             Ok((session, version, remove(key, version, bypass, condition)))
         };
         match wanted.await {
-            Ok((session, version, op)) => asked.push((object, session, version, op)),
+            Ok((session, version, op)) => deletions.push((object, session, version, op)),
             Err(error) => refuse(object, error),
         }
     }
     let (rules, request_context) =
         (app.rules_of(&input.bucket).await?, RequestContext::of(&request.extensions));
     // Batch consecutive deletions that use the same session.
-    for run in asked.chunk_by(|(_, one, ..), (_, next, ..)| Arc::ptr_eq(one, next)) {
+    for run in deletions.chunk_by(|(_, one, ..), (_, next, ..)| Arc::ptr_eq(one, next)) {
         for run in run.chunks(BATCH_OP_COUNT_MAX) {
             let ops: Vec<ObjectOp> = run.iter().map(|(.., op)| op.clone()).collect();
             let session = &run[0].1;
@@ -139,7 +139,7 @@ pub async fn many(
             for ((object, _, version, _), done) in run.iter().zip(done) {
                 match done {
                     Ok(done) => {
-                        tell(app, &rules, &request_context, (&input.bucket, &object.key), done);
+                        publish(app, &rules, &request_context, (&input.bucket, &object.key), done);
                         if rules.logging.is_some() {
                             request_context.remove(&object.key);
                         }

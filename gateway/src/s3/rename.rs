@@ -1,4 +1,5 @@
-//! RenameObject: `PUT /bucket/new?renameObject` with the old key in a header. No bytes move. The library does not know it.
+//! RenameObject: `PUT /bucket/new?renameObject` with the old key in a header. No data moves. The library does
+//! not implement this operation.
 
 use std::sync::Arc;
 
@@ -36,8 +37,8 @@ impl S3Route for AppState {
         RequestContext::of(extensions).enter(&self.limiter, caller.login.as_ref(), Some(key))?;
         let visit = Visit::new(Some(caller), signer, extensions.get().copied());
         let text = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
-        let place = guard::place(uri, headers, self.people.config().domain.as_deref());
-        let (bucket, target) = place.ok_or_else(|| s3_error!(InvalidURI))?;
+        let located = guard::bucket_and_path(uri, headers, self.people.config().domain.as_deref());
+        let (bucket, target) = located.ok_or_else(|| s3_error!(InvalidURI))?;
         let target = decoded(target);
         let source = text("x-amz-rename-source")
             .ok_or_else(|| s3_error!(InvalidRequest, "x-amz-rename-source must name the source object"))?;

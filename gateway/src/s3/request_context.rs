@@ -46,7 +46,7 @@ impl RequestContext {
         who: Option<&Login>,
         key: Option<AccessKey>,
     ) -> S3Result<()> {
-        let holder = who.map_or(LimitKey::Strangers, |who| LimitKey::Person(who.clone()));
+        let holder = who.map_or(LimitKey::Anonymous, |who| LimitKey::Person(who.clone()));
         self.take(limiter, holder)?;
         key.map(|key| self.take(limiter, LimitKey::Key(key))).transpose()?;
         self.lock().who = who.cloned();

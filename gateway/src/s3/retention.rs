@@ -18,7 +18,7 @@ const GOVERNANCE: &str = "GOVERNANCE";
 const COMPLIANCE: &str = "COMPLIANCE";
 const DAYS_PER_YEAR: u64 = 365;
 
-/// The lock that an upload asks for.
+/// The lock requested in an upload's headers.
 pub fn of_headers(mode: Option<&str>, until: Option<&Timestamp>, hold: Option<&str>) -> S3Result<Lock> {
     let is_held = match hold {
         None | Some("OFF") => false,
@@ -32,7 +32,7 @@ pub fn of_headers(mode: Option<&str>, until: Option<&Timestamp>, hold: Option<&s
     }
 }
 
-/// The lock that a mode and a date stand for.
+/// Builds a lock from a mode and a date.
 pub fn retention(mode: &str, until: &Timestamp) -> S3Result<Lock> {
     let is_soft = match mode {
         GOVERNANCE => true,
@@ -76,7 +76,7 @@ pub fn mode(lock: Lock) -> &'static str {
     if lock.is_soft { GOVERNANCE } else { COMPLIANCE }
 }
 
-/// A lock as headers; nothing where there is none.
+/// Converts a lock to header values, omitting unset ones.
 #[allow(clippy::type_complexity, reason = "three headers")]
 pub fn headers(lock: Lock) -> (Option<ObjectLockMode>, Option<Timestamp>, Option<ObjectLockLegalHoldStatus>) {
     let is_set = lock.until != Millis(0);

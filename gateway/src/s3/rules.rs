@@ -13,7 +13,7 @@ use types::{Login, NamespaceName};
 
 use super::documents::{self, name};
 use super::error::refused;
-use crate::limits::{GATEWAY_BUCKET_COUNT_MAX, GATEWAY_KNOWN_TIME_MAX};
+use crate::limits::{GATEWAY_BUCKET_COUNT_MAX, GATEWAY_CACHE_AGE_MAX};
 use crate::people::Session;
 
 /// A bucket's parsed access and lifecycle settings.
@@ -41,7 +41,7 @@ pub struct Rules {
 
 /// The settings cache.
 #[derive(Debug, Default)]
-pub struct KnownRules(Mutex<BTreeMap<NamespaceName, (Instant, Arc<Rules>)>>);
+pub struct RulesCache(Mutex<BTreeMap<NamespaceName, (Instant, Arc<Rules>)>>);
 
 impl Rules {
     fn new(name: &NamespaceName, info: BucketInfo) -> S3Result<Self> {
@@ -82,21 +82,21 @@ impl Rules {
     }
 }
 
-impl KnownRules {
-    /// The rules of a bucket; `NoSuchBucket` when there is none.
+impl RulesCache {
+    /// A bucket's rules; `NoSuchBucket` if the bucket does not exist.
     pub async fn of(&self, gateway: &Session, name: &NamespaceName) -> S3Result<Arc<Rules>> {
-        let known = self.lock().get(name).filter(|(at, _)| at.elapsed() < GATEWAY_KNOWN_TIME_MAX).cloned();
+        let known = self.lock().get(name).filter(|(at, _)| at.elapsed() < GATEWAY_CACHE_AGE_MAX).cloned();
         if let Some((_, rules)) = known {
             return Ok(rules);
         }
-        let asked = now();
+        let requested_at = now();
         let info = gateway.cluster.fetch_bucket(name).await.map_err(refused)?;
         let rules = Arc::new(Rules::new(name, info)?);
         let mut known = self.lock();
         if known.len() >= GATEWAY_BUCKET_COUNT_MAX {
-            known.retain(|_, (at, _)| at.elapsed() < GATEWAY_KNOWN_TIME_MAX);
+            known.retain(|_, (at, _)| at.elapsed() < GATEWAY_CACHE_AGE_MAX);
         }
-        known.insert(name.clone(), (asked, rules.clone()));
+        known.insert(name.clone(), (requested_at, rules.clone()));
         Ok(rules)
     }
 

@@ -13,7 +13,7 @@ pub use super::documents::{name, read, write};
 use super::error::refused;
 use crate::people::Session;
 
-/// A bucket of objects that the caller may see.
+/// Fetches a bucket's settings, if the caller may see them.
 pub async fn bucket<T>(
     app: &AppState,
     request: &S3Request<T>,

@@ -84,9 +84,10 @@ impl S3Route for Inside {
         let key = key.transpose().map_err(|_| s3_error!(InvalidAccessKeyId))?;
         let reads = [Method::GET, Method::HEAD].contains(&method);
         let signer = Signer::new(key, &uri, &headers);
-        let said = if reads { links::answers(&uri, key.is_some())? } else { HeaderMap::new() };
+        let overrides =
+            if reads { links::response_overrides(&uri, key.is_some())? } else { HeaderMap::new() };
         if links::version(&uri).is_some() {
-            links::say(&uri, &mut headers);
+            links::copy_headers(&uri, &mut headers);
         }
         headers.remove(header::AUTHORIZATION);
         let aside = extensions.remove::<Aside>();
@@ -104,7 +105,7 @@ impl S3Route for Inside {
             };
         }
         let is_about_bucket = extensions.remove::<AboutBucket>().is_some();
-        if is_about_bucket || brings_document(&method, &uri) {
+        if is_about_bucket || has_document_body(&method, &uri) {
             body = body::checked(&headers, extensions.get(), body).await?;
         }
         if is_about_bucket {
@@ -118,7 +119,7 @@ impl S3Route for Inside {
         (head.headers, head.extensions) = (headers, extensions);
         let (mut head, body) = answer(&self.0, Request::from_parts(head, body)).await?.into_parts();
         if head.status.is_success() {
-            head.headers.extend(said);
+            head.headers.extend(overrides);
         }
         Ok(S3Response {
             output: body,
@@ -139,7 +140,7 @@ pub async fn answer(service: &S3Service, mut request: Request<Body>) -> S3Result
         let odd = about::take_odd(request.headers_mut());
         request.extensions_mut().insert(odd);
     }
-    mend_source(request.headers_mut());
+    normalize_source(request.headers_mut());
     let mut answer = service.call(request).await.map_err(|_| s3_error!(InternalError))?;
     let may_fail = [StatusCode::PRECONDITION_FAILED, StatusCode::CONFLICT].contains(&answer.status());
     if let Some(condition) = condition.filter(|_| may_fail) {
@@ -153,7 +154,7 @@ pub async fn answer(service: &S3Service, mut request: Request<Body>) -> S3Result
 }
 
 /// The copy source is query-encoded, so a plus is a space.
-fn mend_source(headers: &mut HeaderMap) {
+fn normalize_source(headers: &mut HeaderMap) {
     let Some(source) = headers.get_mut("x-amz-copy-source") else { return };
     let text = String::from_utf8_lossy(source.as_bytes()).replace('+', "%20");
     if let Ok(mended) = HeaderValue::from_bytes(text.as_bytes()) {
@@ -184,7 +185,7 @@ const DOCUMENTS: [&str; 18] = [
 ];
 
 /// Whether the body is a document, so that the checksum headers apply to it.
-fn brings_document(method: &Method, uri: &Uri) -> bool {
+fn has_document_body(method: &Method, uri: &Uri) -> bool {
     let query = uri.query().unwrap_or_default();
     let mut names = form_urlencoded::parse(query.as_bytes()).map(|(name, _)| name);
     [Method::PUT, Method::POST].contains(method) && names.any(|name| DOCUMENTS.contains(&&name[..]))
@@ -202,13 +203,13 @@ mod tests {
             let value = HeaderValue::from_bytes(source.as_bytes()).unwrap();
             let mut headers =
                 HeaderMap::from_iter([(header::HeaderName::from_static("x-amz-copy-source"), value)]);
-            mend_source(&mut headers);
+            normalize_source(&mut headers);
             assert_eq!(headers["x-amz-copy-source"].as_bytes(), want.as_bytes());
         }
     }
 
     #[test]
-    fn bytes_of_objects_are_no_documents() {
+    fn object_bodies_are_not_treated_as_documents() {
         for (method, uri, want) in [
             (Method::POST, "/b?delete", true),
             (Method::PUT, "/b/k?tagging&versionId=1", true),
@@ -217,7 +218,7 @@ mod tests {
             (Method::POST, "/b/k?uploadId=2", false),
             (Method::GET, "/b?acl", false),
         ] {
-            assert_eq!(brings_document(&method, &uri.parse().unwrap()), want, "{method} {uri}");
+            assert_eq!(has_document_body(&method, &uri.parse().unwrap()), want, "{method} {uri}");
         }
     }
 }

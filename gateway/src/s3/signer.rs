@@ -42,10 +42,10 @@ impl Signer {
 
     /// The condition key values.
     pub fn facts(self, now: Millis) -> impl Iterator<Item = (&'static str, String)> {
-        let (place, version) = self.way.unzip();
+        let (auth_type, version) = self.way.unzip();
         let age = self.at.filter(|_| self.key.is_some()).map(|at| now.since(at).to_string());
         let facts = [
-            ("s3:authtype", place.map(str::to_owned)),
+            ("s3:authtype", auth_type.map(str::to_owned)),
             ("s3:signatureversion", version.map(str::to_owned)),
             ("s3:signatureage", age),
         ];
@@ -68,7 +68,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_policy_can_ask_how_a_request_is_signed() {
+    fn policies_can_test_how_a_request_is_signed() {
         let key = Some(AccessKey { device: DeviceId(1), salt: 2 });
         let signed = HeaderMap::from_iter([(
             http::HeaderName::from_static("x-amz-date"),

@@ -10,7 +10,7 @@ use crate::config::Config;
 pub struct Subject {
     /// `None` for a service-level request.
     pub bucket: Option<String>,
-    /// As it was sent; empty for the bucket itself.
+    /// The key as sent; empty for the bucket itself.
     pub key: String,
     /// Whether this is a website request.
     pub is_site: bool,
@@ -22,7 +22,7 @@ impl Subject {
             let key = head.uri.path().trim_start_matches('/').to_owned();
             return Self { bucket: Some(bucket), key, is_site: true };
         }
-        let found = guard::place(&head.uri, &head.headers, config.domain.as_deref());
+        let found = guard::bucket_and_path(&head.uri, &head.headers, config.domain.as_deref());
         let (bucket, key) = found.map_or((None, ""), |(bucket, key)| (Some(bucket), key));
         Self { bucket, key: key.to_owned(), is_site: false }
     }

@@ -26,7 +26,7 @@ pub fn pairs(fields: &Fields) -> Vec<(String, String)> {
     form_urlencoded::parse(text.as_bytes()).into_owned().collect()
 }
 
-/// Reads tags that are written as a query; an error says what is wrong with them.
+/// Parses and validates query-encoded tags.
 pub fn parse(text: &str) -> S3Result<Vec<Tag>> {
     let pairs = form_urlencoded::parse(text.as_bytes());
     let tags = pairs.map(|(key, value)| Tag { key: Some(key.into_owned()), value: Some(value.into_owned()) });
@@ -81,7 +81,7 @@ impl NewBucketTags {
     }
 }
 
-/// Tags as a query.
+/// Encodes tags as a query string.
 pub fn write(tags: &[Tag]) -> String {
     let pairs = tags
         .iter()
@@ -108,7 +108,7 @@ pub async fn get(
     Ok(S3Response::new(GetObjectTaggingOutput { tag_set, version_id }))
 }
 
-/// Sets the tags of an object, and returns the version that has them.
+/// Sets an object's tags and returns the tagged version.
 async fn set<T>(
     (app, request, session): (&AppState, &S3Request<T>, &Session),
     (bucket, key, version): (&str, &str, Option<&String>),
@@ -211,10 +211,10 @@ mod tests {
             tags.and_then(|tags| tags.setting()).map_err(|e| e.code().as_str().to_owned())
         };
         let tag = |key: &str| format!("<Tag><Key>{key}</Key><Value>x</Value></Tag>");
-        let place = "<LocationConstraint>eu</LocationConstraint><Location><Type>x</Type></Location>";
-        assert_eq!(read(place), Ok(None));
+        let location = "<LocationConstraint>eu</LocationConstraint><Location><Type>x</Type></Location>";
+        assert_eq!(read(location), Ok(None));
         assert_eq!(
-            read(&format!("{place}<Tags>{}{}</Tags>", tag("a"), tag("b"))),
+            read(&format!("{location}<Tags>{}{}</Tags>", tag("a"), tag("b"))),
             Ok(Some("a=x&b=x".into()))
         );
         assert_eq!(read(&format!("<Tags>{0}{0}</Tags>", tag("a"))), Err("InvalidTag".to_owned()));
@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn tags_are_written_as_a_query_and_have_bounds() {
+    fn tags_are_query_encoded_and_limited() {
         let tags = parse("a=b&ä%20c=").unwrap();
         assert_eq!(write(&tags), "a=b&%C3%A4+c=");
         let many: String = (0..11).map(|n| format!("{n}=&")).collect();

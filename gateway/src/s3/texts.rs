@@ -53,7 +53,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn all_texts_are_encoded_or_none() {
+    fn all_strings_are_encoded_or_none() {
         let url = Texts::new(Some(&EncodingType::from_static("url"))).unwrap();
         for (text, want) in
             [("a+b/", "a%2Bb/"), ("100%/ü ", "100%25/%C3%BC%20"), ("year=2015", "year%3D2015")]

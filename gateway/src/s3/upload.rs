@@ -7,7 +7,7 @@ use s3s::{S3Request, S3Response, S3Result, s3_error};
 use types::limits::{OBJECT_PAGE_COUNT_MAX, PART_COUNT_MAX};
 use types::{NamespaceName, VersionId};
 
-use super::about::{self, CHECKSUM_TYPE, said_about};
+use super::about::{self, CHECKSUM_TYPE, details_of};
 use super::app_state::{AppState, bucket_name};
 use super::body::{self, ALGORITHMS, Incoming};
 use super::encryption::{self, encrypted};
@@ -27,7 +27,7 @@ pub fn upload_id(text: &str) -> S3Result<VersionId> {
     answer::id(text).ok_or_else(|| s3_error!(NoSuchUpload))
 }
 
-/// The number of a part.
+/// Validates a part number.
 pub fn part_number(number: i32) -> S3Result<u32> {
     let number = u32::try_from(number).ok().filter(|number| (1..=PART_COUNT_MAX as u32).contains(number));
     number.ok_or_else(|| {
@@ -52,7 +52,7 @@ pub async fn begin(
     let session = app.session(&request)?;
     let input = &request.input;
     let (name, key) = (bucket_name(&input.bucket)?, answer::key(&input.key)?);
-    let mut about = said_about!(request);
+    let mut about = details_of!(request);
     about::prepare(app, &request, (&input.bucket, &input.key), &mut about).await?;
     for (name, value) in [
         (ALGORITHM, input.checksum_algorithm.as_ref().map(|algorithm| algorithm.as_str())),
@@ -93,13 +93,13 @@ pub async fn put_part(
     let source = request.input.body.take();
     let announced = (request.input.content_length, request.input.content_md5.clone());
     // Settings given at initiation apply to every part.
-    let begun = with_bucket!(session, &name, bucket => bucket.list_parts(&key, upload, number - 1, 1));
-    let begun = begun.map_err(refused)?;
-    let cipher = encryption::of_upload(app, &request.headers, &begun.upload.fields)?;
-    let usual = begun.upload.fields.get(ALGORITHM).map(|name| &name[..]);
+    let existing = with_bucket!(session, &name, bucket => bucket.list_parts(&key, upload, number - 1, 1));
+    let existing = existing.map_err(refused)?;
+    let cipher = encryption::of_upload(app, &request.headers, &existing.upload.fields)?;
+    let usual = existing.upload.fields.get(ALGORITHM).map(|name| &name[..]);
     let body = Incoming::new(&request, source, announced, usual)?;
     let bucket = with_bucket!(session, &name, bucket => bucket.ready()).map_err(refused)?;
-    body::check_part_room(&bucket, begun.parts.first(), (number, request.input.content_length)).await?;
+    body::check_part_quota(&bucket, existing.parts.first(), (number, request.input.content_length)).await?;
     let (content, received) = body::store(app, &bucket, body, cipher.as_ref()).await?;
     let about = Details { etag: received.etag.clone(), fields: received.fields(), ..Details::default() };
     let op = ObjectOp::PutPart { key, upload, number, content, about };
@@ -115,7 +115,7 @@ pub async fn put_part(
             checksum_sha256: sums.checksum_sha256,
             ..UploadPartOutput::default()
         },
-        &begun.upload.fields
+        &existing.upload.fields
     )))
 }
 
@@ -158,7 +158,7 @@ impl Groups {
 }
 
 /// A marker after all keys with this prefix, using the greatest character.
-fn behind(group: String) -> ObjectMark {
+fn marker_after(group: String) -> ObjectMark {
     ObjectMark { key: group + "\u{10FFFF}", version: None }
 }
 
@@ -194,7 +194,7 @@ async fn list_page(
             match groups.of(upload.key.as_str()) {
                 Some(group) => {
                     last = Some((group.clone(), None));
-                    after = Some(behind(group.clone()));
+                    after = Some(marker_after(group.clone()));
                     if lines.groups.last() != Some(&group) {
                         lines.groups.push(group);
                     }
@@ -228,7 +228,7 @@ pub async fn list(
     let text = |text: &Option<String>| text.clone().unwrap_or_default();
     let groups = Groups { prefix: text(&input.prefix), delimiter: text(&input.delimiter) };
     let after = after.map(|key| match groups.of(&key) {
-        Some(group) if group == key => behind(group),
+        Some(group) if group == key => marker_after(group),
         _ => ObjectMark { key, version },
     });
     let page = list_page(&session, &name, &groups, after, limit as usize).await?;
@@ -322,7 +322,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn parts_have_one_checksum_together() {
+    fn an_upload_reports_its_checksum_algorithm_and_type() {
         let sums = |fields: &[(&str, &str)]| {
             let fields = fields.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
             let (algorithm, kind) = sums(&fields.collect());
@@ -332,12 +332,12 @@ mod tests {
         assert_eq!(sums(&[]), (None, None));
         assert_eq!(sums(&[(ALGORITHM, "CRC64NVME")]), (some("CRC64NVME"), some("FULL_OBJECT")));
         assert_eq!(sums(&[(ALGORITHM, "CRC32")]), (some("CRC32"), some("COMPOSITE")));
-        let said = [(ALGORITHM, "CRC32"), (CHECKSUM_TYPE, "FULL_OBJECT")];
-        assert_eq!(sums(&said), (some("CRC32"), some("FULL_OBJECT")));
+        let initial = [(ALGORITHM, "CRC32"), (CHECKSUM_TYPE, "FULL_OBJECT")];
+        assert_eq!(sums(&initial), (some("CRC32"), some("FULL_OBJECT")));
     }
 
     #[test]
-    fn keys_are_one_line_up_to_the_delimiter() {
+    fn keys_are_grouped_by_common_prefix() {
         let groups = |delimiter: &str| Groups { prefix: "a/".to_owned(), delimiter: delimiter.to_owned() };
         for (delimiter, key, want) in [
             ("/", "a/b/c/d", Some("a/b/")),

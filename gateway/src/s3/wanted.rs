@@ -113,12 +113,12 @@ fn tags(text: &str) -> Option<Tags> {
     let (mut tags, mut rest) = (Vec::new(), text.trim());
     while !rest.is_empty() {
         let plain = rest.strip_prefix("W/").unwrap_or(rest);
-        let (tag, behind) = match plain.strip_prefix('"') {
+        let (tag, after) = match plain.strip_prefix('"') {
             Some(quoted) => quoted.split_once('"').unwrap_or((quoted, "")),
             None => plain.split_at(plain.find(',').unwrap_or(plain.len())),
         };
         tags.extend(Some(tag.trim().to_owned()).filter(|tag| !tag.is_empty()));
-        rest = behind.split_once(',').map_or("", |(_, rest)| rest.trim_start());
+        rest = after.split_once(',').map_or("", |(_, rest)| rest.trim_start());
     }
     (!tags.is_empty()).then_some(Tags::These(tags))
 }
@@ -199,7 +199,7 @@ mod tests {
     }
 
     #[test]
-    fn a_range_that_is_none_means_all() {
+    fn a_malformed_range_selects_the_whole_object() {
         for (text, want) in [
             ("bytes=0-9", Some(Span::Range(0, 10))),
             ("bytes=5-", Some(Span::Range(5, u64::MAX))),
@@ -224,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn a_range_is_of_the_object_that_it_was_begun_with() {
+    fn if_range_must_match_the_object() {
         for (text, want) in [
             ("\"t\"", true),
             ("t", true),
@@ -240,7 +240,7 @@ mod tests {
     }
 
     #[test]
-    fn conditions_hold_or_are_none() {
+    fn conditions_are_evaluated_unless_malformed() {
         for (name, text, want) in [
             ("if-none-match", "\"t\"", "NotModified"),
             ("if-none-match", "\"x\", W/\"t\"", "NotModified"),
@@ -271,7 +271,7 @@ mod tests {
 
     /// A copy has separate conditions for its source and destination.
     #[test]
-    fn a_copy_asks_about_its_source() {
+    fn copy_conditions_apply_to_the_source() {
         let headers =
             [("x-amz-copy-source-if-match", "\"x\""), ("if-none-match", "*"), ("range", "bytes=0-1")];
         let mut headers: HeaderMap = headers

@@ -15,12 +15,12 @@ pub struct Webhook(Option<mpsc::Sender<String>>);
 
 impl Webhook {
     /// Whether a webhook is configured.
-    pub fn is_there(&self) -> bool {
+    pub fn is_configured(&self) -> bool {
         self.0.is_some()
     }
 
     /// Queues an event, dropping it if the queue is full.
-    pub fn tell(&self, text: String) {
+    pub fn publish(&self, text: String) {
         if self.0.as_ref().is_some_and(|queue| queue.try_send(text).is_err()) {
             warn!("dropped an event: {EVENT_QUEUE_COUNT_MAX} others are queued for the webhook");
         }
@@ -33,7 +33,7 @@ impl Webhook {
         env::task::spawn(async move {
             while let Some(text) = events.recv().await {
                 if let Err(e) = deliver(&*web, &address, &text).await {
-                    warn!("an event is lost: {e}");
+                    warn!("dropped an event: {e}");
                 }
             }
         });

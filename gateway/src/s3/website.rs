@@ -58,7 +58,7 @@ pub fn check(wanted: &WebsiteConfiguration) -> S3Result<()> {
     }
 }
 
-/// The bucket whose site a request is for.
+/// The bucket whose website a request addresses.
 pub fn site_of(head: &Parts, domain: &str) -> Option<String> {
     let host = head.headers.get(header::HOST).and_then(|host| host.to_str().ok()).or(head.uri.host())?;
     bucket_of_host(host, domain).filter(|bucket| !bucket.is_empty()).map(str::to_owned)
@@ -81,13 +81,13 @@ pub async fn show(
     let path = decoded(head.uri.path());
     let path = path.trim_start_matches('/');
     let host = head.headers.get(header::HOST).and_then(|host| host.to_str().ok()).or(head.uri.host());
-    let place = (if from.is_secure { "https" } else { "http" }, host.unwrap_or_default());
+    let origin = (if from.is_secure { "https" } else { "http" }, host.unwrap_or_default());
     if let Some(to) = &site.redirect_all_requests_to {
-        let protocol = to.protocol.as_ref().map_or(place.0, |protocol| protocol.as_str());
+        let protocol = to.protocol.as_ref().map_or(origin.0, |protocol| protocol.as_str());
         let to = format!("{protocol}://{}/{}", to.host_name, encoded(path));
         return redirect(StatusCode::MOVED_PERMANENTLY, &to);
     }
-    if let Some(found) = route(&site, path, None, place) {
+    if let Some(found) = route(&site, path, None, origin) {
         return found;
     }
     let index = site.index_document.as_ref().map_or("index.html", |index| &index.suffix[..]);
@@ -117,7 +117,7 @@ pub async fn show(
             None => Ok(found.map(|body| body.boxed_unsync())),
         };
     }
-    if let Some(found) = route(&site, path, Some(status), place) {
+    if let Some(found) = route(&site, path, Some(status), origin) {
         return found;
     }
     if !path.is_empty()

@@ -26,14 +26,14 @@ struct Shared {
 
 #[derive(Debug, Default)]
 struct LogBuffer {
-    lines: BTreeMap<Shelf, String>,
+    lines: BTreeMap<BatchKey, String>,
     /// Bytes of all lines.
     size: usize,
 }
 
-/// Log lines destined for the same object.
+/// Identifies the log lines destined for the same object.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Shelf {
+pub struct BatchKey {
     /// The source bucket.
     pub source: String,
     /// The target bucket.
@@ -48,16 +48,16 @@ pub struct Shelf {
 
 impl Logs {
     /// Buffers lines for a bucket, dropping them if the buffer is full.
-    pub fn add(&self, rules: &Rules, place: &LoggingEnabled, at: Millis, lines: &str) {
-        let format = place.target_object_key_format.as_ref();
+    pub fn add(&self, rules: &Rules, logging: &LoggingEnabled, at: Millis, lines: &str) {
+        let format = logging.target_object_key_format.as_ref();
         let parts = format.and_then(|format| format.partitioned_prefix.as_ref());
         let date = parts.and_then(|parts| parts.partition_date_source.as_ref());
         let is_of_events = date.is_some_and(|date| date.as_str() == PartitionDateSource::EVENT_TIME);
         self.put(
-            Shelf {
+            BatchKey {
                 source: rules.name.clone(),
-                target: place.target_bucket.clone(),
-                prefix: place.target_prefix.clone(),
+                target: logging.target_bucket.clone(),
+                prefix: logging.target_prefix.clone(),
                 is_partitioned: parts.is_some(),
                 day: is_of_events.then_some(at.0 / DAY_MS),
             },
@@ -66,7 +66,7 @@ impl Logs {
     }
 
     /// Drains the buffer.
-    pub fn take(&self) -> BTreeMap<Shelf, String> {
+    pub fn take(&self) -> BTreeMap<BatchKey, String> {
         std::mem::take(&mut *self.lock()).lines
     }
 
@@ -76,13 +76,13 @@ impl Logs {
     }
 
     /// Buffers lines for one log object.
-    pub fn put(&self, shelf: Shelf, lines: &str) {
+    pub fn put(&self, batch_key: BatchKey, lines: &str) {
         let mut buffer = self.lock();
         let size = buffer.size + lines.len();
         if size > ACCESS_LOG_SIZE_MAX {
-            return warn!("dropped access log lines of bucket {}: the buffer is full", shelf.source);
+            return warn!("dropped access log lines of bucket {}: the buffer is full", batch_key.source);
         }
-        buffer.lines.entry(shelf).or_default().push_str(lines);
+        buffer.lines.entry(batch_key).or_default().push_str(lines);
         buffer.size = size;
         if size >= ACCESS_LOG_OBJECT_SIZE {
             self.0.full.notify_one();
@@ -94,8 +94,8 @@ impl Logs {
     }
 }
 
-impl Shelf {
-    /// The key of an object that is stored now.
+impl BatchKey {
+    /// The key for a log object written at `now`.
     pub fn key(&self, account: &str, region: &str, now: Millis, unique: u64) -> String {
         let date = answer::date(self.day.map_or(now, |day| Millis(day * DAY_MS)));
         let (year, month, day) = (date.year(), date.month() as u8, date.day());
@@ -116,20 +116,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn keys_say_when() {
+    fn log_keys_contain_the_time() {
         let now = Millis(1_549_411_238_000);
-        let shelf = Shelf {
+        let batch_key = BatchKey {
             source: "b".to_owned(),
             target: "t".to_owned(),
             prefix: "log/".to_owned(),
             is_partitioned: false,
             day: None,
         };
-        let key = |shelf: &Shelf| shelf.key("ann", "eu", now, 255);
-        assert_eq!(key(&shelf), "log/2019-02-06-00-00-38-00000000000000FF");
-        let parts = Shelf { is_partitioned: true, ..shelf.clone() };
+        let key = |batch_key: &BatchKey| batch_key.key("ann", "eu", now, 255);
+        assert_eq!(key(&batch_key), "log/2019-02-06-00-00-38-00000000000000FF");
+        let parts = BatchKey { is_partitioned: true, ..batch_key.clone() };
         assert_eq!(key(&parts), "log/ann/eu/b/2019/02/06/2019-02-06-00-00-38-00000000000000FF");
-        let events = Shelf { day: Some(1), ..parts };
+        let events = BatchKey { day: Some(1), ..parts };
         assert_eq!(key(&events), "log/ann/eu/b/1970/01/02/1970-01-02-00-00-00-00000000000000FF");
     }
 }

@@ -9,8 +9,8 @@ use s3s::dto::StreamingBlob;
 use s3s::{S3ErrorCode, S3Result};
 use tracing::warn;
 
-use super::buffer::Shelf;
-use super::place;
+use super::buffer::BatchKey;
+use super::target;
 use crate::people::with_bucket;
 use crate::s3::app_state::{AppState, bucket_name};
 use crate::s3::body::{self, Incoming};
@@ -29,24 +29,24 @@ pub async fn keep(app: AppState, period: Duration) {
 /// Flushes the buffer. Lines that cannot be stored now are kept for the next flush.
 pub async fn deliver(app: &AppState) {
     let all = app.logs.take();
-    for (shelf, lines) in all {
-        let Err(e) = store(app, &shelf, &lines).await else { continue };
+    for (batch_key, lines) in all {
+        let Err(e) = store(app, &batch_key, &lines).await else { continue };
         let is_transient = [S3ErrorCode::ServiceUnavailable, S3ErrorCode::SlowDown].contains(e.code());
         if is_transient {
-            app.logs.put(shelf, &lines);
+            app.logs.put(batch_key, &lines);
         } else {
             let count = lines.lines().count();
-            warn!("{count} lines of the log of bucket {} are lost: {e}", shelf.source);
+            warn!("dropped {count} access log lines of bucket {}: {e}", batch_key.source);
         }
     }
 }
 
-async fn store(app: &AppState, shelf: &Shelf, lines: &str) -> S3Result<()> {
-    let (source, target) = (app.rules_of(&shelf.source).await?, app.rules_of(&shelf.target).await?);
-    place::check_allowed((&shelf.source, &source), (&target, &shelf.prefix))?;
-    let (config, name) = (app.people.config(), bucket_name(&shelf.target)?);
+async fn store(app: &AppState, batch_key: &BatchKey, lines: &str) -> S3Result<()> {
+    let (source, target) = (app.rules_of(&batch_key.source).await?, app.rules_of(&batch_key.target).await?);
+    target::check_allowed((&batch_key.source, &source), (&target, &batch_key.prefix))?;
+    let (config, name) = (app.people.config(), bucket_name(&batch_key.target)?);
     let (now, account) = (config.env.clock.wall(), source.owner.as_ref().map_or("-", |owner| owner.as_str()));
-    let key = answer::key(&shelf.key(account, &config.region, now, config.env.random.u64()))?;
+    let key = answer::key(&batch_key.key(account, &config.region, now, config.env.random.u64()))?;
     let (mut fields, cipher) = encryption::of_new(app, &HeaderMap::new(), &target)?;
     let gateway = app.people.gateway();
     let bucket = with_bucket!(gateway, &name, bucket => bucket.ready()).map_err(refused)?;

@@ -115,12 +115,12 @@ impl Logged {
         let from = self.from.address.ip().to_canonical();
         let (referer, agent, host) =
             (text(self.referer.as_ref()), text(self.agent.as_ref()), text(self.host.as_ref()));
-        let (signature, place) = self.proof;
+        let (signature, auth_type) = self.proof;
         let line = |operation: &str, key: &str, status: u16, version: &str| {
             let key = if key.is_empty() { "-" } else { key };
             format!(
                 "{owner} {bucket} [{time}] {from} {who} {id} {operation} {key} \"{} {uri} {:?}\" {status} {code} {sent} {size} \
-                 {time_ms} {time_ms} \"{referer}\" \"{agent}\" {version} - {signature} - {place} {host} - - -\n",
+                 {time_ms} {time_ms} \"{referer}\" \"{agent}\" {version} - {signature} - {auth_type} {host} - - -\n",
                 self.method, self.version
             )
         };
@@ -146,7 +146,7 @@ fn proof(head: &Parts) -> (&'static str, &'static str) {
     }
 }
 
-/// The length of the body that the client receives, also through an edge.
+/// The length of the body that the client receives, even if an edge serves it.
 fn body_size(headers: &HeaderMap) -> Option<&HeaderValue> {
     headers.get(edge::PLAN_HEADER).or(headers.get(header::CONTENT_LENGTH))
 }
@@ -196,8 +196,8 @@ mod tests {
         let subject = Subject { bucket: Some("b".to_owned()), key: key.to_owned(), is_site: false };
         let (ann, bob) = (Login::parse("ann").unwrap(), Login::parse("bob").unwrap());
         let removed = if uri.contains("delete") { vec!["a b".to_owned()] } else { vec![] };
-        let asked = Logged::new(Millis(1_549_411_238_000), from, &head);
-        asked.lines(&subject, (Some(&ann), Some(&bob)), &removed, ("ID", 7), &answer)
+        let logged = Logged::new(Millis(1_549_411_238_000), from, &head);
+        logged.lines(&subject, (Some(&ann), Some(&bob)), &removed, ("ID", 7), &answer)
     }
 
     #[test]

@@ -34,8 +34,8 @@ pub async fn set(
     }
     let document = match &wanted.logging_enabled {
         None => None,
-        Some(place) => {
-            let logging_enabled = Some(check(app, bucket, place.clone()).await?);
+        Some(logging) => {
+            let logging_enabled = Some(check(app, bucket, logging.clone()).await?);
             Some(settings::write(&BucketLoggingStatus { logging_enabled })?)
         }
     };
@@ -44,14 +44,14 @@ pub async fn set(
 }
 
 /// Normalizes the target, rejecting one that could not receive logs.
-async fn check(app: &AppState, source: &str, mut place: LoggingEnabled) -> S3Result<LoggingEnabled> {
-    if place.target_grants.iter().flatten().next().is_some() {
+async fn check(app: &AppState, source: &str, mut logging: LoggingEnabled) -> S3Result<LoggingEnabled> {
+    if logging.target_grants.iter().flatten().next().is_some() {
         return Err(s3_error!(
             NotImplemented,
             "target grants are not supported: the target bucket's permissions apply"
         ));
     }
-    let format = place.target_object_key_format.get_or_insert_default();
+    let format = logging.target_object_key_format.get_or_insert_default();
     match (&format.simple_prefix, &format.partitioned_prefix) {
         (_, None) => format.simple_prefix = Some(SimplePrefix {}),
         (None, Some(parts)) => {
@@ -68,11 +68,11 @@ async fn check(app: &AppState, source: &str, mut place: LoggingEnabled) -> S3Res
             ));
         }
     }
-    let target = app.rules_of(&place.target_bucket).await.map_err(|_| {
-        s3_error!(InvalidTargetBucketForLogging, "there is no bucket {}", place.target_bucket)
+    let target = app.rules_of(&logging.target_bucket).await.map_err(|_| {
+        s3_error!(InvalidTargetBucketForLogging, "there is no bucket {}", logging.target_bucket)
     })?;
-    check_allowed((source, &*app.rules_of(source).await?), (&target, &place.target_prefix))?;
-    Ok(place)
+    check_allowed((source, &*app.rules_of(source).await?), (&target, &logging.target_prefix))?;
+    Ok(logging)
 }
 
 /// Rejects a target bucket whose policy does not allow these logs.

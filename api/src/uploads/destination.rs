@@ -30,15 +30,15 @@ pub struct Destination {
 /// metadata.
 pub fn keep(headers: &HeaderMap) -> Result<Fields> {
     let text = |name: &HeaderName| headers.get(name).and_then(|value| value.to_str().ok());
-    let said = KEPT.into_iter().filter_map(|name| Some((name.to_string(), text(&name)?.to_owned())));
-    let mut fields: Fields = said.collect();
+    let values = KEPT.into_iter().filter_map(|name| Some((name.to_string(), text(&name)?.to_owned())));
+    let mut fields: Fields = values.collect();
     if metadata(headers)?.get("replace").is_some_and(|replace| replace == "false") {
         fields.insert(header::IF_NONE_MATCH.to_string(), "*".to_owned());
     }
     Ok(fields)
 }
 
-/// The headers that were kept.
+/// Rebuilds the stored headers.
 pub fn recall(fields: &Fields) -> HeaderMap {
     let kept = KEPT.into_iter().filter_map(|name| {
         let value = HeaderValue::from_str(fields.get(name.as_str())?).ok()?;
@@ -49,17 +49,17 @@ pub fn recall(fields: &Fields) -> HeaderMap {
 
 /// The destination: `path`, or else the file name in the caller's home.
 pub fn target(headers: &HeaderMap) -> Result<Destination> {
-    let mut said = metadata(headers)?;
-    let name = said.remove("filename").map(|name| format!("/{name}"));
-    let path = said.remove("path").or(name);
-    let modified = said.remove("modified").map(|time| time.parse());
+    let mut values = metadata(headers)?;
+    let name = values.remove("filename").map(|name| format!("/{name}"));
+    let path = values.remove("path").or(name);
+    let modified = values.remove("modified").map(|time| time.parse());
     Ok(Destination {
-        ns: said.remove("ns"),
+        ns: values.remove("ns"),
         path: path.ok_or_else(|| Problem::invalid("Upload-Metadata has neither 'path' nor 'filename'"))?,
         modified: modified
             .transpose()
             .map_err(|_| Problem::invalid("'modified' must be a number of milliseconds"))?,
-        media_type: said.remove("filetype").unwrap_or_default(),
+        media_type: values.remove("filetype").unwrap_or_default(),
     })
 }
 
@@ -81,13 +81,13 @@ mod tests {
     use super::*;
 
     fn headers(pairs: &[(&str, &str)]) -> HeaderMap {
-        let said: Vec<_> =
+        let values: Vec<_> =
             pairs.iter().map(|(name, value)| format!("{name} {}", STANDARD.encode(value))).collect();
-        HeaderMap::from_iter([(METADATA, HeaderValue::from_str(&said.join(",")).unwrap())])
+        HeaderMap::from_iter([(METADATA, HeaderValue::from_str(&values.join(",")).unwrap())])
     }
 
     #[test]
-    fn a_file_goes_where_its_metadata_says() {
+    fn metadata_selects_the_destination() {
         let path = |pairs: &[(&str, &str)]| target(&headers(pairs)).map(|target| target.path).ok();
         assert_eq!(path(&[("filename", "ä b.txt")]).as_deref(), Some("/ä b.txt"));
         assert_eq!(path(&[("filename", "x"), ("path", "/in/a")]).as_deref(), Some("/in/a"));
@@ -107,13 +107,13 @@ mod tests {
 
     #[test]
     fn headers_needed_later_are_kept() {
-        let mut said = headers(&[("path", "/a")]);
-        said.insert(header::IF_MATCH, HeaderValue::from_static("\"x\""));
-        said.insert(header::COOKIE, HeaderValue::from_static("secret"));
-        let kept = keep(&said).unwrap();
+        let mut values = headers(&[("path", "/a")]);
+        values.insert(header::IF_MATCH, HeaderValue::from_static("\"x\""));
+        values.insert(header::COOKIE, HeaderValue::from_static("secret"));
+        let kept = keep(&values).unwrap();
         assert_eq!(kept.keys().collect::<Vec<_>>(), ["if-match", "upload-metadata"]);
-        said.remove(header::COOKIE);
-        assert_eq!(recall(&kept), said);
+        values.remove(header::COOKIE);
+        assert_eq!(recall(&kept), values);
         let kept = keep(&headers(&[("path", "/a"), ("replace", "false")])).unwrap();
         assert_eq!(recall(&kept)[header::IF_NONE_MATCH], "*");
     }
