@@ -62,7 +62,10 @@ pub struct Hooks {
 }
 
 /// Lists a namespace's webhooks. Managers only.
-#[utoipa::path(get, path = "/hooks", tag = "live", params(NamespaceParameter), responses((status = 200, body = Hooks), Problem))]
+#[utoipa::path(
+    get, path = "/hooks", tag = "live", params(NamespaceParameter),
+    responses((status = 200, body = Hooks), Problem)
+)]
 pub async fn list(
     visitor: Visitor,
     QueryParams(params): QueryParams<NamespaceParameter>,
@@ -80,7 +83,8 @@ pub async fn list(
 
 /// Removes a webhook.
 #[utoipa::path(
-    delete, path = "/hooks/{id}", tag = "live", params(("id" = String, Path, description = "Webhook id"), NamespaceParameter),
+    delete, path = "/hooks/{id}", tag = "live",
+    params(("id" = String, Path, description = "Webhook id"), NamespaceParameter),
     responses((status = 204, description = "The webhook was removed"), Problem)
 )]
 pub async fn remove(

@@ -38,7 +38,10 @@ pub struct PastFolder {
 }
 
 /// Lists a folder as it was at a given time.
-#[utoipa::path(get, path = "/past", tag = "files", params(PastParameters), responses((status = 200, body = PastFolder), Problem))]
+#[utoipa::path(
+    get, path = "/past", tag = "files", params(PastParameters),
+    responses((status = 200, body = PastFolder), Problem)
+)]
 pub async fn list(
     visitor: Visitor,
     QueryParams(moment): QueryParams<PastParameters>,
@@ -152,7 +155,10 @@ pub struct ActivityParameters {
 }
 
 /// Lists the activity of a file or folder, most recent first. An empty page may still have a next page.
-#[utoipa::path(get, path = "/activity", tag = "files", params(ActivityParameters), responses((status = 200, body = Activities), Problem))]
+#[utoipa::path(
+    get, path = "/activity", tag = "files", params(ActivityParameters),
+    responses((status = 200, body = Activities), Problem)
+)]
 pub async fn activity(
     visitor: Visitor,
     QueryParams(params): QueryParams<ActivityParameters>,

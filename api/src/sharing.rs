@@ -110,7 +110,10 @@ pub struct Access {
 }
 
 /// Lists a namespace's grants. Managers only.
-#[utoipa::path(get, path = "/access", tag = "sharing", params(NamespaceParameter), responses((status = 200, body = Access), Problem))]
+#[utoipa::path(
+    get, path = "/access", tag = "sharing", params(NamespaceParameter),
+    responses((status = 200, body = Access), Problem)
+)]
 pub async fn access(
     visitor: Visitor,
     QueryParams(params): QueryParams<NamespaceParameter>,
@@ -248,7 +251,8 @@ pub struct AccessReasons {
 
 /// Explains a principal's access to a namespace. For its managers and that user.
 #[utoipa::path(
-    get, path = "/access/why", tag = "sharing", params(ExplainParameters), responses((status = 200, body = AccessReasons), Problem)
+    get, path = "/access/why", tag = "sharing", params(ExplainParameters),
+    responses((status = 200, body = AccessReasons), Problem)
 )]
 pub async fn explain(
     visitor: Visitor,
