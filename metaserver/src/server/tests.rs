@@ -13,7 +13,7 @@ mod entry;
 mod freshness;
 mod gc;
 mod handover;
-mod helpers;
+mod fixtures;
 mod hooks;
 mod index;
 mod journal;

@@ -7,7 +7,7 @@ use proto::index::{FetchIndexStats, Register};
 use proto::namespace::{Expect, FetchNamespace, ListVersions, Mode, Op, OpenVersion, PullJournal, Stat};
 use types::{ChunkId, GcEpoch, Generation, PartitionId, Seq};
 
-use super::helpers::{ANNS, ann, at_least, list, mkdir, mv, newest, node, p, pin, registration, save};
+use super::fixtures::{ANNS, ann, at_least, list, mkdir, mv, newest, node, p, pin, registration, save};
 use super::world::World;
 
 /// More reads than any of these requests needs.

@@ -68,7 +68,7 @@ use types::{
 };
 
 use super::super::service::routes;
-use super::helpers::{
+use super::fixtures::{
     ANNS, admin, ann, at_least, bob, caller, heartbeat, join_with, list, mkdir, newest, node, p, refused,
     store, token_for,
 };

@@ -12,7 +12,7 @@ use tree::Digest;
 use types::limits::COMMANDS_HELD_MAX;
 use types::{Error, ErrorKind, Identity, PartitionId, Result};
 
-use super::helpers::{ANNS, admin, ann, mkdir, newest, node, p, refused};
+use super::fixtures::{ANNS, admin, ann, mkdir, newest, node, p, refused};
 use super::world::World;
 use crate::limits::{BACKUP_AT_ONCE_MAX, GC_IDLE_MAX};
 

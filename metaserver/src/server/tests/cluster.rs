@@ -7,7 +7,7 @@ use proto::map::{ClusterMap, Role};
 use proto::namespace::{FetchNamespace, Freshness, View};
 use types::{DiskId, DiskUuid, Epoch, ErrorKind, Identity, NamespaceId, NamespaceName, NodeId, PgId, Result};
 
-use super::helpers::{HOME, admin, ann, bob, heartbeat, later, node, of_roles, refused};
+use super::fixtures::{HOME, admin, ann, bob, heartbeat, later, node, of_roles, refused};
 use super::world::World;
 
 async fn create(world: &World, who: &Identity, name: &str) -> NamespaceId {

@@ -16,7 +16,7 @@ use proto::namespace::{
 use raft::Trouble;
 use types::{ChunkId, ErrorKind, GcEpoch, Generation, Identity, NamespaceName, PartitionId, Result, Seq};
 
-use super::helpers::{
+use super::fixtures::{
     ANNS, admin, ann, at_least, list, mkdir, newest, node, p, pin, refused, registration, save,
 };
 use super::world::World;

@@ -4,7 +4,7 @@ use proto::cluster::{FetchDigest, PartitionDigest};
 use proto::map::ROOT;
 use types::{ErrorKind, PartitionId, Result};
 
-use super::helpers::{admin, ann, mkdir, newest, refused};
+use super::fixtures::{admin, ann, mkdir, newest, refused};
 use super::world::World;
 
 async fn digest(world: &World, node: u64, partition: PartitionId) -> Result<PartitionDigest> {

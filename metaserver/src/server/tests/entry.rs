@@ -12,7 +12,7 @@ use proto::map::{ROOT, Role};
 use types::limits::NODE_CERTIFICATE_VALIDITY;
 use types::{ErrorKind, Identity, NodeId, Result, Serial};
 
-use super::helpers::{
+use super::fixtures::{
     CLUSTER, SECRET, TOKEN_MS, admin, ann, heartbeat, join_with, later, new_node, node, of_roles, refused,
     store, token_for,
 };

@@ -12,7 +12,7 @@ use proto::namespace::{Expect, FetchNamespace, Freshness, JournalPage, Mode, Pul
 use types::{ErrorKind, NamespaceId, NamespaceName, PartitionId, Result, Seq};
 
 use super::authorization::questions;
-use super::helpers::{ANNS, admin, ann, at_least, eventually, later, mkdir, newest, node, p, refused, save};
+use super::fixtures::{ANNS, admin, ann, at_least, eventually, later, mkdir, newest, node, p, refused, save};
 use super::world::World;
 
 /// The partition of Ann's namespace.

@@ -12,7 +12,7 @@ use proto::namespace::{Expect, Mode, NewContent, Op, Written};
 use proto::seal::Receipt;
 use types::{ChunkId, ErrorKind, GcEpoch, Generation, Scope};
 
-use super::helpers::{SECRET, admin, ann, eventually, node, p, refused, registration};
+use super::fixtures::{SECRET, admin, ann, eventually, node, p, refused, registration};
 use super::world::{EXPIRY_DAY, World};
 use crate::limits::GC_RETRY_PERIOD;
 
@@ -74,7 +74,7 @@ async fn only_unreferenced_chunks_are_deleted() {
     }
     world.write(vec![small("/kept", id(1), store(&world, id(1)).await)]).await;
     world.write(vec![small("/removed", id(2), store(&world, id(2)).await)]).await;
-    world.write(vec![super::helpers::rm("/removed")]).await;
+    world.write(vec![super::fixtures::rm("/removed")]).await;
     assert_eq!(cycle(&world, USUAL).await.condemned.chunks, 0, "its writer may still reference it");
     let tally = cycle(&world, USUAL).await;
     assert_eq!((tally.marked, tally.chunks, tally.condemned.chunks), (2, 4, 2), "the trash counts");

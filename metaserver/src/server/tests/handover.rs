@@ -2,7 +2,7 @@
 
 use types::limits::HAND_OVER_TIMEOUT;
 
-use super::helpers::mkdir;
+use super::fixtures::mkdir;
 use super::world::World;
 
 /// Number of partitions that a node believes it leads.

@@ -14,7 +14,7 @@ use proto::hooks::{CreateHook, ListHooks, RemoveHook};
 use ring::hmac;
 use types::{ErrorKind, Result, Seq};
 
-use super::helpers::{mkdir, node, refused};
+use super::fixtures::{mkdir, node, refused};
 use super::people::UserCluster;
 use super::world::World;
 

@@ -6,7 +6,7 @@ use proto::map::ROOT;
 use types::limits::{BATCH_OP_COUNT_MAX, PIN_COUNT_MAX};
 use types::{ChunkId, ErrorKind, GcEpoch, Generation, Identity, PartitionId, Possession, Result, Scope};
 
-use super::helpers::{self, POSSESSION, SECRET, admin, ann, node, refused, registration};
+use super::fixtures::{self, POSSESSION, SECRET, admin, ann, node, refused, registration};
 use super::world::World;
 
 /// The partition of chunks whose first byte is below 128.
@@ -27,7 +27,7 @@ async fn register(world: &World, chunks: Vec<Registration>) -> Result<Registered
 }
 
 async fn pin(world: &World, chunks: Vec<ChunkId>) -> Result<Pinned> {
-    world.ask(1, &ann(), &helpers::pin(INDEX, chunks)).await
+    world.ask(1, &ann(), &fixtures::pin(INDEX, chunks)).await
 }
 
 async fn pin_in(
@@ -176,7 +176,7 @@ async fn a_non_index_partition_knows_no_chunks() {
         (PartitionId(1), ErrorKind::Invalid, "not one of the index"),
         (PartitionId(99), ErrorKind::StaleEpoch, "refresh the map"),
     ] {
-        let answer = world.ask(1, &ann(), &helpers::pin(partition, vec![chunk(1)])).await;
+        let answer = world.ask(1, &ann(), &fixtures::pin(partition, vec![chunk(1)])).await;
         refused(answer, kind, words);
         refused(world.ask(1, &ann(), &FetchIndexStats { partition }).await, kind, words);
     }

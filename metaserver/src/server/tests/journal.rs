@@ -7,7 +7,7 @@ use futures::future::join;
 use proto::namespace::{Change, Expect, JournalPage, Mode, Op, PullJournal};
 use types::{ErrorKind, Identity, NamespaceId, Result, Seq};
 
-use super::helpers::{ANNS, ann, bob, later, mkdir, mv, p, refused, rm, save};
+use super::fixtures::{ANNS, ann, bob, later, mkdir, mv, p, refused, rm, save};
 use super::world::World;
 
 async fn pull(world: &World, who: &Identity, after: u64, limit: u32, wait_ms: u32) -> Result<JournalPage> {

@@ -11,7 +11,7 @@ use proto::map::Role;
 use proto::namespace::{Expect, Mode, NewContent, Op, OpenVersion};
 use types::{ErrorKind, KeyId, Result, TenantId, VersionId};
 
-use super::helpers::{SECRET, UNLOCK, admin, ann, newest, node, p, refused, save};
+use super::fixtures::{SECRET, UNLOCK, admin, ann, newest, node, p, refused, save};
 use super::world::World;
 
 const PLAIN: &str = "The quick brown fox jumps over the lazy dog, again and again and again and again.";

@@ -11,7 +11,7 @@ use proto::namespace::{JournalPage, Mode, PullJournal, Stat, WriteNamespace};
 use proto::{Call, Method};
 use types::{ErrorKind, Identity, NamespaceId, Result, Seq};
 
-use super::helpers::{ANNS, ann, bob, heartbeat, later, mkdir, newest, node, p};
+use super::fixtures::{ANNS, ann, bob, heartbeat, later, mkdir, newest, node, p};
 use super::world::World;
 
 const LONG: Duration = Duration::from_secs(60);

@@ -10,7 +10,7 @@ use proto::map::Role;
 use serde::{Deserialize, Serialize};
 use types::{ErrorKind, FeatureLevel, Identity, PartitionId};
 
-use super::helpers::{ANNS, admin, heartbeat, join_with, later, node, refused, token_for};
+use super::fixtures::{ANNS, admin, heartbeat, join_with, later, node, refused, token_for};
 use super::world::World;
 
 const NEXT: FeatureLevel = FeatureLevel(FeatureLevel::FIRST.0 + 1);
@@ -105,7 +105,7 @@ async fn next_level_commands_are_proposed_once_it_is_reached() {
 #[cfg(feature = "next-level")]
 #[tokio::test(start_paused = true)]
 async fn a_write_is_marked_once_the_level_allows_it() {
-    use super::helpers::mkdir;
+    use super::fixtures::mkdir;
 
     let mut world = World::one().await;
     let partition = world.map(1).namespace_partition(ANNS);

@@ -16,7 +16,7 @@ use raft::Network;
 use tokio::sync::watch;
 use types::{ChunkId, Error, ErrorKind, NodeId, PartitionId, Result};
 
-use super::helpers::{caller, node};
+use super::fixtures::{caller, node};
 use crate::MetaService;
 
 /// Heartbeat interval, as in `node`.

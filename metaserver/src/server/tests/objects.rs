@@ -13,7 +13,7 @@ use types::{
     RequestId, Result,
 };
 
-use super::helpers::{ann, bob, node, refused, registration};
+use super::fixtures::{ann, bob, node, refused, registration};
 use super::world::{EXPIRY_DAY, World};
 
 /// The partition of chunks whose first byte is below 128.

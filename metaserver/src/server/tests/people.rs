@@ -25,7 +25,7 @@ use types::{
     ErrorKind, GroupName, Identity, Login, NamespaceId, NodeId, Principal, RequestId, Result, TenantId,
 };
 
-use super::helpers::{SECRET, admin, caller, mkdir, p, refused, save};
+use super::fixtures::{SECRET, admin, caller, mkdir, p, refused, save};
 use super::world::World;
 use crate::limits::{GUESS_COUNT_MAX, PASSWORD_FAILURE_COUNT_FREE};
 

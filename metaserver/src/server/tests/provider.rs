@@ -11,7 +11,7 @@ use proto::provider::{BeginSignIn, Claim, FindSubject, Returned, Subject, Vouche
 use serde_json::{Value, json};
 use types::{ErrorKind, GroupName, Identity, Principal, Result, TenantId};
 
-use super::helpers::{admin, caller, node, refused};
+use super::fixtures::{admin, caller, node, refused};
 use super::people::{Guest, PASSWORD, UserCluster, login, password, stat_root};
 use super::world::World;
 use crate::ProviderConfig;

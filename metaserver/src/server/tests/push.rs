@@ -12,7 +12,7 @@ use proto::shares::AccessRole;
 use types::limits::PUSH_SUBSCRIPTION_COUNT_MAX;
 use types::{ErrorKind, Result};
 
-use super::helpers::{SECRET, mkdir, refused};
+use super::fixtures::{SECRET, mkdir, refused};
 use super::people::{Guest, UserCluster};
 use super::world::World;
 

@@ -12,7 +12,7 @@ use types::limits::{
 };
 use types::{ChunkId, ErrorKind, GcEpoch, Generation, Identity, Result, Scope, Seq, VersionId};
 
-use super::helpers::{ANNS, SECRET, admin, ann, bob, list, mkdir, mv, newest, p, refused, save};
+use super::fixtures::{ANNS, SECRET, admin, ann, bob, list, mkdir, mv, newest, p, refused, save};
 use super::world::World;
 
 /// `/d` holds files a to e, `/f` has three versions.

@@ -7,7 +7,7 @@ use proto::namespace::{Expect, JournalPage, ListTrash, ListVersions, Op, PullJou
 use proto::retention::*;
 use types::{ErrorKind, Identity, NamespaceId, Result, Seq, VersionId};
 
-use super::helpers::{ANNS, HOME, admin, ann, bob, eventually, mkdir, newest, p, refused, rm, save};
+use super::fixtures::{ANNS, HOME, admin, ann, bob, eventually, mkdir, newest, p, refused, rm, save};
 use super::world::{EXPIRY_DAY, World};
 
 const DAY_MS: u64 = 86_400_000;

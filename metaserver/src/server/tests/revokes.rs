@@ -10,7 +10,7 @@ use types::ErrorKind;
 use types::limits::REVOCATION_LEASE;
 
 use super::super::accounts::actor;
-use super::helpers::{admin, caller, p, refused};
+use super::fixtures::{admin, caller, p, refused};
 use super::people::{UserCluster, login, stat_root};
 
 /// I-ACL: once a revocation is acknowledged, no node uses the old permissions.

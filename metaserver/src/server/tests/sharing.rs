@@ -8,7 +8,7 @@ use proto::namespace::{DirRef, Done, Expect, Freshness, ListDir, Mode, Op, Order
 use proto::shares::{AccessRole, ChangeAccess, ExplainAccess, ListReach, ListShared};
 use types::{ErrorKind, InodeId, NamespaceId, Principal, RequestId, Result};
 
-use super::helpers::{mkdir, p, refused, save};
+use super::fixtures::{mkdir, p, refused, save};
 use super::people::{Guest, UserCluster, login};
 use super::world::World;
 use crate::limits::PASSWORD_FAILURE_COUNT_FREE;

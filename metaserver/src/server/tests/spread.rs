@@ -8,7 +8,7 @@ use proto::map::{ROOT, Role};
 use proto::namespace::Mode;
 use types::{Epoch, FeatureLevel, NodeId, PartitionId};
 
-use super::helpers::{ANNS, ann, eventually, heartbeat, later, mkdir, replica};
+use super::fixtures::{ANNS, ann, eventually, heartbeat, later, mkdir, replica};
 use super::world::World;
 use crate::limits::VOTERS_CHECK_PERIOD;
 

@@ -9,7 +9,7 @@ use proto::map::{DiskState, ROOT, Role};
 use proto::namespace::{FetchNamespace, Mode};
 use types::{DiskId, DiskUuid, ErrorKind, FeatureLevel, NamespaceName, NodeId, Stamp, Start};
 
-use super::helpers::{admin, ann, eventually, heartbeat, later, mkdir, newest, node, of_roles, replica};
+use super::fixtures::{admin, ann, eventually, heartbeat, later, mkdir, newest, node, of_roles, replica};
 use super::world::World;
 
 async fn seconds(count: u64) {

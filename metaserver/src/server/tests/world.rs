@@ -27,7 +27,7 @@ use types::{
 };
 
 use super::backup::CountedBackups;
-use super::helpers::{
+use super::fixtures::{
     ANNS, CLUSTER, SECRET, UNLOCK, admin, ann, caller, eventually, heartbeat, join_with, new_node, node,
     of_roles, replica, start, token_for,
 };
@@ -129,7 +129,7 @@ impl World {
     /// Gives node 1 as many disks as the profile needs, so that chunks can be placed.
     pub async fn add_disks(&self) {
         let disks = (1..=3).map(|id| (DiskUuid([id; 16]), 100)).collect();
-        self.ask(1, &super::helpers::node(1), &RegisterDisks { node: NodeId(1), disks }).await.unwrap();
+        self.ask(1, &super::fixtures::node(1), &RegisterDisks { node: NodeId(1), disks }).await.unwrap();
     }
 
     /// A cluster of three metaservers that all vote; the first leads everything.

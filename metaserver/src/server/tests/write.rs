@@ -10,7 +10,7 @@ use types::{
     ChunkId, ErrorKind, GcEpoch, Generation, InodeId, NamespaceId, RequestId, Result, Scope, Seq, VersionId,
 };
 
-use super::helpers::{SECRET, ann, mkdir, newest, node, p, pin, refused, registration, rm, save};
+use super::fixtures::{SECRET, ann, mkdir, newest, node, p, pin, refused, registration, rm, save};
 use super::world::World;
 
 /// One word per result of a batch: done, or the kind of the refusal.

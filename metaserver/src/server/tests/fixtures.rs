@@ -1,4 +1,4 @@
-//! Test helpers: callers, requests and error assertions.
+//! Test fixtures: callers, requests and error assertions.
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;
