@@ -24,6 +24,7 @@ use super::Metaserver;
 use super::accounts::actor;
 use super::index::check_count;
 use super::sign_in::{Proven, SignIns, check_label};
+use super::view::permit;
 use crate::passwords::Passwords;
 
 impl Metaserver {
@@ -86,9 +87,13 @@ impl Metaserver {
     }
 
     pub(super) async fn list_mounts(&self, caller: &Caller, request: ListMounts) -> Result<MountList> {
-        let view = request.view;
+        let (view, viewer, now) = (request.view, caller.clone(), self.env.clock.agreed());
         self.ask_namespace(caller, Ability::See, view, move |state, _| {
-            Ok(MountList { mounts: namespace::list_mounts(state, view.namespace)? })
+            let may_see = |id| {
+                let head = namespace::head(state, id)?;
+                Ok(permit(state, &viewer, id, &head, Ability::See, now)?.allowed.is_ok())
+            };
+            Ok(MountList { mounts: namespace::list_mounts(state, view.namespace, may_see)? })
         })
         .await
     }

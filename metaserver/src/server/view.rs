@@ -242,7 +242,10 @@ pub(super) fn permit(
 /// Whether the user has mounted the namespace in one of their own in this partition.
 fn has_mounted(state: &dyn kv::Read, who: &[Principal], namespace: NamespaceId) -> Result<bool> {
     for own in namespace::list_reach(state, who, None)?.namespaces {
-        if namespace::list_mounts(state, own.id)?.iter().any(|(mounted, _)| *mounted == namespace) {
+        if namespace::list_mounts(state, own.id, |_| Ok(true))?
+            .iter()
+            .any(|(mounted, _)| *mounted == namespace)
+        {
             return Ok(true);
         }
     }

@@ -125,16 +125,28 @@ pub fn list_shared(state: &dyn Read, who: &[Principal], after: Option<NamespaceI
     Ok(SharedPage { folders, next })
 }
 
-/// Lists a namespace's mounts with their paths.
-pub fn list_mounts(state: &dyn Read, namespace: NamespaceId) -> Result<Vec<(NamespaceId, Path)>> {
-    asked(|| {
+/// Lists a namespace's mounts with their paths. A path through a nested shared folder reveals names in that folder, so
+/// it is listed only if `may_see` allows the folder.
+pub fn list_mounts(
+    state: &dyn Read,
+    namespace: NamespaceId,
+    may_see: impl Fn(NamespaceId) -> Result<bool>,
+) -> Result<Vec<(NamespaceId, Path)>> {
+    let mounts = asked(|| {
         let root = namespace_row(state, namespace)?.root;
         let mut found = Vec::new();
         for (target, mount) in mounts_made_in(state, namespace)? {
-            found.extend(place_of(state, root, (target, mount))?.map(|path| (target, path)));
+            found.extend(mount_path(state, root, (target, mount))?.map(|route| (target, route)));
         }
         Ok(found)
-    })
+    })?;
+    let mut visible = Vec::new();
+    for (target, (path, nested)) in mounts {
+        if nested.into_iter().try_fold(true, |all, id| Ok::<_, Error>(all && may_see(id)?))? {
+            visible.push((target, path));
+        }
+    }
+    Ok(visible)
 }
 
 /// The mounts that are directly in each of these namespaces, by namespace. Unlike [`list_mounts`], it includes those
@@ -165,7 +177,7 @@ pub fn direct_mounts(
                 found
                     .entry(*id)
                     .or_default()
-                    .extend(place_of(state, *root, (target, mount))?.map(|path| (target, path)));
+                    .extend(mount_path(state, *root, (target, mount))?.map(|(path, _)| (target, path)));
             }
         }
         Ok(found)
@@ -183,18 +195,18 @@ fn mounts_made_in(state: &dyn Read, namespace: NamespaceId) -> Result<Vec<(Names
     Ok(known)
 }
 
-/// A mount's path below a root, through nested shared folders; `None` if it was removed or retargeted.
-fn place_of(
+/// A mount's path below a root, and the nested shared folders on it; `None` if it was removed or retargeted.
+fn mount_path(
     state: &dyn Read,
     root: InodeId,
     (target, mount): (NamespaceId, InodeId),
-) -> Result<Option<Path>, Halt> {
+) -> Result<Option<(Path, Vec<NamespaceId>)>, Halt> {
     let Some(InodeRow { parent, name, .. }) = load(state, &of_inode(mount))? else { return Ok(None) };
     let entry: Option<DirentRow> = load(state, &of_dirent(parent, &name))?;
     if entry.is_none_or(|entry| entry.inode != mount || mounted(&entry.target) != Some(target)) {
         return Ok(None);
     }
-    let (mut names, mut at) = (Vec::new(), mount);
+    let (mut names, mut nested, mut at) = (Vec::new(), Vec::new(), mount);
     while at != root && names.len() <= PATH_DEPTH_MAX {
         let Some(row) = load::<InodeRow>(state, &of_inode(at))? else { return Ok(None) };
         if row.parent != at {
@@ -204,11 +216,14 @@ fn place_of(
         }
         // At a shared folder's root, continue from its mount.
         match load(state, &key::of_root(at))? {
-            Some(RootRow { mount: Some(mount), .. }) => at = mount,
+            Some(RootRow { mount: Some(mount), namespace, .. }) => {
+                nested.push(namespace);
+                at = mount;
+            }
             _ => return Ok(None),
         }
     }
     names.reverse();
     // A path too long to address from here is still reachable from its own folder.
-    Ok(Path::try_from(names).ok())
+    Ok(Path::try_from(names).ok().map(|path| (path, nested)))
 }

@@ -9,8 +9,8 @@ use proto::namespace::{Mode, PullJournal, Stat};
 use proto::slot_moves::{ControlSlots, SlotLedger, SlotStep, TransferSlot};
 use types::{ErrorKind, PartitionId, Seq};
 
-use super::gc::{USUAL, control, cycle, id, small, store};
 use super::fixtures::{ANNS, admin, ann, eventually, mkdir, newest, node, p, refused};
+use super::gc::{USUAL, control, cycle, id, small, store};
 use super::world::World;
 use crate::limits::GC_STEP_TIME;
 

@@ -1,12 +1,13 @@
 //! Searches and thumbnails show only what their caller may read at that moment (I-ACL).
 
 use std::cell::Cell;
+use std::collections::BTreeSet;
 
 use client::NewLink;
 use proto::accounts::Proof;
 use proto::indexing::{QueryIndex, SearchScope};
-use proto::namespace::{NewContent, mount_target};
-use proto::shares::AccessRole;
+use proto::namespace::{Freshness, NewContent, View, mount_target};
+use proto::shares::{AccessRole, ListMounts};
 use types::{Login, NamespaceId, Seq, TenantId};
 
 use super::*;
@@ -107,6 +108,28 @@ fn nothing_is_found_or_shown_without_access() {
         world.ids().into_iter().for_each(|id| world.disk(id).set_capacity(1 << 40));
         settle(&admin).await;
         assert_eq!(find(&ann.again(&world, 2).await, "bonus").await, ["/team/board/salaries.txt"]);
+    });
+}
+
+#[test]
+fn the_list_of_mounts_reveals_no_name_inside_a_closed_folder() {
+    with_search(6, |world, _, ann| async move {
+        let (bob, home) = (Person::new(&world, 3, "bob").await, ann.signed.home);
+        put(&ann, "/team/board/layoffs/list.txt", "x").await;
+        let team = ann.cluster.share(home, &p("/team")).await.unwrap();
+        ann.cluster.share(home, &p("/team/board/layoffs")).await.unwrap();
+        let board = ann.cluster.share(home, &p("/team/board")).await.unwrap();
+        give(&ann.cluster, team, "bob", Some(AccessRole::Viewer)).await;
+        let mounts = async |who: Person| {
+            let view = View { namespace: team, freshness: Freshness::Linearizable };
+            let list = who.cluster.ask(team.slot(), &ListMounts { view }).await.unwrap();
+            BTreeSet::from_iter(list.mounts.iter().map(|(_, path)| path.to_string()))
+        };
+        let all = BTreeSet::from(["/board".to_owned(), "/board/layoffs".to_owned()]);
+        assert_eq!(mounts(bob.again(&world, 3).await).await, all);
+        ann.cluster.close_folder(board, true).await.unwrap();
+        assert_eq!(mounts(bob.again(&world, 3).await).await, BTreeSet::from(["/board".to_owned()]));
+        assert_eq!(mounts(ann.again(&world, 2).await).await, all);
     });
 }
 

@@ -47,7 +47,7 @@ impl Bench {
     }
 
     fn mounts(&self, namespace: NamespaceId) -> Vec<(NamespaceId, String)> {
-        let mounts = list_mounts(&self.kv, namespace).unwrap();
+        let mounts = list_mounts(&self.kv, namespace, |_| Ok(true)).unwrap();
         mounts.into_iter().map(|(id, path)| (id, path.to_string())).collect()
     }
 
