@@ -8,6 +8,7 @@ mod provider;
 mod push;
 mod regions;
 mod retention;
+mod search;
 mod sharing;
 mod slot_moves;
 mod transfer;

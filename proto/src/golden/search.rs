@@ -1,0 +1,122 @@
+//! Golden encodings of search, thumbnails and the messages between indexing nodes.
+
+use expect_test::expect;
+use types::{Identity, InodeId, Millis, NamespaceId, NodeId, PartitionId, Path, Seq, TenantId};
+
+use super::{CHUNK, entry, hex};
+use crate::indexing::{
+    CheckFiles, CheckNamespaces, HeadPage, IndexMatch, IndexMatches, ListHeads, OpenCheckpoints, QueryIndex,
+    ReadPlaceholders, RenderThumbnail, RenewWorkerLease, ReportJobs, Requestor, SearchScope, VisibleFile,
+    VisibleNamespace,
+};
+use crate::search::{
+    ClusterJobs, ControlJobs, FailedJob, FetchPlaceholders, FetchThumbnail, FileCategory, IndexProgress,
+    NodeJobs, Placeholder, Search, SearchFields, SearchFilter, SearchHit, SearchQuery, SearchResults,
+    SnippetPart, ThumbnailInfo,
+};
+
+const NAMESPACE: NamespaceId = NamespaceId(1);
+const INODE: InodeId = InodeId(2);
+const TENANT: TenantId = TenantId(3);
+const PROGRESS: IndexProgress = IndexProgress { is_partial: true, done: 4, waiting: 5 };
+
+fn query() -> SearchQuery {
+    let filter = SearchFilter {
+        categories: FileCategory::ALL.to_vec(),
+        owner: Some("o".into()),
+        is_shared: Some(true),
+        modified_after: Some(Millis(1)),
+        modified_before: Some(Millis(2)),
+        size_min: Some(3),
+        size_max: Some(4),
+    };
+    SearchQuery { text: "q".into(), fields: SearchFields::Text, filter, limit: 5 }
+}
+
+fn snippet() -> Vec<SnippetPart> {
+    vec![SnippetPart { text: "s".into(), is_match: true }]
+}
+
+fn path() -> Path {
+    Path::parse("/p").unwrap()
+}
+
+#[test]
+fn messages_of_users() {
+    let hit = SearchHit {
+        namespace: NAMESPACE,
+        path: path(),
+        location: None,
+        entry: entry(),
+        owner: "o".into(),
+        snippet: snippet(),
+    };
+    let jobs = NodeJobs {
+        buckets: 1,
+        names: 2,
+        namespaces_behind: 3,
+        waiting: [4, 5, 6],
+        running: 7,
+        done: 8,
+        oldest_ms: 9,
+        failed_count: 10,
+        failed: vec![FailedJob { namespace: NAMESPACE, name: "n".into(), reason: "r".into() }],
+        index_bytes: 11,
+        cache_bytes: 12,
+        problem: "p".into(),
+    };
+    let others = vec![NamespaceId(6)];
+    let lines = [
+        hex("fields", &[SearchFields::Both, SearchFields::Names, SearchFields::Text]),
+        hex("search", &Search { query: query(), namespace: NAMESPACE, folder: Some(INODE), others }),
+        hex("results", &SearchResults { hits: vec![hit], has_more: false, progress: PROGRESS }),
+        hex("fetch_thumbnail", &FetchThumbnail { namespace: NAMESPACE, inode: INODE, size: 256 }),
+        hex("thumbnail", &ThumbnailInfo { media_type: "a/b".into(), content_root: CHUNK }),
+        hex(
+            "fetch_placeholders",
+            &FetchPlaceholders { namespace: NAMESPACE, files: vec![("n".into(), CHUNK)] },
+        ),
+        hex("placeholder", &Placeholder { hash: vec![1], width: 2, height: 3 }),
+        hex("control_jobs", &ControlJobs { retry: true }),
+        hex("jobs", &ClusterJobs { nodes: vec![(NodeId(1), Ok(jobs))] }),
+    ];
+    expect![[r#""#]].assert_eq(&lines.concat());
+}
+
+#[test]
+fn messages_between_nodes() {
+    let (namespace, tenant, partition, head) = (NAMESPACE, TENANT, PartitionId(4), Seq(5));
+    let requestor = || Requestor::new((&Identity::Node(NodeId(6)), None));
+    let (owner, mounts) = ("o".into(), vec![(NamespaceId(7), path())]);
+    let scopes = vec![SearchScope { namespace, tenant, head, may_read: true, folder: Some(INODE) }];
+    let matches = vec![IndexMatch {
+        namespace,
+        inode: INODE,
+        name: "n".into(),
+        content_root: Some(CHUNK),
+        score: 1.0,
+        snippet: snippet(),
+    }];
+    let lines = [
+        hex("renew_lease", &RenewWorkerLease { is_worker: true, known: vec![NodeId(6)] }),
+        hex("list_heads", &ListHeads { partition, after: Some(namespace) }),
+        hex("heads", &HeadPage { heads: vec![(namespace, head)], next: None }),
+        hex("open_checkpoints", &OpenCheckpoints { create: true }),
+        hex(
+            "check_namespaces",
+            &CheckNamespaces { partition, requestor: requestor(), namespaces: vec![namespace] },
+        ),
+        hex("namespace", &VisibleNamespace { tenant, owner, head, may_read: true, is_shared: false, mounts }),
+        hex(
+            "check_files",
+            &CheckFiles { partition, requestor: requestor(), files: vec![(namespace, INODE)] },
+        ),
+        hex("file", &VisibleFile { path: path(), entry: entry(), tenant, may_read: true }),
+        hex("query_index", &QueryIndex { query: query(), scopes }),
+        hex("matches", &IndexMatches { matches, progress: PROGRESS }),
+        hex("render_thumbnail", &RenderThumbnail { namespace, tenant, entry: entry(), size: 256 }),
+        hex("read_placeholders", &ReadPlaceholders { namespace, tenant, files: vec![("n".into(), CHUNK)] }),
+        hex("report_jobs", &ReportJobs { retry: true }),
+    ];
+    expect![[r#""#]].assert_eq(&lines.concat());
+}
