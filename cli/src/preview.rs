@@ -12,7 +12,7 @@ use crate::output::Outcome;
 
 /// Continues after a file fails, and exits with code 1 if any did.
 pub async fn run(env: &Env, args: &ExtractArgs) -> Outcome {
-    let sandbox = Sandbox::new(env);
+    let sandbox = Sandbox::default();
     let mut outcome = Outcome::ok("", Value::Null);
     let mut results = Vec::new();
     for path in &args.files {

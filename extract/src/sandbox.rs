@@ -3,7 +3,6 @@
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use async_trait::async_trait;
-use env::Env;
 use env::fork_server::ForkServer;
 
 use crate::job::{ExtractError, Extracted, Extractor, Input, Task, Thumbnail};
@@ -13,17 +12,12 @@ use crate::{formats, text, tools};
 
 /// Runs each task in a confined process of its own. There is one worker for each concurrent call, so the caller must
 /// bound them.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct Sandbox {
     idle: Mutex<Vec<ForkServer>>,
 }
 
 impl Sandbox {
-    /// Workers are started when they are needed, always as real processes.
-    pub fn new(_env: &Env) -> Self {
-        Self { idle: Mutex::default() }
-    }
-
     fn idle(&self) -> MutexGuard<'_, Vec<ForkServer>> {
         self.idle.lock().unwrap_or_else(PoisonError::into_inner)
     }

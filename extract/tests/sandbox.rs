@@ -42,8 +42,7 @@ fn main() -> ExitCode {
     if has("--list") {
         report.extend(chosen.map(|(name, _)| format!("{name}: test\n")));
     } else {
-        let count =
-            chosen.map(|(_, test)| env::task::run(async { test(&Sandbox::new(&Env::real())).await })).count();
+        let count = chosen.map(|(_, test)| env::task::run(async { test(&Sandbox::default()).await })).count();
         report = format!("test result: ok. {count} passed; 0 failed; 0 ignored\n");
     }
     std::io::Write::write_all(&mut std::io::stdout(), report.as_bytes())

@@ -127,7 +127,7 @@ impl Platform for RealPlatform {
     }
 
     fn extractor(&self) -> Option<Arc<dyn Extractor>> {
-        Some(Arc::new(Sandbox::new(&self.0)))
+        Some(Arc::new(Sandbox::default()))
     }
 
     async fn show(&self, config: &NodeConfig, show: ShowPage) -> Result<Option<PageServer>> {
