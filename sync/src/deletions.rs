@@ -14,8 +14,8 @@ pub struct Deletions {
     pub approved: BTreeSet<ItemId>,
     /// The user has been asked.
     pub is_guarded: bool,
-    /// How many of the held items were directories then.
-    pub dir_count: usize,
+    /// How many of the held items did not count then, such as directories.
+    pub uncounted: usize,
     /// When the first and the latest of the held items vanished.
     times: (Option<Instant>, Instant),
 }
@@ -23,7 +23,7 @@ pub struct Deletions {
 impl Deletions {
     /// Counts the start as a deletion, since the first scan may find some.
     pub fn new(now: Instant) -> Self {
-        Self { approved: BTreeSet::new(), is_guarded: false, dir_count: 0, times: (None, now) }
+        Self { approved: BTreeSet::new(), is_guarded: false, uncounted: 0, times: (None, now) }
     }
 
     /// Notes that something has vanished.

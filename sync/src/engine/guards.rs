@@ -1,7 +1,5 @@
 //! The guard that keeps a mass deletion on one machine from spreading to all others.
 
-use std::sync::Arc;
-
 use env::mutant::Mutant;
 use env::time::Instant;
 use proto::namespace::Kind;
@@ -35,17 +33,26 @@ impl Engine {
         let is_majority = count >= MAJORITY_DELETION_COUNT && self.store.file_count(2 * count)? < 2 * count;
         if (count >= MASS_DELETION_COUNT || is_majority) && !Mutant::MassDeleteUnguarded.is_planted() {
             self.deletions.is_guarded = true;
-            self.deletions.dir_count = self.schedule.held(Shortage::Deletion).len() - count;
+            self.deletions.uncounted = self.schedule.held(Shortage::Deletion).len() - count;
             return Ok(());
         }
         self.answer_deletions(GuardAnswer::Delete)
     }
 
-    /// The number of held deletions, without directories.
+    /// The number of held deletions, without directories and Git's housekeeping.
     fn vanished_files(&self) -> Result<usize> {
-        let is_file = |item: Arc<Item>| item.kind != Kind::Dir;
-        let count = |sum, id: &ItemId| Ok(sum + usize::from(self.store.find(*id)?.is_some_and(is_file)));
-        self.schedule.held(Shortage::Deletion).iter().try_fold(0, count)
+        let mut count = 0;
+        for id in self.schedule.held(Shortage::Deletion) {
+            let is_file = self.store.find(*id)?.is_some_and(|item| item.kind != Kind::Dir);
+            count += usize::from(is_file && !self.is_in_git_directory(*id)?);
+        }
+        Ok(count)
+    }
+
+    /// Whether the item was in a `.git` that still exists. `git gc` packs thousands of files there without being asked.
+    fn is_in_git_directory(&self, id: ItemId) -> Result<bool> {
+        let is_git = |item: &Item| item.on(Side::Local).is_some_and(|node| node.at.name == ".git");
+        Ok(self.store.lineage(Side::Remote, id)?.iter().any(|(_, item)| is_git(item)))
     }
 
     pub(super) fn answer_mass_deletion(&mut self, answer: GuardAnswer) -> Result<()> {

@@ -33,7 +33,7 @@ impl Engine {
         let guard = self
             .deletions
             .is_guarded
-            .then(|| self.schedule.held(Shortage::Deletion).len().saturating_sub(self.deletions.dir_count));
+            .then(|| self.schedule.held(Shortage::Deletion).len().saturating_sub(self.deletions.uncounted));
         let mut transfers: Vec<_> = self.transfers.values().collect();
         transfers.sort_by_key(|transfer| std::cmp::Reverse(transfer.size));
         let pending = self.schedule.len() + self.commits.len() + transfers.len();

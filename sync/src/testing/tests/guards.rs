@@ -41,6 +41,21 @@ fn a_mass_deletion_waits_for_an_answer_while_other_changes_flow() {
 }
 
 #[test]
+fn git_may_pack_its_objects_but_a_vanished_repository_is_guarded() {
+    for (removed, guard) in [(".git/objects", None), (".git", Some(Guard::MassDeletion { count: 60 }))] {
+        with_pair(Ext4, async |pair| {
+            [".git", ".git/objects"].iter().for_each(|dir| pair.a.mkdir(dir));
+            (0..60).for_each(|number| pair.a.write(&format!(".git/objects/{number}"), "1"));
+            settle().await;
+            pair.a.remove(removed);
+            settle().await;
+            assert_eq!(pair.a.folder().flush().await.guard, guard);
+            assert_eq!(pair.b.snapshot().len(), if guard.is_some() { 62 } else { 1 });
+        });
+    }
+}
+
+#[test]
 fn an_unmounted_disk_deletes_nothing_and_sync_resumes_with_it() {
     with_pair(Ext4, async |pair| {
         pair.a.write("f", "1");
