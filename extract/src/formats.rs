@@ -14,6 +14,7 @@ use crate::limits::{
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Family {
     Plain,
+    Markdown,
     Html,
     Rtf,
     Mail,
@@ -33,7 +34,8 @@ const EXTENSIONS: &[(Family, &str)] = &[
     (Family::Html, "html htm xhtml"),
     (Family::Rtf, "rtf"),
     (Family::Mail, "eml"),
-    (Family::Plain, "txt text md markdown mdx rst adoc org tex bib log csv tsv srt vtt ics vcf"),
+    (Family::Markdown, "md markdown mdx"),
+    (Family::Plain, "txt text rst adoc org tex bib log csv tsv srt vtt ics vcf"),
     (Family::Plain, "json jsonl ndjson xml yaml yml toml ini cfg conf properties diff patch"),
     (Family::Plain, "c h cc cpp cxx hh hpp cs go rs java kt kts scala swift m mm dart zig asm s"),
     (Family::Plain, "py pyi rb php pl pm lua r jl ex exs erl hs ml clj lisp el vb f90 pas groovy"),
@@ -98,7 +100,7 @@ pub fn ranges(task: Task, name: &str, size: u64) -> Result<Vec<Range<u64>>, Extr
             refuse("files of this type have no thumbnail".into())
         }
         _ if size == 0 => refuse("the file is empty".into()),
-        (_, Some(Family::Plain)) => head(TEXT_SIZE_MAX as u64),
+        (_, Some(Family::Plain | Family::Markdown)) => head(TEXT_SIZE_MAX as u64),
         (_, Some(Family::Html | Family::Rtf)) => head(MARKUP_SIZE_MAX),
         (_, Some(Family::Video)) if size > VIDEO_HEAD_SIZE + tail_size => {
             Ok(vec![0..VIDEO_HEAD_SIZE, size - tail_size..size])

@@ -3,6 +3,7 @@
 mod charset;
 mod html;
 mod mail;
+mod markdown;
 mod package;
 mod rtf;
 mod sheet;
@@ -30,6 +31,7 @@ pub(crate) fn extract(input: &Input) -> Result<String, ExtractError> {
         _ if bytes.starts_with(COMPOUND_FILE) => sheet::read_xls(&bytes, &mut sink)?,
         _ if bytes.starts_with(RTF) => rtf::read(&bytes, &mut sink)?,
         Some(Family::Pdf) => return Err(ExtractError::refused("the file is not a PDF")),
+        Some(Family::Markdown) => markdown::read(&charset::decode(&bytes, None)?, &mut sink),
         Some(Family::Mail) => mail::read(&bytes, &mut sink)?,
         Some(Family::Html) => html::read(&bytes, &mut sink)?,
         // Many programs export HTML tables or tab-separated text under the name of a spreadsheet.

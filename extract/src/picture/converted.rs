@@ -6,10 +6,11 @@ use std::sync::OnceLock;
 use env::converter::{INPUT_PATH, OutputLinks};
 use image::ImageFormat;
 use image::metadata::Orientation;
+use moxcms::ColorProfile;
 
 use super::bitmap::{Bitmap, check_size};
 use super::{jpeg, raster};
-use crate::formats::contains;
+use crate::formats::{contains, position};
 use crate::job::{ExtractError, Input};
 use crate::limits::{DECODED_SIZE_MAX, FRAME_PIXEL_COUNT_MAX, PIXEL_COUNT_MAX};
 use crate::tools::{FFMPEG, HEIF_CONVERT, PDFTOPPM, refusal};
@@ -66,8 +67,30 @@ pub(super) fn heif(input: &Input, bytes: &[u8], side: u32) -> Result<Bitmap, Ext
         Ok(format) => raster::decode(&converted.output, format)?,
         Err(_) => return Err(refusal("HEIF picture", &converted)),
     };
-    // The pixels are upright already, whatever the copied EXIF data says.
-    Ok(Bitmap { orientation: Orientation::NoTransforms, ..bitmap })
+    // Programs that turn a portrait upright often leave its tag behind.
+    let is_landscape = bitmap.original.0 > bitmap.original.1;
+    let orientation = exif_orientation(bytes, boxes).filter(|_| is_landscape);
+    let profile = bitmap.profile.or_else(|| profile_of_primaries(boxes));
+    Ok(Bitmap { orientation: orientation.unwrap_or(Orientation::NoTransforms), profile, ..bitmap })
+}
+
+/// The rotation of a file that states it only in EXIF. libheif has applied any that the boxes state.
+fn exif_orientation(file: &[u8], boxes: &[u8]) -> Option<Orientation> {
+    if contains(boxes, b"irot") || contains(boxes, b"imir") {
+        return None;
+    }
+    let at = file.windows(10).position(|start| matches!(start, b"Exif\0\0MM\0*" | b"Exif\0\0II*\0"))?;
+    Orientation::from_exif_chunk(&file[at + 6..])
+}
+
+/// A profile for a wide gamut that the file names only by its code in ITU-T H.273.
+fn profile_of_primaries(boxes: &[u8]) -> Option<Vec<u8>> {
+    let code = position(boxes, b"colrnclx").and_then(|at| boxes.get(at + 8..at + 10))?;
+    match code {
+        [0, 9] => ColorProfile::new_bt2020().encode().ok(),
+        [0, 12] => ColorProfile::new_display_p3().encode().ok(),
+        _ => None,
+    }
 }
 
 /// The boxes that describe the pictures, which may come before or after the data.
@@ -130,4 +153,25 @@ fn parse_ppm(bytes: &[u8]) -> Option<Bitmap> {
     let rgba: Vec<[u8; 4]> =
         fields.next()?.as_chunks().0.iter().map(|&[r, g, b]| [r, g, b, u8::MAX]).collect();
     Bitmap::new(width, height, rgba.into_flattened()).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::bitmap::to_srgb;
+    use super::*;
+
+    #[test]
+    fn exif_turns_a_heif_picture_only_if_its_boxes_do_not() {
+        let file = b"mdatExif\0\0MM\0*\0\0\0\x08\0\x01\x01\x12\0\x03\0\0\0\x01\0\x06\0\0";
+        assert_eq!(exif_orientation(file, b"ispe"), Some(Orientation::Rotate90));
+        assert_eq!(exif_orientation(file, b"ispe irot"), None);
+    }
+
+    #[test]
+    fn a_wide_gamut_without_a_profile_is_converted() {
+        let profile = profile_of_primaries(b"colrnclx\0\x0C\0\x0D").unwrap();
+        let srgb = to_srgb(&[200, 100, 100, 255], &profile, moxcms::DataColorSpace::Rgb).unwrap();
+        assert!(srgb[0] > 205 && srgb[1] < 98, "{srgb:?} is more saturated");
+        assert_eq!(profile_of_primaries(b"colrnclx\0\x01\0\x0D"), None);
+    }
 }

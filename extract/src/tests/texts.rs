@@ -69,7 +69,8 @@ fn only_plain_utf8_bypasses_the_sandbox() {
         let extents = vec![(0, file[..2].into()), (2, file[2..].into())];
         crate::text::without_decoder(&Input { name: name.into(), size: file.len() as u64, extents })
     };
-    assert_eq!(inline("a.md", b"# caf\xC3\xA9\r\n\r\nx"), Some(text("a.md", "# café\r\n\r\nx")));
+    assert_eq!(inline("a.txt", b"# caf\xC3\xA9\r\n\r\nx"), Some(text("a.txt", "# café\r\n\r\nx")));
+    assert_eq!(inline("a.md", b"# x"), None);
     assert_eq!(inline("a.html", b"<p>x"), None);
     for file in [&b"caf\xE9"[..], b"a\0b\0", b"%PDF-1.4", b"{\\rtf1 x}", b"PK\x03\x04"] {
         assert_eq!(inline("a.txt", file), None);
@@ -83,6 +84,33 @@ fn html_shows_what_a_browser_shows() {
     assert_eq!(text("a.html", page), "T\nunbreakable & café\nnext\na b\nend");
     assert_eq!(text("a.htm", b"<meta charset=\"iso-8859-7\"><p>\xE1"), "α");
     assert_eq!(text("export.xls", "<table><tr><td>a<td>b</table>"), "a b");
+}
+
+#[test]
+fn markdown_loses_its_markup_but_no_word() {
+    let page = "# Plan\r\n\r\nun**believ**able [link](https://example.org) `a_b`\nVec<String>\n\n\
+                | x | y |\n|---|---|\n| 1 | 2 |\n\n<div\n class=no>box</div>\n\n```\nlet *z\n```";
+    assert_eq!(text("a.MD", page), "Plan\nunbelievable link a_b Vec<String>\nx y\n1 2\nbox\nlet *z");
+}
+
+#[test]
+fn annotations_do_not_run_into_the_words_beside_them() {
+    assert_eq!(text("a.html", "<ruby>漢<rp>(</rp><rt>かん</rt><rp>)</rp>字<rt>じ</ruby>です"), "漢字です");
+    let comment = b"<p>budget<annotation><creator>Ann</creator><date>2024</date><p>why</p></annotation></p>";
+    assert_eq!(text("a.odt", zipped(&[("content.xml", comment)])), "budget\nAnn 2024\nwhy");
+    assert_eq!(text("a.rtf", r"{\rtf1 body{\*\footnote note}more}"), "body\nnote\nmore");
+}
+
+#[test]
+fn an_epub_is_read_whatever_its_pages_are_called() {
+    let book = zipped(&[
+        ("META-INF/container.xml", b"<x>no</x>"),
+        ("__MACOSX/._1.html", b"<p>no</p>"),
+        ("0.html", &[0; 100]),
+        ("1.HTML", b"<p>one</p>"),
+        ("2.xml", b"<p>two</p>"),
+    ]);
+    assert_eq!(text("a.epub", book), "one\ntwo");
 }
 
 #[test]

@@ -9,8 +9,8 @@ use crate::formats::{position, preamble};
 use crate::job::ExtractError;
 
 /// Elements that may be in the middle of a word.
-const INLINE: &str =
-    "a abbr b bdi big cite code del em font i ins kbd mark s small span strong sub sup tt u var wbr";
+const INLINE: &str = "a abbr b bdi big cite code del em font i ins kbd mark rb rp rt ruby s small span strong sub sup \
+                      tt u var wbr";
 
 pub(super) fn read(bytes: &[u8], sink: &mut Sink) -> Result<(), ExtractError> {
     read_decoded(&charset::decode(bytes, declared_encoding(bytes))?, sink);
@@ -25,8 +25,10 @@ pub(super) fn read_decoded(html: &str, sink: &mut Sink) {
     {
         let name = match token {
             Token::StartTag(tag) => {
-                is_hidden = !tag.self_closing && matches!(&tag.name[..], b"script" | b"style");
-                if is_hidden {
+                let is_code = !tag.self_closing && matches!(&tag.name[..], b"script" | b"style");
+                // Furigana would split the word that they annotate.
+                is_hidden = is_code || matches!(&tag.name[..], b"rt" | b"rp");
+                if is_code {
                     tokens.set_state(State::ScriptData);
                 }
                 tag.name

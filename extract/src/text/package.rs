@@ -32,8 +32,11 @@ pub(super) fn read(bytes: &[u8], sink: &mut Sink) -> Result<(), ExtractError> {
         package.check_tables(&names)?;
         if has("xl/workbook.xml") { sheet::read_xlsx(bytes, sink) } else { sheet::read_xlsb(bytes, sink) }
     } else if has("META-INF/container.xml") {
-        let is_page = |name: &&String| name.ends_with("html") || name.ends_with(".htm");
-        let read = names.iter().filter(is_page).try_for_each(|name| package.read_page(name, sink));
+        let mut read = Ok(());
+        // One unreadable page must not hide the later ones.
+        for name in names.iter().filter(|name| is_page(name)) {
+            read = read.and(package.read_page(name, sink));
+        }
         read.map_err(|error| if has("META-INF/encryption.xml") { encrypted() } else { error })
     } else if has("content.xml") || has("encrypted-package") {
         if contains(&package.inflate("META-INF/manifest.xml").unwrap_or_default(), b"encryption-data") {
@@ -55,6 +58,12 @@ pub(super) fn read(bytes: &[u8], sink: &mut Sink) -> Result<(), ExtractError> {
         _ if package.budget == 0 => Err(too_large()),
         read => read,
     }
+}
+
+fn is_page(name: &str) -> bool {
+    let name = name.to_ascii_lowercase();
+    !["meta-inf/", "__macosx/"].iter().any(|directory| name.starts_with(directory))
+        && ["html", ".htm", ".xml"].iter().any(|extension| name.ends_with(extension))
 }
 
 fn office_parts(names: &[String]) -> Vec<&String> {

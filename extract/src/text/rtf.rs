@@ -15,6 +15,8 @@ const HIDDEN: &str = "fonttbl colortbl stylesheet info pict objdata fldinst list
 #[derive(Clone, Copy)]
 struct Group {
     is_hidden: bool,
+    /// The group is a footnote, which ends with it.
+    is_note: bool,
     font: i32,
     /// How many substitute characters follow each `\u`.
     substitute_count: i32,
@@ -32,7 +34,7 @@ struct Parser<'a> {
 }
 
 pub(super) fn read(mut rest: &[u8], sink: &mut Sink) -> Result<(), ExtractError> {
-    let group = Group { is_hidden: false, font: 0, substitute_count: 1 };
+    let group = Group { is_hidden: false, is_note: false, font: 0, substitute_count: 1 };
     let (fonts, bytes, units) = Default::default();
     let mut parser = Parser { sink, group, encoding: WINDOWS_1252, fonts, bytes, units, substitutes_left: 0 };
     let mut outer = Vec::new();
@@ -43,11 +45,17 @@ pub(super) fn read(mut rest: &[u8], sink: &mut Sink) -> Result<(), ExtractError>
             }
             b'{' => {
                 outer.push(parser.group);
+                parser.group.is_note = false;
                 parser.flush_bytes();
-                parser.group.is_hidden |= rest.trim_ascii_start().starts_with(b"\\*");
+                // LibreOffice marks footnotes as optional groups.
+                let next = rest.trim_ascii_start();
+                parser.group.is_hidden |= next.starts_with(b"\\*") && !next.starts_with(b"\\*\\footnote");
             }
             b'}' => {
                 parser.flush_bytes();
+                if parser.group.is_note {
+                    parser.push("\n");
+                }
                 parser.substitutes_left = 0;
                 parser.group = outer.pop().unwrap_or(group);
             }
@@ -97,7 +105,11 @@ impl Parser<'_> {
             "fcharset" => {
                 self.fonts.extend(font_encoding(number).map(|encoding| (self.group.font, encoding)))
             }
-            "par" | "line" | "row" | "sect" | "page" | "footnote" => self.push("\n"),
+            "par" | "line" | "row" | "sect" | "page" => self.push("\n"),
+            "footnote" => {
+                self.group.is_note = true;
+                self.push("\n");
+            }
             "tab" | "cell" | "nestcell" | "emspace" | "enspace" | "bullet" => self.push("\t"),
             "emdash" | "endash" => self.push("–"),
             "lquote" | "rquote" => self.push("'"),

@@ -32,8 +32,10 @@ pub(super) fn read(part: impl BufRead, dialect: &Dialect, sink: &mut Sink) -> qu
             text_depth += step * isize::from(dialect.text.contains(&name));
             hidden_depth += step * isize::from(dialect.hidden.contains(&name));
             match name {
-                b"p" | b"h" | b"br" | b"cr" | b"line-break" => sink.end_line(),
-                b"s" | b"tab" | b"noBreakHyphen" => sink.end_word(),
+                b"p" | b"h" | b"br" | b"cr" | b"line-break" | b"annotation" | b"frame" => sink.end_line(),
+                b"s" | b"tab" | b"noBreakHyphen" | b"creator" | b"creator-initials" | b"date-string" => {
+                    sink.end_word()
+                }
                 _ => {}
             }
         };
