@@ -586,7 +586,7 @@ class Cases:
             expect(self.ann.request("GET", f"/search?{bad}"), 400, "invalid")
 
     def thumbnails_are_cached_by_content(self) -> None:
-        """Sizes are rounded up, and only a URL that names the current content is immutable."""
+        """Sizes are rounded up, and only a tile whose URL names the current content is cached without a check."""
         etag = self.ann.put("/birds/sky.png", png(1200, 600)).json()["etag"]
         address = "/thumbnail?path=/birds/sky.png"
         small = self.ann.request("GET", f"{address}&etag={etag}")
@@ -594,7 +594,8 @@ class Cases:
         assert size_of(small.body) == (256, 128)
         assert small.headers["content-type"] in ("image/jpeg", "image/png")
         assert small.headers["x-content-type-options"] == "nosniff"
-        assert small.headers["cache-control"] == "private, max-age=31536000, immutable"
+        assert (small.headers["cache-control"], small.headers["vary"]) == ("private, max-age=3600", "Cookie")
+        assert self.ann.request("GET", f"{address}&etag={etag}&size=1024").headers["cache-control"] == "private, no-cache"
         expect(self.ann.request("GET", address, if_none_match=small.headers["etag"]), 304)
         assert size_of(self.ann.request("GET", f"{address}&size=300", if_none_match=small.headers["etag"]).body) == (1024, 512)
 

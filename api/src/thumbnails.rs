@@ -26,7 +26,7 @@ pub struct ThumbnailParameters {
     path: String,
     /// The longest side in pixels. It is rounded up to 256, 1024 or 2048, which is the maximum. Defaults to 256.
     size: Option<u32>,
-    /// The entry's `etag`. If it is current, the response may be cached for a year.
+    /// The entry's `etag`. If it is current, a signed-in user's browser may cache size 256 for an hour.
     etag: Option<String>,
 }
 
@@ -54,10 +54,12 @@ pub async fn read(
     }
     let size = snap(params.size.unwrap_or(TILE_SIZE));
     let tag = |content: &ChunkId| format!("\"{content}-{size}\"");
+    // A cached picture outlives a revoke, so anything but a tile is checked on each use.
+    let is_users_tile = size == TILE_SIZE && visitor.opened.is_none();
     let caching = |content: &ChunkId| {
-        let is_named = params.etag.as_ref() == Some(&etag(content));
-        let rule = if is_named { "private, max-age=31536000, immutable" } else { "private, no-cache" };
-        [(header::ETAG, tag(content)), (header::CACHE_CONTROL, rule.to_owned())]
+        let may_keep = is_users_tile && params.etag.as_ref() == Some(&etag(content));
+        let rule = if may_keep { "private, max-age=3600" } else { "private, no-cache" };
+        [(header::ETAG, tag(content)), (header::CACHE_CONTROL, rule.into()), (header::VARY, "Cookie".into())]
     };
     if is_listed(&headers, header::IF_NONE_MATCH, &tag(&entry.content_root)) {
         return Ok((StatusCode::NOT_MODIFIED, caching(&entry.content_root)).into_response());
