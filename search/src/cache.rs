@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use types::{Nanos, Result, TenantId};
 
 use crate::directory::Storage;
-use crate::limits::{CACHE_FILE_SIZE_MIN, CACHE_GRACE};
+use crate::limits::{CACHE_FILE_SIZE_MIN, CACHE_GRACE, FAILURE_LIFETIME};
 use crate::source::ContentId;
 
 /// The outcome of a task.
@@ -44,7 +44,7 @@ impl DerivedCache {
         self.size.load(Ordering::Relaxed)
     }
 
-    /// `None` if it is missing or damaged.
+    /// `None` if it is missing, damaged or an old failure.
     pub fn get(&self, tenant: TenantId, content: ContentId, task: Task) -> Option<Derived> {
         let path = self.path_of(content, task);
         let plain = self.storage.vault.decrypt(tenant, self.storage.disk.read(&path).ok()?).ok()?;
@@ -52,8 +52,13 @@ impl DerivedCache {
         if checksum != checksum_of(&path, body).as_bytes() {
             return None;
         }
+        let derived = proto::decode(&zstd::decode_all(body).ok()?).ok()?;
+        if matches!(derived, Derived::Failed(_)) {
+            let age = self.clock.wall().since(self.storage.disk.metadata(&path).ok()?.modified.millis());
+            return (u128::from(age) < FAILURE_LIFETIME.as_millis()).then_some(derived);
+        }
         self.touch(&path);
-        proto::decode(&zstd::decode_all(body).ok()?).ok()
+        Some(derived)
     }
 
     pub fn put(&self, tenant: TenantId, content: ContentId, task: Task, derived: &Derived) -> Result<()> {

@@ -15,7 +15,9 @@ use crate::bucket::{Finished, IndexBucket};
 use crate::cache::Derived;
 use crate::contents;
 use crate::derive::{DeriveError, Deriver};
-use crate::limits::{BULK_FILE_COUNT, CRASH_COUNT_MAX, JOB_COUNT_MAX, PENDING_TEXT_KIB_MAX, RENDER_TIMEOUT};
+use crate::limits::{
+    BULK_FILE_COUNT, CRASH_COUNT_MAX, JOB_COUNT_MAX, PENDING_TEXT_KIB_MAX, RENDER_TIMEOUT, RESERVED_JOB_COUNT,
+};
 use crate::source::{ContentId, SourceFile};
 
 enum Purpose {
@@ -61,7 +63,10 @@ impl Jobs {
 
     /// Queues files whose content the bucket lacks. Those that do not fit are found by its next comparison.
     pub fn index(&self, bucket: &Arc<IndexBucket>, files: Vec<SourceFile>, lane: JobLane) {
-        let (capacity, now) = (self.capacity(), env::time::now());
+        let reserve =
+            if lane == JobLane::New && files.len() < BULK_FILE_COUNT { RESERVED_JOB_COUNT } else { 0 };
+        let capacity = (JOB_COUNT_MAX + reserve).saturating_sub(self.state().queue.unfinished());
+        let now = env::time::now();
         let mut of_bucket = bucket.state();
         of_bucket.needs_comparing |= files.len() > capacity;
         let is_new = |file: &SourceFile| {

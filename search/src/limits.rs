@@ -13,6 +13,9 @@ pub const CACHE_FILE_SIZE_MIN: u64 = 4 * KIB as u64;
 /// A cached file that was used this recently survives a sweep even if no indexed content needs it.
 pub const CACHE_GRACE: Duration = Duration::from_secs(60);
 
+/// A cached failure is trusted for this long. Its cause may have been temporary, such as a lack of memory.
+pub const FAILURE_LIFETIME: Duration = Duration::from_secs(3600);
+
 /// Indexing pauses while the data directory has less free space, which the metadata needs more.
 pub const FREE_SPACE_MIN: u64 = 512 * MIB as u64;
 
@@ -84,6 +87,9 @@ pub const LAG_REPORTED: u64 = 1000;
 
 /// Jobs held in memory. Files beyond these are found again when the queue has drained.
 pub const JOB_COUNT_MAX: usize = 250_000;
+
+/// Further jobs that are reserved for single saved files, which must not wait until a full queue has drained.
+pub const RESERVED_JOB_COUNT: usize = 10_000;
 
 /// Attempts at a file that kills its decoder.
 pub const CRASH_COUNT_MAX: u32 = 3;

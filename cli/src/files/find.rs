@@ -56,7 +56,8 @@ fn hit_text(hit: &SearchHit) -> String {
 
 /// Text from a file, without the characters that would start a new line or control a terminal.
 fn plain(part: &SnippetPart) -> String {
-    part.text.replace(char::is_control, " ")
+    let is_bidi_control = |c| matches!(c, '\u{202A}'..='\u{202E}' | '\u{2066}'..='\u{2069}');
+    part.text.replace(|c: char| c.is_control() || is_bidi_control(c), " ")
 }
 
 fn hit_json(hit: &SearchHit) -> Value {
@@ -98,7 +99,7 @@ mod tests {
             hit(
                 "/a.txt",
                 Kind::File,
-                &[("the\n/forged\u{1b}[2J \u{9b}", false), ("tax", true), (" is due", false)],
+                &[("the\n/forged\u{1b}[2J\u{202e}\u{9b}", false), ("tax", true), (" is due", false)],
             ),
             SearchHit { location: None, ..hit("/tax.pdf", Kind::File, &[]) },
         ];

@@ -16,6 +16,10 @@ const limiter = new TaskLimiter(4);
 const ORIGINALS = /^image\/(jpeg|png|gif|webp|avif)$/;
 const ORIGINAL_SIZE_MAX = 4_000_000;
 
+/** A tile is requested again after a transient error, such as a node's restart, with growing pauses. */
+const ATTEMPT_COUNT = 4;
+const RETRY_PAUSE_MS = 3000;
+
 interface Props {
   place: Place;
   entry: Entry;
@@ -71,11 +75,17 @@ function useImageInView(address: string, original: string | undefined) {
   useEffect(() => {
     let request: AbortController | undefined;
     let image: string | undefined;
-    const load = async (signal: AbortSignal) => {
-      const blob = await limiter
+    const load = async (signal: AbortSignal, attempt = 1): Promise<void> => {
+      const result = await limiter
         .take(() => fetchEither(address, original, signal), signal)
-        .catch(() => undefined);
+        .catch((error: unknown) => error);
       if (signal.aborted) return;
+      if (result instanceof Problem && result.isTransient && attempt < ATTEMPT_COUNT) {
+        const retry = () => (signal.aborted ? undefined : void load(signal, attempt + 1));
+        setTimeout(retry, RETRY_PAUSE_MS * attempt);
+        return;
+      }
+      const blob = result instanceof Blob ? result : undefined;
       observer.disconnect();
       image = blob && URL.createObjectURL(blob);
       setLoaded(image);
