@@ -28,7 +28,7 @@ MIB = 1 << 20
 FILES = int(os.environ.get("SYNC_FILES", 10_000))
 LARGE_MIB = int(os.environ.get("SYNC_MIB", 1024))
 EDITS = int(os.environ.get("SYNC_EDITS", 100))
-PATIENCE_SECONDS = 900
+TIMEOUT_SECONDS = 900
 
 SMALL = f"first sync, {FILES:,} files of 4 KiB"
 LARGE = f"first sync, {LARGE_MIB:,} MiB"
@@ -43,7 +43,7 @@ GOALS = {CHANGED: (1.0, 64_000), RENAMED: (0.1, 2_000), P50: (0.3, math.inf), P9
 
 def until(is_done: Callable[[], object], pause: float = 0.002) -> None:
     """Polls a condition. A file that cannot be read yet counts as not done."""
-    deadline = time.monotonic() + PATIENCE_SECONDS
+    deadline = time.monotonic() + TIMEOUT_SECONDS
     while time.monotonic() < deadline:
         with contextlib.suppress(OSError):
             if is_done():

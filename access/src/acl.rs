@@ -45,7 +45,7 @@ impl Permission {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Grantee {
     /// Any caller, including anonymous ones.
-    Everybody,
+    Anyone,
     /// Any authenticated user.
     SignedIn,
     /// One person.
@@ -72,7 +72,7 @@ impl Acl {
     pub fn allows(&self, who: Option<&Login>, wanted: Permission) -> bool {
         self.grants.iter().any(|(grantee, permission)| {
             let is_meant = match grantee {
-                Grantee::Everybody => true,
+                Grantee::Anyone => true,
                 Grantee::SignedIn => who.is_some(),
                 Grantee::Person(person) => who == Some(person),
             };
@@ -97,7 +97,7 @@ impl fmt::Display for Acl {
         f.write_str(self.owner.as_ref().map_or("", Login::as_str))?;
         for (grantee, permission) in &self.grants {
             let grantee = match grantee {
-                Grantee::Everybody => "*",
+                Grantee::Anyone => "*",
                 Grantee::SignedIn => "@",
                 Grantee::Person(person) => person.as_str(),
             };
@@ -119,7 +119,7 @@ impl FromStr for Acl {
         let grant = |part: &str| {
             let (permission, grantee) = part.split_once(' ')?;
             let grantee = match grantee {
-                "*" => Grantee::Everybody,
+                "*" => Grantee::Anyone,
                 "@" => Grantee::SignedIn,
                 person => Grantee::Person(Login::parse(person).ok()?),
             };

@@ -19,14 +19,14 @@ use types::{Error, Identity, InodeId, Login, NodeId, Principal, Result, Scope, T
 pub use acl::{Acl, Grantee, Permission};
 pub use explain::explain;
 pub use policy::{Facts, Policy, PolicyDecision, PolicyQuestion, Requester};
-pub use roles::{Ability, Standing};
+pub use roles::{Ability, NamespaceFacts};
 pub use subject::AuthSubject;
 
 /// An action to authorize.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Action<'a> {
     /// Acts on a namespace.
-    UseNamespace(Ability, Standing<'a>),
+    UseNamespace(Ability, NamespaceFacts<'a>),
     /// Asks which chunks exist in a scope, or stores one.
     StoreChunks(Scope),
     /// Reads a chunk without a ticket for it.
@@ -70,7 +70,7 @@ pub fn authorize<'a>(who: impl Into<AuthSubject<'a>>, action: Action<'_>) -> Res
             | Action::UseNamespace(Ability::Own, _),
         ) => false,
         (Identity::Node(_), _) => true,
-        (_, Action::UseNamespace(ability, standing)) => roles::may(who, ability, &standing),
+        (_, Action::UseNamespace(ability, facts)) => roles::may(who, ability, &facts),
         (Identity::Admin(_), Action::ActAsNode | Action::ActFor(_) | Action::ReadAnyChunk) => false,
         (Identity::Admin(_), _) => true,
         (Identity::User(_), Action::AdministerCluster | Action::ActForAccount(_) | Action::ViewTenant(_))
@@ -129,12 +129,12 @@ fn refusal(identity: &Identity, action: Action<'_>) -> String {
     let what = match action {
         _ if identity.is_edge() => "do that: an edge only fetches chunks for its readers".to_owned(),
         Action::ExchangeTickets => "read through an edge: sign in".to_owned(),
-        Action::UseNamespace(ability, standing) => {
+        Action::UseNamespace(ability, facts) => {
             let remedy = match identity {
                 Identity::Admin(_) => "ask its owner, or use `cloudsync admin break-glass`, which is audited",
                 _ => "ask its owner for access",
             };
-            format!("{} namespace {}: {remedy}", ability.verb(), standing.namespace)
+            format!("{} namespace {}: {remedy}", ability.verb(), facts.namespace)
         }
         Action::StoreChunks(scope) => {
             format!(

@@ -22,7 +22,7 @@ const OF_FOLDERS: [Method; 17] = [
     Method::FetchContentPolicy,
     Method::Refer,
     Method::FetchIndexStats,
-    Method::FetchRoom,
+    Method::FetchQuota,
     Method::FetchThumbnail,
     Method::FetchPlaceholders,
     Method::SignIn,

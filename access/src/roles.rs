@@ -40,7 +40,7 @@ impl Ability {
 
 /// The facts about a namespace needed for authorization.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Standing<'a> {
+pub struct NamespaceFacts<'a> {
     /// The namespace's id.
     pub namespace: NamespaceId,
     /// The owner's identity in text form.
@@ -67,8 +67,8 @@ fn allows(role: AccessRole, ability: Ability) -> bool {
 }
 
 /// Whether the caller has a permission on a namespace. Not used for nodes.
-pub fn may(who: AuthSubject<'_>, ability: Ability, standing: &Standing<'_>) -> bool {
-    let Standing { namespace, owner, grants, above, now, .. } = *standing;
+pub fn may(who: AuthSubject<'_>, ability: Ability, facts: &NamespaceFacts<'_>) -> bool {
+    let NamespaceFacts { namespace, owner, grants, above, now, .. } = *facts;
     let bounds = who.pass.map(|pass| &pass.bounds);
     let is_within = bounds.is_none_or(|bounds| {
         let is_named = |id: &NamespaceId| *id == namespace || above.contains(id);

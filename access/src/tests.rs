@@ -31,8 +31,8 @@ fn grant(who: &str, role: AccessRole, until: Option<u64>) -> AccessGrant {
     AccessGrant { who, role, by: "user/ann".into(), since: Millis(5), until }
 }
 
-fn standing<'a>(owner: &'a str, grants: &'a [AccessGrant]) -> Standing<'a> {
-    Standing { namespace: HERE, owner, tenant: TenantId::FIRST, grants, above: &[], now: NOW }
+fn facts<'a>(owner: &'a str, grants: &'a [AccessGrant]) -> NamespaceFacts<'a> {
+    NamespaceFacts { namespace: HERE, owner, tenant: TenantId::FIRST, grants, above: &[], now: NOW }
 }
 
 /// A letter per allowed action and a dot per denied one, then a letter per ability on an unrelated namespace
@@ -55,14 +55,14 @@ fn line(name: &str, who: &(Identity, Option<SessionToken>)) -> String {
         ('2', Action::ActFor(NodeId(2))),
     ];
     let letter = |(letter, action)| if authorize(subject, action).is_ok() { letter } else { '.' };
-    let used = |owner: &str| abilities(subject, standing(owner, &[]));
+    let used = |owner: &str| abilities(subject, facts(owner, &[]));
     let allowed: String = actions.map(letter).iter().collect();
     format!("{name:<12} {allowed}  own {}  other {}\n", used(&own), used("user/eve"))
 }
 
-fn abilities(who: (&Identity, Option<&SessionToken>), standing: Standing<'_>) -> String {
+fn abilities(who: (&Identity, Option<&SessionToken>), facts: NamespaceFacts<'_>) -> String {
     let letter = |ability: Ability| {
-        let is_allowed = authorize(who, Action::UseNamespace(ability, standing)).is_ok();
+        let is_allowed = authorize(who, Action::UseNamespace(ability, facts)).is_ok();
         if is_allowed { format!("{ability:?}").chars().next().unwrap() } else { '.' }
     };
     Ability::ALL.map(letter).iter().collect()
@@ -103,11 +103,7 @@ fn each_role_allows_its_actions() {
         .iter()
         .map(|role| {
             let grants = [grant("ann", *role, None)];
-            format!(
-                "{:<10} {}\n",
-                role.name(),
-                abilities((&ann, pass.as_ref()), standing("user/eve", &grants))
-            )
+            format!("{:<10} {}\n", role.name(), abilities((&ann, pass.as_ref()), facts("user/eve", &grants)))
         })
         .collect();
     expect![[r#"
@@ -119,7 +115,7 @@ fn each_role_allows_its_actions() {
         owner      SRAEMO
     "#]]
     .assert_eq(&table);
-    let used = |grants: &[AccessGrant]| abilities((&ann, pass.as_ref()), standing("user/eve", grants));
+    let used = |grants: &[AccessGrant]| abilities((&ann, pass.as_ref()), facts("user/eve", grants));
     let (viewer, uploader) = (AccessRole::Viewer, AccessRole::Uploader);
     assert_eq!(used(&[grant("ann", viewer, None), grant("group/design", uploader, None)]), "SRA...");
     assert_eq!(used(&[grant("ann", viewer, Some(999))]), "......", "it has ended");
@@ -134,18 +130,18 @@ fn a_link_grants_access_only_to_its_target() {
         pass("ann", 1, DeviceBounds { role: Some(role), namespaces: vec![HERE], opened: Some(opened) })
     };
     let viewer = link(AccessRole::Viewer, false);
-    fn used(who: &(Identity, Option<SessionToken>), standing: Standing<'_>) -> String {
-        abilities((&who.0, who.1.as_ref()), standing)
+    fn used(who: &(Identity, Option<SessionToken>), facts: NamespaceFacts<'_>) -> String {
+        abilities((&who.0, who.1.as_ref()), facts)
     }
-    assert_eq!(used(&viewer, standing("user/ann", &[])), "SR....");
-    assert_eq!(used(&link(AccessRole::Editor, false), standing("user/ann", &[])), "SRAE..");
+    assert_eq!(used(&viewer, facts("user/ann", &[])), "SR....");
+    assert_eq!(used(&link(AccessRole::Editor, false), facts("user/ann", &[])), "SRAE..");
     for (role, want) in [(AccessRole::Manager, "SR...."), (AccessRole::Editor, "......")] {
         let grants = [grant("ann", role, None)];
-        assert_eq!(used(&viewer, standing("user/eve", &grants)), want);
+        assert_eq!(used(&viewer, facts("user/eve", &grants)), want);
     }
-    let elsewhere = Standing { namespace: NamespaceId(8), ..standing("user/ann", &[]) };
+    let elsewhere = NamespaceFacts { namespace: NamespaceId(8), ..facts("user/ann", &[]) };
     assert_eq!(used(&viewer, elsewhere), "......");
-    assert_eq!(used(&viewer, Standing { above: &[HERE], ..elsewhere }), "SR....", "it stands in there");
+    assert_eq!(used(&viewer, NamespaceFacts { above: &[HERE], ..elsewhere }), "SR....", "it stands in there");
     let asks =
         |who: &(Identity, Option<SessionToken>), action| authorize((&who.0, who.1.as_ref()), action).is_ok();
     let file = link(AccessRole::Viewer, true);
@@ -173,7 +169,7 @@ fn an_administrator_named_like_a_user_is_another_identity() {
     let owner = Identity::User("ann".into()).to_string();
     assert_ne!(owner, Identity::Admin("ann".into()).to_string());
     let eve = Identity::User("user/ann".into());
-    assert!(authorize(&eve, Action::UseNamespace(Ability::See, standing(&owner, &[]))).is_err());
+    assert!(authorize(&eve, Action::UseNamespace(Ability::See, facts(&owner, &[]))).is_err());
     assert_eq!(principals(&eve), []);
 }
 
@@ -221,7 +217,7 @@ fn a_refusal_names_the_caller_the_action_and_the_remedy() {
     let text = [
         denial(Identity::Anonymous, Action::ViewCluster),
         denial(Identity::Node(NodeId(2)), Action::ActFor(NodeId(1))),
-        denial(Identity::User("ann".into()), Action::UseNamespace(Ability::Edit, standing("user/eve", &[]))),
+        denial(Identity::User("ann".into()), Action::UseNamespace(Ability::Edit, facts("user/eve", &[]))),
     ];
     expect![[r#"
         anonymous may not view the cluster: sign in, or present a cluster certificate

@@ -114,7 +114,7 @@ pub async fn list(
 
 /// Parameters for a new account.
 #[derive(Clone, Deserialize, ToSchema)]
-pub struct AccountWish {
+pub struct AccountParameters {
     login: String,
     #[serde(default)]
     name: String,
@@ -138,7 +138,7 @@ pub struct NewAccount {
 
 /// Creates an account. Administrators only.
 #[utoipa::path(
-    post, path = "/accounts", tag = "administration", request_body = AccountWish,
+    post, path = "/accounts", tag = "administration", request_body = AccountParameters,
     responses((status = 200, body = NewAccount), Problem)
 )]
 pub async fn create(
@@ -146,9 +146,9 @@ pub async fn create(
     Extension(peer): Extension<HttpPeer>,
     headers: HeaderMap,
     visitor: Visitor,
-    JsonBody(wish): JsonBody<AccountWish>,
+    JsonBody(params): JsonBody<AccountParameters>,
 ) -> Result<Json<NewAccount>> {
-    let AccountWish { login, name, email, quota } = wish;
+    let AccountParameters { login, name, email, quota } = params;
     let login = Login::parse(&login)?;
     let (tenant, password) = (TenantId::FIRST, None);
     let new = CreateAccount { login: login.clone(), tenant, name, email, password, quota };

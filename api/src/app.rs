@@ -98,7 +98,7 @@ impl App {
 
     /// A user's session claims; `None` if the token can no longer be verified here.
     pub fn pass(&self, person: &Person) -> Option<SessionToken> {
-        self.config.secret.open_session_token(&person.speaker.pass()).ok()
+        self.config.secret.open_session_token(&person.user_session.pass()).ok()
     }
 
     /// The session cookie's name. Unique per cluster, since browsers share cookies across the ports of a

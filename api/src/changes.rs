@@ -18,7 +18,7 @@ use crate::visitor::Visitor;
 /// How the batch handles a failed change.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
-pub enum Together {
+pub enum BatchMode {
     /// The other changes still apply.
     #[default]
     Each,
@@ -99,7 +99,7 @@ pub struct Changes {
     ns: Option<String>,
     /// How the batch handles a failed change.
     #[serde(default)]
-    mode: Together,
+    mode: BatchMode,
     /// At most 500, applied in order.
     changes: Vec<Change>,
 }
@@ -156,7 +156,7 @@ pub async fn apply(
         (Ok(a), Ok(b)) => !a.joins(b),
         _ => false,
     });
-    if mode == Together::All {
+    if mode == BatchMode::All {
         if is_split {
             return Err(Problem::invalid("changes in different shared folders cannot be applied atomically"));
         }
@@ -169,7 +169,7 @@ pub async fn apply(
         let group = next_group(&mut planned, &mut results);
         let Some((_, first)) = group.first() else { continue };
         let space = first.space.clone();
-        let mode = if mode == Together::All { Mode::Atomic } else { Mode::PerItem };
+        let mode = if mode == BatchMode::All { Mode::Atomic } else { Mode::PerItem };
         let (indexes, steps): (Vec<usize>, Vec<Step>) = group.into_iter().unzip();
         let removes: Vec<bool> = steps.iter().map(|step| matches!(step.op, Op::Remove { .. })).collect();
         let done = match &steps[..] {

@@ -278,7 +278,7 @@ pub async fn check_quota(space: &Space, state: &FileState, size: u64) -> Result<
         FileState::Present(entry) => entry.size,
         FileState::Absent => 0,
     };
-    space.uploader.check_room(size, free).await.map_err(|e| match e.kind() {
+    space.uploader.check_quota(size, free).await.map_err(|e| match e.kind() {
         ErrorKind::Conflict => Problem::new(Reason::NoRoom, e.message()),
         _ => e.into(),
     })

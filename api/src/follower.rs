@@ -126,6 +126,6 @@ impl Follower {
     }
 
     fn watched(&self) -> MutexGuard<'_, BTreeMap<PartitionId, Watched>> {
-        self.watched.lock().expect("no panic while it is held")
+        self.watched.lock().expect("lock poisoned")
     }
 }

@@ -44,18 +44,18 @@ pub async fn list(visitor: Visitor) -> Result<Json<Groups>> {
 
 /// Parameters for a new group.
 #[derive(Clone, Debug, Deserialize, ToSchema)]
-pub struct GroupWish {
+pub struct GroupParameters {
     name: String,
 }
 
 /// Creates a group. Administrators only.
 #[utoipa::path(
-    post, path = "/groups", tag = "administration", request_body = GroupWish,
+    post, path = "/groups", tag = "administration", request_body = GroupParameters,
     responses((status = 204, description = "The group was created"), Problem)
 )]
 pub async fn create(
     visitor: Visitor,
-    JsonBody(GroupWish { name }): JsonBody<GroupWish>,
+    JsonBody(GroupParameters { name }): JsonBody<GroupParameters>,
 ) -> Result<StatusCode> {
     let name = GroupName::parse(&name)?;
     visitor.cluster.change_group(visitor.tenant(), &name, GroupChange::Create).await?;

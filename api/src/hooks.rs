@@ -14,7 +14,7 @@ use crate::visitor::Visitor;
 
 /// Parameters for a new webhook.
 #[derive(Deserialize, ToSchema)]
-pub struct HookWish {
+pub struct HookParameters {
     /// Namespace id. Defaults to `home`, the caller's own files.
     ns: Option<String>,
     /// The delivery URL: `https://…`.
@@ -31,12 +31,12 @@ pub struct NewHook {
 
 /// Registers a webhook on a namespace. Managers only.
 #[utoipa::path(
-    post, path = "/hooks", tag = "live", request_body = HookWish,
+    post, path = "/hooks", tag = "live", request_body = HookParameters,
     responses((status = 200, body = NewHook), Problem)
 )]
 pub async fn create(
     visitor: Visitor,
-    JsonBody(HookWish { ns, url }): JsonBody<HookWish>,
+    JsonBody(HookParameters { ns, url }): JsonBody<HookParameters>,
 ) -> Result<Json<NewHook>> {
     let created = visitor.cluster.create_hook(visitor.namespace(ns.as_deref())?, url).await?;
     Ok(Json(NewHook { id: created.id.to_string(), secret: hook_secret_text(&created) }))
@@ -75,7 +75,7 @@ pub async fn list(
         id: hook.id.to_string(),
         url: hook.url,
         created: hook.created.0,
-        told: hook.told.0,
+        told: hook.delivered.0,
         problem: Some(hook.problem).filter(|problem| !problem.is_empty()),
     };
     Ok(Json(Hooks { hooks: hooks.into_iter().map(hook).collect() }))

@@ -16,7 +16,7 @@ pub struct Inviters(Mutex<(Option<Instant>, BTreeMap<Login, usize>)>);
 impl Inviters {
     /// Counts an invitation; `busy` over the limit.
     pub fn count(&self, login: &Login) -> Result<()> {
-        let mut held = self.0.lock().expect("no panic while it is held");
+        let mut held = self.0.lock().expect("lock poisoned");
         let (window_start, counts) = &mut *held;
         if window_start.is_none_or(|window_start| window_start.elapsed() >= INVITATION_PERIOD) {
             (*window_start, *counts) = (Some(now()), BTreeMap::new());

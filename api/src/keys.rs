@@ -22,7 +22,7 @@ use crate::visitor::Visitor;
 
 /// Parameters for a new token or access key.
 #[derive(Clone, Debug, Deserialize, ToSchema)]
-pub struct KeyWish {
+pub struct KeyParameters {
     /// Display name.
     name: String,
     /// The highest role allowed. Defaults to all your permissions.
@@ -34,7 +34,7 @@ pub struct KeyWish {
     valid_ms: Option<u64>,
 }
 
-impl KeyWish {
+impl KeyParameters {
     fn bounds(&self, person: &Person) -> Result<DeviceBounds> {
         let namespaces = self.namespaces.iter().map(|id| person.namespace(Some(id)));
         let namespaces = namespaces.collect::<Result<Vec<_>>>()?;
@@ -56,7 +56,7 @@ pub struct NewKey {
 
 /// Creates an S3 access key.
 #[utoipa::path(
-    post, path = "/keys", tag = "session", request_body = KeyWish,
+    post, path = "/keys", tag = "session", request_body = KeyParameters,
     responses((status = 200, body = NewKey), Problem)
 )]
 pub async fn create_key(
@@ -64,10 +64,10 @@ pub async fn create_key(
     Extension(peer): Extension<HttpPeer>,
     headers: HeaderMap,
     visitor: Visitor,
-    JsonBody(wish): JsonBody<KeyWish>,
+    JsonBody(params): JsonBody<KeyParameters>,
 ) -> Result<Json<NewKey>> {
-    let bounds = wish.bounds(&visitor)?;
-    let new = CreateKey { name: wish.name, bounds, valid_ms: wish.valid_ms };
+    let bounds = params.bounds(&visitor)?;
+    let new = CreateKey { name: params.name, bounds, valid_ms: params.valid_ms };
     let created = visitor.cluster.create_key(&visitor.login, new).await?;
     let here = address_of(app.config.address.as_deref(), peer, &headers);
     Ok(Json(NewKey {
@@ -89,12 +89,15 @@ pub struct NewToken {
 
 /// Creates an API token.
 #[utoipa::path(
-    post, path = "/tokens", tag = "session", request_body = KeyWish,
+    post, path = "/tokens", tag = "session", request_body = KeyParameters,
     responses((status = 200, body = NewToken), Problem)
 )]
-pub async fn create_token(visitor: Visitor, JsonBody(wish): JsonBody<KeyWish>) -> Result<Json<NewToken>> {
-    let bounds = wish.bounds(&visitor)?;
-    let new = CreateDevice { name: wish.name, bounds, valid_ms: wish.valid_ms };
+pub async fn create_token(
+    visitor: Visitor,
+    JsonBody(params): JsonBody<KeyParameters>,
+) -> Result<Json<NewToken>> {
+    let bounds = params.bounds(&visitor)?;
+    let new = CreateDevice { name: params.name, bounds, valid_ms: params.valid_ms };
     let token = visitor.cluster.create_device(&visitor.login, new).await?;
     Ok(Json(NewToken { id: token.id.to_string(), token: token_line(&token) }))
 }

@@ -28,7 +28,7 @@ use crate::visitor::Visitor;
 
 /// Parameters for a new link.
 #[derive(Deserialize, ToSchema)]
-pub struct LinkWish {
+pub struct LinkParameters {
     /// Namespace id. Defaults to `home`, the caller's own files.
     ns: Option<String>,
     /// The file or folder.
@@ -53,7 +53,7 @@ pub struct NewAddress {
 
 /// Creates a link to a file or folder. A folder becomes a shared folder.
 #[utoipa::path(
-    post, path = "/links", tag = "sharing", request_body = LinkWish,
+    post, path = "/links", tag = "sharing", request_body = LinkParameters,
     responses((status = 200, body = NewAddress), Problem)
 )]
 pub async fn create(
@@ -61,20 +61,20 @@ pub async fn create(
     Extension(peer): Extension<HttpPeer>,
     headers: HeaderMap,
     visitor: Visitor,
-    JsonBody(wish): JsonBody<LinkWish>,
+    JsonBody(params): JsonBody<LinkParameters>,
 ) -> Result<Json<NewAddress>> {
-    let (space, path) = visitor.find(wish.ns.as_deref(), Some(&wish.path)).await?;
+    let (space, path) = visitor.find(params.ns.as_deref(), Some(&params.path)).await?;
     let entry = space.namespace.stat(&path).await?;
-    let entry = entry.ok_or_else(|| Problem::not_found(format!("{} does not exist", wish.path)))?;
-    let name = wish.path.trim_end_matches('/').rsplit('/').next().unwrap_or_default().to_owned();
+    let entry = entry.ok_or_else(|| Problem::not_found(format!("{} does not exist", params.path)))?;
+    let name = params.path.trim_end_matches('/').rsplit('/').next().unwrap_or_default().to_owned();
     let new = NewLink {
         namespace: space.namespace.id(),
         inode: entry.inode,
-        role: wish.role.into(),
-        password: wish.password.filter(|password| !password.is_empty()),
-        valid_ms: wish.valid_ms,
+        role: params.role.into(),
+        password: params.password.filter(|password| !password.is_empty()),
+        valid_ms: params.valid_ms,
         name,
-        download_limit: wish.download_limit,
+        download_limit: params.download_limit,
     };
     let token = visitor.cluster.create_link(&visitor.login, new).await?;
     let url = format!(
@@ -134,7 +134,7 @@ pub async fn list(visitor: Visitor, QueryParams(place): QueryParams<Place>) -> R
 
 /// A recorded link access.
 #[derive(Serialize, ToSchema)]
-pub struct LinkDeed {
+pub struct LinkAccess {
     /// Event time, in milliseconds since 1970.
     time: u64,
     /// `download` or `upload`.
@@ -149,7 +149,7 @@ pub struct LinkDeed {
 #[derive(Serialize, ToSchema)]
 pub struct LinkLog {
     /// Sorted newest first.
-    uses: Vec<LinkDeed>,
+    uses: Vec<LinkAccess>,
 }
 
 /// Lists recent accesses through one of your links.
@@ -159,7 +159,7 @@ pub struct LinkLog {
 )]
 pub async fn log(visitor: Visitor, Path(id): Path<String>) -> Result<Json<LinkLog>> {
     let uses = visitor.cluster.list_link_uses(&visitor.login, read_id(&id)?).await?;
-    let to_entry = |LinkUse { time, action, path, from }| LinkDeed {
+    let to_entry = |LinkUse { time, action, path, from }| LinkAccess {
         time: time.0,
         action: match action {
             LinkAction::Download => "download",
@@ -218,13 +218,13 @@ pub async fn show(
 
 /// A link's password.
 #[derive(Deserialize, ToSchema)]
-pub struct Word {
+pub struct LinkPassword {
     password: String,
 }
 
 /// Submits a link's password. A cookie keeps it until the browser closes.
 #[utoipa::path(
-    post, path = "/link/{token}", tag = "links", request_body = Word,
+    post, path = "/link/{token}", tag = "links", request_body = LinkPassword,
     params(("token" = String, Path, description = "Last part of the link's address")),
     responses((status = 204, description = "The link is open"), Problem)
 )]
@@ -233,7 +233,7 @@ pub async fn open(
     Extension(peer): Extension<HttpPeer>,
     headers: HeaderMap,
     Path(text): Path<String>,
-    JsonBody(Word { password }): JsonBody<Word>,
+    JsonBody(LinkPassword { password }): JsonBody<LinkPassword>,
 ) -> Result<Response> {
     let token = read_token(&text)?;
     let proof = Proof::Link { token, password: Some(password.clone()), is_counted: true };

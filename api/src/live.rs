@@ -141,8 +141,8 @@ impl Live {
 
     /// Renews the session token, or tells the client that it is signed out.
     async fn renew_session(&mut self) -> Option<Guest> {
-        let old = self.person.speaker.pass();
-        match self.person.speaker.renew(&old).await {
+        let old = self.person.user_session.pass();
+        match self.person.user_session.renew(&old).await {
             Ok(()) => self.guest(),
             Err(e) => {
                 if e.kind() == ErrorKind::Denied {

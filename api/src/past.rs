@@ -55,7 +55,7 @@ pub async fn list(
 
 /// The entries to restore.
 #[derive(Clone, Debug, Deserialize, ToSchema)]
-pub struct PastWish {
+pub struct RestoreParameters {
     /// Namespace id. Defaults to `home`, the caller's own files.
     ns: Option<String>,
     /// Absolute path of the folder at that time.
@@ -68,7 +68,7 @@ pub struct PastWish {
 
 /// The result for one entry.
 #[derive(Clone, Debug, Serialize, ToSchema)]
-pub struct BroughtBack {
+pub struct RestoreResult {
     ok: bool,
     /// The error, if it was not restored.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -77,32 +77,35 @@ pub struct BroughtBack {
 
 /// The results of a batch.
 #[derive(Clone, Debug, Serialize, ToSchema)]
-pub struct AllBroughtBack {
+pub struct RestoreResults {
     /// In request order.
-    results: Vec<BroughtBack>,
+    results: Vec<RestoreResult>,
 }
 
 /// Restores files and folders to a point in time. Newer entries are kept, but a conflicting file moves to the
 /// trash.
 #[utoipa::path(
-    post, path = "/past", tag = "files", request_body = PastWish,
-    responses((status = 200, body = AllBroughtBack), Problem)
+    post, path = "/past", tag = "files", request_body = RestoreParameters,
+    responses((status = 200, body = RestoreResults), Problem)
 )]
-pub async fn restore(visitor: Visitor, JsonBody(wish): JsonBody<PastWish>) -> Result<Json<AllBroughtBack>> {
-    let PastWish { ns, path, time, names } = wish;
+pub async fn restore(
+    visitor: Visitor,
+    JsonBody(params): JsonBody<RestoreParameters>,
+) -> Result<Json<RestoreResults>> {
+    let RestoreParameters { ns, path, time, names } = params;
     let names = names.iter().map(|name| Name::parse(name)).collect::<types::Result<Vec<Name>>>()?;
     let (space, path) = visitor.find(ns.as_deref(), Some(&path)).await?;
     let mut past = Past::open(space.namespace.clone(), Millis(time)).await?;
     let done = past.restore(&path, &names).await?;
     let result =
-        |done: types::Result<()>| BroughtBack { ok: done.is_ok(), problem: done.err().map(Problem::from) };
-    Ok(Json(AllBroughtBack { results: done.into_iter().map(result).collect() }))
+        |done: types::Result<()>| RestoreResult { ok: done.is_ok(), problem: done.err().map(Problem::from) };
+    Ok(Json(RestoreResults { results: done.into_iter().map(result).collect() }))
 }
 
 /// Activity event types.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
-pub enum Happening {
+pub enum ActivityKind {
     /// The entry was created.
     Created,
     /// Its content changed.
@@ -125,7 +128,7 @@ pub struct Activity {
     time: u64,
     /// The acting user.
     who: String,
-    what: Happening,
+    what: ActivityKind,
     /// The path after the event, or before a removal.
     path: String,
     /// The path before a move.
@@ -189,12 +192,12 @@ pub async fn activity(
 /// Converts a journal record to an event, if it is at or below the path.
 fn to_activity(record: proto::namespace::Record, under: &Path) -> Option<Activity> {
     let (what, from) = match record.change {
-        Change::Created { .. } => (Happening::Created, None),
-        Change::Versioned { .. } => (Happening::Changed, None),
-        Change::Moved { source_path, .. } => (Happening::Moved, Some(source_path)),
-        Change::Removed { .. } => (Happening::Removed, None),
-        Change::Returned { .. } => (Happening::Restored, None),
-        Change::Split { .. } => (Happening::Shared, None),
+        Change::Created { .. } => (ActivityKind::Created, None),
+        Change::Versioned { .. } => (ActivityKind::Changed, None),
+        Change::Moved { source_path, .. } => (ActivityKind::Moved, Some(source_path)),
+        Change::Removed { .. } => (ActivityKind::Removed, None),
+        Change::Returned { .. } => (ActivityKind::Restored, None),
+        Change::Split { .. } => (ActivityKind::Shared, None),
         Change::Attributed { .. } | Change::Base { .. } | Change::Object { .. } => return None,
     };
     let is_within = |path: &str| Path::parse(path).is_ok_and(|path| path.is_within(under));

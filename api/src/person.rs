@@ -9,7 +9,7 @@ use std::net::IpAddr;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
-use client::{Blocks, Cluster, Namespace, Progress, Speaker, Uploader};
+use client::{Blocks, Cluster, Namespace, Progress, Uploader, UserSession};
 use proto::accounts::{DeviceToken, Proof, SignedIn};
 use proto::links::LinkTarget;
 use tokio::sync::{OnceCell, Semaphore};
@@ -45,7 +45,7 @@ pub struct Person {
     pub device: DeviceId,
     /// The link's target, for a link session.
     pub opened: Option<LinkTarget>,
-    pub speaker: Arc<Speaker>,
+    pub user_session: Arc<UserSession>,
     pub cluster: Arc<Cluster>,
     blocks: OnceLock<Arc<Blocks>>,
     spaces: Mutex<BTreeMap<NamespaceId, Arc<Space>>>,
@@ -110,7 +110,7 @@ impl People {
             Ok::<_, Error>(Arc::new(Person::new(&self.node, proof, signed)))
         };
         let found = slot.get_or_try_init(admit).await.cloned();
-        let found = found.and_then(|person| match person.speaker.has_ended() {
+        let found = found.and_then(|person| match person.user_session.has_ended() {
             true => Err(Error::not_found(
                 "your session or token is no longer valid: get a new token, or sign in again",
             )),
@@ -125,11 +125,11 @@ impl People {
     /// Whether a previously valid token has ended.
     pub fn has_ended(&self, token: &DeviceToken) -> bool {
         let slot = self.known().young.get(&key_of(&Proof::Token(*token))).cloned();
-        slot.is_some_and(|slot| slot.get().is_some_and(|person| person.speaker.has_ended()))
+        slot.is_some_and(|slot| slot.get().is_some_and(|person| person.user_session.has_ended()))
     }
 
     fn known(&self) -> MutexGuard<'_, Known> {
-        self.known.lock().expect("no panic while it is held")
+        self.known.lock().expect("lock poisoned")
     }
 }
 
@@ -144,8 +144,8 @@ impl Person {
         else {
             unreachable!("only what lasts is shown again");
         };
-        let speaker = Arc::new(Speaker::new(node.clone(), proof, &signed));
-        let cluster = Arc::new(speaker.view());
+        let user_session = Arc::new(UserSession::new(node.clone(), proof, &signed));
+        let cluster = Arc::new(user_session.view());
         let SignedIn { login, home, is_temporary, link: opened, .. } = signed;
         let permits = Arc::new(Semaphore::new(WEB_SESSION_REQUEST_COUNT_MAX));
         let (blocks, spaces) = Default::default();
@@ -155,7 +155,7 @@ impl Person {
             is_temporary: AtomicBool::new(is_temporary),
             device,
             opened,
-            speaker,
+            user_session,
             cluster,
             blocks,
             spaces,
@@ -170,7 +170,7 @@ impl Person {
 
     /// A namespace handle for this user. The cluster checks access on each request.
     pub fn space(&self, id: NamespaceId) -> Arc<Space> {
-        let mut spaces = self.spaces.lock().expect("no panic while it is held");
+        let mut spaces = self.spaces.lock().expect("lock poisoned");
         if spaces.len() >= WEB_SESSION_SPACE_COUNT_MAX && !spaces.contains_key(&id) {
             spaces.clear();
         }

@@ -29,15 +29,18 @@ const COOKIE_AGE: u64 = 900;
 
 /// The available sign-in methods.
 #[derive(Serialize, ToSchema)]
-pub struct WaysIn {
+pub struct SignInMethods {
     /// Single sign-on, at `/sign-in/provider`.
     provider: bool,
 }
 
 /// Lists the available sign-in methods.
-#[utoipa::path(get, path = "/sign-in", tag = "session", responses((status = 200, body = WaysIn), Problem))]
-pub async fn ways(State(app): State<Arc<App>>) -> Json<WaysIn> {
-    Json(WaysIn { provider: app.config.has_provider })
+#[utoipa::path(
+    get, path = "/sign-in", tag = "session",
+    responses((status = 200, body = SignInMethods), Problem)
+)]
+pub async fn ways(State(app): State<Arc<App>>) -> Json<SignInMethods> {
+    Json(SignInMethods { provider: app.config.has_provider })
 }
 
 /// The page to return to after sign-in.

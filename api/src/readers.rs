@@ -35,7 +35,7 @@ impl Readers {
     }
 
     fn current<T>(&self, action: impl FnOnce(&mut Lists) -> T) -> T {
-        let mut lists = self.0.lock().expect("no panic while it is held");
+        let mut lists = self.0.lock().expect("lock poisoned");
         let age = lists.started.get_or_insert_with(now).elapsed();
         if age >= LINK_READER_TIME || lists.young.len() >= LINK_READER_COUNT_MAX {
             lists.old = std::mem::take(&mut lists.young);

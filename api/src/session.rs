@@ -10,7 +10,7 @@ use client::line;
 use http::{HeaderMap, StatusCode, header};
 use net::HttpPeer;
 use proto::accounts::{AccountChange, Proof};
-use proto::quotas::FetchRoom;
+use proto::quotas::FetchQuota;
 use serde::{Deserialize, Serialize};
 use types::{ErrorKind, Login};
 use utoipa::ToSchema;
@@ -131,7 +131,7 @@ impl Person {
         let used = match account.quota {
             None => stored().await?,
             Some(quota) => {
-                let question = FetchRoom { namespace: self.home, wanted: 0 };
+                let question = FetchQuota { namespace: self.home, wanted: 0 };
                 match self.cluster.ask(self.home.slot(), &question).await?.bytes {
                     Some(left) => quota.saturating_sub(left),
                     None => stored().await?,

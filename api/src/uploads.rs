@@ -267,7 +267,7 @@ pub async fn terminate(
         let name = id.name(&visitor);
         let _turn = app.turns.take(&name).await;
         let kept = app.keeper.find(id.namespace, &name).await?;
-        visitor.space(id.namespace).uploader.give_up(&kept).await?;
+        visitor.space(id.namespace).uploader.abort_upload(&kept).await?;
         Ok(StatusCode::NO_CONTENT.into_response())
     };
     respond(terminate.await)
@@ -288,7 +288,7 @@ pub struct Copied {
 
 /// An upload's progress.
 #[derive(Clone, Debug, Serialize, ToSchema)]
-pub struct Standing {
+pub struct UploadProgress {
     /// The current offset.
     offset: u64,
 }
@@ -296,14 +296,14 @@ pub struct Standing {
 /// Continues an upload with a range from an existing version of the file, without sending the data.
 #[utoipa::path(
     post, path = "/uploads/{id}/copy", tag = "uploads", params(("id" = String, Path)), request_body = Copied,
-    responses((status = 200, body = Standing), Problem)
+    responses((status = 200, body = UploadProgress), Problem)
 )]
 pub async fn copy(
     State(app): State<Arc<App>>,
     visitor: Visitor,
     Address(id): Address<String>,
     JsonBody(payload): JsonBody<Copied>,
-) -> Result<Json<Standing>> {
+) -> Result<Json<UploadProgress>> {
     let Copied { offset, version, start, end } = payload;
     let id: UploadId = id.parse()?;
     let kept = app.keeper.find(id.namespace, &id.name(&visitor)).await?;
@@ -316,7 +316,7 @@ pub async fn copy(
     }
     let bytes = bytes_of(visitor.blocks().clone(), opened, start..end).await?;
     let offset = add(&app, &visitor, (id, offset), Some(end - start), bytes.boxed()).await?;
-    Ok(Json(Standing { offset }))
+    Ok(Json(UploadProgress { offset }))
 }
 
 /// Receives bytes from `offset` on and returns the new offset.

@@ -17,7 +17,11 @@ use crate::s3::S3Location;
 
 /// Opens a directory or `s3://BUCKET/PREFIX`. A bucket is configured by the standard `variables`:
 /// `AWS_ENDPOINT_URL`, `AWS_ACCESS_KEY_ID` and so on.
-pub fn open_place(env: &Env, name: &str, variables: &[(String, String)]) -> Result<Arc<dyn BackupLocation>> {
+pub fn open_location(
+    env: &Env,
+    name: &str,
+    variables: &[(String, String)],
+) -> Result<Arc<dyn BackupLocation>> {
     match name.strip_prefix("s3://") {
         Some(location) => Ok(Arc::new(S3Location::open(env, location, variables)?)),
         None => Ok(Arc::new(Directory::new(env, Path::new(name)))),

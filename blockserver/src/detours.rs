@@ -24,7 +24,7 @@ pub(crate) struct SuspectRegions(Mutex<BTreeMap<RegionId, Instant>>);
 
 impl SuspectRegions {
     pub(crate) fn current(&self) -> MutexGuard<'_, BTreeMap<RegionId, Instant>> {
-        let mut suspects = self.0.lock().expect("no panic while it is held");
+        let mut suspects = self.0.lock().expect("lock poisoned");
         suspects.retain(|_, until| *until > env::time::now());
         suspects
     }

@@ -69,11 +69,11 @@ impl Disks {
     }
 
     fn known(&self) -> RwLockReadGuard<'_, BTreeMap<DiskId, Known>> {
-        self.0.read().expect("no panic while it is held")
+        self.0.read().expect("lock poisoned")
     }
 
     fn known_mut(&self) -> RwLockWriteGuard<'_, BTreeMap<DiskId, Known>> {
-        self.0.write().expect("no panic while it is held")
+        self.0.write().expect("lock poisoned")
     }
 }
 

@@ -127,7 +127,7 @@ impl Blockserver {
 
     /// The delay before a shard read is hedged.
     pub(crate) fn read_hedge_delay(&self) -> Duration {
-        self.reads.lock().expect("no panic while it is held").limit(SHARD_HEDGE_MIN, SHARD_HEDGE_AFTER)
+        self.reads.lock().expect("lock poisoned").limit(SHARD_HEDGE_MIN, SHARD_HEDGE_AFTER)
     }
 
     /// Reassembles a payload.
@@ -192,7 +192,7 @@ impl Blockserver {
         let started = env::time::now();
         let note = || {
             let took = env::time::now().saturating_duration_since(started);
-            self.reads.lock().expect("no panic while it is held").note(took);
+            self.reads.lock().expect("lock poisoned").note(took);
         };
         if let Some(local) = self.disks.get(&disk) {
             let found = local.get_shard(chunk, slot, generation, wanted.bytes()).await?;

@@ -268,7 +268,7 @@ impl Blockserver {
     async fn audit(&self) {
         let tasks = self.slots(&self.current_map(), SlotState::Serving);
         let next = {
-            let mut last = self.audited.lock().expect("no panic while it is held");
+            let mut last = self.audited.lock().expect("lock poisoned");
             let order = |task: &Task| (task.pg, task.slot, task.disk);
             let after = tasks.iter().filter(|task| last.is_none_or(|last| order(task) > order(&last)));
             let next = after.min_by_key(|task| order(task)).copied();

@@ -79,7 +79,7 @@ impl KnownKeys {
             return Ok(known);
         }
         let fetched = self.links.fetch_keys().await?;
-        let mut keys = self.keys.lock().expect("no panic while it is held");
+        let mut keys = self.keys.lock().expect("lock poisoned");
         // This metaserver may lag behind one queried earlier.
         if fetched.version >= keys.version {
             *keys = Arc::new(fetched);
@@ -88,6 +88,6 @@ impl KnownKeys {
     }
 
     fn get(&self) -> Arc<Keys> {
-        self.keys.lock().expect("no panic while it is held").clone()
+        self.keys.lock().expect("lock poisoned").clone()
     }
 }

@@ -145,7 +145,7 @@ impl Progress {
     }
 
     fn all(&self) -> MutexGuard<'_, BTreeMap<DiskId, Repair>> {
-        self.0.lock().expect("no panic while it is held")
+        self.0.lock().expect("lock poisoned")
     }
 }
 

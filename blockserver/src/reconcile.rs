@@ -12,7 +12,7 @@ use env::time::Instant;
 use futures::stream::{self, StreamExt};
 use net::Request;
 use proto::block::{DeleteShard, GetShard, ShardKey, ShardMeta};
-use proto::index::{Amendment, ChunkState, Holder, KnownChunk, News};
+use proto::index::{Amendment, ChunkEvent, ChunkState, Holder, KnownChunk};
 use proto::map::ClusterMap;
 use segments::{DiskStore, Purpose};
 use tracing::{debug, error, info};
@@ -119,7 +119,7 @@ impl Blockserver {
     ) -> Result<Reconciled> {
         let store = self.local(&disk)?;
         let (chunk, generation) = (known.stored.chunk, known.stored.generation);
-        let say = |news| self.links.amend(Amendment { chunk, generation, news });
+        let amend = |event| self.links.amend(Amendment { chunk, generation, event });
         let mut made = 0;
         match self.obtain(map, known, (slot, disk), &store).await? {
             Obtained::Here => {}
@@ -131,7 +131,7 @@ impl Blockserver {
                 made = 1;
             }
             Obtained::Gone => {
-                if known.state != ChunkState::Lost && say(News::Lost).await? {
+                if known.state != ChunkState::Lost && amend(ChunkEvent::Lost).await? {
                     error!(%chunk, "too few shards are left to read a chunk: put its files again, or bring back its disks");
                 }
                 if self.cluster_map().has_regions() && self.import(chunk, known.stored.kind)?.1.await.is_ok()
@@ -142,12 +142,12 @@ impl Blockserver {
                 return Ok(Reconciled { lost: 1, ..Reconciled::default() });
             }
         }
-        if known.state == ChunkState::Lost && say(News::Found).await? {
+        if known.state == ChunkState::Lost && amend(ChunkEvent::Found).await? {
             info!(%chunk, "a chunk that was lost can be read again");
         }
         let was = known.holder(slot);
         if was != Holder::Home
-            && say(News::Moved { slot, was, now: Holder::Home }).await?
+            && amend(ChunkEvent::Moved { slot, was, now: Holder::Home }).await?
             && let Holder::Disk(guest) = was
             && guest != disk
         {

@@ -184,7 +184,7 @@ impl Blockserver {
     }
 
     fn detours(&self) -> MutexGuard<'_, Detours> {
-        self.detours.lock().expect("no panic while it is held")
+        self.detours.lock().expect("lock poisoned")
     }
 
     fn spare_selector(&self, map: &ClusterMap) -> Arc<SpareSelector> {

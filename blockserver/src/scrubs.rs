@@ -55,7 +55,7 @@ impl Scrubs {
     }
 
     fn of<T>(&self, id: DiskId, with: impl FnOnce(&mut State) -> T) -> T {
-        with(self.0.lock().expect("no panic while it is held").entry(id).or_default())
+        with(self.0.lock().expect("lock poisoned").entry(id).or_default())
     }
 }
 

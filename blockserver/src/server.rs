@@ -155,7 +155,7 @@ impl Blockserver {
         if !map.has_regions() {
             return map;
         }
-        let mut regional = self.regional.lock().expect("no panic while it is held");
+        let mut regional = self.regional.lock().expect("lock poisoned");
         regional.take_if(|regional| regional.epoch < map.epoch);
         regional.get_or_insert_with(|| Arc::new(map.within(map.region_of(self.node)))).clone()
     }

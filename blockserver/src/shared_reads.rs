@@ -42,7 +42,7 @@ impl SharedReads {
     }
 
     fn all(&self) -> MutexGuard<'_, BTreeMap<ChunkKey, (Shared<Reading>, usize)>> {
-        self.0.lock().expect("no panic while it is held")
+        self.0.lock().expect("lock poisoned")
     }
 }
 
@@ -94,7 +94,7 @@ impl RecentChunks {
 }
 
 fn lock(recent: &Mutex<Recent>) -> MutexGuard<'_, Recent> {
-    recent.lock().expect("no panic while it is held")
+    recent.lock().expect("lock poisoned")
 }
 
 impl Recent {

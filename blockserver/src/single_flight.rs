@@ -32,12 +32,12 @@ impl<T: Clone + Send + 'static> SingleFlight<T> {
             let ((value, write), running) = (start(), self.0.clone());
             let task = env::task::spawn(async move {
                 let outcome = write.await;
-                running.lock().expect("no panic while it is held").remove(&chunk);
+                running.lock().expect("lock poisoned").remove(&chunk);
                 outcome
             });
             let failed = move |e| Err(Error::internal(format!("storing chunk {chunk} failed: {e}")));
             (value, task.map(move |ended| ended.unwrap_or_else(failed)).boxed().shared())
         };
-        self.0.lock().expect("no panic while it is held").entry(chunk).or_insert_with(start).clone()
+        self.0.lock().expect("lock poisoned").entry(chunk).or_insert_with(start).clone()
     }
 }

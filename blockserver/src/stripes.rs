@@ -20,7 +20,7 @@ impl StripeCache {
 
     /// Returns the coder for a profile, building it on first use.
     pub(crate) fn get(&self, profile: Profile) -> Result<Arc<Stripe>> {
-        let mut coders = self.coders.lock().expect("no panic while it is held");
+        let mut coders = self.coders.lock().expect("lock poisoned");
         let stripe = match coders.entry((profile.k, profile.m)) {
             Entry::Occupied(entry) => entry.into_mut(),
             Entry::Vacant(entry) => entry.insert(Arc::new(Stripe::new(profile, self.kernel)?)),

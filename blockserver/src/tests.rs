@@ -21,7 +21,9 @@ use proto::block::{
     ChunkKind, GetChunk, GetShard, Layout, PutChunk, PutShard, ShardKey, ShardMeta, ShardRead,
 };
 use proto::cluster::FilledSlot;
-use proto::index::{Amendment, ChunkList, ChunkState, Exception, Holder, KnownChunk, News, Registration};
+use proto::index::{
+    Amendment, ChunkEvent, ChunkList, ChunkState, Exception, Holder, KnownChunk, Registration,
+};
 use proto::keys::Keys;
 use proto::map::{ClusterMap, DiskInfo, DiskState, NodeInfo, Partition, PartitionKind, Role};
 use proto::replication::Copies;

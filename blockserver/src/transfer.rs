@@ -63,7 +63,7 @@ impl Blockserver {
                 "a grant covers at most {DOWNLOAD_GRANT_SIZE_MAX} bytes, not {size}: ask in parts"
             )));
         }
-        Ok(self.downloads.lock().expect("no panic while it is held").grant(env::time::now(), size, is_in_use))
+        Ok(self.downloads.lock().expect("lock poisoned").grant(env::time::now(), size, is_in_use))
     }
 
     pub(crate) async fn patch_chunk(

@@ -41,7 +41,7 @@ impl Users {
     }
 
     fn budget(&self) -> MutexGuard<'_, Budget> {
-        self.0.lock().expect("no panic while it is held")
+        self.0.lock().expect("lock poisoned")
     }
 }
 

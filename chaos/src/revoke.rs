@@ -43,7 +43,7 @@ struct Attempts(Mutex<Vec<Attempt>>);
 impl Attempts {
     fn record(&self, access_kind: AccessKind, node: NodeId, after: Duration, answer: &Result<Reply>) {
         let attempt = Attempt::of(access_kind, Some(node), Right::Grant, after, answer);
-        self.0.lock().expect("no panic while it is held").extend(attempt);
+        self.0.lock().expect("lock poisoned").extend(attempt);
     }
 }
 
@@ -75,7 +75,7 @@ pub async fn run(env: &Env, revokes: &Revokes) -> Result<(bool, String)> {
     while chunks.join_next().await.is_some() {}
     times.sort();
     let at = |part: usize| times[(times.len() - 1) * part / 100].as_millis();
-    let verdicts = revoked(&attempts.0.lock().expect("no panic while it is held"));
+    let verdicts = revoked(&attempts.0.lock().expect("lock poisoned"));
     let mut text =
         format!("{} revokes, answered in {} ms (median), {} ms (p99)\n", times.len(), at(50), at(99));
     for verdict in &verdicts {

@@ -84,7 +84,7 @@ struct RateLimiter(Mutex<HashMap<Identifier, Instant>>);
 impl RateLimiter {
     /// Whether this call site may log now.
     fn is_due(&self, what: Identifier, now: Instant) -> bool {
-        let mut last_logged = self.0.lock().expect("no panic while it is held");
+        let mut last_logged = self.0.lock().expect("lock poisoned");
         let is_due = last_logged.get(&what).is_none_or(|last| now >= *last + LOG_REMINDER_PERIOD);
         if is_due {
             last_logged.insert(what, now); // Bounded by the library's call sites.

@@ -3,7 +3,7 @@
 use std::path::{PathBuf, absolute};
 
 use ::mount::{CACHE_SIZE_MIN, Mount, MountConfig, MountConnection, MountConnector, state_name};
-use env::supervisor::{self, News};
+use env::supervisor::{self, SupervisorEvent};
 use env::{Env, Stop, task};
 use serde_json::json;
 use types::{Error, Path, counted, printable};
@@ -13,7 +13,7 @@ use crate::credentials;
 use crate::exit::{Exit, Failure, Result};
 use crate::limits::UNMOUNT_TIMEOUT;
 use crate::output::{Outcome, size};
-use crate::serve::tell;
+use crate::serve::notify;
 use crate::session::Session;
 
 /// Prints a line once the file system is mounted, and another when it is unmounted.
@@ -29,14 +29,14 @@ pub async fn run(env: &Env, global: &Global, args: MountArgs) -> Result<Outcome>
     let text = format!("Mounted {} at {dir}; state in {state}.", printable(&remote));
     let printed = Outcome::ok(text, event("mounted", mount.pending_count())).print(global.format);
     if printed.is_ok() {
-        tell(News::Ready);
+        notify(SupervisorEvent::Ready);
         task::spawn(supervisor::send_keepalives());
         tokio::select! {
             () = stop.requested() => {}
             () = mount.unmounted() => {}
         }
     }
-    tell(News::Stopping);
+    notify(SupervisorEvent::Stopping);
     let pending = mount.stop().await?;
     printed?;
     let mut outcome = Outcome::ok(format!("Unmounted {dir}."), event("unmounted", pending));

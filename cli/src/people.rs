@@ -141,7 +141,7 @@ async fn logout(session: &Session) -> exit::Result<Outcome> {
     session.cluster.remove_device(&login, device).await?;
     let path = session.path.clone();
     session.env.disk.remove_file(&path).map_err(|e| Error::from(e).context(path.display()))?;
-    device.iter().for_each(|device| SessionTokenFile::beside(&session.env, &path, *device).forget());
+    device.iter().for_each(|device| SessionTokenFile::for_credentials(&session.env, &path, *device).forget());
     Ok(Outcome::ok(format!("signed out {login}"), json!({ "login": login.as_str() })))
 }
 

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use client::{ADMIN_FILE, Cluster, CredentialFile};
-use env::supervisor::{self, News};
+use env::supervisor::{self, SupervisorEvent};
 use env::{Env, Stop};
 use net::ClientConfig;
 use node::config::{NodeConfig, overriding_variables, variables};
@@ -200,17 +200,17 @@ async fn start(env: &Env, platform: RealPlatform, config: NodeConfig, mut stop: 
 
 /// Serves until signalled, then shuts down gracefully.
 async fn serve(node: Node, mut stop: Stop) -> Result<()> {
-    tell(News::Ready);
+    notify(SupervisorEvent::Ready);
     let alive = env::task::spawn(supervisor::send_keepalives());
     stop.requested().await;
-    tell(News::Stopping);
+    notify(SupervisorEvent::Stopping);
     alive.abort();
     node.stop().await
 }
 
-pub fn tell(news: News) {
-    if let Err(e) = supervisor::tell(news) {
-        warn!("could not notify the service manager of {news:?}: {e}");
+pub fn notify(event: SupervisorEvent) {
+    if let Err(e) = supervisor::notify(event) {
+        warn!("could not notify the service manager of {event:?}: {e}");
     }
 }
 

@@ -1,7 +1,7 @@
 //! Runs an edge until it is stopped.
 
 use edge::{Edge, EdgeConfig};
-use env::supervisor::{self, News};
+use env::supervisor::{self, SupervisorEvent};
 use env::{Env, task, time};
 use net::Upstream;
 use node::Certificate;
@@ -12,7 +12,7 @@ use types::{Error, Result};
 use crate::args::{EdgeArgs, Global};
 use crate::credentials;
 use crate::output::{Outcome, describe};
-use crate::serve::{stop_signal, tell};
+use crate::serve::{notify, stop_signal};
 
 /// Prints the listen addresses once the edge is ready.
 pub async fn run(env: &Env, global: &Global, args: EdgeArgs) -> Result<Outcome> {
@@ -25,10 +25,10 @@ pub async fn run(env: &Env, global: &Global, args: EdgeArgs) -> Result<Outcome> 
         edge.addresses.iter().map(|(name, address)| (*name, address.to_string())).collect();
     Outcome::ok(format!("The edge is up.\n{}", describe(&addresses)), Value::from_iter(addresses))
         .print(global.format)?;
-    tell(News::Ready);
+    notify(SupervisorEvent::Ready);
     task::spawn(supervisor::send_keepalives());
     stop.requested().await;
-    tell(News::Stopping);
+    notify(SupervisorEvent::Stopping);
     let _ = time::timeout(STOP_TIMEOUT / 2, edge.stop()).await; // Longer downloads are cut off.
     Ok(Outcome::default())
 }

@@ -136,13 +136,8 @@ impl Blocks {
                 pin(cluster.clone(), (partition, copies), chunks)
             }))
         };
-        let batcher = self
-            .pins
-            .lock()
-            .expect("no panic while it is held")
-            .entry((partition, copies))
-            .or_insert_with(start)
-            .clone();
+        let batcher =
+            self.pins.lock().expect("lock poisoned").entry((partition, copies)).or_insert_with(start).clone();
         batcher.call((chunk, possession), size_of::<Shown>()).await
     }
 

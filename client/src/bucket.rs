@@ -84,7 +84,7 @@ impl Bucket {
     }
 
     /// Checks that `size` bytes fit the quota before they are sent, allowing for the object they replace.
-    pub async fn check_room(&self, key: &ObjectKey, size: u64) -> Result<()> {
+    pub async fn check_quota(&self, key: &ObjectKey, size: u64) -> Result<()> {
         let Some(quota) = self.uploader.quota_left(size).await?.filter(|quota| *quota < size) else {
             return Ok(());
         };
@@ -100,7 +100,7 @@ impl Bucket {
 
     /// Quota check for a multipart part that replaces one of `before` bytes. Earlier parts are already
     /// counted.
-    pub async fn check_part_room(&self, before: u64, size: u64) -> Result<()> {
+    pub async fn check_part_quota(&self, before: u64, size: u64) -> Result<()> {
         match self.uploader.quota_left(size).await? {
             Some(quota) if quota.saturating_add(before) < size => Err(quota_exceeded(size, quota)),
             _ => Ok(()),

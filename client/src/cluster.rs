@@ -20,7 +20,7 @@ use proto::disks::{AdoptDisk, ControlScrub, DiskAdopted, FetchHealing, Healing, 
 use proto::map::{ClusterMap, ROOT};
 use proto::regions::FIRST_REGION;
 use tokio::sync::watch;
-use types::limits::{DISK_ADOPT_PATIENCE, LEADER_ATTEMPT_TIMEOUT, LOG_FULL_RETRY_MS};
+use types::limits::{DISK_ADOPT_TIMEOUT, LEADER_ATTEMPT_TIMEOUT, LOG_FULL_RETRY_MS};
 use types::{Advice, Epoch, Error, ErrorKind, NodeId, PartitionId, RegionId, Result};
 
 use crate::limits::{CLIENT_BACKOFF_MS, DIGEST_TIMEOUT, LOG_FULL_TIMEOUT};
@@ -235,7 +235,7 @@ impl Cluster {
 
     /// Gives a node a directory to use as a disk. Administrators only.
     pub async fn adopt_disk(&self, node: NodeId, path: String) -> Result<DiskAdopted> {
-        let left = self.deadline.max(DISK_ADOPT_PATIENCE * 2);
+        let left = self.deadline.max(DISK_ADOPT_TIMEOUT * 2);
         self.call_node(node, Request::of(&AdoptDisk { path }, Bytes::new()), left)
             .await?
             .answer::<AdoptDisk>()
@@ -351,7 +351,7 @@ impl Cluster {
     }
 
     fn leaders(&self) -> std::sync::MutexGuard<'_, BTreeMap<PartitionId, NodeId>> {
-        self.leaders.lock().expect("no panic while it is held")
+        self.leaders.lock().expect("lock poisoned")
     }
 }
 

@@ -101,7 +101,7 @@ impl CredentialFile {
                 let client = Client::new(env, &client_identity, config)?;
                 let (counters, token) = (client.counters(), line::token_of(token)?);
                 let endpoints = Endpoints { addresses: addresses.clone(), transport: Transport::Quic };
-                let kept = path.map(|path| SessionTokenFile::beside(env, path, token.id));
+                let kept = path.map(|path| SessionTokenFile::for_credentials(env, path, token.id));
                 let opened =
                     SignedDial::open_keeping(env, client, client_identity, endpoints, token.into(), kept)
                         .await;

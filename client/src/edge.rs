@@ -45,14 +45,14 @@ impl EdgeLink {
     }
 
     pub(crate) fn is_usable(&self) -> bool {
-        let failed = *self.failed.lock().expect("no panic while it is held");
+        let failed = *self.failed.lock().expect("lock poisoned");
         failed.is_none_or(|at| now().saturating_duration_since(at) > EDGE_BYPASS_TIME)
     }
 
     /// Sends reads to the cluster for a while.
     pub(crate) fn bypass(&self, why: &Error) {
         tracing::warn!(edge = %self.target.address, "reading from the cluster instead: {why}");
-        *self.failed.lock().expect("no panic while it is held") = Some(now());
+        *self.failed.lock().expect("lock poisoned") = Some(now());
     }
 
     pub(crate) async fn fetch_challenge(&self) -> Result<Challenge> {

@@ -41,7 +41,7 @@ impl Namespace {
             return Ok(None);
         }
         let known = &self.cluster().mounts;
-        let lock = || known.lock().expect("no panic while it is held");
+        let lock = || known.lock().expect("lock poisoned");
         let guess = lock().guess(self.id(), path);
         let mut search = Search::new(path.clone(), guess);
         loop {

@@ -183,7 +183,7 @@ impl LanState {
     }
 
     fn roster(&self) -> MutexGuard<'_, PeerRoster> {
-        self.roster.lock().expect("no panic while it is held")
+        self.roster.lock().expect("lock poisoned")
     }
 }
 

@@ -46,11 +46,11 @@ mod sharing;
 mod sign_in;
 mod single_flight;
 mod slots;
-mod speaker;
 pub mod testing;
 mod transfer;
 mod upload;
 mod usage;
+mod user_session;
 
 pub use batch::{BatchLimits, Batcher};
 pub use blocks::{Blocks, Wanted};
@@ -75,12 +75,12 @@ pub use route::Route;
 pub use session_token_file::SessionTokenFile;
 pub use sharing::{NewLink, SharedWithMe};
 pub use sign_in::{SignedDial, sign_in};
-pub use speaker::Speaker;
 pub use transfer::{
     Change, Filter, HARD_LINK_ATTRIBUTE, IgnoreFiles, Item, TransferOptions, TreeReport, looks_equal,
 };
 pub use upload::{FileState, Keeper, Kept, Progress, Resumed, Uploaded, Uploader, has_bytes};
 pub use usage::{Usage, own_bytes, usage};
+pub use user_session::UserSession;
 
 /// The former name of [`SessionTokenFile`].
 #[deprecated(note = "renamed to `SessionTokenFile`")]

@@ -16,7 +16,7 @@ use proto::usage::{ListManifests, ManifestPage, ManifestPlace, Top};
 use tokio::sync::OnceCell;
 use types::limits::{
     BATCH_OP_COUNT_MAX, HISTORY_PAGE_COUNT_MAX, JOURNAL_PAGE_COUNT_MAX, LEADER_ATTEMPT_TIMEOUT,
-    LEADER_PATIENCE, LIST_PAGE_COUNT_MAX, MIB, TRASH_PAGE_COUNT_MAX,
+    LEADER_WAIT_TIMEOUT, LIST_PAGE_COUNT_MAX, MIB, TRASH_PAGE_COUNT_MAX,
 };
 use types::{Error, ErrorKind, NamespaceId, NamespaceName, Path, RequestId, Result, Scope, Seq, VersionId};
 
@@ -347,7 +347,7 @@ impl Namespace {
             0 => Freshness::Linearizable,
             seq => Freshness::AtLeast(Seq(seq)),
         };
-        let leader_deadline = env::time::now() + LEADER_PATIENCE;
+        let leader_deadline = env::time::now() + LEADER_WAIT_TIMEOUT;
         let (slot, deadline) = (self.id.slot(), self.cluster.deadline());
         let ask = |freshness, deadline| {
             let question = question(view(freshness));

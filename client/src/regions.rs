@@ -27,7 +27,7 @@ impl PolicyCache {
             return Copies::Two;
         }
         let cell = {
-            let mut all = self.0.lock().expect("no panic while it is held");
+            let mut all = self.0.lock().expect("lock poisoned");
             all.retain(|_, (since, _)| since.elapsed() < CONTENT_POLICY_KEEP);
             all.entry(id).or_insert_with(|| (env::time::now(), Arc::default())).1.clone()
         };

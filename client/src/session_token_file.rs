@@ -20,7 +20,7 @@ pub struct SessionTokenFile {
 
 impl SessionTokenFile {
     /// The cache file beside `credentials`, whose token belongs to `device`.
-    pub fn beside(env: &Env, credentials: &Path, device: DeviceId) -> Self {
+    pub fn for_credentials(env: &Env, credentials: &Path, device: DeviceId) -> Self {
         let mut path = credentials.as_os_str().to_owned();
         path.push(".pass");
         Self { env: env.clone(), path: path.into(), device }
@@ -57,7 +57,7 @@ mod tests {
     #[test]
     fn a_session_token_is_cached_per_device_until_it_expires() {
         let env = Env::simulated(1);
-        let file = |device| SessionTokenFile::beside(&env, Path::new("/ann.cred"), DeviceId(device));
+        let file = |device| SessionTokenFile::for_credentials(&env, Path::new("/ann.cred"), DeviceId(device));
         let signed = |left| SignedIn {
             login: Login::parse("ann").unwrap(),
             home: NamespaceId(1),

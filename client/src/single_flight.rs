@@ -32,7 +32,7 @@ impl SingleFlight {
     }
 
     fn all(&self) -> MutexGuard<'_, BTreeMap<ChunkKey, (Outcome, usize)>> {
-        self.0.lock().expect("no panic while it is held")
+        self.0.lock().expect("lock poisoned")
     }
 }
 

@@ -175,6 +175,6 @@ impl Cache {
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().expect("no panic while it is held")
+        self.state.lock().expect("lock poisoned")
     }
 }

@@ -40,7 +40,7 @@ impl NativeService {
     }
 
     fn challenges(&self) -> MutexGuard<'_, Challenges> {
-        self.challenges.lock().expect("no panic while it is held")
+        self.challenges.lock().expect("lock poisoned")
     }
 }
 

@@ -127,7 +127,7 @@ impl EdgeOrigin {
     }
 
     fn plans(&self) -> MutexGuard<'_, BTreeMap<(String, u64), OpenPlan>> {
-        self.plans.lock().expect("no panic while it is held")
+        self.plans.lock().expect("lock poisoned")
     }
 }
 

@@ -14,7 +14,7 @@ const WATCHDOG_VARIABLE: &str = "WATCHDOG_USEC";
 
 /// A notification to the supervisor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum News {
+pub enum SupervisorEvent {
     /// The process is ready to serve.
     Ready,
     /// A watchdog keep-alive.
@@ -24,22 +24,22 @@ pub enum News {
 }
 
 /// Notifies the supervisor, if there is one.
-pub fn tell(news: News) -> io::Result<()> {
+pub fn notify(event: SupervisorEvent) -> io::Result<()> {
     match std::env::var_os(SOCKET_VARIABLE) {
-        Some(socket) => tell_at(&socket, news),
+        Some(socket) => notify_at(&socket, event),
         None => Ok(()),
     }
 }
 
-fn tell_at(socket: &OsStr, news: News) -> io::Result<()> {
+fn notify_at(socket: &OsStr, event: SupervisorEvent) -> io::Result<()> {
     let address = match socket.as_bytes().strip_prefix(b"@") {
         Some(name) => SocketAddr::from_abstract_name(name)?,
         None => SocketAddr::from_pathname(socket)?,
     };
-    let line: &[u8] = match news {
-        News::Ready => b"READY=1",
-        News::Alive => b"WATCHDOG=1",
-        News::Stopping => b"STOPPING=1",
+    let line: &[u8] = match event {
+        SupervisorEvent::Ready => b"READY=1",
+        SupervisorEvent::Alive => b"WATCHDOG=1",
+        SupervisorEvent::Stopping => b"STOPPING=1",
     };
     UnixDatagram::unbound()?.send_to_addr(line, &address).map(drop)
 }
@@ -53,7 +53,7 @@ pub async fn send_keepalives() {
         return;
     };
     loop {
-        let _ = tell(News::Alive); // On failure, the watchdog acts by itself.
+        let _ = notify(SupervisorEvent::Alive); // On failure, the watchdog acts by itself.
         crate::time::sleep(period).await;
     }
 }
@@ -80,13 +80,15 @@ mod tests {
             (UnixDatagram::bind(&path).unwrap(), path.into_os_string()),
             (UnixDatagram::bind_addr(&address).unwrap(), format!("@{abstract_name}").into()),
         ] {
-            for (news, want) in
-                [(News::Ready, "READY=1"), (News::Alive, "WATCHDOG=1"), (News::Stopping, "STOPPING=1")]
-            {
-                tell_at(&name, news).unwrap();
+            for (event, want) in [
+                (SupervisorEvent::Ready, "READY=1"),
+                (SupervisorEvent::Alive, "WATCHDOG=1"),
+                (SupervisorEvent::Stopping, "STOPPING=1"),
+            ] {
+                notify_at(&name, event).unwrap();
                 assert_eq!(heard(&socket), want);
             }
         }
-        assert!(tell_at(OsStr::new("/nowhere/notify"), News::Ready).is_err());
+        assert!(notify_at(OsStr::new("/nowhere/notify"), SupervisorEvent::Ready).is_err());
     }
 }

@@ -42,7 +42,7 @@ impl Workers {
 
     /// The ownership, fetched anew unless it is recent.
     pub async fn current(&self) -> Result<Ownership> {
-        let fetched = *self.fetched.lock().expect("no panic while it is held");
+        let fetched = *self.fetched.lock().expect("lock poisoned");
         if fetched.is_none_or(|at| env::time::now() > at + LEASE_RENEW_PERIOD * 2) {
             self.fetch(false).await?;
         }
@@ -57,7 +57,7 @@ impl Workers {
     async fn fetch(&self, is_worker: bool) -> Result<()> {
         let known = self.ownership.borrow().workers.clone();
         let workers = self.cluster.ask(ROOT, &RenewWorkerLease { is_worker, known }).await?;
-        *self.fetched.lock().expect("no panic while it is held") = Some(env::time::now());
+        *self.fetched.lock().expect("lock poisoned") = Some(env::time::now());
         self.ownership.send_if_modified(|old| std::mem::replace(&mut old.workers, workers) != old.workers);
         Ok(())
     }

@@ -1,4 +1,4 @@
-//! The way to derive data from the journals, after the write and out of its way.
+//! Derives data from the journals in the background, without delaying writes.
 //!
 //! Owns: which node follows which namespaces, noticing changes, resuming from a cursor, and the order and retries of
 //! jobs.

@@ -113,7 +113,7 @@ impl<J> JobQueue<J> {
         Some(job)
     }
 
-    /// Ends a job for good, whatever its outcome.
+    /// Removes a job permanently, whatever its outcome.
     pub fn finish(&mut self, job: Running<J>) {
         self.arrivals.remove(&job.number);
     }

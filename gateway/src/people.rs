@@ -120,7 +120,7 @@ impl People {
     }
 
     fn sessions(&self) -> MutexGuard<'_, BTreeMap<AccessKey, Known>> {
-        self.sessions.lock().expect("no panic while it is held")
+        self.sessions.lock().expect("lock poisoned")
     }
 
     async fn sign_in(&self, key: &AccessKey) -> Result<Arc<Session>> {
@@ -152,7 +152,7 @@ impl Session {
     /// Revalidates the key for requests that do not otherwise use it. Returns `Denied` within a second of its
     /// revocation.
     pub async fn confirm(&self) -> Result<()> {
-        let confirmed = || self.confirmed.lock().expect("no panic while it is held");
+        let confirmed = || self.confirmed.lock().expect("lock poisoned");
         if confirmed().elapsed() >= GATEWAY_CACHE_AGE_MAX {
             let (requested_at, have) = (now(), self.cluster.map().epoch);
             self.cluster.ask(ROOT, &FetchMap { have }).await?;
@@ -185,7 +185,7 @@ impl Session {
     }
 
     fn buckets(&self) -> MutexGuard<'_, BTreeMap<NamespaceName, Arc<Bucket>>> {
-        self.buckets.lock().expect("no panic while it is held")
+        self.buckets.lock().expect("lock poisoned")
     }
 }
 

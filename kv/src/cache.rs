@@ -67,7 +67,7 @@ impl RowCache {
     }
 
     fn lock(&self) -> MutexGuard<'_, CachedRows> {
-        self.rows.lock().expect("no panic while it is held")
+        self.rows.lock().expect("lock poisoned")
     }
 }
 

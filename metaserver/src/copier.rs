@@ -93,7 +93,7 @@ impl Copier {
     /// Starts or joins the copying of content. The job returns the number of chunks that no reachable region has.
     pub fn job(&self, content: References, copies: Copies) -> Result<CopyJob> {
         let key = (content.chunks.clone(), content.nodes.clone(), copies, self.map.borrow().regions.revision);
-        let mut jobs = self.jobs.0.lock().expect("no panic while it is held");
+        let mut jobs = self.jobs.0.lock().expect("lock poisoned");
         if let Some(job) = jobs.get(&key) {
             return Ok(job.clone());
         }
@@ -111,7 +111,7 @@ impl Copier {
             if running.await == Ok(0) {
                 env::time::sleep(COPY_RESULT_KEEP).await;
             }
-            all.0.lock().expect("no panic while it is held").remove(&key);
+            all.0.lock().expect("lock poisoned").remove(&key);
         });
         Ok(job)
     }

@@ -99,7 +99,7 @@ impl Feed {
     }
 
     fn recent(&self) -> MutexGuard<'_, Recent> {
-        self.0.recent.lock().expect("no panic while it is held")
+        self.0.recent.lock().expect("lock poisoned")
     }
 }
 

@@ -50,7 +50,7 @@ impl Gc {
     }
 
     pub fn progress(&self) -> MutexGuard<'_, Progress> {
-        self.progress.lock().expect("no panic while it is held")
+        self.progress.lock().expect("lock poisoned")
     }
 }
 

@@ -48,13 +48,13 @@ impl Keychain {
     }
 
     fn lock_heard(&self) -> MutexGuard<'_, Option<KeyRing>> {
-        self.heard.lock().expect("no panic while it is held")
+        self.heard.lock().expect("lock poisoned")
     }
 
     /// The keys as of the root partition's `applied`-th command; `read` loads the ring. Cached, since every
     /// write needs them and few commands change them.
     pub fn after(&self, applied: u64, read: impl FnOnce() -> Result<KeyRing>) -> Result<Arc<Keys>> {
-        let lock = || self.current.lock().expect("no panic while it is held");
+        let lock = || self.current.lock().expect("lock poisoned");
         let known = lock().as_ref().filter(|(at, _)| *at == applied).map(|(_, keys)| keys.clone());
         if let Some(keys) = known {
             return Ok(keys);
@@ -66,7 +66,7 @@ impl Keychain {
 
     /// Decrypts a ring. `Denied` if this node has the wrong unlock key.
     pub fn open(&self, ring: &KeyRing) -> Result<Arc<Keys>> {
-        let mut open = self.open.lock().expect("no panic while it is held");
+        let mut open = self.open.lock().expect("lock poisoned");
         if open.version != ring.version {
             *open = Arc::new(root::open_ring(ring, &self.unlocking.key)?);
         }

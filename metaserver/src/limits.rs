@@ -60,7 +60,8 @@ pub const GC_NODE_COUNT_MAX: usize = 1 << 20;
 pub const GC_NODES_IN_FLIGHT: usize = 16;
 /// Maximum number of partitions running a step concurrently.
 pub const GC_PARTITIONS_IN_FLIGHT: usize = 4;
-/// How long a frozen slot waits for its target before the move is aborted. Less than a reader's `LEADER_PATIENCE`.
+/// How long a frozen slot waits for its target before the move is aborted. Less than a reader's
+/// `LEADER_WAIT_TIMEOUT`.
 pub const SLOT_FREEZE_TIMEOUT: Duration = Duration::from_secs(3);
 /// The window over which commit rates are measured, and the least time between two moves of the balancer.
 pub const SLOT_LOAD_WINDOW: Duration = Duration::from_secs(10);

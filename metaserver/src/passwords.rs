@@ -120,7 +120,7 @@ impl Passwords {
 
     /// Returns `Busy` for an address with too many failures in the last minute.
     pub fn admit(&self, from: Option<IpAddr>) -> Result<()> {
-        let guesses = self.guesses.lock().expect("no panic while it is held");
+        let guesses = self.guesses.lock().expect("lock poisoned");
         match from.and_then(|from| guesses.get(&from)) {
             Some((since, count)) if *count >= GUESS_COUNT_MAX && since.elapsed() < GUESS_PERIOD => {
                 let wait = (GUESS_PERIOD - since.elapsed()).as_millis() as u32;
@@ -151,13 +151,13 @@ impl Passwords {
     }
 
     fn unknown_accounts(&self) -> MutexGuard<'_, BTreeMap<String, Failures>> {
-        self.unknown_accounts.lock().expect("no panic while it is held")
+        self.unknown_accounts.lock().expect("lock poisoned")
     }
 
     /// Records a failed attempt from an address.
     pub fn count_guess(&self, from: Option<IpAddr>) {
         let Some(from) = from else { return };
-        let mut guesses = self.guesses.lock().expect("no panic while it is held");
+        let mut guesses = self.guesses.lock().expect("lock poisoned");
         if guesses.len() >= GUESSING_COUNT_MAX {
             guesses.retain(|_, (since, _)| since.elapsed() < GUESS_PERIOD);
         }

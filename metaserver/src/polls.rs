@@ -88,7 +88,7 @@ impl Polls {
     }
 
     fn lock(&self) -> MutexGuard<'_, Table> {
-        self.0.lock().expect("no panic while it is held")
+        self.0.lock().expect("lock poisoned")
     }
 }
 

@@ -62,7 +62,7 @@ use net::{Caller, Reply, Request, RevocationCache, Terms, Web};
 use proto::command::{Bootstrap, Command, Stamped};
 use proto::map::{ClusterMap, ROOT, Role};
 use proto::seal::ClusterSecret;
-use raft::{Group, Host, Trouble};
+use raft::{Group, Host, StoreFailure};
 use serde::de::DeserializeOwned;
 use tokio::sync::watch;
 use tree::Replica;
@@ -200,8 +200,8 @@ impl Metaserver {
     }
 
     /// Watches for a failure that stops the metadata store from participating.
-    pub fn trouble(&self) -> watch::Receiver<Option<Trouble>> {
-        self.host.trouble()
+    pub fn failure(&self) -> watch::Receiver<Option<StoreFailure>> {
+        self.host.failure()
     }
 
     /// Records that the cluster has rejected this node's metadata store.
@@ -252,11 +252,11 @@ impl Metaserver {
 
     /// Locks the change feeds.
     fn feeds(&self) -> MutexGuard<'_, BTreeMap<PartitionId, Feed>> {
-        self.feeds.lock().expect("no panic while it is held")
+        self.feeds.lock().expect("lock poisoned")
     }
 
     fn indexes(&self) -> MutexGuard<'_, Indexes> {
-        self.indexes.lock().expect("no panic while it is held")
+        self.indexes.lock().expect("lock poisoned")
     }
 
     /// Replicates a command and returns the result of `apply`. All proposals go through here. `Invalid` if

@@ -86,7 +86,7 @@ impl Sessions {
     }
 
     fn lock(&self) -> MutexGuard<'_, Leases> {
-        self.0.lock().expect("no panic while it is held")
+        self.0.lock().expect("lock poisoned")
     }
 }
 

@@ -64,7 +64,7 @@ impl DiskCache {
         bytes.map(Bytes::from)
     }
 
-    /// Does nothing if pinned files leave no room or the disk is full. Callers that need the file check
+    /// Does nothing if pinned files fill the cache or the disk is full. Callers that need the file check
     /// [`Self::contains`].
     pub fn put(&self, id: ChunkId, bytes: &[u8]) {
         if self.contains(id) {
@@ -88,7 +88,7 @@ impl DiskCache {
         index.touch(id);
     }
 
-    /// Ends the protection of all other files.
+    /// Unpins all other files.
     pub fn retain_pins(&self, pins: BTreeSet<ChunkId>) {
         let mut index = self.index();
         for id in std::mem::replace(&mut index.pinned, pins) {
@@ -105,7 +105,7 @@ impl DiskCache {
     }
 
     fn index(&self) -> MutexGuard<'_, CacheIndex> {
-        self.index.lock().expect("no panic while it is held")
+        self.index.lock().expect("lock poisoned")
     }
 }
 

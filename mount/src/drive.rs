@@ -74,7 +74,7 @@ impl Drive {
 
     /// Locks the overlay for a call that needs no follow-up.
     pub fn with<T>(&self, call: impl FnOnce(&mut Overlay) -> T) -> T {
-        let mut overlay = self.overlay.lock().expect("no panic while it is held");
+        let mut overlay = self.overlay.lock().expect("lock poisoned");
         overlay.set_time(Nanos::from(self.env.clock.wall()), now().saturating_duration_since(self.started));
         call(&mut overlay)
     }

@@ -109,7 +109,7 @@ impl FuseShell {
     }
 
     fn dirs(&self) -> MutexGuard<'_, BTreeMap<u64, DirEntries>> {
-        self.dirs.lock().expect("no panic while it is held")
+        self.dirs.lock().expect("lock poisoned")
     }
 
     fn keep_dir(&self, entries: DirEntries) -> FileHandle {

@@ -92,7 +92,7 @@ pub(crate) struct Prepared {
     pub content: Option<(Manifest, Vec<Receipt>)>,
 }
 
-/// State that ends with the process.
+/// State that is kept only in memory.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Live {
     /// References that the kernel holds.
@@ -212,7 +212,7 @@ impl MountInode {
         }
     }
 
-    /// Whether it can stand for `entry`, apart from a file's content.
+    /// Whether it matches `entry`, apart from a file's content.
     pub fn resembles(&self, entry: &Entry) -> bool {
         match &self.body {
             InodeBody::Dir => entry.is_dir() || entry.mount().is_some(),

@@ -22,8 +22,8 @@ pub const ROUND_PAUSE: Duration = Duration::from_millis(10);
 pub const PIN_PAUSE: Duration = Duration::from_millis(500);
 /// How long a journal request waits for a change.
 pub const JOURNAL_WAIT: Duration = Duration::from_secs(50);
-/// How long an unmount goes on uploading without progress.
-pub const DRAIN_PATIENCE: Duration = Duration::from_secs(10);
+/// How long an unmount keeps uploading without progress.
+pub const DRAIN_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long the kernel may keep names and attributes. Changes invalidate them sooner, and expiry causes no request.
 pub const KERNEL_CACHE_TIME: Duration = Duration::from_secs(600);
 

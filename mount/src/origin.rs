@@ -45,13 +45,13 @@ impl<K: PartialEq, V: Clone> Recent<K, V> {
     }
 
     pub fn contains(&self, key: &K) -> bool {
-        self.cells.lock().expect("no panic while it is held").iter().any(|(other, _)| other == key)
+        self.cells.lock().expect("lock poisoned").iter().any(|(other, _)| other == key)
     }
 
     /// Failures are not remembered.
     pub async fn get(&self, key: K, compute: impl Future<Output = Result<V>>) -> Result<V> {
         let cell = {
-            let mut cells = self.cells.lock().expect("no panic while it is held");
+            let mut cells = self.cells.lock().expect("lock poisoned");
             let found = cells.iter().position(|(other, _)| *other == key).and_then(|at| cells.remove(at));
             let cell = found.map(|(_, cell)| cell).unwrap_or_default();
             cells.push_front((key, cell.clone()));
@@ -93,13 +93,13 @@ impl MountOrigin {
 
     pub async fn namespace(&self, id: NamespaceId) -> Result<Arc<Namespace>> {
         let cluster = &self.connection().await?.0.cluster;
-        let mut known = self.namespaces.lock().expect("no panic while it is held");
+        let mut known = self.namespaces.lock().expect("lock poisoned");
         Ok(known.entry(id).or_insert_with(|| Arc::new(Namespace::of(cluster.clone(), id))).clone())
     }
 
     /// Forgets how far a namespace has been read, since a restored cluster is behind that.
     pub fn reset(&self, id: NamespaceId) {
-        self.namespaces.lock().expect("no panic while it is held").remove(&id);
+        self.namespaces.lock().expect("lock poisoned").remove(&id);
     }
 
     /// Consecutive chunks from the one that contains `offset`, at least one.

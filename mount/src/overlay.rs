@@ -85,7 +85,7 @@ impl Overlay {
             if let Some(InodeBody::Spooled(id)) = overlay.get(ino).map(|inode| &inode.body) {
                 match spooled(*id) {
                     Some(size) => overlay.live(ino, |live| live.size = size),
-                    // A power cut took a file that was never closed or synced.
+                    // A file that was never closed or synced was lost in a power cut.
                     None => overlay.discard(ino),
                 }
             }
@@ -265,7 +265,7 @@ impl Overlay {
     }
 
     /// Frees a name for an entry from the cluster. A local entry that has it gets a numbered name.
-    fn make_room(&mut self, at: &Dentry) {
+    fn free_name(&mut self, at: &Dentry) {
         self.revive(at.dir);
         let Some(ino) = self.find(at) else { return };
         let names = (2..).map(|number| Dentry { dir: at.dir, name: numbered(&at.name, number) });
@@ -278,7 +278,7 @@ impl Overlay {
     fn revive(&mut self, ino: Ino) {
         if let Some(at) = self.get(ino).filter(|inode| inode.at.is_none()).and_then(MountInode::remote) {
             let at = at.at.clone();
-            self.make_room(&at);
+            self.free_name(&at);
             self.relocate(ino, Some(at));
         }
     }
@@ -318,7 +318,7 @@ impl Overlay {
         }
     }
 
-    /// Draws the consequences of any change to an entry.
+    /// Updates the state that depends on an entry, after any change to it.
     fn settle(&mut self, ino: Ino) {
         let Some(inode) = self.get(ino) else { return };
         if inode.kind() == Kind::File && inode.at.is_some() && inode.live.writers == 0 {

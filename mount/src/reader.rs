@@ -92,7 +92,7 @@ impl ChunkReader {
             pin(key);
             let page = self.page(version, index).await?;
             page.iter().for_each(|(_, chunk)| pin(chunk.id));
-            // What is in memory may have left the disk before it was pinned.
+            // A chunk in memory may have been evicted from the disk before it was pinned.
             if !self.cache.contains(key) {
                 self.put_page(key, &page).await?;
             }

@@ -147,7 +147,7 @@ impl StateDir {
     }
 
     fn log(&self) -> MutexGuard<'_, StateLog> {
-        self.log.lock().expect("no panic while it is held")
+        self.log.lock().expect("lock poisoned")
     }
 }
 
@@ -157,7 +157,7 @@ fn encode(delta: &StateDelta) -> Vec<u8> {
     [&size.to_le_bytes()[..], &chunk::chunk_id(&body).0[..CHECKSUM_SIZE], &body].concat()
 }
 
-/// The frames up to the first damaged one, and whether those were all.
+/// The frames up to the first damaged one, and whether the whole log was intact.
 fn decode(bytes: &[u8], cluster: ChunkId) -> Result<(Vec<StateDelta>, bool)> {
     let unknown =
         || Error::corrupt("its log is damaged or from a newer version: update, or choose another --state");

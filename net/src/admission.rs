@@ -124,7 +124,7 @@ impl Admission {
     }
 
     fn lock(&self) -> MutexGuard<'_, Held> {
-        self.held.lock().expect("no panic while it is held")
+        self.held.lock().expect("lock poisoned")
     }
 }
 

@@ -84,7 +84,7 @@ impl Client {
     }
 
     fn pool(&self, target: &Target) -> Arc<Pool> {
-        let mut pools = self.pools.lock().expect("no panic while it is held");
+        let mut pools = self.pools.lock().expect("lock poisoned");
         if let Some(pool) = pools.get(target) {
             return pool.clone();
         }

@@ -68,22 +68,22 @@ impl ClientIdentity {
 
     /// The current credentials, if any.
     pub fn credentials(&self) -> Option<Credentials> {
-        self.held.read().expect("no panic while it is held").clone()
+        self.held.read().expect("lock poisoned").clone()
     }
 
     /// Presents a session token instead of a certificate on new connections.
     pub fn show_pass(&self, pass: Bytes) {
-        *self.pass.write().expect("no panic while it is held") = Some(pass);
+        *self.pass.write().expect("lock poisoned") = Some(pass);
     }
 
     /// The current session token.
     pub(crate) fn pass(&self) -> Option<Bytes> {
-        self.pass.read().expect("no panic while it is held").clone()
+        self.pass.read().expect("lock poisoned").clone()
     }
 
     /// Switches to `own`. `Invalid` if it belongs to another identity.
     pub fn renew(&self, own: &Credentials) -> Result<()> {
-        let mut held = self.held.write().expect("no panic while it is held");
+        let mut held = self.held.write().expect("lock poisoned");
         let same = held.as_ref().is_some_and(|held| held.identity() == own.identity());
         if !same || *own.trust() != self.trust {
             return Err(Error::invalid(format!("{own:?} does not renew {:?}", held.as_ref())));
@@ -107,7 +107,7 @@ impl ClientIdentity {
     }
 
     fn certified(&self) -> Option<Arc<CertifiedKey>> {
-        self.held.read().expect("no panic while it is held").as_ref().map(Credentials::certified)
+        self.held.read().expect("lock poisoned").as_ref().map(Credentials::certified)
     }
 }
 

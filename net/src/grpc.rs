@@ -94,12 +94,12 @@ pub(crate) struct FirstFailure(Arc<Mutex<Option<Error>>>);
 
 impl FirstFailure {
     pub(crate) fn first(&self) -> Option<Error> {
-        self.0.lock().expect("no panic while it is held").clone()
+        self.0.lock().expect("lock poisoned").clone()
     }
 
     fn note<T>(&self, result: Poll<io::Result<T>>) -> Poll<io::Result<T>> {
         if let Poll::Ready(Err(e)) = &result {
-            self.0.lock().expect("no panic while it is held").get_or_insert_with(|| explain::from_io(e));
+            self.0.lock().expect("lock poisoned").get_or_insert_with(|| explain::from_io(e));
         }
         result
     }

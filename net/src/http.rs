@@ -121,7 +121,7 @@ impl std::fmt::Debug for CurrentKey {
 
 impl ResolvesServerCert for CurrentKey {
     fn resolve(&self, _hello: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
-        Some(self.0.read().expect("no panic while it is held").clone())
+        Some(self.0.read().expect("lock poisoned").clone())
     }
 }
 
@@ -134,7 +134,7 @@ impl HttpCertificate {
     /// Replaces the certificate for new connections.
     pub fn replace(&self, chain: &str, key: &str) -> Result<()> {
         let key = certified(chain, key)?;
-        *self.held.0.write().expect("no panic while it is held") = key;
+        *self.held.0.write().expect("lock poisoned") = key;
         Ok(())
     }
 

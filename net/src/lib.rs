@@ -64,7 +64,7 @@ pub use http::{HttpBody, HttpCertificate, HttpCounters, HttpPeer, HttpServer, Ht
 pub use lane::Lane;
 pub use line::HttpLine;
 pub use pages::{Page, PageServer};
-pub use permit_slot::step_aside;
+pub use permit_slot::without_permit;
 pub use pki::{Authority, Credentials, KeyPair, Terms, Trust};
 pub use reroute::rerouted;
 pub use revocation_cache::{Guest, RevocationCache};

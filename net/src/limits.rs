@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use types::limits::{
-    DISK_ADOPT_PATIENCE, FRAME_SIZE_MAX, HAND_OVER_TIMEOUT, JOURNAL_WAIT_MS_MAX, KIB, MIB,
+    DISK_ADOPT_TIMEOUT, FRAME_SIZE_MAX, HAND_OVER_TIMEOUT, JOURNAL_WAIT_MS_MAX, KIB, MIB,
     NODE_REQUEST_DEADLINE, STOP_TIMEOUT,
 };
 
@@ -83,7 +83,7 @@ const _: () = assert!(ms(NODE_REQUEST_DEADLINE) <= REQUEST_DEADLINE_MS_MAX as u6
 const _: () = assert!(JOURNAL_WAIT_MS_MAX < REQUEST_DEADLINE_MS_MAX);
 /// The server is the last to notice that a connection is dead.
 const _: () = assert!(ms(SERVER_SILENCE_MAX) > PEER_SILENCE_MS_MAX);
-const _: () = assert!(ms(DISK_ADOPT_PATIENCE) < REQUEST_DEADLINE_MS_DEFAULT as u64);
+const _: () = assert!(ms(DISK_ADOPT_TIMEOUT) < REQUEST_DEADLINE_MS_DEFAULT as u64);
 
 const fn ms(time: Duration) -> u64 {
     time.as_millis() as u64

@@ -13,7 +13,7 @@ tokio::task_local! {
 
 /// Awaits a future without counting the request as in flight. For long waits that the caller bounds. The
 /// request is then readmitted or fails with `Busy`. Outside a server, it simply waits.
-pub async fn step_aside<T>(wait: impl Future<Output = T>) -> Result<T> {
+pub async fn without_permit<T>(wait: impl Future<Output = T>) -> Result<T> {
     let Ok(permit_slot) = CURRENT.try_with(Clone::clone) else { return Ok(wait.await) };
     let claim =
         permit_slot.0.lock().unwrap_or_else(PoisonError::into_inner).take().map(|permit| permit.claim());
@@ -34,7 +34,7 @@ impl PermitSlot {
         Self(Mutex::new(Some(permit)))
     }
 
-    /// Runs a handler, which may call [`step_aside`].
+    /// Runs a handler, which may call [`without_permit`].
     pub(crate) fn hold<F: Future>(self: Arc<Self>, answer: F) -> impl Future<Output = F::Output> {
         CURRENT.scope(self, answer)
     }

@@ -210,7 +210,7 @@ impl RevocationCache {
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
-        self.0.state.lock().expect("no panic while it is held")
+        self.0.state.lock().expect("lock poisoned")
     }
 }
 

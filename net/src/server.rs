@@ -101,7 +101,7 @@ impl Server {
     /// ports are free afterwards.
     pub async fn shutdown(&self) {
         self.stop.send_replace(true);
-        let mut acceptors = std::mem::take(&mut *self.acceptors.lock().expect("no panic while it is held"));
+        let mut acceptors = std::mem::take(&mut *self.acceptors.lock().expect("lock poisoned"));
         let all_closed = async { while acceptors.join_next().await.is_some() {} };
         if time::timeout(Duration::from_millis(SHUTDOWN_MS_MAX), all_closed).await.is_err() {
             tracing::warn!(

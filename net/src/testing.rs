@@ -33,7 +33,7 @@ use attached::{Attached, Attachments};
 use fabric::Fabric;
 use port::Port;
 
-pub use event::{Letter, LinkCounts, LinkEvent, LinkEventKind};
+pub use event::{LinkCounts, LinkEvent, LinkEventKind, Packet};
 pub use fabric::OpenCalls;
 pub use link::{Jitter, LinkFaults};
 

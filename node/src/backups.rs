@@ -25,7 +25,7 @@ impl OwnBackups {
     }
 
     fn open(&self) -> Result<Arc<dyn BackupLocation>> {
-        backup::open_place(&self.cluster.env, &self.place, &variables())
+        backup::open_location(&self.cluster.env, &self.place, &variables())
     }
 }
 

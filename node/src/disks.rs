@@ -10,5 +10,5 @@ mod keeper;
 mod naming;
 mod record;
 
-pub use keeper::{DiskKeeper, Duties};
+pub use keeper::{DiskKeeper, KeeperContext};
 pub use record::Record;

@@ -24,9 +24,9 @@ use types::{
 
 use crate::disks::Record;
 use crate::home::{Home, Membership};
+use crate::renewal::REVOKED;
 use crate::repair::{self, Moved};
 use crate::setup::{JOINING, Joining};
-use crate::standing::REVOKED;
 use crate::store::{StoreRecord, TIME};
 use crate::unlock::{self, DERIVATION};
 

@@ -92,7 +92,7 @@ pub const WEB_CERTIFICATE_CHECK_PERIOD: Duration = Duration::from_secs(60);
 pub const DISTANT_ATTEMPT_TIMEOUT: Duration = Duration::from_secs(1);
 /// With regions, how long a heartbeat or revocation poll looks for the root leader: enough to try five
 /// distant voters, two of them silent.
-pub const DISTANT_LEADER_PATIENCE: Duration = Duration::from_secs(3);
+pub const DISTANT_LEADER_TIMEOUT: Duration = Duration::from_secs(3);
 /// Delay before retrying a failed revocation poll.
 pub const REVOCATION_RETRY: Duration = Duration::from_millis(50);
 

@@ -19,7 +19,7 @@ use proto::map::ROOT;
 use proto::replication::{Copies, PinLocal};
 use proto::seal::{Receipt, Ticket};
 use tracing::{info, warn};
-use types::limits::{BATCH_OP_COUNT_MAX, LEADER_ATTEMPT_TIMEOUT, LEADER_PATIENCE, LOG_REMINDER_PERIOD};
+use types::limits::{BATCH_OP_COUNT_MAX, LEADER_ATTEMPT_TIMEOUT, LEADER_WAIT_TIMEOUT, LOG_REMINDER_PERIOD};
 use types::{
     ChunkId, ChunkKey, Epoch, Error, ErrorKind, NodeId, PartitionId, Possession, Result, Scope, Slot,
 };
@@ -72,7 +72,7 @@ impl RaftLinks {
     /// Logs reachability once per peer, since every group sends several messages a second.
     fn note(&self, target: NodeId, answer: &Result<Reply>) {
         let now = env::time::now();
-        let mut contacts = self.contacts.lock().expect("no panic while it is held");
+        let mut contacts = self.contacts.lock().expect("lock poisoned");
         let contact = contacts.entry(target).or_default();
         match answer {
             Err(e) if e.kind() == ErrorKind::Unavailable => {
@@ -180,12 +180,7 @@ impl BlockLinks {
             let cluster = self.cluster.clone();
             Arc::new(Batcher::start(limits, move |chunks| register(cluster.clone(), partition, chunks)))
         };
-        self.registers
-            .lock()
-            .expect("no panic while it is held")
-            .entry(partition)
-            .or_insert_with(start)
-            .clone()
+        self.registers.lock().expect("lock poisoned").entry(partition).or_insert_with(start).clone()
     }
 
     fn partition(&self, chunk: &ChunkId) -> Result<PartitionId> {
@@ -254,7 +249,7 @@ impl blockserver::ClusterLinks for BlockLinks {
     }
 
     async fn fetch_keys(&self) -> Result<Keys> {
-        let (newest, deadline) = (FetchKeys { stale_ok: false }, env::time::now() + LEADER_PATIENCE);
+        let (newest, deadline) = (FetchKeys { stale_ok: false }, env::time::now() + LEADER_WAIT_TIMEOUT);
         match self.cluster.ask_until(ROOT, &newest, LEADER_ATTEMPT_TIMEOUT, deadline).await {
             // Without a quorum, writes fail but existing data stays readable.
             Err(e) if e.is_transient() => self.cluster.ask_root(&FetchKeys { stale_ok: true }).await,

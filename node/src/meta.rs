@@ -18,7 +18,7 @@ use proto::cluster::{FetchStatus, RegisterStore};
 use proto::command::LEVEL_NEWEST;
 use proto::map::{ClusterMap, ROOT};
 use raft::recover;
-use raft::{Host, HostConfig, LogTail, OpenError, Trouble};
+use raft::{Host, HostConfig, LogTail, OpenError, StoreFailure};
 use tokio::sync::watch;
 use tracing::{error, info, warn};
 use tree::root::{self, is_one_history};
@@ -120,14 +120,14 @@ impl MetaKeeper {
     async fn keep(self: Arc<Self>) {
         loop {
             if let Some(server) = self.service.meta() {
-                let trouble = self.watch(&server).await;
+                let failure = self.watch(&server).await;
                 let is_alone = is_alone(&server);
-                self.close(server, trouble.error()).await;
-                let remedied = match &trouble {
-                    Trouble::Refused(e) => self.yield_to_rival(e, is_alone).await,
-                    Trouble::Log(e) if e.kind() == ErrorKind::Corrupt => self.give_up(e),
-                    Trouble::Log(_) => Ok(()),
-                    Trouble::State(e) => self.remedy(&OpenError::State(e.clone())).map(drop),
+                self.close(server, failure.error()).await;
+                let remedied = match &failure {
+                    StoreFailure::Refused(e) => self.yield_to_rival(e, is_alone).await,
+                    StoreFailure::Log(e) if e.kind() == ErrorKind::Corrupt => self.give_up(e),
+                    StoreFailure::Log(_) => Ok(()),
+                    StoreFailure::State(e) => self.remedy(&OpenError::State(e.clone())).map(drop),
                 };
                 if let Err(e) = remedied {
                     return self.say("is lost", &e);
@@ -148,20 +148,20 @@ impl MetaKeeper {
     }
 
     /// Waits for a store failure, periodically recording the log position.
-    async fn watch(&self, server: &MetaService) -> Trouble {
-        let mut trouble = server.trouble();
+    async fn watch(&self, server: &MetaService) -> StoreFailure {
+        let mut failure = server.failure();
         loop {
-            let found = env::time::timeout(STORE_MARK_PERIOD, trouble.wait_for(Option::is_some)).await;
+            let found = env::time::timeout(STORE_MARK_PERIOD, failure.wait_for(Option::is_some)).await;
             match found.map(|found| found.map(|found| found.clone())) {
                 Ok(Ok(found)) => return found.expect("waited for"),
-                Ok(Err(_)) => return Trouble::Log(Error::unavailable("its host has ended")),
+                Ok(Err(_)) => return StoreFailure::Log(Error::unavailable("its host has ended")),
                 Err(_) => {
                     self.remember(server.stamp().mark);
                     self.time.note(&self.home, self.env.clock.wall());
                     if is_alone(server)
                         && let Some(rival) = self.rival().await
                     {
-                        return Trouble::Refused(rival);
+                        return StoreFailure::Refused(rival);
                     }
                 }
             }
@@ -179,7 +179,7 @@ impl MetaKeeper {
 
     /// Why this store must yield to another node's restore of the same cluster, if it must.
     async fn rival(&self) -> Option<Error> {
-        let history = *self.history.lock().expect("no panic while it is held");
+        let history = *self.history.lock().expect("lock poisoned");
         rivals::rival(&self.cluster, self.membership.node, history?).await
     }
 
@@ -300,7 +300,7 @@ impl MetaKeeper {
         if rivals::is_in_doubt(&self.cluster.map(), self.membership.node) {
             let map = recover::state_of(state.clone(), ROOT).and_then(|state| root::map(&state));
             let epoch = map.ok().flatten().map(|map| map.epoch);
-            *self.history.lock().expect("no panic while it is held") = epoch;
+            *self.history.lock().expect("lock poisoned") = epoch;
         }
         let network = Arc::new(RaftLinks::new(self.cluster.clone()));
         let config = HostConfig::new(replica, start, record.last(), record.log_dir(&self.home));
@@ -385,15 +385,15 @@ impl MetaKeeper {
     }
 
     fn lock(&self) -> MutexGuard<'_, StoreRecord> {
-        self.record.lock().expect("no panic while it is held")
+        self.record.lock().expect("lock poisoned")
     }
 
     fn trial(&self) -> MutexGuard<'_, Option<StoreRecord>> {
-        self.trial.lock().expect("no panic while it is held")
+        self.trial.lock().expect("lock poisoned")
     }
 
     fn successor(&self) -> MutexGuard<'_, Option<StoreUuid>> {
-        self.successor.lock().expect("no panic while it is held")
+        self.successor.lock().expect("lock poisoned")
     }
 }
 

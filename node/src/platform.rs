@@ -82,7 +82,7 @@ pub trait Presence: Send + Sync + 'static {
     fn dial(&self) -> Result<Arc<dyn Dial>>;
 
     /// Details of the current credentials.
-    fn standing(&self) -> CredentialStatus;
+    fn credential_status(&self) -> CredentialStatus;
 
     /// Uses these credentials for new connections. `Invalid` if they belong to another node.
     fn renew(&self, credentials: &str) -> Result<()>;
@@ -197,7 +197,7 @@ impl Presence for RealPresence {
         Ok(Arc::new(Client::new(&self.env, &self.client_identity, ClientConfig::default())?))
     }
 
-    fn standing(&self) -> CredentialStatus {
+    fn credential_status(&self) -> CredentialStatus {
         let own = self.client_identity.credentials().expect("a presence is created with credentials");
         CredentialStatus { serial: own.serial(), issued: own.issued(), expires: own.expires() }
     }

@@ -11,7 +11,7 @@ use tracing::debug;
 use types::NodeId;
 use types::limits::{LEADER_ATTEMPT_TIMEOUT, REVOCATION_LEASE};
 
-use crate::limits::{DISTANT_ATTEMPT_TIMEOUT, DISTANT_LEADER_PATIENCE, REVOCATION_RETRY};
+use crate::limits::{DISTANT_ATTEMPT_TIMEOUT, DISTANT_LEADER_TIMEOUT, REVOCATION_RETRY};
 
 /// Long-polls the root leader for revocations while this node has users.
 pub async fn follow(cluster: Arc<Cluster>, node: NodeId, revocation_cache: RevocationCache) {
@@ -25,7 +25,7 @@ pub async fn follow(cluster: Arc<Cluster>, node: NodeId, revocation_cache: Revoc
         };
         // A late response grants no usable lease, but finding a distant leader can take longer than one.
         let (attempt, total) = match cluster.map().has_regions() {
-            true => (DISTANT_ATTEMPT_TIMEOUT, DISTANT_LEADER_PATIENCE),
+            true => (DISTANT_ATTEMPT_TIMEOUT, DISTANT_LEADER_TIMEOUT),
             false => (LEADER_ATTEMPT_TIMEOUT / 2, REVOCATION_LEASE),
         };
         match cluster.ask_until(ROOT, &question, attempt, env::time::now() + total).await {

@@ -35,7 +35,12 @@ fn others(map: &ClusterMap, node: NodeId) -> impl Iterator<Item = NodeId> + '_ {
 
 /// Before a restored node first serves, abandons its still unused store if another node already serves the
 /// cluster. A working cluster is never rolled back.
-pub async fn give_way(env: &Env, home: &Home, node: NodeId, presence: &dyn Presence) -> Result<()> {
+pub async fn yield_to_running_cluster(
+    env: &Env,
+    home: &Home,
+    node: NodeId,
+    presence: &dyn Presence,
+) -> Result<()> {
     let own = home.map()?;
     if own.voters(ROOT) != [node] || !is_in_doubt(&own, node) {
         return Ok(());

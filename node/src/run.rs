@@ -18,18 +18,18 @@ use types::limits::{NODE_HEARTBEAT_PERIOD, NODE_REQUEST_DEADLINE};
 use types::{ErrorKind, NodeId, Result};
 
 use crate::config::NodeConfig;
-use crate::disks::{DiskKeeper, Duties};
+use crate::disks::{DiskKeeper, KeeperContext};
 use crate::health::Health;
 use crate::home::{Home, Membership};
-use crate::limits::{DISTANT_ATTEMPT_TIMEOUT, DISTANT_LEADER_PATIENCE};
+use crate::limits::{DISTANT_ATTEMPT_TIMEOUT, DISTANT_LEADER_TIMEOUT};
 use crate::links::{BlockLinks, OnBehalf};
 use crate::listeners::{Listeners, View};
 use crate::meta::MetaKeeper;
 use crate::platform::{Listener, Platform, Presence};
+use crate::renewal::{self, Refusals, Renewal};
 use crate::repair::{self, Moved};
 use crate::revocations;
 use crate::service::NodeService;
-use crate::standing::{self, Refusals, Renewal};
 use crate::store::StoreRecord;
 use crate::{joined, maps, rivals, setup, unlock};
 
@@ -42,18 +42,18 @@ pub struct Node {
     cluster: Arc<Cluster>,
     tasks: Tasks,
     /// When the root leader last acknowledged a heartbeat.
-    heard: Heard,
+    heard: LastHeartbeat,
     pages: Option<PageServer>,
     keeper: Option<Arc<MetaKeeper>>,
     /// The running HTTP front ends.
     listeners: Option<Listeners>,
     /// Response counters of the HTTP front ends.
-    answered: Answered,
+    responses: ResponseCounters,
 }
 
 /// Response counters of the HTTP front ends.
 #[derive(Clone, Default)]
-struct Answered {
+struct ResponseCounters {
     s3: Arc<HttpCounters>,
     web: Arc<HttpCounters>,
 }
@@ -93,9 +93,9 @@ impl Node {
         let home = Arc::new(Home::find(&env, &config.data)?);
         let membership = home.membership()?;
         let presence = platform.appear(&config, &membership.credentials)?;
-        standing::check(membership.node, &presence.standing(), env.clock.wall())?;
+        renewal::check(membership.node, &presence.credential_status(), env.clock.wall())?;
         let refusals = Arc::new(Refusals::load(&home, &presence)?);
-        rivals::give_way(&env, &home, membership.node, &*presence).await?;
+        rivals::yield_to_running_cluster(&env, &home, membership.node, &*presence).await?;
         let (map, _) = watch::channel(Arc::new(home.map()?));
         for line in joined::ignored(&config, &map.borrow(), membership.node)? {
             warn!("{line}");
@@ -114,7 +114,7 @@ impl Node {
         }
         let start = Start { env, platform, config, membership, presence, refusals, map, moved };
         let (id, cluster) = (start.membership.node, start.view()?);
-        let heard = Heard::default();
+        let heard = LastHeartbeat::default();
         let mut node = Self {
             id,
             home,
@@ -126,7 +126,7 @@ impl Node {
             pages: None,
             keeper: None,
             listeners: None,
-            answered: Answered::default(),
+            responses: ResponseCounters::default(),
         };
         node.pages = node.show(&start).await?;
         // A node must not serve with only some of its services; dropping it closes its listeners.
@@ -135,8 +135,8 @@ impl Node {
         let (credentials, secret) = (membership.credentials.clone(), membership.secret.clone());
         let cluster = start.view_through(Arc::new(OnBehalf(start.presence.dial()?)))?;
         node.start_services(start).await?;
-        let (revocation_cache, Answered { s3, web }) =
-            (node.service.revocation_cache.clone(), node.answered.clone());
+        let (revocation_cache, ResponseCounters { s3, web }) =
+            (node.service.revocation_cache.clone(), node.responses.clone());
         let view = View { cluster, edges, map, revocation_cache, s3, web };
         node.listeners = platform.open_listeners(&config, &credentials, secret, view).await?;
         info!(node = %node.id, %native, "node is up");
@@ -171,14 +171,14 @@ impl Node {
     async fn show(&self, start: &Start) -> Result<Option<PageServer>> {
         let (service, cluster, heard) = (self.service.clone(), self.cluster.clone(), self.heard.clone());
         let (counters, roles) = (self.listener.counters(), start.config.roles.clone());
-        let answered = self.answered.clone();
+        let responses = self.responses.clone();
         let health = move || {
             let (meta, block) = (service.meta(), service.block.get());
-            let rooms =
+            let services =
                 [(Role::Meta, "metaserver", meta.is_some()), (Role::Block, "blockserver", block.is_some())];
             let is_starting = |(role, _, is_up): &(Role, _, bool)| roles.contains(role) && !is_up;
             Health {
-                starting: rooms.into_iter().filter(is_starting).map(|(_, name, _)| name).collect(),
+                starting: services.into_iter().filter(is_starting).map(|(_, name, _)| name).collect(),
                 partitions: meta.as_ref().map(|meta| meta.partitions()).unwrap_or_default(),
                 epoch: cluster.map().epoch,
                 heard: heard.ago(),
@@ -190,8 +190,8 @@ impl Node {
                 polls: meta.as_ref().map_or(0, |meta| meta.poll_count()),
                 polls_woken: meta.as_ref().map_or(0, |meta| meta.poll_woken_count()),
                 jobs: service.search.get().and_then(SearchService::figures),
-                answered: answered.s3.clone(),
-                answered_web: answered.web.clone(),
+                answered: responses.s3.clone(),
+                answered_web: responses.web.clone(),
             }
         };
         start.platform.show(&start.config, Arc::new(move |path| health().page(path, &counters))).await
@@ -227,7 +227,7 @@ impl Node {
         };
         self.tasks.0.push(env::task::spawn(report.run()));
         if config.roles.contains(&Role::Block) {
-            let keeper = DiskKeeper::new(Duties {
+            let keeper = DiskKeeper::new(KeeperContext {
                 env: env.clone(),
                 platform: platform.clone(),
                 home: self.home.clone(),
@@ -239,7 +239,7 @@ impl Node {
             let disks = keeper.disks().clone();
             self.tasks.0.push(env::task::spawn(keeper.clone().run()));
             let _ = self.service.disks.set(keeper.clone());
-            keeper.wait_a_while().await;
+            keeper.wait_for_disks().await;
             let secret = membership.secret.clone();
             let block =
                 blockserver::Config { node: self.id, secret, disks, download_rate: config.download_rate() };
@@ -317,15 +317,15 @@ impl Drop for Tasks {
 
 /// Time of the last acknowledged heartbeat. Clones share state.
 #[derive(Clone, Debug, Default)]
-struct Heard(Arc<Mutex<Option<Instant>>>);
+struct LastHeartbeat(Arc<Mutex<Option<Instant>>>);
 
-impl Heard {
+impl LastHeartbeat {
     fn note(&self) {
-        *self.0.lock().expect("no panic while it is held") = Some(env::time::now());
+        *self.0.lock().expect("lock poisoned") = Some(env::time::now());
     }
 
     fn ago(&self) -> Option<Duration> {
-        let last = *self.0.lock().expect("no panic while it is held");
+        let last = *self.0.lock().expect("lock poisoned");
         last.map(|at| env::time::now().saturating_duration_since(at))
     }
 }
@@ -337,7 +337,7 @@ struct Reporter {
     cluster: Arc<Cluster>,
     counters: Arc<Counters>,
     config: NodeConfig,
-    heard: Heard,
+    heard: LastHeartbeat,
     refusals: Arc<Refusals>,
 }
 
@@ -346,7 +346,7 @@ impl Reporter {
         let (mut silent, mut refused_for) = (false, None);
         loop {
             let (attempt, patience) = match self.cluster.map().has_regions() {
-                true => (DISTANT_ATTEMPT_TIMEOUT, DISTANT_LEADER_PATIENCE),
+                true => (DISTANT_ATTEMPT_TIMEOUT, DISTANT_LEADER_TIMEOUT),
                 false => (NODE_HEARTBEAT_PERIOD * 2, NODE_HEARTBEAT_PERIOD * 4),
             };
             let deadline = env::time::now() + patience;

@@ -112,25 +112,25 @@ impl NodeService {
 
     /// The metaserver, while its store is open.
     pub fn meta(&self) -> Option<Arc<MetaService>> {
-        self.meta.lock().expect("no panic while it is held").clone()
+        self.meta.lock().expect("lock poisoned").clone()
     }
 
     /// Serves with this metaserver from now on.
     pub fn set_meta(&self, meta: Option<Arc<MetaService>>) {
-        *self.meta.lock().expect("no panic while it is held") = meta;
+        *self.meta.lock().expect("lock poisoned") = meta;
     }
 
     /// Description of any problem with the metadata store, or empty.
     pub fn store_problem(&self) -> String {
         match self.meta() {
             Some(meta) if meta.is_short_of_space() => SHORT_OF_SPACE.to_owned(),
-            _ => self.store_problem.lock().expect("no panic while it is held").clone(),
+            _ => self.store_problem.lock().expect("lock poisoned").clone(),
         }
     }
 
     /// Records why the store is not open, as "is closed: …". Returns true if the reason changed.
     pub fn set_store_problem(&self, why: String) -> bool {
-        let mut current = self.store_problem.lock().expect("no panic while it is held");
+        let mut current = self.store_problem.lock().expect("lock poisoned");
         let is_new = *current != why;
         *current = why;
         is_new

@@ -189,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_file_is_read_as_it_was_written() {
+    fn a_key_file_round_trips() {
         let bench = Bench::new(None);
         bench.check_refused(ErrorKind::NotFound, "keys/cluster.key is missing");
         let made = create(&bench.env, &bench.config).unwrap();
@@ -235,7 +235,7 @@ mod tests {
         /// Anything but 64 digits is rejected. Altered digits give a different key, which fails to decrypt
         /// the cluster's secrets.
         #[test]
-        fn a_damaged_key_file_is_refused_or_another_key(
+        fn damaged_key_files_are_handled_safely(
             at: Index, garbage in prop_oneof![vec(any::<u8>(), 0..80), vec(prop::sample::select(b"0189abefABEF\n ".to_vec()), 0..80)]
         ) {
             let bench = Bench::new(None);

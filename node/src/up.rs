@@ -13,9 +13,9 @@ use crate::config::{NodeConfig, S3Config, WebConfig};
 use crate::disks::Record;
 use crate::home::Home;
 use crate::platform::Platform;
+use crate::renewal::is_early;
 use crate::repair::StoppedMeta;
 use crate::setup::{ADMIN, init};
-use crate::standing::is_early;
 
 /// Default number of disks: enough for the default profile.
 const DISK_COUNT_DEFAULT: usize = 6;
@@ -145,8 +145,8 @@ fn known_disk_count(env: &Env, home: &Home) -> Result<usize> {
 fn revive(env: &Env, platform: &dyn Platform, config: &NodeConfig) -> Result<()> {
     let now = env.clock.wall();
     let is_bad = |credentials: &str| {
-        let standing = platform.appear(config, credentials)?.standing();
-        Ok::<_, Error>(standing.expires <= now || is_early(&standing, now))
+        let credential_status = platform.appear(config, credentials)?.credential_status();
+        Ok::<_, Error>(credential_status.expires <= now || is_early(&credential_status, now))
     };
     let membership = Home::lock(env, &config.data)?.membership()?;
     if is_bad(&membership.credentials)? {

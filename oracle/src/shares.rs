@@ -151,8 +151,7 @@ impl Shares {
             there.extend(entries.await?.into_iter().map(|entry| (*folder, format!("/{}", entry.name))));
         }
         let end = Some(self.mover.end().await);
-        let observations =
-            std::mem::take(&mut *self.mover.observations.lock().expect("no panic while it is held"));
+        let observations = std::mem::take(&mut *self.mover.observations.lock().expect("lock poisoned"));
         let mut state = self.context.state();
         let (tried, added) = (std::mem::take(&mut state.tried), std::mem::take(&mut state.added));
         let is_there = |(folder, path): (Folder, Path)| {

@@ -79,7 +79,7 @@ impl Shared {
     }
 
     fn stored(&self) -> MutexGuard<'_, VecDeque<KnownContent>> {
-        self.stored.lock().expect("no panic while it is held")
+        self.stored.lock().expect("lock poisoned")
     }
 }
 

@@ -146,7 +146,7 @@ calls! {
     ReturnQuota = 129, META => quotas::ReturnQuota => quotas::QuotaLease;
     CreateKey = 130, META => accounts::CreateKey => accounts::KeyCreated;
     ExpireDevice = 131, META => accounts::ExpireDevice => accounts::AccountChanged;
-    FetchRoom = 132, META => quotas::FetchRoom => quotas::RoomLeft;
+    FetchQuota = 132, META => quotas::FetchQuota => quotas::QuotaLeft;
     Invite = 133, META => accounts::Invite => accounts::AccountCreated;
     BeginSignIn = 140, META => provider::BeginSignIn => provider::SignInBegun;
     FindSubject = 141, META => provider::FindSubject => provider::SubjectFound;

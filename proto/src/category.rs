@@ -1,4 +1,4 @@
-//! The kinds of file that people filter by, told apart by extension.
+//! File categories for search filters, determined by extension.
 
 use serde::{Deserialize, Serialize};
 use types::{Error, Result};
@@ -44,7 +44,7 @@ impl FileCategory {
         Self::ALL.into_iter().filter(|_| !extension.is_empty()).find(has).unwrap_or(Self::Other)
     }
 
-    /// Its word in commands and in the API.
+    /// Its name in commands and in the API.
     pub fn name(self) -> &'static str {
         match self {
             Self::Other => "other",
@@ -61,7 +61,7 @@ impl FileCategory {
         }
     }
 
-    /// Reads such a word in any letter case; `Invalid` lists the words.
+    /// Parses a name in any letter case; `Invalid` lists the valid names.
     pub fn parse(text: &str) -> Result<Self> {
         Self::ALL.into_iter().find(|category| category.name().eq_ignore_ascii_case(text)).ok_or_else(|| {
             Error::invalid(format!("the kind must be one of {}", Self::ALL.map(Self::name).join(", ")))

@@ -155,7 +155,7 @@ pub struct FirstCertificate {
 
 /// A key holder's request for a certificate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ToCertify {
+pub struct CertificateTerms {
     /// BLAKE3 of the certificate signing request. Repeating it returns the same certificate.
     #[serde(with = "serde_bytes")]
     pub request: [u8; 32],
@@ -193,7 +193,7 @@ pub enum RootCommand {
         /// The holder's identity.
         identity: Identity,
         /// The signing request and expiry.
-        asked: ToCertify,
+        terms: CertificateTerms,
         /// BLAKE3 of the token consumed, if any.
         token_hash: Option<[u8; 32]>,
     },
@@ -250,7 +250,7 @@ pub enum MapChange {
         /// BLAKE3 of the token it presented.
         token_hash: [u8; 32],
         /// Its certificate request.
-        asked: ToCertify,
+        terms: CertificateTerms,
         /// The newest feature level that its build supports; refused below that of the root partition.
         level: FeatureLevel,
     },

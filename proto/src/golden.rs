@@ -31,10 +31,10 @@ use crate::block::{ChunkKind, GetShard, Layout, PutChunk, PutShard, ShardKey, Sh
 use crate::certificates::{Grant, RenewCertificate, Revoked, Which};
 use crate::cluster::FilledSlot;
 use crate::command::{
-    ChangeMap, Command, IndexCommand, Logged, MapChange, NamespaceCommand, NewNode, RootCommand, Stamped,
-    ToCertify,
+    CertificateTerms, ChangeMap, Command, IndexCommand, Logged, MapChange, NamespaceCommand, NewNode,
+    RootCommand, Stamped,
 };
-use crate::index::{Amendment, Exception, Holder, Locator, News, Sizes, StoredChunk};
+use crate::index::{Amendment, ChunkEvent, Exception, Holder, Locator, Sizes, StoredChunk};
 use crate::keys::{FetchKeys, KeyMatter, KeyRing, Keys, RingKey, TenantKey};
 use crate::map::Role;
 use crate::namespace::{
@@ -153,8 +153,8 @@ fn add_node() -> ChangeMap {
     let address = "10.0.0.1:7".parse().unwrap();
     let roles = vec![Role::Block];
     let node = NewNode { zone: "z".into(), roles, native: address, control: address, store: None };
-    let asked = ToCertify { request: [0xaa; 32], expires: Millis(5) };
-    let change = MapChange::AddNode { node, token_hash: [0xaa; 32], asked, level: FeatureLevel(1) };
+    let terms = CertificateTerms { request: [0xaa; 32], expires: Millis(5) };
+    let change = MapChange::AddNode { node, token_hash: [0xaa; 32], terms, level: FeatureLevel(1) };
     ChangeMap { base: Epoch(4), change, placed: None }
 }
 
@@ -163,8 +163,8 @@ fn add_token(grant: Grant) -> RootCommand {
 }
 
 fn issue() -> RootCommand {
-    let asked = ToCertify { request: [0xaa; 32], expires: Millis(5) };
-    RootCommand::IssueCertificate { identity: Identity::Node(NodeId(3)), asked, token_hash: Some([0xaa; 32]) }
+    let terms = CertificateTerms { request: [0xaa; 32], expires: Millis(5) };
+    RootCommand::IssueCertificate { identity: Identity::Node(NodeId(3)), terms, token_hash: Some([0xaa; 32]) }
 }
 
 fn revoke(which: Which) -> RootCommand {
@@ -205,8 +205,8 @@ fn messages_are_frozen() {
         sizes: Sizes { content: 300, plain: 2, stored: 4, disk: 8 },
     };
     let exceptions = vec![Exception { slot: 3, disk: Some(DiskId(9)) }, Exception { slot: 4, disk: None }];
-    let moved = News::Moved { slot: 3, was: Holder::Disk(DiskId(9)), now: Holder::Home };
-    let amendment = |news| Amendment { chunk: CHUNK.within(SCOPE), generation: Generation(1), news };
+    let moved = ChunkEvent::Moved { slot: 3, was: Holder::Disk(DiskId(9)), now: Holder::Home };
+    let amendment = |event| Amendment { chunk: CHUNK.within(SCOPE), generation: Generation(1), event };
     let slots = vec![FilledSlot { pg: PgId(1), slot: 2, disk: DiskId(3), since: Epoch(4) }];
     let finish_sync = ChangeMap { base: Epoch(4), change: MapChange::FinishSync { slots }, placed: None };
     let seal_key = SealKey { tenant: TenantId(1), id: KeyId(4), secret: [0xaa; 32] };
@@ -237,7 +237,10 @@ fn messages_are_frozen() {
         command("register", IndexCommand::Register { epoch: Epoch(7), chunks: vec![(stored, exceptions)] }),
         command("pin", IndexCommand::Pin(vec![(CHUNK.within(SCOPE), POSSESSION)])),
         command("fence", IndexCommand::Fence(Epoch(7))),
-        command("amend", IndexCommand::Amend([moved, News::Lost, News::Found].map(amendment).to_vec())),
+        command(
+            "amend",
+            IndexCommand::Amend([moved, ChunkEvent::Lost, ChunkEvent::Found].map(amendment).to_vec()),
+        ),
         hex("fetch_keys", &FetchKeys { stale_ok: true }),
         hex("keys", &Keys { version: 3, keys: vec![seal_key], destroyed: vec![(KeyId(2), TenantId(1))] }),
         command("change_keys", RootCommand::ChangeKeys(Box::new(ring))),
@@ -334,7 +337,7 @@ fn journal_records_are_frozen() {
 
 /// Every build can distinguish an unknown command from a corrupt one.
 #[test]
-fn commands_say_which_level_they_need() {
+fn commands_declare_their_feature_level() {
     let create = NamespaceCommand::SetOwner { namespace: NamespaceId(1), owner: "a".into() };
     let bytes = Stamped { time: Millis(1), command: create }.encode();
     let body = &bytes[6..];

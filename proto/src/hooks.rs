@@ -56,7 +56,7 @@ pub struct HookInfo {
     /// Creation time, by the leader's clock.
     pub created: Millis,
     /// The last journal position delivered.
-    pub told: Seq,
+    pub delivered: Seq,
     /// The current delivery error, or empty.
     pub problem: String,
 }
@@ -83,7 +83,7 @@ pub enum HookChange {
     /// Removes a webhook.
     Remove(u64),
     /// Records delivery up to this position.
-    Told(u64, Seq),
+    Delivered(u64, Seq),
 }
 
 impl ClusterSecret {

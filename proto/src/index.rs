@@ -69,7 +69,7 @@ pub enum Holder {
     /// Another disk.
     Disk(DiskId),
     /// Missing; it must be rebuilt.
-    Nobody,
+    Missing,
 }
 
 /// The chunk's availability.
@@ -114,7 +114,7 @@ pub fn holder(exceptions: &[Exception], slot: u8) -> Holder {
     match exceptions.iter().find(|exception| exception.slot == slot) {
         None => Holder::Home,
         Some(Exception { disk: Some(disk), .. }) => Holder::Disk(*disk),
-        Some(Exception { disk: None, .. }) => Holder::Nobody,
+        Some(Exception { disk: None, .. }) => Holder::Missing,
     }
 }
 
@@ -184,12 +184,12 @@ pub struct Amendment {
     /// Applies only to this generation.
     pub generation: Generation,
     /// The reported change.
-    pub news: News,
+    pub event: ChunkEvent,
 }
 
 /// A change that a node reports about a chunk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum News {
+pub enum ChunkEvent {
     /// A shard's location changed.
     Moved {
         /// The shard's slot.

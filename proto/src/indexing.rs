@@ -69,7 +69,7 @@ impl Requestor {
     }
 }
 
-/// Asks which of these namespaces somebody may look into now. The response is in request order.
+/// Asks which of these namespaces the requestor may see now. The response is in request order.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CheckNamespaces {
     /// The partition of all the namespaces.
@@ -80,7 +80,7 @@ pub struct CheckNamespaces {
     pub namespaces: Vec<NamespaceId>,
 }
 
-/// A namespace that the requestor may look into.
+/// A namespace that the requestor may see.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct VisibleNamespace {
     /// Its key encrypts the index.
@@ -97,7 +97,7 @@ pub struct VisibleNamespace {
     pub mounts: Vec<(NamespaceId, Path)>,
 }
 
-/// Asks which of these files somebody may see now, and where they are. The response is in request order.
+/// Asks which of these files the requestor may see now, and where they are. The response is in request order.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CheckFiles {
     /// The partition of all the namespaces.

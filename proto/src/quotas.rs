@@ -60,16 +60,16 @@ pub struct ReturnQuota {
 
 /// Requests a namespace's remaining quota before an upload. Requires upload access.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct FetchRoom {
+pub struct FetchQuota {
     /// The target namespace.
     pub namespace: NamespaceId,
     /// Bytes about to be uploaded. Up to this much unused quota is moved from the owner's other namespaces.
     pub wanted: u64,
 }
 
-/// Response to [`FetchRoom`].
+/// Response to [`FetchQuota`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RoomLeft {
+pub struct QuotaLeft {
     /// Remaining bytes; `None` if unlimited.
     pub bytes: Option<u64>,
 }

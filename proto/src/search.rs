@@ -1,4 +1,4 @@
-//! What users ask of search: files by name and text, thumbnails, and the state of the work behind both.
+//! User requests for search by name and text, for thumbnails, and for the status of the background jobs.
 //!
 //! Any node answers these. It checks the caller's access and asks the nodes that own the index
 //! ([`crate::indexing`]).
@@ -81,11 +81,11 @@ impl SearchQuery {
 pub struct Search {
     /// The words and filters.
     pub query: SearchQuery,
-    /// Where the search starts. `Denied` unless the caller may look into it.
+    /// Where the search starts. `Denied` unless the caller may see it.
     pub namespace: NamespaceId,
     /// Only below this directory; `None` for the whole namespace.
     pub folder: Option<InodeId>,
-    /// Further namespaces to search. Those that the caller may not look into are skipped.
+    /// Further namespaces to search. Those that the caller may not see are skipped.
     pub others: Vec<NamespaceId>,
 }
 
@@ -96,7 +96,7 @@ pub struct SearchResults {
     pub hits: Vec<SearchHit>,
     /// A higher limit may find more.
     pub has_more: bool,
-    /// How much of what was searched has been indexed.
+    /// How completely the searched namespaces are indexed.
     pub progress: IndexProgress,
 }
 
@@ -211,13 +211,13 @@ pub struct NodeJobs {
     pub names: u64,
     /// Namespaces with changes that it has not indexed yet.
     pub namespaces_behind: u64,
-    /// Jobs that wait, per lane: being looked at, new, backfill.
+    /// Waiting jobs per lane: viewed, new, backfill.
     pub waiting: [u64; 3],
     /// Jobs in progress.
     pub running: u32,
     /// Jobs finished since the node started.
     pub done: u64,
-    /// Age of the oldest change or job that waits.
+    /// Age of the oldest pending change or job.
     pub oldest_ms: u64,
     /// Files that could not be read.
     pub failed_count: u64,
@@ -227,7 +227,7 @@ pub struct NodeJobs {
     pub index_bytes: u64,
     /// Size of its thumbnails and extracted text on disk.
     pub cache_bytes: u64,
-    /// What stops its work, such as a full disk; empty if nothing does.
+    /// Why its work is stalled, such as a full disk; empty if it is not.
     pub problem: String,
 }
 

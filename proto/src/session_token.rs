@@ -155,7 +155,7 @@ mod tests {
 
     /// I-AUTH: changing any byte invalidates a session token.
     #[test]
-    fn a_pass_is_good_as_it_was_made() {
+    fn a_modified_session_token_is_rejected() {
         let secret = ClusterSecret::first([7; 32]);
         let sealed = secret.seal_session_token(&pass());
         assert_eq!(secret.open_session_token(&sealed), Ok(pass()));

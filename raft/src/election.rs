@@ -70,7 +70,7 @@ impl ElectionTimer {
     }
 
     fn lock(&self) -> MutexGuard<'_, Wait> {
-        self.wait.lock().expect("no panic while it is held")
+        self.wait.lock().expect("lock poisoned")
     }
 }
 

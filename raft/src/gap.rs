@@ -48,7 +48,7 @@ impl Gap {
 
     /// Locks the fetch progress.
     pub fn lock(&self) -> MutexGuard<'_, Filling> {
-        self.filling.lock().expect("no panic while it is held")
+        self.filling.lock().expect("lock poisoned")
     }
 }
 

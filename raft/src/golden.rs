@@ -74,7 +74,7 @@ fn hex(bytes: &[u8]) -> String {
 }
 
 #[test]
-fn rows_beside_the_states_are_frozen() {
+fn bookkeeping_rows_are_frozen() {
     let (kv, disk) = filled();
     let mut lines = String::new();
     for (key, value) in rows(&kv) {
@@ -154,7 +154,7 @@ fn damaged(good: &[u8], at: Index, garbage: &[u8]) -> [Vec<u8>; 5] {
 
 proptest! {
     #[test]
-    fn damaged_rows_beside_the_states_are_handled_safely(
+    fn damaged_bookkeeping_rows_are_handled_safely(
         row: Index, at: Index, garbage in proptest::collection::vec(any::<u8>(), 0..60)
     ) {
         let (kv, _) = filled();
@@ -173,7 +173,7 @@ proptest! {
     }
 
     #[test]
-    fn a_damaged_label_is_no_other_stores(
+    fn a_damaged_label_never_names_another_store(
         at: Index, garbage in proptest::collection::vec(any::<u8>(), 0..40)
     ) {
         let (_, disk) = filled();

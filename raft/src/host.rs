@@ -20,7 +20,7 @@ use crate::message::{Answer, Body, Envelope};
 use crate::roster::contradiction;
 use crate::shared::Shared;
 use crate::{
-    GroupStatus, Network, StateMachine, Trouble, archive, blocking, close, heartbeat, reinstall, state,
+    GroupStatus, Network, StateMachine, StoreFailure, archive, blocking, close, heartbeat, reinstall, state,
     supervise, trim,
 };
 
@@ -165,8 +165,8 @@ impl Host {
     }
 
     /// Watches for a failure that stops this store from participating. Only reopening the store clears it.
-    pub fn trouble(&self) -> watch::Receiver<Option<Trouble>> {
-        self.shared.link.trouble()
+    pub fn failure(&self) -> watch::Receiver<Option<StoreFailure>> {
+        self.shared.link.failure()
     }
 
     /// Bytes of the log on disk, all groups together.

@@ -70,7 +70,7 @@ impl Lease {
         // Order matters: a suspension between the two reads falls after the first one.
         let boot = self.clock.boot();
         let now = now().saturating_duration_since(self.start);
-        let mut suspends = self.suspends.lock().expect("no panic while it is held");
+        let mut suspends = self.suspends.lock().expect("lock poisoned");
         if !Mutant::LeaseOverSuspend.is_planted() {
             suspends.sample(boot, now);
         }
@@ -81,7 +81,7 @@ impl Lease {
 
     /// How many suspensions were noticed.
     pub fn suspend_count(&self) -> u64 {
-        self.suspends.lock().expect("no panic while it is held").count
+        self.suspends.lock().expect("lock poisoned").count
     }
 }
 

@@ -75,7 +75,7 @@ pub use error::OpenError;
 pub use group::{Group, HeldGroup};
 pub use host::Host;
 pub use label::Last;
-pub use link::Trouble;
+pub use link::StoreFailure;
 pub use skip::skip;
 pub use snapshot::{PieceSplitter, decode_rows};
 pub use span::{Spans, VoterSpan};

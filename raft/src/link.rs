@@ -20,7 +20,7 @@ use crate::{Network, codec};
 
 /// Why a store can no longer participate.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Trouble {
+pub enum StoreFailure {
     /// Peers have seen a later state of it, so it was rolled back, cloned or replaced.
     Refused(Error),
     /// Its log cannot be written.
@@ -29,11 +29,11 @@ pub enum Trouble {
     State(Error),
 }
 
-impl Trouble {
+impl StoreFailure {
     /// The underlying error.
     pub fn error(&self) -> &Error {
         match self {
-            Trouble::Refused(e) | Trouble::Log(e) | Trouble::State(e) => e,
+            StoreFailure::Refused(e) | StoreFailure::Log(e) | StoreFailure::State(e) => e,
         }
     }
 }
@@ -46,14 +46,14 @@ pub struct Link {
     is_wide: AtomicBool,
     stamp: Stamp,
     log: Arc<Log>,
-    trouble: watch::Sender<Option<Trouble>>,
+    failure: watch::Sender<Option<StoreFailure>>,
 }
 
 impl Link {
     pub fn new(config: &HostConfig, log: Arc<Log>, roster: Roster) -> Self {
         let stamp = Stamp { replica: config.replica, start: config.start, mark: 0 };
         let is_wide = AtomicBool::new(config.spans.is_wide());
-        Self { roster, gathering: Gathering::default(), is_wide, stamp, log, trouble: watch::channel(None).0 }
+        Self { roster, gathering: Gathering::default(), is_wide, stamp, log, failure: watch::channel(None).0 }
     }
 
     /// Whether all running groups have the timing for regions.
@@ -72,12 +72,12 @@ impl Link {
     }
 
     /// Reports a failure. Only the first is kept, since later ones follow from it.
-    pub fn report(&self, trouble: Trouble) {
-        self.trouble.send_if_modified(|known| {
+    pub fn report(&self, failure: StoreFailure) {
+        self.failure.send_if_modified(|known| {
             let is_first = known.is_none();
             if is_first {
-                tracing::error!(replica = %self.stamp.replica, "this store takes no part any more: {}", trouble.error());
-                *known = Some(trouble);
+                tracing::error!(replica = %self.stamp.replica, "this store takes no part any more: {}", failure.error());
+                *known = Some(failure);
             }
             is_first
         });
@@ -85,17 +85,17 @@ impl Link {
 
     /// Records that a peer has rejected this store.
     pub fn refuse(&self, why: String) {
-        self.report(Trouble::Refused(Error::denied(why)));
+        self.report(StoreFailure::Refused(Error::denied(why)));
     }
 
     /// Fails if this store may not participate.
     pub fn check(&self) -> Result<()> {
-        match &*self.trouble.borrow() {
+        match &*self.failure.borrow() {
             None => Ok(()),
-            Some(trouble) => Err(Error::unavailable(format!(
+            Some(failure) => Err(Error::unavailable(format!(
                 "the metadata store of node {} takes no part: {}",
                 self.stamp.replica.node(),
-                trouble.error()
+                failure.error()
             ))),
         }
     }
@@ -173,7 +173,7 @@ impl Link {
     }
 
     /// Subscribes to store failures.
-    pub fn trouble(&self) -> watch::Receiver<Option<Trouble>> {
-        self.trouble.subscribe()
+    pub fn failure(&self) -> watch::Receiver<Option<StoreFailure>> {
+        self.failure.subscribe()
     }
 }

@@ -24,7 +24,7 @@ use crate::group::Group;
 use crate::label::Last;
 use crate::lease::Lease;
 use crate::limits::{SNAPSHOT_STREAM_COUNT_MAX, WIDE_PROMISE};
-use crate::link::{Link, Trouble};
+use crate::link::{Link, StoreFailure};
 use crate::log::{EntryId, Log};
 use crate::log_store::LogStore;
 use crate::machine::{Machine, Raft};
@@ -278,14 +278,14 @@ impl Shared {
     }
 
     /// Any failure that affects the whole store: a broken log or corrupt state.
-    pub(crate) fn find_trouble(&self) -> Option<Trouble> {
+    pub(crate) fn find_failure(&self) -> Option<StoreFailure> {
         if let Some(e) = self.log.broken() {
-            return Some(Trouble::Log(e));
+            return Some(StoreFailure::Log(e));
         }
         let slots = self.lock();
         let halts = slots.values().filter_map(|slot| slot.problem.clone().or_else(|| slot.group.halted()));
         let damage = halts.filter(|e| e.kind() == ErrorKind::Corrupt).chain(self.damage.found()).next();
-        damage.map(Trouble::State)
+        damage.map(StoreFailure::State)
     }
 }
 

@@ -37,7 +37,7 @@ impl Spans {
     }
 
     fn lock(&self) -> MutexGuard<'_, BTreeMap<PartitionId, VoterSpan>> {
-        self.0.lock().expect("no panic while it is held")
+        self.0.lock().expect("lock poisoned")
     }
 }
 

@@ -20,8 +20,8 @@ pub async fn run(host: Weak<Shared>) {
     loop {
         env::time::sleep(SUPERVISE_PERIOD).await;
         let Some(host) = host.upgrade() else { return };
-        if let Some(trouble) = host.find_trouble() {
-            host.link.report(trouble);
+        if let Some(failure) = host.find_failure() {
+            host.link.report(failure);
             return;
         }
         if host.config.spans.is_wide() && !host.link.is_wide() {

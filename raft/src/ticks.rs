@@ -37,6 +37,6 @@ impl Ticks {
     }
 
     fn heard(&self) -> MutexGuard<'_, Option<Instant>> {
-        self.heard.lock().expect("no panic while it is held")
+        self.heard.lock().expect("lock poisoned")
     }
 }

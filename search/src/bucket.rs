@@ -91,7 +91,7 @@ impl IndexBucket {
     }
 
     pub fn state(&self) -> MutexGuard<'_, BucketState> {
-        self.state.lock().expect("no panic while it is held")
+        self.state.lock().expect("lock poisoned")
     }
 
     /// Changes the state and wakes the follower.
@@ -110,7 +110,7 @@ impl IndexBucket {
 }
 
 impl BucketState {
-    /// Ends a content's time in `unread`.
+    /// Removes a content from `unread`.
     pub fn mark_read(&mut self, namespace: NamespaceId, key: u64) {
         if let Some(keys) = self.unread.get_mut(&namespace) {
             keys.remove(&key);

@@ -1,4 +1,5 @@
-//! The two halves of a search that concern access: which namespaces it covers, and which matches may leave.
+//! The two halves of a search that concern access: which namespaces it covers, and which matches are
+//! returned.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -73,7 +74,7 @@ impl Coverage {
         Ok(coverage)
     }
 
-    /// Keeps the matches that the caller may see now and that still are what the index saw.
+    /// Keeps the matches that the caller may see now and that are unchanged since they were indexed.
     pub async fn verify(&self, rights: &Rights<'_>, matches: Vec<IndexMatch>) -> Result<Vec<SearchHit>> {
         let files = Vec::from_iter(matches.iter().map(|found| (found.namespace, found.inode)));
         let hit = |(found, file): (IndexMatch, Option<VisibleFile>)| {

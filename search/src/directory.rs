@@ -22,7 +22,7 @@ use types::{Error, TenantId};
 use crate::limits::{FILE_READ_SIZE, FREE_SPACE_MIN, LARGE_READ_SIZE, PLAINTEXT_MEMORY_SIZE, RESIDENT_SIZE};
 use crate::vault::{FileCipher, HEADER_SIZE, Vault};
 
-/// What all of a node's derived files share.
+/// State shared by all of a node's derived files.
 #[derive(Debug)]
 pub struct Storage {
     pub disk: Arc<dyn Disk>,
@@ -133,7 +133,7 @@ fn read_error(error: io::Error, name: &Path) -> OpenReadError {
 
 impl Directory for SealedDirectory {
     fn get_file_handle(&self, name: &Path) -> Result<Arc<dyn FileHandle>, OpenReadError> {
-        let mut open = self.open.lock().expect("no panic while it is held");
+        let mut open = self.open.lock().expect("lock poisoned");
         if let Some(file) = open.get(name) {
             return Ok(file.clone());
         }
@@ -143,7 +143,7 @@ impl Directory for SealedDirectory {
     }
 
     fn delete(&self, name: &Path) -> Result<(), DeleteError> {
-        self.open.lock().expect("no panic while it is held").remove(name);
+        self.open.lock().expect("lock poisoned").remove(name);
         self.storage.disk.remove_file(&self.path.join(name)).map_err(|e| match e.kind() {
             io::ErrorKind::NotFound => DeleteError::FileDoesNotExist(name.to_owned()),
             _ => DeleteError::IoError { io_error: Arc::new(e), filepath: name.to_owned() },
@@ -156,7 +156,7 @@ impl Directory for SealedDirectory {
 
     fn open_write(&self, name: &Path) -> Result<WritePtr, OpenWriteError> {
         let create = || {
-            self.open.lock().expect("no panic while it is held").remove(name);
+            self.open.lock().expect("lock poisoned").remove(name);
             let (header, cipher) = self.storage.vault.create(self.tenant)?;
             // A commit that failed may have left a file of this name.
             let file = self.storage.disk.open(&self.path.join(name), OpenMode::Create)?;
@@ -183,12 +183,12 @@ impl Directory for SealedDirectory {
 
     /// Locks live in memory: the node has locked its data directory, and a lock file would outlive a crash.
     fn acquire_lock(&self, lock: &Lock) -> Result<DirectoryLock, LockError> {
-        let mut held = self.locks.held.lock().expect("no panic while it is held");
+        let mut held = self.locks.held.lock().expect("lock poisoned");
         while !held.insert(lock.filepath.clone()) {
             if !lock.is_blocking {
                 return Err(LockError::LockBusy);
             }
-            held = self.locks.released.wait(held).expect("no panic while it is held");
+            held = self.locks.released.wait(held).expect("lock poisoned");
         }
         Ok(DirectoryLock::from(Box::new(HeldLock(self.locks.clone(), lock.filepath.clone()))))
     }
@@ -208,7 +208,7 @@ struct HeldLock(Arc<Locks>, PathBuf);
 
 impl Drop for HeldLock {
     fn drop(&mut self) {
-        self.0.held.lock().expect("no panic while it is held").remove(&self.1);
+        self.0.held.lock().expect("lock poisoned").remove(&self.1);
         self.0.released.notify_all();
     }
 }
@@ -246,7 +246,7 @@ struct SealedFile {
 impl SealedFile {
     /// A merge reads a few bytes per word, in order.
     fn read_small(&self, range: Range<usize>) -> io::Result<OwnedBytes> {
-        let ahead = || self.ahead.lock().expect("no panic while it is held");
+        let ahead = || self.ahead.lock().expect("lock poisoned");
         let (start, bytes) = ahead().clone();
         let end = start.saturating_add(bytes.len());
         if start <= range.start && range.end <= end {
@@ -277,7 +277,7 @@ impl FileHandle for SealedFile {
         if range.len() < LARGE_READ_SIZE {
             return self.read_small(range);
         }
-        let (key, kept) = ((range.start, range.end), || self.kept.lock().expect("no panic while it is held"));
+        let (key, kept) = ((range.start, range.end), || self.kept.lock().expect("lock poisoned"));
         if let Some(bytes) = kept().get(&key) {
             return Ok(bytes.clone());
         }

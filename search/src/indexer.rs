@@ -25,14 +25,14 @@ use crate::jobs::Jobs;
 use crate::limits::{COMMIT_COUNT_MAX, FAILURE_PAUSE, QUERY_COUNT_PER_JOB, TAIL_COUNT_MAX};
 use crate::vault::Vault;
 
-/// What a node needs to take a share of the indexing.
+/// The settings of a node that takes part in indexing.
 #[derive(Clone)]
 pub struct IndexerConfig {
     /// Holds the index and the cache. It can be deleted while the node is stopped.
     pub path: PathBuf,
     /// Runs the decoders.
     pub extractor: Arc<dyn Extractor>,
-    /// Files that are read at a time, besides one for thumbnails that somebody waits for.
+    /// Files that are read at a time, plus one for thumbnails that a user is waiting for.
     pub job_count: usize,
     /// Bytes of thumbnails and extracted text to keep.
     pub cache_size: u64,
@@ -110,7 +110,7 @@ impl Indexer {
 
     /// Stops writing to the index.
     pub fn stop(&self) {
-        self.followers.lock().expect("no panic while it is held").abort_all();
+        self.followers.lock().expect("lock poisoned").abort_all();
     }
 
     async fn follow(&self, workers: &Workers) {
@@ -193,9 +193,9 @@ impl Indexer {
         }
         let start = || {
             let bucket = Arc::new(IndexBucket::new(id));
-            let files = self.files.lock().expect("no panic while it is held").entry(id).or_default().clone();
+            let files = self.files.lock().expect("lock poisoned").entry(id).or_default().clone();
             let follower = BucketFollower::new(self.context.clone(), bucket.clone());
-            let mut followers = self.followers.lock().expect("no panic while it is held");
+            let mut followers = self.followers.lock().expect("lock poisoned");
             while followers.try_join_next().is_some() {}
             followers.spawn(async move {
                 let _files = files.lock().await;
@@ -228,6 +228,6 @@ impl Indexer {
     }
 
     fn owned(&self) -> MutexGuard<'_, Owned> {
-        self.owned.lock().expect("no panic while it is held")
+        self.owned.lock().expect("lock poisoned")
     }
 }

@@ -7,7 +7,7 @@ use types::limits::{KIB, MIB};
 /// Bytes of thumbnails and extracted text that a node keeps: about 500,000 tiles.
 pub const CACHE_SIZE_DEFAULT: u64 = 10 << 30;
 
-/// What a cached file counts as at least: one block of a file system.
+/// The minimum size charged for a cached file: one file system block.
 pub const CACHE_FILE_SIZE_MIN: u64 = 4 * KIB as u64;
 
 /// A cached file that was used this recently survives a sweep even if no indexed content needs it.
@@ -43,7 +43,7 @@ pub const STORE_BLOCK_SIZE: usize = 4 * KIB;
 /// Share of deleted documents at which a segment is merged.
 pub const DELETED_SHARE_MAX: f32 = 0.25;
 
-/// Commits in progress on a node. More would take the processor from uploads.
+/// Commits in progress on a node. More would take CPU time from uploads.
 pub const COMMIT_COUNT_MAX: usize = 2;
 
 /// Writers that stay open between commits on a node. Each has four threads.
@@ -61,7 +61,7 @@ pub const BULK_FILE_COUNT: usize = 64;
 /// Pause after a commit of that many names. Fewer, larger segments need less merging.
 pub const BULK_COMMIT_PAUSE: Duration = Duration::from_millis(600);
 
-/// Least time between commits of text, which cost more than those of names.
+/// Minimum time between commits of text, which cost more than those of names.
 pub const TEXT_COMMIT_PERIOD: Duration = Duration::from_secs(1);
 
 /// A batch of names is committed once it has this many updates.
@@ -73,7 +73,7 @@ pub const BATCH_TIME_MAX: Duration = Duration::from_millis(300);
 /// Namespaces of a bucket that are followed at a time.
 pub const TAIL_COUNT_MAX: usize = 64;
 
-/// A namespace that does not answer for this long is passed over for as long again, so that others go on.
+/// A namespace that does not answer for this long is skipped for as long again, so that others can proceed.
 pub const TAIL_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// Attempts to download a checkpoint before the index is rebuilt instead.
@@ -142,5 +142,5 @@ pub const CHECKPOINT_SIZE_MIN: u64 = 8 * MIB as u64;
 /// Bytes of an index file that are copied or checked at a time.
 pub const FILE_READ_SIZE: usize = 4 * MIB;
 
-/// The longest pause between sweeps for what is no longer needed.
+/// The longest pause between sweeps for unneeded data.
 pub const SWEEP_PERIOD_MAX: Duration = Duration::from_secs(3600);

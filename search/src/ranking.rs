@@ -20,7 +20,7 @@ pub enum Tier {
     Whole,
 }
 
-/// Room for any time in milliseconds. Six tiers still fit a float exactly.
+/// Large enough for any time in milliseconds. Six tiers still fit a float exactly.
 const TIER_SIZE: u64 = 1 << 48;
 
 impl Tier {

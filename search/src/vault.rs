@@ -1,4 +1,4 @@
-//! Encrypts what is derived from a tenant's files with that tenant's key, like the files themselves (I-SEAL).
+//! Encrypts data derived from a tenant's files with that tenant's key, like the files themselves (I-SEAL).
 //!
 //! The cipher allows reads at any offset and does not authenticate; index and cache files carry their own checksums.
 
@@ -41,7 +41,7 @@ impl Vault {
     }
 
     pub fn set_keys(&self, keys: Keys) {
-        *self.keys.write().expect("no panic while it is held") = keys;
+        *self.keys.write().expect("lock poisoned") = keys;
     }
 
     pub fn has_key(&self, tenant: TenantId) -> bool {
@@ -72,7 +72,7 @@ impl Vault {
         Ok(FileCipher::new(key.ok_or_else(|| invalid("its key is unknown"))?, nonce))
     }
 
-    /// A whole file for `plain`.
+    /// Encrypts `plain` as a complete file.
     pub fn encrypt(&self, tenant: TenantId, plain: Vec<u8>) -> io::Result<Vec<u8>> {
         let (mut file, cipher) = self.create(tenant)?;
         file.extend_from_slice(&cipher.apply(plain, 0));
@@ -86,7 +86,7 @@ impl Vault {
     }
 
     fn keys(&self) -> RwLockReadGuard<'_, Keys> {
-        self.keys.read().expect("no panic while it is held")
+        self.keys.read().expect("lock poisoned")
     }
 }
 

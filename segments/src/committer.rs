@@ -176,6 +176,6 @@ impl CommitState {
     }
 
     fn changes(&self) -> MutexGuard<'_, Changes> {
-        self.changes.lock().expect("no panic while it is held")
+        self.changes.lock().expect("lock poisoned")
     }
 }

@@ -2,6 +2,7 @@
 //! errors.
 
 mod compacting;
+mod corruption;
 mod crash;
 mod crash_states;
 mod damage;
@@ -11,7 +12,6 @@ mod formats;
 mod hanging;
 mod identity;
 mod rebuilding;
-mod rubbish;
 mod scrubbing;
 mod sealing;
 mod service;

@@ -76,7 +76,7 @@ const SCENARIOS: [(Mutant, [&str; 4]); 45] = [
     (Mutant::HomeFixed, ["sim", "--lib", "--", "a_home_follows_its_writers_and_leaves_an_evacuated_region"]),
     (
         Mutant::LeaseOverPromise,
-        ["raft", "--test=replicas", "--", "a_lease_ends_before_the_next_leader_whatever_was_measured"],
+        ["raft", "--test=replicas", "--", "a_lease_ends_before_the_next_election_at_any_latency"],
     ),
     (Mutant::PromiseUnchecked, ["raft", "--test=replicas", "--", "a_wide_leader_counts_only_wide_followers"]),
     (
@@ -87,15 +87,7 @@ const SCENARIOS: [(Mutant, [&str; 4]); 45] = [
         Mutant::RoundTripsFrozen,
         ["metaserver", "--lib", "--", "only_lasting_changes_of_a_round_trip_are_published"],
     ),
-    (
-        Mutant::AckAtK,
-        [
-            "blockserver",
-            "--lib",
-            "--",
-            "where_no_disk_is_left_a_chunk_is_thin_and_with_too_few_it_is_refused",
-        ],
-    ),
+    (Mutant::AckAtK, ["blockserver", "--lib", "--", "without_spares_a_chunk_is_degraded_or_refused"]),
     (
         Mutant::ErrorAsTail,
         ["segments", "--lib", "--", "unreadable_records_are_lost_in_replay_without_truncation"],
@@ -119,7 +111,7 @@ const SCENARIOS: [(Mutant, [&str; 4]); 45] = [
     ),
     (
         Mutant::MarksAcrossMove,
-        ["metaserver", "--lib", "--", "a_slot_that_dodges_the_marking_keeps_its_chunks"],
+        ["metaserver", "--lib", "--", "a_slot_that_moves_during_marking_keeps_its_chunks"],
     ),
     (Mutant::MoveUnannounced, ["sim", "--lib", "--", "a_replica_that_missed_a_slot_move_authorizes_no_one"]),
     (Mutant::ListingAcrossMove, ["sim", "--lib", "--", "a_listing_includes_a_slot_that_moves_behind_it"]),

@@ -34,7 +34,7 @@ pub fn run(seed: u64, args: &RunArgs, files: &Files, json: bool) -> Result<bool>
         let trace = Trace::new(keep);
         (sim::run::run(&plan, &trace).await, trace)
     });
-    report.judge_panics(&panics.lock().expect("no panic while it is held"));
+    report.judge_panics(&panics.lock().expect("lock poisoned"));
     let disk = env::Env::real().disk;
     if let Some(path) = &files.trace {
         let text: String = trace.lines().iter().map(|line| format!("{line}\n")).collect();
@@ -62,7 +62,7 @@ fn catch_panics() -> Arc<Mutex<Vec<String>>> {
     let show = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |panic| {
         show(panic);
-        kept.lock().expect("no panic while it is held").push(panic.to_string().replace('\n', " "));
+        kept.lock().expect("lock poisoned").push(panic.to_string().replace('\n', " "));
     }));
     panics
 }

@@ -99,12 +99,12 @@ fn collect(lines: &[Line]) -> (Vec<Arrow>, Notes) {
             Event::Note(note) => notes.push((row, line.at, note.clone())),
             Event::Link(event) => {
                 let Some(color) = style(event.kind) else { continue };
-                let method = Method::from_number(event.letter.method);
+                let method = Method::from_number(event.packet.method);
                 let verb =
-                    method.map_or_else(|| event.letter.method.to_string(), |method| format!("{method:?}"));
-                let mark = if event.letter.is_answer { "reply" } else { "" };
+                    method.map_or_else(|| event.packet.method.to_string(), |method| format!("{method:?}"));
+                let mark = if event.packet.is_answer { "reply" } else { "" };
                 let what = format!("{}.{:03} {verb} {mark}", line.at.as_secs(), line.at.subsec_millis());
-                arrows.push(Arrow { row, from: event.letter.from, to: event.letter.to, what, color });
+                arrows.push(Arrow { row, from: event.packet.from, to: event.packet.to, what, color });
             }
         }
     }
@@ -141,14 +141,14 @@ fn escape(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use net::testing::{Letter, LinkEvent};
+    use net::testing::{LinkEvent, Packet};
 
     use super::*;
 
     fn line(ms: u64, kind: LinkEventKind, from: u8, to: u8) -> Line {
         let at = Duration::from_millis(ms);
         let address = |n: u8| SocketAddr::from(([10, 0, 0, n], 7400));
-        let letter = Letter {
+        let packet = Packet {
             number: ms,
             from: address(from),
             to: address(to),
@@ -157,7 +157,7 @@ mod tests {
             body_size: 0,
             is_answer: false,
         };
-        Line { at, event: Event::Link(LinkEvent { at, kind, letter }) }
+        Line { at, event: Event::Link(LinkEvent { at, kind, packet }) }
     }
 
     #[test]

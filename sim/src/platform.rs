@@ -95,7 +95,7 @@ impl SimPlatform {
     }
 
     fn stores(&self) -> MutexGuard<'_, BTreeMap<PathBuf, MemKv>> {
-        self.stores.lock().expect("no panic while it is held")
+        self.stores.lock().expect("lock poisoned")
     }
 }
 
@@ -111,9 +111,9 @@ fn read(credentials: &str) -> Result<(Identity, CredentialStatus)> {
     let [identity, numbers @ ..] = &words[..] else { return Err(bad()) };
     let numbers: Vec<u64> = numbers.iter().map_while(|number| number.parse().ok()).collect();
     let [serial, issued, expires] = numbers[..] else { return Err(bad()) };
-    let standing =
+    let credential_status =
         CredentialStatus { serial: Serial(serial), issued: Millis(issued), expires: Millis(expires) };
-    Ok((Identity::parse(identity)?, standing))
+    Ok((Identity::parse(identity)?, credential_status))
 }
 
 #[async_trait]
@@ -131,10 +131,10 @@ impl Platform for SimPlatform {
     }
 
     fn appear(&self, config: &NodeConfig, credentials: &str) -> Result<Arc<dyn Presence>> {
-        let (identity, standing) = read(credentials)?;
+        let (identity, credential_status) = read(credentials)?;
         let addresses = [config.native, config.control];
-        let (network, standing) = (self.network.clone(), Mutex::new(standing));
-        Ok(Arc::new(SimPresence { network, addresses, identity, standing }))
+        let (network, credential_status) = (self.network.clone(), Mutex::new(credential_status));
+        Ok(Arc::new(SimPresence { network, addresses, identity, credential_status }))
     }
 
     fn dial_anonymously(&self, config: &NodeConfig, _: &str) -> Result<Arc<dyn Dial>> {
@@ -168,7 +168,7 @@ struct SimPresence {
     network: Switchboard,
     addresses: [SocketAddr; 2],
     identity: Identity,
-    standing: Mutex<CredentialStatus>,
+    credential_status: Mutex<CredentialStatus>,
 }
 
 #[async_trait]
@@ -184,14 +184,14 @@ impl Presence for SimPresence {
         Ok(self.network.dialer(self.addresses[0], self.identity.clone()))
     }
 
-    fn standing(&self) -> CredentialStatus {
-        *self.standing.lock().expect("no panic while it is held")
+    fn credential_status(&self) -> CredentialStatus {
+        *self.credential_status.lock().expect("lock poisoned")
     }
 
     fn renew(&self, credentials: &str) -> Result<()> {
-        let (identity, standing) = read(credentials)?;
+        let (identity, credential_status) = read(credentials)?;
         assert_eq!(identity, self.identity, "a node renews its own certificate");
-        *self.standing.lock().expect("no panic while it is held") = standing;
+        *self.credential_status.lock().expect("lock poisoned") = credential_status;
         Ok(())
     }
 

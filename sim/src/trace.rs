@@ -75,7 +75,7 @@ impl Trace {
     }
 
     fn lock(&self) -> MutexGuard<'_, Lines> {
-        self.0.lock().expect("no panic while it is held")
+        self.0.lock().expect("lock poisoned")
     }
 }
 

@@ -235,7 +235,7 @@ impl World {
         let processes = self.nodes.iter().filter_map(|node| node.process.as_ref());
         let tasks = processes.map(|process| process.owner.task_count() as u64).sum();
         let calls = self.network.open_calls();
-        let requests = calls.values().map(|calls| (calls.asked + calls.answering) as u64).sum();
+        let requests = calls.values().map(|calls| (calls.calling + calls.answering) as u64).sum();
         Inventory { permits: 0, tasks, requests }
     }
 

@@ -83,7 +83,7 @@ impl Applier<'_> {
         let (volume, (path, old)) = (&self.folder.volume, self.unchanged(id, item)?);
         let (staged, new) = self.stage(id, item, remote, Some(old.mode))?;
         let trashed = self.trash.place(self.folder, &path, old.size, self.now)?;
-        // Swapping with a place in the trash leaves no moment at which either content has no name.
+        // Swapping with a path in the trash leaves no moment at which either content has no name.
         volume.rename_new(&staged, &trashed)?;
         let swap = || match volume.exchange(&trashed, &path) {
             Err(e) if e.kind() == io::ErrorKind::Unsupported => {
@@ -177,7 +177,7 @@ impl Applier<'_> {
         Ok((path, status))
     }
 
-    /// Whether the file that is now in the trash escaped a write between the check and the rename.
+    /// Whether the file that is now in the trash stayed unmodified between the check and the rename.
     fn was_unwritten(&self, trashed: &Path, checked: &FileStatus) -> io::Result<bool> {
         Ok(Fingerprint::from(&self.folder.volume.stat(trashed)?)
             .is_unwritten_since(&Fingerprint::from(checked)))
@@ -225,8 +225,8 @@ impl Applier<'_> {
         Ok((staged, fingerprint))
     }
 
-    /// Records that `node` was put at `path`. If somebody has written to it since, the old fingerprint makes the next
-    /// scan see that.
+    /// Records that `node` was put at `path`. If it has been written to since, the old fingerprint makes the
+    /// next scan see that.
     fn record(&mut self, id: ItemId, path: &Path, expected: Fingerprint, node: TreeNode) -> StepResult {
         let found = self.folder.volume.stat(path).map(|status| Fingerprint::from(&status)).ok();
         let fingerprint = found.filter(|found| found.is_unwritten_since(&expected)).unwrap_or(expected);
@@ -238,7 +238,7 @@ impl Applier<'_> {
     }
 }
 
-/// Makes a file executable for those who can read it, or for nobody.
+/// Sets the executable bits that match the read bits, or clears them all.
 fn with_executable(mode: u16, is_executable: bool) -> u16 {
     if is_executable { mode | 0o100 | (mode & 0o044) >> 2 } else { mode & !0o111 }
 }

@@ -56,7 +56,7 @@ impl Commits {
     }
 
     /// Whether [`Commits::add`] may be called for this namespace.
-    pub fn has_room(&self, namespace: NamespaceId) -> bool {
+    pub fn has_capacity(&self, namespace: NamespaceId) -> bool {
         self.batches.len() < COMMIT_COUNT_MAX || self.batches.values().any(|batch| batch.takes(namespace))
     }
 
@@ -105,8 +105,8 @@ impl Commits {
 
 impl Batch {
     fn takes(&self, namespace: NamespaceId) -> bool {
-        let has_room = (1..COMMIT_OP_COUNT_MAX).contains(&self.ops.len()) && self.size < COMMIT_SIZE_MAX;
-        has_room && self.namespace == namespace && self.meaning == Meaning::Changes
+        let has_capacity = (1..COMMIT_OP_COUNT_MAX).contains(&self.ops.len()) && self.size < COMMIT_SIZE_MAX;
+        has_capacity && self.namespace == namespace && self.meaning == Meaning::Changes
     }
 }
 

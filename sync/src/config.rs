@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use types::{NamespaceId, Path};
 
-/// Binds a local directory to a place in the cluster.
+/// Binds a local directory to a directory in the cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FolderConfig {
     /// The local directory: absolute, and itself not a symlink. [`crate::prepare`] must have run on it.

@@ -49,7 +49,7 @@ const DOWNLOADS: &str = "downloads";
 /// Something that the engine has to react to.
 #[derive(Debug)]
 pub enum Event {
-    /// The time that it asked for has come, or housekeeping has ended.
+    /// Its timer has fired, or housekeeping has ended.
     Timer,
     /// Anything may have changed, on either side.
     Refresh,
@@ -59,7 +59,7 @@ pub enum Event {
     HoldLarge(bool),
     /// The user wants failed entries retried, and perhaps answers a guard.
     Resume(Option<GuardAnswer>),
-    /// The user has a question.
+    /// A query from the user.
     Request(Request),
     /// The cluster has answered a follower.
     Reply(QueryId, Result<Reply>),
@@ -178,7 +178,7 @@ impl Engine {
     /// Handles events and does a bounded amount of work. After an error, the engine must be dropped.
     pub fn step(&mut self, now: Instant, events: Vec<Event>) -> Result<Output, EngineStop> {
         self.now = now;
-        // A long poll that ends without news must not wake the disk.
+        // A long poll that ends without changes must not wake the disk.
         let is_news = |event: &Event| !matches!(event, Event::Reply(_, Ok(Reply::Pulled(page))) if page.records.is_empty());
         self.is_dozing &= !events.iter().any(is_news);
         self.check_presence()?;

@@ -10,7 +10,7 @@ use tokio::sync::Notify;
 
 use crate::limits::{HINT_COUNT_MAX, WRITE_QUIET_TIME, WRITE_WAIT_MAX};
 
-/// The hints since the last look.
+/// The hints since the inbox was last emptied.
 #[derive(Debug, Default)]
 pub struct Hints {
     /// Each path, and whether its latest hint says that it is being written.
@@ -40,7 +40,7 @@ impl Inbox {
     /// The watcher's end.
     pub fn sink(self: Arc<Self>) -> HintSink {
         Box::new(move |hint| {
-            self.hints.lock().expect("no panic while it is held").add(hint);
+            self.hints.lock().expect("lock poisoned").add(hint);
             self.arrived.notify_one();
         })
     }
@@ -52,11 +52,11 @@ impl Inbox {
 
     /// Empties the inbox.
     pub fn take(&self) -> Hints {
-        std::mem::take(&mut self.hints.lock().expect("no panic while it is held"))
+        std::mem::take(&mut self.hints.lock().expect("lock poisoned"))
     }
 }
 
-/// Decides when each hinted path is looked at. Pure.
+/// Decides when each hinted path is scanned. Pure.
 #[derive(Debug, Default)]
 pub struct Debouncer {
     ready: Vec<PathBuf>,
@@ -77,7 +77,7 @@ impl Debouncer {
         }
     }
 
-    /// Has a path looked at with the next scan.
+    /// Adds a path to the next scan.
     pub fn look_at(&mut self, path: PathBuf) {
         self.ready.push(path);
     }

@@ -109,7 +109,7 @@ pub struct RemoteEntry {
     pub version: VersionId,
     /// Bytes of that version.
     pub size: u64,
-    /// Kept whole, because the cluster replaces them as a whole.
+    /// Kept in full, because the cluster replaces them all at once.
     pub attributes: Attributes,
     /// The shared folder that is mounted here.
     pub mount: Option<NamespaceId>,
@@ -253,7 +253,7 @@ impl Item {
         is_known && self.local == self.base && self.remote == self.base && self.sent.is_none()
     }
 
-    /// Whether nothing is left to remember.
+    /// Whether the item can be forgotten.
     pub fn is_gone(&self) -> bool {
         self.base.is_none() && self.is_synced()
     }

@@ -91,7 +91,8 @@ impl Journal {
         reply: Result<Reply>,
         delay: impl FnOnce(u32) -> Instant,
     ) -> Result<(), EngineStop> {
-        let Some(purpose) = self.followers.get_mut(&top).and_then(|follower| follower.asked.remove(&number))
+        let Some(purpose) =
+            self.followers.get_mut(&top).and_then(|follower| follower.outstanding.remove(&number))
         else {
             return Ok(());
         };

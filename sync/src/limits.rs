@@ -54,9 +54,9 @@ const _: () = assert!(JOURNAL_WAIT.as_millis() < JOURNAL_WAIT_MS_MAX as u128);
 /// A device counts as in use for this long after a local change, and the servers start its downloads first.
 pub const IN_USE_TIME: Duration = Duration::from_secs(600);
 
-/// Entries planned between two looks at new events.
+/// Entries planned between two checks for new events.
 pub const STEP_ITEM_COUNT_MAX: usize = 2000;
-/// A change of at most this many entries is probably somebody's save, and overtakes bulk work.
+/// A change of at most this many entries is probably a user's save, and overtakes bulk work.
 pub const URGENT_COUNT_MAX: usize = 64;
 /// Directory listings in flight per namespace.
 pub const LISTING_COUNT_MAX: usize = 16;
@@ -113,5 +113,5 @@ pub const TRASH_PURGE_PERIOD: Duration = Duration::from_secs(24 * 3600);
 
 /// Simulated time that passes while a device is killed.
 pub const SIM_KILL_TIME: Duration = Duration::from_millis(1);
-/// How often a simulation looks whether its devices are synced: longer than any delay of a healthy device.
-pub const SIM_LOOK_PERIOD: Duration = Duration::from_secs(3);
+/// How often a simulation checks whether its devices are synced: longer than any delay of a healthy device.
+pub const SIM_POLL_PERIOD: Duration = Duration::from_secs(3);

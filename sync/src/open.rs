@@ -16,10 +16,10 @@ use crate::status::Guard;
 use crate::store::Store;
 use crate::trees::Trees;
 
-/// The setting that says whose state this is.
+/// The setting that identifies the state's owner.
 const OWNER: &str = "owner";
 
-/// The state directory's fingerprint, the machine, and the place in the cluster.
+/// The state directory's fingerprint, the machine, and the remote directory.
 type StateOwner = (Fingerprint, String, (NamespaceId, Path));
 
 /// Opens a folder and its state, unless the two may not belong together. `restores` starts afresh instead.

@@ -1,7 +1,7 @@
 //! The planner: the next step for one item, as a function of the three trees.
 //!
-//! Owns: every ruling on concurrent changes (I-SYNC). Steps can be taken in any order, provided that each is
-//! planned on the current trees.
+//! Owns: every decision on concurrent changes (I-SYNC). Steps can be taken in any order, provided that each
+//! is planned on the current trees.
 //! Knows nothing of: time, files, the network. Pure.
 
 #[cfg(test)]

@@ -24,7 +24,7 @@ pub struct RemoteRoot {
     pub namespace: NamespaceId,
     /// Its path there.
     pub path: Path,
-    /// Tells it from a later directory at the same path.
+    /// Distinguishes it from a later directory at the same path.
     pub inode: InodeId,
     /// The namespace's journal position at that time.
     pub seq: Seq,
@@ -82,7 +82,7 @@ pub struct ClusterRemote {
     transfers: Arc<FileTransfers>,
     /// One handle per namespace, so that every read reflects the records pulled before it.
     namespaces: Mutex<BTreeMap<NamespaceId, Arc<Namespace>>>,
-    /// When a change was last sent, which shows that somebody is working here.
+    /// When a change was last sent, which shows that the device is in use.
     written: Mutex<Option<Instant>>,
 }
 
@@ -93,7 +93,7 @@ impl ClusterRemote {
     }
 
     fn namespace(&self, id: NamespaceId) -> Arc<Namespace> {
-        let mut namespaces = self.namespaces.lock().expect("no panic while it is held");
+        let mut namespaces = self.namespaces.lock().expect("lock poisoned");
         namespaces.entry(id).or_insert_with(|| Arc::new(Namespace::of(self.cluster.clone(), id))).clone()
     }
 }
@@ -118,7 +118,7 @@ impl Remote for ClusterRemote {
             return Err(Error::invalid(format!("{path} is not a directory in the cluster")));
         }
         let root = RemoteRoot { namespace: namespace.id(), path, inode: found.entry.inode, seq: found.seq };
-        self.namespaces.lock().expect("no panic while it is held").insert(root.namespace, namespace);
+        self.namespaces.lock().expect("lock poisoned").insert(root.namespace, namespace);
         Ok(Some(root))
     }
 
@@ -137,7 +137,7 @@ impl Remote for ClusterRemote {
     }
 
     async fn write(&self, namespace: NamespaceId, mode: Mode, ops: Vec<Op>) -> Result<Vec<Result<Done>>> {
-        *self.written.lock().expect("no panic while it is held") = Some(now());
+        *self.written.lock().expect("lock poisoned") = Some(now());
         self.namespace(namespace).apply_all(mode, ops).await
     }
 
@@ -162,7 +162,7 @@ impl Remote for ClusterRemote {
         target: Arc<dyn File>,
     ) -> Result<Outline> {
         let (namespace, inode, version) = version;
-        let written = *self.written.lock().expect("no panic while it is held");
+        let written = *self.written.lock().expect("lock poisoned");
         self.transfers.set_in_use(written.is_some_and(|written| now() < written + IN_USE_TIME));
         self.transfers.fetch(&self.namespace(namespace), inode, version, basis, target).await
     }

@@ -18,7 +18,7 @@ pub enum Rewrite {
     Revive,
     /// Cancels the deletion of the item and of everything that it contains on this side.
     ReviveTree(Side),
-    /// Gives up a local move, so that the item returns to its place in the cluster.
+    /// Abandons a local move, so that the item returns to its place in the cluster.
     Yield,
     /// Turns a local move into a copy and a deletion, because the cluster cannot rename between namespaces.
     Detach,

@@ -1,6 +1,6 @@
 //! Brings the local tree up to date with the disk.
 //!
-//! Owns: which directories to look at, and watching them. An entry counts as deleted only if its directory was
+//! Owns: which directories to scan, and watching them. An entry counts as deleted only if its directory was
 //! read successfully and it turned up nowhere else in the same scan.
 //! Knows nothing of: the cluster. Blocking.
 
@@ -106,7 +106,7 @@ struct Scan<'a> {
 }
 
 impl Scan<'_> {
-    /// Looks at the hinted entries, parents first, so that a directory's move is known before its contents.
+    /// Examines the hinted entries, parents first, so that a directory's move is known before its contents.
     fn follow(&mut self, hints: Vec<PathBuf>) -> Result<()> {
         let mut dirs: BTreeMap<(usize, &Path), BTreeSet<OsString>> = BTreeMap::new();
         for path in hints.iter().filter_map(|path| path.strip_prefix(&self.folder.root).ok()) {

@@ -11,7 +11,7 @@ use crate::limits::{QUIET_RETRY_COUNT_MAX, RETRY_DELAY_MAX, RETRY_DELAY_MIN, URG
 /// Something that many items can wait for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Shortage {
-    /// Room in a commit request.
+    /// Capacity in a commit request.
     Commit,
     /// A slot for a small transfer.
     SmallTransfer,
@@ -48,7 +48,7 @@ pub struct Schedule {
 }
 
 impl Schedule {
-    /// Has these items, and those that wait for them, planned again.
+    /// Reschedules these items and those that wait for them.
     pub fn wake(&mut self, ids: &[ItemId]) {
         self.needs_sweep |= !ids.is_empty();
         let waiters = |id: &ItemId| self.waiting.range((*id, ItemId(i64::MIN))..=(*id, ItemId(i64::MAX)));
@@ -114,7 +114,7 @@ impl Schedule {
         &self.held[hold as usize]
     }
 
-    /// Has up to `count` held items planned again.
+    /// Reschedules up to `count` held items.
     pub fn release(&mut self, hold: Shortage, count: usize) {
         let held = &mut self.held[hold as usize];
         let queue = if count == usize::MAX { &mut self.backlog } else { &mut self.urgent };

@@ -70,7 +70,7 @@ pub struct SyncProblem {
     pub message: String,
 }
 
-/// A situation in which syncing on could destroy data, so sync asks first.
+/// A situation in which further syncing could destroy data, so sync asks first.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Guard {
@@ -80,7 +80,7 @@ pub enum Guard {
     FolderRestored,
     /// The folder was last synced by another machine.
     MachineCloned,
-    /// The folder's place in the cluster was removed or replaced.
+    /// The folder's remote directory was removed or replaced.
     RemoteMissing,
     /// The cluster was restored from a backup.
     ClusterRestored,

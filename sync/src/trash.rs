@@ -10,7 +10,7 @@ use types::Millis;
 use crate::limits::{TRASH_AGE_MAX, TRASH_SIZE_MAX};
 use crate::local::LocalFolder;
 
-/// Hands out places in the trash.
+/// Allocates paths in the trash.
 #[derive(Debug, Default)]
 pub struct LocalTrash {
     /// The number of the directory in use.
@@ -47,8 +47,8 @@ impl LocalTrash {
     }
 }
 
-/// Deletes what is too old, then the oldest of the rest until the trash is small enough and `needed` bytes are
-/// free.
+/// Deletes expired batches, then the oldest of the rest until the trash is small enough and `needed` bytes
+/// are free.
 pub fn purge(folder: &LocalFolder, now: Millis, needed: u64) -> io::Result<()> {
     let (volume, trash) = (&*folder.volume, folder.state("trash"));
     if !volume.exists(&trash) {
@@ -62,7 +62,7 @@ pub fn purge(folder: &LocalFolder, now: Millis, needed: u64) -> io::Result<()> {
     }
     batches.sort();
     let expired = &batches[..expired_count(&batches, now, volume.space(&trash)?.free, needed)];
-    // One batch that cannot be deleted must not keep the others.
+    // One batch that cannot be deleted must not block the others.
     let removed: Vec<_> =
         expired.iter().map(|(time, _)| volume.remove_dir_all(&trash.join(time.0.to_string()))).collect();
     removed.into_iter().collect()
@@ -71,7 +71,7 @@ pub fn purge(folder: &LocalFolder, now: Millis, needed: u64) -> io::Result<()> {
 /// How many of the batches, given oldest first with their sizes, have to go.
 fn expired_count(batches: &[(Millis, u64)], now: Millis, mut free: u64, needed: u64) -> usize {
     let mut size: u64 = batches.iter().map(|(_, size)| size).sum();
-    // Emptying the trash for a download that would still not fit helps nobody.
+    // Do not empty the trash for a download that would still not fit.
     let needed = if needed > free + size { 0 } else { needed };
     let has_to_go = |(time, bytes): &&(Millis, u64)| {
         let is_old = u128::from(now.since(*time)) > TRASH_AGE_MAX.as_millis();

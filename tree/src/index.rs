@@ -14,7 +14,7 @@ pub mod tests;
 use bytes::Bytes;
 use kv::{Order, Read};
 use proto::command::IndexCommand;
-use proto::index::{Amendment, ChunkState, Exception, IndexStats, KnownChunk, News, StoredChunk};
+use proto::index::{Amendment, ChunkEvent, ChunkState, Exception, IndexStats, KnownChunk, StoredChunk};
 use types::limits::PIN_COUNT_MAX;
 use types::{ChunkId, ChunkKey, Epoch, Error, FeatureLevel, GcEpoch, Possession, Result, Slot};
 
@@ -209,14 +209,14 @@ fn replace(
 
 /// Applies a node's amendment. Returns false if it is outdated.
 fn amend(state: &mut Draft<'_>, amendment: &Amendment) -> Result<bool, Halt> {
-    let Amendment { chunk, generation, news } = amendment;
+    let Amendment { chunk, generation, event } = amendment;
     let before = load::<ChunkRow>(state, &row::chunk_key(chunk))?;
     let Some(before) = before.filter(|row| row.generation == *generation) else { return Ok(false) };
     let mut after = before.clone();
-    let is_so = match *news {
-        News::Moved { slot, was, now } => after.move_part(slot, was, now),
-        News::Lost => std::mem::replace(&mut after.state, ChunkState::Lost) != ChunkState::Lost,
-        News::Found => std::mem::replace(&mut after.state, ChunkState::Live) == ChunkState::Lost,
+    let is_so = match *event {
+        ChunkEvent::Moved { slot, was, now } => after.move_part(slot, was, now),
+        ChunkEvent::Lost => std::mem::replace(&mut after.state, ChunkState::Lost) != ChunkState::Lost,
+        ChunkEvent::Found => std::mem::replace(&mut after.state, ChunkState::Live) == ChunkState::Lost,
     };
     if is_so {
         replace(state, chunk, Some(&before), &after)?;

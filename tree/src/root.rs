@@ -23,7 +23,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use bytes::Bytes;
 use kv::Read;
 use proto::certificates::{Grant, Issued};
-use proto::command::{Bootstrap, ChangeMap, MapChange, MapChanged, NewNode, Placed, RootCommand, ToCertify};
+use proto::command::{
+    Bootstrap, CertificateTerms, ChangeMap, MapChange, MapChanged, NewNode, Placed, RootCommand,
+};
 use proto::keys::KeyRing;
 use proto::layout::ClusterLayout;
 use proto::location::Location;
@@ -197,8 +199,8 @@ impl Machine for RootMachine {
             }
             RootCommand::ChangeKeys(ring) => answer::of(change_keys(draft, &ring)),
             RootCommand::RevokeToken { id } => answer::of(tokens::revoke(draft, id)),
-            RootCommand::IssueCertificate { identity, asked, token_hash } => {
-                answer::of(atomically(draft, |draft| issue(draft, &identity, &asked, token_hash)))
+            RootCommand::IssueCertificate { identity, terms, token_hash } => {
+                answer::of(atomically(draft, |draft| issue(draft, &identity, &terms, token_hash)))
             }
             RootCommand::RevokeCertificates { which, own, force } => {
                 answer::of(registry(draft).and_then(|registry| {
@@ -279,18 +281,18 @@ fn change_map(
             "the change was computed from the map of epoch {base}, the map is at {epoch}: compute it again"
         )));
     }
-    if let MapChange::AddNode { node, token_hash, asked, level } = &change {
+    if let MapChange::AddNode { node, token_hash, terms, level } = &change {
         is_new_enough(*level, draft.at.level).map_err(Failure::Refused)?;
-        if let Some(joined) = admit(draft, &registry.map, node, token_hash, asked)? {
+        if let Some(joined) = admit(draft, &registry.map, node, token_hash, terms)? {
             return Ok(joined);
         }
     }
     let before = registry.clone();
     let mut changed = registry.change(&change).map_err(Failure::Refused)?;
     match (&change, changed.node) {
-        (MapChange::AddNode { token_hash, asked, .. }, Some(id)) => {
-            let issued = certificates::issue(draft, &Identity::Node(id), asked)?;
-            tokens::use_up(draft, token_hash, asked.request, id, issued.serial)?;
+        (MapChange::AddNode { token_hash, terms, .. }, Some(id)) => {
+            let issued = certificates::issue(draft, &Identity::Node(id), terms)?;
+            tokens::use_up(draft, token_hash, terms.request, id, issued.serial)?;
             changed.certificate = Some(issued);
         }
         (MapChange::Regions(_), _) => {
@@ -340,9 +342,9 @@ fn admit(
     map: &ClusterMap,
     new: &NewNode,
     token_hash: &[u8; 32],
-    asked: &ToCertify,
+    terms: &CertificateTerms,
 ) -> Result<Option<MapChanged>, Failure> {
-    let used = match tokens::show(draft, token_hash, &asked.request, draft.at.time)? {
+    let used = match tokens::show(draft, token_hash, &terms.request, draft.at.time)? {
         Shown::Valid(Grant::JoinRegion(_, region))
             if map.regions.find(Location::parse(&new.zone).region) != Some(region) =>
         {
@@ -389,7 +391,7 @@ fn admit(
 fn issue(
     draft: &mut Draft<'_>,
     identity: &Identity,
-    asked: &ToCertify,
+    terms: &CertificateTerms,
     token_hash: Option<[u8; 32]>,
 ) -> Result<Issued, Failure> {
     let map = registry(draft)?.map;
@@ -403,13 +405,13 @@ fn issue(
         if node.is_some() {
             certificates::check_renewal(draft, identity, draft.at.time)?;
         }
-        return certificates::issue(draft, identity, asked);
+        return certificates::issue(draft, identity, terms);
     };
-    match tokens::show(draft, &hash, &asked.request, draft.at.time)? {
+    match tokens::show(draft, &hash, &terms.request, draft.at.time)? {
         Shown::UsedBySame(used) => certificates::find(draft, identity, used.certificate),
         Shown::Valid(Grant::Renew(renewed)) if node == Some(renewed) => {
-            let issued = certificates::issue(draft, identity, asked)?;
-            tokens::use_up(draft, &hash, asked.request, renewed, issued.serial)?;
+            let issued = certificates::issue(draft, identity, terms)?;
+            tokens::use_up(draft, &hash, terms.request, renewed, issued.serial)?;
             Ok(issued)
         }
         Shown::Valid(grant) => refuse(Error::denied(format!(

@@ -113,7 +113,7 @@ pub const SHARD_READ_TIMEOUT: Duration = Duration::from_secs(3);
 /// Timeout for listing one page of a disk's shards.
 pub const SHARD_LIST_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a request to add a disk waits for it to serve. A large disk continues opening in the background.
-pub const DISK_ADOPT_PATIENCE: Duration = Duration::from_secs(6);
+pub const DISK_ADOPT_TIMEOUT: Duration = Duration::from_secs(6);
 
 // ---- times: this machine -----------------------------------------------------------------------------------------
 
@@ -176,8 +176,8 @@ const _: () = assert!(NODE_SILENCE_MS_MAX >= 5 * ms(NODE_HEARTBEAT_PERIOD));
 const _: () = assert!(ms(LEADER_STAY) > ms(HAND_OVER_TIMEOUT) + NODE_SILENCE_MS_MAX);
 const _: () = assert!(ms(DISK_READ_TIMEOUT) < ms(SHARD_READ_TIMEOUT));
 /// Several attempts fit into the wait for a leader, and that wait fits into a deadline.
-const _: () = assert!(ms(LEADER_PATIENCE) >= 3 * ms(LEADER_ATTEMPT_TIMEOUT));
-const _: () = assert!(ms(NODE_REQUEST_DEADLINE) > ms(LEADER_PATIENCE));
+const _: () = assert!(ms(LEADER_WAIT_TIMEOUT) >= 3 * ms(LEADER_ATTEMPT_TIMEOUT));
+const _: () = assert!(ms(NODE_REQUEST_DEADLINE) > ms(LEADER_WAIT_TIMEOUT));
 const _: () = assert!(TICKET_MS_MAX.is_multiple_of(TICKET_STEP_MS));
 /// Tickets are renewed before they expire, even with clock skew.
 const _: () = assert!(TICKET_MS_MAX - TICKET_STEP_MS > ms(TICKET_RENEW_AFTER) + CLOCK_APART_MS_MAX as u64);

@@ -38,7 +38,7 @@ impl Turns {
     }
 
     fn line(&self, name: &str) -> Arc<WriterQueue> {
-        let mut lines = self.0.lock().expect("no panic while it is held");
+        let mut lines = self.0.lock().expect("lock poisoned");
         lines.retain(|_, line| line.strong_count() > 0);
         if let Some(line) = lines.get(name).and_then(Weak::upgrade) {
             return line;

@@ -35,7 +35,7 @@ impl Recorder {
 
     /// Bytes of each sync since the last call, in order.
     pub fn take(&self) -> Vec<u64> {
-        std::mem::take(&mut *self.syncs.lock().expect("no panic while it is held"))
+        std::mem::take(&mut *self.syncs.lock().expect("lock poisoned"))
     }
 }
 
@@ -101,7 +101,7 @@ impl File for RecordedFile {
         self.file.sync_data()?;
         let size = self.pending.swap(0, Ordering::Relaxed);
         if size > 0 {
-            self.syncs.lock().expect("no panic while it is held").push(size);
+            self.syncs.lock().expect("lock poisoned").push(size);
         }
         Ok(())
     }

@@ -7,7 +7,7 @@ use env::time::now;
 use proto::gc::{ControlGc, GcHaste, GcOrder, GcStatus, GcTally};
 use proto::namespace::{Attributes, Expect, Op};
 use proto::retention::PurgeItem;
-use types::limits::{GC_LOOK_PERIOD, KIB};
+use types::limits::{GC_POLL_PERIOD, KIB};
 use types::{Error, Result};
 
 use crate::context::{Bench, path, say};
@@ -111,7 +111,7 @@ async fn collect(session: &Session) -> Result<(GcTally, env::time::Instant)> {
             let last = status.ledger.cycles.last().map(|done| done.tally).unwrap_or_default();
             return Ok((last, now()));
         }
-        env::time::sleep(GC_LOOK_PERIOD / 25).await;
+        env::time::sleep(GC_POLL_PERIOD / 25).await;
     }
 }
 

@@ -91,14 +91,14 @@ impl ClusterLinks for WorldLinks {
     async fn amend(&self, amendment: Amendment) -> Result<bool> {
         let mut index = self.0.index.lock().unwrap();
         let Some(known) = index.get_mut(&amendment.chunk) else { return Ok(false) };
-        Ok(match amendment.news {
-            News::Moved { slot, was, now: Holder::Home } if known.holder(slot) == was => {
+        Ok(match amendment.event {
+            ChunkEvent::Moved { slot, was, now: Holder::Home } if known.holder(slot) == was => {
                 known.exceptions.retain(|exception| exception.slot != slot);
                 true
             }
-            News::Moved { .. } => false,
-            News::Lost => std::mem::replace(&mut known.state, ChunkState::Lost) != ChunkState::Lost,
-            News::Found => std::mem::replace(&mut known.state, ChunkState::Live) == ChunkState::Lost,
+            ChunkEvent::Moved { .. } => false,
+            ChunkEvent::Lost => std::mem::replace(&mut known.state, ChunkState::Lost) != ChunkState::Lost,
+            ChunkEvent::Found => std::mem::replace(&mut known.state, ChunkState::Live) == ChunkState::Lost,
         })
     }
 

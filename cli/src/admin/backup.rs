@@ -49,7 +49,7 @@ pub async fn run(
 }
 
 fn open(env: &Env, place: &str) -> Result<Arc<dyn BackupLocation>> {
-    backup::open_place(env, place, &variables())
+    backup::open_location(env, place, &variables())
 }
 
 /// Lists the cluster's automatic backups.

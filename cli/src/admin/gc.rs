@@ -7,7 +7,7 @@ use client::lost::lost_versions;
 use proto::gc::{ExplainChunk, GcCycle, GcHaste, GcOrder, GcStatus, GcTally};
 use proto::index::{ChunkState, KnownChunk};
 use serde_json::{Value, json};
-use types::limits::GC_LOOK_PERIOD;
+use types::limits::GC_POLL_PERIOD;
 use types::{ChunkId, GcEpoch, counted};
 
 use crate::args::AdminGc;
@@ -38,7 +38,7 @@ async fn start(session: &Session, haste: GcHaste, wait: bool) -> exit::Result<Ou
     let mut status = ask(session, Some(GcOrder::Start(haste))).await?;
     let cycle = status.cycle;
     while wait && status.cycle == cycle && status.problem.is_none() && status.ledger.excess == 0 {
-        env::time::sleep(GC_LOOK_PERIOD).await;
+        env::time::sleep(GC_POLL_PERIOD).await;
         status = ask(session, None).await?;
     }
     Ok(describe(&status))
@@ -48,7 +48,7 @@ async fn start(session: &Session, haste: GcHaste, wait: bool) -> exit::Result<Ou
 async fn attempt(session: &Session) -> exit::Result<Outcome> {
     let mut status = ask(session, Some(GcOrder::Try)).await?;
     while status.trial.is_none() && status.problem.is_none() {
-        env::time::sleep(GC_LOOK_PERIOD).await;
+        env::time::sleep(GC_POLL_PERIOD).await;
         status = ask(session, None).await?;
     }
     let Some(GcTally { chunks, condemned, .. }) = status.trial else { return Ok(describe(&status)) };

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use env::Env;
 use node::RealPlatform;
-use node::repair::{StoppedMeta, forget as give_up, readdress as tell};
+use node::repair::StoppedMeta;
 use serde_json::json;
 use types::{NodeId, PartitionId, Result};
 
@@ -68,7 +68,7 @@ pub fn forget(env: &Env, config: &Path, yes: bool) -> exit::Result<Outcome> {
              a complete copy. Add --yes to do it.",
         ));
     }
-    let node = give_up(env, &config)?;
+    let node = node::repair::forget(env, &config)?;
     let text = format!("discarded the metadata of node {node}: start it to rebuild from its peers");
     Ok(Outcome::ok(text, json!({ "node": node.0 })))
 }
@@ -98,7 +98,7 @@ pub fn skip(
 /// Updates the peer addresses of a stopped node.
 pub fn readdress(env: &Env, config: &Path, addresses: &[(u64, SocketAddr)]) -> Result<Outcome> {
     let moved: Vec<(NodeId, SocketAddr)> = addresses.iter().map(|(id, to)| (NodeId(*id), *to)).collect();
-    tell(env, &load(env, config)?, &moved)?;
+    node::repair::readdress(env, &load(env, config)?, &moved)?;
     let json = json!({ "moved": addresses.iter().map(|(id, _)| *id).collect::<Vec<_>>() });
     Ok(Outcome::ok(
         "recorded: do the same on every node that must reach them, then start all nodes".to_owned(),

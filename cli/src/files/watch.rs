@@ -100,12 +100,12 @@ fn action(change: &Change) -> (&'static str, Option<&Entry>) {
         Change::Returned { entry, .. } => ("restored", Some(entry)),
         Change::Split { entry, .. } => ("split", Some(entry)),
         Change::Base { .. } => ("begun", None),
-        Change::Object { deed, .. } => (object_action(*deed), None),
+        Change::Object { deed: action, .. } => (object_action(*action), None),
     }
 }
 
-fn object_action(deed: ObjectAction) -> &'static str {
-    match deed {
+fn object_action(action: ObjectAction) -> &'static str {
+    match action {
         ObjectAction::Stored => "stored",
         ObjectAction::Marked | ObjectAction::Removed => "removed",
         ObjectAction::Described => "attributes",

@@ -40,7 +40,7 @@ impl LogFile {
 
     /// Reopens the path, creating the file if necessary.
     pub fn reopen(&self) -> io::Result<()> {
-        self.open_as(&mut self.open.lock().expect("no panic while it is held"))
+        self.open_as(&mut self.open.lock().expect("lock poisoned"))
     }
 
     fn open_as(&self, open: &mut Option<FileId>) -> io::Result<()> {
@@ -53,7 +53,7 @@ impl LogFile {
 impl Write for LogFile {
     /// Writes one line. Rotation happens only between lines.
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
-        let mut open = self.open.lock().expect("no panic while it is held");
+        let mut open = self.open.lock().expect("lock poisoned");
         if let Some(file) = *open {
             let found = self.disk.metadata(&self.path).ok();
             // If rotation fails, keep writing: a misplaced or oversized log is better than none.

@@ -46,12 +46,12 @@ async fn find(session: &Session, path: &Path) -> exit::Result<NamespaceId> {
 
 fn listing(hooks: Vec<HookInfo>) -> Outcome {
     let mut table = Table::new(&["id", "address", "since", "problem"]);
-    let mut told = Vec::new();
-    for HookInfo { id, url, by, created, told: seq, problem } in hooks {
+    let mut rows = Vec::new();
+    for HookInfo { id, url, by, created, delivered: seq, problem } in hooks {
         table.row([id.to_string(), url.clone(), time(created), problem.clone()]);
-        told.push(json!({
+        rows.push(json!({
             "webhook": id, "url": url, "by": by, "created_ms": created.0, "told": seq.0, "problem": problem,
         }));
     }
-    Outcome::ok(table.without_empty(&["problem"]).render(), told.into())
+    Outcome::ok(table.without_empty(&["problem"]).render(), rows.into())
 }

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use ::sync::FolderState;
-use env::supervisor::News;
+use env::supervisor::SupervisorEvent;
 use env::task::JoinSet;
 use env::{Stop, time};
 use serde_json::{Value, json};
@@ -26,7 +26,7 @@ use crate::limits::{
     SYNC_RETRY_PAUSE_MIN,
 };
 use crate::output::Outcome;
-use crate::serve::tell;
+use crate::serve::notify;
 
 /// How the daemon runs.
 #[derive(Debug)]
@@ -68,9 +68,9 @@ pub async fn run(profile: &SyncProfile, global: &Global, serving: Serving) -> Re
         tasks.spawn(connect(daemon.clone()));
         tasks.spawn(log_changes(daemon.clone()));
         info!("sync is running; `cloudsync sync status` shows its progress and the status page");
-        tell(News::Ready);
+        notify(SupervisorEvent::Ready);
         stop.requested().await;
-        tell(News::Stopping);
+        notify(SupervisorEvent::Stopping);
         Ok(Outcome::default())
     };
     tasks.shutdown().await;
@@ -140,8 +140,8 @@ async fn log_changes(daemon: Arc<SyncDaemon>) {
         for folder in daemon.report(None).folders {
             let state = folder.status.state;
             let is_passing = matches!(state, FolderState::Starting | FolderState::Syncing);
-            let news = (state, folder.status.guard.clone(), folder.status.conflicts);
-            if is_passing || logged.insert(folder.dir.clone(), news.clone()) == Some(news) {
+            let summary = (state, folder.status.guard.clone(), folder.status.conflicts);
+            if is_passing || logged.insert(folder.dir.clone(), summary.clone()) == Some(summary) {
                 continue;
             }
             let facts: Vec<String> = std::iter::once(folder.summary()).chain(folder.details()).collect();

@@ -163,6 +163,6 @@ impl Cluster {
     }
 
     fn silent(&self) -> MutexGuard<'_, BTreeMap<NodeId, Instant>> {
-        self.silent.lock().expect("no panic while it is held")
+        self.silent.lock().expect("lock poisoned")
     }
 }

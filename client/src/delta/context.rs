@@ -84,7 +84,7 @@ impl TransferContext {
     }
 
     pub(super) fn state_of(&self, namespace: &Arc<Namespace>) -> Arc<NamespaceState> {
-        let mut all = self.namespaces.lock().expect("no panic while it is held");
+        let mut all = self.namespaces.lock().expect("lock poisoned");
         if all.len() > TRANSFER_NAMESPACE_COUNT_MAX {
             all.retain(|_, state| Arc::strong_count(state) > 1);
         }

@@ -29,7 +29,7 @@ impl PatchOdds {
     /// outcomes determine whether to try more.
     pub(super) async fn attempt(&self) -> Option<SemaphorePermit<'_>> {
         let permit = self.running.acquire().await.expect("the semaphore is never closed");
-        let mut tally = self.tally.lock().expect("no panic while it is held");
+        let mut tally = self.tally.lock().expect("lock poisoned");
         if tally.miss_count >= 2 * PATCH_ATTEMPT_COUNT_MAX {
             tally.skip_count += 1;
             if !tally.skip_count.is_multiple_of(PATCH_RETRY_CHUNK_COUNT) {
@@ -44,7 +44,7 @@ impl PatchOdds {
     pub(super) fn record(&self, patch_size: usize, chunk_size: usize) -> bool {
         let pays = patch_size < chunk_size - chunk_size / 8;
         if pays {
-            self.tally.lock().expect("no panic while it is held").miss_count = 0;
+            self.tally.lock().expect("lock poisoned").miss_count = 0;
         }
         pays
     }

@@ -193,7 +193,7 @@ impl RemoteContent {
     }
 
     fn held(&self) -> MutexGuard<'_, BTreeMap<ChunkId, (Ticket, Instant)>> {
-        self.tickets.lock().expect("no panic while it is held")
+        self.tickets.lock().expect("lock poisoned")
     }
 }
 

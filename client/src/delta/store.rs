@@ -85,7 +85,7 @@ async fn store_chunked(
     let state = context.state_of(namespace);
     if size >= PART_SIZE_MIN {
         // The cached quota may be days old.
-        state.uploader.check_room(size, replaced_size).await?;
+        state.uploader.check_quota(size, replaced_size).await?;
     }
     let _reserved = state.uploader.reserve(size.saturating_sub(replaced_size), 0).await?;
 

@@ -317,7 +317,7 @@ impl Dir {
     }
 
     fn state(&self) -> MutexGuard<'_, DirState> {
-        self.state.lock().expect("nothing panics while it is held")
+        self.state.lock().expect("lock poisoned")
     }
 }
 

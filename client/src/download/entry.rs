@@ -87,7 +87,7 @@ impl Site {
     /// The namespace that a directory or a file is in.
     pub(super) fn namespace_of(&self, id: Option<NamespaceId>) -> Arc<Namespace> {
         let Some(id) = id else { return self.namespace.clone() };
-        let mut shared = self.shared.lock().expect("no panic while it is held");
+        let mut shared = self.shared.lock().expect("lock poisoned");
         shared.entry(id).or_insert_with(|| Arc::new(self.namespace.for_namespace(id))).clone()
     }
 

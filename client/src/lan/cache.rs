@@ -78,6 +78,6 @@ impl ChunkCache {
     }
 
     fn index(&self) -> MutexGuard<'_, CacheIndex> {
-        self.index.lock().expect("no panic while it is held")
+        self.index.lock().expect("lock poisoned")
     }
 }

@@ -1,6 +1,6 @@
 //! Fetches the remaining quota and shares it among concurrent uploads.
 
-use proto::quotas::FetchRoom;
+use proto::quotas::FetchQuota;
 use types::limits::PART_SIZE_MIN;
 use types::{Error, ErrorCode, ErrorKind, Result};
 
@@ -35,7 +35,7 @@ impl Uploader {
     }
 
     /// Checks before sending that a file of `size` bytes fits the quota, given that it frees `free` bytes.
-    pub async fn check_room(&self, size: u64, free: u64) -> Result<()> {
+    pub async fn check_quota(&self, size: u64, free: u64) -> Result<()> {
         match self.quota_left(size).await? {
             Some(quota) if quota.saturating_add(free) < size => Err(quota_exceeded(size, quota)),
             _ => Ok(()),
@@ -44,7 +44,7 @@ impl Uploader {
 
     async fn fetch_free_quota(&self, wanted: u64) -> Result<Option<u64>> {
         let namespace = self.namespace.id();
-        match self.cluster.ask(namespace.slot(), &FetchRoom { namespace, wanted }).await {
+        match self.cluster.ask(namespace.slot(), &FetchQuota { namespace, wanted }).await {
             // Older builds lack this request and enforce the quota at commit time.
             Err(e) if e.kind() == ErrorKind::Invalid => Ok(None),
             answer => Ok(answer?.bytes),

@@ -78,7 +78,7 @@ impl Uploader {
     }
 
     /// Aborts an upload.
-    pub async fn give_up(&self, kept: &Kept) -> Result<()> {
+    pub async fn abort_upload(&self, kept: &Kept) -> Result<()> {
         let ops = kept.parts.iter().chain([&kept.turn]).map(|id| abort(&kept.key, *id)).collect();
         let done = self.namespace.apply_all(Mode::PerItem, ops).await?;
         // Ignore rows that are already gone.

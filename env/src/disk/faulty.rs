@@ -134,7 +134,7 @@ impl Plan {
     }
 
     fn faults(&self, path: &Path, operation: Operation) -> Vec<Fault> {
-        let mut known = self.rules.lock().expect("no panic while it is held");
+        let mut known = self.rules.lock().expect("lock poisoned");
         let stamp = RealDisk.metadata(&self.path).ok().map(|found| found.stamp);
         if known.stamp != stamp {
             known.stamp = stamp;

@@ -183,7 +183,7 @@ impl Owner {
     }
 
     fn lock(&self) -> MutexGuard<'_, Life> {
-        self.0.life.lock().expect("no panic while it is held")
+        self.0.life.lock().expect("lock poisoned")
     }
 }
 

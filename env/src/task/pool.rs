@@ -71,7 +71,7 @@ impl DiskPool {
 
 fn run(queued: &Mutex<mpsc::Receiver<Job>>, busy: &AtomicUsize) {
     loop {
-        let next = queued.lock().expect("no panic while it is held").recv();
+        let next = queued.lock().expect("lock poisoned").recv();
         let Ok(job) = next else { return };
         busy.fetch_add(1, SeqCst);
         // The panic has been printed and the caller sees a dropped channel; keep the thread alive.

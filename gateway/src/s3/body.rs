@@ -191,7 +191,7 @@ impl Received {
 /// Checks the quota before reading the body.
 pub async fn check_quota(bucket: &Bucket, key: &ObjectKey, length: Option<i64>) -> S3Result<()> {
     match large(length) {
-        Some(length) => bucket.check_room(key, length).await.map_err(refused),
+        Some(length) => bucket.check_quota(key, length).await.map_err(refused),
         None => Ok(()),
     }
 }
@@ -204,7 +204,7 @@ pub async fn check_part_quota(
 ) -> S3Result<()> {
     let before = there.filter(|part| part.number == number).map_or(0, |part| part.size);
     match large(length) {
-        Some(length) => bucket.check_part_room(before, length).await.map_err(refused),
+        Some(length) => bucket.check_part_quota(before, length).await.map_err(refused),
         None => Ok(()),
     }
 }

@@ -66,7 +66,7 @@ impl Unread {
     }
 
     fn lock(&self) -> MutexGuard<'_, Option<Rest>> {
-        self.0.lock().expect("no panic while it is held")
+        self.0.lock().expect("lock poisoned")
     }
 }
 

@@ -82,6 +82,6 @@ impl RequestContext {
     }
 
     fn lock(&self) -> MutexGuard<'_, RequestDetails> {
-        self.0.lock().expect("no panic while it is held")
+        self.0.lock().expect("lock poisoned")
     }
 }

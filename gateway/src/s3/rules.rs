@@ -111,6 +111,6 @@ impl RulesCache {
     }
 
     fn lock(&self) -> MutexGuard<'_, BTreeMap<NamespaceName, (Instant, Arc<Rules>)>> {
-        self.0.lock().expect("no panic while it is held")
+        self.0.lock().expect("lock poisoned")
     }
 }

@@ -91,7 +91,7 @@ fn a_region_without_a_partition_gets_one_from_the_region_with_most() {
 /// The table in `docs/ops/slots.md`: throughput per node on nine nodes as a percentage of that on three, where the busiest
 /// node is the limit. Each line has the worst and the mean of 40 random sets of equally busy slots.
 #[test]
-fn throughput_per_node_on_paper() {
+fn modelled_throughput_per_node() {
     let (random, mut table) = (Random::seeded(1), String::new());
     for (partitions, slots) in [(4, 9), (16, 9), (32, 9), (64, 9), (16, 45), (32, 45)] {
         let (mut grown, none) = (map_of(&vec![[1, 2, 3]; partitions]), BTreeSet::new());

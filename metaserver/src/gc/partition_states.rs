@@ -54,6 +54,6 @@ impl<T> PartitionStates<T> {
     }
 
     fn lock(&self) -> MutexGuard<'_, BTreeMap<PartitionId, Held<T>>> {
-        self.0.lock().expect("no panic while it is held")
+        self.0.lock().expect("lock poisoned")
     }
 }

@@ -55,7 +55,7 @@ async fn only_current_tokens_for_this_audience_are_accepted() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_code_is_good_with_its_verifier() {
+async fn a_code_requires_its_verifier() {
     let bench = bench(config());
     let (begin, returned) = begin();
     for wrong in [
@@ -74,7 +74,7 @@ async fn a_code_is_good_with_its_verifier() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn codes_go_to_the_machine_that_asks() {
+async fn codes_are_redirected_only_to_loopback() {
     let bench = bench(config());
     for redirect in [
         "https://evil.example.org/",
@@ -89,7 +89,7 @@ async fn codes_go_to_the_machine_that_asks() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn keys_are_asked_for_again_when_they_are_others() {
+async fn keys_are_fetched_again_after_rotation() {
     let bench = bench(config());
     let ann = || json!({ "sub": "7" });
     bench.exchange(ann()).await.unwrap();

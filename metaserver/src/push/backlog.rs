@@ -63,7 +63,7 @@ impl Backlog {
     }
 
     fn lock(&self) -> MutexGuard<'_, Unannounced> {
-        self.0.lock().expect("no panic while it is held")
+        self.0.lock().expect("lock poisoned")
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use access::{Ability, Action, Standing, authorize};
+use access::{Ability, Action, NamespaceFacts, authorize};
 use kv::Read;
 use proto::namespace::Change;
 use proto::shares::{AccessGrant, AccessList, AccessRole};
@@ -73,9 +73,15 @@ impl Audience {
         let recipient = identity.to_string();
         let allows = |grant: &AccessGrant, ability| {
             let grants = std::slice::from_ref(grant);
-            let standing =
-                Standing { namespace: self.folder, owner: "", tenant: self.tenant, grants, above: &[], now };
-            authorize(&identity, Action::UseNamespace(ability, standing)).is_ok()
+            let facts = NamespaceFacts {
+                namespace: self.folder,
+                owner: "",
+                tenant: self.tenant,
+                grants,
+                above: &[],
+                now,
+            };
+            authorize(&identity, Action::UseNamespace(ability, facts)).is_ok()
         };
         let held = self.grants.iter().filter(|grant| match &grant.who {
             Principal::User(user) => user == login,

@@ -44,7 +44,7 @@ impl Metaserver {
             // The node will close its store and stop participating.
             heartbeat.stamp = None;
         }
-        let mut liveness = self.liveness.lock().expect("no panic while it is held");
+        let mut liveness = self.liveness.lock().expect("lock poisoned");
         // Read the time under the lock, so that no heartbeat is newer than a later check.
         let now_ms = self.now_ms();
         let map = self.map.borrow();
@@ -86,7 +86,7 @@ impl Metaserver {
     /// Two processes that run as one node would replace each other's stores forever.
     fn refuse_second_store(&self, node: NodeId) -> Result<()> {
         let now_ms = self.now_ms();
-        let liveness = self.liveness.lock().expect("no panic while it is held");
+        let liveness = self.liveness.lock().expect("lock poisoned");
         match liveness.as_ref().and_then(|liveness| liveness.holder(node, now_ms)) {
             None => Ok(()),
             Some(address) => Err(Error::conflict(format!(
@@ -125,7 +125,7 @@ impl Metaserver {
         authorize(&caller.identity, Action::ViewCluster)?;
         let map = self.read_newest(&self.root()?, |state| root::map(state)).await?.ok_or_else(unfounded)?;
         let (now_ms, wall) = (self.now_ms(), self.env.clock.wall());
-        let liveness = self.liveness.lock().expect("no panic while it is held");
+        let liveness = self.liveness.lock().expect("lock poisoned");
         let status = |id: &NodeId| {
             let last = liveness.as_ref().and_then(|l| l.last(*id, now_ms));
             let (silent_ms, mut last) = last.map(|(ms, heartbeat)| (ms, heartbeat.clone())).unzip();

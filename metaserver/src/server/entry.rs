@@ -14,7 +14,7 @@ use proto::certificates::{
     RevokeToken, TokenCreated, TokenList, token_id,
 };
 use proto::cluster::{Join, Joined};
-use proto::command::{MapChange, NewNode, NodeChange, RootCommand, ToCertify};
+use proto::command::{CertificateTerms, MapChange, NewNode, NodeChange, RootCommand};
 use proto::location::Location;
 use proto::map::{ROOT, Role};
 use raft::State;
@@ -72,10 +72,10 @@ impl Enrollment {
     /// Admits a node that presents a valid token.
     pub(super) async fn join(&self, join: Join) -> Result<Joined> {
         let (token_hash, now) = (hash(&join.secret), self.server.env.clock.wall());
-        let asked = to_certify(&join.request, now.plus(NODE_CERTIFICATE_VALIDITY.as_millis() as u64));
+        let terms = certificate_terms(&join.request, now.plus(NODE_CERTIFICATE_VALIDITY.as_millis() as u64));
         let Join { zone, roles, native, control, store, level, .. } = join;
         let admit = move |state: &State| {
-            root::check_token(state, &token_hash, &asked.request, now)?;
+            root::check_token(state, &token_hash, &terms.request, now)?;
             root::check_build(state, level)
         };
         self.server.read_newest(&self.server.root()?, admit).await?;
@@ -84,7 +84,7 @@ impl Enrollment {
         self.check_request(&secrets, &join.request)?;
         let unlock = roles.contains(&Role::Meta).then(|| self.server.keychain.unlocking.how.clone());
         let node = NewNode { zone, roles, native, control, store };
-        let added = self.server.change_map(MapChange::AddNode { node, token_hash, asked, level }).await?;
+        let added = self.server.change_map(MapChange::AddNode { node, token_hash, terms, level }).await?;
         let (Some(id), Some(issued)) = (added.node, added.certificate) else {
             return Err(Error::internal("a node was added without an id or a certificate"));
         };
@@ -110,13 +110,13 @@ impl Enrollment {
             authorize(&caller.identity, Action::ActFor(node))?;
         }
         let (token_hash, now) = (secret.map(|secret| hash(&secret)), self.server.env.clock.wall());
-        let asked = to_certify(&request, now.plus(NODE_CERTIFICATE_VALIDITY.as_millis() as u64));
+        let terms = certificate_terms(&request, now.plus(NODE_CERTIFICATE_VALIDITY.as_millis() as u64));
         if let Some(hash) = token_hash {
-            let check = move |state: &State| root::check_token(state, &hash, &asked.request, now);
+            let check = move |state: &State| root::check_token(state, &hash, &terms.request, now);
             self.server.read_newest(&self.server.root()?, check).await?;
         }
         let (identity, issued, certificate) =
-            self.issue(Identity::Node(node), &request, asked, token_hash).await?;
+            self.issue(Identity::Node(node), &request, terms, token_hash).await?;
         info!(%identity, serial = %issued.serial, "a certificate was renewed");
         Ok(CertificateRenewed { certificate })
     }
@@ -138,8 +138,8 @@ impl Enrollment {
         if valid_ms == 0 || valid_ms > PERSON_CERTIFICATE_VALIDITY_MAX.as_millis() as u64 {
             return Err(Error::invalid(format!("a certificate is valid for 1 to {days} days")));
         }
-        let asked = to_certify(&request, self.server.env.clock.wall().plus(valid_ms));
-        let (identity, issued, certificate) = self.issue(identity, &request, asked, None).await?;
+        let terms = certificate_terms(&request, self.server.env.clock.wall().plus(valid_ms));
+        let (identity, issued, certificate) = self.issue(identity, &request, terms, None).await?;
         info!(%identity, serial = %issued.serial, by = %caller.identity, "a certificate was issued");
         self.server.note(caller, "certificate.issue", &format!("{identity}, serial {}", issued.serial));
         Ok(CertificateIssued { certificate, issued })
@@ -181,13 +181,13 @@ impl Enrollment {
         &self,
         identity: Identity,
         request: &str,
-        asked: ToCertify,
+        terms: CertificateTerms,
         token_hash: Option<[u8; 32]>,
     ) -> Result<(Identity, Issued, String)> {
         self.server.must_lead_root()?;
         let secrets = self.secrets().await?;
         self.check_request(&secrets, request)?;
-        let command = RootCommand::IssueCertificate { identity: identity.clone(), asked, token_hash };
+        let command = RootCommand::IssueCertificate { identity: identity.clone(), terms, token_hash };
         let issued: Issued = self.server.propose(ROOT, command).await?;
         let certificate = self.sign(&secrets, request, identity.clone(), issued)?;
         Ok((identity, issued, certificate))
@@ -231,8 +231,8 @@ impl Metaserver {
     }
 }
 
-fn to_certify(request: &str, expires: types::Millis) -> ToCertify {
-    ToCertify { request: hash(request.as_bytes()), expires }
+fn certificate_terms(request: &str, expires: types::Millis) -> CertificateTerms {
+    CertificateTerms { request: hash(request.as_bytes()), expires }
 }
 
 fn hash(bytes: &[u8]) -> [u8; 32] {

@@ -37,7 +37,7 @@ impl Metaserver {
             if self.is_retired() || applied.has_changed().is_err() {
                 return Err(self.stopped());
             }
-            let _ = net::step_aside(env::time::timeout_at(deadline, newest.changed())).await?;
+            let _ = net::without_permit(env::time::timeout_at(deadline, newest.changed())).await?;
         }
     }
 }

@@ -113,7 +113,7 @@ impl Webhooks {
         if !status.is_success() {
             return Err(Error::unavailable(format!("it answers {status}")));
         }
-        let delivered = HookChange::Told(due.id, due.seq);
+        let delivered = HookChange::Delivered(due.id, due.seq);
         let change = PeopleChange::ChangeHooks { namespace: due.namespace, change: delivered };
         let by = proto::audit::Actor { who: format!("node/{}", self.server.node), from: None };
         self.server.change_people(self.server.partition_of(due.namespace), by, change).await.map(drop)

@@ -1,4 +1,4 @@
-//! What the nodes that index files need from the metadata: leases, journal heads, and access checks for their users.
+//! Serves the nodes that index files: leases, journal heads, and access checks for their users.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -39,7 +39,7 @@ impl Indexing {
     ) -> Result<Vec<NodeId>> {
         let node = acting_node(&caller.identity)?;
         self.server.group(ROOT)?.linearize().await?;
-        let mut leases = self.leases.lock().expect("no panic while it is held");
+        let mut leases = self.leases.lock().expect("lock poisoned");
         Ok(leases.renew(request.is_worker.then_some(node), &request.known, env::time::now()))
     }
 

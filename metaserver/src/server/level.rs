@@ -46,7 +46,7 @@ impl Metaserver {
     }
 
     fn lock_level(&self) -> MutexGuard<'_, FeatureLevel> {
-        self.cluster_level.lock().expect("no panic while it is held")
+        self.cluster_level.lock().expect("lock poisoned")
     }
 
     async fn raise_root(&self, root: &Group) -> Result<()> {
@@ -54,7 +54,7 @@ impl Metaserver {
         let _one = self.changing.lock().await;
         let Some(map) = root.read(|state| tree::root::map(state))? else { return Ok(()) };
         let common = {
-            let liveness = self.liveness.lock().expect("no panic while it is held");
+            let liveness = self.liveness.lock().expect("lock poisoned");
             liveness.as_ref().and_then(|liveness| liveness.level(self.now_ms(), &map))
         };
         match common {

@@ -309,7 +309,7 @@ impl Metaserver {
                 // The next iteration picks up commits made since the page was read.
                 None => poll = Some(self.polls.begin(&caller.identity, namespace)?),
                 Some(poll) => {
-                    let _ = net::step_aside(env::time::timeout_at(deadline, poll.changed())).await?;
+                    let _ = net::without_permit(env::time::timeout_at(deadline, poll.changed())).await?;
                 }
             }
         }

@@ -8,7 +8,7 @@ use proto::audit::Actor;
 use proto::command::NamespaceCommand;
 use proto::namespace::{Freshness, View};
 use proto::people::PeopleChange;
-use proto::quotas::{FetchRoom, QuotaLease, QuotaLeaseStep, ReturnQuota, RoomLeft, ShareQuota};
+use proto::quotas::{FetchQuota, QuotaLease, QuotaLeaseStep, QuotaLeft, ReturnQuota, ShareQuota};
 use raft::State;
 use serde::de::DeserializeOwned;
 use tree::namespace::{self, QuotaLeaseRow};
@@ -51,8 +51,8 @@ impl Metaserver {
 
     /// Returns a namespace's remaining quota, so that uploaders can fail early. The commit makes the final
     /// decision.
-    pub(super) async fn fetch_room(&self, caller: &Caller, request: FetchRoom) -> Result<RoomLeft> {
-        let FetchRoom { namespace, wanted } = request;
+    pub(super) async fn fetch_quota(&self, caller: &Caller, request: FetchQuota) -> Result<QuotaLeft> {
+        let FetchQuota { namespace, wanted } = request;
         let view = View { namespace, freshness: Freshness::Linearizable };
         let query = move |state: &State, _| {
             Ok((namespace::head(state, namespace)?.owner, namespace::remaining_quota(state, namespace)?))
@@ -62,7 +62,7 @@ impl Metaserver {
             Ok(Principal::User(login)) => self.free_quota_of(&login, namespace.slot(), wanted).await?,
             _ => None,
         };
-        Ok(RoomLeft { bytes: own.into_iter().chain(of_owner).min() })
+        Ok(QuotaLeft { bytes: own.into_iter().chain(of_owner).min() })
     }
 
     /// An account's remaining quota in a slot, after extending the lease if it is below `wanted`.

@@ -254,6 +254,6 @@ impl Replicator {
     }
 
     fn backlog(&self) -> MutexGuard<'_, Backlog> {
-        self.backlog.lock().expect("no panic while it is held")
+        self.backlog.lock().expect("lock poisoned")
     }
 }

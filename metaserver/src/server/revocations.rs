@@ -120,7 +120,7 @@ impl Announcer {
             if is_new {
                 return Ok(page);
             }
-            let _ = net::step_aside(env::time::timeout_at(deadline, applied.changed())).await?;
+            let _ = net::without_permit(env::time::timeout_at(deadline, applied.changed())).await?;
         }
     }
 }

@@ -314,7 +314,7 @@ fn routes_of_indexing() -> Routes<MetaService> {
 /// Routes for retention, garbage collection and backups.
 fn routes_of_space(routes: Routes<MetaService>) -> Routes<MetaService> {
     routes
-        .on(|s, caller, request| s.server.fetch_room(caller, request).boxed())
+        .on(|s, caller, request| s.server.fetch_quota(caller, request).boxed())
         .on(|s, caller, request| s.collector.control_gc(caller, request).boxed())
         .on(|s, caller, request| s.collector.collect(caller, request).boxed())
         .on(|s, caller, request| s.collector.mark_chunks(caller, request).boxed())

@@ -81,7 +81,7 @@ impl Metaserver {
     }
 
     pub(super) fn meter(&self) -> MutexGuard<'_, Meter> {
-        self.meter.lock().expect("no panic while it is held")
+        self.meter.lock().expect("lock poisoned")
     }
 
     /// Begins at most one move per load window while this node leads the root partition.

@@ -149,5 +149,5 @@ impl Traffic {
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().expect("no panic while it is held")
+    mutex.lock().expect("lock poisoned")
 }

@@ -143,7 +143,7 @@ impl Metaserver {
 
     async fn watch_nodes_once(&self) -> Result<()> {
         let (changes, away, abandoned_joins, out) = {
-            let mut liveness = self.liveness.lock().expect("no panic while it is held");
+            let mut liveness = self.liveness.lock().expect("lock poisoned");
             if self.must_lead_root().is_err() {
                 *liveness = None;
                 return Ok(());
@@ -189,7 +189,7 @@ impl Metaserver {
     async fn choose_voters(&self, away: &BTreeSet<NodeId>) -> Result<()> {
         let (map, mut maps) = (self.map.borrow().clone(), self.map.subscribe());
         let (voters, leaders) = {
-            let liveness = self.liveness.lock().expect("no panic while it is held");
+            let liveness = self.liveness.lock().expect("lock poisoned");
             let now_ms = self.now_ms();
             liveness
                 .as_ref()

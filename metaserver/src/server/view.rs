@@ -5,7 +5,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use access::{Ability, Action, Standing, authorize, principals};
+use access::{Ability, Action, NamespaceFacts, authorize, principals};
 use env::mutant::Mutant;
 use env::time::Instant;
 use net::Caller;
@@ -207,8 +207,8 @@ pub(super) fn permit(
     now: Millis,
 ) -> Result<Permit> {
     let decide = |owner: &str, grants: &[AccessGrant], above: &[NamespaceId]| {
-        let standing = Standing { namespace, owner, tenant: head.tenant, grants, above, now };
-        authorize(caller.who(), Action::UseNamespace(ability, standing))
+        let facts = NamespaceFacts { namespace, owner, tenant: head.tenant, grants, above, now };
+        authorize(caller.who(), Action::UseNamespace(ability, facts))
     };
     let own = decide(&head.owner, &[], &[]);
     if own.is_ok() {

@@ -161,7 +161,7 @@ impl Drive {
         self.stat(ino)
     }
 
-    /// Makes a file's content durable, and all names.
+    /// Makes a file's content and all directory entries durable.
     pub async fn sync(self: &Arc<Self>, ino: Ino) -> CallResult<()> {
         let unsynced = self.with(|overlay| match overlay.get(ino).map(|inode| (&inode.body, &inode.live)) {
             Some((InodeBody::Spooled(id), live)) if live.synced < live.stamp => Some((*id, live.stamp)),

@@ -33,7 +33,7 @@ impl Drive {
         loop {
             self.with(|overlay| {
                 if overlay.inode_count() > count_max {
-                    overlay.trim(&self.pinned_dirs.lock().expect("no panic while it is held"));
+                    overlay.trim(&self.pinned_dirs.lock().expect("lock poisoned"));
                     count_max = overlay.inode_count() + INODE_COUNT_MAX / 2;
                 }
                 for volume in overlay.volumes().filter(|volume| followed.insert(*volume)) {

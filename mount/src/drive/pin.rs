@@ -57,7 +57,7 @@ impl Drive {
                 _ => {}
             }
             failures = if pass.error.is_some() { failures + 1 } else { 0 };
-            *self.pinned_dirs.lock().expect("no panic while it is held") = pass.dirs;
+            *self.pinned_dirs.lock().expect("lock poisoned") = pass.dirs;
             if can_retry {
                 let _ = timeout(retry_time(failures), changes.changed()).await;
             } else {
@@ -86,7 +86,7 @@ impl Drive {
         }
     }
 
-    /// Goes on after an error, so that what is already cached is protected even offline.
+    /// Continues after an error, so that cached content is protected even offline.
     async fn pin_tree(&self, top: Ino, pass: &mut PinPass) {
         // A tenth stays free for reading other files.
         let size_max = self.reader.cache.capacity / 10 * 9;

@@ -1,4 +1,4 @@
-//! Performs what the overlay plans: uploads, changes of the tree, and conflict records.
+//! Executes the overlay's plan: uploads, changes of the tree, and conflict records.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -18,7 +18,7 @@ use types::{Error, ErrorKind, InodeId, NamespaceId, Path, Result, Seq};
 use super::Drive;
 use crate::fault::CallError;
 use crate::inode::{Dentry, Ino, InodeBody, MountInode, Prepared};
-use crate::limits::{DRAIN_PATIENCE, ROUND_PAUSE, STORE_COUNT_MAX, TRASH_SEARCH_PAGE_COUNT_MAX, retry_time};
+use crate::limits::{DRAIN_TIMEOUT, ROUND_PAUSE, STORE_COUNT_MAX, TRASH_SEARCH_PAGE_COUNT_MAX, retry_time};
 use crate::names::moved_aside;
 use crate::overlay::{LostEdit, PushStep};
 
@@ -60,7 +60,7 @@ impl Drive {
         loop {
             let count = self.with(|overlay| overlay.pending_count());
             if count < left {
-                (left, deadline) = (count, now() + DRAIN_PATIENCE);
+                (left, deadline) = (count, now() + DRAIN_TIMEOUT);
             }
             if count == 0 || now() >= deadline || timeout_at(deadline, changes.changed()).await.is_err() {
                 return;
@@ -68,7 +68,7 @@ impl Drive {
         }
     }
 
-    /// Returns how long there is nothing to do, unless something changes.
+    /// Returns how long to sleep unless something changes.
     async fn round(self: &Arc<Self>, transfers: &mut JoinSet<()>) -> Result<Option<Duration>> {
         let confirmed = self.confirm().await;
         let hurries = self.is_draining.load(Ordering::Relaxed);
@@ -99,7 +99,7 @@ impl Drive {
         confirmed.map(|()| wait)
     }
 
-    /// Learns from the journal what became of the changes that were sent.
+    /// Reads the outcome of the sent changes from the journal.
     async fn confirm(&self) -> Result<()> {
         let mut result = Ok(());
         for volume in self.with(|overlay| overlay.unconfirmed()) {
@@ -157,7 +157,7 @@ impl Drive {
     }
 
     /// Takes the source of a rename out of the trash for as long as it takes to copy it. If it is not there, the
-    /// rename is given up.
+    /// rename is abandoned.
     async fn restore_source(&self, ino: Ino) -> Result<()> {
         let lost = self.with(|overlay| overlay.lost_source(ino));
         let (volume, source) =
@@ -177,7 +177,7 @@ impl Drive {
         let target = Some(Path::parse(&format!("/{}", aside.name))?);
         namespace.apply(Op::RestoreRemoved { removed, target }, 0).await?;
         self.catch_up(volume).await?;
-        // The removal waits for the copy. It fails only if somebody else has moved the file meanwhile.
+        // The removal waits for the copy. It fails only if another device has moved the file meanwhile.
         let _ = self.change(|overlay| overlay.unlink(&aside, false));
         Ok(())
     }

@@ -50,7 +50,8 @@ pub(crate) struct PushRound {
 }
 
 impl Overlay {
-    /// Plans a round with up to `transfers` uploads, and marks its steps as begun. `hurries` skips settling times.
+    /// Plans a round with up to `transfers` uploads, and marks its steps as started. `hurries` skips settling
+    /// times.
     pub fn plan(&mut self, mut transfers: usize, hurries: bool) -> PushRound {
         let (unconfirmed, copied) = (self.unconfirmed(), self.copy_sources());
         let (mut round, mut blocked) = (PushRound::default(), Vec::new());
@@ -133,7 +134,7 @@ impl Overlay {
         failures
     }
 
-    /// Takes back a removal, rename or change of attributes. Content is never taken back.
+    /// Reverts a removal, rename or change of attributes. Content is never reverted.
     pub fn undo(&mut self, ino: Ino) {
         let Some(remote) = self.remote(ino).cloned() else { return };
         self.edit(ino, |inode| inode.attributes = remote.entry.attributes);
@@ -141,7 +142,7 @@ impl Overlay {
         self.revive(remote.at.dir);
         let is_cycle = self.ancestors(remote.at.dir).any(|above| above == ino);
         if self.inodes[&ino].at.as_ref() != Some(&remote.at) && !is_cycle {
-            self.make_room(&remote.at);
+            self.free_name(&remote.at);
             self.relocate(ino, Some(remote.at));
         }
     }
@@ -156,7 +157,7 @@ impl Overlay {
         (!self.by_id.contains_key(&(volume, source.inode))).then_some((volume, *source))
     }
 
-    /// Gives up a file whose content can no longer be read, and shows the cluster's state instead.
+    /// Abandons a file whose content can no longer be read, and shows the cluster's state instead.
     pub fn abandon(&mut self, ino: Ino) {
         if self.lost_source(ino).is_some() {
             self.discard(ino);

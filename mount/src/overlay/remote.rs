@@ -193,7 +193,7 @@ impl Overlay {
             self.revive(at.dir);
             // If two moves would form a cycle, the entry stays, and its move is reverted in the cluster.
             if self.ancestors(at.dir).all(|above| above != ino) {
-                self.make_room(&at);
+                self.free_name(&at);
                 self.relocate(ino, Some(at.clone()));
             }
         }

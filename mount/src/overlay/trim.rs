@@ -1,4 +1,4 @@
-//! Bounds memory by dropping directories that nobody uses. They are listed again on demand.
+//! Bounds memory by dropping unused directories. They are listed again on demand.
 
 use std::collections::BTreeSet;
 

@@ -67,7 +67,7 @@ impl Pool {
 
     /// Returns the connection, replacing it if it is broken, failed to open, or uses an old session token.
     fn dialing(&self, slot: &PoolSlot) -> Dialing {
-        let mut held = slot.dialing.lock().expect("no panic while it is held");
+        let mut held = slot.dialing.lock().expect("lock poisoned");
         let pass = self.dialer.own.pass();
         if let Some((dialing, shown)) = &*held
             && *shown == pass

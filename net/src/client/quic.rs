@@ -136,7 +136,7 @@ struct UsageState {
 impl Usage {
     /// Counts a request until the result is dropped.
     fn begin(&self) -> Arc<()> {
-        let mut state = self.0.lock().expect("no panic while it is held");
+        let mut state = self.0.lock().expect("lock poisoned");
         state.is_unused = false;
         state.in_flight.clone()
     }
@@ -144,7 +144,7 @@ impl Usage {
     /// Calls `close` and returns true if there was no request since the previous check. The lock makes a concurrent
     /// request either prevent that or fail as unsent, in which case the pool sends it over a new connection.
     fn close_if_unused(&self, close: impl FnOnce()) -> bool {
-        let mut state = self.0.lock().expect("no panic while it is held");
+        let mut state = self.0.lock().expect("lock poisoned");
         if state.is_unused {
             close();
             return true;

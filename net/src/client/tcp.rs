@@ -106,7 +106,7 @@ struct Waiting {
 
 impl Pending {
     fn lock(&self) -> MutexGuard<'_, Waiting> {
-        self.0.lock().expect("no panic while it is held")
+        self.0.lock().expect("lock poisoned")
     }
 
     fn expect(&self, id: u64) -> Result<PendingCall<'_>, Failure> {

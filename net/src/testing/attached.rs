@@ -10,7 +10,7 @@ use env::time::Instant;
 use tokio::sync::oneshot;
 use types::{Identity, Result};
 
-use super::event::{Letter, LinkEventKind};
+use super::event::{LinkEventKind, Packet};
 use super::fabric::{Fabric, Side};
 use crate::Caller;
 use crate::dispatcher::{ConnectionPeer, Dispatcher, Outlet};
@@ -34,7 +34,7 @@ pub(super) struct Attached {
 /// A response in flight.
 pub(super) struct Answer {
     pub frame: Frame,
-    pub letter: Letter,
+    pub packet: Packet,
     pub arrival: Instant,
 }
 
@@ -43,13 +43,13 @@ pub(super) type Inlet = oneshot::Receiver<Option<Answer>>;
 
 impl Attachments {
     pub(super) fn find(&self, address: SocketAddr) -> Option<Arc<Attached>> {
-        self.0.lock().expect("no panic while it is held").get(&address).cloned()
+        self.0.lock().expect("lock poisoned").get(&address).cloned()
     }
 
     /// Replaces the service at `address` with `next`.
     pub(super) fn replace(&self, address: SocketAddr, next: Option<Attached>) {
         let before = {
-            let mut all = self.0.lock().expect("no panic while it is held");
+            let mut all = self.0.lock().expect("lock poisoned");
             match next {
                 Some(next) => all.insert(address, Arc::new(next)),
                 None => all.remove(&address),
@@ -68,11 +68,11 @@ impl Attached {
     }
 
     /// Sends a request here; `None` when it is lost at once.
-    pub(super) fn ask(&self, letter: Letter, identity: CallerIdentity, frame: Frame) -> Option<Inlet> {
-        let arrival = self.fabric.send(&letter)?;
-        let copy = self.fabric.send_copy(&letter).map(|arrival| (arrival, identity.clone(), frame.clone()));
+    pub(super) fn ask(&self, packet: Packet, identity: CallerIdentity, frame: Frame) -> Option<Inlet> {
+        let arrival = self.fabric.send(&packet)?;
+        let copy = self.fabric.send_copy(&packet).map(|arrival| (arrival, identity.clone(), frame.clone()));
         let (sender, inlet) = oneshot::channel();
-        let return_path = |outlet| ReturnPath { fabric: self.fabric.clone(), letter, outlet };
+        let return_path = |outlet| ReturnPath { fabric: self.fabric.clone(), packet, outlet };
         self.receive(arrival, return_path(Some(sender)), identity, frame);
         if let Some((arrival, identity, frame)) = copy {
             self.receive(arrival, return_path(None), identity, frame);
@@ -81,18 +81,18 @@ impl Attached {
     }
 
     fn receive(&self, arrival: Instant, return_path: ReturnPath, identity: CallerIdentity, frame: Frame) {
-        let open = self.fabric.open_call(return_path.letter.to, Side::Answering);
+        let open = self.fabric.open_call(return_path.packet.to, Side::Answering);
         let (dispatcher, connections) = (self.dispatcher.clone(), self.connections.clone());
         let mut calls = self.lock_calls();
         let Some(calls) = calls.as_mut() else { return };
         while calls.try_join_next().is_some() {}
         calls.spawn_as(&self.owner, async move {
             let _open = open;
-            if !return_path.fabric.arrive(&return_path.letter, arrival).await {
+            if !return_path.fabric.arrive(&return_path.packet, arrival).await {
                 return_path.lose();
                 return;
             }
-            return_path.fabric.note(LinkEventKind::Delivered, &return_path.letter);
+            return_path.fabric.note(LinkEventKind::Delivered, &return_path.packet);
             let admitted = connections
                 .find(&dispatcher, identity)
                 .map_err(|refused| Frame::error(frame.prefix.id, &refused))
@@ -110,7 +110,7 @@ impl Attached {
     }
 
     fn lock_calls(&self) -> MutexGuard<'_, Option<JoinSet<()>>> {
-        self.calls.lock().expect("no panic while it is held")
+        self.calls.lock().expect("lock poisoned")
     }
 }
 
@@ -135,7 +135,7 @@ impl Connections {
         dispatcher: &Dispatcher,
         CallerIdentity { caller, pass }: CallerIdentity,
     ) -> Result<Arc<ConnectionPeer>> {
-        let mut all = self.0.lock().expect("no panic while it is held");
+        let mut all = self.0.lock().expect("lock poisoned");
         let key = (caller.address, caller.identity.clone(), pass.clone());
         if let Some(known) = all.get(&key) {
             return Ok(known.clone());
@@ -150,7 +150,7 @@ impl Connections {
 /// The return path to a caller.
 struct ReturnPath {
     fabric: Arc<Fabric>,
-    letter: Letter,
+    packet: Packet,
     /// `None` for a duplicated request.
     outlet: Option<oneshot::Sender<Option<Answer>>>,
 }
@@ -165,11 +165,11 @@ impl ReturnPath {
 
 impl Outlet for ReturnPath {
     async fn deliver(self, frame: Frame) {
-        let letter = self.letter.answer(&frame);
-        self.fabric.note(LinkEventKind::Answered, &letter);
+        let packet = self.packet.answer(&frame);
+        self.fabric.note(LinkEventKind::Answered, &packet);
         if let Some(outlet) = self.outlet {
-            let arrival = self.fabric.send(&letter);
-            let _ = outlet.send(arrival.map(|arrival| Answer { frame, letter, arrival }));
+            let arrival = self.fabric.send(&packet);
+            let _ = outlet.send(arrival.map(|arrival| Answer { frame, packet, arrival }));
         }
     }
 }

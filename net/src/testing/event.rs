@@ -11,7 +11,7 @@ use crate::frame::{Frame, PREFIX_SIZE};
 
 /// One message, without its content.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Letter {
+pub struct Packet {
     /// The call number, from 1. Shared by a request, its duplicate and its response.
     pub number: u64,
     /// The sender's address.
@@ -36,7 +36,7 @@ pub struct LinkEvent {
     /// The event type.
     pub kind: LinkEventKind,
     /// The affected message.
-    pub letter: Letter,
+    pub packet: Packet,
 }
 
 /// Message event types. Every call begins with `Sent` and, unless its caller is killed or cancels, ends with
@@ -115,7 +115,7 @@ counts! {
     overtaken,
 }
 
-impl Letter {
+impl Packet {
     pub(super) fn request(number: u64, from: SocketAddr, to: SocketAddr, request: &Request) -> Self {
         let (header_size, body_size) = (request.header.len(), request.body.len());
         Self { number, from, to, method: request.method, header_size, body_size, is_answer: false }
@@ -162,12 +162,12 @@ impl LinkCounts {
 /// One line of a trace: `0.150 #7 Delivered Stat 10.0.0.1:1 > 10.0.0.2:1 12+0`.
 impl fmt::Display for LinkEvent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { at, kind, letter } = self;
-        write!(f, "{}.{:03} #{} {kind:?} ", at.as_secs(), at.subsec_millis(), letter.number)?;
-        match Method::from_number(letter.method) {
+        let Self { at, kind, packet } = self;
+        write!(f, "{}.{:03} #{} {kind:?} ", at.as_secs(), at.subsec_millis(), packet.number)?;
+        match Method::from_number(packet.method) {
             Some(method) => write!(f, "{method:?}")?,
-            None => write!(f, "method {}", letter.method)?,
+            None => write!(f, "method {}", packet.method)?,
         }
-        write!(f, " {} > {} {}+{}", letter.from, letter.to, letter.header_size, letter.body_size)
+        write!(f, " {} > {} {}+{}", packet.from, packet.to, packet.header_size, packet.body_size)
     }
 }

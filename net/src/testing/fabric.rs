@@ -10,7 +10,7 @@ use env::Random;
 use env::time::{self, Instant};
 
 use super::cuts::Cuts;
-use super::event::{Letter, LinkCounts, LinkEvent, LinkEventKind};
+use super::event::{LinkCounts, LinkEvent, LinkEventKind, Packet};
 use super::link::{Direction, LinkFaults};
 use crate::Request;
 
@@ -18,7 +18,7 @@ use crate::Request;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct OpenCalls {
     /// Calls from there that have not returned.
-    pub asked: usize,
+    pub calling: usize,
     /// Requests in transit to it or being served, including duplicates and abandoned ones.
     pub answering: usize,
 }
@@ -47,7 +47,7 @@ pub(super) struct FabricState {
 /// Which side of a call.
 #[derive(Clone, Copy)]
 pub(super) enum Side {
-    Asked,
+    Calling,
     Answering,
 }
 
@@ -78,7 +78,7 @@ impl Fabric {
     }
 
     pub(super) fn lock(&self) -> MutexGuard<'_, FabricState> {
-        self.state.lock().expect("no panic while it is held")
+        self.state.lock().expect("lock poisoned")
     }
 
     /// An independent random generator.
@@ -87,51 +87,51 @@ impl Fabric {
     }
 
     /// The message descriptor for `request`.
-    pub(super) fn letter(&self, from: SocketAddr, to: SocketAddr, request: &Request) -> Letter {
+    pub(super) fn packet(&self, from: SocketAddr, to: SocketAddr, request: &Request) -> Packet {
         let mut state = self.lock();
         state.call_count += 1;
-        Letter::request(state.call_count, from, to, request)
+        Packet::request(state.call_count, from, to, request)
     }
 
-    /// Counts and reports an event for `letter`.
-    pub(super) fn note(&self, kind: LinkEventKind, letter: &Letter) {
+    /// Counts and reports an event for `packet`.
+    pub(super) fn note(&self, kind: LinkEventKind, packet: &Packet) {
         *self.lock().counts.of(kind) += 1;
         if let Some(hook) = self.hook.get() {
-            hook(&LinkEvent { at: self.start.elapsed(), kind, letter: *letter });
+            hook(&LinkEvent { at: self.start.elapsed(), kind, packet: *packet });
         }
     }
 
-    /// The arrival time of `letter` if it is sent now and the link is not cut meanwhile; `None` if it is
+    /// The arrival time of `packet` if it is sent now and the link is not cut meanwhile; `None` if it is
     /// lost.
-    pub(super) fn send(&self, letter: &Letter) -> Option<Instant> {
-        let arrival = self.lock().send(letter);
+    pub(super) fn send(&self, packet: &Packet) -> Option<Instant> {
+        let arrival = self.lock().send(packet);
         if arrival.is_none() {
-            self.note(letter.loss(), letter);
+            self.note(packet.loss(), packet);
         }
         arrival
     }
 
-    /// When a second copy of the request `letter` arrives, if there is one.
-    pub(super) fn send_copy(&self, letter: &Letter) -> Option<Instant> {
+    /// When a second copy of the request `packet` arrives, if there is one.
+    pub(super) fn send_copy(&self, packet: &Packet) -> Option<Instant> {
         let is_duplicated = {
             let state = self.lock();
-            state.link(letter).is_duplicated(&state.random)
+            state.link(packet).is_duplicated(&state.random)
         };
         if !is_duplicated {
             return None;
         }
-        self.note(LinkEventKind::Duplicated, letter);
-        self.send(letter)
+        self.note(LinkEventKind::Duplicated, packet);
+        self.send(packet)
     }
 
-    /// Waits until `letter` arrives at `arrival`; false when a cut came first.
-    pub(super) async fn arrive(&self, letter: &Letter, arrival: Instant) -> bool {
+    /// Waits until `packet` arrives at `arrival`; false when a cut came first.
+    pub(super) async fn arrive(&self, packet: &Packet, arrival: Instant) -> bool {
         if arrival > time::world_now() {
             time::sleep_until_world(arrival).await;
         }
-        let is_cut = self.lock().meets_cut(letter);
+        let is_cut = self.lock().meets_cut(packet);
         if is_cut {
-            self.note(letter.loss(), letter);
+            self.note(packet.loss(), packet);
         }
         !is_cut
     }
@@ -148,26 +148,26 @@ impl FabricState {
         self.links.insert((from.ip(), to.ip()), faults);
     }
 
-    fn send(&mut self, letter: &Letter) -> Option<Instant> {
+    fn send(&mut self, packet: &Packet) -> Option<Instant> {
         let now = time::world_now();
-        if self.meets_cut(letter) {
+        if self.meets_cut(packet) {
             return None;
         }
-        let link = self.link(letter);
+        let link = self.link(packet);
         let Self { random, directions, counts, .. } = self;
-        let direction = directions.entry((letter.from.ip(), letter.to.ip())).or_default();
-        link.pass(direction, random, counts, now, letter.size())
+        let direction = directions.entry((packet.from.ip(), packet.to.ip())).or_default();
+        link.pass(direction, random, counts, now, packet.size())
     }
 
-    fn meets_cut(&mut self, letter: &Letter) -> bool {
-        let is_cut = self.cuts.is_cut(letter.from, letter.to);
+    fn meets_cut(&mut self, packet: &Packet) -> bool {
+        let is_cut = self.cuts.is_cut(packet.from, packet.to);
         self.counts.cut += u64::from(is_cut);
         is_cut
     }
 
     /// Messages within a machine bypass network faults.
-    fn link(&self, letter: &Letter) -> LinkFaults {
-        let (from, to) = (letter.from.ip(), letter.to.ip());
+    fn link(&self, packet: &Packet) -> LinkFaults {
+        let (from, to) = (packet.from.ip(), packet.to.ip());
         if from == to {
             return LinkFaults::default();
         }
@@ -178,7 +178,7 @@ impl FabricState {
 impl Side {
     fn of(self, calls: &mut OpenCalls) -> &mut usize {
         match self {
-            Side::Asked => &mut calls.asked,
+            Side::Calling => &mut calls.calling,
             Side::Answering => &mut calls.answering,
         }
     }

@@ -9,7 +9,7 @@ use env::time::{self, Duration};
 use types::{Error, Identity, Result};
 
 use super::attached::{Attachments, CallerIdentity};
-use super::event::{Letter, LinkEventKind};
+use super::event::{LinkEventKind, Packet};
 use super::fabric::{Fabric, Side};
 use crate::frame::{Frame, check_size};
 use crate::limits::PEER_SILENCE_MS_MAX;
@@ -29,60 +29,60 @@ impl Port {
     async fn exchange(
         &self,
         target: &Target,
-        letter: &Letter,
+        packet: &Packet,
         request: Request,
         timeout: Duration,
     ) -> Result<Frame> {
-        self.fabric.note(LinkEventKind::Sent, letter);
+        self.fabric.note(LinkEventKind::Sent, packet);
         let Some(server) = self.attachments.find(target.address) else {
-            return Err(self.send_to_closed_port(letter).await);
+            return Err(self.send_to_closed_port(packet).await);
         };
         let ms = u32::try_from(timeout.as_millis()).unwrap_or(u32::MAX).max(1);
         let (identity, address, transport) = (self.identity.clone(), self.address, target.transport);
         let caller = Caller { identity, pass: None, address, transport };
         let caller_identity = CallerIdentity { caller, pass: self.pass.clone() };
-        let Some(inlet) = server.ask(*letter, caller_identity, Frame::request(letter.number, request, ms))
+        let Some(inlet) = server.ask(*packet, caller_identity, Frame::request(packet.number, request, ms))
         else {
-            return Err(self.wait_for_timeout(letter).await);
+            return Err(self.wait_for_timeout(packet).await);
         };
         // Otherwise a waiting caller would keep a dead server alive.
         drop(server);
         match inlet.await {
-            Ok(Some(answer)) if self.fabric.arrive(&answer.letter, answer.arrival).await => {
-                self.fabric.note(LinkEventKind::Returned, &answer.letter);
+            Ok(Some(answer)) if self.fabric.arrive(&answer.packet, answer.arrival).await => {
+                self.fabric.note(LinkEventKind::Returned, &answer.packet);
                 Ok(answer.frame)
             }
-            Ok(_) => Err(self.wait_for_timeout(letter).await),
-            Err(_) => Err(self.hear(LinkEventKind::Closed, explain::closed(), letter).await),
+            Ok(_) => Err(self.wait_for_timeout(packet).await),
+            Err(_) => Err(self.hear(LinkEventKind::Closed, explain::closed(), packet).await),
         }
     }
 
-    /// Sends `letter` to an address where nothing listens.
-    async fn send_to_closed_port(&self, letter: &Letter) -> Error {
-        match self.fabric.send(letter) {
-            Some(arrival) if self.fabric.arrive(letter, arrival).await => {
-                self.hear(LinkEventKind::Refused, explain::refused(), letter).await
+    /// Sends `packet` to an address where nothing listens.
+    async fn send_to_closed_port(&self, packet: &Packet) -> Error {
+        match self.fabric.send(packet) {
+            Some(arrival) if self.fabric.arrive(packet, arrival).await => {
+                self.hear(LinkEventKind::Refused, explain::refused(), packet).await
             }
-            _ => self.wait_for_timeout(letter).await,
+            _ => self.wait_for_timeout(packet).await,
         }
     }
 
-    /// Waits for the failure notification for `letter`, which travels like a response.
-    async fn hear(&self, kind: LinkEventKind, error: Error, letter: &Letter) -> Error {
-        let failure_notice = letter.failure_notice();
+    /// Waits for the failure notification for `packet`, which travels like a response.
+    async fn hear(&self, kind: LinkEventKind, error: Error, packet: &Packet) -> Error {
+        let failure_notice = packet.failure_notice();
         match self.fabric.send(&failure_notice) {
             Some(arrival) if self.fabric.arrive(&failure_notice, arrival).await => {
-                self.fabric.note(kind, letter);
+                self.fabric.note(kind, packet);
                 error
             }
-            _ => self.wait_for_timeout(letter).await,
+            _ => self.wait_for_timeout(packet).await,
         }
     }
 
     /// Waits for the idle timeout.
-    async fn wait_for_timeout(&self, letter: &Letter) -> Error {
+    async fn wait_for_timeout(&self, packet: &Packet) -> Error {
         time::sleep(Duration::from_millis(PEER_SILENCE_MS_MAX)).await;
-        self.fabric.note(LinkEventKind::TimedOut, letter);
+        self.fabric.note(LinkEventKind::TimedOut, packet);
         explain::silent()
     }
 }
@@ -91,13 +91,13 @@ impl Port {
 impl Dial for Port {
     async fn call(&self, target: &Target, request: Request, timeout: Duration) -> Result<Reply> {
         check_size(request.header.len(), request.body.len())?;
-        let letter = self.fabric.letter(self.address, target.address, &request);
-        let _open = self.fabric.open_call(self.address, Side::Asked);
-        match time::timeout(timeout, self.exchange(target, &letter, request, timeout)).await {
+        let packet = self.fabric.packet(self.address, target.address, &request);
+        let _open = self.fabric.open_call(self.address, Side::Calling);
+        match time::timeout(timeout, self.exchange(target, &packet, request, timeout)).await {
             Ok(Ok(answer)) => answer.into_result(),
             Ok(Err(e)) => Err(e.context(target)),
             Err(time::Elapsed) => {
-                self.fabric.note(LinkEventKind::TimedOut, &letter);
+                self.fabric.note(LinkEventKind::TimedOut, &packet);
                 Err(explain::late().context(target))
             }
         }

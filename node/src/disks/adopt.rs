@@ -10,7 +10,7 @@ use env::time::Duration;
 use proto::disks::DiskAdopted;
 use segments::DiskIdentity;
 use tracing::{info, warn};
-use types::limits::{DISK_ADOPT_PATIENCE, NODE_DISK_COUNT_MAX};
+use types::limits::{DISK_ADOPT_TIMEOUT, NODE_DISK_COUNT_MAX};
 use types::{DiskId, Error, ErrorKind, Result};
 
 use super::dir_state::Stage;
@@ -27,8 +27,8 @@ impl DiskKeeper {
             return Err(Error::invalid(format!("{} is not an absolute path", path.display())));
         }
         let at = path.clone();
-        let probe = self.duties.env.disk.submit(move |disk| Ok(find(disk, &at)));
-        let probed = env::time::timeout(DISK_ADOPT_PATIENCE, probe).await;
+        let probe = self.context.env.disk.submit(move |disk| Ok(find(disk, &at)));
+        let probed = env::time::timeout(DISK_ADOPT_TIMEOUT, probe).await;
         let finding = probed.unwrap_or_else(|_| Err(Error::unavailable("it does not answer")));
         let finding = finding.map_err(|e| e.context(path.display()))?;
         let from = self.accept(&path, &finding)?;
@@ -42,9 +42,9 @@ impl DiskKeeper {
     /// Records the directory according to its contents. Returns its previous node, if different.
     fn accept(&self, path: &Path, finding: &Finding) -> Result<Option<types::NodeId>> {
         let refuse = |what: String| Err(Error::invalid(format!("{}: {what}", path.display())));
-        let (membership, mut state) = (&self.duties.membership, self.state());
+        let (membership, mut state) = (&self.context.membership, self.state());
         let record = &mut state.record;
-        let directories = record.directories(&self.duties.configured);
+        let directories = record.directories(&self.context.configured);
         if directories.len() >= NODE_DISK_COUNT_MAX && !directories.contains(path) {
             return refuse(format!("a node can have at most {NODE_DISK_COUNT_MAX} disks"));
         }
@@ -79,7 +79,7 @@ impl DiskKeeper {
 
     /// Returns the disk's ids once it is open or the wait times out.
     async fn wait_for(&self, path: &Path) -> Result<(Option<DiskId>, Option<types::DiskUuid>)> {
-        let deadline = env::time::now() + DISK_ADOPT_PATIENCE;
+        let deadline = env::time::now() + DISK_ADOPT_TIMEOUT;
         loop {
             let now = env::time::now();
             {
@@ -135,13 +135,13 @@ impl DiskKeeper {
     }
 
     async fn try_take(&self, path: &Path, identity: &DiskIdentity) -> Result<()> {
-        let (root, env) = (path.to_owned(), self.duties.env.clone());
+        let (root, env) = (path.to_owned(), self.context.env.clone());
         let space = env.disk.submit(move |disk| Ok(disk.space(&root)?)).await?;
         let DiskIdentity { uuid, node, .. } = *identity;
         let ids = self.register(vec![(uuid, space.total)]).await?;
         let id = ids.first().copied().expect("register() has one for each");
         info!(disk = %id, path = %path.display(), "adopted a disk from node {node}");
-        let (root, own) = (path.to_owned(), self.duties.membership.node);
+        let (root, own) = (path.to_owned(), self.context.membership.node);
         env.disk.submit(move |disk| segments::hand_over(disk, &root, uuid, own, id)).await
     }
 }

@@ -29,7 +29,7 @@ use crate::platform::Platform;
 
 /// The disk manager's dependencies.
 #[derive(Clone)]
-pub struct Duties {
+pub struct KeeperContext {
     /// Files and randomness.
     pub env: Env,
     /// Opens the indexes of disks.
@@ -49,7 +49,7 @@ type Opened = (Arc<DiskStore>, Option<(DiskId, DiskReport)>);
 
 /// Manages a node's disks.
 pub struct DiskKeeper {
-    pub(super) duties: Duties,
+    pub(super) context: KeeperContext,
     pub(super) disks: Arc<Disks>,
     pub(super) state: Mutex<State>,
     /// Serializes record writes, so that the newest wins.
@@ -85,12 +85,12 @@ impl std::fmt::Debug for DiskKeeper {
 
 impl DiskKeeper {
     /// Loads a node's disk record.
-    pub async fn new(duties: Duties) -> Result<Arc<Self>> {
-        let home = duties.home.clone();
+    pub async fn new(context: KeeperContext) -> Result<Arc<Self>> {
+        let home = context.home.clone();
         let record = env::task::blocking(move || Record::load(&home)).await?;
         let state = Mutex::new(State { record, ..State::default() });
         let (disks, saving, wanted, is_registering) = Default::default();
-        Ok(Arc::new(Self { duties, disks, state, saving, wanted, is_registering }))
+        Ok(Arc::new(Self { context, disks, state, saving, wanted, is_registering }))
     }
 
     /// The open disks and the reports on the others.
@@ -115,7 +115,7 @@ impl DiskKeeper {
     }
 
     /// Waits briefly for all present disks to open. The node starts serving without the slow ones.
-    pub async fn wait_a_while(&self) {
+    pub async fn wait_for_disks(&self) {
         let deadline = env::time::now() + DISK_OPEN_WAIT;
         while env::time::now() < deadline && !self.is_settled() {
             env::time::sleep(DISK_PROBE_TIMEOUT / 20).await;
@@ -124,7 +124,7 @@ impl DiskKeeper {
 
     fn is_settled(&self) -> bool {
         let (state, now) = (self.state(), env::time::now());
-        let directories = state.record.directories(&self.duties.configured);
+        let directories = state.record.directories(&self.context.configured);
         let is_done = |path| match state.dir_states.get(path) {
             Some(dir) => dir.finding(now).is_some() && !matches!(dir.stage, Stage::Opening | Stage::New(_)),
             None => false,
@@ -166,12 +166,12 @@ impl DiskKeeper {
         let finding = |(path, dir): (&PathBuf, &DirState)| Some((path.clone(), dir.finding(now)?));
         let used = |(path, dir): (&PathBuf, &DirState)| Some((path.clone(), dir.used(now)?));
         judge(&Facts {
-            cluster: self.duties.membership.cluster,
-            node: self.duties.membership.node,
+            cluster: self.context.membership.cluster,
+            node: self.context.membership.node,
             record: &state.record,
             findings: &state.dir_states.iter().filter_map(finding).collect(),
             uses: &state.dir_states.iter().filter_map(used).collect(),
-            map: &self.duties.cluster.map(),
+            map: &self.context.cluster.map(),
         })
     }
 
@@ -190,7 +190,7 @@ impl DiskKeeper {
 
     fn begin_probes(&self) -> Vec<(PathBuf, u64)> {
         let (mut state, now) = (self.state(), env::time::now());
-        let directories = state.record.directories(&self.duties.configured);
+        let directories = state.record.directories(&self.context.configured);
         let State { dir_states, .. } = &mut *state;
         dir_states.retain(|path, dir| {
             directories.contains(path) || !matches!(dir.stage, Stage::Idle | Stage::Failed { .. })
@@ -209,7 +209,7 @@ impl DiskKeeper {
         };
         let at = path.clone();
         let (store, id) = open.unzip();
-        let probed = self.duties.env.disk.submit(move |disk| {
+        let probed = self.context.env.disk.submit(move |disk| {
             let report = store.map(|store| report_of(&store, at.display().to_string()));
             Ok((find(disk, &at), report))
         });
@@ -316,7 +316,7 @@ impl DiskKeeper {
     }
 
     async fn try_open(&self, path: &Path, uuid: Option<DiskUuid>) -> Result<Opened> {
-        let Duties { env, platform, membership, .. } = self.duties.clone();
+        let KeeperContext { env, platform, membership, .. } = self.context.clone();
         let config = DiskConfig::new(path, membership.cluster, membership.node, uuid);
         let at = path.display().to_string();
         let open = move || {
@@ -329,7 +329,7 @@ impl DiskKeeper {
             let mut state = self.state();
             state.record.see(store.uuid(), path);
             if let Some((id, _)) = &named {
-                state.record.name(store.uuid(), *id, self.duties.cluster.map().epoch);
+                state.record.name(store.uuid(), *id, self.context.cluster.map().epoch);
             }
         }
         self.save().await;
@@ -353,14 +353,14 @@ impl DiskKeeper {
     /// Persists the record. A failure is only logged, since disks carry their own identity.
     pub(super) async fn save(&self) {
         let _alone = self.saving.lock().await;
-        let (home, record) = (self.duties.home.clone(), self.state().record.clone());
+        let (home, record) = (self.context.home.clone(), self.state().record.clone());
         if let Err(e) = env::task::blocking(move || record.save(&home)).await {
             warn!("could not save this node's disk inventory: {e}");
         }
     }
 
     pub(super) fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().expect("no panic while it is held")
+        self.state.lock().expect("lock poisoned")
     }
 }
 

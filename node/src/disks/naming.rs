@@ -45,7 +45,7 @@ impl DiskKeeper {
             _ => None,
         });
         let mut new: Vec<_> = new.collect();
-        let rank = |path: &PathBuf| self.duties.configured.iter().position(|known| known == path);
+        let rank = |path: &PathBuf| self.context.configured.iter().position(|known| known == path);
         new.sort_by_key(|(path, _)| (rank(path).is_none(), rank(path), path.clone()));
         new
     }
@@ -86,9 +86,9 @@ impl DiskKeeper {
 
     /// Asks the root partition for ids until it answers: a cluster that is just starting has no leader yet.
     pub(super) async fn register(&self, disks: Vec<(DiskUuid, u64)>) -> Result<Vec<DiskId>> {
-        let question = RegisterDisks { node: self.duties.membership.node, disks };
+        let question = RegisterDisks { node: self.context.membership.node, disks };
         loop {
-            match self.duties.cluster.ask_root(&question).await {
+            match self.context.cluster.ask_root(&question).await {
                 Ok(registered) if registered.ids.len() == question.disks.len() => {
                     let uuids = question.disks.iter().map(|(uuid, _)| *uuid);
                     uuids.zip(&registered.ids).for_each(|(uuid, id)| {

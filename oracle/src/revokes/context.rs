@@ -51,7 +51,7 @@ pub struct RevokeContext {
 impl RevokeContext {
     /// The reader's credentials and attempts.
     pub fn reader_state(&self) -> MutexGuard<'_, ReaderState> {
-        self.reader_state.lock().expect("no panic while it is held")
+        self.reader_state.lock().expect("lock poisoned")
     }
 
     /// Whether the workload has been told to stop.

@@ -57,7 +57,7 @@ pub struct ShareContext {
 impl ShareContext {
     /// The workload's mutable state.
     pub fn state(&self) -> MutexGuard<'_, ShareState> {
-        self.state.lock().expect("no panic while it is held")
+        self.state.lock().expect("lock poisoned")
     }
 
     /// Whether the workload has been told to stop.

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use client::{Cluster, Namespace, Speaker};
+use client::{Cluster, Namespace, UserSession};
 use env::Random;
 use env::time::{now, sleep, timeout};
 use net::{Request, Target, Transport};
@@ -31,7 +31,7 @@ pub const LINK_PASSWORD: &str = "open sesame";
 
 /// A signed-in user or link holder.
 pub struct Person {
-    speaker: Arc<Speaker>,
+    user_session: Arc<UserSession>,
     /// The user's view of the cluster.
     pub cluster: Arc<Cluster>,
     /// The user's home, or the link's target.
@@ -43,10 +43,10 @@ impl Person {
     pub async fn enter(front_end: &Arc<Cluster>, proof: Proof) -> Result<Self> {
         let signed = front_end.admit(proof.clone(), None).await?;
         let lasting = signed.token.map_or(proof, Proof::Token);
-        let speaker = Arc::new(Speaker::new(front_end.clone(), lasting, &signed));
-        let cluster = Arc::new(speaker.view());
+        let user_session = Arc::new(UserSession::new(front_end.clone(), lasting, &signed));
+        let cluster = Arc::new(user_session.view());
         let home = Arc::new(Namespace::of(cluster.clone(), signed.home));
-        Ok(Self { speaker, cluster, home })
+        Ok(Self { user_session, cluster, home })
     }
 
     /// The user's handle to the namespace with this id.
@@ -97,7 +97,7 @@ impl Prober {
     async fn attempt(&mut self, settled: &Settled) {
         let person = self.person.as_ref().expect("the caller has checked");
         let (folder, action) = self.draw(&settled.rights);
-        let pass = person.speaker.pass();
+        let pass = person.user_session.pass();
         if self.passes.last() != Some(&pass) {
             self.passes.push(pass);
             let old = self.passes.len().saturating_sub(TOKEN_COUNT);

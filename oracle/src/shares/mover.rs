@@ -104,7 +104,7 @@ impl Mover {
             // An interrupted move may still take effect, so use a new name each time.
             let to = (target, Path::parse(&format!("/letters{number}")).expect("digits are a name"));
             let leg = Leg { from: at.clone(), to: to.clone() };
-            *self.leg.lock().expect("no panic while it is held") = Some(leg.clone());
+            *self.leg.lock().expect("lock poisoned") = Some(leg.clone());
             let (source, target) = (self.namespace(at.0), self.namespace(to.0));
             let moving = target.move_from(&blocks, (&source, &at.1), (&to.1, Expect::Absent));
             let cut_ms = match self.random.below(3) {
@@ -145,11 +145,11 @@ impl Mover {
     }
 
     fn leg(&self) -> Option<Leg> {
-        self.leg.lock().expect("no panic while it is held").clone()
+        self.leg.lock().expect("lock poisoned").clone()
     }
 
     fn note(&self, observation: MoveObservation) {
-        self.observations.lock().expect("no panic while it is held").push(observation);
+        self.observations.lock().expect("lock poisoned").push(observation);
     }
 
     async fn observe(&self, Leg { from, to }: &Leg) -> Result<MoveObservation> {

@@ -20,7 +20,7 @@ use proto::command::{Logged, NamespaceCommand, Stamped};
 use proto::index::{Pin, Pinned};
 use proto::map::{ClusterMap, DiskInfo, NodeInfo, Partition, PartitionKind, Role};
 use proto::namespace::*;
-use proto::quotas::RoomLeft;
+use proto::quotas::QuotaLeft;
 use proto::seal::{ClusterSecret, Receipt, Ticket};
 use proto::slots::SlotMap;
 use tree::namespace::{self, NamespaceMachine};
@@ -353,7 +353,7 @@ impl FakeCluster {
                 proto::encode(&Pinned { receipts: chunks.iter().map(pinned).collect() })
             }
             // The fake cluster has no quotas.
-            Method::FetchRoom => proto::encode(&RoomLeft { bytes: None }),
+            Method::FetchQuota => proto::encode(&QuotaLeft { bytes: None }),
             Method::PutChunk => proto::encode(&self.put_chunk(&proto::decode(&header)?, body)),
             Method::GetChunk => {
                 let (read, body) = self.get_chunk(&proto::decode(&header)?)?;

@@ -40,7 +40,7 @@ fn commands_about_sharing_are_frozen() {
         people("close_folder", PeopleChange::CloseFolder(CloseFolder { namespace, is_closed: true })),
         hook("create_hook", HookChange::Create { url: "https://a".into(), salt: 300 }),
         hook("remove_hook", HookChange::Remove(300)),
-        hook("hook_told", HookChange::Told(300, Seq(5))),
+        hook("hook_told", HookChange::Delivered(300, Seq(5))),
     ];
     expect![[r#"
         share 0101060000000100010108757365722f616e6e01100101010101010101010101010101010101010c00010161
@@ -66,7 +66,7 @@ fn messages_about_changes_are_frozen() {
         url: "u".into(),
         by: "user/ann".into(),
         created: Millis(3),
-        told: Seq(5),
+        delivered: Seq(5),
         problem: "p".into(),
     };
     let view = View { namespace, freshness: Freshness::Linearizable };

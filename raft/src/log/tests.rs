@@ -206,7 +206,7 @@ fn a_forgotten_group_keeps_its_vote_and_no_more() {
 /// Truncates the file at every length: everything durable before the last commit survives, and the log stays
 /// usable.
 #[test]
-fn a_torn_tail_is_cut_wherever_it_tears() {
+fn a_torn_tail_is_truncated_at_any_offset() {
     let (env, disk) = sim(1);
     let log = open(&env).unwrap();
     let path = Path::new("/log/0000000000000001.raftlog");
@@ -229,7 +229,7 @@ fn a_torn_tail_is_cut_wherever_it_tears() {
 
 /// Corruption before the last commit is reported. In the last commit it looks like a torn write and is truncated.
 #[test]
-fn rot_is_refused_before_the_end() {
+fn bit_rot_before_the_tail_is_refused() {
     let (env, disk) = sim(1);
     let log = open(&env).unwrap();
     let path = Path::new("/log/0000000000000001.raftlog");

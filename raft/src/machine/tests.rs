@@ -9,7 +9,7 @@ use types::{NodeId, PartitionId, ReplicaId, Start};
 
 use super::*;
 use crate::log::EntryId;
-use crate::{GroupStatus, Host, HostConfig, Last, Role, Trouble, skip};
+use crate::{GroupStatus, Host, HostConfig, Last, Role, StoreFailure, skip};
 
 const GROUP: PartitionId = PartitionId(3);
 
@@ -176,9 +176,9 @@ async fn rot_under_a_group_is_reported() {
     let group = host.open_group(GROUP, Arc::new(Rows { is_damaged: false })).await.unwrap();
     group.initialize([replica()].into()).await.unwrap();
     group.propose("rot".into()).await.unwrap_err();
-    let mut trouble = host.trouble();
-    let found = env::time::timeout(Duration::from_secs(60), trouble.wait_for(Option::is_some)).await;
+    let mut failure = host.failure();
+    let found = env::time::timeout(Duration::from_secs(60), failure.wait_for(Option::is_some)).await;
     let found = found.expect("it is reported").unwrap().clone();
-    assert!(matches!(&found, Some(Trouble::State(e)) if e.message().contains("checksum")), "{found:?}");
+    assert!(matches!(&found, Some(StoreFailure::State(e)) if e.message().contains("checksum")), "{found:?}");
     assert_eq!(host.status(GROUP).unwrap().restarts, 0);
 }

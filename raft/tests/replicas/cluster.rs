@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use crate::harness::{A, Cluster, GROUPS, commands, eventually, kind, replica};
 use bytes::Bytes;
-use raft::{Role, Trouble};
+use raft::{Role, StoreFailure};
 use types::{ErrorKind, ReplicaId};
 
 #[tokio::test(start_paused = true)]
@@ -229,9 +229,9 @@ async fn a_broken_disk_costs_the_leadership() {
     new.propose(Bytes::from_static(b"after")).await.unwrap();
     assert_eq!(kind(old.propose(Bytes::from_static(b"never")).await), ErrorKind::Unavailable);
     assert_eq!(old.status().role, Role::Stopped);
-    let mut trouble = node.host.as_ref().unwrap().trouble();
-    let trouble = trouble.wait_for(Option::is_some).await.unwrap().clone();
-    assert!(matches!(trouble, Some(Trouble::Log(_))), "{trouble:?}");
+    let mut failure = node.host.as_ref().unwrap().failure();
+    let failure = failure.wait_for(Option::is_some).await.unwrap().clone();
+    assert!(matches!(failure, Some(StoreFailure::Log(_))), "{failure:?}");
     assert!(commands(&new).iter().all(|command| command != "never"));
 }
 

@@ -96,5 +96,5 @@ async fn a_follower_with_a_full_disk_waits() {
     assert_eq!(copy.voters(), BTreeSet::from([1, 2, 3].map(replica)));
     leave(&cluster, full, 2 << 30).await;
     assert_eq!(cluster.caught_up(full, A).await.len(), 101);
-    assert!(cluster.nodes[&full].host.as_ref().unwrap().trouble().borrow().is_none());
+    assert!(cluster.nodes[&full].host.as_ref().unwrap().failure().borrow().is_none());
 }

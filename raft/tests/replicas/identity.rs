@@ -10,7 +10,7 @@ use bytes::Bytes;
 use env::disk::SimDisk;
 use env::{Disk, Env, OpenMode};
 use kv::{Batch, Durability, Kv, MemKv, Order, Read};
-use raft::{Host, OpenError, Trouble};
+use raft::{Host, OpenError, StoreFailure};
 use types::{ErrorKind, ReplicaId};
 
 /// A store's full contents: log files and rows.
@@ -140,10 +140,13 @@ async fn a_fully_rolled_back_node_is_refused_by_the_others() {
     cluster.nodes.get_mut(&replica(3)).unwrap().last = last;
     cluster.open(replica(3)).await;
     let host = cluster.nodes[&replica(3)].host.clone().unwrap();
-    let mut trouble = host.trouble();
-    let found = env::time::timeout(Duration::from_secs(60), trouble.wait_for(Option::is_some)).await;
-    let trouble = found.expect("it is notified").unwrap().clone();
-    assert!(matches!(&trouble, Some(Trouble::Refused(e)) if e.message().contains("set back")), "{trouble:?}");
+    let mut failure = host.failure();
+    let found = env::time::timeout(Duration::from_secs(60), failure.wait_for(Option::is_some)).await;
+    let failure = found.expect("it is notified").unwrap().clone();
+    assert!(
+        matches!(&failure, Some(StoreFailure::Refused(e)) if e.message().contains("set back")),
+        "{failure:?}"
+    );
     // It stops responding, and the others continue without it.
     cluster.crash(replica(2)).await;
     let leader = cluster.group(replica(1), A);
@@ -224,8 +227,8 @@ async fn one_replica_takes_over() {
     assert_eq!(cluster.propose(A, "alone").await.index, 21);
     // A voter that returns with its old store is rejected, and so are its votes.
     cluster.open(replica(1)).await;
-    let mut trouble = cluster.nodes[&replica(1)].host.as_ref().unwrap().trouble();
-    let notified = env::time::timeout(Duration::from_secs(60), trouble.wait_for(Option::is_some)).await;
-    assert!(matches!(notified.expect("it is notified").unwrap().clone(), Some(Trouble::Refused(_))));
+    let mut failure = cluster.nodes[&replica(1)].host.as_ref().unwrap().failure();
+    let notified = env::time::timeout(Duration::from_secs(60), failure.wait_for(Option::is_some)).await;
+    assert!(matches!(notified.expect("it is notified").unwrap().clone(), Some(StoreFailure::Refused(_))));
     assert_eq!(cluster.propose(A, "still alone").await.index, 22);
 }

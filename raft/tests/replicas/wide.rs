@@ -27,7 +27,7 @@ async fn widened(count: u64) -> Cluster {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_lease_ends_before_the_next_leader_whatever_was_measured() {
+async fn a_lease_ends_before_the_next_election_at_any_latency() {
     let cluster = widened(3).await;
     let old = cluster.leader(A).await;
     let id = old.leader().unwrap();

@@ -18,9 +18,10 @@ async fn objects_are_kept() -> Result<(), Box<dyn Error>> {
     let path = Path::from("race");
     let create = |n: u8| store.put_opts(&path, PutPayload::from(vec![n]), PutMode::Create.into());
     let created = join_all((0..16).map(create)).await;
-    let refused = created.iter().filter(|done| matches!(done, Err(object_store::Error::AlreadyExists { .. })));
+    let refused =
+        created.iter().filter(|done| matches!(done, Err(object_store::Error::AlreadyExists { .. })));
     assert_eq!(refused.count(), 15);
-    let winner = created.iter().position(Result::is_ok).ok_or("nobody has created it")?;
+    let winner = created.iter().position(Result::is_ok).ok_or("no writer created it")?;
     assert_eq!(store.get(&path).await?.bytes().await?, [winner as u8][..]);
 
     // A conditional update succeeds only once.

@@ -65,7 +65,7 @@ impl BucketFollower {
             for key in released {
                 match file(key)? {
                     None => deleted.push(key),
-                    // The file that was to be read has gone, and a copy is left.
+                    // The file that was to be read is gone, but a copy remains.
                     Some(copy) if with_term(&contents, &content_term(key), 1)?.is_empty() => again.push(copy),
                     Some(_) => {}
                 }
@@ -87,7 +87,7 @@ impl BucketFollower {
         Ok(())
     }
 
-    /// Queues the content that the names have and the index lacks, and releases the opposite.
+    /// Queues content that is only in the name index, and releases content that is only in the content index.
     pub(super) async fn compare(&mut self, shards: &Shards) -> Result<()> {
         let capacity = self.context.jobs.capacity();
         {
@@ -108,7 +108,7 @@ impl BucketFollower {
             })?;
             let (mut seen, mut missing) = (BTreeSet::from([0]), Vec::new());
             for_each_value(&names, NAMES.content, |address, key| {
-                // One more than fits tells the queue that there are more.
+                // One job beyond its capacity tells the queue that more remain.
                 if seen.insert(key) && !unused.remove(&key) && missing.len() <= JOB_COUNT_MAX {
                     missing.extend(NameRecord::load(&names, address)?.source(tenant));
                 }

@@ -1,4 +1,4 @@
-//! Answers for a node's buckets. The node that asks has checked its user's access.
+//! Serves requests for a node's buckets. The calling node has checked its user's access.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -60,7 +60,7 @@ impl Indexer {
         }
     }
 
-    /// Deletes what belongs to deleted files, deleted namespaces and other nodes.
+    /// Deletes data that belongs to deleted files, deleted namespaces and other nodes.
     pub(super) async fn sweep(&self) {
         let cache = self.context.jobs.deriver.cache.clone();
         let measure = move || {
@@ -81,10 +81,10 @@ impl Indexer {
             Vec::from_iter(bucket.state().positions.keys().map(|id| (*id, bucket.clone())))
         };
         let unseen = Mutex::new(BTreeMap::from_iter(self.buckets().iter().flat_map(of)));
-        let on_head = |id, _| drop(unseen.lock().expect("no panic while it is held").remove(&id));
+        let on_head = |id, _| drop(unseen.lock().expect("lock poisoned").remove(&id));
         follow::list_heads(&self.context.cluster, &on_head).await?;
         // The follower finds out whether it is really gone.
-        for (id, bucket) in unseen.into_inner().expect("no panic while it is held") {
+        for (id, bucket) in unseen.into_inner().expect("lock poisoned") {
             bucket.tell(|state| {
                 state.behind.entry(id).or_insert((Seq(0), env::time::now()));
             });

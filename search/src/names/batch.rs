@@ -14,7 +14,7 @@ use crate::source::SourceFile;
 pub struct NameBatch {
     searcher: Searcher,
     tenant: TenantId,
-    /// Each entry that was looked at: as committed, and as it is now.
+    /// Each entry that was accessed: as committed, and as it is now.
     entries: BTreeMap<EntryKey, (Option<NameRecord>, Option<NameRecord>)>,
     /// The directories in which entries were put, with those entries. They may have left again.
     children: BTreeSet<(EntryKey, InodeId)>,

@@ -221,7 +221,7 @@ fn a_backup_does_not_hold_writes_while_a_region_is_down() {
         let [home, _, far] = from_home(sessions);
         world.fail_region(far.cluster.region(), RegionFault::Crash);
         time::sleep(Duration::from_secs(10)).await;
-        let place = backup::open_place(&home.cluster.env, "/backups", &[]).unwrap();
+        let place = backup::open_location(&home.cluster.env, "/backups", &[]).unwrap();
         let (made, times) =
             tokio::join!(backup::make(&home.cluster, &*place), write_for(&home, Duration::from_secs(10)));
         assert!(made.as_ref().is_err_and(|e| e.message().contains("is down")), "{made:?}");

@@ -1,4 +1,4 @@
-//! Plans the scheduled items and hands each step to whatever takes it.
+//! Plans the scheduled items and dispatches their steps.
 
 use proto::namespace::Kind;
 use types::{Error, Result};
@@ -28,7 +28,7 @@ impl Engine {
         self.find_work().map(drop)
     }
 
-    /// Recognises what an interrupted run did on disk without recording it. This must precede the first news
+    /// Detects disk changes that an interrupted run did not record. This must precede the first update
     /// from the cluster, after which a downloaded file could pass for one that the user has made.
     pub(super) fn recover(&mut self) -> Result<()> {
         let downloads: Vec<ItemId> = self.store.setting(DOWNLOADS)?.unwrap_or_default();
@@ -56,7 +56,7 @@ impl Engine {
             && self.schedule.held(Shortage::SmallTransfer).is_empty()
     }
 
-    /// Releases what can go on now. Returns whether there is work.
+    /// Releases the items that can proceed now. Returns whether there is work.
     fn find_work(&mut self) -> Result<bool> {
         let [small, large] = self.transfer_counts();
         self.schedule.release(Shortage::SmallTransfer, SMALL_TRANSFER_COUNT_MAX.saturating_sub(small));
@@ -103,7 +103,7 @@ impl Engine {
         Ok(())
     }
 
-    /// Drops what is remembered about an item that needs nothing.
+    /// Drops the state kept for an idle item.
     fn forget(&mut self, id: ItemId) -> Result<()> {
         self.schedule.succeed(id);
         self.prepared.remove(&id);

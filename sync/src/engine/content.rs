@@ -73,7 +73,8 @@ impl Engine {
         Ok(())
     }
 
-    /// The local file's content, stored in the cluster. `None` if that is under way or turned out to be needless.
+    /// The local file's content, stored in the cluster. `None` if the upload is running or proved
+    /// unnecessary.
     pub(super) fn uploaded(
         &mut self,
         id: ItemId,
@@ -200,7 +201,7 @@ impl Engine {
         let (local, remote) = (item.node(Side::Local)?, item.node(Side::Remote)?);
         let Data::File(theirs) = &remote.data else {
             // Of two targets for a link, the cluster's stands and the local one goes to the trash.
-            return Ok(self.give_way(id, local.data.clone())?);
+            return Ok(self.mark_replaceable(id, local.data.clone())?);
         };
         match self.prepared.remove(&id) {
             Some(Prepared::Verdict(fingerprint, content, verdict))
@@ -211,7 +212,7 @@ impl Engine {
                         self.store.set_outline(id, theirs, &outline)?;
                         Ok(self.learn(id, fingerprint, remote.data.clone())?)
                     }
-                    Verdict::Outdated => Ok(self.give_way(id, local.data.clone())?),
+                    Verdict::Outdated => Ok(self.mark_replaceable(id, local.data.clone())?),
                     Verdict::Merged(mine, merged) => {
                         self.learn(id, fingerprint, data_of(&mine))?;
                         self.push_merge(id, item, mine, merged)
@@ -236,7 +237,7 @@ impl Engine {
     }
 
     /// Declares local content safe to replace with the cluster's.
-    pub(super) fn give_way(&mut self, id: ItemId, data: Data) -> Result<()> {
+    pub(super) fn mark_replaceable(&mut self, id: ItemId, data: Data) -> Result<()> {
         self.store.edit(id, |item| item.base.iter_mut().for_each(|base| base.data = data.clone()))
     }
 
@@ -301,7 +302,8 @@ impl Engine {
         }
     }
 
-    /// Runs a transfer of the content on side `from`. If the item already has one, that one's end wakes it.
+    /// Runs a transfer of the content on side `from`. If the item already has one, it is woken when that
+    /// ends.
     fn start(
         &mut self,
         id: ItemId,

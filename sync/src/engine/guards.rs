@@ -14,7 +14,7 @@ use crate::status::GuardAnswer;
 use crate::trees::Trees;
 
 impl Engine {
-    /// When the held deletions are looked at. They can be counted only once everything has been planned.
+    /// When the held deletions are checked. They can be counted only once everything has been planned.
     pub(super) fn deletions_due(&self) -> Option<Instant> {
         let is_counted = !self.schedule.has_work(true) && self.scanner.trees.is_empty();
         let is_waiting = !self.deletions.is_guarded && !self.schedule.held(Shortage::Deletion).is_empty();

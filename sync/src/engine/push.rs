@@ -123,10 +123,10 @@ impl Engine {
         self.journal.locate(&self.store, at)?.map_err(StepFailure::Failed)
     }
 
-    /// Like [`Engine::locate`], once a request has room for another operation.
+    /// Like [`Engine::locate`], once a request can take another operation.
     fn target(&self, at: &Location) -> StepResult<(NamespaceId, Path)> {
         let (namespace, path) = self.locate(at)?;
-        if self.commits.has_room(namespace) {
+        if self.commits.has_capacity(namespace) {
             Ok((namespace, path))
         } else {
             Err(StepFailure::Held(Shortage::Commit))
@@ -184,7 +184,7 @@ impl Engine {
                 Meaning::Conflict(mine) => {
                     self.conflict_count += 1;
                     if self.store.find(id)?.is_some() {
-                        self.give_way(id, mine.clone())?;
+                        self.mark_replaceable(id, mine.clone())?;
                     }
                 }
             }

@@ -88,7 +88,7 @@ impl Engine {
             ))));
         }
         let below = self.store.subtree(Side::Remote, id)?;
-        // What has vanished while it was excluded was not deleted.
+        // An entry that vanished while it was excluded does not count as deleted.
         for id in &below {
             if self.store.item(*id)?.local.is_none() && self.store.is_excluded(*id)? {
                 Rewrite::Revive.apply(&mut self.store, *id)?;

@@ -1,4 +1,4 @@
-//! The progress of following one namespace, and the next thing to ask. Pure.
+//! The progress of following one namespace, and its next query. Pure.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -76,12 +76,12 @@ pub(super) struct Follower {
     pub needs_open: bool,
     pub unlisted: BTreeSet<ItemId>,
     pub listing: BTreeMap<ItemId, DirListing>,
-    /// The newest position heard of.
+    /// The newest known position.
     pub head: Seq,
     /// The refreshes that were requested, and the latest that was answered.
     pub refreshes: (u64, u64),
-    /// Removing a query from here makes its reply be ignored.
-    pub asked: BTreeMap<u64, Purpose>,
+    /// The reply to a query that was removed from here is ignored.
+    pub outstanding: BTreeMap<u64, Purpose>,
     pub error: Option<Error>,
     pub retry_at: Option<Instant>,
     failures: u32,
@@ -96,7 +96,7 @@ impl Follower {
             unlisted: BTreeSet::new(),
             listing: BTreeMap::new(),
             refreshes: (1, 0),
-            asked: BTreeMap::new(),
+            outstanding: BTreeMap::new(),
             error: None,
             retry_at: None,
             failures: 0,
@@ -113,10 +113,10 @@ impl Follower {
 
     pub(super) fn refresh(&mut self) {
         self.refreshes.0 += 1;
-        self.asked.retain(|_, purpose| *purpose != Purpose::Pull { refresh: None });
+        self.outstanding.retain(|_, purpose| *purpose != Purpose::Pull { refresh: None });
     }
 
-    /// Has a directory listed before any further record is applied.
+    /// Schedules a directory to be listed before any further record is applied.
     pub(super) fn list(&mut self, dir: ItemId) {
         self.unlisted.insert(dir);
         self.position.is_listed = false;
@@ -132,7 +132,7 @@ impl Follower {
         self.failures += 1;
         (self.error, self.retry_at) = (Some(error), Some(delay(self.failures)));
         self.unlisted.extend(std::mem::take(&mut self.listing).into_keys());
-        self.asked.clear();
+        self.outstanding.clear();
         self.refresh();
     }
 
@@ -155,7 +155,7 @@ impl Follower {
             return Ok(None);
         } else if let Some(listing) = self.next_listing(trees, top)? {
             listing
-        } else if !self.asked.is_empty() {
+        } else if !self.outstanding.is_empty() {
             return Ok(None);
         } else if self.needs_open {
             (Purpose::Open, Query::Open { path, creates: inode.is_none() })
@@ -166,7 +166,7 @@ impl Follower {
             let after = Seq(cursor.0 - u64::from(time.is_some()));
             (Purpose::Pull { refresh: Some(self.refreshes.0) }, Query::Pull(after, Duration::ZERO))
         };
-        self.asked.insert(number, purpose);
+        self.outstanding.insert(number, purpose);
         Ok(Some(query))
     }
 

@@ -1,4 +1,4 @@
-//! The rulings as a table, and the invariants (I-SYNC) on random trees.
+//! The planner's decisions as a table, and the invariants (I-SYNC) on random trees.
 
 use env::Random;
 use expect_test::{Expect, expect};
@@ -186,7 +186,7 @@ fn random_case(seed: u64) {
     let before = model.clone();
     for _ in 0..random.below(14) {
         perturb(&mut model, sides[random.below(sides.len() as u64) as usize], &random, &mut content);
-        // Users go on while sync is half way, which is also what a crash leaves behind.
+        // Users keep working while sync is halfway done, which is also what a crash leaves behind.
         for _ in 0..if is_interleaved { random.below(6) } else { 0 } {
             let id = model.items.keys().nth(random.below(model.items.len() as u64 + 1) as usize).copied();
             let _: Option<Plan> = id.map(|id| model.attend(id));
@@ -221,7 +221,7 @@ fn random_case(seed: u64) {
     }
     for (id, step) in model.log.iter().filter(|_| !is_interleaved) {
         let is_untouched = before.items.get(id).is_some_and(|item| changed.items.get(id) == Some(item));
-        assert!(!is_untouched, "nobody changed {id:?}, but sync did: {step:?}");
+        assert!(!is_untouched, "no user changed {id:?}, but sync did: {step:?}");
     }
 }
 

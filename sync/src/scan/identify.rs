@@ -119,7 +119,7 @@ impl Scan<'_> {
         Ok(())
     }
 
-    /// The item that has left its place and is this very file. A hard link leaves no place, so it is new.
+    /// The item that was moved here, if any. A hard link leaves the original in place, so it is new.
     fn moved_item(&self, arrival: &Arrival) -> Result<Option<ItemId>> {
         for id in self.store.with_local_inode(arrival.status.id.inode)? {
             let item = self.store.item(id)?;

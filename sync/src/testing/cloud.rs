@@ -35,7 +35,7 @@ pub(super) struct Tree {
     pub floor: Seq,
     /// Stands in for the time of new records.
     pub epoch: u64,
-    /// A path that nobody may remove.
+    /// A path that cannot be removed.
     pub protected: Option<Path>,
 }
 

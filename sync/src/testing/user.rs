@@ -95,7 +95,7 @@ impl User {
     }
 
     pub(super) fn ledger(&self) -> MutexGuard<'_, Ledger> {
-        self.ledger.lock().expect("no panic while it is held")
+        self.ledger.lock().expect("lock poisoned")
     }
 
     fn try_to_act(&self, files: &mut Files) -> io::Result<()> {

@@ -66,7 +66,7 @@ impl SimVolume {
     }
 
     pub(super) fn machine(&self) -> MutexGuard<'_, Machine> {
-        self.0.lock().expect("no panic while it is held")
+        self.0.lock().expect("lock poisoned")
     }
 
     fn call<T>(&self, call: impl FnOnce(&mut Files) -> io::Result<T>) -> io::Result<T> {

@@ -15,7 +15,7 @@ use super::files::{Files, Personality};
 use super::user::{FOLDER, User, is_whole, tokens};
 use super::volume::SimVolume;
 use crate::digest::read_whole;
-use crate::limits::SIM_LOOK_PERIOD;
+use crate::limits::SIM_POLL_PERIOD;
 use crate::{FolderState, Remote, STATE_DIR};
 
 /// Which devices have a user.
@@ -97,7 +97,7 @@ impl SyncWorld {
         }
         let mut calm = 0;
         for _ in 0..400 {
-            sleep(SIM_LOOK_PERIOD).await;
+            sleep(SIM_POLL_PERIOD).await;
             let is_synced = self.devices.iter().all(|device| device.status().state == FolderState::Synced);
             calm = if is_synced { calm + 1 } else { 0 };
             if calm == 3 {
@@ -144,7 +144,7 @@ impl SyncWorld {
         Ok((violations, format!("{} entries, {} conflicts, {hash}", tree.len(), conflicts.len())))
     }
 
-    /// The entries below a path, and a violation for each version that nobody wrote.
+    /// The entries below a path, and a violation for each version that no user wrote.
     async fn read_cluster(&self, path: &str) -> Result<(Snapshot, Vec<String>)> {
         let (mut snapshot, mut torn) = (Snapshot::new(), Vec::new());
         let top = self.observer.open(self.namespace, &Path::parse(path)?, None).await?;

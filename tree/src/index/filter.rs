@@ -48,7 +48,7 @@ impl Filters {
     /// Tests which chunks may have a row, and updates the counters.
     pub fn may_contain<'a>(&self, chunks: impl Iterator<Item = &'a ChunkId>) -> Vec<bool> {
         let found: Vec<bool> = {
-            let serving = self.serving.read().expect("no panic while it is held");
+            let serving = self.serving.read().expect("lock poisoned");
             let may = |chunk| serving.as_ref().is_none_or(|filter| filter.may_contain(chunk));
             chunks.map(may).collect()
         };
@@ -65,7 +65,7 @@ impl Filters {
 
     /// Size and accuracy statistics.
     pub fn stats(&self) -> FilterStats {
-        let serving = self.serving.read().expect("no panic while it is held");
+        let serving = self.serving.read().expect("lock poisoned");
         let size_of = |filter: &BloomFilter| (filter.len(), filter.capacity(), filter.size() as u64);
         let (chunks, capacity, size) = serving.as_ref().map(size_of).unwrap_or_default();
         let (negatives, positives) = self.counts();
@@ -89,7 +89,7 @@ impl Filters {
         let mut rebuild = self.rebuild();
         add(&mut rebuild.next, chunks);
         rebuild.fresh.extend_from_slice(chunks);
-        let mut serving = self.serving.write().expect("no panic while it is held");
+        let mut serving = self.serving.write().expect("lock poisoned");
         add(&mut serving, chunks);
         debug_assert!(
             serving.iter().all(|filter| chunks.iter().all(|chunk| filter.may_contain(chunk))),
@@ -106,7 +106,7 @@ impl Filters {
     pub fn restart(&self, is_empty: bool) {
         let mut rebuild = self.rebuild();
         *rebuild = Rebuild { round: rebuild.round + 1, ..Rebuild::default() };
-        *self.serving.write().expect("no panic while it is held") = is_empty.then(|| filter_for(0));
+        *self.serving.write().expect("lock poisoned") = is_empty.then(|| filter_for(0));
     }
 
     /// Requests a rebuild after rows were deleted.
@@ -116,13 +116,8 @@ impl Filters {
 
     /// Whether a rebuild is needed and none is running.
     pub fn is_wanted(&self) -> bool {
-        let is_missing = || {
-            self.serving
-                .read()
-                .expect("no panic while it is held")
-                .as_ref()
-                .is_none_or(MembershipFilter::is_full)
-        };
+        let is_missing =
+            || self.serving.read().expect("lock poisoned").as_ref().is_none_or(MembershipFilter::is_full);
         self.rebuild().next.is_none() && (self.is_outdated.load(Ordering::Relaxed) || is_missing())
     }
 
@@ -151,7 +146,7 @@ impl Filters {
     pub fn finish(&self, round: Round) {
         let mut rebuild = self.rebuild();
         if rebuild.round == round.0 {
-            *self.serving.write().expect("no panic while it is held") = rebuild.next.take();
+            *self.serving.write().expect("lock poisoned") = rebuild.next.take();
         }
     }
 
@@ -164,7 +159,7 @@ impl Filters {
     }
 
     fn rebuild(&self) -> MutexGuard<'_, Rebuild> {
-        self.rebuild.lock().expect("no panic while it is held")
+        self.rebuild.lock().expect("lock poisoned")
     }
 }
 

@@ -118,7 +118,7 @@ impl ChunkRow {
         let disk = match now {
             Holder::Home => return true,
             Holder::Disk(disk) => Some(disk),
-            Holder::Nobody => None,
+            Holder::Missing => None,
         };
         self.exceptions.push(Exception { slot, disk });
         self.exceptions.sort_by_key(|exception| exception.slot);

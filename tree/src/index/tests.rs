@@ -152,12 +152,12 @@ fn displaced(n: u32, exceptions: &[Exception]) -> IndexCommand {
 }
 
 /// An amendment to a chunk's first incarnation.
-fn news(n: u32, news: News) -> Amendment {
-    Amendment { chunk: chunk(n), generation: Generation::new(GcEpoch(0), 1), news }
+fn amendment(n: u32, event: ChunkEvent) -> Amendment {
+    Amendment { chunk: chunk(n), generation: Generation::new(GcEpoch(0), 1), event }
 }
 
-fn moved(slot: u8, was: Holder, now: Holder) -> News {
-    News::Moved { slot, was, now }
+fn moved(slot: u8, was: Holder, now: Holder) -> ChunkEvent {
+    ChunkEvent::Moved { slot, was, now }
 }
 
 fn touch(generation: Generation, epoch: u32) -> Touch {
@@ -217,7 +217,7 @@ fn a_lost_chunk_is_absent_until_it_is_stored_again() {
     let bench = Bench::new();
     let (first, second) = (Generation::new(GcEpoch(0), 1), Generation::new(GcEpoch(0), 2));
     bench.apply(register(vec![new(1, first)]));
-    let lost = Amendment { chunk: chunk(1), generation: first, news: News::Lost };
+    let lost = Amendment { chunk: chunk(1), generation: first, event: ChunkEvent::Lost };
     assert_eq!(bench.amend(vec![lost]), [true]);
     assert_eq!(bench.look_up(&[1]), [Pinning::Absent]);
     assert_eq!(bench.apply(IndexCommand::Pin(vec![had(1)])), [None]);
@@ -237,24 +237,24 @@ fn shards_return_to_their_home_disk() {
     bench.apply(displaced(1, &[at(0, 7), nowhere(2)]));
     assert_eq!(bench.flagged(), (vec![chunk(1)], (1, 1, 0)));
     let (guest, home) = (Holder::Disk(DiskId(7)), Holder::Home);
-    let other = Amendment { generation: Generation(99), ..news(1, moved(0, guest, home)) };
+    let other = Amendment { generation: Generation(99), ..amendment(1, moved(0, guest, home)) };
     let wrong = [
         other,
-        news(9, moved(0, guest, home)),
-        news(1, moved(0, Holder::Nobody, home)),
-        news(1, moved(1, guest, home)),
-        news(1, moved(2, guest, home)),
+        amendment(9, moved(0, guest, home)),
+        amendment(1, moved(0, Holder::Missing, home)),
+        amendment(1, moved(1, guest, home)),
+        amendment(1, moved(2, guest, home)),
     ];
     assert_eq!(bench.amend(wrong.to_vec()), [false; 5]);
-    assert_eq!(bench.amend(vec![news(1, moved(2, Holder::Nobody, home))]), [true]);
+    assert_eq!(bench.amend(vec![amendment(1, moved(2, Holder::Missing, home))]), [true]);
     assert_eq!(bench.flagged(), (vec![chunk(1)], (1, 0, 0)));
     let another = Holder::Disk(DiskId(8));
-    assert_eq!(bench.amend(vec![news(1, moved(0, guest, another))]), [true]);
+    assert_eq!(bench.amend(vec![amendment(1, moved(0, guest, another))]), [true]);
     assert_eq!(bench.row(1).exceptions, [at(0, 8)]);
-    assert_eq!(bench.amend(vec![news(1, moved(0, another, home)); 2]), [true, false]);
+    assert_eq!(bench.amend(vec![amendment(1, moved(0, another, home)); 2]), [true, false]);
     assert_eq!(bench.flagged(), (vec![], (0, 0, 0)));
     // The reverse: a shard moves off its home disk.
-    assert_eq!(bench.amend(vec![news(1, moved(1, home, Holder::Nobody))]), [true]);
+    assert_eq!(bench.amend(vec![amendment(1, moved(1, home, Holder::Missing))]), [true]);
     assert_eq!(bench.flagged(), (vec![chunk(1)], (1, 1, 0)));
 }
 
@@ -277,13 +277,20 @@ fn lost_chunks_are_listed_until_found() {
     bench.apply(displaced(1, &[]));
     bench.apply(displaced(2, &[at(0, 7)]));
     assert_eq!(
-        bench.amend(vec![news(1, News::Found), news(1, News::Lost), news(1, News::Lost)]),
+        bench.amend(vec![
+            amendment(1, ChunkEvent::Found),
+            amendment(1, ChunkEvent::Lost),
+            amendment(1, ChunkEvent::Lost)
+        ]),
         [false, true, false]
     );
-    assert_eq!(bench.amend(vec![news(2, News::Lost)]), [true]);
+    assert_eq!(bench.amend(vec![amendment(2, ChunkEvent::Lost)]), [true]);
     assert_eq!(bench.flagged().1, (1, 0, 2));
     assert_eq!(bench.look_up(&[1, 2]), [Pinning::Absent; 2]);
-    assert_eq!(bench.amend(vec![news(1, News::Found), news(2, News::Found)]), [true, true]);
+    assert_eq!(
+        bench.amend(vec![amendment(1, ChunkEvent::Found), amendment(2, ChunkEvent::Found)]),
+        [true, true]
+    );
     assert_eq!(bench.flagged(), (vec![chunk(2)], (1, 0, 0)));
 }
 
@@ -410,10 +417,10 @@ pub fn log() -> Vec<Bytes> {
         register(chunks),
         displaced(5, &[at(0, 7), nowhere(2)]),
         IndexCommand::Amend(vec![
-            news(5, moved(0, Holder::Disk(DiskId(7)), Holder::Home)),
-            news(1, News::Lost),
-            news(2, News::Lost),
-            news(2, News::Found),
+            amendment(5, moved(0, Holder::Disk(DiskId(7)), Holder::Home)),
+            amendment(1, ChunkEvent::Lost),
+            amendment(2, ChunkEvent::Lost),
+            amendment(2, ChunkEvent::Found),
         ]),
         IndexCommand::Fence(Epoch(4)),
         displaced(6, &[at(0, 7)]),
@@ -435,7 +442,10 @@ proptest! {
             register(chunks),
             IndexCommand::Pin(pins),
             displaced(5, &[at(0, 7), nowhere(2)]),
-            IndexCommand::Amend(vec![news(1, News::Lost), news(5, moved(2, Holder::Nobody, Holder::Home))]),
+            IndexCommand::Amend(vec![
+                amendment(1, ChunkEvent::Lost),
+                amendment(5, moved(2, Holder::Missing, Holder::Home)),
+            ]),
         ];
         for (command, (byte, at)) in commands.into_iter().zip(damage) {
             let mut bytes = Stamped { time: Millis(1), command }.encode().to_vec();

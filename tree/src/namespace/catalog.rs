@@ -8,7 +8,7 @@ use types::{Error, NamespaceId, NamespaceName, Result, Slot, TenantId};
 
 use super::new::add_namespace;
 use super::people::quota_lease;
-use super::read::{asked, below, first_in_table, namespace_row, page};
+use super::read::{below, client_read, first_in_table, namespace_row, page};
 use super::retention::must_not_be_held;
 use super::row::NamespaceRow;
 use super::{key, people, sharing};
@@ -18,7 +18,7 @@ use crate::row::load;
 
 /// The id of a namespace; `NotFound` when there is none of that name.
 pub fn find_namespace(state: &dyn Read, name: &NamespaceName) -> Result<NamespaceId> {
-    asked(|| match load(state, &key::of_name(name_slot(name), name))? {
+    client_read(|| match load(state, &key::of_name(name_slot(name), name))? {
         Some(id) => Ok(id),
         None => refuse(Error::not_found(format!("there is no namespace {name}: create it first"))),
     })
@@ -90,7 +90,7 @@ pub fn list_namespaces(
     after: Option<NamespaceId>,
     limit: u32,
 ) -> Result<NamespacePage> {
-    asked(|| {
+    client_read(|| {
         let limit = page(limit, NAMESPACE_PAGE_COUNT_MAX);
         let mut namespaces = Vec::new();
         let mut last = after;
@@ -112,7 +112,7 @@ pub fn list_namespaces(
 
 /// A page of the journal heads of all namespaces, including shared folders.
 pub fn list_heads(state: &dyn Read, mut after: Option<NamespaceId>) -> Result<HeadPage> {
-    asked(|| {
+    client_read(|| {
         let mut heads = Vec::new();
         for _ in 0..NAMESPACE_PAGE_COUNT_MAX {
             let Some(id) = next_after(state, after)? else { return Ok(HeadPage { heads, next: None }) };

@@ -11,7 +11,7 @@ use types::{InodeId, Millis, NamespaceId, Result, Slot, VersionId};
 use super::key::{self, table};
 use super::objects::key::{object_of, of_body, parts};
 use super::objects::row::{Body, BodyRow, PartRow};
-use super::read::{asked, namespace_row, root_above};
+use super::read::{client_read, namespace_row, root_above};
 use super::references::{References, scan};
 use super::row::{InodeRow, NamespaceRow};
 use crate::failure::Halt;
@@ -41,7 +41,7 @@ pub fn content_page(
     id: NamespaceId,
     from: Option<ContentCursor>,
 ) -> Result<Option<ContentPage>> {
-    asked(|| {
+    client_read(|| {
         let NamespaceRow { root, seq: head, floor, .. } = namespace_row(state, id)?;
         let mut rows = Vec::new();
         let (start, began) = match from {
@@ -94,7 +94,7 @@ type AuditPage = (BTreeMap<Copies, References>, Option<(Slot, Vec<u8>)>);
 
 /// A page of the content of all namespaces, from a slot and row up to the slot `last`.
 pub fn audit_page(state: &dyn Read, (slot, row): (Slot, Vec<u8>), last: Slot) -> Result<AuditPage> {
-    asked(|| {
+    client_read(|| {
         super::custody::must_serve(state, slot, last)?;
         let (mut rows, start) = (Vec::new(), row.max(slot.to_bytes().to_vec()));
         let next = scan(state, (&start, &end_of(last)), CONTENT_PAGE_COUNT, |at, key, value| {
@@ -119,7 +119,7 @@ pub fn audit_page(state: &dyn Read, (slot, row): (Slot, Vec<u8>), last: Slot) ->
 
 /// The current path or object key of a row in a [`ContentPage`]; `None` for trash and unfinished uploads.
 pub fn path_of_row(state: &dyn Read, row: &[u8]) -> Result<Option<String>> {
-    asked(|| {
+    client_read(|| {
         let Some(mut at) = key::file_of(row) else {
             let object = object_of(row).filter(|_| key::table_of(row) == Some(table::BODY));
             return Ok(object.map(|(name, _)| name.to_owned()));

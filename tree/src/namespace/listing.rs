@@ -9,7 +9,7 @@ use types::limits::LIST_PAGE_COUNT_MAX;
 use types::{Error, InodeId, Name, Result};
 
 use super::key;
-use super::read::{asked, below, namespace_row, page, resolve, resolve_below, root_above};
+use super::read::{below, client_read, namespace_row, page, resolve, resolve_below, root_above};
 use super::row::{DirentRow, InodeRow, NamespaceRow, RemovedRow, bad_key};
 use crate::failure::{Failure, Halt, refuse};
 use crate::limits::SORT_ENTRY_COUNT_MAX;
@@ -18,7 +18,7 @@ use crate::row::{damaged, decode, load, scan_page};
 /// Lists a page of a directory. Name order is a range scan; other orders scan all entries and keep only one
 /// page in memory.
 pub fn list_dir(state: &dyn Read, question: &ListDir) -> Result<Listing> {
-    asked(|| {
+    client_read(|| {
         let NamespaceRow { seq, root, .. } = namespace_row(state, question.view.namespace)?;
         let dir = match &question.dir {
             DirRef::Path(path) => {
@@ -58,7 +58,7 @@ pub fn list_dir(state: &dyn Read, question: &ListDir) -> Result<Listing> {
 /// A page of a directory in the trash, by name.
 pub fn list_removed(state: &dyn Read, question: &ListRemoved) -> Result<Listing> {
     let ListRemoved { view, removed, path, after, limit } = question;
-    asked(|| {
+    client_read(|| {
         let seq = namespace_row(state, view.namespace)?.seq;
         let row: Option<RemovedRow> = load(state, &key::of_removed(view.namespace, *removed))?;
         let top = row.map(|row| row.dirent).ok_or_else(|| {

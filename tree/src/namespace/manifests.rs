@@ -10,7 +10,7 @@ use proto::usage::{ListManifests, ManifestPlace, Top};
 use types::{Error, InodeId, Name, Path, Result, VersionId};
 
 use super::key;
-use super::read::{asked, namespace_row, resolve};
+use super::read::{client_read, namespace_row, resolve};
 use super::row::{DirentRow, RemovedRow, VersionContent, VersionRow, bad_key};
 use crate::failure::{Failure, Halt};
 use crate::limits::{MANIFEST_ENTRY_COUNT_MAX, MANIFEST_PAGE_COUNT_MAX};
@@ -36,7 +36,7 @@ pub(super) fn list(
     question: &ListManifests,
     (version_max, entry_max): (usize, usize),
 ) -> Result<(Vec<FoundManifest>, Option<ManifestPlace>)> {
-    asked(|| {
+    client_read(|| {
         let namespace = question.view.namespace;
         let top = match &question.top {
             Top::Path(path) => resolve(state, namespace, path)?,

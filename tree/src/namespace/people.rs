@@ -27,7 +27,7 @@ use proto::people::{PeopleChange, PeopleChanged, PeopleCommand};
 use types::Result;
 use types::limits::AUDIT_PAGE_COUNT_MAX;
 
-use super::read::{asked, namespace_row};
+use super::read::{client_read, namespace_row};
 use super::sharing;
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt};
@@ -150,7 +150,7 @@ fn carry_out_unaudited(
         // Links have their own access log.
         PeopleChange::UseLink(used) => shared_link::note_use(draft, used)?,
         PeopleChange::Allot { login, slot, step } => quota_lease::step(draft, &login, slot, step)?,
-        PeopleChange::ChangeHooks { namespace, change: change @ HookChange::Told(..) } => {
+        PeopleChange::ChangeHooks { namespace, change: change @ HookChange::Delivered(..) } => {
             hook::change(draft, namespace, change, by)?;
         }
         PeopleChange::ChangePush(request) => push::change(draft, request)?,
@@ -174,7 +174,7 @@ fn remember(draft: &mut Draft<'_>, event: AuditEvent) -> Result<(), Halt> {
 
 /// Lists audit events after a position, or the newest page for `u64::MAX`.
 pub fn list_audit_events(state: &dyn Read, after: u64) -> Result<AuditPage> {
-    asked(|| {
+    client_read(|| {
         let is_newest = after == u64::MAX;
         let (start, end) =
             (key::of_audit_event(if is_newest { 0 } else { after }), key::of_audit_event(u64::MAX));

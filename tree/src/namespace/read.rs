@@ -29,7 +29,7 @@ pub struct Head {
 
 /// The head of a namespace; `NotFound` when it does not exist.
 pub fn head(state: &dyn Read, namespace: NamespaceId) -> Result<Head> {
-    asked(|| {
+    client_read(|| {
         let NamespaceRow { owner, tenant, seq, created, .. } = namespace_row(state, namespace)?;
         Ok(Head { owner, tenant, seq, created })
     })
@@ -44,7 +44,7 @@ pub fn changed(changes: &Overlay<'_>) -> Vec<NamespaceId> {
 
 /// Newest position and totals of a namespace.
 pub fn fetch_namespace(state: &dyn Read, namespace: NamespaceId) -> Result<NamespaceStats> {
-    asked(|| {
+    client_read(|| {
         let NamespaceRow { seq, floor, root, tenant, .. } = namespace_row(state, namespace)?;
         Ok(NamespaceStats {
             seq,
@@ -58,7 +58,7 @@ pub fn fetch_namespace(state: &dyn Read, namespace: NamespaceId) -> Result<Names
 
 /// The entry at a path, with totals for a directory; `NotFound` if it does not exist.
 pub fn stat(state: &dyn Read, namespace: NamespaceId, path: &Path) -> Result<(Entry, Option<Contents>)> {
-    asked(|| {
+    client_read(|| {
         let name = path.names().last().map_or("", Name::as_str);
         describe_entry(state, resolve(state, namespace, path)?, name)
     })
@@ -72,7 +72,7 @@ pub fn stat_file(
 ) -> Result<(Entry, Option<Contents>)> {
     match file {
         FileRef::Path(path) => stat(state, namespace, path),
-        FileRef::Inode(inode) => asked(|| {
+        FileRef::Inode(inode) => client_read(|| {
             let (row, name) = entry_of(state, namespace, *inode)?;
             describe_entry(state, row, &name)
         }),
@@ -81,7 +81,7 @@ pub fn stat_file(
 
 /// An entry's current path and metadata; `NotFound` if it is not in the namespace.
 pub fn locate(state: &dyn Read, namespace: NamespaceId, inode: InodeId) -> Result<(Path, Entry)> {
-    asked(|| {
+    client_read(|| {
         let (row, name) = entry_of(state, namespace, inode)?;
         let (mut names, mut at) = (Vec::new(), inode);
         while let Some(row) = load::<InodeRow>(state, &key::of_inode(at))?.filter(|row| row.parent != at) {
@@ -147,7 +147,7 @@ pub fn open_file(
     file: &FileRef,
     version: Option<VersionId>,
 ) -> Result<(Version, chunk::manifest::Manifest)> {
-    asked(|| {
+    client_read(|| {
         let (file, path) = file_at(state, namespace, file)?;
         let id = version.unwrap_or(file.version);
         let row: VersionRow =
@@ -180,7 +180,7 @@ pub fn list_file_versions(
     before: Option<VersionId>,
     limit: u32,
 ) -> Result<Versions> {
-    asked(|| {
+    client_read(|| {
         let seq = namespace_row(state, namespace)?.seq;
         let (file, _) = file_at(state, namespace, file)?;
         let limit = page(limit, HISTORY_PAGE_COUNT_MAX);
@@ -200,7 +200,7 @@ pub fn list_file_versions(
 /// Up to `limit` records after a position, or none if some have been trimmed. `Invalid` for a position beyond
 /// the journal's end.
 pub fn pull_journal(state: &dyn Read, namespace: NamespaceId, after: Seq, limit: u32) -> Result<JournalPage> {
-    asked(|| {
+    client_read(|| {
         let NamespaceRow { seq: head, floor, .. } = namespace_row(state, namespace)?;
         if after > head {
             return refuse(Error::invalid(format!(
@@ -247,7 +247,7 @@ pub fn list_trash(
     before: Option<Seq>,
     limit: u32,
 ) -> Result<TrashPage> {
-    asked(|| {
+    client_read(|| {
         let seq = namespace_row(state, namespace)?.seq;
         let (start, end) = key::removed_before(namespace, before);
         let mut removed = Vec::new();
@@ -385,7 +385,7 @@ pub fn not_a_directory(path: &Path) -> Failure {
 }
 
 /// Runs a client read, reporting a halt as an ordinary error.
-pub(super) fn asked<T>(read: impl FnOnce() -> Result<T, Failure>) -> Result<T> {
+pub(super) fn client_read<T>(read: impl FnOnce() -> Result<T, Failure>) -> Result<T> {
     read().map_err(Failure::into_error)
 }
 

@@ -7,7 +7,7 @@ use types::limits::NAMESPACE_PAGE_COUNT_MAX;
 use types::{NamespaceId, Result};
 
 use super::key::{self, table};
-use super::read::{asked, first_in_table, namespace_row};
+use super::read::{client_read, first_in_table, namespace_row};
 use super::row::bad_key;
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, answered};
@@ -23,7 +23,7 @@ pub(super) fn key_of(id: NamespaceId) -> Vec<u8> {
 
 /// The policy for new writes to a namespace.
 pub fn content_policy(state: &dyn Read, id: NamespaceId) -> Result<ContentPolicy> {
-    asked(|| Ok(load::<Replication>(state, &key_of(id))?.map(|row| row.policy).unwrap_or_default()))
+    client_read(|| Ok(load::<Replication>(state, &key_of(id))?.map(|row| row.policy).unwrap_or_default()))
 }
 
 pub(super) fn change(
@@ -64,7 +64,7 @@ pub(super) fn inherit(draft: &mut Draft<'_>, parent: NamespaceId, child: Namespa
 
 /// A namespace's lag; `None` if it is deleted, or region-safe with nothing left to copy.
 pub fn lag(state: &dyn Read, namespace: NamespaceId) -> Result<Option<Lag>> {
-    asked(|| {
+    client_read(|| {
         let Some(replication) = load::<Replication>(state, &key_of(namespace))? else { return Ok(None) };
         let Ok(row) = answered(namespace_row(state, namespace))? else { return Ok(None) };
         let next =

@@ -19,7 +19,7 @@ use types::limits::PURGE_COUNT_MAX;
 use types::{Error, InodeId, NamespaceId, Path, Result, Seq, VersionId};
 
 use super::key::{of_namespace, of_record, of_removed, of_removed_path, of_version, version_of, versions};
-use super::read::{asked, namespace_row, resolve_file, root_above};
+use super::read::{client_read, namespace_row, resolve_file, root_above};
 use super::released::release;
 use super::row::{NamespaceRow, RemovedRow, VersionRow, bad_key};
 use crate::draft::Draft;
@@ -45,7 +45,7 @@ pub fn carry_out(draft: &mut Draft<'_>, command: RetentionCommand) -> Result<Pur
 
 /// A namespace's own policy and hold flag.
 pub fn retention(state: &dyn Read, namespace: NamespaceId) -> Result<(Option<Retention>, bool)> {
-    asked(|| {
+    client_read(|| {
         namespace_row(state, namespace)?;
         let RetentionRow { own, is_held } = row_of(state, namespace)?;
         Ok((own, is_held))
@@ -54,7 +54,7 @@ pub fn retention(state: &dyn Read, namespace: NamespaceId) -> Result<(Option<Ret
 
 /// The pinned versions of a file, newest first.
 pub fn list_pins(state: &dyn Read, namespace: NamespaceId, path: &Path) -> Result<PinList> {
-    asked(|| {
+    client_read(|| {
         let file = resolve_file(state, namespace, path)?;
         Ok(PinList { pins: pins(state, file.inode)? })
     })

@@ -19,7 +19,7 @@ use types::{Error, InodeId, Name, NamespaceId, Path, Principal, Result};
 use super::key::{of_dirent, of_inode};
 use super::people::key::of_access_count;
 use super::people::{list_access, list_reach};
-use super::read::{asked, namespace_row, root_above};
+use super::read::{client_read, namespace_row, root_above};
 use super::row::{DirentRow, InodeRow, Pointer, bad_key};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, answered, refuse};
@@ -30,7 +30,7 @@ use row::RootRow;
 /// The enclosing namespaces, nearest first. Empty if the namespace is not nested or its mount is in the
 /// trash.
 pub fn namespaces_above(state: &dyn Read, namespace: NamespaceId) -> Result<Vec<NamespaceId>> {
-    asked(|| Ok(above(state, namespace)?))
+    client_read(|| Ok(above(state, namespace)?))
 }
 
 pub(super) fn above(state: &dyn Read, namespace: NamespaceId) -> Result<Vec<NamespaceId>, Halt> {
@@ -49,9 +49,9 @@ pub(super) fn above(state: &dyn Read, namespace: NamespaceId) -> Result<Vec<Name
     Ok(found)
 }
 
-/// Whether anybody has been granted access to the namespace, directly or by inheritance.
+/// Whether any user or group has been granted access to the namespace, directly or by inheritance.
 pub fn is_shared(state: &dyn Read, namespace: NamespaceId) -> Result<bool> {
-    asked(|| {
+    client_read(|| {
         for id in above(state, namespace)?.into_iter().chain([namespace]) {
             if load::<u64>(state, &of_access_count(id))?.is_some_and(|count| count > 0) {
                 return Ok(true);
@@ -97,7 +97,7 @@ pub(super) fn close(draft: &mut Draft<'_>, request: CloseFolder) -> Result<(), F
 
 /// A shared folder's mount name, or else its name when it was shared; `None` if it never was a folder.
 pub fn folder_name(state: &dyn Read, namespace: NamespaceId) -> Result<Option<String>> {
-    asked(|| {
+    client_read(|| {
         let root = namespace_row(state, namespace)?.root;
         let Some(row) = load::<RootRow>(state, &key::of_root(root))? else { return Ok(None) };
         Ok(Some(name_of(state, &row)?).filter(|name| !name.is_empty()))
@@ -109,12 +109,12 @@ fn name_of(state: &dyn Read, row: &RootRow) -> Result<String, Halt> {
     Ok(mount.map_or_else(|| row.name.clone(), |mount| mount.name))
 }
 
-/// A page of the namespaces of this partition that any of these principals shares with others, or was given.
+/// A page of the namespaces of this partition that any of these principals shares or has been granted.
 pub fn list_shared(state: &dyn Read, who: &[Principal], after: Option<NamespaceId>) -> Result<SharedPage> {
     let ReachPage { namespaces, next } = list_reach(state, who, after)?;
     let mut folders = Vec::new();
     for ReachedNamespace { id, name, owner, roles } in namespaces {
-        let grant_count = asked(|| Ok(load(state, &of_access_count(id))?.unwrap_or(0)))?;
+        let grant_count = client_read(|| Ok(load(state, &of_access_count(id))?.unwrap_or(0)))?;
         let folder = folder_name(state, id)?;
         // Skip private namespaces.
         if grant_count > 0 || folder.is_some() {
@@ -132,7 +132,7 @@ pub fn list_mounts(
     namespace: NamespaceId,
     may_see: impl Fn(NamespaceId) -> Result<bool>,
 ) -> Result<Vec<(NamespaceId, Path)>> {
-    let mounts = asked(|| {
+    let mounts = client_read(|| {
         let root = namespace_row(state, namespace)?.root;
         let mut found = Vec::new();
         for (target, mount) in mounts_made_in(state, namespace)? {
@@ -155,7 +155,7 @@ pub fn direct_mounts(
     state: &dyn Read,
     namespaces: &[NamespaceId],
 ) -> Result<BTreeMap<NamespaceId, Vec<(NamespaceId, Path)>>> {
-    asked(|| {
+    client_read(|| {
         let (mut roots, mut makers) = (BTreeMap::new(), BTreeSet::new());
         for id in namespaces {
             let mut root = namespace_row(state, *id)?.root;

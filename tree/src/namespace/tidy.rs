@@ -38,6 +38,6 @@ impl TidyNamespaces {
     }
 
     fn known(&self) -> MutexGuard<'_, BTreeSet<NamespaceId>> {
-        self.0.lock().expect("no panic while it is held")
+        self.0.lock().expect("lock poisoned")
     }
 }

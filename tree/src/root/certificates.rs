@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use kv::{Order, Read};
 use proto::certificates::{CertificateInfo, CertificateList, CertificatesRevoked, Issued, Revoked, Which};
-use proto::command::{FirstCertificate, ToCertify};
+use proto::command::{CertificateTerms, FirstCertificate};
 use proto::map::ClusterMap;
 use types::limits::{CLOCK_SKEW_MAX, LOCAL_CERTIFICATE_VALIDITY};
 use types::{Error, Identity, Millis, NodeId, Result, Serial};
@@ -73,14 +73,18 @@ pub fn check_renewal(state: &dyn Read, identity: &Identity, now: Millis) -> Resu
 }
 
 /// Records a certificate for `identity`, or returns the one issued for the same request.
-pub fn issue(draft: &mut Draft<'_>, identity: &Identity, asked: &ToCertify) -> Result<Issued, Failure> {
+pub fn issue(
+    draft: &mut Draft<'_>,
+    identity: &Identity,
+    terms: &CertificateTerms,
+) -> Result<Issued, Failure> {
     let now = draft.at.time;
     let known = Known::load(draft, now)?;
     let of_holder: Vec<_> = known.of(identity).filter(|(serial, _)| !known.is_revoked(*serial)).collect();
-    if let Some((serial, row)) = of_holder.iter().find(|(_, row)| row.request == asked.request) {
+    if let Some((serial, row)) = of_holder.iter().find(|(_, row)| row.request == terms.request) {
         return Ok(Issued { serial: *serial, expires: row.expires });
     }
-    if asked.expires <= now {
+    if terms.expires <= now {
         return refuse(Error::invalid("the certificate has already expired: check the clocks"));
     }
     if of_holder.len() >= HOLDER_CERTIFICATE_COUNT_MAX {
@@ -95,7 +99,7 @@ pub fn issue(draft: &mut Draft<'_>, identity: &Identity, asked: &ToCertify) -> R
         )));
     }
     let serial = Serial(load::<u64>(draft, row::CERTIFICATE_COUNT)?.unwrap_or(0)).next();
-    let ToCertify { request, expires } = *asked;
+    let CertificateTerms { request, expires } = *terms;
     let row = CertificateRow { identity: identity.clone(), request, issued: now, expires };
     draft.put(row::certificate_key(serial), &row);
     draft.put(row::CERTIFICATE_COUNT, &serial.0);

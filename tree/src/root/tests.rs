@@ -166,13 +166,13 @@ fn add_token(hash: [u8; 32], grant: Grant, uses: u32) -> RootCommand {
 }
 
 /// A certificate request, unique per node.
-fn asked(request: u64) -> ToCertify {
-    ToCertify { request: [request as u8; 32], expires: Millis(END) }
+fn terms(request: u64) -> CertificateTerms {
+    CertificateTerms { request: [request as u8; 32], expires: Millis(END) }
 }
 
 /// The change that adds node `id`, provided that id is next.
 fn add_node(id: u64, token_hash: [u8; 32]) -> MapChange {
-    MapChange::AddNode { node: new_node(id), token_hash, asked: asked(id), level: FeatureLevel(1) }
+    MapChange::AddNode { node: new_node(id), token_hash, terms: terms(id), level: FeatureLevel(1) }
 }
 
 fn new_node(id: u64) -> NewNode {
@@ -312,7 +312,7 @@ fn builds_that_are_too_old_do_not_join() {
     let add = |level| MapChange::AddNode {
         node: new_node(2),
         token_hash: TOKEN,
-        asked: asked(2),
+        terms: terms(2),
         level: FeatureLevel(level),
     };
     let replica = Replica::new(ROOT, RootMachine).of_build(FeatureLevel(3));
@@ -526,7 +526,7 @@ fn commands() -> Vec<RootCommand> {
     commands.extend(changes.map(propose));
     let (identity, token_hash) = (Identity::Node(NodeId(1)), Some([7; 32]));
     commands.extend([
-        RootCommand::IssueCertificate { identity, asked: asked(77), token_hash },
+        RootCommand::IssueCertificate { identity, terms: terms(77), token_hash },
         RootCommand::RevokeCertificates { which: Which::Serial(Serial(1)), own: None, force: true },
         RootCommand::RevokeToken { id: proto::certificates::token_id(&TOKEN) },
         RootCommand::ForgetExpired,

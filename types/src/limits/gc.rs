@@ -18,4 +18,4 @@ pub const GC_PAUSE: Duration = Duration::from_millis(2);
 /// Retry delay when another step is running or a file must be uploaded again.
 pub const GC_RETRY_MS: u32 = 100;
 /// Polling interval while waiting for a cycle to finish.
-pub const GC_LOOK_PERIOD: Duration = Duration::from_millis(250);
+pub const GC_POLL_PERIOD: Duration = Duration::from_millis(250);

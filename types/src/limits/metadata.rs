@@ -38,6 +38,6 @@ pub const LOG_FULL_RETRY_MS: u32 = 1_000;
 /// safe to retry.
 pub const LEADER_ATTEMPT_TIMEOUT: Duration = Duration::from_millis(1_500);
 /// How long a read waits for a leader: longer than an election takes.
-pub const LEADER_PATIENCE: Duration = Duration::from_secs(5);
+pub const LEADER_WAIT_TIMEOUT: Duration = Duration::from_secs(5);
 /// A reader of the journal waits at most this long for the next record.
 pub const JOURNAL_WAIT_MS_MAX: u32 = 60_000;

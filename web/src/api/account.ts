@@ -1,9 +1,9 @@
 import { Problem } from './problem';
 import { API, callApi } from './request';
-import type { Authenticator, KeyWish, NewKey, NewToken, RecoveryCodes, Usage } from './schema';
+import type { Authenticator, KeyParameters, NewKey, NewToken, RecoveryCodes, Usage } from './schema';
 import type { Device, Session } from './types';
 
-export type { Authenticator, KeyWish, NewKey, NewToken };
+export type { Authenticator, KeyParameters, NewKey, NewToken };
 
 /** The current session; `null` if signed out. */
 export async function fetchSession(signal?: AbortSignal): Promise<Session | null> {
@@ -80,11 +80,11 @@ export function endCodes(code: string): Promise<void> {
 }
 
 /** Creates an S3 access key. Its secret is returned only once. */
-export function createKey(params: KeyWish): Promise<NewKey> {
+export function createKey(params: KeyParameters): Promise<NewKey> {
   return callApi('POST', `${API}/keys`, { json: params });
 }
 
 /** Creates an API token, which is returned only once. */
-export function createToken(params: KeyWish): Promise<NewToken> {
+export function createToken(params: KeyParameters): Promise<NewToken> {
   return callApi('POST', `${API}/tokens`, { json: params });
 }

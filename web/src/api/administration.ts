@@ -1,10 +1,10 @@
 import { API, callApi, withQuery } from './request';
 import type {
   AccountLine as Account,
+  AccountParameters,
   Accounts,
   AccountStep,
   AccountStepDone,
-  AccountWish,
   Audit,
   AuditLine,
   Group,
@@ -23,8 +23,8 @@ import type {
 /** Administration requests, typed from the OpenAPI document. */
 export type {
   Account,
+  AccountParameters,
   AccountStep,
-  AccountWish,
   AuditLine,
   Group,
   Member,
@@ -56,7 +56,7 @@ export function fetchAccounts(after: string | undefined): Promise<Accounts> {
   return callApi('GET', withQuery(`${API}/accounts`, { after }));
 }
 
-export function createAccount(params: AccountWish): Promise<NewAccount> {
+export function createAccount(params: AccountParameters): Promise<NewAccount> {
   return callApi('POST', `${API}/accounts`, { json: params });
 }
 

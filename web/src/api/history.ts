@@ -15,7 +15,7 @@ export function fetchPast({ ns, path }: Place, time: number, signal: AbortSignal
   return callApi('GET', withQuery(`${API}/past`, { ns, path, time }), { signal });
 }
 
-export interface BroughtBack {
+export interface RestoreResult {
   ok: boolean;
   /** The error, if it was not restored. */
   problem?: ProblemDocument;
@@ -26,9 +26,9 @@ export async function restoreEntries(
   { ns, path }: Place,
   time: number,
   names: readonly string[],
-): Promise<BroughtBack[]> {
+): Promise<RestoreResult[]> {
   const json = { ns, path, time, names };
-  return (await callApi<{ results: BroughtBack[] }>('POST', `${API}/past`, { json })).results;
+  return (await callApi<{ results: RestoreResult[] }>('POST', `${API}/past`, { json })).results;
 }
 
 export type ActivityKind = 'created' | 'changed' | 'moved' | 'removed' | 'restored' | 'shared';

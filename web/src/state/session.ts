@@ -32,7 +32,7 @@ export const SessionContext = createContext<Session | undefined>(undefined);
 /** The signed-in user, for views that require one. */
 export function useSession(): Session {
   const session = use(SessionContext);
-  if (session === undefined) throw new Error('nobody has signed in');
+  if (session === undefined) throw new Error('no user is signed in');
   return session;
 }
 

@@ -1,6 +1,6 @@
 import { apiBaseOf } from '../api/files';
 import { callApi, withQuery } from '../api/request';
-import type { Piece, PiecePage, Standing } from '../api/schema';
+import type { Piece, PiecePage, UploadProgress } from '../api/schema';
 import type { Part } from './compare';
 import type { CompareRequest } from './compare.worker';
 import type { Sending } from './queue';
@@ -78,6 +78,6 @@ export class PreviousVersion {
   /** Appends a range of the old version to the upload and returns the new offset. */
   async copy(address: string, { start: offset, end, old = 0 }: Part): Promise<number> {
     const json = { offset, version: this.#version, start: old, end: old + end - offset };
-    return (await callApi<Standing>('POST', `${address}/copy`, { json, signal: this.#signal })).offset;
+    return (await callApi<UploadProgress>('POST', `${address}/copy`, { json, signal: this.#signal })).offset;
   }
 }

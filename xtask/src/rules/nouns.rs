@@ -17,7 +17,7 @@ const GLOSSARY: &str = "docs/glossary.md";
 
 /// Names that several crates export. `Config` is qualified by its crate by convention; the others should be renamed and
 /// removed from this list.
-const EXEMPT: &str = "Config Change Content News Op Role";
+const EXEMPT: &str = "Config Change Content Op Role";
 
 /// Where a type is defined.
 struct Definition<'a> {

@@ -529,5 +529,5 @@ async fn the_quota_is_checked_before_anything_is_sent() {
     );
     fake.set_quota(250_000);
     let report = put(&fake, &TransferOptions::default()).await;
-    assert_eq!((report.files, report.failures.len()), (3, 2), "a and b have room: {}", failures(&report));
+    assert_eq!((report.files, report.failures.len()), (3, 2), "a and b fit: {}", failures(&report));
 }

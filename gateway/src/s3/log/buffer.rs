@@ -90,7 +90,7 @@ impl Logs {
     }
 
     fn lock(&self) -> MutexGuard<'_, LogBuffer> {
-        self.0.buffer.lock().expect("no panic while it is held")
+        self.0.buffer.lock().expect("lock poisoned")
     }
 }
 

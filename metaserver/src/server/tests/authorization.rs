@@ -42,7 +42,7 @@ use proto::namespace::{
 };
 use proto::provider::{FindSubject, FollowProvider, Subject};
 use proto::push::{ChangePush, FetchPush, FindSubscribers, PushChange, Subscriber};
-use proto::quotas::{FetchRoom, ReturnQuota, ShareQuota};
+use proto::quotas::{FetchQuota, ReturnQuota, ShareQuota};
 use proto::regions::{ChangeRegions, FIRST_REGION, RegionChange};
 use proto::replication::{
     AuditCopies, ContentPolicy, FetchContentPolicy, ListLag, ListStranded, LocateChunks, PinLocal,
@@ -312,7 +312,7 @@ fn questions_about_people() -> Vec<Request> {
         of(Remember { actor, action: "a".into(), target: "t".into() }),
         of(ShareQuota { login: other.clone(), slot, want: 1 }),
         of(ReturnQuota { login: other, slot, stamp: 0 }),
-        of(FetchRoom { namespace, wanted: 1 }),
+        of(FetchQuota { namespace, wanted: 1 }),
         of(begin),
         of(FindSubject { subject: subject.clone(), login: None }),
         of(FollowProvider { tenant, login: name, subject, groups: vec![] }),
@@ -451,7 +451,7 @@ fn check_who_may_ask_about_the_cluster(table: &str) {
         Remember 12........
         ShareQuota 12........
         ReturnQuota 12........
-        FetchRoom 12.o.s....
+        FetchQuota 12.o.s....
         BeginSignIn 12Aousrvt-
         FindSubject 12........
         FollowProvider 12........

@@ -13,7 +13,7 @@ use proto::map::ROOT;
 use proto::namespace::{
     Expect, FetchNamespace, Freshness, ListVersions, Mode, OpenVersion, PullJournal, Stat, View,
 };
-use raft::Trouble;
+use raft::StoreFailure;
 use types::{ChunkId, ErrorKind, GcEpoch, Generation, Identity, NamespaceName, PartitionId, Result, Seq};
 
 use super::fixtures::{
@@ -78,10 +78,10 @@ async fn check(harm: impl Fn(&World), what: &str) {
         let (name, pending) = questions(&world).swap_remove(at);
         let error = pending.await.expect_err(name);
         assert_eq!(error.kind(), ErrorKind::Unavailable, "{name}: {error}");
-        let trouble = world.server(1).trouble();
-        world.until(name, || trouble.borrow().is_some()).await;
-        let found = trouble.borrow().clone().unwrap();
-        assert!(matches!(&found, Trouble::State(e) if e.message().contains(what)), "{name}: {found:?}");
+        let failure = world.server(1).failure();
+        world.until(name, || failure.borrow().is_some()).await;
+        let found = failure.borrow().clone().unwrap();
+        assert!(matches!(&found, StoreFailure::State(e) if e.message().contains(what)), "{name}: {found:?}");
     }
 }
 

@@ -116,7 +116,7 @@ fn check_answers_about_the_cluster(table: &str) {
         Remember Invalid
         ShareQuota StaleEpoch
         ReturnQuota Invalid
-        FetchRoom StaleEpoch
+        FetchQuota StaleEpoch
         BeginSignIn Unavailable
         FindSubject StaleEpoch
         FollowProvider Invalid

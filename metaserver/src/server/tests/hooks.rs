@@ -67,7 +67,7 @@ async fn a_web_server_is_notified_of_changes() {
     assert!(list().await[0].problem.contains("503"));
     webhook_receiver.refusal.store(0, Ordering::Relaxed);
     let seq = cluster.change(&ann, home, 2, mkdir("/b")).await.seq;
-    while list().await[0].told < seq {
+    while list().await[0].delivered < seq {
         env::time::sleep(crate::limits::HOOK_PERIOD).await;
     }
     let delivery = webhook_receiver.taken.lock().unwrap().pop().unwrap();

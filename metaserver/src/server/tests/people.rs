@@ -16,7 +16,7 @@ use proto::command::LEVEL_OF_PROVIDERS;
 use proto::groups::{ChangeGroup, GroupChange};
 use proto::map::{PartitionKind, ROOT};
 use proto::namespace::{Expect, Freshness, Mode, Op, Stat, View, WriteNamespace};
-use proto::quotas::FetchRoom;
+use proto::quotas::FetchQuota;
 use proto::revocations::FollowRevocations;
 use proto::session_token::DeviceBounds;
 use proto::shares::{AccessRole, ChangeAccess, ExplainAccess, ListReach, SetQuota};
@@ -458,7 +458,7 @@ async fn free_space_is_known_before_anything_is_sent() {
         let home = cluster.create("ann").await;
         let ann = cluster.sign_in("ann").await;
         let remaining = async |namespace, wanted| {
-            cluster.ask_any(&ann.caller(), &FetchRoom { namespace, wanted }).await.unwrap().bytes
+            cluster.ask_any(&ann.caller(), &FetchQuota { namespace, wanted }).await.unwrap().bytes
         };
         assert_eq!(remaining(home, 1).await, None);
         let change = ChangeAccount { login: login("ann"), change: AccountChange::SetQuota(Some(100)) };

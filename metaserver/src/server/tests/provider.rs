@@ -67,7 +67,7 @@ fn person(id: &str, name: &str) -> Value {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_first_sign_in_creates_a_lasting_account() {
+async fn the_first_sign_in_creates_a_permanent_account() {
     let bench = Bench::with(config()).await;
     let first = bench.sign_in(person("7", "Ann")).await.unwrap();
     assert_eq!((first.login.as_str(), first.is_temporary), ("ann", false));
@@ -96,7 +96,7 @@ async fn the_first_sign_in_creates_a_lasting_account() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_account_that_was_there_is_linked_first() {
+async fn an_existing_account_must_be_linked_first() {
     let bench = Bench::with(config()).await;
     let home = bench.cluster.create("ann").await;
     refused(bench.sign_in(person("7", "ann")).await.map(drop), ErrorKind::Denied, "admin user link ann");

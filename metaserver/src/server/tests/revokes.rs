@@ -15,7 +15,7 @@ use super::people::{UserCluster, login, stat_root};
 
 /// I-ACL: once a revocation is acknowledged, no node uses the old permissions.
 #[tokio::test(start_paused = true)]
-async fn a_revoke_counts_on_every_node() {
+async fn a_revocation_applies_on_every_node() {
     let cluster = UserCluster::three().await;
     let (home, _) = (cluster.create("ann").await, cluster.create("bob").await);
     let (ann, bob) = (cluster.sign_in("ann").await, cluster.sign_in("bob").await);
@@ -44,7 +44,7 @@ async fn a_revoke_counts_on_every_node() {
 
 /// An isolated node may serve until its lease expires, so the revocation waits that long.
 #[tokio::test(start_paused = true)]
-async fn a_revoke_waits_for_a_node_that_is_cut_off() {
+async fn a_revocation_waits_for_a_node_that_is_cut_off() {
     let cluster = UserCluster::three().await;
     let (home, _) = (cluster.create("ann").await, cluster.create("bob").await);
     let (ann, bob) = (cluster.sign_in("ann").await, cluster.sign_in("bob").await);

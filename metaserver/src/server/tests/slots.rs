@@ -75,7 +75,7 @@ async fn a_long_poll_is_released_when_its_slot_freezes() {
 
 /// I-GC: the target is marked before the slot arrives, and the source after it has left.
 #[tokio::test(start_paused = true)]
-async fn a_slot_that_dodges_the_marking_keeps_its_chunks() {
+async fn a_slot_that_moves_during_marking_keeps_its_chunks() {
     let (world, source, target) = world().await;
     world.add_disks().await;
     world.write(vec![small("/kept", id(1), store(&world, id(1)).await)]).await;

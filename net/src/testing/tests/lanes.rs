@@ -8,7 +8,7 @@ use types::NodeId;
 use types::limits::NODE_REQUEST_COUNT_MAX;
 
 use super::*;
-use crate::step_aside;
+use crate::without_permit;
 
 /// Number of journal long polls: more than the request limit.
 const POLL_COUNT: usize = 5_000;
@@ -24,7 +24,7 @@ impl Service for Gated {
     async fn call(&self, _caller: &Caller, request: Request, _deadline: Instant) -> Result<Reply> {
         let pass = async |gate: &Semaphore| gate.acquire().await.expect("never closed").forget();
         match Method::from_number(request.method) {
-            Some(Method::PullJournal) => step_aside(pass(&self.changes)).await?,
+            Some(Method::PullJournal) => without_permit(pass(&self.changes)).await?,
             Some(Method::Stat) => pass(&self.reads).await,
             _ => {}
         }

@@ -106,7 +106,7 @@ async fn a_duplicated_request_runs_twice_and_is_answered_once() {
     // A copy whose original is still in progress counts as load, and does not delay the caller.
     two.service.gate.add_permits(1);
     two.check(WAIT, Ok(()), Duration::ZERO).await;
-    assert_eq!(two.network.open_calls(), BTreeMap::from([(two.b, OpenCalls { asked: 0, answering: 1 })]));
+    assert_eq!(two.network.open_calls(), BTreeMap::from([(two.b, OpenCalls { calling: 0, answering: 1 })]));
 }
 
 /// Sends ten concurrent requests in order and returns what the service saw.

@@ -190,7 +190,7 @@ async fn a_killed_caller_leaves_nothing_behind() {
         attach(&owned.network, &owned.server, owned.service.clone(), one).await;
         let call = owned.call(method, TIMEOUT);
         time::sleep(ms(killed_after)).await;
-        assert_eq!(owned.network.open_calls()[&address(1)].asked, 1);
+        assert_eq!(owned.network.open_calls()[&address(1)].calling, 1);
         owned.caller.kill();
         assert!(call.await.unwrap_err().is_cancelled());
         assert!(!owned.network.open_calls().contains_key(&address(1)));

@@ -239,11 +239,11 @@ mod seeded {
         for event in &events {
             assert!(event.at >= at, "time goes on");
             at = event.at;
-            let count = ends.entry(event.letter.number).or_default();
+            let count = ends.entry(event.packet.number).or_default();
             *count += u64::from(matches!(event.kind, Returned | Refused | Closed | TimedOut));
         }
         assert!(ends.values().all(|count| *count <= 1));
-        let is_client = |event: &&LinkEvent| event.kind == Sent && event.letter.from > address(10);
-        assert!(events.iter().filter(is_client).all(|event| ends[&event.letter.number] == 1));
+        let is_client = |event: &&LinkEvent| event.kind == Sent && event.packet.from > address(10);
+        assert!(events.iter().filter(is_client).all(|event| ends[&event.packet.number] == 1));
     }
 }

@@ -33,7 +33,7 @@ fn nothing_is_found_or_shown_without_access() {
         put(&bob, "/my merger", "x").await;
         let team = ann.cluster.share(home, &p("/team")).await.unwrap();
         give(&ann.cluster, team, "bob", Some(AccessRole::Viewer)).await;
-        // A mount grants nothing, and what lies behind it does not crowd out his own files.
+        // A mount grants nothing, and the files behind it do not crowd out Bob's own.
         mount(&bob, "/stolen", home).await;
         settle(&admin).await;
         let names = SearchQuery { fields: SearchFields::Names, ..SearchQuery::new("merger", 1) };
@@ -147,7 +147,7 @@ fn a_search_agrees_with_every_acknowledged_change_of_access() {
             mount(&bob, "/inner", inner).await;
             settle(&admin).await;
 
-            // The number of changes begun, and Bob's access unless one is in progress.
+            // The number of changes started, and Bob's access unless one is in progress.
             let (truth, is_over, checked) =
                 (Cell::new((0, Some(false))), Cell::new(false), Cell::new([0; 2]));
             let changes = async {

@@ -46,16 +46,16 @@ async fn follow(device: Device, after: Seq, is_in_use: bool, want: Bytes) -> Arr
 fn shard_reads(trace: &Trace) -> usize {
     let (mut serving, mut count) = (BTreeMap::new(), 0);
     for line in trace.lines() {
-        let Event::Link(LinkEvent { kind, letter, .. }) = line.event else { continue };
-        match (kind, Method::from_number(letter.method)) {
+        let Event::Link(LinkEvent { kind, packet, .. }) = line.event else { continue };
+        match (kind, Method::from_number(packet.method)) {
             (LinkEventKind::Delivered, Some(Method::GetDelta)) => {
-                serving.insert(letter.number, letter.to);
+                serving.insert(packet.number, packet.to);
             }
             (LinkEventKind::Answered, Some(Method::GetDelta)) => {
-                serving.remove(&letter.number);
+                serving.remove(&packet.number);
             }
             (LinkEventKind::Sent, Some(Method::GetShard)) => {
-                count += usize::from(serving.values().any(|node| node.ip() == letter.from.ip()));
+                count += usize::from(serving.values().any(|node| node.ip() == packet.from.ip()));
             }
             _ => {}
         }

@@ -1,4 +1,4 @@
-//! The hard cases, each with its ruling.
+//! The hard cases, each with its expected outcome.
 
 use std::sync::atomic::Ordering;
 

@@ -79,7 +79,7 @@ fn a_chunk_that_is_referenced_again_is_spared() {
 fn lost_unreferenced_chunks_are_removed_at_once() {
     let bench = Bench::at_level();
     bench.apply(register(vec![new(1, written(0)), new(2, written(0))]));
-    let lost = |n| Amendment { chunk: chunk(n), generation: written(0), news: News::Lost };
+    let lost = |n| Amendment { chunk: chunk(n), generation: written(0), event: ChunkEvent::Lost };
     assert_eq!(bench.amend(vec![lost(1), lost(2)]), [true, true]);
     assert_eq!(bench.cycle(1, &[2], 0), [(1, Fate::Condemned)]);
     assert_eq!(bench.flagged(), (vec![chunk(2)], (0, 0, 1)));
@@ -91,7 +91,7 @@ fn a_verdict_does_not_apply_to_a_rewritten_chunk() {
     let bench = Bench::at_level();
     bench.apply(register(vec![new(1, written(0))]));
     let old = list_candidates(&bench.kv, None).unwrap().0[0];
-    let lost = Amendment { chunk: chunk(1), generation: written(0), news: News::Lost };
+    let lost = Amendment { chunk: chunk(1), generation: written(0), event: ChunkEvent::Lost };
     bench.amend(vec![lost]);
     bench.ask::<GcEpoch>(IndexCommand::Advance(GcEpoch(2)));
     bench.apply(register(vec![new(1, written(2))]));

@@ -15,7 +15,7 @@ use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
 use crate::limits::{BUCKET_SETTING_COUNT_MAX, BUCKET_SETTING_SIZE_MAX};
 use crate::namespace::key::of_name;
-use crate::namespace::read::{asked, namespace_row};
+use crate::namespace::read::{client_read, namespace_row};
 use crate::namespace::row::bad_key;
 use crate::namespace::{catalog, find_namespace};
 use crate::row::{decode, load, scan_page};
@@ -28,7 +28,7 @@ pub fn bucket_of(state: &dyn Read, id: NamespaceId) -> Result<Option<BucketRow>,
 /// Looks up a bucket by name; `NotFound` if it does not exist.
 pub fn fetch_bucket(state: &dyn Read, name: &NamespaceName) -> Result<BucketInfo> {
     let id = find_namespace(state, name)?;
-    asked(|| {
+    client_read(|| {
         let row = namespace_row(state, id)?;
         let bucket = bucket_of(state, id)?;
         let has_files = bucket.is_none();

@@ -8,7 +8,7 @@ use types::{Millis, NamespaceId, Result, Slot};
 use super::key;
 use super::row::SettingRow;
 use crate::namespace::key::{start_of, table};
-use crate::namespace::read::{asked, first_in_table};
+use crate::namespace::read::{client_read, first_in_table};
 use crate::row::load;
 
 /// The next bucket that has lifecycle rules, with those rules. Scans only settings, so namespaces without any
@@ -17,7 +17,7 @@ pub fn next_expiring(
     state: &dyn Read,
     after: Option<NamespaceId>,
 ) -> Result<Option<(NamespaceId, Vec<ExpiryRule>)>> {
-    asked(|| {
+    client_read(|| {
         let mut start = match after {
             Some(id) => [&key::of_setting(id, EXPIRY)[..], &[0]].concat(),
             None => start_of(Slot::default(), table::SETTING),

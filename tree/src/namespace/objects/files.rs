@@ -23,7 +23,7 @@ use super::row::Body;
 use crate::failure::{Failure, Halt, refuse};
 use crate::limits::OBJECT_SCAN_COUNT_MAX;
 use crate::namespace::key;
-use crate::namespace::read::{asked, entry_of_root, namespace_row, page, resolve_below};
+use crate::namespace::read::{client_read, entry_of_root, namespace_row, page, resolve_below};
 use crate::namespace::row::{DirentRow, VersionContent, VersionRow, bad_key};
 use crate::row::{damaged, decode, first_key, load, scan_page};
 
@@ -95,7 +95,7 @@ pub fn find_file(state: &dyn Read, root: InodeId, object: &ObjectKey) -> Result<
 
 /// Opens a file for reading, without tickets.
 pub fn open_file(state: &dyn Read, question: &OpenObject, seq: Seq) -> Result<ObjectOpened> {
-    asked(|| {
+    client_read(|| {
         let OpenObject { view, key: object, version, span } = question;
         let root = namespace_row(state, view.namespace)?.root;
         let Some(row) = find_file(state, root, object)? else {
@@ -172,7 +172,7 @@ impl Level {
 
 /// Lists a page of files in key order. This differs from name order, because a slash sorts after `-` and `.`.
 pub fn list_files(state: &dyn Read, question: &ListObjects, seq: Seq) -> Result<ObjectPage> {
-    asked(|| {
+    client_read(|| {
         let ListObjects { view, prefix, delimiter, after, versions, limit } = question;
         if !delimiter.is_empty() && delimiter != "/" {
             return refuse(Error::invalid("this bucket has folders: `/` is the only delimiter it supports"));

@@ -17,7 +17,7 @@ use super::row::{ObjectRow, PartRow, UploadRow};
 use super::{bucket_of, key};
 use crate::failure::Halt;
 use crate::limits::OBJECT_SCAN_COUNT_MAX;
-use crate::namespace::read::{asked, page};
+use crate::namespace::read::{client_read, page};
 use crate::namespace::row::bad_key;
 use crate::row::{damaged, decode, scan_page};
 
@@ -48,10 +48,10 @@ enum Next {
 /// A page of objects, or of all their versions.
 pub fn list_objects(state: &dyn Read, question: &ListObjects, seq: Seq) -> Result<ObjectPage> {
     let id = question.view.namespace;
-    if asked(|| Ok(bucket_of(state, id)?))?.is_none() {
+    if client_read(|| Ok(bucket_of(state, id)?))?.is_none() {
         return list_files(state, question, seq);
     }
-    asked(|| {
+    client_read(|| {
         let (first, end) = key::objects(id, &question.prefix);
         let limit = page(question.limit, OBJECT_PAGE_COUNT_MAX);
         let mut lister = Lister {
@@ -173,7 +173,7 @@ impl Lister<'_> {
 
 /// Lists a page of incomplete multipart uploads.
 pub fn list_uploads(state: &dyn Read, question: &ListUploads, seq: Seq) -> Result<UploadPage> {
-    asked(|| {
+    client_read(|| {
         let after = question.after.as_ref().map(|mark| (&mark.key[..], mark.version));
         let (start, end) = key::uploads(question.view.namespace, &question.prefix, after);
         let (limit, mut uploads) = (page(question.limit, OBJECT_PAGE_COUNT_MAX), Vec::new());
@@ -196,7 +196,7 @@ fn describe(key: ObjectKey, id: VersionId, row: UploadRow) -> Upload {
 
 /// A page of the parts that an upload has.
 pub fn list_parts(state: &dyn Read, question: &ListParts, seq: Seq) -> Result<PartPage> {
-    asked(|| {
+    client_read(|| {
         let ListParts { view, key: object, upload: id, after, limit } = question;
         let row = upload_row(state, view.namespace, object, *id)?;
         let (start, end) = key::parts(view.namespace, *id, *after);

@@ -12,7 +12,7 @@ use super::key;
 use super::row::{Body, BodyRow, ObjectRow, PartRow, UploadRow};
 use crate::failure::{Failure, Halt, refuse};
 use crate::limits::PIECE_COUNT_MAX;
-use crate::namespace::read::asked;
+use crate::namespace::read::client_read;
 use crate::namespace::row::bad_key;
 use crate::row::{damaged, decode, load, scan_page};
 
@@ -84,12 +84,12 @@ pub fn open_object(state: &dyn Read, question: &OpenObject, seq: Seq) -> Result<
     let OpenObject { view, key: object, version, span } = question;
     let id = view.namespace;
     if let Some(ObjectVersion::Upload(upload)) = version {
-        return asked(|| open_upload(state, question, *upload, seq));
+        return client_read(|| open_upload(state, question, *upload, seq));
     }
-    if asked(|| Ok(bucket_of(state, id)?))?.is_none() {
+    if client_read(|| Ok(bucket_of(state, id)?))?.is_none() {
         return open_file(state, question, seq);
     }
-    asked(|| {
+    client_read(|| {
         let newest = newest(state, id, object)?;
         let found = match version {
             None => newest.clone(),

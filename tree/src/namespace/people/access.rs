@@ -12,14 +12,14 @@ use super::row::AccessRow;
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, answered, refuse};
 use crate::limits::{ACCESS_COUNT_MAX, REACH_PAGE_COUNT_MAX};
-use crate::namespace::read::{asked, below, namespace_row};
+use crate::namespace::read::{below, client_read, namespace_row};
 use crate::namespace::row::{NamespaceRow, Pointer, bad_key};
 use crate::namespace::sharing::row::RootRow;
 use crate::row::{decode, load, scan_page};
 
 /// The grants of these principals on a namespace. One lookup each, regardless of other grants.
 pub fn grants(state: &dyn Read, namespace: NamespaceId, who: &[Principal]) -> Result<Vec<AccessGrant>> {
-    asked(|| {
+    client_read(|| {
         let mut grants = Vec::new();
         for who in who {
             let row: Option<AccessRow> = load(state, &key::of_access(namespace, who))?;
@@ -31,7 +31,7 @@ pub fn grants(state: &dyn Read, namespace: NamespaceId, who: &[Principal]) -> Re
 
 /// Lists a namespace's owner and grants.
 pub fn list_access(state: &dyn Read, namespace: NamespaceId) -> Result<AccessList> {
-    asked(|| {
+    client_read(|| {
         let NamespaceRow { owner, root, .. } = namespace_row(state, namespace)?;
         let is_closed = RootRow::closing(state, root)?;
         Ok(AccessList { owner, grants: all(state, namespace)?, is_closed })
@@ -51,7 +51,7 @@ fn all(state: &dyn Read, namespace: NamespaceId) -> Result<Vec<AccessGrant>, Hal
 
 /// A page of the namespaces of this partition that any of these principals may use.
 pub fn list_reach(state: &dyn Read, who: &[Principal], after: Option<NamespaceId>) -> Result<ReachPage> {
-    asked(|| {
+    client_read(|| {
         let mut found = std::collections::BTreeSet::new();
         for who in who {
             let (start, end) = key::reach(&who.to_string(), after);
@@ -226,7 +226,7 @@ pub fn quota(state: &dyn Read, namespace: NamespaceId) -> Result<Option<u64>, Ha
 
 /// Bytes left under the namespace's own quota; `None` if it has none.
 pub fn remaining_quota(state: &dyn Read, namespace: NamespaceId) -> Result<Option<u64>> {
-    asked(|| {
+    client_read(|| {
         let held = below(state, namespace_row(state, namespace)?.root)?.contents.totals.bytes;
         Ok(quota(state, namespace)?.map(|limit| limit.saturating_sub(held)))
     })

@@ -14,7 +14,7 @@ use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
 use crate::limits::ACCOUNT_PAGE_COUNT_MAX;
 use crate::namespace::new::add_namespace;
-use crate::namespace::read::asked;
+use crate::namespace::read::client_read;
 use crate::namespace::row::{Pointer, bad_key};
 use crate::row::{load, scan_page};
 
@@ -37,7 +37,7 @@ pub struct Account {
 
 /// The account of a name; `NotFound` when there is none.
 pub fn account(state: &dyn Read, login: &Login) -> Result<Account> {
-    asked(|| {
+    client_read(|| {
         let row = AccountRow::find(state, login)?;
         let AccountRow { password, is_temporary, codes, failures, failed, .. } = row.clone();
         Ok(Account { info: describe(state, login, row)?, password, is_temporary, codes, failures, failed })
@@ -46,7 +46,7 @@ pub fn account(state: &dyn Read, login: &Login) -> Result<Account> {
 
 /// The tenant of an account that can be used; `None` when there is none.
 pub fn find_tenant(state: &dyn Read, login: &Login) -> Result<Option<TenantId>> {
-    asked(|| {
+    client_read(|| {
         let row: Option<AccountRow> = load(state, &key::of_account(login))?;
         Ok(row.filter(|row| !matches!(row.state, AccountState::Deleted(_))).map(|row| row.tenant))
     })
@@ -54,7 +54,7 @@ pub fn find_tenant(state: &dyn Read, login: &Login) -> Result<Option<TenantId>> 
 
 /// A page of the partition's accounts.
 pub fn list_accounts(state: &dyn Read, after: Option<&Login>) -> Result<AccountPage> {
-    asked(|| {
+    client_read(|| {
         let (start, end) = key::listed(after);
         let mut logins = Vec::new();
         let more = scan_page(state, (&start, &end, Order::Forward), ACCOUNT_PAGE_COUNT_MAX, |key, _| {

@@ -13,7 +13,7 @@ use super::{key, shared_link};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
 use crate::limits::DEVICE_COUNT_MAX;
-use crate::namespace::read::asked;
+use crate::namespace::read::client_read;
 use crate::namespace::row::{Pointer, bad_key};
 use crate::row::{load, scan_page};
 
@@ -30,7 +30,7 @@ pub struct Device {
 
 /// Loads a device; `NotFound` if it is unknown or revoked.
 pub fn device(state: &dyn Read, id: DeviceId) -> Result<Device> {
-    asked(|| match load::<DeviceRow>(state, &key::of_device(id))? {
+    client_read(|| match load::<DeviceRow>(state, &key::of_device(id))? {
         Some(row) => Ok(Device { login: row.login.clone(), hash: row.hash, info: describe(id, row) }),
         None => refuse(Error::not_found(format!("there is no device {id}"))),
     })
@@ -38,7 +38,7 @@ pub fn device(state: &dyn Read, id: DeviceId) -> Result<Device> {
 
 /// Lists a user's devices.
 pub fn list_devices(state: &dyn Read, login: &Login) -> Result<DeviceList> {
-    asked(|| {
+    client_read(|| {
         AccountRow::find(state, login)?;
         let rows = ids(state, login)?.into_iter().map(|id| Ok((id, load(state, &key::of_device(id))?)));
         let rows: Vec<(DeviceId, Option<DeviceRow>)> = rows.collect::<Result<_, Halt>>()?;

@@ -13,13 +13,13 @@ use super::row::{GroupRow, MemberRow};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, answered, refuse};
 use crate::limits::{GROUP_PAGE_COUNT_MAX, MEMBERSHIP_COUNT_MAX};
-use crate::namespace::read::asked;
+use crate::namespace::read::client_read;
 use crate::namespace::row::{Pointer, bad_key};
 use crate::row::{decode, load, scan_page};
 
 /// A principal's direct and indirect groups.
 pub fn memberships(state: &dyn Read, tenant: TenantId, who: &Principal) -> Result<Vec<Membership>> {
-    asked(|| Ok(above(state, tenant, who)?))
+    client_read(|| Ok(above(state, tenant, who)?))
 }
 
 /// Searches upwards breadth-first, so each group is reported with its shortest path.
@@ -54,7 +54,7 @@ pub(super) fn direct(state: &dyn Read, tenant: TenantId, who: &Principal) -> Res
 
 /// Checks which of these groups exist.
 pub fn find_groups(state: &dyn Read, tenant: TenantId, groups: &[GroupName]) -> Result<Vec<bool>> {
-    asked(|| groups.iter().map(|group| Ok(found(state, tenant, group)?.is_some())).collect())
+    client_read(|| groups.iter().map(|group| Ok(found(state, tenant, group)?.is_some())).collect())
 }
 
 /// Checks which principals are direct members of a group.
@@ -66,12 +66,12 @@ pub fn are_members(
 ) -> Result<Vec<bool>> {
     let is_in =
         |who: &Principal| Ok(load::<MemberRow>(state, &key::of_member(tenant, group, who))?.is_some());
-    asked(|| who.iter().map(is_in).collect())
+    client_read(|| who.iter().map(is_in).collect())
 }
 
 /// Whether the principal manages the group.
 pub fn is_manager(state: &dyn Read, tenant: TenantId, group: &GroupName, who: &Principal) -> Result<bool> {
-    asked(|| {
+    client_read(|| {
         let row: Option<MemberRow> = load(state, &key::of_member(tenant, group, who))?;
         Ok(row.is_some_and(|row| row.is_manager))
     })
@@ -79,7 +79,7 @@ pub fn is_manager(state: &dyn Read, tenant: TenantId, group: &GroupName, who: &P
 
 /// A page of the groups of a tenant.
 pub fn list_groups(state: &dyn Read, tenant: TenantId, after: Option<&GroupName>) -> Result<GroupPage> {
-    asked(|| {
+    client_read(|| {
         let (start, end) = key::groups(tenant, after);
         let (mut groups, mut last) = (Vec::new(), None);
         let more = scan_page(state, (&start, &end, Order::Forward), GROUP_PAGE_COUNT_MAX, |key, value| {
@@ -103,7 +103,7 @@ pub fn list_members(
     group: &GroupName,
     after: Option<&Principal>,
 ) -> Result<MemberPage> {
-    asked(|| {
+    client_read(|| {
         group_row(state, tenant, group)?;
         let (start, end) = key::members(tenant, group, after);
         let mut members: Vec<GroupMember> = Vec::new();

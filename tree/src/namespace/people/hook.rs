@@ -11,7 +11,7 @@ use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
 use crate::limits::{HOOK_COUNT_MAX, HOOK_PAGE_COUNT};
 use crate::namespace::key::of_namespace;
-use crate::namespace::read::{asked, namespace_row};
+use crate::namespace::read::{client_read, namespace_row};
 use crate::namespace::row::{NamespaceRow, Pointer, bad_key};
 use crate::row::{load, rows, scan_page};
 
@@ -27,7 +27,7 @@ pub struct HookRow {
     /// Timestamp from the leader's clock.
     pub created: Millis,
     /// The last journal position delivered.
-    pub told: Seq,
+    pub delivered: Seq,
 }
 
 rows! { "hooks" = HookRow; }
@@ -50,12 +50,14 @@ pub struct DueHook {
 
 /// Lists a namespace's webhooks, oldest first.
 pub fn list_hooks(state: &dyn Read, namespace: NamespaceId) -> Result<Vec<HookInfo>> {
-    asked(|| {
+    client_read(|| {
         namespace_row(state, namespace)?;
         let mut hooks = Vec::new();
         for id in ids(state, namespace)? {
-            if let Some(HookRow { url, by, created, told, .. }) = load(state, &key::of_hook(namespace, id))? {
-                hooks.push(HookInfo { id, url, by, created, told, problem: String::new() });
+            if let Some(HookRow { url, by, created, delivered, .. }) =
+                load(state, &key::of_hook(namespace, id))?
+            {
+                hooks.push(HookInfo { id, url, by, created, delivered, problem: String::new() });
             }
         }
         Ok(hooks)
@@ -64,7 +66,7 @@ pub fn list_hooks(state: &dyn Read, namespace: NamespaceId) -> Result<Vec<HookIn
 
 /// A page of the partition's webhooks with undelivered changes, and a cursor.
 pub fn due_hooks(state: &dyn Read, after: Option<HookId>) -> Result<(Vec<DueHook>, Option<HookId>)> {
-    asked(|| {
+    client_read(|| {
         let (start, end) = key::hooked(after);
         let mut found = Vec::new();
         let more = scan_page(state, (&start, &end, Order::Forward), HOOK_PAGE_COUNT, |key, _| {
@@ -77,7 +79,7 @@ pub fn due_hooks(state: &dyn Read, after: Option<HookId>) -> Result<(Vec<DueHook
             let row: Option<HookRow> = load(state, &key::of_hook(namespace, id))?;
             let head: Option<NamespaceRow> = load(state, &of_namespace(namespace))?;
             if let (Some(row), Some(NamespaceRow { seq, deleted: None, .. })) = (row, head)
-                && row.told < seq
+                && row.delivered < seq
             {
                 due.push(DueHook { namespace, id, row, seq });
             }
@@ -112,14 +114,14 @@ pub(super) fn change(
     let missing = |id| Error::not_found(format!("namespace {namespace} has no webhook {id}"));
     match change {
         HookChange::Create { url, salt } => {
-            let told = namespace_row(draft, namespace)?.seq;
+            let delivered = namespace_row(draft, namespace)?.seq;
             if ids(draft, namespace)?.len() >= HOOK_COUNT_MAX {
                 return refuse(Error::conflict(format!(
                     "namespace {namespace} has {HOOK_COUNT_MAX} webhooks: remove one"
                 )));
             }
             let (id, created) = (next_id(draft, namespace)?, draft.at.time);
-            let row = HookRow { url, salt, by: by.to_owned(), created, told };
+            let row = HookRow { url, salt, by: by.to_owned(), created, delivered };
             draft.put(key::of_hook(namespace, id), &row);
             draft.put(key::of_hooked(namespace, id), &Pointer);
         }
@@ -130,11 +132,11 @@ pub(super) fn change(
             draft.delete(key::of_hook(namespace, id));
             draft.delete(key::of_hooked(namespace, id));
         }
-        HookChange::Told(id, seq) => {
+        HookChange::Delivered(id, seq) => {
             let Some(row) = load::<HookRow>(draft, &key::of_hook(namespace, id))? else {
                 return refuse(missing(id));
             };
-            draft.put(key::of_hook(namespace, id), &HookRow { told: row.told.max(seq), ..row });
+            draft.put(key::of_hook(namespace, id), &HookRow { delivered: row.delivered.max(seq), ..row });
         }
     }
     Ok(())

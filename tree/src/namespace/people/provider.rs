@@ -18,17 +18,17 @@ use super::row::{AccountRow, MemberRow};
 use super::{account, group, key};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
-use crate::namespace::read::asked;
+use crate::namespace::read::client_read;
 use crate::row::load;
 
 /// Loads an account's provider link.
 pub fn link(state: &dyn Read, login: &Login) -> Result<LinkRow> {
-    asked(|| Ok(load(state, &of_link(login))?.unwrap_or_default()))
+    client_read(|| Ok(load(state, &of_link(login))?.unwrap_or_default()))
 }
 
 /// The account that a subject last signed in to.
 pub fn find_subject(state: &dyn Read, subject: &Subject) -> Result<Option<Login>> {
-    asked(|| Ok(load::<SubjectRow>(state, &of_subject(subject))?.map(|row| row.login)))
+    client_read(|| Ok(load::<SubjectRow>(state, &of_subject(subject))?.map(|row| row.login)))
 }
 
 /// A change's result, and its audit action, target and detail; `None` if there is nothing to audit.

@@ -10,7 +10,7 @@ use super::row::{AccountRow, DeviceRow};
 use super::{device, key};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
-use crate::namespace::read::asked;
+use crate::namespace::read::client_read;
 use crate::namespace::row::bad_key;
 use crate::row::{load, rows, scan_page};
 
@@ -23,7 +23,7 @@ pub fn push_subscription(
     now: Millis,
 ) -> Result<Option<PushSubscription>> {
     let Subscriber { login, device: id } = subscriber;
-    asked(|| {
+    client_read(|| {
         let account: Option<AccountRow> = load(state, &key::of_account(login))?;
         let device: Option<DeviceRow> = load(state, &key::of_device(*id))?;
         let is_signed_in = account.is_some_and(|account| account.state == AccountState::Active)
@@ -34,7 +34,7 @@ pub fn push_subscription(
 
 /// Lists the subscribed devices of the given accounts.
 pub fn find_subscribers(state: &dyn Read, logins: &[Login]) -> Result<Vec<Subscriber>> {
-    asked(|| {
+    client_read(|| {
         let mut subscribers = Vec::new();
         for login in logins {
             let devices = subscribed_devices(state, login)?.into_iter();

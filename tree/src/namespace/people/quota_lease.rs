@@ -16,7 +16,7 @@ use super::key;
 use super::row::QuotaLeaseRow;
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, answered, refuse};
-use crate::namespace::read::{asked, below, namespace_row};
+use crate::namespace::read::{below, client_read, namespace_row};
 use crate::namespace::row::{Pointer, bad_key};
 use crate::row::{load, scan_page};
 
@@ -242,10 +242,10 @@ fn share_out(draft: &mut Draft<'_>, login: &Login, slot: Slot, share: QuotaLease
 
 /// An account's limit and usage in a slot; `None` if unlimited.
 pub fn quota_lease(state: &dyn Read, slot: Slot, login: &Login) -> Result<Option<QuotaLeaseRow>> {
-    asked(|| Ok(load(state, &key::of_quota_lease(slot, login))?))
+    client_read(|| Ok(load(state, &key::of_quota_lease(slot, login))?))
 }
 
 /// The other slots' leases, as recorded in the account's slot.
 pub fn allotted(state: &dyn Read, login: &Login) -> Result<Vec<(Slot, QuotaLease)>> {
-    asked(|| Ok(shares(state, login)?))
+    client_read(|| Ok(shares(state, login)?))
 }

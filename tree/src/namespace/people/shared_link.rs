@@ -13,13 +13,13 @@ use super::row::{AccountRow, SharedLinkRow};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
 use crate::limits::{LINK_USE_COUNT_MAX, SHARED_LINK_COUNT_MAX};
-use crate::namespace::read::asked;
+use crate::namespace::read::client_read;
 use crate::namespace::row::{Pointer, bad_key};
 use crate::row::{load, scan_page};
 
 /// Loads a link; `NotFound` if it is unknown or revoked.
 pub fn shared_link(state: &dyn Read, id: DeviceId) -> Result<SharedLinkRow> {
-    asked(|| match load(state, &key::of_shared_link(id))? {
+    client_read(|| match load(state, &key::of_shared_link(id))? {
         Some(row) => Ok(row),
         None => refuse(Error::not_found(format!("there is no link {id}"))),
     })
@@ -27,7 +27,7 @@ pub fn shared_link(state: &dyn Read, id: DeviceId) -> Result<SharedLinkRow> {
 
 /// Lists a user's links.
 pub fn list_links(state: &dyn Read, login: &Login) -> Result<Vec<LinkInfo>> {
-    asked(|| {
+    client_read(|| {
         AccountRow::find(state, login)?;
         let mut links = Vec::new();
         for id in ids(state, login)? {
@@ -124,7 +124,7 @@ pub fn list_link_uses(state: &dyn Read, login: &Login, id: DeviceId) -> Result<V
     if id.slot() != login_slot(login) || shared_link(state, id)?.login != *login {
         return Err(Error::not_found(format!("{login} has no link {id}: see `cloudsync link list`")));
     }
-    asked(|| Ok(load(state, &key::of_link_uses(id))?.unwrap_or_default()))
+    client_read(|| Ok(load(state, &key::of_link_uses(id))?.unwrap_or_default()))
 }
 
 /// Revokes a link; `None` unless it belongs to this user.

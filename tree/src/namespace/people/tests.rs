@@ -114,7 +114,7 @@ pub fn kind<T: std::fmt::Debug>(result: Result<T>) -> ErrorKind {
 }
 
 #[test]
-fn a_name_is_given_once() {
+fn a_login_is_never_reused() {
     let mut bench = Bench::new();
     let ann = bench.create("paypal").unwrap();
     assert_eq!(crate::namespace::head(&bench.kv, ann.home.unwrap()).unwrap().owner, "user/paypal");
@@ -136,12 +136,12 @@ fn a_name_is_given_once() {
 fn a_device_expiry_is_never_extended() {
     let mut bench = Bench::at_level(4);
     bench.create("ann").unwrap();
-    for (valid, told, want) in [(None, 50, 50), (Some(Millis(40)), 50, 40), (Some(Millis(60)), 50, 50)] {
+    for (valid, requested, want) in [(None, 50, 50), (Some(Millis(40)), 50, 40), (Some(Millis(60)), 50, 50)] {
         let (name, bounds) = ("k".to_owned(), DeviceBounds::default());
         let device = NewDevice { kind: DeviceKind::Key, name, hash: [1; 32], bounds, expires: valid };
         let added = bench.at(2, PeopleChange::AddDevice { login: login("ann"), device, code: None });
         let id = added.unwrap().device.unwrap();
-        let expire = |login, device| PeopleChange::ExpireDevice { login, device, expires: Millis(told) };
+        let expire = |login, device| PeopleChange::ExpireDevice { login, device, expires: Millis(requested) };
         assert_eq!(kind(bench.at(3, expire(login("bob"), id))), ErrorKind::NotFound);
         assert_eq!(bench.at(3, expire(login("ann"), id)).unwrap().about, [About::Device(id)]);
         assert_eq!(device::device(&bench.kv, id).unwrap().info.expires, Some(Millis(want)));
@@ -170,8 +170,8 @@ fn link_uses_are_counted() {
     assert_eq!(note(5, LinkAction::Download).unwrap_err().kind(), ErrorKind::Denied);
     let count = LINK_USE_COUNT_MAX as u64;
     (6..6 + count).for_each(|time| assert_eq!(note(time, LinkAction::Upload), Ok(())));
-    let told = list_links(&bench.kv, &login("ann")).unwrap();
-    assert_eq!((told[0].download_count, told[0].download_limit), (2, Some(2)));
+    let listed = list_links(&bench.kv, &login("ann")).unwrap();
+    assert_eq!((listed[0].download_count, listed[0].download_limit), (2, Some(2)));
     let uses = list_link_uses(&bench.kv, &login("ann"), link).unwrap();
     let times: Vec<u64> = uses.iter().map(|used| used.time.0).collect();
     assert_eq!(times, (6..6 + count).collect::<Vec<_>>(), "the oldest are forgotten");
@@ -245,7 +245,7 @@ proptest! {
 }
 
 #[test]
-fn a_code_is_good_once() {
+fn a_code_is_accepted_only_once() {
     let mut bench = Bench::new();
     bench.create("ann").unwrap();
     let codes = Codes { sealed: Bytes::new(), used: 7, recovery: vec![[1; 16], [2; 16]] };
@@ -357,8 +357,8 @@ fn rows() -> Vec<Frozen> {
             &proto::quotas::QuotaLease { limit: 300, stamp: 3 },
         ),
         golden::row("reach", key::of_reach("user/ann", home), &Pointer),
-        golden::row("deed", key::of_audit_event(300), &event),
-        golden::row("deeds", key::of_audit_range(), &AuditRangeRow { first: 1, next: 300 }),
+        golden::row("event", key::of_audit_event(300), &event),
+        golden::row("events", key::of_audit_range(), &AuditRangeRow { first: 1, next: 300 }),
     ]
 }
 
@@ -381,8 +381,8 @@ fn rows_of_people_are_frozen() {
             allotment: 000077616e6e = 010100ac02010203
             allotted: 007d73616e6e000000 = 010100ac0203
             reach: ffff52757365722f616e6e000102000000000007 = 010100
-            deed: ffff44000000000000012c = 0101000108757365722f616e6e01000a000001016101740164
-            deeds: ffff45 = 01010001ac02
+            event: ffff44000000000000012c = 0101000108757365722f616e6e01000a000001016101740164
+            events: ffff45 = 01010001ac02
         "#]],
     );
 }

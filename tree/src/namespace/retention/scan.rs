@@ -16,7 +16,7 @@ use crate::failure::Halt;
 use crate::limits::{JOURNAL_AGE, JOURNAL_CUT_COUNT, JOURNAL_KEPT_COUNT, VERSION_SCAN_COUNT};
 use crate::namespace::catalog::next_after;
 use crate::namespace::key::{self, table};
-use crate::namespace::read::{asked, first_in_table, root_above};
+use crate::namespace::read::{client_read, first_in_table, root_above};
 use crate::namespace::row::{NamespaceRow, Pointer, RemovedRow, VersionRow, bad_key};
 use crate::row::{decode, load, scan_page};
 
@@ -68,7 +68,7 @@ impl RetentionTerms {
 
 /// Scans a page of versions in one slot, starting after a given file.
 pub fn old_versions(state: &dyn Read, terms: &RetentionTerms, after: Option<InodeId>) -> Result<Aged> {
-    asked(|| {
+    client_read(|| {
         let start = match after {
             Some(file) => key::versions(file, None).1,
             None => key::start_of(terms.only.map_or(Slot::default(), NamespaceId::slot), table::VERSION),
@@ -167,7 +167,7 @@ pub fn old_removed(
     id: NamespaceId,
     after: Option<Seq>,
 ) -> Result<Vec<Seq>> {
-    asked(|| {
+    client_read(|| {
         Ok(match terms.policy(state, id)? {
             Some(policy) => removed(state, terms, (id, &policy), after)?,
             None => Vec::new(),
@@ -199,7 +199,7 @@ pub fn overdue(
     terms: &RetentionTerms,
     after: Option<NamespaceId>,
 ) -> Result<(Vec<RetentionCommand>, Option<NamespaceId>)> {
-    asked(|| {
+    client_read(|| {
         let (mut commands, mut last) = (Vec::new(), after);
         for _ in 0..NAMESPACE_PAGE_COUNT_MAX {
             let Some(id) = next_after(state, last)? else { return Ok((commands, None)) };
@@ -242,7 +242,7 @@ fn old_records(
 
 /// A slot that has purged rows left to erase.
 pub fn next_doomed(state: &dyn Read) -> Result<Option<Slot>> {
-    asked(|| {
+    client_read(|| {
         let found = first_in_table(state, key::start_of(Slot::default(), table::DOOMED), table::DOOMED)?;
         Ok(found.and_then(|key| Some(key::split(&key)?.0)))
     })

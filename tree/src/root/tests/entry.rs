@@ -34,7 +34,7 @@ impl Bench {
     fn join(&self, hash: u8, number: u64, roles: &[Role], time: u64) -> Result<NodeId> {
         let new = NewNode { roles: roles.to_vec(), ..new_node(number) };
         let (token_hash, level) = ([hash; 32], FeatureLevel(1));
-        let change = MapChange::AddNode { node: new, token_hash, asked: asked(number), level };
+        let change = MapChange::AddNode { node: new, token_hash, terms: terms(number), level };
         let changed = self.try_change(change, time)?;
         assert!(changed.certificate.is_some());
         Ok(changed.node.unwrap())
@@ -42,8 +42,8 @@ impl Bench {
 
     fn issue(&self, identity: Identity, request: u64, token: Option<u8>, time: u64) -> Result<Issued> {
         let token_hash = token.map(|hash| [hash; 32]);
-        let asked = ToCertify { request: [request as u8; 32], expires: Millis(END + time) };
-        self.apply(RootCommand::IssueCertificate { identity, asked, token_hash }, time)
+        let terms = CertificateTerms { request: [request as u8; 32], expires: Millis(END + time) };
+        self.apply(RootCommand::IssueCertificate { identity, terms, token_hash }, time)
     }
 
     fn revoke(&self, which: Which, own: Option<u64>, force: bool) -> Result<Vec<u64>> {
@@ -170,7 +170,7 @@ fn certificates_are_counted_from_the_beginning_and_for_each_request_once() {
     refused(bench.issue(node(9), 71, None, 1), ErrorKind::Denied, "was removed from the cluster");
     let command = RootCommand::IssueCertificate {
         identity: node(2),
-        asked: ToCertify { expires: Millis(3), ..asked(72) },
+        terms: CertificateTerms { expires: Millis(3), ..terms(72) },
         token_hash: None,
     };
     refused(bench.apply::<Issued>(command, 3), ErrorKind::Invalid, "check the clocks");

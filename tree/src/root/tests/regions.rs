@@ -17,7 +17,7 @@ impl Bench {
 
     fn join_in(&self, region: &str, id: u64, token_hash: [u8; 32]) -> Result<MapChanged> {
         let node = NewNode { zone: format!("{region}/z{}", id % 3), ..new_node(id) };
-        self.try_change(MapChange::AddNode { node, token_hash, asked: asked(id), level: LEVEL_OF_REGIONS }, 1)
+        self.try_change(MapChange::AddNode { node, token_hash, terms: terms(id), level: LEVEL_OF_REGIONS }, 1)
     }
 
     fn add_disk(&self, node: u64, uuid: u8) {

@@ -1,6 +1,6 @@
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
-import { createKey, createToken, type KeyWish } from '../../api/account';
+import { createKey, createToken, type KeyParameters } from '../../api/account';
 import type { Role } from '../../api/types';
 import { ROLES } from '../../places/rights';
 import { Choice, Field } from '../../ui/Field';
@@ -36,7 +36,7 @@ export function KeyDialog({ kind, onClose }: { kind: KeyKind; onClose: () => voi
   const token = useMutation({ mutationFn: createToken, onSuccess });
   const create = kind === 'key' ? key : token;
   const submit = () => {
-    const params: KeyWish = { name: name.trim() };
+    const params: KeyParameters = { name: name.trim() };
     if (role !== '') params.role = role;
     if (end !== '') params.valid_ms = Number(end);
     create.mutate(params);

@@ -20,7 +20,7 @@ use proto::namespace::{
     DirRef, Done, Entry, Expect, Found, Kind, ListDir, Listing, NamespaceStats, NewContent, Op, OpenVersion,
     Opened, PageToken, Stat, Version, WriteNamespace, Written,
 };
-use proto::quotas::RoomLeft;
+use proto::quotas::QuotaLeft;
 use proto::seal::{ClusterSecret, Receipt};
 use proto::slots::SlotMap;
 use types::{
@@ -255,10 +255,10 @@ impl Service for FakeServer {
             Method::FetchNamespace => {
                 proto::encode(&NamespaceStats { scope: Scope::FIRST, ..NamespaceStats::default() })
             }
-            Method::FetchRoom => {
+            Method::FetchQuota => {
                 let used: u64 = state.files.values().map(|(entry, _)| entry.size).sum();
                 let bytes = state.quota.map(|quota| quota.saturating_sub(used));
-                proto::encode(&RoomLeft { bytes })
+                proto::encode(&QuotaLeft { bytes })
             }
             Method::OpenVersion => {
                 let OpenVersion { path, .. } = proto::decode(&request.header)?;

@@ -147,7 +147,7 @@ impl Account {
 
 proptest! {
     #[test]
-    fn never_more_than_the_quota_and_in_the_end_all_of_it(
+    fn the_quota_is_never_exceeded_and_stays_fully_usable(
         moves in prop::collection::vec(moves(), 0..60),
         slot in 0..4u16,
     ) {

@@ -25,9 +25,9 @@ use crate::platform::{CredentialStatus, Platform, Presence};
 pub(crate) const REVOKED: &str = "revoked";
 
 /// `Denied` if the certificate is no longer valid, with advice that a failed handshake could not give.
-pub fn check(node: NodeId, standing: &CredentialStatus, now: Millis) -> Result<()> {
-    if now < standing.expires {
-        if is_early(standing, now) {
+pub fn check(node: NodeId, status: &CredentialStatus, now: Millis) -> Result<()> {
+    if now < status.expires {
+        if is_early(status, now) {
             warn!(
                 "the certificate of node {node} is not valid yet: this machine's clock is wrong, or was wrong when \
                  it was issued; requesting a new one"
@@ -35,7 +35,7 @@ pub fn check(node: NodeId, standing: &CredentialStatus, now: Millis) -> Result<(
         }
         return Ok(());
     }
-    let days = now.since(standing.expires) / (24 * 3_600_000);
+    let days = now.since(status.expires) / (24 * 3_600_000);
     Err(Error::denied(format!(
         "the certificate of node {node} expired {days} days ago by this machine's clock: have an administrator \
          create a token with `cloudsync admin token create --renew {node}`, then run `cloudsync renew --config FILE \
@@ -45,25 +45,25 @@ pub fn check(node: NodeId, standing: &CredentialStatus, now: Millis) -> Result<(
 
 /// Whether the certificate is dated in the future because a clock is wrong. Peers accept it, but it expires
 /// too late.
-pub fn is_early(standing: &CredentialStatus, now: Millis) -> bool {
-    u128::from(standing.issued.since(now)) > CLOCK_SKEW_MAX.as_millis()
+pub fn is_early(status: &CredentialStatus, now: Millis) -> bool {
+    u128::from(status.issued.since(now)) > CLOCK_SKEW_MAX.as_millis()
 }
 
 /// Time until the next renewal check; `None` if renewal is due. `chance` staggers nodes that joined together.
-fn wait(now: Millis, standing: &CredentialStatus, chance: u64) -> Option<Duration> {
-    if !standing.serial.is_counted() {
+fn wait(now: Millis, status: &CredentialStatus, chance: u64) -> Option<Duration> {
+    if !status.serial.is_counted() {
         return None; // Renew an unrecorded certificate at once, since the cluster cannot revoke it.
     }
-    let life = standing.expires.since(standing.issued);
+    let life = status.expires.since(status.issued);
     let jitter = chance % (life / CERTIFICATE_JITTER_PART).max(1);
-    let due = standing.issued.plus(life / 3 * CERTIFICATE_RENEW_THIRDS + jitter);
+    let due = status.issued.plus(life / 3 * CERTIFICATE_RENEW_THIRDS + jitter);
     let left = Duration::from_millis(due.since(now));
     (!left.is_zero()).then(|| left.min(CERTIFICATE_CHECK_PERIOD))
 }
 
 /// Backoff after a failed renewal, short enough for many more attempts.
-fn pause(now: Millis, standing: &CredentialStatus) -> Duration {
-    let left = Duration::from_millis(standing.expires.since(now));
+fn pause(now: Millis, status: &CredentialStatus) -> Duration {
+    let left = Duration::from_millis(status.expires.since(now));
     (left / 100).clamp(CERTIFICATE_RETRY_PAUSE_MIN, CERTIFICATE_RETRY_PAUSE_MAX)
 }
 
@@ -84,29 +84,29 @@ impl Renewal {
         // Reuse the request until it succeeds, so that a retry gets the same certificate.
         let mut pending = None;
         loop {
-            let standing = self.presence.standing();
+            let status = self.presence.credential_status();
             let now = self.env.clock.wall();
             // Use the signer's clock: if ours is behind, every certificate would look future-dated.
-            let is_early = |standing| is_early(standing, self.env.clock.agreed());
-            if let Some(time) = wait(now, &standing, chance).filter(|_| !is_early(&standing)) {
+            let is_early = |status| is_early(status, self.env.clock.agreed());
+            if let Some(time) = wait(now, &status, chance).filter(|_| !is_early(&status)) {
                 env::time::sleep(time).await;
                 continue;
             }
             match self.renew(&mut pending).await {
                 Ok(()) => {
                     pending = None;
-                    let new = self.presence.standing();
+                    let new = self.presence.credential_status();
                     info!(serial = %new.serial, "the certificate of this node was renewed");
                     if is_early(&new) {
                         env::time::sleep(CERTIFICATE_CHECK_PERIOD).await;
                     }
                 }
                 Err(e) => {
-                    let hours = standing.expires.since(now) / 3_600_000;
+                    let hours = status.expires.since(now) / 3_600_000;
                     warn!(
                         "the certificate of this node could not be renewed and expires in {hours} hours: {e}"
                     );
-                    env::time::sleep(pause(now, &standing)).await;
+                    env::time::sleep(pause(now, &status)).await;
                 }
             }
         }
@@ -175,7 +175,7 @@ mod tests {
 
     const DAY_MS: u64 = 24 * 3_600_000;
 
-    fn standing(serial: Serial) -> CredentialStatus {
+    fn status(serial: Serial) -> CredentialStatus {
         let issued = Millis(1000);
         let expires = issued.plus(NODE_CERTIFICATE_VALIDITY.as_millis() as u64);
         CredentialStatus { serial, issued, expires }
@@ -183,7 +183,7 @@ mod tests {
 
     #[test]
     fn renewal_is_due_after_two_thirds_of_the_lifetime_plus_jitter() {
-        let counted = standing(Serial(7));
+        let counted = status(Serial(7));
         let at = |days_x10: u64, chance| wait(Millis(1000 + days_x10 * DAY_MS / 10), &counted, chance);
         let hour = Some(CERTIFICATE_CHECK_PERIOD);
         assert_eq!([0, 300, 599].map(|day| at(day, 0)), [hour; 3]);
@@ -194,7 +194,7 @@ mod tests {
         assert_eq!([600, 644].map(|day| at(day, latest).is_some()), [true; 2]);
         assert!((0..100).map(|n| n * DAY_MS / 10).all(|chance| at(645, chance).is_none()));
         assert_eq!(
-            wait(Millis(1001), &standing(Serial::uncounted(1)), 0),
+            wait(Millis(1001), &status(Serial::uncounted(1)), 0),
             None,
             "the cluster does not know it"
         );
@@ -215,19 +215,19 @@ mod tests {
 
     #[test]
     fn retries_speed_up_near_expiry() {
-        let standing = standing(Serial(7));
-        let left = |ms: u64| pause(Millis(standing.expires.0 - ms), &standing);
+        let status = status(Serial(7));
+        let left = |ms: u64| pause(Millis(status.expires.0 - ms), &status);
         assert_eq!(left(30 * DAY_MS), CERTIFICATE_RETRY_PAUSE_MAX);
         assert_eq!(left(1_000_000), Duration::from_secs(10));
         assert_eq!(left(1), CERTIFICATE_RETRY_PAUSE_MIN);
-        assert_eq!(pause(Millis(u64::MAX), &standing), CERTIFICATE_RETRY_PAUSE_MIN);
+        assert_eq!(pause(Millis(u64::MAX), &status), CERTIFICATE_RETRY_PAUSE_MIN);
     }
 
     #[test]
     fn an_expired_node_gets_a_remedy() {
-        let standing = standing(Serial(7));
-        assert_eq!(check(NodeId(5), &standing, Millis(standing.expires.0 - 1)), Ok(()));
-        let error = check(NodeId(5), &standing, standing.expires.plus(3 * DAY_MS)).unwrap_err();
+        let status = status(Serial(7));
+        assert_eq!(check(NodeId(5), &status, Millis(status.expires.0 - 1)), Ok(()));
+        let error = check(NodeId(5), &status, status.expires.plus(3 * DAY_MS)).unwrap_err();
         assert_eq!(error.kind(), ErrorKind::Denied);
         for words in
             ["expired 3 days ago", "token create --renew 5`", "`cloudsync renew --config FILE --token TOKEN`"]

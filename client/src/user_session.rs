@@ -52,7 +52,7 @@ impl Cluster {
 }
 
 /// Sends requests as a signed-in user over the node's connections.
-pub struct Speaker {
+pub struct UserSession {
     node: Arc<Cluster>,
     proof: Proof,
     shown: Mutex<CurrentSessionToken>,
@@ -67,7 +67,7 @@ struct CurrentSessionToken {
     expires: Millis,
 }
 
-impl Speaker {
+impl UserSession {
     /// Creates a handle for a user who has just signed in. The proof is reused for renewals, so it must be
     /// long-lived. `node` is a cluster view with the node's own permissions.
     pub fn new(node: Arc<Cluster>, proof: Proof, signed: &SignedIn) -> Self {
@@ -91,7 +91,7 @@ impl Speaker {
     }
 
     fn shown(&self) -> MutexGuard<'_, CurrentSessionToken> {
-        self.shown.lock().expect("no panic while it is held")
+        self.shown.lock().expect("lock poisoned")
     }
 
     /// Replaces the session token `old`, unless another task already has.
@@ -110,15 +110,15 @@ impl Speaker {
     }
 }
 
-impl std::fmt::Debug for Speaker {
+impl std::fmt::Debug for UserSession {
     /// Omits secrets.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Speaker").field("proof", &self.proof).finish_non_exhaustive()
+        f.debug_struct("UserSession").field("proof", &self.proof).finish_non_exhaustive()
     }
 }
 
 #[async_trait]
-impl Dial for Speaker {
+impl Dial for UserSession {
     async fn call(&self, target: &Target, request: Request, timeout: Duration) -> Result<Reply> {
         let mut shown = self.shown().clone();
         if self.node.env.clock.wall() > shown.expires {
