@@ -7,7 +7,7 @@ use std::process::{Command, Stdio};
 
 use rustix::process::Pid;
 use tokio::io::unix::AsyncFd;
-use types::limits::PROCESS_LOOK_PERIOD;
+use types::limits::PROCESS_POLL_PERIOD;
 
 /// Environment variable with the number of threads that run a program's tasks; without it, one per core.
 pub const THREADS_VARIABLE: &str = "TOKIO_WORKER_THREADS";
@@ -58,7 +58,7 @@ pub async fn run_detached_with(
 ) -> io::Result<String> {
     let running = Running(start_detached_with(program, args, variables, log)?);
     while is_running(running.0) {
-        crate::time::sleep(PROCESS_LOOK_PERIOD).await;
+        crate::time::sleep(PROCESS_POLL_PERIOD).await;
     }
     Ok(String::from_utf8_lossy(&std::fs::read(log)?).trim().to_owned())
 }

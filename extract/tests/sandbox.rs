@@ -126,7 +126,7 @@ async fn child_of(parent: u32) -> u32 {
         let names = disk.read_dir(Path::new("/proc")).expect("it is mounted");
         match names.iter().filter_map(|name| name.to_str()?.parse().ok()).find(is_child) {
             Some(pid) => return pid,
-            None => env::time::sleep(types::limits::PROCESS_LOOK_PERIOD).await,
+            None => env::time::sleep(types::limits::PROCESS_POLL_PERIOD).await,
         }
     }
 }
@@ -148,7 +148,7 @@ async fn hang(sandbox: &Sandbox) -> (LocalBoxFuture<'_, Result<String, ExtractEr
 
 async fn until_gone(pids: &[u32]) {
     while pids.iter().any(|pid| process::is_running(*pid)) {
-        env::time::sleep(types::limits::PROCESS_LOOK_PERIOD).await;
+        env::time::sleep(types::limits::PROCESS_POLL_PERIOD).await;
     }
 }
 

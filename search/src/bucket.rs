@@ -95,16 +95,16 @@ impl IndexBucket {
     }
 
     /// Changes the state and wakes the follower.
-    pub fn tell(&self, change: impl FnOnce(&mut BucketState)) {
+    pub fn update(&self, change: impl FnOnce(&mut BucketState)) {
         change(&mut self.state());
         self.wake.notify_one();
     }
 
     /// Notes a namespace's journal head.
-    pub fn hear(&self, namespace: NamespaceId, head: Seq) {
+    pub fn observe(&self, namespace: NamespaceId, head: Seq) {
         let position = self.state().positions.get(&namespace).copied();
         if position.is_none_or(|position| position != Position::Objects && position.cursor() != Some(head)) {
-            self.tell(|state| state.behind.entry(namespace).or_insert((head, env::time::now())).0 = head);
+            self.update(|state| state.behind.entry(namespace).or_insert((head, env::time::now())).0 = head);
         }
     }
 }

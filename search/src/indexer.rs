@@ -122,7 +122,7 @@ impl Indexer {
             self.owned().unplaced.retain(|id, _| owns(bucket_of(*id)));
             let on_head = |namespace, head| {
                 if owns(bucket_of(namespace)) {
-                    self.hear(namespace, head);
+                    self.observe(namespace, head);
                 }
             };
             tokio::select! {
@@ -133,12 +133,12 @@ impl Indexer {
         }
     }
 
-    fn hear(&self, namespace: NamespaceId, head: Seq) {
+    fn observe(&self, namespace: NamespaceId, head: Seq) {
         let mut owned = self.owned();
         let mut buckets = owned.buckets.values().filter(|bucket| bucket.id.number == bucket_of(namespace));
         match buckets.find(|bucket| bucket.state().positions.contains_key(&namespace)) {
             Some(bucket) => {
-                bucket.hear(namespace, head);
+                bucket.observe(namespace, head);
                 owned.unplaced.remove(&namespace);
             }
             // Nothing has ever been stored in it.
@@ -203,13 +203,13 @@ impl Indexer {
             });
             bucket
         };
-        owned.buckets.entry(id).or_insert_with(start).hear(namespace, head);
+        owned.buckets.entry(id).or_insert_with(start).observe(namespace, head);
     }
 
     fn close(&self, is_lost: impl Fn(BucketId) -> bool) {
         self.owned().buckets.retain(|id, bucket| {
             if is_lost(*id) {
-                bucket.tell(|state| state.is_closed = true);
+                bucket.update(|state| state.is_closed = true);
             }
             !is_lost(*id)
         });

@@ -207,7 +207,7 @@ impl Jobs {
                 }
                 Ok(Derived::Failed(reason)) => failure = failure.or(Some(reason)),
                 Err(DeriveError::Gone) => {
-                    bucket.tell(|state| {
+                    bucket.update(|state| {
                         state.finished.push(Finished {
                             namespace,
                             key,
@@ -227,7 +227,7 @@ impl Jobs {
         let file = file.clone();
         let document =
             Some(blocking(move || Ok(contents::document(&file, &text, placeholder, failure))).await?);
-        bucket.tell(|state| {
+        bucket.update(|state| {
             state.finished.extend((!state.is_closed).then_some(Finished {
                 namespace,
                 key,

@@ -118,7 +118,7 @@ pub const DISK_ADOPT_TIMEOUT: Duration = Duration::from_secs(6);
 // ---- times: this machine -----------------------------------------------------------------------------------------
 
 /// How often to check whether a process has ended.
-pub const PROCESS_LOOK_PERIOD: Duration = Duration::from_millis(20);
+pub const PROCESS_POLL_PERIOD: Duration = Duration::from_millis(20);
 /// Default time a voter may be down before it is replaced: longer than a reboot or an update.
 pub const META_DOWN_OUT_DEFAULT: Duration = Duration::from_secs(600);
 /// Default length of a lifecycle-rule day.

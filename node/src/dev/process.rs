@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use env::process::{self, Signal};
 use env::{Disk, OpenMode, Random};
-use types::limits::PROCESS_LOOK_PERIOD;
+use types::limits::PROCESS_POLL_PERIOD;
 use types::{Error, Result};
 
 use super::DevCluster;
@@ -79,7 +79,7 @@ impl DevCluster {
             process::signal(pid, signal);
             let deadline = env::time::now() + DEV_STOP_TIMEOUT;
             while self.running(node).is_some() && env::time::now() < deadline {
-                env::time::sleep(PROCESS_LOOK_PERIOD).await;
+                env::time::sleep(PROCESS_POLL_PERIOD).await;
             }
         }
         if let Some(pid) = self.running(node) {

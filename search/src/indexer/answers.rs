@@ -63,7 +63,7 @@ impl Indexer {
         };
         blocking(run)
             .await
-            .inspect_err(|_| buckets.iter().for_each(|bucket| bucket.tell(|state| state.is_suspect = true)))
+            .inspect_err(|_| buckets.iter().for_each(|bucket| bucket.update(|state| state.is_suspect = true)))
     }
 
     pub async fn render_thumbnail(&self, request: RenderThumbnail) -> Result<(String, bytes::Bytes)> {
@@ -121,7 +121,7 @@ impl Indexer {
 
     pub async fn report_jobs(&self, ownership: &Ownership, retry: bool) -> Result<NodeJobs> {
         let open = self.open_buckets();
-        open.iter().filter(|_| retry).for_each(|(bucket, _)| bucket.tell(|state| state.needs_retry = true));
+        open.iter().filter(|_| retry).for_each(|(bucket, _)| bucket.update(|state| state.needs_retry = true));
         let mut report = self.figures(ownership);
         blocking(move || {
             for (_, Shards { names, contents }) in open {

@@ -85,7 +85,7 @@ impl Indexer {
         follow::list_heads(&self.context.cluster, &on_head).await?;
         // The follower finds out whether it is really gone.
         for (id, bucket) in unseen.into_inner().expect("lock poisoned") {
-            bucket.tell(|state| {
+            bucket.update(|state| {
                 state.behind.entry(id).or_insert((Seq(0), env::time::now()));
             });
         }
