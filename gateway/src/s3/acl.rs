@@ -47,8 +47,8 @@ fn canned_acl(name: &str, owner: Option<&Login>, bucket_owner: Option<&Login>) -
     let mut acl = Acl::private(owner.cloned());
     let others = match name {
         "private" => vec![],
-        "public-read" => vec![(Whom::All, May::Read)],
-        "public-read-write" => vec![(Whom::All, May::Read), (Whom::All, May::Write)],
+        "public-read" => vec![(Whom::Anyone, May::Read)],
+        "public-read-write" => vec![(Whom::Anyone, May::Read), (Whom::Anyone, May::Write)],
         "authenticated-read" => vec![(Whom::SignedIn, May::Read)],
         "bucket-owner-read" | "bucket-owner-full-control" => {
             let permission = if name.ends_with("read") { May::Read } else { May::FullControl };
@@ -96,7 +96,7 @@ pub async fn check_people(app: &AppState, acl: &Acl, known: [Option<&Login>; 2])
 
 fn group(uri: &str) -> S3Result<Whom> {
     match uri {
-        EVERYBODY => Ok(Whom::All),
+        EVERYBODY => Ok(Whom::Anyone),
         SIGNED_IN => Ok(Whom::SignedIn),
         _ => Err(s3_error!(InvalidArgument, "Invalid group uri")),
     }
@@ -127,7 +127,7 @@ fn of_document(document: &AccessControlPolicy, owner: Option<&Login>) -> S3Resul
 fn grants(acl: &Acl) -> Option<Vec<Grant>> {
     let grant = |(whom, permission): &(Whom, May)| {
         let (type_, id, uri) = match whom {
-            Whom::All => (Type::GROUP, None, Some(EVERYBODY.to_owned())),
+            Whom::Anyone => (Type::GROUP, None, Some(EVERYBODY.to_owned())),
             Whom::SignedIn => (Type::GROUP, None, Some(SIGNED_IN.to_owned())),
             Whom::Person(login) => (Type::CANONICAL_USER, Some(login.to_string()), None),
         };
