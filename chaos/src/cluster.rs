@@ -50,9 +50,8 @@ impl TestCluster {
     pub fn ended(&self) -> Result<Vec<String>> {
         let nodes = self.layout()?.nodes.into_iter();
         let ended = nodes.filter(|node| !node.pid.is_some_and(process::is_running));
-        let describe = |node: NodePlan| {
-            format!("node {} has ended: {}", node.number, self.last_log_lines(&node).join(" / "))
-        };
+        let describe =
+            |node: NodePlan| format!("node {} has ended: {}", node.number, self.log_tail(&node).join(" / "));
         Ok(ended.map(describe).collect())
     }
 
