@@ -80,7 +80,17 @@ fn messages_of_users() {
         hex("control_jobs", &ControlJobs { retry: true }),
         hex("jobs", &ClusterJobs { nodes: vec![(NodeId(1), Ok(jobs))] }),
     ];
-    expect![[r#""#]].assert_eq(&lines.concat());
+    expect![[r#"
+        fields 0100000102
+        search 01000171020b0102030405060708090a0001016f01010101010201030104050101020106
+        results 0100010101017000016e0601ac02070220(chunk)000901a0030103612f620106757365722e78017900016f0101730100010405
+        fetch_thumbnail 010001028002
+        thumbnail 010003612f6220(chunk)
+        fetch_placeholders 01000101016e20(chunk)
+        placeholder 010001010203
+        control_jobs 010001
+        jobs 01000101000102030405060708090a0101016e01720b0c0170
+    "#]].assert_eq(&lines.concat());
 }
 
 #[test]
@@ -118,5 +128,20 @@ fn messages_between_nodes() {
         hex("read_placeholders", &ReadPlaceholders { namespace, tenant, files: vec![("n".into(), CHUNK)] }),
         hex("report_jobs", &ReportJobs { retry: true }),
     ];
-    expect![[r#""#]].assert_eq(&lines.concat());
+    expect![[r#"
+        renew_lease 0100010106
+        list_heads 0100040101
+        heads 010001010500
+        open_checkpoints 010001
+        check_namespaces 010004000600000101
+        namespace 010003016f0501000107010170
+        check_files 01000400060000010102
+        file 0100010170016e0601ac02070220(chunk)000901a0030103612f620106757365722e780179000301
+        query_index 01000171020b0102030405060708090a0001016f010101010102010301040501010305010102
+        matches 0100010102016e0120(chunk)000000000000f03f01017301010405
+        render_thumbnail 01000103016e0601ac02070220(chunk)000901a0030103612f620106757365722e780179008002
+        read_placeholders 0100010301016e20(chunk)
+        report_jobs 010001
+    "#]]
+    .assert_eq(&lines.concat());
 }
