@@ -10,7 +10,7 @@ use types::{Error, Login};
 pub enum Permission {
     /// Lists a bucket; reads an object.
     Read,
-    /// Stores objects in a bucket, and removes them.
+    /// Stores and removes objects in a bucket.
     Write,
     /// Reads the ACL.
     ReadAcl,
@@ -48,7 +48,7 @@ pub enum Grantee {
     Anyone,
     /// Any authenticated user.
     SignedIn,
-    /// One person.
+    /// A single user.
     Person(Login),
 }
 
@@ -71,12 +71,12 @@ impl Acl {
     /// Whether a user, or an anonymous caller (`None`), has a permission.
     pub fn allows(&self, who: Option<&Login>, wanted: Permission) -> bool {
         self.grants.iter().any(|(grantee, permission)| {
-            let is_meant = match grantee {
+            let applies = match grantee {
                 Grantee::Anyone => true,
                 Grantee::SignedIn => who.is_some(),
                 Grantee::Person(person) => who == Some(person),
             };
-            is_meant && (*permission == wanted || *permission == Permission::FullControl)
+            applies && (*permission == wanted || *permission == Permission::FullControl)
         })
     }
 

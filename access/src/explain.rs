@@ -22,8 +22,8 @@ pub fn explain(
     };
     let owns =
         (who.to_string() == access.owner).then_some(AccessReason { grant: owned, through: Vec::new() });
-    let given = access.grants.iter().filter(|grant| grant.until.is_none_or(|until| now <= until));
-    let reasons = given.filter_map(|grant| {
+    let unexpired = access.grants.iter().filter(|grant| grant.until.is_none_or(|until| now <= until));
+    let reasons = unexpired.filter_map(|grant| {
         let through = if grant.who == *who { Some(Vec::new()) } else { group_chain(memberships, &grant.who) };
         through.map(|through| AccessReason { grant: grant.clone(), through })
     });

@@ -31,7 +31,7 @@ pub enum Action<'a> {
     StoreChunks(Scope),
     /// Reads a chunk without a ticket for it.
     ReadAnyChunk,
-    /// Creates a bucket of their own.
+    /// Creates a bucket owned by the caller.
     CreateBucket,
     /// Reads the map or the state of the cluster.
     ViewCluster,
@@ -43,13 +43,13 @@ pub enum Action<'a> {
     ActForAccount(&'a Login),
     /// Calls this metaserver method. Restricts only link sessions and edges.
     Ask(Method),
-    /// Names a file by its id, or by its path (`None`).
+    /// Addresses a file by its id, or by its path (`None`).
     NameFile(Option<InodeId>),
     /// A node-to-node operation.
     ActAsNode,
     /// An operation that a node may perform only for itself.
     ActFor(NodeId),
-    /// Exchanges their own tickets for an edge's.
+    /// Exchanges the caller's tickets for an edge's.
     ExchangeTickets,
 }
 
@@ -58,8 +58,8 @@ pub fn authorize<'a>(who: impl Into<AuthSubject<'a>>, action: Action<'_>) -> Res
     let who = who.into();
     let allowed = match (who.identity, action) {
         (Identity::Edge(_), _) => action == Action::ViewCluster,
-        (_, Action::Ask(method)) => links::may_ask(who, method),
-        (_, Action::NameFile(file)) => links::may_name(who, file),
+        (_, Action::Ask(method)) => links::may_call(who, method),
+        (_, Action::NameFile(file)) => links::may_address(who, file),
         (Identity::Anonymous, _) => false,
         (Identity::Node(id), Action::ActFor(node)) => *id == node,
         (
@@ -70,7 +70,7 @@ pub fn authorize<'a>(who: impl Into<AuthSubject<'a>>, action: Action<'_>) -> Res
             | Action::UseNamespace(Ability::Own, _),
         ) => false,
         (Identity::Node(_), _) => true,
-        (_, Action::UseNamespace(ability, facts)) => roles::may(who, ability, &facts),
+        (_, Action::UseNamespace(privilege, facts)) => roles::may(who, privilege, &facts),
         (Identity::Admin(_), Action::ActAsNode | Action::ActFor(_) | Action::ReadAnyChunk) => false,
         (Identity::Admin(_), _) => true,
         (Identity::User(_), Action::AdministerCluster | Action::ActForAccount(_) | Action::ViewTenant(_))
@@ -129,12 +129,12 @@ fn refusal(identity: &Identity, action: Action<'_>) -> String {
     let what = match action {
         _ if identity.is_edge() => "do that: an edge only fetches chunks for its readers".to_owned(),
         Action::ExchangeTickets => "read through an edge: sign in".to_owned(),
-        Action::UseNamespace(ability, facts) => {
+        Action::UseNamespace(privilege, facts) => {
             let remedy = match identity {
                 Identity::Admin(_) => "ask its owner, or use `cloudsync admin break-glass`, which is audited",
                 _ => "ask its owner for access",
             };
-            format!("{} namespace {}: {remedy}", ability.verb(), facts.namespace)
+            format!("{} namespace {}: {remedy}", privilege.verb(), facts.namespace)
         }
         Action::StoreChunks(scope) => {
             format!(

@@ -8,7 +8,7 @@ use crate::subject::AuthSubject;
 
 /// Methods for folder links. Excludes the journal, trash and old versions, which reveal authors and deleted
 /// data.
-const OF_FOLDERS: [Method; 17] = [
+const FOLDER_LINK_METHODS: [Method; 17] = [
     Method::WriteNamespace,
     Method::Stat,
     Method::StatFile,
@@ -29,22 +29,22 @@ const OF_FOLDERS: [Method; 17] = [
 ];
 
 /// Methods for file links.
-const OF_FILES: [Method; 5] =
+const FILE_LINK_METHODS: [Method; 5] =
     [Method::StatFile, Method::OpenFile, Method::FetchThumbnail, Method::RenewTickets, Method::SignIn];
 
-fn opened(who: AuthSubject<'_>) -> Option<&LinkTarget> {
+fn link_target(who: AuthSubject<'_>) -> Option<&LinkTarget> {
     who.pass.and_then(|pass| pass.bounds.opened.as_ref())
 }
 
 /// Whether this kind of session may call the method at all.
-pub fn may_ask(who: AuthSubject<'_>, method: Method) -> bool {
-    opened(who).is_none_or(|opened| match opened.is_file {
-        true => OF_FILES.contains(&method),
-        false => OF_FOLDERS.contains(&method),
+pub fn may_call(who: AuthSubject<'_>, method: Method) -> bool {
+    link_target(who).is_none_or(|target| match target.is_file {
+        true => FILE_LINK_METHODS.contains(&method),
+        false => FOLDER_LINK_METHODS.contains(&method),
     })
 }
 
 /// Whether the session may address this file; `None` means by path.
-pub fn may_name(who: AuthSubject<'_>, file: Option<InodeId>) -> bool {
-    opened(who).is_none_or(|opened| !opened.is_file || file == Some(opened.inode))
+pub fn may_address(who: AuthSubject<'_>, file: Option<InodeId>) -> bool {
+    link_target(who).is_none_or(|target| !target.is_file || file == Some(target.inode))
 }

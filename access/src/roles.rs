@@ -23,15 +23,15 @@ pub enum Ability {
 }
 
 impl Ability {
-    /// All abilities.
+    /// All privileges.
     pub const ALL: [Self; 6] = [Self::See, Self::Read, Self::Add, Self::Edit, Self::Manage, Self::Own];
 
     pub(crate) fn verb(self) -> &'static str {
         match self {
             Self::See => "look into",
-            Self::Read => "read files of",
+            Self::Read => "read files in",
             Self::Add => "add files to",
-            Self::Edit => "change files of",
+            Self::Edit => "change files in",
             Self::Manage => "manage access to",
             Self::Own => "transfer or delete",
         }
@@ -56,35 +56,36 @@ pub struct NamespaceFacts<'a> {
 }
 
 /// Whether a role includes a permission. Multiple roles are additive.
-fn allows(role: AccessRole, ability: Ability) -> bool {
+fn allows(role: AccessRole, privilege: Ability) -> bool {
     match role {
-        AccessRole::Viewer | AccessRole::Commenter => matches!(ability, Ability::See | Ability::Read),
-        AccessRole::Uploader => ability == Ability::Add,
-        AccessRole::Editor => !matches!(ability, Ability::Manage | Ability::Own),
-        AccessRole::Manager => ability != Ability::Own,
+        AccessRole::Viewer | AccessRole::Commenter => matches!(privilege, Ability::See | Ability::Read),
+        AccessRole::Uploader => privilege == Ability::Add,
+        AccessRole::Editor => !matches!(privilege, Ability::Manage | Ability::Own),
+        AccessRole::Manager => privilege != Ability::Own,
         AccessRole::Owner => true,
     }
 }
 
 /// Whether the caller has a permission on a namespace. Not used for nodes.
-pub fn may(who: AuthSubject<'_>, ability: Ability, facts: &NamespaceFacts<'_>) -> bool {
+pub fn may(who: AuthSubject<'_>, privilege: Ability, facts: &NamespaceFacts<'_>) -> bool {
     let NamespaceFacts { namespace, owner, grants, above, now, .. } = *facts;
     let bounds = who.pass.map(|pass| &pass.bounds);
-    let is_within = bounds.is_none_or(|bounds| {
+    let is_within_bounds = bounds.is_none_or(|bounds| {
         let is_named = |id: &NamespaceId| *id == namespace || above.contains(id);
-        bounds.role.is_none_or(|role| allows(role, ability))
+        bounds.role.is_none_or(|role| allows(role, privilege))
             && (bounds.namespaces.is_empty() || bounds.namespaces.iter().any(is_named))
     });
-    let has = |ability| {
-        let is_given =
-            |grant: &AccessGrant| grant.until.is_none_or(|until| now <= until) && allows(grant.role, ability);
-        owner == who.identity.to_string() || grants.iter().any(is_given)
+    let has = |privilege| {
+        let is_granted = |grant: &AccessGrant| {
+            grant.until.is_none_or(|until| now <= until) && allows(grant.role, privilege)
+        };
+        owner == who.identity.to_string() || grants.iter().any(is_granted)
     };
     // A link works only while its creator can still manage access.
-    let is_open = bounds.is_none_or(|bounds| bounds.opened.is_none() || has(Ability::Manage));
+    let is_link_valid = bounds.is_none_or(|bounds| bounds.opened.is_none() || has(Ability::Manage));
     // Administrators can see sizes but cannot read files.
-    let sees_all = matches!(who.identity, Identity::Admin(_)) && ability == Ability::See;
-    sees_all || (is_within && is_open && has(ability))
+    let sees_all = matches!(who.identity, Identity::Admin(_)) && privilege == Ability::See;
+    sees_all || (is_within_bounds && is_link_valid && has(privilege))
 }
 
 /// False for a read-only token.

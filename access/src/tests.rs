@@ -35,8 +35,8 @@ fn facts<'a>(owner: &'a str, grants: &'a [AccessGrant]) -> NamespaceFacts<'a> {
     NamespaceFacts { namespace: HERE, owner, tenant: TenantId::FIRST, grants, above: &[], now: NOW }
 }
 
-/// A letter per allowed action and a dot per denied one, then a letter per ability on an unrelated namespace
-/// and on the caller's own.
+/// A letter per allowed action and a dot per denied one, then a letter per privilege on an unrelated
+/// namespace and on the caller's own.
 fn line(name: &str, who: &(Identity, Option<SessionToken>)) -> String {
     let subject = (&who.0, who.1.as_ref());
     let (ann, own) = (Login::parse("ann").unwrap(), who.0.to_string());
@@ -55,15 +55,15 @@ fn line(name: &str, who: &(Identity, Option<SessionToken>)) -> String {
         ('2', Action::ActFor(NodeId(2))),
     ];
     let letter = |(letter, action)| if authorize(subject, action).is_ok() { letter } else { '.' };
-    let used = |owner: &str| abilities(subject, facts(owner, &[]));
+    let used = |owner: &str| privileges(subject, facts(owner, &[]));
     let allowed: String = actions.map(letter).iter().collect();
     format!("{name:<12} {allowed}  own {}  other {}\n", used(&own), used("user/eve"))
 }
 
-fn abilities(who: (&Identity, Option<&SessionToken>), facts: NamespaceFacts<'_>) -> String {
-    let letter = |ability: Ability| {
-        let is_allowed = authorize(who, Action::UseNamespace(ability, facts)).is_ok();
-        if is_allowed { format!("{ability:?}").chars().next().unwrap() } else { '.' }
+fn privileges(who: (&Identity, Option<&SessionToken>), facts: NamespaceFacts<'_>) -> String {
+    let letter = |privilege: Ability| {
+        let is_allowed = authorize(who, Action::UseNamespace(privilege, facts)).is_ok();
+        if is_allowed { format!("{privilege:?}").chars().next().unwrap() } else { '.' }
     };
     Ability::ALL.map(letter).iter().collect()
 }
@@ -103,7 +103,7 @@ fn each_role_allows_its_actions() {
         .iter()
         .map(|role| {
             let grants = [grant("ann", *role, None)];
-            format!("{:<10} {}\n", role.name(), abilities((&ann, pass.as_ref()), facts("user/eve", &grants)))
+            format!("{:<10} {}\n", role.name(), privileges((&ann, pass.as_ref()), facts("user/eve", &grants)))
         })
         .collect();
     expect![[r#"
@@ -115,10 +115,10 @@ fn each_role_allows_its_actions() {
         owner      SRAEMO
     "#]]
     .assert_eq(&table);
-    let used = |grants: &[AccessGrant]| abilities((&ann, pass.as_ref()), facts("user/eve", grants));
+    let used = |grants: &[AccessGrant]| privileges((&ann, pass.as_ref()), facts("user/eve", grants));
     let (viewer, uploader) = (AccessRole::Viewer, AccessRole::Uploader);
     assert_eq!(used(&[grant("ann", viewer, None), grant("group/design", uploader, None)]), "SRA...");
-    assert_eq!(used(&[grant("ann", viewer, Some(999))]), "......", "it has ended");
+    assert_eq!(used(&[grant("ann", viewer, Some(999))]), "......", "the grant has expired");
     assert_eq!(used(&[grant("ann", viewer, Some(1000))]), "SR....");
 }
 
@@ -131,7 +131,7 @@ fn a_link_grants_access_only_to_its_target() {
     };
     let viewer = link(AccessRole::Viewer, false);
     fn used(who: &(Identity, Option<SessionToken>), facts: NamespaceFacts<'_>) -> String {
-        abilities((&who.0, who.1.as_ref()), facts)
+        privileges((&who.0, who.1.as_ref()), facts)
     }
     assert_eq!(used(&viewer, facts("user/ann", &[])), "SR....");
     assert_eq!(used(&link(AccessRole::Editor, false), facts("user/ann", &[])), "SRAE..");
@@ -141,11 +141,15 @@ fn a_link_grants_access_only_to_its_target() {
     }
     let elsewhere = NamespaceFacts { namespace: NamespaceId(8), ..facts("user/ann", &[]) };
     assert_eq!(used(&viewer, elsewhere), "......");
-    assert_eq!(used(&viewer, NamespaceFacts { above: &[HERE], ..elsewhere }), "SR....", "it stands in there");
-    let asks =
+    assert_eq!(
+        used(&viewer, NamespaceFacts { above: &[HERE], ..elsewhere }),
+        "SR....",
+        "it is nested inside the link's target"
+    );
+    let is_authorized =
         |who: &(Identity, Option<SessionToken>), action| authorize((&who.0, who.1.as_ref()), action).is_ok();
     let file = link(AccessRole::Viewer, true);
-    for (method, of_folder, of_file) in [
+    for (method, for_folder, for_file) in [
         (Method::ListDir, true, false),
         (Method::OpenFile, true, true),
         (Method::OpenFiles, false, false),
@@ -153,15 +157,16 @@ fn a_link_grants_access_only_to_its_target() {
         (Method::ListReach, false, false),
         (Method::ListGroups, false, false),
     ] {
-        let allowed = (asks(&viewer, Action::Ask(method)), asks(&file, Action::Ask(method)));
-        assert_eq!(allowed, (of_folder, of_file), "{method:?}");
-        assert!(asks(&pass("ann", 1, DeviceBounds::default()), Action::Ask(method)));
+        let allowed =
+            (is_authorized(&viewer, Action::Ask(method)), is_authorized(&file, Action::Ask(method)));
+        assert_eq!(allowed, (for_folder, for_file), "{method:?}");
+        assert!(is_authorized(&pass("ann", 1, DeviceBounds::default()), Action::Ask(method)));
     }
     for (named, want) in [(Some(InodeId(5)), true), (Some(InodeId(6)), false), (None, false)] {
-        assert_eq!(asks(&file, Action::NameFile(named)), want);
-        assert!(asks(&viewer, Action::NameFile(named)));
+        assert_eq!(is_authorized(&file, Action::NameFile(named)), want);
+        assert!(is_authorized(&viewer, Action::NameFile(named)));
     }
-    assert!(!asks(&viewer, Action::ActForAccount(&Login::parse("ann").unwrap())));
+    assert!(!is_authorized(&viewer, Action::ActForAccount(&Login::parse("ann").unwrap())));
 }
 
 #[test]
@@ -222,7 +227,7 @@ fn a_refusal_names_the_caller_the_action_and_the_remedy() {
     expect![[r#"
         anonymous may not view the cluster: sign in, or present a cluster certificate
         node/2 may not act for node 1: only that node may
-        user/ann may not change files of namespace 7: ask its owner for access
+        user/ann may not change files in namespace 7: ask its owner for access
     "#]]
     .assert_eq(&text.concat());
 }

@@ -209,7 +209,8 @@ proptest! {
     }
 }
 
-/// A crash of the memory store keeps what was synced or flushed and a prefix of the rest, and every prefix happens.
+/// In a crash, the memory store keeps synced and flushed batches and a prefix of the rest. Every prefix
+/// occurs.
 #[test]
 fn a_crash_keeps_a_prefix() {
     let mut seen = std::collections::BTreeSet::new();
@@ -226,7 +227,7 @@ fn a_crash_keeps_a_prefix() {
     assert_eq!(seen.into_iter().collect::<Vec<_>>(), ["a=1 b=1 c=1 s=1", "a=1 c=1 s=1", "a=1 s=1"]);
 }
 
-/// Reopening finds what was flushed or synced; a store copied while open (what a kill leaves) holds a prefix.
+/// Flushed and synced data survives reopening. A store copied while open, as after a kill, holds a prefix.
 #[test]
 fn rocks_recovers_after_a_restart() {
     let dir = temp_dir();

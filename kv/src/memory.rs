@@ -24,7 +24,7 @@ const UNSYNCED_SIZE_MAX: usize = 16 * types::limits::MIB;
 #[derive(Clone, Debug)]
 pub struct MemKv {
     state: Arc<Mutex<State>>,
-    life: u64,
+    incarnation: u64,
 }
 
 /// A restorable image of a store's durable state.
@@ -42,7 +42,7 @@ struct State {
     unsynced_size: usize,
     injector: FaultInjector,
     /// The process incarnation. Handles from earlier ones are stale.
-    life: u64,
+    incarnation: u64,
 }
 
 #[derive(Debug)]
@@ -52,7 +52,7 @@ struct MemSnapshot {
 }
 
 impl MemKv {
-    /// An empty, healthy store; `seed` decides on crashes and faults.
+    /// An empty, healthy store; `seed` determines crashes and faults.
     pub fn new(seed: u64) -> Self {
         let state = State {
             current: Arc::default(),
@@ -60,9 +60,9 @@ impl MemKv {
             unsynced: Vec::new(),
             unsynced_size: 0,
             injector: FaultInjector::new(seed),
-            life: 0,
+            incarnation: 0,
         };
-        Self { life: state.life, state: Arc::new(Mutex::new(state)) }
+        Self { incarnation: state.incarnation, state: Arc::new(Mutex::new(state)) }
     }
 
     /// Power loss: `Synced` batches survive, and a random prefix of the `Buffered` ones since the last flush.
@@ -93,8 +93,8 @@ impl MemKv {
     /// handle.
     pub fn reopen(&self) -> Self {
         let mut state = self.lock();
-        state.life += 1;
-        Self { state: self.state.clone(), life: state.life }
+        state.incarnation += 1;
+        Self { state: self.state.clone(), incarnation: state.incarnation }
     }
 
     /// Replaces the fault plan.
@@ -116,9 +116,9 @@ impl MemKv {
     /// snapshots are unaffected. Returns the number newly corrupted.
     pub fn rot(&self, count: u64) -> u64 {
         let mut state = self.lock();
-        let rotten = state.rot(count);
-        state.injector.counts.rotten_rows += rotten;
-        rotten
+        let corrupted = state.rot(count);
+        state.injector.counts.rotten_rows += corrupted;
+        corrupted
     }
 
     /// Discards all data.
@@ -141,13 +141,13 @@ impl MemKv {
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().expect("never poisoned: no panic inside")
+        self.state.lock().expect("lock poisoned")
     }
 
     /// Locks for a process's call, rejecting stale handles.
-    fn lock_as_store(&self) -> Result<MutexGuard<'_, State>> {
+    fn lock_if_current(&self) -> Result<MutexGuard<'_, State>> {
         let mut state = self.lock();
-        if state.life == self.life {
+        if state.incarnation == self.incarnation {
             return Ok(state);
         }
         state.injector.counts.stale += 1;
@@ -155,7 +155,7 @@ impl MemKv {
     }
 
     fn lock_to_read(&self) -> Result<MutexGuard<'_, State>> {
-        let mut state = self.lock_as_store()?;
+        let mut state = self.lock_if_current()?;
         state.injector.read()?;
         Ok(state)
     }
@@ -223,7 +223,7 @@ impl State {
 
     fn rot(&mut self, count: u64) -> u64 {
         let size = self.durable.len();
-        let mut rotten = 0;
+        let mut corrupted = 0;
         for _ in 0..if size == 0 { 0 } else { count } {
             let index = self.injector.random.below(size as u64) as usize;
             let key = self.durable.key(index).expect("below the number of rows").clone();
@@ -231,9 +231,9 @@ impl State {
             if self.current.is_same(&self.durable, &key) {
                 Arc::make_mut(&mut self.current).rot(&key);
             }
-            rotten += u64::from(Arc::make_mut(&mut self.durable).rot(&key));
+            corrupted += u64::from(Arc::make_mut(&mut self.durable).rot(&key));
         }
-        rotten
+        corrupted
     }
 }
 
@@ -244,7 +244,7 @@ impl Read for MemKv {
     }
 
     fn scan(&self, start: &[u8], end: &[u8], order: Order, visit: &mut Visit<'_>) -> Result<()> {
-        let mut state = self.lock_as_store()?;
+        let mut state = self.lock_if_current()?;
         let (rows, fails_after) = (state.current.clone(), state.injector.scan());
         drop(state);
         self.scan_rows(&rows, fails_after, (start, end, order), visit)
@@ -253,7 +253,7 @@ impl Read for MemKv {
 
 impl Kv for MemKv {
     fn write(&self, batch: Batch, durability: Durability) -> Result<()> {
-        let mut state = self.lock_as_store()?;
+        let mut state = self.lock_if_current()?;
         state.injector.write()?;
         Arc::make_mut(&mut state.current).apply(&batch);
         state.unsynced_size += batch.size();
@@ -269,14 +269,14 @@ impl Kv for MemKv {
     }
 
     fn flush(&self) -> Result<()> {
-        let mut state = self.lock_as_store()?;
+        let mut state = self.lock_if_current()?;
         state.injector.flush()?;
         state.flush();
         Ok(())
     }
 
     fn approximate_size(&self, start: &[u8], end: &[u8]) -> Result<u64> {
-        Ok(self.lock_as_store()?.current.size(start, end))
+        Ok(self.lock_if_current()?.current.size(start, end))
     }
 }
 
@@ -287,7 +287,7 @@ impl Read for MemSnapshot {
     }
 
     fn scan(&self, start: &[u8], end: &[u8], order: Order, visit: &mut Visit<'_>) -> Result<()> {
-        let fails_after = self.store.lock_as_store()?.injector.scan();
+        let fails_after = self.store.lock_if_current()?.injector.scan();
         self.store.scan_rows(&self.rows, fails_after, (start, end, order), visit)
     }
 }

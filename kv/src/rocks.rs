@@ -17,7 +17,7 @@ use types::{Error, Result};
 use crate::{Batch, Durability, Kv, Op, Order, Read, Snapshot, Visit, is_empty_range, reserve};
 
 /// Name prefix of files awaiting ingestion.
-const INGESTED: &str = "ingest-";
+const INGEST_PREFIX: &str = "ingest-";
 
 /// A store's memory limits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -56,8 +56,8 @@ impl RocksKv {
         let open = || DB::open(&db_options(options), path);
         let opened = open().or_else(|e| if is_full(&e) && reserve::release(path) { open() } else { Err(e) });
         let db = opened.map_err(|e| open_error(path, &e))?;
-        remove_ingested(path)?;
-        reserve::keep(path);
+        remove_ingest_leftovers(path)?;
+        reserve::ensure(path);
         Ok(Self { db: Arc::new(db), options, ingested: Arc::default() })
     }
 
@@ -110,9 +110,9 @@ fn db_options(options: Options) -> rocksdb::Options {
 
 /// Removes files left by a crash during [`Kv::ingest`]. Each may be a hard link to a live table, so it must
 /// never be overwritten.
-fn remove_ingested(path: &Path) -> Result<()> {
+fn remove_ingest_leftovers(path: &Path) -> Result<()> {
     for name in RealDisk.read_dir(path)? {
-        if name.to_string_lossy().starts_with(INGESTED) {
+        if name.to_string_lossy().starts_with(INGEST_PREFIX) {
             RealDisk.remove_file(&path.join(name))?;
         }
     }
@@ -221,7 +221,7 @@ impl Kv for RocksKv {
             return Ok(());
         }
         let failed = |e: rocksdb::Error| rocks_error("ingest", &e);
-        let path = self.db.path().join(format!("{INGESTED}{}", self.ingested.fetch_add(1, Relaxed)));
+        let path = self.db.path().join(format!("{INGEST_PREFIX}{}", self.ingested.fetch_add(1, Relaxed)));
         let options = db_options(self.options);
         let mut file = SstFileWriter::create(&options);
         file.open(&path).map_err(failed)?;
@@ -233,9 +233,9 @@ impl Kv for RocksKv {
             }
         }
         file.finish().map_err(failed)?;
-        let mut how = IngestExternalFileOptions::default();
-        how.set_move_files(true);
-        self.db.ingest_external_file_opts(&how, vec![path]).map_err(failed)
+        let mut ingest_options = IngestExternalFileOptions::default();
+        ingest_options.set_move_files(true);
+        self.db.ingest_external_file_opts(&ingest_options, vec![path]).map_err(failed)
     }
 
     fn snapshot(&self) -> Arc<dyn Snapshot> {

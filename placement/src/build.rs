@@ -64,12 +64,12 @@ fn exchange(map: &Topology<'_>, pgs: &mut [Vec<CandidateIndex>]) {
     let n = map.profile.n();
     let pg_count = pgs.len() as u64;
     for round in 0..(pgs.len() * n * EXCHANGES_PER_SLOT) as u64 {
-        let chance = shuffle(round);
-        let [a, b] = [chance % pg_count, (chance >> 16) % pg_count].map(index);
-        let [i, start] = [(chance >> 32) % n as u64, (chance >> 48) % n as u64].map(index);
+        let random = shuffle(round);
+        let [a, b] = [random % pg_count, (random >> 16) % pg_count].map(index);
+        let [i, start] = [(random >> 32) % n as u64, (random >> 48) % n as u64].map(index);
         let fits = |&j: &usize| {
             let (disk_a, disk_b) = (pgs[a][i], pgs[b][j]);
-            disk_a != disk_b && takes(map, &pgs[a], i, disk_b) && takes(map, &pgs[b], j, disk_a)
+            disk_a != disk_b && can_hold(map, &pgs[a], i, disk_b) && can_hold(map, &pgs[b], j, disk_a)
         };
         // In a tight cluster most pairs do not fit, so try every slot of the other group.
         if a != b
@@ -86,7 +86,7 @@ fn index(number: u64) -> usize {
 }
 
 /// Whether `disk` may hold the slot at `index` of a group.
-fn takes(map: &Topology<'_>, slots: &[CandidateIndex], index: usize, disk: CandidateIndex) -> bool {
+fn can_hold(map: &Topology<'_>, slots: &[CandidateIndex], index: usize, disk: CandidateIndex) -> bool {
     let (mut on_node, mut in_zone, mut in_rack) = (0, 0, 0);
     for (_, &other) in slots.iter().enumerate().filter(|(i, _)| *i != index) {
         if other == disk {

@@ -2,13 +2,13 @@
 
 use types::{Epoch, Profile};
 
-use crate::solver::{NO_BREACH, Position, Solver, spread};
+use crate::solver::{NO_VIOLATIONS, Position, Solver, spread};
 use crate::topology::CandidateIndex;
 use crate::{Candidate, SlotState, Table, TableChange};
 
 /// Empties disks that may not hold slots, repairs groups that broke a rule when there was no better disk, and
 /// moves slots from disks that hold more than their share to those that hold less. Slots that are being
-/// filled are left alone unless a rule needs them to move.
+/// backfilled are left alone unless a rule needs them to move.
 pub fn rebalance(table: &Table, profile: Profile, disks: &[Candidate], epoch: Epoch) -> TableChange {
     let mut solver = Solver::new(table, profile, disks, epoch);
     empty_lost_disks(&mut solver);
@@ -37,8 +37,8 @@ fn repair_groups(solver: &mut Solver<'_>) {
     for position in solver.positions().into_iter().rev() {
         let Some(holder) = solver.holder(position).filter(|&disk| solver.map.is_live(disk)) else { continue };
         // `None`: two slots on one disk, which `build` never produces; any other disk is better.
-        if solver.breach(position, holder) != Some(NO_BREACH)
-            && let Some((NO_BREACH, disk)) = solver.best_disk(position)
+        if solver.violations(position, holder) != Some(NO_VIOLATIONS)
+            && let Some((NO_VIOLATIONS, disk)) = solver.best_disk(position)
         {
             solver.move_slot(position, disk);
         }
@@ -68,7 +68,7 @@ enum Cost {
 /// Moves slots straight from disks above their target to disks below it.
 fn level(solver: &mut Solver<'_>, sweep: Sweep) {
     let cost = if sweep == Sweep::Moved { Cost::Free } else { Cost::Moves };
-    for source in above(solver) {
+    for source in overfull_disks(solver) {
         for position in movable_slots(solver, source, cost) {
             if solver.held(source) <= solver.target[source] {
                 break;
@@ -87,17 +87,17 @@ fn level(solver: &mut Solver<'_>, sweep: Sweep) {
     }
 }
 
-fn above(solver: &Solver<'_>) -> Vec<CandidateIndex> {
+fn overfull_disks(solver: &Solver<'_>) -> Vec<CandidateIndex> {
     solver.map.live().filter(|&disk| solver.held(disk) > solver.target[disk]).collect()
 }
 
 /// The slots that a disk can give up: first those that this change moved to it, then the rest in an order
 /// that mixes groups.
 fn movable_slots(solver: &Solver<'_>, disk: CandidateIndex, cost: Cost) -> Vec<Position> {
-    let may_go = |slot: &Position| {
+    let is_movable = |slot: &Position| {
         solver.is_moved(*slot) || (cost == Cost::Moves && solver.slot(*slot).state == SlotState::Serving)
     };
-    let mut slots: Vec<Position> = solver.slots_of(disk).filter(may_go).collect();
+    let mut slots: Vec<Position> = solver.slots_of(disk).filter(is_movable).collect();
     slots.sort_by_cached_key(|&slot| (!solver.is_moved(slot), spread(slot, disk)));
     slots
 }
@@ -106,8 +106,8 @@ fn movable_slots(solver: &Solver<'_>, disk: CandidateIndex, cost: Cost) -> Vec<P
 fn emptiest(solver: &Solver<'_>, position: Position, sweep: Sweep) -> Option<CandidateIndex> {
     let lacks = |disk: CandidateIndex| solver.target[disk].saturating_sub(solver.held(disk));
     let lacks_first = |disk: CandidateIndex| solver.target_first[disk] > solver.held_first[disk];
-    let below = solver.map.live().filter(|&disk| lacks(disk) > 0);
-    below
+    let underfull = solver.map.live().filter(|&disk| lacks(disk) > 0);
+    underfull
         .filter(|&disk| sweep != Sweep::Coordinators || lacks_first(disk))
         .filter(|&disk| solver.fits(position, disk))
         .max_by_key(|&disk| (lacks(disk) * 1_000_000 / solver.target[disk], spread(position, disk)))
@@ -120,15 +120,15 @@ fn level_by_detour(solver: &mut Solver<'_>, cost: Cost) {
         let tolerated = if cost == Cost::Free { 0 } else { solver.target[disk] / 100 };
         solver.held(disk) + tolerated < solver.target[disk]
     };
-    let below: Vec<CandidateIndex> = solver.map.live().filter(|&disk| lacks(solver, disk)).collect();
-    for target in below {
+    let underfull: Vec<CandidateIndex> = solver.map.live().filter(|&disk| lacks(solver, disk)).collect();
+    for target in underfull {
         while lacks(solver, target) && detour_to(solver, target, cost) {}
     }
 }
 
 fn detour_to(solver: &mut Solver<'_>, target: CandidateIndex, cost: Cost) -> bool {
     let donors: Vec<Position> =
-        above(solver).into_iter().flat_map(|disk| movable_slots(solver, disk, cost)).collect();
+        overfull_disks(solver).into_iter().flat_map(|disk| movable_slots(solver, disk, cost)).collect();
     let thirds: Vec<CandidateIndex> = solver.map.live().filter(|&disk| disk != target).collect();
     for third in thirds {
         let second =

@@ -13,10 +13,10 @@ pub(crate) type Position = (usize, usize);
 
 /// The rules that placing a slot on a disk would break, worst first; smaller is better. Callers use `None`
 /// for a disk already in the group.
-pub(crate) type Breach = (bool, bool, bool);
+pub(crate) type RuleViolations = (bool, bool, bool);
 
 /// Nothing is broken.
-pub(crate) const NO_BREACH: Breach = (false, false, false);
+pub(crate) const NO_VIOLATIONS: RuleViolations = (false, false, false);
 
 pub(crate) struct Solver<'a> {
     pub(crate) map: Topology<'a>,
@@ -90,7 +90,7 @@ impl<'a> Solver<'a> {
 
     /// The rules broken by moving the slot to `disk`. Counts only the group's slots on live disks, since the
     /// rest will move. `None` if the group already uses that disk.
-    pub(crate) fn breach(&self, (pg, index): Position, disk: CandidateIndex) -> Option<Breach> {
+    pub(crate) fn violations(&self, (pg, index): Position, disk: CandidateIndex) -> Option<RuleViolations> {
         let (node, zone) = (self.map.node_of[disk], self.map.zone_of[disk]);
         let (mut on_node, mut in_zone, mut in_rack) = (0, 0, 0);
         for (other, holder) in self.holders[pg].iter().enumerate() {
@@ -112,15 +112,16 @@ impl<'a> Solver<'a> {
     }
 
     pub(crate) fn fits(&self, position: Position, disk: CandidateIndex) -> bool {
-        self.breach(position, disk) == Some(NO_BREACH)
+        self.violations(position, disk) == Some(NO_VIOLATIONS)
     }
 
     /// The best live disk for a slot other than its holder: the one that breaks the fewest rules, then the
     /// emptiest for its weight.
-    pub(crate) fn best_disk(&self, position: Position) -> Option<(Breach, CandidateIndex)> {
+    pub(crate) fn best_disk(&self, position: Position) -> Option<(RuleViolations, CandidateIndex)> {
         let live = self.map.live().filter(|&disk| self.holder(position) != Some(disk));
-        let choices = live.filter_map(|disk| Some((self.breach(position, disk)?, disk)));
-        choices.min_by_key(|&(breach, disk)| (breach, self.fill(position, disk), spread(position, disk)))
+        let choices = live.filter_map(|disk| Some((self.violations(position, disk)?, disk)));
+        choices
+            .min_by_key(|&(violations, disk)| (violations, self.fill(position, disk), spread(position, disk)))
     }
 
     /// How full a disk would be, in millionths of its target; for slot 0, the groups that it coordinates
@@ -131,18 +132,18 @@ impl<'a> Solver<'a> {
         if position.1 > 0 { all } else { all + part(self.held_first[disk], self.target_first[disk]) }
     }
 
-    /// Gives a slot to another disk, which must then be filled. Moving it again within one change is free:
-    /// only its initial and final disks matter.
+    /// Moves a slot to another disk, which must then be backfilled. Moving it again within one change is
+    /// free: only its initial and final disks matter.
     pub(crate) fn move_slot(&mut self, position: Position, target: CandidateIndex) {
         assert!(self.map.is_live(target), "a slot moves to a disk that may take it");
         debug_assert!(
-            self.breach(position, target).is_some(),
+            self.violations(position, target).is_some(),
             "no two slots of a group share a disk (I-PLACE)"
         );
         let old = self.before.pgs[position.0][position.1];
         let source = self.holder(position);
         let target_id = self.map.disks[target].id;
-        // A holder that was still being filled cannot be the source. Its predecessor is, unless the slot
+        // A holder that was still being backfilled cannot be the source. Its predecessor is, unless the slot
         // returns there.
         let previous = match old.previous {
             Some(previous) if old.state == SlotState::Syncing && previous != target_id => previous,
@@ -202,7 +203,7 @@ impl<'a> Solver<'a> {
         let promised = self.map.promised_limits();
         let relaxed = (0..self.holders.len()).filter(|&pg| self.is_over(pg, promised)).count();
         let moved = self.positions().into_iter().filter(|&position| self.is_moved(position)).count();
-        assert_eq!(self.table.pgs.len(), self.before.pgs.len(), "a change moves slots and makes no groups");
+        assert_eq!(self.table.pgs.len(), self.before.pgs.len(), "a change moves slots but never adds groups");
         TableChange { table: self.table, moved, relaxed }
     }
 
@@ -268,7 +269,7 @@ mod tests {
             since: Epoch(7),
         };
         assert_eq!((change.table.pgs[0][0], change.moved), (want, 1));
-        assert!(!move_first(&disks(2), 3).table.pgs[0][0].returns, "its disk is up: this was a plan");
+        assert!(!move_first(&disks(2), 3).table.pgs[0][0].returns, "its disk is up, so the move is planned");
         let home = move_first(&disks(2), 0);
         assert_eq!((home.table.pgs[0][0], home.moved), (PgSlot::serving(DiskId(1)), 0));
     }

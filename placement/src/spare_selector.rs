@@ -22,7 +22,7 @@ struct Domains {
     rack: usize,
     zone: usize,
     /// It can act as a spare.
-    takes: bool,
+    is_eligible: bool,
 }
 
 /// A chosen spare disk.
@@ -39,15 +39,18 @@ impl SpareSelector {
     pub fn new(profile: Profile, disks: &[Candidate]) -> Self {
         let map = Topology::new(profile, disks);
         let domains = |(at, disk): (usize, &&Candidate)| {
-            let takes = disk.usable && !disk.down;
-            (disk.id, Domains { node: map.node_of[at], rack: map.rack_of[at], zone: map.zone_of[at], takes })
+            let is_eligible = disk.usable && !disk.down;
+            (
+                disk.id,
+                Domains { node: map.node_of[at], rack: map.rack_of[at], zone: map.zone_of[at], is_eligible },
+            )
         };
         Self { limits: map.limits, disks: map.disks.iter().enumerate().map(domains).collect() }
     }
 
     /// The next spare for a slot, preferring one that satisfies the rules; `None` if none is left. `held`
-    /// lists the disks with other shards of the chunk, and `tried` those that failed. Every coordinator picks
-    /// the same.
+    /// lists the disks with other shards of the chunk, and `tried` those that failed. Every coordinator makes
+    /// the same choice.
     pub fn next(
         &self,
         pg: PgId,
@@ -67,7 +70,7 @@ impl SpareSelector {
         let free = self
             .disks
             .iter()
-            .filter(|(disk, domains)| domains.takes && !held.contains(disk) && !tried.contains(disk));
+            .filter(|(disk, domains)| domains.is_eligible && !held.contains(disk) && !tried.contains(disk));
         let spares = free.map(|(disk, domains)| Spare { disk: *disk, is_clean: is_clean(domains) });
         spares.min_by_key(|spare| (!spare.is_clean, order(spare.disk)))
     }
@@ -108,7 +111,7 @@ mod tests {
         }
         let mut sorted = found.clone();
         sorted.sort_by_key(|spare| spare.starts_with('-'));
-        assert_eq!(found, sorted, "what breaks no rule comes first");
+        assert_eq!(found, sorted, "spares that break no rule come first");
         found.sort();
         assert_eq!(found.join(" "), want);
     }
@@ -132,6 +135,6 @@ mod tests {
             .flat_map(|pg| (0..6).map(move |slot| (pg, slot)))
             .map(|(pg, slot)| first(pg, slot))
             .collect();
-        assert_eq!(found, set(&[2, 3, 4, 5, 6, 7, 8]), "all of them help");
+        assert_eq!(found, set(&[2, 3, 4, 5, 6, 7, 8]), "every disk serves as a spare");
     }
 }

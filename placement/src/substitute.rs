@@ -7,16 +7,16 @@ use crate::topology::CandidateIndex;
 use crate::{Candidate, SlotState, Table, TableChange};
 
 /// For the map of `epoch`, moves every slot on a down or removed disk to a live one, and moves slots back to
-/// a holder that returned before its substitute was filled. Nothing else moves.
+/// a holder that returned before its substitute was backfilled. Nothing else moves.
 pub fn substitute(table: &Table, profile: Profile, disks: &[Candidate], epoch: Epoch) -> TableChange {
     let mut solver = Solver::new(table, profile, disks, epoch);
     let positions = solver.positions();
-    positions.iter().for_each(|&position| welcome_back(&mut solver, position));
+    positions.iter().for_each(|&position| restore_returned_holder(&mut solver, position));
     for position in positions {
         if is_up(&solver, position) {
             continue;
         }
-        // The previous holder still has all older shards, so it is the fastest to fill.
+        // The previous holder still has all older shards, so it is the fastest to backfill.
         match previous_home(&solver, position) {
             Some(previous) => solver.move_slot(position, previous),
             None => solver.replace(position),
@@ -30,7 +30,7 @@ fn is_up(solver: &Solver<'_>, position: Position) -> bool {
     solver.holder(position).is_some_and(|disk| !solver.map.disks[disk].down)
 }
 
-fn welcome_back(solver: &mut Solver<'_>, position: Position) {
+fn restore_returned_holder(solver: &mut Solver<'_>, position: Position) {
     let slot = solver.slot(position);
     if slot.returns
         && let Some(previous) = previous_home(solver, position)

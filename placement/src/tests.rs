@@ -136,7 +136,7 @@ fn weights_are_followed_as_far_as_the_rules_allow() {
 }
 
 #[test]
-fn zones_give_way_before_nodes() {
+fn zone_limits_are_relaxed_before_node_limits() {
     let relaxed = |zones: &[&[u32]]| {
         let disks = cluster(zones);
         let table = check_build("4+2", zones, 1000);
@@ -144,9 +144,9 @@ fn zones_give_way_before_nodes() {
     };
     assert_eq!(relaxed(&[&[1; 2], &[1; 2], &[1; 2]]), 0);
     assert_eq!(relaxed(&[&[1; 6]]), 0, "one zone: nothing to spread over");
-    assert_eq!(relaxed(&[&[1; 3], &[1; 3]]), 4096, "three a zone");
+    assert_eq!(relaxed(&[&[1; 3], &[1; 3]]), 4096, "three per zone");
     assert_eq!(relaxed(&[&[6]]), 4096, "one node");
-    assert_eq!(relaxed(&[&[2; 3]]), 4096, "two a node");
+    assert_eq!(relaxed(&[&[2; 3]]), 4096, "two per node");
 }
 
 #[test]
@@ -164,7 +164,7 @@ fn a_down_disk_is_substituted_and_gets_its_slots_back() {
             _ => assert_eq!(before, after),
         }
     }
-    assert_eq!(substitute(&change.table, profile("4+2"), &down).moved, 0, "done is done");
+    assert_eq!(substitute(&change.table, profile("4+2"), &down).moved, 0, "a second run moves nothing");
 
     let back = substitute(&change.table, profile("4+2"), &disks);
     assert_eq!(back.moved, change.moved);
@@ -172,7 +172,7 @@ fn a_down_disk_is_substituted_and_gets_its_slots_back() {
     assert_eq!(substitute(&back.table, profile("4+2"), &disks).moved, 0, "and stay there");
 
     let kept = substitute(&all_synced(change.table), profile("4+2"), &disks);
-    assert_eq!(kept.moved, 0, "a filled substitute keeps its slots");
+    assert_eq!(kept.moved, 0, "a backfilled substitute keeps its slots");
 }
 
 #[test]
@@ -189,7 +189,7 @@ fn five_of_eight_nodes_double_up_and_no_group_shares_a_disk() {
 }
 
 #[test]
-fn without_a_disk_to_go_to_a_slot_is_offline_until_its_disk_returns() {
+fn a_slot_without_a_substitute_is_offline_until_its_disk_returns() {
     let disks = cluster(&[&[1; 8]]);
     let table = build(profile("4+2"), 256, &disks).unwrap();
     let down = with(&disks, |disk| disk.down = disk.node.0 > 5);
@@ -220,7 +220,7 @@ fn a_slot_whose_substitute_fails_too_still_knows_where_the_shards_are() {
     assert_eq!(all_synced(back.table), table);
 }
 
-/// Moves of a rebalance between two sets of disks, in thousandths of the fewest possible.
+/// Checks a rebalance between two disk sets. `moves_max` is in thousandths of the fewest possible moves.
 #[track_caller]
 fn check_moves(text: &str, before: &[Candidate], after: &[Candidate], moves_max: usize, spread_max: usize) {
     let table = build(profile(text), 4096, before).unwrap();
@@ -239,7 +239,11 @@ fn check_moves(text: &str, before: &[Candidate], after: &[Candidate], moves_max:
     assert!(moves <= moves_max, "{} moves, {least} needed", change.moved);
     let (all, first) = (spread(&change.table, after, None), spread(&change.table, after, Some(0)));
     assert!(all <= spread_max && first <= 50, "{all} and {first} thousandths out of balance");
-    assert_eq!(rebalance(&all_synced(change.table), profile(text), after).moved, 0, "done is done");
+    assert_eq!(
+        rebalance(&all_synced(change.table), profile(text), after).moved,
+        0,
+        "a second run moves nothing"
+    );
 }
 
 fn is_live(disks: &[Candidate], id: DiskId) -> bool {
@@ -288,7 +292,7 @@ fn only_the_present_holder_finishes_a_sync() {
     table = substitute(&table, profile("4+2"), &down).table;
     assert!(!table.finish_sync(PgId(1), 0, holder, EPOCH));
     let substitute = table.slots(PgId(1))[0].disk;
-    assert!(!table.finish_sync(PgId(1), 0, substitute, Epoch(6)), "it was given the slot once more since");
+    assert!(!table.finish_sync(PgId(1), 0, substitute, Epoch(6)), "the slot has since been reassigned to it");
     assert!(table.finish_sync(PgId(1), 0, substitute, EPOCH));
     assert_eq!(table.slots(PgId(1))[0], PgSlot::serving(substitute));
     assert!(!table.finish_sync(PgId(9), 0, substitute, EPOCH) && table.slots(PgId(9)).is_empty());

@@ -74,7 +74,7 @@ impl<'a> Topology<'a> {
         }
     }
 
-    /// The tightest limits every group can keep: racks give way before zones, and zones before nodes.
+    /// The tightest limits every group can keep: rack limits are relaxed first, then zone, then node.
     fn tightest_limits(&self) -> Limits {
         let n = self.profile.n();
         let zone_min = usize::from(self.profile.m).min(n);
@@ -121,18 +121,18 @@ impl<'a> Topology<'a> {
             .map(|racks| claim(&racks.concat().concat(), zone_capacity(racks, self.limits)))
             .collect();
         let racks =
-            zones.iter().zip(share_out(self.profile.n() * pg_count, &claims)).flat_map(|(racks, share)| {
+            zones.iter().zip(apportion(self.profile.n() * pg_count, &claims)).flat_map(|(racks, share)| {
                 let claims = Vec::from_iter(
                     racks.iter().map(|nodes| claim(&nodes.concat(), rack_capacity(nodes, self.limits))),
                 );
-                racks.iter().zip(share_out(share, &claims))
+                racks.iter().zip(apportion(share, &claims))
             });
         for (nodes, share) in racks {
             let claims: Vec<Claim> =
                 nodes.iter().map(|disks| claim(disks, disks.len().min(self.limits.node))).collect();
-            for (disks, share_of_node) in nodes.iter().zip(share_out(share, &claims)) {
+            for (disks, share_of_node) in nodes.iter().zip(apportion(share, &claims)) {
                 let claims: Vec<Claim> = disks.iter().map(|&disk| claim(&[disk], 1)).collect();
-                for (&disk, share_of_disk) in disks.iter().zip(share_out(share_of_node, &claims)) {
+                for (&disk, share_of_disk) in disks.iter().zip(apportion(share_of_node, &claims)) {
                     targets[disk] = share_of_disk;
                 }
             }
@@ -164,14 +164,14 @@ struct Claim {
 }
 
 /// Divides `total` by weight, capping each claim and redistributing the excess.
-fn share_out(total: usize, claims: &[Claim]) -> Vec<usize> {
+fn apportion(total: usize, claims: &[Claim]) -> Vec<usize> {
     let mut shares = vec![0; claims.len()];
     let mut rest = total as u128;
-    let mut open: Vec<usize> = (0..claims.len()).collect();
+    let mut uncapped: Vec<usize> = (0..claims.len()).collect();
     let weight = loop {
-        let weight: u128 = open.iter().map(|&i| claims[i].weight).sum();
+        let weight: u128 = uncapped.iter().map(|&i| claims[i].weight).sum();
         let (capped, others): (Vec<usize>, Vec<usize>) =
-            open.iter().partition(|&&i| rest * claims[i].weight >= claims[i].cap as u128 * weight);
+            uncapped.iter().partition(|&&i| rest * claims[i].weight >= claims[i].cap as u128 * weight);
         if capped.is_empty() {
             break weight;
         }
@@ -179,15 +179,15 @@ fn share_out(total: usize, claims: &[Claim]) -> Vec<usize> {
             shares[i] = claims[i].cap.min(total);
             rest -= shares[i] as u128;
         }
-        open = others;
+        uncapped = others;
     };
-    for &i in &open {
+    for &i in &uncapped {
         shares[i] = usize::try_from(rest * claims[i].weight / weight).expect("a share is at most `total`");
     }
-    let given: usize = open.iter().map(|&i| shares[i]).sum();
-    assert!(given as u128 <= rest, "rounding down never exceeds the total");
-    open.sort_by_key(|&i| (claims[i].held <= shares[i], u128::MAX - rest * claims[i].weight % weight, i));
-    for &i in open.iter().take(usize::try_from(rest).expect("`rest` is at most `total`") - given) {
+    let assigned: usize = uncapped.iter().map(|&i| shares[i]).sum();
+    assert!(assigned as u128 <= rest, "rounding down never exceeds the total");
+    uncapped.sort_by_key(|&i| (claims[i].held <= shares[i], u128::MAX - rest * claims[i].weight % weight, i));
+    for &i in uncapped.iter().take(usize::try_from(rest).expect("`rest` is at most `total`") - assigned) {
         shares[i] += 1;
     }
     debug_assert_eq!(
@@ -207,7 +207,7 @@ mod tests {
     fn check(total: usize, claims: &[(u128, usize, usize)], want: &[usize]) {
         let claims: Vec<Claim> =
             claims.iter().map(|&(weight, cap, held)| Claim { weight, cap, held }).collect();
-        assert_eq!(share_out(total, &claims), want);
+        assert_eq!(apportion(total, &claims), want);
     }
 
     #[test]

@@ -20,7 +20,7 @@ pub struct VoterCandidate {
     pub id: NodeId,
     /// Failure domain that the voters of a partition should not share.
     pub zone: String,
-    /// Whether it can be given votes, and keeps those it has.
+    /// Determines whether it can gain votes and whether it keeps its current ones.
     pub presence: Availability,
 }
 
@@ -54,15 +54,15 @@ pub fn change_voters(
     nodes: &[VoterCandidate],
     change_count_max: usize,
 ) -> Vec<(usize, Vec<NodeId>)> {
-    let mut division = Division::new(partitions, nodes, change_count_max);
-    division.repair();
-    division.spread();
-    division.share_votes();
-    division.share_leads();
-    division.changes(partitions)
+    let mut assignment = VoterAssignment::new(partitions, nodes, change_count_max);
+    assignment.repair();
+    assignment.spread();
+    assignment.balance_votes();
+    assignment.balance_leaders();
+    assignment.changes(partitions)
 }
 
-struct Division<'a> {
+struct VoterAssignment<'a> {
     partitions: Vec<VoterSet>,
     nodes: BTreeMap<NodeId, &'a VoterCandidate>,
     /// Votes of each node.
@@ -71,7 +71,7 @@ struct Division<'a> {
     change_count: usize,
 }
 
-impl<'a> Division<'a> {
+impl<'a> VoterAssignment<'a> {
     fn new(partitions: &[VoterSet], nodes: &'a [VoterCandidate], change_count: usize) -> Self {
         let nodes: BTreeMap<NodeId, &VoterCandidate> = nodes.iter().map(|node| (node.id, node)).collect();
         let mut votes: BTreeMap<NodeId, usize> = nodes.keys().map(|id| (*id, 0)).collect();
@@ -146,7 +146,7 @@ impl<'a> Division<'a> {
     }
 
     /// Moves votes to nodes with at least two fewer, without reducing zone spread.
-    fn share_votes(&mut self) {
+    fn balance_votes(&mut self) {
         while self.change_count > 0 {
             let mut best: Option<(i64, usize, Vec<NodeId>)> = None;
             for at in
@@ -182,15 +182,15 @@ impl<'a> Division<'a> {
     fn moves<'b>(&'b self, voters: &'b [NodeId]) -> impl Iterator<Item = (i64, NodeId, NodeId)> + 'b {
         let can_vote =
             |node: &&&VoterCandidate| node.presence == Availability::Up && !voters.contains(&node.id);
-        let news = self.nodes.values().filter(can_vote).map(|node| node.id);
-        news.flat_map(move |new| {
+        let newcomers = self.nodes.values().filter(can_vote).map(|node| node.id);
+        newcomers.flat_map(move |new| {
             let gain = move |old: &NodeId| self.votes[old] as i64 - self.votes[&new] as i64;
             voters.iter().rev().map(move |old| (gain(old), *old, new))
         })
     }
 
     /// Moves leaderships to live nodes with at least two fewer.
-    fn share_leads(&mut self) {
+    fn balance_leaders(&mut self) {
         let mut leads: BTreeMap<NodeId, i64> = BTreeMap::new();
         for leader in self.partitions.iter().filter_map(|partition| partition.voters.first()) {
             *leads.entry(*leader).or_default() += 1;
@@ -202,11 +202,11 @@ impl<'a> Division<'a> {
                 self.partitions.iter().enumerate().filter(|(_, partition)| !partition.is_frozen)
             {
                 let Some((leader, others)) = partition.voters.split_first() else { continue };
-                let must_go = self.presence(*leader) == Availability::Away;
+                let must_move = self.presence(*leader) == Availability::Away;
                 for other in others.iter().filter(|id| self.presence(**id) == Availability::Up) {
                     let gain = count(&leads, *leader) - count(&leads, *other);
-                    let is_better = gain > 1 && !partition.is_heavy || must_go;
-                    let key = (must_go, gain);
+                    let is_better = gain > 1 && !partition.is_heavy || must_move;
+                    let key = (must_move, gain);
                     if is_better && best.is_none_or(|(_, _, found)| key > found) {
                         best = Some((at, *other, key));
                     }

@@ -246,7 +246,7 @@ pub struct ChangeAccount {
     pub change: AccountChange,
 }
 
-/// A change of an account.
+/// A change to an account.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum AccountChange {
     /// Changes the display name or email address. Also allowed for the owner.

@@ -13,12 +13,12 @@ use crate::seal::{Receipt, Ticket};
 pub enum ChunkKind {
     /// A run of file bytes.
     Data,
-    /// A node of a manifest tree (`chunk::manifest`). Its receipt is made from its children's.
+    /// A node of a manifest tree (`chunk::manifest`). Its receipt is derived from its children's.
     ManifestNode,
 }
 
-/// Stores a chunk; the body is its plain bytes. Any blockserver coordinates; the holder of the first live slot saves
-/// a hop.
+/// Stores a chunk; the body is its plain bytes. Any blockserver can coordinate, but using the holder of
+/// the first live slot saves a hop.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PutChunk {
     /// The scope to store it in.
@@ -78,7 +78,7 @@ pub enum Layout {
 pub struct ShardMeta {
     /// Shape of the stripe.
     pub layout: Layout,
-    /// Bytes of the chunk.
+    /// Plaintext size of the chunk.
     pub plain_size: u32,
     /// Size of the erasure-coded payload: the chunk after compression (if `compressed`) and encryption.
     pub stored_size: u32,

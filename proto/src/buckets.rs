@@ -246,7 +246,7 @@ pub struct UploadPage {
     pub more: bool,
 }
 
-/// Requests a page of the parts that an upload has.
+/// Lists a page of an upload's parts.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListParts {
     /// The namespace and required freshness.
@@ -292,7 +292,7 @@ pub struct PartPage {
 /// Exchanges tickets for receipts, so that a reader can copy content without uploading it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Refer {
-    /// The partition of the index that the chunks are in.
+    /// The index partition that holds the chunks.
     pub partition: PartitionId,
     /// At most `PIN_COUNT_MAX`, each with its ticket.
     pub chunks: Vec<(ChunkId, Ticket)>,

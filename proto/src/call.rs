@@ -18,31 +18,31 @@ pub trait Call: Serialize + DeserializeOwned + Send + Sync + 'static {
     type Answer: Serialize + DeserializeOwned + Send + 'static;
 }
 
-/// Builds [`Method`] and one [`Call`] per line: `Verb = number, who answers: question => answer`.
+/// Builds [`Method`] and one [`Call`] per line: `Verb = number, who answers: request => response`.
 macro_rules! calls {
     (
         $(#[$enum_doc:meta])*
-        $($verb:ident = $number:literal, $role:expr $(=> $question:path => $answer:ty)?;)*
+        $($method_name:ident = $number:literal, $role:expr $(=> $request:path => $response:ty)?;)*
     ) => {
         $(#[$enum_doc])*
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
         #[repr(u16)]
         #[allow(missing_docs, reason = "each method is documented by its request type")]
-        pub enum Method { $($verb = $number,)* }
+        pub enum Method { $($method_name = $number,)* }
 
         impl Method {
             /// All methods, by number.
-            pub const ALL: &[Method] = &[$(Method::$verb,)*];
+            pub const ALL: &[Method] = &[$(Method::$method_name,)*];
 
             /// The role a node must have to serve it; `None` when every node can.
             pub fn role(self) -> Option<Role> {
-                match self { $(Method::$verb => $role,)* }
+                match self { $(Method::$method_name => $role,)* }
             }
         }
 
-        $($(impl Call for $question {
-            const METHOD: Method = Method::$verb;
-            type Answer = $answer;
+        $($(impl Call for $request {
+            const METHOD: Method = Method::$method_name;
+            type Answer = $response;
         })?)*
     };
 }
@@ -174,7 +174,7 @@ calls! {
     UseLink = 187, META => links::UseLink => ();
     ListLinkUses = 188, META => links::ListLinkUses => links::LinkUses;
     FollowPartition = 189, META => feed::FollowPartition => feed::ChangedNamespaces;
-    // Wraps a request that a node sends on a user's behalf: `pass::AskFor`.
+    // Wraps a request that a node sends on a user's behalf: `session_token::AskFor`.
     AskFor = 190, None;
     CreateHook = 191, META => hooks::CreateHook => hooks::HookCreated;
     ListHooks = 192, META => hooks::ListHooks => hooks::HookList;

@@ -89,7 +89,7 @@ pub struct TokenInfo {
     pub grant: Grant,
     /// Maximum number of uses.
     pub uses: u32,
-    /// The nodes that have used it, in order.
+    /// The nodes that have used the token, in order.
     pub used_by: Vec<NodeId>,
     /// Not valid after this time.
     pub expires: Millis,

@@ -115,7 +115,7 @@ pub struct Heartbeat {
     pub partitions: Vec<PartitionReport>,
     /// Version of its certificate revocation list.
     pub revoked_version: u64,
-    /// Slots it still has to fill.
+    /// Slots it still has to backfill.
     pub syncing_slots: u32,
     /// Its wall-clock time.
     pub wall: Millis,
@@ -162,7 +162,7 @@ pub struct Join {
     pub control: SocketAddr,
     /// Its metadata store, on a meta node.
     pub store: Option<StoreUuid>,
-    /// The newest feature level that its build supports; `Invalid` below that of the cluster.
+    /// The newest feature level that its build supports; `Invalid` if lower than the cluster's.
     pub level: FeatureLevel,
 }
 
@@ -229,7 +229,7 @@ pub struct NodeRemoved {
     pub disks: Vec<DiskId>,
     /// Placement groups that have a slot on them.
     pub group_count: u32,
-    /// It votes in the partitions.
+    /// Whether the node is a voter in any partition.
     pub is_voter: bool,
 }
 
@@ -252,7 +252,7 @@ pub struct DisksRegistered {
     pub epoch: Epoch,
 }
 
-/// Reports that a node has filled slots that were `Syncing`.
+/// Reports that a node has backfilled slots that were `Syncing`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FinishSync {
     /// The slots whose backfill is complete.
@@ -296,7 +296,7 @@ pub struct NodeStatus {
 pub struct ClusterStatus {
     /// The current map.
     pub map: ClusterMap,
-    /// All nodes of the map.
+    /// All nodes in the map.
     pub nodes: BTreeMap<NodeId, NodeStatus>,
     /// Milliseconds left before each missing disk is marked out. A mass outage extends the wait.
     pub waits_ms: BTreeMap<DiskId, u64>,

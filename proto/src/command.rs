@@ -214,7 +214,7 @@ pub enum RootCommand {
     SetRetention(Retention),
     /// Updates the garbage collection state. Level 5.
     Collect(GcChange),
-    /// Changes a map that has regions, with the new tables of those affected. Level 8.
+    /// Changes a multi-region map, with new tables for the affected regions. Level 8.
     ChangeRegionalMap(Box<ChangeMap>, BTreeMap<RegionId, Placed>),
     /// Changes the ledger of slot moves. Level 8.
     Slots(SlotChange),
@@ -240,7 +240,7 @@ pub struct Placed {
     pub relaxed_count: u32,
 }
 
-/// One change of the map.
+/// A single map change.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum MapChange {
     /// Gives a new node its id.
@@ -251,7 +251,7 @@ pub enum MapChange {
         token_hash: [u8; 32],
         /// Its certificate request.
         terms: CertificateTerms,
-        /// The newest feature level that its build supports; refused below that of the root partition.
+        /// The newest feature level that its build supports; refused if lower than the root partition's.
         level: FeatureLevel,
     },
     /// Updates node liveness, addresses and disk states.
@@ -259,7 +259,7 @@ pub enum MapChange {
         /// The nodes that changed.
         changes: Vec<NodeChange>,
     },
-    /// Gives new disks their ids and remembers capacities.
+    /// Assigns ids to new disks and records capacities.
     RegisterDisks {
         /// The node that hosts them.
         node: NodeId,
@@ -309,7 +309,7 @@ pub enum MapChange {
     },
     /// Changes the regions. Level 8.
     Regions(RegionChange),
-    /// Changes this version of the layout. Level 8.
+    /// Changes the layout, given its expected version. Level 8.
     Layout(u64, LayoutChange),
 }
 

@@ -1,4 +1,4 @@
-//! The regions that hold some content, as a receipt states them.
+//! Which regions hold a piece of content, as recorded in a receipt.
 
 use types::RegionId;
 

@@ -90,7 +90,7 @@ pub struct DiskHealing {
     pub bytes: u64,
     /// Recent throughput in bytes per second.
     pub bytes_per_second: u64,
-    /// Estimated seconds until all slots are filled; `None` if unknown.
+    /// Estimated seconds until all slots are backfilled; `None` if unknown.
     pub seconds_left: Option<u64>,
     /// The current bottleneck.
     pub limit: HealLimit,

@@ -15,7 +15,7 @@ pub type WriteCounts = BTreeMap<PartitionId, BTreeMap<RegionId, u32>>;
 /// A meta node's observations, for the root leader.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReportTraffic {
-    /// Round-trip times from its region that the map lacks or has wrong.
+    /// Round-trip times from its region that are missing or outdated in the map.
     pub round_trips_ms: BTreeMap<RegionId, u32>,
     /// The writes that it has committed since its last report.
     pub writes: WriteCounts,
@@ -55,8 +55,8 @@ impl ClusterMap {
             return vec![store.region];
         }
         let home = self.home_of(partition);
-        let staying = self.regions.all.iter().filter(|(_, region)| !region.is_evacuating);
-        let mut regions = Vec::from_iter(staying.map(|(id, _)| *id));
+        let active = self.regions.all.iter().filter(|(_, region)| !region.is_evacuating);
+        let mut regions = Vec::from_iter(active.map(|(id, _)| *id));
         regions.sort_by_key(|id| (*id != home, self.round_trip(home, *id)));
         regions
     }

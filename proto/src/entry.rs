@@ -22,7 +22,7 @@ pub enum Kind {
 /// Client-supplied attributes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Attributes {
-    /// Time of its last change.
+    /// Modification time.
     pub modified: Nanos,
     /// Permission bits (07777), if the client's system has them.
     pub mode: Option<u16>,
@@ -165,7 +165,7 @@ mod tests {
         };
         let with = |xattrs| Attributes { xattrs, ..Attributes::default() };
         let mode = |mode| Attributes { mode: Some(mode), ..Attributes::default() };
-        for (attributes, is_good) in [
+        for (attributes, is_valid) in [
             (Attributes::default(), true),
             (mode(0o7777), true),
             (mode(0o10000), false),
@@ -176,10 +176,10 @@ mod tests {
             (with(BTreeMap::from([("a\0".to_owned(), Bytes::new())])), false),
             (Attributes { media_type: "x".repeat(256), ..Attributes::default() }, false),
         ] {
-            assert_eq!(attributes.check().is_ok(), is_good, "{attributes:?}");
+            assert_eq!(attributes.check().is_ok(), is_valid, "{attributes:?}");
         }
-        for (target, is_good) in [("a", true), ("../a b", true), ("", false), ("a\0b", false)] {
-            assert_eq!(check_link(target).is_ok(), is_good, "{target:?}");
+        for (target, is_valid) in [("a", true), ("../a b", true), ("", false), ("a\0b", false)] {
+            assert_eq!(check_link(target).is_ok(), is_valid, "{target:?}");
         }
     }
 }

@@ -82,7 +82,7 @@ impl postcard::ser_flavors::Flavor for Appender {
     }
 }
 
-/// A compressed envelope around a payload; `None` when compression does not pay.
+/// A compressed envelope around a payload; `None` if compression saves nothing.
 fn compressed(plain: &[u8]) -> Option<Vec<u8>> {
     // Readers refuse to decompress beyond this size, so write it uncompressed. The transport enforces its own
     // limit.
@@ -90,7 +90,7 @@ fn compressed(plain: &[u8]) -> Option<Vec<u8>> {
         return None;
     }
     compress(plain).inspect(|envelope| {
-        assert!(envelope.len() < plain.len() + 2, "compression that does not pay is thrown away");
+        assert!(envelope.len() < plain.len() + 2, "compressed output is kept only if it is smaller");
     })
 }
 

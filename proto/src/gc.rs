@@ -127,7 +127,7 @@ pub struct Mark {
 /// Response to [`Mark`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Marked {
-    /// In request order: a scope in which a node can be read.
+    /// For each manifest node, in request order, a scope in which it can be read.
     pub nodes: Vec<Option<Scope>>,
 }
 

@@ -211,8 +211,8 @@ fn messages_are_frozen() {
     let finish_sync = ChangeMap { base: Epoch(4), change: MapChange::FinishSync { slots }, placed: None };
     let seal_key = SealKey { tenant: TenantId(1), id: KeyId(4), secret: [0xaa; 32] };
     let ring_key = RingKey { id: KeyId(3), created: Millis(2), sealed: Bytes::from_static(b"r") };
-    let matters = [KeyMatter::Destroyed(Millis(5)), KeyMatter::Sealed(Bytes::from_static(b"t"))];
-    let tenant_keys = (4..).zip(matters).map(|(id, matter)| TenantKey {
+    let materials = [KeyMatter::Destroyed(Millis(5)), KeyMatter::Sealed(Bytes::from_static(b"t"))];
+    let tenant_keys = (4..).zip(materials).map(|(id, matter)| TenantKey {
         id: KeyId(id),
         tenant: TenantId(1),
         created: Millis(2),
@@ -374,7 +374,7 @@ fn error_codes_share_the_field_of_the_retry_delay() {
 fn error_messages_that_old_builds_match_are_frozen() {
     use crate::objects::*;
     let again = format!("the pass of ann has run out: {}", crate::session_token::SIGN_IN_AGAIN);
-    for (kind, words, code) in [
+    for (kind, text, code) in [
         (ErrorKind::NotFound, NO_OBJECT, ErrorCode::NoObject),
         (ErrorKind::NotFound, NO_VERSION, ErrorCode::NoVersion),
         (ErrorKind::NotFound, NO_UPLOAD, ErrorCode::NoUpload),
@@ -388,7 +388,7 @@ fn error_messages_that_old_builds_match_are_frozen() {
         (ErrorKind::Conflict, crate::quotas::ALLOTMENT_IS_SHORT, ErrorCode::AllotmentIsShort),
         (ErrorKind::Denied, &again, ErrorCode::SignInAgain),
     ] {
-        assert_eq!(Error::received(kind, words, 0).code(), Some(code), "{words}");
+        assert_eq!(Error::received(kind, text, 0).code(), Some(code), "{text}");
     }
 }
 

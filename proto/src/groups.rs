@@ -25,7 +25,7 @@ pub struct ChangeGroup {
     pub change: GroupChange,
 }
 
-/// A change of a group.
+/// A change to a group.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum GroupChange {
     /// Creates the group.

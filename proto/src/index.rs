@@ -64,7 +64,7 @@ pub struct Exception {
 /// The location of a shard.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Holder {
-    /// The disk of its slot.
+    /// The disk assigned to its slot.
     Home,
     /// Another disk.
     Disk(DiskId),
@@ -208,7 +208,7 @@ pub enum ChunkEvent {
 /// Where the bytes of a chunk are.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Locator {
-    /// In the slots of its placement group, laid out like this.
+    /// In the slots of its placement group, with this layout.
     Slots(Layout),
 }
 
@@ -244,7 +244,7 @@ pub struct Registered {
 /// Requests the totals of a partition.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FetchIndexStats {
-    /// A partition of the index; `Invalid` for any other.
+    /// An index partition; `Invalid` for any other.
     pub partition: PartitionId,
 }
 
@@ -274,7 +274,7 @@ pub struct IndexStats {
 /// Requests Bloom filter statistics from a partition's leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FetchFilter {
-    /// A partition of the index; `Invalid` for any other.
+    /// An index partition; `Invalid` for any other.
     pub partition: PartitionId,
 }
 

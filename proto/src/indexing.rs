@@ -11,7 +11,7 @@ use crate::shares::LinkTarget;
 /// Asks the root leader which nodes share the work on derived data, and renews the caller's lease.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RenewWorkerLease {
-    /// False only reads the list.
+    /// If false, only reads the list without taking a lease.
     pub is_worker: bool,
     /// The previous response. A new leader keeps these for one lease, so that an election moves no work.
     pub known: Vec<NodeId>,
@@ -38,7 +38,7 @@ pub struct HeadPage {
 /// Finds or creates the namespace that holds the index checkpoints. Sent to the slot of [`CHECKPOINTS`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OpenCheckpoints {
-    /// Without this, the response is `None` if it does not exist.
+    /// Creates the namespace if it is missing; if false, a missing one yields `None`.
     pub create: bool,
 }
 
@@ -83,7 +83,7 @@ pub struct CheckNamespaces {
 /// A namespace that the requestor may see.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct VisibleNamespace {
-    /// Its key encrypts the index.
+    /// The tenant whose key encrypts the index.
     pub tenant: TenantId,
     /// The owner's identity in text form.
     pub owner: String,
@@ -124,13 +124,13 @@ pub struct VisibleFile {
 /// A namespace to search.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SearchScope {
-    /// Its slot decides the bucket.
+    /// The namespace; its slot determines the index bucket.
     pub namespace: NamespaceId,
-    /// Each tenant has its own buckets.
+    /// The namespace's tenant; each has its own index buckets.
     pub tenant: TenantId,
     /// Newest position of its journal.
     pub head: Seq,
-    /// False searches names only.
+    /// If false, only names are searched.
     pub may_read: bool,
     /// Only below this directory.
     pub folder: Option<InodeId>,
@@ -139,9 +139,9 @@ pub struct SearchScope {
 /// Searches the buckets of one node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct QueryIndex {
-    /// Its limit counts candidates.
+    /// The query; its limit applies to candidates, before access checks.
     pub query: SearchQuery,
-    /// Nothing else is searched.
+    /// The namespaces to search.
     pub scopes: Vec<SearchScope>,
 }
 
@@ -150,14 +150,14 @@ pub struct QueryIndex {
 pub struct IndexMatches {
     /// Best first.
     pub matches: Vec<IndexMatch>,
-    /// For the scopes that were searched.
+    /// Indexing progress for the searched scopes.
     pub progress: IndexProgress,
 }
 
 /// A match as the index knows it, which may be out of date.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct IndexMatch {
-    /// Where the file was.
+    /// The file's namespace when it was indexed.
     pub namespace: NamespaceId,
     /// The file or folder.
     pub inode: InodeId,
@@ -174,9 +174,9 @@ pub struct IndexMatch {
 /// Asks a bucket's owner for a thumbnail. The response is its media type, and the body is the image.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RenderThumbnail {
-    /// Where the file is.
+    /// The file's namespace.
     pub namespace: NamespaceId,
-    /// Its key encrypts the cached image.
+    /// The tenant whose key encrypts the cached image.
     pub tenant: TenantId,
     /// The version to show.
     pub entry: Entry,
@@ -187,9 +187,9 @@ pub struct RenderThumbnail {
 /// Asks a bucket's owner for placeholders. The response is in request order.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReadPlaceholders {
-    /// Where the files are.
+    /// The files' namespace.
     pub namespace: NamespaceId,
-    /// Each tenant has its own buckets.
+    /// The namespace's tenant; each has its own index buckets.
     pub tenant: TenantId,
     /// Each file's name and content.
     pub files: Vec<(String, ChunkId)>,
@@ -198,6 +198,6 @@ pub struct ReadPlaceholders {
 /// Asks one node for its part of [`crate::search::ControlJobs`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReportJobs {
-    /// First queues the failed jobs again.
+    /// Requeues failed jobs before reporting.
     pub retry: bool,
 }

@@ -136,7 +136,7 @@ pub enum ObjectAction {
     UploadAborted,
 }
 
-/// One change of a namespace.
+/// A change to a namespace.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Record {
     /// Its position in the journal.

@@ -112,8 +112,8 @@ impl Keys {
     pub fn current(&self, tenant: TenantId) -> Result<&SealKey> {
         let current = self.keys.iter().rev().find(|key| key.tenant == tenant);
         current.ok_or_else(|| {
-            let had = self.destroyed.iter().any(|(_, of)| *of == tenant);
-            let why = if had { "its keys were destroyed" } else { "it never had one" };
+            let had_keys = self.destroyed.iter().any(|(_, owner)| *owner == tenant);
+            let why = if had_keys { "its keys were destroyed" } else { "it never had one" };
             Error::not_found(format!("tenant {tenant} has no key ({why}): nothing can be stored for it"))
         })
     }

@@ -28,9 +28,9 @@ impl Exclusions {
 pub struct ClusterLayout {
     /// Grows with every change, so that an operator applies only what they have seen.
     pub version: u64,
-    /// In force.
+    /// The exclusions in effect.
     pub applied: Exclusions,
-    /// In force after the next [`LayoutChange::Apply`].
+    /// The exclusions that take effect with the next [`LayoutChange::Apply`].
     pub staged: Exclusions,
 }
 

@@ -16,7 +16,7 @@ pub const XATTR_COUNT_MAX: usize = 64;
 pub const VOTER_COUNT_MAX: usize = 5;
 /// Maximum number of slot ranges per kind. All are in the map, which every node follows.
 pub const SLOT_RANGE_COUNT_MAX: usize = 4096;
-/// Commits per second from which the balancer relieves a node. Below it, a move costs more than it gains.
+/// Commits per second at which the balancer offloads a node. Below it, a move costs more than it gains.
 pub const BALANCE_RATE_DEFAULT: u32 = 1000;
 
 /// Maximum total size of an object's metadata: headers, tags and ACL.
@@ -55,9 +55,9 @@ pub const REGION_COUNT_MAX: u8 = 15;
 /// Length of a region, zone or rack name, which appears in every listing of nodes.
 pub const DOMAIN_NAME_SIZE_MAX: usize = 63;
 
-/// The round trip between two regions until it is measured: across an ocean and a continent.
+/// Assumed round trip between two regions until it is measured: across an ocean and a continent.
 pub const ROUND_TRIP_MS_DEFAULT: u32 = 150;
-/// The longest round trip that timeouts follow. Raft heartbeats time out beyond it.
+/// The longest round trip that timeouts adapt to. Raft heartbeats time out beyond it.
 pub const ROUND_TRIP_MS_MAX: u32 = 500;
 
 /// Maximum number of versions opened per request. With inline content the response is about 1 MiB.

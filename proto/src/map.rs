@@ -29,7 +29,7 @@ pub enum Role {
     Block,
 }
 
-/// A process of the cluster.
+/// A cluster node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeInfo {
     /// Its failure domains, as a path; see [`NodeInfo::location`].
@@ -64,14 +64,14 @@ pub struct StoreInfo {
     pub number: u16,
 }
 
-/// A disk of a node.
+/// A node's disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DiskInfo {
     /// The containing node.
     pub node: NodeId,
     /// The physical disk's UUID.
     pub uuid: DiskUuid,
-    /// Bytes of its file system.
+    /// Size of its file system in bytes.
     pub capacity: u64,
     /// Its state, as reported by its node.
     pub state: DiskState,
@@ -274,7 +274,7 @@ impl ClusterMap {
             return invalid("partitions that are not numbered from 0".to_owned());
         }
         if self.partitions.first().is_none_or(|first| first.kind != PartitionKind::Root) {
-            return invalid("no root partition at its beginning".to_owned());
+            return invalid("no root partition in first position".to_owned());
         }
         if self.has_regions()
             && (!self.index.ranges.is_empty() || self.regions.all.keys().any(|id| id.0 >= REGION_COUNT_MAX))
@@ -348,7 +348,7 @@ impl ClusterMap {
         self.index_partition(chunk.slot())
     }
 
-    /// A partition; `StaleEpoch` when the map has none of that id.
+    /// A partition; `StaleEpoch` if the map has no such id.
     pub fn partition(&self, id: PartitionId) -> Result<&Partition> {
         let found = self.partitions.binary_search_by_key(&id, |partition| partition.id);
         found
@@ -415,12 +415,13 @@ impl ClusterMap {
         if self.has_regions() {
             return !self.storms().is_empty();
         }
-        let going: Vec<DiskId> = self.going_disks().collect();
-        let nodes: BTreeSet<NodeId> = going.iter().filter_map(|id| Some(self.disks.get(id)?.node)).collect();
-        let is_many = going.len() * 10 > self.disks.len();
+        let failing_ids: Vec<DiskId> = self.failing_disks().collect();
+        let nodes: BTreeSet<NodeId> =
+            failing_ids.iter().filter_map(|id| Some(self.disks.get(id)?.node)).collect();
+        let exceeds_tenth = failing_ids.len() * 10 > self.disks.len();
         match self.disks.values().map(|disk| disk.node).collect::<BTreeSet<_>>().len() {
-            1 => going.len() > self.profile.m.into(),
-            _ => nodes.len() > self.profile.m.into() && is_many,
+            1 => failing_ids.len() > self.profile.m.into(),
+            _ => nodes.len() > self.profile.m.into() && exceeds_tenth,
         }
     }
 
@@ -433,14 +434,14 @@ impl ClusterMap {
     }
 
     /// Disks that are failing, or are out but whose data is still needed.
-    fn going_disks(&self) -> impl Iterator<Item = DiskId> + '_ {
+    fn failing_disks(&self) -> impl Iterator<Item = DiskId> + '_ {
         let slots = self.placement_groups().flatten();
         let needed: BTreeSet<DiskId> =
             slots.flat_map(|slot| [Some(slot.disk), slot.previous]).flatten().collect();
-        let goes = move |id: &DiskId, disk: &DiskInfo| {
+        let is_failing = move |id: &DiskId, disk: &DiskInfo| {
             self.will_not_write(*id) && (!disk.is_out || needed.contains(id))
         };
-        self.disks.iter().filter(move |(id, disk)| goes(id, disk)).map(|(id, _)| *id)
+        self.disks.iter().filter(move |(id, disk)| is_failing(id, disk)).map(|(id, _)| *id)
     }
 
     /// A disk's state; `None` if its node is down or it is not in the map.
@@ -456,7 +457,7 @@ mod tests {
     use crate::slots::SlotRange;
     use crate::{decode, encode};
 
-    /// Two groups of a profile 1+1, and a partition of each kind.
+    /// Two placement groups with profile 1+1, and a partition of each kind.
     fn map() -> ClusterMap {
         let group = vec![placement::PgSlot::serving(DiskId(1)), placement::PgSlot::serving(DiskId(2))];
         let kinds = [PartitionKind::Root, PartitionKind::Tree, PartitionKind::Index];

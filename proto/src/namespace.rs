@@ -279,12 +279,12 @@ pub struct Found {
 /// The sort key of a listing.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum OrderBy {
-    /// Bytes of the name.
+    /// By name, bytewise.
     #[default]
     Name,
     /// Client-supplied modification time, then name.
     Modified,
-    /// Bytes of the newest version; then the name.
+    /// Size of the newest version, then name.
     Size,
 }
 
@@ -364,7 +364,7 @@ pub struct InspectVersion {
 pub struct Version {
     /// The file or link.
     pub inode: InodeId,
-    /// Counted from 1.
+    /// The version number, starting at 1.
     pub id: VersionId,
     /// The version it replaced; `None` for a file's first.
     pub base: Option<VersionId>,

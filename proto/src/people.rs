@@ -172,7 +172,7 @@ pub struct NewAccount {
     pub quota: Option<u64>,
 }
 
-/// One change of an account.
+/// A change to an account.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum AccountEdit {
     /// Sets the display name and email address; `None` leaves a value unchanged.

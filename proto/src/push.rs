@@ -1,4 +1,4 @@
-//! Web Push subscriptions (RFC 8030). A subscription belongs to a signed-in device and ends with it.
+//! Web Push subscriptions (RFC 8030). A subscription belongs to a signed-in device and is deleted with it.
 
 use serde::{Deserialize, Serialize};
 use types::{DeviceId, Login, PartitionId};

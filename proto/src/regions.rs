@@ -43,7 +43,7 @@ pub struct CopyAudit {
 pub struct Region {
     /// The name in its nodes' configuration.
     pub name: String,
-    /// It gets no new content or votes, and its copies do not count.
+    /// An evacuating region gets no new content or votes, and its copies do not count.
     pub is_evacuating: bool,
     /// Measured round-trip times to other regions.
     pub round_trips_ms: BTreeMap<RegionId, u32>,

@@ -15,7 +15,7 @@ pub enum ContentPolicy {
     RegionSafe,
     /// Soon after the write is acknowledged.
     HomeFirst,
-    /// Only when it is read there.
+    /// Only when it is read in that region.
     OneRegion,
 }
 
@@ -83,7 +83,8 @@ pub enum ReplicationChange {
     SetPolicy(ContentPolicy),
     /// Moves the cursor forward.
     Advance(Seq),
-    /// Also ends the lag of a region-safe namespace: no write after this position was accepted under a weaker policy.
+    /// Like `Advance`, and also marks a region-safe namespace as caught up: no write after this position was
+    /// accepted under a weaker policy.
     Settle(Seq),
 }
 
@@ -146,7 +147,7 @@ pub struct StrandedPage {
 pub struct AuditCopies {
     /// The epoch of the oldest map that may be used.
     pub epoch: Epoch,
-    /// The slot and row to start at; an empty row for the slot's first.
+    /// The slot and row key to start at; an empty key starts at the slot's first row.
     pub from: (Slot, Vec<u8>),
     /// The last slot of interest.
     pub last: Slot,

@@ -115,7 +115,7 @@ impl ClusterSecret {
         assert!(now < expires, "a ticket is valid when it is handed out (I-AUTH)");
         assert!(
             expires.since(now) <= TICKET_MS_MAX,
-            "a ticket opens its chunk for {TICKET_MS_MAX} ms (I-ACL)"
+            "a ticket is valid for at most {TICKET_MS_MAX} ms (I-ACL)"
         );
         let mac = self.ticket_mac(reader, namespace, chunk, expires);
         Ticket { scope: chunk.scope, namespace, expires, secret: self.id, mac }
@@ -195,7 +195,7 @@ mod tests {
     const HOME: NamespaceId = NamespaceId(5);
     const NOW: Millis = Millis(1_800_000_000_000);
 
-    /// Another chunk, and the same bytes of another scope.
+    /// Another chunk, and the same bytes in another scope.
     const OTHERS: [ChunkKey; 2] =
         [ChunkKey { id: ChunkId([2; 32]), ..CHUNK }, ChunkKey { scope: Scope(2), ..CHUNK }];
 
@@ -230,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn tickets_of_a_step_are_equal_and_end_together() {
+    fn tickets_issued_in_one_step_expire_together() {
         let expires = |now: u64| SECRET.ticket("user/a", HOME, &CHUNK, Millis(now)).expires.0;
         for (now, want) in [
             (0, TICKET_MS_MAX),
@@ -243,7 +243,7 @@ mod tests {
     }
 
     #[test]
-    fn tickets_hold_for_one_reader_one_chunk_and_a_time() {
+    fn tickets_are_bound_to_reader_chunk_and_expiry() {
         let ticket = SECRET.ticket("user/a", HOME, &CHUNK, NOW);
         let check = |reader, chunk, ticket: &Ticket, now| SECRET.check_ticket(reader, &chunk, ticket, now);
         assert_eq!(check("user/a", CHUNK, &ticket, NOW), Ok(()));

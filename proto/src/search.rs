@@ -83,7 +83,7 @@ pub struct Search {
     pub query: SearchQuery,
     /// Where the search starts. `Denied` unless the caller may see it.
     pub namespace: NamespaceId,
-    /// Only below this directory; `None` for the whole namespace.
+    /// Restricts the search to this directory; `None` for the whole namespace.
     pub folder: Option<InodeId>,
     /// Further namespaces to search. Those that the caller may not see are skipped.
     pub others: Vec<NamespaceId>,
@@ -121,7 +121,7 @@ pub struct SearchHit {
 /// A run of plain text in a snippet.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SnippetPart {
-    /// Untrusted: it comes from the file.
+    /// Untrusted text from the file.
     pub text: String,
     /// Whether the query matched it.
     pub is_match: bool,
@@ -152,7 +152,7 @@ impl IndexProgress {
 pub struct FetchThumbnail {
     /// The namespace that holds the file.
     pub namespace: NamespaceId,
-    /// The caller must be allowed to read it.
+    /// The caller needs read access.
     pub inode: InodeId,
     /// The longest side in pixels, one of [`THUMBNAIL_SIZES`].
     pub size: u32,
@@ -170,7 +170,7 @@ pub struct ThumbnailInfo {
 /// Requests the placeholders of listed files. It never waits for one to be made.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FetchPlaceholders {
-    /// The caller must be allowed to read it.
+    /// The caller needs read access.
     pub namespace: NamespaceId,
     /// Each file's name and content. At most [`PLACEHOLDER_COUNT_MAX`].
     pub files: Vec<(String, ChunkId)>,
@@ -191,7 +191,7 @@ pub struct Placeholder {
 /// Reports the background work of all nodes. Administrators only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ControlJobs {
-    /// First queues the failed jobs again.
+    /// Requeues failed jobs before reporting.
     pub retry: bool,
 }
 
@@ -221,7 +221,7 @@ pub struct NodeJobs {
     pub oldest_ms: u64,
     /// Files that could not be read.
     pub failed_count: u64,
-    /// The first of those.
+    /// The first few failed files.
     pub failed: Vec<FailedJob>,
     /// Size of its index on disk.
     pub index_bytes: u64,

@@ -181,7 +181,7 @@ mod tests {
         pass.bounds.opened = Some(opened);
         assert_eq!(secret.open_session_token(&secret.seal_session_token(&pass)), Ok(pass));
         let SealedSessionToken { pass, .. } = crate::decode_plain(&plain).unwrap();
-        assert!(crate::decode_plain::<SessionToken>(&pass).is_ok(), "nothing is behind it");
+        assert!(crate::decode_plain::<SessionToken>(&pass).is_ok(), "it has no trailing bytes");
     }
 
     #[test]

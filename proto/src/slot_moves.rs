@@ -20,7 +20,7 @@ pub struct SlotLedger {
     pub switched: Epoch,
     /// Why the latest move was aborted, if it was.
     pub failure: Option<String>,
-    /// The balancer relieves nodes that apply at least this many commits per second; `None` turns it off.
+    /// The balancer offloads nodes that apply at least this many commits per second; `None` turns it off.
     pub balance_above: Option<u32>,
 }
 
@@ -38,7 +38,7 @@ pub struct SlotMove {
     pub id: u64,
     /// The slot that moves.
     pub slot: Slot,
-    /// Its owner before the move.
+    /// The slot's owner before the move.
     pub source: PartitionId,
     /// Its owner once the move is committed.
     pub target: PartitionId,
@@ -138,7 +138,7 @@ pub enum SlotStepDone {
     Page(SlotPage),
 }
 
-/// Has a partition's leader propose a step. Meta nodes only.
+/// Asks a partition's leader to propose a step. Meta nodes only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TransferSlot(pub PartitionId, pub SlotCommand);
 

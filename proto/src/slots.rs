@@ -71,7 +71,7 @@ impl SlotMap {
         self.ranges[next - 1].partition
     }
 
-    /// Gives one slot to a partition.
+    /// Assigns one slot to a partition.
     pub fn assign(&mut self, slot: Slot, partition: PartitionId) {
         let next =
             Slot::new(slot.number() + 1).map(|first| SlotRange { first, partition: self.partition(first) });

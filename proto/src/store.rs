@@ -40,7 +40,7 @@ impl<'a> ChunkStore<'a> {
     /// The slots of a placement group, in order; `Unavailable` while there are too few disks for the profile.
     pub fn slots(&self, pg: PgId) -> Result<&'a [PgSlot]> {
         let ClusterMap { disks, profile, pg_count, .. } = self.map;
-        assert!(pg.0 < *pg_count, "group {pg} of {pg_count}: pg() makes no such group");
+        assert!(pg.0 < *pg_count, "placement group {pg} is out of range for {pg_count} groups");
         self.table.map(|table| table.slots(pg)).ok_or_else(|| {
             let count = disks.values().filter(|disk| self.map.region_of(disk.node) == self.region).count();
             Error::unavailable(format!(
@@ -66,7 +66,7 @@ impl<'a> ChunkStore<'a> {
         Ok(nodes)
     }
 
-    /// Whether its index and some of its disks respond. After a restore, the index of a lost region lives on
+    /// Whether its index and some of its disks respond. After a restore, a lost region's index may be served
     /// elsewhere.
     pub fn is_up(&self) -> bool {
         let has_disks =

@@ -23,7 +23,7 @@ mod tests {
     use crate::{decode_plain, encode_plain};
 
     #[derive(Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
-    struct Grown {
+    struct Extended {
         name: String,
         #[serde(with = "crate::trailing")]
         more: Option<(u64, String)>,
@@ -31,8 +31,10 @@ mod tests {
 
     #[test]
     fn absent_fields_are_not_written() {
-        let (old, new) =
-            (Grown { name: "a".into(), more: None }, Grown { name: "a".into(), more: Some((5, "b".into())) });
+        let (old, new) = (
+            Extended { name: "a".into(), more: None },
+            Extended { name: "a".into(), more: Some((5, "b".into())) },
+        );
         assert_eq!(encode_plain(&old), encode_plain(&("a",)));
         for message in [old, new] {
             assert_eq!(decode_plain(&encode_plain(&message)), Ok(message));

@@ -5,11 +5,11 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use types::Result;
 
-use crate::failure::{Failure, Halt, answered};
+use crate::failure::{Failure, Halt, split_refusal};
 
 /// Encodes a command's outcome, or propagates a halt.
 pub fn of<T: Serialize>(result: Result<T, Failure>) -> Result<Bytes, Halt> {
-    Ok(encode(&answered(result)?))
+    Ok(encode(&split_refusal(result)?))
 }
 
 /// Encodes a response.

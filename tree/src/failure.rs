@@ -65,7 +65,7 @@ pub fn refuse<T>(error: Error) -> Result<T, Failure> {
 }
 
 /// Turns a refusal into a response and propagates a halt.
-pub fn answered<T>(result: Result<T, Failure>) -> Result<Result<T>, Halt> {
+pub fn split_refusal<T>(result: Result<T, Failure>) -> Result<Result<T>, Halt> {
     match result {
         Ok(done) => Ok(Ok(done)),
         Err(Failure::Refused(error)) => Ok(Err(error)),

@@ -15,7 +15,7 @@ use crate::replica::Machine;
 use crate::row::{Row, decode, encode};
 
 /// A row as it is stored.
-pub struct Frozen {
+pub struct GoldenRow {
     name: &'static str,
     key: Vec<u8>,
     value: Bytes,
@@ -32,10 +32,10 @@ pub struct Damage {
 }
 
 /// A row of a table.
-pub fn row<T: Row + Debug + PartialEq>(name: &'static str, key: impl Into<Vec<u8>>, value: &T) -> Frozen {
+pub fn row<T: Row + Debug + PartialEq>(name: &'static str, key: impl Into<Vec<u8>>, value: &T) -> GoldenRow {
     let bytes = encode(value, FeatureLevel::FIRST);
     assert_eq!(decode::<T>(&bytes).as_ref(), Ok(value), "{name}");
-    Frozen { name, key: key.into(), value: bytes, read: read::<T> }
+    GoldenRow { name, key: key.into(), value: bytes, read: read::<T> }
 }
 
 fn read<T: Row + Debug + PartialEq>(bytes: &[u8]) {
@@ -46,20 +46,20 @@ fn read<T: Row + Debug + PartialEq>(bytes: &[u8]) {
 
 /// Compares keys and values in hexadecimal, and checks that the machine knows all their tables.
 #[track_caller]
-pub fn check<M: Machine>(rows: &[Frozen], want: Expect) {
-    for Frozen { name, key, value, .. } in rows {
+pub fn check<M: Machine>(rows: &[GoldenRow], want: Expect) {
+    for GoldenRow { name, key, value, .. } in rows {
         assert!(M::canonical(key, value, FeatureLevel::FIRST).is_ok(), "{name}");
     }
     want.assert_eq(&rows.iter().map(line).collect::<String>());
 }
 
-fn line(row: &Frozen) -> String {
+fn line(row: &GoldenRow) -> String {
     let hex = |bytes: &[u8]| bytes.iter().map(|b| format!("{b:02x}")).collect::<String>();
     let repeated = |text: String| text.replace(&"aa".repeat(32), "(hash)").replace(&"bb".repeat(16), "(id)");
     format!("{}: {} = {}\n", row.name, repeated(hex(&row.key)), repeated(hex(&row.value)))
 }
 
-/// Random damage for [`survive`].
+/// Random damage for [`check_corruption`].
 pub fn damage() -> impl Strategy<Value = Damage> {
     let garbage = proptest::collection::vec(any::<u8>(), 0..80);
     (any::<Index>(), any::<Index>(), garbage).prop_map(|(row, at, garbage)| Damage { row, at, garbage })
@@ -67,8 +67,8 @@ pub fn damage() -> impl Strategy<Value = Damage> {
 
 /// A corrupt row must not panic. It may halt or decode as another row, since only disk checksums protect
 /// rows.
-pub fn survive<M: Machine>(rows: &[Frozen], Damage { row, at, garbage }: &Damage) {
-    let Frozen { key, value, read, .. } = row.get(rows);
+pub fn check_corruption<M: Machine>(rows: &[GoldenRow], Damage { row, at, garbage }: &Damage) {
+    let GoldenRow { key, value, read, .. } = row.get(rows);
     let at = at.index(value.len());
     let (before, after) = value.split_at(at);
     let over = after.get(garbage.len()..).unwrap_or_default();

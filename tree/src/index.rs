@@ -54,14 +54,14 @@ impl IndexMachine {
     pub fn look_up(&self, state: &dyn Read, chunks: &[(ChunkKey, Possession)]) -> Result<Vec<Pinning>> {
         let candidates = self.filters.may_contain(chunks.iter().map(|(chunk, _)| &chunk.id));
         let epoch = row::epoch(state).map_err(Halt::into_error)?;
-        let look_up_one = |((chunk, shown), candidate): (&(ChunkKey, Possession), bool)| {
+        let look_up_one = |((chunk, proof), candidate): (&(ChunkKey, Possession), bool)| {
             let row = if candidate { load::<ChunkRow>(state, &row::chunk_key(chunk)) } else { Ok(None) };
             let row = row.map_err(Halt::into_error)?;
             if candidate && row.is_none() {
                 self.filters.note_false_positive();
             }
             Ok(match row {
-                Some(row) if row.accepts_proof(shown) => match row.state {
+                Some(row) if row.accepts_proof(proof) => match row.state {
                     ChunkState::Live if row.touch >= epoch => Pinning::Touched(row.touch()),
                     _ => Pinning::Stale,
                 },
@@ -75,8 +75,8 @@ impl IndexMachine {
     /// read access.
     pub fn possessions(&self, state: &dyn Read, chunks: &[ChunkKey]) -> Result<Vec<Option<Possession>>> {
         let look_up_one = |chunk| load::<ChunkRow>(state, &row::chunk_key(chunk)).map_err(Halt::into_error);
-        let shown = |row: ChunkRow| (row.state != ChunkState::Lost).then_some(row.possession);
-        chunks.iter().map(|chunk| Ok(look_up_one(chunk)?.and_then(shown))).collect()
+        let possession_of = |row: ChunkRow| (row.state != ChunkState::Lost).then_some(row.possession);
+        chunks.iter().map(|chunk| Ok(look_up_one(chunk)?.and_then(possession_of))).collect()
     }
 
     /// The filter in front of the rows.
@@ -138,9 +138,9 @@ impl IndexMachine {
         let epoch = row::epoch(state)?;
         chunks
             .iter()
-            .map(|(chunk, shown)| {
+            .map(|(chunk, proof)| {
                 let row = load::<ChunkRow>(state, &row::chunk_key(chunk))?;
-                Ok(row.filter(|row| row.accepts_proof(shown)).map(|row| touch(state, chunk, row, epoch)))
+                Ok(row.filter(|row| row.accepts_proof(proof)).map(|row| touch(state, chunk, row, epoch)))
             })
             .collect()
     }
@@ -213,15 +213,15 @@ fn amend(state: &mut Draft<'_>, amendment: &Amendment) -> Result<bool, Halt> {
     let before = load::<ChunkRow>(state, &row::chunk_key(chunk))?;
     let Some(before) = before.filter(|row| row.generation == *generation) else { return Ok(false) };
     let mut after = before.clone();
-    let is_so = match *event {
+    let is_applied = match *event {
         ChunkEvent::Moved { slot, was, now } => after.move_part(slot, was, now),
         ChunkEvent::Lost => std::mem::replace(&mut after.state, ChunkState::Lost) != ChunkState::Lost,
         ChunkEvent::Found => std::mem::replace(&mut after.state, ChunkState::Live) == ChunkState::Lost,
     };
-    if is_so {
+    if is_applied {
         replace(state, chunk, Some(&before), &after)?;
     }
-    Ok(is_so)
+    Ok(is_applied)
 }
 
 /// Looks up the index entries of chunks.

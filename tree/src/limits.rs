@@ -104,7 +104,7 @@ pub const AUDIT_EVENT_COUNT_MAX: u64 = 1_000_000;
 /// Maximum number of revocations retained. Beyond it, session tokens must be renewed early.
 pub const REVOCATION_COUNT_MAX: u64 = 100_000;
 /// Maximum number of revocations one command prunes: more than it adds, so the backlog shrinks.
-pub const REVOCATION_FORGOTTEN_COUNT_MAX: usize = 2 * REVOCATION_PAGE_COUNT_MAX;
+pub const REVOCATION_PRUNE_COUNT_MAX: usize = 2 * REVOCATION_PAGE_COUNT_MAX;
 
 /// A gap this long starts a new editing session, whose first version is also kept.
 pub const SESSION_PAUSE: Duration = Duration::from_secs(1800);

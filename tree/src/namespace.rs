@@ -7,6 +7,7 @@
 mod answers;
 mod canonical;
 mod catalog;
+mod clean;
 mod content;
 mod custody;
 mod fence;
@@ -26,7 +27,6 @@ mod retention;
 mod row;
 mod served;
 mod sharing;
-mod tidy;
 mod transfer;
 mod tree;
 
@@ -59,7 +59,7 @@ pub use references::{References, list_references};
 pub use released::released;
 pub use replication::{content_policy, lag, list_lag};
 pub use retention::{
-    Aged, RetentionTerms, list_pins, next_doomed, old_removed, old_versions, overdue, retention,
+    ExpiredVersions, RetentionTerms, list_pins, next_doomed, old_removed, old_versions, overdue, retention,
 };
 pub use served::ServedSlots;
 pub use sharing::{

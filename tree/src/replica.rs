@@ -36,7 +36,7 @@ pub trait Machine: Send + Sync + 'static {
 /// A partition's machine on this node.
 #[derive(Debug)]
 pub struct Replica<M> {
-    /// The target partition.
+    /// The partition's id.
     partition: PartitionId,
     /// The newest feature level that this build supports.
     newest: FeatureLevel,
@@ -92,7 +92,7 @@ impl<M: Machine> Replica<M> {
             Logged::Command { level: needed, body } => {
                 let stamped: Stamped<M::Command> = proto::decode(body).map_err(unreadable)?;
                 if stamped.command.level() != needed {
-                    return Err(unreadable(Error::invalid(format!("it is not one of level {needed}"))));
+                    return Err(unreadable(Error::invalid(format!("it does not belong to level {needed}"))));
                 }
                 let mut draft = Draft::new(state, At { time: stamped.time, ..at });
                 let answer = self.machine.carry_out(&mut draft, stamped.command)?;

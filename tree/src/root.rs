@@ -56,7 +56,7 @@ pub use restore::{Restorer, is_one_history, restore_row, restored_epoch, restore
 pub use revocations::revocations_after;
 use row::{SealedSecrets, TokenRow};
 pub use slots::slot_ledger;
-use tokens::Shown;
+use tokens::TokenStatus;
 pub use tokens::list_tokens;
 pub use voters::{desired_regional_voters, desired_voters};
 
@@ -95,11 +95,11 @@ pub fn retention(state: &dyn Read) -> Result<Retention> {
 /// `Denied` unless the token is valid at `now` for this request. It is checked again on use, but only this
 /// check rejects a token dated by a clock that ran ahead.
 pub fn check_token(state: &dyn Read, hash: &[u8; 32], request: &[u8; 32], now: Millis) -> Result<()> {
-    let shown = || {
-        tokens::show(state, hash, request, now)?;
-        tokens::check_end(state, hash, now)
+    let verify = || {
+        tokens::validate(state, hash, request, now)?;
+        tokens::check_lifetime(state, hash, now)
     };
-    shown().map_err(Failure::into_error)
+    verify().map_err(Failure::into_error)
 }
 
 /// Whether any tokens or certificates have expired.
@@ -130,11 +130,11 @@ pub fn plan_change(state: &dyn Read, change: MapChange) -> Result<RootCommand> {
     let base = registry.map.epoch;
     // A change rejected here may be valid in a newer state; if not, it is rejected there with the same
     // message.
-    let made = registry.change(&change);
+    let outcome = registry.change(&change);
     let Registry { map, layout, .. } = registry;
-    let place = |region| Some((region, plan::follow_up(map.within(region), &change, &layout.applied)?));
+    let place = |region| Some((region, plan::recompute_table(map.within(region), &change, &layout.applied)?));
     let mut placed =
-        BTreeMap::from_iter(map.stores().filter(|_| made.is_ok()).filter_map(|store| place(store.region)));
+        BTreeMap::from_iter(map.stores().filter(|_| outcome.is_ok()).filter_map(|store| place(store.region)));
     Ok(match map.has_regions() {
         true => RootCommand::ChangeRegionalMap(Box::new(ChangeMap { base, change, placed: None }), placed),
         false => {
@@ -204,8 +204,12 @@ impl Machine for RootMachine {
             }
             RootCommand::RevokeCertificates { which, own, force } => {
                 answer::of(registry(draft).and_then(|registry| {
-                    let alone = alone(&registry.map);
-                    certificates::revoke(draft, &which, &certificates::Safeguards { own, alone, force })
+                    let sole_voter_nodes = sole_voters(&registry.map);
+                    certificates::revoke(
+                        draft,
+                        &which,
+                        &certificates::Safeguards { own, sole_voter_nodes, force },
+                    )
                 }))
             }
             RootCommand::ForgetExpired => {
@@ -250,7 +254,7 @@ fn apply_bootstrap(draft: &mut Draft<'_>, bootstrap: &Bootstrap) -> Result<Clust
     draft.put(row::KEY_RING, &bootstrap.keys);
     draft.put(row::NODE_COUNT, &1u64);
     draft.put(row::MAP, &first);
-    certificates::found(draft, &bootstrap.certificates);
+    certificates::record_initial(draft, &bootstrap.certificates);
     Ok(bootstrap.cluster)
 }
 
@@ -292,7 +296,7 @@ fn change_map(
     match (&change, changed.node) {
         (MapChange::AddNode { token_hash, terms, .. }, Some(id)) => {
             let issued = certificates::issue(draft, &Identity::Node(id), terms)?;
-            tokens::use_up(draft, token_hash, terms.request, id, issued.serial)?;
+            tokens::record_use(draft, token_hash, terms.request, id, issued.serial)?;
             changed.certificate = Some(issued);
         }
         (MapChange::Regions(_), _) => {
@@ -324,8 +328,8 @@ fn change_map(
         return Ok(changed);
     }
     check_table(&registry.map).map_err(Failure::Refused)?;
-    let given = |map: &ClusterMap| (map.cluster, map.profile, map.pg_count);
-    assert_eq!(given(&registry.map), given(&before.map), "a cluster is born with these");
+    let fixed = |map: &ClusterMap| (map.cluster, map.profile, map.pg_count);
+    assert_eq!(fixed(&registry.map), fixed(&before.map), "these are fixed at bootstrap");
     assert_eq!(registry.map.epoch, epoch, "a change leaves the epoch to this function (I-PLACE)");
     registry.map.epoch = epoch.next();
     changed.epoch = registry.map.epoch;
@@ -344,8 +348,8 @@ fn admit(
     token_hash: &[u8; 32],
     terms: &CertificateTerms,
 ) -> Result<Option<MapChanged>, Failure> {
-    let used = match tokens::show(draft, token_hash, &terms.request, draft.at.time)? {
-        Shown::Valid(Grant::JoinRegion(_, region))
+    let used = match tokens::validate(draft, token_hash, &terms.request, draft.at.time)? {
+        TokenStatus::Valid(Grant::JoinRegion(_, region))
             if map.regions.find(Location::parse(&new.zone).region) != Some(region) =>
         {
             let name = map.regions.name(region);
@@ -353,14 +357,14 @@ fn admit(
                 "the token admits nodes only in region {name}: check the key `region`"
             )));
         }
-        Shown::Valid(grant) if grant.admits(&new.roles) => return Ok(None),
-        Shown::Valid(grant) => {
+        TokenStatus::Valid(grant) if grant.admits(&new.roles) => return Ok(None),
+        TokenStatus::Valid(grant) => {
             return refuse(Error::denied(format!(
                 "the token is good for {grant}, not for roles {:?}: create one with `cloudsync admin token create --role meta`",
                 new.roles
             )));
         }
-        Shown::UsedBySame(used) => used,
+        TokenStatus::UsedBySame(used) => used,
     };
     let id = used.node;
     let store = new.store.filter(|_| new.roles.contains(&Role::Meta));
@@ -407,23 +411,23 @@ fn issue(
         }
         return certificates::issue(draft, identity, terms);
     };
-    match tokens::show(draft, &hash, &terms.request, draft.at.time)? {
-        Shown::UsedBySame(used) => certificates::find(draft, identity, used.certificate),
-        Shown::Valid(Grant::Renew(renewed)) if node == Some(renewed) => {
+    match tokens::validate(draft, &hash, &terms.request, draft.at.time)? {
+        TokenStatus::UsedBySame(used) => certificates::find(draft, identity, used.certificate),
+        TokenStatus::Valid(Grant::Renew(renewed)) if node == Some(renewed) => {
             let issued = certificates::issue(draft, identity, terms)?;
-            tokens::use_up(draft, &hash, terms.request, renewed, issued.serial)?;
+            tokens::record_use(draft, &hash, terms.request, renewed, issued.serial)?;
             Ok(issued)
         }
-        Shown::Valid(grant) => refuse(Error::denied(format!(
+        TokenStatus::Valid(grant) => refuse(Error::denied(format!(
             "the token is good for {grant}, not for renewing the certificate of {identity}"
         ))),
     }
 }
 
 /// Nodes that are the only voter of some partition.
-fn alone(map: &ClusterMap) -> Vec<NodeId> {
+fn sole_voters(map: &ClusterMap) -> Vec<NodeId> {
     let voters = map.partitions.iter().map(|partition| &partition.voters[..]);
-    voters.filter_map(|voters| if let [alone] = voters { Some(*alone) } else { None }).collect()
+    voters.filter_map(|voters| if let [only] = voters { Some(*only) } else { None }).collect()
 }
 
 /// Checks the map's invariants, and that no placement group has two slots on one disk (I-PLACE).

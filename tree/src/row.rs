@@ -146,13 +146,13 @@ mod tests {
 
     /// Version 2 represents the data of version 1 differently.
     #[derive(Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
-    struct Grown {
+    struct Extended {
         name: String,
         count: u64,
     }
 
-    impl Row for Grown {
-        const NAME: &'static str = "grown";
+    impl Row for Extended {
+        const NAME: &'static str = "extended";
         const VERSION: u8 = 2;
 
         fn version_at(level: FeatureLevel) -> u8 {
@@ -172,48 +172,52 @@ mod tests {
         }
     }
 
-    fn grown(count: u64) -> Grown {
-        Grown { name: "a".into(), count }
+    fn extended(count: u64) -> Extended {
+        Extended { name: "a".into(), count }
     }
 
     #[test]
     fn rows_are_frozen() {
         assert_eq!(encode(&7u64, FeatureLevel(1))[..], [1, 1, 0, 7]);
-        assert_eq!(encode(&grown(5), FeatureLevel(2))[..], [1, 1, 0, 1, b'a']);
-        assert_eq!(encode(&grown(5), FeatureLevel(3))[..], [2, 1, 0, 1, b'a', 5]);
+        assert_eq!(encode(&extended(5), FeatureLevel(2))[..], [1, 1, 0, 1, b'a']);
+        assert_eq!(encode(&extended(5), FeatureLevel(3))[..], [2, 1, 0, 1, b'a', 5]);
     }
 
     #[test]
     fn all_versions_up_to_the_newest_are_read() {
         for (level, want) in [(1, 0), (2, 0), (3, 5), (9, 5)] {
-            assert_eq!(decode::<Grown>(&encode(&grown(5), FeatureLevel(level))), Ok(grown(want)), "{level}");
+            assert_eq!(
+                decode::<Extended>(&encode(&extended(5), FeatureLevel(level))),
+                Ok(extended(want)),
+                "{level}"
+            );
         }
     }
 
     /// Equal rows have equal bytes, however they were stored.
     #[test]
     fn the_canonical_form_does_not_depend_on_storage() {
-        let (old, new) = (encode(&grown(0), FeatureLevel(1)), encode(&grown(0), FeatureLevel(3)));
+        let (old, new) = (encode(&extended(0), FeatureLevel(1)), encode(&extended(0), FeatureLevel(3)));
         assert_ne!(old, new);
         for level in [1, 3].map(FeatureLevel) {
-            assert_eq!(canonical::<Grown>(&old, level), canonical::<Grown>(&new, level));
+            assert_eq!(canonical::<Extended>(&old, level), canonical::<Extended>(&new, level));
         }
-        let long = Grown { name: "a".repeat(2000), count: 0 };
+        let long = Extended { name: "a".repeat(2000), count: 0 };
         let plain = [&[1][..], &[1, 0], &long.to_plain(1)].concat();
         assert_ne!(plain, encode(&long, FeatureLevel(1)), "stored rows are compressed");
-        assert_eq!(canonical::<Grown>(&plain, FeatureLevel(1)), Ok(long.to_plain(1)));
+        assert_eq!(canonical::<Extended>(&plain, FeatureLevel(1)), Ok(long.to_plain(1)));
     }
 
     #[test]
     fn bad_rows_halt_with_a_remedy() {
-        let error_of = |bytes: &[u8]| decode::<Grown>(bytes).unwrap_err().to_string() + "\n";
+        let error_of = |bytes: &[u8]| decode::<Extended>(bytes).unwrap_err().to_string() + "\n";
         let lines = [&[][..], &[0, 1, 0, 1, b'a'], &[3, 1, 0], &[1, 1, 0, 9], &[2, 9, 0]].map(error_of);
         expect![[r#"
-            corrupt: a row of the table 'grown' cannot be read (it is empty): the state on this node is damaged, let it be replaced
-            corrupt: a row of the table 'grown' cannot be read (its version is 0): the state on this node is damaged, let it be replaced
-            unavailable: a row of the table 'grown' has version 3, this build knows 2: update this node
-            corrupt: a row of the table 'grown' cannot be read (message cannot be read: Hit the end of buffer, expected more data): the state on this node is damaged, let it be replaced
-            corrupt: a row of the table 'grown' cannot be read (message cannot be read: its version is 9, this program knows 1; update the older side): the state on this node is damaged, let it be replaced
+            corrupt: a row of the table 'extended' cannot be read (it is empty): the state on this node is damaged, let it be replaced
+            corrupt: a row of the table 'extended' cannot be read (its version is 0): the state on this node is damaged, let it be replaced
+            unavailable: a row of the table 'extended' has version 3, this build knows 2: update this node
+            corrupt: a row of the table 'extended' cannot be read (message cannot be read: Hit the end of buffer, expected more data): the state on this node is damaged, let it be replaced
+            corrupt: a row of the table 'extended' cannot be read (message cannot be read: its version is 9, this program knows 1; update the older side): the state on this node is damaged, let it be replaced
         "#]]
         .assert_eq(&lines.concat());
     }

@@ -131,14 +131,17 @@ fn check_halts<M: Machine>(kind: &Kind<M>) {
             match replica.apply(&mut overlay, index, command) {
                 Ok(answer) => {
                     assert_eq!(answer, *want);
-                    assert!(!failing.has_failed(), "read {fails} of command {index} fails and is an outcome");
+                    assert!(
+                        !failing.has_failed(),
+                        "read {fails} of command {index} failed, yet the command produced a result"
+                    );
                     break;
                 }
                 Err(halt) => {
                     let (halt, place) =
                         (halt.to_string(), format!("partition 3 stops before command {index}"));
                     assert!(halt.contains(&place) && halt.contains("checksum"), "{halt}");
-                    assert!(overlay.is_empty(), "command {index} halts and leaves a trace");
+                    assert!(overlay.is_empty(), "command {index} halted but left changes");
                     halts += 1;
                 }
             }
@@ -168,14 +171,14 @@ fn check_digests<M: Machine>(kind: &Kind<M>) {
     for (index, command) in (1..).zip(&log) {
         replica.apply(&mut overlay, index, command).unwrap();
     }
-    assert_eq!(digest(kind, &overlay), want, "in other batches");
+    assert_eq!(digest(kind, &overlay), want, "applied as one batch");
     // A snapshot that another build has stored without compression.
     let plain = |(key, value): (Vec<u8>, Vec<u8>)| {
         let plain = proto::open(&value[1..]).unwrap();
         (key, [&value[..1], &[1, 0], &plain].concat())
     };
     let copy = store(rows(&kv).into_iter().map(plain));
-    assert_eq!(digest(kind, &copy), want, "stored in another way");
+    assert_eq!(digest(kind, &copy), want, "stored uncompressed");
     for (at, (key, value)) in rows(&kv).iter().enumerate() {
         let mut others = rows(&kv);
         others.remove(at);
@@ -208,8 +211,8 @@ fn check_fields<M: Machine>(kind: &Kind<M>) {
     let all = rows(&kv);
     for at in 0..all.len() {
         let plain = proto::open(&all[at].1[1..]).unwrap().into_owned();
-        let meant = if all[at].0.get(2) == Some(&b'r') { 16 } else { plain.len().min(200) };
-        for byte in 0..meant {
+        let significant = if all[at].0.get(2) == Some(&b'r') { 16 } else { plain.len().min(200) };
+        for byte in 0..significant {
             let mut damaged = plain.clone();
             damaged[byte] ^= 1;
             let mut others = all.clone();
@@ -286,9 +289,9 @@ fn an_unreadable_command_halts_with_a_remedy() {
         tenant: TenantId::FIRST,
     };
     let good = Stamped { time: Millis(1), command: create }.encode();
-    let mut of_no_level = good.to_vec();
-    of_no_level[2] = 0;
-    let log = [&b"rubbish"[..], b"", &good[..good.len() - 1], &[&good[..], &[0]].concat(), &of_no_level];
+    let mut level_zero = good.to_vec();
+    level_zero[2] = 0;
+    let log = [&b"rubbish"[..], b"", &good[..good.len() - 1], &[&good[..], &[0]].concat(), &level_zero];
     for command in log {
         let kv = MemKv::new(0);
         let halt = step(&NAMESPACES.replica(), &kv, 77, command).unwrap_err().to_string();

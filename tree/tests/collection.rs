@@ -23,7 +23,7 @@ use setting::Mutant::{self, *};
 use setting::Setting;
 use state::Violation;
 
-/// Writers and the collector; two partitions of a slot each.
+/// Writers and the collector, with two partitions of one slot each.
 const WRITERS: Setting = Setting {
     chunks: 1,
     slots: 2,
@@ -51,7 +51,7 @@ const TREES: Setting = Setting { moves_trees: true, ..WRITERS };
 
 /// Asserts that every state is safe, and the number of states.
 #[track_caller]
-fn is_safe(setting: Setting, states: usize) {
+fn assert_safe(setting: Setting, states: usize) {
     match search(&setting, Violation::Condemned) {
         Ok(found) => assert_eq!(found, states, "states of {setting:?}"),
         Err(steps) => panic!("a chunk that is needed is condemned in {setting:?}:\n{}", lines(&steps)),
@@ -60,7 +60,7 @@ fn is_safe(setting: Setting, states: usize) {
 
 /// Asserts that disabling these rules loses a needed chunk, and the minimum number of steps.
 #[track_caller]
-fn loses(setting: Setting, broken: &'static [Mutant], steps: usize) {
+fn assert_loses_data(setting: Setting, broken: &'static [Mutant], steps: usize) {
     match search(&Setting { broken, ..setting }, Violation::Lost) {
         Ok(states) => panic!("{broken:?} does no harm in {states} states of {setting:?}"),
         Err(found) => assert_eq!(found.len(), steps, "steps with {broken:?}:\n{}", lines(&found)),
@@ -73,63 +73,63 @@ fn lines(steps: &[search::Step]) -> String {
 
 #[test]
 fn writers_and_the_collector() {
-    is_safe(Setting { chunks: 2, loses_marks: true, ..WRITERS }, 89_756);
-    is_safe(FAILURES, 1_962);
-    loses(WRITERS, &[NoFence], 18);
-    loses(WRITERS, &[PinWithoutTouch], 25);
-    loses(FAILURES, &[MarksForgotten], 25);
+    assert_safe(Setting { chunks: 2, loses_marks: true, ..WRITERS }, 89_756);
+    assert_safe(FAILURES, 1_962);
+    assert_loses_data(WRITERS, &[NoFence], 18);
+    assert_loses_data(WRITERS, &[PinWithoutTouch], 25);
+    assert_loses_data(FAILURES, &[MarksForgotten], 25);
 }
 
 /// The second marking is redundant while all other rules hold. It is defence in depth.
 #[test]
 fn the_second_marking_is_a_safety_net() {
-    is_safe(Setting { broken: &[SweepWithoutSecondMarking], ..FAILURES }, 1_966);
-    is_safe(Setting { broken: &[SweepWithoutSecondMarking], ..READERS }, 1_187);
+    assert_safe(Setting { broken: &[SweepWithoutSecondMarking], ..FAILURES }, 1_966);
+    assert_safe(Setting { broken: &[SweepWithoutSecondMarking], ..READERS }, 1_187);
     let late = Setting { broken: &[FenceAfterSnapshot], ..WRITERS };
     assert_eq!(search(&late, Violation::Lost), Ok(1_752));
-    loses(WRITERS, &[FenceAfterSnapshot, SweepWithoutSecondMarking], 15);
+    assert_loses_data(WRITERS, &[FenceAfterSnapshot, SweepWithoutSecondMarking], 15);
 }
 
 /// References are copied within a partition, so marking must read it from one snapshot.
 #[test]
 fn copies_need_no_receipt() {
-    is_safe(COPIES, 1_234);
-    loses(COPIES, &[SnapshotInPages], 30);
+    assert_safe(COPIES, 1_234);
+    assert_loses_data(COPIES, &[SnapshotInPages], 30);
 }
 
 #[test]
 fn readers_get_a_grace_period() {
-    is_safe(READERS, 1_183);
-    loses(READERS, &[SweepWithoutGrace], 19);
-    loses(READERS, &[SweepByGeneration], 30);
+    assert_safe(READERS, 1_183);
+    assert_loses_data(READERS, &[SweepWithoutGrace], 19);
+    assert_loses_data(READERS, &[SweepByGeneration], 30);
     // The second marking protects references, but not readers whose reference is removed.
-    loses(READERS, &[FenceAfterSnapshot], 21);
+    assert_loses_data(READERS, &[FenceAfterSnapshot], 21);
 }
 
 #[test]
 fn shards_without_a_row() {
-    is_safe(ORPHANS, 3_724);
-    loses(ORPHANS, &[ReclaimTooEarly], 5);
-    loses(Setting { chunks: 2, ..ORPHANS }, &[ReclaimByHearsay], 6);
-    loses(ORPHANS, &[RowBeforeEpoch], 6);
-    loses(ORPHANS, &[IndexAdoptsSmallerEpoch], 7);
+    assert_safe(ORPHANS, 3_724);
+    assert_loses_data(ORPHANS, &[ReclaimTooEarly], 5);
+    assert_loses_data(Setting { chunks: 2, ..ORPHANS }, &[ReclaimByHearsay], 6);
+    assert_loses_data(ORPHANS, &[RowBeforeEpoch], 6);
+    assert_loses_data(ORPHANS, &[IndexAdoptsSmallerEpoch], 7);
 }
 
 /// A manifest node's receipt requires receipts for all its entries.
 #[test]
 fn manifest_nodes() {
-    is_safe(NODES, 30_762);
-    loses(NODES, &[PinOfNode], 32);
+    assert_safe(NODES, 30_762);
+    assert_loses_data(NODES, &[PinOfNode], 32);
 }
 
 #[test]
 fn slots_move() {
-    is_safe(SLOTS, 11_250);
-    loses(SLOTS, &[CoverageByPartition], 31);
-    loses(SLOTS, &[OnlyMovedSlotMarkedAgain], 30);
-    loses(SLOTS, &[MovedSlotNotMarkedAgain], 29);
+    assert_safe(SLOTS, 11_250);
+    assert_loses_data(SLOTS, &[CoverageByPartition], 31);
+    assert_loses_data(SLOTS, &[OnlyMovedSlotMarkedAgain], 30);
+    assert_loses_data(SLOTS, &[MovedSlotNotMarkedAgain], 29);
     // If references stay in their slots, a scanned slot needs no rescan.
-    is_safe(Setting { copies: false, broken: &[MovedSlotNotMarkedAgain], ..SLOTS }, 8_928);
+    assert_safe(Setting { copies: false, broken: &[MovedSlotNotMarkedAgain], ..SLOTS }, 8_928);
 }
 
 /// A slot carries the higher fence along, so a new partition's initial fence does not matter. With a barrier,
@@ -138,34 +138,34 @@ fn slots_move() {
 fn fences_of_slots_that_move() {
     const READ: Setting = Setting { has_readers: true, ..SLOTS };
     const BARRIER: Setting = Setting { has_barrier: true, ..READ };
-    is_safe(READ, 41_118);
-    is_safe(Setting { broken: &[NewPartitionAtZero], ..READ }, 72_543);
-    loses(READ, &[AdoptSmallerFence], 29);
-    is_safe(Setting { broken: &[AdoptSmallerFence], ..BARRIER }, 20_127);
-    loses(BARRIER, &[AdoptSmallerFence, NewPartitionAtZero], 29);
+    assert_safe(READ, 41_118);
+    assert_safe(Setting { broken: &[NewPartitionAtZero], ..READ }, 72_543);
+    assert_loses_data(READ, &[AdoptSmallerFence], 29);
+    assert_safe(Setting { broken: &[AdoptSmallerFence], ..BARRIER }, 20_127);
+    assert_loses_data(BARRIER, &[AdoptSmallerFence, NewPartitionAtZero], 29);
 }
 
 #[test]
 fn subtrees_move() {
-    is_safe(TREES, 8_210);
-    is_safe(Setting { slots: 3, partitions: 3, owners: [0, 1, 2], ..TREES }, 278_144);
-    loses(TREES, &[MoveWithoutRoot], 27);
-    loses(TREES, &[TombstoneDroppedEarly], 27);
-    loses(TREES, &[TombstoneCountedFromLeaving], 34);
+    assert_safe(TREES, 8_210);
+    assert_safe(Setting { slots: 3, partitions: 3, owners: [0, 1, 2], ..TREES }, 278_144);
+    assert_loses_data(TREES, &[MoveWithoutRoot], 27);
+    assert_loses_data(TREES, &[TombstoneDroppedEarly], 27);
+    assert_loses_data(TREES, &[TombstoneCountedFromLeaving], 34);
     // If all fences are raised before any scan, the first fence after the move is late enough.
-    is_safe(Setting { has_barrier: true, broken: &[TombstoneDroppedEarly], ..TREES }, 3_986);
+    assert_safe(Setting { has_barrier: true, broken: &[TombstoneDroppedEarly], ..TREES }, 3_986);
 }
 
 #[test]
 fn slots_and_subtrees_move() {
     const BOTH: Setting = Setting { moves_trees: true, ..SLOTS };
-    is_safe(Setting { copies: false, broken: &[MovedSlotNotMarkedAgain], ..BOTH }, 149_856);
-    loses(BOTH, &[TombstoneDroppedByAdoption, NewPartitionAhead], 30);
+    assert_safe(Setting { copies: false, broken: &[MovedSlotNotMarkedAgain], ..BOTH }, 149_856);
+    assert_loses_data(BOTH, &[TombstoneDroppedByAdoption, NewPartitionAhead], 30);
 }
 
 #[test]
 fn everything_at_once() {
-    is_safe(
+    assert_safe(
         Setting { moves_slots: true, moves_trees: true, copies: true, has_readers: true, ..FAILURES },
         450_794,
     );

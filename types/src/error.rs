@@ -24,7 +24,7 @@ pub enum Advice {
 
 /// The error type shared by all crates and sent over the network.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(from = "SentError", into = "SentError")]
+#[serde(from = "WireError", into = "WireError")]
 pub struct Error {
     kind: ErrorKind,
     message: String,
@@ -34,7 +34,7 @@ pub struct Error {
 
 /// The serialized form of an error, used in messages and rows.
 #[derive(Serialize, Deserialize)]
-struct SentError {
+struct WireError {
     kind: ErrorKind,
     message: String,
     detail: u32,
@@ -185,13 +185,13 @@ impl From<std::io::Error> for Error {
     }
 }
 
-impl From<SentError> for Error {
-    fn from(SentError { kind, message, detail }: SentError) -> Self {
+impl From<WireError> for Error {
+    fn from(WireError { kind, message, detail }: WireError) -> Self {
         Self::received(kind, message, detail)
     }
 }
 
-impl From<Error> for SentError {
+impl From<Error> for WireError {
     fn from(error: Error) -> Self {
         Self { kind: error.kind, detail: error.detail(), message: error.message }
     }
@@ -240,14 +240,14 @@ mod tests {
 
     #[test]
     fn errors_without_codes_are_classified_by_message() {
-        let code = |kind, words, detail| Error::received(kind, words, detail).code();
-        let words = "there is no object of this key";
-        assert_eq!(code(ErrorKind::NotFound, words, 0), Some(ErrorCode::NoObject));
+        let code = |kind, text, detail| Error::received(kind, text, detail).code();
+        let text = "there is no object of this key";
+        assert_eq!(code(ErrorKind::NotFound, text, 0), Some(ErrorCode::NoObject));
         assert_eq!(
-            code(ErrorKind::NotFound, words, ErrorCode::NoVersion.number()),
+            code(ErrorKind::NotFound, text, ErrorCode::NoVersion.number()),
             Some(ErrorCode::NoVersion)
         );
-        assert_eq!(Error::not_found(words).code(), None, "errors of this build say what they mean");
+        assert_eq!(Error::not_found(text).code(), None, "this build sets codes explicitly");
         // The retry delay of a `Busy` error must not be read as a code.
         assert_eq!(code(ErrorKind::Busy, "full", 1), None);
     }

@@ -55,9 +55,9 @@ macro_rules! byte_ids {
 }
 
 number_ids! {
-    /// A process of the cluster. Assigned by the root partition and never reused.
+    /// A cluster node. Assigned by the root partition and never reused.
     NodeId(u64),
-    /// A disk of a node. Assigned by the root partition and never reused.
+    /// A node's disk. Assigned by the root partition and never reused.
     DiskId(u32),
     /// A placement group: all chunks whose id starts with the same bits.
     PgId(u16),
@@ -66,13 +66,13 @@ number_ids! {
     ReplicaId(u64),
     /// A region of the cluster. Never reused; a cluster without regions is region 0.
     RegionId(u8),
-    /// A Raft group of the metadata.
+    /// A metadata Raft group.
     PartitionId(u32),
-    /// A root that is shared and synced as one. Its upper bits are the slot it was created in.
+    /// A directory tree that is shared and synced as a unit. Its upper bits are the slot it was created in.
     NamespaceId(u64),
     /// A file or directory. Unique in the cluster: its upper bits are the slot it was created in.
     InodeId(u64),
-    /// A version of a file or link, counted from 1 for each.
+    /// A version of a file or link, numbered from 1 within each.
     VersionId(u64),
     /// A signed-in device or token. The upper bits are the account's slot.
     DeviceId(u64),
@@ -93,7 +93,7 @@ number_ids! {
     /// The owner of data. One tenant's data can be made unreadable without affecting the others. 0 is the
     /// cluster itself.
     TenantId(u32),
-    /// A key of the key ring. Never reused in a cluster; 0 is the key that unlocks the ring.
+    /// A key in the key ring. Never reused in a cluster; 0 is the key that unlocks the ring.
     KeyId(u32),
     /// A deduplication domain, one per tenant. A chunk's existence is never revealed outside its scope.
     Scope(u32),
@@ -121,16 +121,16 @@ byte_ids! {
 }
 
 impl Serial {
-    const UNCOUNTED: u64 = 1 << 63;
+    const OFFLINE: u64 = 1 << 63;
 
     /// A random serial for a certificate issued outside the root partition.
     pub fn uncounted(random: u64) -> Self {
-        Self(random | Self::UNCOUNTED)
+        Self(random | Self::OFFLINE)
     }
 
     /// Whether the root partition issued the certificate, and so can list it.
     pub fn is_counted(self) -> bool {
-        self.0 & Self::UNCOUNTED == 0
+        self.0 & Self::OFFLINE == 0
     }
 }
 
@@ -220,7 +220,10 @@ impl ReplicaId {
 
     /// The `store`-th store of `node`.
     pub fn new(node: NodeId, store: u16) -> Self {
-        assert!(node <= Self::NODE_MAX, "nodes are counted from 1, and read no larger");
+        assert!(
+            node <= Self::NODE_MAX,
+            "node ids are assigned from 1, and larger ones are rejected on decoding"
+        );
         Self(node.0 << 16 | u64::from(store))
     }
 
@@ -238,7 +241,7 @@ impl ReplicaId {
 impl TenantId {
     /// The cluster itself, which owns the internal secrets.
     pub const CLUSTER: Self = Self(0);
-    /// The tenant that every cluster begins with.
+    /// Every cluster's initial tenant.
     pub const FIRST: Self = Self(1);
 }
 
@@ -251,7 +254,7 @@ impl FeatureLevel {
 const FINGERPRINT_MASK: u64 = (1 << 40) - 1;
 
 impl Generation {
-    /// A generation of `epoch`, of stored bytes with this fingerprint (its lower 40 bits).
+    /// Combines `epoch` with the lower 40 bits of the stored bytes' fingerprint.
     pub fn new(epoch: GcEpoch, fingerprint: u64) -> Self {
         Self((u64::from(epoch.0) << 40) | (fingerprint & FINGERPRINT_MASK))
     }
@@ -281,7 +284,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn chunk_keys_are_in_the_order_of_their_bytes() {
+    fn chunk_keys_sort_like_their_encodings() {
         let key = |id: u8, scope| ChunkKey { id: ChunkId([id; 32]), scope: Scope(scope) };
         let keys = [key(1, 1), key(1, 2), key(1, 256), key(2, 1)];
         assert!(keys.is_sorted() && keys.map(ChunkKey::to_bytes).is_sorted());
@@ -298,7 +301,7 @@ mod tests {
     }
 
     #[test]
-    fn a_generation_knows_its_epoch() {
+    fn a_generation_encodes_its_epoch() {
         let generation = Generation::new(GcEpoch(7), u64::MAX);
         assert_eq!(generation.epoch(), GcEpoch(7));
         assert!(generation.is_like(Generation::new(GcEpoch(8), u64::MAX)));

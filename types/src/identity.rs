@@ -10,7 +10,7 @@ use crate::{Error, NodeId, Result};
 /// A caller's identity, as proven by its certificate. The `access` crate decides its permissions.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Identity {
-    /// A process of the cluster.
+    /// A cluster node.
     Node(NodeId),
     /// A person or program that administers the cluster.
     Admin(String),
@@ -24,7 +24,7 @@ pub enum Identity {
 }
 
 impl Identity {
-    /// True for a process of the cluster.
+    /// True for a cluster node.
     pub fn is_node(&self) -> bool {
         matches!(self, Identity::Node(_))
     }
@@ -39,7 +39,7 @@ impl Identity {
         matches!(self, Identity::Admin(_))
     }
 
-    /// True for the process of this node.
+    /// Whether this is the given node's identity.
     pub fn is_of(&self, node: NodeId) -> bool {
         *self == Identity::Node(node)
     }
@@ -64,7 +64,8 @@ impl Identity {
         }
     }
 
-    /// Reads the text that [`fmt::Display`] writes, such as `node/3`. Anything else, `anonymous` too, is `Invalid`.
+    /// Reads the text that [`fmt::Display`] writes, such as `node/3`. Anything else is `Invalid`, including
+    /// `anonymous`.
     pub fn parse(text: &str) -> Result<Self> {
         let bad = || Error::invalid(format!("{text:?} is not node|admin|user|edge/<name>"));
         let (role, name) = text.split_once('/').ok_or_else(bad)?;

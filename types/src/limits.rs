@@ -117,7 +117,7 @@ pub const DISK_ADOPT_TIMEOUT: Duration = Duration::from_secs(6);
 
 // ---- times: this machine -----------------------------------------------------------------------------------------
 
-/// How often to check whether a process has ended.
+/// How often to check whether a process has exited.
 pub const PROCESS_POLL_PERIOD: Duration = Duration::from_millis(20);
 /// Default time a voter may be down before it is replaced: longer than a reboot or an update.
 pub const META_DOWN_OUT_DEFAULT: Duration = Duration::from_secs(600);

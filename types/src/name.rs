@@ -109,13 +109,13 @@ impl Path {
         self.0.is_empty()
     }
 
-    /// The last component and the path above it; `None` for the root.
+    /// The parent path and the last component; `None` for the root.
     pub fn split_last(&self) -> Option<(Path, &Name)> {
         let (name, parent) = self.0.split_last()?;
         Some((Path(parent.to_vec()), name))
     }
 
-    /// This path with `name` below it; `Invalid` when that is too long or too deep.
+    /// This path with `name` appended; `Invalid` when that is too long or too deep.
     pub fn join(&self, name: Name) -> Result<Self> {
         let mut names = self.0.clone();
         names.push(name);
@@ -166,8 +166,8 @@ impl NamespaceName {
     /// Checks a namespace name; the `Invalid` error describes the syntax.
     pub fn parse(text: &str) -> Result<Self> {
         let allowed = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b"-_.".contains(&b);
-        let first = text.bytes().next().is_some_and(|b| b.is_ascii_alphanumeric());
-        if !first || text.len() > 63 || !text.bytes().all(allowed) {
+        let has_valid_start = text.bytes().next().is_some_and(|b| b.is_ascii_alphanumeric());
+        if !has_valid_start || text.len() > 63 || !text.bytes().all(allowed) {
             return Err(Error::invalid(format!(
                 "namespace name {} must be 1 to 63 of a-z 0-9 - _ . and start with a letter or digit",
                 shorten(text)
@@ -176,7 +176,7 @@ impl NamespaceName {
         Ok(Self(text.to_owned()))
     }
 
-    /// The text, all of it ASCII.
+    /// The name, which is ASCII.
     pub fn as_str(&self) -> &str {
         &self.0
     }

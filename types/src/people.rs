@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::limits::IDENTITY_NAME_SIZE_MAX;
 use crate::{Error, Result};
 
-macro_rules! names_of_people {
+macro_rules! principal_names {
     ($($(#[$doc:meta])* $name:ident = $what:literal),* $(,)?) => {$(
         $(#[$doc])*
         #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -20,7 +20,7 @@ macro_rules! names_of_people {
                 parse(text, $what).map(Self)
             }
 
-            /// The text, all of it ASCII.
+            /// The name, which is ASCII.
             pub fn as_str(&self) -> &str {
                 &self.0
             }
@@ -52,7 +52,7 @@ macro_rules! names_of_people {
     )*};
 }
 
-names_of_people! {
+principal_names! {
     /// A login name: 1 to 64 of `a-z 0-9 - _ . @ +`, starting with a letter or digit. Never reassigned, so it
     /// identifies a user permanently.
     Login = "login name",
@@ -64,8 +64,8 @@ names_of_people! {
 fn parse(text: &str, what: &str) -> Result<String> {
     let name = text.to_ascii_lowercase();
     let allowed = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b"-_.@+".contains(&b);
-    let begins_well = name.bytes().next().is_some_and(|b| b.is_ascii_alphanumeric());
-    if begins_well && name.len() <= IDENTITY_NAME_SIZE_MAX && name.bytes().all(allowed) {
+    let has_valid_start = name.bytes().next().is_some_and(|b| b.is_ascii_alphanumeric());
+    if has_valid_start && name.len() <= IDENTITY_NAME_SIZE_MAX && name.bytes().all(allowed) {
         return Ok(name);
     }
     let shown: String = text.chars().take(80).collect();
@@ -83,7 +83,7 @@ pub enum Principal {
     Admin(String),
     /// All direct and indirect members of a group.
     Group(GroupName),
-    /// One person.
+    /// A single user.
     User(Login),
 }
 

@@ -43,7 +43,7 @@ fn from_utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String> {
     }
 }
 
-/// The line that begins with or after these bytes, counted from 1.
+/// The 1-based line number of the position after these bytes.
 fn line_at(before: &[u8]) -> usize {
     1 + before.iter().filter(|byte| **byte == b'\n').count()
 }
@@ -68,7 +68,7 @@ mod tests {
         ] {
             assert_eq!(saved_text(&bytes).as_deref(), Ok(text), "{bytes:?}");
         }
-        assert_eq!(saved_text(b"a\r\nb\r\n").as_deref(), Ok("a\r\nb\r\n"), "lines() knows these");
+        assert_eq!(saved_text(b"a\r\nb\r\n").as_deref(), Ok("a\r\nb\r\n"), "lines() handles CRLF");
         assert_eq!(saved_text(b"").as_deref(), Ok(""));
     }
 

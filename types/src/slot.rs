@@ -13,7 +13,7 @@ use crate::{ChunkId, DeviceId, InodeId, NamespaceId};
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 pub struct Slot(u16);
 
-/// Bits of an id below its slot.
+/// Number of low id bits that hold the per-slot counter.
 const COUNT_BITS: u32 = 48;
 
 impl Slot {
@@ -25,7 +25,7 @@ impl Slot {
         if number < Self::COUNT { Some(Self(number)) } else { None }
     }
 
-    /// Counted from 0.
+    /// The slot's 0-based number.
     pub fn number(self) -> u16 {
         self.0
     }
@@ -120,7 +120,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_id_knows_its_slot() {
+    fn an_id_encodes_its_slot() {
         let last = Slot::new(Slot::COUNT - 1).unwrap();
         for (slot, count, want) in [
             (Slot::default(), 1, 1),

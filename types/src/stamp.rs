@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{ReplicaId, StoreUuid};
 
-/// One start of a store.
+/// Identifies one startup of a store.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Start {
     /// The store that was started.

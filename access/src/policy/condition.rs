@@ -17,7 +17,7 @@ pub struct Condition {
     is_negated: bool,
     /// Also holds if the key is absent.
     if_exists: bool,
-    of_several: Option<Quantifier>,
+    quantifier: Option<Quantifier>,
     values: Vec<Value>,
 }
 
@@ -35,7 +35,7 @@ enum Operator {
     },
     Number(Order),
     Date(Order),
-    Truth,
+    Bool,
     Address,
     /// Tests whether the key is present.
     Null,
@@ -54,13 +54,13 @@ enum Order {
 enum Value {
     Text(Pattern),
     Number(f64),
-    Truth(bool),
+    Bool(bool),
     /// An address and prefix length.
     Network(IpAddr, u32),
 }
 
 /// Keys that restrict the caller or source enough for a policy not to be public.
-const NARROW: [&str; 7] = [
+const RESTRICTING_KEYS: [&str; 7] = [
     "aws:sourceip",
     "aws:username",
     "aws:userid",
@@ -86,7 +86,7 @@ impl Condition {
     /// `Invalid` when there is no such operator, or it cannot be used with these values.
     pub fn new(operator: &str, key: &str, values: Vec<String>) -> Result<Self> {
         let unknown = || Error::invalid(format!("condition operator {operator} is not supported"));
-        let (of_several, name) = match operator.split_once(':') {
+        let (quantifier, name) = match operator.split_once(':') {
             Some(("ForAllValues", name)) => (Some(Quantifier::All), name),
             Some(("ForAnyValue", name)) => (Some(Quantifier::Any), name),
             Some(_) => return Err(unknown()),
@@ -113,7 +113,7 @@ impl Condition {
                 has_wildcards = true;
                 Operator::Text { ignores_case: false }
             }
-            "Bool" => Operator::Truth,
+            "Bool" => Operator::Bool,
             "IpAddress" => Operator::Address,
             "Null" => Operator::Null,
             other => {
@@ -129,7 +129,7 @@ impl Condition {
                     Some(Value::Text(Pattern::new(&text.to_lowercase(), has_wildcards)))
                 }
                 Operator::Text { .. } => Some(Value::Text(Pattern::new(text, has_wildcards))),
-                Operator::Truth | Operator::Null => text.to_lowercase().parse().ok().map(Value::Truth),
+                Operator::Bool | Operator::Null => text.to_lowercase().parse().ok().map(Value::Bool),
                 Operator::Number(_) => text.parse().ok().map(Value::Number),
                 Operator::Date(_) => date(text).map(Value::Number),
                 Operator::Address => network(text),
@@ -139,23 +139,23 @@ impl Condition {
             })
         };
         let values = values.iter().map(value).collect::<Result<_>>()?;
-        Ok(Self { key: key.to_lowercase(), operator, is_negated, if_exists, of_several, values })
+        Ok(Self { key: key.to_lowercase(), operator, is_negated, if_exists, quantifier, values })
     }
 
     /// Whether it restricts requests to specific callers or sources. Only fixed values count: no wildcards,
     /// variables or very large networks.
-    pub fn narrows(&self) -> bool {
-        let is_named = |value: &Value| match value {
+    pub fn restricts_callers(&self) -> bool {
+        let is_specific = |value: &Value| match value {
             Value::Text(pattern) => pattern.is_fixed(),
             Value::Network(address, bits) => *bits >= if address.is_ipv4() { 8 } else { 32 },
-            Value::Number(_) | Value::Truth(_) => false,
+            Value::Number(_) | Value::Bool(_) => false,
         };
-        let holds_of_nothing = self.if_exists || self.of_several == Some(Quantifier::All);
-        NARROW.contains(&&self.key[..])
+        let holds_if_absent = self.if_exists || self.quantifier == Some(Quantifier::All);
+        RESTRICTING_KEYS.contains(&&self.key[..])
             && !self.is_negated
-            && !holds_of_nothing
+            && !holds_if_absent
             && self.operator != Operator::Null
-            && self.values.iter().all(is_named)
+            && self.values.iter().all(is_specific)
     }
 
     /// Evaluates the condition.
@@ -165,40 +165,40 @@ impl Condition {
             return self
                 .values
                 .iter()
-                .any(|value| matches!(value, Value::Truth(truth) if *truth == found.is_empty()));
+                .any(|value| matches!(value, Value::Bool(flag) if *flag == found.is_empty()));
         }
         if found.is_empty() {
             return self.if_exists
-                || match self.of_several {
-                    Some(several) => several == Quantifier::All,
+                || match self.quantifier {
+                    Some(kind) => kind == Quantifier::All,
                     None => self.is_negated,
                 };
         }
         // Whether a request value matches any of ours, or none if negated.
-        let is_so = |found: &String| {
-            self.values.iter().any(|value| self.fits(value, found, facts)) != self.is_negated
+        let is_match = |found: &String| {
+            self.values.iter().any(|value| self.matches_value(value, found, facts)) != self.is_negated
         };
-        match self.of_several {
-            Some(Quantifier::All) => found.iter().all(is_so),
-            Some(Quantifier::Any) => found.iter().any(is_so),
-            None if self.is_negated => found.iter().all(is_so),
-            None => found.iter().any(is_so),
+        match self.quantifier {
+            Some(Quantifier::All) => found.iter().all(is_match),
+            Some(Quantifier::Any) => found.iter().any(is_match),
+            None if self.is_negated => found.iter().all(is_match),
+            None => found.iter().any(is_match),
         }
     }
 
-    fn fits(&self, wanted: &Value, found: &str, facts: &Facts) -> bool {
+    fn matches_value(&self, wanted: &Value, found: &str, facts: &Facts) -> bool {
         match (self.operator, wanted) {
             (Operator::Text { ignores_case: true }, Value::Text(pattern)) => {
-                pattern.fits(&found.to_lowercase(), facts)
+                pattern.matches_text(&found.to_lowercase(), facts)
             }
-            (_, Value::Text(pattern)) => pattern.fits(found, facts),
+            (_, Value::Text(pattern)) => pattern.matches_text(found, facts),
             (Operator::Number(order), Value::Number(wanted)) => {
                 found.parse().is_ok_and(|found| order.holds(found, *wanted))
             }
             (Operator::Date(order), Value::Number(wanted)) => {
                 date(found).is_some_and(|found| order.holds(found, *wanted))
             }
-            (_, Value::Truth(wanted)) => found.to_lowercase() == wanted.to_string(),
+            (_, Value::Bool(wanted)) => found.to_lowercase() == wanted.to_string(),
             (_, Value::Network(network, bits)) => {
                 found.parse().is_ok_and(|found| is_within(found, *network, *bits))
             }

@@ -85,9 +85,9 @@ pub enum PolicyDecision {
 
 impl Policy {
     /// Evaluates the policy. Any deny overrides all allows.
-    pub fn decide(&self, question: &PolicyQuestion<'_>) -> PolicyDecision {
+    pub fn decide(&self, request: &PolicyQuestion<'_>) -> PolicyDecision {
         let mut verdict = PolicyDecision::Silent;
-        for statement in self.statements.iter().filter(|statement| statement.is_about(question)) {
+        for statement in self.statements.iter().filter(|statement| statement.applies_to(request)) {
             if !statement.allows {
                 return PolicyDecision::Denied;
             }
@@ -100,7 +100,7 @@ impl Policy {
     pub fn is_public(&self) -> bool {
         self.statements.iter().any(|statement| {
             let is_for_all = !matches!(statement.who, Who::Only(_));
-            statement.allows && is_for_all && !statement.conditions.iter().any(Condition::narrows)
+            statement.allows && is_for_all && !statement.conditions.iter().any(Condition::restricts_callers)
         })
     }
 
@@ -117,29 +117,29 @@ impl Policy {
 }
 
 impl Statement {
-    fn is_about(&self, question: &PolicyQuestion<'_>) -> bool {
+    fn applies_to(&self, request: &PolicyQuestion<'_>) -> bool {
         let is_one_of = |named: &[Named]| {
-            named.iter().any(|one| match (one, question.who) {
+            named.iter().any(|one| match (one, request.who) {
                 (Named::Person(login), Requester::Person(who)) => login == who,
                 (Named::Service(name), Requester::Service(who)) => name == who,
                 _ => false,
             })
         };
-        let is_meant = match &self.who {
+        let applies = match &self.who {
             // A wildcard allow does not cover services; they must be named.
-            Who::Anyone => !(self.allows && matches!(question.who, Requester::Service(_))),
+            Who::Anyone => !(self.allows && matches!(request.who, Requester::Service(_))),
             Who::Only(named) => is_one_of(named),
             Who::Not(named) => !is_one_of(named),
         };
-        is_meant
-            && self.actions.fits(&question.action.to_lowercase(), question.facts)
-            && self.resources.fits(question.resource, question.facts)
-            && self.conditions.iter().all(|condition| condition.holds(question.facts))
+        applies
+            && self.actions.matches_text(&request.action.to_lowercase(), request.facts)
+            && self.resources.matches_text(request.resource, request.facts)
+            && self.conditions.iter().all(|condition| condition.holds(request.facts))
     }
 }
 
 impl Matcher {
-    fn fits(&self, text: &str, facts: &Facts) -> bool {
-        self.patterns.iter().any(|pattern| pattern.fits(text, facts)) != self.is_negated
+    fn matches_text(&self, text: &str, facts: &Facts) -> bool {
+        self.patterns.iter().any(|pattern| pattern.matches_text(text, facts)) != self.is_negated
     }
 }

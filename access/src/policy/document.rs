@@ -21,24 +21,24 @@ struct Document {
 
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase", deny_unknown_fields)]
-struct Written {
+struct RawStatement {
     #[serde(rename = "Sid")]
     _sid: Option<String>,
     effect: String,
     principal: Option<Principals>,
     not_principal: Option<Principals>,
-    action: Option<Several<String>>,
-    not_action: Option<Several<String>>,
-    resource: Option<Several<String>>,
-    not_resource: Option<Several<String>>,
+    action: Option<OneOrMany<String>>,
+    not_action: Option<OneOrMany<String>>,
+    resource: Option<OneOrMany<String>>,
+    not_resource: Option<OneOrMany<String>>,
     #[serde(default)]
-    condition: BTreeMap<String, BTreeMap<String, Several<Scalar>>>,
+    condition: BTreeMap<String, BTreeMap<String, OneOrMany<Scalar>>>,
 }
 
 /// A single value or a list.
 #[derive(Deserialize)]
 #[serde(untagged)]
-enum Several<T> {
+enum OneOrMany<T> {
     List(Vec<T>),
     One(T),
 }
@@ -47,7 +47,7 @@ enum Several<T> {
 #[serde(untagged)]
 enum Principals {
     Text(String),
-    Kinds(BTreeMap<String, Several<String>>),
+    Kinds(BTreeMap<String, OneOrMany<String>>),
 }
 
 #[derive(Deserialize)]
@@ -58,7 +58,7 @@ enum Scalar {
     Number(serde_json::Number),
 }
 
-impl<T> Several<T> {
+impl<T> OneOrMany<T> {
     fn all(self) -> Vec<T> {
         match self {
             Self::List(all) => all,
@@ -75,12 +75,12 @@ impl Policy {
         if document.version.is_some_and(|version| !["2012-10-17", "2008-10-17"].contains(&&version[..])) {
             return Err(Error::invalid("the policy version must be 2012-10-17"));
         }
-        let written = match document.statement {
+        let raw = match document.statement {
             serde_json::Value::Array(all) => all,
             one => vec![one],
         };
-        let read = |written| statement(serde_json::from_value(written).map_err(bad)?);
-        let statements: Vec<Statement> = written.into_iter().map(read).collect::<Result<_>>()?;
+        let read = |raw| statement(serde_json::from_value(raw).map_err(bad)?);
+        let statements: Vec<Statement> = raw.into_iter().map(read).collect::<Result<_>>()?;
         if statements.is_empty() {
             return Err(Error::invalid("a policy must have statements"));
         }
@@ -88,13 +88,13 @@ impl Policy {
     }
 }
 
-fn statement(written: Written) -> Result<Statement> {
-    let allows = match &written.effect[..] {
+fn statement(raw: RawStatement) -> Result<Statement> {
+    let allows = match &raw.effect[..] {
         "Allow" => true,
         "Deny" => false,
         other => return Err(Error::invalid(format!("the effect must be Allow or Deny, not {other}"))),
     };
-    let who = match (written.principal, written.not_principal) {
+    let who = match (raw.principal, raw.not_principal) {
         (Some(principals), None) => principals_named(principals)?.map_or(Who::Anyone, Who::Only),
         (None, Some(_)) if allows => {
             return Err(Error::invalid(
@@ -108,8 +108,8 @@ fn statement(written: Written) -> Result<Statement> {
         true => Ok(Pattern::new(&text.to_lowercase(), true)),
         false => Err(Error::invalid(format!("{text} is not an S3 action"))),
     };
-    let conditions = written.condition.into_iter().flat_map(|(operator, about)| {
-        about.into_iter().map(move |(key, values)| {
+    let conditions = raw.condition.into_iter().flat_map(|(operator, tests)| {
+        tests.into_iter().map(move |(key, values)| {
             let texts = values.all().into_iter().map(|value| match value {
                 Scalar::Text(text) => text,
                 Scalar::Truth(truth) => truth.to_string(),
@@ -121,16 +121,16 @@ fn statement(written: Written) -> Result<Statement> {
     Ok(Statement {
         allows,
         who,
-        actions: matcher("Action", written.action, written.not_action, actions)?,
-        resources: matcher("Resource", written.resource, written.not_resource, resource)?,
+        actions: matcher("Action", raw.action, raw.not_action, actions)?,
+        resources: matcher("Resource", raw.resource, raw.not_resource, resource)?,
         conditions: conditions.collect::<Result<_>>()?,
     })
 }
 
 fn matcher(
     what: &str,
-    some: Option<Several<String>>,
-    not: Option<Several<String>>,
+    some: Option<OneOrMany<String>>,
+    not: Option<OneOrMany<String>>,
     pattern: impl Fn(&str) -> Result<Pattern>,
 ) -> Result<Matcher> {
     let (texts, is_negated) = match (some, not) {
@@ -167,18 +167,18 @@ fn principals_named(principals: Principals) -> Result<Option<Vec<Named>>> {
         }
         Principals::Kinds(kinds) => kinds,
     };
-    let mut people = Vec::new();
+    let mut parsed = Vec::new();
     for (kind, names) in named {
         for name in names.all() {
             match &kind[..] {
                 "AWS" | "CanonicalUser" if name == "*" => return Ok(None),
-                "AWS" | "CanonicalUser" => people.push(Named::Person(person(&name)?)),
-                "Service" => people.push(Named::Service(name)),
+                "AWS" | "CanonicalUser" => parsed.push(Named::Person(person(&name)?)),
+                "Service" => parsed.push(Named::Service(name)),
                 _ => return Err(Error::invalid(format!("principals of kind {kind} are not supported"))),
             }
         }
     }
-    Ok(Some(people))
+    Ok(Some(parsed))
 }
 
 /// Parses `bob`, `user/bob`, `arn:aws:iam::bob:root` or `arn:aws:iam::any:user/bob`. Each user counts as an

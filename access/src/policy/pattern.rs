@@ -13,9 +13,9 @@ pub struct Pattern(Vec<Part>);
 enum Part {
     Any,
     One,
-    Only(char),
+    Literal(char),
     /// A policy variable. Its value is literal, even if it contains a star.
-    Fact(String),
+    Variable(String),
 }
 
 impl Pattern {
@@ -23,18 +23,18 @@ impl Pattern {
     pub fn new(text: &str, has_wildcards: bool) -> Self {
         let (mut parts, mut rest) = (Vec::new(), text);
         while let Some(letter) = rest.chars().next() {
-            if let Some((name, behind)) = rest.strip_prefix("${").and_then(|inner| inner.split_once('}')) {
+            if let Some((name, after)) = rest.strip_prefix("${").and_then(|inner| inner.split_once('}')) {
                 parts.push(match name {
-                    "*" | "?" | "$" => Part::Only(name.chars().next().unwrap_or_default()),
-                    fact => Part::Fact(fact.to_lowercase()),
+                    "*" | "?" | "$" => Part::Literal(name.chars().next().unwrap_or_default()),
+                    variable => Part::Variable(variable.to_lowercase()),
                 });
-                rest = behind;
+                rest = after;
                 continue;
             }
             parts.push(match letter {
                 '*' if has_wildcards => Part::Any,
                 '?' if has_wildcards => Part::One,
-                letter => Part::Only(letter),
+                letter => Part::Literal(letter),
             });
             rest = &rest[letter.len_utf8()..];
         }
@@ -43,16 +43,16 @@ impl Pattern {
 
     /// Whether it has no wildcards or variables.
     pub fn is_fixed(&self) -> bool {
-        self.0.iter().all(|part| matches!(part, Part::Only(_)))
+        self.0.iter().all(|part| matches!(part, Part::Literal(_)))
     }
 
     /// Whether it matches the whole text.
-    pub fn fits(&self, text: &str, facts: &Facts) -> bool {
+    pub fn matches_text(&self, text: &str, facts: &Facts) -> bool {
         let (mut parts, text): (Vec<Part>, Vec<char>) = (Vec::new(), text.chars().collect());
         for part in &self.0 {
             match part {
-                Part::Fact(name) => match facts.get(name).map(|values| &values[..]) {
-                    Some([value]) => parts.extend(value.chars().map(Part::Only)),
+                Part::Variable(name) => match facts.get(name).map(|values| &values[..]) {
+                    Some([value]) => parts.extend(value.chars().map(Part::Literal)),
                     // An unknown variable matches nothing.
                     _ => return false,
                 },
@@ -67,7 +67,7 @@ impl Pattern {
                     star = Some((at, from));
                     at += 1;
                 }
-                Some(part) if *part == Part::One || *part == Part::Only(text[from]) => {
+                Some(part) if *part == Part::One || *part == Part::Literal(text[from]) => {
                     at += 1;
                     from += 1;
                 }
@@ -89,7 +89,7 @@ mod tests {
     #[test]
     fn wildcards_match_anything_and_variables_are_literal() {
         let facts = Facts::from([("aws:username".to_owned(), vec!["a*b".to_owned()])]);
-        for (pattern, text, fits) in [
+        for (pattern, text, want) in [
             ("a", "a", true),
             ("a", "ab", false),
             ("a*", "a", true),
@@ -104,8 +104,8 @@ mod tests {
             ("a${*}", "ab", false),
             ("***", "", true),
         ] {
-            assert_eq!(Pattern::new(pattern, true).fits(text, &facts), fits, "{pattern} {text}");
+            assert_eq!(Pattern::new(pattern, true).matches_text(text, &facts), want, "{pattern} {text}");
         }
-        assert!(!Pattern::new("a*", false).fits("ab", &facts));
+        assert!(!Pattern::new("a*", false).matches_text("ab", &facts));
     }
 }

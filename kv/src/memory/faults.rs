@@ -72,17 +72,17 @@ impl FaultInjector {
 
     pub(super) fn read(&mut self) -> Result<()> {
         let hit = self.plan.reads.strikes(&self.random);
-        answer(hit, &mut self.counts.failed_reads, "read")
+        fail_if(hit, &mut self.counts.failed_reads, "read")
     }
 
     pub(super) fn write(&mut self) -> Result<()> {
         let hit = self.plan.writes.strikes(&self.random);
-        answer(hit, &mut self.counts.failed_writes, "write")
+        fail_if(hit, &mut self.counts.failed_writes, "write")
     }
 
     pub(super) fn flush(&mut self) -> Result<()> {
         let hit = self.plan.flushes.strikes(&self.random);
-        answer(hit, &mut self.counts.failed_flushes, "flush")
+        fail_if(hit, &mut self.counts.failed_flushes, "flush")
     }
 
     /// The number of rows after which this scan fails; `None` if it succeeds.
@@ -95,7 +95,7 @@ impl FaultInjector {
     }
 }
 
-fn answer(hit: bool, count: &mut u64, what: &str) -> Result<()> {
+fn fail_if(hit: bool, count: &mut u64, what: &str) -> Result<()> {
     *count += u64::from(hit);
     if hit { Err(failed(what)) } else { Ok(()) }
 }

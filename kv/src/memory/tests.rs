@@ -109,7 +109,7 @@ fn a_rotten_row_is_corrupt_until_it_is_written_again() {
     let kv = store(1, &[("a", "1")]);
     let before = kv.snapshot();
     assert_eq!(kv.rot(3), 1);
-    assert_eq!(kv.rot(3), 0, "there is no other");
+    assert_eq!(kv.rot(3), 0, "there is no other row to corrupt");
     check(kv.get(b"a"), ErrorKind::Corrupt);
     assert_eq!(list(&kv), (String::new(), Some(ErrorKind::Corrupt)));
     check(kv.snapshot().get(b"a"), ErrorKind::Corrupt);

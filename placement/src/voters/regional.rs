@@ -1,7 +1,7 @@
 //! Chooses voters and preferred leaders in a cluster with regions (decision 0043).
 //!
-//! A partition goes straight to its final voters, which Raft's joint consensus allows. Only its leader is never dropped
-//! while it leads, since clients look for it among the voters.
+//! A partition goes straight to its final voters, which Raft's joint consensus allows. The one exception
+//! is that its leader is never dropped while it leads, since clients look for it among the voters.
 
 use std::collections::BTreeMap;
 

@@ -2,7 +2,7 @@
 
 use super::*;
 
-/// Nodes 1, 2 … of these zones, all up.
+/// Nodes 1, 2 … in these zones, all up.
 fn nodes(zones: &str) -> Vec<VoterCandidate> {
     let node = |(id, zone): (u64, char)| VoterCandidate {
         id: NodeId(id),
@@ -13,7 +13,7 @@ fn nodes(zones: &str) -> Vec<VoterCandidate> {
 }
 
 /// A new cluster, in which one node votes in every partition. The first partition is the heavy one.
-fn founded(count: usize) -> Vec<VoterSet> {
+fn bootstrapped(count: usize) -> Vec<VoterSet> {
     let partition = |at| VoterSet { voters: vec![NodeId(1)], is_frozen: false, is_heavy: at == 0 };
     (0..count).map(partition).collect()
 }
@@ -39,7 +39,7 @@ fn settle(partitions: &mut [VoterSet], nodes: &[VoterCandidate]) -> usize {
         moved += new.iter().sum::<usize>();
         changes.into_iter().for_each(|(at, voters)| partitions[at].voters = voters);
     }
-    panic!("no end of changes: {partitions:?}");
+    panic!("the changes do not converge: {partitions:?}");
 }
 
 /// The extremes of the per-node counts.
@@ -59,7 +59,7 @@ fn leads(partitions: &[VoterSet], id: NodeId) -> usize {
 /// Lets a cluster of these zones settle: every partition has `count` voters in as many zones as possible.
 #[track_caller]
 fn settled(zones: &str, partition_count: usize, count: usize) -> (Vec<VoterSet>, Vec<VoterCandidate>) {
-    let (mut partitions, nodes) = (founded(partition_count), nodes(zones));
+    let (mut partitions, nodes) = (bootstrapped(partition_count), nodes(zones));
     settle(&mut partitions, &nodes);
     let zone_count = BTreeSet::from_iter(zones.chars()).len();
     for partition in &partitions {
@@ -84,7 +84,7 @@ fn votes_are_spread_over_zones_and_nodes() {
             let share = partition_count * 3 / nodes.len();
             assert!(most - least <= 1 && most <= share + 1, "{zones} {partition_count}: {least} to {most}");
             let (most, least) = range(nodes.iter().map(|node| leads(&partitions, node.id)));
-            assert!(most - least <= 2, "{zones} {partition_count}: leads of {least} to {most}");
+            assert!(most - least <= 2, "{zones} {partition_count}: {least} to {most} leaderships");
         }
     }
     // A zone's only node votes in every partition; the others share the remaining votes.
@@ -102,7 +102,7 @@ fn votes_are_spread_over_zones_and_nodes() {
 #[test]
 fn a_cluster_that_grows_moves_little() {
     let all = nodes("abcabcabc");
-    let mut partitions = founded(17);
+    let mut partitions = bootstrapped(17);
     for (count, at_most) in [(1, 0), (2, 0), (3, 34), (4, 13), (5, 11), (6, 9), (7, 9), (8, 8), (9, 7)] {
         let moved = settle(&mut partitions, &all[..count]);
         assert!(moved <= at_most, "{count} nodes: {moved} votes moved");
@@ -112,10 +112,10 @@ fn a_cluster_that_grows_moves_little() {
 
 #[test]
 fn a_partition_gets_all_of_its_voters_at_once() {
-    let changes = change_voters(&founded(3), &nodes("abbc"), 2);
+    let changes = change_voters(&bootstrapped(3), &nodes("abbc"), 2);
     assert_eq!(changes, [(0, [1, 2, 4].map(NodeId).into()), (1, [1, 3, 4].map(NodeId).into())]);
-    assert_eq!(change_voters(&founded(3), &nodes("abbc"), 0), []);
-    let mut partitions = founded(3);
+    assert_eq!(change_voters(&bootstrapped(3), &nodes("abbc"), 0), []);
+    let mut partitions = bootstrapped(3);
     partitions[1].is_frozen = true;
     let changed: Vec<usize> =
         change_voters(&partitions, &nodes("abbc"), 9).iter().map(|(at, _)| *at).collect();
@@ -162,7 +162,11 @@ fn a_removed_node_is_replaced() {
     let partition = VoterSet { voters: [1, 3].map(NodeId).into(), is_frozen: false, is_heavy: false };
     let partitions = [partition];
     assert_eq!(change_voters(&partitions, &all[..3], 1), [(0, [1, 3, 2].map(NodeId).into())]);
-    assert_eq!(change_voters(&partitions, &[all[0].clone(), all[2].clone()], 1), [], "two stay two");
+    assert_eq!(
+        change_voters(&partitions, &[all[0].clone(), all[2].clone()], 1),
+        [],
+        "without a candidate, two voters stay unchanged"
+    );
 }
 
 #[test]
@@ -183,12 +187,12 @@ fn a_node_that_is_lost_and_comes_back_costs_its_share() {
 /// Moving it would discard its leader's in-memory state.
 #[test]
 fn a_heavy_partition_moves_for_zones_only() {
-    let mut partitions = founded(9);
+    let mut partitions = bootstrapped(9);
     settle(&mut partitions, &nodes("abc"));
     let before = partitions[0].clone();
     settle(&mut partitions, &nodes("abcabcabc"));
     assert_eq!(partitions[0], before);
-    let mut partitions = founded(9);
+    let mut partitions = bootstrapped(9);
     settle(&mut partitions, &nodes("aaa"));
     settle(&mut partitions, &nodes("aaabc"));
     assert_eq!(BTreeSet::from_iter(ids(&partitions[0])).range(4..).count(), 2, "{:?}", partitions[0]);

@@ -4,7 +4,7 @@ use super::*;
 use crate::gc::{Amount, Fate, GcChange, GcCycle, GcHaste, GcTally, Verdict};
 
 #[test]
-fn commands_of_garbage_collection_are_frozen() {
+fn garbage_collection_commands_are_frozen() {
     let root = |name, change| command(name, RootCommand::Collect(change));
     let (condemned, swept) = (Amount { chunks: 3, bytes: 300 }, Amount { chunks: 4, bytes: 301 });
     let tally = GcTally { marked: 1, chunks: 2, condemned, abandoned: 5, spared: 6, swept };

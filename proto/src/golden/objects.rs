@@ -72,7 +72,7 @@ fn ops() -> Vec<(&'static str, ObjectOp)> {
 }
 
 #[test]
-fn changes_of_objects_are_frozen() {
+fn object_commands_are_frozen() {
     let write = |op| WriteNamespace {
         namespace: NamespaceId(1),
         request: RequestId([1; 16]),

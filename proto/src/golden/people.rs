@@ -17,7 +17,7 @@ pub fn people(name: &str, change: PeopleChange) -> String {
 }
 
 #[test]
-fn commands_about_people_are_frozen() {
+fn account_commands_are_frozen() {
     let (login, group) = (Login::parse("ann").unwrap(), GroupName::parse("design").unwrap());
     let (tenant, namespace) = (TenantId(2), NamespaceId(1));
     let bounds = DeviceBounds { role: Some(AccessRole::Viewer), namespaces: vec![namespace], opened: None };

@@ -42,7 +42,7 @@ fn path() -> Path {
 }
 
 #[test]
-fn messages_of_users() {
+fn user_messages_are_frozen() {
     let hit = SearchHit {
         namespace: NAMESPACE,
         path: path(),

@@ -17,7 +17,7 @@ use crate::shares::{AccessRole, CloseFolder, ListMounts, ListShared, MountList, 
 use crate::trash::ListRemoved;
 
 #[test]
-fn commands_about_sharing_are_frozen() {
+fn sharing_commands_are_frozen() {
     let (namespace, inode) = (NamespaceId(1), InodeId(300));
     let target = LinkTarget { namespace, inode, is_file: true, role: AccessRole::Viewer };
     let link = NewSharedLink {
@@ -59,7 +59,7 @@ fn hook(name: &str, change: HookChange) -> String {
 }
 
 #[test]
-fn messages_about_changes_are_frozen() {
+fn change_feed_messages_are_frozen() {
     let (namespace, partition) = (NamespaceId(300), PartitionId(3));
     let info = HookInfo {
         id: 300,
@@ -105,7 +105,7 @@ fn used() -> UseLink {
 }
 
 #[test]
-fn messages_about_sharing_are_frozen() {
+fn sharing_messages_are_frozen() {
     let (namespace, inode) = (NamespaceId(1), InodeId(300));
     let view = View { namespace, freshness: Freshness::Linearizable };
     let path = Path::parse("/a").unwrap();

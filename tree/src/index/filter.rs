@@ -135,11 +135,11 @@ impl Filters {
     /// Adds scanned chunks. Returns false if the rebuild was cancelled.
     pub fn feed(&self, round: Round, chunks: &[ChunkId]) -> bool {
         let mut rebuild = self.rebuild();
-        let is_made = rebuild.round == round.0 && rebuild.next.is_some();
-        if is_made {
+        let is_active = rebuild.round == round.0 && rebuild.next.is_some();
+        if is_active {
             add(&mut rebuild.next, chunks);
         }
-        is_made
+        is_active
     }
 
     /// Activates the new filter once all rows have been fed.
@@ -181,16 +181,16 @@ mod tests {
         numbers.map(|n| chunk::chunk_id(&n.to_le_bytes())).collect()
     }
 
-    fn knows(filters: &Filters, numbers: std::ops::Range<u32>) -> bool {
+    fn may_contain_all(filters: &Filters, numbers: std::ops::Range<u32>) -> bool {
         filters.may_contain(ids(numbers).iter()).into_iter().all(|may| may)
     }
 
     #[test]
     fn without_a_filter_everything_may_exist() {
         let filters = Filters::default();
-        assert!(knows(&filters, 0..3) && filters.is_wanted());
+        assert!(may_contain_all(&filters, 0..3) && filters.is_wanted());
         filters.restart(true);
-        assert!(!knows(&filters, 0..1) && !filters.is_wanted());
+        assert!(!may_contain_all(&filters, 0..1) && !filters.is_wanted());
         assert_eq!(filters.counts(), (1, 3));
     }
 
@@ -208,8 +208,8 @@ mod tests {
         filters.insert(&ids(20..30));
         assert!(filters.feed(round, &ids(0..10)));
         filters.finish(round);
-        assert!(knows(&filters, 0..30));
-        assert!(!filters.feed(round, &ids(0..1)), "it is made");
+        assert!(may_contain_all(&filters, 0..30));
+        assert!(!filters.feed(round, &ids(0..1)), "the rebuild has finished");
     }
 
     #[test]
@@ -226,7 +226,7 @@ mod tests {
         let round = filters.begin(count.into());
         assert!(filters.feed(round, &ids(0..count)));
         filters.finish(round);
-        assert!(!filters.is_wanted() && knows(&filters, 0..count));
+        assert!(!filters.is_wanted() && may_contain_all(&filters, 0..count));
     }
 
     #[test]
@@ -237,6 +237,6 @@ mod tests {
         assert!(!filters.feed(round, &ids(0..1)));
         filters.finish(round);
         filters.abandon(round);
-        assert!(knows(&filters, 0..5) && filters.is_wanted(), "there is still none");
+        assert!(may_contain_all(&filters, 0..5) && filters.is_wanted(), "there is still no filter");
     }
 }

@@ -9,9 +9,9 @@ use types::{ChunkId, DiskId, Epoch, GcEpoch, Generation, Possession, Scope, Slot
 
 use super::IndexMachine;
 use super::row::{ChunkRow, FlagRow, TotalsRow, chunk_key, epoch_key, fence_key, flag_key, totals_key};
-use crate::golden::{self, Frozen, row};
+use crate::golden::{self, GoldenRow, row};
 
-fn rows() -> Vec<Frozen> {
+fn rows() -> Vec<GoldenRow> {
     let chunk = ChunkId([0xaa; 32]).within(Scope(0x0102));
     let live = ChunkRow {
         generation: Generation(300),
@@ -62,6 +62,6 @@ fn rows_of_the_index_are_frozen() {
 proptest! {
     #[test]
     fn damaged_index_rows_are_handled_safely(damage in golden::damage()) {
-        golden::survive::<IndexMachine>(&rows(), &damage);
+        golden::check_corruption::<IndexMachine>(&rows(), &damage);
     }
 }

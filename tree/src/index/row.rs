@@ -127,8 +127,8 @@ impl ChunkRow {
 
     /// Whether this proof of possession can pin the chunk. Never true for a manifest node: its receipt covers
     /// its descendants, so it requires their receipts (I-GC).
-    pub fn accepts_proof(&self, shown: &Possession) -> bool {
-        self.state != ChunkState::Lost && self.kind == ChunkKind::Data && self.possession == *shown
+    pub fn accepts_proof(&self, proof: &Possession) -> bool {
+        self.state != ChunkState::Lost && self.kind == ChunkKind::Data && self.possession == *proof
     }
 
     /// The chunk's receipt data.

@@ -47,7 +47,7 @@ impl Bench {
     }
 
     fn look_up(&self, chunks: &[u32]) -> Vec<Pinning> {
-        let chunks: Vec<_> = chunks.iter().map(|n| had(*n)).collect();
+        let chunks: Vec<_> = chunks.iter().map(|n| with_proof(*n)).collect();
         self.machine().look_up(&self.kv, &chunks).unwrap()
     }
 
@@ -102,7 +102,7 @@ impl Drop for Bench {
         let visit = &mut |key: &[u8], value: &[u8]| {
             let totals: TotalsRow = decode(value).unwrap();
             let slot = Slot::new(u16::from_be_bytes(key[3..].try_into().unwrap())).unwrap();
-            assert_eq!(totals, sums.remove(&slot).unwrap_or_default(), "the totals are those of the rows");
+            assert_eq!(totals, sums.remove(&slot).unwrap_or_default(), "the totals match the rows");
             ControlFlow::Continue(())
         };
         self.kv.scan(&start, &end, Order::Forward, visit).unwrap();
@@ -115,12 +115,12 @@ fn chunk(n: u32) -> ChunkKey {
 }
 
 /// A chunk and its proof of possession.
-fn had(n: u32) -> (ChunkKey, Possession) {
+fn with_proof(n: u32) -> (ChunkKey, Possession) {
     (chunk(n), chunk::possession(&n.to_le_bytes()))
 }
 
 fn new(n: u32, generation: Generation) -> StoredChunk {
-    let (chunk, possession) = had(n);
+    let (chunk, possession) = with_proof(n);
     StoredChunk {
         chunk,
         generation,
@@ -185,7 +185,7 @@ fn a_pin_in_a_later_epoch_goes_through_the_log_once() {
     bench.apply(register(vec![new(1, generation)]));
     bench.set_epoch(3);
     assert_eq!(bench.look_up(&[1]), [Pinning::Stale]);
-    let pinned = bench.apply(IndexCommand::Pin(vec![had(1), had(2)]));
+    let pinned = bench.apply(IndexCommand::Pin(vec![with_proof(1), with_proof(2)]));
     assert_eq!(pinned, [Some(touch(generation, 3)), None]);
     assert_eq!(bench.look_up(&[1]), [Pinning::Touched(touch(generation, 3))]);
 }
@@ -195,8 +195,8 @@ fn a_pin_in_a_later_epoch_goes_through_the_log_once() {
 fn a_chunk_is_pinned_by_its_bytes_in_its_scope() {
     let bench = Bench::new();
     bench.apply(register(vec![new(1, Generation::new(GcEpoch(0), 1))]));
-    let (chunk, shown) = had(1);
-    for unauthorized in [(chunk, Possession::default()), (ChunkKey { scope: Scope(2), ..chunk }, shown)] {
+    let (chunk, proof) = with_proof(1);
+    for unauthorized in [(chunk, Possession::default()), (ChunkKey { scope: Scope(2), ..chunk }, proof)] {
         assert_eq!(bench.machine().look_up(&bench.kv, &[unauthorized]).unwrap(), [Pinning::Absent]);
         assert_eq!(bench.apply(IndexCommand::Pin(vec![unauthorized])), [None]);
     }
@@ -220,7 +220,7 @@ fn a_lost_chunk_is_absent_until_it_is_stored_again() {
     let lost = Amendment { chunk: chunk(1), generation: first, event: ChunkEvent::Lost };
     assert_eq!(bench.amend(vec![lost]), [true]);
     assert_eq!(bench.look_up(&[1]), [Pinning::Absent]);
-    assert_eq!(bench.apply(IndexCommand::Pin(vec![had(1)])), [None]);
+    assert_eq!(bench.apply(IndexCommand::Pin(vec![with_proof(1)])), [None]);
     let sizes = Sizes { content: 100, plain: 100, stored: 90, disk: 180 };
     let again = (StoredChunk { sizes, ..new(1, second) }, vec![at(1, 7)]);
     let again = IndexCommand::Register { epoch: Epoch(3), chunks: vec![again] };
@@ -236,20 +236,20 @@ fn shards_return_to_their_home_disk() {
     let bench = Bench::new();
     bench.apply(displaced(1, &[at(0, 7), nowhere(2)]));
     assert_eq!(bench.flagged(), (vec![chunk(1)], (1, 1, 0)));
-    let (guest, home) = (Holder::Disk(DiskId(7)), Holder::Home);
-    let other = Amendment { generation: Generation(99), ..amendment(1, moved(0, guest, home)) };
+    let (spare, home) = (Holder::Disk(DiskId(7)), Holder::Home);
+    let other = Amendment { generation: Generation(99), ..amendment(1, moved(0, spare, home)) };
     let wrong = [
         other,
-        amendment(9, moved(0, guest, home)),
+        amendment(9, moved(0, spare, home)),
         amendment(1, moved(0, Holder::Missing, home)),
-        amendment(1, moved(1, guest, home)),
-        amendment(1, moved(2, guest, home)),
+        amendment(1, moved(1, spare, home)),
+        amendment(1, moved(2, spare, home)),
     ];
     assert_eq!(bench.amend(wrong.to_vec()), [false; 5]);
     assert_eq!(bench.amend(vec![amendment(1, moved(2, Holder::Missing, home))]), [true]);
     assert_eq!(bench.flagged(), (vec![chunk(1)], (1, 0, 0)));
     let another = Holder::Disk(DiskId(8));
-    assert_eq!(bench.amend(vec![amendment(1, moved(0, guest, another))]), [true]);
+    assert_eq!(bench.amend(vec![amendment(1, moved(0, spare, another))]), [true]);
     assert_eq!(bench.row(1).exceptions, [at(0, 8)]);
     assert_eq!(bench.amend(vec![amendment(1, moved(0, another, home)); 2]), [true, false]);
     assert_eq!(bench.flagged(), (vec![], (0, 0, 0)));
@@ -260,7 +260,7 @@ fn shards_return_to_their_home_disk() {
 
 /// A put that reaches more disks than the last one leaves less to repair.
 #[test]
-fn the_same_incarnation_again_can_only_be_better_placed() {
+fn registering_an_incarnation_again_only_improves_its_placement() {
     let bench = Bench::new();
     bench.apply(displaced(1, &[at(0, 7), nowhere(2)]));
     bench.apply(displaced(1, &[at(0, 8), nowhere(1), nowhere(2)]));
@@ -296,7 +296,7 @@ fn lost_chunks_are_listed_until_found() {
 
 /// A scan that starts after a fence can rely on later rows being placed by that map or a newer one.
 #[test]
-fn behind_a_fence_old_maps_place_nothing() {
+fn registrations_from_maps_older_than_the_fence_are_refused() {
     let bench = Bench::new();
     let fence = |epoch| {
         let command = IndexCommand::Fence(Epoch(epoch));
@@ -342,20 +342,24 @@ fn known_chunks_come_in_pages_within_bounds() {
 
 /// A pin or a new upload rescues the chunk before the sweep.
 #[test]
-fn a_condemned_chunk_comes_back() {
-    for saves in [IndexCommand::Pin(vec![had(1)]), register(vec![new(1, Generation(9))])] {
+fn a_condemned_chunk_can_be_rescued() {
+    for rescue in [IndexCommand::Pin(vec![with_proof(1)]), register(vec![new(1, Generation(9))])] {
         let bench = Bench::new();
         let first = Generation::new(GcEpoch(0), 1);
         bench.apply(register(vec![new(1, first)]));
         bench.set_state(1, ChunkState::Condemned(GcEpoch(0)));
-        assert_eq!(bench.look_up(&[1]), [Pinning::Stale], "through the log, although it was touched");
-        assert_eq!(bench.apply(saves), [Some(touch(first, 0))]);
+        assert_eq!(
+            bench.look_up(&[1]),
+            [Pinning::Stale],
+            "it must go through the log, although it was touched"
+        );
+        assert_eq!(bench.apply(rescue), [Some(touch(first, 0))]);
         assert_eq!(bench.row(1).state, ChunkState::Live);
     }
 }
 
 #[test]
-fn a_filter_is_made_of_the_rows_page_by_page() {
+fn a_filter_is_built_from_the_rows_page_by_page() {
     let bench = Bench::new();
     let count = 2 * FILTER_PAGE_COUNT as u32 + 10;
     for part in (0..count).collect::<Vec<_>>().chunks(512) {
@@ -409,11 +413,11 @@ fn rows_that_cannot_be_read_are_an_error() {
 /// A log with a command of every kind.
 pub fn log() -> Vec<Bytes> {
     let chunks: Vec<StoredChunk> = (0..4).map(|n| new(n, Generation::new(GcEpoch(0), n.into()))).collect();
-    let pins = vec![had(0), had(1), had(9)];
+    let pins = vec![with_proof(0), with_proof(1), with_proof(9)];
     let commands = [
         register(chunks.clone()),
         IndexCommand::Pin(pins),
-        IndexCommand::Pin(vec![had(0); PIN_COUNT_MAX + 1]),
+        IndexCommand::Pin(vec![with_proof(0); PIN_COUNT_MAX + 1]),
         register(chunks),
         displaced(5, &[at(0, 7), nowhere(2)]),
         IndexCommand::Amend(vec![
@@ -435,7 +439,7 @@ proptest! {
         let bench = Bench::new();
         bench.set_epoch(2);
         let chunks: Vec<StoredChunk> = (0..4).map(|n| new(n, Generation::new(GcEpoch(1), n.into()))).collect();
-        let pins = vec![had(0), had(1), had(9)];
+        let pins = vec![with_proof(0), with_proof(1), with_proof(9)];
         let commands = [
             register(chunks.clone()),
             IndexCommand::Pin(pins.clone()),

@@ -46,10 +46,10 @@ impl CacheKey {
     /// inline content, since a retry may use a newer key.
     pub fn new(author: &str, write: &mut WriteNamespace) -> Self {
         let proofs: Vec<Vec<Receipt>> = receipts(write).map(std::mem::take).collect();
-        let taken: Vec<SealedForm> = forms(write).map(std::mem::take).collect();
+        let taken: Vec<SealedForm> = sealed_forms(write).map(std::mem::take).collect();
         let hash = blake3::hash(&proto::encode_plain(write));
         receipts(write).zip(proofs).for_each(|(receipts, taken)| *receipts = taken);
-        forms(write).zip(taken).for_each(|(form, taken)| *form = taken);
+        sealed_forms(write).zip(taken).for_each(|(form, taken)| *form = taken);
         let mut fingerprint = [0; 16];
         fingerprint.copy_from_slice(&hash.as_bytes()[..16]);
         Self { key: key::of_request(write.namespace, write.request, author), fingerprint }
@@ -74,7 +74,7 @@ impl CacheKey {
     ) -> Result<(), Halt> {
         let Self { key, fingerprint } = self;
         let size = size_of(&key, answer);
-        draft.put(key.clone(), &RequestRow { fingerprint, answer: remembered(answer, draft.at.level) });
+        draft.put(key.clone(), &RequestRow { fingerprint, answer: cached_form(answer, draft.at.level) });
         enqueue(draft, limits, key, size)
     }
 }
@@ -109,7 +109,7 @@ fn receipts(write: &mut WriteNamespace) -> impl Iterator<Item = &mut Vec<Receipt
 }
 
 /// The encrypted forms of a write's inline content.
-fn forms(write: &mut WriteNamespace) -> impl Iterator<Item = &mut SealedForm> {
+fn sealed_forms(write: &mut WriteNamespace) -> impl Iterator<Item = &mut SealedForm> {
     let contents = write.ops.iter_mut().filter_map(Op::content_mut);
     contents.filter_map(|(manifest, _)| match &mut manifest.content {
         Content::Sealed { form, .. } => Some(form),
@@ -118,7 +118,7 @@ fn forms(write: &mut WriteNamespace) -> impl Iterator<Item = &mut SealedForm> {
 }
 
 fn missing() -> Halt {
-    crate::row::damaged::<AnswersRow>("it counts answers that are not there")
+    crate::row::damaged::<AnswersRow>("it counts responses that are missing")
 }
 
 /// Independent of message wording, so it is equal on every build.
@@ -130,8 +130,8 @@ fn size_of(key: &[u8], answer: &Result<Written>) -> u64 {
 }
 
 /// The cached form of a response at a feature level.
-fn remembered(answer: &Result<Written>, level: FeatureLevel) -> Result<Written> {
-    let short = |error| shortened(error, level);
+fn cached_form(answer: &Result<Written>, level: FeatureLevel) -> Result<Written> {
+    let short = |error| truncated(error, level);
     let mut answer = answer.clone().map_err(short);
     if let Ok(written) = &mut answer {
         for error in written.results.iter_mut().filter_map(|result| result.as_mut().err()) {
@@ -142,7 +142,7 @@ fn remembered(answer: &Result<Written>, level: FeatureLevel) -> Result<Written> 
 }
 
 /// Truncates an error's message, and drops its code if older builds may be present.
-fn shortened(error: Error, level: FeatureLevel) -> Error {
+fn truncated(error: Error, level: FeatureLevel) -> Error {
     let code = error.code().filter(|_| level >= LEVEL_OF_CODES);
     let error = error.with_code(code);
     let message = error.message();

@@ -43,7 +43,7 @@ pub fn create(
             known.owner
         )));
     }
-    quota_lease::enter(draft, slot, &owner, 0)?;
+    quota_lease::charge(draft, slot, &owner, 0)?;
     let id = add_namespace(draft, slot, name.as_str().to_owned(), owner, tenant)?;
     draft.put(name_key, &id);
     Ok(id)
@@ -54,8 +54,8 @@ pub fn set_owner(draft: &mut Draft<'_>, id: NamespaceId, owner: String) -> Resul
     let row = namespace_row(draft, id)?;
     if row.owner != owner {
         let bytes = below(draft, row.root)?.contents.totals.bytes;
-        quota_lease::enter(draft, id.slot(), &owner, bytes)?;
-        quota_lease::leave(draft, id.slot(), &row.owner, bytes)?;
+        quota_lease::charge(draft, id.slot(), &owner, bytes)?;
+        quota_lease::credit(draft, id.slot(), &row.owner, bytes)?;
         sharing::detach(draft, id, row.root)?;
     }
     people::move_reach(draft, &row.owner, &owner, id);
@@ -77,7 +77,7 @@ pub fn delete(draft: &mut Draft<'_>, id: NamespaceId, force: bool) -> Result<(),
     if let Ok(name) = NamespaceName::parse(&row.name) {
         draft.delete(key::of_name(name_slot(&name), &name));
     }
-    quota_lease::leave(draft, id.slot(), &row.owner, contents.totals.bytes)?;
+    quota_lease::credit(draft, id.slot(), &row.owner, contents.totals.bytes)?;
     let deleted = Some(draft.at.time);
     draft.put(key::of_namespace(id), &NamespaceRow { deleted, ..row });
     Ok(())

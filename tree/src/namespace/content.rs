@@ -166,7 +166,7 @@ fn parts_stored_at(
     Ok(keys)
 }
 
-/// The references of a row, including those of a multipart object's parts; none if it was deleted.
+/// A row's references, including those in a multipart object's parts; empty if the row was deleted.
 fn references(state: &dyn Read, id: NamespaceId, key: &[u8]) -> Result<References, Halt> {
     let mut found = References::default();
     let Some((at, value)) = key::table_of(key).zip(state.get(key).map_err(Halt::new)?) else {
@@ -184,7 +184,7 @@ fn references(state: &dyn Read, id: NamespaceId, key: &[u8]) -> Result<Reference
     Ok(found)
 }
 
-/// `None` for a file in the trash, which no longer leads to a root.
+/// A row's namespace; `None` for a file in the trash, which no longer leads to a root.
 fn owner(state: &dyn Read, key: &[u8]) -> Result<Option<Owner>, Halt> {
     Ok(match key::file_of(key) {
         Some(file) => root_above(state, file)?.map(Owner::Root),

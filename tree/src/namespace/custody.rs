@@ -50,7 +50,7 @@ pub struct CustodyRow {
     pub custody: Custody,
 }
 
-/// How far an export, import or erasure has come.
+/// Progress of an export, import or erasure.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ProgressRow {
     /// Pages exported or imported.
@@ -110,14 +110,14 @@ pub fn moved_slots(changes: &Overlay<'_>) -> Vec<Slot> {
 /// Refuses unless every slot from `first` to `last` is served.
 pub fn must_serve(state: &dyn Read, first: Slot, last: Slot) -> Result<(), Failure> {
     let (start, end) = (key_of(table::CUSTODY, first), kv::prefix_end(&key_of(table::CUSTODY, last)));
-    let mut away = None;
+    let mut unserved = None;
     scan_page(state, (&start, &end, Order::Forward), Slot::COUNT.into(), |key, value| {
         if !decode::<CustodyRow>(value)?.custody.is_served() {
-            away = custody_slot(key);
+            unserved = custody_slot(key);
         }
         Ok(())
     })?;
-    away.map_or(Ok(()), |slot| refuse(not_served(slot)))
+    unserved.map_or(Ok(()), |slot| refuse(not_served(slot)))
 }
 
 /// The error that makes a caller refresh its map and retry.

@@ -18,7 +18,7 @@ use super::row::{
     AnswerRow, AnswersRow, Below, DirentRow, InodeRow, NamespaceRow, Pointer, Reach, RemovedRow, RequestRow,
     VersionContent, VersionRow,
 };
-use crate::golden::{self, Frozen, row};
+use crate::golden::{self, GoldenRow, row};
 
 const HASH: ChunkId = ChunkId([0xaa; 32]);
 const REQUEST: RequestId = RequestId([0xbb; 16]);
@@ -47,7 +47,7 @@ fn dirent() -> DirentRow {
     }
 }
 
-fn entries(slot: Slot) -> Vec<Frozen> {
+fn entries(slot: Slot) -> Vec<GoldenRow> {
     let inode = InodeId::new(slot, 5);
     let totals = Totals { files: 300, dirs: 2, bytes: 3, digest: [0xbb; 16] };
     let below = Below { contents: Contents { entries: 4, totals }, reach: Reach { depth: 5, size: 300 } };
@@ -80,7 +80,7 @@ fn entries(slot: Slot) -> Vec<Frozen> {
     ]
 }
 
-fn namespaces(slot: Slot) -> Vec<Frozen> {
+fn namespaces(slot: Slot) -> Vec<GoldenRow> {
     let id = NamespaceId::new(slot, 7);
     let (root, inode) = (InodeId::new(slot, 1), InodeId(300));
     let namespace = NamespaceRow {
@@ -123,7 +123,7 @@ fn namespaces(slot: Slot) -> Vec<Frozen> {
     ]
 }
 
-fn rows() -> Vec<Frozen> {
+fn rows() -> Vec<GoldenRow> {
     let slot = Slot::new(0x0102).unwrap();
     entries(slot).into_iter().chain(namespaces(slot)).collect()
 }
@@ -157,6 +157,6 @@ fn rows_of_trees_are_frozen() {
 proptest! {
     #[test]
     fn damaged_tree_rows_are_handled_safely(damage in golden::damage()) {
-        golden::survive::<NamespaceMachine>(&rows(), &damage);
+        golden::check_corruption::<NamespaceMachine>(&rows(), &damage);
     }
 }

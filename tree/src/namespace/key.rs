@@ -97,18 +97,18 @@ fn join(slot: Slot, table: u8, id: &[u8], parts: &[&[u8]]) -> Vec<u8> {
 }
 
 /// An id without its slot, which is already in the key.
-pub(super) fn below(id: u64) -> [u8; ID] {
+pub(super) fn without_slot(id: u64) -> [u8; ID] {
     let mut bytes = [0; ID];
     bytes.copy_from_slice(&id.to_be_bytes()[2..]);
     bytes
 }
 
 pub(super) fn inode(inode: InodeId, table: u8, parts: &[&[u8]]) -> Vec<u8> {
-    join(inode.slot(), table, &below(inode.0), parts)
+    join(inode.slot(), table, &without_slot(inode.0), parts)
 }
 
 pub(super) fn namespace(id: NamespaceId, table: u8, parts: &[&[u8]]) -> Vec<u8> {
-    join(id.slot(), table, &below(id.0), parts)
+    join(id.slot(), table, &without_slot(id.0), parts)
 }
 
 /// Splits a key into slot, table and remainder; `None` if it has no slot.

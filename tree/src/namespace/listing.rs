@@ -17,12 +17,12 @@ use crate::row::{damaged, decode, load, scan_page};
 
 /// Lists a page of a directory. Name order is a range scan; other orders scan all entries and keep only one
 /// page in memory.
-pub fn list_dir(state: &dyn Read, question: &ListDir) -> Result<Listing> {
+pub fn list_dir(state: &dyn Read, request: &ListDir) -> Result<Listing> {
     client_read(|| {
-        let NamespaceRow { seq, root, .. } = namespace_row(state, question.view.namespace)?;
-        let dir = match &question.dir {
+        let NamespaceRow { seq, root, .. } = namespace_row(state, request.view.namespace)?;
+        let dir = match &request.dir {
             DirRef::Path(path) => {
-                let found = resolve(state, question.view.namespace, path)?;
+                let found = resolve(state, request.view.namespace, path)?;
                 if found.kind != Kind::Dir {
                     return refuse(Error::invalid(format!("{path} is a file, not a directory")));
                 }
@@ -38,26 +38,26 @@ pub fn list_dir(state: &dyn Read, question: &ListDir) -> Result<Listing> {
             }
         };
         let count = below(state, dir)?.contents.entries;
-        let (entries, more) = match question.order {
+        let (entries, more) = match request.order {
             OrderBy::Name => {
-                let after = question.after.as_ref().map(|token| &token.name);
-                by_name(state, dir, (after, question.descending), question.limit)?
+                let after = request.after.as_ref().map(|token| &token.name);
+                by_name(state, dir, (after, request.descending), request.limit)?
             }
             _ if count > SORT_ENTRY_COUNT_MAX => {
                 return refuse(Error::invalid(format!(
                     "the directory has {count} entries, at most {SORT_ENTRY_COUNT_MAX} can be sorted: list it by name"
                 )));
             }
-            _ => by_value(state, dir, question)?,
+            _ => by_value(state, dir, request)?,
         };
-        let next = entries.last().filter(|_| more).map(|last| token(last, question.order)).transpose()?;
+        let next = entries.last().filter(|_| more).map(|last| token(last, request.order)).transpose()?;
         Ok(Listing { seq, entries, count, next })
     })
 }
 
 /// A page of a directory in the trash, by name.
-pub fn list_removed(state: &dyn Read, question: &ListRemoved) -> Result<Listing> {
-    let ListRemoved { view, removed, path, after, limit } = question;
+pub fn list_removed(state: &dyn Read, request: &ListRemoved) -> Result<Listing> {
+    let ListRemoved { view, removed, path, after, limit } = request;
     client_read(|| {
         let seq = namespace_row(state, view.namespace)?.seq;
         let row: Option<RemovedRow> = load(state, &key::of_removed(view.namespace, *removed))?;
@@ -141,17 +141,17 @@ impl PartialEq for SortedEntry {
 
 impl Eq for SortedEntry {}
 
-fn by_value(state: &dyn Read, dir: InodeId, question: &ListDir) -> Result<(Vec<Entry>, bool), Halt> {
-    let limit = page(question.limit, LIST_PAGE_COUNT_MAX);
+fn by_value(state: &dyn Read, dir: InodeId, request: &ListDir) -> Result<(Vec<Entry>, bool), Halt> {
+    let limit = page(request.limit, LIST_PAGE_COUNT_MAX);
     let (start, end) = key::dirents(dir, None);
     // A max-heap of the first entries after the cursor, plus one to detect a further page.
     let mut first: BinaryHeap<SortedEntry> = BinaryHeap::new();
     scan_page(state, (&start, &end, Order::Forward), usize::MAX, |key, value| {
         let entry = decode::<DirentRow>(value)?.entry(name_of(key)?);
-        let (value, descending) = (value_of(&entry, question.order), question.descending);
+        let (value, descending) = (value_of(&entry, request.order), request.descending);
         let sorted = SortedEntry { value, descending, entry };
         let is_after = |token: &PageToken| sorted.cmp_to(token.value, token.name.as_str()).is_gt();
-        if question.after.as_ref().is_none_or(is_after) {
+        if request.after.as_ref().is_none_or(is_after) {
             first.push(sorted);
             if first.len() > limit + 1 {
                 first.pop();

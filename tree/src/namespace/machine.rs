@@ -9,20 +9,20 @@ use types::{Error, ErrorCode, FeatureLevel, Result};
 
 use super::answers::{AnswerLimits, CacheKey};
 use super::canonical::canonical;
+use super::clean::CleanNamespaces;
 use super::read::namespace_row;
-use super::tidy::TidyNamespaces;
 use super::tree::Tree;
 use super::{catalog, fence, objects, people, replication, retention, transfer};
 use crate::answer;
 use crate::draft::Draft;
-use crate::failure::{Failure, Halt, answered, refuse};
+use crate::failure::{Failure, Halt, refuse, split_refusal};
 use crate::replica::Machine;
 
 /// The state machine of one tree partition.
 #[derive(Debug, Default)]
 pub struct NamespaceMachine {
     limits: AnswerLimits,
-    tidy: TidyNamespaces,
+    clean: CleanNamespaces,
 }
 
 impl NamespaceMachine {
@@ -35,14 +35,14 @@ impl NamespaceMachine {
 
     fn write(&self, draft: &mut Draft<'_>, author: &str, mut write: WriteNamespace) -> Result<Bytes, Halt> {
         let cache_key = CacheKey::new(author, &mut write);
-        match answered(cache_key.look_up(draft))? {
+        match split_refusal(cache_key.look_up(draft))? {
             Ok(None) => {}
             Ok(Some(before)) => return Ok(answer::encode(&before)),
             Err(e) => return Ok(answer::encode::<Written>(&Err(e))),
         }
         let count = write.ops.len();
-        let written = answered(self.write_new(draft, author, write))?;
-        if written.as_ref().is_err_and(is_short) {
+        let written = split_refusal(self.write_new(draft, author, write))?;
+        if written.as_ref().is_err_and(is_lease_exhausted) {
             return Ok(answer::encode(&written));
         }
         assert!(
@@ -67,13 +67,13 @@ impl NamespaceMachine {
         }
         assert_eq!(draft.change_count(), 0, "only the refused change is rolled back");
         let is_atomic = write.mode == Mode::Atomic;
-        let mut tree = Tree::open(draft, write.namespace, author, &self.tidy)?;
+        let mut tree = Tree::open(draft, write.namespace, author, &self.clean)?;
         tree.survey(&write.ops)?;
         let mut results = Vec::with_capacity(count);
         let mut refusal = None;
         for op in write.ops {
-            match answered(tree.apply(op))? {
-                Err(error) if is_atomic || is_short(&error) => {
+            match split_refusal(tree.apply(op))? {
+                Err(error) if is_atomic || is_lease_exhausted(&error) => {
                     refusal = Some(error);
                     break;
                 }
@@ -84,7 +84,7 @@ impl NamespaceMachine {
             return Ok(Written { results, seq: tree.close()? });
         };
         draft.clear();
-        if is_short(&error) {
+        if is_lease_exhausted(&error) {
             return refuse(error);
         }
         let seq = namespace_row(draft, write.namespace)?.seq;
@@ -114,7 +114,7 @@ impl NamespaceMachine {
             }
             NamespaceCommand::Transfer(command) => {
                 // A slot that returns may have gained orphaned parts elsewhere.
-                self.tidy.clear();
+                self.clean.clear();
                 answer::of(transfer::carry_out(draft, self.limits, command))
             }
             NamespaceCommand::Fence(epoch) => answer::of(fence::raise(draft, epoch)),
@@ -122,7 +122,7 @@ impl NamespaceMachine {
             NamespaceCommand::Retention(command) => answer::of(retention::carry_out(draft, command)),
             #[cfg(feature = "next-level")]
             NamespaceCommand::Mark { namespace } => {
-                let marked = Tree::open(draft, namespace, "", &self.tidy).and_then(|tree| Ok(tree.close()?));
+                let marked = Tree::open(draft, namespace, "", &self.clean).and_then(|tree| Ok(tree.close()?));
                 answer::of(marked.map(|_| ()))
             }
         }
@@ -137,7 +137,7 @@ impl Machine for NamespaceMachine {
     }
 
     fn restored(&self, _state: &dyn Read) -> Result<(), Halt> {
-        self.tidy.clear();
+        self.clean.clear();
         Ok(())
     }
 
@@ -147,7 +147,7 @@ impl Machine for NamespaceMachine {
 }
 
 /// Whether extending the quota lease could make the command succeed. If so, the command has no effect.
-fn is_short(error: &Error) -> bool {
+fn is_lease_exhausted(error: &Error) -> bool {
     error.code() == Some(ErrorCode::AllotmentIsShort)
 }
 

@@ -17,7 +17,7 @@ use crate::limits::{MANIFEST_ENTRY_COUNT_MAX, MANIFEST_PAGE_COUNT_MAX};
 use crate::row::{damaged, decode, load, scan_page};
 
 /// Entries of a directory that are read at once.
-const ENTRIES_AT_ONCE: usize = 256;
+const ENTRY_BATCH_COUNT: usize = 256;
 
 /// A version id, whether it is current, and its manifest.
 pub type FoundManifest = (VersionId, bool, Manifest);
@@ -25,20 +25,20 @@ pub type FoundManifest = (VersionId, bool, Manifest);
 /// A page of manifests and the continuation cursor.
 pub fn list_manifests(
     state: &dyn Read,
-    question: &ListManifests,
+    request: &ListManifests,
 ) -> Result<(Vec<FoundManifest>, Option<ManifestPlace>)> {
-    list(state, question, (MANIFEST_PAGE_COUNT_MAX, MANIFEST_ENTRY_COUNT_MAX))
+    list(state, request, (MANIFEST_PAGE_COUNT_MAX, MANIFEST_ENTRY_COUNT_MAX))
 }
 
 /// Lists a page with explicit version and entry limits.
 pub(super) fn list(
     state: &dyn Read,
-    question: &ListManifests,
+    request: &ListManifests,
     (version_max, entry_max): (usize, usize),
 ) -> Result<(Vec<FoundManifest>, Option<ManifestPlace>)> {
     client_read(|| {
-        let namespace = question.view.namespace;
-        let top = match &question.top {
+        let namespace = request.view.namespace;
+        let top = match &request.top {
             Top::Path(path) => resolve(state, namespace, path)?,
             Top::Removed(seq) => {
                 namespace_row(state, namespace)?;
@@ -48,7 +48,7 @@ pub(super) fn list(
             }
         };
         let mut page = Page { version_max, entry_max, found: Vec::new(), entry_count: 0, next: None };
-        let from = question.from.as_ref();
+        let from = request.from.as_ref();
         let names = from.map_or(&[][..], |from| from.path.names());
         page.visit(state, &Path::root(), &top, (names, from.and_then(|from| from.before)))?;
         Ok((page.found, page.next))
@@ -98,7 +98,7 @@ impl Page {
         loop {
             let mut entries = Vec::new();
             let mut last = Vec::new();
-            let more = scan_page(state, (&start, &end, Order::Forward), ENTRIES_AT_ONCE, |key, value| {
+            let more = scan_page(state, (&start, &end, Order::Forward), ENTRY_BATCH_COUNT, |key, value| {
                 let name = key::dirent_name(key).and_then(|name| Name::parse(name).ok());
                 entries.push((name.ok_or_else(bad_key::<DirentRow>)?, decode::<DirentRow>(value)?));
                 last = key.to_vec();

@@ -51,7 +51,7 @@ pub use shared_link::{list_link_uses, list_links, shared_link};
 pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<PeopleChanged, Failure> {
     let PeopleCommand { actor, change } = command;
     let by = actor.who.clone();
-    let Some(change) = carry_out_unaudited(draft, change, &by)? else { return Ok(PeopleChanged::default()) };
+    let Some(change) = apply_unaudited(draft, change, &by)? else { return Ok(PeopleChanged::default()) };
     let mut index = draft.at.index;
     let mut attempt = draft.attempt();
     let (changed, event) = match change {
@@ -71,7 +71,7 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
         | PeopleChange::UseLink(_)
         | PeopleChange::Allot { .. }
         | PeopleChange::ChangePush(_) => {
-            unreachable!("it was carried out above")
+            unreachable!("it was applied above")
         }
         PeopleChange::CloseFolder(request) => {
             let action = if request.is_closed { "access.close" } else { "access.open" };
@@ -133,14 +133,14 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
         },
     };
     let (action, target, detail) = event;
-    remember(&mut attempt, AuditEvent { time: draft.at.time, actor, action, target, detail })?;
+    append_audit_event(&mut attempt, AuditEvent { time: draft.at.time, actor, action, target, detail })?;
     let changes = attempt.into_changes();
     draft.absorb(changes);
     Ok(PeopleChanged { index, ..changed })
 }
 
 /// Applies changes that are not audited because they are too frequent or internal. Returns any other change.
-fn carry_out_unaudited(
+fn apply_unaudited(
     draft: &mut Draft<'_>,
     change: PeopleChange,
     by: &str,
@@ -160,7 +160,7 @@ fn carry_out_unaudited(
 }
 
 /// Appends to the audit log, evicting the oldest event when it is full.
-fn remember(draft: &mut Draft<'_>, event: AuditEvent) -> Result<(), Halt> {
+fn append_audit_event(draft: &mut Draft<'_>, event: AuditEvent) -> Result<(), Halt> {
     let mut events: AuditRangeRow = load(draft, &key::of_audit_range())?.unwrap_or_default();
     draft.put(key::of_audit_event(events.next), &event);
     events.next += 1;

@@ -344,7 +344,7 @@ pub fn namespace_row(state: &dyn Read, namespace: NamespaceId) -> Result<Namespa
 /// A directory's recursive aggregates.
 pub fn below(state: &dyn Read, dir: InodeId) -> Result<Below, Halt> {
     let row: Option<InodeRow> = load(state, &key::of_inode(dir))?;
-    row.and_then(|row| row.below).ok_or_else(|| damaged::<InodeRow>("a directory has none"))
+    row.and_then(|row| row.below).ok_or_else(|| damaged::<InodeRow>("it is missing for a directory"))
 }
 
 /// The root above an inode; `None` if the inode is trashed or purged.

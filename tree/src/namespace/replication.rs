@@ -10,7 +10,7 @@ use super::key::{self, table};
 use super::read::{client_read, first_in_table, namespace_row};
 use super::row::bad_key;
 use crate::draft::Draft;
-use crate::failure::{Failure, Halt, answered};
+use crate::failure::{Failure, Halt, split_refusal};
 use crate::row::{load, rows};
 
 rows! {
@@ -66,7 +66,7 @@ pub(super) fn inherit(draft: &mut Draft<'_>, parent: NamespaceId, child: Namespa
 pub fn lag(state: &dyn Read, namespace: NamespaceId) -> Result<Option<Lag>> {
     client_read(|| {
         let Some(replication) = load::<Replication>(state, &key_of(namespace))? else { return Ok(None) };
-        let Ok(row) = answered(namespace_row(state, namespace))? else { return Ok(None) };
+        let Ok(row) = split_refusal(namespace_row(state, namespace))? else { return Ok(None) };
         let next =
             replication.cursor.map(|cursor| load::<Record>(state, &key::of_record(namespace, cursor.next())));
         let since = next.transpose()?.flatten().map(|record| record.time);

@@ -23,12 +23,12 @@ use super::read::{client_read, namespace_row, resolve_file, root_above};
 use super::released::release;
 use super::row::{NamespaceRow, RemovedRow, VersionRow, bad_key};
 use crate::draft::Draft;
-use crate::failure::{Failure, Halt, answered, refuse};
+use crate::failure::{Failure, Halt, refuse, split_refusal};
 use crate::limits::{JOURNAL_CUT_COUNT, VERSION_PIN_COUNT_MAX};
 use crate::row::{decode, first_key, load, scan_page};
-use erase::{doom, erase};
+use erase::{erase, queue_erase};
 pub use row::{PinRow, RetentionRow};
-pub use scan::{Aged, RetentionTerms, next_doomed, old_removed, old_versions, overdue};
+pub use scan::{ExpiredVersions, RetentionTerms, next_doomed, old_removed, old_versions, overdue};
 
 /// Applies a command. Each validates before changing anything.
 pub fn carry_out(draft: &mut Draft<'_>, command: RetentionCommand) -> Result<Purged, Failure> {
@@ -126,7 +126,7 @@ fn purge(
     }
     let mut results = Vec::with_capacity(items.len());
     for item in items {
-        results.push(answered(match item {
+        results.push(split_refusal(match item {
             PurgeItem::Version(inode, version) => purge_version(draft, root, inode, version),
             PurgeItem::Removed(seq) => purge_removed(draft, namespace, seq),
         })?);
@@ -166,7 +166,7 @@ fn purge_removed(draft: &mut Draft<'_>, namespace: NamespaceId, seq: Seq) -> Res
     };
     draft.delete(at);
     draft.delete(of_removed_path(namespace, &removed.path, seq));
-    doom(draft, key::Doomed::Inode(removed.dirent.inode));
+    queue_erase(draft, key::PendingErase::Inode(removed.dirent.inode));
     Ok(())
 }
 
@@ -176,8 +176,8 @@ fn purge_deleted(draft: &mut Draft<'_>, namespace: NamespaceId) -> Result<(), Fa
         return refuse(Error::conflict(format!("namespace {namespace} was not deleted")));
     };
     must_not_be_held(draft, namespace)?;
-    doom(draft, key::Doomed::Namespace(namespace));
-    doom(draft, key::Doomed::Inode(row.root));
+    queue_erase(draft, key::PendingErase::Namespace(namespace));
+    queue_erase(draft, key::PendingErase::Inode(row.root));
     Ok(())
 }
 

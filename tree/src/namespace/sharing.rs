@@ -22,7 +22,7 @@ use super::people::{list_access, list_reach};
 use super::read::{client_read, namespace_row, root_above};
 use super::row::{DirentRow, InodeRow, Pointer, bad_key};
 use crate::draft::Draft;
-use crate::failure::{Failure, Halt, answered, refuse};
+use crate::failure::{Failure, Halt, refuse, split_refusal};
 use crate::limits::MOUNT_COUNT_MAX;
 use crate::row::{damaged, load, scan_page};
 use row::RootRow;
@@ -37,7 +37,7 @@ pub(super) fn above(state: &dyn Read, namespace: NamespaceId) -> Result<Vec<Name
     let mut found = Vec::new();
     let mut at = namespace;
     while found.len() < MOUNT_DEPTH_MAX
-        && let Ok(row) = answered(namespace_row(state, at))?
+        && let Ok(row) = split_refusal(namespace_row(state, at))?
         && let Some(RootRow { mount: Some(mount), is_closed: false, .. }) =
             load(state, &key::of_root(row.root))?
         && let Some(root) = root_above(state, mount)?
@@ -135,7 +135,7 @@ pub fn list_mounts(
     let mounts = client_read(|| {
         let root = namespace_row(state, namespace)?.root;
         let mut found = Vec::new();
-        for (target, mount) in mounts_made_in(state, namespace)? {
+        for (target, mount) in mounts_created_in(state, namespace)? {
             found.extend(mount_path(state, root, (target, mount))?.map(|route| (target, route)));
         }
         Ok(found)
@@ -156,22 +156,22 @@ pub fn direct_mounts(
     namespaces: &[NamespaceId],
 ) -> Result<BTreeMap<NamespaceId, Vec<(NamespaceId, Path)>>> {
     client_read(|| {
-        let (mut roots, mut makers) = (BTreeMap::new(), BTreeSet::new());
+        let (mut roots, mut origins) = (BTreeMap::new(), BTreeSet::new());
         for id in namespaces {
             let mut root = namespace_row(state, *id)?.root;
             roots.insert(root, *id);
-            let mut maker = *id;
-            while makers.insert(maker)
+            let mut origin = *id;
+            while origins.insert(origin)
                 && let Some(RootRow { mount: Some(mount), .. }) = load(state, &key::of_root(root))?
                 && let Some(above) = root_above(state, mount)?
                 && let Some(RootRow { namespace, .. }) = load(state, &key::of_root(above))?
             {
-                (root, maker) = (above, namespace);
+                (root, origin) = (above, namespace);
             }
         }
         let mut found: BTreeMap<_, Vec<_>> = BTreeMap::new();
-        for maker in makers {
-            for (target, mount) in mounts_made_in(state, maker)? {
+        for origin in origins {
+            for (target, mount) in mounts_created_in(state, origin)? {
                 let root = root_above(state, mount)?;
                 let Some((root, id)) = root.and_then(|root| roots.get_key_value(&root)) else { continue };
                 found
@@ -185,7 +185,10 @@ pub fn direct_mounts(
 }
 
 /// The targets and inodes of the mounts that were ever made in a namespace.
-fn mounts_made_in(state: &dyn Read, namespace: NamespaceId) -> Result<Vec<(NamespaceId, InodeId)>, Failure> {
+fn mounts_created_in(
+    state: &dyn Read,
+    namespace: NamespaceId,
+) -> Result<Vec<(NamespaceId, InodeId)>, Failure> {
     let (start, end) = key::mounts(namespace);
     let mut known = Vec::new();
     scan_page(state, (&start, &end, Order::Forward), MOUNT_COUNT_MAX, |key, _| {

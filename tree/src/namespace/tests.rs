@@ -311,7 +311,7 @@ fn an_atomic_batch_is_all_or_nothing() {
 }
 
 #[test]
-fn a_repeated_request_is_answered_and_not_done_again() {
+fn a_repeated_request_is_answered_but_not_reapplied() {
     let mut bench = Bench::new();
     let id = RequestId([200; 16]);
     let first = bench.write_as(id, Mode::PerItem, vec![mkdir("/a")]).unwrap();
@@ -371,7 +371,7 @@ fn a_history_out_of_order_stops_the_reader() {
 }
 
 #[test]
-fn the_digest_is_that_of_the_set_of_rows() {
+fn the_digest_depends_only_on_the_rows() {
     let mut one = Bench::new();
     let mut two = Bench::new();
     for bench in [&mut one, &mut two] {
@@ -440,12 +440,12 @@ pub fn log() -> Vec<Bytes> {
     let create =
         NamespaceCommand::Create { name: name.clone(), owner: "user/ann".into(), tenant: TenantId::FIRST };
     let refused = NamespaceCommand::Create { name, owner: "user/bob".into(), tenant: TenantId::FIRST };
-    let given = NamespaceCommand::SetOwner { namespace: NS, owner: "user/bob".into() };
+    let transferred = NamespaceCommand::SetOwner { namespace: NS, owner: "user/bob".into() };
     let deleted = [false, true].map(|force| NamespaceCommand::Delete { namespace: NS, force });
     let again = commands().remove(2);
     let writes = commands().into_iter().chain([again]);
     let writes = writes.map(|write| NamespaceCommand::Write { author: "user/ann".into(), write });
-    let commands = std::iter::once(create).chain(writes).chain([refused, given]).chain(deleted);
+    let commands = std::iter::once(create).chain(writes).chain([refused, transferred]).chain(deleted);
     commands.map(|command| Stamped { time: Millis(1000), command }.encode()).collect()
 }
 

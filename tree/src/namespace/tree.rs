@@ -14,13 +14,13 @@ mod uploads;
 use proto::namespace::{Attributes, Change, Done, Expect, Kind, NewContent, Op, Place, Record};
 use types::{Error, InodeId, Millis, NamespaceId, Nanos, Path, Result, Seq, VersionId};
 
+use super::clean::CleanNamespaces;
 use super::new::next_inode;
 use super::objects::bucket_of;
 use super::objects::row::BucketRow;
 use super::people::row::QuotaLeaseRow;
 use super::read::{below, namespace_row, not_a_directory};
 use super::row::{Below, DirentRow, InodeRow, NamespaceRow, VersionContent};
-use super::tidy::TidyNamespaces;
 use super::{fence, key, people};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
@@ -45,14 +45,14 @@ pub struct Tree<'a, 'b> {
     /// Bytes that the namespace may hold.
     quota: Option<u64>,
     /// The owner's quota lease in this slot.
-    allotted: Option<Allotted>,
+    lease: Option<BatchLease>,
     /// The bucket row, if the namespace is a bucket.
     bucket: Option<BucketRow>,
-    tidy: &'a TidyNamespaces,
+    clean: &'a CleanNamespaces,
 }
 
 /// The owner's quota lease during a batch.
-struct Allotted {
+struct BatchLease {
     row: QuotaLeaseRow,
     is_home: bool,
     /// Bytes that the namespace held when it was opened.
@@ -61,7 +61,7 @@ struct Allotted {
     split_off: u64,
 }
 
-impl Allotted {
+impl BatchLease {
     /// The lease row for the given namespace size.
     fn at(&self, held: u64) -> QuotaLeaseRow {
         let used = self.row.used.wrapping_add(held).wrapping_add(self.split_off).wrapping_sub(self.opened);
@@ -75,14 +75,14 @@ impl<'a, 'b> Tree<'a, 'b> {
         state: &'a mut Draft<'b>,
         namespace: NamespaceId,
         author: &'a str,
-        tidy: &'a TidyNamespaces,
+        clean: &'a CleanNamespaces,
     ) -> Result<Self, Failure> {
         let row = namespace_row(state, namespace)?;
         let (opened, time, sums) = (row.seq, state.at.time, Sums::default());
-        let allotted = match people::quota_lease::of_owner(state, namespace.slot(), &row.owner)? {
-            Some((allotted, is_home)) => {
+        let lease = match people::quota_lease::of_owner(state, namespace.slot(), &row.owner)? {
+            Some((lease, is_home)) => {
                 let opened = below(state, row.root)?.contents.totals.bytes;
-                Some(Allotted { row: allotted, is_home, opened, split_off: 0 })
+                Some(BatchLease { row: lease, is_home, opened, split_off: 0 })
             }
             None => None,
         };
@@ -100,21 +100,21 @@ impl<'a, 'b> Tree<'a, 'b> {
             last_dir,
             sums,
             quota,
-            allotted,
+            lease,
             bucket,
-            tidy,
+            clean,
         })
     }
 
     /// Flushes pending changes, the namespace row last, and returns the journal head.
     pub fn close(mut self) -> Result<Seq, Halt> {
-        self.clear_gone()?;
+        self.clear_orphaned_parts()?;
         self.sums.flush(self.state)?;
         let grown = self.row.seq.0 - self.opened.0;
         assert_eq!(grown, self.recorded, "the journal grows by a position per record (I-JRN)");
-        if let Some(allotted) = &self.allotted {
-            let row = allotted.at(below(self.state, self.row.root)?.contents.totals.bytes);
-            if row != allotted.row {
+        if let Some(lease) = &self.lease {
+            let row = lease.at(below(self.state, self.row.root)?.contents.totals.bytes);
+            if row != lease.row {
                 people::quota_lease::set_used(self.state, self.namespace.slot(), &self.row.owner, row)?;
             }
         }
@@ -175,10 +175,10 @@ impl<'a, 'b> Tree<'a, 'b> {
     fn mkdir(&mut self, path: &Path, parents: bool, attributes: Attributes) -> Result<Done, Failure> {
         attributes.check().map_err(Failure::Refused)?;
         let mut dir = self.row.root;
-        let mut known = true;
+        let mut exists = true;
         for (depth, name) in path.names().iter().enumerate() {
             let last = depth + 1 == path.names().len();
-            let found = if known { self.dirent(dir, name)? } else { None };
+            let found = if exists { self.dirent(dir, name)? } else { None };
             dir = match found {
                 Some(row) if row.kind != Kind::Dir => return Err(not_a_directory(path)),
                 Some(_) if last && !parents => {
@@ -189,7 +189,7 @@ impl<'a, 'b> Tree<'a, 'b> {
                     return refuse(Error::not_found(format!("the directory above {path} does not exist")));
                 }
                 None => {
-                    known = false;
+                    exists = false;
                     let now = || Attributes::at(Nanos::from(self.time));
                     let attributes = if last { attributes.clone() } else { now() };
                     let here = Path::try_from(path.names()[..=depth].to_vec());
@@ -200,7 +200,7 @@ impl<'a, 'b> Tree<'a, 'b> {
         if path.is_root() && !parents {
             return refuse(Error::exists("/ already exists"));
         }
-        let seq = if known { Seq(0) } else { self.row.seq };
+        let seq = if exists { Seq(0) } else { self.row.seq };
         Ok(Done { inode: dir, version: None, seq, namespace: None })
     }
 
@@ -234,7 +234,7 @@ impl<'a, 'b> Tree<'a, 'b> {
         if let Some(old) = &old {
             self.check_replaced(target, row.kind, old)?;
         }
-        self.check_reach(&row, target)?;
+        self.check_path_limits(&row, target)?;
         self.sums.flush(self.state)?;
         if let Some(old) = &old {
             let below = self.unlink(&to, old)?;
@@ -270,16 +270,12 @@ impl<'a, 'b> Tree<'a, 'b> {
 
     /// Links an entry into a directory. `below` holds a directory's aggregates.
     fn link(&mut self, at: &Place, row: &DirentRow, below: Option<Below>) {
-        assert_eq!(
-            row.kind == Kind::Dir,
-            below.is_some(),
-            "a directory, and nothing else, has something below"
-        );
+        assert_eq!(row.kind == Kind::Dir, below.is_some(), "only directories have aggregates");
         let name = at.name.as_str().to_owned();
         self.sums.add(at, row, below.as_ref());
         self.state.put(key::of_dirent(at.dir, &name), row);
         self.state.put(key::of_inode(row.inode), &InodeRow { parent: at.dir, name, kind: row.kind, below });
-        self.find_mount(row);
+        self.index_mount(row);
     }
 
     /// Unlinks an entry and returns its aggregates, with all pending totals flushed.
@@ -292,10 +288,14 @@ impl<'a, 'b> Tree<'a, 'b> {
 
     /// Updates an entry in place.
     fn update(&mut self, at: &Place, old: &DirentRow, new: &DirentRow) {
-        assert_eq!((old.inode, old.kind), (new.inode, new.kind), "the same entry in another state");
+        assert_eq!(
+            (old.inode, old.kind),
+            (new.inode, new.kind),
+            "an update keeps the entry's inode and kind"
+        );
         self.sums.update(at, old, new);
         self.state.put(key::of_dirent(at.dir, at.name.as_str()), new);
-        self.find_mount(new);
+        self.index_mount(new);
     }
 
     /// Appends a record at the journal's next position.
@@ -313,18 +313,18 @@ impl<'a, 'b> Tree<'a, 'b> {
 
     /// Checks that adding `more` and freeing `less` bytes stays within quota.
     fn check_quota(&self, more: u64, less: u64) -> Result<(), Failure> {
-        if more <= less || (self.quota.is_none() && self.allotted.is_none()) {
+        if more <= less || (self.quota.is_none() && self.lease.is_none()) {
             return Ok(());
         }
-        let known = below(self.state, self.row.root)?.contents.totals.bytes;
-        let held = known.wrapping_add(self.sums.pending_bytes());
+        let flushed = below(self.state, self.row.root)?.contents.totals.bytes;
+        let held = flushed.wrapping_add(self.sums.pending_bytes());
         if let Some(limit) =
             self.quota.filter(|limit| held.saturating_sub(less).saturating_add(more) > *limit)
         {
             return refuse(people::quota_lease::used_up(held, limit, more - less));
         }
-        match &self.allotted {
-            Some(allotted) => allotted.at(held).check(allotted.is_home, more, less),
+        match &self.lease {
+            Some(lease) => lease.at(held).check(lease.is_home, more, less),
             None => Ok(()),
         }
     }

@@ -34,19 +34,19 @@ fn load_newer(state: &dyn Read, known: u64) -> Result<Option<Revoked>, Halt> {
 
 /// All certificates unexpired at `now`.
 pub fn list_certificates(state: &dyn Read, now: Millis) -> Result<CertificateList> {
-    let known = Known::load(state, now).map_err(Halt::into_error)?;
+    let unexpired = Unexpired::load(state, now).map_err(Halt::into_error)?;
     let info = |(serial, row): &(Serial, CertificateRow)| CertificateInfo {
         serial: *serial,
         identity: row.identity.clone(),
         issued: row.issued,
         expires: row.expires,
-        revoked: known.is_revoked(*serial),
+        revoked: unexpired.is_revoked(*serial),
     };
-    Ok(CertificateList { certificates: known.certificates.iter().map(info).collect() })
+    Ok(CertificateList { certificates: unexpired.certificates.iter().map(info).collect() })
 }
 
 /// Records the bootstrap certificates.
-pub fn found(draft: &mut Draft<'_>, first: &[FirstCertificate]) {
+pub fn record_initial(draft: &mut Draft<'_>, first: &[FirstCertificate]) {
     for (serial, certificate) in (1..).map(Serial).zip(first) {
         let FirstCertificate { identity, issued, expires } = certificate.clone();
         // These have no signing request to deduplicate.
@@ -61,9 +61,9 @@ pub fn found(draft: &mut Draft<'_>, first: &[FirstCertificate]) {
 /// `Denied` if a revoked node asks for renewal: an attacker with its key could be racing the revocation. A
 /// renewal token overrides this.
 pub fn check_renewal(state: &dyn Read, identity: &Identity, now: Millis) -> Result<(), Failure> {
-    let known = Known::load(state, now)?;
+    let unexpired = Unexpired::load(state, now)?;
     let (revoked, valid): (Vec<_>, Vec<_>) =
-        known.of(identity).partition(|(serial, _)| known.is_revoked(*serial));
+        unexpired.of(identity).partition(|(serial, _)| unexpired.is_revoked(*serial));
     if revoked.is_empty() || !valid.is_empty() {
         return Ok(());
     }
@@ -79,8 +79,9 @@ pub fn issue(
     terms: &CertificateTerms,
 ) -> Result<Issued, Failure> {
     let now = draft.at.time;
-    let known = Known::load(draft, now)?;
-    let of_holder: Vec<_> = known.of(identity).filter(|(serial, _)| !known.is_revoked(*serial)).collect();
+    let unexpired = Unexpired::load(draft, now)?;
+    let of_holder: Vec<_> =
+        unexpired.of(identity).filter(|(serial, _)| !unexpired.is_revoked(*serial)).collect();
     if let Some((serial, row)) = of_holder.iter().find(|(_, row)| row.request == terms.request) {
         return Ok(Issued { serial: *serial, expires: row.expires });
     }
@@ -93,7 +94,7 @@ pub fn issue(
              `cloudsync admin cert revoke`"
         )));
     }
-    if known.certificates.len() >= CERTIFICATE_COUNT_MAX {
+    if unexpired.certificates.len() >= CERTIFICATE_COUNT_MAX {
         return refuse(Error::invalid(format!(
             "the cluster has {CERTIFICATE_COUNT_MAX} certificates: wait until some expire"
         )));
@@ -108,8 +109,8 @@ pub fn issue(
 
 /// Looks up a certificate of `identity` for a repeated request. `Denied` if it is no longer valid.
 pub fn find(state: &Draft<'_>, identity: &Identity, serial: Serial) -> Result<Issued, Failure> {
-    let known = Known::load(state, state.at.time)?;
-    match known.find(serial).filter(|row| row.identity == *identity && !known.is_revoked(serial)) {
+    let unexpired = Unexpired::load(state, state.at.time)?;
+    match unexpired.find(serial).filter(|row| row.identity == *identity && !unexpired.is_revoked(serial)) {
         Some(row) => Ok(Issued { serial, expires: row.expires }),
         None => refuse(Error::denied(
             "the certificate issued for this request has expired or was revoked: start again with another \
@@ -124,7 +125,7 @@ pub struct Safeguards {
     /// The caller's own certificate.
     pub own: Option<Serial>,
     /// Nodes that are a partition's only voter.
-    pub alone: Vec<NodeId>,
+    pub sole_voter_nodes: Vec<NodeId>,
     /// Overrides the safeguards.
     pub force: bool,
 }
@@ -135,42 +136,43 @@ pub fn revoke(
     which: &Which,
     safeguards: &Safeguards,
 ) -> Result<CertificatesRevoked, Failure> {
-    let known = Known::load(draft, draft.at.time)?;
+    let unexpired = Unexpired::load(draft, draft.at.time)?;
     let serials: BTreeSet<Serial> = match which {
-        Which::Serial(serial) => match known.find(*serial) {
+        Which::Serial(serial) => match unexpired.find(*serial) {
             // If one of a node's keys is compromised, so is the other.
             Some(row) if row.identity.is_node() => {
-                known.of(&row.identity).map(|(serial, _)| *serial).collect()
+                unexpired.of(&row.identity).map(|(serial, _)| *serial).collect()
             }
             _ => BTreeSet::from([*serial]),
         },
-        Which::Of(identity) => known.of(identity).map(|(serial, _)| *serial).collect(),
+        Which::Of(identity) => unexpired.of(identity).map(|(serial, _)| *serial).collect(),
     };
-    if serials.is_empty() || serials.iter().any(|serial| serial.is_counted() && known.find(*serial).is_none())
+    if serials.is_empty()
+        || serials.iter().any(|serial| serial.is_counted() && unexpired.find(*serial).is_none())
     {
         return refuse(Error::not_found(
             "there is no such certificate, or it has expired: see `cloudsync admin cert list`",
         ));
     }
     if !safeguards.force {
-        known.check_revocation(&serials, safeguards).map_err(Failure::Refused)?;
+        unexpired.check_revocation(&serials, safeguards).map_err(Failure::Refused)?;
     }
-    add(draft, known, &serials)?;
+    add(draft, unexpired, &serials)?;
     Ok(CertificatesRevoked { serials: serials.into_iter().collect() })
 }
 
 /// `Conflict` if the revocation would cost a partition its quorum. Checked by the proposer, since the command
 /// itself must behave as in earlier builds.
 pub fn check_voters(state: &dyn Read, map: &ClusterMap, which: &Which, now: Millis) -> Result<()> {
-    let known = Known::load(state, now).map_err(Halt::into_error)?;
+    let unexpired = Unexpired::load(state, now).map_err(Halt::into_error)?;
     let holder = match which {
-        Which::Serial(serial) => known.find(*serial).map(|row| &row.identity),
+        Which::Serial(serial) => unexpired.find(*serial).map(|row| &row.identity),
         Which::Of(identity) => Some(identity),
     };
     let Some(holder) = holder.filter(|holder| holder.is_node()) else { return Ok(()) };
     let is_out = |node: &&NodeId| {
-        let mut own = known.certificates.iter().filter(|(_, row)| row.identity.is_of(**node)).peekable();
-        holder.is_of(**node) || own.peek().is_some() && own.all(|(serial, _)| known.is_revoked(*serial))
+        let mut own = unexpired.certificates.iter().filter(|(_, row)| row.identity.is_of(**node)).peekable();
+        holder.is_of(**node) || own.peek().is_some() && own.all(|(serial, _)| unexpired.is_revoked(*serial))
     };
     for partition in map.partitions.iter().filter(|partition| partition.voters.len() > 1) {
         let out_count = partition.voters.iter().filter(is_out).count();
@@ -188,18 +190,18 @@ pub fn check_voters(state: &dyn Read, map: &ClusterMap, which: &Which, now: Mill
 
 /// Revokes all certificates of `identity`, if it has any.
 pub fn revoke_all_of(draft: &mut Draft<'_>, identity: &Identity) -> Result<(), Failure> {
-    let known = Known::load(draft, draft.at.time)?;
-    let serials = known.of(identity).map(|(serial, _)| *serial).collect();
-    add(draft, known, &serials)
+    let unexpired = Unexpired::load(draft, draft.at.time)?;
+    let serials = unexpired.of(identity).map(|(serial, _)| *serial).collect();
+    add(draft, unexpired, &serials)
 }
 
-fn add(draft: &mut Draft<'_>, known: Known, serials: &BTreeSet<Serial>) -> Result<(), Failure> {
+fn add(draft: &mut Draft<'_>, unexpired: Unexpired, serials: &BTreeSet<Serial>) -> Result<(), Failure> {
     // For a certificate signed offline, only the maximum lifetime is known.
     let longest = LOCAL_CERTIFICATE_VALIDITY + CLOCK_SKEW_MAX;
     let unknown = draft.at.time.plus(longest.as_millis() as u64);
-    let mut list = known.revoked.clone();
+    let mut list = unexpired.revoked.clone();
     for serial in serials {
-        let ends = known.find(*serial).map_or(unknown, |row| row.expires);
+        let ends = unexpired.find(*serial).map_or(unknown, |row| row.expires);
         list.0.entry(*serial).or_insert(ends);
     }
     if list.0.len() > REVOKED_COUNT_MAX {
@@ -207,29 +209,29 @@ fn add(draft: &mut Draft<'_>, known: Known, serials: &BTreeSet<Serial>) -> Resul
             "{REVOKED_COUNT_MAX} certificates are revoked and not yet expired: wait until some expire"
         )));
     }
-    Ok(put_revoked(draft, &known.revoked, &list)?)
+    Ok(put_revoked(draft, &unexpired.revoked, &list)?)
 }
 
 /// Whether [`forget`] has anything to delete.
 pub fn has_expired(state: &dyn Read, now: Millis) -> Result<bool, Halt> {
-    let ended = all(state)?.iter().any(|(_, row)| is_over(row.expires, now));
-    Ok(ended || load_revoked(state)?.0.values().any(|until| is_over(*until, now)))
+    let expired = all(state)?.iter().any(|(_, row)| is_past_expiry(row.expires, now));
+    Ok(expired || load_revoked(state)?.0.values().any(|until| is_past_expiry(*until, now)))
 }
 
 /// Deletes certificates that have expired on every node, allowing for clock skew.
 pub fn forget(draft: &mut Draft<'_>) -> Result<(), Failure> {
     let now = draft.at.time;
-    for (serial, _) in all(draft)?.iter().filter(|(_, row)| is_over(row.expires, now)) {
+    for (serial, _) in all(draft)?.iter().filter(|(_, row)| is_past_expiry(row.expires, now)) {
         draft.delete(row::certificate_key(*serial));
     }
     let before = load_revoked(draft)?;
     let mut list = before.clone();
-    list.0.retain(|_, until| !is_over(*until, now));
+    list.0.retain(|_, until| !is_past_expiry(*until, now));
     Ok(put_revoked(draft, &before, &list)?)
 }
 
 /// Whether the certificate has expired even by the slowest permitted clock.
-pub fn is_over(expires: Millis, now: Millis) -> bool {
+pub fn is_past_expiry(expires: Millis, now: Millis) -> bool {
     expires.plus(CLOCK_SKEW_MAX.as_millis() as u64) < now
 }
 
@@ -261,12 +263,12 @@ fn all(state: &dyn Read) -> Result<Vec<(Serial, CertificateRow)>, Halt> {
 }
 
 /// The unexpired certificates and their revocation status.
-struct Known {
+struct Unexpired {
     certificates: Vec<(Serial, CertificateRow)>,
     revoked: RevokedRow,
 }
 
-impl Known {
+impl Unexpired {
     fn load(state: &dyn Read, now: Millis) -> Result<Self, Halt> {
         let mut certificates = all(state)?;
         certificates.retain(|(_, row)| row.expires > now);
@@ -288,27 +290,30 @@ impl Known {
 
     /// `Conflict` if this would revoke the caller's own certificate, the last administrator or an
     /// indispensable voter.
-    fn check_revocation(&self, doomed: &BTreeSet<Serial>, safeguards: &Safeguards) -> Result<()> {
-        let is_doomed = |node: &&NodeId| {
+    fn check_revocation(&self, to_revoke: &BTreeSet<Serial>, safeguards: &Safeguards) -> Result<()> {
+        let is_affected = |node: &&NodeId| {
             self.certificates
                 .iter()
-                .any(|(serial, row)| row.identity.is_of(**node) && doomed.contains(serial))
+                .any(|(serial, row)| row.identity.is_of(**node) && to_revoke.contains(serial))
         };
-        if let Some(node) = safeguards.alone.iter().find(is_doomed) {
+        if let Some(node) = safeguards.sole_voter_nodes.iter().find(is_affected) {
             return Err(Error::conflict(format!(
                 "node {node} is the only voter of a partition, which would become unavailable: add meta \
                  nodes, or --force"
             )));
         }
-        if safeguards.own.is_some_and(|own| doomed.contains(&own)) {
+        if safeguards.own.is_some_and(|own| to_revoke.contains(&own)) {
             return Err(Error::conflict(
                 "this would revoke the credentials that you are using: use others, or add --force",
             ));
         }
-        let is_admins =
+        let is_valid_admin =
             |(serial, row): &&(Serial, CertificateRow)| row.identity.is_admin() && !self.is_revoked(*serial);
-        let (gone, left): (Vec<_>, Vec<_>) =
-            self.certificates.iter().filter(is_admins).partition(|(serial, _)| doomed.contains(serial));
+        let (gone, left): (Vec<_>, Vec<_>) = self
+            .certificates
+            .iter()
+            .filter(is_valid_admin)
+            .partition(|(serial, _)| to_revoke.contains(serial));
         if !gone.is_empty() && left.is_empty() {
             return Err(Error::conflict(
                 "this would revoke the last credentials of an administrator: create others with \

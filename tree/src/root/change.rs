@@ -48,7 +48,7 @@ impl Registry {
             MapChange::Regions(change) => change_regions(&mut self.map, change)?,
             MapChange::Layout(version, change) => self.change_layout(*version, change)?,
             MapChange::SetVoters { partitions } => self.set_voters(partitions)?,
-            MapChange::ConfirmNode { node } => self.known(*node)?.confirmed = true,
+            MapChange::ConfirmNode { node } => self.node_mut(*node)?.confirmed = true,
             MapChange::RegisterStore { node, store } => self.register_store(*node, *store)?,
             MapChange::RemoveNode { node, force } => self.remove_node(*node, *force)?,
             MapChange::SetOut { disks } => {
@@ -162,7 +162,7 @@ impl Registry {
     }
 
     fn register_store(&mut self, id: NodeId, uuid: StoreUuid) -> Result<()> {
-        let node = self.known(id)?;
+        let node = self.node_mut(id)?;
         if !node.roles.contains(&Role::Meta) {
             return Err(Error::denied(format!("node {id} did not join as a meta node")));
         }
@@ -186,7 +186,7 @@ impl Registry {
         Ok(())
     }
 
-    fn known(&mut self, id: NodeId) -> Result<&mut NodeInfo> {
+    fn node_mut(&mut self, id: NodeId) -> Result<&mut NodeInfo> {
         self.map.nodes.get_mut(&id).ok_or_else(|| unknown(id))
     }
 }

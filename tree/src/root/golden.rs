@@ -26,7 +26,7 @@ use super::RootMachine;
 use super::row::{
     self, CertificateRow, RevocationRow, RevocationsRow, RevokedRow, SealedSecrets, TokenRow, TokenUse,
 };
-use crate::golden::{self, Frozen, row};
+use crate::golden::{self, GoldenRow, row};
 
 const HASH: [u8; 32] = [0xaa; 32];
 
@@ -115,7 +115,7 @@ fn ring() -> KeyRing {
     }
 }
 
-fn rows() -> Vec<Frozen> {
+fn rows() -> Vec<GoldenRow> {
     let token = TokenRow {
         grant: Grant::Join(Role::Block),
         uses: 300,
@@ -136,7 +136,7 @@ fn rows() -> Vec<Frozen> {
         ),
         row(
             "notices",
-            row::REVOCATION_PLACES,
+            row::REVOCATION_BOUNDS,
             &RevocationsRow { floor: RevocationId(1), newest: RevocationId(300) },
         ),
         row("map", row::MAP, &map()),
@@ -194,6 +194,6 @@ fn rows_of_the_root_are_frozen() {
 proptest! {
     #[test]
     fn damaged_root_rows_are_handled_safely(damage in golden::damage()) {
-        golden::survive::<RootMachine>(&rows(), &damage);
+        golden::check_corruption::<RootMachine>(&rows(), &damage);
     }
 }

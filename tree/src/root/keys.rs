@@ -29,12 +29,12 @@ const SECRETS: &str = "the secrets of the cluster";
 impl Secrets {
     /// Encrypts them for storage.
     pub fn seal(&self, unlock: &UnlockKey) -> Bytes {
-        seal_secret(&unlocking(unlock), SECRETS, &proto::encode_plain(self))
+        seal_secret(&unlock_seal_key(unlock), SECRETS, &proto::encode_plain(self))
     }
 
     /// Decrypts the output of [`Secrets::seal`]; `Denied` with the wrong key.
     pub fn open(sealed: &[u8], unlock: &UnlockKey) -> Result<Self> {
-        proto::decode_plain(&open_secret(&unlocking(unlock), SECRETS, sealed).map_err(|_| wrong_key())?)
+        proto::decode_plain(&open_secret(&unlock_seal_key(unlock), SECRETS, sealed).map_err(|_| wrong_key())?)
     }
 }
 
@@ -110,19 +110,20 @@ pub fn add_tenant(
 
 /// The keys that [`destroy_keys`] would destroy; `NotFound` when there are none.
 pub fn doomed_keys(ring: &KeyRing, tenant: TenantId) -> Result<Vec<KeyId>> {
-    let is_doomed = |key: &&TenantKey| key.tenant == tenant && matches!(key.matter, KeyMatter::Sealed(_));
-    let doomed: Vec<KeyId> = ring.tenant_keys.iter().filter(is_doomed).map(|key| key.id).collect();
-    match doomed.is_empty() {
+    let is_destroyable =
+        |key: &&TenantKey| key.tenant == tenant && matches!(key.matter, KeyMatter::Sealed(_));
+    let ids: Vec<KeyId> = ring.tenant_keys.iter().filter(is_destroyable).map(|key| key.id).collect();
+    match ids.is_empty() {
         true => Err(Error::not_found(format!("tenant {tenant} has no key to destroy"))),
-        false => Ok(doomed),
+        false => Ok(ids),
     }
 }
 
 /// Returns the next ring, without a tenant's key material. The key ids remain.
 pub fn destroy_keys(ring: &KeyRing, tenant: TenantId, now: Millis) -> Result<KeyRing> {
-    let doomed = doomed_keys(ring, tenant)?;
+    let ids = doomed_keys(ring, tenant)?;
     let mut next = KeyRing { version: ring.version + 1, ..ring.clone() };
-    for key in next.tenant_keys.iter_mut().filter(|key| doomed.contains(&key.id)) {
+    for key in next.tenant_keys.iter_mut().filter(|key| ids.contains(&key.id)) {
         key.matter = KeyMatter::Destroyed(now);
     }
     Ok(next)
@@ -164,9 +165,9 @@ pub(super) fn check_next(ring: &KeyRing, next: &KeyRing) -> Result<()> {
     }
     let (kept, new) = next.tenant_keys.split_at(ring.tenant_keys.len().min(next.tenant_keys.len()));
     let is_kept = |(old, now): (&TenantKey, &TenantKey)| {
-        let is_gone = matches!(old.matter, KeyMatter::Destroyed(_));
+        let is_destroyed = matches!(old.matter, KeyMatter::Destroyed(_));
         (old.id, old.tenant, old.created) == (now.id, now.tenant, now.created)
-            && (!is_gone || old.matter == now.matter)
+            && (!is_destroyed || old.matter == now.matter)
     };
     if kept.len() < ring.tenant_keys.len() || !ring.tenant_keys.iter().zip(kept).all(is_kept) {
         return invalid("it does not keep the existing keys");
@@ -183,7 +184,7 @@ pub(super) fn check_next(ring: &KeyRing, next: &KeyRing) -> Result<()> {
     Ok(())
 }
 
-fn unlocking(unlock: &UnlockKey) -> SealKey {
+fn unlock_seal_key(unlock: &UnlockKey) -> SealKey {
     SealKey { tenant: TenantId::CLUSTER, id: KeyId(0), secret: unlock.0 }
 }
 
@@ -192,13 +193,13 @@ fn new_ring_key(id: KeyId, draw: Draw<'_>) -> SealKey {
 }
 
 fn seal_ring_key(key: &SealKey, unlock: &UnlockKey, created: Millis) -> RingKey {
-    let sealed = seal_secret(&unlocking(unlock), &ring_purpose(key.id), &key.secret);
+    let sealed = seal_secret(&unlock_seal_key(unlock), &ring_purpose(key.id), &key.secret);
     RingKey { id: key.id, created, sealed }
 }
 
 fn open_ring_key(ring: &KeyRing, unlock: &UnlockKey) -> Result<SealKey> {
     let RingKey { id, sealed, .. } = &ring.ring_key;
-    let secret = open_32(&unlocking(unlock), &ring_purpose(*id), sealed).map_err(|_| wrong_key())?;
+    let secret = open_32(&unlock_seal_key(unlock), &ring_purpose(*id), sealed).map_err(|_| wrong_key())?;
     Ok(SealKey { tenant: TenantId::CLUSTER, id: *id, secret })
 }
 
@@ -247,13 +248,13 @@ mod tests {
 
     #[test]
     fn a_new_tenant_gets_an_unused_number_and_key() {
-        let ring = destroy_keys(&rotated(&founded()), TenantId::FIRST, Millis(2)).unwrap();
+        let ring = destroy_keys(&rotated(&initial()), TenantId::FIRST, Millis(2)).unwrap();
         let (next, tenant) = add_tenant(&ring, &UNLOCK, &mut draw(50), Millis(3)).unwrap();
         assert_eq!((tenant, check_next(&ring, &next)), (TenantId(2), Ok(())));
         assert_eq!(open_ring(&next, &UNLOCK).unwrap().current(tenant).unwrap().secret, [51; 32]);
     }
 
-    fn founded() -> KeyRing {
+    fn initial() -> KeyRing {
         found_ring(&UNLOCK, &mut draw(10), Millis(1))
     }
 
@@ -262,8 +263,8 @@ mod tests {
     }
 
     #[test]
-    fn a_rotation_adds_a_key_and_seals_all_by_another() {
-        let (first, second) = (founded(), rotated(&founded()));
+    fn a_rotation_adds_a_key_and_reencrypts_the_others() {
+        let (first, second) = (initial(), rotated(&initial()));
         let (old, new) = (open_ring(&first, &UNLOCK).unwrap(), open_ring(&second, &UNLOCK).unwrap());
         assert_eq!(old.keys, new.keys[..1]);
         assert_eq!(new.current(TenantId::FIRST).unwrap().id, KeyId(4));
@@ -276,7 +277,7 @@ mod tests {
 
     #[test]
     fn destroying_a_key_leaves_the_others_intact() {
-        let mut ring = rotated(&founded());
+        let mut ring = rotated(&initial());
         let other = SealKey { tenant: TenantId(2), id: KeyId(5), secret: [7; 32] };
         let ring_key = open_ring_key(&ring, &UNLOCK).unwrap();
         ring.tenant_keys.push(seal_tenant_key(&other, &ring_key, Millis(3)));
@@ -295,8 +296,8 @@ mod tests {
     }
 
     #[test]
-    fn rings_that_do_not_follow_are_refused() {
-        let ring = rotated(&founded());
+    fn invalid_successor_rings_are_refused() {
+        let ring = rotated(&initial());
         let gone = destroy_keys(&ring, TenantId(1), Millis(4)).unwrap();
         let check = |ring: &KeyRing, change: &dyn Fn(&mut KeyRing), want: ErrorKind| {
             let mut next = rotated(ring);
@@ -323,7 +324,7 @@ mod tests {
         let secrets = Secrets { authority: "pem".into(), secret: ClusterSecret::first([3; 32]) };
         let sealed = secrets.seal(&UNLOCK);
         assert_eq!(Secrets::open(&sealed, &UNLOCK), Ok(secrets));
-        for error in [Secrets::open(&sealed, &wrong).unwrap_err(), open_ring(&founded(), &wrong).unwrap_err()]
+        for error in [Secrets::open(&sealed, &wrong).unwrap_err(), open_ring(&initial(), &wrong).unwrap_err()]
         {
             assert!(
                 error.kind() == ErrorKind::Denied && error.message().contains("keys/cluster.key"),
@@ -334,8 +335,8 @@ mod tests {
 
     /// No key appears in plaintext in anything stored or logged.
     #[test]
-    fn a_ring_shows_no_key() {
-        let bytes = proto::encode_plain(&rotated(&founded()));
+    fn a_ring_contains_no_plaintext_key() {
+        let bytes = proto::encode_plain(&rotated(&initial()));
         let shows = |key: u8| bytes.windows(8).any(|run| run == [key; 8]);
         assert!(![11, 12, 101, 102].into_iter().any(shows));
     }

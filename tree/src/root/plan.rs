@@ -8,7 +8,7 @@ use proto::map::{ClusterMap, DiskState};
 use proto::regions::RegionChange;
 
 /// The placement table for a change already made in one region's `map`; `None` if it needs no update.
-pub fn follow_up(mut map: ClusterMap, change: &MapChange, excluded: &Exclusions) -> Option<Placed> {
+pub fn recompute_table(mut map: ClusterMap, change: &MapChange, excluded: &Exclusions) -> Option<Placed> {
     let (table, relaxed_count) = (map.table.clone(), map.relaxed_count);
     match change {
         MapChange::SetNodes { .. }
@@ -56,7 +56,7 @@ fn rebalance(map: &mut ClusterMap, excluded: &Exclusions) {
                 assert_eq!(
                     table.pgs.len(),
                     usize::from(map.pg_count),
-                    "the groups that chunks are divided into"
+                    "the table covers every placement group"
                 );
                 // Changes nothing in a new table but reports how many groups had to break a rule.
                 let change = placement::substitute(&table, map.profile, &disks, map.epoch.next());
@@ -66,14 +66,14 @@ fn rebalance(map: &mut ClusterMap, excluded: &Exclusions) {
     }
 }
 
-/// Once all slots are filled and no disk is awaited, rebalances with the fewest moves, so that returned or
-/// recently added disks get their share. A balanced table is unchanged.
+/// Once all slots are backfilled and no disk is missing, rebalances with the fewest moves, so that returned
+/// or recently added disks get their share. A balanced table is unchanged.
 fn settle(map: &mut ClusterMap, excluded: &Exclusions) {
     // A cluster without a table gets its first as soon as enough disks are up.
     let Some(table) = &map.table else { return rebalance(map, excluded) };
     let serving = |slot: &placement::PgSlot| slot.state == placement::SlotState::Serving;
-    let filled = table.pgs.iter().flatten().all(serving);
-    if filled && map.disks.iter().all(|(id, disk)| disk.is_out || map.is_readable(*id)) {
+    let backfilled = table.pgs.iter().flatten().all(serving);
+    if backfilled && map.disks.iter().all(|(id, disk)| disk.is_out || map.is_readable(*id)) {
         rebalance(map, excluded);
     }
 }
@@ -81,7 +81,7 @@ fn settle(map: &mut ClusterMap, excluded: &Exclusions) {
 /// Installs the table computed by `placement`.
 fn accept(map: &mut ClusterMap, change: TableChange) {
     let groups = change.table.pgs.len();
-    assert!(change.relaxed <= groups, "no group breaks its rules twice");
+    assert!(change.relaxed <= groups, "each relaxed group is counted once");
     assert!(
         map.table.as_ref().is_none_or(|before| before.pgs.len() == groups),
         "a change of the table neither adds nor loses groups (I-PLACE)"

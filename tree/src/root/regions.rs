@@ -20,11 +20,11 @@ pub fn change_regions(map: &mut ClusterMap, change: &RegionChange) -> Result<()>
                 map.regions.audit = audit.clone();
             }
         }
-        RegionChange::SetRoundTrips(id, times) => known(map, *id)?.round_trips_ms.extend(times),
+        RegionChange::SetRoundTrips(id, times) => region_mut(map, *id)?.round_trips_ms.extend(times),
         RegionChange::SetHomes(homes) => {
             for (partition, id) in homes {
                 map.partition(*partition)?;
-                known(map, *id)?;
+                region_mut(map, *id)?;
             }
             map.regions.homes.extend(homes);
         }
@@ -97,7 +97,7 @@ fn create_index(map: &mut ClusterMap, id: RegionId, founder: ReplicaId) -> Resul
     let count = map.stores().next().map_or(1, |store| store.partitions().len() as u32);
     let first = map.regions.partition_count;
     let ids = Vec::from_iter((first..first + count).map(PartitionId));
-    let region = known(map, id)?;
+    let region = region_mut(map, id)?;
     (region.index, region.founder) = (SlotMap::shared_out(&ids), Some(founder));
     map.regions.partition_count += count;
     let partition = |id| Partition { id, kind: PartitionKind::Index, voters: vec![founder.node()] };
@@ -106,7 +106,7 @@ fn create_index(map: &mut ClusterMap, id: RegionId, founder: ReplicaId) -> Resul
 }
 
 fn set_evacuating(map: &mut ClusterMap, id: RegionId, is_evacuating: bool) -> Result<()> {
-    if std::mem::replace(&mut known(map, id)?.is_evacuating, is_evacuating) == is_evacuating {
+    if std::mem::replace(&mut region_mut(map, id)?.is_evacuating, is_evacuating) == is_evacuating {
         return Ok(());
     }
     if map.writable_regions().is_empty() {
@@ -118,7 +118,7 @@ fn set_evacuating(map: &mut ClusterMap, id: RegionId, is_evacuating: bool) -> Re
 }
 
 fn remove(map: &mut ClusterMap, id: RegionId, force: bool) -> Result<()> {
-    let Region { name, is_evacuating, table, .. } = known(map, id)?.clone();
+    let Region { name, is_evacuating, table, .. } = region_mut(map, id)?.clone();
     let refuse = |why: String| Err(Error::conflict(format!("region {name} cannot be removed: {why}")));
     let nodes: BTreeSet<NodeId> = map.within(id).nodes.into_keys().collect();
     let index = map.store(id).map(|store| store.partitions()).unwrap_or_default();
@@ -155,7 +155,7 @@ fn remove(map: &mut ClusterMap, id: RegionId, force: bool) -> Result<()> {
     Ok(())
 }
 
-fn known(map: &mut ClusterMap, id: RegionId) -> Result<&mut Region> {
+fn region_mut(map: &mut ClusterMap, id: RegionId) -> Result<&mut Region> {
     map.regions
         .all
         .get_mut(&id)

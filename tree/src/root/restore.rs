@@ -29,12 +29,12 @@ pub struct Restorer {
 }
 
 /// The epoch for a restore at `now` of a map that may have reached `newest`. It exceeds all earlier epochs,
-/// even those unknown to the backup. `chance` breaks ties between simultaneous restores, so that only one
+/// even those unknown to the backup. `random` breaks ties between simultaneous restores, so that only one
 /// continues.
-pub fn restored_epoch(newest: Epoch, now: Millis, chance: u64) -> Epoch {
-    let chance = chance % RESTORE_RANDOM_COUNT;
-    let by_time = now.since(CLOCK_MIN) / 1000 * RESTORE_RANDOM_COUNT + chance;
-    let by_map = (newest.0 + RESTORE_VERSION_GAP) / RESTORE_EPOCH_STEP + 1 + chance;
+pub fn restored_epoch(newest: Epoch, now: Millis, random: u64) -> Epoch {
+    let random = random % RESTORE_RANDOM_COUNT;
+    let by_time = now.since(CLOCK_MIN) / 1000 * RESTORE_RANDOM_COUNT + random;
+    let by_map = (newest.0 + RESTORE_VERSION_GAP) / RESTORE_EPOCH_STEP + 1 + random;
     Epoch(by_time.max(by_map) * RESTORE_EPOCH_STEP)
 }
 
@@ -90,9 +90,9 @@ pub fn restore_row(
             let (version, key_count) = (ring.version + RESTORE_VERSION_GAP, ring.key_count + RESTORE_KEY_GAP);
             Ok(KeyRing { version, key_count, ..ring })
         }),
-        row::REVOCATION_PLACES => changed(value, level, |places: RevocationsRow| {
+        row::REVOCATION_BOUNDS => changed(value, level, |bounds: RevocationsRow| {
             // Nodes that saw later revocations find them pruned and revalidate everything.
-            let newest = RevocationId(places.newest.0 + RESTORE_VERSION_GAP);
+            let newest = RevocationId(bounds.newest.0 + RESTORE_VERSION_GAP);
             Ok(RevocationsRow { floor: newest, newest })
         }),
         key if key.starts_with(row::REVOCATIONS) => Ok(None),
@@ -149,9 +149,9 @@ mod tests {
         let restored = |key: &[u8], value: Bytes| restore_row(key, &value, level, &RESTORER).unwrap();
         let count = restored(row::DISK_COUNT, encode(&6u64, level)).unwrap();
         assert_eq!(decode::<u64>(&count).unwrap(), 6 + RESTORE_ID_GAP);
-        let places = RevocationsRow { floor: RevocationId(1), newest: RevocationId(5) };
-        let places = restored(row::REVOCATION_PLACES, encode(&places, level)).unwrap();
-        let RevocationsRow { floor, newest } = decode(&places).unwrap();
+        let bounds = RevocationsRow { floor: RevocationId(1), newest: RevocationId(5) };
+        let bounds = restored(row::REVOCATION_BOUNDS, encode(&bounds, level)).unwrap();
+        let RevocationsRow { floor, newest } = decode(&bounds).unwrap();
         assert!(floor == newest && newest.0 > 5);
         assert_eq!(restored(&row::revocation_key(RevocationId(2)), Bytes::from_static(b"any")), None);
         assert_eq!(restored(row::SECRETS, Bytes::from_static(b"any")), Some(Bytes::from_static(b"any")));

@@ -9,7 +9,7 @@ use types::{Error, Result, RevocationId};
 use super::row::{self, RevocationRow, RevocationsRow};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
-use crate::limits::{REVOCATION_COUNT_MAX, REVOCATION_FORGOTTEN_COUNT_MAX};
+use crate::limits::{REVOCATION_COUNT_MAX, REVOCATION_PRUNE_COUNT_MAX};
 use crate::row::{decode, load, scan_page};
 
 /// A page of the revocations after an id.
@@ -18,7 +18,7 @@ pub fn revocations_after(state: &dyn Read, known: RevocationId) -> Result<Revoca
 }
 
 fn page(state: &dyn Read, known: RevocationId) -> Result<RevocationPage, Halt> {
-    let RevocationsRow { floor, newest } = load(state, row::REVOCATION_PLACES)?.unwrap_or_default();
+    let RevocationsRow { floor, newest } = load(state, row::REVOCATION_BOUNDS)?.unwrap_or_default();
     let (start, end) = (row::revocation_key(known.max(floor).next()), kv::prefix_end(row::REVOCATIONS));
     let mut revocations = Vec::new();
     let more = scan_page(state, (&start, &end, Order::Forward), REVOCATION_PAGE_COUNT_MAX, |key, value| {
@@ -34,22 +34,22 @@ pub fn announce(draft: &mut Draft<'_>, revocations: Vec<Revocation>) -> Result<R
     if revocations.len() > REVOCATION_PAGE_COUNT_MAX {
         return refuse(Error::invalid(format!("{} revocations at once", revocations.len())));
     }
-    let mut places: RevocationsRow = load(draft, row::REVOCATION_PLACES)?.unwrap_or_default();
+    let mut bounds: RevocationsRow = load(draft, row::REVOCATION_BOUNDS)?.unwrap_or_default();
     let time = draft.at.time;
     for revocation in revocations {
-        places.newest = places.newest.next();
-        draft.put(row::revocation_key(places.newest), &RevocationRow { time, revocation });
+        bounds.newest = bounds.newest.next();
+        draft.put(row::revocation_key(bounds.newest), &RevocationRow { time, revocation });
     }
-    for _ in 0..REVOCATION_FORGOTTEN_COUNT_MAX {
-        let oldest = row::revocation_key(places.floor.next());
+    for _ in 0..REVOCATION_PRUNE_COUNT_MAX {
+        let oldest = row::revocation_key(bounds.floor.next());
         let Some(RevocationRow { time: announced, .. }) = load(draft, &oldest)? else { break };
         let is_over = time.since(announced) > SESSION_TOKEN_MS_MAX + CLOCK_SKEW_MAX.as_millis() as u64;
-        if !is_over && places.newest.0 - places.floor.0 <= REVOCATION_COUNT_MAX {
+        if !is_over && bounds.newest.0 - bounds.floor.0 <= REVOCATION_COUNT_MAX {
             break;
         }
         draft.delete(oldest);
-        places.floor = places.floor.next();
+        bounds.floor = bounds.floor.next();
     }
-    draft.put(row::REVOCATION_PLACES, &places);
-    Ok(places.newest)
+    draft.put(row::REVOCATION_BOUNDS, &bounds);
+    Ok(bounds.newest)
 }

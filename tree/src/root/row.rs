@@ -38,7 +38,7 @@ pub const REVOKED_VERSION: &[u8] = b"cr";
 /// Key prefix of certificates.
 pub const CERTIFICATES: &[u8] = b"i";
 /// Key of the revocation log's bounds.
-pub const REVOCATION_PLACES: &[u8] = b"p";
+pub const REVOCATION_BOUNDS: &[u8] = b"p";
 /// Key of the persistent GC state.
 pub const GC_LEDGER: &[u8] = b"g";
 /// Key of the ledger of slot moves.
@@ -138,7 +138,7 @@ pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Result<Vec
         KEY_RING => canonical::<KeyRing>,
         NODE_COUNT | DISK_COUNT | CERTIFICATE_COUNT | REVOKED_VERSION => canonical::<u64>,
         REVOKED => canonical::<RevokedRow>,
-        REVOCATION_PLACES => canonical::<RevocationsRow>,
+        REVOCATION_BOUNDS => canonical::<RevocationsRow>,
         GC_LEDGER => canonical::<GcLedger>,
         SLOT_LEDGER => canonical::<SlotLedger>,
         RETENTION => canonical::<Retention>,

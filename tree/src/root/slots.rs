@@ -24,27 +24,27 @@ pub(super) fn change(
 ) -> Result<SlotLedger, Failure> {
     let mut ledger: SlotLedger = load(draft, row::SLOT_LEDGER)?.unwrap_or_default();
     let current = ledger.current;
-    let undecided = |id| current.filter(|known| known.id == id && known.phase == MovePhase::Copying);
+    let undecided = |id| current.filter(|ongoing| ongoing.id == id && ongoing.phase == MovePhase::Copying);
     match change {
         SlotChange::Begin(slot, target) => begin(&mut ledger, map, slot, target)?,
         SlotChange::Commit { id, frozen_at } => {
-            let Some(known) = undecided(id) else { return Ok(ledger) };
-            map.tree.assign(known.slot, known.target);
+            let Some(ongoing) = undecided(id) else { return Ok(ledger) };
+            map.tree.assign(ongoing.slot, ongoing.target);
             map.epoch = map.epoch.next();
             draft.put(row::MAP, &map);
             ledger.switched = map.epoch;
-            ledger.current = Some(SlotMove { phase: MovePhase::Committed, ..known });
+            ledger.current = Some(SlotMove { phase: MovePhase::Committed, ..ongoing });
             // Revocations at the target will not name the source, whose lagging replicas still hold the grants (I-ACL).
-            let fence = Revocation { about: About::SLOT_MOVE, partition: known.source, index: frozen_at };
+            let fence = Revocation { about: About::SLOT_MOVE, partition: ongoing.source, index: frozen_at };
             revocations::announce(draft, vec![fence])?;
         }
         SlotChange::Abort(id, reason) => {
-            let Some(known) = undecided(id) else { return Ok(ledger) };
-            ledger.current = Some(SlotMove { phase: MovePhase::Aborted, ..known });
+            let Some(ongoing) = undecided(id) else { return Ok(ledger) };
+            ledger.current = Some(SlotMove { phase: MovePhase::Aborted, ..ongoing });
             ledger.failure = Some(reason);
         }
         SlotChange::End(id) => {
-            ledger.current.take_if(|known| known.id == id && known.phase != MovePhase::Copying);
+            ledger.current.take_if(|ongoing| ongoing.id == id && ongoing.phase != MovePhase::Copying);
         }
         SlotChange::Balance(above) => ledger.balance_above = above,
     }
@@ -65,11 +65,13 @@ fn begin(
     }
     let source = map.tree_partition(slot);
     match ledger.current {
-        Some(known) if (known.slot, known.target) == (slot, target) && known.phase != MovePhase::Aborted => {
+        Some(ongoing)
+            if (ongoing.slot, ongoing.target) == (slot, target) && ongoing.phase != MovePhase::Aborted =>
+        {
             Ok(())
         }
-        Some(known) => refuse(Error::busy(
-            format!("slot {} is still moving: wait, or run `cloudsync admin slot cancel`", known.slot),
+        Some(ongoing) => refuse(Error::busy(
+            format!("slot {} is still moving: wait, or run `cloudsync admin slot cancel`", ongoing.slot),
             TRANSFER_RETRY_MS,
         )),
         None if source == target => Ok(()),
@@ -131,7 +133,7 @@ mod tests {
         ] {
             let before = map(&draft).unwrap().unwrap();
             let ledger = change(&mut draft, before, step.clone()).map_err(|e| e.into_error().kind());
-            assert_eq!(ledger.map(|ledger| ledger.current.map(|known| known.phase)), phase, "{step:?}");
+            assert_eq!(ledger.map(|ledger| ledger.current.map(|ongoing| ongoing.phase)), phase, "{step:?}");
             assert_eq!(map(&draft).unwrap().unwrap().tree_partition(slot), PartitionId(owner), "{step:?}");
         }
         assert_eq!(slot_ledger(&draft).unwrap().switched, Epoch(2));

@@ -123,7 +123,7 @@ fn removed_by(bytes: &[u8]) -> Option<NodeId> {
 fn check_map(before: Option<&ClusterMap>, map: &ClusterMap, removed: Option<NodeId>) {
     map.check().unwrap();
     if let Some(before) = before.filter(|before| *before != map) {
-        assert_eq!(map.epoch, before.epoch.next(), "another map is another epoch, and the next one");
+        assert_eq!(map.epoch, before.epoch.next(), "a changed map gets the next epoch");
         for (id, disk) in before.disks.iter().filter(|(_, disk)| Some(disk.node) != removed) {
             assert_eq!(map.disks[id].uuid, disk.uuid, "ids are not reused");
         }
@@ -137,7 +137,7 @@ fn check_map(before: Option<&ClusterMap>, map: &ClusterMap, removed: Option<Node
         assert_eq!(disks.len(), slots.len(), "no two slots of a group share a disk (I-PLACE)");
         assert!(disks.iter().all(|disk| map.disks.contains_key(disk)));
         for slot in slots.iter().filter(|slot| slot.state == placement::SlotState::Serving) {
-            assert_eq!(*slot, placement::PgSlot::serving(slot.disk), "a filled slot needs no other disk");
+            assert_eq!(*slot, placement::PgSlot::serving(slot.disk), "a backfilled slot needs no other disk");
         }
     }
 }
@@ -219,7 +219,7 @@ fn there_is_a_table_as_soon_as_there_are_enough_disks() {
 }
 
 #[test]
-fn every_change_of_the_map_is_a_new_epoch_and_equal_everywhere() {
+fn every_map_change_is_deterministic_and_starts_a_new_epoch() {
     let (one, two) = (Bench::new(8), Bench::new(8));
     assert_eq!(one.map(), two.map());
     let before = one.map().epoch;
@@ -228,7 +228,7 @@ fn every_change_of_the_map_is_a_new_epoch_and_equal_everywhere() {
 }
 
 #[test]
-fn slots_of_disks_that_are_out_get_substitutes_and_returning_disks_their_slots() {
+fn out_disks_get_substitutes_and_regain_their_slots_on_return() {
     let bench = Bench::new(8);
     let finish_all = || {
         let table = bench.map().table.unwrap();
@@ -246,7 +246,10 @@ fn slots_of_disks_that_are_out_get_substitutes_and_returning_disks_their_slots()
     bench.set_out(&[4, 5], true);
     let map = bench.map();
     for slots in &map.table.as_ref().unwrap().pgs {
-        assert!(slots.iter().all(|slot| map.is_live(slot.disk)), "six of eight are up: all slots are");
+        assert!(
+            slots.iter().all(|slot| map.is_live(slot.disk)),
+            "six of eight disks are up, so all slots are live"
+        );
     }
     bench.set_up(&[4, 5], true);
     bench.set_out(&[4, 5], false);
@@ -318,14 +321,14 @@ fn builds_that_are_too_old_do_not_join() {
     let replica = Replica::new(ROOT, RootMachine).of_build(FeatureLevel(3));
     let mut overlay = Overlay::new(&bench.0);
     replica.apply(&mut overlay, 9, &Logged::set_level(FeatureLevel(3))).unwrap();
-    for (level, is_let_in) in [(1, false), (2, false), (3, true), (4, true)] {
+    for (level, is_admitted) in [(1, false), (2, false), (3, true), (4, true)] {
         let mut attempt = Overlay::new(&overlay);
         let command = plan_change(&attempt, add(level)).unwrap();
         let reply = replica.apply(&mut attempt, 10, &Stamped { time: Millis(1), command }.encode()).unwrap();
         let added = answer::decode::<MapChanged>(&reply);
-        assert_eq!(added.is_ok(), is_let_in, "{level}: {added:?}");
+        assert_eq!(added.is_ok(), is_admitted, "{level}: {added:?}");
         assert!(added.map_or_else(|e| e.message().contains("update the node"), |added| added.node.is_some()));
-        assert_eq!(check_build(&overlay, FeatureLevel(level)).is_ok(), is_let_in);
+        assert_eq!(check_build(&overlay, FeatureLevel(level)).is_ok(), is_admitted);
     }
 }
 
@@ -403,7 +406,7 @@ fn the_only_voter_of_a_partition_is_not_removed() {
 /// I-DET: different builds may compute and install a table, and two leaders may compute at once. If two
 /// leaders rotate concurrently, one gets a conflict and no key is lost.
 #[test]
-fn a_key_ring_that_was_made_from_another_one_is_a_conflict() {
+fn a_key_ring_based_on_an_outdated_one_is_a_conflict() {
     let bench = Bench::new(1);
     let ring = key_ring(&bench.0).unwrap();
     assert_eq!(ring, bootstrap().keys);

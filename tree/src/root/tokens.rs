@@ -6,7 +6,7 @@ use proto::certificates::{Grant, TokenInfo, TokenList, token_id};
 use types::limits::{CLOCK_SKEW_MAX, TOKEN_VALIDITY_MAX};
 use types::{Error, Millis, NodeId, Result, Serial, TokenId};
 
-use super::certificates::is_over;
+use super::certificates::is_past_expiry;
 use super::row::{self, TokenRow, TokenUse};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
@@ -53,7 +53,7 @@ pub fn revoke(draft: &mut Draft<'_>, id: TokenId) -> Result<(), Failure> {
 
 /// The result of presenting a token.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Shown {
+pub enum TokenStatus {
     /// The token is usable.
     Valid(Grant),
     /// The same request has used it before.
@@ -61,7 +61,12 @@ pub enum Shown {
 }
 
 /// `Denied` unless the token is valid at `now` for this request.
-pub fn show(state: &dyn Read, hash: &[u8; 32], request: &[u8; 32], now: Millis) -> Result<Shown, Failure> {
+pub fn validate(
+    state: &dyn Read,
+    hash: &[u8; 32],
+    request: &[u8; 32],
+    now: Millis,
+) -> Result<TokenStatus, Failure> {
     let Some(token) = load::<TokenRow>(state, &row::token_key(hash))? else {
         return denied("is not one of this cluster's, has expired, or was revoked");
     };
@@ -69,14 +74,14 @@ pub fn show(state: &dyn Read, hash: &[u8; 32], request: &[u8; 32], now: Millis) 
         return denied("has expired");
     }
     match token.used.iter().find(|used| used.request == *request) {
-        Some(used) => Ok(Shown::UsedBySame(used.clone())),
+        Some(used) => Ok(TokenStatus::UsedBySame(used.clone())),
         None if token.used.len() >= token.uses as usize => denied("was used already"),
-        None => Ok(Shown::Valid(token.grant)),
+        None => Ok(TokenStatus::Valid(token.grant)),
     }
 }
 
 /// `Denied` if the expiry exceeds the maximum lifetime, which means that a wrong clock dated the token.
-pub fn check_end(state: &dyn Read, hash: &[u8; 32], now: Millis) -> Result<(), Failure> {
+pub fn check_lifetime(state: &dyn Read, hash: &[u8; 32], now: Millis) -> Result<(), Failure> {
     let token = load::<TokenRow>(state, &row::token_key(hash))?;
     let longest = TOKEN_VALIDITY_MAX + CLOCK_SKEW_MAX;
     match token.is_some_and(|token| u128::from(token.expires.since(now)) > longest.as_millis()) {
@@ -85,8 +90,8 @@ pub fn check_end(state: &dyn Read, hash: &[u8; 32], now: Millis) -> Result<(), F
     }
 }
 
-/// Records a use of a token that [`show`] has validated.
-pub fn use_up(
+/// Records a use of a token that [`validate`] has validated.
+pub fn record_use(
     draft: &mut Draft<'_>,
     hash: &[u8; 32],
     request: [u8; 32],
@@ -95,7 +100,7 @@ pub fn use_up(
 ) -> Result<(), Failure> {
     let key = row::token_key(hash);
     let token = load::<TokenRow>(draft, &key)?;
-    let mut token = token.expect("show() validated it in the same command");
+    let mut token = token.expect("validate() accepted it in the same command");
     token.used.push(TokenUse { request, node, certificate });
     draft.put(key, &token);
     Ok(())
@@ -109,13 +114,14 @@ fn denied<T>(why: &str) -> Result<T, Failure> {
 
 /// Whether [`forget`] has anything to delete.
 pub fn has_expired(state: &dyn Read, now: Millis) -> Result<bool, Halt> {
-    Ok(all(state, row::TOKENS)?.iter().any(|(_, token)| is_over(token.expires, now)))
+    Ok(all(state, row::TOKENS)?.iter().any(|(_, token)| is_past_expiry(token.expires, now)))
 }
 
 /// Deletes expired tokens.
 pub fn forget(draft: &mut Draft<'_>) -> Result<(), Failure> {
     let now = draft.at.time;
-    let expired = all(draft, row::TOKENS)?.into_iter().filter(|(_, token)| is_over(token.expires, now));
+    let expired =
+        all(draft, row::TOKENS)?.into_iter().filter(|(_, token)| is_past_expiry(token.expires, now));
     expired.collect::<Vec<_>>().into_iter().for_each(|(key, _)| draft.delete(key));
     Ok(())
 }

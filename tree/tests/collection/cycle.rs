@@ -78,7 +78,7 @@ fn judge(next: &mut Next<'_>, setting: &Setting, chunk: usize) {
     };
     next.add(Step::Judge { chunk, order }, |state| {
         state.chunks[chunk].marking = Marking::Judged;
-        state.chunks[chunk].obey(order, CYCLE);
+        state.chunks[chunk].execute(order, CYCLE);
     });
     if setting.has_late_orders && order != Order::Nothing && waiting == Order::Nothing {
         next.add(Step::JudgeLate { chunk, order }, |state| {
@@ -90,10 +90,10 @@ fn judge(next: &mut Next<'_>, setting: &Setting, chunk: usize) {
 
 impl Chunk {
     /// Executes a command of the cycle `epoch`.
-    pub fn obey(&mut self, order: Order, epoch: u8) {
+    pub fn execute(&mut self, order: Order, epoch: u8) {
         self.row = match (order, self.row) {
             (Order::Condemn, Row::Live { generation, .. }) => Row::Condemned { generation, epoch, ticks: 0 },
-            (Order::Sweep | Order::SweepOfBefore, Row::Condemned { .. }) => Row::Absent,
+            (Order::Sweep | Order::StaleSweep, Row::Condemned { .. }) => Row::Absent,
             (_, row) => row,
         };
     }
@@ -107,7 +107,7 @@ impl State {
     }
 
     /// When a subtree arrives under fence `n`, cycle `n + 1` may already have scanned its new slot. That
-    /// cycle needs the tombstone, and has ended by the time of fence `n + 2`.
+    /// cycle needs the tombstone, and has finished by the time of fence `n + 2`.
     pub fn drop_tombstones(&mut self, setting: &Setting, partition: usize, now: u8) {
         let fences = if setting.has(Mutant::TombstoneDroppedEarly) { 1 } else { 2 };
         for slot in self.slots.iter_mut().filter(|slot| usize::from(slot.owner) == partition) {

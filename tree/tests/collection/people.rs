@@ -32,10 +32,10 @@ pub fn steps(next: &mut Next<'_>, setting: &Setting) {
 pub fn arrive(next: &mut Next<'_>, setting: &Setting) {
     for chunk in 0..setting.chunks {
         let order = next.state.chunks[chunk].order;
-        if order != Order::SweepOfBefore || setting.has(Mutant::SweepByGeneration) {
-            next.add(Step::Obey { chunk, order }, |state| {
+        if order != Order::StaleSweep || setting.has(Mutant::SweepByGeneration) {
+            next.add(Step::Execute { chunk, order }, |state| {
                 state.chunks[chunk].order = Order::Nothing;
-                state.chunks[chunk].obey(order, CYCLE - 1);
+                state.chunks[chunk].execute(order, CYCLE - 1);
             });
         }
         if setting.has(Mutant::SweepWithoutSecondMarking) {
@@ -53,8 +53,8 @@ pub fn arrive(next: &mut Next<'_>, setting: &Setting) {
 /// Pins and puts.
 fn store(next: &mut Next<'_>, setting: &Setting, chunk: usize) {
     let is_node = setting.has_nodes && chunk == 1;
-    let is_there = next.state.chunks[chunk].row != Row::Absent;
-    if is_there && (!is_node || setting.has(Mutant::PinOfNode)) {
+    let exists = next.state.chunks[chunk].row != Row::Absent;
+    if exists && (!is_node || setting.has(Mutant::PinOfNode)) {
         next.add(Step::Pin { chunk }, |state| state.chunks[chunk].pin(setting));
     }
     // Storing a node requires receipts for its entries, and its own receipt is no newer.
@@ -113,14 +113,16 @@ fn reclaim(next: &mut Next<'_>, setting: &Setting, chunk: usize) {
     for generation in OLD + 1..=CYCLE + 1 {
         let orphan = bit(generation.into());
         let is_expired = generation + 1 < epoch || setting.has(Mutant::ReclaimTooEarly);
-        let is_asked_late = setting.has(Mutant::RowBeforeEpoch);
-        if orphans & orphan > 0 && (is_expired || is_asked_late) {
-            next.add(Step::Doom { chunk, generation }, |state| state.chunks[chunk].shards.doomed |= orphan);
+        let reads_epoch_late = setting.has(Mutant::RowBeforeEpoch);
+        if orphans & orphan > 0 && (is_expired || reads_epoch_late) {
+            next.add(Step::FlagOrphan { chunk, generation }, |state| {
+                state.chunks[chunk].shards.flagged |= orphan
+            });
         }
-        if shards.doomed & orphan > 0 && (is_expired || !is_asked_late) {
+        if shards.flagged & orphan > 0 && (is_expired || !reads_epoch_late) {
             next.add(Step::Reclaim { chunk, generation }, |state| {
                 let shards = &mut state.chunks[chunk].shards;
-                (shards.doomed, shards.on_disk) = (shards.doomed & !orphan, shards.on_disk & !orphan);
+                (shards.flagged, shards.on_disk) = (shards.flagged & !orphan, shards.on_disk & !orphan);
             });
         }
     }
@@ -176,7 +178,7 @@ impl Chunk {
         self.receipt = self.receipt.max(self.epoch.min(oldest));
         self.order = match self.order {
             Order::Nothing | Order::Condemn => Order::Nothing,
-            Order::Sweep | Order::SweepOfBefore => Order::SweepOfBefore,
+            Order::Sweep | Order::StaleSweep => Order::StaleSweep,
         };
     }
 

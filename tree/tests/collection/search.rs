@@ -17,7 +17,7 @@ pub enum Step {
     Conclude { chunk: usize },
     Judge { chunk: usize, order: Order },
     JudgeLate { chunk: usize, order: Order },
-    Obey { chunk: usize, order: Order },
+    Execute { chunk: usize, order: Order },
     Sweep { chunk: usize },
     End,
     // Writer and reader steps.
@@ -31,7 +31,7 @@ pub enum Step {
     // Shard steps.
     Write { chunk: usize, generation: u8 },
     Register { chunk: usize, generation: u8 },
-    Doom { chunk: usize, generation: u8 },
+    FlagOrphan { chunk: usize, generation: u8 },
     Reclaim { chunk: usize, generation: u8 },
     // Moves and failures.
     MoveSlot { slot: usize, to: usize },
@@ -75,7 +75,7 @@ pub fn search(setting: &Setting, violation: Violation) -> Result<usize, Vec<Step
         }
         let mut next = Next { state: &state, found: &mut found };
         cycle::steps(&mut next, setting);
-        assert!(!next.found.is_empty(), "the cycle stands still: {state:?}");
+        assert!(!next.found.is_empty(), "the cycle is stuck: {state:?}");
         people::steps(&mut next, setting);
         for (step, after) in found.drain(..) {
             if seen.insert(after) {

@@ -66,7 +66,7 @@ pub struct Shards {
     pub written: u8,
     pub on_disk: u8,
     /// Found to be orphans, and about to be removed.
-    pub doomed: u8,
+    pub flagged: u8,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -84,14 +84,14 @@ pub enum Order {
     Condemn,
     Sweep,
     /// The chunk has been rescued since.
-    SweepOfBefore,
+    StaleSweep,
 }
 
 /// The files, trash and uploads of a tree slot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Slot {
     pub owner: u8,
-    /// Chunks.
+    /// The set of referenced chunks.
     pub references: u8,
     pub tombstone: Tombstone,
 }
@@ -215,10 +215,10 @@ impl Chunk {
         }
         // An old generation without a row can no longer be registered, so it is dropped.
         let young = |generations: u8| (generations >> 1) & (u8::MAX << (OLD + 1));
-        let Shards { written, on_disk, doomed } = self.shards;
+        let Shards { written, on_disk, flagged } = self.shards;
         let own = if is_intact { self.own() } else { 0 };
         self.shards =
-            Shards { written: young(written), on_disk: young(on_disk) | own, doomed: young(doomed) };
+            Shards { written: young(written), on_disk: young(on_disk) | own, flagged: young(flagged) };
         self.receipt = older(self.receipt);
         self.epoch = CYCLE;
         self.marking = Marking::NEW;

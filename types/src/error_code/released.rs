@@ -5,7 +5,7 @@ use super::ErrorCode;
 use crate::error_kind::ErrorKind;
 
 /// Message substrings that imply a code, each with its error kind.
-const SENTENCES: &[(ErrorKind, &str, ErrorCode)] = &[
+const KNOWN_MESSAGES: &[(ErrorKind, &str, ErrorCode)] = &[
     (ErrorKind::NotFound, "there is no object of this key", ErrorCode::NoObject),
     (ErrorKind::NotFound, "the object has no such version", ErrorCode::NoVersion),
     (ErrorKind::NotFound, "there is no such upload: it was completed, or aborted", ErrorCode::NoUpload),
@@ -41,9 +41,10 @@ const SENTENCES: &[(ErrorKind, &str, ErrorCode)] = &[
 
 /// Infers the code of an error that arrived without one.
 pub(crate) fn released_code(kind: ErrorKind, message: &str) -> Option<ErrorCode> {
-    let is_match =
-        |(of, sentence, _): &&(ErrorKind, &str, ErrorCode)| *of == kind && message.contains(sentence);
-    SENTENCES.iter().find(is_match).map(|(_, _, code)| *code)
+    let is_match = |(known_kind, fragment, _): &&(ErrorKind, &str, ErrorCode)| {
+        *known_kind == kind && message.contains(fragment)
+    };
+    KNOWN_MESSAGES.iter().find(is_match).map(|(_, _, code)| *code)
 }
 
 #[cfg(test)]

@@ -16,7 +16,7 @@ fn nodes(regions: &[&str]) -> Nodes {
     nodes
 }
 
-fn founded(regions: &[u8]) -> RegionalSet {
+fn bootstrapped(regions: &[u8]) -> RegionalSet {
     let set = VoterSet { voters: vec![NodeId(0)], is_frozen: false, is_heavy: false };
     RegionalSet { set, regions: regions.iter().copied().map(RegionId).collect(), leader: Some(NodeId(0)) }
 }
@@ -35,7 +35,7 @@ fn settle(partitions: &mut [RegionalSet], nodes: &Nodes) -> usize {
             partitions[at].set.voters = voters;
         }
     }
-    panic!("no end of changes: {partitions:?}");
+    panic!("the changes do not converge: {partitions:?}");
 }
 
 fn regions(partition: &RegionalSet) -> Vec<u64> {
@@ -59,7 +59,7 @@ fn a_partition_reaches_its_regions_in_two_steps() {
         (&["abc", "ab"], &[1], &[1]),
         (&["abc", ""], &[1], &[0]),
     ] {
-        let mut partitions = [founded(order)];
+        let mut partitions = [bootstrapped(order)];
         assert!(settle(&mut partitions, &nodes(zones)) <= 2);
         assert_eq!(regions(&partitions[0]), want, "{zones:?} {order:?}");
     }
@@ -67,7 +67,7 @@ fn a_partition_reaches_its_regions_in_two_steps() {
 
 #[test]
 fn zones_differ_and_load_is_even() {
-    let mut partitions = vec![founded(&[0, 1, 2]); 12];
+    let mut partitions = vec![bootstrapped(&[0, 1, 2]); 12];
     settle(&mut partitions, &nodes(&["abc", "aab", "abc"]));
     let votes = |id| partitions.iter().filter(|partition| partition.set.voters.contains(&NodeId(id))).count();
     assert_eq!([0, 1, 2, 10, 11, 12, 20, 21, 22].map(votes), [8, 8, 8, 6, 6, 12, 4, 4, 4]);
@@ -80,7 +80,7 @@ fn a_region_loses_its_votes_only_while_it_is_away_and_replaceable() {
     for (zones, with_all, without) in
         [("abc", &[0, 0, 1, 1, 2][..], &[0, 0, 2, 2][..]), ("a", &[0, 1, 2], &[0, 2, 1])]
     {
-        let (mut nodes, mut partitions) = (nodes(&[zones; 3]), [founded(&[0, 1, 2])]);
+        let (mut nodes, mut partitions) = (nodes(&[zones; 3]), [bootstrapped(&[0, 1, 2])]);
         for (presence, want) in [
             (Availability::Up, with_all),
             (Availability::Down, with_all),
@@ -99,7 +99,7 @@ fn a_region_loses_its_votes_only_while_it_is_away_and_replaceable() {
 
 #[test]
 fn frozen_partitions_and_the_limit_are_respected() {
-    let mut partitions = vec![founded(&[0]); 4];
+    let mut partitions = vec![bootstrapped(&[0]); 4];
     partitions[0].set.is_frozen = true;
     let changes = change_regional_voters(&partitions, &nodes(&["abc"]), 2);
     assert_eq!(Vec::from_iter(changes.iter().map(|(at, _)| *at)), [1, 2]);

@@ -52,7 +52,7 @@ fn unreferenced_chunks_are_condemned_in_one_cycle_and_deleted_in_a_later_one() {
     assert_eq!(bench.cycle(0, &[1], 0), [], "its writer may still reference it");
     assert_eq!(bench.cycle(1, &[1], 0), [(2, Fate::Condemned), (3, Fate::Condemned)]);
     // A pin rescues the chunk, the rows show it, and a late verdict is ignored.
-    assert_eq!(bench.apply(IndexCommand::Pin(vec![had(2)]))[0].unwrap().epoch, GcEpoch(2));
+    assert_eq!(bench.apply(IndexCommand::Pin(vec![with_proof(2)]))[0].unwrap().epoch, GcEpoch(2));
     let late = verdict(&list_candidates(&bench.kv, None).unwrap().0[0], Fate::Swept);
     let late = Verdict { chunk: chunk(2), ..late };
     assert_eq!(

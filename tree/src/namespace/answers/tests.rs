@@ -90,7 +90,7 @@ fn a_request_id_is_scoped_to_its_author_and_namespace() {
     let mut bench = Bench::new(100);
     let first = bench.mkdir("user/ann", NS, 1, "/a", 1).unwrap();
     assert!(first.results[0].is_ok());
-    assert_eq!(bench.mkdir("user/ann", NS, 1, "/a", 2).unwrap(), first, "the same again");
+    assert_eq!(bench.mkdir("user/ann", NS, 1, "/a", 2).unwrap(), first, "a retry gets the cached response");
     let bobs = bench.mkdir("user/bob", NS, 1, "/a", 2).unwrap();
     assert!(bobs.results[0].as_ref().is_err_and(|e| e.kind() == ErrorKind::Exists), "not Ann's answer");
     let other = bench.mkdir("user/ann", OTHER, 1, "/a", 2).unwrap();
@@ -106,7 +106,7 @@ fn an_id_that_was_used_for_something_else_is_refused() {
     assert_eq!(error.kind(), ErrorKind::Invalid);
     assert!(error.message().contains("used for another request"), "{error}");
     let again = bench.mkdir("user/ann", NS, 2, "/b", 1).unwrap();
-    assert_eq!(again.seq, Seq(2), "it was not done under the wrong id");
+    assert_eq!(again.seq, Seq(2), "it was not applied under the reused id");
 }
 
 /// Eviction follows log order, so a leader whose clock is a day ahead evicts nothing early.
@@ -121,9 +121,9 @@ fn the_oldest_in_the_log_is_forgotten_first_whatever_the_clock_says() {
     }
     bench.mkdir("user/ann", NS, 4, "/4", 1).unwrap();
     let third = bench.mkdir("user/ann", NS, 3, "/3", 1).unwrap();
-    assert!(third.results[0].is_ok(), "still known");
+    assert!(third.results[0].is_ok(), "still cached");
     let forgotten = bench.mkdir("user/ann", NS, 1, "/1", 1).unwrap();
-    assert!(forgotten.results[0].is_err(), "done before, and not known any more");
+    assert!(forgotten.results[0].is_err(), "already applied, and evicted from the cache");
 }
 
 #[test]

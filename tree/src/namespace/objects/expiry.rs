@@ -62,18 +62,18 @@ pub enum ExpiryAction {
 /// means that the key has no older version.
 pub fn fate(
     rules: &[ExpiryRule],
-    passed: &mut Passed,
+    sweep: &mut Passed,
     (entry, is_last): (&ObjectEntry, bool),
     tags: impl Fn() -> Vec<(String, String)>,
     (now, day_ms): (Millis, u64),
 ) -> ExpiryAction {
-    if passed.key != entry.key.as_str() {
-        *passed = Passed { key: entry.key.to_string(), ..Passed::default() };
+    if sweep.key != entry.key.as_str() {
+        *sweep = Passed { key: entry.key.to_string(), ..Passed::default() };
     }
-    let (older, since) = (passed.older, passed.since);
-    passed.since = entry.modified;
-    passed.older += u32::from(!entry.is_newest);
-    let is_meant = |rule: &&ExpiryRule| {
+    let (older, since) = (sweep.older, sweep.since);
+    sweep.since = entry.modified;
+    sweep.older += u32::from(!entry.is_newest);
+    let applies = |rule: &&ExpiryRule| {
         let wanted = &rule.filter.tags;
         rule.filter.fits(entry.key.as_str(), entry.size)
             && (wanted.is_empty() || {
@@ -81,12 +81,12 @@ pub fn fate(
                 wanted.iter().all(|(name, value)| tags.iter().any(|tag| tag.0 == *name && tag.1 == *value))
             })
     };
-    for rule in rules.iter().filter(is_meant) {
-        let has_ended = rule.end(entry.modified, day_ms).is_some_and(|end| end <= now);
-        let is_done = match (entry.is_newest, entry.is_marker) {
-            (true, true) if is_last => (rule.lone_markers || has_ended).then_some(ExpiryAction::Dropped),
+    for rule in rules.iter().filter(applies) {
+        let has_expired = rule.end(entry.modified, day_ms).is_some_and(|end| end <= now);
+        let action = match (entry.is_newest, entry.is_marker) {
+            (true, true) if is_last => (rule.lone_markers || has_expired).then_some(ExpiryAction::Dropped),
             (true, true) => None,
-            (true, false) => has_ended.then_some(ExpiryAction::Removed),
+            (true, false) => has_expired.then_some(ExpiryAction::Removed),
             (false, _) => {
                 let is_old = |rule: &proto::expiry::OlderExpiry| {
                     older >= rule.kept && days_later(since, rule.days, day_ms) <= now
@@ -94,7 +94,7 @@ pub fn fate(
                 rule.older.as_ref().is_some_and(is_old).then_some(ExpiryAction::Dropped)
             }
         };
-        if let Some(fate) = is_done {
+        if let Some(fate) = action {
             return fate;
         }
     }
@@ -135,12 +135,12 @@ mod tests {
             .collect();
         let mut text = String::new();
         for now in days {
-            let mut passed = Passed::default();
+            let mut sweep = Passed::default();
             for (at, entry) in entries.iter().enumerate() {
                 let is_last = entries.get(at + 1).is_none_or(|next| next.key != entry.key);
                 let tags = || vec![("a".to_owned(), "b".to_owned())];
                 let rules = [rule.clone()];
-                text.push(match fate(&rules, &mut passed, (entry, is_last), tags, (Millis(now * 10), 10)) {
+                text.push(match fate(&rules, &mut sweep, (entry, is_last), tags, (Millis(now * 10), 10)) {
                     ExpiryAction::Stays => '.',
                     ExpiryAction::Removed => 'r',
                     ExpiryAction::Dropped => 'x',

@@ -28,13 +28,13 @@ use crate::namespace::row::{DirentRow, VersionContent, VersionRow, bad_key};
 use crate::row::{damaged, decode, first_key, load, scan_page};
 
 /// The extended attribute that holds the remaining S3 metadata.
-const NOTE: &str = "user.s3";
+const S3_XATTR: &str = "user.s3";
 /// The field that maps to a file's media type.
 const MEDIA_TYPE: &str = "content-type";
 
 /// S3 metadata and the content it describes.
 #[derive(Serialize, Deserialize)]
-struct Note {
+struct S3Metadata {
     content: ChunkId,
     etag: String,
     fields: Fields,
@@ -62,15 +62,20 @@ pub fn is_dir(object: &ObjectKey) -> bool {
 pub fn attributes_of(about: Details, content: ChunkId, time: Millis) -> Attributes {
     let Details { etag, mut fields, .. } = about;
     let media_type = fields.remove(MEDIA_TYPE).unwrap_or_default();
-    let note = proto::encode(&Note { content, etag, fields });
-    Attributes { media_type, xattrs: [(NOTE.to_owned(), note)].into(), ..Attributes::at(Nanos::from(time)) }
+    let metadata = proto::encode(&S3Metadata { content, etag, fields });
+    Attributes {
+        media_type,
+        xattrs: [(S3_XATTR.to_owned(), metadata)].into(),
+        ..Attributes::at(Nanos::from(time))
+    }
 }
 
 /// A file's ETag and metadata. A file not written through S3 gets an ETag derived from its content.
 pub fn details_of(attributes: &Attributes, content: ChunkId) -> Details {
-    let note = attributes.xattrs.get(NOTE).and_then(|note| proto::decode::<Note>(note).ok());
-    let (etag, mut fields) = match note.filter(|note| note.content == content) {
-        Some(note) => (note.etag, note.fields),
+    let metadata =
+        attributes.xattrs.get(S3_XATTR).and_then(|metadata| proto::decode::<S3Metadata>(metadata).ok());
+    let (etag, mut fields) = match metadata.filter(|metadata| metadata.content == content) {
+        Some(metadata) => (metadata.etag, metadata.fields),
         None => (format!("{}-1", types::hex(&content.0[..16])), Fields::new()),
     };
     if !attributes.media_type.is_empty() {
@@ -94,9 +99,9 @@ pub fn find_file(state: &dyn Read, root: InodeId, object: &ObjectKey) -> Result<
 }
 
 /// Opens a file for reading, without tickets.
-pub fn open_file(state: &dyn Read, question: &OpenObject, seq: Seq) -> Result<ObjectOpened> {
+pub fn open_file(state: &dyn Read, request: &OpenObject, seq: Seq) -> Result<ObjectOpened> {
     client_read(|| {
-        let OpenObject { view, key: object, version, span } = question;
+        let OpenObject { view, key: object, version, span } = request;
         let root = namespace_row(state, view.namespace)?.root;
         let Some(row) = find_file(state, root, object)? else {
             return refuse(Error::not_found(NO_OBJECT).with_code(ErrorCode::NoObject));
@@ -120,7 +125,7 @@ pub fn open_file(state: &dyn Read, question: &OpenObject, seq: Seq) -> Result<Ob
                 };
                 let root = content.root();
                 let VersionContent::File(manifest) = content else {
-                    return Err(damaged::<VersionRow>("a file was a link").into());
+                    return Err(damaged::<VersionRow>("a file's version is a symlink").into());
                 };
                 let details = details_of(&attributes, root);
                 entry = ObjectEntry {
@@ -164,27 +169,27 @@ impl Level {
         Self { dir, prefix, after: String::new(), is_next: true }
     }
 
-    fn pass(&mut self, name: &str) {
+    fn advance_past(&mut self, name: &str) {
         name.clone_into(&mut self.after);
         self.is_next = false;
     }
 }
 
 /// Lists a page of files in key order. This differs from name order, because a slash sorts after `-` and `.`.
-pub fn list_files(state: &dyn Read, question: &ListObjects, seq: Seq) -> Result<ObjectPage> {
+pub fn list_files(state: &dyn Read, request: &ListObjects, seq: Seq) -> Result<ObjectPage> {
     client_read(|| {
-        let ListObjects { view, prefix, delimiter, after, versions, limit } = question;
+        let ListObjects { view, prefix, delimiter, after, versions, limit } = request;
         if !delimiter.is_empty() && delimiter != "/" {
             return refuse(Error::invalid("this bucket has folders: `/` is the only delimiter it supports"));
         }
         let (id, limit) = (view.namespace, page(*limit, OBJECT_PAGE_COUNT_MAX));
-        let (mut levels, mut lines) = (levels(state, id, question)?, Vec::new());
+        let (mut levels, mut lines) = (levels(state, id, request)?, Vec::new());
         match after.as_ref().filter(|mark| mark.key >= *prefix) {
             // Finish the versions left over from the previous page.
             Some(ObjectMark { key: object, version: Some(version) })
                 if *versions
                     && object.starts_with(&prefix[..])
-                    && passed_line(question, object).is_none() =>
+                    && returned_prefix(request, object).is_none() =>
             {
                 add_versions(state, id, object, Some(*version), &mut lines)?;
             }
@@ -198,7 +203,7 @@ pub fn list_files(state: &dyn Read, question: &ListObjects, seq: Seq) -> Result<
                 levels.pop();
                 continue;
             };
-            level.pass(&name);
+            level.advance_past(&name);
             let object = format!("{}{name}", level.prefix);
             if !object.starts_with(&prefix[..]) {
                 // Names are sorted, so no later one matches the prefix.
@@ -228,7 +233,7 @@ pub fn list_files(state: &dyn Read, question: &ListObjects, seq: Seq) -> Result<
                 ObjectMark { key: entry.key.to_string(), version: versions.then_some(entry.version) }
             }
             None => {
-                let level = levels.last().expect("otherwise the page was the last");
+                let level = levels.last().expect("a page that is not the last has a level left");
                 // Skip the contents of a visited folder by appending the greatest character.
                 let end = if level.after.ends_with('/') { "\u{10FFFF}" } else { "" };
                 ObjectMark { key: format!("{}{}{end}", level.prefix, level.after), version: None }
@@ -260,17 +265,17 @@ fn empty_dir(state: &dyn Read, id: NamespaceId, prefix: &str) -> Result<Option<L
 }
 
 /// The common prefix that contains this marker and has already been returned.
-fn passed_line<'m>(question: &ListObjects, mark: &'m str) -> Option<&'m str> {
-    let ListObjects { prefix, delimiter, .. } = question;
+fn returned_prefix<'m>(request: &ListObjects, mark: &'m str) -> Option<&'m str> {
+    let ListObjects { prefix, delimiter, .. } = request;
     let at = mark.strip_prefix(&prefix[..]).filter(|_| !delimiter.is_empty())?.find('/')?;
     Some(&mark[..=prefix.len() + at])
 }
 
 /// Builds the directory stack for the start of a listing: after its untrusted marker, or at its prefix.
-fn levels(state: &dyn Read, id: NamespaceId, question: &ListObjects) -> Result<Vec<Level>, Failure> {
-    let ListObjects { prefix, after, .. } = question;
+fn levels(state: &dyn Read, id: NamespaceId, request: &ListObjects) -> Result<Vec<Level>, Failure> {
+    let ListObjects { prefix, after, .. } = request;
     let mark = after.as_ref().map(|mark| &mark.key[..]).filter(|mark| *mark >= &prefix[..]);
-    let line = mark.and_then(|mark| passed_line(question, mark));
+    let line = mark.and_then(|mark| returned_prefix(request, mark));
     let mut rest = line.or(mark).unwrap_or(prefix);
     let mut levels = vec![Level::new(namespace_row(state, id)?.root, String::new())];
     loop {
@@ -280,11 +285,11 @@ fn levels(state: &dyn Read, id: NamespaceId, question: &ListObjects) -> Result<V
             level.is_next = mark.is_none() || rest.is_empty();
             return Ok(levels);
         };
-        level.pass(&format!("{name}/"));
+        level.advance_past(&format!("{name}/"));
         let found: Option<DirentRow> = load(state, &key::of_dirent(level.dir, name))?;
         // A folder returned as a common prefix is skipped with its contents.
-        let is_line = line.is_some() && below.is_empty();
-        let Some(row) = found.filter(|row| row.kind == Kind::Dir && !is_line) else { return Ok(levels) };
+        let is_returned = line.is_some() && below.is_empty();
+        let Some(row) = found.filter(|row| row.kind == Kind::Dir && !is_returned) else { return Ok(levels) };
         let prefix = format!("{}{name}/", level.prefix);
         levels.push(Level::new(row.inode, prefix));
         rest = below;
@@ -314,7 +319,8 @@ fn next_entry(state: &dyn Read, level: &Level) -> Result<Option<(String, DirentR
         if bound.as_ref().is_some_and(|bound: &String| name >= &bound[..]) {
             break;
         }
-        let row: DirentRow = load(state, &found)?.ok_or_else(|| damaged::<DirentRow>("it is gone"))?;
+        let row: DirentRow =
+            load(state, &found)?.ok_or_else(|| damaged::<DirentRow>("it vanished during the scan"))?;
         // Because of its slash, a directory sorts after its bare name.
         if *is_next || name != after || row.kind == Kind::Dir {
             bound = Some(consider(name, row));

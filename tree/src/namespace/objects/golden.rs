@@ -10,11 +10,11 @@ use types::{Millis, NamespaceId, Slot, VersionId};
 
 use super::key;
 use super::row::{Body, BodyRow, BucketRow, ObjectRow, PartRow, SettingRow, UploadRow};
-use crate::golden::{self, Frozen, row};
+use crate::golden::{self, GoldenRow, row};
 use crate::namespace::NamespaceMachine;
 use crate::namespace::row::Pointer;
 
-fn rows() -> Vec<Frozen> {
+fn rows() -> Vec<GoldenRow> {
     let id = NamespaceId::new(Slot::new(0x0102).unwrap(), 7);
     let fields = || [("a".to_owned(), "b".to_owned())].into();
     let lock = Lock { until: Millis(300), is_soft: true, is_held: false };
@@ -69,6 +69,6 @@ fn rows_of_buckets_are_frozen() {
 proptest! {
     #[test]
     fn damaged_bucket_rows_are_handled_safely(damage in golden::damage()) {
-        golden::survive::<NamespaceMachine>(&rows(), &damage);
+        golden::check_corruption::<NamespaceMachine>(&rows(), &damage);
     }
 }

@@ -26,7 +26,7 @@ const STEP_COUNT_MAX: usize = 8;
 
 /// Builds one page.
 struct Lister<'a> {
-    question: &'a ListObjects,
+    request: &'a ListObjects,
     lines: Vec<Listed>,
     /// The last object key and the number of its rows seen.
     last: Option<(String, usize)>,
@@ -46,19 +46,19 @@ enum Next {
 }
 
 /// A page of objects, or of all their versions.
-pub fn list_objects(state: &dyn Read, question: &ListObjects, seq: Seq) -> Result<ObjectPage> {
-    let id = question.view.namespace;
+pub fn list_objects(state: &dyn Read, request: &ListObjects, seq: Seq) -> Result<ObjectPage> {
+    let id = request.view.namespace;
     if client_read(|| Ok(bucket_of(state, id)?))?.is_none() {
-        return list_files(state, question, seq);
+        return list_files(state, request, seq);
     }
     client_read(|| {
-        let (first, end) = key::objects(id, &question.prefix);
-        let limit = page(question.limit, OBJECT_PAGE_COUNT_MAX);
+        let (first, end) = key::objects(id, &request.prefix);
+        let limit = page(request.limit, OBJECT_PAGE_COUNT_MAX);
         let mut lister = Lister {
-            question,
+            request,
             lines: Vec::new(),
             last: None,
-            at: question.after.clone(),
+            at: request.after.clone(),
             rows_left: OBJECT_SCAN_COUNT_MAX,
         };
         let mut start = first.max(lister.start(state)?);
@@ -90,8 +90,8 @@ pub fn list_objects(state: &dyn Read, question: &ListObjects, seq: Seq) -> Resul
 impl Lister<'_> {
     /// The store key at which the scan starts.
     fn start(&mut self, state: &dyn Read) -> Result<Vec<u8>, Halt> {
-        let id = self.question.view.namespace;
-        let Some(ObjectMark { key: after, version }) = &self.question.after else { return Ok(Vec::new()) };
+        let id = self.request.view.namespace;
+        let Some(ObjectMark { key: after, version }) = &self.request.after else { return Ok(Vec::new()) };
         match (version, self.common_prefix(after)) {
             (Some(version), _) => {
                 // If the latest version has been deleted, the next one is now the latest.
@@ -109,7 +109,7 @@ impl Lister<'_> {
 
     /// The common prefix that a key rolls up into, if any.
     fn common_prefix<'k>(&self, object: &'k str) -> Option<&'k str> {
-        let ListObjects { prefix, delimiter, .. } = self.question;
+        let ListObjects { prefix, delimiter, .. } = self.request;
         let at = object.strip_prefix(&prefix[..]).filter(|_| !delimiter.is_empty())?.find(&delimiter[..])?;
         Some(&object[..prefix.len() + at + delimiter.len()])
     }
@@ -119,7 +119,7 @@ impl Lister<'_> {
             return Ok(Next::End);
         }
         self.rows_left -= 1;
-        let id = self.question.view.namespace;
+        let id = self.request.view.namespace;
         let (object, version) = key::object_of(key).ok_or_else(bad_key::<ObjectRow>)?;
         let older = match &mut self.last {
             Some((last, count)) if last == object => {
@@ -132,7 +132,7 @@ impl Lister<'_> {
             }
         };
         self.at = Some(ObjectMark { key: object.to_owned(), version: Some(version) });
-        let (is_newest, all) = (older == 0, self.question.versions);
+        let (is_newest, all) = (older == 0, self.request.versions);
         if !all && !is_newest {
             let is_long = older > STEP_COUNT_MAX;
             return Ok(if is_long { Next::Skip(key::versions_of(id, object).1) } else { Next::Row });
@@ -164,7 +164,7 @@ impl Lister<'_> {
         match &self.lines[limit - 1] {
             Listed::Prefix(common) => Some(ObjectMark { key: common.clone(), version: None }),
             Listed::Object(ObjectEntry { key, version, .. }) => {
-                let version = self.question.versions.then_some(*version);
+                let version = self.request.versions.then_some(*version);
                 Some(ObjectMark { key: key.to_string(), version })
             }
         }
@@ -172,11 +172,11 @@ impl Lister<'_> {
 }
 
 /// Lists a page of incomplete multipart uploads.
-pub fn list_uploads(state: &dyn Read, question: &ListUploads, seq: Seq) -> Result<UploadPage> {
+pub fn list_uploads(state: &dyn Read, request: &ListUploads, seq: Seq) -> Result<UploadPage> {
     client_read(|| {
-        let after = question.after.as_ref().map(|mark| (&mark.key[..], mark.version));
-        let (start, end) = key::uploads(question.view.namespace, &question.prefix, after);
-        let (limit, mut uploads) = (page(question.limit, OBJECT_PAGE_COUNT_MAX), Vec::new());
+        let after = request.after.as_ref().map(|mark| (&mark.key[..], mark.version));
+        let (start, end) = key::uploads(request.view.namespace, &request.prefix, after);
+        let (limit, mut uploads) = (page(request.limit, OBJECT_PAGE_COUNT_MAX), Vec::new());
         if !end.is_empty() && start >= end {
             return Ok(UploadPage { seq, uploads, more: false });
         }
@@ -194,10 +194,10 @@ fn describe(key: ObjectKey, id: VersionId, row: UploadRow) -> Upload {
     Upload { key, id, begun: row.begun, author: row.author, fields: row.about.fields }
 }
 
-/// A page of the parts that an upload has.
-pub fn list_parts(state: &dyn Read, question: &ListParts, seq: Seq) -> Result<PartPage> {
+/// Lists a page of an upload's parts.
+pub fn list_parts(state: &dyn Read, request: &ListParts, seq: Seq) -> Result<PartPage> {
     client_read(|| {
-        let ListParts { view, key: object, upload: id, after, limit } = question;
+        let ListParts { view, key: object, upload: id, after, limit } = request;
         let row = upload_row(state, view.namespace, object, *id)?;
         let (start, end) = key::parts(view.namespace, *id, *after);
         let (limit, mut parts) = (page(*limit, OBJECT_PAGE_COUNT_MAX), Vec::new());

@@ -76,18 +76,18 @@ pub fn body(
     version: VersionId,
 ) -> Result<BodyRow, Halt> {
     let row = load(state, &key::of_body(id, object.as_str(), version))?;
-    row.ok_or_else(|| damaged::<BodyRow>("a version has none"))
+    row.ok_or_else(|| damaged::<BodyRow>("it is missing for an existing version"))
 }
 
 /// Opens a version for reading, without tickets.
-pub fn open_object(state: &dyn Read, question: &OpenObject, seq: Seq) -> Result<ObjectOpened> {
-    let OpenObject { view, key: object, version, span } = question;
+pub fn open_object(state: &dyn Read, request: &OpenObject, seq: Seq) -> Result<ObjectOpened> {
+    let OpenObject { view, key: object, version, span } = request;
     let id = view.namespace;
     if let Some(ObjectVersion::Upload(upload)) = version {
-        return client_read(|| open_upload(state, question, *upload, seq));
+        return client_read(|| open_upload(state, request, *upload, seq));
     }
     if client_read(|| Ok(bucket_of(state, id)?))?.is_none() {
-        return open_file(state, question, seq);
+        return open_file(state, request, seq);
     }
     client_read(|| {
         let newest = newest(state, id, object)?;
@@ -138,11 +138,11 @@ pub fn upload_row(
 /// Opens the parts uploaded so far as if they were an object.
 fn open_upload(
     state: &dyn Read,
-    question: &OpenObject,
+    request: &OpenObject,
     upload: VersionId,
     seq: Seq,
 ) -> Result<ObjectOpened, Failure> {
-    let OpenObject { view, key: object, span, .. } = question;
+    let OpenObject { view, key: object, span, .. } = request;
     let id = view.namespace;
     let UploadRow { begun, author, about, bytes } = upload_row(state, id, object, upload)?;
     let (start, end) = key::parts(id, upload, 0);
@@ -177,16 +177,16 @@ fn pieces(
     };
     let (mut offset, mut pieces) = (0, Vec::new());
     for (number, size) in parts {
-        let (first, behind) = (offset, offset + size);
-        offset = behind;
-        if behind <= start || size == 0 {
+        let (first, part_end) = (offset, offset + size);
+        offset = part_end;
+        if part_end <= start || size == 0 {
             continue;
         }
         if first >= end || pieces.len() == PIECE_COUNT_MAX {
             break;
         }
         let row: Option<PartRow> = load(state, &key::of_part(id, upload, number))?;
-        let row = row.ok_or_else(|| damaged::<PartRow>("an object lacks one"))?;
+        let row = row.ok_or_else(|| damaged::<PartRow>("it is missing for a multipart object"))?;
         pieces.push(piece(first, row.manifest, row.etag, row.fields));
     }
     Ok(pieces)

@@ -194,7 +194,7 @@ fn keys_are_opaque_and_in_byte_order() {
 
 /// I-CAS: exactly one of two competing creates succeeds.
 #[test]
-fn changes_are_made_where_their_condition_holds() {
+fn changes_apply_only_if_their_condition_holds() {
     let mut bench = Bench::new(Vec::new());
     bench.refused(put_if("k", "1", matches("*")), "not found");
     bench.apply(put_if("k", "1", none_matches("*"))).unwrap();
@@ -230,7 +230,7 @@ fn a_held_bucket_loses_nothing() {
 }
 
 #[test]
-fn a_lock_keeps_a_version_for_as_long_as_it_says() {
+fn a_lock_protects_a_version_until_it_expires() {
     let mut bench = Bench::new(vec![BucketChange::Lockable]);
     let soft = Lock { until: Millis(5_000), is_soft: true, is_held: false };
     let locked = |lock| ObjectOp::Put {
@@ -299,11 +299,11 @@ fn a_bucket_has_settings_and_one_owner() {
         bench.change(set(at)).unwrap();
     }
     bench.change(set(1)).unwrap();
-    assert!(bench.change(set(0)).is_err(), "each of them is shown");
+    assert!(bench.change(set(0)).is_err(), "more settings could not all be listed");
 }
 
 #[test]
-fn an_object_is_renamed_and_appended_to_where_no_versions_are_kept() {
+fn rename_and_append_work_only_in_unversioned_buckets() {
     let mut bench = Bench::new(Vec::new());
     let rename = |source, target, replace| ObjectOp::Rename {
         source: key(source),

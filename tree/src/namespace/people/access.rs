@@ -10,7 +10,7 @@ use types::{Error, Millis, NamespaceId, Principal, Result};
 use super::key;
 use super::row::AccessRow;
 use crate::draft::Draft;
-use crate::failure::{Failure, Halt, answered, refuse};
+use crate::failure::{Failure, Halt, refuse, split_refusal};
 use crate::limits::{ACCESS_COUNT_MAX, REACH_PAGE_COUNT_MAX};
 use crate::namespace::read::{below, client_read, namespace_row};
 use crate::namespace::row::{NamespaceRow, Pointer, bad_key};
@@ -33,7 +33,7 @@ pub fn grants(state: &dyn Read, namespace: NamespaceId, who: &[Principal]) -> Re
 pub fn list_access(state: &dyn Read, namespace: NamespaceId) -> Result<AccessList> {
     client_read(|| {
         let NamespaceRow { owner, root, .. } = namespace_row(state, namespace)?;
-        let is_closed = RootRow::closing(state, root)?;
+        let is_closed = RootRow::inheritance_disabled(state, root)?;
         Ok(AccessList { owner, grants: all(state, namespace)?, is_closed })
     })
 }
@@ -66,7 +66,7 @@ pub fn list_reach(state: &dyn Read, who: &[Principal], after: Option<NamespaceId
         let mut next = None;
         for id in found.into_iter().take(REACH_PAGE_COUNT_MAX) {
             next = Some(id).filter(|_| more);
-            let Ok(row) = answered(namespace_row(state, id))? else { continue };
+            let Ok(row) = split_refusal(namespace_row(state, id))? else { continue };
             let grants = who.iter().map(|who| {
                 let row: Option<AccessRow> = load(state, &key::of_access(id, who))?;
                 Ok(row.map(|row| (who.clone(), row.role)))
@@ -115,7 +115,7 @@ pub(super) fn change(
                 grant(draft, namespace, &who, new, &mut count)
             }
         };
-        let done = answered(done)?;
+        let done = split_refusal(done)?;
         changed.about.extend(About::of(row.tenant, &who).filter(|_| done == Ok(true)));
         changed.results.push(done.map(|_| ()));
     }
@@ -167,9 +167,9 @@ fn grant(
         *count += 1;
         add_reach(draft, &who.to_string(), namespace);
     }
-    let loses = old.is_some_and(|old| old.role != new.role || new.until.is_some());
+    let reduces_access = old.is_some_and(|old| old.role != new.role || new.until.is_some());
     draft.put(key, &new);
-    Ok(loses)
+    Ok(reduces_access)
 }
 
 /// Adds a namespace to a principal's index of accessible namespaces.

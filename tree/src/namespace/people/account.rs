@@ -35,7 +35,7 @@ pub struct Account {
     pub failed: Millis,
 }
 
-/// The account of a name; `NotFound` when there is none.
+/// Looks up an account by login; `NotFound` when there is none.
 pub fn account(state: &dyn Read, login: &Login) -> Result<Account> {
     client_read(|| {
         let row = AccountRow::find(state, login)?;

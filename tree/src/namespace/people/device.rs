@@ -119,7 +119,7 @@ pub(super) fn remove(
     let about = match shared_link::remove(draft, login, id)? {
         Some(link) => vec![link],
         None => {
-            own(draft, login, id)?;
+            owned_device(draft, login, id)?;
             vec![forget(draft, login, id)]
         }
     };
@@ -127,7 +127,7 @@ pub(super) fn remove(
 }
 
 /// Loads a device; `NotFound` unless it belongs to this user.
-pub(super) fn own(draft: &Draft<'_>, login: &Login, id: DeviceId) -> Result<DeviceRow, Failure> {
+pub(super) fn owned_device(draft: &Draft<'_>, login: &Login, id: DeviceId) -> Result<DeviceRow, Failure> {
     match load::<DeviceRow>(draft, &key::of_device(id))? {
         Some(row) if row.login == *login => Ok(row),
         _ => refuse(Error::not_found(format!("{login} has no device {id}: see `cloudsync device list`"))),
@@ -142,7 +142,7 @@ pub(super) fn expire(
     id: DeviceId,
     expires: Millis,
 ) -> Result<PeopleChanged, Failure> {
-    let row = own(draft, login, id)?;
+    let row = owned_device(draft, login, id)?;
     let expires = row.expires.map_or(expires, |before| before.min(expires));
     draft.put(key::of_device(id), &DeviceRow { expires: Some(expires), ..row });
     Ok(PeopleChanged { about: vec![About::Device(id)], ..PeopleChanged::default() })

@@ -11,7 +11,7 @@ use types::{Error, GroupName, Principal, Result, TenantId, counted};
 use super::key;
 use super::row::{GroupRow, MemberRow};
 use crate::draft::Draft;
-use crate::failure::{Failure, Halt, answered, refuse};
+use crate::failure::{Failure, Halt, refuse, split_refusal};
 use crate::limits::{GROUP_PAGE_COUNT_MAX, MEMBERSHIP_COUNT_MAX};
 use crate::namespace::read::client_read;
 use crate::namespace::row::{Pointer, bad_key};
@@ -25,16 +25,16 @@ pub fn memberships(state: &dyn Read, tenant: TenantId, who: &Principal) -> Resul
 /// Searches upwards breadth-first, so each group is reported with its shortest path.
 fn above(state: &dyn Read, tenant: TenantId, who: &Principal) -> Result<Vec<Membership>, Halt> {
     let mut found: BTreeMap<GroupName, Vec<GroupName>> = BTreeMap::new();
-    let mut open = VecDeque::from([(who.clone(), Vec::new())]);
-    while let Some((member, through)) = open.pop_front() {
+    let mut queue = VecDeque::from([(who.clone(), Vec::new())]);
+    while let Some((member, through)) = queue.pop_front() {
         for group in direct(state, tenant, &member)? {
             let is_known = found.contains_key(&group) || found.len() >= MEMBERSHIP_COUNT_MAX;
-            if is_known || self::found(state, tenant, &group)?.is_none() {
+            if is_known || find_group(state, tenant, &group)?.is_none() {
                 continue;
             }
             found.insert(group.clone(), through.clone());
             let through = through.iter().cloned().chain([group.clone()]).collect();
-            open.push_back((Principal::Group(group), through));
+            queue.push_back((Principal::Group(group), through));
         }
     }
     Ok(found.into_iter().map(|(group, through)| Membership { group, through }).collect())
@@ -54,7 +54,7 @@ pub(super) fn direct(state: &dyn Read, tenant: TenantId, who: &Principal) -> Res
 
 /// Checks which of these groups exist.
 pub fn find_groups(state: &dyn Read, tenant: TenantId, groups: &[GroupName]) -> Result<Vec<bool>> {
-    client_read(|| groups.iter().map(|group| Ok(found(state, tenant, group)?.is_some())).collect())
+    client_read(|| groups.iter().map(|group| Ok(find_group(state, tenant, group)?.is_some())).collect())
 }
 
 /// Checks which principals are direct members of a group.
@@ -123,13 +123,17 @@ fn member_of(key: &[u8]) -> Result<Principal, Halt> {
     who.ok_or_else(bad_key::<MemberRow>)
 }
 
-pub(super) fn found(state: &dyn Read, tenant: TenantId, group: &GroupName) -> Result<Option<GroupRow>, Halt> {
+pub(super) fn find_group(
+    state: &dyn Read,
+    tenant: TenantId,
+    group: &GroupName,
+) -> Result<Option<GroupRow>, Halt> {
     let row: Option<GroupRow> = load(state, &key::of_group(tenant, group))?;
     Ok(row.filter(|row| row.deleted.is_none()))
 }
 
 fn group_row(state: &dyn Read, tenant: TenantId, group: &GroupName) -> Result<GroupRow, Failure> {
-    match found(state, tenant, group)? {
+    match find_group(state, tenant, group)? {
         Some(row) => Ok(row),
         None => refuse(Error::not_found(format!("there is no group {group}: see `cloudsync group list`"))),
     }
@@ -200,7 +204,7 @@ fn each(
     let mut changed = PeopleChanged::default();
     let mut attempt = draft.attempt();
     for who in &members {
-        let done = answered(step(&mut attempt, who))?;
+        let done = split_refusal(step(&mut attempt, who))?;
         row.member_count = row.member_count.saturating_add_signed(*done.as_ref().unwrap_or(&0));
         changed.about.extend(About::of(tenant, who));
         changed.results.push(done.map(|_| ()));
@@ -230,11 +234,11 @@ fn add(
         }
         Principal::Group(below) => {
             group_row(draft, tenant, below)?;
-            let loops = below == group
+            let forms_cycle = below == group
                 || above(draft, tenant, &Principal::Group(group.clone()))?
                     .iter()
                     .any(|above| above.group == *below);
-            if loops {
+            if forms_cycle {
                 return refuse(Error::invalid(format!(
                     "{group} is in {below}: a group cannot contain itself"
                 )));
@@ -261,10 +265,10 @@ fn remove(
     who: &Principal,
 ) -> Result<i64, Failure> {
     let key = key::of_member(tenant, group, who);
-    let is_there = load::<MemberRow>(draft, &key)?.is_some();
-    if is_there {
+    let is_member = load::<MemberRow>(draft, &key)?.is_some();
+    if is_member {
         draft.delete(key);
         draft.delete(key::of_member_of(tenant, who, group));
     }
-    Ok(-i64::from(is_there))
+    Ok(-i64::from(is_member))
 }

@@ -91,13 +91,13 @@ fn follow(
     };
     for name in group::direct(draft, tenant, who)? {
         let is_ours = member(draft, &name)?.is_some_and(|row| row.by == by);
-        if is_ours && !named.contains(&name) && group::found(draft, tenant, &name)?.is_some() {
+        if is_ours && !named.contains(&name) && group::find_group(draft, tenant, &name)?.is_some() {
             group::change(draft, tenant, &name, GroupChange::Remove(vec![who.clone()]), by)?;
             changes.push(format!("-{name}"));
         }
     }
     for name in named {
-        if member(draft, &name)?.is_some() || group::found(draft, tenant, &name)?.is_none() {
+        if member(draft, &name)?.is_some() || group::find_group(draft, tenant, &name)?.is_none() {
             continue;
         }
         let add = GroupChange::Add { members: vec![who.clone()], as_managers: false };

@@ -50,7 +50,7 @@ pub(super) fn change(draft: &mut Draft<'_>, request: ChangePush) -> Result<(), F
     let current: Option<PushSubscription> = load(draft, &key)?;
     match request.change {
         PushChange::Subscribe(subscription) => {
-            device::own(draft, &login, id)?;
+            device::owned_device(draft, &login, id)?;
             if current.is_none() && subscribed_devices(draft, &login)?.len() >= PUSH_SUBSCRIPTION_COUNT_MAX {
                 return refuse(Error::conflict(format!(
                     "notifications are already on in {PUSH_SUBSCRIPTION_COUNT_MAX} browsers: sign out of one first"

@@ -15,7 +15,7 @@ use types::{Error, ErrorCode, Login, NamespaceId, Principal, Result, Slot};
 use super::key;
 use super::row::QuotaLeaseRow;
 use crate::draft::Draft;
-use crate::failure::{Failure, Halt, answered, refuse};
+use crate::failure::{Failure, Halt, refuse, split_refusal};
 use crate::namespace::read::{below, client_read, namespace_row};
 use crate::namespace::row::{Pointer, bad_key};
 use crate::row::{load, scan_page};
@@ -84,7 +84,7 @@ pub(in crate::namespace) fn set_used(
 }
 
 /// Charges bytes in a slot to an owner, refusing if they exceed the quota.
-pub(in crate::namespace) fn enter(
+pub(in crate::namespace) fn charge(
     draft: &mut Draft<'_>,
     slot: Slot,
     owner: &str,
@@ -106,7 +106,7 @@ pub(in crate::namespace) fn enter(
 }
 
 /// Credits bytes in a slot back to an owner.
-pub(in crate::namespace) fn leave(
+pub(in crate::namespace) fn credit(
     draft: &mut Draft<'_>,
     slot: Slot,
     owner: &str,
@@ -130,8 +130,8 @@ pub(super) fn set_limit(draft: &mut Draft<'_>, login: &Login, limit: Option<u64>
     let row = match load(draft, &key)? {
         Some(row) => row,
         None => QuotaLeaseRow {
-            used: count(draft, slot, login)?,
-            given: given(draft, login)?,
+            used: used_bytes(draft, slot, login)?,
+            given: leased_bytes(draft, login)?,
             ..QuotaLeaseRow::default()
         },
     };
@@ -140,7 +140,7 @@ pub(super) fn set_limit(draft: &mut Draft<'_>, login: &Login, limit: Option<u64>
 }
 
 /// Computes an account's usage in a slot.
-fn count(state: &dyn Read, slot: Slot, login: &Login) -> Result<u64, Halt> {
+fn used_bytes(state: &dyn Read, slot: Slot, login: &Login) -> Result<u64, Halt> {
     let owner = Principal::User(login.clone()).to_string();
     let (start, end) = key::reach(&owner, None);
     let mut found: Vec<NamespaceId> = Vec::new();
@@ -151,7 +151,7 @@ fn count(state: &dyn Read, slot: Slot, login: &Login) -> Result<u64, Halt> {
     let mut bytes = 0;
     for id in found.into_iter().filter(|id| id.slot() == slot) {
         // Deleted namespaces do not count.
-        if let Ok(row) = answered(namespace_row(state, id))?
+        if let Ok(row) = split_refusal(namespace_row(state, id))?
             && row.owner == owner
         {
             bytes += below(state, row.root)?.contents.totals.bytes;
@@ -161,19 +161,19 @@ fn count(state: &dyn Read, slot: Slot, login: &Login) -> Result<u64, Halt> {
 }
 
 /// The other slots' leases, as recorded in the account's slot.
-fn shares(state: &dyn Read, login: &Login) -> Result<Vec<(Slot, QuotaLease)>, Halt> {
+fn leases(state: &dyn Read, login: &Login) -> Result<Vec<(Slot, QuotaLease)>, Halt> {
     let (start, end) = key::allotted(login);
-    let mut shares = Vec::new();
+    let mut leases = Vec::new();
     scan_page(state, (&start, &end, Order::Forward), SLOT_COUNT_MAX, |key, value| {
         let slot = key::allotted_slot(key).ok_or_else(bad_key::<QuotaLease>)?;
-        shares.push((slot, crate::row::decode(value)?));
+        leases.push((slot, crate::row::decode(value)?));
         Ok(())
     })?;
-    Ok(shares)
+    Ok(leases)
 }
 
-fn given(state: &dyn Read, login: &Login) -> Result<u64, Halt> {
-    Ok(shares(state, login)?.iter().fold(0, |sum, (_, share)| share.limit.saturating_add(sum)))
+fn leased_bytes(state: &dyn Read, login: &Login) -> Result<u64, Halt> {
+    Ok(leases(state, login)?.iter().fold(0, |sum, (_, share)| share.limit.saturating_add(sum)))
 }
 
 /// Applies one step of a lease transfer.
@@ -188,7 +188,7 @@ pub(super) fn step(
         QuotaLeaseStep::Settle(QuotaLease { limit, stamp }) => {
             let share: Option<QuotaLease> = load(draft, &key::of_allotted(login, slot))?;
             match share.filter(|share| share.stamp == stamp && limit < share.limit) {
-                Some(share) => share_out(draft, login, slot, QuotaLease { limit, ..share }),
+                Some(share) => record_lease(draft, login, slot, QuotaLease { limit, ..share }),
                 None => Ok(()),
             }
         }
@@ -197,7 +197,7 @@ pub(super) fn step(
             let row = match load::<QuotaLeaseRow>(draft, &key)? {
                 Some(row) if row.stamp >= stamp => return Ok(()),
                 Some(row) => row,
-                None => QuotaLeaseRow { used: count(draft, slot, login)?, ..QuotaLeaseRow::default() },
+                None => QuotaLeaseRow { used: used_bytes(draft, slot, login)?, ..QuotaLeaseRow::default() },
             };
             draft.put(key, &QuotaLeaseRow { limit, stamp, ..row });
             Ok(())
@@ -207,7 +207,7 @@ pub(super) fn step(
             let row = match load::<QuotaLeaseRow>(draft, &key)? {
                 Some(row) if row.stamp > stamp => return Ok(()),
                 Some(row) => row,
-                None => QuotaLeaseRow { used: count(draft, slot, login)?, ..QuotaLeaseRow::default() },
+                None => QuotaLeaseRow { used: used_bytes(draft, slot, login)?, ..QuotaLeaseRow::default() },
             };
             // A delayed grant with this sequence number now has no effect.
             draft.put(key, &QuotaLeaseRow { limit: row.limit.min(row.used), stamp, ..row });
@@ -227,14 +227,14 @@ fn give(draft: &mut Draft<'_>, login: &Login, slot: Slot, want: u64) -> Result<(
             share.limit.saturating_add(more + (own.remaining_quota() - more) / 8)
         }
     };
-    share_out(draft, login, slot, QuotaLease { limit, stamp: share.stamp + 1 })
+    record_lease(draft, login, slot, QuotaLease { limit, stamp: share.stamp + 1 })
 }
 
-fn share_out(draft: &mut Draft<'_>, login: &Login, slot: Slot, share: QuotaLease) -> Result<(), Halt> {
+fn record_lease(draft: &mut Draft<'_>, login: &Login, slot: Slot, share: QuotaLease) -> Result<(), Halt> {
     draft.put(key::of_allotted(login, slot), &share);
     let key = key::of_quota_lease(login_slot(login), login);
     if let Some(own) = load::<QuotaLeaseRow>(draft, &key)? {
-        let given = given(draft, login)?;
+        let given = leased_bytes(draft, login)?;
         draft.put(key, &QuotaLeaseRow { given, ..own });
     }
     Ok(())
@@ -247,5 +247,5 @@ pub fn quota_lease(state: &dyn Read, slot: Slot, login: &Login) -> Result<Option
 
 /// The other slots' leases, as recorded in the account's slot.
 pub fn allotted(state: &dyn Read, login: &Login) -> Result<Vec<(Slot, QuotaLease)>> {
-    client_read(|| Ok(shares(state, login)?))
+    client_read(|| Ok(leases(state, login)?))
 }

@@ -50,7 +50,7 @@ pub struct AccountRow {
 }
 
 impl AccountRow {
-    /// The account of a name; refuses when there is none.
+    /// Looks up an account by login; refuses when there is none.
     pub fn find(state: &dyn Read, login: &Login) -> Result<Self, Failure> {
         match load(state, &key::of_account(login))? {
             Some(row) => Ok(row),

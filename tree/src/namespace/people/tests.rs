@@ -26,7 +26,7 @@ use types::{
 
 use super::row::{AccessRow, AccountRow, AuditRangeRow, DeviceRow, GroupRow, MemberRow};
 use super::*;
-use crate::golden::{self, Frozen};
+use crate::golden::{self, GoldenRow};
 use crate::limits::LINK_USE_COUNT_MAX;
 use crate::namespace::row::Pointer;
 use crate::namespace::{NamespaceMachine, account, list_accounts, memberships};
@@ -182,7 +182,7 @@ fn link_uses_are_counted() {
 
 /// A link is revoked like a device, but survives a password change.
 #[test]
-fn links_end_when_they_are_removed() {
+fn links_stop_working_when_removed() {
     let mut bench = Bench::at_level(6);
     bench.create("ann").unwrap();
     let mut link = || {
@@ -286,7 +286,7 @@ fn a_refused_command_leaves_no_audit_entry_or_state() {
     assert_eq!((events(&bench), list_access(&bench.kv, home).unwrap().grants.len()), (2, 1));
 }
 
-fn rows() -> Vec<Frozen> {
+fn rows() -> Vec<GoldenRow> {
     let slot = Slot::new(0x0102).unwrap();
     let (home, id, ann) = (NamespaceId::new(slot, 7), DeviceId::new(slot, 5), login("ann"));
     let who = Principal::parse("group/design").unwrap();
@@ -390,6 +390,6 @@ fn rows_of_people_are_frozen() {
 proptest! {
     #[test]
     fn damaged_user_rows_are_handled_safely(damage in golden::damage()) {
-        golden::survive::<NamespaceMachine>(&rows(), &damage);
+        golden::check_corruption::<NamespaceMachine>(&rows(), &damage);
     }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use types::{InodeId, NamespaceId, Result, Slot};
 
-use super::key::{self, Doomed};
+use super::key::{self, PendingErase};
 use crate::draft::Draft;
 use crate::failure::Halt;
 use crate::namespace::key::{dirents, of_inode, of_namespace, rows_of, table, table_range, versions};
@@ -31,8 +31,8 @@ const PLAIN: [u8; 10] = [
 ];
 
 /// Queues an unreachable item for [`erase`].
-pub fn doom(draft: &mut Draft<'_>, what: Doomed) {
-    draft.put(key::of_doomed(what), &Pointer);
+pub fn queue_erase(draft: &mut Draft<'_>, what: PendingErase) {
+    draft.put(key::of_pending_erase(what), &Pointer);
 }
 
 /// Erases roughly the given number of purged rows in a slot, in key order.
@@ -43,24 +43,26 @@ pub fn erase(draft: &mut Draft<'_>, slot: Slot, count: u32) -> Result<(), Halt> 
     // consumes at least one unit of `left`, so this reads enough.
     let mut waiting = BTreeMap::new();
     scan_page(draft, (&start, &end, kv::Order::Forward), left, |key, _| {
-        waiting.insert(key.to_vec(), key::doomed_of(key).ok_or_else(bad_key::<Pointer>)?);
+        waiting.insert(key.to_vec(), key::pending_erase_of(key).ok_or_else(bad_key::<Pointer>)?);
         Ok(())
     })?;
     while left > 0
         && let Some((key, what)) = waiting.pop_first()
     {
-        let mut inner = Vec::new();
+        let mut children = Vec::new();
         let is_gone = match what {
-            Doomed::Inode(inode) => erase_inode(draft, inode, &mut left, &mut inner)?,
-            Doomed::Namespace(namespace) => erase_namespace(draft, namespace, &mut left, &mut inner)?,
+            PendingErase::Inode(inode) => erase_inode(draft, inode, &mut left, &mut children)?,
+            PendingErase::Namespace(namespace) => {
+                erase_namespace(draft, namespace, &mut left, &mut children)?
+            }
         };
         if is_gone {
             draft.delete(key);
             left = left.saturating_sub(1);
         }
-        for what in inner {
-            doom(draft, what);
-            let key = key::of_doomed(what);
+        for what in children {
+            queue_erase(draft, what);
+            let key = key::of_pending_erase(what);
             if (&start..&end).contains(&&key) {
                 waiting.insert(key, what);
             }
@@ -69,21 +71,21 @@ pub fn erase(draft: &mut Draft<'_>, slot: Slot, count: u32) -> Result<(), Halt> 
     Ok(())
 }
 
-/// Returns true once the inode is fully erased. A directory's children go to `inner`.
+/// Returns true once the inode is fully erased. A directory's children go to `children`.
 fn erase_inode(
     draft: &mut Draft<'_>,
     inode: InodeId,
     left: &mut usize,
-    inner: &mut Vec<Doomed>,
+    children: &mut Vec<PendingErase>,
 ) -> Result<bool, Halt> {
-    let doom_entry = |_: &mut Draft<'_>, _: &[u8], value: &[u8]| {
-        inner.push(Doomed::Inode(decode::<DirentRow>(value)?.inode));
+    let queue_entry = |_: &mut Draft<'_>, _: &[u8], value: &[u8]| {
+        children.push(PendingErase::Inode(decode::<DirentRow>(value)?.inode));
         Ok(())
     };
     let release_version = |draft: &mut Draft<'_>, _: &[u8], value: &[u8]| {
         release(draft, decode::<VersionRow>(value)?.content.stored())
     };
-    let is_gone = clear(draft, dirents(inode, None), left, doom_entry)?
+    let is_gone = clear(draft, dirents(inode, None), left, queue_entry)?
         && clear(draft, versions(inode, None), left, release_version)?
         && clear(draft, key::pins(inode), left, |_, _, _| Ok(()))?;
     if is_gone {
@@ -97,15 +99,15 @@ fn erase_namespace(
     draft: &mut Draft<'_>,
     id: NamespaceId,
     left: &mut usize,
-    inner: &mut Vec<Doomed>,
+    children: &mut Vec<PendingErase>,
 ) -> Result<bool, Halt> {
     for table in PLAIN {
         if !clear(draft, rows_of(id, table), left, |_, _, _| Ok(()))? {
             return Ok(false);
         }
     }
-    let doom_removed = |_: &mut Draft<'_>, _: &[u8], value: &[u8]| {
-        inner.push(Doomed::Inode(decode::<RemovedRow>(value)?.dirent.inode));
+    let queue_removed = |_: &mut Draft<'_>, _: &[u8], value: &[u8]| {
+        children.push(PendingErase::Inode(decode::<RemovedRow>(value)?.dirent.inode));
         Ok(())
     };
     let release_object =
@@ -120,7 +122,7 @@ fn erase_namespace(
         draft.delete(of_hooked(id, last_number(key).ok_or_else(bad_key::<Pointer>)?));
         Ok(())
     };
-    let is_gone = clear(draft, rows_of(id, table::TRASH), left, doom_removed)?
+    let is_gone = clear(draft, rows_of(id, table::TRASH), left, queue_removed)?
         && clear(draft, rows_of(id, table::OBJECT), left, release_object)?
         && clear(draft, rows_of(id, table::UPLOAD), left, release_upload)?
         && clear(draft, rows_of(id, table::ACCESS), left, forget_access)?

@@ -6,13 +6,13 @@ use proptest::prelude::*;
 use proto::retention::Retention;
 use types::{InodeId, Millis, NamespaceId, Slot, VersionId};
 
-use super::key::{self, Doomed};
+use super::key::{self, PendingErase};
 use super::row::{PinRow, RetentionRow};
-use crate::golden::{self, Frozen, row};
+use crate::golden::{self, GoldenRow, row};
 use crate::namespace::NamespaceMachine;
 use crate::namespace::row::Pointer;
 
-fn rows() -> Vec<Frozen> {
+fn rows() -> Vec<GoldenRow> {
     let slot = Slot::new(0x0102).unwrap();
     let (inode, id) = (InodeId::new(slot, 5), NamespaceId::new(slot, 7));
     let own = Retention {
@@ -28,8 +28,8 @@ fn rows() -> Vec<Frozen> {
         row("policy", key::of_retention(id), &RetentionRow { own: Some(own), is_held: false }),
         row("hold", key::of_retention(id), &RetentionRow { own: None, is_held: true }),
         row("pin", key::of_pin(inode, VersionId(2)), &pin),
-        row("doomed inode", key::of_doomed(Doomed::Inode(inode)), &Pointer),
-        row("doomed namespace", key::of_doomed(Doomed::Namespace(id)), &Pointer),
+        row("doomed inode", key::of_pending_erase(PendingErase::Inode(inode)), &Pointer),
+        row("doomed namespace", key::of_pending_erase(PendingErase::Namespace(id)), &Pointer),
     ]
 }
 
@@ -50,6 +50,6 @@ fn retention_rows_are_frozen() {
 proptest! {
     #[test]
     fn damaged_retention_rows_are_handled_safely(damage in golden::damage()) {
-        golden::survive::<NamespaceMachine>(&rows(), &damage);
+        golden::check_corruption::<NamespaceMachine>(&rows(), &damage);
     }
 }

@@ -2,7 +2,7 @@
 
 use types::{InodeId, NamespaceId, VersionId};
 
-use crate::namespace::key::{below, inode, key, namespace, number, split, table};
+use crate::namespace::key::{inode, key, namespace, number, split, table, without_slot};
 
 /// Key of the pin of a version; newer versions come first.
 pub fn of_pin(id: InodeId, version: VersionId) -> Vec<u8> {
@@ -23,7 +23,7 @@ pub fn of_retention(id: NamespaceId) -> Vec<u8> {
 
 /// A purged item whose rows await erasure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Doomed {
+pub enum PendingErase {
     /// A file, link or directory.
     Inode(InodeId),
     /// A namespace that was deleted.
@@ -31,19 +31,19 @@ pub enum Doomed {
 }
 
 /// Key of an item that awaits erasure.
-pub fn of_doomed(what: Doomed) -> Vec<u8> {
+pub fn of_pending_erase(what: PendingErase) -> Vec<u8> {
     match what {
-        Doomed::Inode(id) => key(id.slot(), table::DOOMED, &[&[0], &below(id.0)]),
-        Doomed::Namespace(id) => key(id.slot(), table::DOOMED, &[&[1], &below(id.0)]),
+        PendingErase::Inode(id) => key(id.slot(), table::DOOMED, &[&[0], &without_slot(id.0)]),
+        PendingErase::Namespace(id) => key(id.slot(), table::DOOMED, &[&[1], &without_slot(id.0)]),
     }
 }
 
 /// The item in such a key.
-pub fn doomed_of(key: &[u8]) -> Option<Doomed> {
+pub fn pending_erase_of(key: &[u8]) -> Option<PendingErase> {
     let (slot, _, rest) = split(key)?;
     match rest.split_first()? {
-        (0, id) => Some(Doomed::Inode(InodeId::new(slot, number(id.try_into().ok()?)))),
-        (1, id) => Some(Doomed::Namespace(NamespaceId::new(slot, number(id.try_into().ok()?)))),
+        (0, id) => Some(PendingErase::Inode(InodeId::new(slot, number(id.try_into().ok()?)))),
+        (1, id) => Some(PendingErase::Namespace(NamespaceId::new(slot, number(id.try_into().ok()?)))),
         _ => None,
     }
 }
@@ -57,11 +57,13 @@ mod tests {
     #[test]
     fn keys_identify_doomed_entries() {
         let slot = Slot::new(9).unwrap();
-        for what in [Doomed::Inode(InodeId::new(slot, 300)), Doomed::Namespace(NamespaceId::new(slot, 7))] {
-            assert_eq!(doomed_of(&of_doomed(what)), Some(what));
+        for what in
+            [PendingErase::Inode(InodeId::new(slot, 300)), PendingErase::Namespace(NamespaceId::new(slot, 7))]
+        {
+            assert_eq!(pending_erase_of(&of_pending_erase(what)), Some(what));
         }
         for bad in [&b""[..], b"\0\0X", b"\0\0X\x02123456", b"\0\0X\x00123"] {
-            assert_eq!(doomed_of(bad), None);
+            assert_eq!(pending_erase_of(bad), None);
         }
     }
 }

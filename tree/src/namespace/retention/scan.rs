@@ -9,8 +9,8 @@ use proto::retention::{PurgeItem, Retention, RetentionCommand, policy_time};
 use types::limits::{NAMESPACE_PAGE_COUNT_MAX, PURGE_COUNT_MAX};
 use types::{InodeId, Millis, NamespaceId, Result, Seq, Slot, VersionId};
 
-use super::key::{Doomed, of_doomed};
-use super::thin::{Saved, thin};
+use super::key::{PendingErase, of_pending_erase};
+use super::thin::{VersionSummary, thin};
 use super::{RetentionRow, pins, row_of};
 use crate::failure::Halt;
 use crate::limits::{JOURNAL_AGE, JOURNAL_CUT_COUNT, JOURNAL_KEPT_COUNT, VERSION_SCAN_COUNT};
@@ -37,7 +37,7 @@ pub struct RetentionTerms {
 
 /// A page of expired versions.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Aged {
+pub struct ExpiredVersions {
     /// Each with its namespace, grouped by file.
     pub items: Vec<(NamespaceId, PurgeItem)>,
     /// Number of files affected.
@@ -52,8 +52,8 @@ impl RetentionTerms {
     /// A namespace's effective policy; `None` if nothing may be purged.
     fn policy(&self, state: &dyn Read, id: NamespaceId) -> Result<Option<Retention>, Halt> {
         let RetentionRow { own, is_held } = row_of(state, id)?;
-        let is_meant = self.only.is_none_or(|only| only == id) && !(is_held && self.instead.is_none());
-        Ok(is_meant.then(|| self.instead.or(own).unwrap_or(self.cluster)))
+        let applies = self.only.is_none_or(|only| only == id) && !(is_held && self.instead.is_none());
+        Ok(applies.then(|| self.instead.or(own).unwrap_or(self.cluster)))
     }
 
     fn time(&self, time: Millis) -> Millis {
@@ -67,7 +67,11 @@ impl RetentionTerms {
 }
 
 /// Scans a page of versions in one slot, starting after a given file.
-pub fn old_versions(state: &dyn Read, terms: &RetentionTerms, after: Option<InodeId>) -> Result<Aged> {
+pub fn old_versions(
+    state: &dyn Read,
+    terms: &RetentionTerms,
+    after: Option<InodeId>,
+) -> Result<ExpiredVersions> {
     client_read(|| {
         let start = match after {
             Some(file) => key::versions(file, None).1,
@@ -77,21 +81,22 @@ pub fn old_versions(state: &dyn Read, terms: &RetentionTerms, after: Option<Inod
         let place = first.as_deref().and_then(|key| Some((key, key::split(key)?.0)));
         let Some((first, slot)) = place.filter(|(_, slot)| terms.only.is_none_or(|id| id.slot() == *slot))
         else {
-            return Ok(Aged::default());
+            return Ok(ExpiredVersions::default());
         };
         let policies = policies(state, terms, slot)?;
         let files = files(state, first, slot)?;
-        let mut aged = Aged { next: files.last().map(|(file, _)| *file), ..Aged::default() };
+        let mut expired =
+            ExpiredVersions { next: files.last().map(|(file, _)| *file), ..ExpiredVersions::default() };
         // Most files have few versions; skip those without reading them.
         for (file, count) in files.into_iter().filter(|(_, count)| *count > 1) {
             let root = if policies.is_empty() { None } else { root_above(state, file)? };
             if let Some((id, policy)) = root.and_then(|root| policies.get(&root))
                 && count > policy.newest_count as usize
             {
-                aged.add(state, terms, (*id, policy), file)?;
+                expired.add(state, terms, (*id, policy), file)?;
             }
         }
-        Ok(aged)
+        Ok(expired)
     })
 }
 
@@ -132,7 +137,7 @@ fn files(state: &dyn Read, first: &[u8], slot: Slot) -> Result<Vec<(InodeId, usi
     Ok(files)
 }
 
-impl Aged {
+impl ExpiredVersions {
     fn add(
         &mut self,
         state: &dyn Read,
@@ -147,7 +152,7 @@ impl Aged {
             let version = key::version_of(key).ok_or_else(bad_key::<VersionRow>)?;
             let VersionRow { author, committed, content, .. } = decode(value)?;
             let (time, is_pinned) = (terms.time(committed), pinned.contains(&version));
-            versions.push(Saved { version, author, time, is_pinned });
+            versions.push(VersionSummary { version, author, time, is_pinned });
             sizes.insert(version, content.stored());
             Ok(())
         })?;
@@ -207,8 +212,9 @@ pub fn overdue(
             let row: Option<NamespaceRow> = load(state, &key::of_namespace(id))?;
             let (Some(row), Some(policy)) = (row, terms.policy(state, id)?) else { continue };
             if let Some(deleted) = row.deleted {
-                let is_doomed = load::<Pointer>(state, &of_doomed(Doomed::Namespace(id)))?.is_some();
-                if terms.is_over(deleted, policy.trash_ms) && !is_doomed {
+                let is_queued =
+                    load::<Pointer>(state, &of_pending_erase(PendingErase::Namespace(id)))?.is_some();
+                if terms.is_over(deleted, policy.trash_ms) && !is_queued {
                     commands.push(RetentionCommand::PurgeDeleted(id));
                 }
                 continue;

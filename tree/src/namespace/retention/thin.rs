@@ -17,7 +17,7 @@ const WEEK: u64 = 7 * DAY;
 
 /// The version fields that a policy needs.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Saved {
+pub struct VersionSummary {
     /// Counted from 1, possibly with gaps.
     pub version: VersionId,
     /// The author's identity.
@@ -29,7 +29,7 @@ pub struct Saved {
 }
 
 /// Selects the expired versions from a file's versions, oldest first.
-pub fn thin(versions: &[Saved], policy: &Retention, now: Millis) -> Vec<VersionId> {
+pub fn thin(versions: &[VersionSummary], policy: &Retention, now: Millis) -> Vec<VersionId> {
     let older_count = versions.len().saturating_sub(policy.newest_count.max(1) as usize);
     // Force times to be monotonic, in case a leader's clock was behind.
     let times = versions.iter().scan(0, |latest, saved| {
@@ -37,22 +37,22 @@ pub fn thin(versions: &[Saved], policy: &Retention, now: Millis) -> Vec<VersionI
         Some(*latest)
     });
     let times: Vec<u64> = times.collect();
-    let goes = |at: &usize| {
+    let is_expired = |at: &usize| {
         let (at, next) = (*at, *at + 1);
-        match part_of(times[at], policy, now) {
+        match window_of(times[at], policy, now) {
             None => true,
-            Some(part) if times[at] / part != times[next] / part => false,
+            Some(window) if times[at] / window != times[next] / window => false,
             Some(SPAN) => versions[at].author == versions[next].author && !begins_session(&times, at),
             Some(_) => true,
         }
     };
-    let older = (0..older_count).filter(|at| !versions[*at].is_pinned).filter(goes);
+    let older = (0..older_count).filter(|at| !versions[*at].is_pinned).filter(is_expired);
     older.map(|at| versions[at].version).collect()
 }
 
 /// Length of the window that keeps one version at this age; `None` if none is kept. A whole hour, day or week
 /// moves to the next tier at once.
-fn part_of(time: u64, policy: &Retention, now: Millis) -> Option<u64> {
+fn window_of(time: u64, policy: &Retention, now: Millis) -> Option<u64> {
     let steps = [
         (SPAN, HOUR, policy.every_ms),
         (HOUR, DAY, policy.hourly_ms),
@@ -60,13 +60,13 @@ fn part_of(time: u64, policy: &Retention, now: Millis) -> Option<u64> {
         (WEEK, WEEK, policy.weekly_ms),
     ];
     let is_young = |span: u64, age: u64| (time / span + 1).saturating_mul(span).saturating_add(age) > now.0;
-    steps.into_iter().find(|(_, span, age)| is_young(*span, *age)).map(|(part, ..)| part)
+    steps.into_iter().find(|(_, span, age)| is_young(*span, *age)).map(|(window, ..)| window)
 }
 
 /// True for the first version, and the first after a pause.
 fn begins_session(times: &[u64], at: usize) -> bool {
-    let part = |at: usize| times[at] / SPAN;
-    at == 0 || part(at) - part(at - 1) >= SESSION_PAUSE.as_millis() as u64 / SPAN
+    let window = |at: usize| times[at] / SPAN;
+    at == 0 || window(at) - window(at - 1) >= SESSION_PAUSE.as_millis() as u64 / SPAN
 }
 
 #[cfg(test)]
@@ -79,26 +79,26 @@ mod tests {
     /// Midnight, and the beginning of a week.
     const START: u64 = 1000 * WEEK;
 
-    fn saved(version: usize, author: &str, time: u64) -> Saved {
+    fn saved(version: usize, author: &str, time: u64) -> VersionSummary {
         let (version, author) = (VersionId(version as u64 + 1), author.to_owned());
-        Saved { version, author, time: Millis(START + time), is_pinned: false }
+        VersionSummary { version, author, time: Millis(START + time), is_pinned: false }
     }
 
-    fn keep(versions: &[Saved], policy: &Retention, now: u64) -> Vec<Saved> {
+    fn keep(versions: &[VersionSummary], policy: &Retention, now: u64) -> Vec<VersionSummary> {
         let gone = thin(versions, policy, Millis(START + now));
         versions.iter().filter(|saved| !gone.contains(&saved.version)).cloned().collect()
     }
 
-    /// Checks the survivors after `days`. Versions are `minute` or `minute+author`; `!` pins one.
+    /// Checks which versions remain after `days`. Versions are `minute` or `minute+author`; `!` pins one.
     #[track_caller]
     fn check(versions: &str, days: u64, want: &str) {
         let policy = Retention { newest_count: 1, ..Retention::default() };
         let parse = |(at, text): (usize, &str)| {
             let (minute, author) = text.trim_end_matches('!').split_once('+').unwrap_or((text, "ann"));
             let minute: u64 = minute.trim_end_matches('!').parse().unwrap();
-            Saved { is_pinned: text.ends_with('!'), ..saved(at, author, minute * MINUTE) }
+            VersionSummary { is_pinned: text.ends_with('!'), ..saved(at, author, minute * MINUTE) }
         };
-        let all: Vec<Saved> = versions.split(' ').enumerate().map(parse).collect();
+        let all: Vec<VersionSummary> = versions.split(' ').enumerate().map(parse).collect();
         let left = keep(&all, &policy, days * DAY);
         let texts: Vec<&str> = versions.split(' ').collect();
         let left: Vec<&str> = left.iter().map(|saved| texts[saved.version.0 as usize - 1]).collect();
@@ -131,7 +131,7 @@ mod tests {
     #[test]
     fn an_hour_of_autosaves_is_thirty_versions_at_most() {
         for offset in 0..200 {
-            let versions: Vec<Saved> =
+            let versions: Vec<VersionSummary> =
                 (0..120).map(|at| saved(at, "ann", offset * 1000 + at as u64 * 30_000)).collect();
             let left = keep(&versions, &Retention::default(), 2 * HOUR);
             assert!((20..=30).contains(&left.len()), "{} at {offset}", left.len());
@@ -139,14 +139,14 @@ mod tests {
         }
     }
 
-    fn histories() -> impl Strategy<Value = Vec<Saved>> {
+    fn histories() -> impl Strategy<Value = Vec<VersionSummary>> {
         let pause = prop_oneof![0..100u64, 0..40 * MINUTE, 0..3 * HOUR, 0..10 * DAY, 0..100 * DAY];
         let save = (pause, 0..2u8, proptest::bool::weighted(0.05));
         proptest::collection::vec(save, 1..60).prop_map(|saves| {
             let mut time = 0;
             let saved = |(at, (pause, author, is_pinned)): (usize, (u64, u8, bool))| {
                 time += pause;
-                Saved { is_pinned, ..saved(at, &author.to_string(), time) }
+                VersionSummary { is_pinned, ..saved(at, &author.to_string(), time) }
             };
             saves.into_iter().enumerate().map(saved).collect()
         })
@@ -167,11 +167,11 @@ mod tests {
             let mut scan_times: Vec<u64> = scan_times.into_iter().filter(|time| *time < end).collect();
             scan_times.extend(versions.iter().map(|saved| saved.time.0 - START));
             scan_times.sort_unstable();
-            let mut left: Vec<Saved> = Vec::new();
+            let mut left: Vec<VersionSummary> = Vec::new();
             let mut seen = 0;
             for scan_time in scan_times.into_iter().chain([end, end]) {
                 let here = versions[seen..].iter().take_while(|saved| saved.time.0 <= START + scan_time);
-                let here: Vec<Saved> = here.cloned().collect();
+                let here: Vec<VersionSummary> = here.cloned().collect();
                 seen += here.len();
                 left.extend(here);
                 left = keep(&left, &policy, scan_time);

@@ -10,13 +10,13 @@ use types::{DeviceId, InodeId, Login, Millis, NamespaceId, Slot};
 
 use super::key;
 use super::row::RootRow;
-use crate::golden::{self, Frozen, row};
+use crate::golden::{self, GoldenRow, row};
 use crate::namespace::NamespaceMachine;
 use crate::namespace::people::SharedLinkRow;
 use crate::namespace::people::key::{of_link_uses, of_shared_link, of_shared_link_of, of_subscription};
 use crate::namespace::row::Pointer;
 
-fn rows() -> Vec<Frozen> {
+fn rows() -> Vec<GoldenRow> {
     let slot = Slot::new(0x0102).unwrap();
     let (inode, id) = (InodeId::new(slot, 5), NamespaceId::new(slot, 7));
     let shared = RootRow { namespace: id, mount: Some(InodeId(300)), name: "a".into(), is_closed: true };
@@ -82,6 +82,6 @@ fn a_mount_is_found_by_its_key() {
 proptest! {
     #[test]
     fn damaged_shared_folder_rows_are_handled_safely(damage in golden::damage()) {
-        golden::survive::<NamespaceMachine>(&rows(), &damage);
+        golden::check_corruption::<NamespaceMachine>(&rows(), &damage);
     }
 }

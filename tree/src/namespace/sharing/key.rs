@@ -1,4 +1,4 @@
-//! Key range of the rows of shared folders.
+//! Row keys for shared folders.
 
 use types::{InodeId, NamespaceId};
 

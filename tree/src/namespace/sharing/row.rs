@@ -30,7 +30,7 @@ impl RootRow {
     }
 
     /// For the root of a nested shared folder, whether inherited access is disabled.
-    pub fn closing(state: &dyn Read, root: InodeId) -> Result<Option<bool>, Halt> {
+    pub fn inheritance_disabled(state: &dyn Read, root: InodeId) -> Result<Option<bool>, Halt> {
         let row: Option<Self> = load(state, &of_root(root))?;
         Ok(row.filter(|row| row.mount.is_some()).map(|row| row.is_closed))
     }

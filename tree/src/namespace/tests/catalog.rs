@@ -18,7 +18,7 @@ fn list(bench: &Bench, owner: Option<&str>, limit: u32) -> Vec<String> {
 #[test]
 fn a_name_is_one_namespace() {
     let mut bench = Bench::new();
-    assert_eq!(bench.create("ns", "user/ann"), Ok(NS), "the same again");
+    assert_eq!(bench.create("ns", "user/ann"), Ok(NS), "creation is idempotent");
     let error = bench.create("ns", "user/bob").unwrap_err();
     assert!(error.message().contains("user/ann already has a namespace ns"), "{error}");
     let find = |name| find_namespace(&Bench::new().kv, &NamespaceName::parse(name).unwrap());
@@ -26,7 +26,7 @@ fn a_name_is_one_namespace() {
     assert!(find("nope").unwrap_err().message().contains("create it first"));
 }
 
-/// In slots far apart, and with rows of all sorts between them.
+/// The namespaces are in distant slots, with rows of other tables between them.
 #[test]
 fn namespaces_are_listed_in_pages() {
     let mut bench = Bench::new();
@@ -44,7 +44,7 @@ fn namespaces_are_listed_in_pages() {
 }
 
 #[test]
-fn a_namespace_is_given_away_and_deleted() {
+fn a_namespace_is_transferred_and_deleted() {
     let mut bench = Bench::new();
     bench.ok(mkdir("/a"));
     bench.ask::<()>(NamespaceCommand::SetOwner { namespace: NS, owner: "user/bob".into() }).unwrap();

@@ -19,7 +19,7 @@ fn a_symlink_is_a_versioned_target() {
 }
 
 #[test]
-fn attributes_are_kept_and_change_alone() {
+fn attributes_are_kept_and_change_without_a_new_version() {
     let mut bench = Bench::new();
     let attributes = Attributes {
         modified: Nanos(-1_500_000_000),
@@ -190,7 +190,7 @@ fn a_removed_entry_is_restored_to_its_directory() {
 
 /// An entry whose path exceeded the limits could not be listed or removed.
 #[test]
-fn moves_keep_the_limits_of_paths() {
+fn moves_respect_path_limits() {
     let mut bench = Bench::new();
     let name = "n".repeat(255);
     let deep: String = format!("/{name}").repeat(9);

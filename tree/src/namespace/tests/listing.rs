@@ -18,7 +18,7 @@ fn paged(bench: &mut Bench, first: ListDir, mut between: impl FnMut(&mut Bench))
 }
 
 #[test]
-fn names_come_in_byte_order() {
+fn names_are_sorted_bytewise() {
     let mut bench = Bench::new();
     for name in ["b", "a", "a b", "ab", "a!", "é", "B"] {
         bench.ok(save(&format!("/{name}"), Expect::Absent, ""));
@@ -32,7 +32,7 @@ fn names_come_in_byte_order() {
 }
 
 #[test]
-fn entries_come_by_time_or_size() {
+fn entries_are_sorted_by_time_or_size() {
     let mut bench = Bench::new();
     for (name, modified, content) in
         [("a", 5, "55555"), ("b", -7, "22"), ("c", 5, "22"), ("d", 0, ""), ("e", i64::MAX, "1")]

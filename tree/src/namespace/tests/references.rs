@@ -22,7 +22,7 @@ fn receipt(n: u8, epoch: u32) -> Receipt {
 }
 
 /// A two-chunk file, since a single chunk's id would also appear in the listing.
-pub fn long(path: &str, chunks: [u8; 2], epoch: u32) -> Op {
+pub fn chunked(path: &str, chunks: [u8; 2], epoch: u32) -> Op {
     let receipts = chunks.map(|n| receipt(n, epoch)).into();
     let chunks = chunks.map(|n| ChunkRef { id: id(n), size: 10 }).into();
     let manifest = Manifest { size: 20, content: Content::Chunks(chunks), ..Manifest::inline(Bytes::new()) };
@@ -47,17 +47,17 @@ pub fn check(state: &dyn Read, known: impl Iterator<Item = ChunkId>) -> BTreeSet
     };
     let found = list(1);
     assert_eq!((list(2), list(1000)), (found.clone(), found.clone()));
-    let mut shown = BTreeSet::new();
+    let mut in_rows = BTreeSet::new();
     for id in known {
         let mut visit = |_: &[u8], value: &[u8]| {
             if value.windows(32).any(|window| window == id.0) {
-                shown.insert(id);
+                in_rows.insert(id);
             }
             ControlFlow::Continue(())
         };
         state.scan(b"", b"", Order::Forward, &mut visit).unwrap();
     }
-    assert_eq!(found, shown, "a table that garbage collection does not know of loses data");
+    assert_eq!(found, in_rows, "a table that garbage collection does not scan would lose data");
     found
 }
 
@@ -65,9 +65,9 @@ pub fn check(state: &dyn Read, known: impl Iterator<Item = ChunkId>) -> BTreeSet
 fn all_restorable_content_is_referenced() {
     let mut bench = Bench::new();
     bench.ok(mkdir("/d"));
-    bench.ok(long("/d/f", [1, 2], 0));
-    bench.ok(long("/d/f", [3, 4], 0));
-    bench.ok(long("/g", [5, 6], 0));
+    bench.ok(chunked("/d/f", [1, 2], 0));
+    bench.ok(chunked("/d/f", [3, 4], 0));
+    bench.ok(chunked("/g", [5, 6], 0));
     bench.ok(save("/short", Expect::Absent, "travels in its row"));
     bench.ok(Op::Copy { source: p("/g"), version: None, target: p("/h"), expect: Expect::Absent });
     bench.ok(rm("/g", false));
@@ -80,20 +80,24 @@ fn all_restorable_content_is_referenced() {
 #[test]
 fn old_receipts_are_refused_from_the_fence_on() {
     let mut bench = Bench::new();
-    bench.ok(long("/a", [1, 2], 0));
+    bench.ok(chunked("/a", [1, 2], 0));
     bench.apply_bytes(&Logged::set_level(LEVEL_OF_SPACE)).unwrap();
     for (epoch, want) in [(2, 2), (1, 2)] {
-        assert_eq!(bench.ask(NamespaceCommand::Fence(GcEpoch(epoch))), Ok(GcEpoch(want)), "never back");
+        assert_eq!(
+            bench.ask(NamespaceCommand::Fence(GcEpoch(epoch))),
+            Ok(GcEpoch(want)),
+            "the fence never moves back"
+        );
     }
-    bench.refused(long("/b", [1, 2], 1), RECEIPT_IS_OLD);
-    bench.ok(long("/b", [1, 2], 2));
+    bench.refused(chunked("/b", [1, 2], 1), RECEIPT_IS_OLD);
+    bench.ok(chunked("/b", [1, 2], 2));
     // A retry gets the same error, however the partition caches it.
     for (id, level, kind) in
         [(201, LEVEL_OF_SPACE, ErrorKind::Busy), (202, LEVEL_OF_CODES, ErrorKind::StaleEpoch)]
     {
         bench.apply_bytes(&Logged::set_level(level)).unwrap();
         for _ in 0..2 {
-            let written = bench.write_as(RequestId([id; 16]), Mode::PerItem, vec![long("/e", [1, 2], 1)]);
+            let written = bench.write_as(RequestId([id; 16]), Mode::PerItem, vec![chunked("/e", [1, 2], 1)]);
             let error = written.unwrap().results.remove(0).unwrap_err();
             assert_eq!((error.kind(), error.code()), (kind, Some(ErrorCode::ReceiptIsOld)));
         }

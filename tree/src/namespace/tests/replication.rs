@@ -3,17 +3,17 @@
 use proto::command::{LEVEL_OF_REGIONS, Logged};
 use proto::replication::{ContentCursor, ContentPolicy, Copies, ReplicationChange};
 
-use super::references::long;
+use super::references::chunked;
 use super::*;
 
 fn with_policy(policy: ContentPolicy) -> (Bench, NamespaceId) {
     let mut bench = Bench::new();
     bench.apply_bytes(&Logged::set_level(LEVEL_OF_REGIONS)).unwrap();
-    bench.ok(long("/old", [1, 2], 0));
+    bench.ok(chunked("/old", [1, 2], 0));
     let id = question("/").view.namespace;
     change(&mut bench, id, ReplicationChange::SetPolicy(policy));
     bench.ok(mkdir("/d"));
-    bench.ok(long("/d/new", [3, 4], 0));
+    bench.ok(chunked("/d/new", [3, 4], 0));
     (bench, id)
 }
 
@@ -60,7 +60,7 @@ fn a_write_that_races_with_a_stronger_policy_is_still_copied() {
     let head = bench.digest().seq;
     change(&mut bench, id, ReplicationChange::SetPolicy(ContentPolicy::RegionSafe));
     change(&mut bench, id, ReplicationChange::Advance(head));
-    bench.ok(long("/late", [5, 6], 0));
+    bench.ok(chunked("/late", [5, 6], 0));
     assert_eq!(pending(&bench, id), ["/late"]);
 }
 

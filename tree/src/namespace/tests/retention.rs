@@ -47,7 +47,7 @@ fn erase(bench: &mut Bench, count: u32) -> usize {
     while let Some(slot) = next_doomed(&bench.kv).unwrap() {
         bench.retain(RetentionCommand::Erase { slot, count }).unwrap();
         commands += 1;
-        assert!(commands < 1000, "it comes to an end");
+        assert!(commands < 1000, "erasing terminates");
     }
     commands
 }
@@ -138,10 +138,10 @@ fn directory_contents_are_removed_in_order() {
     });
     bench.retain(purge(removed.to_vec())).unwrap();
     let slot = next_doomed(&bench.kv).unwrap().unwrap();
-    // An entry and its directory, and what that entry was.
+    // Three rows: the entry in `/outer`, `/outer` itself, and the inode that the entry named.
     bench.retain(RetentionCommand::Erase { slot, count: 3 }).unwrap();
-    let is_there = |inode| load::<row::InodeRow>(&bench.kv, &key::of_inode(inode)).unwrap().is_some();
-    assert_eq!((is_there(inner), is_there(other)), (false, true));
+    let exists = |inode| load::<row::InodeRow>(&bench.kv, &key::of_inode(inode)).unwrap().is_some();
+    assert_eq!((exists(inner), exists(other)), (false, true));
 }
 
 #[test]
@@ -188,7 +188,7 @@ fn a_deleted_namespace_is_purged_after_a_while() {
     let late = RetentionCommand::PurgeDeleted(NS);
     assert_eq!(overdue(&bench.kv, &terms(31), None), Ok((vec![late.clone()], None)));
     bench.retain(late).unwrap();
-    assert_eq!(overdue(&bench.kv, &terms(31), None), Ok((vec![], None)), "once");
+    assert_eq!(overdue(&bench.kv, &terms(31), None), Ok((vec![], None)), "it is purged only once");
     assert!(erase(&mut bench, 2) > 5);
     assert_eq!(released(&bench.kv), Ok(4));
     assert!(head(&bench.kv, NS).unwrap_err().message().contains("does not exist"));
@@ -219,7 +219,7 @@ fn a_scan_finds_versions_that_the_policy_expires() {
     }
     bench.ok(pin("/b", 2, Some("")));
     let scan = |bench: &Bench, terms: &RetentionTerms| {
-        let (mut found, mut after) = (Aged::default(), None);
+        let (mut found, mut after) = (ExpiredVersions::default(), None);
         loop {
             let page = old_versions(&bench.kv, terms, after).unwrap();
             found.items.extend(page.items);

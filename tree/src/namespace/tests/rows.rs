@@ -8,7 +8,7 @@ use proto::namespace::{Contents, Kind, Place, Record, Totals};
 use types::{InodeId, Name, NamespaceId, Seq, VersionId};
 
 use super::super::key::{self, table};
-use super::super::retention::key::{Doomed, doomed_of};
+use super::super::retention::key::{PendingErase, pending_erase_of};
 use super::super::row::{
     AnswerRow, AnswersRow, DirentRow, InodeRow, NamespaceRow, Reach, RemovedRow, VersionRow, trash_of,
 };
@@ -24,7 +24,7 @@ struct Rows<'a> {
     versions: BTreeMap<(InodeId, VersionId), VersionRow>,
     trash: Vec<(NamespaceId, Seq, RemovedRow)>,
     /// Pending purges, whose directories and namespaces may be partly erased.
-    doomed: Vec<Doomed>,
+    pending: Vec<PendingErase>,
 }
 
 /// Panics when a row contradicts another.
@@ -67,14 +67,14 @@ impl<'a> Rows<'a> {
         let inode = |key: &[u8]| InodeId::new(slot, number(&key[..6]));
         let namespace = |key: &[u8]| NamespaceId::new(slot, number(&key[..6]));
         let slot_key = |key: &[u8]| [&slot.to_bytes()[..], &[table::DOOMED], key].concat();
-        let doomed: Vec<Doomed> =
-            rows(table::DOOMED).map(|(k, _)| doomed_of(&slot_key(&k)).unwrap()).collect();
-        let is_there = |id: &NamespaceId| !doomed.contains(&Doomed::Namespace(*id));
+        let pending: Vec<PendingErase> =
+            rows(table::DOOMED).map(|(k, _)| pending_erase_of(&slot_key(&k)).unwrap()).collect();
+        let exists = |id: &NamespaceId| !pending.contains(&PendingErase::Namespace(*id));
         Self {
             state,
             namespaces: rows(table::NAMESPACE)
                 .map(|(k, v)| (namespace(&k), decode(&v)))
-                .filter(|(id, _)| is_there(id))
+                .filter(|(id, _)| exists(id))
                 .collect(),
             dirents: rows(table::DIRENT).map(|(k, v)| ((inode(&k), name(&k)), decode(&v))).collect(),
             inodes: rows(table::INODE).map(|(k, v)| (inode(&k), decode(&v))).collect(),
@@ -83,18 +83,17 @@ impl<'a> Rows<'a> {
                 .collect(),
             trash: rows(table::TRASH)
                 .map(|(k, v)| (namespace(&k), Seq(!number(&k[6..])), decode(&v)))
-                .filter(|(id, ..)| is_there(id))
+                .filter(|(id, ..)| exists(id))
                 .collect(),
-            doomed,
+            pending,
         }
     }
 
     /// A table's keys that belong to existing namespaces.
     fn keys_of_namespaces(&self, name: u8) -> BTreeSet<Vec<u8>> {
         let slot = self.namespaces.keys().next().map(|id| id.slot()).unwrap_or_default();
-        let is_there =
-            |key: &Vec<u8>| self.namespaces.contains_key(&NamespaceId::new(slot, number(&key[..6])));
-        table(self.state, name).into_iter().map(|(key, _)| key).filter(is_there).collect()
+        let exists = |key: &Vec<u8>| self.namespaces.contains_key(&NamespaceId::new(slot, number(&key[..6])));
+        table(self.state, name).into_iter().map(|(key, _)| key).filter(exists).collect()
     }
 
     /// Every entry has one parent, and every parent leads to a root or was removed.
@@ -123,23 +122,26 @@ impl<'a> Rows<'a> {
         let removed: BTreeSet<InodeId> = self.trash.iter().map(|(_, _, row)| row.dirent.inode).collect();
         let roots: BTreeSet<InodeId> = self.namespaces.values().map(|row| row.root).collect();
         for _ in 0..=self.inodes.len() {
-            if roots.contains(&dir) || removed.contains(&dir) || self.doomed.contains(&Doomed::Inode(dir)) {
+            if roots.contains(&dir)
+                || removed.contains(&dir)
+                || self.pending.contains(&PendingErase::Inode(dir))
+            {
                 return;
             }
             dir = self.inodes[&dir].parent;
         }
-        panic!("{dir} is above itself");
+        panic!("{dir} is its own ancestor");
     }
 
     /// Each directory's totals match a count of its subtree.
     fn check_sums(&self) {
-        let is_intact = |(id, _): &(&InodeId, &InodeRow)| !self.doomed.contains(&Doomed::Inode(**id));
+        let is_intact = |(id, _): &(&InodeId, &InodeRow)| !self.pending.contains(&PendingErase::Inode(**id));
         for (id, row) in self.inodes.iter().filter(is_intact) {
             assert_eq!(row.kind == Kind::Dir, row.below.is_some(), "{id}: {row:?}");
             let Some(below) = row.below else { continue };
             let (contents, reach) = self.count(*id);
             assert_eq!(below.contents, contents, "{id}: {row:?}");
-            assert_eq!(below.reach.max(reach), below.reach, "{id} reaches further down than it says");
+            assert_eq!(below.reach.max(reach), below.reach, "{id} has longer paths below it than its bound");
         }
     }
 
@@ -190,7 +192,7 @@ impl<'a> Rows<'a> {
         }
     }
 
-    /// Positions from 1 without a gap.
+    /// Journal positions are dense.
     fn check_journal(&self) {
         let records = self.keys_of_namespaces(table::JOURNAL).len();
         let mut count = 0;
@@ -201,7 +203,7 @@ impl<'a> Rows<'a> {
                 count += 1;
             }
         }
-        assert_eq!(records, count, "no record is of no journal");
+        assert_eq!(records, count, "every record belongs to a journal");
         let found: BTreeSet<(NamespaceId, String, Seq)> =
             self.trash.iter().map(|(id, seq, row)| (*id, row.path.clone(), *seq)).collect();
         let pointers: BTreeSet<Vec<u8>> =
@@ -216,9 +218,9 @@ impl<'a> Rows<'a> {
     fn check_counts(&self, namespace: NamespaceId) {
         let slot = namespace.slot();
         let count: u64 = load(self.state, &key::of_inode_count(slot)).unwrap().unwrap();
-        assert!(count >= self.inodes.len() as u64, "an inode id is given out once");
+        assert!(count >= self.inodes.len() as u64, "inode ids are never reused");
         let count: u64 = load(self.state, &key::of_namespace_count(slot)).unwrap().unwrap();
-        assert!(count >= self.namespaces.len() as u64, "and so is that of a namespace");
+        assert!(count >= self.namespaces.len() as u64, "namespace ids are never reused");
         let by_age: Vec<AnswerRow> =
             table(self.state, table::ANSWER).iter().map(|(_, v)| decode(v)).collect();
         let answers: AnswersRow = load(self.state, &key::of_answers()).unwrap().unwrap_or_default();
@@ -227,6 +229,6 @@ impl<'a> Rows<'a> {
         let keys: BTreeSet<&[u8]> = by_age.iter().map(|answer| &answer.key[3..]).collect();
         let requests = table(self.state, table::REQUEST);
         let requests: BTreeSet<&[u8]> = requests.iter().map(|(key, _)| &key[..]).collect();
-        assert_eq!(keys, requests, "a remembered answer is forgotten one day");
+        assert_eq!(keys, requests, "every cached response is in the eviction queue");
     }
 }

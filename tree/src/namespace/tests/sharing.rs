@@ -64,7 +64,7 @@ fn a_shared_folder_stays_where_it_is() {
     assert_eq!(bench.names("/"), ["a", "g"]);
     assert_eq!(mounted(&bench.entry("/a").target), Some(id));
     assert_eq!(stat(&bench.kv, id, &p("/b/f")).unwrap().0.size, 3);
-    assert_eq!(bench.digest().totals.bytes, 1, "what is shared counts there");
+    assert_eq!(bench.digest().totals.bytes, 1, "shared bytes count in the new namespace");
     // The loser of a race to share also succeeds, even with a stale precondition.
     let before = bench.digest();
     assert_eq!(bench.shared("/a"), id);
@@ -115,7 +115,7 @@ fn a_mount_moves_and_comes_back() {
 
 /// Permissions are inherited from the parent, which follows from the folder's location.
 #[test]
-fn shared_folders_stand_one_in_another() {
+fn nested_shared_folders_inherit_access() {
     let mut bench = home();
     let inner = bench.shared("/a/b");
     let outer = bench.shared("/a");
@@ -129,7 +129,7 @@ fn shared_folders_stand_one_in_another() {
     let innermost = bench.within(inner, share("/c")).unwrap().namespace.unwrap();
     assert_eq!(bench.above(innermost), [inner, outer, NS]);
     bench.within(outer, rm("/b", false)).unwrap();
-    assert_eq!(bench.above(innermost), [inner], "it stands nowhere");
+    assert_eq!(bench.above(innermost), [inner], "its parent is no longer mounted");
 }
 
 /// Members of the enclosing folder lose access until it is reopened.
@@ -152,22 +152,22 @@ fn a_folder_can_be_closed() {
 
 /// The previous owner's enclosing folders no longer grant access. Nested folders move with it.
 #[test]
-fn a_folder_that_is_given_away_stands_alone() {
+fn a_transferred_folder_stops_inheriting_access() {
     let mut bench = home();
     let inner = bench.shared("/a/b");
     let outer = bench.shared("/a");
     let row = crate::namespace::read::namespace_row(&bench.kv, outer).unwrap();
     let give = |owner: &str| NamespaceCommand::SetOwner { namespace: outer, owner: owner.into() };
     bench.ask::<()>(give(&row.owner)).unwrap();
-    assert_eq!(bench.above(inner), [outer, NS], "it was theirs before");
+    assert_eq!(bench.above(inner), [outer, NS], "the owner is unchanged");
     bench.ask::<()>(give("admin/bob")).unwrap();
     assert_eq!((bench.above(inner), bench.above(outer)), (vec![outer], vec![]));
     assert_eq!(folder_name(&bench.kv, outer), Ok(Some("a".to_owned())));
-    assert_eq!(bench.mounts(NS).last(), Some(&(outer, "/a".to_owned())), "what stands for it stays");
+    assert_eq!(bench.mounts(NS).last(), Some(&(outer, "/a".to_owned())), "its mount remains");
 }
 
 #[test]
-fn shared_folders_cannot_be_nested() {
+fn shared_folders_are_mounted_only_in_homes() {
     let mut bench = home();
     let id = bench.shared("/a");
     let of = |id| link("/loop", Expect::Absent, &proto::namespace::mount_target(id));
@@ -179,7 +179,7 @@ fn shared_folders_cannot_be_nested() {
 }
 
 #[test]
-fn shared_folders_have_a_depth() {
+fn shared_folder_nesting_is_limited() {
     let mut bench = home();
     bench.ok(mkdirs(&"/d".repeat(20)));
     let mut at = bench.shared("/d");

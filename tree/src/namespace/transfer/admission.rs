@@ -14,7 +14,7 @@ use types::Slot;
 use super::export;
 use crate::answer;
 use crate::draft::Draft;
-use crate::failure::{Halt, answered};
+use crate::failure::{Halt, split_refusal};
 use crate::namespace::custody::{Custody, custody_of, not_served};
 
 /// Runs `apply` if the command's slot is served. A refusal is not cached, so the request can be retried anywhere.
@@ -28,7 +28,7 @@ pub fn admit(
     };
     let outcome = match custody_of(draft, slot)?.custody {
         Custody::Serving => return apply(draft, command),
-        Custody::Exporting => answered(export::track(draft, slot, |draft| apply(draft, command)))?,
+        Custody::Exporting => split_refusal(export::track(draft, slot, |draft| apply(draft, command)))?,
         _ => Err(not_served(slot)),
     };
     Ok(outcome.unwrap_or_else(|error| answer::encode::<()>(&Err(error))))

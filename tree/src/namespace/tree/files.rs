@@ -6,7 +6,7 @@ use proto::objects::{Condition, Content, Details, NO_OBJECT, ObjectOp};
 use types::{Error, ErrorCode, Nanos, ObjectKey, Result, Seq};
 
 use super::Tree;
-use super::objects::{check_condition, check_unwanted};
+use super::objects::{check_condition, check_delete_condition};
 use crate::failure::{Failure, refuse};
 use crate::namespace::objects::files::{attributes_of, details_of, entry_of, find_file, is_dir, path_of};
 use crate::namespace::objects::row::ObjectRow;
@@ -42,9 +42,9 @@ impl Tree<'_, '_> {
             ObjectOp::AbortUpload { key, upload } => self.abort_upload(&key, upload),
             ObjectOp::Rename { source, condition, target, replace } => {
                 let found = find_file(self.state, self.row.root, &source)?;
-                check_condition(&condition, seen(&source, found).as_ref())?;
+                check_condition(&condition, as_object_row(&source, found).as_ref())?;
                 let replaced = find_file(self.state, self.row.root, &target)?;
-                check_condition(&replace, seen(&target, replaced).as_ref())?;
+                check_condition(&replace, as_object_row(&target, replaced).as_ref())?;
                 self.rename(&path_of(&source)?, Expect::Any, &path_of(&target)?, Expect::Any)
             }
             ObjectOp::Delete { .. } => refuse(Error::invalid(
@@ -66,8 +66,8 @@ impl Tree<'_, '_> {
     ) -> Result<Done, Failure> {
         let path = path_of(key)?;
         let found = find_file(self.state, self.row.root, key)?;
-        let there = self.find(&path)?;
-        check_condition(condition, seen(key, found.clone()).as_ref())?;
+        let existing = self.find(&path)?;
+        check_condition(condition, as_object_row(key, found.clone()).as_ref())?;
         let now = Attributes::at(Nanos::from(self.time));
         if is_dir(key) {
             if content.manifest.size > 0 {
@@ -75,7 +75,7 @@ impl Tree<'_, '_> {
             }
             return self.mkdir(&path, true, now);
         }
-        if there.is_some_and(|row| row.kind != Kind::File) {
+        if existing.is_some_and(|row| row.kind != Kind::File) {
             return refuse(Error::conflict(format!("{key} is a folder or a link: a file cannot replace it")));
         }
         let content = VersionContent::File(content.manifest);
@@ -92,7 +92,7 @@ impl Tree<'_, '_> {
     /// Moves the file to the trash, where it can be restored.
     fn delete_file(&mut self, key: &ObjectKey, condition: &Condition) -> Result<Done, Failure> {
         let found = find_file(self.state, self.row.root, key)?;
-        check_unwanted(condition, seen(key, found.clone()).as_ref())?;
+        check_delete_condition(condition, as_object_row(key, found.clone()).as_ref())?;
         match found {
             Some(row) if row.kind == Kind::File || self.is_empty(row.inode)? => {
                 let done = self.remove(&path_of(key)?, Expect::Any, false)?;
@@ -109,7 +109,7 @@ fn missing() -> Failure {
 }
 
 /// A file as an object row, for evaluating preconditions.
-fn seen(key: &ObjectKey, row: Option<DirentRow>) -> Option<(types::VersionId, ObjectRow)> {
+fn as_object_row(key: &ObjectKey, row: Option<DirentRow>) -> Option<(types::VersionId, ObjectRow)> {
     let entry = entry_of(key.clone(), &row?);
     let (is_null, is_marker) = (false, false);
     let row = ObjectRow { is_null, is_marker, size: entry.size, modified: entry.modified, etag: entry.etag };

@@ -11,7 +11,7 @@ use proto::objects::{
 use types::{Error, ErrorCode, Millis, ObjectKey, ObjectVersion, Result, VersionId};
 
 use super::Tree;
-use super::sums::Counted;
+use super::sums::ObjectTotals;
 use crate::failure::{Failure, Halt, refuse};
 use crate::limits::PART_CLEAR_COUNT;
 use crate::namespace::objects::key;
@@ -63,7 +63,7 @@ impl Tree<'_, '_> {
         content: Content,
         about: Details,
     ) -> Result<Done, Failure> {
-        check_about(bucket, &about)?;
+        check_details(bucket, &about)?;
         let found = newest(self.state, self.namespace, key)?;
         check_condition(condition, found.as_ref())?;
         let size = content.manifest.size;
@@ -115,7 +115,7 @@ impl Tree<'_, '_> {
     ) -> Done {
         let version = VersionId(self.row.seq.next().0);
         let at = key::of_object(self.namespace, key.as_str(), version);
-        self.sums.count(self.row.root, &Counted::object(&at, &row));
+        self.sums.count(self.row.root, &ObjectTotals::object(&at, &row));
         self.state.put(at, &row);
         if let Some(body) = body {
             self.state.put(key::of_body(self.namespace, key.as_str(), version), body);
@@ -135,15 +135,15 @@ impl Tree<'_, '_> {
         if !row.is_marker
             && let Body::Parts { upload, .. } = body(self.state, self.namespace, key, version)?.content
         {
-            self.leave_parts(upload);
+            self.orphan_parts(upload);
         }
-        self.take_rows(key, version, &row);
+        self.delete_rows(key, version, &row);
         Ok(release(self.state, row.size)?)
     }
 
-    fn take_rows(&mut self, key: &ObjectKey, version: VersionId, row: &ObjectRow) {
+    fn delete_rows(&mut self, key: &ObjectKey, version: VersionId, row: &ObjectRow) {
         let at = key::of_object(self.namespace, key.as_str(), version);
-        self.sums.discount(self.row.root, &Counted::object(&at, row));
+        self.sums.discount(self.row.root, &ObjectTotals::object(&at, row));
         self.state.delete(at);
         self.state.delete(key::of_body(self.namespace, key.as_str(), version));
     }
@@ -155,7 +155,7 @@ impl Tree<'_, '_> {
         condition: &Condition,
     ) -> Result<Done, Failure> {
         let found = newest(self.state, self.namespace, key)?;
-        check_unwanted(condition, found.as_ref())?;
+        check_delete_condition(condition, found.as_ref())?;
         if found.is_none() && *condition != Condition::default() {
             return Ok(self.nothing());
         }
@@ -184,7 +184,7 @@ impl Tree<'_, '_> {
         bypass: bool,
     ) -> Result<Done, Failure> {
         let found = find(self.state, self.namespace, key, version)?;
-        check_unwanted(condition, found.as_ref())?;
+        check_delete_condition(condition, found.as_ref())?;
         let Some((version, row)) = found else { return Ok(self.nothing()) };
         if !row.is_marker {
             check_lock(body(self.state, self.namespace, key, version)?.lock, self.time, bypass)?;
@@ -236,7 +236,7 @@ impl Tree<'_, '_> {
         (source, condition): (&ObjectKey, &Condition),
         (target, replace): (&ObjectKey, &Condition),
     ) -> Result<Done, Failure> {
-        must_not_keep(bucket)?;
+        require_unversioned(bucket)?;
         let found = newest(self.state, self.namespace, source)?;
         check_condition(condition, found.as_ref())?;
         let Some((version, row)) = found else { return Err(missing()) };
@@ -249,7 +249,7 @@ impl Tree<'_, '_> {
             self.drop_version(target, replaced)?;
         }
         let body = body(self.state, self.namespace, source, version)?;
-        self.take_rows(source, version, &row);
+        self.delete_rows(source, version, &row);
         Ok(self.add_version(target, row, Some(&body), ObjectAction::Renamed))
     }
 
@@ -262,8 +262,8 @@ impl Tree<'_, '_> {
         content: Content,
         about: Details,
     ) -> Result<Done, Failure> {
-        must_not_keep(bucket)?;
-        check_about(bucket, &about)?;
+        require_unversioned(bucket)?;
+        check_details(bucket, &about)?;
         let found = newest(self.state, self.namespace, key)?;
         let size = found.as_ref().map_or(0, |(_, row)| row.size);
         if size != offset {
@@ -277,7 +277,7 @@ impl Tree<'_, '_> {
         let parts = self.check_append(&before)?;
         self.check_quota(more, 0)?;
         let content = self.add_part(before, parts, content.manifest);
-        self.take_rows(key, version, &row);
+        self.delete_rows(key, version, &row);
         let Details { etag, fields, lock } = about;
         let row = ObjectRow { size: size + more, modified: self.time, etag, ..row };
         let body = BodyRow { author: self.author.to_owned(), fields, lock, content };
@@ -313,14 +313,14 @@ impl Tree<'_, '_> {
     }
 
     /// Marks an upload's parts as orphaned.
-    pub(super) fn leave_parts(&mut self, upload: VersionId) {
+    pub(super) fn orphan_parts(&mut self, upload: VersionId) {
         self.state.put(key::of_gone(self.namespace, upload), &Pointer);
-        self.tidy.remove(self.namespace);
+        self.clean.remove(self.namespace);
     }
 
     /// Deletes orphaned part rows within the batch's budget, so that no operation deletes thousands.
-    pub(super) fn clear_gone(&mut self) -> Result<(), Halt> {
-        if self.tidy.has(self.namespace) {
+    pub(super) fn clear_orphaned_parts(&mut self) -> Result<(), Halt> {
+        if self.clean.has(self.namespace) {
             return Ok(());
         }
         let mut budget = PART_CLEAR_COUNT * self.recorded as usize;
@@ -332,7 +332,7 @@ impl Tree<'_, '_> {
                 Ok(())
             })?;
             let Some(upload) = gone else {
-                self.tidy.add(self.namespace);
+                self.clean.add(self.namespace);
                 return Ok(());
             };
             let (start, end) = key::parts(self.namespace, upload, 0);
@@ -356,14 +356,14 @@ fn missing() -> Failure {
     Failure::Refused(Error::not_found(NO_OBJECT).with_code(ErrorCode::NoObject))
 }
 
-fn must_not_keep(bucket: BucketRow) -> Result<(), Failure> {
+fn require_unversioned(bucket: BucketRow) -> Result<(), Failure> {
     if bucket.versioning == Versioning::Never {
         return Ok(());
     }
     refuse(Error::invalid("this bucket keeps versions: objects cannot be changed, only replaced"))
 }
 
-pub(super) fn check_about(bucket: BucketRow, about: &Details) -> Result<(), Failure> {
+pub(super) fn check_details(bucket: BucketRow, about: &Details) -> Result<(), Failure> {
     about.check().map_err(Failure::Refused)?;
     if about.lock != Lock::default() && !bucket.is_lockable {
         return refuse(Error::invalid("versions of this bucket cannot be locked"));
@@ -376,14 +376,14 @@ pub(super) fn check_condition(condition: &Condition, found: Option<&Found>) -> R
     let Condition { matches, size, modified, .. } = condition;
     match found.filter(|(_, row)| !row.is_marker) {
         None if matches.is_some() || size.is_some() || modified.is_some() => Err(missing()),
-        Some((_, row)) if !is_as(condition, row) => {
+        Some((_, row)) if !satisfies(condition, row) => {
             refuse(Error::conflict(CONDITION_FAILED).with_code(ErrorCode::ConditionFailed))
         }
         _ => Ok(()),
     }
 }
 
-fn is_as(condition: &Condition, row: &ObjectRow) -> bool {
+fn satisfies(condition: &Condition, row: &ObjectRow) -> bool {
     let Condition { matches, none_matches, size, modified } = condition;
     let has = |tag: &str| tag == "*" || tag == row.etag;
     matches.as_ref().is_none_or(|tag| has(tag))
@@ -393,9 +393,9 @@ fn is_as(condition: &Condition, row: &ObjectRow) -> bool {
 }
 
 /// Evaluates a delete's precondition. A missing object passes, and a delete marker has no ETag.
-pub(super) fn check_unwanted(condition: &Condition, found: Option<&Found>) -> Result<(), Failure> {
+pub(super) fn check_delete_condition(condition: &Condition, found: Option<&Found>) -> Result<(), Failure> {
     match found {
-        Some((_, row)) if !is_as(condition, row) => {
+        Some((_, row)) if !satisfies(condition, row) => {
             refuse(Error::conflict(CONDITION_FAILED).with_code(ErrorCode::ConditionFailed))
         }
         _ => Ok(()),
@@ -413,8 +413,8 @@ fn check_lock(lock: Lock, now: Millis, bypass: bool) -> Result<(), Failure> {
 
 /// A lock can always be extended. Other changes require governance mode and permission to bypass it.
 fn check_relock(before: Lock, after: Lock, now: Millis, bypass: bool) -> Result<(), Failure> {
-    let is_less = after.until < before.until || after.is_soft != before.is_soft;
-    if before.until > now && is_less && !(before.is_soft && bypass) {
+    let is_weaker = after.until < before.until || after.is_soft != before.is_soft;
+    if before.until > now && is_weaker && !(before.is_soft && bypass) {
         return refuse(Error::conflict(OBJECT_IS_LOCKED).with_code(ErrorCode::ObjectIsLocked));
     }
     Ok(())

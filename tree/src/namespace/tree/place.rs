@@ -8,7 +8,7 @@ use types::limits::{PATH_DEPTH_MAX, PATH_SIZE_MAX};
 use types::{Error, InodeId, Name, Path, Result};
 
 use super::{Tree, check_expect, missing};
-use crate::failure::{Failure, Halt, answered, refuse};
+use crate::failure::{Failure, Halt, refuse, split_refusal};
 use crate::limits::REACH_ENTRY_COUNT_MAX;
 use crate::namespace::key;
 use crate::namespace::read::{entry_of_root, not_a_directory, resolve_below};
@@ -32,7 +32,7 @@ impl Tree<'_, '_> {
             splits.filter(|(_, dir)| *dir == parent.names()).map(|(name, _)| name).collect();
         if names.len() >= SURVEY_COUNT_MIN
             && let Some(ends) = names.iter().min().zip(names.iter().max())
-            && let Ok(Some(dir)) = answered(self.find(&parent))?
+            && let Ok(Some(dir)) = split_refusal(self.find(&parent))?
         {
             let key = |name: &Name| key::of_dirent(dir.inode, name.as_str());
             self.state.survey(&key(ends.0), &key(ends.1), names.len()).map_err(Halt::new)?;
@@ -84,7 +84,7 @@ impl Tree<'_, '_> {
 
     pub(super) fn inode(&self, inode: InodeId) -> Result<InodeRow, Halt> {
         load(self.state, &key::of_inode(inode))?
-            .ok_or_else(|| damaged::<InodeRow>("one is missing for an entry that is there"))
+            .ok_or_else(|| damaged::<InodeRow>("it is missing for an existing entry"))
     }
 
     pub(super) fn is_empty(&self, dir: InodeId) -> Result<bool, Halt> {
@@ -117,7 +117,7 @@ impl Tree<'_, '_> {
     }
 
     /// Refuses a move that would make paths below `target` too long.
-    pub(super) fn check_reach(&self, row: &DirentRow, target: &Path) -> Result<(), Failure> {
+    pub(super) fn check_path_limits(&self, row: &DirentRow, target: &Path) -> Result<(), Failure> {
         if row.kind != Kind::Dir {
             return Ok(());
         }

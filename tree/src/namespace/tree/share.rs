@@ -24,7 +24,7 @@ impl Tree<'_, '_> {
         let (at, row) = self.expect_entry(path, expect)?;
         let id = self.split_off(path, &at, &row)?;
         people::copy_access(self.state, &self.row.owner, self.namespace, id)?;
-        self.name_root(row.inode, RootRow::of(id));
+        self.put_root_row(row.inode, RootRow::of(id));
         Ok(Done { namespace: Some(id), ..self.done(&row, self.row.seq) })
     }
 
@@ -35,7 +35,7 @@ impl Tree<'_, '_> {
             DirRef::Path(path) => path,
             DirRef::Inode(inode) => match self.path_of(inode)? {
                 Some(path) => path,
-                None => return self.shared_before(inode),
+                None => return self.already_shared(inode),
             },
         };
         if path.is_root() {
@@ -60,10 +60,10 @@ impl Tree<'_, '_> {
             attributes,
         )?;
         let name = at.name.as_str().to_owned();
-        self.name_root(row.inode, RootRow { mount: Some(mount.inode), name, ..RootRow::of(id) });
+        self.put_root_row(row.inode, RootRow { mount: Some(mount.inode), name, ..RootRow::of(id) });
         if load::<RootRow>(self.state, &of_root(self.row.root))?.is_none() {
             let own = RootRow::of(self.namespace);
-            self.name_root(self.row.root, own);
+            self.put_root_row(self.row.root, own);
         }
         Ok(Done { namespace: Some(id), ..self.done(&row, self.row.seq) })
     }
@@ -78,7 +78,7 @@ impl Tree<'_, '_> {
     }
 
     /// Handles a directory that another client has shared concurrently.
-    fn shared_before(&self, inode: InodeId) -> Result<Done, Failure> {
+    fn already_shared(&self, inode: InodeId) -> Result<Done, Failure> {
         match load::<RootRow>(self.state, &of_root(inode))? {
             Some(RootRow { namespace, mount: Some(_), .. }) => {
                 Ok(Done { inode, version: None, seq: Seq(0), namespace: Some(namespace) })
@@ -106,8 +106,8 @@ impl Tree<'_, '_> {
         }
         self.sums.flush(self.state)?;
         let below = self.unlink(at, row)?;
-        if let (Some(allotted), Some(below)) = (&mut self.allotted, &below) {
-            allotted.split_off += below.contents.totals.bytes;
+        if let (Some(lease), Some(below)) = (&mut self.lease, &below) {
+            lease.split_off += below.contents.totals.bytes;
         }
         let root = InodeRow { parent: row.inode, name: String::new(), kind: Kind::Dir, below };
         self.state.put(key::of_inode(row.inode), &root);
@@ -126,7 +126,7 @@ impl Tree<'_, '_> {
         Ok(id)
     }
 
-    fn name_root(&mut self, root: InodeId, row: RootRow) {
+    fn put_root_row(&mut self, root: InodeId, row: RootRow) {
         if self.state.at.level >= LEVEL_OF_SHARING {
             self.state.put(of_root(root), &row);
         }
@@ -150,7 +150,7 @@ impl Tree<'_, '_> {
     }
 
     /// Indexes a mount by its target.
-    pub(super) fn find_mount(&mut self, row: &DirentRow) {
+    pub(super) fn index_mount(&mut self, row: &DirentRow) {
         let target = mounted(&row.target).filter(|_| row.kind == Kind::Symlink);
         if let Some(target) = target.filter(|_| self.state.at.level >= LEVEL_OF_SHARING) {
             self.state.put(of_mount(self.namespace, target, row.inode), &Pointer);

@@ -31,9 +31,9 @@ struct Delta {
 
 /// An object's contribution to its bucket's totals.
 #[derive(Clone, Copy, Debug)]
-pub struct Counted(Delta);
+pub struct ObjectTotals(Delta);
 
-impl Counted {
+impl ObjectTotals {
     /// A version, by the key of its row.
     pub fn object(key: &[u8], row: &ObjectRow) -> Self {
         let (entries, files, digest) = (1, u64::from(!row.is_marker), hash(key, &row.to_plain(1)));
@@ -124,12 +124,12 @@ impl Sums {
     }
 
     /// Records an added object version.
-    pub fn count(&mut self, root: InodeId, what: &Counted) {
+    pub fn count(&mut self, root: InodeId, what: &ObjectTotals) {
         self.record(root, |delta| delta.plus(what.0));
     }
 
     /// Records a removed object version.
-    pub fn discount(&mut self, root: InodeId, what: &Counted) {
+    pub fn discount(&mut self, root: InodeId, what: &ObjectTotals) {
         self.record(root, |delta| delta.minus(what.0));
     }
 
@@ -165,10 +165,10 @@ impl Sums {
                     std::collections::btree_map::Entry::Occupied(known) => known.into_mut(),
                     std::collections::btree_map::Entry::Vacant(new) => {
                         let row = load(state, &key::of_inode(at))?;
-                        new.insert(row.ok_or_else(|| damaged::<InodeRow>("a directory has none"))?)
+                        new.insert(row.ok_or_else(|| damaged::<InodeRow>("it is missing for a directory"))?)
                     }
                 };
-                let below = row.below.as_mut().ok_or_else(|| damaged::<InodeRow>("no directory"))?;
+                let below = row.below.as_mut().ok_or_else(|| damaged::<InodeRow>("it is not a directory"))?;
                 delta.add_to(below, own_entries);
                 if row.parent == at {
                     break;

@@ -52,11 +52,12 @@ impl Tree<'_, '_> {
         let Some(seq) = newest else {
             return refuse(Error::not_found(format!("the trash has no entry removed from {path}")));
         };
-        let removed =
-            self.removed(seq)?.ok_or_else(|| damaged::<RemovedRow>("its path is there without it"))?;
-        self.check_reach(&removed.dirent, path)?;
+        let removed = self
+            .removed(seq)?
+            .ok_or_else(|| damaged::<RemovedRow>("the path index points to a missing entry"))?;
+        self.check_path_limits(&removed.dirent, path)?;
         self.check_fits(&removed.dirent)?;
-        self.bring_back(seq, removed, &at, path)
+        self.restore_entry(seq, removed, &at, path)
     }
 
     pub(super) fn restore_removed(&mut self, seq: Seq, target: Option<Path>) -> Result<Done, Failure> {
@@ -69,7 +70,7 @@ impl Tree<'_, '_> {
             Some(target) => target,
             None => self.restore_path(&removed)?,
         };
-        self.check_reach(&removed.dirent, &path)?;
+        self.check_path_limits(&removed.dirent, &path)?;
         self.check_fits(&removed.dirent)?;
         if let Some((parent, _)) = path.split_last() {
             // Check before creating anything.
@@ -80,7 +81,7 @@ impl Tree<'_, '_> {
             self.mkdir(&parent, true, Attributes::at(Nanos::from(self.time)))?;
         }
         let at = self.place(&path)?;
-        self.bring_back(seq, removed, &at, &path)
+        self.restore_entry(seq, removed, &at, &path)
     }
 
     /// The restore path: in the original parent, wherever it is now, if it still exists.
@@ -92,7 +93,7 @@ impl Tree<'_, '_> {
         }
     }
 
-    fn bring_back(
+    fn restore_entry(
         &mut self,
         seq: Seq,
         removed: RemovedRow,

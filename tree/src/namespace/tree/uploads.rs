@@ -90,7 +90,7 @@ impl Tree<'_, '_> {
         let mut fields = row.about.fields;
         fields.extend(about.fields);
         let about = Details { etag: about.etag, fields, lock: row.about.lock };
-        super::objects::check_about(bucket, &about)?;
+        super::objects::check_details(bucket, &about)?;
         let done = self.store_object(bucket, key, about, (Body::Parts { upload, parts }, size, row.bytes))?;
         self.sums.count_bytes(self.row.root, 0u64.wrapping_sub(row.bytes));
         release(self.state, row.bytes.saturating_sub(size))?;
@@ -113,12 +113,12 @@ impl Tree<'_, '_> {
         wanted: Vec<(u32, String)>,
         size_min: u64,
     ) -> Result<(Sizes, Vec<u32>), Failure> {
-        let mut there: BTreeMap<u32, (String, u64)> = BTreeMap::new();
+        let mut uploaded: BTreeMap<u32, (String, u64)> = BTreeMap::new();
         let (start, end) = key::parts(self.namespace, upload, 0);
         scan_page(self.state, (&start, &end, Order::Forward), PART_COUNT_MAX, |key, value| {
             let number = key::part_of(key).ok_or_else(bad_key::<PartRow>)?;
             let part: PartRow = decode(value)?;
-            there.insert(number, (part.etag, part.manifest.size));
+            uploaded.insert(number, (part.etag, part.manifest.size));
             Ok(())
         })?;
         if wanted.is_empty() || !wanted.is_sorted_by(|a, b| a.0 < b.0) {
@@ -126,7 +126,7 @@ impl Tree<'_, '_> {
         }
         let (last, mut parts) = (wanted.len() - 1, Vec::with_capacity(wanted.len()));
         for (at, (number, etag)) in wanted.into_iter().enumerate() {
-            match there.remove(&number) {
+            match uploaded.remove(&number) {
                 Some((found, size)) if found == etag => {
                     if size < size_min && at < last {
                         return refuse(Error::invalid(PART_IS_SMALL).with_code(ErrorCode::PartIsSmall));
@@ -136,7 +136,7 @@ impl Tree<'_, '_> {
                 _ => return refuse(Error::invalid(NO_PART).with_code(ErrorCode::NoPart)),
             }
         }
-        Ok((parts, there.into_keys().collect()))
+        Ok((parts, uploaded.into_keys().collect()))
     }
 
     pub(super) fn abort_upload(&mut self, key: &ObjectKey, upload: VersionId) -> Result<Done, Failure> {
@@ -147,7 +147,7 @@ impl Tree<'_, '_> {
         self.sums.count_bytes(self.row.root, 0u64.wrapping_sub(row.bytes));
         release(self.state, row.bytes)?;
         self.state.delete(at);
-        self.leave_parts(upload);
+        self.orphan_parts(upload);
         self.record_object(key, ObjectAction::UploadAborted, upload, Default::default());
         Ok(self.done_object(None))
     }

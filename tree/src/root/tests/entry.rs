@@ -73,7 +73,7 @@ fn refused<T: std::fmt::Debug>(result: Result<T>, kind: ErrorKind, words: &str) 
 }
 
 #[test]
-fn a_token_is_used_up_and_only_until_it_expires() {
+fn a_token_works_until_it_is_used_up_or_expires() {
     let bench = Bench::new(1);
     bench.token(1, META, 2);
     refused(bench.join(8, 2, &[Role::Block], 1), ErrorKind::Denied, "not one of this cluster's");
@@ -86,7 +86,7 @@ fn a_token_is_used_up_and_only_until_it_expires() {
 
 /// A join response can be lost: the retry yields the same node, even if the token is used up.
 #[test]
-fn the_same_join_again_is_the_same_node() {
+fn a_repeated_join_yields_the_same_node() {
     let bench = Bench::new(1);
     bench.token(1, META, 1);
     assert_eq!(bench.join(1, 2, &[Role::Meta], 1), Ok(NodeId(2)));
@@ -109,7 +109,7 @@ fn a_storage_token_admits_no_meta_node() {
     }
     assert_eq!(bench.map().nodes.len(), 1, "a refused request consumes no use");
     assert_eq!(bench.join(1, 2, &[Role::Block], 1), Ok(NodeId(2)));
-    assert_eq!(bench.map().nodes[&NodeId(2)].store, None, "whatever it says of a store");
+    assert_eq!(bench.map().nodes[&NodeId(2)].store, None, "the store that it reported is ignored");
     let store = MapChange::RegisterStore { node: NodeId(2), store: StoreUuid([2; 16]) };
     refused(bench.try_change(store, 1), ErrorKind::Denied, "did not join as a meta node");
 }
@@ -123,7 +123,7 @@ fn tokens_are_listed_revoked_and_forgotten() {
     let tokens = bench.tokens(1).tokens;
     let mine = tokens.iter().find(|token| token.id == id).unwrap();
     assert_eq!((mine.grant, mine.uses, &mine.used_by[..]), (META, 3, &[NodeId(2)][..]));
-    assert!(bench.tokens(101).tokens.is_empty(), "an expired one is of no interest");
+    assert!(bench.tokens(101).tokens.is_empty(), "expired tokens are not listed");
     bench.ok::<()>(RootCommand::RevokeToken { id });
     refused(bench.apply::<()>(RootCommand::RevokeToken { id }, 1), ErrorKind::NotFound, "no token 0101");
     refused(bench.join(1, 3, &[Role::Block], 1), ErrorKind::Denied, "was revoked");
@@ -160,12 +160,12 @@ fn tokens_have_limits() {
 }
 
 #[test]
-fn certificates_are_counted_from_the_beginning_and_for_each_request_once() {
+fn serials_are_sequential_and_issued_once_per_request() {
     let bench = Bench::new(2);
     assert_eq!(bench.listed(1), "1 node/1, 2 admin/admin, 3 node/2");
     let issued = bench.issue(node(2), 70, None, 5).unwrap();
     assert_eq!(issued, Issued { serial: Serial(4), expires: Millis(END + 5) });
-    assert_eq!(bench.issue(node(2), 70, None, 9), Ok(issued), "a repeat gets the same");
+    assert_eq!(bench.issue(node(2), 70, None, 9), Ok(issued), "a retry gets the same certificate");
     assert_eq!(bench.issue(Identity::User("ann".into()), 70, None, 9).unwrap().serial, Serial(5));
     refused(bench.issue(node(9), 71, None, 1), ErrorKind::Denied, "was removed from the cluster");
     let command = RootCommand::IssueCertificate {
@@ -201,7 +201,7 @@ fn a_revocation_cannot_cost_a_partition_its_quorum() {
     assert_eq!([2, 3].map(check), [Ok(()), Ok(())]);
     bench.revoke(Which::Of(node(2)), None, false).unwrap();
     refused(check(3), ErrorKind::Conflict, "partition 1 would have no majority");
-    assert_eq!(check(2), Ok(()), "once more changes nothing");
+    assert_eq!(check(2), Ok(()), "revoking it again changes nothing");
     // A new certificate readmits the node.
     bench.token(1, Grant::Renew(NodeId(2)), 1);
     bench.issue(node(2), 71, Some(1), 1).unwrap();
@@ -213,7 +213,11 @@ fn a_revocation_cannot_cost_a_partition_its_quorum() {
 fn a_revoked_node_needs_a_token_to_rejoin() {
     let bench = Bench::new(2);
     bench.issue(node(2), 70, None, 1).unwrap();
-    assert_eq!(bench.revoke(Which::Serial(Serial(3)), None, false), Ok(vec![3, 4]), "a node's go together");
+    assert_eq!(
+        bench.revoke(Which::Serial(Serial(3)), None, false),
+        Ok(vec![3, 4]),
+        "a node's certificates are revoked together"
+    );
     assert_eq!(bench.revoke(Which::Of(node(2)), None, false), Ok(vec![3, 4]), "repeating it is harmless");
     assert_eq!(bench.revoked().version, 1);
     refused(bench.issue(node(2), 71, None, 1), ErrorKind::Denied, "--renew");

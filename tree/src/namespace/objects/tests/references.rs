@@ -1,6 +1,6 @@
 //! Chunk references held and released by objects and uploads.
 
-use chunk::manifest::{ChunkRef, Content as Place};
+use chunk::manifest::{ChunkRef, Content as ManifestContent};
 use proto::command::{LEVEL_OF_SPACE, Logged};
 use types::ChunkId;
 
@@ -8,10 +8,13 @@ use super::*;
 use crate::namespace::released;
 use crate::namespace::tests::references::check;
 
-/// Ten bytes in a chunk of this name.
-fn ten(n: u8) -> Content {
+/// Ten bytes in a chunk whose id is derived from `n`.
+fn ten_bytes(n: u8) -> Content {
     let chunks = vec![ChunkRef { id: ChunkId([n; 32]), size: 10 }];
-    Content { manifest: Manifest { size: 10, rule: 1, content: Place::Chunks(chunks) }, receipts: Vec::new() }
+    Content {
+        manifest: Manifest { size: 10, rule: 1, content: ManifestContent::Chunks(chunks) },
+        receipts: Vec::new(),
+    }
 }
 
 impl Bench {
@@ -19,7 +22,7 @@ impl Bench {
         let op = ObjectOp::Put {
             key: key(object),
             condition: Condition::default(),
-            content: ten(n),
+            content: ten_bytes(n),
             about: about("x"),
         };
         self.apply(op).unwrap();
@@ -30,12 +33,12 @@ impl Bench {
         let upload = self.apply(begin).unwrap().version.unwrap();
         for n in parts {
             let (key, number, about) = (key(object), u32::from(*n), about("p"));
-            self.apply(ObjectOp::PutPart { key, upload, number, content: ten(*n), about }).unwrap();
+            self.apply(ObjectOp::PutPart { key, upload, number, content: ten_bytes(*n), about }).unwrap();
         }
         upload
     }
 
-    fn referred(&self) -> Vec<u8> {
+    fn referenced(&self) -> Vec<u8> {
         check(&self.kv, (1..30).map(|n| ChunkId([n; 32]))).into_iter().map(|id| id.0[0]).collect()
     }
 }
@@ -46,19 +49,23 @@ fn objects_parts_and_pending_deletions_are_referenced() {
     bench.log::<types::FeatureLevel>(&Logged::set_level(LEVEL_OF_SPACE)).unwrap();
     bench.store("whole", 1);
     bench.store("appended", 2);
-    let (offset, content) = (10, ten(3));
+    let (offset, content) = (10, ten_bytes(3));
     let append = ObjectOp::Append { key: key("appended"), offset, content, about: about("x") };
     bench.apply(append).unwrap();
     let upload = bench.upload_of("parts", &[4, 5, 6]);
-    assert_eq!(bench.referred(), [1, 2, 3, 4, 5, 6]);
+    assert_eq!(bench.referenced(), [1, 2, 3, 4, 5, 6]);
     let parts = vec![(4, "p".to_owned()), (5, "p".to_owned())];
     let (condition, about) = (Condition::default(), about("all"));
     let complete =
         ObjectOp::CompleteUpload { key: key("parts"), upload, condition, parts, part_size_min: 0, about };
     bench.apply(complete).unwrap();
-    assert_eq!((bench.referred(), released(&bench.kv)), (vec![1, 2, 3, 4, 5], Ok(10)), "a part was left out");
+    assert_eq!(
+        (bench.referenced(), released(&bench.kv)),
+        (vec![1, 2, 3, 4, 5], Ok(10)),
+        "a part was left out"
+    );
     bench.store("whole", 7);
-    assert_eq!((bench.referred(), released(&bench.kv)), (vec![2, 3, 4, 5, 7], Ok(20)));
+    assert_eq!((bench.referenced(), released(&bench.kv)), (vec![2, 3, 4, 5, 7], Ok(20)));
     let upload = bench.upload_of("given up", &[8]);
     bench.apply(ObjectOp::AbortUpload { key: key("given up"), upload }).unwrap();
     assert_eq!(released(&bench.kv), Ok(30));

@@ -62,7 +62,7 @@ fn an_upload_is_an_object_when_it_is_complete() {
     }
     bench.part("k", upload, 2, PART_SIZE_MIN).unwrap();
     assert_eq!(bench.stats().totals.bytes, 7 * PART_SIZE_MIN);
-    assert!(bench.names("", "").is_empty(), "nothing is there before");
+    assert!(bench.names("", "").is_empty(), "the object is invisible until completion");
     assert!(bench.open("k", None, Span::Nothing).is_err());
     let page = list_parts(
         &bench.kv,
@@ -78,7 +78,7 @@ fn an_upload_is_an_object_when_it_is_complete() {
         assert!(bench.complete("k", upload, bad).unwrap_err().message().contains(NO_PART), "{bad:?}");
     }
     let done = bench.complete("k", upload, &[1, 2, 9]).unwrap();
-    assert_eq!(bench.complete("k", upload, &[1, 2, 9]), Ok(done), "the answer was lost");
+    assert_eq!(bench.complete("k", upload, &[1, 2, 9]), Ok(done), "a retry after a lost response succeeds");
     assert_eq!((bench.stats().totals.bytes, bench.part_rows()), (5 * PART_SIZE_MIN, 3));
     let open = |span| bench.open("k", None, span).unwrap();
     assert_eq!(

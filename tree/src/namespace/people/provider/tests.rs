@@ -8,7 +8,7 @@ use proto::people::PeopleChange;
 use types::ErrorKind;
 
 use super::*;
-use crate::golden::{self, Frozen};
+use crate::golden::{self, GoldenRow};
 use crate::namespace::people::tests::{Bench, TENANT, group, kind, login};
 use crate::namespace::{NamespaceMachine, account};
 
@@ -50,7 +50,7 @@ fn a_taken_name_is_not_reassigned() {
 }
 
 #[test]
-fn groups_of_others_are_left_alone() {
+fn memberships_granted_by_others_are_left_alone() {
     let mut bench = Bench::at_level(3);
     bench.create("ann").unwrap();
     for name in ["a", "b", "c", "gone"] {
@@ -72,7 +72,7 @@ fn groups_of_others_are_left_alone() {
     assert_eq!(follow(&mut bench, &[]), ["a", "c"]);
 }
 
-fn rows() -> Vec<Frozen> {
+fn rows() -> Vec<GoldenRow> {
     let (ann, subject) = (login("ann"), subject("7"));
     let link = LinkRow { subject: Some(subject.clone()), open: Millis(300) };
     assert_eq!(of_link(&ann)[..2], login_slot(&ann).to_bytes());
@@ -96,6 +96,6 @@ fn rows_of_providers_are_frozen() {
 proptest! {
     #[test]
     fn damaged_provider_rows_are_handled_safely(damage in golden::damage()) {
-        golden::survive::<NamespaceMachine>(&rows(), &damage);
+        golden::check_corruption::<NamespaceMachine>(&rows(), &damage);
     }
 }

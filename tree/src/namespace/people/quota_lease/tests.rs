@@ -92,17 +92,17 @@ impl Account {
         (0..4).map(|slot| self.row(self.slot(slot)).used).sum()
     }
 
-    fn make(&mut self, next: Move) {
+    fn apply(&mut self, next: Move) {
         let owner = Principal::User(self.login.clone()).to_string();
         match next {
             Move::Write { slot, bytes } => {
                 let slot = self.slot(slot);
-                let _ = self.change(|draft| enter(draft, slot, &owner, bytes)); // Rejections are expected.
+                let _ = self.change(|draft| charge(draft, slot, &owner, bytes)); // Rejections are expected.
             }
             Move::Remove { slot, bytes } => {
                 let slot = self.slot(slot);
                 let bytes = bytes.min(self.row(slot).used);
-                self.change(|draft| Ok(leave(draft, slot, &owner, bytes)?)).unwrap();
+                self.change(|draft| Ok(credit(draft, slot, &owner, bytes)?)).unwrap();
             }
             Move::Give { slot, want } => {
                 let slot = self.slot(slot);
@@ -130,7 +130,7 @@ impl Account {
     }
 
     /// Extends a slot's quota lease as nodes do, without message loss.
-    fn widen(&mut self, slot: u16, want: u64) {
+    fn extend_lease(&mut self, slot: u16, want: u64) {
         for other in (1..4).filter(|other| *other != slot) {
             let other = self.slot(other);
             self.step(other, QuotaLeaseStep::Return { stamp: self.share(other).stamp });
@@ -153,15 +153,15 @@ proptest! {
     ) {
         let mut account = Account::new(100);
         for next in moves {
-            account.make(next.clone());
+            account.apply(next.clone());
             prop_assert!(account.used() <= 100, "{} bytes after {next:?}", account.used());
         }
         let rest = 100 - account.used();
         let want = account.row(account.slot(slot)).used + rest;
-        account.widen(slot, want);
-        account.make(Move::Write { slot, bytes: rest });
+        account.extend_lease(slot, want);
+        account.apply(Move::Write { slot, bytes: rest });
         prop_assert_eq!(account.used(), 100);
-        account.make(Move::Write { slot, bytes: 1 });
+        account.apply(Move::Write { slot, bytes: 1 });
         prop_assert_eq!(account.used(), 100);
     }
 }
@@ -169,20 +169,16 @@ proptest! {
 #[test]
 fn a_late_quota_counts_existing_usage() {
     let mut account = Account::new(0);
-    account.make(Move::SetLimit(None));
-    account.widen(1, 10);
+    account.apply(Move::SetLimit(None));
+    account.extend_lease(1, 10);
     assert_eq!(account.row(account.slot(1)).limit, u64::MAX, "no quota, no bound");
-    account.make(Move::Write { slot: 1, bytes: 70 });
-    account.make(Move::SetLimit(Some(100)));
-    account.make(Move::Write { slot: 0, bytes: 1 });
-    assert_eq!(
-        account.used(),
-        70,
-        "another slot may write as much as it wants, until it has given that back"
-    );
-    account.widen(0, 0);
-    account.make(Move::Write { slot: 0, bytes: 30 });
-    account.make(Move::Write { slot: 0, bytes: 1 });
-    account.make(Move::Write { slot: 1, bytes: 1 });
+    account.apply(Move::Write { slot: 1, bytes: 70 });
+    account.apply(Move::SetLimit(Some(100)));
+    account.apply(Move::Write { slot: 0, bytes: 1 });
+    assert_eq!(account.used(), 70, "another slot holds an unlimited lease until it returns it");
+    account.extend_lease(0, 0);
+    account.apply(Move::Write { slot: 0, bytes: 30 });
+    account.apply(Move::Write { slot: 0, bytes: 1 });
+    account.apply(Move::Write { slot: 1, bytes: 1 });
     assert_eq!(account.used(), 100);
 }

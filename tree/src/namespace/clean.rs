@@ -11,9 +11,9 @@ const COUNT_MAX: usize = 10_000;
 /// Namespaces that this replica found to have no orphaned parts. Only a cache: it may differ between replicas
 /// without affecting their rows (I-DET).
 #[derive(Debug, Default)]
-pub struct TidyNamespaces(Mutex<BTreeSet<NamespaceId>>);
+pub struct CleanNamespaces(Mutex<BTreeSet<NamespaceId>>);
 
-impl TidyNamespaces {
+impl CleanNamespaces {
     pub fn has(&self, namespace: NamespaceId) -> bool {
         self.known().contains(&namespace)
     }
