@@ -25,7 +25,7 @@ pub fn block_size_for(size: usize) -> u32 {
 /// Hashes each whole block of `base`. The signature of several bases is the concatenation of theirs.
 pub fn sign(base: &[u8], block_size: u32) -> Result<Bytes> {
     let mut signature = Vec::new();
-    for block in base.chunks_exact(checked(block_size)?) {
+    for block in base.chunks_exact(check_block_size(block_size)?) {
         signature.extend_from_slice(&weak(rolling(block)).to_le_bytes());
         signature.extend_from_slice(&strong(block));
     }
@@ -34,7 +34,7 @@ pub fn sign(base: &[u8], block_size: u32) -> Result<Bytes> {
 
 /// Describes `target` as literal bytes and blocks of the signed bases. `Invalid` if the signature is malformed.
 pub fn diff(signature: &[u8], block_size: u32, target: &[u8]) -> Result<Bytes> {
-    let mut search = BlockSearch::new(signature, checked(block_size)?)?;
+    let mut search = BlockSearch::new(signature, check_block_size(block_size)?)?;
     let (mut patch, mut done) = (Vec::new(), 0);
     while done < target.len() {
         let rest = &target[done..];
@@ -51,7 +51,7 @@ pub fn diff(signature: &[u8], block_size: u32, target: &[u8]) -> Result<Bytes> {
 
 /// Builds the target of a patch. `Invalid` if it is malformed, or the result would be larger than a chunk.
 pub fn apply(mut patch: &[u8], block_size: u32, bases: &[Bytes]) -> Result<Bytes> {
-    let block_size = checked(block_size)?;
+    let block_size = check_block_size(block_size)?;
     let blocks: Vec<&[u8]> = bases.iter().flat_map(|base| base.chunks_exact(block_size)).collect();
     let invalid = |what: &str| Error::invalid(format!("the patch {what}"));
     let mut target = Vec::new();
@@ -67,7 +67,7 @@ pub fn apply(mut patch: &[u8], block_size: u32, bases: &[Bytes]) -> Result<Bytes
         let copied = copied.ok_or_else(|| invalid("copies blocks that its bases do not have"))?;
         let size = literal_size + count * block_size;
         if target.len() + size > CHUNK_SIZE_MAX {
-            return Err(invalid(&format!("makes more than the {CHUNK_SIZE_MAX} bytes of a chunk")));
+            return Err(invalid(&format!("produces more than the {CHUNK_SIZE_MAX} bytes of a chunk")));
         }
         target.reserve(size);
         target.extend_from_slice(literal);
@@ -76,7 +76,7 @@ pub fn apply(mut patch: &[u8], block_size: u32, bases: &[Bytes]) -> Result<Bytes
     Ok(target.into())
 }
 
-fn checked(block_size: u32) -> Result<usize> {
+fn check_block_size(block_size: u32) -> Result<usize> {
     let size = block_size as usize;
     if !(BLOCK_SIZE_MIN..=BLOCK_SIZE_MAX).contains(&size) {
         return Err(Error::invalid(format!(

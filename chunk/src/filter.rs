@@ -114,7 +114,9 @@ impl BloomFilter {
         }
         let version = u16::from_le_bytes([bytes[4], bytes[5]]);
         if version != VERSION {
-            return Err(Error::invalid(format!("Bloom filter has version {version}, not {VERSION}: update")));
+            return Err(Error::invalid(format!(
+                "Bloom filter has version {version}, not {VERSION}: update CloudSync"
+            )));
         }
         let number = |at: usize| u64::from_le_bytes(bytes[at..at + 8].try_into().expect("eight bytes"));
         if number(24) != (bytes.len() - HEADER_SIZE) as u64 {

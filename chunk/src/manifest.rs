@@ -85,7 +85,7 @@ impl Manifest {
                 invalid(format!("{} inline bytes for a file of {}", bytes.len(), self.size))
             }
             Content::Inline(_) => Ok(()),
-            Content::Sealed { .. } => invalid("its bytes are sealed: send them as they are".to_owned()),
+            Content::Sealed { .. } => invalid("the content is sealed: send it unencrypted".to_owned()),
             Content::Chunks(chunks) if chunks.len() > MANIFEST_INLINE_COUNT_MAX => invalid(format!(
                 "{} chunks in the list, {MANIFEST_INLINE_COUNT_MAX} allowed; build a tree",
                 chunks.len()

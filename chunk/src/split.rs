@@ -16,7 +16,7 @@ use scan::Scan;
 impl SplitRule {
     /// Length of the first chunk of `bytes`, which must hold `max` bytes or all that is left of the file.
     fn cut(&self, bytes: &[u8]) -> usize {
-        Scan::new().cut(self, bytes, true).expect("the end of a file is the end of a chunk")
+        Scan::new().cut(self, bytes, true).expect("the end of the input always ends a chunk")
     }
 
     /// Cuts bytes that are all in memory, without copying them.

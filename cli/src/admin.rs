@@ -63,7 +63,7 @@ pub fn on_stopped_node(env: &Env, command: Admin) -> exit::Result<Outcome> {
         Admin::Cert(AdminCert::Recover { config, name, out }) => {
             Ok(entry::recover(env, &config, &name, out)?)
         }
-        _ => unreachable!("asks a cluster"),
+        _ => unreachable!("this command needs a cluster"),
     }
 }
 
@@ -82,7 +82,7 @@ pub async fn run(session: &Session, command: Admin) -> exit::Result<Outcome> {
         }
         Admin::Meta(AdminMeta::Compare { partition }) => compare::compare(session, partition).await,
         Admin::Node(AdminNode::Readdress { .. }) | Admin::Meta(_) | Admin::Backup(_) => {
-            unreachable!("needs no cluster: done without a session")
+            unreachable!("offline commands run without a session")
         }
         Admin::Disk(AdminDisk::List) => Ok(disks(&health(session).await?)),
         Admin::Disk(AdminDisk::Scrub { order, disk }) => disk::scrub(session, order, disk.map(DiskId)).await,

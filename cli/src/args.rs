@@ -32,7 +32,7 @@ use types::{Login, VersionId};
 
 pub use admin::{
     Admin, AdminBloom, AdminCert, AdminCluster, AdminDisk, AdminGc, AdminHeal, AdminKey, AdminLost,
-    AdminMeta, AdminNamespace, AdminNode, AdminToken, ScrubOrder, TokenRole,
+    AdminMeta, AdminNamespace, AdminNode, AdminToken, ScrubAction, TokenRole,
 };
 
 pub use backup::{AdminBackup, RestoreRequest};
@@ -44,12 +44,12 @@ pub use lan::LanArgs;
 pub use mount::MountArgs;
 pub use people::{
     AccessCommand, AdminTenant, AdminUser, AuditRequest, BreakGlassRequest, CodesCommand, DeviceCommand,
-    GroupCommand, LoginRequest, PasswordArgs, Quota, TokenCommand, Which, bytes,
+    DeviceSelector, GroupCommand, LoginRequest, PasswordArgs, Quota, TokenCommand, bytes,
 };
 pub use preview::ExtractArgs;
 pub use regions::{AdminLayout, AdminRegion, Domain, LayoutStage};
 pub use retention::{PolicyArgs, PolicyCommand, RetainCommand, Trash};
-pub use several::Several;
+pub use several::PathList;
 pub use sharing::{LinkCommand, ShareRequest, SharedCommand, UnshareRequest, WebhookCommand};
 pub use slots::{AdminSlot, SlotRef};
 pub use support::{BundleRequest, Support};
@@ -115,7 +115,7 @@ pub struct Global {
 
 /// Freshness options for read-only commands.
 #[derive(Clone, Copy, Debug, Args)]
-pub struct Reading {
+pub struct ReadArgs {
     /// If no leader responds, read from a replica and mark the result as possibly stale
     #[arg(long)]
     pub stale_ok: bool,
@@ -214,7 +214,7 @@ pub enum Command {
     Put {
         /// Sources and destination.
         #[command(flatten)]
-        paths: Several<PathBuf>,
+        paths: PathList<PathBuf>,
         /// Transfer options.
         #[command(flatten)]
         transfer: TransferArgs,
@@ -250,7 +250,7 @@ pub enum Command {
         transfer: TransferArgs,
         /// Freshness options.
         #[command(flatten)]
-        reading: Reading,
+        read_args: ReadArgs,
     },
     /// List a directory
     #[command(after_help = LS_HELP)]
@@ -278,7 +278,7 @@ pub enum Command {
         path: Remote,
         /// Freshness options.
         #[command(flatten)]
-        reading: Reading,
+        read_args: ReadArgs,
     },
     /// Search for files by name and text
     #[command(after_help = FIND_HELP)]
@@ -290,7 +290,7 @@ pub enum Command {
         path: Remote,
         /// Freshness options.
         #[command(flatten)]
-        reading: Reading,
+        read_args: ReadArgs,
     },
     /// Print the content of a file
     #[command(after_help = CAT_HELP)]
@@ -306,7 +306,7 @@ pub enum Command {
         path: Remote,
         /// Freshness options.
         #[command(flatten)]
-        reading: Reading,
+        read_args: ReadArgs,
     },
     /// Create a directory
     Mkdir {
@@ -325,7 +325,7 @@ pub enum Command {
         force: bool,
         /// Sources and destination.
         #[command(flatten)]
-        paths: Several<Remote>,
+        paths: PathList<Remote>,
     },
     /// Move files and directories to the trash; `restore` undoes this
     #[command(after_help = RM_HELP)]
@@ -345,7 +345,7 @@ pub enum Command {
         path: Remote,
         /// Freshness options.
         #[command(flatten)]
-        reading: Reading,
+        read_args: ReadArgs,
     },
     /// Restore a deleted entry or an earlier version
     #[command(after_help = RESTORE_HELP)]
@@ -371,7 +371,7 @@ pub enum Command {
         version: Option<VersionId>,
         /// Sources and destination.
         #[command(flatten)]
-        paths: Several<Remote>,
+        paths: PathList<Remote>,
     },
     /// Create a symbolic link
     Ln {
@@ -419,7 +419,7 @@ pub enum Command {
         path: Remote,
         /// Freshness options.
         #[command(flatten)]
-        reading: Reading,
+        read_args: ReadArgs,
     },
     /// Show a live view of nodes, disks, throughput and repair; press `q` to quit
     Top {

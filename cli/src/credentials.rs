@@ -20,7 +20,7 @@ const LOCAL: &str = "./cloudsync-data/admin.cred";
 const INSTALLED: &str = "/var/lib/cloudsync";
 
 /// Where `login` saves credentials; `None` without a home directory.
-pub fn signed_in() -> Option<PathBuf> {
+pub fn login_path() -> Option<PathBuf> {
     let config = std::env::var_os("XDG_CONFIG_HOME").filter(|dir| !dir.is_empty()).map(PathBuf::from);
     let home = std::env::var_os("HOME").filter(|dir| !dir.is_empty()).map(PathBuf::from);
     Some(config.or_else(|| Some(home?.join(".config")))?.join("cloudsync/signed-in.cred"))
@@ -28,9 +28,9 @@ pub fn signed_in() -> Option<PathBuf> {
 
 /// Picks the credential file: the explicit one, then the current login, then the local administrator's. Admin commands
 /// try the local administrator's before the login.
-pub fn path(env: &Env, global: &Global, administers: bool) -> PathBuf {
-    let (local, is_there) = (PathBuf::from(LOCAL), |path: &PathBuf| env.disk.metadata(path).is_ok());
-    let signed_in = signed_in().filter(is_there).filter(|_| !(administers && is_there(&local)));
+pub fn path(env: &Env, global: &Global, is_admin_command: bool) -> PathBuf {
+    let (local, exists) = (PathBuf::from(LOCAL), |path: &PathBuf| env.disk.metadata(path).is_ok());
+    let signed_in = login_path().filter(exists).filter(|_| !(is_admin_command && exists(&local)));
     global.credentials.clone().or(signed_in).unwrap_or(local)
 }
 
@@ -56,7 +56,7 @@ fn missing_hint(is_installed: bool) -> String {
 }
 
 /// Adds the credential file to a connection error, since the user may have expected a different file.
-pub fn unanswered(error: Error, path: &Path) -> Error {
+pub fn with_credential_hint(error: Error, path: &Path) -> Error {
     if !error.is_transient() {
         return error;
     }
@@ -94,9 +94,9 @@ mod tests {
 
     #[test]
     fn the_file_is_named_when_no_node_answers() {
-        let refused = unanswered(Error::unavailable("connection refused"), Path::new("/a/b.cred"));
+        let refused = with_credential_hint(Error::unavailable("connection refused"), Path::new("/a/b.cred"));
         assert!(refused.message().ends_with("from the credential file /a/b.cred"), "{refused}");
         let denied = Error::denied("it was revoked");
-        assert_eq!(unanswered(denied.clone(), Path::new("/a")), denied);
+        assert_eq!(with_credential_hint(denied.clone(), Path::new("/a")), denied);
     }
 }

@@ -17,7 +17,7 @@ use crate::admin;
 use crate::args::{DevCommand, Global, NamespaceRef};
 use crate::exit::{Exit, Failure};
 use crate::output::{Outcome, Table};
-use waiting::Waiting;
+use waiting::StartupProgress;
 
 /// Runs a command on the cluster in `dir`.
 pub async fn run(env: &Env, global: &Global, dir: &Path, command: DevCommand) -> Result<Outcome, Failure> {
@@ -77,8 +77,8 @@ async fn up(cluster: &DevCluster, shape: DevShape) -> Result<Outcome, Failure> {
     }
     cluster.prepare(shape)?;
     cluster.enter()?;
-    let waiting = Waiting::start();
-    let Started { connection, nodes, was_up } = cluster.up(shape, &|what| waiting.say(what)).await?;
+    let waiting = StartupProgress::start();
+    let Started { connection, nodes, was_up } = cluster.up(shape, &|what| waiting.report(what)).await?;
     drop(waiting);
     let mut text = format!(
         "{} {}, cluster {}; to use it:\n{}",
@@ -130,7 +130,7 @@ async fn status(cluster: &DevCluster) -> Result<Outcome> {
         Err(e) => Outcome {
             text: table.render(),
             json: json!({ "processes": values, "cluster": Value::Null }),
-            complaints: vec![format!("the cluster does not answer: {}", e.message())],
+            warnings: vec![format!("the cluster does not answer: {}", e.message())],
             exit: Exit::Error,
         },
     })

@@ -97,14 +97,14 @@ pub async fn run_checks(env: &Env, global: &Global, config: Option<&Path>) -> Ve
 fn descriptors(limits: Option<(u64, u64)>) -> Finding {
     match limits {
         None => Finding::bad("open files", "the limit could not be determined", "check `ulimit -n`"),
-        Some((_, most)) if most < DESCRIPTOR_COUNT_MIN => Finding::bad(
+        Some((_, hard_limit)) if hard_limit < DESCRIPTOR_COUNT_MIN => Finding::bad(
             "open files",
-            format!("at most {most}"),
+            format!("at most {hard_limit}"),
             format!(
                 "a node needs {DESCRIPTOR_COUNT_MIN}: raise `ulimit -Hn`, or LimitNOFILE= of its service"
             ),
         ),
-        Some((_, most)) => Finding::good("open files", format!("up to {most}")),
+        Some((_, hard_limit)) => Finding::good("open files", format!("up to {hard_limit}")),
     }
 }
 
@@ -148,8 +148,8 @@ fn clock(now: Millis, status: Option<&ClusterStatus>) -> Finding {
 }
 
 fn versions(status: &ClusterStatus) -> Finding {
-    let heard = status.nodes.values().filter_map(|node| node.last.as_ref());
-    let levels: Vec<u32> = heard.map(|last| last.level.0).collect();
+    let heartbeats = status.nodes.values().filter_map(|node| node.last.as_ref());
+    let levels: Vec<u32> = heartbeats.map(|last| last.level.0).collect();
     let (oldest, newest) = (levels.iter().min(), levels.iter().max());
     let own = env!("CARGO_PKG_VERSION");
     match (oldest, newest) {
@@ -230,7 +230,7 @@ pub fn report(findings: &[Finding]) -> Outcome {
     }
     let wrong = findings.iter().filter(|finding| finding.remedy.is_some()).count();
     let exit = if wrong == 0 { Exit::Ok } else { Exit::Degraded };
-    Outcome { text, json: values(findings), complaints: Vec::new(), exit }
+    Outcome { text, json: values(findings), warnings: Vec::new(), exit }
 }
 
 fn values(findings: &[Finding]) -> Value {

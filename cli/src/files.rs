@@ -18,7 +18,7 @@ mod watch;
 
 pub use change::{cp, ln, mkdir, mv, rm};
 pub use find::find;
-pub use get::{Fetch, fetched, get};
+pub use get::{Fetch, download_outcome, get};
 pub use list::{ListOptions, du, ls, rewind};
 pub use put::put;
 pub use retain::retain;
@@ -54,9 +54,9 @@ async fn follow_to_entry(session: &Session, path: &Path) -> Result<(Arc<Namespac
 }
 
 /// Rebases `found` from the resolved path `at` onto the `requested` path.
-fn seen_from(requested: &Path, at: &Path, found: &Path) -> Result<Path> {
-    let below = &found.names()[at.names().len().min(found.names().len())..];
-    Path::try_from(requested.names().iter().chain(below).cloned().collect::<Vec<types::Name>>())
+fn rebase(requested: &Path, at: &Path, found: &Path) -> Result<Path> {
+    let relative = &found.names()[at.names().len().min(found.names().len())..];
+    Path::try_from(requested.names().iter().chain(relative).cloned().collect::<Vec<types::Name>>())
 }
 
 /// The entry at a path.
@@ -115,7 +115,7 @@ fn entry_json(path: &Path, entry: &Entry) -> Value {
 }
 
 /// A transfer's result: `text` and the failure count, or in JSON its statistics plus `more`.
-fn transferred<const N: usize>(
+fn transfer_outcome<const N: usize>(
     what: &str,
     report: &TreeReport,
     mut text: String,
@@ -130,9 +130,9 @@ fn transferred<const N: usize>(
             json!({ "path": path_json(path), "kind": kind, "message": e.message() })
         })
         .collect();
-    let left_out = failures.len() as u64 + report.more_failures;
-    if left_out > 0 {
-        text.push_str(&format!("; {left_out} left out{}", by_kind(report)));
+    let failure_count = failures.len() as u64 + report.more_failures;
+    if failure_count > 0 {
+        text.push_str(&format!("; {failure_count} left out{}", by_kind(report)));
     }
     if !report.items.is_empty() {
         let items: String = report.items.iter().map(item_line).collect();
@@ -151,8 +151,8 @@ fn transferred<const N: usize>(
         "more_failures": report.more_failures,
     });
     more.iter().for_each(|(name, value)| json[name] = json!(value));
-    let exit = if left_out == 0 { Exit::Ok } else { Exit::Error };
-    Outcome { text, json, complaints: complaints(what, report), exit }
+    let exit = if failure_count == 0 { Exit::Ok } else { Exit::Error };
+    Outcome { text, json, warnings: warnings(what, report), exit }
 }
 
 /// A local path for JSON, exact if it is valid UTF-8.
@@ -173,11 +173,11 @@ fn by_kind(report: &TreeReport) -> String {
 }
 
 /// Lists the first failures of each kind and counts the rest.
-fn complaints(what: &str, report: &TreeReport) -> Vec<String> {
+fn warnings(what: &str, report: &TreeReport) -> Vec<String> {
     let mut lines = Vec::new();
     let skipped =
         report.skipped.iter().map(|(path, why)| format!("{} is {why}: not stored", printable(path)));
-    lines.extend(first_few(skipped.collect(), "skipped"));
+    lines.extend(truncate_lines(skipped.collect(), "skipped"));
     for kind in ErrorKind::ALL {
         let of_kind = report.failures.iter().filter(|(_, e)| e.kind() == kind);
         let (mut named, mut last) = (Vec::new(), None);
@@ -186,7 +186,7 @@ fn complaints(what: &str, report: &TreeReport) -> Vec<String> {
             let why = if is_same { "the same" } else { error.message() };
             named.push(format!("{what} {}: {why}", printable(path)));
         }
-        lines.extend(first_few(named, &kind.to_string()));
+        lines.extend(truncate_lines(named, &kind.to_string()));
     }
     if report.more_failures > 0 {
         lines.push(format!("and {} more", report.more_failures));
@@ -199,7 +199,7 @@ fn reason(error: &Error) -> Vec<&str> {
     error.message().split(' ').filter(|word| !word.contains(|c: char| c.is_ascii_digit())).collect()
 }
 
-fn first_few(mut lines: Vec<String>, kind: &str) -> Vec<String> {
+fn truncate_lines(mut lines: Vec<String>, kind: &str) -> Vec<String> {
     let more = lines.len().saturating_sub(FAILURES_PER_REASON);
     if more > 0 {
         lines.truncate(FAILURES_PER_REASON);
@@ -232,7 +232,7 @@ fn summary(verb: &str, report: &TreeReport) -> String {
 }
 
 /// The summary line of a dry run.
-fn to_make(report: &TreeReport) -> String {
+fn dry_run_summary(report: &TreeReport) -> String {
     format!("{} to make, nothing was changed", counted(report.items.len() as u64, "change"))
 }
 
@@ -260,6 +260,6 @@ mod tests {
             "put b: the same",
             "put c: another version is there",
         ];
-        assert_eq!(complaints("put", &report), want);
+        assert_eq!(warnings("put", &report), want);
     }
 }

@@ -45,7 +45,7 @@ use types::{Error, Seq, defused};
 
 use crate::limits::{CLIENT_BLOCKING_THREAD_COUNT_MAX, CREDENTIALS_WARN_BEFORE};
 
-use args::{Admin, Cli, Command, Dev, Reading, Support};
+use args::{Admin, Cli, Command, Dev, ReadArgs, Support};
 use exit::{Exit, Failure};
 use interrupt::until_stopped;
 use log::Logging;
@@ -72,7 +72,7 @@ fn main() -> ExitCode {
         _ => (log::start("off", &Logging::default()).map(drop), CLIENT_BLOCKING_THREAD_COUNT_MAX),
     };
     if let Err(error) = started {
-        say(format, &error);
+        print_error(format, &error);
         return ExitCode::from(Exit::Error as u8);
     }
     let outcome = env::task::run_with(blocking_count, Box::pin(run(cli))).and_then(|outcome| {
@@ -82,7 +82,7 @@ fn main() -> ExitCode {
     match outcome {
         Ok(outcome) => ExitCode::from(outcome.exit as u8),
         Err(failure) => {
-            say(format, &namespace.named(failure.error));
+            print_error(format, &namespace.named(failure.error));
             if let Some(signal) = failure.exit.signal() {
                 env::process::end_by(signal);
             }
@@ -94,19 +94,20 @@ fn main() -> ExitCode {
 async fn run(cli: Cli) -> exit::Result<Outcome> {
     let env = Env::real();
     let global = cli.global;
-    let early = OnceLock::new();
-    let administers = matches!(cli.command, Command::Admin(_) | Command::Doctor { .. } | Command::Top { .. });
+    let expiry_warning = OnceLock::new();
+    let is_admin_command =
+        matches!(cli.command, Command::Admin(_) | Command::Doctor { .. } | Command::Top { .. });
     let session = async || {
-        let session = Session::open(&env, &global, administers).await?;
+        let session = Session::open(&env, &global, is_admin_command).await?;
         let own = session.credentials.credentials().ok();
         let warning = own.and_then(|own| admin::warning(&own, env.clock.wall(), CREDENTIALS_WARN_BEFORE));
-        let _ = warning.map(|warning| early.set(warning)); // A command has one session.
+        let _ = warning.map(|warning| expiry_warning.set(warning)); // A command has one session.
         Ok::<Session, Error>(session)
     };
     let stale = Arc::new(AtomicBool::new(false));
-    let reader = async |reading: Reading| {
+    let reader = async |read_args: ReadArgs| {
         let session = session().await?;
-        Ok::<Session, Error>(if reading.stale_ok { session.accept_stale(&stale) } else { session })
+        Ok::<Session, Error>(if read_args.stale_ok { session.accept_stale(&stale) } else { session })
     };
     let mut outcome = match cli.command {
         Command::Up { data, disks, listen, advertise, s3, web, sign_in, no_search, new, .. } => {
@@ -126,26 +127,26 @@ async fn run(cli: Cli) -> exit::Result<Outcome> {
             let options = TransferOptions { one_file_system, follow_links, allow_growing, ..options };
             files::put(&session().await?, &paths, &options).await?
         }
-        Command::Get { path, dest, version, allow_empty, system_xattrs, transfer, reading } => {
+        Command::Get { path, dest, version, allow_empty, system_xattrs, transfer, read_args } => {
             let options = transfer.options().map_err(Failure::usage)?;
             let options = TransferOptions { system_xattrs, ..options };
-            refuse_stale_delete(&options, reading)?;
+            refuse_stale_delete(&options, read_args)?;
             let fetch = files::Fetch { path: path.path, version, allow_empty, options };
-            until_stopped(async { files::get(&reader(reading).await?, fetch, &dest).await }).await?
+            until_stopped(async { files::get(&reader(read_args).await?, fetch, &dest).await }).await?
         }
-        Command::Ls { long, recursive, null, sort, reverse, ago, path, reading } => {
+        Command::Ls { long, recursive, null, sort, reverse, ago, path, read_args } => {
             let list_options = files::ListOptions { long, recursive, null, sort, reverse, ago };
-            files::ls(&reader(reading).await?, &path.path, list_options).await?
+            files::ls(&reader(read_args).await?, &path.path, list_options).await?
         }
         Command::Find(args) => files::find(&session().await?, *args).await?,
-        Command::Stat { path, reading } => files::stat(&reader(reading).await?, &path.path).await?,
-        Command::Cat { version, range, path, reading } => {
-            files::cat(&reader(reading).await?, &path.path, version, range).await?
+        Command::Stat { path, read_args } => files::stat(&reader(read_args).await?, &path.path).await?,
+        Command::Cat { version, range, path, read_args } => {
+            files::cat(&reader(read_args).await?, &path.path, version, range).await?
         }
         Command::Mkdir { parents, path } => files::mkdir(&session().await?, &path.path, parents).await?,
         Command::Mv { force, paths } => files::mv(&session().await?, &paths, force).await?,
         Command::Rm { recursive, paths } => files::rm(&session().await?, &paths, recursive).await?,
-        Command::History { path, reading } => files::history(&reader(reading).await?, &path.path).await?,
+        Command::History { path, read_args } => files::history(&reader(read_args).await?, &path.path).await?,
         Command::Restore { version, ago: None, path } => {
             files::restore(&session().await?, &path.path, version).await?
         }
@@ -161,7 +162,9 @@ async fn run(cli: Cli) -> exit::Result<Outcome> {
             let watch = files::Watch { path: path.path, after: after.map(Seq), once };
             files::watch(&session().await?, watch, global.format).await?
         }
-        Command::Du { quick, path, reading } => files::du(&reader(reading).await?, &path.path, quick).await?,
+        Command::Du { quick, path, read_args } => {
+            files::du(&reader(read_args).await?, &path.path, quick).await?
+        }
         Command::Doctor { config } => doctor::doctor(&env, &global, config.as_deref()).await,
         Command::Extract(args) => preview::run(&env, &args).await,
         Command::Support(Support::Bundle(request)) => support::bundle(&env, &global, &request).await?,
@@ -184,15 +187,15 @@ async fn run(cli: Cli) -> exit::Result<Outcome> {
         }
         command => people::run(&session().await?, command).await?,
     };
-    outcome.complaints.extend(early.into_inner());
+    outcome.warnings.extend(expiry_warning.into_inner());
     if stale.load(Ordering::Relaxed) {
         outcome.mark_stale();
     }
     Ok(outcome)
 }
 
-fn refuse_stale_delete(options: &TransferOptions, reading: Reading) -> exit::Result<()> {
-    if options.delete && reading.stale_ok {
+fn refuse_stale_delete(options: &TransferOptions, read_args: ReadArgs) -> exit::Result<()> {
+    if options.delete && read_args.stale_ok {
         return Err(Failure::usage(Error::invalid("--delete needs a current listing: leave out --stale-ok")));
     }
     Ok(())
@@ -214,7 +217,7 @@ fn version(licenses: bool) -> Outcome {
     Outcome::ok(text, json)
 }
 
-fn say(format: Format, error: &Error) {
+fn print_error(format: Format, error: &Error) {
     let line = match format {
         Format::Table => exit::as_line(error),
         Format::Json => exit::as_json(error),
@@ -232,7 +235,7 @@ fn explain_usage(error: clap::Error) -> ExitCode {
     let args: Vec<OsString> = std::env::args_os().collect();
     let text = usage_text(error, &args);
     match wanted_format(args.into_iter()) {
-        Format::Json => say(Format::Json, &Error::invalid(text)),
+        Format::Json => print_error(Format::Json, &Error::invalid(text)),
         Format::Table => {
             let _ = writeln!(std::io::stderr(), "{}", exit::as_lines(&text)); // As above.
         }

@@ -24,15 +24,15 @@ pub fn pages(env: &Env, dir: &Path) -> Result<Outcome> {
     let mut command = Cli::command();
     command.build();
     env.disk.create_dir_all(dir).map_err(|e| Error::from(e).context(dir.display()))?;
-    let mut left = vec![("cloudsync".to_owned(), command)];
+    let mut pending = vec![("cloudsync".to_owned(), command)];
     let mut count = 0;
-    while let Some((name, command)) = left.pop() {
+    while let Some((name, command)) = pending.pop() {
         let path = dir.join(format!("{name}.1"));
         let page = page(&name, &command)?;
         env.disk.write_atomic(&path, &page).map_err(|e| Error::from(e).context(path.display()))?;
         count += 1;
-        let below = command.get_subcommands().filter(|below| below.get_name() != "help");
-        left.extend(below.map(|below| (format!("{name}-{}", below.get_name()), below.clone())));
+        let child = command.get_subcommands().filter(|child| child.get_name() != "help");
+        pending.extend(child.map(|child| (format!("{name}-{}", child.get_name()), child.clone())));
     }
     let text = format!("{} in {}", counted(count, "page"), dir.display());
     Ok(Outcome::ok(text, json!({ "pages": count, "dir": dir })))

@@ -42,9 +42,7 @@ pub async fn run(env: &Env, global: &Global, args: MountArgs) -> Result<Outcome>
     let mut outcome = Outcome::ok(format!("Unmounted {dir}."), event("unmounted", pending));
     if pending > 0 {
         let changes = counted(pending as u64, "change");
-        outcome
-            .complaints
-            .push(format!("{changes} not uploaded yet, kept in {state}: mount again to upload"));
+        outcome.warnings.push(format!("{changes} not uploaded yet, kept in {state}: mount again to upload"));
         outcome.exit = Exit::Error;
     }
     Ok(outcome)

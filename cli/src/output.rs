@@ -26,7 +26,7 @@ pub struct Outcome {
     /// JSON for standard output; `Null` prints nothing.
     pub json: Value,
     /// Non-fatal errors, for standard error.
-    pub complaints: Vec<String>,
+    pub warnings: Vec<String>,
     /// The exit code of the process.
     pub exit: Exit,
 }
@@ -34,7 +34,7 @@ pub struct Outcome {
 impl Outcome {
     /// A success without warnings.
     pub fn ok(text: impl Into<String>, json: Value) -> Self {
-        Self { text: text.into(), json, complaints: Vec::new(), exit: Exit::Ok }
+        Self { text: text.into(), json, warnings: Vec::new(), exit: Exit::Ok }
     }
 
     /// Marks the result as possibly stale, on standard error and in each JSON value.
@@ -65,7 +65,7 @@ impl Outcome {
         write_out(text.as_bytes())?;
         // JSON output already includes the errors.
         if format == Format::Table {
-            for complaint in &self.complaints {
+            for complaint in &self.warnings {
                 // There is nowhere to report a closed standard error.
                 let _ = writeln!(io::stderr(), "cloudsync: {}", defused(complaint));
             }

@@ -25,7 +25,7 @@ use proto::accounts::{AccountChange, Proof, SignedIn};
 use serde_json::json;
 use types::{Error, ErrorCode, Login, Result, hex, saved_text};
 
-use ask::{ask, hidden, read_password};
+use ask::{ask, prompt_hidden, read_password};
 
 pub use accounts::{audit, break_glass, tenant, user};
 
@@ -60,7 +60,7 @@ pub async fn run(session: &Session, command: Command) -> exit::Result<Outcome> {
 /// Signs in and saves the credentials for later commands.
 pub async fn login(env: &Env, global: &Global, request: LoginRequest) -> exit::Result<Outcome> {
     let line = match &request.cluster {
-        Some(line) => ClusterLine::parse(&line_of(env, line)?)?,
+        Some(line) => ClusterLine::parse(&read_connection_string(env, line)?)?,
         None => CredentialFile::load(&*env.disk, &credentials::path(env, global, true))
             .and_then(|file| file.cluster_line())
             .map_err(|e| {
@@ -74,7 +74,7 @@ pub async fn login(env: &Env, global: &Global, request: LoginRequest) -> exit::R
         None => browser::sign_in(env, &client, &line, &device, request.paste).await?,
     };
     let token = signed.token.ok_or_else(|| Error::internal("the cluster did not register a device"))?;
-    let path = match (global.credentials.clone(), credentials::signed_in()) {
+    let path = match (global.credentials.clone(), credentials::login_path()) {
         (Some(path), _) | (None, Some(path)) => path,
         (None, None) => {
             return Err(Failure::usage(Error::invalid(
@@ -94,13 +94,13 @@ pub async fn login(env: &Env, global: &Global, request: LoginRequest) -> exit::R
         json!({ "login": login.as_str(), "home": signed.home.0, "credentials": path.display().to_string() }),
     );
     if signed.is_temporary {
-        outcome.complaints.push("this is an initial password: change it with `cloudsync passwd`".to_owned());
+        outcome.warnings.push("this is an initial password: change it with `cloudsync passwd`".to_owned());
     }
     Ok(outcome)
 }
 
 /// Returns the connection string, given directly or in a file.
-fn line_of(env: &Env, given: &str) -> Result<String> {
+fn read_connection_string(env: &Env, given: &str) -> Result<String> {
     let path = std::path::Path::new(given);
     if !env.disk.metadata(path).is_ok_and(|found| found.is_file()) {
         return Ok(given.to_owned());
@@ -166,7 +166,7 @@ async fn passwd(session: &Session, args: PasswordArgs) -> exit::Result<Outcome> 
             .transpose()
             .map_err(Error::from)?
             .ok_or_else(|| Error::invalid("two lines are needed")),
-        false => hidden(prompt),
+        false => prompt_hidden(prompt),
     };
     let (old, new) = (read("Old password: ")?, read("New password: ")?);
     if !args.password_stdin && read("Once more: ")? != new {

@@ -22,7 +22,7 @@ pub async fn run(env: &Env, args: &ExtractArgs) -> Outcome {
                 result
             }
             Err(error) => {
-                outcome.complaints.push(format!("{}: {error}", path.display()));
+                outcome.warnings.push(format!("{}: {error}", path.display()));
                 outcome.exit = Exit::Error;
                 json!({ "error": error.to_string() })
             }

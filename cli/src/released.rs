@@ -10,8 +10,8 @@ use crate::args::Cli;
 
 const RELEASED: &str = include_str!("../../frozen/interface.txt");
 
-fn add_command(offers: &mut BTreeSet<String>, path: &str, command: &Command) {
-    offers.insert(format!("command {path}"));
+fn add_command(interface: &mut BTreeSet<String>, path: &str, command: &Command) {
+    interface.insert(format!("command {path}"));
     for argument in
         command.get_arguments().filter(|argument| !argument.is_global_set() || !path.contains(' '))
     {
@@ -35,47 +35,48 @@ fn add_command(offers: &mut BTreeSet<String>, path: &str, command: &Command) {
         }
         let values = argument.get_possible_values();
         for name in names {
-            offers.insert(format!("command {path} {name}"));
-            offers.extend(values.iter().map(|value| format!("command {path} {name} {}", value.get_name())));
+            interface.insert(format!("command {path} {name}"));
+            interface
+                .extend(values.iter().map(|value| format!("command {path} {name} {}", value.get_name())));
         }
-        offers.extend(argument.get_env().map(|name| format!("variable {}", name.to_string_lossy())));
+        interface.extend(argument.get_env().map(|name| format!("variable {}", name.to_string_lossy())));
     }
-    for below in command.get_subcommands().filter(|below| below.get_name() != "help") {
-        for name in std::iter::once(below.get_name()).chain(below.get_all_aliases()) {
-            add_command(offers, &format!("{path} {name}"), below);
+    for child in command.get_subcommands().filter(|child| child.get_name() != "help") {
+        for name in std::iter::once(child.get_name()).chain(child.get_all_aliases()) {
+            add_command(interface, &format!("{path} {name}"), child);
         }
     }
 }
 
-fn add_keys(offers: &mut BTreeSet<String>, table: &str, keys: &toml::Table) {
+fn add_keys(interface: &mut BTreeSet<String>, table: &str, keys: &toml::Table) {
     for (name, value) in keys {
         match value {
-            toml::Value::Table(below) => add_keys(offers, &format!("{table}{name}."), below),
-            _ => drop(offers.insert(format!("key {table}{name}"))),
+            toml::Value::Table(child) => add_keys(interface, &format!("{table}{name}."), child),
+            _ => drop(interface.insert(format!("key {table}{name}"))),
         }
     }
 }
 
-fn offers() -> BTreeSet<String> {
-    let mut offers = BTreeSet::new();
+fn interface() -> BTreeSet<String> {
+    let mut interface = BTreeSet::new();
     let mut command = Cli::command();
     command.build();
-    add_command(&mut offers, "cloudsync", &command);
+    add_command(&mut interface, "cloudsync", &command);
     let config = node::config::NodeConfig::default().to_toml();
-    add_keys(&mut offers, "", &config.parse().expect("a configuration is TOML"));
-    offers
+    add_keys(&mut interface, "", &config.parse().expect("a configuration is TOML"));
+    interface
 }
 
 #[test]
 fn released_commands_are_still_offered() {
-    let (offers, released) = (offers(), RELEASED.lines().map(str::to_owned).collect::<BTreeSet<_>>());
+    let (interface, released) = (interface(), RELEASED.lines().map(str::to_owned).collect::<BTreeSet<_>>());
     if std::env::var_os("UPDATE_EXPECT").is_some() {
-        let all: String = released.union(&offers).map(|offer| format!("{offer}\n")).collect();
+        let all: String = released.union(&interface).map(|item| format!("{item}\n")).collect();
         let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../frozen/interface.txt");
         env::Env::real().disk.write_atomic(&path, all.as_bytes()).unwrap();
         return;
     }
-    let gone: Vec<_> = released.difference(&offers).collect();
+    let gone: Vec<_> = released.difference(&interface).collect();
     assert!(gone.is_empty(), "released interfaces were removed: {gone:#?}");
-    assert!(released.len() > 500, "the list is there");
+    assert!(released.len() > 500, "the released list is too short");
 }

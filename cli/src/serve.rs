@@ -67,7 +67,7 @@ pub async fn up(env: Env, up: Up) -> exit::Result<Outcome> {
             data.display()
         )));
     }
-    let is_parent_empty = !env.disk.exists(&data) && is_empty_around(&env, &data);
+    let is_parent_empty = !env.disk.exists(&data) && has_empty_parent(&env, &data);
     let disks = disks.map(usize::from);
     let sign_in = sign_in.map(|path| NodeConfig::load_sign_in(&*env.disk, &path)).transpose()?;
     let Embedded { config, created } =
@@ -85,20 +85,24 @@ pub async fn up(env: Env, up: Up) -> exit::Result<Outcome> {
         );
     }
     let first = if created && node.web_address().is_some() { first_account(&env, &data).await } else { None };
-    write_out(greeting(&node, &data, created, first).as_bytes())?;
+    write_out(startup_banner(&node, &data, created, first).as_bytes())?;
     serve(node, stop).await?;
     Ok(Outcome::default())
 }
 
 /// Uses the explicit listen address, or the default if it is free.
-fn choose(explicit: Option<ListenAddress>, usual: Option<SocketAddr>, option: &str) -> Option<SocketAddr> {
-    match (explicit, usual) {
+fn choose(
+    explicit: Option<ListenAddress>,
+    default_address: Option<SocketAddr>,
+    option: &str,
+) -> Option<SocketAddr> {
+    match (explicit, default_address) {
         (Some(ListenAddress(address)), _) => address,
         (None, Some(address)) if !node::is_free(address) => {
             warn!("{address} is in use: {option} sets another address");
             None
         }
-        (None, usual) => usual,
+        (None, default_address) => default_address,
     }
 }
 
@@ -149,7 +153,7 @@ async fn share_files(cluster: &Cluster, login: &Login) -> Result<()> {
 }
 
 /// Whether the parent directory is otherwise empty, which suggests an unmounted disk.
-fn is_empty_around(env: &Env, data: &Path) -> bool {
+fn has_empty_parent(env: &Env, data: &Path) -> bool {
     let above = std::path::absolute(data).ok().and_then(|data| Some(data.parent()?.to_owned()));
     above.is_some_and(|above| env.disk.read_dir(&above).is_ok_and(|names| names.is_empty()))
 }
@@ -214,7 +218,7 @@ pub fn notify(event: SupervisorEvent) {
     }
 }
 
-fn greeting(node: &Node, data: &Path, created: bool, first: Option<(Login, String)>) -> String {
+fn startup_banner(node: &Node, data: &Path, created: bool, first: Option<(Login, String)>) -> String {
     let map = node.cluster().map();
     let state = if created { "Created a new, empty" } else { "Found" };
     let program =
@@ -309,8 +313,8 @@ fn load_new(env: &Env, path: &Path) -> Result<NodeConfig> {
     let text =
         env.disk.read(path).map(|bytes| String::from_utf8_lossy(&bytes).into_owned()).unwrap_or_default();
     let config = load(env, path)?;
-    let says_nothing = |line: &str| line.trim().is_empty() || line.trim_start().starts_with('#');
-    if text.lines().all(says_nothing) && overriding_variables(&variables()).is_empty() {
+    let is_blank_or_comment = |line: &str| line.trim().is_empty() || line.trim_start().starts_with('#');
+    if text.lines().all(is_blank_or_comment) && overriding_variables(&variables()).is_empty() {
         return Err(Error::invalid(format!(
             "configuration {} is empty: set at least the data directory, as in data = \"/var/lib/cloudsync\"",
             path.display()

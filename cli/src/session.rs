@@ -43,13 +43,13 @@ pub struct Session {
 
 impl Session {
     /// Connects with the explicit or default credential file and the command's request timeout.
-    pub async fn open(env: &Env, global: &Global, administers: bool) -> Result<Self> {
-        let (path, format) = (credentials::path(env, global, administers), global.format);
+    pub async fn open(env: &Env, global: &Global, is_admin_command: bool) -> Result<Self> {
+        let (path, format) = (credentials::path(env, global, is_admin_command), global.format);
         let credentials = credentials::load(env, global, &path)?;
         let timeout = Duration::from_secs(global.timeout);
         let connected = credentials.connect_from(env, ClientConfig::default(), timeout, Some(&path)).await;
         let Connection { cluster, counters, signed } =
-            connected.map_err(|e| credentials::unanswered(e, &path))?;
+            connected.map_err(|e| credentials::with_credential_hint(e, &path))?;
         let (env, name) = (env.clone(), global.namespace.clone());
         let link =
             |address| EdgeLink::new(&env, &Trust::from_pem(&credentials.cluster_line()?.authority)?, address);
@@ -95,7 +95,7 @@ impl Session {
     }
 
     /// Whether a signed-in user is working in their own home.
-    pub fn is_at_home(&self) -> bool {
+    pub fn is_own_home(&self) -> bool {
         let is_own = |signed: &SignedIn| match &self.name {
             NamespaceRef::Name(name) => name.as_str() == HOME,
             NamespaceRef::Home(login) => *login == signed.login,

@@ -19,7 +19,7 @@ use crate::output::{Outcome, size, time};
 use crate::session::Session;
 
 /// Fields that contain user names, hosts or paths.
-const NAMED: [&str; 10] =
+const SENSITIVE_FIELDS: [&str; 10] =
     ["path", "native", "control", "zone", "identity", "author", "owner", "name", "cluster", "uuid"];
 
 /// Collects and writes the bundle, recording an error for each source that fails.
@@ -38,7 +38,7 @@ pub async fn bundle(env: &Env, global: &Global, request: &BundleRequest) -> Resu
         bundle["logs"][log.display().to_string()] = tail(env, log)?.into();
     }
     if !request.names {
-        bundle = Names::of(&bundle).hide(bundle);
+        bundle = Redactor::of(&bundle).redact(bundle);
     }
     let text = serde_json::to_vec_pretty(&bundle).map_err(|e| Error::internal(e.to_string()))?;
     let out = request.out.display();
@@ -79,9 +79,9 @@ fn tail(env: &Env, path: &Path) -> Result<Vec<String>> {
 }
 
 /// Maps each name in a bundle to its placeholder.
-struct Names(BTreeMap<String, String>);
+struct Redactor(BTreeMap<String, String>);
 
-impl Names {
+impl Redactor {
     fn of(bundle: &Value) -> Self {
         let mut found = BTreeMap::new();
         collect(bundle, &mut found);
@@ -89,18 +89,18 @@ impl Names {
     }
 
     /// Replaces names with placeholders, including inside longer strings.
-    fn hide(&self, value: Value) -> Value {
+    fn redact(&self, value: Value) -> Value {
         match value {
-            Value::String(text) => Value::String(self.hide_in(text)),
-            Value::Array(values) => values.into_iter().map(|value| self.hide(value)).collect(),
+            Value::String(text) => Value::String(self.redact_text(text)),
+            Value::Array(values) => values.into_iter().map(|value| self.redact(value)).collect(),
             Value::Object(fields) => {
-                fields.into_iter().map(|(name, value)| (self.hide_in(name), self.hide(value))).collect()
+                fields.into_iter().map(|(name, value)| (self.redact_text(name), self.redact(value))).collect()
             }
             other => other,
         }
     }
 
-    fn hide_in(&self, text: String) -> String {
+    fn redact_text(&self, text: String) -> String {
         // Longest first, since one name may be a prefix of another.
         let mut names: Vec<(&String, &String)> = self.0.iter().collect();
         names.sort_by_key(|(name, _)| std::cmp::Reverse(name.len()));
@@ -115,7 +115,7 @@ fn collect(value: &Value, found: &mut BTreeMap<String, String>) {
             for (field, value) in fields {
                 match value {
                     // A single character would match everywhere.
-                    Value::String(text) if NAMED.contains(&field.as_str()) && text.len() > 1 => {
+                    Value::String(text) if SENSITIVE_FIELDS.contains(&field.as_str()) && text.len() > 1 => {
                         let number = found.len() + 1;
                         found.entry(text.clone()).or_insert_with(|| format!("<{field} {number}>"));
                     }
@@ -138,7 +138,7 @@ mod tests {
             "nodes": [{ "native": "10.0.0.5:7400", "zone": "a" }],
             "problems": ["/home/ann/disk10 is not there", "node 10.0.0.5:7400 is down"],
         });
-        let hidden = Names::of(&bundle).hide(bundle).to_string();
+        let hidden = Redactor::of(&bundle).redact(bundle).to_string();
         for name in ["ann", "10.0.0.5"] {
             assert!(!hidden.contains(name), "{hidden}");
         }

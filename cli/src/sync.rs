@@ -31,7 +31,7 @@ use crate::session::Session;
 use control::{ControlRequest, START_HINT, ask, ask_if_running};
 use profile::{SyncProfile, resolved, resolved_dir};
 use report::{DaemonReport, limits_outcome};
-use serve::Serving;
+use serve::DaemonOptions;
 
 /// Starts logging. Only the commands that run until they are stopped log by default.
 pub fn start_log(args: &SyncArgs) -> Result<()> {
@@ -67,7 +67,8 @@ async fn run_command(profile: &SyncProfile, global: &Global, command: SyncComman
         SyncCommand::Daemon { page, no_tray, lan, .. } => {
             let global = &crate::lan::join(&profile.env, global, &lan).await?;
             let page = page.map_or(Some(page::ANY_PORT), |page| page.0);
-            serve::run(profile, global, Serving { only: None, page, has_tray: !no_tray, once: false }).await
+            serve::run(profile, global, DaemonOptions { only: None, page, has_tray: !no_tray, once: false })
+                .await
         }
         SyncCommand::Add { dir, binding } => {
             let folder = folders::add(profile, global, &dir, binding).await?;
@@ -88,7 +89,7 @@ async fn run_command(profile: &SyncProfile, global: &Global, command: SyncComman
             let dir = folder_of(profile, dir.as_deref())?;
             let dirs = profile.edit(|settings| Ok(settings.set_paused(dir.as_deref(), true))).await?;
             reload(profile, None).await?;
-            Ok(each("paused", &dirs))
+            Ok(dirs_outcome("paused", &dirs))
         }
         SyncCommand::Resume { dir, restore, delete } => {
             let answer = restore.then_some(GuardAnswer::Restore).or(delete.then_some(GuardAnswer::Delete));
@@ -115,7 +116,8 @@ async fn run_command(profile: &SyncProfile, global: &Global, command: SyncComman
 async fn foreground(profile: &SyncProfile, global: &Global, dir: PathBuf, once: bool) -> Result<Outcome> {
     if !reload(profile, Some(dir.clone())).await? {
         let page = (!once).then_some(page::ANY_PORT);
-        return serve::run(profile, global, Serving { only: Some(dir), page, has_tray: !once, once }).await;
+        return serve::run(profile, global, DaemonOptions { only: Some(dir), page, has_tray: !once, once })
+            .await;
     }
     let mut outcome = status(profile, Some(dir), once).await?;
     if !once {
@@ -137,11 +139,11 @@ async fn status(profile: &SyncProfile, dir: Option<PathBuf>, wait: bool) -> Resu
 async fn resume(profile: &SyncProfile, dir: Option<PathBuf>, answer: Option<GuardAnswer>) -> Result<Outcome> {
     let dirs = profile.edit(|settings| Ok(settings.set_paused(dir.as_deref(), false))).await?;
     let request = ControlRequest::Resume { dir, answer };
-    let mut outcome = each("resumed", &dirs);
+    let mut outcome = dirs_outcome("resumed", &dirs);
     if answer.is_some() {
         ask::<()>(profile, &request).await?;
     } else if ask_if_running::<()>(profile, &request).await?.is_none() {
-        outcome.complaints.push(format!("sync is not running: {START_HINT}"));
+        outcome.warnings.push(format!("sync is not running: {START_HINT}"));
     }
     Ok(outcome)
 }
@@ -180,13 +182,14 @@ fn folder_of(profile: &SyncProfile, path: Option<&Path>) -> Result<Option<PathBu
 /// outside every folder, since links inside are synced as links.
 fn locate(profile: &SyncProfile, path: &Path) -> Result<(PathBuf, String)> {
     let settings = profile.load()?;
-    let (folder, inner) =
-        settings.holder(&resolved(path)?).or_else(|_| settings.holder(&resolved_dir(path)?))?;
+    let (folder, inner) = settings
+        .containing_folder(&resolved(path)?)
+        .or_else(|_| settings.containing_folder(&resolved_dir(path)?))?;
     let not_text = || Error::invalid(format!("{} is not UTF-8: rename it to sync it", printable(path)));
     Ok((folder.dir.clone(), inner.to_str().ok_or_else(not_text)?.to_owned()))
 }
 
-fn each(verb: &str, dirs: &[PathBuf]) -> Outcome {
+fn dirs_outcome(verb: &str, dirs: &[PathBuf]) -> Outcome {
     let lines: String = dirs.iter().map(|dir| format!("{verb} {}\n", printable(dir))).collect();
     Outcome::ok(lines, json!({ verb: dirs }))
 }

@@ -40,16 +40,16 @@ pub struct Refresh {
 /// Shows nodes, disks, throughput and repair until stopped.
 pub async fn top(session: &Session, refresh: Refresh, format: Format) -> Result<Outcome> {
     let Refresh { period, count } = refresh;
-    let is_watched = std::io::stdout().is_terminal() && format == Format::Table && count.is_none();
-    if is_watched {
+    let is_interactive = std::io::stdout().is_terminal() && format == Format::Table && count.is_none();
+    if is_interactive {
         // Draw from the top left and clear the previous frame.
-        let draw = |before: &Sample, now: &Sample| format!("\x1b[H\x1b[J{}", picture(before, now));
+        let draw = |before: &Sample, now: &Sample| format!("\x1b[H\x1b[J{}", render_frame(before, now));
         Screen::enter().show(watch(session, period, u64::MAX, draw)).await?;
         return Ok(Outcome::default());
     }
     let draw = |before: &Sample, now: &Sample| match format {
         Format::Json => format!("{}\n", json(before, now)),
-        Format::Table => picture(before, now),
+        Format::Table => render_frame(before, now),
     };
     watch(session, period, count.unwrap_or(1), draw).await?;
     Ok(Outcome::default())
@@ -98,7 +98,7 @@ fn rates(before: &Sample, now: &Sample, node: NodeId) -> (u64, u64) {
     (rate(old.bytes_received, new.bytes_received), rate(old.bytes_sent, new.bytes_sent))
 }
 
-fn picture(before: &Sample, now: &Sample) -> String {
+fn render_frame(before: &Sample, now: &Sample) -> String {
     let map = &now.status.map;
     let health = Health::of(&now.status);
     let (up, live) = (

@@ -29,9 +29,9 @@ use crate::regions::PolicyCache;
 use crate::single_flight::SingleFlight;
 
 /// A chunk that may already be stored, with its proof of possession.
-type Shown = (ChunkKey, Possession);
+type PinCandidate = (ChunkKey, Possession);
 
-type PinBatcher = Batcher<Shown, Option<Receipt>>;
+type PinBatcher = Batcher<PinCandidate, Option<Receipt>>;
 
 const PIN_LIMITS: BatchLimits =
     BatchLimits { count_max: PIN_COUNT_MAX, size_max: usize::MAX, in_flight_max: 2 };
@@ -49,14 +49,14 @@ pub enum Wanted {
 }
 
 /// A ticket, and the chunk that it is for.
-type Held = (ChunkId, Ticket);
+type HeldTicket = (ChunkId, Ticket);
 
 /// The chunk client. Batches pins across files.
 #[derive(Debug)]
 pub struct Blocks {
     pub(crate) cluster: Arc<Cluster>,
     pins: Mutex<BTreeMap<(PartitionId, Copies), Arc<PinBatcher>>>,
-    renewals: BTreeMap<PartitionId, Batcher<Held, Ticket>>,
+    renewals: BTreeMap<PartitionId, Batcher<HeldTicket, Ticket>>,
     pub(crate) single_flight: SingleFlight,
     pub(crate) policies: PolicyCache,
     pub(crate) edge: Option<Arc<EdgeLink>>,
@@ -114,7 +114,7 @@ impl Blocks {
         let partition = self.cluster.map().namespace_partition(ticket.namespace);
         let batcher =
             self.renewals.get(&partition).ok_or_else(|| Error::stale_epoch("the partitions have changed"))?;
-        batcher.call((chunk, ticket), size_of::<Held>()).await
+        batcher.call((chunk, ticket), size_of::<HeldTicket>()).await
     }
 
     /// A receipt if the chunk is already stored; it cannot be collected before the receipt is too old for a commit.
@@ -138,7 +138,7 @@ impl Blocks {
         };
         let batcher =
             self.pins.lock().expect("lock poisoned").entry((partition, copies)).or_insert_with(start).clone();
-        batcher.call((chunk, possession), size_of::<Shown>()).await
+        batcher.call((chunk, possession), size_of::<PinCandidate>()).await
     }
 
     /// Stores a chunk: durable and registered on return.
@@ -289,7 +289,7 @@ fn add(a: IndexStats, b: IndexStats) -> IndexStats {
 
 /// The batched request behind [`Blocks::renew`]. One request per namespace, so that losing access to one does
 /// not fail the others.
-async fn renew(cluster: Arc<Cluster>, held: Vec<Held>) -> Result<Vec<Result<Ticket>>> {
+async fn renew(cluster: Arc<Cluster>, held: Vec<HeldTicket>) -> Result<Vec<Result<Ticket>>> {
     let mut renewed: Vec<Result<Ticket>> = held.iter().map(|(_, ticket)| Ok(*ticket)).collect();
     let namespaces: BTreeSet<NamespaceId> = held.iter().map(|(_, ticket)| ticket.namespace).collect();
     for namespace in namespaces {
@@ -310,7 +310,7 @@ async fn renew(cluster: Arc<Cluster>, held: Vec<Held>) -> Result<Vec<Result<Tick
 async fn pin(
     cluster: Arc<Cluster>,
     (partition, copies): (PartitionId, Copies),
-    wanted: Vec<Shown>,
+    wanted: Vec<PinCandidate>,
 ) -> Result<Vec<Result<Option<Receipt>>>> {
     let mut receipts = vec![Ok(None); wanted.len()];
     let scopes: BTreeSet<Scope> = wanted.iter().map(|(chunk, _)| chunk.scope).collect();

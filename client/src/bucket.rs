@@ -88,14 +88,14 @@ impl Bucket {
         let Some(quota) = self.uploader.quota_left(size).await?.filter(|quota| *quota < size) else {
             return Ok(());
         };
-        let there = match self.open(key, None, Span::Nothing).await {
+        let replaced_size = match self.open(key, None, Span::Nothing).await {
             Ok(opened) => opened.entry.size,
             Err(e) if e.kind() == ErrorKind::NotFound => 0,
             // A write-only caller gets the quota error at commit time.
             Err(e) if e.kind() == ErrorKind::Denied => return Ok(()),
             Err(e) => return Err(e),
         };
-        if quota.saturating_add(there) < size { Err(quota_exceeded(size, quota)) } else { Ok(()) }
+        if quota.saturating_add(replaced_size) < size { Err(quota_exceeded(size, quota)) } else { Ok(()) }
     }
 
     /// Quota check for a multipart part that replaces one of `before` bytes. Earlier parts are already
@@ -135,7 +135,7 @@ impl Bucket {
         let abort = ObjectOp::AbortUpload { key: put.key().clone(), upload };
         let ops = [abort, put].map(|op| Op::Object(Box::new(op))).into();
         let [aborted, stored] = <[_; 2]>::try_from(self.namespace.apply_all(Mode::Atomic, ops).await?)
-            .map_err(|_| Error::internal("two changes have two answers"))?;
+            .map_err(|_| Error::internal("expected two results for two operations"))?;
         // If the upload is missing, the second operation did not run.
         aborted.err().filter(|e| e.kind() == ErrorKind::NotFound).map_or(stored, Err)
     }
@@ -232,11 +232,11 @@ impl Bucket {
                 return Ok(());
             };
             if next == at {
-                return Err(Error::corrupt("an object lacks some of its bytes"));
+                return Err(Error::corrupt("part of the object is missing"));
             }
             at = next;
             if at < end {
-                opened = self.go_on(&opened, at..end).await?;
+                opened = self.reopen(&opened, at..end).await?;
             }
         }
         Ok(())
@@ -244,7 +244,7 @@ impl Bucket {
 
     /// Reopens the same version for the bytes that the previous response did not cover. Returns `Conflict` if
     /// the null version was overwritten meanwhile.
-    pub(crate) async fn go_on(&self, opened: &ObjectOpened, range: Range<u64>) -> Result<ObjectOpened> {
+    pub(crate) async fn reopen(&self, opened: &ObjectOpened, range: Range<u64>) -> Result<ObjectOpened> {
         let ObjectEntry { key, version, is_newest, .. } = &opened.entry;
         let which = match opened.shown {
             // Without versioning, only an upload can be non-current.
@@ -267,11 +267,11 @@ impl Bucket {
     ) -> Result<Option<u64>> {
         let mut at = wanted.start;
         for Piece { offset, manifest, tickets, fields, .. } in pieces {
-            let behind = (offset + manifest.size).min(wanted.end);
-            if behind <= at {
+            let piece_end = (offset + manifest.size).min(wanted.end);
+            if piece_end <= at {
                 continue;
             }
-            let range = at - offset.min(at)..behind - offset;
+            let range = at - offset.min(at)..piece_end - offset;
             let download = Download::of(self.blocks.clone(), (manifest, tickets), range.clone()).await?;
             let nonce = fields.get(NONCE).map_or(object_nonce, |nonce| &nonce[..]);
             let mut open = cipher.map(|cipher| cipher.stream(nonce, range.start));
@@ -285,7 +285,7 @@ impl Bucket {
                     return Ok(None);
                 }
             }
-            at = behind;
+            at = piece_end;
         }
         Ok(Some(at))
     }
@@ -304,7 +304,7 @@ impl Bucket {
             if end >= size {
                 return Ok(contents);
             }
-            opened = self.go_on(&opened, end..size).await?;
+            opened = self.reopen(&opened, end..size).await?;
         }
     }
 }

@@ -72,10 +72,10 @@ impl Cluster {
         endpoints: Endpoints,
         deadline: Duration,
     ) -> Result<Arc<Self>> {
-        let (through, transport) = (&*dial, endpoints.transport);
+        let (dialer, transport) = (&*dial, endpoints.transport);
         let ask = |address| async move {
             let target = Target { transport, address, node: None };
-            let map = fetch_map(through, &target, Epoch(0), LEADER_ATTEMPT_TIMEOUT * 2).await?;
+            let map = fetch_map(dialer, &target, Epoch(0), LEADER_ATTEMPT_TIMEOUT * 2).await?;
             map.ok_or_else(|| Error::unavailable(format!("{address} has no map of the cluster yet")))
         };
         let (map, _) = watch::channel(Arc::new(seeds::race(&endpoints.addresses, ask).await?));
@@ -128,7 +128,7 @@ impl Cluster {
     }
 
     /// A view of the same cluster for another caller, with its own `dial` and request deadline.
-    pub(crate) fn seen_through(&self, dial: Arc<dyn Dial>, deadline: Duration) -> Self {
+    pub(crate) fn for_caller(&self, dial: Arc<dyn Dial>, deadline: Duration) -> Self {
         let (env, endpoints, map) = (self.env.clone(), self.endpoints.clone(), self.map.clone());
         let (silent, moved) = (self.silent.clone(), self.moved.clone());
         Self { silent, moved, region: self.region, ..Self::new(env, dial, endpoints, map, deadline) }
@@ -197,7 +197,7 @@ impl Cluster {
                     Err(e) if !e.is_transient() => return Err(e),
                     // A voter with free disk space would have taken over by now.
                     Err(e) if is_full(&e) && started.elapsed() >= LOG_FULL_TIMEOUT => return Err(e),
-                    Err(e) => error = Some(worse(error, e)),
+                    Err(e) => error = Some(more_informative(error, e)),
                 }
                 if env::time::now() >= deadline {
                     break;
@@ -205,7 +205,7 @@ impl Cluster {
             }
             self.leaders().remove(&partition);
             let no_voters = || Error::unavailable(format!("partition {partition} has no voters in the map"));
-            let error = worse(reason.take(), error.unwrap_or_else(no_voters));
+            let error = more_informative(reason.take(), error.unwrap_or_else(no_voters));
             reason = Some(error.clone()).filter(|error| error.kind() == ErrorKind::Busy);
             let pause = Duration::from_millis(backoff_ms(round));
             if env::time::now() + pause >= deadline {
@@ -259,13 +259,13 @@ impl Cluster {
             .map()
             .nodes
             .get(&node)
-            .map(|info| self.where_now(node, info.native))
+            .map(|info| self.current_address(node, info.native))
             .ok_or_else(|| Error::stale_epoch(format!("node {node} is not in the map")))?;
         let target = Target { transport: self.endpoints.transport, address, node: Some(node) };
         self.dial.call(&target, request, timeout).await
     }
 
-    pub(crate) fn where_now(&self, node: NodeId, expected: SocketAddr) -> SocketAddr {
+    pub(crate) fn current_address(&self, node: NodeId, expected: SocketAddr) -> SocketAddr {
         match self.moved.get(&node) {
             Some((from, to)) if *from == expected => *to,
             _ => expected,
@@ -283,7 +283,7 @@ impl Cluster {
         }
         let voters = map.voters(ROOT).iter().filter_map(|v| map.nodes.get_key_value(v));
         let others = map.nodes.iter().filter(|(_, n)| n.up);
-        let known = voters.chain(others).map(|(id, n)| self.where_now(*id, n.native));
+        let known = voters.chain(others).map(|(id, n)| self.current_address(*id, n.native));
         for address in known.chain(self.endpoints.addresses.iter().copied()).take(6) {
             let target = Target { transport: self.endpoints.transport, address, node: None };
             if let Ok(Some(newer)) = fetch_map(&*self.dial, &target, have, LEADER_ATTEMPT_TIMEOUT / 3).await {
@@ -371,7 +371,7 @@ fn backoff_ms(attempt: usize) -> u64 {
 }
 
 /// Picks the more informative error: a specific cause beats "unreachable", which beats "not the leader".
-fn worse(before: Option<Error>, now: Error) -> Error {
+fn more_informative(before: Option<Error>, now: Error) -> Error {
     let rank = |error: &Error| match error.kind() {
         ErrorKind::StaleEpoch => 0,
         ErrorKind::Busy => 2,
@@ -407,7 +407,7 @@ mod tests {
             (Some(&full), &away, &full),
             (Some(&away), &full, &full),
         ] {
-            assert_eq!(worse(before.cloned(), now.clone()), *want);
+            assert_eq!(more_informative(before.cloned(), now.clone()), *want);
         }
     }
 }

@@ -68,7 +68,7 @@ impl Namespace {
             inode => (self.clone(), inode),
         };
         let done = namespace.apply_all(Mode::Atomic, vec![Op::Share { dir }]).await?.remove(0)?;
-        done.namespace.ok_or_else(|| Error::internal("a folder was shared and has no namespace"))
+        done.namespace.ok_or_else(|| Error::internal("sharing a folder returned no namespace"))
     }
 }
 

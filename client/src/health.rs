@@ -201,7 +201,7 @@ pub fn node_problem(status: &ClusterStatus, id: NodeId) -> Option<String> {
         Some(ms) => format!("silent for {} s", ms / 1000),
         None => "not heard from since the leader started listening".to_owned(),
     };
-    let disks = disks::waiting_of(status, id).map(|waiting| format!("; its disks are {waiting}"));
+    let disks = disks::node_wait(status, id).map(|waiting| format!("; its disks are {waiting}"));
     let disks = disks.unwrap_or_default();
     Some(format!("node {id} ({}, {}) is down: {silence}{disks}", node.zone, node.native))
 }
@@ -209,18 +209,18 @@ pub fn node_problem(status: &ClusterStatus, id: NodeId) -> Option<String> {
 /// Reports nodes whose clocks deviate from the majority.
 fn clock_problems(status: &ClusterStatus) -> Vec<String> {
     let is_up = |id: &NodeId| status.map.nodes.get(id).is_some_and(|node| node.up);
-    let heard = status.nodes.iter().filter(|(id, node)| is_up(id) && node.last.is_some());
-    let mut clocks: Vec<(i64, NodeId)> = heard.map(|(id, node)| (node.ahead_ms, *id)).collect();
+    let reporting = status.nodes.iter().filter(|(id, node)| is_up(id) && node.last.is_some());
+    let mut clocks: Vec<(i64, NodeId)> = reporting.map(|(id, node)| (node.ahead_ms, *id)).collect();
     clocks.sort_unstable();
-    let Some(&(most, _)) = clocks.get(clocks.len() / 2) else { return Vec::new() };
-    let apart = clocks.into_iter().map(|(ahead_ms, id)| (ahead_ms.saturating_sub(most), id));
+    let Some(&(median, _)) = clocks.get(clocks.len() / 2) else { return Vec::new() };
+    let offsets = clocks.into_iter().map(|(ahead_ms, id)| (ahead_ms.saturating_sub(median), id));
     let problem = |(ms, id): (i64, NodeId)| {
         let (seconds, which) = (ms.unsigned_abs() / 1000, if ms < 0 { "behind" } else { "ahead of" });
         format!(
             "the clock of node {id} is {seconds} s {which} the others: set it, or its requests may be rejected"
         )
     };
-    apart.filter(|(ms, _)| ms.unsigned_abs() > CLOCK_APART_MS_MAX.unsigned_abs()).map(problem).collect()
+    offsets.filter(|(ms, _)| ms.unsigned_abs() > CLOCK_APART_MS_MAX.unsigned_abs()).map(problem).collect()
 }
 
 /// Metadata problems that a node reports about itself.

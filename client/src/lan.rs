@@ -29,7 +29,7 @@ use crate::limits::{
 };
 use cache::ChunkCache;
 use roster::PeerRoster;
-pub(crate) use wire::ChunkRight;
+pub(crate) use wire::ChunkAccess;
 
 /// LAN peer configuration.
 #[derive(Clone, Debug)]
@@ -96,16 +96,16 @@ impl LanPeers {
     /// Reads a chunk from a peer or else from `otherwise`, and then offers it to others.
     pub(crate) async fn read(
         &self,
-        right: ChunkRight,
+        access: ChunkAccess,
         otherwise: impl Future<Output = Result<Bytes>>,
     ) -> Result<Bytes> {
-        let bytes = match self.shared.fetch(&right).await {
+        let bytes = match self.shared.fetch(&access).await {
             Some(bytes) => bytes,
             None => otherwise.await?,
         };
         let shared = self.shared.clone();
         blocking(move || {
-            shared.cache.put(right, &bytes);
+            shared.cache.put(access, &bytes);
             Ok(bytes)
         })
         .await
@@ -114,9 +114,9 @@ impl LanPeers {
 
 impl LanState {
     /// Asks all peers at once, and takes the chunk from the first that has it.
-    async fn fetch(&self, right: &ChunkRight) -> Option<Bytes> {
+    async fn fetch(&self, access: &ChunkAccess) -> Option<Bytes> {
         let peers = self.roster().usable(now());
-        let ask = |peer| async move { (peer, within(LAN_OFFER_TIMEOUT, wire::ask(peer, right)).await) };
+        let ask = |peer| async move { (peer, within(LAN_OFFER_TIMEOUT, wire::ask(peer, access)).await) };
         let mut answers = FuturesUnordered::from_iter(peers.into_iter().map(ask));
         let (peer, offer) = loop {
             match answers.next().await? {
@@ -126,7 +126,7 @@ impl LanState {
             }
         };
         drop(answers);
-        let received = within(LAN_TRANSFER_TIMEOUT, wire::receive(offer, right)).await;
+        let received = within(LAN_TRANSFER_TIMEOUT, wire::receive(offer, access)).await;
         let bytes = received.inspect_err(|error| self.bypass(peer, error)).ok()??;
         self.received.fetch_add(bytes.len() as u64, Ordering::Relaxed);
         Some(bytes)
@@ -157,23 +157,23 @@ impl LanState {
 
     async fn answer(self: Arc<Self>, mut stream: TcpStream) -> Result<()> {
         let tag = within(LAN_OFFER_TIMEOUT, wire::read_tag(&mut stream)).await?;
-        let Some(right) = self.cache.find(tag) else { return Ok(()) };
+        let Some(access) = self.cache.find(tag) else { return Ok(()) };
         let nonce = self.env.random.bytes();
         let load = move || self.cache.read(tag);
-        wire::send(stream, &right, nonce, load).await
+        wire::send(stream, &access, nonce, load).await
     }
 
     async fn discover(self: Arc<Self>, socket: UdpSocket, port: u16, authority: String) {
         let own = wire::beacon(&authority, self.env.random.bytes());
-        let mut heard = [0; wire::BEACON_SIZE + 1];
+        let mut buffer = [0; wire::BEACON_SIZE + 1];
         loop {
             // Without a network, the next beacon tries again.
             let _ = socket.send_to(&own, (Ipv4Addr::BROADCAST, port)).await;
             let next = now() + LAN_BEACON_PERIOD;
-            while let Ok(received) = timeout_at(next, socket.recv_from(&mut heard)).await {
+            while let Ok(received) = timeout_at(next, socket.recv_from(&mut buffer)).await {
                 let Ok((size, peer)) = received else { continue };
-                let is_peer = heard[..size] != own && wire::is_beacon(&authority, &heard[..size]);
-                if is_peer && self.roster().hear(peer, now()) {
+                let is_peer = buffer[..size] != own && wire::is_beacon(&authority, &buffer[..size]);
+                if is_peer && self.roster().record_beacon(peer, now()) {
                     tracing::info!(%peer, "found a LAN peer");
                     // A newcomer need not wait for the next broadcast.
                     let _ = socket.send_to(&own, peer).await;

@@ -59,7 +59,7 @@ pub async fn list_whole_tree(namespace: &Namespace, top: &Path) -> Result<BTreeM
     };
     waiting.extend(mounts(&found, &[namespace.id()]));
     while let Some((mount_path, above)) = waiting.pop() {
-        let behind = namespace.for_namespace(*above.last().expect("a mount stands for a namespace"));
+        let behind = namespace.for_namespace(*above.last().expect("a mount has at least one namespace"));
         let listed = match list_tree(&behind, &Path::root()).await {
             Err(e) if matches!(e.kind(), ErrorKind::Denied | ErrorKind::NotFound) => continue,
             listed => listed?,

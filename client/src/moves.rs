@@ -41,29 +41,29 @@ impl Namespace {
                 "{shared} is a shared folder and cannot be moved there: move the other entries separately"
             )));
         }
-        let leave = || self.leave((source, path), top, (target, replace));
+        let remove_original = || self.remove_original((source, path), top, (target, replace));
         if top.kind != Kind::Dir && replace == Expect::Absent {
             let from = (source, path, Some(top.version));
             let done = self.copy_from(blocks, from, (target, replace)).await?;
-            return leave().await.map(|()| done);
+            return remove_original().await.map(|()| done);
         }
         let temporary = self.copy_to_temporary(blocks, (source, path), &moved, (target, replace)).await?;
         if source.describe(path).await?.and_then(|now| now.contents) != before.contents {
-            self.forget(temporary).await;
+            self.discard(temporary).await;
             return Err(Error::conflict(format!(
                 "{path} changed during the copy and was not moved: move it again"
             )));
         }
         if Mutant::MoveRemovesFirst.is_planted() {
-            leave().await?;
-            return self.name(&temporary, target, replace).await;
+            remove_original().await?;
+            return self.rename_into_place(&temporary, target, replace).await;
         }
-        let done = self.name(&temporary, target, replace).await?;
-        leave().await.map(|()| done)
+        let done = self.rename_into_place(&temporary, target, replace).await?;
+        remove_original().await.map(|()| done)
     }
 
     /// Removes the original after the copy is in place.
-    async fn leave(
+    async fn remove_original(
         &self,
         (source, path): (&Self, &Path),
         top: &Entry,
@@ -73,7 +73,7 @@ impl Namespace {
         match source.apply_one(op).await {
             // The caller can only read the source, so the move must not take effect.
             Err(e) if e.kind() == ErrorKind::Denied && replace == Expect::Absent => {
-                self.forget(target.clone()).await;
+                self.discard(target.clone()).await;
                 Err(e)
             }
             Err(e) => {
@@ -100,19 +100,19 @@ impl Namespace {
         match self.copy_all(blocks, (source, top), moved, &temporary).await {
             Ok(()) => Ok(temporary),
             Err(e) => {
-                self.forget(temporary).await;
+                self.discard(temporary).await;
                 Err(e)
             }
         }
     }
 
     /// Atomically renames the copy to its final name.
-    async fn name(&self, temporary: &Path, target: &Path, replace: Expect) -> Result<Done> {
+    async fn rename_into_place(&self, temporary: &Path, target: &Path, replace: Expect) -> Result<Done> {
         let (source, target) = (temporary.clone(), target.clone());
         let op = Op::Rename { source, expect: Expect::Any, target, replace };
         match self.apply_one(op).await {
             Err(e) if !e.is_transient() => {
-                self.forget(temporary.clone()).await;
+                self.discard(temporary.clone()).await;
                 Err(e)
             }
             done => done,
@@ -120,7 +120,7 @@ impl Namespace {
     }
 
     /// Removes an abandoned copy, best effort.
-    async fn forget(&self, temporary: Path) {
+    async fn discard(&self, temporary: Path) {
         let _ = self.apply_one(Op::Remove { path: temporary, expect: Expect::Any, recursive: true }).await;
     }
 
@@ -146,8 +146,8 @@ impl Namespace {
             }
         }
         // Parents sort before their children.
-        for some in dirs.chunks(BATCH_OP_COUNT_MAX) {
-            self.apply_all(Mode::PerItem, some.to_vec()).await?.into_iter().collect::<Result<Vec<_>>>()?;
+        for batch in dirs.chunks(BATCH_OP_COUNT_MAX) {
+            self.apply_all(Mode::PerItem, batch.to_vec()).await?.into_iter().collect::<Result<Vec<_>>>()?;
         }
         let copies = stream::iter(files).map(|(path, version, destination)| async move {
             self.copy_from(blocks, (source, &path, Some(version)), (&destination, Expect::Absent))

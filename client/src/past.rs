@@ -18,14 +18,14 @@ use types::{Error, InodeId, Millis, Name, Path, Result, Seq, VersionId};
 
 use crate::limits::{PAST_ENTRY_COUNT_MAX, PAST_LOOKUP_COUNT_MAX, PAST_RECORD_COUNT_MAX};
 use crate::namespace::Namespace;
-use journal::{Since, Was, Whereabouts};
+use journal::{EntryLocation, PastEntry, RecentChanges};
 
 /// A point-in-time view of a namespace.
 #[derive(Debug)]
 pub struct Past {
     namespace: Arc<Namespace>,
     root: InodeId,
-    since: Since,
+    since: RecentChanges,
     /// Position of the last change included.
     seq: Seq,
 }
@@ -41,7 +41,7 @@ impl Past {
                 "more than {PAST_RECORD_COUNT_MAX} changes were made since then: choose a later time"
             )));
         }
-        let mut past = Self { namespace, root: stats.root, since: Since::default(), seq };
+        let mut past = Self { namespace, root: stats.root, since: RecentChanges::default(), seq };
         past.catch_up(stats.seq).await?;
         Ok(past)
     }
@@ -73,9 +73,9 @@ impl Past {
     async fn find_dir(&mut self, path: &Path) -> Result<InodeId> {
         let mut dir = self.root;
         for name in path.names() {
-            let entries = self.was_in(dir).await?;
-            let found = entries.into_iter().find_map(|(known, was)| match was {
-                Was::Known(entry) if known == name.as_str() && entry.is_dir() => Some(entry.inode),
+            let entries = self.past_entries(dir).await?;
+            let found = entries.into_iter().find_map(|(known, previous)| match previous {
+                PastEntry::Known(entry) if known == name.as_str() && entry.is_dir() => Some(entry.inode),
                 _ => None,
             });
             dir =
@@ -85,8 +85,8 @@ impl Past {
     }
 
     async fn list_dir(&mut self, dir: InodeId) -> Result<Vec<Entry>> {
-        let was = self.was_in(dir).await?;
-        let known = stream::iter(was).map(|(name, was)| self.known(name, was));
+        let previous = self.past_entries(dir).await?;
+        let known = stream::iter(previous).map(|(name, previous)| self.resolve(name, previous));
         let known: Vec<Option<Entry>> = known.buffered(PAST_LOOKUP_COUNT_MAX).try_collect().await?;
         let entries: Vec<Entry> = known.into_iter().flatten().collect();
         entries.iter().for_each(|entry| self.since.note(dir, &entry.name, entry.inode));
@@ -94,15 +94,15 @@ impl Past {
     }
 
     /// Resolves a past entry in full; `None` if it has been purged.
-    async fn known(&self, name: String, was: Was) -> Result<Option<Entry>> {
-        Ok(match was {
-            Was::Known(entry) => Some(entry),
-            Was::Older(entry, version) => Some(self.older(entry, version).await?),
-            Was::Replaced(seq) => self.removed_at(seq).await?.map(|entry| Entry { name, ..entry }),
+    async fn resolve(&self, name: String, previous: PastEntry) -> Result<Option<Entry>> {
+        Ok(match previous {
+            PastEntry::Known(entry) => Some(entry),
+            PastEntry::Older(entry, version) => Some(self.older(entry, version).await?),
+            PastEntry::Replaced(seq) => self.removed_at(seq).await?.map(|entry| Entry { name, ..entry }),
         })
     }
 
-    async fn was_in(&mut self, dir: InodeId) -> Result<std::collections::BTreeMap<String, Was>> {
+    async fn past_entries(&mut self, dir: InodeId) -> Result<std::collections::BTreeMap<String, PastEntry>> {
         let (mut now, mut after, mut seq) = (Vec::new(), None, Seq(0));
         loop {
             let page = self.list_now(dir, after).await?;
@@ -114,19 +114,19 @@ impl Past {
             }
         }
         self.catch_up(seq).await?;
-        let was = self.since.undo(dir, now);
-        for (name, was) in &was {
-            if let Was::Known(entry) | Was::Older(entry, _) = was {
+        let previous = self.since.undo(dir, now);
+        for (name, previous) in &previous {
+            if let PastEntry::Known(entry) | PastEntry::Older(entry, _) = previous {
                 self.since.note(dir, name, entry.inode);
             }
         }
-        Ok(was)
+        Ok(previous)
     }
 
     async fn list_now(&self, dir: InodeId, after: Option<PageToken>) -> Result<Listing> {
         match self.since.find(self.root, dir) {
-            Whereabouts::Trash(removed, path) => self.namespace.list_removed(removed, &path, after).await,
-            Whereabouts::Tree(_) => {
+            EntryLocation::Trash(removed, path) => self.namespace.list_removed(removed, &path, after).await,
+            EntryLocation::Tree(_) => {
                 let order = (OrderBy::Name, false);
                 self.namespace.list(DirRef::Inode(dir), order, after, LIST_PAGE_COUNT_MAX as u32).await
             }
@@ -137,7 +137,7 @@ impl Past {
     async fn older(&self, entry: Entry, version: VersionId) -> Result<Entry> {
         let before = Some(VersionId(version.0 + 1));
         let older = Entry { version, ..entry };
-        if let Whereabouts::Trash(removed, path) = self.since.find(self.root, older.inode) {
+        if let EntryLocation::Trash(removed, path) = self.since.find(self.root, older.inode) {
             let from = ManifestPlace { path, before };
             let page = self.namespace.list_manifests(&Top::Removed(removed), Some(&from)).await?;
             let size = page.versions.first().filter(|found| found.version == version);
@@ -193,18 +193,18 @@ impl Past {
                 Error::invalid(format!("more than {PAST_ENTRY_COUNT_MAX} entries: restore fewer at once"))
             })?;
             match self.since.find(self.root, entry.inode) {
-                Whereabouts::Trash(removed, path) if path.is_root() => {
+                EntryLocation::Trash(removed, path) if path.is_root() => {
                     self.clear_target(&target, &entry).await?;
                     let target = Some(target.clone());
                     self.apply(Op::RestoreRemoved { removed, target }).await?;
                     self.since.bring_back(dir, &entry.name, entry.inode);
                 }
-                Whereabouts::Trash(..) => {
+                EntryLocation::Trash(..) => {
                     return Err(Error::conflict(format!(
                         "{target} is in a folder that is in the trash: restore that folder first"
                     )));
                 }
-                Whereabouts::Tree(path) if !entry.is_dir() && path.as_ref() != Some(&target) => {
+                EntryLocation::Tree(path) if !entry.is_dir() && path.as_ref() != Some(&target) => {
                     let missing = || Error::conflict(format!("{target} was moved to an unknown location"));
                     // The current content remains as an older version.
                     let (source, expect) = (path.ok_or_else(missing)?, Expect::Any);
@@ -212,7 +212,7 @@ impl Past {
                         .apply(Op::Copy { source, version: Some(entry.version), target, expect })
                         .await;
                 }
-                Whereabouts::Tree(_) => {}
+                EntryLocation::Tree(_) => {}
             }
             if entry.is_dir() {
                 self.mkdir(&target).await?;

@@ -59,7 +59,7 @@ impl PlanSource {
         let (bucket, opened) = self.object.as_mut().ok_or_else(incomplete)?;
         let holds = |piece: &Piece| (piece.offset..piece.offset + piece.manifest.size).contains(&at);
         if !opened.pieces.iter().any(holds) {
-            *opened = bucket.go_on(opened, at..self.range.end).await?;
+            *opened = bucket.reopen(opened, at..self.range.end).await?;
         }
         let Piece { offset, manifest, tickets, .. } =
             opened.pieces.iter().find(|piece| holds(piece)).cloned().ok_or_else(incomplete)?;
@@ -72,5 +72,5 @@ impl PlanSource {
 }
 
 fn incomplete() -> Error {
-    Error::corrupt("a manifest lacks some of its bytes")
+    Error::corrupt("the manifest does not cover the requested range")
 }

@@ -17,22 +17,22 @@ impl Namespace {
             Err(e) if e.kind() == ErrorKind::NotFound => e,
             done => return done,
         };
-        for removed in self.removed_with(path).await? {
+        for removed in self.find_in_trash(path).await? {
             let dir = Path::parse(&removed.path)?;
             if dir == *path {
                 // Its parent directory is gone too; this recreates it.
                 let back = Op::RestoreRemoved { removed: removed.seq, target: Some(dir) };
                 return self.apply(back, size_of::<Op>()).await;
             }
-            let is_there = self.stat(&dir).await?.is_some();
-            let state = (is_there, Nanos::from(self.env().clock.wall()));
-            let ops = picked_out(path, &dir, removed.seq, state, self.spare_names(&dir)?);
+            let is_occupied = self.stat(&dir).await?.is_some();
+            let state = (is_occupied, Nanos::from(self.env().clock.wall()));
+            let ops = extraction_ops(path, &dir, removed.seq, state, self.spare_names(&dir)?);
             match self.apply_all(Mode::Atomic, ops).await {
                 // The path was not in that trash entry.
                 Err(e) if e.kind() == ErrorKind::NotFound => {}
                 done => {
                     let last = done?.pop();
-                    return last.ok_or_else(|| Error::internal("a batch was done without an answer"))?;
+                    return last.ok_or_else(|| Error::internal("the batch returned no results"))?;
                 }
             }
         }
@@ -40,7 +40,7 @@ impl Namespace {
     }
 
     /// Trash entries for this path or its ancestors, most recent first.
-    async fn removed_with(&self, path: &Path) -> Result<Vec<Removed>> {
+    async fn find_in_trash(&self, path: &Path) -> Result<Vec<Removed>> {
         let top = Path::try_from(path.names().iter().take(1).cloned().collect::<Vec<Name>>())?;
         let (mut found, mut before) = (Vec::new(), None);
         loop {
@@ -65,12 +65,12 @@ impl Namespace {
 }
 
 /// Atomically extracts one entry from a trashed directory by restoring the directory and trashing the rest
-/// again. `is_there` means that another directory now has its path.
-fn picked_out(
+/// again. `is_occupied` means that another directory now has its path.
+fn extraction_ops(
     path: &Path,
     dir: &Path,
     removed: Seq,
-    (is_there, now): (bool, Nanos),
+    (is_occupied, now): (bool, Nanos),
     [held, back]: [Path; 2],
 ) -> Vec<Op> {
     let rename = |source: &Path, target: &Path| {
@@ -78,11 +78,11 @@ fn picked_out(
         Op::Rename { source, expect: Expect::Any, target, replace: Expect::Absent }
     };
     let mut ops = Vec::new();
-    ops.extend(is_there.then(|| rename(dir, &held)));
+    ops.extend(is_occupied.then(|| rename(dir, &held)));
     ops.push(Op::RestoreRemoved { removed, target: Some(dir.clone()) });
     ops.push(rename(path, &back));
     ops.push(Op::Remove { path: dir.clone(), expect: Expect::Any, recursive: true });
-    ops.extend(is_there.then(|| rename(&held, dir)));
+    ops.extend(is_occupied.then(|| rename(&held, dir)));
     let above = path.split_last().map(|(above, _)| above);
     ops.extend(above.map(|path| Op::Mkdir { path, parents: true, attributes: Attributes::at(now) }));
     ops.push(rename(&back, path));
@@ -94,10 +94,10 @@ mod tests {
     use super::*;
 
     #[track_caller]
-    fn check(is_there: bool, want: &[&str]) {
+    fn check(is_occupied: bool, want: &[&str]) {
         let path = |text: &str| Path::parse(text).unwrap();
         let spare = [path("/held"), path("/back")];
-        let ops = picked_out(&path("/d/e/f"), &path("/d"), Seq(7), (is_there, Nanos(1)), spare);
+        let ops = extraction_ops(&path("/d/e/f"), &path("/d"), Seq(7), (is_occupied, Nanos(1)), spare);
         let shown: Vec<String> = ops
             .iter()
             .map(|op| match op {

@@ -52,7 +52,7 @@ pub(crate) async fn ask_in_turn<Q: Call>(
     timeout: Duration,
 ) -> Result<Q::Answer> {
     let request = Request::of(question, Bytes::new());
-    let mut refused = Error::invalid("no node address is known");
+    let mut last_error = Error::invalid("no node address is known");
     let deadline = now() + LEADER_ATTEMPT_TIMEOUT * 2;
     loop {
         let mut is_in_transit = false;
@@ -66,15 +66,15 @@ pub(crate) async fn ask_in_turn<Q: Call>(
             let target = Target { transport, address: left.remove(0), node: None };
             match dial.call(&target, request.clone(), timeout).await {
                 Ok(reply) => return reply.answer::<Q>(),
-                Err(e) if e.kind() == ErrorKind::StaleEpoch => (refused, is_in_transit) = (e, true),
+                Err(e) if e.kind() == ErrorKind::StaleEpoch => (last_error, is_in_transit) = (e, true),
                 // We present no certificate, so a certificate rejection concerns that node, not us.
-                Err(e) if e.is_transient() || net::is_turned_away(&e) => refused = e,
+                Err(e) if e.is_transient() || net::is_turned_away(&e) => last_error = e,
                 Err(e) => return Err(e),
             }
         }
         // An account is briefly unavailable while its slot or its leader moves.
         if !is_in_transit || now() >= deadline {
-            return Err(refused);
+            return Err(last_error);
         }
         env::time::sleep(SLOT_POLL_PERIOD).await;
     }
@@ -90,7 +90,7 @@ pub struct SignedDial {
     endpoints: Endpoints,
     /// The credential for renewals: a device token or a link.
     proof: Proof,
-    kept: Option<SessionTokenFile>,
+    cache: Option<SessionTokenFile>,
     /// Expiry of the session token.
     expires: AtomicU64,
     /// Serializes renewals and holds the time of the last one.
@@ -116,15 +116,15 @@ impl SignedDial {
         client_identity: ClientIdentity,
         endpoints: Endpoints,
         proof: Proof,
-        kept: Option<SessionTokenFile>,
+        cache: Option<SessionTokenFile>,
     ) -> Result<(Arc<Self>, SignedIn)> {
         let config = ClientConfig { tcp_connections: 1, quic_connections: 1 };
         let anonymous = Client::anonymous(env, client_identity.trust(), config)?;
-        let signed = match kept.as_ref().and_then(SessionTokenFile::load) {
+        let signed = match cache.as_ref().and_then(SessionTokenFile::load) {
             Some(signed) => signed,
             None => {
                 let signed = sign_in(&anonymous, &endpoints.addresses, endpoints.transport, &proof).await?;
-                kept.iter().for_each(|kept| kept.save(&signed));
+                cache.iter().for_each(|cache| cache.save(&signed));
                 signed
             }
         };
@@ -140,7 +140,7 @@ impl SignedDial {
                 client_identity,
                 endpoints,
                 proof,
-                kept,
+                cache,
                 expires,
                 renewed,
             }),
@@ -157,7 +157,7 @@ impl SignedDial {
         let started = now();
         let Endpoints { addresses, transport } = &self.endpoints;
         let signed = sign_in(&self.anonymous, addresses, *transport, &self.proof).await?;
-        self.kept.iter().for_each(|kept| kept.save(&signed));
+        self.cache.iter().for_each(|cache| cache.save(&signed));
         self.client_identity.show_pass(signed.pass);
         self.expires.store(signed.expires.0, Relaxed);
         *renewed = started;

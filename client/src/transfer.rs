@@ -144,14 +144,14 @@ impl TreeReport {
 /// Whether two files of equal size count as unchanged without being read. Compares modification times, like
 /// rsync.
 pub fn looks_equal(a: (u64, &Attributes), b: (u64, &Attributes)) -> bool {
-    a.0 == b.0 && is_one_time(a.1.modified, b.1.modified)
+    a.0 == b.0 && is_same_mtime(a.1.modified, b.1.modified)
 }
 
 /// Coarse timestamp resolutions in nanoseconds: old file systems and NFS, and FAT.
 const TIME_STEPS: [i64; 2] = [1_000_000_000, 2_000_000_000];
 
 /// Whether two times are equal, allowing one to be rounded down by a coarser file system.
-pub(crate) fn is_one_time(Nanos(a): Nanos, Nanos(b): Nanos) -> bool {
+pub(crate) fn is_same_mtime(Nanos(a): Nanos, Nanos(b): Nanos) -> bool {
     let is_kept = |exact: i64, kept: i64| {
         kept != 0 && TIME_STEPS.iter().any(|step| exact.div_euclid(*step) * step == kept)
     };
@@ -176,8 +176,8 @@ mod tests {
             (exact - 1000, false),
             (0, false),
         ] {
-            assert_eq!(is_one_time(Nanos(exact), Nanos(other)), want, "{other}");
-            assert_eq!(is_one_time(Nanos(other), Nanos(exact)), want, "{other}");
+            assert_eq!(is_same_mtime(Nanos(exact), Nanos(other)), want, "{other}");
+            assert_eq!(is_same_mtime(Nanos(other), Nanos(exact)), want, "{other}");
         }
     }
 }

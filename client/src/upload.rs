@@ -47,7 +47,7 @@ use quota::QuotaAccount;
 pub(crate) use reserve::quota_exceeded;
 pub use resume::{Keeper, Kept, Resumed};
 pub(crate) use source::{open, unreadable};
-pub(crate) use walk::is_own;
+pub(crate) use walk::is_data_dir;
 
 /// Counters for progress and reports, shared by all transfers of a command.
 #[derive(Debug, Default)]

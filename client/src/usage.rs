@@ -50,7 +50,7 @@ pub async fn usage(blocks: &Blocks, namespace: &Namespace, path: &Path) -> Resul
             break;
         }
     }
-    let sum = |is_meant: fn(Holders) -> bool| tally.sum(|holders| is_meant(*holders));
+    let sum = |predicate: fn(Holders) -> bool| tally.sum(|holders| predicate(*holders));
     Ok(Usage {
         newest: sum(|holders| holders & NEWEST != 0),
         old: sum(|holders| holders == OLD),
@@ -65,11 +65,11 @@ pub async fn own_bytes(
     namespace: &Namespace,
     path: &Path,
 ) -> Result<BTreeMap<VersionId, u64>> {
-    let mut tally: Tally<'_, Sole> = Tally::new(blocks);
-    tally.add_all(namespace, Top::Path(path.clone()), |listed| Sole::Version(listed.version)).await?;
+    let mut tally: Tally<'_, SoleOwner> = Tally::new(blocks);
+    tally.add_all(namespace, Top::Path(path.clone()), |listed| SoleOwner::Version(listed.version)).await?;
     let mut own = BTreeMap::new();
     for (size, holder) in tally.all() {
-        if let Sole::Version(version) = holder {
+        if let SoleOwner::Version(version) = holder {
             *own.entry(*version).or_default() += size;
         }
     }
@@ -90,15 +90,15 @@ impl Mark for Holders {
 
 /// The only version that has a chunk, if there is only one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Sole {
+enum SoleOwner {
     Version(VersionId),
     Several,
 }
 
-impl Mark for Sole {
+impl Mark for SoleOwner {
     fn add(&mut self, other: Self) {
         if *self != other {
-            *self = Sole::Several;
+            *self = SoleOwner::Several;
         }
     }
 }
@@ -122,8 +122,8 @@ impl<'a, M: Mark> Tally<'a, M> {
         self.chunks.iter()
     }
 
-    fn sum(&self, is_meant: impl Fn(&M) -> bool) -> u64 {
-        self.all().filter(|(_, holder)| is_meant(holder)).map(|(size, _)| size).sum()
+    fn sum(&self, predicate: impl Fn(&M) -> bool) -> u64 {
+        self.all().filter(|(_, holder)| predicate(holder)).map(|(size, _)| size).sum()
     }
 
     /// Adds all versions of all files at a location.
@@ -160,10 +160,9 @@ impl<'a, M: Mark> Tally<'a, M> {
                 }
             }
             Content::Tree { root, .. } => {
-                let missing =
-                    || Error::corrupt("the server lists a long file without the right to read its manifest");
+                let missing = || Error::corrupt("the server listed a manifest tree without a ticket");
                 let ticket = listed.ticket.ok_or_else(missing)?;
-                for at in self.below(*root, ticket, holder).await?.iter() {
+                for at in self.chunks_under(*root, ticket, holder).await?.iter() {
                     self.chunks[*at].1.add(holder);
                 }
             }
@@ -179,7 +178,12 @@ impl<'a, M: Mark> Tally<'a, M> {
     }
 
     /// The chunks below a node.
-    fn below(&mut self, node: ChunkId, ticket: Ticket, holder: M) -> BoxFuture<'_, Result<Arc<[usize]>>> {
+    fn chunks_under(
+        &mut self,
+        node: ChunkId,
+        ticket: Ticket,
+        holder: M,
+    ) -> BoxFuture<'_, Result<Arc<[usize]>>> {
         Box::pin(async move {
             if let Some(known) = self.nodes.get(&node) {
                 return Ok(known.clone());
@@ -194,9 +198,9 @@ impl<'a, M: Mark> Tally<'a, M> {
                     continue;
                 }
                 let ticket = tickets.get(at).copied();
-                let ticket =
-                    ticket.ok_or_else(|| Error::corrupt("a node came without the right to read on"))?;
-                found.extend(self.below(entry.id, ticket, holder).await?.iter());
+                let ticket = ticket
+                    .ok_or_else(|| Error::corrupt("a manifest node came without tickets for its children"))?;
+                found.extend(self.chunks_under(entry.id, ticket, holder).await?.iter());
             }
             let found: Arc<[usize]> = found.into();
             self.nodes.insert(node, found.clone());

@@ -47,7 +47,7 @@ impl Cluster {
             metas.rotate_left(first);
         }
         metas.sort_by_key(|(id, _)| map.region_of(**id) != self.region());
-        metas.into_iter().map(|(id, node)| self.where_now(*id, node.native)).collect()
+        metas.into_iter().map(|(id, node)| self.current_address(*id, node.native)).collect()
     }
 }
 
@@ -55,7 +55,7 @@ impl Cluster {
 pub struct UserSession {
     node: Arc<Cluster>,
     proof: Proof,
-    shown: Mutex<CurrentSessionToken>,
+    current: Mutex<CurrentSessionToken>,
     /// One renewal at a time.
     renewing: tokio::sync::Mutex<()>,
     has_ended: AtomicBool,
@@ -71,18 +71,18 @@ impl UserSession {
     /// Creates a handle for a user who has just signed in. The proof is reused for renewals, so it must be
     /// long-lived. `node` is a cluster view with the node's own permissions.
     pub fn new(node: Arc<Cluster>, proof: Proof, signed: &SignedIn) -> Self {
-        let shown = Mutex::new(CurrentSessionToken { pass: signed.pass.clone(), expires: signed.expires });
-        Self { node, proof, shown, renewing: Default::default(), has_ended: Default::default() }
+        let current = Mutex::new(CurrentSessionToken { pass: signed.pass.clone(), expires: signed.expires });
+        Self { node, proof, current, renewing: Default::default(), has_ended: Default::default() }
     }
 
     /// A cluster view with the user's permissions.
     pub fn view(self: &Arc<Self>) -> Cluster {
-        self.node.seen_through(self.clone(), GATEWAY_DEADLINE)
+        self.node.for_caller(self.clone(), GATEWAY_DEADLINE)
     }
 
     /// The current session token.
     pub fn pass(&self) -> Bytes {
-        self.shown().pass.clone()
+        self.current().pass.clone()
     }
 
     /// Whether the user was signed out and must authenticate again.
@@ -90,14 +90,14 @@ impl UserSession {
         self.has_ended.load(Ordering::Relaxed)
     }
 
-    fn shown(&self) -> MutexGuard<'_, CurrentSessionToken> {
-        self.shown.lock().expect("lock poisoned")
+    fn current(&self) -> MutexGuard<'_, CurrentSessionToken> {
+        self.current.lock().expect("lock poisoned")
     }
 
     /// Replaces the session token `old`, unless another task already has.
     pub async fn renew(&self, old: &Bytes) -> Result<()> {
         let _one = self.renewing.lock().await;
-        if self.shown().pass != *old {
+        if self.current().pass != *old {
             return Ok(());
         }
         let signed = self.node.admit(self.proof.clone(), None).await.inspect_err(|e| {
@@ -105,7 +105,7 @@ impl UserSession {
                 self.has_ended.store(true, Ordering::Relaxed);
             }
         })?;
-        *self.shown() = CurrentSessionToken { pass: signed.pass, expires: signed.expires };
+        *self.current() = CurrentSessionToken { pass: signed.pass, expires: signed.expires };
         Ok(())
     }
 }
@@ -120,14 +120,14 @@ impl std::fmt::Debug for UserSession {
 #[async_trait]
 impl Dial for UserSession {
     async fn call(&self, target: &Target, request: Request, timeout: Duration) -> Result<Reply> {
-        let mut shown = self.shown().clone();
-        if self.node.env.clock.wall() > shown.expires {
-            self.renew(&shown.pass).await?;
+        let mut current = self.current().clone();
+        if self.node.env.clock.wall() > current.expires {
+            self.renew(&current.pass).await?;
         }
         for attempt in 1.. {
-            shown = self.shown().clone();
+            current = self.current().clone();
             let Request { method, header, body } = request.clone();
-            let forwarded = AskFor { pass: shown.pass.clone(), method, header };
+            let forwarded = AskFor { pass: current.pass.clone(), method, header };
             let forwarded =
                 Request { method: Method::AskFor as u16, header: proto::encode(&forwarded), body };
             match self.node.dial.call(target, forwarded, timeout).await {
@@ -135,7 +135,7 @@ impl Dial for UserSession {
                 Err(e)
                     if attempt < SESSION_TOKEN_ATTEMPT_COUNT && e.code() == Some(ErrorCode::SignInAgain) =>
                 {
-                    self.renew(&shown.pass).await?;
+                    self.renew(&current.pass).await?;
                 }
                 answer => return answer,
             }

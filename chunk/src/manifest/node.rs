@@ -94,7 +94,7 @@ pub fn parse_node(bytes: &[u8]) -> Result<ManifestNode> {
     let (header, body) = bytes.split_at(HEADER_SIZE);
     if header[4] != VERSION {
         return Err(Error::invalid(format!(
-            "manifest node has version {}, not {VERSION}: update",
+            "manifest node has version {}, not {VERSION}: update CloudSync",
             header[4]
         )));
     }

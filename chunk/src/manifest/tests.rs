@@ -182,7 +182,7 @@ proptest! {
 }
 
 #[test]
-fn inline_bytes_are_kept_sealed_and_given_back() {
+fn inline_content_round_trips_through_sealing() {
     let key = SealKey { tenant: types::TenantId(1), id: types::KeyId(4), secret: [8; 32] };
     for plain in [&b""[..], b"x", &b"to be or not to be ".repeat(100), &[7; INLINE_SIZE_MAX]] {
         let manifest = Manifest::inline(Bytes::copy_from_slice(plain));

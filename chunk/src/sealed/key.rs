@@ -32,7 +32,8 @@ impl SealKey {
         let mut hasher = self.hasher("cloudsync 1 key of a sealed payload");
         hasher.update(&header.tenant.0.to_le_bytes()).update(&header.key.0.to_le_bytes());
         hasher.update(&id.0).update(&header.salt);
-        let key = UnboundKey::new(&AES_256_GCM, hasher.finalize().as_bytes()).expect("32 bytes are a key");
+        let key =
+            UnboundKey::new(&AES_256_GCM, hasher.finalize().as_bytes()).expect("an AES-256 key has 32 bytes");
         LessSafeKey::new(key)
     }
 

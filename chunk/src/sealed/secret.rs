@@ -7,7 +7,7 @@ use super::frames::Frames;
 use super::header::{Header, NO_SALT};
 use super::key::SealKey;
 
-const NAME_SIZE: usize = 32;
+const ID_SIZE: usize = 32;
 
 /// Encrypts a secret bound to a purpose, such as "tenant key 3".
 pub fn seal_secret(key: &SealKey, purpose: &str, secret: &[u8]) -> Bytes {
@@ -19,7 +19,7 @@ pub fn seal_secret(key: &SealKey, purpose: &str, secret: &[u8]) -> Bytes {
 /// Decrypts the output of [`seal_secret`]; `Denied` for the wrong key or purpose.
 pub fn open_secret(key: &SealKey, purpose: &str, sealed: &[u8]) -> Result<Bytes> {
     let opened = || {
-        let (name, sealed) = sealed.split_first_chunk::<NAME_SIZE>()?;
+        let (name, sealed) = sealed.split_first_chunk::<ID_SIZE>()?;
         let name = ChunkId(*name);
         let (frames, bytes) = Frames::of(key, &name, sealed).ok()?;
         Some((name, frames.open(bytes, 0..usize::MAX).ok()?))
@@ -32,7 +32,7 @@ pub fn open_secret(key: &SealKey, purpose: &str, sealed: &[u8]) -> Result<Bytes>
 
 /// The tenant and key of an encrypted secret; `Corrupt` if it is malformed.
 pub fn sealed_by(sealed: &[u8]) -> Result<(TenantId, KeyId)> {
-    let rest = sealed.get(NAME_SIZE..).unwrap_or_default();
+    let rest = sealed.get(ID_SIZE..).unwrap_or_default();
     let (header, _) = Header::split(rest)?;
     Ok((header.tenant, header.key))
 }

@@ -83,7 +83,7 @@ fn payloads_round_trip_whole_and_in_ranges() {
 }
 
 #[test]
-fn an_excerpt_of_something_else_does_not_open() {
+fn a_mismatched_excerpt_is_rejected() {
     let plain = noise(3 * SEALED_FRAME_SIZE);
     let (key, id) = (key(1, 1), chunk_id(&plain));
     let sealed = seal(&key, &id, &as_is(plain.clone()));
@@ -97,7 +97,7 @@ fn an_excerpt_of_something_else_does_not_open() {
     }
     let longer = Excerpt::new(plain.len() + SEALED_FRAME_SIZE, SEALED_FRAME_SIZE, 10);
     let error = longer.open(&key, &id, &sealed[right]).unwrap_err();
-    assert_eq!(error.kind(), ErrorKind::Corrupt, "of a chunk of another size");
+    assert_eq!(error.kind(), ErrorKind::Corrupt, "the chunk size differs");
 }
 
 #[test]
@@ -139,7 +139,7 @@ fn equal_input_gives_equal_bytes_and_nothing_else_does() {
 }
 
 #[test]
-fn a_wrong_key_or_name_opens_nothing_and_is_named() {
+fn a_wrong_key_or_chunk_id_is_rejected() {
     let plain = noise(100);
     let id = chunk_id(&plain);
     let sealed = seal(&key(3, 1), &id, &as_is(plain));
@@ -150,7 +150,7 @@ fn a_wrong_key_or_name_opens_nothing_and_is_named() {
 }
 
 #[test]
-fn frames_are_neither_exchanged_nor_cut_off() {
+fn reordered_or_truncated_frames_are_rejected() {
     let plain = noise(4 * SEALED_FRAME_SIZE);
     let (key, id) = (key(1, 1), chunk_id(&plain));
     let sealed = seal(&key, &id, &as_is(plain));

@@ -31,7 +31,7 @@ impl SplitRule {
     pub fn by_id(id: u8) -> Result<SplitRule> {
         [SMALL, LARGE].into_iter().find(|rule| rule.id == id).ok_or_else(|| {
             Error::invalid(format!(
-                "splitting rule {id} is unknown here; a newer version wrote this file: update"
+                "unknown splitting rule {id}; a newer version wrote this file: update CloudSync"
             ))
         })
     }

@@ -18,11 +18,11 @@ use super::rule::SplitRule;
 /// Level 2 keeps sizes close to the average: fewer tiny chunks to index, fewer cuts forced at the maximum.
 pub(super) const NORMALIZATION: Normalization = Normalization::Level2;
 
-/// Bytes that the hash remembers: one per bit.
-const MEMORY: usize = u64::BITS as usize;
+/// The hash depends on this many preceding bytes: one per bit.
+const WINDOW_SIZE: usize = u64::BITS as usize;
 /// Chains side by side. With more, their hashes do not fit in registers.
 const LANES: usize = 4;
-/// Bytes per lane: much larger than [`MEMORY`], but cheap to search again when a lane contains a cut.
+/// Bytes per lane: much larger than [`WINDOW_SIZE`], but cheap to search again when a lane contains a cut.
 const LANE_SIZE: usize = 4 * KIB;
 
 /// The search for the end of one chunk. It resumes where it stopped when more of the chunk has arrived.
@@ -65,7 +65,7 @@ impl Scan {
     fn find(&mut self, piece: &[u8], mask: u64) -> Option<usize> {
         let mut start = 0;
         while let Some(block) = piece[start..].first_chunk() {
-            let Some(hash) = self.pass(block, mask) else { break };
+            let Some(hash) = self.scan_block(block, mask) else { break };
             self.hash = hash;
             start += block.len();
         }
@@ -78,11 +78,11 @@ impl Scan {
 
     /// The hash after a block that holds no cut, or `None` if it holds one. Not inlined: its loop needs all registers.
     #[inline(never)]
-    fn pass(&self, block: &[u8; LANES * LANE_SIZE], mask: u64) -> Option<u64> {
+    fn scan_block(&self, block: &[u8; LANES * LANE_SIZE], mask: u64) -> Option<u64> {
         let (lanes, _) = block.as_chunks::<LANE_SIZE>();
         let mut hashes = [self.hash; LANES];
         for (lane, hash) in hashes.iter_mut().enumerate().skip(1) {
-            let before = &lanes[lane - 1][LANE_SIZE - MEMORY..];
+            let before = &lanes[lane - 1][LANE_SIZE - WINDOW_SIZE..];
             *hash = before.iter().fold(0, |hash, byte| self.next(hash, *byte));
         }
         let [a, b, c, d] = lanes else { unreachable!("the block is as long as its lanes") };

@@ -34,7 +34,7 @@ pub async fn run(
             let found = backup::Contents::of(&*open(env, &place)?).await?;
             Ok(listing(found.infos().into_iter().map(|info| (place.clone(), info)).collect()))
         }
-        AdminBackup::List { place: None } => own(&session().await?).await,
+        AdminBackup::List { place: None } => list_automatic(&session().await?).await,
         AdminBackup::Verify { place, name } => {
             let at = open(env, &place)?;
             let (name, record) = backup::find(&*at, name.as_deref()).await?;
@@ -44,7 +44,7 @@ pub async fn run(
                 json!({ "place": place, "name": name, "rows": record.row_count(), "size": record.size() });
             Ok(Outcome::ok(text, json))
         }
-        AdminBackup::Restore(request) => bring_back(env, request).await,
+        AdminBackup::Restore(request) => run_restore(env, request).await,
     }
 }
 
@@ -53,8 +53,8 @@ fn open(env: &Env, place: &str) -> Result<Arc<dyn BackupLocation>> {
 }
 
 /// Lists the cluster's automatic backups.
-async fn own(session: &Session) -> exit::Result<Outcome> {
-    let (mut found, mut complaints) = (Vec::new(), Vec::new());
+async fn list_automatic(session: &Session) -> exit::Result<Outcome> {
+    let (mut found, mut warnings) = (Vec::new(), Vec::new());
     for (node, answer) in session.cluster.list_backups().await {
         match answer {
             Ok(list) => {
@@ -65,24 +65,24 @@ async fn own(session: &Session) -> exit::Result<Outcome> {
                 };
                 found.extend(list.backups.into_iter().map(|info| (place.clone(), info)));
             }
-            Err(e) => complaints.push(format!("node {node}: {}", e.message())),
+            Err(e) => warnings.push(format!("node {node}: {}", e.message())),
         }
     }
     // Nodes that share a destination list the same backups.
     found.sort_by(|a, b| (&a.1.name, &a.0).cmp(&(&b.1.name, &b.0)));
     found.dedup();
     let listed = listing(found);
-    complaints.extend(listed.complaints);
-    let exit = if complaints.is_empty() { Exit::Ok } else { Exit::Degraded };
-    Ok(Outcome { complaints, exit, text: listed.text, json: listed.json })
+    warnings.extend(listed.warnings);
+    let exit = if warnings.is_empty() { Exit::Ok } else { Exit::Degraded };
+    Ok(Outcome { warnings, exit, text: listed.text, json: listed.json })
 }
 
 fn listing(found: Vec<(String, BackupInfo)>) -> Outcome {
     let mut table = Table::new(&["name", "made", ">rows", ">size", "place"]);
-    let mut complaints = Vec::new();
+    let mut warnings = Vec::new();
     for (place, info) in &found {
         if is_damaged(info) {
-            complaints.push(format!(
+            warnings.push(format!(
                 "{place}/{} is damaged and cannot be used: see `cloudsync admin backup verify`; it is pruned once it is the oldest",
                 info.name
             ));
@@ -95,9 +95,9 @@ fn listing(found: Vec<(String, BackupInfo)>) -> Outcome {
             place.clone(),
         ]);
     }
-    let exit = if complaints.is_empty() { Exit::Ok } else { Exit::Degraded };
+    let exit = if warnings.is_empty() { Exit::Ok } else { Exit::Degraded };
     let json = found.iter().map(|(place, info)| as_json(place, info)).collect();
-    Outcome { text: table.render(), json, complaints, exit }
+    Outcome { text: table.render(), json, warnings, exit }
 }
 
 /// A valid backup always has rows.
@@ -111,7 +111,7 @@ fn as_json(place: &str, info: &BackupInfo) -> Value {
     json!({ "place": place, "name": name, "made_ms": made.0, "rows": row_count, "size": size, "damaged": damaged })
 }
 
-async fn bring_back(env: &Env, request: RestoreRequest) -> exit::Result<Outcome> {
+async fn run_restore(env: &Env, request: RestoreRequest) -> exit::Result<Outcome> {
     let RestoreRequest { place, name, config, data, node, key } = request;
     let config = match config {
         Some(path) => load(env, &path)?,
@@ -126,10 +126,10 @@ async fn bring_back(env: &Env, request: RestoreRequest) -> exit::Result<Outcome>
         ErrorKind::Exists | ErrorKind::Conflict => Failure { exit: Exit::Unsafe, error },
         _ => error.into(),
     })?;
-    Ok(described(&restored))
+    Ok(restore_outcome(&restored))
 }
 
-fn described(restored: &Restored) -> Outcome {
+fn restore_outcome(restored: &Restored) -> Outcome {
     let Restored { node, name, record, others, later_cycles } = restored;
     let mut text = format!(
         "node {node} has the metadata of {}: {}. Start it; changes made after the backup are lost.\n",

@@ -9,10 +9,10 @@ use crate::session::Session;
 
 /// Shows each filter's size and false-positive rate.
 pub async fn status(session: &Session) -> Result<Outcome> {
-    Ok(described(&session.blocks().filters().await?))
+    Ok(describe(&session.blocks().filters().await?))
 }
 
-fn described(filters: &[(PartitionId, FilterStats)]) -> Outcome {
+fn describe(filters: &[(PartitionId, FilterStats)]) -> Outcome {
     let headings = [
         "partition",
         ">chunks",
@@ -75,7 +75,7 @@ mod tests {
             positives: 40,
             false_positives: 10,
         };
-        let outcome = described(&[(PartitionId(5), stats), (PartitionId(6), FilterStats::default())]);
+        let outcome = describe(&[(PartitionId(5), stats), (PartitionId(6), FilterStats::default())]);
         expect![[r#"
             partition  chunks  room for  memory  negatives  positives  false positives  false rate
             5             900     65536   78 kB        990         40               10      1.00 %

@@ -18,7 +18,7 @@ struct Comparison {
     partition: PartitionId,
     nodes: BTreeSet<NodeId>,
     /// Digests by log position. Under write load, replicas respond at different positions.
-    heard: BTreeMap<u64, BTreeMap<NodeId, [u8; 32]>>,
+    reported: BTreeMap<u64, BTreeMap<NodeId, [u8; 32]>>,
     /// Replicas that failed the last request, with their errors.
     silent: BTreeMap<NodeId, Error>,
 }
@@ -33,7 +33,7 @@ pub async fn compare(session: &Session, only: Option<u32>) -> exit::Result<Outco
             if round > 0 {
                 env::time::sleep(COMPARE_PAUSE).await;
             }
-            ask_all(session, &mut comparison).await;
+            poll_replicas(session, &mut comparison).await;
             if comparison.is_decided() {
                 break;
             }
@@ -48,25 +48,25 @@ pub async fn compare(session: &Session, only: Option<u32>) -> exit::Result<Outco
     }
 }
 
-async fn ask_all(session: &Session, comparison: &mut Comparison) {
+async fn poll_replicas(session: &Session, comparison: &mut Comparison) {
     let partition = comparison.partition;
     let ask = async |node: NodeId| (node, session.cluster.fetch_digest(node, partition).await);
     let nodes = comparison.nodes.clone();
     for (node, answer) in join_all(nodes.into_iter().map(ask)).await {
-        comparison.hear(node, answer);
+        comparison.record(node, answer);
     }
 }
 
 impl Comparison {
     fn new(partition: PartitionId, nodes: BTreeSet<NodeId>) -> Self {
-        let (heard, silent) = Default::default();
-        Self { partition, nodes, heard, silent }
+        let (reported, silent) = Default::default();
+        Self { partition, nodes, reported, silent }
     }
 
-    fn hear(&mut self, node: NodeId, answer: Result<PartitionDigest>) {
+    fn record(&mut self, node: NodeId, answer: Result<PartitionDigest>) {
         self.silent.remove(&node);
         match answer {
-            Ok(found) => drop(self.heard.entry(found.applied).or_default().insert(node, found.digest)),
+            Ok(found) => drop(self.reported.entry(found.applied).or_default().insert(node, found.digest)),
             Err(e) => drop(self.silent.insert(node, e)),
         }
     }
@@ -81,13 +81,16 @@ impl Comparison {
         let differ = |digests: &BTreeMap<NodeId, [u8; 32]>| {
             digests.values().any(|digest| Some(digest) != digests.values().next())
         };
-        self.heard.iter().find(|(_, digests)| differ(digests)).map(|(position, digests)| (*position, digests))
+        self.reported
+            .iter()
+            .find(|(_, digests)| differ(digests))
+            .map(|(position, digests)| (*position, digests))
     }
 
     /// A position that all replicas have reported.
     fn common(&self) -> Option<(u64, &BTreeMap<NodeId, [u8; 32]>)> {
         let all = |digests: &BTreeMap<NodeId, [u8; 32]>| digests.keys().eq(self.nodes.iter());
-        self.heard
+        self.reported
             .iter()
             .rev()
             .find(|(_, digests)| all(digests))
@@ -96,7 +99,7 @@ impl Comparison {
 
     /// The position to report: a mismatch, else a common position, else the newest.
     fn position(&self) -> Option<(u64, &BTreeMap<NodeId, [u8; 32]>)> {
-        let newest = || self.heard.iter().next_back().map(|(position, digests)| (*position, digests));
+        let newest = || self.reported.iter().next_back().map(|(position, digests)| (*position, digests));
         self.differing().or_else(|| self.common()).or_else(newest)
     }
 
@@ -163,7 +166,7 @@ fn outcome(found: &[Comparison]) -> Outcome {
     let problems: Vec<String> = found.iter().flat_map(Comparison::problems).collect();
     problems.iter().for_each(|problem| text.push_str(&format!("! {problem}\n")));
     let exit = if problems.is_empty() { Exit::Ok } else { Exit::Degraded };
-    Outcome { text, json: Value::Array(values), complaints: Vec::new(), exit }
+    Outcome { text, json: Value::Array(values), warnings: Vec::new(), exit }
 }
 
 #[cfg(test)]
@@ -172,25 +175,25 @@ mod tests {
 
     use super::*;
 
-    fn comparison(heard: &[(u64, u64, u8)]) -> Comparison {
+    fn comparison(reported: &[(u64, u64, u8)]) -> Comparison {
         let mut comparison = Comparison::new(PartitionId(3), [1, 2, 3].map(NodeId).into());
-        for (node, applied, byte) in heard {
-            comparison.hear(NodeId(*node), Ok(PartitionDigest { applied: *applied, digest: [*byte; 32] }));
+        for (node, applied, byte) in reported {
+            comparison.record(NodeId(*node), Ok(PartitionDigest { applied: *applied, digest: [*byte; 32] }));
         }
         comparison
     }
 
     #[test]
     fn replicas_are_compared_at_a_common_position() {
-        let check = |heard: &[(u64, u64, u8)], want: &str| {
-            let found = comparison(heard);
+        let check = |reported: &[(u64, u64, u8)], want: &str| {
+            let found = comparison(reported);
             let summary = format!(
                 "{} {} {:?}",
                 if found.is_decided() { "decided" } else { "ask again" },
                 if found.is_equal() { "equal" } else { "not equal" },
                 found.position().map(|(position, _)| position)
             );
-            assert_eq!(summary, want, "{heard:?}");
+            assert_eq!(summary, want, "{reported:?}");
         };
         check(&[], "ask again not equal None");
         check(&[(1, 9, 7), (2, 9, 7)], "ask again not equal Some(9)");
@@ -207,7 +210,7 @@ mod tests {
         let equal = comparison(&[(1, 9, 7), (2, 9, 7), (3, 9, 7)]);
         let different = comparison(&[(1, 9, 7), (2, 9, 7), (3, 9, 8)]);
         let mut silent = comparison(&[(1, 9, 7), (2, 9, 7)]);
-        silent.hear(NodeId(3), Err(Error::unavailable("it does not answer")));
+        silent.record(NodeId(3), Err(Error::unavailable("it does not answer")));
         let lagging = comparison(&[(1, 9, 7), (2, 9, 7), (3, 8, 8)]);
         let good = outcome(std::slice::from_ref(&equal));
         assert_eq!((good.exit, &good.json[0]["equal"]), (Exit::Ok, &json!(true)));

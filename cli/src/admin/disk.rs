@@ -7,7 +7,7 @@ use proto::map::Role;
 use serde_json::json;
 use types::{DiskId, Error, ErrorKind, NodeId};
 
-use crate::args::ScrubOrder;
+use crate::args::ScrubAction;
 use crate::exit::{self, Exit, Failure};
 use crate::output::{Outcome, Table, size, time};
 use crate::session::Session;
@@ -25,7 +25,7 @@ pub async fn adopt(session: &Session, path: &Path, node: Option<NodeId>) -> exit
     let name = disk.map_or("the disk".to_owned(), |disk| format!("disk {disk}"));
     let from_text = from.map(|from| format!(", previously on node {from},")).unwrap_or_default();
     let text = match is_open {
-        true => format!("{name}{from_text} serves in node {node}"),
+        true => format!("{name}{from_text} is in service on node {node}"),
         false => format!("{name}{from_text} is being opened by node {node}: see `cloudsync admin disk list`"),
     };
     let json = json!({
@@ -71,12 +71,12 @@ pub async fn remove_lost(session: &Session, disk: DiskId, force: bool, yes: bool
 }
 
 /// Sends a scrub command to the nodes and shows their progress.
-pub async fn scrub(session: &Session, order: ScrubOrder, disk: Option<DiskId>) -> exit::Result<Outcome> {
+pub async fn scrub(session: &Session, order: ScrubAction, disk: Option<DiskId>) -> exit::Result<Outcome> {
     let mode = match order {
-        ScrubOrder::Status => None,
-        ScrubOrder::Start => Some(ScrubMode::Now),
-        ScrubOrder::Pause => Some(ScrubMode::Paused),
-        ScrubOrder::Resume => Some(ScrubMode::Scheduled),
+        ScrubAction::Status => None,
+        ScrubAction::Start => Some(ScrubMode::Now),
+        ScrubAction::Pause => Some(ScrubMode::Paused),
+        ScrubAction::Resume => Some(ScrubMode::Scheduled),
     };
     let map = session.cluster.map();
     let is_selected = |node: &NodeId| {
@@ -119,5 +119,5 @@ pub async fn scrub(session: &Session, order: ScrubOrder, disk: Option<DiskId>) -
         }
     }
     let (text, json) = (table.render(), serde_json::Value::Array(values));
-    Ok(Outcome { text, json, complaints: Vec::new(), exit: Exit::Ok })
+    Ok(Outcome { text, json, warnings: Vec::new(), exit: Exit::Ok })
 }

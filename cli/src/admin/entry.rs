@@ -67,16 +67,16 @@ pub async fn cert(session: &Session, command: AdminCert) -> exit::Result<Outcome
             Ok(show_certificates(&list.certificates))
         }
         AdminCert::Issue { name, days, out } => {
-            let out = out.unwrap_or_else(|| file_of(&name));
-            must_be_free(&session.env, &out)?;
+            let out = out.unwrap_or_else(|| default_file_name(&name));
+            ensure_absent(&session.env, &out)?;
             let life = Duration::from_secs(u64::from(days) * 24 * 3600);
             let endpoints = session.credentials.endpoints.clone();
             let file = issue(&session.cluster, endpoints, name, life).await?;
             file.save(&*session.env.disk, &out)?;
-            Ok(written(&file, &out)?)
+            Ok(saved_outcome(&file, &out)?)
         }
         AdminCert::Revoke { which, force } => revoke(session, which, force).await,
-        AdminCert::Recover { .. } => unreachable!("needs no cluster: done without a session"),
+        AdminCert::Recover { .. } => unreachable!("offline commands run without a session"),
     }
 }
 
@@ -96,8 +96,8 @@ async fn revoke(session: &Session, which: Which, force: bool) -> exit::Result<Ou
 
 /// Issues credentials offline on a stopped node.
 pub fn recover(env: &Env, config: &Path, name: &Identity, out: Option<PathBuf>) -> Result<Outcome> {
-    let out = out.unwrap_or_else(|| file_of(name));
-    must_be_free(env, &out)?;
+    let out = out.unwrap_or_else(|| default_file_name(name));
+    ensure_absent(env, &out)?;
     if name.is_node() {
         return Err(Error::invalid("a node gets its certificate with `cloudsync renew`"));
     }
@@ -105,19 +105,19 @@ pub fn recover(env: &Env, config: &Path, name: &Identity, out: Option<PathBuf>) 
     let identity = StoppedMeta::open(env, &platform, &config)?.issue(&platform, &config, name)?;
     let file = CredentialFile { endpoints: vec![config.announced(config.native)], identity, token: None };
     file.save(&*env.disk, &out)?;
-    let mut outcome = written(&file, &out)?;
+    let mut outcome = saved_outcome(&file, &out)?;
     outcome.text.push_str(
         "\nstart the node, then use them to issue regular credentials: `cloudsync admin cert issue`",
     );
     Ok(outcome)
 }
 
-fn file_of(identity: &Identity) -> PathBuf {
+fn default_file_name(identity: &Identity) -> PathBuf {
     let name = identity.to_string();
     PathBuf::from(format!("{}.cred", name.rsplit('/').next().unwrap_or(&name)))
 }
 
-fn must_be_free(env: &Env, path: &Path) -> Result<()> {
+fn ensure_absent(env: &Env, path: &Path) -> Result<()> {
     if env.disk.exists(path) {
         return Err(Error::exists(format!(
             "{} already exists: choose another file with --out",
@@ -127,7 +127,7 @@ fn must_be_free(env: &Env, path: &Path) -> Result<()> {
     Ok(())
 }
 
-fn written(file: &CredentialFile, path: &Path) -> Result<Outcome> {
+fn saved_outcome(file: &CredentialFile, path: &Path) -> Result<Outcome> {
     let own = file.credentials()?;
     let text = format!(
         "wrote credentials of {}, serial {}, expiring {}, to {}",
@@ -271,7 +271,7 @@ mod tests {
 
     #[test]
     fn files_are_named_after_their_holder() {
-        assert_eq!(file_of(&Identity::User("ann".into())), PathBuf::from("ann.cred"));
-        assert_eq!(file_of(&Identity::Admin("bob".into())), PathBuf::from("bob.cred"));
+        assert_eq!(default_file_name(&Identity::User("ann".into())), PathBuf::from("ann.cred"));
+        assert_eq!(default_file_name(&Identity::Admin("bob".into())), PathBuf::from("bob.cred"));
     }
 }

@@ -19,7 +19,7 @@ use crate::session::Session;
 pub async fn run(session: &Session, command: AdminGc) -> exit::Result<Outcome> {
     match command {
         AdminGc::Status => Ok(describe(&ask(session, None).await?)),
-        AdminGc::Start { dry_run: true, .. } => attempt(session).await,
+        AdminGc::Start { dry_run: true, .. } => run_dry_cycle(session).await,
         AdminGc::Start { now, force, wait, .. } => {
             let haste = GcHaste { without_grace: now, force };
             start(session, haste, wait).await
@@ -45,7 +45,7 @@ async fn start(session: &Session, haste: GcHaste, wait: bool) -> exit::Result<Ou
 }
 
 /// Waits for a dry-run cycle.
-async fn attempt(session: &Session) -> exit::Result<Outcome> {
+async fn run_dry_cycle(session: &Session) -> exit::Result<Outcome> {
     let mut status = ask(session, Some(GcOrder::Try)).await?;
     while status.trial.is_none() && status.problem.is_none() {
         env::time::sleep(GC_POLL_PERIOD).await;
@@ -75,16 +75,16 @@ fn describe(status: &GcStatus) -> Outcome {
         ledger.cycles.iter().rev().take(10).for_each(|done| table.row(row(done)));
         let _ = write!(text, "{}", table.render());
     }
-    let mut complaints: Vec<String> = Vec::new();
-    complaints.extend(problem.iter().map(|problem| format!("the cycle cannot finish: {problem}")));
+    let mut warnings: Vec<String> = Vec::new();
+    warnings.extend(problem.iter().map(|problem| format!("the cycle cannot finish: {problem}")));
     if ledger.excess > 0 {
-        complaints.push(format!(
+        warnings.push(format!(
             "the last cycle stopped: it would delete {} more than expected. Check with --dry-run and `explain`; if \
              that is correct, run `cloudsync admin gc start --force`",
             size(ledger.excess)
         ));
     }
-    let exit = if complaints.is_empty() { Exit::Ok } else { Exit::Degraded };
+    let exit = if warnings.is_empty() { Exit::Ok } else { Exit::Degraded };
     let json = json!({
         "cycle": cycle.0,
         "step": step,
@@ -94,7 +94,7 @@ fn describe(status: &GcStatus) -> Outcome {
         "excess": ledger.excess,
         "cycles": ledger.cycles.iter().map(as_json).collect::<Vec<_>>(),
     });
-    Outcome { text, json, complaints, exit }
+    Outcome { text, json, warnings, exit }
 }
 
 fn row(done: &GcCycle) -> [String; 7] {
@@ -134,7 +134,7 @@ async fn explain(session: &Session, id: ChunkId) -> exit::Result<Outcome> {
     let cycle = session.cluster.map().gc_epoch;
     let mut text = match found.is_empty() {
         true => "the chunk is not stored in this cluster\n".to_owned(),
-        false => found.iter().map(|(known, touch)| fate(known, *touch, cycle)).collect(),
+        false => found.iter().map(|(known, touch)| describe_chunk(known, *touch, cycle)).collect(),
     };
     for version in &versions {
         let _ =
@@ -150,7 +150,7 @@ async fn explain(session: &Session, id: ChunkId) -> exit::Result<Outcome> {
     Ok(Outcome::ok(text, json))
 }
 
-fn fate(known: &KnownChunk, touch: GcEpoch, cycle: GcEpoch) -> String {
+fn describe_chunk(known: &KnownChunk, touch: GcEpoch, cycle: GcEpoch) -> String {
     let what = format!("{} bytes, {} on disks", known.stored.sizes.plain, known.stored.sizes.disk);
     match known.state {
         ChunkState::Live => {
@@ -192,7 +192,7 @@ mod tests {
             let outcome = describe(&status);
             assert_eq!(outcome.exit, exit);
             text += &outcome.text;
-            outcome.complaints.iter().for_each(|line| text += &format!("! {line}\n"));
+            outcome.warnings.iter().for_each(|line| text += &format!("! {line}\n"));
         }
         expect![[r#"
             cycle 4 begins in 2 h

@@ -26,7 +26,7 @@ pub async fn status(session: &Session, status: &ClusterStatus) -> exit::Result<O
 }
 
 /// Describes a repair bottleneck.
-fn word(limit: HealLimit) -> &'static str {
+fn limit_label(limit: HealLimit) -> &'static str {
     match limit {
         HealLimit::Nothing => "-",
         HealLimit::Index => "the index",
@@ -37,7 +37,7 @@ fn word(limit: HealLimit) -> &'static str {
     }
 }
 
-fn left(seconds: u64) -> String {
+fn format_remaining(seconds: u64) -> String {
     match seconds {
         0..60 => format!("{seconds} s"),
         60..7200 => format!("{} min", seconds.div_ceil(60)),
@@ -49,14 +49,14 @@ fn describe(reports: &[NodeHealing], storm: Option<&str>) -> Outcome {
     let mut table = Table::new(&[
         "disk", "node", ">slots", ">done", ">aside", ">made", ">bytes", ">rate", "limit", "left",
     ]);
-    let (mut values, mut complaints) = (Vec::new(), Vec::new());
+    let (mut values, mut warnings) = (Vec::new(), Vec::new());
     let (mut slots, mut aside) = (0, 0);
-    complaints.extend(storm.map(str::to_owned));
+    warnings.extend(storm.map(str::to_owned));
     for (node, healing) in reports {
         let disks = match healing {
             Ok(disks) => disks,
             Err(e) => {
-                complaints.push(format!("node {node} did not report its progress: {e}"));
+                warnings.push(format!("node {node} did not report its progress: {e}"));
                 continue;
             }
         };
@@ -68,9 +68,9 @@ fn describe(reports: &[NodeHealing], storm: Option<&str>) -> Outcome {
         }
     }
     if aside > 0 {
-        complaints.push(format!("{aside} shards cannot be rebuilt yet: bring back the unavailable disks"));
+        warnings.push(format!("{aside} shards cannot be rebuilt yet: bring back the unavailable disks"));
     }
-    let is_complete = slots == 0 && complaints.is_empty();
+    let is_complete = slots == 0 && warnings.is_empty();
     let text = match (values.is_empty(), is_complete) {
         (true, true) => "nothing to repair, and no repairs since the nodes started".to_owned(),
         (true, false) => String::new(),
@@ -79,7 +79,7 @@ fn describe(reports: &[NodeHealing], storm: Option<&str>) -> Outcome {
     };
     let exit = if is_complete { Exit::Ok } else { Exit::Degraded };
     let json = json!({ "disks": values, "slots": slots, "aside": aside, "storm": storm });
-    Outcome { text, json, complaints, exit }
+    Outcome { text, json, warnings, exit }
 }
 
 fn row(disk: DiskId, node: NodeId, healing: &DiskHealing) -> [String; 10] {
@@ -92,8 +92,8 @@ fn row(disk: DiskId, node: NodeId, healing: &DiskHealing) -> [String; 10] {
         healing.made.to_string(),
         size(healing.bytes),
         format!("{}/s", size(healing.bytes_per_second)),
-        word(healing.limit).to_owned(),
-        healing.seconds_left.map_or("-".to_owned(), left),
+        limit_label(healing.limit).to_owned(),
+        healing.seconds_left.map_or("-".to_owned(), format_remaining),
     ]
 }
 
@@ -107,7 +107,7 @@ fn value(disk: DiskId, node: NodeId, healing: &DiskHealing) -> Value {
         "made": healing.made,
         "bytes": healing.bytes,
         "bytes_per_second": healing.bytes_per_second,
-        "limit": word(healing.limit),
+        "limit": limit_label(healing.limit),
         "seconds_left": healing.seconds_left,
     })
 }
@@ -134,9 +134,9 @@ mod tests {
     #[track_caller]
     fn check(reports: &[NodeHealing], storm: Option<&str>, exit: Exit, want: Expect) {
         let outcome = describe(reports, storm);
-        let complaints: String = outcome.complaints.iter().map(|line| format!("! {line}\n")).collect();
+        let warnings: String = outcome.warnings.iter().map(|line| format!("! {line}\n")).collect();
         assert_eq!(outcome.exit, exit);
-        want.assert_eq(&format!("{}\n{complaints}", outcome.text.trim_end()));
+        want.assert_eq(&format!("{}\n{warnings}", outcome.text.trim_end()));
     }
 
     #[test]
@@ -185,7 +185,7 @@ mod tests {
 
     #[test]
     fn times_are_short() {
-        let times = [0, 59, 60, 61, 7199, 7200, 86_400].map(left);
+        let times = [0, 59, 60, 61, 7199, 7200, 86_400].map(format_remaining);
         assert_eq!(times, ["0 s", "59 s", "1 min", "2 min", "120 min", "2 h", "24 h"]);
     }
 }

@@ -20,10 +20,10 @@ fn report(cluster: &ClusterJobs) -> Outcome {
         ">cache",
     ]);
     let mut failures = Table::new(&[">node", ">namespace", "file", "reason"]);
-    let (mut failed_count, mut listed_count, mut complaints) = (0, 0, Vec::new());
+    let (mut failed_count, mut listed_count, mut warnings) = (0, 0, Vec::new());
     for (node, jobs) in &cluster.nodes {
         let problem = jobs.as_ref().map_or_else(|error| error.message(), |jobs| &jobs.problem);
-        complaints.extend((!problem.is_empty()).then(|| format!("node {node}: {problem}")));
+        warnings.extend((!problem.is_empty()).then(|| format!("node {node}: {problem}")));
         let Ok(jobs) = jobs else { continue };
         nodes.row(row(*node, jobs));
         for FailedJob { namespace, name, reason } in &jobs.failed {
@@ -41,8 +41,8 @@ fn report(cluster: &ClusterJobs) -> Outcome {
             format!("{text}\n{files} could not be read{listed}; --retry tries again\n{}", failures.render());
     }
     let json = json!({ "nodes": cluster.nodes.iter().map(node_json).collect::<Vec<_>>() });
-    let exit = if complaints.is_empty() { Exit::Ok } else { Exit::Degraded };
-    Outcome { text, json, complaints, exit }
+    let exit = if warnings.is_empty() { Exit::Ok } else { Exit::Degraded };
+    Outcome { text, json, warnings, exit }
 }
 
 fn row(node: NodeId, jobs: &NodeJobs) -> [String; 10] {
@@ -128,7 +128,7 @@ mod tests {
             .nodes
             .push((NodeId(4), Ok(NodeJobs { problem: "the disk is full".into(), ..NodeJobs::default() })));
         let outcome = report(&cluster);
-        assert_eq!(outcome.complaints, ["node 3: no answer", "node 4: the disk is full"]);
+        assert_eq!(outcome.warnings, ["node 3: no answer", "node 4: the disk is full"]);
         assert_eq!((outcome.exit, &outcome.json["nodes"][2]["answered"]), (Exit::Degraded, &json!(false)));
     }
 }

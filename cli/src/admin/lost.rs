@@ -54,7 +54,7 @@ fn outcome(lost: &BTreeSet<ChunkId>, versions: &[LostVersion]) -> Outcome {
         "files": versions.iter().map(as_json).collect::<Vec<_>>(),
         "unnamed": unnamed,
     });
-    Outcome { text, json, complaints: Vec::new(), exit: Exit::Degraded }
+    Outcome { text, json, warnings: Vec::new(), exit: Exit::Degraded }
 }
 
 fn as_json(version: &LostVersion) -> Value {

@@ -56,7 +56,7 @@ pub async fn run(session: &Session, status: &ClusterStatus, command: AdminRegion
         }
         AdminRegion::Resume { name } => {
             change(RegionChange::SetEvacuating(find(map, &name)?, false), true).await?;
-            done(&name, "takes content and votes again")
+            done(&name, "can hold content and voters again")
         }
         AdminRegion::Remove { name, force, yes } => {
             let region = find(map, &name)?;

@@ -14,10 +14,11 @@ use crate::output::{Outcome, Table};
 use crate::serve::load;
 
 /// The data loss warning shown to the operator.
-const LOSS: &str = "This makes the node the sole voter of each partition that has lost its majority (--lost lists \
-                    the lost nodes; the default is all others). Continue only if those nodes are permanently lost. \
-                    Changes that only they held are lost, and this node's uncommitted entries take effect, \
-                    acknowledged or not. A voter that later returns is wiped and rebuilt from this one.";
+const DATA_LOSS_WARNING: &str = "\
+    This makes the node the sole voter of each partition that has lost its majority (--lost lists \
+    the lost nodes; the default is all others). Continue only if those nodes are permanently lost. \
+    Changes that only they held are lost, and this node's uncommitted entries take effect, \
+    acknowledged or not. A voter that later returns is wiped and rebuilt from this one.";
 
 /// Makes a node the sole voter, or previews its state.
 pub fn recover(env: &Env, config: &Path, lost: &[u64], yes: bool) -> exit::Result<Outcome> {
@@ -26,28 +27,28 @@ pub fn recover(env: &Env, config: &Path, lost: &[u64], yes: bool) -> exit::Resul
     let found = stopped.survey()?;
     let mut table = Table::new(&["partition", "voters", ">commands", ">committed", ">last"]);
     let mut values = Vec::new();
-    for remains in &found {
-        let voters: Vec<u64> = remains.voters.iter().map(|voter| voter.node().0).collect();
+    for replica in &found {
+        let voters: Vec<u64> = replica.voters.iter().map(|voter| voter.node().0).collect();
         table.row([
-            remains.partition.to_string(),
+            replica.partition.to_string(),
             voters.iter().map(ToString::to_string).collect::<Vec<_>>().join(", "),
-            remains.applied.to_string(),
-            remains.committed.to_string(),
-            remains.last.to_string(),
+            replica.applied.to_string(),
+            replica.committed.to_string(),
+            replica.last.to_string(),
         ]);
         values.push(json!({
-            "partition": remains.partition.0,
+            "partition": replica.partition.0,
             "voters": voters,
-            "commands": remains.applied,
-            "committed": remains.committed,
-            "last": remains.last,
+            "commands": replica.applied,
+            "committed": replica.committed,
+            "last": replica.last,
         }));
     }
     if !yes {
         return Ok(Outcome {
             text: table.render(),
             json: json!({ "recovered": false, "partitions": values }),
-            complaints: vec![format!("{LOSS} Add --yes to do it.")],
+            warnings: vec![format!("{DATA_LOSS_WARNING} Add --yes to do it.")],
             exit: Exit::Unsafe,
         });
     }

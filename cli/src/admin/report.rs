@@ -60,7 +60,7 @@ pub fn cluster(status: &ClusterStatus, chunks: Option<&IndexStats>) -> Outcome {
         "problems": health.problems,
         "notes": health.notes,
     });
-    Outcome { text, json, complaints: Vec::new(), exit }
+    Outcome { text, json, warnings: Vec::new(), exit }
 }
 
 fn partition_json(status: &ClusterStatus, partition: &Partition) -> Value {
@@ -177,7 +177,7 @@ pub fn nodes(status: &ClusterStatus) -> Outcome {
             "problem": problem,
         }));
     }
-    Outcome { text: table.render(), json: Value::Array(values), complaints: Vec::new(), exit }
+    Outcome { text: table.render(), json: Value::Array(values), warnings: Vec::new(), exit }
 }
 
 fn led_by(heartbeat: Option<&Heartbeat>) -> Vec<PartitionId> {
@@ -203,11 +203,11 @@ pub fn disks(status: &ClusterStatus) -> Outcome {
         }
     }
     let nodes = status.map.nodes.iter().filter(|(_, node)| node.up).map(|(id, _)| *id);
-    let complaints: Vec<String> = nodes.flat_map(|id| node_disk_problems(status, id)).collect();
-    if !complaints.is_empty() {
+    let warnings: Vec<String> = nodes.flat_map(|id| node_disk_problems(status, id)).collect();
+    if !warnings.is_empty() {
         exit = Exit::Degraded;
     }
-    Outcome { text: table.render(), json: Value::Array(values), complaints, exit }
+    Outcome { text: table.render(), json: Value::Array(values), warnings, exit }
 }
 
 fn disk(status: &ClusterStatus, id: DiskId) -> ([String; 13], Value, bool) {

@@ -181,7 +181,7 @@ pub enum AdminDisk {
     Scrub {
         /// Action to take
         #[arg(value_enum, default_value = "status")]
-        order: ScrubOrder,
+        order: ScrubAction,
         /// Disk id; defaults to all disks
         disk: Option<u32>,
     },
@@ -253,7 +253,7 @@ pub enum AdminBloom {
 
 /// Actions of `admin disk scrub`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
-pub enum ScrubOrder {
+pub enum ScrubAction {
     /// Show progress
     Status,
     /// Scrub everything now, as fast as user traffic allows

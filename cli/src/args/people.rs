@@ -76,7 +76,7 @@ pub enum DeviceCommand {
     Remove {
         /// Device id, as listed, or `all`
         #[arg(value_parser = device)]
-        device: Which,
+        device: DeviceSelector,
         /// Act on this user's devices (administrators only)
         #[arg(long, value_name = "LOGIN", value_parser = login)]
         user: Option<Login>,
@@ -114,7 +114,7 @@ pub enum TokenCommand {
 
 /// A selection of devices.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Which {
+pub enum DeviceSelector {
     /// The device with this id.
     Device(DeviceId),
     /// All devices.
@@ -394,10 +394,13 @@ pub fn principal(text: &str) -> Result<Principal, String> {
     Principal::parse(text).map_err(message)
 }
 
-fn device(text: &str) -> Result<Which, String> {
+fn device(text: &str) -> Result<DeviceSelector, String> {
     match text {
-        "all" => Ok(Which::All),
-        _ => text.parse().map(|id| Which::Device(DeviceId(id))).map_err(|_| "a number, or `all`".to_owned()),
+        "all" => Ok(DeviceSelector::All),
+        _ => text
+            .parse()
+            .map(|id| DeviceSelector::Device(DeviceId(id)))
+            .map_err(|_| "a number, or `all`".to_owned()),
     }
 }
 

@@ -11,7 +11,7 @@ use super::values::{Remote, message, parse_remote};
 
 /// One or more sources, and the target.
 #[derive(Clone, Debug)]
-pub struct Several<S> {
+pub struct PathList<S> {
     /// At least one source, in command line order.
     pub sources: Vec<S>,
     /// The destination path.
@@ -46,7 +46,7 @@ impl Source for Remote {
 const NAME: &str = "paths";
 
 // Not derived: with two positional arguments, clap would treat a path before an option as the target.
-impl<S: Source> FromArgMatches for Several<S> {
+impl<S: Source> FromArgMatches for PathList<S> {
     fn from_arg_matches(matches: &ArgMatches) -> Result<Self, Error> {
         let paths: Vec<&OsString> = matches.get_many(NAME).into_iter().flatten().collect();
         let Some((target, sources @ [_, ..])) = paths.split_last() else {
@@ -68,7 +68,7 @@ impl<S: Source> FromArgMatches for Several<S> {
     }
 }
 
-impl<S: Source> Args for Several<S> {
+impl<S: Source> Args for PathList<S> {
     fn augment_args(command: Command) -> Command {
         let paths = Arg::new(NAME).value_name("PATH").required(true).num_args(1..).action(ArgAction::Append);
         command.arg(paths.value_parser(OsStringValueParser::new()).help(S::HELP))

@@ -40,7 +40,9 @@ impl TransferArgs {
             dry_run: self.dry_run,
             xattrs: self.xattrs,
             hard_links: self.hard_links,
-            filter: Filter::new(self.rules.0.iter().map(|(pattern, takes)| (pattern.as_str(), *takes)))?,
+            filter: Filter::new(
+                self.rules.0.iter().map(|(pattern, is_include)| (pattern.as_str(), *is_include)),
+            )?,
             ..TransferOptions::default()
         })
     }
@@ -59,10 +61,11 @@ const OPTIONS: [(&str, bool, &str); 2] = [
 impl FromArgMatches for RuleArgs {
     fn from_arg_matches(matches: &ArgMatches) -> std::result::Result<Self, clap::Error> {
         let mut rules = Vec::new();
-        for (name, takes, _) in OPTIONS {
+        for (name, is_include, _) in OPTIONS {
             let indices = matches.indices_of(name).into_iter().flatten();
             let patterns = matches.get_many::<String>(name).into_iter().flatten();
-            rules.extend(indices.zip(patterns).map(|(index, pattern)| (index, (pattern.clone(), takes))));
+            rules
+                .extend(indices.zip(patterns).map(|(index, pattern)| (index, (pattern.clone(), is_include))));
         }
         rules.sort_by_key(|(index, _)| *index);
         Ok(Self(rules.into_iter().map(|(_, rule)| rule).collect()))
@@ -104,7 +107,7 @@ mod tests {
         let line = "x --exclude a --include b -n --exclude=c --include !d";
         let line = Line::try_parse_from(line.split(' ')).unwrap();
         let rules: Vec<(&str, bool)> =
-            line.transfer.rules.0.iter().map(|(p, takes)| (p.as_str(), *takes)).collect();
+            line.transfer.rules.0.iter().map(|(p, is_include)| (p.as_str(), *is_include)).collect();
         assert_eq!(rules, [("a", false), ("b", true), ("c", false), ("!d", true)]);
         let options = line.transfer.options().unwrap();
         assert!(options.dry_run && !options.filter.takes("c", false) && options.filter.takes("b", false));

@@ -8,32 +8,32 @@ use crate::progress::{draw, is_drawable};
 
 /// Displays progress until dropped.
 #[derive(Debug)]
-pub struct Waiting {
+pub struct StartupProgress {
     is_drawn: bool,
     /// Kinds of wait already printed.
     printed: Mutex<BTreeSet<String>>,
 }
 
-impl Waiting {
+impl StartupProgress {
     /// Starts reporting on standard error.
     pub fn start() -> Self {
         Self { is_drawn: is_drawable(), printed: Mutex::default() }
     }
 
     /// Reports the current reason for waiting.
-    pub fn say(&self, what: &str) {
+    pub fn report(&self, what: &str) {
         let text = format!("waiting: {what}");
         if self.is_drawn {
             // Writing to the last column would wrap the cursor.
             let width = env::process::terminal_width().saturating_sub(1);
             draw(&text.chars().take(width).collect::<String>());
-        } else if self.is_news(what) {
+        } else if self.is_new_kind(what) {
             // There is nowhere to report a closed standard error.
             let _ = writeln!(std::io::stderr(), "{text}");
         }
     }
 
-    fn is_news(&self, what: &str) -> bool {
+    fn is_new_kind(&self, what: &str) -> bool {
         let mut printed = self.printed.lock().unwrap_or_else(|e| e.into_inner());
         let count = printed.len();
         printed.extend(kinds(what));
@@ -41,7 +41,7 @@ impl Waiting {
     }
 }
 
-impl Drop for Waiting {
+impl Drop for StartupProgress {
     fn drop(&mut self) {
         if self.is_drawn {
             draw("");
@@ -65,7 +65,7 @@ mod tests {
 
     #[test]
     fn each_kind_of_wait_is_printed_once() {
-        let waiting = Waiting { is_drawn: false, printed: Mutex::default() };
+        let waiting = StartupProgress { is_drawn: false, printed: Mutex::default() };
         for (what, want) in [
             ("no answer yet", true),
             ("1 of 8 nodes up, 6 of 48 disks writable", true),
@@ -75,7 +75,7 @@ mod tests {
             ("partitions 6, 7: there is no leader: writes wait until one is elected", true),
             ("partition 0: 2 of 3 voters up", false),
         ] {
-            assert_eq!(waiting.is_news(what), want, "{what}");
+            assert_eq!(waiting.is_new_kind(what), want, "{what}");
         }
     }
 }

@@ -10,8 +10,8 @@ use serde_json::{Value, json};
 use types::limits::BATCH_OP_COUNT_MAX;
 use types::{Error, Millis, Name, Nanos, Path, VersionId, defused, printable};
 
-use super::{follow, follow_to_entry, resolve_target, seen_from};
-use crate::args::{Remote, Several};
+use super::{follow, follow_to_entry, rebase, resolve_target};
+use crate::args::{PathList, Remote};
 use crate::exit::{Exit, Failure, Result};
 use crate::output::{Outcome, size, time};
 use crate::session::Session;
@@ -38,20 +38,20 @@ impl Destination<'_> {
     /// The resolved and requested destination paths for `name`.
     async fn resolve_target(&self, name: &Name) -> types::Result<(Path, Path)> {
         let target = resolve_target(&self.namespace, &self.at, name).await?;
-        let seen = seen_from(self.requested, &self.at.path, &target)?;
-        Ok((target, seen))
+        let shown_path = rebase(self.requested, &self.at.path, &target)?;
+        Ok((target, shown_path))
     }
 }
 
 /// Renames entries, or moves them into an existing directory. With `force`, an existing target goes to the trash;
 /// otherwise it is an error.
-pub async fn mv(session: &Session, paths: &Several<Remote>, force: bool) -> Result<Outcome> {
+pub async fn mv(session: &Session, paths: &PathList<Remote>, force: bool) -> Result<Outcome> {
     let into = destination(session, paths).await?;
     let mut done = Vec::new();
     for source in &paths.sources {
         done.push(move_one(session, &source.path, &into, force).await);
     }
-    together(done)
+    combine(done)
 }
 
 async fn move_one(session: &Session, source: &Path, into: &Destination<'_>, force: bool) -> Result<Outcome> {
@@ -59,20 +59,20 @@ async fn move_one(session: &Session, source: &Path, into: &Destination<'_>, forc
         .split_last()
         .ok_or_else(|| Failure::from(Error::invalid("/ cannot be moved: move its contents instead")))?;
     let (namespace, from) = follow_to_entry(session, source).await?;
-    let (target, seen) = into.resolve_target(name).await?;
+    let (target, shown_path) = into.resolve_target(name).await?;
     let replace = if force { Expect::Any } else { Expect::Absent };
     let done = if namespace.id() == into.namespace.id() {
         change(&namespace, Op::Rename { source: from, expect: Expect::Any, target, replace }).await?
     } else {
         into.namespace.move_from(&session.blocks(), (&namespace, &from), (&target, replace)).await?
     };
-    Ok(Outcome::ok("", json!({ "path": seen.to_string(), "inode": done.inode.0 })))
+    Ok(Outcome::ok("", json!({ "path": shown_path.to_string(), "inode": done.inode.0 })))
 }
 
 /// Copies files and links, and directories if `recursive`.
 pub async fn cp(
     session: &Session,
-    paths: &Several<Remote>,
+    paths: &PathList<Remote>,
     version: Option<VersionId>,
     recursive: bool,
 ) -> Result<Outcome> {
@@ -81,7 +81,7 @@ pub async fn cp(
     for source in &paths.sources {
         done.push(copy_one(session, &source.path, &into, (version, recursive)).await);
     }
-    together(done)
+    combine(done)
 }
 
 async fn copy_one(
@@ -92,7 +92,7 @@ async fn copy_one(
 ) -> Result<Outcome> {
     let (_, name) = source.split_last().ok_or_else(|| Error::invalid("/ cannot be copied"))?;
     let (from, at) = follow(session, source).await?;
-    let (target, seen) = into.resolve_target(name).await?;
+    let (target, shown_path) = into.resolve_target(name).await?;
     let is_dir = from.stat(&at).await?.is_some_and(|found| found.kind == Kind::Dir);
     if !is_dir {
         let expect = Expect::Absent;
@@ -101,17 +101,17 @@ async fn copy_one(
         } else {
             into.namespace.copy_from(&session.blocks(), (&from, &at, version), (&target, expect)).await?
         };
-        return Ok(Outcome::ok("", json!({ "path": seen.to_string(), "inode": done.inode.0 })));
+        return Ok(Outcome::ok("", json!({ "path": shown_path.to_string(), "inode": done.inode.0 })));
     }
     if !recursive {
         let text = format!("{source} is a directory: to copy all of it, use -r");
         return Err(Failure::from(Error::invalid(text)));
     }
     if from.id() == into.namespace.id() && target.is_within(&at) {
-        let text = format!("{source} cannot be copied into itself ({seen})");
+        let text = format!("{source} cannot be copied into itself ({shown_path})");
         return Err(Failure::from(Error::invalid(text)));
     }
-    copy_tree(session, (&from, &at), (&into.namespace, &target), &seen).await
+    copy_tree(session, (&from, &at), (&into.namespace, &target), &shown_path).await
 }
 
 /// Creates each directory before its contents.
@@ -119,24 +119,24 @@ async fn copy_tree(
     session: &Session,
     (from, source): (&Namespace, &Path),
     (to, target): (&Namespace, &Path),
-    seen: &Path,
+    shown_path: &Path,
 ) -> Result<Outcome> {
     if to.stat(target).await?.is_some() {
-        return Err(Failure::from(Error::exists(format!("{seen} exists: choose another name"))));
+        return Err(Failure::from(Error::exists(format!("{shown_path} exists: choose another name"))));
     }
     let (mut ops, mut files) = (Vec::new(), Vec::new());
     for (path, entry) in list_tree(from, source).await? {
-        let copy = seen_from(target, source, &path)?;
+        let copy = rebase(target, source, &path)?;
         match entry.kind {
             Kind::Dir => ops.push(Op::Mkdir { path: copy, parents: false, attributes: entry.attributes }),
             _ if from.id() != to.id() => files.push((path, copy)),
             _ => ops.push(Op::Copy { source: path, version: None, target: copy, expect: Expect::Absent }),
         }
     }
-    let (mut copied, mut complaints) = (0, Vec::new());
+    let (mut copied, mut warnings) = (0, Vec::new());
     let mut count = |result: types::Result<Done>| match result {
         Ok(_) => copied += 1,
-        Err(e) => complaints.push(e.message().to_owned()),
+        Err(e) => warnings.push(e.message().to_owned()),
     };
     while !ops.is_empty() {
         let next: Vec<Op> = ops.drain(..ops.len().min(BATCH_OP_COUNT_MAX)).collect();
@@ -149,14 +149,14 @@ async fn copy_tree(
     while let Some(done) = copies.next().await {
         count(done);
     }
-    let json = json!({ "path": seen.to_string(), "entries": copied, "failures": complaints });
-    let exit = if complaints.is_empty() { Exit::Ok } else { Exit::Error };
-    Ok(Outcome { text: String::new(), json, complaints, exit })
+    let json = json!({ "path": shown_path.to_string(), "entries": copied, "failures": warnings });
+    let exit = if warnings.is_empty() { Exit::Ok } else { Exit::Error };
+    Ok(Outcome { text: String::new(), json, warnings, exit })
 }
 
 /// Resolves the destination. Multiple sources require an existing directory.
-async fn destination<'a>(session: &Session, paths: &'a Several<Remote>) -> Result<Destination<'a>> {
-    let Several { sources, target } = paths;
+async fn destination<'a>(session: &Session, paths: &'a PathList<Remote>) -> Result<Destination<'a>> {
+    let PathList { sources, target } = paths;
     let (namespace, at) = follow(session, &target.path).await?;
     let into = Destination { namespace, at: Remote { path: at, ..target.clone() }, requested: &target.path };
     if sources.len() == 1 {
@@ -176,20 +176,20 @@ async fn destination<'a>(session: &Session, paths: &'a Several<Remote>) -> Resul
 }
 
 /// Combines per-source results. A failure is reported without affecting the other sources.
-pub(super) fn together(mut done: Vec<Result<Outcome>>) -> Result<Outcome> {
+pub(super) fn combine(mut done: Vec<Result<Outcome>>) -> Result<Outcome> {
     if done.len() == 1 {
-        return done.pop().expect("counted just now");
+        return done.pop().expect("the length was just checked");
     }
     let (mut all, mut texts, mut values) = (Outcome::default(), Vec::new(), Vec::new());
     for one in done {
-        let Outcome { text, json, complaints, exit } = one.unwrap_or_else(|failure| Outcome {
-            complaints: vec![failure.error.message().to_owned()],
+        let Outcome { text, json, warnings, exit } = one.unwrap_or_else(|failure| Outcome {
+            warnings: vec![failure.error.message().to_owned()],
             exit: failure.exit,
             ..Outcome::default()
         });
         texts.extend(Some(text).filter(|text| !text.is_empty()));
         values.extend(Some(json).filter(|json| !json.is_null()));
-        all.complaints.extend(complaints);
+        all.warnings.extend(warnings);
         all.exit = all.exit.max(exit);
     }
     Ok(Outcome { text: texts.join("\n"), json: Value::Array(values), ..all })
@@ -211,7 +211,7 @@ pub async fn rm(session: &Session, paths: &[Remote], recursive: bool) -> Result<
     for path in paths {
         done.push(remove_one(session, &path.path, recursive).await);
     }
-    together(done)
+    combine(done)
 }
 
 async fn remove_one(session: &Session, path: &Path, recursive: bool) -> Result<Outcome> {
@@ -323,17 +323,17 @@ mod tests {
     fn sources_fail_independently() {
         let done = |name: &str| Ok(Outcome::ok(format!("removed {name}"), json!({ "path": name })));
         assert_eq!(
-            together(vec![done("/a")]).unwrap().json["path"],
+            combine(vec![done("/a")]).unwrap().json["path"],
             "/a",
             "a single result keeps its usual form"
         );
         let missing = Failure::from(Error::not_found("/b does not exist"));
         let full = Failure::refused("/c is not empty");
-        let all = together(vec![done("/a"), Err(missing.clone()), done("/d"), Err(full)]).unwrap();
+        let all = combine(vec![done("/a"), Err(missing.clone()), done("/d"), Err(full)]).unwrap();
         assert_eq!((all.text.as_str(), all.exit), ("removed /a\nremoved /d", Exit::Unsafe));
-        assert_eq!(all.complaints, ["/b does not exist", "/c is not empty"]);
+        assert_eq!(all.warnings, ["/b does not exist", "/c is not empty"]);
         assert_eq!(all.json, json!([{ "path": "/a" }, { "path": "/d" }]));
-        assert_eq!(together(vec![Err(missing.clone())]), Err(missing));
+        assert_eq!(combine(vec![Err(missing.clone())]), Err(missing));
     }
 
     #[test]

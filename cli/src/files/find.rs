@@ -15,7 +15,7 @@ use crate::session::Session;
 /// Searches a folder, or else everything that the user can read.
 pub async fn find(session: &Session, args: FindArgs) -> exit::Result<Outcome> {
     let query = args.query(session.env.clock.wall(), env::process::zone_offset).map_err(Failure::usage)?;
-    let everywhere = args.folder.is_none() && session.is_at_home();
+    let everywhere = args.folder.is_none() && session.is_own_home();
     let folder = args.folder.map_or_else(Path::root, |folder| folder.path);
     Ok(report(&session.namespace().await?.search(&folder, query, everywhere).await?))
 }
@@ -33,7 +33,7 @@ fn report(results: &SearchResults) -> Outcome {
         percent.map(|percent| format!("still indexing ({percent}%): some files may be missing")),
     ];
     let text: String = results.hits.iter().map(hit_text).collect();
-    Outcome { complaints: notes.into_iter().flatten().collect(), ..Outcome::ok(text, json) }
+    Outcome { warnings: notes.into_iter().flatten().collect(), ..Outcome::ok(text, json) }
 }
 
 /// The path, and below it the matching passage.
@@ -111,7 +111,7 @@ mod tests {
             /tax.pdf  (--namespace id:7, shared by user/ann)
         "#]]
         .assert_eq(&outcome.text);
-        assert_eq!(outcome.complaints, [""; 0]);
+        assert_eq!(outcome.warnings, [""; 0]);
         let hits = &outcome.json["hits"];
         assert_eq!(hits[1]["snippet"][0], json!({ "text": "the /forged [2J  ", "match": false }));
         assert_eq!((&hits[1]["in_namespace"], &hits[2]["in_namespace"]), (&Value::Null, &json!(7)));
@@ -121,7 +121,7 @@ mod tests {
     fn an_incomplete_index_is_reported() {
         let progress = IndexProgress { is_partial: false, done: 93, waiting: 7 };
         let outcome = report(&SearchResults { progress, ..SearchResults::default() });
-        assert_eq!(outcome.complaints, ["nothing found", "still indexing (93%): some files may be missing"]);
+        assert_eq!(outcome.warnings, ["nothing found", "still indexing (93%): some files may be missing"]);
         assert_eq!(outcome.json, json!({ "hits": [], "more": false, "indexing_percent": 93 }));
     }
 }

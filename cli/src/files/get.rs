@@ -7,7 +7,7 @@ use client::{Change, Downloader, Progress, TransferOptions, TreeReport};
 use proto::namespace::{Entry, Version};
 use types::{Error, Name, Path, Result, VersionId, counted, printable};
 
-use super::{cat, follow, is_local_dir, seconds, summary, to_make, transferred};
+use super::{cat, dry_run_summary, follow, is_local_dir, seconds, summary, transfer_outcome};
 use crate::exit::{self, Failure};
 use crate::output::{Outcome, size};
 use crate::progress::Bar;
@@ -67,7 +67,7 @@ pub async fn get(session: &Session, fetch: Fetch, dest: &LocalPath) -> exit::Res
     if !is_dir && let Some((_, error)) = report.failures.pop() {
         return Err(error.context(printable(local_path)).into());
     }
-    Ok(fetched(&report, is_dry, session.received_bytes(), seconds(start)))
+    Ok(download_outcome(&report, is_dry, session.received_bytes(), seconds(start)))
 }
 
 /// The file's entry as of an earlier version.
@@ -78,13 +78,13 @@ fn old_entry(entry: Entry, old: Version) -> Entry {
 
 /// Local deletions are permanent, and an empty source often means that it was uploaded from an unmounted disk.
 fn refuse_to_empty(path: &Path, dest: &LocalPath, planned: &TreeReport) -> exit::Result<()> {
-    let going = planned.items.iter().filter(|item| item.change == Change::Remove).count() as u64;
-    if going == 0 {
+    let removal_count = planned.items.iter().filter(|item| item.change == Change::Remove).count() as u64;
+    if removal_count == 0 {
         return Ok(());
     }
     Err(Failure::refused(format!(
         "{path} is empty, so {} in {} would be permanently deleted: add --allow-empty to do it",
-        counted(going, "thing"),
+        counted(removal_count, "thing"),
         printable(dest)
     )))
 }
@@ -109,15 +109,15 @@ fn file_target(disk: &dyn env::Disk, name: &Name, dest: &LocalPath) -> Result<Pa
 }
 
 /// Formats a download report as text and JSON.
-pub fn fetched(report: &TreeReport, is_dry_run: bool, bytes_received: u64, seconds: f64) -> Outcome {
+pub fn download_outcome(report: &TreeReport, is_dry_run: bool, bytes_received: u64, seconds: f64) -> Outcome {
     let text = if is_dry_run {
-        to_make(report)
+        dry_run_summary(report)
     } else {
         let (done, received) = (summary("fetched", report), size(bytes_received));
         format!("{done}, {} unchanged; received {received} in {seconds:.1} s", report.unchanged)
     };
     let more = [("unchanged", report.unchanged), ("bytes_received", bytes_received)];
-    transferred("get", report, text, seconds, more)
+    transfer_outcome("get", report, text, seconds, more)
 }
 
 #[cfg(test)]
@@ -164,9 +164,9 @@ mod tests {
     fn missing_files_are_named() {
         let failures = vec![(PathBuf::from("d/f"), Error::unavailable("no node answers"))];
         let report = TreeReport { files: 2, unchanged: 1, bytes: 7, failures, ..TreeReport::default() };
-        let outcome = fetched(&report, false, 2000, 0.5);
+        let outcome = download_outcome(&report, false, 2000, 0.5);
         assert_eq!(outcome.text, "fetched 2 files, 7 B, 1 unchanged; received 2.0 kB in 0.5 s; 1 left out");
-        assert_eq!(outcome.complaints, ["get d/f: no node answers"]);
+        assert_eq!(outcome.warnings, ["get d/f: no node answers"]);
         assert_eq!(outcome.exit, Exit::Error);
     }
 }

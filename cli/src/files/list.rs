@@ -10,7 +10,7 @@ use serde_json::json;
 use types::limits::LIST_PAGE_COUNT_MAX;
 use types::{Error, ErrorKind, Millis, Name, Path, Result, printable};
 
-use super::{SHARED, entry, entry_json, follow, follow_to_entry, kind_word, seen_from};
+use super::{SHARED, entry, entry_json, follow, follow_to_entry, kind_word, rebase};
 use crate::args::SortBy;
 use crate::output::{Outcome, Table, describe, file_time, size, write_out};
 use crate::session::Session;
@@ -52,10 +52,10 @@ pub async fn ls(session: &Session, path: &Path, list_options: ListOptions) -> Re
         let top = entry(&namespace, &at).await.map_err(|e| if at == *path { e } else { e.context(path) })?;
         if top.is_dir() { list_dir(&namespace, &at, list_options).await? } else { vec![(at.clone(), top)] }
     };
-    let seen = listed.into_iter().map(|(found, entry)| Ok((seen_from(path, &at, &found)?, entry)));
+    let seen = listed.into_iter().map(|(found, entry)| Ok((rebase(path, &at, &found)?, entry)));
     let listed: Vec<(Path, Entry)> = seen.collect::<Result<_>>()?;
     if list_options.null {
-        let names = listed.iter().map(|(at, entry)| format!("{}\0", name_below(path, at, entry)));
+        let names = listed.iter().map(|(at, entry)| format!("{}\0", relative_name(path, at, entry)));
         write_out(names.collect::<String>().as_bytes())?;
         return Ok(Outcome::default());
     }
@@ -71,9 +71,9 @@ async fn past(session: &Session, namespace: &Arc<Namespace>, ago: Duration) -> R
 /// Restores a path to its state from `ago` in the past.
 pub async fn rewind(session: &Session, path: &Path, ago: Duration) -> Result<Outcome> {
     let (namespace, at) = follow_to_entry(session, path).await?;
-    let (above, name) =
+    let (parent, name) =
         at.split_last().ok_or_else(|| Error::invalid("specify a path other than / to restore"))?;
-    let done = past(session, &namespace, ago).await?.restore(&above, std::slice::from_ref(name)).await?;
+    let done = past(session, &namespace, ago).await?.restore(&parent, std::slice::from_ref(name)).await?;
     done.into_iter().collect::<Result<Vec<()>>>()?;
     let text = format!("restored {} to its earlier state", printable(path.to_string()));
     Ok(Outcome::ok(text, json!({ "path": path.to_string() })))
@@ -109,7 +109,7 @@ fn listing(top: &Path, listed: &[(Path, Entry)], long: bool) -> Outcome {
     let mut table = Table::new(&["kind", "mode", ">size", "modified", ">version", "name"]);
     let mut names = String::new();
     for (path, entry) in listed {
-        let mut name = name_below(top, path, entry);
+        let mut name = relative_name(top, path, entry);
         if long {
             let is_shared = mount_of(entry).is_some();
             let (version, size) = match entry.kind {
@@ -132,10 +132,10 @@ fn listing(top: &Path, listed: &[(Path, Entry)], long: bool) -> Outcome {
 }
 
 /// The path relative to `top`; directories end with '/'.
-fn name_below(top: &Path, path: &Path, entry: &Entry) -> String {
-    let below = &path.names()[top.names().len().min(path.names().len() - 1)..];
-    let below: Vec<&str> = below.iter().map(Name::as_str).collect();
-    let mut name = below.join("/");
+fn relative_name(top: &Path, path: &Path, entry: &Entry) -> String {
+    let relative = &path.names()[top.names().len().min(path.names().len() - 1)..];
+    let relative: Vec<&str> = relative.iter().map(Name::as_str).collect();
+    let mut name = relative.join("/");
     if entry.is_dir() || mount_of(entry).is_some() {
         name.push('/');
     }
@@ -164,10 +164,10 @@ pub async fn du(session: &Session, path: &Path, is_quick: bool) -> Result<Outcom
             Err(e) => return Err(e),
         },
     };
-    Ok(added_up(path, (files, dirs, bytes), usage.as_ref(), &stats))
+    Ok(usage_outcome(path, (files, dirs, bytes), usage.as_ref(), &stats))
 }
 
-fn added_up(
+fn usage_outcome(
     path: &Path,
     (files, dirs, bytes): (u64, u64, u64),
     usage: Option<&Usage>,
@@ -287,7 +287,7 @@ mod tests {
         let stats =
             IndexStats { chunks: 3, plain_bytes: 12_000, disk_bytes: 18_000, ..IndexStats::default() };
         let usage = Usage { newest: 10_000, old: 500, trash: 200, purgeable: 1000 };
-        let outcome = added_up(&Path::root(), (2, 1, 12_352), Some(&usage), &stats);
+        let outcome = usage_outcome(&Path::root(), (2, 1, 12_352), Some(&usage), &stats);
         expect![[r#"
             path                    /
             files                   2
@@ -303,7 +303,7 @@ mod tests {
         "#]]
         .assert_eq(&outcome.text);
         expect![[r#"{"bytes":12352,"cluster":{"chunks":3,"disk_bytes":18000,"unique_bytes":12000},"dirs":1,"disk_bytes":16500,"files":2,"old_version_bytes":500,"path":"/","purgeable_bytes":1000,"trash_bytes":200,"unique_bytes":10000}"#]].assert_eq(&outcome.json.to_string());
-        let outcome = added_up(&Path::root(), (2, 1, 12_352), None, &stats);
+        let outcome = usage_outcome(&Path::root(), (2, 1, 12_352), None, &stats);
         assert!(!outcome.text.contains("trash"), "{}", outcome.text);
     }
 }

@@ -14,18 +14,20 @@ use crate::session::Session;
 pub async fn run(session: &Session, command: PolicyCommand) -> exit::Result<Outcome> {
     let cluster = &session.cluster;
     match command {
-        PolicyCommand::Show { cluster: true } => Ok(shown(&cluster.fetch_cluster_retention().await?, None)),
+        PolicyCommand::Show { cluster: true } => {
+            Ok(policy_outcome(&cluster.fetch_cluster_retention().await?, None))
+        }
         PolicyCommand::Show { cluster: false } => {
             let found = cluster.fetch_retention(session.namespace_id().await?).await?;
             let state = (found.own.is_some(), found.is_held);
-            Ok(shown(&found.own.unwrap_or(found.cluster), Some(state)))
+            Ok(policy_outcome(&found.own.unwrap_or(found.cluster), Some(state)))
         }
         PolicyCommand::Preview { policy } => {
             let namespace = session.namespace_id().await?;
             let found = cluster.fetch_retention(namespace).await?;
-            let is_other = policy != PolicyArgs::default();
-            let other = is_other.then(|| policy.change(found.own.unwrap_or(found.cluster)));
-            Ok(previewed(&cluster.preview_retention(namespace, other).await?))
+            let is_modified = policy != PolicyArgs::default();
+            let modified = is_modified.then(|| policy.change(found.own.unwrap_or(found.cluster)));
+            Ok(preview_outcome(&cluster.preview_retention(namespace, modified).await?))
         }
         PolicyCommand::Set { policy, cluster: true, yes, .. } => {
             let policy = policy.change(cluster.fetch_cluster_retention().await?);
@@ -36,7 +38,7 @@ pub async fn run(session: &Session, command: PolicyCommand) -> exit::Result<Outc
                 ));
             }
             cluster.set_cluster_retention(policy).await?;
-            Ok(shown(&policy, None))
+            Ok(policy_outcome(&policy, None))
         }
         PolicyCommand::Set { policy, hold, release, inherit, yes, .. } => {
             let namespace = session.namespace_id().await?;
@@ -48,9 +50,12 @@ pub async fn run(session: &Session, command: PolicyCommand) -> exit::Result<Outc
             };
             let (after, is_held) = (own.unwrap_or(found.cluster), hold || (found.is_held && !release));
             if !yes && !is_held && (own != found.own || release) {
-                let going = cluster.preview_retention(namespace, Some(after)).await?;
-                if going.versions + going.removed > 0 {
-                    return Err(Failure::refused(format!("this {}: add --yes to do it", sentence(&going))));
+                let preview = cluster.preview_retention(namespace, Some(after)).await?;
+                if preview.versions + preview.removed > 0 {
+                    return Err(Failure::refused(format!(
+                        "this {}: add --yes to do it",
+                        summarize(&preview)
+                    )));
                 }
             }
             // Set a hold before changing the policy, and release it afterwards.
@@ -63,13 +68,13 @@ pub async fn run(session: &Session, command: PolicyCommand) -> exit::Result<Outc
             if release {
                 cluster.set_retention(namespace, RetentionChange::Hold(false)).await?;
             }
-            Ok(shown(&after, Some((own.is_some(), is_held))))
+            Ok(policy_outcome(&after, Some((own.is_some(), is_held))))
         }
     }
 }
 
 /// Formats a policy and, for a namespace, whether it is inherited or on hold.
-fn shown(policy: &Retention, namespace: Option<(bool, bool)>) -> Outcome {
+fn policy_outcome(policy: &Retention, namespace: Option<(bool, bool)>) -> Outcome {
     let until = |ms: u64| format!("until it is {} old", age(ms));
     let autosaves = AUTOSAVE_SPAN.as_secs() / 60;
     let mut lines = vec![
@@ -95,8 +100,8 @@ fn shown(policy: &Retention, namespace: Option<(bool, bool)>) -> Outcome {
         "trash_ms": policy.trash_ms,
     });
     if let Some((is_own, is_held)) = namespace {
-        let whose = if is_own { "of this namespace" } else { "of the cluster" };
-        lines.insert(0, ("policy", whose.to_owned()));
+        let origin = if is_own { "of this namespace" } else { "of the cluster" };
+        lines.insert(0, ("policy", origin.to_owned()));
         json["own"] = is_own.into();
         json["held"] = is_held.into();
         if is_held {
@@ -112,24 +117,24 @@ fn age(ms: u64) -> String {
     if hours.is_multiple_of(24) { counted(hours / 24, "day") } else { counted(hours, "hour") }
 }
 
-fn previewed(going: &RetentionPreview) -> Outcome {
+fn preview_outcome(preview: &RetentionPreview) -> Outcome {
     let json: Value = json!({
-        "bytes": going.bytes,
-        "versions": going.versions,
-        "files": going.files,
-        "removed": going.removed,
+        "bytes": preview.bytes,
+        "versions": preview.versions,
+        "files": preview.files,
+        "removed": preview.removed,
     });
-    Outcome::ok(sentence(going), json)
+    Outcome::ok(summarize(preview), json)
 }
 
 /// Summarises the bytes, versions and trash entries that a policy would delete.
-fn sentence(going: &RetentionPreview) -> String {
-    let removed = match going.removed {
+fn summarize(preview: &RetentionPreview) -> String {
+    let removed = match preview.removed {
         0 => String::new(),
         count => format!(", and {} in the trash", counted(count, "thing")),
     };
-    let (versions, files) = (counted(going.versions, "version"), counted(going.files, "file"));
-    format!("frees at most {} of old versions: {versions} of {files}{removed}", size(going.bytes))
+    let (versions, files) = (counted(preview.versions, "version"), counted(preview.files, "file"));
+    format!("frees at most {} of old versions: {versions} of {files}{removed}", size(preview.bytes))
 }
 
 #[cfg(test)]
@@ -141,7 +146,7 @@ mod tests {
     #[test]
     fn policies_are_shown() {
         let policy = Retention { every_ms: 36 * 3_600_000, ..Retention::default() };
-        let outcome = shown(&policy, Some((true, true)));
+        let outcome = policy_outcome(&policy, Some((true, true)));
         expect![[r#"
             policy               of this namespace
             every version        until it is 36 hours old; of one user's saves within 3 minutes, only the last
@@ -154,10 +159,10 @@ mod tests {
         "#]]
         .assert_eq(&outcome.text);
         assert_eq!(outcome.json["held"], true);
-        let going =
+        let preview =
             RetentionPreview { versions: 12_204, files: 830, bytes: 41 << 30, removed: 1, next: None };
         let text =
             "frees at most 44 GB of old versions: 12204 versions of 830 files, and 1 thing in the trash";
-        assert_eq!(sentence(&going), text);
+        assert_eq!(summarize(&preview), text);
     }
 }

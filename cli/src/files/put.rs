@@ -8,8 +8,8 @@ use client::{Namespace, Progress, TransferOptions, TreeReport, Uploader};
 use proto::namespace::{Attributes, Kind, Op};
 use types::{Error, Name, Nanos, Path, Result, counted, printable};
 
-use super::{follow, resolve_target, seconds, seen_from, stdin, summary, to_make, transferred};
-use crate::args::{Remote, Several};
+use super::{dry_run_summary, follow, rebase, resolve_target, seconds, stdin, summary, transfer_outcome};
+use crate::args::{PathList, Remote};
 use crate::exit::{self, Failure};
 use crate::output::{Outcome, size};
 use crate::progress::Bar;
@@ -18,10 +18,10 @@ use crate::session::Session;
 /// Uploads the sources, skipping unchanged entries.
 pub async fn put(
     session: &Session,
-    paths: &Several<PathBuf>,
+    paths: &PathList<PathBuf>,
     options: &TransferOptions,
 ) -> exit::Result<Outcome> {
-    let Several { sources, target: requested } = paths;
+    let PathList { sources, target: requested } = paths;
     let start = env::time::now();
     let (namespace, at) = follow(session, &requested.path).await?;
     let target = &Remote { path: at, ..requested.clone() };
@@ -59,7 +59,7 @@ pub async fn put(
             let into = directory(session, &namespace, target, options).await?;
             let (_bar, mut report) = (Bar::start(0, 0, progress.clone()), TreeReport::default());
             for source in several {
-                let path = own_name(source).and_then(|name| into.join(name));
+                let path = source_name(source).and_then(|name| into.join(name));
                 let stored = match path {
                     Ok(path) => store(&uploader, &progress, (source, &path), options).await,
                     Err(e) => Err(e),
@@ -74,22 +74,22 @@ pub async fn put(
         }
     };
     for item in &mut report.items {
-        let seen = Path::parse(&item.path).and_then(|path| seen_from(&requested.path, &target.path, &path));
+        let seen = Path::parse(&item.path).and_then(|path| rebase(&requested.path, &target.path, &path));
         item.path = seen.map_or(item.path.clone(), |path| path.to_string());
     }
     let mut outcome = outcome(&report, options.dry_run, session.sent_bytes(), seconds(start));
-    if options.delete && is_emptied(&report) {
+    if options.delete && was_source_empty(&report) {
         let path = &requested.path;
         let text = format!(
             "the source is empty: the contents of {path} are in the trash, see `cloudsync trash list`"
         );
-        outcome.complaints.push(text);
+        outcome.warnings.push(text);
     }
     Ok(outcome)
 }
 
 /// An empty source often means an unmounted disk.
-fn is_emptied(report: &TreeReport) -> bool {
+fn was_source_empty(report: &TreeReport) -> bool {
     report.removed > 0 && report.files + report.links == 0 && report.dirs <= 1 && report.failures.is_empty()
 }
 
@@ -135,7 +135,7 @@ async fn directory(
 }
 
 /// A source's name inside the destination directory.
-fn own_name(source: &LocalPath) -> Result<Name> {
+fn source_name(source: &LocalPath) -> Result<Name> {
     let name = source.file_name().ok_or_else(|| {
         Error::invalid("the path does not end in a name: specify the directory by its name")
     })?;
@@ -148,12 +148,12 @@ fn entry_name(disk: &dyn env::Disk, source: &LocalPath) -> Result<Option<Name>> 
     if found.is_dir() || disk.metadata(&source.join(".")).is_ok_and(|found| found.is_dir()) {
         return Ok(None);
     }
-    own_name(source).map(Some).map_err(|e| e.context(printable(source)))
+    source_name(source).map(Some).map_err(|e| e.context(printable(source)))
 }
 
 fn outcome(report: &TreeReport, is_dry_run: bool, bytes_sent: u64, seconds: f64) -> Outcome {
     let text = if is_dry_run {
-        to_make(report)
+        dry_run_summary(report)
     } else if report.files > 0 && report.files == report.unchanged && report.removed == 0 {
         let (files, bytes) = (counted(report.files, "file"), size(report.bytes));
         format!("nothing new in {files}, {bytes}; sent {} in {seconds:.1} s", size(bytes_sent))
@@ -166,7 +166,7 @@ fn outcome(report: &TreeReport, is_dry_run: bool, bytes_sent: u64, seconds: f64)
         )
     };
     let more = [("unchanged", report.unchanged), ("bytes_sent", bytes_sent)];
-    transferred("put", report, text, seconds, more)
+    transfer_outcome("put", report, text, seconds, more)
 }
 
 #[cfg(test)]
@@ -193,8 +193,8 @@ mod tests {
     #[test]
     fn an_empty_source_is_noticed() {
         let report = |files, removed| TreeReport { files, removed, dirs: 1, ..TreeReport::default() };
-        assert!(is_emptied(&report(0, 3)));
-        assert!(!is_emptied(&report(1, 3)) && !is_emptied(&report(0, 0)));
+        assert!(was_source_empty(&report(0, 3)));
+        assert!(!was_source_empty(&report(1, 3)) && !was_source_empty(&report(0, 0)));
     }
 
     #[test]
@@ -210,7 +210,7 @@ mod tests {
         let failures = vec![(PathBuf::from("d/a\nb"), Error::invalid("it is a pipe"))];
         let outcome = outcome(&TreeReport { failures, ..TreeReport::default() }, false, 0, 0.0);
         assert_eq!(outcome.exit, Exit::Error);
-        assert_eq!(outcome.complaints, [r"put d/a\nb: it is a pipe"]);
+        assert_eq!(outcome.warnings, [r"put d/a\nb: it is a pipe"]);
         assert!(outcome.text.ends_with("; 1 left out"), "{}", outcome.text);
         assert_eq!(outcome.json["failures"][0]["kind"], "invalid");
         assert_eq!(outcome.json["failures"][0]["path"], "d/a\nb");
@@ -225,7 +225,7 @@ mod tests {
         }
         report.skip(PathBuf::from("s"), "a socket");
         let outcome = outcome(&report, false, 0, 0.0);
-        let lines = &outcome.complaints;
+        let lines = &outcome.warnings;
         assert_eq!((lines.len(), lines[0].as_str()), (1 + 21 + 21 + 1, "s is a socket: not stored"));
         assert_eq!([&lines[21], &lines[43]], ["and 4980 more of this kind (denied)", "and 2000 more"]);
         assert!(outcome.text.ends_with("; 12000 left out (5000 denied, 5000 invalid)"), "{}", outcome.text);
@@ -236,7 +236,7 @@ mod tests {
         let mut report = TreeReport::default();
         report.skip(PathBuf::from("s"), "a socket");
         let outcome = outcome(&report, false, 0, 0.0);
-        assert_eq!((outcome.exit, outcome.complaints.len()), (Exit::Ok, 1));
+        assert_eq!((outcome.exit, outcome.warnings.len()), (Exit::Ok, 1));
     }
 
     #[test]

@@ -9,7 +9,7 @@ use crate::args::Remote;
 use crate::session::Session;
 
 /// The mode of a new file before the umask, as for shell redirection.
-const MODE_USUAL: u16 = 0o666;
+const DEFAULT_MODE: u16 = 0o666;
 
 /// Uploads standard input to `target`. Returns `Invalid` if `target` gives no file name.
 pub async fn store(
@@ -21,13 +21,14 @@ pub async fn store(
     if target.is_dir || target.path.is_root() {
         return Err(Error::invalid("standard input has no name: include a file name in the destination"));
     }
-    let there = namespace.look_for(&target.path).await?;
+    let existing = namespace.look_for(&target.path).await?;
     let (now, umask) = (session.env.clock.wall(), env::process::umask());
-    let attributes = attributes(there.as_ref(), now, umask);
-    let change = if there.is_some() { client::Change::Replace } else { client::Change::Create };
-    let state = FileState::of(&target.path, there)?;
-    let come = env::standard_input();
-    let pieces = stream::unfold(come, |mut come| async move { Some((come.recv().await?, come)) });
+    let attributes = attributes(existing.as_ref(), now, umask);
+    let change = if existing.is_some() { client::Change::Replace } else { client::Change::Create };
+    let state = FileState::of(&target.path, existing)?;
+    let receiver = env::standard_input();
+    let pieces =
+        stream::unfold(receiver, |mut receiver| async move { Some((receiver.recv().await?, receiver)) });
     let mut report = TreeReport::default();
     if is_dry_run {
         // Drain the pipe so that its writer does not fail.
@@ -43,9 +44,9 @@ pub async fn store(
 }
 
 /// An existing file keeps its permissions, as with `>`.
-fn attributes(there: Option<&Entry>, now: Millis, umask: u16) -> Attributes {
-    let kept = there.map(|there| there.attributes.clone()).unwrap_or_default();
-    let mode = kept.mode.unwrap_or(MODE_USUAL & !umask);
+fn attributes(existing: Option<&Entry>, now: Millis, umask: u16) -> Attributes {
+    let kept = existing.map(|existing| existing.attributes.clone()).unwrap_or_default();
+    let mode = kept.mode.unwrap_or(DEFAULT_MODE & !umask);
     Attributes { modified: Nanos::from(now), mode: Some(mode), executable: mode & 0o111 != 0, ..kept }
 }
 
@@ -60,9 +61,9 @@ mod tests {
     fn permissions_match_shell_redirection() {
         let new = attributes(None, Millis(5), 0o027);
         assert_eq!((new.mode, new.executable, new.modified), (Some(0o640), false, Nanos(5_000_000)));
-        let mut there = Entry::new("run", InodeId(1), Kind::File);
-        (there.attributes.mode, there.attributes.media_type) = (Some(0o755), "text/x-sh".into());
-        let kept = attributes(Some(&there), Millis(5), 0o077);
+        let mut existing = Entry::new("run", InodeId(1), Kind::File);
+        (existing.attributes.mode, existing.attributes.media_type) = (Some(0o755), "text/x-sh".into());
+        let kept = attributes(Some(&existing), Millis(5), 0o077);
         assert_eq!((kept.mode, kept.executable, kept.media_type.as_str()), (Some(0o755), true, "text/x-sh"));
     }
 }

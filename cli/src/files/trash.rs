@@ -15,14 +15,14 @@ use crate::session::Session;
 /// Runs a `trash` subcommand.
 pub async fn run(session: &Session, command: Trash) -> exit::Result<Outcome> {
     match command {
-        Trash::List { path } => Ok(listing(&removed_below(session, &path.path).await?)),
+        Trash::List { path } => Ok(listing(&list_removed(session, &path.path).await?)),
         Trash::Restore { id, path } => Ok(restore(session, Seq(id), path.map(|path| path.path)).await?),
         Trash::Empty { path, yes } => empty(session, &path.path, yes).await,
     }
 }
 
 /// Entries deleted from under a path, newest first.
-async fn removed_below(session: &Session, under: &Path) -> Result<Vec<Removed>> {
+async fn list_removed(session: &Session, under: &Path) -> Result<Vec<Removed>> {
     let (namespace, under) = follow(session, under).await?;
     let mut removed: Vec<Removed> = Vec::new();
     let mut before = None;
@@ -84,7 +84,7 @@ async fn restore(session: &Session, removed: Seq, target: Option<Path>) -> Resul
 
 /// Purges the entries listed now, but not entries deleted concurrently.
 async fn empty(session: &Session, under: &Path, yes: bool) -> exit::Result<Outcome> {
-    let removed = removed_below(session, under).await?;
+    let removed = list_removed(session, under).await?;
     let sum = removed.iter().map(bytes).sum();
     let what = format!("{} in the trash, {}", counted(removed.len() as u64, "thing"), size(sum));
     if !yes && !removed.is_empty() {
@@ -93,13 +93,13 @@ async fn empty(session: &Session, under: &Path, yes: bool) -> exit::Result<Outco
     let items: Vec<PurgeItem> = removed.iter().map(|one| PurgeItem::Removed(one.seq)).collect();
     let results = session.cluster.purge(follow(session, under).await?.0.id(), &items).await?;
     let failed = removed.iter().zip(&results).filter_map(|(one, result)| Some((one, result.as_ref().err()?)));
-    let complaints: Vec<String> =
+    let warnings: Vec<String> =
         failed.map(|(one, e)| format!("{}: {}", printable(&one.path), e.message())).collect();
-    let json = json!({ "removed": removed.len() - complaints.len(), "bytes": sum, "failures": complaints });
-    let exit = if complaints.is_empty() { Exit::Ok } else { Exit::Error };
+    let json = json!({ "removed": removed.len() - warnings.len(), "bytes": sum, "failures": warnings });
+    let exit = if warnings.is_empty() { Exit::Ok } else { Exit::Error };
     let text = match removed.len() {
         0 => "the trash is empty".to_owned(),
         _ => format!("removed {what}: garbage collection will free the space"),
     };
-    Ok(Outcome { text, json, complaints, exit })
+    Ok(Outcome { text, json, warnings, exit })
 }

@@ -99,7 +99,7 @@ pub async fn restore(session: &Session, path: &Path, version: Option<VersionId>)
             let op = Op::RestoreVersion { path: at, expect: Expect::Any, version };
             change(&namespace, op).await?
         }
-        None => namespace.bring_back(&at).await.map_err(|e| in_the_way(path, e))?,
+        None => namespace.bring_back(&at).await.map_err(|e| explain_existing_path(path, e))?,
     };
     let shown = printable(path.to_string());
     let text = match (version, done.version) {
@@ -112,7 +112,7 @@ pub async fn restore(session: &Session, path: &Path, version: Option<VersionId>)
 }
 
 /// If the file exists, the user probably meant to restore a version.
-fn in_the_way(path: &Path, error: Error) -> Error {
+fn explain_existing_path(path: &Path, error: Error) -> Error {
     if error.kind() != ErrorKind::Exists {
         return error;
     }

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use types::limits::JOURNAL_WAIT_MS_MAX;
 use types::{Path, Result, Seq, printable};
 
-use super::{follow, kind_word, seen_from};
+use super::{follow, kind_word, rebase};
 use crate::limits::JOURNAL_CATCH_UP;
 use crate::output::{Format, Outcome, time, write_out};
 use crate::session::Session;
@@ -45,7 +45,7 @@ pub async fn watch(session: &Session, watch: Watch, format: Format) -> Result<Ou
             .records
             .iter()
             .filter(|record| concerns(record, &at))
-            .map(|record| line(&as_seen(record, &watch.path, &at), format))
+            .map(|record| line(&rebase_record(record, &watch.path, &at), format))
             .collect();
         write_out(lines.as_bytes())?;
         cursor = page.records.last().map_or(cursor, |record| record.seq);
@@ -56,10 +56,10 @@ pub async fn watch(session: &Session, watch: Watch, format: Format) -> Result<Ou
 }
 
 /// Rebases a record's paths from the resolved path `at` onto the `requested` path.
-fn as_seen(record: &Record, requested: &Path, at: &Path) -> Record {
+fn rebase_record(record: &Record, requested: &Path, at: &Path) -> Record {
     let seen = |text: &str| {
         let path = Path::parse(text).ok().filter(|path| requested != at && path.is_within(at));
-        path.and_then(|path| seen_from(requested, at, &path).ok())
+        path.and_then(|path| rebase(requested, at, &path).ok())
             .map_or(text.to_owned(), |path| path.to_string())
     };
     let mut record = Record { path: seen(&record.path), ..record.clone() };
@@ -71,7 +71,7 @@ fn as_seen(record: &Record, requested: &Path, at: &Path) -> Record {
 
 /// Whether a change affects the path, a descendant or an ancestor.
 fn concerns(record: &Record, watched: &Path) -> bool {
-    let is_near = |text: &str| {
+    let is_related = |text: &str| {
         // Show a record with an unparsable path rather than hide it.
         Path::parse(text).map_or(true, |path| path.is_within(watched) || watched.is_within(&path))
     };
@@ -79,7 +79,7 @@ fn concerns(record: &Record, watched: &Path) -> bool {
         Change::Moved { source_path, .. } => Some(source_path),
         _ => None,
     };
-    is_near(&record.path) || source.is_some_and(|source| is_near(source))
+    is_related(&record.path) || source.is_some_and(|source| is_related(source))
 }
 
 fn reset(head: Seq, format: Format) -> String {

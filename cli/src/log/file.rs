@@ -57,7 +57,7 @@ impl Write for LogFile {
         if let Some(file) = *open {
             let found = self.disk.metadata(&self.path).ok();
             // If rotation fails, keep writing: a misplaced or oversized log is better than none.
-            let _ = match before(file, found.as_ref(), line.len()) {
+            let _ = match choose_preparation(file, found.as_ref(), line.len()) {
                 Preparation::Nothing => Ok(()),
                 Preparation::Open => self.open_as(&mut open),
                 Preparation::Rotate => rotate(&*self.disk, &self.path).and_then(|()| self.open_as(&mut open)),
@@ -77,7 +77,7 @@ fn id(found: &Metadata) -> FileId {
 }
 
 /// Chooses the action from the file currently at the log's path.
-fn before(open: FileId, found: Option<&Metadata>, line_size: usize) -> Preparation {
+fn choose_preparation(open: FileId, found: Option<&Metadata>, line_size: usize) -> Preparation {
     match found {
         Some(found) if id(found) != open => Preparation::Open,
         Some(found) if found.size > 0 && found.size + line_size as u64 > LOG_FILE_SIZE_MAX => {
@@ -121,17 +121,17 @@ mod tests {
             disk.metadata(path).unwrap()
         };
         let found = write(10);
-        assert_eq!(before(id(&found), Some(&found), 5), Preparation::Nothing);
-        assert_eq!(before(id(&found), None, 5), Preparation::Open, "it was renamed");
+        assert_eq!(choose_preparation(id(&found), Some(&found), 5), Preparation::Nothing);
+        assert_eq!(choose_preparation(id(&found), None, 5), Preparation::Open, "it was renamed");
         assert_eq!(
-            before(id(&found), Some(&write(10)), 5),
+            choose_preparation(id(&found), Some(&write(10)), 5),
             Preparation::Open,
             "it was renamed and a new file created"
         );
         let full = write(LOG_FILE_SIZE_MAX as usize);
-        assert_eq!(before(id(&full), Some(&full), 1), Preparation::Rotate);
+        assert_eq!(choose_preparation(id(&full), Some(&full), 1), Preparation::Rotate);
         assert_eq!(
-            before(id(&full), Some(&Metadata { size: 0, ..full }), 1),
+            choose_preparation(id(&full), Some(&Metadata { size: 0, ..full }), 1),
             Preparation::Nothing,
             "it was emptied"
         );

@@ -43,14 +43,14 @@ pub async fn access(session: &Session, command: AccessCommand) -> exit::Result<O
                 cluster.change_access(ChangeAccess { namespace, changes, valid_ms, partly }).await?;
             let what =
                 format!("can use {} as {}", described(session, namespace).await, AccessRole::from(role));
-            each(&who, &changed.results, changed.told, &what, partly)
+            report_results(&who, &changed.results, changed.told, &what, partly)
         }
         AccessCommand::Revoke { who, partly } => {
             let changes = who.iter().map(|who| (who.clone(), None)).collect();
             let change = ChangeAccess { namespace, changes, valid_ms: None, partly };
             let changed = cluster.change_access(change).await?;
             let what = format!("cannot use {} any more", described(session, namespace).await);
-            each(&who, &changed.results, changed.told, &what, partly)
+            report_results(&who, &changed.results, changed.told, &what, partly)
         }
         AccessCommand::Give { owner, yes } => {
             if !yes {
@@ -104,7 +104,7 @@ pub async fn access(session: &Session, command: AccessCommand) -> exit::Result<O
             let json = json!({ "who": who.to_string(), "reasons": json.collect::<Vec<_>>() });
             Ok(Outcome::ok(text, json))
         }
-        AccessCommand::Reach { .. } => unreachable!("needs no namespace: done above"),
+        AccessCommand::Reach { .. } => unreachable!("handled above, without a namespace"),
     }
 }
 
@@ -142,7 +142,7 @@ fn grant_json(grant: &AccessGrant) -> Value {
 }
 
 /// Reports each failed principal, and whether the change was applied to the rest.
-pub fn each(
+pub fn report_results(
     who: &[Principal],
     results: &[Result<()>],
     told: Told,
@@ -169,11 +169,11 @@ pub fn each(
     {
         return Err(Failure::from(error.clone()));
     }
-    outcome.complaints = failed.iter().map(|(who, e)| format!("{who}: {}", e.message())).collect();
+    outcome.warnings = failed.iter().map(|(who, e)| format!("{who}: {}", e.message())).collect();
     if !failed.is_empty() {
         outcome.exit = Exit::Error;
         if !partly {
-            outcome.complaints.push("nothing was changed: add --partly to do the rest".to_owned());
+            outcome.warnings.push("nothing was changed: add --partly to do the rest".to_owned());
         }
     }
     Ok(outcome)

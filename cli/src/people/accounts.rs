@@ -179,7 +179,7 @@ async fn create(session: &Session, new: CreateAccount, out: Option<PathBuf>) -> 
     });
     let mut outcome = Outcome::ok(text, json);
     if !alike.is_empty() {
-        outcome.complaints.push(format!("{login} looks like {}: users may confuse them", alike.join(", ")));
+        outcome.warnings.push(format!("{login} looks like {}: users may confuse them", alike.join(", ")));
     }
     Ok(outcome)
 }
@@ -194,7 +194,7 @@ async fn import(session: &Session, file: &Path) -> exit::Result<Outcome> {
     };
     let accounts = saved_text(&bytes).and_then(|text| from_csv(&text));
     let accounts = accounts.map_err(|e| Failure::usage(e.context(file.display())))?;
-    let (mut created, mut complaints) = (Vec::new(), Vec::new());
+    let (mut created, mut warnings) = (Vec::new(), Vec::new());
     for new in accounts {
         let login = new.login.clone();
         match session.cluster.create_account(new).await {
@@ -204,20 +204,20 @@ async fn import(session: &Session, file: &Path) -> exit::Result<Outcome> {
                     .context(format!("{login}: run the import again; existing accounts are kept"))
                     .into());
             }
-            Err(e) => complaints.push(format!("{login}: {}", e.message())),
+            Err(e) => warnings.push(format!("{login}: {}", e.message())),
         }
     }
     let lines: Vec<String> = created.iter().map(|(login, password)| format!("{login} {password}")).collect();
     let json = json!({
         "created": created.iter().map(|(login, password)| json!({ "login": login.as_str(), "password": password })).collect::<Vec<_>>(),
-        "failures": complaints,
+        "failures": warnings,
     });
     let text = format!("created {}\n{}", counted(created.len() as u64, "account"), lines.join("\n"));
     let mut outcome = Outcome::ok(text, json);
-    if !complaints.is_empty() {
+    if !warnings.is_empty() {
         outcome.exit = exit::Exit::Error;
     }
-    outcome.complaints = complaints;
+    outcome.warnings = warnings;
     Ok(outcome)
 }
 

@@ -9,7 +9,7 @@ use crate::args::PasswordArgs;
 /// Reads a password from standard input or a hidden prompt.
 pub fn read_password(args: PasswordArgs, prompt: &str) -> Result<String> {
     if !args.password_stdin {
-        return hidden(prompt);
+        return prompt_hidden(prompt);
     }
     let mut line = String::new();
     std::io::stdin().lock().read_line(&mut line).map_err(|e| Error::from(e).context("standard input"))?;
@@ -17,7 +17,7 @@ pub fn read_password(args: PasswordArgs, prompt: &str) -> Result<String> {
 }
 
 /// Prompts without echo.
-pub fn hidden(prompt: &str) -> Result<String> {
+pub fn prompt_hidden(prompt: &str) -> Result<String> {
     rpassword::prompt_password(prompt)
         .map_err(|e| Error::invalid(format!("cannot prompt for a password ({e}): use --password-stdin")))
 }

@@ -25,14 +25,14 @@ pub async fn sign_in(
     paste: bool,
 ) -> Result<SignedIn> {
     let proof = if paste {
-        pasted(env, client, line, device).await?
+        proof_from_paste(env, client, line, device).await?
     } else {
-        awaited(env, client, line, device).await?
+        proof_from_redirect(env, client, line, device).await?
     };
     client::sign_in(client, &line.endpoints, Transport::Quic, &proof).await
 }
 
-async fn pasted(env: &Env, client: &Client, line: &ClusterLine, device: &str) -> Result<Proof> {
+async fn proof_from_paste(env: &Env, client: &Client, line: &ClusterLine, device: &str) -> Result<Proof> {
     let sign_in = BrowserSignIn::new(&env.random, format!("http://127.0.0.1:{PORT}/"));
     let url = sign_in.url(client, &line.endpoints, Transport::Quic).await?;
     let address = ask(&format!(
@@ -43,8 +43,8 @@ async fn pasted(env: &Env, client: &Client, line: &ClusterLine, device: &str) ->
     sign_in.read(&address, device).unwrap_or_else(other)
 }
 
-async fn awaited(env: &Env, client: &Client, line: &ClusterLine, device: &str) -> Result<Proof> {
-    let (found, mut finds) = watch::channel(None);
+async fn proof_from_redirect(env: &Env, client: &Client, line: &ClusterLine, device: &str) -> Result<Proof> {
+    let (found, mut receiver) = watch::channel(None);
     let sign_in = Arc::new(std::sync::OnceLock::<BrowserSignIn>::new());
     let (known, name) = (sign_in.clone(), device.to_owned());
     let show = Arc::new(move |path: &str, query: &str| {
@@ -78,10 +78,11 @@ async fn awaited(env: &Env, client: &Client, line: &ClusterLine, device: &str) -
     eprintln!(
         "Sign in with your browser:\n\n  {url}\n\nNo browser on this machine? Stop this and add --paste."
     );
-    let late = |_| Err(Error::unavailable("sign-in timed out after ten minutes: begin again"));
-    let back = env::time::timeout(BROWSER_SIGN_IN_TIMEOUT, async {
-        let found = finds.wait_for(Option::is_some).await.map_err(|_| Error::internal("the page is gone"))?;
-        found.clone().expect("waited for")
+    let timed_out = |_| Err(Error::unavailable("sign-in timed out after ten minutes: begin again"));
+    let redirected = env::time::timeout(BROWSER_SIGN_IN_TIMEOUT, async {
+        let found =
+            receiver.wait_for(Option::is_some).await.map_err(|_| Error::internal("the page is gone"))?;
+        found.clone().expect("wait_for returned a value")
     });
-    back.await.unwrap_or_else(late)
+    redirected.await.unwrap_or_else(timed_out)
 }

@@ -8,7 +8,7 @@ use serde_json::json;
 use types::{DeviceId, Login, counted};
 
 use super::report;
-use crate::args::{DeviceCommand, TokenCommand, Which};
+use crate::args::{DeviceCommand, DeviceSelector, TokenCommand};
 use crate::exit;
 use crate::output::{Outcome, Table, day, time};
 use crate::session::Session;
@@ -22,7 +22,8 @@ pub async fn device(session: &Session, command: DeviceCommand) -> exit::Result<O
         }
         DeviceCommand::Remove { device, user } => {
             let login = user.map_or_else(|| session.login().cloned(), Ok)?;
-            let device: Option<DeviceId> = if let Which::Device(id) = device { Some(id) } else { None };
+            let device: Option<DeviceId> =
+                if let DeviceSelector::Device(id) = device { Some(id) } else { None };
             remove(session, &login, device).await
         }
     }

@@ -14,7 +14,7 @@ use super::accounts::used;
 use super::link::link_json;
 use super::report::{account_json, audit_event_json, device_json, reached_json};
 use crate::exit;
-use crate::files::fetched;
+use crate::files::download_outcome;
 use crate::output::Outcome;
 use crate::session::Session;
 
@@ -27,44 +27,45 @@ pub async fn export(session: &Session, dir: &LocalPath, user: Option<Login>) -> 
     let reached = cluster.list_reach(&who).await?;
     let devices = cluster.list_devices(&login).await?;
     let groups = groups(session, account.tenant, &who).await?;
-    let mut known = vec![
+    let mut documents = vec![
         ("account.json", account_json(&account, used(session).await.get(&login).copied())),
         ("devices.json", devices.iter().map(device_json).collect()),
         ("groups.json", groups.into()),
         ("access.json", reached.iter().map(reached_json).collect()),
     ];
     match cluster.list_links(&login).await {
-        Ok(links) => known.push(("links.json", links.iter().map(link_json).collect())),
+        Ok(links) => documents.push(("links.json", links.iter().map(link_json).collect())),
         // Older clusters do not support this request and have nothing to export.
         Err(e) if e.kind() == ErrorKind::Invalid => {}
         Err(e) => return Err(e.into()),
     }
-    let mut complaints = Vec::new();
+    let mut warnings = Vec::new();
     match cluster.list_audit_events().await {
         Ok(events) => {
             let events = events.iter().filter(|event| concerns(event, &login));
-            known.push(("audit.json", events.map(audit_event_json).collect()));
+            documents.push(("audit.json", events.map(audit_event_json).collect()));
         }
         Err(e) if e.kind() == ErrorKind::Denied => {
-            complaints.push("ask an administrator to export your audit log entries".to_owned());
+            warnings.push("ask an administrator to export your audit log entries".to_owned());
         }
         Err(e) => return Err(e.into()),
     }
     let disk = &session.env.disk;
-    let here = |e: std::io::Error| Error::from(e).context(dir.display());
-    disk.create_dir_all(dir).map_err(here)?;
-    for (name, value) in &known {
+    let with_dir = |e: std::io::Error| Error::from(e).context(dir.display());
+    disk.create_dir_all(dir).map_err(with_dir)?;
+    for (name, value) in &documents {
         let text = serde_json::to_string_pretty(value).map_err(|e| Error::internal(e.to_string()))? + "\n";
-        disk.write_atomic(&dir.join(name), text.as_bytes()).map_err(here)?;
+        disk.write_atomic(&dir.join(name), text.as_bytes()).map_err(with_dir)?;
     }
     let mut report = TreeReport::default();
     for namespace in reached.iter().filter(|namespace| namespace.owner == who.to_string()) {
         report.add(files(session, namespace, &dir.join("files")).await);
     }
-    let mut outcome = fetched(&report, false, session.received_bytes(), start.elapsed().as_secs_f64());
-    let known = counted(known.len() as u64, "file");
-    outcome.text = format!("exported {login}: account data in {known}; {}", outcome.text);
-    outcome.complaints.extend(complaints);
+    let mut outcome =
+        download_outcome(&report, false, session.received_bytes(), start.elapsed().as_secs_f64());
+    let documents = counted(documents.len() as u64, "file");
+    outcome.text = format!("exported {login}: account data in {documents}; {}", outcome.text);
+    outcome.warnings.extend(warnings);
     Ok(outcome)
 }
 

@@ -73,5 +73,5 @@ pub async fn group(session: &Session, command: GroupCommand) -> exit::Result<Out
 }
 
 fn outcome(who: &[Principal], changed: GroupChanged, what: &str) -> exit::Result<Outcome> {
-    super::access::each(who, &changed.results, changed.told, what, false)
+    super::access::report_results(who, &changed.results, changed.told, what, false)
 }

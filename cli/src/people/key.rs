@@ -26,7 +26,7 @@ pub async fn key(session: &Session, command: KeyCommand) -> exit::Result<Outcome
             let bounds = DeviceBounds { role: role.map(Into::into), namespaces, opened: None };
             let valid_ms = valid.map(|valid| valid.as_millis() as u64);
             let created = session.cluster.create_key(&login, CreateKey { name, bounds, valid_ms }).await?;
-            Ok(shown(&created))
+            Ok(key_outcome(&created))
         }
         KeyCommand::List => Ok(devices(session.cluster.list_devices(&login).await?, DeviceKind::Key)),
         KeyCommand::Expire { id, after: None } => remove(session, &login, Some(DeviceId(id))).await,
@@ -38,16 +38,16 @@ pub async fn key(session: &Session, command: KeyCommand) -> exit::Result<Outcome
             let valid_ms = old.expires.map(|end| end.0.saturating_sub(old.created.0));
             let new = CreateKey { name: old.name, bounds: old.bounds, valid_ms };
             let created = session.cluster.create_key(&login, new).await?;
-            let ended = expire(session, &login, old.id, after).await?;
-            let mut outcome = shown(&created);
-            outcome.complaints.push(ended.text);
+            let expiry = expire(session, &login, old.id, after).await?;
+            let mut outcome = key_outcome(&created);
+            outcome.warnings.push(expiry.text);
             Ok(outcome)
         }
     }
 }
 
 /// Formats a key as the standard AWS shell variables.
-fn shown(created: &KeyCreated) -> Outcome {
+fn key_outcome(created: &KeyCreated) -> Outcome {
     let (key, secret) = (created.key.to_string(), secret_text(&created.secret));
     Outcome::ok(
         format!("export AWS_ACCESS_KEY_ID={key}\nexport AWS_SECRET_ACCESS_KEY={secret}"),

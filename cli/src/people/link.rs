@@ -6,7 +6,7 @@ use proto::links::{LinkAction, LinkInfo, LinkUse};
 use serde_json::{Value, json};
 use types::{DeviceId, Error};
 
-use super::ask::{hidden, read_password};
+use super::ask::{prompt_hidden, read_password};
 use super::device::remove;
 use crate::args::{LinkCommand, PasswordArgs};
 use crate::exit;
@@ -25,7 +25,7 @@ pub async fn link(session: &Session, command: LinkCommand) -> exit::Result<Outco
         LinkCommand::Create { path, role, valid, downloads, password, password_stdin, name, out } => {
             let password = match (password_stdin, password) {
                 (true, _) => Some(read_password(PasswordArgs { password_stdin }, "")?),
-                (false, true) => Some(hidden("Link password: ")?),
+                (false, true) => Some(prompt_hidden("Link password: ")?),
                 (false, false) => None,
             };
             (path.path, role, valid, name, out, password, downloads)

@@ -6,7 +6,7 @@ use proto::shares::{AccessRole, ChangeAccess};
 use serde_json::{Value, json};
 use types::{Error, NamespaceId, Nanos, Path, Principal, counted, printable};
 
-use super::access::each;
+use super::access::report_results;
 use crate::args::{ShareRequest, SharedCommand, UnshareRequest};
 use crate::exit;
 use crate::output::{Outcome, Table};
@@ -28,7 +28,7 @@ pub async fn share(session: &Session, request: ShareRequest) -> exit::Result<Out
         session.cluster.close_folder(namespace, true).await?;
     }
     let what = format!("can use {} as {role}", printable(path.path.to_string()));
-    let mut outcome = each(&who, &changed.results, changed.told, &what, partly)?;
+    let mut outcome = report_results(&who, &changed.results, changed.told, &what, partly)?;
     outcome.json["namespace"] = namespace.0.into();
     Ok(outcome)
 }
@@ -54,7 +54,7 @@ pub async fn unshare(session: &Session, request: UnshareRequest) -> exit::Result
     let changed = session.cluster.change_access(change).await?;
     let ended = counted(changed.told.connections.into(), "session");
     let what = format!("cannot use {shown} any more; {ended} ended");
-    let mut outcome = each(&who, &changed.results, changed.told, &what, false)?;
+    let mut outcome = report_results(&who, &changed.results, changed.told, &what, false)?;
     for who in who.iter().take(ACCESS_CHECK_COUNT_MAX) {
         let reasons = session.cluster.explain_access(namespace, who).await.unwrap_or_default();
         if let Some(reason) = reasons.first() {
@@ -64,7 +64,7 @@ pub async fn unshare(session: &Session, request: UnshareRequest) -> exit::Result
             } else {
                 format!("of {}", reason.grant.who)
             };
-            outcome.complaints.push(format!("{who} still has access as {role}, because {through}"));
+            outcome.warnings.push(format!("{who} still has access as {role}, because {through}"));
         }
     }
     Ok(outcome)

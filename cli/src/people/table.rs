@@ -31,7 +31,7 @@ pub fn to_csv(accounts: &[AccountInfo]) -> Result<String> {
 
 /// Parses the active accounts and reports every invalid line.
 pub fn from_csv(text: &str) -> Result<Vec<CreateAccount>> {
-    let (mut header, mut accounts, mut wrong): (Option<Header>, _, _) = (None, Vec::new(), Vec::new());
+    let (mut header, mut accounts, mut errors): (Option<Header>, _, _) = (None, Vec::new(), Vec::new());
     for record in records(text) {
         let record = record.map_err(|e| Error::invalid(format!("invalid CSV: {e}")))?;
         let line = record.position().map_or(0, |position| position.line());
@@ -44,14 +44,14 @@ pub fn from_csv(text: &str) -> Result<Vec<CreateAccount>> {
         };
         match columns.account(&record) {
             Ok(account) => accounts.extend(account),
-            Err(e) => wrong.push(format!("line {line}: {}", e.message())),
+            Err(e) => errors.push(format!("line {line}: {}", e.message())),
         }
     }
     if header.is_none() {
         let text = format!("the first line must name the columns: {}", COLUMNS.join(","));
         return Err(Error::invalid(text));
     }
-    if wrong.is_empty() { Ok(accounts) } else { Err(Error::invalid(wrong.join("; "))) }
+    if errors.is_empty() { Ok(accounts) } else { Err(Error::invalid(errors.join("; "))) }
 }
 
 /// Splits rows with the header's delimiter.

@@ -52,7 +52,7 @@ pub async fn ask_if_running<T: DeserializeOwned>(
     };
     let answer = match request {
         ControlRequest::Status { wait: true, .. } => exchange.await,
-        _ => time::timeout(SYNC_CONTROL_TIMEOUT, exchange).await.unwrap_or_else(late),
+        _ => time::timeout(SYNC_CONTROL_TIMEOUT, exchange).await.unwrap_or_else(timed_out),
     };
     answer.map_err(|e| e.context("the sync daemon"))?.map(Some)
 }
@@ -80,15 +80,16 @@ pub async fn serve<F>(mut stream: UnixStream, handle: impl FnOnce(ControlRequest
 where
     F: Future<Output = Result<serde_json::Value>> + Send + 'static,
 {
-    let answer = match time::timeout(SYNC_CONTROL_TIMEOUT, receive(&mut stream)).await.unwrap_or_else(late) {
-        Ok(request) => tokio::select! {
-            answer = env::task::spawn(handle(request)) => {
-                answer.unwrap_or_else(|e| Err(Error::internal(e.to_string())))
-            }
-            _ = stream.read_u8() => return,
-        },
-        Err(e) => Err(e),
-    };
+    let answer =
+        match time::timeout(SYNC_CONTROL_TIMEOUT, receive(&mut stream)).await.unwrap_or_else(timed_out) {
+            Ok(request) => tokio::select! {
+                answer = env::task::spawn(handle(request)) => {
+                    answer.unwrap_or_else(|e| Err(Error::internal(e.to_string())))
+                }
+                _ = stream.read_u8() => return,
+            },
+            Err(e) => Err(e),
+        };
     let _ = time::timeout(SYNC_CONTROL_TIMEOUT, send(&mut stream, &answer)).await; // The client may be gone.
 }
 
@@ -108,6 +109,6 @@ async fn receive<T: DeserializeOwned>(stream: &mut UnixStream) -> Result<T> {
         .map_err(|e| Error::invalid(format!("unreadable message ({e}): restart the daemon after an upgrade")))
 }
 
-fn late<T>(_: time::Elapsed) -> Result<T> {
+fn timed_out<T>(_: time::Elapsed) -> Result<T> {
     Err(Error::unavailable(format!("no answer within {} seconds", SYNC_CONTROL_TIMEOUT.as_secs())))
 }

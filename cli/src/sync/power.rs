@@ -9,14 +9,14 @@ const SUPPLIES: &str = "/sys/class/power_supply";
 /// Whether a battery that powers the system is discharging.
 pub fn is_on_battery(disk: &dyn Disk) -> bool {
     disk.read_dir(Path::new(SUPPLIES)).unwrap_or_default().iter().any(|name| {
-        let says = |file: &str, want: &str| {
+        let has_value = |file: &str, want: &str| {
             // Files in sysfs do not report their true length.
             let mut text = [0; 32];
             let file = disk.open(&Path::new(SUPPLIES).join(name).join(file), OpenMode::Read);
             let size = file.and_then(|file| file.read_at(&mut text, 0)).unwrap_or(0);
             text[..size].trim_ascii() == want.as_bytes()
         };
-        says("type", "Battery") && says("status", "Discharging") && !says("scope", "Device")
+        has_value("type", "Battery") && has_value("status", "Discharging") && !has_value("scope", "Device")
     })
 }
 

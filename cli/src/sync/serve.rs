@@ -30,7 +30,7 @@ use crate::serve::notify;
 
 /// How the daemon runs.
 #[derive(Debug)]
-pub struct Serving {
+pub struct DaemonOptions {
     /// The folder to sync; `None` for all.
     pub only: Option<PathBuf>,
     /// The status page's address.
@@ -41,14 +41,14 @@ pub struct Serving {
 }
 
 /// Runs until SIGTERM or Ctrl-C. Fails if another daemon is running for the same credential file.
-pub async fn run(profile: &SyncProfile, global: &Global, serving: Serving) -> Result<Outcome> {
+pub async fn run(profile: &SyncProfile, global: &Global, options: DaemonOptions) -> Result<Outcome> {
     let running = || Error::exists("sync is already running: see `cloudsync sync status`");
     let _lock = profile.try_lock("daemon.lock")?.ok_or_else(running)?;
     let mut stop = Stop::listen(STOP_TIMEOUT, "a disk is not responding, exiting anyway; no data is lost")?;
     let _ = env::process::raise_descriptor_limit(); // A low limit only means fewer transfers at once.
-    let daemon = Arc::new(SyncDaemon::new(profile, global, serving.only));
+    let daemon = Arc::new(SyncDaemon::new(profile, global, options.only));
     daemon.reload(None).await?;
-    let page = match serving.page {
+    let page = match options.page {
         Some(address) => Some(page::start(daemon.clone(), address).await?),
         None => None,
     };
@@ -56,10 +56,10 @@ pub async fn run(profile: &SyncProfile, global: &Global, serving: Serving) -> Re
     let mut tasks = JoinSet::new();
     tasks.spawn(accept(control::listen(profile)?, daemon.clone(), url.clone()));
     tasks.spawn(follow_power(daemon.clone()));
-    if serving.has_tray {
+    if options.has_tray {
         tasks.spawn(tray::show(daemon.clone(), url));
     }
-    let outcome = if serving.once {
+    let outcome = if options.once {
         tokio::select! {
             report = daemon.flush(None) => Ok(report.outcome(true)),
             () = stop.requested() => Err(Error::unavailable("stopped: run the same command to continue")),
@@ -139,9 +139,9 @@ async fn log_changes(daemon: Arc<SyncDaemon>) {
         let changed = daemon.changed();
         for folder in daemon.report(None).folders {
             let state = folder.status.state;
-            let is_passing = matches!(state, FolderState::Starting | FolderState::Syncing);
+            let is_transitional = matches!(state, FolderState::Starting | FolderState::Syncing);
             let summary = (state, folder.status.guard.clone(), folder.status.conflicts);
-            if is_passing || logged.insert(folder.dir.clone(), summary.clone()) == Some(summary) {
+            if is_transitional || logged.insert(folder.dir.clone(), summary.clone()) == Some(summary) {
                 continue;
             }
             let facts: Vec<String> = std::iter::once(folder.summary()).chain(folder.details()).collect();

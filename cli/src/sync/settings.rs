@@ -63,7 +63,7 @@ impl SyncSettings {
     }
 
     /// The folder that contains an absolute path, and the path from that folder's root.
-    pub fn holder(&self, path: &LocalPath) -> Result<(&FolderEntry, PathBuf)> {
+    pub fn containing_folder(&self, path: &LocalPath) -> Result<(&FolderEntry, PathBuf)> {
         let found = self.folders.iter().find_map(|folder| {
             let inner = path.strip_prefix(&folder.dir).ok()?.to_owned();
             Some((folder, inner))
@@ -118,7 +118,7 @@ impl SyncSettings {
         }
         for (index, folder) in self.folders.iter().enumerate() {
             folder.check().map_err(|e| e.context(printable(&folder.dir)))?;
-            self.folders[..index].iter().try_for_each(|other| folder.check_apart(other))?;
+            self.folders[..index].iter().try_for_each(|other| folder.check_no_overlap(other))?;
         }
         Ok(())
     }
@@ -138,7 +138,7 @@ impl FolderEntry {
         self.remote_location().map(drop)
     }
 
-    fn check_apart(&self, other: &Self) -> Result<()> {
+    fn check_no_overlap(&self, other: &Self) -> Result<()> {
         let (dir, other_dir) = (printable(&self.dir), printable(&other.dir));
         if self.dir.starts_with(&other.dir) || other.dir.starts_with(&self.dir) {
             return Err(Error::exists(format!(
@@ -192,8 +192,8 @@ mod tests {
     #[test]
     fn a_path_belongs_to_the_folder_above_it() {
         let settings = SyncSettings::parse(&(folder("/a", "/1") + &folder("/ab", "/2"))).unwrap();
-        let (found, inner) = settings.holder(LocalPath::new("/ab/c/d")).unwrap();
+        let (found, inner) = settings.containing_folder(LocalPath::new("/ab/c/d")).unwrap();
         assert_eq!((found.remote.as_str(), inner), ("/2", PathBuf::from("c/d")));
-        assert!(settings.holder(LocalPath::new("/abc")).is_err());
+        assert!(settings.containing_folder(LocalPath::new("/abc")).is_err());
     }
 }

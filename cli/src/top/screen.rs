@@ -26,10 +26,10 @@ impl Screen {
     /// Switches standard output to the alternate screen.
     pub fn enter() -> Self {
         IS_OPEN.store(true, Ordering::SeqCst);
-        let say = std::panic::take_hook();
+        let previous_hook = std::panic::take_hook();
         std::panic::set_hook(Box::new(move |panic| {
             leave();
-            say(panic);
+            previous_hook(panic);
         }));
         set_terminal(&["-icanon", "-echo", "min", "1"]);
         show(ENTER);
@@ -37,19 +37,19 @@ impl Screen {
     }
 
     /// Shows frames until they end or the user types `q`. A signal terminates the program with its default action.
-    pub async fn show(self, pictures: impl Future<Output = Result<()>>) -> Result<()> {
+    pub async fn show(self, frames: impl Future<Output = Result<()>>) -> Result<()> {
         let mut interrupt = signal(SignalKind::interrupt()).map_err(Error::from)?;
         let mut terminate = signal(SignalKind::terminate()).map_err(Error::from)?;
         let mut hangup = signal(SignalKind::hangup()).map_err(Error::from)?;
-        let ended = tokio::select! {
-            done = pictures => return done,
+        let received = tokio::select! {
+            done = frames => return done,
             () = quit() => return Ok(()),
             _ = interrupt.recv() => Signal::Interrupt,
             _ = terminate.recv() => Signal::Terminate,
             _ = hangup.recv() => Signal::Hangup,
         };
         drop(self);
-        end_by(ended)
+        end_by(received)
     }
 }
 

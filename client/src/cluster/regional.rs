@@ -22,7 +22,7 @@ impl Cluster {
     /// Moves suspect voters to the end and, for a local read, this region's voters to the front.
     pub(super) fn order_by_region(&self, map: &ClusterMap, voters: &mut [NodeId], is_local: bool) {
         voters.sort_by_cached_key(|id| {
-            (self.is_doubtful(map, *id), is_local && map.region_of(*id) != self.region)
+            (self.is_suspect(map, *id), is_local && map.region_of(*id) != self.region)
         });
     }
 
@@ -41,7 +41,7 @@ impl Cluster {
             // The partition's home follows its writers.
             request.body = Bytes::from(vec![self.region.0]);
         }
-        self.check_doubtful(&map, node, left()).await?;
+        self.check_suspect(&map, node, left()).await?;
         let started = time::now();
         let (reply, is_alive) = self.call_and_ping(node, request.clone(), left()).await;
         match reply.as_ref().map_err(Error::kind) {
@@ -75,7 +75,7 @@ impl Cluster {
         if !map.has_regions() || map.region_of(node) == self.region {
             return self.call_node(node, request, timeout).await;
         }
-        self.check_doubtful(&map, node, timeout).await?;
+        self.check_suspect(&map, node, timeout).await?;
         let is_up = |map: &ClusterMap| map.nodes.get(&node).is_some_and(|node| node.up);
         tokio::select! {
             biased;
@@ -85,13 +85,13 @@ impl Cluster {
     }
 
     /// Fails if the node is suspect and does not answer a ping.
-    async fn check_doubtful(&self, map: &ClusterMap, node: NodeId, timeout: Duration) -> Result<()> {
-        if !self.is_doubtful(map, node) {
+    async fn check_suspect(&self, map: &ClusterMap, node: NodeId, timeout: Duration) -> Result<()> {
+        if !self.is_suspect(map, node) {
             return Ok(());
         }
         let is_skipped = self.silent().get(&node).is_some_and(|since| since.elapsed() < SILENT_SKIP_TIME);
         let timeout = timeout.min(PING_TIMEOUT + map.round_trip(self.region, map.region_of(node)));
-        if is_skipped || !self.answers(node, timeout).await {
+        if is_skipped || !self.responds_to_ping(node, timeout).await {
             return Err(Error::unavailable(format!("node {node} does not answer")));
         }
         self.silent().remove(&node);
@@ -108,7 +108,7 @@ impl Cluster {
         let mut call = pin!(self.call_node(node, request, timeout));
         let pinged = async {
             time::sleep(timeout / 2).await;
-            self.answers(node, timeout).await
+            self.responds_to_ping(node, timeout).await
         };
         tokio::select! {
             biased;
@@ -117,7 +117,7 @@ impl Cluster {
         }
     }
 
-    async fn answers(&self, node: NodeId, timeout: Duration) -> bool {
+    async fn responds_to_ping(&self, node: NodeId, timeout: Duration) -> bool {
         !self.call_node(node, ping(), timeout).await.is_err_and(|e| e.kind() == ErrorKind::Unavailable)
     }
 
@@ -125,7 +125,7 @@ impl Cluster {
     /// the others.
     pub(super) async fn refresh_from_regions(&self, map: &ClusterMap, have: Epoch) {
         let mut nodes = Vec::from_iter(map.nodes.keys().copied());
-        nodes.sort_by_cached_key(|id| (!self.is_doubtful(map, *id), self.env.random.u64()));
+        nodes.sort_by_cached_key(|id| (!self.is_suspect(map, *id), self.env.random.u64()));
         let chosen = BTreeMap::from_iter(nodes.into_iter().map(|id| (map.region_of(id), id)));
         let mut targets = Vec::from_iter(chosen.into_values().filter_map(|id| self.target(map, id)));
         // All addresses in the map may be out of date.
@@ -153,11 +153,11 @@ impl Cluster {
     }
 
     fn target(&self, map: &ClusterMap, node: NodeId) -> Option<Target> {
-        let address = self.where_now(node, map.nodes.get(&node)?.native);
+        let address = self.current_address(node, map.nodes.get(&node)?.native);
         Some(Target { transport: self.transport(), address, node: Some(node) })
     }
 
-    fn is_doubtful(&self, map: &ClusterMap, node: NodeId) -> bool {
+    fn is_suspect(&self, map: &ClusterMap, node: NodeId) -> bool {
         map.nodes.get(&node).is_none_or(|node| !node.up)
             || self.silent().get(&node).is_some_and(|since| since.elapsed() < SILENT_PING_TIME)
     }

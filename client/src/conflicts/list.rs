@@ -40,10 +40,11 @@ async fn visit(
 ) -> Result<(Vec<SyncConflict>, Vec<(NamespaceId, Path)>)> {
     let view = View { namespace: namespace.id(), freshness: Freshness::Linearizable };
     let mounts = namespace.cluster().ask(namespace.id().slot(), &ListMounts { view }).await;
-    let mounts = or_nothing(mounts.map(|list| list.mounts))?;
-    let mounts = mounts.into_iter().filter_map(|(id, path)| Some((id, below(&top, &path).ok()?))).collect();
+    let mounts = or_empty(mounts.map(|list| list.mounts))?;
+    let mounts =
+        mounts.into_iter().filter_map(|(id, path)| Some((id, join_paths(&top, &path).ok()?))).collect();
 
-    let records = or_nothing(namespace.list_whole_dir(&records_dir()).await)?;
+    let records = or_empty(namespace.list_whole_dir(&records_dir()).await)?;
     let records = records.into_iter().filter_map(|record| Some((RecordLabel::of(&record)?, record)));
     let records: Vec<(RecordLabel, Entry)> = records.take(CONFLICT_LIST_COUNT_MAX).collect();
     let moved = find_moved(&namespace, &records).await?;
@@ -64,11 +65,11 @@ async fn describe(
     // The file's directory may have been shared since, which moves it to another namespace.
     let (holder, inner) = namespace.follow_to_entry(&path).await?;
     Ok(SyncConflict {
-        path: below(top, &path).unwrap_or(path),
+        path: join_paths(top, &path).unwrap_or(path),
         device,
         mine_at: (namespace.id(), records_dir().join(Name::parse(&mine.name)?)?),
         mine,
-        theirs: or_nothing(holder.stat(&inner).await)?,
+        theirs: or_empty(holder.stat(&inner).await)?,
         theirs_at: (holder.id(), inner),
     })
 }
@@ -94,7 +95,7 @@ async fn find_moved(
         if !listed.insert(dir.clone()) {
             continue;
         }
-        for entry in or_nothing(namespace.list_whole_dir(&dir).await)? {
+        for entry in or_empty(namespace.list_whole_dir(&dir).await)? {
             entry_count += 1;
             if wanted.remove(&entry.inode) {
                 found.insert(entry.inode, dir.join(Name::parse(&entry.name)?)?);
@@ -109,15 +110,15 @@ async fn find_moved(
 
 /// The inode and its old directory, if it still exists but not at `path`.
 async fn has_moved(namespace: &Namespace, inode: InodeId, path: Path) -> Result<Option<(InodeId, Path)>> {
-    if or_nothing(namespace.stat(&path).await)?.is_some_and(|entry| entry.inode == inode) {
+    if or_empty(namespace.stat(&path).await)?.is_some_and(|entry| entry.inode == inode) {
         return Ok(None);
     }
-    let found = or_nothing(namespace.find(&FileRef::Inode(inode)).await)?;
+    let found = or_empty(namespace.find(&FileRef::Inode(inode)).await)?;
     Ok(found.and(path.split_last()).map(|(dir, _)| (inode, dir)))
 }
 
 /// Returns an empty result if the path is missing, hidden from the caller or not a directory.
-fn or_nothing<T: Default>(answer: Result<T>) -> Result<T> {
+fn or_empty<T: Default>(answer: Result<T>) -> Result<T> {
     match answer {
         Err(e) if matches!(e.kind(), ErrorKind::NotFound | ErrorKind::Denied | ErrorKind::Invalid) => {
             Ok(T::default())
@@ -126,6 +127,6 @@ fn or_nothing<T: Default>(answer: Result<T>) -> Result<T> {
     }
 }
 
-fn below(top: &Path, path: &Path) -> Result<Path> {
+fn join_paths(top: &Path, path: &Path) -> Result<Path> {
     Path::try_from(top.names().iter().chain(path.names()).cloned().collect::<Vec<Name>>())
 }

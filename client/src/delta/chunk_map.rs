@@ -1,4 +1,4 @@
-//! Relates the chunks of a new content to those of an old one.
+//! Relates a file's new chunks to its old ones.
 //!
 //! Owns: finding equal chunks, and guessing where the predecessor of a changed chunk was. Pure.
 

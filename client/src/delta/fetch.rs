@@ -246,7 +246,7 @@ impl FileFetch<'_> {
         let read = move |chunk| blocks.get_patched(chunk, ChunkKind::Data, base.clone());
         let (bytes, patch_size) = self.remote.with_ticket(chunk.id, read).await?;
         self.odds.record(patch_size, bytes.len());
-        let bytes = of_listed_size(bytes, chunk)?;
+        let bytes = check_size(bytes, chunk)?;
         let written = self.with_target(move |target| write(target, &bytes, position)).await;
         drop(permit);
         // The size of a patch is known only afterwards. The next attempts wait for this one.
@@ -259,7 +259,7 @@ impl FileFetch<'_> {
         if blocks.edge.is_none() && blocks.lan.is_none() {
             match self.remote.with_ticket(chunk.id, |chunk| blocks.get_cached(chunk, ChunkKind::Data)).await {
                 Err(e) if e.kind() == ErrorKind::Invalid => {} // An older server.
-                read => return of_listed_size(read?, chunk),
+                read => return check_size(read?, chunk),
             }
         }
         let (size, content) = (chunk.size.into(), Content::Chunks(vec![chunk]));
@@ -269,7 +269,7 @@ impl FileFetch<'_> {
         );
         let download = Download::of(self.context.blocks.clone(), listed, 0..size).await?;
         let bytes = download.read(0..size).boxed().next().await;
-        bytes.ok_or_else(|| Error::internal("a chunk has bytes"))?
+        bytes.ok_or_else(|| Error::internal("reading a chunk returned no bytes"))?
     }
 
     async fn with_target<T: Send + 'static>(
@@ -285,7 +285,7 @@ impl FileFetch<'_> {
     }
 }
 
-fn of_listed_size(bytes: Bytes, chunk: ChunkRef) -> Result<Bytes> {
+fn check_size(bytes: Bytes, chunk: ChunkRef) -> Result<Bytes> {
     if bytes.len() != chunk.size as usize {
         return Err(Error::corrupt(format!("chunk {} is not as long as its manifest says", chunk.id)));
     }

@@ -1,4 +1,4 @@
-//! Builds and stores the manifest of an upload whose new chunks are stored.
+//! Builds and stores an upload's manifest, once its new chunks are stored.
 //!
 //! Owns: getting every chunk touched in the current GC epoch, including the unchanged ones (I-GC). A server
 //! touches those when it receives the leaves of the previous version.
@@ -31,7 +31,7 @@ pub(super) struct ManifestWriter<'a> {
     pub file: &'a Arc<dyn File>,
     /// The file's chunks.
     pub map: &'a ChunkMap,
-    /// Unchanged chunks have none.
+    /// Receipts of the stored chunks. Unchanged chunks have none.
     pub receipts: BTreeMap<ChunkId, Receipt>,
 }
 
@@ -107,7 +107,7 @@ impl ManifestWriter<'_> {
         let index = self.map.find(id, 0).expect("nodes are stored after their children");
         let (chunk, offset, file) =
             (self.map.chunks()[index], self.map.range(index).start, self.file.clone());
-        let _room = self.sender.context.upload_window.take(chunk.size).await;
+        let _permit = self.sender.context.upload_window.take(chunk.size).await;
         let read = move || {
             let bytes = read_chunk(&*file, chunk, offset).map_err(unreadable)?.ok_or_else(changed)?;
             Ok((id, chunk::possession(&bytes), bytes))

@@ -42,11 +42,11 @@ impl PatchOdds {
 
     /// Records the size of an attempt's patch, and returns whether it is small enough to be worthwhile.
     pub(super) fn record(&self, patch_size: usize, chunk_size: usize) -> bool {
-        let pays = patch_size < chunk_size - chunk_size / 8;
-        if pays {
+        let is_worthwhile = patch_size < chunk_size - chunk_size / 8;
+        if is_worthwhile {
             self.tally.lock().expect("lock poisoned").miss_count = 0;
         }
-        pays
+        is_worthwhile
     }
 }
 

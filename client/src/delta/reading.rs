@@ -52,7 +52,7 @@ pub(super) async fn count_present(
     chunks: impl Iterator<Item = (ChunkRef, u64)> + Send,
 ) -> Result<usize> {
     let check = |(chunk, offset): (ChunkRef, u64)| async move {
-        let (_room, file) = (context.local_window.take(chunk.size).await, file.clone());
+        let (_permit, file) = (context.local_window.take(chunk.size).await, file.clone());
         env::task::blocking(move || has_chunk(&*file, chunk, offset).map_err(unreadable)).await
     };
     let mut checks = stream::iter(chunks).map(check).buffered(VERIFY_CHUNK_COUNT_MAX).boxed();

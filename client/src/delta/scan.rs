@@ -62,11 +62,11 @@ impl FileScan<'_> {
         let end_of =
             |chunks: &[ChunkRef]| offset + chunks.iter().map(|chunk| u64::from(chunk.size)).sum::<u64>();
         // A boundary depends on the byte after it, so the last match is cut again unless the file ends there.
-        let sure = if end_of(found) == size { found } else { &found[..found.len().saturating_sub(1)] };
-        for chunk in sure {
+        let confirmed = if end_of(found) == size { found } else { &found[..found.len().saturating_sub(1)] };
+        for chunk in confirmed {
             self.send(Scanned::Unchanged(*chunk)).await?;
         }
-        Ok((end_of(sure), end_of(found)))
+        Ok((end_of(confirmed), end_of(found)))
     }
 
     /// Cuts chunks from `offset` until one that ends after `checked_end` is an old chunk, or the file ends.
@@ -120,6 +120,9 @@ impl FileScan<'_> {
     }
 
     async fn send(&self, scanned: Scanned) -> Result<()> {
-        self.output.send(scanned).await.map_err(|_| Error::internal("the upload ended before its file"))
+        self.output
+            .send(scanned)
+            .await
+            .map_err(|_| Error::internal("the upload stopped before the end of the file"))
     }
 }

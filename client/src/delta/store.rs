@@ -148,7 +148,7 @@ async fn store_scanned(
                 }
             }
             Some(stored) = in_flight.next() => {
-                let (id, receipt, _room) = stored?;
+                let (id, receipt, _permit) = stored?;
                 receipts.insert(id, receipt);
             }
             else => return Ok((chunks, receipts)),

@@ -15,7 +15,7 @@ use crate::local::local;
 use crate::transfer::{HARD_LINK_ATTRIBUTE, TransferOptions};
 
 /// Prefix of the attributes that unprivileged users may set on their own files.
-const OF_USERS: &str = "user.";
+const USER_PREFIX: &str = "user.";
 
 /// Sets the permissions and modification time of an entry we own. Sets only the time on file systems without
 /// permissions, such as FAT.
@@ -39,7 +39,7 @@ pub(super) enum Xattrs {
     /// Restore none.
     None,
     /// Only user attributes. System attributes could give a file privileges that its uploader never had.
-    OfUsers,
+    User,
     /// User and system attributes.
     All,
 }
@@ -49,7 +49,7 @@ impl Xattrs {
     pub(super) fn of(options: &TransferOptions) -> Self {
         match options {
             TransferOptions { system_xattrs: true, .. } => Self::All,
-            TransferOptions { xattrs: true, .. } => Self::OfUsers,
+            TransferOptions { xattrs: true, .. } => Self::User,
             _ => Self::None,
         }
     }
@@ -58,7 +58,7 @@ impl Xattrs {
     fn wanted(self, attributes: &Attributes) -> impl Iterator<Item = (&OsStr, &[u8])> {
         let is_wanted = move |name: &str| match self {
             Self::None => false,
-            Self::OfUsers => name.starts_with(OF_USERS),
+            Self::User => name.starts_with(USER_PREFIX),
             Self::All => name != HARD_LINK_ATTRIBUTE,
         };
         let wanted = attributes.xattrs.iter().filter(move |(name, _)| is_wanted(name));
@@ -78,8 +78,9 @@ impl Xattrs {
             return Ok(false);
         }
         let has = disk.xattrs(path).map_err(local)?;
-        let is_there = |(name, value): (&OsStr, &[u8])| has.iter().any(|has| has.0 == name && has.1 == value);
-        Ok(!self.wanted(attributes).all(is_there))
+        let is_present =
+            |(name, value): (&OsStr, &[u8])| has.iter().any(|has| has.0 == name && has.1 == value);
+        Ok(!self.wanted(attributes).all(is_present))
     }
 
     /// Sets all attributes, continuing past failures, and returns the first error.
@@ -125,7 +126,7 @@ mod tests {
     #[test]
     fn attributes_grant_no_rights_unless_requested() {
         check(Xattrs::None, &[]);
-        check(Xattrs::OfUsers, &["user.a", "user.b"]);
+        check(Xattrs::User, &["user.a", "user.b"]);
         let all =
             ["security.capability", "system.posix_acl_access", "trusted.x", "user.a", "user.b", "userx"];
         check(Xattrs::All, &all);

@@ -21,11 +21,11 @@ use types::{Error, ErrorKind, NamespaceId, Path, Result};
 use super::attributes::{Xattrs, set_attributes};
 use super::file::existing_metadata;
 use super::partial::{is_partial, sweep};
-use super::remove::{Remover, Within};
+use super::remove::{ParentDir, Remover};
 use super::rules::Rules;
 use super::target::{check_destination, filling_mode, modified, refill_modes};
 use crate::local::local;
-use crate::transfer::{Change, IGNORE_FILE, Item, TransferOptions, TreeReport, is_one_time};
+use crate::transfer::{Change, IGNORE_FILE, Item, TransferOptions, TreeReport, is_same_mtime};
 
 /// A directory being filled. Dropping it reverts any temporary permissions.
 #[derive(Debug)]
@@ -38,12 +38,12 @@ pub(super) struct Dir {
     /// Local path.
     pub local_path: PathBuf,
     /// The path that filters match: relative to the top, with a trailing `/`; empty for the top.
-    pub below: String,
+    pub relative_path: String,
     /// The parent directory; `None` for the top.
     pub parent: Option<Arc<Dir>>,
     attributes: Attributes,
     /// Number of unfinished entries and listing pages.
-    left: AtomicUsize,
+    pending_count: AtomicUsize,
     has_changed: AtomicBool,
     /// An ignore rule protected an entry in or below this directory, so its ignore file must stay.
     has_kept: AtomicBool,
@@ -51,7 +51,7 @@ pub(super) struct Dir {
 }
 
 /// A directory's stored ignore file, if any: its bytes or the read error.
-pub(super) type StoredList = Option<Result<Bytes>>;
+pub(super) type StoredIgnoreFile = Option<Result<Bytes>>;
 
 #[derive(Debug, Default)]
 struct DirState {
@@ -59,7 +59,7 @@ struct DirState {
     /// The source listing is complete.
     is_listed: bool,
     /// Local names not yet seen in the source.
-    others: BTreeSet<OsString>,
+    extraneous: BTreeSet<OsString>,
     /// Names that may be temporary files left by killed processes.
     leftovers: Arc<[OsString]>,
     /// Final permissions, if they differ from the current ones.
@@ -80,7 +80,7 @@ impl Dir {
 
     /// A directory in this one.
     pub(super) fn child(self: &Arc<Self>, path: Path, entry: Entry) -> Self {
-        let names = (self.local_path.join(&entry.name), format!("{}{}/", self.below, entry.name));
+        let names = (self.local_path.join(&entry.name), format!("{}{}/", self.relative_path, entry.name));
         Self::new(self.disk.clone(), path, names, Some(self.clone()), entry)
     }
 
@@ -98,22 +98,22 @@ impl Dir {
     fn new(
         disk: Arc<dyn Disk>,
         path: Path,
-        (local_path, below): (PathBuf, String),
+        (local_path, relative_path): (PathBuf, String),
         parent: Option<Arc<Dir>>,
         Entry { attributes, .. }: Entry,
     ) -> Self {
         let (has_changed, has_kept, state) = Default::default();
-        let left = AtomicUsize::new(1);
+        let pending_count = AtomicUsize::new(1);
         let namespace = parent.as_ref().and_then(|parent| parent.namespace);
         Self {
             disk,
             path,
             namespace,
             local_path,
-            below,
+            relative_path,
             parent,
             attributes,
-            left,
+            pending_count,
             has_changed,
             has_kept,
             state,
@@ -124,7 +124,7 @@ impl Dir {
     pub(super) fn enter(
         &self,
         options: &TransferOptions,
-        stored: StoredList,
+        stored: StoredIgnoreFile,
         report: &mut TreeReport,
     ) -> Result<()> {
         if self.state().is_entered {
@@ -152,11 +152,11 @@ impl Dir {
     }
 
     /// Combines the inherited rules with the directory's own.
-    fn read_rules(&self, stored: StoredList, report: &mut TreeReport) -> Rules {
-        let above = self.parent.as_ref().map(|parent| parent.removal().0).unwrap_or_default();
-        let rules = above.with_local(&*self.disk, &self.local_path, &self.below);
+    fn read_rules(&self, stored: StoredIgnoreFile, report: &mut TreeReport) -> Rules {
+        let above = self.parent.as_ref().map(|parent| parent.rules_and_device().0).unwrap_or_default();
+        let rules = above.with_local(&*self.disk, &self.local_path, &self.relative_path);
         let rules = rules.and_then(|rules| match stored {
-            Some(bytes) => rules.with_stored(&bytes?, &self.below),
+            Some(bytes) => rules.with_stored(&bytes?, &self.relative_path),
             None => Ok(rules),
         });
         rules.unwrap_or_else(|e| {
@@ -200,10 +200,10 @@ impl Dir {
         }
         let names = self.disk.read_dir(&self.local_path).map_err(local)?;
         let leftovers = names.iter().filter(|name| is_partial(name)).cloned().collect();
-        let others = if options.delete { names.into_iter().collect() } else { BTreeSet::new() };
+        let extraneous = if options.delete { names.into_iter().collect() } else { BTreeSet::new() };
         let mode_after = mode_after.filter(|_| !options.dry_run);
         let device = self.disk.metadata(&self.local_path.join(".")).map_err(local)?.device;
-        Ok(DirState { others, leftovers, mode_after, device, ..DirState::default() })
+        Ok(DirState { extraneous, leftovers, mode_after, device, ..DirState::default() })
     }
 
     /// Temporary files that killed processes may have left here.
@@ -215,7 +215,7 @@ impl Dir {
     pub(super) fn keep(&self, name: &str) {
         let mut state = self.state();
         state.has_entries = true;
-        state.others.remove(std::ffi::OsStr::new(name));
+        state.extraneous.remove(std::ffi::OsStr::new(name));
     }
 
     /// Marks the source listing complete; the remaining local names are extraneous.
@@ -224,7 +224,7 @@ impl Dir {
     }
 
     /// The directory's deletion rules and device id.
-    pub(super) fn removal(&self) -> (Rules, u64) {
+    pub(super) fn rules_and_device(&self) -> (Rules, u64) {
         let state = self.state();
         (state.rules.clone(), state.device)
     }
@@ -244,13 +244,13 @@ impl Dir {
     }
 
     /// Registers more pending work.
-    pub(super) fn expect(&self, count: usize) {
-        self.left.fetch_add(count, Relaxed);
+    pub(super) fn add_pending(&self, count: usize) {
+        self.pending_count.fetch_add(count, Relaxed);
     }
 
     /// Completes one pending item. Returns true if it was the last.
-    pub(super) fn settle(&self) -> bool {
-        self.left.fetch_sub(1, Relaxed) == 1
+    pub(super) fn complete_item(&self) -> bool {
+        self.pending_count.fetch_sub(1, Relaxed) == 1
     }
 
     /// Deletes extraneous entries, syncs the directory and sets its permissions and time. Call once all its
@@ -264,21 +264,25 @@ impl Dir {
             return; // Entering it failed, which has already been reported.
         }
         // An upload that skipped other file systems stores a mount point as an empty directory.
-        let is_other = self.parent.as_ref().is_some_and(|parent| parent.state().device != state.device);
+        let is_mount_point = self.parent.as_ref().is_some_and(|parent| parent.state().device != state.device);
         let mut removed = 0;
-        if state.is_listed && (state.has_entries || !is_other) {
+        if state.is_listed && (state.has_entries || !is_mount_point) {
             let mut remover = Remover { disk: &*self.disk, options, report, has_kept: false };
             let (rules, device) = (&state.rules, state.device);
-            let within = Within { local_path: &self.local_path, below: &self.below, rules, device };
-            let (lists, others): (Vec<_>, Vec<_>) =
-                state.others.iter().filter(|name| !is_partial(name)).partition(|name| *name == IGNORE_FILE);
-            removed = others.into_iter().filter(|name| remover.remove(within, name)).count();
+            let within =
+                ParentDir { local_path: &self.local_path, relative_path: &self.relative_path, rules, device };
+            let (ignore_files, extraneous): (Vec<_>, Vec<_>) = state
+                .extraneous
+                .iter()
+                .filter(|name| !is_partial(name))
+                .partition(|name| *name == IGNORE_FILE);
+            removed = extraneous.into_iter().filter(|name| remover.remove(within, name)).count();
             if remover.has_kept {
                 self.mark_kept();
             }
             // An ignore file absent from the source is deleted once it protects nothing.
-            let lists = lists.into_iter().filter(|_| !self.has_kept.load(Relaxed));
-            removed += lists.filter(|name| remover.remove(within, name)).count();
+            let ignore_files = ignore_files.into_iter().filter(|_| !self.has_kept.load(Relaxed));
+            removed += ignore_files.filter(|name| remover.remove(within, name)).count();
         }
         if options.dry_run {
             return;
@@ -305,7 +309,7 @@ impl Dir {
         }
         let found = self.disk.metadata(&self.local_path).map_err(local)?;
         let modified = modified(&self.attributes);
-        let modified = modified.filter(|time| !is_one_time(*time, found.modified) && found.is_dir());
+        let modified = modified.filter(|time| !is_same_mtime(*time, found.modified) && found.is_dir());
         if mode.is_none() && modified.is_none() {
             return Ok(());
         }

@@ -15,23 +15,23 @@ use types::{Name, NamespaceId, Path, Result};
 
 use super::Download;
 use super::attributes::Xattrs;
-use super::dir::{Dir, StoredList};
+use super::dir::{Dir, StoredIgnoreFile};
 use super::error::DownloadError;
 use super::file::{NewFile, Writer, dir_of, existing_metadata};
 use super::hard_links::hard_link_key;
 use super::partial::partial_name;
-use super::remove::{Remover, Within};
+use super::remove::{ParentDir, Remover};
 use super::target::{FileStep, check_destination, file_step, is_replaced, modified};
 use crate::blocks::Blocks;
 use crate::local::local;
 use crate::mounts::mount_of;
 use crate::namespace::Namespace;
-use crate::transfer::{Change, Item, TransferOptions, TreeReport, is_one_time};
+use crate::transfer::{Change, Item, TransferOptions, TreeReport, is_same_mtime};
 use crate::upload::Progress;
 
 /// Source and destination of a download.
 #[derive(Debug)]
-pub(super) struct Site {
+pub(super) struct DownloadContext {
     pub disk: Arc<dyn Disk>,
     pub random: Random,
     pub namespace: Arc<Namespace>,
@@ -52,7 +52,7 @@ pub(super) struct FileJob {
     pub local_path: PathBuf,
     pub entry: Entry,
     step: FileStep,
-    is_there: bool,
+    exists: bool,
     leftovers: Arc<[OsString]>,
 }
 
@@ -67,7 +67,7 @@ pub(super) struct Page {
     pub has_changed: bool,
 }
 
-impl Site {
+impl DownloadContext {
     /// Retries a read until the request deadline, since an election may outlast a single read.
     pub(super) async fn ask<T, F>(&self, question: impl Fn() -> F) -> Result<T, DownloadError>
     where
@@ -78,7 +78,7 @@ impl Site {
         for attempt in 0.. {
             match question().await {
                 Ok(answer) => return Ok(answer),
-                Err(e) => cluster.recover(e, attempt, deadline).await.map_err(DownloadError::there)?,
+                Err(e) => cluster.recover(e, attempt, deadline).await.map_err(DownloadError::from_remote)?,
             }
         }
         unreachable!("the loop ends by returning")
@@ -92,7 +92,12 @@ impl Site {
     }
 
     /// Handles the entries that need no cluster access. `stored` accompanies the first page. Blocking.
-    pub(super) fn sort(&self, dir: &Arc<Dir>, entries: Vec<Entry>, stored: StoredList) -> Result<Page> {
+    pub(super) fn classify(
+        &self,
+        dir: &Arc<Dir>,
+        entries: Vec<Entry>,
+        stored: StoredIgnoreFile,
+    ) -> Result<Page> {
         let mut page = Page::default();
         dir.enter(&self.options, stored, &mut page.report)?;
         let leftovers = dir.leftovers();
@@ -108,19 +113,23 @@ impl Site {
             let mount = mount_of(&entry).filter(|_| !self.options.one_namespace);
             let kind = if mount.is_some() { Kind::Dir } else { entry.kind };
             let entry = Entry { kind, ..entry };
-            if !self.options.filter.takes(&format!("{}{name}", dir.below), entry.is_dir()) {
+            if !self.options.filter.takes(&format!("{}{name}", dir.relative_path), entry.is_dir()) {
                 continue;
             }
             let local_path = dir.local_path.join(name.as_str());
-            let sorted = dir.path.join(name).and_then(|path| {
+            let classified = dir.path.join(name).and_then(|path| {
                 if self.options.delete
                     && is_replaced(entry.kind, existing_metadata(&*self.disk, &local_path)?.as_ref())
                 {
                     let (disk, options, report) = (&*self.disk, &self.options, &mut page.report);
                     let mut remover = Remover { disk, options, report, has_kept: false };
-                    let (rules, device) = dir.removal();
-                    let within =
-                        Within { local_path: &dir.local_path, below: &dir.below, rules: &rules, device };
+                    let (rules, device) = dir.rules_and_device();
+                    let within = ParentDir {
+                        local_path: &dir.local_path,
+                        relative_path: &dir.relative_path,
+                        rules: &rules,
+                        device,
+                    };
                     let is_gone = remover.remove(within, entry.name.as_ref());
                     if remover.has_kept {
                         dir.mark_kept();
@@ -138,9 +147,9 @@ impl Site {
                     }));
                     return Ok(());
                 }
-                self.sort_one((dir.namespace, path), local_path.clone(), entry, &leftovers, &mut page)
+                self.classify_one((dir.namespace, path), local_path.clone(), entry, &leftovers, &mut page)
             });
-            if let Err(e) = sorted {
+            if let Err(e) = classified {
                 page.report.fail(local_path, e);
             }
         }
@@ -151,7 +160,7 @@ impl Site {
     }
 
     /// Classifies a single file or link destined for `local_path`. Blocking.
-    pub(super) fn sort_one(
+    pub(super) fn classify_one(
         &self,
         (namespace, path): (Option<NamespaceId>, Path),
         local_path: PathBuf,
@@ -176,7 +185,7 @@ impl Site {
             local_path,
             entry,
             step,
-            is_there: found.is_some(),
+            exists: found.is_some(),
             leftovers: leftovers.clone(),
         };
         if step == FileStep::Keep && !has_more {
@@ -234,7 +243,7 @@ impl Site {
 
     /// Downloads the missing content of a file and returns the change made.
     pub(super) async fn fetch(self: &Arc<Self>, file: &FileJob) -> Result<Option<Change>, DownloadError> {
-        let change = Some(if file.is_there { Change::Replace } else { Change::Create });
+        let change = Some(if file.exists { Change::Replace } else { Change::Create });
         match file.step {
             FileStep::Keep => return self.refresh(file).await,
             FileStep::Fetch if self.options.dry_run => return Ok(change),
@@ -243,7 +252,7 @@ impl Site {
         let namespace = self.namespace_of(file.namespace);
         let opened = self.ask(|| namespace.open_version(&file.path, Some(file.entry.version))).await?;
         let download = Download::open(self.blocks.clone(), opened, 0..u64::MAX).await;
-        let download = download.map_err(DownloadError::there)?;
+        let download = download.map_err(DownloadError::from_remote)?;
         if file.step == FileStep::Compare && self.writer.is_equal(&download, &file.local_path).await? {
             return self.refresh(file).await;
         }
@@ -258,17 +267,17 @@ impl Site {
 
     /// Updates the time and attributes of a file whose content already matches.
     async fn refresh(self: &Arc<Self>, file: &FileJob) -> Result<Option<Change>, DownloadError> {
-        let (site, local_path, attributes) =
+        let (context, local_path, attributes) =
             (self.clone(), file.local_path.clone(), file.entry.attributes.clone());
         let refresh = move |disk: &dyn Disk| {
             let found = disk.metadata(&local_path).map_err(local)?;
-            let modified = modified(&attributes).filter(|time| !is_one_time(*time, found.modified));
-            let xattrs = Xattrs::of(&site.options);
+            let modified = modified(&attributes).filter(|time| !is_same_mtime(*time, found.modified));
+            let xattrs = Xattrs::of(&context.options);
             let lacks_xattrs = xattrs.are_missing(disk, &local_path, &attributes)?;
             if modified.is_none() && !lacks_xattrs {
                 return Ok(None);
             }
-            if !site.options.dry_run {
+            if !context.options.dry_run {
                 disk.set_attributes(&local_path, None, modified).map_err(local)?;
                 if lacks_xattrs {
                     xattrs.set(disk, &local_path, &attributes)?;
@@ -276,7 +285,7 @@ impl Site {
             }
             Ok(Some(Change::Attributes))
         };
-        self.disk.submit(refresh).await.map_err(DownloadError::here)
+        self.disk.submit(refresh).await.map_err(DownloadError::from_local)
     }
 
     /// Creates `file` as a hard link to `first`.
@@ -285,22 +294,22 @@ impl Site {
         file: &FileJob,
         first: PathBuf,
     ) -> Result<Option<Change>, DownloadError> {
-        let (site, local_path) = (self.clone(), file.local_path.clone());
+        let (context, local_path) = (self.clone(), file.local_path.clone());
         let link = move |disk: &dyn Disk| {
             let identity = |found: Metadata| (found.device, found.stamp.1);
-            let (first_is, found) =
+            let (first_identity, found) =
                 (existing_metadata(disk, &first)?.map(identity), existing_metadata(disk, &local_path)?);
             check_destination(Kind::File, found.as_ref())?;
             let change = if found.is_some() { Change::Replace } else { Change::Create };
-            if found.map(identity) == first_is {
+            if found.map(identity) == first_identity {
                 return Ok(None);
             }
-            if !site.options.dry_run {
-                site.replace(&local_path, |path| disk.hard_link(&first, path)).map_err(local)?;
+            if !context.options.dry_run {
+                context.replace(&local_path, |path| disk.hard_link(&first, path)).map_err(local)?;
             }
             Ok(Some(change))
         };
-        self.disk.submit(link).await.map_err(DownloadError::here)
+        self.disk.submit(link).await.map_err(DownloadError::from_local)
     }
 
     /// Records a finished file and its change in the report.

@@ -15,7 +15,7 @@ pub(super) enum DownloadError {
 
 impl DownloadError {
     /// Classifies a local file system error.
-    pub(super) fn here(error: Error) -> Self {
+    pub(super) fn from_local(error: Error) -> Self {
         if error.kind() == ErrorKind::Busy {
             DownloadError::NoSpace(error)
         } else {
@@ -24,7 +24,7 @@ impl DownloadError {
     }
 
     /// Classifies the error of a request whose retries are exhausted.
-    pub(super) fn there(error: Error) -> Self {
+    pub(super) fn from_remote(error: Error) -> Self {
         if error.is_transient() { DownloadError::Cluster(error) } else { DownloadError::Entry(error) }
     }
 

@@ -113,7 +113,7 @@ impl Writer {
         let begin = move |disk: &dyn Disk| {
             Ok((writer.begin(&file, data_size)?, OldFile::open(disk, &file.local_path), file))
         };
-        let (partial, old, file) = self.disk.submit(begin).await.map_err(DownloadError::here)?;
+        let (partial, old, file) = self.disk.submit(begin).await.map_err(DownloadError::from_local)?;
         let steps = stream::iter(download.layout.read(0..size));
         let mut copies = steps
             .map(|step| self.copy(download, step, &partial, old.as_ref(), progress))
@@ -124,7 +124,7 @@ impl Writer {
         drop(copies);
         let writer = self.clone();
         let finish = move |_: &dyn Disk| writer.finish(partial, &file, size);
-        self.disk.submit(finish).await.map_err(DownloadError::here)
+        self.disk.submit(finish).await.map_err(DownloadError::from_local)
     }
 
     /// Writes a file whose content is in memory, batching its sync with others.
@@ -139,14 +139,15 @@ impl Writer {
                 Written { file: partial.file().clone(), dir: dir_of(&file.local_path).to_owned(), device };
             Ok((partial, file, refused, written))
         };
-        let (partial, file, refused, written) = self.disk.submit(write).await.map_err(DownloadError::here)?;
-        self.syncs.call(written, size).await.map_err(DownloadError::here)?;
+        let (partial, file, refused, written) =
+            self.disk.submit(write).await.map_err(DownloadError::from_local)?;
+        self.syncs.call(written, size).await.map_err(DownloadError::from_local)?;
         let writer = self.clone();
         self.disk
             .submit(move |_| writer.rename_into_place(partial, &file))
             .await
-            .map_err(DownloadError::here)?;
-        refused.map_err(DownloadError::here)
+            .map_err(DownloadError::from_local)?;
+        refused.map_err(DownloadError::from_local)
     }
 
     /// Opens a temporary file, resuming an abandoned one with the same content if possible.
@@ -194,7 +195,7 @@ impl Writer {
             if !(is_resumed && known.is_some()) {
                 let bytes = match known {
                     Some(bytes) => bytes,
-                    None => download.perform(step).await.map_err(DownloadError::there)?,
+                    None => download.perform(step).await.map_err(DownloadError::from_remote)?,
                 };
                 let file = partial.file().clone();
                 // A resumed file may hold garbage, so zeros must be written too.
@@ -294,7 +295,7 @@ impl Writer {
         &self,
         operation: impl FnOnce(&dyn Disk) -> io::Result<T> + Send + 'static,
     ) -> Result<T, DownloadError> {
-        self.disk.submit(move |disk| operation(disk).map_err(local)).await.map_err(DownloadError::here)
+        self.disk.submit(move |disk| operation(disk).map_err(local)).await.map_err(DownloadError::from_local)
     }
 }
 
@@ -330,7 +331,7 @@ fn find(file: &dyn File, step: &ReadStep, is_resumed: bool) -> io::Result<Option
     let mut bytes = BytesMut::new();
     match file.read_append_exact(&mut bytes, size, offset) {
         Err(e) if e.kind() == io::ErrorKind::UnexpectedEof => Ok(None),
-        read => read.map(|()| step.is_met_by(&bytes).then(|| bytes.freeze())),
+        read => read.map(|()| step.matches_bytes(&bytes).then(|| bytes.freeze())),
     }
 }
 

@@ -16,7 +16,7 @@ use types::limits::{DOWNLOAD_CHUNK_COUNT_MAX, NODE_HEARTBEAT_PERIOD, TICKET_RENE
 use types::{ChunkId, ErrorKind, Result};
 
 use super::Download;
-use super::lan::right_to;
+use super::lan::access_to;
 use super::layout::{PartRead, ReadStep};
 use super::plan::{DownloadFact, DownloadPlan, DownloadStep};
 use crate::blocks::{Blocks, Wanted};
@@ -76,8 +76,8 @@ impl Download {
             ReadStep::Zeros { count, .. } => Ok(vec![0; count].into()),
             ReadStep::Fetch(part) => {
                 if let Some(lan) = self.blocks.lan.as_ref().filter(|_| part.excerpt().is_none()) {
-                    let right = right_to(&self.blocks, part.chunk, part.ticket);
-                    return part.take(Box::pin(lan.read(right, self.read_beyond_lan(&part))).await?);
+                    let access = access_to(&self.blocks, part.chunk, part.ticket);
+                    return part.take(Box::pin(lan.read(access, self.read_beyond_lan(&part))).await?);
                 }
                 if let Some(edge) = &self.blocks.edge
                     && let Some(bytes) = Box::pin(self.read_at_edge(edge, &part)).await

@@ -24,12 +24,12 @@ enum State<F> {
     /// One name is being downloaded; these wait for it.
     Downloading(Vec<F>),
     /// Downloaded to this path.
-    There(PathBuf),
+    Downloaded(PathBuf),
 }
 
 /// What to do for a name.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Turn<F> {
+pub(super) enum HardLinkStep<F> {
     /// This is the first name: fetch the file, then call [`HardLinks::end`].
     Fetch(F),
     /// Create a hard link to this path.
@@ -51,24 +51,24 @@ impl<F> HardLinks<F> {
     }
 
     /// Registers a name and returns its action.
-    pub(super) fn begin(&mut self, key: HardLinkKey, name: F) -> Turn<F> {
+    pub(super) fn begin(&mut self, key: HardLinkKey, name: F) -> HardLinkStep<F> {
         match self.0.get_mut(&key) {
             None => {
                 self.0.insert(key, State::Downloading(Vec::new()));
-                Turn::Fetch(name)
+                HardLinkStep::Fetch(name)
             }
             Some(State::Downloading(waiting)) => {
                 waiting.push(name);
-                Turn::Wait
+                HardLinkStep::Wait
             }
-            Some(State::There(path)) => Turn::Link(name, path.clone()),
+            Some(State::Downloaded(path)) => HardLinkStep::Link(name, path.clone()),
         }
     }
 
     /// Records the file's path or its failure. Returns the waiting names to requeue.
     pub(super) fn end(&mut self, key: HardLinkKey, path: Option<PathBuf>) -> Vec<F> {
         let before = match path {
-            Some(path) => self.0.insert(key, State::There(path)),
+            Some(path) => self.0.insert(key, State::Downloaded(path)),
             None => self.0.remove(&key),
         };
         match before {
@@ -86,13 +86,17 @@ mod tests {
     fn only_one_hard_link_is_fetched() {
         let key = |n: u8| (Bytes::from_static(b"8:15"), ChunkId([n; 32]));
         let mut hard_links = HardLinks::new();
-        assert_eq!(hard_links.begin(key(1), "a"), Turn::Fetch("a"));
-        assert_eq!(hard_links.begin(key(2), "changed"), Turn::Fetch("changed"), "another file by now");
-        assert_eq!(hard_links.begin(key(1), "b"), Turn::Wait);
+        assert_eq!(hard_links.begin(key(1), "a"), HardLinkStep::Fetch("a"));
+        assert_eq!(
+            hard_links.begin(key(2), "changed"),
+            HardLinkStep::Fetch("changed"),
+            "the content differs"
+        );
+        assert_eq!(hard_links.begin(key(1), "b"), HardLinkStep::Wait);
         assert_eq!(hard_links.end(key(1), None), ["b"]);
-        assert_eq!(hard_links.begin(key(1), "b"), Turn::Fetch("b"), "the first download failed");
-        assert_eq!(hard_links.begin(key(1), "c"), Turn::Wait);
+        assert_eq!(hard_links.begin(key(1), "b"), HardLinkStep::Fetch("b"), "the first download failed");
+        assert_eq!(hard_links.begin(key(1), "c"), HardLinkStep::Wait);
         assert_eq!(hard_links.end(key(1), Some("/b".into())), ["c"]);
-        assert_eq!(hard_links.begin(key(1), "c"), Turn::Link("c", "/b".into()));
+        assert_eq!(hard_links.begin(key(1), "c"), HardLinkStep::Link("c", "/b".into()));
     }
 }

@@ -71,7 +71,7 @@ mod tests {
             assert!(is_zeros(&chunk::chunk_id(&vec![0; size]), size));
             assert!(!is_zeros(&chunk::chunk_id(&vec![1; size]), size));
         }
-        assert!(!is_zeros(&chunk::chunk_id(&[0; 7]), 7), "not of a size that is worth it");
+        assert!(!is_zeros(&chunk::chunk_id(&[0; 7]), 7), "only maximum-size chunks are recognized");
     }
 
     #[test]

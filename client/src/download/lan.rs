@@ -7,12 +7,12 @@ use proto::seal::Ticket;
 use types::{ChunkId, Error, ErrorKind, Result};
 
 use crate::blocks::Blocks;
-use crate::lan::ChunkRight;
+use crate::lan::ChunkAccess;
 
-pub(super) fn right_to(blocks: &Arc<Blocks>, id: ChunkId, ticket: Ticket) -> ChunkRight {
+pub(super) fn access_to(blocks: &Arc<Blocks>, id: ChunkId, ticket: Ticket) -> ChunkAccess {
     // The peers belong to `blocks` and hold on to this value, so a strong reference would form a cycle.
     let blocks = Arc::downgrade(blocks);
-    ChunkRight {
+    ChunkAccess {
         id,
         namespace: ticket.namespace,
         exchange: Arc::new(move |challenge| Box::pin(exchange(blocks.clone(), (id, ticket), challenge))),
@@ -25,7 +25,7 @@ async fn exchange(
     challenge: Challenge,
 ) -> Result<EdgeTicket> {
     let blocks =
-        blocks.upgrade().ok_or_else(|| Error::unavailable("the connection to the cluster has ended"))?;
+        blocks.upgrade().ok_or_else(|| Error::unavailable("the connection to the cluster is closed"))?;
     let mut request = ExchangeTickets { challenge, tickets: vec![(id, ticket)] };
     let exchanged = match blocks.exchange_tickets(&request).await {
         // Expired, or older than a change of permissions. If access was revoked, the renewal reports that.

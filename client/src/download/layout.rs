@@ -174,7 +174,7 @@ impl ReadStep {
     }
 
     /// Whether the bytes match. Always false for a partial chunk, which has no hash.
-    pub(super) fn is_met_by(&self, bytes: &[u8]) -> bool {
+    pub(super) fn matches_bytes(&self, bytes: &[u8]) -> bool {
         match self {
             ReadStep::Take { bytes: wanted, .. } => wanted == bytes,
             ReadStep::Fetch(part) => part.size == bytes.len() && chunk::chunk_id(bytes) == part.chunk,

@@ -27,13 +27,13 @@ pub fn is_partial(name: &OsStr) -> bool {
 }
 
 /// Name prefix of temporary files with this content.
-fn beginning(content: &ChunkId) -> String {
+fn name_prefix(content: &ChunkId) -> String {
     format!("{PREFIX}{}", &content.to_string()[..DIGIT_COUNT])
 }
 
 /// A new name.
 pub(super) fn partial_name(content: &ChunkId, random: &Random) -> String {
-    format!("{}{:0DIGIT_COUNT$x}{SUFFIX}", beginning(content), random.u64())
+    format!("{}{:0DIGIT_COUNT$x}{SUFFIX}", name_prefix(content), random.u64())
 }
 
 /// A temporary file exclusive to this process. Deleted on drop unless renamed into place.
@@ -77,9 +77,10 @@ impl Partial {
         content: &ChunkId,
         names: &[OsString],
     ) -> Option<Self> {
-        let beginning = beginning(content);
-        let is_wanted =
-            |name: &&OsString| is_partial(name) && name.as_encoded_bytes().starts_with(beginning.as_bytes());
+        let name_prefix = name_prefix(content);
+        let is_wanted = |name: &&OsString| {
+            is_partial(name) && name.as_encoded_bytes().starts_with(name_prefix.as_bytes())
+        };
         names.iter().filter(is_wanted).find_map(|name| {
             let path = dir.join(name);
             // Another user's file or a hard link could leak or redirect our writes.
@@ -132,13 +133,13 @@ pub(super) fn sweep(disk: &dyn Disk, dir: &LocalPath, names: &[OsString]) {
         let writable =
             if found.is_own && found.is_file() { disk.open(&path, OpenMode::ReadWrite).ok() } else { None };
         let opened = writable.map_or_else(|| disk.open(&path, OpenMode::ReadEntry), Ok);
-        let (is_left, _locked) = match opened {
+        let (is_abandoned, _locked) = match opened {
             Ok(file) => {
                 (file.try_lock().unwrap_or(false) && is_at(disk, &path, &*file).unwrap_or(false), Some(file))
             }
             Err(e) => (found.is_own && cannot_be_locked(&found, &e), None),
         };
-        if is_left {
+        if is_abandoned {
             let _ = disk.remove_file(&path);
         }
     }

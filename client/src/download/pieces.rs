@@ -42,11 +42,14 @@ impl Blocks {
             }
             Content::Chunks(chunks) => chunks.iter().for_each(|chunk| pieces.push(*chunk, start)),
             Content::Tree { root, count: all, .. } => {
-                let ticket = opened.tickets.first().ok_or_else(|| Error::internal("a tree has a ticket"))?;
+                let ticket = opened
+                    .tickets
+                    .first()
+                    .ok_or_else(|| Error::internal("no ticket for the root of the manifest tree"))?;
                 let root = Entry { id: *root, size: opened.manifest.size, count: *all };
                 self.walk((root, *ticket), &mut pieces, (start, count)).await?;
             }
-            Content::Sealed { .. } => return Err(Error::corrupt("the content of this version came sealed")),
+            Content::Sealed { .. } => return Err(Error::corrupt("this version's content is still sealed")),
         }
         pieces.chunks.truncate(count);
         Ok(pieces)

@@ -43,7 +43,7 @@ enum DownloadState {
     Closed(Range<u64>),
     ReadingTree(TreeWalk),
     /// Finished or failed: no further facts are expected.
-    Over,
+    Finished,
 }
 
 /// The download of one version, up to the layout of its bytes.
@@ -59,7 +59,7 @@ impl DownloadPlan {
     /// a node is inconsistent with itself or its parent, `Invalid` if a newer version wrote it, `Internal` if
     /// tickets are missing. Panics on an event that matches no step.
     pub(super) fn step(&mut self, fact: DownloadFact) -> Result<DownloadStep> {
-        match (std::mem::replace(&mut self.0, DownloadState::Over), fact) {
+        match (std::mem::replace(&mut self.0, DownloadState::Finished), fact) {
             (DownloadState::Closed(range), DownloadFact::Opened { manifest, tickets }) => {
                 self.open(manifest, &tickets, range)
             }
@@ -87,7 +87,7 @@ impl DownloadPlan {
             Content::Inline(bytes) => layout.push_inline(bytes),
             Content::Sealed { .. } => {
                 return Err(Error::corrupt(
-                    "the content of this version came sealed, and only servers have the key",
+                    "this version's content is still sealed, and only servers have the key",
                 ));
             }
             Content::Chunks(chunks) => {

@@ -12,11 +12,11 @@ use proto::namespace::Kind;
 
 use super::file::existing_metadata;
 use super::partial::{is_partial, sweep};
-use super::rules::{Judgement, Rules};
+use super::rules::{RuleVerdict, Rules};
 use super::target::opened_mode;
 use crate::local::local;
 use crate::transfer::{Change, IGNORE_FILE, Item, TransferOptions, TreeReport};
-use crate::upload::is_own;
+use crate::upload::is_data_dir;
 
 /// Removes entries and reports them.
 pub(super) struct Remover<'a> {
@@ -29,11 +29,11 @@ pub(super) struct Remover<'a> {
 
 /// The directory in which entries are being removed.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Within<'a> {
+pub(super) struct ParentDir<'a> {
     /// Local path.
     pub local_path: &'a LocalPath,
     /// The relative path that rules match against.
-    pub below: &'a str,
+    pub relative_path: &'a str,
     /// The rules for its entries.
     pub rules: &'a Rules,
     /// The file system it is on.
@@ -42,7 +42,7 @@ pub(super) struct Within<'a> {
 
 impl Remover<'_> {
     /// Recursively removes the entry `name`. Returns false if anything remains.
-    pub(super) fn remove(&mut self, dir: Within<'_>, name: &OsStr) -> bool {
+    pub(super) fn remove(&mut self, dir: ParentDir<'_>, name: &OsStr) -> bool {
         let local_path = dir.local_path.join(name);
         let found = match existing_metadata(self.disk, &local_path) {
             Ok(Some(found)) => found,
@@ -61,18 +61,18 @@ impl Remover<'_> {
         };
         // Neither can names that are not UTF-8.
         let Some(name) = name.to_str() else { return false };
-        let below = format!("{}{name}", dir.below);
-        match dir.rules.judge(self.options, &below, kind == Kind::Dir) {
-            Judgement::Goes => {}
-            Judgement::Excluded => return false,
-            Judgement::Ignored => {
+        let relative_path = format!("{}{name}", dir.relative_path);
+        match dir.rules.judge(self.options, &relative_path, kind == Kind::Dir) {
+            RuleVerdict::Delete => {}
+            RuleVerdict::Excluded => return false,
+            RuleVerdict::Ignored => {
                 self.has_kept = true;
                 return false;
             }
         }
         // The source would not include a file system mounted here.
-        let stays = |local_path: &LocalPath| found.device != dir.device || is_own(self.disk, local_path);
-        if kind == Kind::Dir && (stays(&local_path) || !self.empty_dir(dir, &local_path, &below)) {
+        let stays = |local_path: &LocalPath| found.device != dir.device || is_data_dir(self.disk, local_path);
+        if kind == Kind::Dir && (stays(&local_path) || !self.empty_dir(dir, &local_path, &relative_path)) {
             return false;
         }
         if self.options.dry_run {
@@ -94,7 +94,7 @@ impl Remover<'_> {
 
     /// Empties a directory, making it writable first if we own it. If anything remains, restores the
     /// permissions and returns false.
-    fn empty_dir(&mut self, above: Within<'_>, local_path: &LocalPath, below: &str) -> bool {
+    fn empty_dir(&mut self, parent: ParentDir<'_>, local_path: &LocalPath, relative_path: &str) -> bool {
         let found = self.disk.metadata(local_path).ok().filter(|found| found.is_own && !self.options.dry_run);
         let mode = found.and_then(|found| found.mode);
         let opened = mode.and_then(opened_mode);
@@ -102,17 +102,18 @@ impl Remover<'_> {
             // If this fails, the removals report the error.
             let _ = self.disk.set_attributes(local_path, opened, None);
         }
-        let is_empty = self.empty(above, local_path, &format!("{below}/"));
+        let is_empty = self.empty(parent, local_path, &format!("{relative_path}/"));
         if opened.is_some() && !is_empty {
             let _ = self.disk.set_attributes(local_path, mode, None); // As above.
         }
         is_empty
     }
 
-    fn empty(&mut self, above: Within<'_>, local_path: &LocalPath, below: &str) -> bool {
+    fn empty(&mut self, parent: ParentDir<'_>, local_path: &LocalPath, relative_path: &str) -> bool {
         let names = self.disk.read_dir(local_path).map_err(local);
-        let read = names
-            .and_then(|names| Ok((names, above.rules.clone().with_local(self.disk, local_path, below)?)));
+        let read = names.and_then(|names| {
+            Ok((names, parent.rules.clone().with_local(self.disk, local_path, relative_path)?))
+        });
         let (names, rules) = match read {
             Ok(read) => read,
             Err(e) => {
@@ -124,12 +125,12 @@ impl Remover<'_> {
         if !self.options.dry_run {
             sweep(self.disk, local_path, &names);
         }
-        let within = Within { local_path, below, rules: &rules, device: above.device };
+        let within = ParentDir { local_path, relative_path, rules: &rules, device: parent.device };
         let had_kept = std::mem::take(&mut self.has_kept);
-        let (mut is_empty, mut has_list) = (true, false);
+        let (mut is_empty, mut has_ignore_file) = (true, false);
         for name in &names {
             let is_gone = if name == IGNORE_FILE {
-                has_list = true;
+                has_ignore_file = true;
                 true
             } else if is_partial(name) {
                 // Another process may be writing to it.
@@ -141,7 +142,7 @@ impl Remover<'_> {
         }
         // Remove the ignore file last, and only if it protects nothing; otherwise the next run would delete
         // those entries.
-        is_empty &= !has_list || (!self.has_kept && self.remove(within, IGNORE_FILE.as_ref()));
+        is_empty &= !has_ignore_file || (!self.has_kept && self.remove(within, IGNORE_FILE.as_ref()));
         self.has_kept |= had_kept;
         is_empty
     }

@@ -14,17 +14,17 @@ use crate::transfer::{IGNORE_FILE, IgnoreFiles, TransferOptions};
 /// The rules for one directory's entries.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Rules {
-    here: IgnoreFiles,
-    there: IgnoreFiles,
+    local: IgnoreFiles,
+    stored: IgnoreFiles,
     /// An ignore file was unreadable, so any entry might be protected.
     is_unknown: bool,
 }
 
 /// Whether an entry absent from the source may be deleted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Judgement {
+pub(super) enum RuleVerdict {
     /// No rule keeps it.
-    Goes,
+    Delete,
     /// The command line keeps it.
     Excluded,
     /// An ignore file protects it, and must itself be kept for the next run.
@@ -32,17 +32,22 @@ pub(super) enum Judgement {
 }
 
 impl Rules {
-    /// Adds the ignore file of the local directory `local_path`, whose relative path is `below`.
-    pub(super) fn with_local(self, disk: &dyn Disk, local_path: &LocalPath, below: &str) -> Result<Self> {
+    /// Adds the ignore file of the local directory `local_path`, whose relative path is `relative_path`.
+    pub(super) fn with_local(
+        self,
+        disk: &dyn Disk,
+        local_path: &LocalPath,
+        relative_path: &str,
+    ) -> Result<Self> {
         if existing_metadata(disk, &local_path.join(IGNORE_FILE))?.is_none() {
             return Ok(self);
         }
-        Ok(Self { here: self.here.with_file_of(disk, local_path, below)?, ..self })
+        Ok(Self { local: self.local.with_file_of(disk, local_path, relative_path)?, ..self })
     }
 
     /// Adds a stored ignore file.
-    pub(super) fn with_stored(self, bytes: &[u8], below: &str) -> Result<Self> {
-        Ok(Self { there: self.there.with_saved(below, bytes)?, ..self })
+    pub(super) fn with_stored(self, bytes: &[u8], relative_path: &str) -> Result<Self> {
+        Ok(Self { stored: self.stored.with_saved(relative_path, bytes)?, ..self })
     }
 
     /// Rules that protect every entry.
@@ -51,13 +56,13 @@ impl Rules {
     }
 
     /// Evaluates a path relative to the top. As in uploads, command-line rules take precedence.
-    pub(super) fn judge(&self, options: &TransferOptions, path: &str, is_dir: bool) -> Judgement {
+    pub(super) fn judge(&self, options: &TransferOptions, path: &str, is_dir: bool) -> RuleVerdict {
         match options.filter.judge(path, is_dir) {
-            Some(true) => Judgement::Goes,
-            Some(false) => Judgement::Excluded,
-            None if self.is_unknown => Judgement::Ignored,
-            None if self.here.takes(path, is_dir) && self.there.takes(path, is_dir) => Judgement::Goes,
-            None => Judgement::Ignored,
+            Some(true) => RuleVerdict::Delete,
+            Some(false) => RuleVerdict::Excluded,
+            None if self.is_unknown => RuleVerdict::Ignored,
+            None if self.local.takes(path, is_dir) && self.stored.takes(path, is_dir) => RuleVerdict::Delete,
+            None => RuleVerdict::Ignored,
         }
     }
 }

@@ -20,10 +20,10 @@ use types::{Error, Name, Path, Result, counted};
 use super::Download;
 use super::attributes::Xattrs;
 use super::dir::Dir;
-use super::entry::{FileJob, Page, Site};
+use super::entry::{DownloadContext, FileJob, Page};
 use super::error::DownloadError;
 use super::file::{Writer, dir_of};
-use super::hard_links::{HardLinks, Turn, hard_link_key};
+use super::hard_links::{HardLinkStep, HardLinks, hard_link_key};
 use super::partial::{is_partial, sweep};
 use super::work_queue::{Task, WorkQueue};
 use crate::blocks::Blocks;
@@ -37,7 +37,7 @@ use crate::upload::Progress;
 
 /// Fetches entries of one namespace.
 #[derive(Debug)]
-pub struct Downloader(Arc<Site>);
+pub struct Downloader(Arc<DownloadContext>);
 
 /// Work on a directory.
 #[derive(Debug)]
@@ -56,11 +56,11 @@ struct TreeFile {
     /// The local file to link to.
     hard_link: Option<PathBuf>,
     /// An earlier file ran out of disk space, so check before contacting the cluster.
-    is_doubtful: bool,
+    may_lack_space: bool,
 }
 
 /// The result of a task.
-enum Ended {
+enum TaskResult {
     Listed(Arc<Dir>, Result<(Page, Option<PageToken>), DownloadError>),
     Left(Arc<Dir>, TreeReport),
     Fetched(TreeFile, Result<Option<Change>, DownloadError>),
@@ -76,7 +76,7 @@ impl Downloader {
     ) -> Self {
         let (disk, random) = (blocks.env().disk.clone(), blocks.env().random.clone());
         let writer = Writer::new(disk.clone(), random.clone(), env::process::umask(), Xattrs::of(&options));
-        Self(Arc::new(Site {
+        Self(Arc::new(DownloadContext {
             disk,
             random,
             namespace,
@@ -93,7 +93,7 @@ impl Downloader {
     pub async fn download(&self, path: &Path, entry: Entry, local_path: &LocalPath) -> TreeReport {
         if entry.is_dir() {
             let top = Arc::new(Dir::top(self.0.disk.clone(), path.clone(), local_path.to_owned(), entry));
-            return Descent::new(self.0.clone(), top).run().await;
+            return TreeDownload::new(self.0.clone(), top).run().await;
         }
         let mut report = TreeReport::default();
         if let Err(e) = self.download_one(path, entry, local_path, &mut report).await {
@@ -109,26 +109,26 @@ impl Downloader {
         local_path: &LocalPath,
         report: &mut TreeReport,
     ) -> Result<()> {
-        let site = &self.0;
+        let context = &self.0;
         let (checker, path, target, dir) =
-            (site.clone(), path.clone(), local_path.to_owned(), dir_of(local_path).to_owned());
+            (context.clone(), path.clone(), local_path.to_owned(), dir_of(local_path).to_owned());
         let blocking = move |disk: &dyn Disk| {
             // A directory can be writable without being listable.
             let names = disk.read_dir(&dir).unwrap_or_default();
             let leftovers: Arc<[OsString]> = names.into_iter().filter(|name| is_partial(name)).collect();
             let mut page = Page::default();
-            checker.sort_one((None, path), target, entry, &leftovers, &mut page)?;
+            checker.classify_one((None, path), target, entry, &leftovers, &mut page)?;
             Ok((page, leftovers))
         };
-        let (page, leftovers) = site.disk.submit(blocking).await?;
+        let (page, leftovers) = context.disk.submit(blocking).await?;
         let mut has_changed = page.has_changed;
         *report = page.report;
         for file in &page.files {
-            let change = site.fetch(file).await.map_err(DownloadError::into_error)?;
+            let change = context.fetch(file).await.map_err(DownloadError::into_error)?;
             has_changed |= change.is_some();
-            site.count(report, file, change);
+            context.count(report, file, change);
         }
-        if site.options.dry_run {
+        if context.options.dry_run {
             return Ok(());
         }
         let dir = dir_of(local_path).to_owned();
@@ -136,13 +136,13 @@ impl Downloader {
             sweep(disk, &dir, &leftovers);
             if has_changed { disk.sync_dir(&dir).map_err(local) } else { Ok(()) }
         };
-        site.disk.submit(finish).await
+        context.disk.submit(finish).await
     }
 }
 
 /// The download of a directory.
-struct Descent {
-    site: Arc<Site>,
+struct TreeDownload {
+    context: Arc<DownloadContext>,
     top: PathBuf,
     work_queue: WorkQueue<DirJob, TreeFile>,
     hard_links: HardLinks<TreeFile>,
@@ -152,40 +152,40 @@ struct Descent {
     /// Consecutive failures to reach the cluster.
     consecutive_failures: usize,
     /// The error that aborted the download.
-    given_up: Option<Error>,
+    abort_error: Option<Error>,
 }
 
-impl Descent {
-    fn new(site: Arc<Site>, top: Arc<Dir>) -> Self {
+impl TreeDownload {
+    fn new(context: Arc<DownloadContext>, top: Arc<Dir>) -> Self {
         // Raising the limit again is a no-op that returns it.
         let descriptors = env::process::raise_descriptor_limit().unwrap_or(0);
         let share = usize::try_from(descriptors).unwrap_or(usize::MAX) / DOWNLOAD_DESCRIPTOR_SHARE;
         let (local_path, mut work_queue) = (top.local_path.clone(), WorkQueue::new(share));
         work_queue.add_dir(DirJob::List(top, None));
-        let (report, no_space_count, consecutive_failures, given_up) = Default::default();
+        let (report, no_space_count, consecutive_failures, abort_error) = Default::default();
         Self {
-            site,
+            context,
             top: local_path,
             work_queue,
             hard_links: HardLinks::new(),
             report,
             no_space_count,
             consecutive_failures,
-            given_up,
+            abort_error,
         }
     }
 
     async fn run(mut self) -> TreeReport {
-        let site = self.site.clone();
+        let context = self.context.clone();
         let mut in_flight = FuturesUnordered::new();
         loop {
             while let Some(task) = self.work_queue.begin() {
                 if let Some(task) = self.prepare(task) {
-                    in_flight.push(perform(&site, task));
+                    in_flight.push(perform(&context, task));
                 }
             }
             match in_flight.next().await {
-                Some(ended) => self.take(ended),
+                Some(result) => self.take(result),
                 None => break,
             }
         }
@@ -198,7 +198,7 @@ impl Descent {
                 .fail(self.top, Error::from(io::Error::from(io::ErrorKind::StorageFull)).reworded(text));
             self.report.more_failures += count - 1;
         }
-        if let Some(error) = self.given_up {
+        if let Some(error) = self.abort_error {
             let (dirs, files) = self.work_queue.into_rest();
             let dirs = dirs.into_iter().filter_map(|job| match job {
                 DirJob::List(dir, _) => Some(dir.local_path.clone()),
@@ -214,22 +214,24 @@ impl Descent {
     /// Updates a task just before it starts; `None` if it must wait.
     fn prepare(&mut self, task: Task<DirJob, TreeFile>) -> Option<Task<DirJob, TreeFile>> {
         let Task::File(mut file) = task else { return Some(task) };
-        file.is_doubtful = self.no_space_count.is_some();
-        let key = hard_link_key(&file.job.entry).filter(|_| self.site.options.hard_links);
+        file.may_lack_space = self.no_space_count.is_some();
+        let key = hard_link_key(&file.job.entry).filter(|_| self.context.options.hard_links);
         let Some(key) = key else { return Some(Task::File(file)) };
         match self.hard_links.begin(key, file) {
-            Turn::Fetch(file) => Some(Task::File(file)),
-            Turn::Link(file, hard_link) => Some(Task::File(TreeFile { hard_link: Some(hard_link), ..file })),
-            Turn::Wait => {
+            HardLinkStep::Fetch(file) => Some(Task::File(file)),
+            HardLinkStep::Link(file, hard_link) => {
+                Some(Task::File(TreeFile { hard_link: Some(hard_link), ..file }))
+            }
+            HardLinkStep::Wait => {
                 self.work_queue.end_file();
                 None
             }
         }
     }
 
-    fn take(&mut self, ended: Ended) {
-        match ended {
-            Ended::Listed(dir, listed) => {
+    fn take(&mut self, result: TaskResult) {
+        match result {
+            TaskResult::Listed(dir, listed) => {
                 self.work_queue.end_dir();
                 match listed {
                     Ok((page, next)) => {
@@ -238,16 +240,16 @@ impl Descent {
                     }
                     Err(failure) => self.fail(dir.local_path.clone(), failure),
                 }
-                self.settle(dir);
+                self.complete_item(dir);
             }
-            Ended::Left(dir, report) => {
+            TaskResult::Left(dir, report) => {
                 self.work_queue.end_dir();
                 self.report.add(report);
                 if let Some(parent) = &dir.parent {
-                    self.settle(parent.clone());
+                    self.complete_item(parent.clone());
                 }
             }
-            Ended::Fetched(file, fetched) => {
+            TaskResult::Fetched(file, fetched) => {
                 self.work_queue.end_file();
                 self.end_hard_links(&file, fetched.is_ok());
                 match fetched {
@@ -256,11 +258,11 @@ impl Descent {
                         if change.is_some() {
                             file.dir.touch();
                         }
-                        self.site.count(&mut self.report, &file.job, change);
+                        self.context.count(&mut self.report, &file.job, change);
                     }
                     Err(failure) => self.fail(file.job.local_path, failure),
                 }
-                self.settle(file.dir);
+                self.complete_item(file.dir);
             }
         }
     }
@@ -268,30 +270,35 @@ impl Descent {
     /// Queues the work from one listing page.
     fn add(&mut self, dir: &Arc<Dir>, page: Page, next: Option<PageToken>) {
         self.report.add(page.report);
-        dir.expect(page.dirs.len() + page.files.len() + usize::from(next.is_some()));
+        dir.add_pending(page.dirs.len() + page.files.len() + usize::from(next.is_some()));
         match next {
             Some(_) => self.work_queue.add_dir(DirJob::List(dir.clone(), next)),
             None => dir.end_listing(),
         }
         page.dirs.into_iter().for_each(|child| self.work_queue.add_dir(DirJob::List(child, None)));
         for job in page.files {
-            self.work_queue.add_file(TreeFile { dir: dir.clone(), job, hard_link: None, is_doubtful: false });
+            self.work_queue.add_file(TreeFile {
+                dir: dir.clone(),
+                job,
+                hard_link: None,
+                may_lack_space: false,
+            });
         }
     }
 
     /// Completes one item of a directory, and finalizes the directory after the last.
-    fn settle(&mut self, dir: Arc<Dir>) {
-        if dir.settle() {
+    fn complete_item(&mut self, dir: Arc<Dir>) {
+        if dir.complete_item() {
             self.work_queue.add_dir(DirJob::Leave(dir));
         }
     }
 
     /// Releases the hard links waiting on a file, whether or not it succeeded.
-    fn end_hard_links(&mut self, file: &TreeFile, is_here: bool) {
+    fn end_hard_links(&mut self, file: &TreeFile, succeeded: bool) {
         let key = hard_link_key(&file.job.entry)
-            .filter(|_| self.site.options.hard_links && file.hard_link.is_none());
+            .filter(|_| self.context.options.hard_links && file.hard_link.is_none());
         if let Some(key) = key {
-            let waiting = self.hard_links.end(key, is_here.then(|| file.job.local_path.clone()));
+            let waiting = self.hard_links.end(key, succeeded.then(|| file.job.local_path.clone()));
             waiting.into_iter().for_each(|file| self.work_queue.add_file(file));
         }
     }
@@ -309,7 +316,7 @@ impl Descent {
             (DownloadError::Cluster(error), _) => {
                 self.consecutive_failures += 1;
                 if self.consecutive_failures >= DOWNLOAD_ERROR_COUNT_MAX && !self.work_queue.close() {
-                    self.given_up = Some(error.clone().context("given up"));
+                    self.abort_error = Some(error.clone().context("given up"));
                 }
                 self.report.fail(local_path, error);
             }
@@ -317,55 +324,63 @@ impl Descent {
     }
 }
 
-async fn perform(site: &Arc<Site>, task: Task<DirJob, TreeFile>) -> Ended {
+async fn perform(context: &Arc<DownloadContext>, task: Task<DirJob, TreeFile>) -> TaskResult {
     match task {
         Task::Dir(DirJob::List(dir, after)) => {
-            let listed = list(site, &dir, after).await;
-            Ended::Listed(dir, listed)
+            let listed = list(context, &dir, after).await;
+            TaskResult::Listed(dir, listed)
         }
         Task::Dir(DirJob::Leave(dir)) => {
-            let (left, options) = (dir.clone(), site.clone());
+            let (left, options) = (dir.clone(), context.clone());
             let leave = move |_: &dyn Disk| {
                 let mut report = TreeReport::default();
                 left.leave(&options.options, &mut report);
                 Ok(report)
             };
-            let report = site.disk.submit(leave).await;
+            let report = context.disk.submit(leave).await;
             let report = report.unwrap_or_else(|e| {
                 let mut report = TreeReport::default();
                 report.fail(dir.local_path.clone(), e);
                 report
             });
-            Ended::Left(dir, report)
+            TaskResult::Left(dir, report)
         }
         Task::File(file) => {
-            let fetched = fetch(site, &file).await;
-            Ended::Fetched(file, fetched)
+            let fetched = fetch(context, &file).await;
+            TaskResult::Fetched(file, fetched)
         }
     }
 }
 
 async fn list(
-    site: &Arc<Site>,
+    context: &Arc<DownloadContext>,
     dir: &Arc<Dir>,
     after: Option<PageToken>,
 ) -> Result<(Page, Option<PageToken>), DownloadError> {
     let is_first = after.is_none();
-    let namespace = site.namespace_of(dir.namespace);
-    let Listing { entries, next, .. } = site.ask(|| namespace.list_dir(&dir.path, after.clone())).await?;
-    let stored = match is_first && site.options.delete {
-        true => read_list(site, dir, &entries, next.is_some()).await.transpose(),
+    let namespace = context.namespace_of(dir.namespace);
+    let Listing { entries, next, .. } = context.ask(|| namespace.list_dir(&dir.path, after.clone())).await?;
+    let stored = match is_first && context.options.delete {
+        true => read_ignore_file(context, dir, &entries, next.is_some()).await.transpose(),
         false => None,
     };
-    let (sorter, dir) = (site.clone(), dir.clone());
-    let page =
-        site.disk.submit(move |_| sorter.sort(&dir, entries, stored)).await.map_err(DownloadError::here)?;
+    let (classifier, dir) = (context.clone(), dir.clone());
+    let page = context
+        .disk
+        .submit(move |_| classifier.classify(&dir, entries, stored))
+        .await
+        .map_err(DownloadError::from_local)?;
     Ok((page, next))
 }
 
 /// Reads the ignore file that was stored with a directory, if there is one. `first` are its first entries by name.
-async fn read_list(site: &Site, dir: &Dir, first: &[Entry], has_more: bool) -> Result<Option<Bytes>> {
-    let (namespace, path) = (site.namespace_of(dir.namespace), dir.path.join(Name::parse(IGNORE_FILE)?)?);
+async fn read_ignore_file(
+    context: &DownloadContext,
+    dir: &Dir,
+    first: &[Entry],
+    has_more: bool,
+) -> Result<Option<Bytes>> {
+    let (namespace, path) = (context.namespace_of(dir.namespace), dir.path.join(Name::parse(IGNORE_FILE)?)?);
     let is_later = has_more && first.last().is_none_or(|last| last.name.as_str() < IGNORE_FILE);
     let entry = match first.iter().find(|entry| entry.name == IGNORE_FILE) {
         None if is_later => namespace.stat(&path).await?,
@@ -376,7 +391,7 @@ async fn read_list(site: &Site, dir: &Dir, first: &[Entry], has_more: bool) -> R
         return Err(Error::invalid("it is too large for a list of patterns").context(IGNORE_FILE));
     }
     let opened = namespace.open_version(&path, Some(entry.version)).await?;
-    let download = Download::open(site.blocks.clone(), opened, 0..u64::MAX).await?;
+    let download = Download::open(context.blocks.clone(), opened, 0..u64::MAX).await?;
     let (mut bytes, mut parts) = (BytesMut::new(), std::pin::pin!(download.read(0..u64::MAX)));
     while let Some(part) = parts.next().await {
         bytes.extend_from_slice(&part.map_err(|e| e.context(IGNORE_FILE))?);
@@ -384,15 +399,15 @@ async fn read_list(site: &Site, dir: &Dir, first: &[Entry], has_more: bool) -> R
     Ok(Some(bytes.freeze()))
 }
 
-async fn fetch(site: &Arc<Site>, file: &TreeFile) -> Result<Option<Change>, DownloadError> {
+async fn fetch(context: &Arc<DownloadContext>, file: &TreeFile) -> Result<Option<Change>, DownloadError> {
     if let Some(hard_link) = &file.hard_link {
-        return site.link(&file.job, hard_link.clone()).await;
+        return context.link(&file.job, hard_link.clone()).await;
     }
-    if file.is_doubtful {
-        let (checker, local_path, size) = (site.clone(), file.job.local_path.clone(), file.job.entry.size);
+    if file.may_lack_space {
+        let (checker, local_path, size) = (context.clone(), file.job.local_path.clone(), file.job.entry.size);
         let blocking =
             move |_: &dyn Disk| checker.writer.check_space(&local_path, size + SPACE_CHECK_SIZE_MIN);
-        site.disk.submit(blocking).await.map_err(DownloadError::here)?;
+        context.disk.submit(blocking).await.map_err(DownloadError::from_local)?;
     }
-    site.fetch(&file.job).await
+    context.fetch(&file.job).await
 }

@@ -69,12 +69,12 @@ impl<D, F> WorkQueue<D, F> {
         Some(Task::Dir(dir))
     }
 
-    /// Work on a directory has ended.
+    /// Records that a directory job has finished.
     pub(super) fn end_dir(&mut self) {
         self.dirs_in_flight -= 1;
     }
 
-    /// Work on a file has ended.
+    /// Records that a file job has finished.
     pub(super) fn end_file(&mut self) {
         self.files_in_flight -= 1;
     }
@@ -95,7 +95,7 @@ mod tests {
     use super::*;
 
     /// Walks a tree of `depth` levels in which each directory has `dirs` directories and `files` files. Returns how many
-    /// files came and how many directories and files waited at most.
+    /// files were fetched, and the peak numbers of queued directories and files.
     fn walk(depth: u32, dirs: usize, files: usize) -> (usize, usize, usize) {
         let mut work_queue = WorkQueue::new(1000);
         work_queue.add_dir(depth);

@@ -62,7 +62,7 @@ pub fn storm(map: &ClusterMap) -> Option<String> {
 }
 
 /// The longest remaining wait among the disks of a down node.
-pub(super) fn waiting_of(status: &ClusterStatus, id: NodeId) -> Option<String> {
+pub(super) fn node_wait(status: &ClusterStatus, id: NodeId) -> Option<String> {
     let disks = status.map.disks.iter().filter(|(_, disk)| disk.node == id).map(|(id, _)| *id);
     let last = disks.max_by_key(|id| (!status.map.disks[id].is_out, status.waits_ms.get(id).copied()));
     waiting(status, last?)

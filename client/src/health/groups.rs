@@ -11,8 +11,8 @@ use crate::limits::REPLICA_BEHIND_MS_MAX;
 /// A partition's leader according to heartbeats: the live claimant with the highest term. A partitioned node
 /// may still claim leadership.
 pub fn leader(status: &ClusterStatus, partition: PartitionId) -> Option<NodeId> {
-    let heard = status.nodes.iter().filter_map(|(id, node)| Some((*id, node.last.as_ref()?)));
-    let up = heard.filter(|(id, _)| status.map.nodes.get(id).is_some_and(|node| node.up));
+    let heartbeats = status.nodes.iter().filter_map(|(id, node)| Some((*id, node.last.as_ref()?)));
+    let up = heartbeats.filter(|(id, _)| status.map.nodes.get(id).is_some_and(|node| node.up));
     let reports = up.flat_map(|(id, heartbeat)| heartbeat.partitions.iter().map(move |report| (id, report)));
     let leading = reports.filter(|(_, report)| report.id == partition && report.leading);
     leading.max_by_key(|(_, report)| report.term).map(|(id, _)| id)
@@ -41,8 +41,8 @@ pub struct ReplicaStatus {
 
 /// A partition's replicas, as reported by their nodes.
 pub fn replicas(status: &ClusterStatus, partition: PartitionId) -> Vec<ReplicaStatus> {
-    let heard = status.nodes.iter().filter_map(|(id, node)| Some((*id, node.last.as_ref()?)));
-    let reports: Vec<_> = heard
+    let heartbeats = status.nodes.iter().filter_map(|(id, node)| Some((*id, node.last.as_ref()?)));
+    let reports: Vec<_> = heartbeats
         .flat_map(|(id, last)| last.partitions.iter().map(move |report| (id, report)))
         .filter(|(_, report)| report.id == partition)
         .collect();
@@ -100,24 +100,34 @@ fn lines(map: &ClusterMap, problems_of: impl Fn(&Partition) -> Vec<String>) -> V
 }
 
 fn problems_of(status: &ClusterStatus, partition: PartitionId) -> Vec<String> {
-    let led = leader(status, partition).and_then(|node| report(status, node, partition));
-    let Some(led) = led else {
+    let leader_report = leader(status, partition).and_then(|node| report(status, node, partition));
+    let Some(leader_report) = leader_report else {
         return vec!["there is no leader: writes wait until one is elected".to_owned()];
     };
     let wanted = wanted(&status.map, partition);
     let mut problems = Vec::new();
-    if led.voters != wanted {
-        let filled: BTreeSet<ReplicaId> = wanted.intersection(&led.learners).copied().collect();
-        let filled = match filled.is_empty() {
+    if leader_report.voters != wanted {
+        let catching_up: BTreeSet<ReplicaId> =
+            wanted.intersection(&leader_report.learners).copied().collect();
+        let catching_up = match catching_up.is_empty() {
             true => String::new(),
-            false => format!("; {} is being filled", names(&filled)),
+            false => format!("; {} is being filled", names(&catching_up)),
         };
-        problems.push(format!("the voters are {}, not {}{filled}", names(&led.voters), names(&wanted)));
+        problems.push(format!(
+            "the voters are {}, not {}{catching_up}",
+            names(&leader_report.voters),
+            names(&wanted)
+        ));
     }
     // Down nodes are already known to be unresponsive.
     let is_up = |voter: &&ReplicaId| status.map.nodes.get(&voter.node()).is_some_and(|node| node.up);
-    problems
-        .extend(led.voters.iter().filter(is_up).filter_map(|voter| voter_problem(status, *voter, partition)));
+    problems.extend(
+        leader_report
+            .voters
+            .iter()
+            .filter(is_up)
+            .filter_map(|voter| voter_problem(status, *voter, partition)),
+    );
     problems
 }
 

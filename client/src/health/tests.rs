@@ -135,7 +135,7 @@ fn metadata_problems() {
     let store = "the metadata store of node 2 is closed: its log is gone";
     check(&status, &[store, "partition 0 on node 2 does not serve: I/O error"]);
     status.map.nodes.get_mut(&NodeId(2)).unwrap().up = false;
-    assert_eq!(meta_problems(&status, NodeId(2)), [""; 0], "what it said before it went down");
+    assert_eq!(meta_problems(&status, NodeId(2)), [""; 0], "a down node's last report is ignored");
 }
 
 /// Three nodes that all vote in the only partition; the first leads.

@@ -9,10 +9,10 @@ use bytes::Bytes;
 use env::{Disk, OpenMode};
 use types::Result;
 
-use super::wire::{ChunkRight, ChunkTag};
+use super::wire::{ChunkAccess, ChunkTag};
 use crate::limits::{LAN_CACHE_COUNT_MAX, LAN_CACHE_SIZE_MAX};
 
-/// Methods that touch files are blocking.
+/// The chunks on offer. Methods that touch files are blocking.
 #[derive(Debug)]
 pub(super) struct ChunkCache {
     disk: Arc<dyn Disk>,
@@ -22,7 +22,7 @@ pub(super) struct ChunkCache {
 
 #[derive(Debug, Default)]
 struct CacheIndex {
-    rights: BTreeMap<ChunkTag, ChunkRight>,
+    entries: BTreeMap<ChunkTag, ChunkAccess>,
     /// Oldest first, with sizes.
     order: VecDeque<(ChunkTag, u64)>,
     size: u64,
@@ -38,8 +38,8 @@ impl ChunkCache {
         Ok(Self { disk, dir, index: Mutex::default() })
     }
 
-    pub(super) fn find(&self, tag: ChunkTag) -> Option<ChunkRight> {
-        self.index().rights.get(&tag).cloned()
+    pub(super) fn find(&self, tag: ChunkTag) -> Option<ChunkAccess> {
+        self.index().entries.get(&tag).cloned()
     }
 
     /// The reader verifies the bytes.
@@ -48,20 +48,20 @@ impl ChunkCache {
     }
 
     /// Does nothing if the disk is full.
-    pub(super) fn put(&self, right: ChunkRight, bytes: &[u8]) {
-        let (tag, size) = (right.tag(), bytes.len() as u64);
+    pub(super) fn put(&self, access: ChunkAccess, bytes: &[u8]) {
+        let (tag, size) = (access.tag(), bytes.len() as u64);
         let write = || self.disk.open(&self.path(tag), OpenMode::Create)?.write_at(&[bytes], 0);
         if self.find(tag).is_none() && write().is_err() {
             return self.delete(tag);
         }
         let (mut index, mut victims) = (self.index(), Vec::new());
-        if index.rights.insert(tag, right).is_none() {
+        if index.entries.insert(tag, access).is_none() {
             index.order.push_back((tag, size));
             index.size += size;
         }
         while index.size > LAN_CACHE_SIZE_MAX || index.order.len() > LAN_CACHE_COUNT_MAX {
-            let (victim, size) = index.order.pop_front().expect("something takes the space");
-            index.rights.remove(&victim);
+            let (victim, size) = index.order.pop_front().expect("an over-full cache is not empty");
+            index.entries.remove(&victim);
             index.size -= size;
             victims.push(victim);
         }

@@ -29,19 +29,19 @@ type Nonce = [u8; 16];
 
 /// A chunk, and a way to have the cluster confirm that this user may still read it.
 #[derive(Clone)]
-pub(crate) struct ChunkRight {
+pub(crate) struct ChunkAccess {
     pub id: ChunkId,
     pub namespace: NamespaceId,
     pub exchange: Arc<dyn Fn(Challenge) -> BoxFuture<'static, Result<EdgeTicket>> + Send + Sync>,
 }
 
-impl fmt::Debug for ChunkRight {
+impl fmt::Debug for ChunkAccess {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "ChunkRight({})", self.id)
+        write!(f, "ChunkAccess({})", self.id)
     }
 }
 
-impl ChunkRight {
+impl ChunkAccess {
     pub(super) fn tag(&self) -> ChunkTag {
         blake3::derive_key("cloudsync 1 lan tag", &[&self.id.0[..], &self.namespace.0.to_le_bytes()].concat())
     }
@@ -62,10 +62,10 @@ impl ChunkRight {
 }
 
 /// Asks a peer for a chunk. `None` if it does not have it or is busy.
-pub(super) async fn ask(peer: SocketAddr, right: &ChunkRight) -> Result<Option<(TcpStream, Nonce)>> {
+pub(super) async fn ask(peer: SocketAddr, access: &ChunkAccess) -> Result<Option<(TcpStream, Nonce)>> {
     let mut stream = TcpStream::connect(peer).await?;
     stream.set_nodelay(true)?;
-    stream.write_all(&[&MAGIC[..], &right.tag()].concat()).await?;
+    stream.write_all(&[&MAGIC[..], &access.tag()].concat()).await?;
     Ok(read_unless_closed(&mut stream).await?.map(|nonce| (stream, nonce)))
 }
 
@@ -73,15 +73,15 @@ pub(super) async fn ask(peer: SocketAddr, right: &ChunkRight) -> Result<Option<(
 /// tickets fell into different time steps.
 pub(super) async fn receive(
     (mut stream, nonce): (TcpStream, Nonce),
-    right: &ChunkRight,
+    access: &ChunkAccess,
 ) -> Result<Option<Bytes>> {
-    let Ok((proof, key)) = right.secrets(nonce).await else { return Ok(None) };
+    let Ok((proof, key)) = access.secrets(nonce).await else { return Ok(None) };
     stream.write_all(&proof).await?;
     let Some(size) = read_unless_closed(&mut stream).await?.map(u32::from_le_bytes) else { return Ok(None) };
     if size as usize > SEALED_SIZE_MAX {
         return Err(Error::corrupt(format!("it announced {size} bytes, more than any chunk has")));
     }
-    let (mut payload, id) = (vec![0; size as usize], right.id);
+    let (mut payload, id) = (vec![0; size as usize], access.id);
     stream.read_exact(&mut payload).await?;
     blocking(move || match sealed::open(&key, &id, &payload)? {
         bytes if chunk::chunk_id(&bytes) == id => Ok(Some(bytes)),
@@ -95,23 +95,23 @@ pub(super) async fn read_tag(stream: &mut TcpStream) -> Result<ChunkTag> {
     let mut request = [0; MAGIC.len() + size_of::<ChunkTag>()];
     stream.read_exact(&mut request).await?;
     let tag = request.strip_prefix(&MAGIC).and_then(|tag| tag.try_into().ok());
-    tag.ok_or_else(|| Error::invalid("not a request of a LAN peer"))
+    tag.ok_or_else(|| Error::invalid("not a LAN peer request"))
 }
 
 /// Offers a chunk, and sends it if the reader proves read access. `load` may block.
 pub(super) async fn send(
     mut stream: TcpStream,
-    right: &ChunkRight,
+    access: &ChunkAccess,
     nonce: Nonce,
     load: impl FnOnce() -> Result<Bytes> + Send + 'static,
 ) -> Result<()> {
     stream.write_all(&nonce).await?;
     // A reader accepts only one of its offers, so contact the cluster only after it has accepted this one.
-    let Some(shown) = read_unless_closed(&mut stream).await? else { return Ok(()) };
-    let ((proof, key), id) = (right.secrets(nonce).await?, right.id);
+    let Some(received_proof) = read_unless_closed(&mut stream).await? else { return Ok(()) };
+    let ((proof, key), id) = (access.secrets(nonce).await?, access.id);
     // Hashes compare in constant time.
-    if blake3::Hash::from_bytes(proof) != blake3::Hash::from_bytes(shown) {
-        return Err(Error::denied("the reader has no right to the chunk"));
+    if blake3::Hash::from_bytes(proof) != blake3::Hash::from_bytes(received_proof) {
+        return Err(Error::denied("the reader has no access to the chunk"));
     }
     let payload =
         blocking(move || Ok(sealed::seal(&key, &id, &Stored { bytes: load()?, compressed: false }))).await?;

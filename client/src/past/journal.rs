@@ -10,7 +10,7 @@ use types::{Error, InodeId, Name, Path, Result, Seq, VersionId};
 
 /// An entry's past state.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Was {
+pub enum PastEntry {
     /// Fully known.
     Known(Entry),
     /// The file was at a different version.
@@ -21,7 +21,7 @@ pub enum Was {
 
 /// An entry's current location.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Whereabouts {
+pub enum EntryLocation {
     /// In the tree, with its path if the records reveal it.
     Tree(Option<Path>),
     /// In the trash: the position of the removal, and the path below the removed entry.
@@ -30,7 +30,7 @@ pub enum Whereabouts {
 
 /// The changes since a point in time, used to reconstruct the tree at that time.
 #[derive(Clone, Debug, Default)]
-pub struct Since {
+pub struct RecentChanges {
     records: Vec<Record>,
     /// The last known parent directory and name of each entry.
     locations: BTreeMap<InodeId, (InodeId, String)>,
@@ -38,7 +38,7 @@ pub struct Since {
     gone: BTreeMap<InodeId, Seq>,
 }
 
-impl Since {
+impl RecentChanges {
     /// Appends the next records.
     pub fn add(&mut self, records: Vec<Record>) -> Result<()> {
         for record in &records {
@@ -99,28 +99,28 @@ impl Since {
     }
 
     /// Finds an entry's current location in the tree rooted at `root`.
-    pub fn find(&self, root: InodeId, inode: InodeId) -> Whereabouts {
+    pub fn find(&self, root: InodeId, inode: InodeId) -> EntryLocation {
         let (mut at, mut names) = (inode, Vec::new());
         // Bound the walk: more steps than entries would mean a cycle.
         for _ in 0..=self.locations.len() {
             if let Some(removed) = self.gone.get(&at) {
-                return Whereabouts::Trash(*removed, path_of(names).unwrap_or_default());
+                return EntryLocation::Trash(*removed, path_of(names).unwrap_or_default());
             }
             if at == root {
-                return Whereabouts::Tree(path_of(names));
+                return EntryLocation::Tree(path_of(names));
             }
             let Some((dir, name)) = self.locations.get(&at) else { break };
             names.push(name.as_str());
             at = *dir;
         }
-        Whereabouts::Tree(None)
+        EntryLocation::Tree(None)
     }
 
     /// Computes a directory's past entries from its current ones.
-    pub fn undo(&self, here: InodeId, now: Vec<Entry>) -> BTreeMap<String, Was> {
-        let mut entries: BTreeMap<InodeId, (String, Was)> = BTreeMap::new();
+    pub fn undo(&self, here: InodeId, now: Vec<Entry>) -> BTreeMap<String, PastEntry> {
+        let mut entries: BTreeMap<InodeId, (String, PastEntry)> = BTreeMap::new();
         for entry in now {
-            entries.insert(entry.inode, (entry.name.clone(), Was::Known(entry)));
+            entries.insert(entry.inode, (entry.name.clone(), PastEntry::Known(entry)));
         }
         for record in self.records.iter().rev() {
             match &record.change {
@@ -128,38 +128,41 @@ impl Since {
                     entries.remove(&entry.inode);
                 }
                 Change::Versioned { dir, entry, base } if *dir == here => {
-                    let was = Was::Older(entry.clone(), *base);
-                    entries.insert(entry.inode, (entry.name.clone(), was));
+                    let previous = PastEntry::Older(entry.clone(), *base);
+                    entries.insert(entry.inode, (entry.name.clone(), previous));
                 }
                 Change::Attributed { dir, entry } if *dir == here => {
                     // The name is unaffected, and this record describes the older version more fully.
                     entries
                         .entry(entry.inode)
-                        .or_insert_with(|| (entry.name.clone(), Was::Known(entry.clone())));
+                        .or_insert_with(|| (entry.name.clone(), PastEntry::Known(entry.clone())));
                 }
                 Change::Removed { dir, entry } | Change::Split { dir, entry, .. } if *dir == here => {
-                    entries.insert(entry.inode, (entry.name.clone(), Was::Known(entry.clone())));
+                    entries.insert(entry.inode, (entry.name.clone(), PastEntry::Known(entry.clone())));
                 }
                 Change::Moved { source, dir, entry, replaced, .. } => {
                     let moved = if *dir == here { entries.remove(&entry.inode) } else { None };
                     if let (true, Some(replaced)) = (*dir == here, replaced) {
-                        entries.insert(*replaced, (entry.name.clone(), Was::Replaced(record.seq)));
+                        entries.insert(*replaced, (entry.name.clone(), PastEntry::Replaced(record.seq)));
                     }
                     if source.dir == here {
-                        let was = moved.map_or_else(|| Was::Known(entry.clone()), |(_, was)| was);
-                        entries.insert(entry.inode, (source.name.to_string(), was));
+                        let previous =
+                            moved.map_or_else(|| PastEntry::Known(entry.clone()), |(_, previous)| previous);
+                        entries.insert(entry.inode, (source.name.to_string(), previous));
                     }
                 }
                 _ => {}
             }
         }
-        let named = |(name, was): (String, Was)| {
-            let was = match was {
-                Was::Known(entry) => Was::Known(Entry { name: name.clone(), ..entry }),
-                Was::Older(entry, base) => Was::Older(Entry { name: name.clone(), ..entry }, base),
-                Was::Replaced(seq) => Was::Replaced(seq),
+        let named = |(name, previous): (String, PastEntry)| {
+            let previous = match previous {
+                PastEntry::Known(entry) => PastEntry::Known(Entry { name: name.clone(), ..entry }),
+                PastEntry::Older(entry, base) => {
+                    PastEntry::Older(Entry { name: name.clone(), ..entry }, base)
+                }
+                PastEntry::Replaced(seq) => PastEntry::Replaced(seq),
             };
-            (name, was)
+            (name, previous)
         };
         entries.into_values().map(named).collect()
     }
@@ -185,8 +188,8 @@ mod tests {
         Entry { version: VersionId(version), ..Entry::new(name, InodeId(inode), Kind::File) }
     }
 
-    fn since(changes: Vec<Change>) -> Since {
-        let mut since = Since::default();
+    fn since(changes: Vec<Change>) -> RecentChanges {
+        let mut since = RecentChanges::default();
         let record = |(seq, change)| Record {
             seq: Seq(seq),
             time: Millis(0),
@@ -205,13 +208,13 @@ mod tests {
     }
 
     /// Formats names with their past versions; `?` marks entries known only to the trash.
-    fn show(was: BTreeMap<String, Was>) -> String {
-        let line = |(name, was): (String, Was)| match was {
-            Was::Known(entry) => format!("{name}={}", entry.version),
-            Was::Older(_, base) => format!("{name}={base}"),
-            Was::Replaced(seq) => format!("{name}=?{seq}"),
+    fn show(previous: BTreeMap<String, PastEntry>) -> String {
+        let line = |(name, previous): (String, PastEntry)| match previous {
+            PastEntry::Known(entry) => format!("{name}={}", entry.version),
+            PastEntry::Older(_, base) => format!("{name}={base}"),
+            PastEntry::Replaced(seq) => format!("{name}=?{seq}"),
         };
-        was.into_iter().map(line).collect::<Vec<_>>().join(" ")
+        previous.into_iter().map(line).collect::<Vec<_>>().join(" ")
     }
 
     #[test]
@@ -239,7 +242,7 @@ mod tests {
             moved((DIR, "a.tmp"), DIR, file(7, "a", 1), Some(6)),
         ]);
         assert_eq!(show(since.undo(DIR, vec![file(7, "a", 1)])), "a=?11");
-        assert_eq!(since.find(ROOT, InodeId(5)), Whereabouts::Trash(Seq(11), Path::root()));
+        assert_eq!(since.find(ROOT, InodeId(5)), EntryLocation::Trash(Seq(11), Path::root()));
     }
 
     #[test]
@@ -253,10 +256,10 @@ mod tests {
         since.note(DIR, "f", InodeId(5));
         since.note(InodeId(3), "g", InodeId(6));
         let path = |text: &str| Path::parse(text).unwrap();
-        assert_eq!(since.find(ROOT, InodeId(5)), Whereabouts::Tree(Some(path("/b/f"))));
-        assert_eq!(since.find(ROOT, InodeId(6)), Whereabouts::Trash(Seq(11), path("/g")));
-        assert_eq!(since.find(ROOT, InodeId(99)), Whereabouts::Tree(None), "no record mentions it");
+        assert_eq!(since.find(ROOT, InodeId(5)), EntryLocation::Tree(Some(path("/b/f"))));
+        assert_eq!(since.find(ROOT, InodeId(6)), EntryLocation::Trash(Seq(11), path("/g")));
+        assert_eq!(since.find(ROOT, InodeId(99)), EntryLocation::Tree(None), "no record mentions it");
         since.bring_back(ROOT, "old", InodeId(3));
-        assert_eq!(since.find(ROOT, InodeId(6)), Whereabouts::Tree(Some(path("/old/g"))));
+        assert_eq!(since.find(ROOT, InodeId(6)), EntryLocation::Tree(Some(path("/old/g"))));
     }
 }

@@ -48,7 +48,7 @@ impl Filter {
             let text =
                 if pattern.starts_with(['!', '#']) { format!("\\{pattern}") } else { pattern.to_owned() };
             let parsed = Pattern::parse(&text);
-            let parsed = parsed.map_err(|e| e.context(format!("{pattern:?} is no pattern")))?;
+            let parsed = parsed.map_err(|e| e.context(format!("{pattern:?} is not a valid pattern")))?;
             read.extend(parsed.map(|pattern| (pattern, takes)));
         }
         Ok(Self { rules: read })
@@ -79,7 +79,7 @@ impl IgnoreFiles {
         let mut patterns = Vec::new();
         for (index, line) in text.lines().enumerate() {
             let parsed = Pattern::parse(line)
-                .map_err(|e| e.context(format!("line {}: {line:?} is no pattern", index + 1)));
+                .map_err(|e| e.context(format!("line {}: {line:?} is not a valid pattern", index + 1)));
             patterns.extend(parsed?);
         }
         let file = IgnoreFile { patterns, dir_size: dir.len(), above: self.clone() };

@@ -11,9 +11,9 @@ use types::{Error, Result};
 pub(super) struct Pattern {
     /// Starts with `!`: matching entries are re-included.
     pub is_exception: bool,
-    is_for_dirs: bool,
+    is_dir_only: bool,
     /// Has no `/` except at the end, so it matches names at any depth.
-    is_for_names: bool,
+    is_unanchored: bool,
     parts: Vec<Part>,
 }
 
@@ -21,13 +21,13 @@ pub(super) struct Pattern {
 #[derive(Clone, Debug)]
 enum Part {
     /// `**`: zero or more path components.
-    Names,
-    Name(Vec<Sign>),
+    AnyPath,
+    Name(Vec<Token>),
 }
 
 /// A token that matches characters.
 #[derive(Clone, Debug)]
-enum Sign {
+enum Token {
     Char(char),
     /// `?`: any character except `/`.
     AnyChar,
@@ -57,39 +57,43 @@ impl Pattern {
             Some(text) => (true, text),
             None => (false, line),
         };
-        let (is_for_dirs, text) = match text.strip_suffix('/') {
+        let (is_dir_only, text) = match text.strip_suffix('/') {
             Some(text) => (true, text),
             None => (false, text),
         };
         if text.is_empty() {
             return Ok(None);
         }
-        let is_for_names = !text.contains('/');
+        let is_unanchored = !text.contains('/');
         let names: Vec<&str> = text.strip_prefix('/').unwrap_or(text).split('/').collect();
         let mut parts = Vec::new();
         for name in &names {
-            parts.push(if *name == "**" { Part::Names } else { Part::Name(signs(name)?) });
+            parts.push(if *name == "**" { Part::AnyPath } else { Part::Name(tokens(name)?) });
         }
-        if let Some(Part::Names) = parts.last() {
+        if let Some(Part::AnyPath) = parts.last() {
             // Everything in a directory, not the directory itself.
-            parts.push(Part::Name(vec![Sign::AnyText]));
+            parts.push(Part::Name(vec![Token::AnyText]));
         }
-        Ok(Some(Self { is_exception, is_for_dirs, is_for_names, parts }))
+        Ok(Some(Self { is_exception, is_dir_only, is_unanchored, parts }))
     }
 
     /// Whether it matches the entry at this path: relative to the directory of the pattern, with `/` between names.
     pub(super) fn matches(&self, path: &str, is_dir: bool) -> bool {
-        if self.is_for_dirs && !is_dir {
+        if self.is_dir_only && !is_dir {
             return false;
         }
-        if self.is_for_names {
+        if self.is_unanchored {
             let name = path.rsplit('/').next().unwrap_or(path);
-            return self.parts.iter().any(|part| matches!(part, Part::Name(signs) if is_name(signs, name)));
+            return self
+                .parts
+                .iter()
+                .any(|part| matches!(part, Part::Name(tokens) if matches_name(tokens, name)));
         }
         let names: Vec<&str> = path.split('/').collect();
-        let is_any = |part: &Part| matches!(part, Part::Names);
-        let fits = |part: &Part, name: &&str| matches!(part, Part::Name(signs) if is_name(signs, name));
-        meet(&self.parts, &names, is_any, fits)
+        let is_any = |part: &Part| matches!(part, Part::AnyPath);
+        let fits =
+            |part: &Part, name: &&str| matches!(part, Part::Name(tokens) if matches_name(tokens, name));
+        wildcard_match(&self.parts, &names, is_any, fits)
     }
 }
 
@@ -102,22 +106,22 @@ fn trimmed(line: &str) -> &str {
     if is_escaped { &line[..=text.len()] } else { text }
 }
 
-fn is_name(signs: &[Sign], name: &str) -> bool {
-    if let [Sign::AnyText] = signs {
+fn matches_name(tokens: &[Token], name: &str) -> bool {
+    if let [Token::AnyText] = tokens {
         return true;
     }
     let name: Vec<char> = name.chars().collect();
-    meet(signs, &name, |sign| matches!(sign, Sign::AnyText), |sign, c| sign.is(*c))
+    wildcard_match(tokens, &name, |token| matches!(token, Token::AnyText), |token, c| token.accepts(*c))
 }
 
-impl Sign {
-    fn is(&self, c: char) -> bool {
+impl Token {
+    fn accepts(&self, c: char) -> bool {
         match self {
-            Sign::Char(wanted) => *wanted == c,
-            Sign::AnyChar | Sign::AnyText => true,
-            Sign::Class(Class { is_negated, ranges, named }) => {
+            Token::Char(wanted) => *wanted == c,
+            Token::AnyChar | Token::AnyText => true,
+            Token::Class(Class { is_negated, ranges, named }) => {
                 let is_in = ranges.iter().any(|(first, last)| (first..=last).contains(&&c))
-                    || named.iter().any(|is_of| is_of(&c));
+                    || named.iter().any(|is_member| is_member(&c));
                 is_in != *is_negated
             }
         }
@@ -126,19 +130,24 @@ impl Sign {
 
 /// Wildcard matching over a sequence. On a mismatch, only the most recent wildcard consumes one more item;
 /// backtracking further cannot help.
-fn meet<S, T>(signs: &[S], things: &[T], is_any: impl Fn(&S) -> bool, fits: impl Fn(&S, &T) -> bool) -> bool {
-    let (mut sign, mut thing, mut last_any) = (0, 0, None);
+fn wildcard_match<S, T>(
+    tokens: &[S],
+    items: &[T],
+    is_any: impl Fn(&S) -> bool,
+    fits: impl Fn(&S, &T) -> bool,
+) -> bool {
+    let (mut token, mut item, mut last_any) = (0, 0, None);
     loop {
-        if signs.get(sign).is_some_and(&is_any) {
-            last_any = Some((sign, thing));
-            sign += 1;
-        } else if thing == things.len() {
-            return sign == signs.len();
-        } else if signs.get(sign).is_some_and(|sign| fits(sign, &things[thing])) {
-            (sign, thing) = (sign + 1, thing + 1);
+        if tokens.get(token).is_some_and(&is_any) {
+            last_any = Some((token, item));
+            token += 1;
+        } else if item == items.len() {
+            return token == tokens.len();
+        } else if tokens.get(token).is_some_and(|token| fits(token, &items[item])) {
+            (token, item) = (token + 1, item + 1);
         } else if let Some((any, start)) = last_any {
             last_any = Some((any, start + 1));
-            (sign, thing) = (any + 1, start + 1);
+            (token, item) = (any + 1, start + 1);
         } else {
             return false;
         }
@@ -146,19 +155,19 @@ fn meet<S, T>(signs: &[S], things: &[T], is_any: impl Fn(&S) -> bool, fits: impl
 }
 
 /// Parses one component between two `/`.
-fn signs(text: &str) -> Result<Vec<Sign>> {
-    let (mut signs, mut chars) = (Vec::new(), text.chars());
+fn tokens(text: &str) -> Result<Vec<Token>> {
+    let (mut tokens, mut chars) = (Vec::new(), text.chars());
     while let Some(c) = chars.next() {
-        signs.push(match c {
-            '?' => Sign::AnyChar,
-            '*' if matches!(signs.last(), Some(Sign::AnyText)) => continue,
-            '*' => Sign::AnyText,
-            '\\' => Sign::Char(escaped(&mut chars)?),
-            '[' => Sign::Class(class(&mut chars)?),
-            c => Sign::Char(c),
+        tokens.push(match c {
+            '?' => Token::AnyChar,
+            '*' if matches!(tokens.last(), Some(Token::AnyText)) => continue,
+            '*' => Token::AnyText,
+            '\\' => Token::Char(escaped(&mut chars)?),
+            '[' => Token::Class(class(&mut chars)?),
+            c => Token::Char(c),
         });
     }
-    Ok(signs)
+    Ok(tokens)
 }
 
 fn escaped(chars: &mut std::str::Chars<'_>) -> Result<char> {

@@ -35,7 +35,7 @@ pub(super) struct Piece {
 
 /// Parameters for chunking a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct CutOrder {
+pub(super) struct CutParams {
     /// The sizes of chunks.
     pub rule: SplitRule,
     /// The reported file size. Only a hint: it may have changed, and some files misreport it.
@@ -51,10 +51,10 @@ pub(super) fn read_pieces(
     window: Arc<Semaphore>,
     file_permit: OwnedSemaphorePermit,
     source: &LocalPath,
-    order: CutOrder,
+    params: CutParams,
 ) -> mpsc::Receiver<Result<Piece>> {
     let (sender, receiver) = mpsc::channel(UPLOAD_QUEUE_COUNT_MAX);
-    let cutter = Cutter::new(source.to_owned(), order);
+    let cutter = Cutter::new(source.to_owned(), params);
     env::task::spawn(async move {
         if let Err(e) = cut_file(&disk, cutter, &window, &sender).await {
             let _ = sender.send(Err(e)).await; // The upload may have failed already.
@@ -108,7 +108,7 @@ pub(crate) type CutChunk = (ChunkId, Possession, Bytes);
 /// Chunking state of a file being read.
 pub(crate) struct Cutter {
     source: PathBuf,
-    order: CutOrder,
+    params: CutParams,
     /// `None` until the first read.
     file: Option<Arc<dyn File>>,
     splitter: Splitter,
@@ -123,15 +123,15 @@ pub(crate) struct Cutter {
 }
 
 impl Cutter {
-    fn new(source: PathBuf, order: CutOrder) -> Self {
-        let splitter = Splitter::new(order.rule);
-        Self { source, order, file: None, splitter, offset: 0, chunk_start: 0, data: 0..0, zeros: None }
+    fn new(source: PathBuf, params: CutParams) -> Self {
+        let splitter = Splitter::new(params.rule);
+        Self { source, params, file: None, splitter, offset: 0, chunk_start: 0, data: 0..0, zeros: None }
     }
 
     /// Chunks `range` of a file that the caller has opened. A chunk must start at `range.start`.
     pub(crate) fn of_range(rule: SplitRule, range: Range<u64>) -> Self {
-        let order = CutOrder { rule, size: range.end, end: range.end };
-        Self { offset: range.start, chunk_start: range.start, ..Self::new(PathBuf::new(), order) }
+        let params = CutParams { rule, size: range.end, end: range.end };
+        Self { offset: range.start, chunk_start: range.start, ..Self::new(PathBuf::new(), params) }
     }
 
     /// Like [`Cutter::read_from`], opening the source on the first call.
@@ -147,7 +147,7 @@ impl Cutter {
     pub(crate) fn read_from(mut self, file: Arc<dyn File>) -> Result<(Option<Self>, Vec<CutChunk>)> {
         let mut chunks = Vec::new();
         let hole_end = self.hole_end(&*file)?;
-        let has_ended = if hole_end - self.offset >= 2 * self.order.rule.max as u64 {
+        let has_ended = if hole_end - self.offset >= 2 * self.params.rule.max as u64 {
             self.skip(hole_end, &mut chunks);
             false
         } else {
@@ -159,7 +159,7 @@ impl Cutter {
 
     /// The end of the hole at the current offset, or the offset itself if there is no hole.
     fn hole_end(&mut self, file: &dyn File) -> Result<u64> {
-        let end = self.order.size.min(self.order.end);
+        let end = self.params.size.min(self.params.end);
         if self.offset >= end {
             return Ok(self.offset); // Past the reported size, only reading finds the data.
         }
@@ -176,16 +176,16 @@ impl Cutter {
     /// Chunks a hole without reading it. Zeros always split at the maximum size and chunking carries no state
     /// between chunks, so once a chunk starts inside the hole, the rest are known.
     fn skip(&mut self, hole_end: u64, chunks: &mut Vec<CutChunk>) {
-        let max = self.order.rule.max;
-        let zeros = self.zeros.get_or_insert_with(|| name(vec![0; max].into())).clone();
+        let max = self.params.rule.max;
+        let zeros = self.zeros.get_or_insert_with(|| hash_chunk(vec![0; max].into())).clone();
         if self.chunk_start < self.offset {
             self.splitter.push(&zeros.2);
             while self.chunk_start < self.offset {
                 let bytes = self.splitter.next_chunk().expect("a chunk has no more bytes than were pushed");
                 self.chunk_start += bytes.len() as u64;
-                chunks.push(name(bytes));
+                chunks.push(hash_chunk(bytes));
             }
-            self.splitter = Splitter::new(self.order.rule);
+            self.splitter = Splitter::new(self.params.rule);
         }
         let count = ((hole_end - self.chunk_start) / max as u64).min(HOLE_CHUNK_COUNT_MAX as u64);
         chunks.extend(std::iter::repeat_n(zeros, count as usize));
@@ -196,7 +196,7 @@ impl Cutter {
     /// Reads the next bytes and returns whether the file has ended. Near the expected end, probes for it
     /// immediately.
     fn read_bytes(&mut self, file: &dyn File, chunks: &mut Vec<CutChunk>) -> Result<bool> {
-        let CutOrder { size, end, .. } = self.order;
+        let CutParams { size, end, .. } = self.params;
         let mut has_ended = false;
         for _ in 0..2 {
             // Allocate more than expected, to detect a wrong size.
@@ -219,12 +219,12 @@ impl Cutter {
         }
         while let Some(bytes) = self.splitter.next_chunk() {
             self.chunk_start += bytes.len() as u64;
-            chunks.push(name(bytes));
+            chunks.push(hash_chunk(bytes));
         }
         Ok(has_ended)
     }
 }
 
-fn name(bytes: Bytes) -> CutChunk {
+fn hash_chunk(bytes: Bytes) -> CutChunk {
     (chunk::chunk_id(&bytes), chunk::possession(&bytes), bytes)
 }

@@ -15,7 +15,7 @@ use env::{FileKind, Metadata};
 use proto::namespace::{Attributes, Entry, Kind, check_link};
 use types::{Error, Result};
 
-use crate::transfer::{HARD_LINK_ATTRIBUTE, TransferOptions, is_one_time, looks_equal};
+use crate::transfer::{HARD_LINK_ATTRIBUTE, TransferOptions, is_same_mtime, looks_equal};
 
 /// An entry of the source: a file, a directory or a symbolic link.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -48,21 +48,21 @@ pub(super) enum Decision {
 /// cannot be stored.
 pub(super) fn decide(
     entry: &SourceEntry,
-    there: Option<&Entry>,
+    remote: Option<&Entry>,
     options: &TransferOptions,
 ) -> Result<Decision> {
     let kind = entry.kind();
-    if let Some(there) = there.filter(|there| there.kind != kind) {
-        return Err(clash(kind, there.kind));
+    if let Some(remote) = remote.filter(|remote| remote.kind != kind) {
+        return Err(kind_mismatch(kind, remote.kind));
     }
-    let kept = kept(entry, there, options);
+    let kept = kept(entry, remote, options);
     let mut wanted = attributes(&entry.metadata, &kept);
-    if let Some(there) = there.filter(|there| is_one_time(wanted.modified, there.attributes.modified)) {
+    if let Some(remote) = remote.filter(|remote| is_same_mtime(wanted.modified, remote.attributes.modified)) {
         // Keep the more precise of the two timestamps.
-        wanted.modified = wanted.modified.max(there.attributes.modified);
+        wanted.modified = wanted.modified.max(remote.attributes.modified);
     }
     wanted.check().map_err(|e| Error::invalid(format!("{}: store it without --xattrs", e.message())))?;
-    let Some(there) = there else {
+    let Some(remote) = remote else {
         return match kind {
             Kind::Dir => Ok(Decision::MakeDir(wanted)),
             Kind::File => Ok(Decision::Upload(kept)),
@@ -71,14 +71,14 @@ pub(super) fn decide(
     };
     let is_same = match kind {
         Kind::Dir => true,
-        Kind::Symlink => there.target == entry.link,
+        Kind::Symlink => remote.target == entry.link,
         Kind::File => {
-            let (here, there) = ((entry.metadata.size, &wanted), (there.size, &there.attributes));
-            !options.checksum && looks_equal(here, there)
+            let (local, remote) = ((entry.metadata.size, &wanted), (remote.size, &remote.attributes));
+            !options.checksum && looks_equal(local, remote)
         }
     };
     Ok(match (is_same, kind) {
-        (true, _) if there.attributes == wanted => Decision::Keep,
+        (true, _) if remote.attributes == wanted => Decision::Keep,
         (true, _) => Decision::SetAttributes(wanted),
         (false, Kind::File) => Decision::Upload(kept),
         (false, _) => Decision::MakeLink(wanted),
@@ -106,8 +106,8 @@ pub(super) fn attributes(found: &Metadata, kept: &Attributes) -> Attributes {
 }
 
 /// Preserves target attributes that the source does not specify.
-fn kept(entry: &SourceEntry, there: Option<&Entry>, options: &TransferOptions) -> Attributes {
-    let mut kept = there.map(|there| there.attributes.clone()).unwrap_or_default();
+fn kept(entry: &SourceEntry, remote: Option<&Entry>, options: &TransferOptions) -> Attributes {
+    let mut kept = remote.map(|remote| remote.attributes.clone()).unwrap_or_default();
     if options.xattrs {
         kept.xattrs.retain(|name, _| name == HARD_LINK_ATTRIBUTE);
         kept.xattrs.extend(entry.xattrs.clone());
@@ -123,7 +123,7 @@ fn kept(entry: &SourceEntry, there: Option<&Entry>, options: &TransferOptions) -
     kept
 }
 
-fn clash(here: Kind, there: Kind) -> Error {
+fn kind_mismatch(local: Kind, remote: Kind) -> Error {
     let word = |kind| match kind {
         Kind::Dir => "a directory",
         Kind::File => "a file",
@@ -131,7 +131,7 @@ fn clash(here: Kind, there: Kind) -> Error {
     };
     Error::exists(format!(
         "it is {} locally but {} remotely: remove the remote entry first",
-        word(here),
-        word(there)
+        word(local),
+        word(remote)
     ))
 }

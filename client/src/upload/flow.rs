@@ -17,7 +17,7 @@ use proto::namespace::Op;
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
 use types::{ChunkKey, ErrorCode, Possession, Result};
 
-use super::cut::{CutOrder, Piece, read_pieces};
+use super::cut::{CutParams, Piece, read_pieces};
 use super::plan::{UploadFact, UploadPlan, UploadStep};
 use super::source::{inspect, unreadable};
 use super::store::{StorePlan, StoreStep};
@@ -37,17 +37,17 @@ impl Uploader {
                 UploadStep::Wait => {}
                 UploadStep::Inspect => in_flight.push_back(self.inspect(source).boxed()),
                 UploadStep::Recheck => in_flight.push_back(self.recheck(source).boxed()),
-                UploadStep::Cut(order) => {
+                UploadStep::Cut(params) => {
                     drop(reserved.take()); // Release the previous attempt's reservation.
-                    reserved = Some(self.reserve(order.size.saturating_sub(plan.size_there()), 0).await?);
-                    pieces = Some(self.read(source, order).await);
+                    reserved = Some(self.reserve(params.size.saturating_sub(plan.replaced_size()), 0).await?);
+                    pieces = Some(self.read(source, params).await);
                 }
                 UploadStep::StoreChunk(chunk) => {
                     let piece = cut.take().expect("a chunk is stored right after it was cut");
                     in_flight.push_back(self.store_piece(chunk, piece).boxed());
                 }
                 UploadStep::RepeatChunk => {
-                    let piece = cut.take().expect("a chunk is a repetition right after it was cut");
+                    let piece = cut.take().expect("a repeat is reported right after the chunk is cut");
                     self.progress.bytes_done.fetch_add(piece.bytes.len() as u64, Ordering::Relaxed);
                 }
                 UploadStep::StoreNode(node, bytes) => {
@@ -87,9 +87,9 @@ impl Uploader {
         self.cluster.env.disk.submit(stat).await.map(UploadFact::Rechecked)
     }
 
-    async fn read(&self, source: &LocalPath, order: CutOrder) -> mpsc::Receiver<Result<Piece>> {
+    async fn read(&self, source: &LocalPath, params: CutParams) -> mpsc::Receiver<Result<Piece>> {
         let file_permit = self.file_permit().await;
-        read_pieces(self.cluster.env.disk.clone(), self.window.clone(), file_permit, source, order)
+        read_pieces(self.cluster.env.disk.clone(), self.window.clone(), file_permit, source, params)
     }
 
     /// Acquires a permit to open one more file.

@@ -23,7 +23,7 @@ use types::limits::{FILE_SIZE_MAX, LARGE_FILE_SIZE_MIN, MANIFEST_INLINE_COUNT_MA
 use types::{ChunkId, Error, Path, Result};
 
 use super::chunks::ChunkList;
-use super::cut::CutOrder;
+use super::cut::CutParams;
 use super::decide::attributes;
 use super::ends::{FileState, Uploaded};
 use super::source::Inspection;
@@ -56,7 +56,7 @@ pub(super) enum UploadStep {
     /// Open and stat the file, and read it if it is small.
     Inspect,
     /// Start reading and chunking the file.
-    Cut(CutOrder),
+    Cut(CutParams),
     /// Store the chunk that was just cut. Do not wait for it.
     StoreChunk(StorePlan),
     /// The chunk repeats the previous one and shares its receipt.
@@ -98,7 +98,7 @@ enum UploadState {
         is_version: bool,
     },
     /// Finished or failed: no further facts are expected.
-    Over,
+    Finished,
 }
 
 /// Options for uploading one file.
@@ -119,7 +119,7 @@ pub(super) struct UploadPlan<'a> {
     file_options: FileOptions,
     tries_left: usize,
     /// Hash of the previous read of a file that misreports its size, as many in /sys do.
-    odd: Option<ChunkId>,
+    misreported_hash: Option<ChunkId>,
     state: UploadState,
 }
 
@@ -131,13 +131,13 @@ impl<'a> UploadPlan<'a> {
             seen,
             file_options,
             tries_left: UPLOAD_TRY_COUNT_MAX,
-            odd: None,
+            misreported_hash: None,
             state: UploadState::New,
         }
     }
 
     /// Size of the file being replaced.
-    pub(super) fn size_there(&self) -> u64 {
+    pub(super) fn replaced_size(&self) -> u64 {
         self.seen.entry().map_or(0, |entry| entry.size)
     }
 
@@ -150,7 +150,7 @@ impl<'a> UploadPlan<'a> {
     /// Takes a fact and returns the next step. An error ends the upload without a commit; a retry finds the
     /// stored chunks by pinning. Panics on an unexpected fact.
     pub(super) fn step(&mut self, fact: UploadFact) -> Result<UploadStep> {
-        match (std::mem::replace(&mut self.state, UploadState::Over), fact) {
+        match (std::mem::replace(&mut self.state, UploadState::Finished), fact) {
             (UploadState::Beginning, UploadFact::Inspected(inspection)) => self.choose_form(inspection),
             (UploadState::Cutting { before, mut list }, UploadFact::Cut { id, size }) => {
                 let is_new = list.cut(ChunkRef { id, size });
@@ -174,7 +174,7 @@ impl<'a> UploadPlan<'a> {
                 self.after_node(before, size, tree)
             }
             (UploadState::Rechecking { before, manifest, receipts }, UploadFact::Rechecked(after)) => {
-                self.judge((before, after), manifest, receipts)
+                self.check_unchanged((before, after), manifest, receipts)
             }
             (UploadState::Committing { size, inline_size, is_version }, UploadFact::Committed(done)) => {
                 let version =
@@ -200,15 +200,15 @@ impl<'a> UploadPlan<'a> {
             return Err(Error::invalid("it exceeds the maximum file size"));
         }
         if let Some((bytes, after)) = short {
-            return self.judge((before, after), Manifest::inline(bytes), Vec::new());
+            return self.check_unchanged((before, after), Manifest::inline(bytes), Vec::new());
         }
-        let order = CutOrder {
+        let params = CutParams {
             rule: SplitRule::for_size(before.size),
             size: before.size,
             end: self.reading_end(before.size),
         };
         self.state = UploadState::Cutting { before, list: ChunkList::default() };
-        Ok(UploadStep::Cut(order))
+        Ok(UploadStep::Cut(params))
     }
 
     /// Bounds the read of a fast-growing file: one byte past its size proves that it changed. Files that
@@ -257,7 +257,7 @@ impl<'a> UploadPlan<'a> {
     }
 
     /// The content read is consistent only if the file is unchanged since before the read, or has only grown.
-    fn judge(
+    fn check_unchanged(
         &mut self,
         (before, after): (Metadata, Metadata),
         manifest: Manifest,
@@ -265,17 +265,17 @@ impl<'a> UploadPlan<'a> {
     ) -> Result<UploadStep> {
         let size = manifest.size;
         let is_same = (before.device, before.stamp.1) == (after.device, after.stamp.1);
-        let is_still = is_same && (before.stamp, before.size) == (after.stamp, after.size);
+        let is_unchanged = is_same && (before.stamp, before.size) == (after.stamp, after.size);
         let has_grown = is_same && before.size <= size && size <= after.size;
-        if (is_still && size == before.size) || (has_grown && self.file_options.allow_growing) {
+        if (is_unchanged && size == before.size) || (has_grown && self.file_options.allow_growing) {
             return Ok(self.commit_version(before, manifest, receipts));
         }
         // If the size is misreported, accept the content once two complete reads agree.
-        let odd = (is_still && size < LARGE_FILE_SIZE_MIN).then(|| content_root(&manifest));
-        if odd.is_some() && odd == self.odd {
+        let misreported_hash = (is_unchanged && size < LARGE_FILE_SIZE_MIN).then(|| content_root(&manifest));
+        if misreported_hash.is_some() && misreported_hash == self.misreported_hash {
             return Ok(self.commit_version(before, manifest, receipts));
         }
-        self.odd = odd;
+        self.misreported_hash = misreported_hash;
         self.start_over()
     }
 

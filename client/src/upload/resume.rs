@@ -107,7 +107,7 @@ impl Resumed<'_> {
             _ => {}
         }
         let started = done.get(1).and_then(|started| started.as_ref().ok()?.version);
-        self.kept.turn = started.ok_or_else(|| Error::internal("a turn began without a number"))?;
+        self.kept.turn = started.ok_or_else(|| Error::internal("starting a turn returned no upload id"))?;
         Ok(())
     }
 
@@ -124,7 +124,7 @@ impl Resumed<'_> {
         let before = self.offset - part.size() - rest.len() as u64;
         let (sender, pieces) = mpsc::channel(UPLOAD_QUEUE_COUNT_MAX);
         let cut = cut(self.rule(), rest, source, &self.uploader.window, sender);
-        let (cut, added) = futures::join!(cut, self.keep_parts((part, before), pieces));
+        let (cut, added) = futures::join!(cut, self.upload_parts((part, before), pieces));
         cut?;
         let (part, before) = added?;
         let offset = before + part.size();
@@ -132,7 +132,7 @@ impl Resumed<'_> {
             return Ok(Some(self.assemble(part, before).await?));
         }
         if offset > self.offset {
-            self.keep(&part, before).await?;
+            self.checkpoint(&part, before).await?;
         }
         Ok(None)
     }
@@ -151,7 +151,7 @@ impl Resumed<'_> {
 
     /// Uploads chunks concurrently and persists a part when it is full or a checkpoint is due. Returns the
     /// last part, possibly not yet persisted, and its offset.
-    async fn keep_parts(
+    async fn upload_parts(
         &mut self,
         (mut part, mut before): (OpenPart, u64),
         mut pieces: mpsc::Receiver<Piece>,
@@ -167,14 +167,14 @@ impl Resumed<'_> {
                 },
                 Some(stored) = in_flight.next() => {
                     if part.is_full() {
-                        self.keep(&part, before).await?;
+                        self.checkpoint(&part, before).await?;
                         (before, part, kept) = (before + part.size(), part.next(), now());
                     }
                     part.chunks.push(stored?);
                     // Never checkpoint the full length: a client would conclude that the file exists.
                     let is_complete = before + part.size() == self.kept.length;
                     if kept.elapsed() > UPLOAD_KEEP_PERIOD && !is_complete {
-                        self.keep(&part, before).await?;
+                        self.checkpoint(&part, before).await?;
                         kept = now();
                     }
                 }
@@ -183,7 +183,7 @@ impl Resumed<'_> {
         }
     }
 
-    async fn keep(&mut self, part: &OpenPart, before: u64) -> Result<()> {
+    async fn checkpoint(&mut self, part: &OpenPart, before: u64) -> Result<()> {
         self.put_part(part.number, part.content(self.rule())).await?;
         self.offset = before + part.size();
         Ok(())
@@ -252,8 +252,8 @@ impl Resumed<'_> {
         attributes: Attributes,
     ) -> Result<()> {
         let Content { manifest, receipts } = content;
-        let commit = match state.entry().filter(|there| is_content_of(&manifest, there)) {
-            Some(there) if there.attributes == attributes => None,
+        let commit = match state.entry().filter(|existing| is_content_of(&manifest, existing)) {
+            Some(existing) if existing.attributes == attributes => None,
             Some(_) => Some(Op::SetAttributes { path: target.clone(), expect: expect(state), attributes }),
             None => Some(commit_op(target, state, manifest, receipts, attributes).0),
         };

@@ -36,22 +36,22 @@ impl Uploader {
         state: &FileState,
         attributes: Attributes,
     ) -> Result<Uploaded> {
-        let there = state.entry();
+        let existing = state.entry();
         // Assume the previous version's size, so that the same chunking rule applies.
-        let size = there.map_or(0, |entry| entry.size);
+        let size = existing.map_or(0, |entry| entry.size);
         let taken = Mutex::new((0, self.reserve(0, 0).await?));
         let source = source.then(|bytes| self.admit(bytes, size, &taken));
         let (manifest, receipts) = self.store_stream(size, source.boxed()).await?;
         let size = manifest.size;
         self.progress.files_done.fetch_add(1, Ordering::Relaxed);
-        if let Some(there) = there.filter(|there| is_content_of(&manifest, there)) {
+        if let Some(existing) = existing.filter(|existing| is_content_of(&manifest, existing)) {
             self.progress.files_unchanged.fetch_add(1, Ordering::Relaxed);
-            if there.attributes != attributes {
+            if existing.attributes != attributes {
                 let (path, expect) = (target.clone(), expect(state));
                 let set = Op::SetAttributes { path, expect, attributes };
                 self.namespace.apply(set, target.to_string().len()).await?;
             }
-            return Ok(Uploaded { version: there.version, size, seq: None });
+            return Ok(Uploaded { version: existing.version, size, seq: None });
         }
         let (op, weight) = commit_op(target, state, manifest, receipts, attributes);
         let done = self.namespace.apply(op, weight).await.map_err(|e| match e.code() {
@@ -163,7 +163,7 @@ impl Uploader {
 pub(super) fn stored(fact: UploadFact) -> Result<(types::ChunkId, Receipt)> {
     match fact {
         UploadFact::Stored { id, receipt } => Ok((id, receipt)),
-        _ => Err(Error::internal("storing a chunk answers with its receipt")),
+        _ => Err(Error::internal("storing a chunk returned no receipt")),
     }
 }
 

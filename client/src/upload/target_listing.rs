@@ -29,7 +29,7 @@ pub(super) enum TargetListing {
     /// The part of the listing read so far.
     Listed(TargetList),
     /// The directory is much larger than the source, so entries are looked up individually.
-    Crowded,
+    TooLarge,
 }
 
 /// A partial listing and its continuation token.
@@ -55,17 +55,17 @@ impl TargetListing {
         if name_count == 0 && !list_all {
             return Ok(TargetListing::Nothing);
         }
-        let crowd = name_count.saturating_mul(LISTED_PER_NAME);
-        let limit = crowd.clamp(1, LIST_PAGE_COUNT_MAX) as u32;
+        let listed_count_max = name_count.saturating_mul(LISTED_PER_NAME);
+        let limit = listed_count_max.clamp(1, LIST_PAGE_COUNT_MAX) as u32;
         let first = match namespace.list(DirRef::Path(dir.clone()), (OrderBy::Name, false), None, limit).await
         {
             // An upload-only caller cannot list, so treat the directory as empty.
             Err(e) if e.kind() == ErrorKind::Denied => return Ok(TargetListing::Nothing),
             first => first?,
         };
-        let is_crowded = first.next.is_some() && first.count > crowd as u64;
-        Ok(if is_crowded && !list_all {
-            TargetListing::Crowded
+        let is_too_large = first.next.is_some() && first.count > listed_count_max as u64;
+        Ok(if is_too_large && !list_all {
+            TargetListing::TooLarge
         } else {
             TargetListing::Listed(TargetList::new(first))
         })
@@ -91,7 +91,7 @@ impl TargetListing {
                 }
                 Ok(found)
             }
-            TargetListing::Crowded => {
+            TargetListing::TooLarge => {
                 // An invalid path cannot exist in the target.
                 let path = |name: &Option<Name>| name.clone().and_then(|name| dir.join(name).ok());
                 let paths: Vec<Option<Path>> = names.iter().map(path).collect();
@@ -115,7 +115,7 @@ impl TargetListing {
     ) -> Result<bool> {
         let TargetListing::Listed(list) = self else { return Ok(false) };
         extra.extend(list.entries.drain(..));
-        list.read_on(namespace, dir).await
+        list.next_page(namespace, dir).await
     }
 }
 
@@ -135,7 +135,7 @@ impl TargetList {
             if let Some(found) = self.take(name.as_str(), extra) {
                 return Ok(found);
             }
-            if !self.read_on(namespace, dir).await? {
+            if !self.next_page(namespace, dir).await? {
                 return Ok(None);
             }
         }
@@ -157,7 +157,7 @@ impl TargetList {
     }
 
     /// Reads the next page; false when there is none.
-    async fn read_on(&mut self, namespace: &Namespace, dir: &Path) -> Result<bool> {
+    async fn next_page(&mut self, namespace: &Namespace, dir: &Path) -> Result<bool> {
         let Some(after) = self.next.take() else { return Ok(false) };
         *self = Self::new(namespace.list_dir(dir, Some(after)).await?);
         if self.entries.is_empty() && self.next.is_some() {

@@ -113,8 +113,8 @@ impl Uploader {
         target: &Path,
         options: &TransferOptions,
     ) -> Result<TreeReport> {
-        let there = self.namespace.look_for(target).await?;
-        let checksum = options.checksum || (there.is_some() && self.is_anything_lost().await?);
+        let existing = self.namespace.look_for(target).await?;
+        let checksum = options.checksum || (existing.is_some() && self.is_anything_lost().await?);
         let options = Arc::new(TransferOptions { checksum, ..options.clone() });
         let (path, rules) = (source.to_owned(), options.clone());
         let examined = self.cluster.env.disk.submit(move |disk| examine_top(disk, path, &rules)).await;
@@ -133,8 +133,9 @@ impl Uploader {
             // The root has no attributes to set.
             transfer.visits.push(Visit { dir, target: target.clone(), listing: TargetListing::Unknown });
         } else {
-            let visits =
-                transfer.plan(dir, target.clone(), entry, there).map_err(|e| e.context(printable(source)))?;
+            let visits = transfer
+                .plan(dir, target.clone(), entry, existing)
+                .map_err(|e| e.context(printable(source)))?;
             transfer.visits.extend(visits);
         }
         let options = transfer.options.clone();
@@ -161,7 +162,7 @@ impl Uploader {
         let mut listing = listing.examine(&self.namespace, &target, count, options.delete).await?;
         let names: Vec<Option<Name>> = found.iter().map(|(name, _)| Name::parse_os(name).ok()).collect();
         let mut extra = Vec::new();
-        let there = listing.find(&self.namespace, &target, &names, &mut extra).await?;
+        let existing = listing.find(&self.namespace, &target, &names, &mut extra).await?;
         let mut has_more = dir.left() > 0;
         if !has_more && options.delete {
             has_more = listing.rest(&self.namespace, &target, &mut extra).await?;
@@ -169,7 +170,11 @@ impl Uploader {
         if !options.delete {
             extra.clear();
         }
-        let found = found.into_iter().zip(there).map(|((name, found), there)| (name, found, there)).collect();
+        let found = found
+            .into_iter()
+            .zip(existing)
+            .map(|((name, found), existing)| (name, found, existing))
+            .collect();
         Ok(UploadPage { visit: Visit { dir, target, listing }, found, extra, has_more })
     }
 
@@ -242,7 +247,7 @@ impl Transfer<'_> {
     fn take_page(&mut self, page: UploadPage) {
         let UploadPage { visit, found, extra, has_more } = page;
         let mut visits = Vec::new();
-        for (name, found, there) in found {
+        for (name, found, existing) in found {
             let source = visit.dir.path.join(&name);
             let planned = match found {
                 Found::Excluded => Ok(None),
@@ -254,12 +259,12 @@ impl Transfer<'_> {
                 Found::Entry(entry, path) => Name::parse_os(&name).and_then(|name| {
                     let dir = visit.dir.child(&name, path, &entry.metadata);
                     let target = visit.target.join(name)?;
-                    match there {
+                    match existing {
                         Some(old) if self.is_shared(&dir, &target, &entry, &old) => Ok(None),
                         Some(old) if self.options.delete && old.kind != entry.kind() => {
                             self.plan_replacement(visit.dir.for_rules(), (dir, entry), target, old)
                         }
-                        there => self.plan(dir, target, entry, there),
+                        existing => self.plan(dir, target, entry, existing),
                     }
                 }),
             };
@@ -285,9 +290,9 @@ impl Transfer<'_> {
         dir: SourceDir,
         target: Path,
         entry: SourceEntry,
-        there: Option<Entry>,
+        existing: Option<Entry>,
     ) -> Result<Option<Visit>> {
-        let decision = decide(&entry, there.as_ref(), &self.options)?;
+        let decision = decide(&entry, existing.as_ref(), &self.options)?;
         let (kind, size) = (entry.kind(), if entry.metadata.is_file() { entry.metadata.size } else { 0 });
         if kind == Kind::File {
             self.uploader.progress.files_found.fetch_add(1, Ordering::Relaxed);
@@ -295,19 +300,19 @@ impl Transfer<'_> {
         }
         let is_entered =
             kind == Kind::Dir && !(self.options.one_file_system && entry.metadata.device != self.device);
-        let (source, is_new) = (dir.path.clone(), there.is_none());
+        let (source, is_new) = (dir.path.clone(), existing.is_none());
         let listing = if is_new { TargetListing::Nothing } else { TargetListing::Unknown };
         let next = is_entered.then(|| Visit { dir, target: target.clone(), listing });
-        let seen = there.as_ref().map_or(Expect::Absent, expect);
+        let seen = existing.as_ref().map_or(Expect::Absent, expect);
         let (path, change) = (target.clone(), if is_new { Change::Create } else { Change::Replace });
         let (change, work) = match decision {
             Decision::Keep => {
-                self.pass(kind, size);
+                self.count_unread(kind, size);
                 self.count(Effect::Stored { kind, size, is_new: false, next: None });
                 return Ok(next);
             }
             Decision::SetAttributes(attributes) => {
-                self.pass(kind, size);
+                self.count_unread(kind, size);
                 (Change::Attributes, Work::Apply(Op::SetAttributes { path, expect: seen, attributes }, None))
             }
             Decision::MakeDir(attributes) if !self.options.dry_run => {
@@ -323,7 +328,7 @@ impl Transfer<'_> {
                 let content = NewContent::Symlink { target: entry.link };
                 (change, Work::Apply(Op::CommitVersion { path, expect: seen, content, attributes }, None))
             }
-            Decision::Upload(kept) => (change, Work::Upload(FileState::of(&path, there)?, kept)),
+            Decision::Upload(kept) => (change, Work::Upload(FileState::of(&path, existing)?, kept)),
         };
         if self.options.dry_run {
             self.report.items.push(Item { change, kind, path: target.to_string() });
@@ -334,7 +339,7 @@ impl Transfer<'_> {
     }
 
     /// Counts a file that is not read towards the progress.
-    fn pass(&self, kind: Kind, size: u64) {
+    fn count_unread(&self, kind: Kind, size: u64) {
         if kind == Kind::File {
             let progress = &self.uploader.progress;
             progress.bytes_done.fetch_add(size, Ordering::Relaxed);

@@ -21,7 +21,7 @@ use crate::transfer::{IGNORE_FILE, IgnoreFiles, TransferOptions};
 
 /// Names and magic bytes of the files that mark a node's data directory or disk (docs/formats/node-files.md,
 /// docs/formats/segment.md).
-const OWN_FILES: [(&str, &[u8]); 3] =
+const DATA_DIR_MARKERS: [(&str, &[u8]); 3] =
     [("identity", b"CSNF"), ("SUPER.a", b"CSSUPER\0"), ("SUPER.b", b"CSSUPER\0")];
 
 /// The result of examining one name.
@@ -43,45 +43,46 @@ pub(super) struct SourceDir {
     /// Local path.
     pub path: PathBuf,
     /// Path relative to the top, separated and terminated by `/`; empty for the top.
-    pub below: String,
+    pub relative_path: String,
     /// The rules of the directories above, and its own once it was read.
     pub ignored: IgnoreFiles,
     /// This directory and its ancestors, for detecting symlink cycles.
-    above: Option<Arc<Above>>,
+    ancestry: Option<Arc<Ancestor>>,
     /// Names not yet examined; `None` until the directory is read.
     names: Option<std::vec::IntoIter<OsString>>,
 }
 
 /// A directory's file system and inode, linked to its ancestors.
 #[derive(Debug)]
-struct Above {
+struct Ancestor {
     id: (u64, u64),
-    next: Option<Arc<Above>>,
+    next: Option<Arc<Ancestor>>,
 }
 
 impl SourceDir {
     /// The top of a source.
     pub(super) fn top(path: PathBuf, found: &Metadata) -> Self {
-        let above = Some(Arc::new(Above { id: id(found), next: None }));
-        Self { path, below: String::new(), ignored: IgnoreFiles::default(), above, names: None }
+        let ancestry = Some(Arc::new(Ancestor { id: id(found), next: None }));
+        Self { path, relative_path: String::new(), ignored: IgnoreFiles::default(), ancestry, names: None }
     }
 
     /// The subdirectory with this name, located at `path`.
     pub(super) fn child(&self, name: &Name, path: PathBuf, found: &Metadata) -> Self {
-        let above = Some(Arc::new(Above { id: id(found), next: self.above.clone() }));
-        Self { path, above, ..self.ghost(name) }
+        let ancestry = Some(Arc::new(Ancestor { id: id(found), next: self.ancestry.clone() }));
+        Self { path, ancestry, ..self.placeholder_child(name) }
     }
 
     /// A placeholder for a nonexistent subdirectory, for evaluating rules.
-    pub(super) fn ghost(&self, name: &Name) -> Self {
-        let (path, below) = (self.path.join(name.as_str()), format!("{}{name}/", self.below));
-        Self { path, below, ..self.for_rules() }
+    pub(super) fn placeholder_child(&self, name: &Name) -> Self {
+        let (path, relative_path) = (self.path.join(name.as_str()), format!("{}{name}/", self.relative_path));
+        Self { path, relative_path, ..self.for_rules() }
     }
 
     /// A copy of this directory, for evaluating rules.
     pub(super) fn for_rules(&self) -> Self {
-        let (path, below, ignored) = (self.path.clone(), self.below.clone(), self.ignored.clone());
-        Self { path, below, ignored, above: None, names: None }
+        let (path, relative_path, ignored) =
+            (self.path.clone(), self.relative_path.clone(), self.ignored.clone());
+        Self { path, relative_path, ignored, ancestry: None, names: None }
     }
 
     /// Whether the named entry is included.
@@ -89,7 +90,7 @@ impl SourceDir {
         if options.filter.is_empty() && self.ignored.is_empty() {
             return true;
         }
-        let path = format!("{}{name}", self.below);
+        let path = format!("{}{name}", self.relative_path);
         options.filter.judge(&path, is_dir).unwrap_or_else(|| self.ignored.takes(&path, is_dir))
     }
 
@@ -111,7 +112,7 @@ impl SourceDir {
                 let names = disk.read_dir(&self.path).map_err(unreadable)?;
                 if names.binary_search_by(|name| name.as_os_str().cmp(OsStr::new(IGNORE_FILE))).is_ok() {
                     // If the rules are unreadable, fail the directory rather than upload excluded files.
-                    self.ignored = self.ignored.with_file_of(disk, &self.path, &self.below)?;
+                    self.ignored = self.ignored.with_file_of(disk, &self.path, &self.relative_path)?;
                 }
                 names.into_iter()
             }
@@ -131,8 +132,8 @@ impl SourceDir {
         let mut metadata = disk.metadata(&path).map_err(unreadable)?;
         if options.follow_links && metadata.kind == FileKind::Symlink {
             (path, metadata) = follow(disk, path)?;
-            let above = std::iter::successors(self.above.as_ref(), |above| above.next.as_ref());
-            if metadata.is_dir() && above.into_iter().any(|above| above.id == id(&metadata)) {
+            let ancestry = std::iter::successors(self.ancestry.as_ref(), |ancestry| ancestry.next.as_ref());
+            if metadata.is_dir() && ancestry.into_iter().any(|ancestry| ancestry.id == id(&metadata)) {
                 return Err(Error::invalid("it is a link to one of its own parent directories"));
             }
         }
@@ -198,7 +199,7 @@ pub(super) fn examine(
 ) -> Result<Found> {
     let link = match metadata.kind {
         FileKind::File => String::new(),
-        FileKind::Dir if is_own(disk, &path) => return Ok(Found::Skipped("a CloudSync data directory")),
+        FileKind::Dir if is_data_dir(disk, &path) => return Ok(Found::Skipped("a CloudSync data directory")),
         FileKind::Dir => String::new(),
         FileKind::Symlink => link_text(disk, &path)?,
         FileKind::Socket => return Ok(Found::Skipped("a socket")),
@@ -213,8 +214,8 @@ pub(super) fn examine(
 }
 
 /// Whether this is a node's data directory. Uploading it would make it grow with every run.
-pub(crate) fn is_own(disk: &dyn Disk, path: &LocalPath) -> bool {
-    OWN_FILES.iter().any(|(name, start)| {
+pub(crate) fn is_data_dir(disk: &dyn Disk, path: &LocalPath) -> bool {
+    DATA_DIR_MARKERS.iter().any(|(name, start)| {
         let mut bytes = [0; 8];
         let read = |file: Arc<dyn File>| file.read_exact_at(&mut bytes[..start.len()], 0);
         disk.open(&path.join(name), OpenMode::ReadEntry).and_then(read).is_ok() && bytes.starts_with(start)

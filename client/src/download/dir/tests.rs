@@ -78,7 +78,7 @@ fn local_files_absent_from_the_source_are_removed_on_request() {
         report
     };
     assert_eq!(run(&TransferOptions::default(), true).removed, 0);
-    assert_eq!(run(&delete, false).removed, 0, "it may have more than was listed");
+    assert_eq!(run(&delete, false).removed, 0, "the source listing is incomplete");
     let dry = run(&TransferOptions { dry_run: true, ..delete.clone() }, true);
     assert_eq!((dry.removed, dry.items.len()), (0, 6));
     assert_eq!(run(&delete, true).removed, 6);

@@ -158,7 +158,7 @@ fn bytes_are_found_only_where_they_belong() {
     let step = |offset| ReadStep::Take { offset, bytes: bytes.clone().into() };
     assert_eq!(find(&*file, &step(size as u64), false).unwrap(), Some(bytes.clone().into()));
     assert_eq!(find(&*file, &step(0), false).unwrap(), None);
-    assert_eq!(find(&*file, &step(1 + size as u64), false).unwrap(), None, "it ends before");
+    assert_eq!(find(&*file, &step(1 + size as u64), false).unwrap(), None, "the file is too short");
     let zeros = ReadStep::Zeros { offset: 0, count: size };
     assert!(find(&*file, &zeros, true).unwrap().is_some(), "a hole is all that is needed");
     let few = ReadStep::Take { offset: 0, bytes: Bytes::from_static(&[0; 9]) };

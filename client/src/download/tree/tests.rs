@@ -93,7 +93,7 @@ async fn a_tree_round_trips() {
         let report = get(&fake, "/t", BACK, TransferOptions { checksum, ..TransferOptions::default() }).await;
         assert_eq!(counts(&report), [4, 4, 4, 1, 0]);
     }
-    assert_eq!(fake.fetched(), fetched, "all of it is here");
+    assert_eq!(fake.fetched(), fetched, "nothing is fetched again");
 }
 
 #[tokio::test]
@@ -302,7 +302,7 @@ async fn read_only_directories_can_be_removed() {
     }
     assert_eq!(get(&fake, "/t", BACK, delete()).await.removed, 1);
     for dir in ["/back/old/kept", "/back/old"] {
-        assert_eq!(disk.metadata(LocalPath::new(dir)).unwrap().mode, Some(0o555), "{dir} is closed again");
+        assert_eq!(disk.metadata(LocalPath::new(dir)).unwrap().mode, Some(0o555), "{dir} is read-only again");
     }
 }
 

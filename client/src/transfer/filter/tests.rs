@@ -66,32 +66,32 @@ fn ignore_files_are_read_however_they_were_saved() {
 }
 
 /// The alphabet for names and patterns. Other tests cover names with newlines or only dots.
-const NAME_SIGNS: [&str; 14] = ["a", "b", "ab", ".o", "{", "}", "{a,b}", ",", "$", " ", "!", "#", "-", "]"];
-const PATTERN_SIGNS: [&str; 12] =
+const NAME_TOKENS: [&str; 14] = ["a", "b", "ab", ".o", "{", "}", "{a,b}", ",", "$", " ", "!", "#", "-", "]"];
+const PATTERN_TOKENS: [&str; 12] =
     ["*", "?", "[ab]", "[!a]", "[[:punct:]]", "\\{", "\\*", "\\ ", "a", "b", "{", "}"];
 
 fn pick<'a>(random: &Random, from: &[&'a str]) -> &'a str {
     from[random.u64() as usize % from.len()]
 }
 
-fn some_name(random: &Random) -> String {
+fn random_name(random: &Random) -> String {
     let count = 1 + random.u64() % 3;
     format!(
         "{}{}",
-        (0..count).map(|_| pick(random, &NAME_SIGNS)).collect::<String>(),
+        (0..count).map(|_| pick(random, &NAME_TOKENS)).collect::<String>(),
         pick(random, &["", "a"])
     )
 }
 
 /// A pattern that git does not treat as empty: see `Pattern::parse`.
-fn some_pattern(random: &Random) -> String {
+fn random_pattern(random: &Random) -> String {
     loop {
         let part = || match random.u64() % 6 {
             0 => "**".to_owned(),
-            1 | 2 => some_name(random),
+            1 | 2 => random_name(random),
             _ => (0..1 + random.u64() % 3)
                 .map(|_| {
-                    pick(random, if random.u64().is_multiple_of(2) { &NAME_SIGNS } else { &PATTERN_SIGNS })
+                    pick(random, if random.u64().is_multiple_of(2) { &NAME_TOKENS } else { &PATTERN_TOKENS })
                 })
                 .collect(),
         };
@@ -111,14 +111,14 @@ fn fill(random: &Random, (top, below): (&LocalPath, &str), depth: u32, above: &I
     let disk = RealDisk;
     let mut files = above.clone();
     if !random.u64().is_multiple_of(3) {
-        let lines: Vec<String> = (0..1 + random.u64() % 4).map(|_| some_pattern(random)).collect();
+        let lines: Vec<String> = (0..1 + random.u64() % 4).map(|_| random_pattern(random)).collect();
         let file = disk.open(&top.join(below).join(IGNORE_FILE), OpenMode::CreateNew).unwrap();
         file.write_at(&[lines.join("\n").as_bytes()], 0).unwrap();
         files = above.with_file_of(&disk, &top.join(below), below).unwrap();
     }
     let mut found = Vec::new();
     for _ in 0..6 {
-        let (name, is_dir) = (some_name(random), depth > 0 && random.u64().is_multiple_of(2));
+        let (name, is_dir) = (random_name(random), depth > 0 && random.u64().is_multiple_of(2));
         let path = format!("{below}{name}");
         if name.trim() == "" || disk.exists(&top.join(&path)) {
             continue;
@@ -149,14 +149,14 @@ async fn ignore_files_follow_git_semantics() {
     let git = async |name: &str, args: &[&str]| {
         let args = [&["-C", top.to_str().unwrap()][..], args].concat().into_iter().map(str::to_owned);
         let log = dir.path().join(name);
-        let nobodys =
+        let no_config =
             [("GIT_CONFIG_GLOBAL", "/dev/null".to_owned()), ("GIT_CONFIG_NOSYSTEM", "1".to_owned())];
-        run_detached_with(LocalPath::new("git"), &args.collect::<Vec<_>>(), &nobodys, &log).await.unwrap()
+        run_detached_with(LocalPath::new("git"), &args.collect::<Vec<_>>(), &no_config, &log).await.unwrap()
     };
     git("init", &["init", "-q"]).await;
     let listed = git("list", &["ls-files", "-o", "-z", "--exclude-per-directory=.cloudsyncignore"]).await;
-    let is_other = |path: &&str| !path.is_empty() && !path.ends_with(IGNORE_FILE);
-    let mut theirs: Vec<&str> = listed.split('\0').filter(is_other).collect();
+    let is_ordinary_file = |path: &&str| !path.is_empty() && !path.ends_with(IGNORE_FILE);
+    let mut theirs: Vec<&str> = listed.split('\0').filter(is_ordinary_file).collect();
     theirs.sort();
     ours.sort();
     assert!(theirs.len() > 500, "{} files are left: {listed:.300}", theirs.len());

@@ -19,8 +19,8 @@ fn noise(seed: u64, size: usize) -> Vec<u8> {
 }
 
 /// Chunks a file and returns the ids and sizes.
-fn cut(disk: &SimDisk, order: CutOrder) -> Vec<(ChunkId, usize)> {
-    let (mut next, mut found) = (Some(Cutter::new(SOURCE.into(), order)), Vec::new());
+fn cut(disk: &SimDisk, params: CutParams) -> Vec<(ChunkId, usize)> {
+    let (mut next, mut found) = (Some(Cutter::new(SOURCE.into(), params)), Vec::new());
     while let Some(cutter) = next {
         let (rest, chunks) = cutter.read(disk).unwrap();
         found.extend(chunks.into_iter().map(|(id, _, bytes)| (id, bytes.len())));
@@ -51,8 +51,8 @@ fn write(disk: &SimDisk, parts: &[(usize, usize)]) -> Vec<u8> {
 fn check(rule: SplitRule, parts: &[(usize, usize)]) {
     let disk = SimDisk::new(0);
     let bytes = write(&disk, parts);
-    let order = CutOrder { rule, size: bytes.len() as u64, end: u64::MAX };
-    assert!(cut(&disk, order) == split(rule, bytes), "{parts:?}");
+    let params = CutParams { rule, size: bytes.len() as u64, end: u64::MAX };
+    assert!(cut(&disk, params) == split(rule, bytes), "{parts:?}");
 }
 
 #[test]
@@ -80,8 +80,8 @@ proptest! {
         let disk = SimDisk::new(0);
         let bytes = write(&disk, &parts);
         let rule = SplitRule::for_size(0);
-        let order = CutOrder { rule, size: bytes.len() as u64, end: u64::MAX };
-        prop_assert!(cut(&disk, order) == split(rule, bytes));
+        let params = CutParams { rule, size: bytes.len() as u64, end: u64::MAX };
+        prop_assert!(cut(&disk, params) == split(rule, bytes));
     }
 }
 
@@ -90,10 +90,10 @@ fn the_size_is_a_hint_but_the_end_is_binding() {
     let (disk, rule) = (SimDisk::new(0), SplitRule::for_size(0));
     let bytes = write(&disk, &[(3 * MIB, 0)]);
     for size in [0, 1, MIB as u64, 3 * MIB as u64, 9 * MIB as u64] {
-        assert!(cut(&disk, CutOrder { rule, size, end: u64::MAX }) == split(rule, bytes.clone()), "{size}");
+        assert!(cut(&disk, CutParams { rule, size, end: u64::MAX }) == split(rule, bytes.clone()), "{size}");
     }
     for end in [1, 5000, 2 * MIB as u64 + 1] {
-        let order = CutOrder { rule, size: 3 * MIB as u64, end };
-        assert!(cut(&disk, order) == split(rule, bytes[..end as usize].to_vec()), "{end}");
+        let params = CutParams { rule, size: 3 * MIB as u64, end };
+        assert!(cut(&disk, params) == split(rule, bytes[..end as usize].to_vec()), "{end}");
     }
 }

@@ -4,7 +4,7 @@ use types::{InodeId, Nanos};
 
 use super::*;
 
-fn here(kind: FileKind) -> SourceEntry {
+fn local(kind: FileKind) -> SourceEntry {
     let metadata = Metadata {
         kind,
         size: if kind == FileKind::File { 5 } else { 0 },
@@ -20,8 +20,8 @@ fn here(kind: FileKind) -> SourceEntry {
 }
 
 /// The same entry in its stored form.
-fn there(kind: FileKind) -> Entry {
-    let entry = here(kind);
+fn remote(kind: FileKind) -> Entry {
+    let entry = local(kind);
     let attributes = attributes(&entry.metadata, &Attributes::default());
     let (size, target) = (entry.metadata.size, entry.link.clone());
     Entry { size, target, attributes, ..Entry::new("e", InodeId(1), entry.kind()) }
@@ -39,8 +39,8 @@ fn show(decision: Result<Decision>) -> String {
 }
 
 #[track_caller]
-fn check(here: &SourceEntry, there: Option<&Entry>, options: &TransferOptions, want: &str) {
-    let shown = show(decide(here, there, options));
+fn check(local: &SourceEntry, remote: Option<&Entry>, options: &TransferOptions, want: &str) {
+    let shown = show(decide(local, remote, options));
     assert!(shown.starts_with(want), "{shown}");
 }
 
@@ -50,10 +50,10 @@ const KINDS: [FileKind; 3] = [FileKind::Dir, FileKind::File, FileKind::Symlink];
 fn new_and_existing_entries_are_distinguished() {
     let options = TransferOptions::default();
     for (kind, new) in KINDS.into_iter().zip(["make the directory", "upload", "make the link"]) {
-        check(&here(kind), None, &options, new);
-        check(&here(kind), Some(&there(kind)), &options, "keep");
+        check(&local(kind), None, &options, new);
+        check(&local(kind), Some(&remote(kind)), &options, "keep");
         for other in KINDS.into_iter().filter(|other| *other != kind) {
-            check(&here(kind), Some(&there(other)), &options, "already exists: it is a");
+            check(&local(kind), Some(&remote(other)), &options, "already exists: it is a");
         }
     }
 }
@@ -63,7 +63,7 @@ fn changed_entries_are_detected() {
     let (options, checksum) =
         (TransferOptions::default(), TransferOptions { checksum: true, ..TransferOptions::default() });
     let changed = |kind, change: fn(&mut SourceEntry)| {
-        let mut entry = here(kind);
+        let mut entry = local(kind);
         change(&mut entry);
         entry
     };
@@ -80,15 +80,15 @@ fn changed_entries_are_detected() {
         (FileKind::Symlink, touch, &options, "set 1 0"),
         (FileKind::Symlink, |e| e.link = "b".to_owned(), &options, "make the link"),
     ] {
-        check(&changed(kind, change), Some(&there(kind)), options, want);
+        check(&changed(kind, change), Some(&remote(kind)), options, want);
     }
 }
 
 #[test]
 fn writer_attributes_are_compared() {
     let xattr = |name: &str, value: &'static str| (name.to_owned(), Bytes::from(value));
-    let file = SourceEntry { xattrs: [xattr("user.a", "new")].into(), ..here(FileKind::File) };
-    let mut stored = there(FileKind::File);
+    let file = SourceEntry { xattrs: [xattr("user.a", "new")].into(), ..local(FileKind::File) };
+    let mut stored = remote(FileKind::File);
     stored.attributes.media_type = "text/plain".to_owned();
     stored.attributes.xattrs = [xattr("user.a", "old"), xattr("user.b", "old")].into();
     let kept = |file: &SourceEntry, xattrs, hard_links| {
@@ -113,12 +113,12 @@ fn unstorable_entries_are_detected() {
     let options = TransferOptions { xattrs: true, ..TransferOptions::default() };
     let large = BTreeMap::from([("user.a".to_owned(), Bytes::from(vec![0; 5000]))]);
     check(
-        &SourceEntry { xattrs: large, ..here(FileKind::File) },
+        &SourceEntry { xattrs: large, ..local(FileKind::File) },
         None,
         &options,
         "invalid: attributes: 1 ext",
     );
     for link in ["".to_owned(), "x".repeat(4097)] {
-        check(&SourceEntry { link, ..here(FileKind::Symlink) }, None, &options, "invalid: a link target");
+        check(&SourceEntry { link, ..local(FileKind::Symlink) }, None, &options, "invalid: a link target");
     }
 }

@@ -153,7 +153,7 @@ fn show(step: &UploadStep) -> String {
     match step {
         UploadStep::Inspect => "inspect".to_owned(),
         UploadStep::Recheck => "recheck".to_owned(),
-        UploadStep::Cut(order) => format!("cut by rule {}", order.rule.id),
+        UploadStep::Cut(params) => format!("cut by rule {}", params.rule.id),
         UploadStep::RepeatChunk => "it repeats".to_owned(),
         UploadStep::StoreChunk(chunk) => format!("store chunk {}", number(chunk.id())),
         UploadStep::StoreNode(..) => "store a node".to_owned(),

@@ -149,7 +149,7 @@ impl Keeper {
         rows.extend(self.list(namespace, PREFIX, None).await?);
         rows.sort_by(|a, b| (&a.key, a.id).cmp(&(&b.key, b.id)));
         rows.dedup_by_key(|row| row.id);
-        let ops = old(&rows, self.cluster.env.clock.wall());
+        let ops = expiry_ops(&rows, self.cluster.env.clock.wall());
         if ops.is_empty() {
             return Ok(());
         }
@@ -161,12 +161,12 @@ impl Keeper {
 }
 
 /// Operations that remove the expired uploads.
-fn old(rows: &[Upload], now: Millis) -> Vec<Op> {
+fn expiry_ops(rows: &[Upload], now: Millis) -> Vec<Op> {
     let time_max = RESUMABLE_TIME_MAX.as_millis() as u64;
     let uploads = rows.chunk_by(|a, b| a.key == b.key);
-    let ended = uploads.filter(|rows| rows.iter().all(|row| now.since(row.begun) > time_max));
+    let expired = uploads.filter(|rows| rows.iter().all(|row| now.since(row.begun) > time_max));
     let abort = |row: &Upload| ObjectOp::AbortUpload { key: row.key.clone(), upload: row.id };
-    ended.flatten().map(|row| Op::Object(Box::new(abort(row)))).collect()
+    expired.flatten().map(|row| Op::Object(Box::new(abort(row)))).collect()
 }
 
 #[cfg(test)]
@@ -192,7 +192,7 @@ mod tests {
     fn an_idle_upload_expires() {
         let time_max = RESUMABLE_TIME_MAX.as_millis() as u64;
         let rows = [row("a", 1, 0), row("a", 9, 5), row("b", 2, 0), row("b", 3, 1), row("c", 4, 0)];
-        let ended = |now| {
+        let expired = |now| {
             let id = |op: Op| match op {
                 Op::Object(op) => match *op {
                     ObjectOp::AbortUpload { upload, .. } => upload.0,
@@ -200,10 +200,10 @@ mod tests {
                 },
                 _ => 0,
             };
-            old(&rows, Millis(now)).into_iter().map(id).collect::<Vec<_>>()
+            expiry_ops(&rows, Millis(now)).into_iter().map(id).collect::<Vec<_>>()
         };
-        assert!(ended(time_max).is_empty());
-        assert_eq!(ended(time_max + 2), [2, 3, 4]);
-        assert_eq!(ended(time_max + 6), [1, 9, 2, 3, 4]);
+        assert!(expired(time_max).is_empty());
+        assert_eq!(expired(time_max + 2), [2, 3, 4]);
+        assert_eq!(expired(time_max + 6), [1, 9, 2, 3, 4]);
     }
 }

@@ -47,9 +47,10 @@ impl Uploader {
         let source = source.to_owned();
         let stat = move |disk: &dyn Disk| disk.metadata(&source).map_err(unreadable);
         let found = self.cluster.env.disk.submit(stat).await?;
-        let here = Attributes { modified: found.modified, ..Attributes::default() };
-        let there = self.namespace.look_for(target).await?;
-        let there = there.filter(|there| looks_equal((found.size, &here), (there.size, &there.attributes)));
-        Ok(there.map(|there| Uploaded { version: there.version, size: there.size, seq: None }))
+        let local = Attributes { modified: found.modified, ..Attributes::default() };
+        let remote = self.namespace.look_for(target).await?;
+        let remote =
+            remote.filter(|remote| looks_equal((found.size, &local), (remote.size, &remote.attributes)));
+        Ok(remote.map(|remote| Uploaded { version: remote.version, size: remote.size, seq: None }))
     }
 }

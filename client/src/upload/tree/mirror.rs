@@ -26,7 +26,7 @@ impl Uploader {
         async move {
             let has_rules = !options.filter.is_empty() || !dir.ignored.is_empty();
             if entry.is_dir() && has_rules {
-                let (within, mut is_empty) = (dir.ghost(&Name::parse(&entry.name)?), true);
+                let (within, mut is_empty) = (dir.placeholder_child(&Name::parse(&entry.name)?), true);
                 for child in self.namespace.list_whole_dir(&path).await? {
                     let below = path.join(Name::parse(&child.name)?)?;
                     is_empty &= within.takes(&child.name, child.is_dir(), options)

@@ -18,9 +18,9 @@ impl Transfer<'_> {
         dir: &SourceDir,
         target: &Path,
         entry: &SourceEntry,
-        there: &Entry,
+        existing: &Entry,
     ) -> bool {
-        let Some(namespace) = mount_of(there).filter(|_| entry.kind() == Kind::Dir) else { return false };
+        let Some(namespace) = mount_of(existing).filter(|_| entry.kind() == Kind::Dir) else { return false };
         self.shared.push(Shared { source: dir.path.clone(), target: target.clone(), namespace });
         true
     }

@@ -281,7 +281,8 @@ async fn a_directory_that_cannot_be_read_loses_nothing_at_the_target() {
     write(&fake.disk, "d/.cloudsyncignore", b"[z-a]");
     let report = put(&fake, &TransferOptions { delete: true, ..TransferOptions::default() }).await;
     assert!(
-        failures(&report).starts_with("/top/d: invalid: .cloudsyncignore: line 1: \"[z-a]\" is no pattern")
+        failures(&report)
+            .starts_with("/top/d: invalid: .cloudsyncignore: line 1: \"[z-a]\" is not a valid pattern")
     );
     assert_eq!(fake.show(), stored);
 }

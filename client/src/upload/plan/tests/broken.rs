@@ -32,7 +32,7 @@ fn facts_out_of_order() {
     check_broken("cut 0:1", "unexpected Cut");
     check_broken("long 5000@1; look 5000@1", "unexpected Rechecked");
     check_broken("long 5000@1; cut 0:5000; end; stored 0; stored 0", "unexpected Stored");
-    check_broken("short 1@1 1 1@1; committed 1; committed 1", "asked for Committed");
+    check_broken("short 1@1 1 1@1; committed 1; committed 1", "unexpected Committed");
 }
 
 #[test]
@@ -53,7 +53,10 @@ fn chunks_of_impossible_sizes() {
 
 #[test]
 fn nodes_out_of_order() {
-    check_broken("long 65000@1; cut 0..65:1000; end; stored 0..65; stored 0", "to store node 0000");
+    check_broken(
+        "long 65000@1; cut 0..65:1000; end; stored 0..65; stored 0",
+        "unexpected receipt for node 0000",
+    );
     check_broken(
         "long 65000@1; cut 0..65:1000; end; stored 0..65; stored node; stored node",
         "unexpected Stored",

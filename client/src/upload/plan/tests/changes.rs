@@ -279,8 +279,8 @@ fn no_file_is_read_forever() {
         let mut script = Script::new(&target, &FileState::Absent);
         script.plan.file_options.allow_growing = allow_growing;
         let step = script.feed(&format!("long {size}@1")).unwrap();
-        let UploadStep::Cut(order) = step else { panic!("{step:?}") };
-        assert_eq!((order.size, order.end), (size, want));
+        let UploadStep::Cut(params) = step else { panic!("{step:?}") };
+        assert_eq!((params.size, params.end), (size, want));
     }
 }
 
