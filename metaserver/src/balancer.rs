@@ -47,8 +47,9 @@ fn work(map: &ClusterMap, load: &SlotLoad) -> BTreeMap<NodeId, i64> {
     work
 }
 
-/// The move that evens out the work most, among those that relieve a node with at least `above` commits per second.
-pub fn choose_move(map: &ClusterMap, load: &SlotLoad, above: u32) -> Option<(Slot, PartitionId)> {
+/// The move that evens out the work most, among those that relieve a node with at least `threshold` commits
+/// per second.
+pub fn choose_move(map: &ClusterMap, load: &SlotLoad, threshold: u32) -> Option<(Slot, PartitionId)> {
     let work = work(map, load);
     let mut leads = BTreeMap::<_, u64>::new();
     for (slot, rate) in load {
@@ -62,12 +63,12 @@ pub fn choose_move(map: &ClusterMap, load: &SlotLoad, above: u32) -> Option<(Slo
     let gain = |source, target, rate: i64| {
         let (relieved, burdened) = (only_in(source, target), only_in(target, source));
         let busiest = *relieved.iter().max()?;
-        let lead = relieved.iter().sum::<i64>() - burdened.iter().map(|work| work + rate).sum::<i64>();
+        let surplus = relieved.iter().sum::<i64>() - burdened.iter().map(|work| work + rate).sum::<i64>();
         let is_worthwhile = relieved.len() == burdened.len()
-            && busiest >= above.into()
+            && busiest >= threshold.into()
             && rate * 100 >= busiest * BALANCE_SLOT_PERCENT_MIN
-            && lead * 100 >= busiest * BALANCE_MARGIN_PERCENT;
-        is_worthwhile.then(|| lead.saturating_mul(rate))
+            && surplus * 100 >= busiest * BALANCE_MARGIN_PERCENT;
+        is_worthwhile.then(|| surplus.saturating_mul(rate))
     };
     let healthy = BTreeMap::from_iter(
         map.of_kind(PartitionKind::Tree).filter(|id| is_up(map, *id)).map(|id| (id, home(map, id))),
@@ -97,8 +98,8 @@ pub fn choose_in_region(map: &ClusterMap, slot: Slot, region: RegionId) -> Parti
     let own = map.tree_partition(slot);
     let mut by_home = BTreeMap::<_, Vec<PartitionId>>::new();
     map.of_kind(PartitionKind::Tree).for_each(|id| by_home.entry(home(map, id)).or_default().push(id));
-    let richest = || by_home.values().max_by_key(|ids| (ids.len(), ids.contains(&own)));
-    match by_home.get(&Some(region)).or_else(richest) {
+    let best_stocked = || by_home.values().max_by_key(|ids| (ids.len(), ids.contains(&own)));
+    match by_home.get(&Some(region)).or_else(best_stocked) {
         Some(ids) if !ids.contains(&own) => ids[usize::from(slot.number()) % ids.len()],
         _ => own,
     }

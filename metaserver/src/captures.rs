@@ -8,7 +8,7 @@ use proto::backup::Captured;
 use raft::{HeldGroup, State};
 use types::{Error, PartitionId, Result};
 
-use crate::limits::{BACKUP_AT_ONCE_MAX, GC_IDLE_MAX};
+use crate::limits::{CONCURRENT_BACKUP_COUNT_MAX, GC_IDLE_MAX};
 
 /// A backup and a partition.
 type Key = (u64, PartitionId);
@@ -19,14 +19,14 @@ pub struct Captures(Mutex<BTreeMap<Key, Entry>>);
 
 #[derive(Debug)]
 struct Entry {
-    kept: Kept,
+    kept: Phase,
     used: Instant,
 }
 
 /// A partition's state for one backup.
 #[derive(Debug)]
-enum Kept {
-    Held(HeldGroup),
+enum Phase {
+    Paused(HeldGroup),
     State(Capture),
 }
 
@@ -42,18 +42,18 @@ impl Captures {
     pub fn hold(&self, key: Key, held: HeldGroup) -> Result<()> {
         let mut kept = self.lock();
         let backups: BTreeSet<u64> = kept.keys().map(|(backup, _)| *backup).chain([key.0]).collect();
-        if backups.len() > BACKUP_AT_ONCE_MAX {
+        if backups.len() > CONCURRENT_BACKUP_COUNT_MAX {
             return Err(Error::busy("too many backups are in progress: wait for one to finish", 2000));
         }
-        kept.insert(key, Entry { kept: Kept::Held(held), used: env::time::now() });
+        kept.insert(key, Entry { kept: Phase::Paused(held), used: env::time::now() });
         Ok(())
     }
 
     /// Takes the partition's pause guard; `None` if it has been released.
-    pub fn take_held(&self, key: Key) -> Option<HeldGroup> {
+    pub fn take_pause(&self, key: Key) -> Option<HeldGroup> {
         let mut kept = self.lock();
         match kept.remove(&key)? {
-            Entry { kept: Kept::Held(held), .. } => Some(held),
+            Entry { kept: Phase::Paused(held), .. } => Some(held),
             state => {
                 kept.insert(key, state);
                 None
@@ -63,14 +63,14 @@ impl Captures {
 
     /// Stores a snapshot.
     pub fn keep(&self, key: Key, capture: Capture) {
-        self.lock().insert(key, Entry { kept: Kept::State(capture), used: env::time::now() });
+        self.lock().insert(key, Entry { kept: Phase::State(capture), used: env::time::now() });
     }
 
     /// Returns the snapshot. `Conflict` if it is gone, in which case the backup must restart.
     pub fn find(&self, key: Key) -> Result<Capture> {
         let mut kept = self.lock();
         match kept.get_mut(&key) {
-            Some(Entry { kept: Kept::State(capture), used }) => {
+            Some(Entry { kept: Phase::State(capture), used }) => {
                 *used = env::time::now();
                 Ok(capture.clone())
             }

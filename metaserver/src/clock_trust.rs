@@ -21,10 +21,11 @@ pub struct ClockTrust {
 }
 
 impl ClockTrust {
-    /// Called at startup. `known` is when the store was last in use. A gap of more than a day means either
+    /// Called at startup. `last_used` is when the store was last in use. A gap of more than a day means either
     /// downtime or a wrong clock, and only waiting can tell which.
-    pub fn new(now: Clocks, known: Option<Millis>, day: Duration) -> Self {
-        let is_distrusted = known.is_some_and(|known| u128::from(now.1.since(known)) >= day.as_millis());
+    pub fn new(now: Clocks, last_used: Option<Millis>, day: Duration) -> Self {
+        let is_distrusted =
+            last_used.is_some_and(|last_used| u128::from(now.1.since(last_used)) >= day.as_millis());
         let distrusted_until = if is_distrusted { now.0 + day } else { Duration::ZERO };
         Self { day, last: now, distrusted_until }
     }
@@ -58,26 +59,26 @@ mod tests {
             (HOUR * (hour + 5), Millis(ms.saturating_add_signed(ahead(hour) * 3_600_000)))
         };
         let first = at(0);
-        let known = off.map(|hours| Millis(first.1.0 - hours * 3_600_000));
-        let mut clock_trust = ClockTrust::new(first, known, DAY);
+        let last_used = off.map(|hours| Millis(first.1.0 - hours * 3_600_000));
+        let mut clock_trust = ClockTrust::new(first, last_used, DAY);
         (1..=48).filter(|hour| clock_trust.sample(at(*hour), HOUR)).collect()
     }
 
     #[test]
     fn a_clock_is_trusted_once_it_has_been_stable_for_long_enough() {
         let all: Vec<u32> = (1..=48).collect();
-        let but = |gone: std::ops::Range<u32>| -> Vec<u32> {
+        let all_except = |gone: std::ops::Range<u32>| -> Vec<u32> {
             (1..=48).filter(|hour| !gone.contains(hour)).collect()
         };
         assert_eq!(trusted_hours(None, |_| 0), all, "a new node");
-        assert_eq!(trusted_hours(Some(20), |_| 0), all, "it was off over night");
+        assert_eq!(trusted_hours(Some(20), |_| 0), all, "the node was off overnight");
         // Long downtime, or wrong from the start.
-        assert_eq!(trusted_hours(Some(24 * 30), |_| 0), but(1..24));
+        assert_eq!(trusted_hours(Some(24 * 30), |_| 0), all_except(1..24));
         // A small and a large jump while running.
-        assert_eq!(trusted_hours(Some(0), |hour| if hour < 7 { 0 } else { 3 }), but(7..8));
-        assert_eq!(trusted_hours(Some(0), |hour| if hour < 7 { 0 } else { 400 * 24 }), but(7..31));
+        assert_eq!(trusted_hours(Some(0), |hour| if hour < 7 { 0 } else { 3 }), all_except(7..8));
+        assert_eq!(trusted_hours(Some(0), |hour| if hour < 7 { 0 } else { 400 * 24 }), all_except(7..31));
         // Wrong for three hours from the start, then right.
         let wrong_at_first = |hour| if hour < 3 { 30 * 24 } else { 0 };
-        assert_eq!(trusted_hours(Some(30 * 24), wrong_at_first), but(1..27));
+        assert_eq!(trusted_hours(Some(30 * 24), wrong_at_first), all_except(1..27));
     }
 }

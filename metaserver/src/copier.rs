@@ -82,8 +82,8 @@ impl Copier {
             if kind == ChunkKind::ManifestNode {
                 for bytes in try_join_all(readable.into_values().map(|node| self.read_node(node))).await? {
                     let node = parse_node(&bytes)?;
-                    let below = if node.level == 0 { &mut chunks } else { &mut nodes };
-                    below.extend(node.entries.iter().map(|entry| entry.id));
+                    let children = if node.level == 0 { &mut chunks } else { &mut nodes };
+                    children.extend(node.entries.iter().map(|entry| entry.id));
                 }
             }
         }
@@ -130,12 +130,12 @@ impl Copier {
                 .for_each(|id| batches.entry((store.region, store.partition(id))).or_default().push(*id));
         }
         let pending = batches.into_iter().map(|((region, partition), chunks)| async move {
-            let question = LocateChunks { partition, chunks };
+            let request = LocateChunks { partition, chunks };
             let reply = self
                 .links
-                .ask(partition, Request::of(&question, Bytes::new()), LEADER_ATTEMPT_TIMEOUT)
+                .ask(partition, Request::of(&request, Bytes::new()), LEADER_ATTEMPT_TIMEOUT)
                 .await?;
-            Ok::<_, Error>((region, question.chunks, reply.answer::<LocateChunks>()?.0))
+            Ok::<_, Error>((region, request.chunks, reply.answer::<LocateChunks>()?.0))
         });
         let mut found = Locations::new();
         for (region, ids, scopes) in try_join_all(pending).await? {

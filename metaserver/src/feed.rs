@@ -26,7 +26,7 @@ struct Shared {
 struct Recent {
     /// Each namespace once, at its last change.
     changes: BTreeSet<(u64, NamespaceId)>,
-    places: BTreeMap<NamespaceId, u64>,
+    positions: BTreeMap<NamespaceId, u64>,
     /// Changes up to this index may be missing; `None` before the first is recorded.
     floor: Option<u64>,
 }
@@ -48,15 +48,15 @@ impl Feed {
         let mut recent = self.recent();
         recent.floor.get_or_insert(index.saturating_sub(1));
         for id in changed {
-            if let Some(before) = recent.places.insert(*id, index) {
+            if let Some(before) = recent.positions.insert(*id, index) {
                 recent.changes.remove(&(before, *id));
             }
             recent.changes.insert((index, *id));
         }
         while recent.changes.len() > FEED_COUNT_MAX {
-            let Some((place, id)) = recent.changes.pop_first() else { break };
-            recent.places.remove(&id);
-            recent.floor = recent.floor.max(Some(place));
+            let Some((position, id)) = recent.changes.pop_first() else { break };
+            recent.positions.remove(&id);
+            recent.floor = recent.floor.max(Some(position));
         }
         drop(recent);
         self.0.newest.send_replace(index);
@@ -89,12 +89,12 @@ impl Feed {
         let mut index = newest.max(floor).max(after);
         if changes.len() > FEED_PAGE_COUNT_MAX {
             // Never split one command's changes across pages.
-            let next = changes.last().map_or(index, |(place, _)| *place);
-            changes.retain(|(place, _)| *place < next);
+            let next = changes.last().map_or(index, |(position, _)| *position);
+            changes.retain(|(position, _)| *position < next);
             index = next - 1;
         }
         // Stop at the index read above; the next command may already be recorded.
-        changes.retain(|(place, _)| *place <= index);
+        changes.retain(|(position, _)| *position <= index);
         Changes { index, namespaces: changes.into_iter().map(|(_, id)| id).collect(), has_gap }
     }
 

@@ -24,7 +24,7 @@ pub struct Gc {
     pub period: Duration,
     pub grace: Duration,
     /// Mark sets of the index partitions that it leads.
-    pub judging: PartitionStates<Judging>,
+    pub mark_sets: PartitionStates<MarkSet>,
     /// Scan progress of the tree partitions that it leads.
     pub scans: PartitionStates<Scan>,
     /// Cycle progress, while it leads the root partition.
@@ -36,17 +36,17 @@ pub struct Progress {
     pub step: &'static str,
     pub problem: Option<String>,
     /// A dry run has been requested.
-    pub is_trial_wanted: bool,
+    pub is_dry_run_wanted: bool,
     pub trial: Option<GcTally>,
     /// Earliest time for the next attempt.
-    pub rests_until: Option<Instant>,
+    pub retry_at: Option<Instant>,
 }
 
 impl Gc {
     /// Creates idle state with the cycle interval `period` and the grace period `grace`.
     pub fn new(period: Duration, grace: Duration) -> Self {
-        let (judging, scans) = (PartitionStates::default(), PartitionStates::default());
-        Self { period, grace, judging, scans, progress: Mutex::default() }
+        let (mark_sets, scans) = (PartitionStates::default(), PartitionStates::default());
+        Self { period, grace, mark_sets, scans, progress: Mutex::default() }
     }
 
     pub fn progress(&self) -> MutexGuard<'_, Progress> {
@@ -56,19 +56,19 @@ impl Gc {
 
 /// A partition's mark set and sweep progress.
 #[derive(Debug)]
-pub struct Judging {
+pub struct MarkSet {
     pub cycle: GcEpoch,
     pub marks: MarksId,
     /// A false positive keeps a chunk until the next cycle. There are no false negatives.
     pub filter: BloomFilter,
-    pub pass: Option<Round>,
+    pub pass: Option<SweepPass>,
 }
 
 /// One pass over all chunks of a partition.
 #[derive(Debug)]
-pub struct Round {
+pub struct SweepPass {
     pub sweep: Judgement,
-    pub is_trial: bool,
+    pub is_dry_run: bool,
     pub after: Option<ChunkKey>,
     pub is_done: bool,
     pub tally: GcTally,

@@ -32,7 +32,7 @@ impl Homes {
         self.previous[0] = std::mem::take(&mut self.current);
     }
 
-    /// The homes that the map should change. A region that is merely down keeps its own.
+    /// The home changes to apply to the map. A region that is merely down keeps its partitions.
     pub fn changes(&self, map: &ClusterMap, drained: &BTreeSet<NodeId>) -> Assignment {
         let (mut staying, mut live) = (BTreeSet::new(), BTreeSet::new());
         for (id, node) in map.nodes.iter().filter(|(_, node)| node.roles.contains(&Role::Meta)) {
@@ -66,7 +66,7 @@ impl Homes {
         }
         for id in Vec::from_iter(homes.keys().copied()) {
             let Some(wanted) = self.writers_of(id).filter(|region| live.contains(region)) else { continue };
-            let left = homes.insert(id, wanted).expect("it has a home");
+            let left = homes.insert(id, wanted).expect("the id comes from this map");
             if live.contains(&left)
                 && count_in(homes, left) == 0
                 && let Some(spare) = self.spare(homes)

@@ -24,31 +24,31 @@ pub struct Keychain {
     /// The decrypted keys, with the root command index at which they were last checked.
     current: Mutex<Option<(u64, Arc<Keys>)>>,
     /// The newest ring received from the root leader.
-    heard: Mutex<Option<KeyRing>>,
+    received: Mutex<Option<KeyRing>>,
 }
 
 impl Keychain {
     /// Creates an empty cache.
     pub fn new(unlocking: Unlocking) -> Self {
-        let (open, current, heard) = Default::default();
-        Self { unlocking, open, current, heard }
+        let (open, current, received) = Default::default();
+        Self { unlocking, open, current, received }
     }
 
     /// The newest ring received from the root leader.
-    pub fn heard(&self) -> Option<KeyRing> {
-        self.lock_heard().clone()
+    pub fn received(&self) -> Option<KeyRing> {
+        self.lock_received().clone()
     }
 
     /// Keeps a ring, unless a newer one is known.
-    pub fn hear(&self, ring: KeyRing) {
-        let mut heard = self.lock_heard();
-        if heard.as_ref().is_none_or(|known| known.version < ring.version) {
-            *heard = Some(ring);
+    pub fn receive(&self, ring: KeyRing) {
+        let mut received = self.lock_received();
+        if received.as_ref().is_none_or(|known| known.version < ring.version) {
+            *received = Some(ring);
         }
     }
 
-    fn lock_heard(&self) -> MutexGuard<'_, Option<KeyRing>> {
-        self.heard.lock().expect("lock poisoned")
+    fn lock_received(&self) -> MutexGuard<'_, Option<KeyRing>> {
+        self.received.lock().expect("lock poisoned")
     }
 
     /// The keys as of the root partition's `applied`-th command; `read` loads the ring. Cached, since every

@@ -15,7 +15,8 @@ pub const NODE_WATCH_PERIOD: Duration = Duration::from_millis(200);
 pub const VOTERS_CHECK_PERIOD: Duration = Duration::from_millis(500);
 /// Maximum number of concurrent membership changes across all partitions; each may need a full snapshot.
 pub const MEMBERSHIP_CHANGE_COUNT_MAX: usize = 2;
-/// The same with regions, where a change spends most of its time waiting for round trips. Each node limits its snapshots.
+/// The same limit with regions, where a change spends most of its time waiting for round trips. Each node
+/// limits its own snapshot transfers.
 pub const REGIONAL_CHANGE_COUNT_MAX: usize = 8;
 /// Round trips of extra silence before a node counts as down: it may have to reconnect and try every root voter.
 pub const SILENCE_ROUND_TRIP_COUNT: u64 = 10;
@@ -47,7 +48,7 @@ pub const EXPIRY_BATCH_COUNT: usize = 128;
 pub const EXPIRY_PAUSE: Duration = Duration::from_millis(20);
 
 /// Maximum number of concurrent backups. Each keeps deleted rows on the metadata disks.
-pub const BACKUP_AT_ONCE_MAX: usize = 4;
+pub const CONCURRENT_BACKUP_COUNT_MAX: usize = 4;
 
 /// Bytes by which once-referenced garbage may exceed the recorded deletions before an operator must confirm.
 pub const GC_EXCESS_SIZE_MAX: u64 = GIB;
@@ -133,7 +134,7 @@ pub const GUESS_COUNT_MAX: u32 = 30;
 /// See [`GUESS_COUNT_MAX`].
 pub const GUESS_PERIOD: Duration = Duration::from_secs(60);
 /// Maximum number of addresses that the rate limiter tracks.
-pub const GUESSING_COUNT_MAX: usize = 10_000;
+pub const TRACKED_ADDRESS_COUNT_MAX: usize = 10_000;
 /// Number of recovery codes for a lost authenticator.
 pub const RECOVERY_CODE_COUNT: usize = 10;
 /// Maximum duration of an administrator's break-glass read access.
@@ -146,7 +147,7 @@ pub const QUOTA_LEASE_TRY_COUNT_MAX: usize = 4;
 pub const REVOCATION_LEASE_HELD: Duration = REVOCATION_LEASE.saturating_add(REVOCATION_LEASE_MARGIN);
 
 /// How long a provider's discovery document is cached.
-pub const PROVIDER_KNOWN_TIME: Duration = Duration::from_secs(3600);
+pub const PROVIDER_CACHE_TIME: Duration = Duration::from_secs(3600);
 /// Minimum interval between refreshes caused by an unknown signing key, which any caller can trigger.
 pub const PROVIDER_REFRESH_PAUSE: Duration = Duration::from_secs(10);
 /// Maximum length of a string exchanged with a provider. Some authorization codes take 2 KiB.

@@ -23,9 +23,9 @@ pub struct Liveness {
     /// The highest applied count reported for each partition.
     newest: BTreeMap<PartitionId, u64>,
     /// Each replica's catch-up target, and when it was set.
-    goals: BTreeMap<(NodeId, PartitionId), (u64, u64)>,
+    targets: BTreeMap<(NodeId, PartitionId), (u64, u64)>,
     /// When each node's replicas last participated, and at which address.
-    took_part: BTreeMap<NodeId, (u64, SocketAddr)>,
+    participated: BTreeMap<NodeId, (u64, SocketAddr)>,
     /// When each unconfirmed node was first seen in the map.
     joined_ms: BTreeMap<NodeId, u64>,
     /// The last heartbeat from a process claiming a node's identity at another address.
@@ -37,25 +37,22 @@ pub struct Liveness {
 impl Liveness {
     /// A detector that starts listening at `now_ms`.
     pub fn new(now_ms: u64) -> Self {
-        let (last, newest, goals, took_part, joined_ms, copies, absences) = Default::default();
-        Self { since_ms: now_ms, last, newest, goals, took_part, joined_ms, copies, absences }
+        let (last, newest, targets, participated, joined_ms, copies, absences) = Default::default();
+        Self { since_ms: now_ms, last, newest, targets, participated, joined_ms, copies, absences }
     }
 
     /// Records a heartbeat. One from a new address counts only if the known process is silent or started
     /// earlier, so only one of a node and its clone is accepted. Returns false for the other.
     pub fn heard(&mut self, now_ms: u64, heartbeat: Heartbeat, map: &ClusterMap) -> bool {
         let before = self.heard_ms(heartbeat.node);
-        assert!(
-            before <= now_ms,
-            "the clock is read in the order of the heartbeats: {before} ms, now {now_ms} ms"
-        );
-        if !self.is_the_node(now_ms, &heartbeat, map) {
+        assert!(before <= now_ms, "heartbeat times never decrease: {before} ms, now {now_ms} ms");
+        if !self.is_genuine(now_ms, &heartbeat, map) {
             self.copies.insert(heartbeat.node, (now_ms, heartbeat.native));
             return false;
         }
-        self.follow(now_ms, &heartbeat);
+        self.update_targets(now_ms, &heartbeat);
         if heartbeat.stamp.is_some() && heartbeat.partitions.iter().all(|p| p.problem.is_empty()) {
-            self.took_part.insert(heartbeat.node, (now_ms, heartbeat.native));
+            self.participated.insert(heartbeat.node, (now_ms, heartbeat.native));
         }
         self.last.insert(heartbeat.node, (now_ms, heartbeat));
         true
@@ -72,7 +69,7 @@ impl Liveness {
         self.last.get(&node).map(|(_, last)| last.native)
     }
 
-    fn is_the_node(&self, now_ms: u64, heartbeat: &Heartbeat, map: &ClusterMap) -> bool {
+    fn is_genuine(&self, now_ms: u64, heartbeat: &Heartbeat, map: &ClusterMap) -> bool {
         let node = heartbeat.node;
         let known = self.last.get(&node).map(|(_, last)| last);
         let in_map = || map.nodes.get(&node).map(|info| (info.native, info.control));
@@ -86,21 +83,23 @@ impl Liveness {
     }
 
     /// Sets new catch-up targets for the replicas that have reached theirs.
-    fn follow(&mut self, now_ms: u64, heartbeat: &Heartbeat) {
+    fn update_targets(&mut self, now_ms: u64, heartbeat: &Heartbeat) {
         for report in &heartbeat.partitions {
             let newest = self.newest.entry(report.id).or_default();
             *newest = report.applied.max(*newest);
-            let goal = self.goals.entry((heartbeat.node, report.id)).or_insert((*newest, now_ms));
-            if report.applied >= goal.0 {
-                *goal = (*newest, now_ms);
+            let target = self.targets.entry((heartbeat.node, report.id)).or_insert((*newest, now_ms));
+            if report.applied >= target.0 {
+                *target = (*newest, now_ms);
             }
         }
     }
 
     /// How long each of a node's replicas has been behind its catch-up target.
     pub fn behind_ms(&self, node: NodeId, now_ms: u64) -> BTreeMap<PartitionId, u64> {
-        let goals = self.goals.range((node, PartitionId(0))..=(node, PartitionId(u32::MAX)));
-        goals.map(|((_, partition), (_, since_ms))| (*partition, now_ms.saturating_sub(*since_ms))).collect()
+        let targets = self.targets.range((node, PartitionId(0))..=(node, PartitionId(u32::MAX)));
+        targets
+            .map(|((_, partition), (_, since_ms))| (*partition, now_ms.saturating_sub(*since_ms)))
+            .collect()
     }
 
     /// The last heartbeat of a node and how many milliseconds ago it came; `None` if there was none.
@@ -112,14 +111,14 @@ impl Liveness {
     /// Address of the process whose replicas recently participated as those of `node`. Other processes may
     /// claim the same identity.
     pub fn holder(&self, node: NodeId, now_ms: u64) -> Option<SocketAddr> {
-        let (ms, native) = self.took_part.get(&node)?;
+        let (ms, native) = self.participated.get(&node)?;
         (now_ms.saturating_sub(*ms) <= NODE_SILENCE_MS_MAX).then_some(*native)
     }
 
     /// Nodes whose replicas have not participated for longer than `away_ms`: silent nodes, and those
     /// reporting a closed store or a stopped replica.
     pub fn away(&self, now_ms: u64, away_ms: u64, map: &ClusterMap) -> BTreeSet<NodeId> {
-        let since = |id: &NodeId| self.took_part.get(id).map_or(self.since_ms, |(ms, _)| *ms);
+        let since = |id: &NodeId| self.participated.get(id).map_or(self.since_ms, |(ms, _)| *ms);
         map.nodes.keys().copied().filter(|id| now_ms - since(id) > away_ms).collect()
     }
 
@@ -219,8 +218,8 @@ fn silence_ms_max(map: &ClusterMap) -> u64 {
 
 /// The reported states of the disks that the map assigns to this node.
 fn reported_disks(map: &ClusterMap, heartbeat: &Heartbeat) -> BTreeMap<DiskId, DiskState> {
-    let is_its_own = |id: &DiskId| map.disks.get(id).is_some_and(|disk| disk.node == heartbeat.node);
-    let reported = heartbeat.disks.iter().filter(|(id, _)| is_its_own(id));
+    let is_owned = |id: &DiskId| map.disks.get(id).is_some_and(|disk| disk.node == heartbeat.node);
+    let reported = heartbeat.disks.iter().filter(|(id, _)| is_owned(id));
     reported.map(|(id, report)| (*id, report.state)).collect()
 }
 

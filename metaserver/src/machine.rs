@@ -38,20 +38,20 @@ impl<M: Machine> StateMachine for Replicated<M> {
 
 /// A tree partition's state machine, with change notifications.
 #[derive(Debug)]
-pub struct Followed {
+pub struct NotifyingMachine {
     machine: Replicated<NamespaceMachine>,
     polls: Polls,
     feed: Feed,
 }
 
-impl Followed {
+impl NotifyingMachine {
     /// Reports the changes made by `machine` to `polls` and `feed`.
     pub fn new(machine: Arc<Replica<NamespaceMachine>>, polls: Polls, feed: Feed) -> Self {
         Self { machine: Replicated(machine), polls, feed }
     }
 }
 
-impl StateMachine for Followed {
+impl StateMachine for NotifyingMachine {
     fn apply(&self, state: &mut Overlay<'_>, index: u64, command: &[u8]) -> Result<Bytes> {
         self.machine.apply(state, index, command)
     }

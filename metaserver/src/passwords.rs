@@ -17,9 +17,9 @@ use types::{Error, Millis, Result};
 use unicode_normalization::UnicodeNormalization;
 
 use crate::limits::{
-    GUESS_COUNT_MAX, GUESS_PERIOD, GUESSING_COUNT_MAX, PASSWORD_CHECK_COUNT_MAX, PASSWORD_FAILURE_COUNT_FREE,
-    PASSWORD_HASH_KIB, PASSWORD_HASH_PASSES, PASSWORD_QUEUE_COUNT_MAX, PASSWORD_RETRY_MS, PASSWORD_SIZE_MAX,
-    PASSWORD_SIZE_MIN, PASSWORD_WAIT_MS_MAX, RECOVERY_CODE_COUNT,
+    GUESS_COUNT_MAX, GUESS_PERIOD, PASSWORD_CHECK_COUNT_MAX, PASSWORD_FAILURE_COUNT_FREE, PASSWORD_HASH_KIB,
+    PASSWORD_HASH_PASSES, PASSWORD_QUEUE_COUNT_MAX, PASSWORD_RETRY_MS, PASSWORD_SIZE_MAX, PASSWORD_SIZE_MIN,
+    PASSWORD_WAIT_MS_MAX, RECOVERY_CODE_COUNT, TRACKED_ADDRESS_COUNT_MAX,
 };
 
 /// The TOTP time step, in seconds.
@@ -28,7 +28,7 @@ const CODE_STEP: u64 = 30;
 /// Verifies passwords with limited concurrency, since the hash is memory-hard.
 #[derive(Debug)]
 pub struct Passwords {
-    turns: Semaphore,
+    permits: Semaphore,
     waiting: AtomicUsize,
     guesses: Mutex<BTreeMap<IpAddr, (Instant, u32)>>,
     /// Failures for nonexistent accounts. They are throttled alike, to prevent account enumeration.
@@ -60,9 +60,9 @@ impl Failures {
 
 impl Default for Passwords {
     fn default() -> Self {
-        let turns = Semaphore::new(PASSWORD_CHECK_COUNT_MAX);
+        let permits = Semaphore::new(PASSWORD_CHECK_COUNT_MAX);
         let (waiting, guesses, unknown_accounts) = Default::default();
-        Self { turns, waiting, guesses, unknown_accounts }
+        Self { permits, waiting, guesses, unknown_accounts }
     }
 }
 
@@ -76,9 +76,9 @@ impl Passwords {
                 "a password must have {PASSWORD_SIZE_MIN} to {PASSWORD_SIZE_MAX} bytes, this one has {size}"
             )));
         }
-        self.in_turn(move || {
-            let salt = SaltString::encode_b64(&salt).map_err(broken)?;
-            Ok(hasher()?.hash_password(password.as_bytes(), &salt).map_err(broken)?.to_string())
+        self.run_limited(move || {
+            let salt = SaltString::encode_b64(&salt).map_err(hash_error)?;
+            Ok(hasher()?.hash_password(password.as_bytes(), &salt).map_err(hash_error)?.to_string())
         })
         .await
     }
@@ -88,22 +88,22 @@ impl Passwords {
         if password.len() > PASSWORD_SIZE_MAX {
             return Ok(false);
         }
-        self.in_turn(move || {
+        self.run_limited(move || {
             let forms = forms(password);
             let Some(hash) = hash else {
-                let salt = SaltString::encode_b64(&[0; 16]).map_err(broken)?;
+                let salt = SaltString::encode_b64(&[0; 16]).map_err(hash_error)?;
                 for form in forms {
-                    hasher()?.hash_password(form.as_bytes(), &salt).map_err(broken)?;
+                    hasher()?.hash_password(form.as_bytes(), &salt).map_err(hash_error)?;
                 }
                 return Ok(false);
             };
-            let hash = PasswordHash::new(&hash).map_err(broken)?;
+            let hash = PasswordHash::new(&hash).map_err(hash_error)?;
             Ok(forms.iter().any(|form| Argon2::default().verify_password(form.as_bytes(), &hash).is_ok()))
         })
         .await
     }
 
-    async fn in_turn<T: Send + 'static>(
+    async fn run_limited<T: Send + 'static>(
         &self,
         work: impl FnOnce() -> Result<T> + Send + 'static,
     ) -> Result<T> {
@@ -111,10 +111,10 @@ impl Passwords {
             self.waiting.fetch_sub(1, Relaxed);
             return Err(Error::busy("too many sign-ins are in progress: try again", PASSWORD_RETRY_MS));
         }
-        let turn = self.turns.acquire().await;
+        let permit = self.permits.acquire().await;
         self.waiting.fetch_sub(1, Relaxed);
         let done = env::task::blocking(work).await;
-        drop(turn);
+        drop(permit);
         done
     }
 
@@ -143,7 +143,7 @@ impl Passwords {
     /// Records a failure in memory, clearing the table when it is full.
     pub fn count_failure(&self, name: String, now: Millis) {
         let mut unknown_accounts = self.unknown_accounts();
-        if unknown_accounts.len() >= GUESSING_COUNT_MAX && !unknown_accounts.contains_key(&name) {
+        if unknown_accounts.len() >= TRACKED_ADDRESS_COUNT_MAX && !unknown_accounts.contains_key(&name) {
             unknown_accounts.clear();
         }
         let failures = unknown_accounts.entry(name).or_default();
@@ -158,10 +158,10 @@ impl Passwords {
     pub fn count_guess(&self, from: Option<IpAddr>) {
         let Some(from) = from else { return };
         let mut guesses = self.guesses.lock().expect("lock poisoned");
-        if guesses.len() >= GUESSING_COUNT_MAX {
+        if guesses.len() >= TRACKED_ADDRESS_COUNT_MAX {
             guesses.retain(|_, (since, _)| since.elapsed() < GUESS_PERIOD);
         }
-        if guesses.len() < GUESSING_COUNT_MAX || guesses.contains_key(&from) {
+        if guesses.len() < TRACKED_ADDRESS_COUNT_MAX || guesses.contains_key(&from) {
             let entry = guesses.entry(from).or_insert((now(), 0));
             if entry.0.elapsed() >= GUESS_PERIOD {
                 *entry = (now(), 0);
@@ -174,18 +174,18 @@ impl Passwords {
 /// The Unicode forms to try for a typed password. `é` may be composed or decomposed; new hashes use the
 /// composed form, while older hashes use the text as typed.
 fn forms(typed: String) -> Vec<String> {
-    let (one, apart) = (typed.nfc().collect(), typed.nfd().collect());
-    let mut forms: Vec<String> = vec![one, typed, apart];
+    let (composed, decomposed) = (typed.nfc().collect(), typed.nfd().collect());
+    let mut forms: Vec<String> = vec![composed, typed, decomposed];
     forms.dedup();
     forms
 }
 
 fn hasher() -> Result<Argon2<'static>> {
-    let params = Params::new(PASSWORD_HASH_KIB, PASSWORD_HASH_PASSES, 1, None).map_err(broken)?;
+    let params = Params::new(PASSWORD_HASH_KIB, PASSWORD_HASH_PASSES, 1, None).map_err(hash_error)?;
     Ok(Argon2::new(Algorithm::Argon2id, Version::V0x13, params))
 }
 
-fn broken(error: impl std::fmt::Display) -> Error {
+fn hash_error(error: impl std::fmt::Display) -> Error {
     Error::internal(format!("a password cannot be hashed: {error}"))
 }
 
@@ -247,15 +247,15 @@ mod tests {
     /// Decomposed and composed accents are equivalent.
     #[tokio::test]
     async fn equivalent_unicode_forms_are_the_same_password() {
-        let (passwords, one, apart) =
+        let (passwords, composed, decomposed) =
             (Passwords::default(), "Caf\u{e9} M\u{fc}ller 12", "Cafe\u{301} Mu\u{308}ller 12");
-        let hash = passwords.hash(apart.into(), [7; 16]).await.unwrap();
+        let hash = passwords.hash(decomposed.into(), [7; 16]).await.unwrap();
         // A hash of the unnormalized form.
         let salt = SaltString::encode_b64(&[7; 16]).unwrap();
-        let old = hasher().unwrap().hash_password(apart.as_bytes(), &salt).unwrap().to_string();
+        let old = hasher().unwrap().hash_password(decomposed.as_bytes(), &salt).unwrap().to_string();
         assert_ne!(hash, old);
         for hash in [hash, old] {
-            for (typed, want) in [(one, true), (apart, true), ("Cafe Muller 12", false)] {
+            for (typed, want) in [(composed, true), (decomposed, true), ("Cafe Muller 12", false)] {
                 assert_eq!(passwords.check(Some(hash.clone()), typed.into()).await, Ok(want), "{typed}");
             }
         }

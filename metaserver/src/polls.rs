@@ -43,7 +43,7 @@ impl Polls {
         let mut table = self.lock();
         let (free, own) = (POLL_COUNT_MAX - table.count, table.callers.get(caller).copied().unwrap_or(0));
         if own >= free {
-            let full = format!("{} wait for changes here, {own} of them for {caller}", table.count);
+            let full = format!("{} long polls are pending here, {own} of them from {caller}", table.count);
             return Err(Error::busy(format!("{full}: ask again later"), POLL_RETRY_MS));
         }
         table.count += 1;
@@ -95,7 +95,7 @@ impl Polls {
 impl Poll {
     /// Returns when the namespace has changed since the wait began, or since the previous call returned.
     pub async fn changed(&mut self) {
-        let changed = self.changed.as_mut().expect("it is not being dropped");
+        let changed = self.changed.as_mut().expect("only `drop` clears the receiver");
         changed.changed().await.expect("a namespace with waiters is listed");
     }
 }

@@ -5,7 +5,7 @@
 
 mod claims;
 mod config;
-mod described;
+mod discovery;
 #[cfg(test)]
 pub mod testing;
 #[cfg(test)]
@@ -26,16 +26,16 @@ use proto::provider::{BeginSignIn, Returned};
 use serde_json::Value;
 use types::{Error, Result};
 
-use crate::limits::{PROVIDER_KNOWN_TIME, PROVIDER_REFRESH_PAUSE, PROVIDER_TEXT_SIZE_MAX};
+use crate::limits::{PROVIDER_CACHE_TIME, PROVIDER_REFRESH_PAUSE, PROVIDER_TEXT_SIZE_MAX};
 
 pub use claims::Person;
 pub use config::ProviderConfig;
-use described::Described;
+use discovery::Discovery;
 use token::TokenError;
 
 /// The cached discovery result, including keys, or its error.
-struct Known {
-    answer: Result<Arc<Described>>,
+struct CachedDiscovery {
+    answer: Result<Arc<Discovery>>,
     since: Instant,
 }
 
@@ -45,7 +45,7 @@ pub struct Provider {
     web: Arc<dyn Web>,
     clock: Clock,
     /// Serializes discovery; concurrent callers share the result.
-    known: tokio::sync::Mutex<Option<Known>>,
+    cached: tokio::sync::Mutex<Option<CachedDiscovery>>,
 }
 
 impl fmt::Debug for Provider {
@@ -57,7 +57,7 @@ impl fmt::Debug for Provider {
 impl Provider {
     /// Makes no request, so an unavailable provider cannot block startup.
     pub fn new(config: ProviderConfig, web: Arc<dyn Web>, clock: Clock) -> Self {
-        Self { config, web, clock, known: Default::default() }
+        Self { config, web, clock, cached: Default::default() }
     }
 
     /// The provider configuration.
@@ -70,7 +70,7 @@ impl Provider {
         let BeginSignIn { redirect, state, nonce, challenge } = begin;
         check_texts([redirect, state, nonce, challenge])?;
         self.check_redirect(redirect)?;
-        let mut url = self.describe(PROVIDER_KNOWN_TIME).await?.authorization.clone();
+        let mut url = self.describe(PROVIDER_CACHE_TIME).await?.authorization.clone();
         let scopes: Vec<&str> =
             std::iter::once("openid").chain(self.config.scopes.iter().map(|scope| &scope[..])).collect();
         url.query_pairs_mut().extend_pairs([
@@ -91,26 +91,27 @@ impl Provider {
         let Returned { code, verifier, nonce, redirect, device: _ } = returned;
         check_texts([code, verifier, nonce, redirect])?;
         self.check_redirect(redirect)?;
-        let described = self.describe(PROVIDER_KNOWN_TIME).await?;
-        let answer = self.give_code(&described, returned).await?;
+        let discovery = self.describe(PROVIDER_CACHE_TIME).await?;
+        let answer = self.redeem_code(&discovery, returned).await?;
         let token = answer["id_token"].as_str().ok_or_else(|| {
-            self.refused("it returned no ID token: allow the scope `openid` for this client")
+            self.config_error("it returned no ID token: allow the scope `openid` for this client")
         })?;
-        let opened = match token::open(token, &described.keys) {
+        let opened = match token::open(token, &discovery.keys) {
             // The provider may have rotated its keys.
             Err(TokenError::Signature) => {
                 token::open(token, &self.describe(PROVIDER_REFRESH_PAUSE).await?.keys)
             }
             opened => opened,
         };
-        let whom = (&self.config.issuer[..], &self.config.client_id[..]);
-        let checked =
-            opened.and_then(|claims| token::check(&claims, whom, nonce, self.clock.wall()).map(|()| claims));
+        let expected = (&self.config.issuer[..], &self.config.client_id[..]);
+        let checked = opened
+            .and_then(|claims| token::check(&claims, expected, nonce, self.clock.wall()).map(|()| claims));
         let mut claims = checked.map_err(|reason| self.token_error(&reason))?;
-        if claims::lack(&claims, &self.config)
-            && let (Some(place), Some(pass)) = (&described.user_info, answer["access_token"].as_str())
+        if claims::are_incomplete(&claims, &self.config)
+            && let (Some(endpoint), Some(access_token)) =
+                (&discovery.user_info, answer["access_token"].as_str())
         {
-            match self.ask_about(place, pass, &described).await {
+            match self.fetch_user_info(endpoint, access_token, &discovery).await {
                 Ok(more) => claims::add(&mut claims, more),
                 // The account cannot be determined without the login claim.
                 Err(e) if claims[&self.config.login_claim].is_null() => return Err(e),
@@ -121,7 +122,7 @@ impl Provider {
     }
 
     /// Builds the token request (RFC 6749, 4.1.3).
-    fn offer(&self, described: &Described, returned: &Returned) -> Result<Request<Vec<u8>>> {
+    fn token_request(&self, discovery: &Discovery, returned: &Returned) -> Result<Request<Vec<u8>>> {
         let ProviderConfig { client_id, client_secret, .. } = &self.config;
         let mut form = form_urlencoded::Serializer::new(String::new());
         form.extend_pairs([
@@ -130,11 +131,11 @@ impl Provider {
             ("redirect_uri", &returned.redirect),
             ("code_verifier", &returned.verifier),
         ]);
-        let mut request = Request::post(&described.token)
+        let mut request = Request::post(&discovery.token)
             .header(header::ACCEPT, "application/json")
             .header(header::CONTENT_TYPE, "application/x-www-form-urlencoded");
         match client_secret {
-            Some(secret) if !described.is_secret_in_body => {
+            Some(secret) if !discovery.is_secret_in_body => {
                 let encoded =
                     |text: &str| form_urlencoded::byte_serialize(text.as_bytes()).collect::<String>();
                 let proof = format!("{}:{}", encoded(client_id), encoded(secret));
@@ -146,67 +147,76 @@ impl Provider {
             }
         }
         let request = request.body(form.finish().into_bytes());
-        request.map_err(|e| self.refused(format!("it has no token endpoint ({e})")))
+        request.map_err(|e| self.config_error(format!("it has no token endpoint ({e})")))
     }
 
-    async fn give_code(&self, described: &Described, returned: &Returned) -> Result<Value> {
-        let request = self.offer(described, returned)?;
+    async fn redeem_code(&self, discovery: &Discovery, returned: &Returned) -> Result<Value> {
+        let request = self.token_request(discovery, returned)?;
         let answer = self.web.fetch(request).await.map_err(|e| self.unreachable(&e))?;
         let body: Option<Value> = serde_json::from_slice(answer.body()).ok();
         match body {
             Some(body) if body["error"].is_string() => Err(self.explain(&body)),
             Some(body) if answer.status().is_success() => Ok(body),
-            _ => Err(self.refused(format!("its token response is invalid ({})", answer.status()))),
+            _ => Err(self.config_error(format!("its token response is invalid ({})", answer.status()))),
         }
     }
 
     /// Queries the UserInfo endpoint (OpenID Connect Core, 5.3).
-    async fn ask_about(&self, place: &str, pass: &str, described: &Described) -> Result<Value> {
-        let request = Request::get(place)
+    async fn fetch_user_info(
+        &self,
+        endpoint: &str,
+        access_token: &str,
+        discovery: &Discovery,
+    ) -> Result<Value> {
+        let request = Request::get(endpoint)
             .header(header::ACCEPT, "application/json")
-            .header(header::AUTHORIZATION, format!("Bearer {pass}"))
+            .header(header::AUTHORIZATION, format!("Bearer {access_token}"))
             .body(Vec::new());
-        let request = request.map_err(|e| self.refused(format!("{place:?} is no address ({e})")))?;
+        let request =
+            request.map_err(|e| self.config_error(format!("{endpoint:?} is not a valid URL ({e})")))?;
         let answer = self.web.fetch(request).await.map_err(|e| self.unreachable(&e))?;
         let body = serde_json::from_slice(answer.body()).ok().or_else(|| {
             // Some providers sign the response.
-            token::open(std::str::from_utf8(answer.body()).ok()?.trim(), &described.keys).ok()
+            token::open(std::str::from_utf8(answer.body()).ok()?.trim(), &discovery.keys).ok()
         });
         body.filter(|_| answer.status().is_success())
-            .ok_or_else(|| self.refused(format!("its UserInfo request failed ({})", answer.status())))
+            .ok_or_else(|| self.config_error(format!("its UserInfo request failed ({})", answer.status())))
     }
 
     /// Returns the discovery document, refreshing it if it exceeds the given age.
-    async fn describe(&self, age: Duration) -> Result<Arc<Described>> {
+    async fn describe(&self, age: Duration) -> Result<Arc<Discovery>> {
         let requested_at = now();
-        let mut known = self.known.lock().await;
-        let is_new = |known: &&mut Known| {
-            known.since > requested_at || known.answer.is_ok() && known.since.elapsed() < age
+        let mut cached = self.cached.lock().await;
+        let is_fresh = |cached: &&mut CachedDiscovery| {
+            cached.since > requested_at || cached.answer.is_ok() && cached.since.elapsed() < age
         };
-        if let Some(known) = known.as_mut().filter(is_new) {
-            return known.answer.clone();
+        if let Some(cached) = cached.as_mut().filter(is_fresh) {
+            return cached.answer.clone();
         }
         let answer = self.discover().await.map(Arc::new);
-        known.insert(Known { answer, since: now() }).answer.clone()
+        cached.insert(CachedDiscovery { answer, since: now() }).answer.clone()
     }
 
-    async fn discover(&self) -> Result<Described> {
+    async fn discover(&self) -> Result<Discovery> {
         let issuer = &self.config.issuer;
-        let place = format!("{}/.well-known/openid-configuration", issuer.trim_end_matches('/'));
-        let described = Described::read(&self.fetch(&place).await?, issuer);
-        let described =
-            described.map_err(|e| self.refused(format!("its discovery document is invalid: {e}")))?;
-        let keys = self.fetch(&described.keys_at).await?;
-        Ok(described.with_keys(&keys))
+        let endpoint = format!("{}/.well-known/openid-configuration", issuer.trim_end_matches('/'));
+        let discovery = Discovery::read(&self.fetch(&endpoint).await?, issuer);
+        let discovery =
+            discovery.map_err(|e| self.config_error(format!("its discovery document is invalid: {e}")))?;
+        let keys = self.fetch(&discovery.keys_url).await?;
+        Ok(discovery.with_keys(&keys))
     }
 
     /// Fetches a JSON document from the provider.
-    async fn fetch(&self, place: &str) -> Result<Value> {
-        let request = Request::get(place).header(header::ACCEPT, "application/json").body(Vec::new());
-        let request = request.map_err(|e| self.refused(format!("{place:?} is not a valid URL ({e})")))?;
+    async fn fetch(&self, endpoint: &str) -> Result<Value> {
+        let request = Request::get(endpoint).header(header::ACCEPT, "application/json").body(Vec::new());
+        let request =
+            request.map_err(|e| self.config_error(format!("{endpoint:?} is not a valid URL ({e})")))?;
         let answer: Response<Vec<u8>> = self.web.fetch(request).await.map_err(|e| self.unreachable(&e))?;
         let document = serde_json::from_slice(answer.body()).ok().filter(|_| answer.status().is_success());
-        document.ok_or_else(|| self.refused(format!("there is no document at {place} ({})", answer.status())))
+        document.ok_or_else(|| {
+            self.config_error(format!("there is no document at {endpoint} ({})", answer.status()))
+        })
     }
 
     fn explain(&self, body: &Value) -> Error {
@@ -215,11 +225,11 @@ impl Provider {
             "invalid_grant" => Error::denied(
                 "the provider does not know this code, or it has expired: sign in again from the beginning",
             ),
-            "invalid_client" | "unauthorized_client" => self.refused(format!(
+            "invalid_client" | "unauthorized_client" => self.config_error(format!(
                 "it rejected the client {:?}: check `client_id` and the client secret",
                 self.config.client_id
             )),
-            error => self.refused(format!("it answers {error}: {}", text("error_description"))),
+            error => self.config_error(format!("it responded with {error}: {}", text("error_description"))),
         }
     }
 
@@ -267,7 +277,7 @@ impl Provider {
     }
 
     /// An error that asks the operator to check this node's configuration.
-    fn refused(&self, what: impl fmt::Display) -> Error {
+    fn config_error(&self, what: impl fmt::Display) -> Error {
         Error::conflict(format!("the provider {} cannot be used: {what}", self.config.issuer))
     }
 }

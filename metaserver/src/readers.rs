@@ -25,7 +25,8 @@ impl Readers {
         &self,
         read: impl FnOnce() -> Result<T> + Send + 'static,
     ) -> Result<T> {
-        let full = |_| Error::busy("too many reads wait for a thread; try again shortly", READ_RETRY_MS);
+        let full =
+            |_| Error::busy("too many reads are waiting for a thread; try again shortly", READ_RETRY_MS);
         let _queued = self.queue.try_acquire().map_err(full)?;
         let thread = self.threads.clone().acquire_owned().await.expect("never closed");
         env::task::blocking(move || {

@@ -84,7 +84,7 @@ use crate::readers::Readers;
 
 pub use service::MetaService;
 
-/// What a metaserver needs to start.
+/// A metaserver's configuration and dependencies.
 #[derive(Debug)]
 pub struct Config {
     /// The store of this node's replicas.
@@ -224,12 +224,12 @@ impl Metaserver {
     /// Handles a message from another node's Raft host.
     async fn handle_raft(&self, caller: &Caller, request: Request) -> Result<Reply> {
         let sender = acting_node(&caller.identity)?;
-        self.must_hold_metadata(sender)?;
+        self.require_meta_node(sender)?;
         Ok(Reply { header: Bytes::new(), body: self.host.handle(sender, request.body).await? })
     }
 
     /// `Denied` unless the map gives the node the meta role. A certificate proves only its identity.
-    fn must_hold_metadata(&self, node: NodeId) -> Result<()> {
+    fn require_meta_node(&self, node: NodeId) -> Result<()> {
         match self.map.borrow().nodes.get(&node) {
             Some(info) if info.roles.contains(&Role::Meta) => Ok(()),
             Some(_) => {
@@ -284,10 +284,10 @@ impl Metaserver {
                 bytes.len()
             )));
         }
-        self.put_through(&group, bytes).await
+        self.propose_encoded(&group, bytes).await
     }
 
-    async fn put_through<T: DeserializeOwned>(&self, group: &Group, logged: Bytes) -> Result<T> {
+    async fn propose_encoded<T: DeserializeOwned>(&self, group: &Group, logged: Bytes) -> Result<T> {
         tree::decode_answer(&group.propose(logged).await?.reply)
     }
 

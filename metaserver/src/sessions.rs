@@ -49,7 +49,7 @@ impl Leases {
     }
 
     /// When to check again; `None` once no lease holder is behind `revocation`.
-    fn waits(&mut self, term: u64, revocation: RevocationId, now: Instant) -> Option<Instant> {
+    fn next_check(&mut self, term: u64, revocation: RevocationId, now: Instant) -> Option<Instant> {
         let since = self.lead(term, now);
         self.nodes.retain(|_, session| now < session.until);
         let is_new = now < since + REVOCATION_LEASE_HELD && !Mutant::LeaseUnawaited.is_planted();
@@ -62,7 +62,7 @@ impl Leases {
 
 impl Sessions {
     /// Renews a node's lease and records the newest revocation that it knows.
-    pub fn hear(&self, term: u64, node: NodeId, known: RevocationId, closed: u32) {
+    pub fn renew(&self, term: u64, node: NodeId, known: RevocationId, closed: u32) {
         let now = time::now();
         let mut table = self.lock();
         table.lead(term, now);
@@ -77,8 +77,8 @@ impl Sessions {
         let mut heard = self.1.subscribe();
         let closed = self.lock().closed;
         loop {
-            let waits = self.lock().waits(term, revocation, time::now());
-            let Some(until) = waits else { break };
+            let next_check = self.lock().next_check(term, revocation, time::now());
+            let Some(until) = next_check else { break };
             let _ = time::timeout_at(until, heard.changed()).await;
         }
         let table = self.lock();
@@ -101,22 +101,22 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_change_waits_for_nodes_that_have_not_seen_it() {
         let sessions = Sessions::default();
-        sessions.hear(7, A, RevocationId(1), 0);
+        sessions.renew(7, A, RevocationId(1), 0);
         time::sleep(REVOCATION_LEASE_HELD).await;
         assert!(sessions.wait_for(7, RevocationId(2)).now_or_never().is_some(), "no node is serving users");
-        sessions.hear(7, A, RevocationId(1), 0);
+        sessions.renew(7, A, RevocationId(1), 0);
         assert!(sessions.wait_for(7, RevocationId(2)).now_or_never().is_none());
         let change = async { sessions.wait_for(7, RevocationId(2)).await };
-        let (told, ()) = tokio::join!(change, async { sessions.hear(7, A, RevocationId(2), 3) });
+        let (told, ()) = tokio::join!(change, async { sessions.renew(7, A, RevocationId(2), 3) });
         assert_eq!(told, Told { nodes: 1, connections: 3 });
     }
 
     #[tokio::test(start_paused = true)]
     async fn a_silent_node_is_awaited_for_at_most_one_lease() {
         let sessions = Sessions::default();
-        sessions.hear(7, A, RevocationId(1), 0);
+        sessions.renew(7, A, RevocationId(1), 0);
         time::sleep(REVOCATION_LEASE_HELD / 2).await;
-        sessions.hear(7, A, RevocationId(1), 0);
+        sessions.renew(7, A, RevocationId(1), 0);
         let started = time::now();
         sessions.wait_for(7, RevocationId(2)).await;
         assert!(started.elapsed() >= REVOCATION_LEASE_HELD && started.elapsed() < REVOCATION_LEASE_HELD * 2);
@@ -126,7 +126,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_new_leader_waits_for_a_lease() {
         let sessions = Sessions::default();
-        sessions.hear(7, A, RevocationId(1), 0);
+        sessions.renew(7, A, RevocationId(1), 0);
         time::sleep(REVOCATION_LEASE_HELD * 2).await;
         let started = time::now();
         sessions.wait_for(8, RevocationId(2)).await;

@@ -24,7 +24,7 @@ use types::limits::NODE_DISK_COUNT_MAX;
 use types::{Error, Result};
 
 pub use keys::role_name;
-use keys::{Given, KEYS, Key};
+use keys::{KEYS, Key, RawValue};
 use mail::MAIL_KEYS;
 use s3::S3_KEYS;
 use search::SEARCH_KEYS;
@@ -63,7 +63,7 @@ impl NodeConfig {
             std::str::from_utf8(&bytes).map_err(|_| context(Error::invalid("it is not UTF-8 text")))?;
         let mut config = Self::default();
         config.read_file(text).map_err(context)?;
-        config.begin_paths_at(path.parent().unwrap_or(Path::new("")));
+        config.resolve_paths(path.parent().unwrap_or(Path::new("")));
         config.read_variables(variables)?;
         config.complete().map_err(context)
     }
@@ -78,7 +78,7 @@ impl NodeConfig {
         if (Self { sign_in: SignInConfig::default(), ..config.clone() }) != Self::default() {
             return Err(context(Error::invalid("only the table [sign_in] belongs here")));
         }
-        config.begin_paths_at(path.parent().unwrap_or(Path::new("")));
+        config.resolve_paths(path.parent().unwrap_or(Path::new("")));
         config.sign_in.check().map_err(context)?;
         Ok(config.sign_in)
     }
@@ -106,11 +106,11 @@ impl NodeConfig {
         for (name, value) in &file {
             match value {
                 toml::Value::Table(inner) => {
-                    for (below, value) in inner {
-                        self.set(&format!("{name}.{below}"), &Given::Value(value))?;
+                    for (inner_name, value) in inner {
+                        self.set(&format!("{name}.{inner_name}"), &RawValue::Value(value))?;
                     }
                 }
-                value => self.set(name, &Given::Value(value))?,
+                value => self.set(name, &RawValue::Value(value))?,
             }
         }
         Ok(())
@@ -121,19 +121,19 @@ impl NodeConfig {
         for (name, text) in variables {
             let Some(key) = key_of(name, text) else { continue };
             let key = key.to_lowercase().replace("__", ".");
-            self.set(&key, &Given::Text(text)).map_err(|e| e.context(format!("variable {name}")))?;
+            self.set(&key, &RawValue::Text(text)).map_err(|e| e.context(format!("variable {name}")))?;
         }
         Ok(())
     }
 
-    fn set(&mut self, name: &str, given: &Given<'_>) -> Result<()> {
+    fn set(&mut self, name: &str, raw: &RawValue<'_>) -> Result<()> {
         let key = Key::find(name, keys())?;
-        (key.set)(self, given).ok_or_else(|| {
-            Error::invalid(format!("key `{name}` cannot be {given}: it must be {}", key.allowed))
+        (key.set)(self, raw).ok_or_else(|| {
+            Error::invalid(format!("key `{name}` cannot be {raw}: it must be {}", key.allowed))
         })
     }
 
-    fn begin_paths_at(&mut self, dir: &Path) {
+    fn resolve_paths(&mut self, dir: &Path) {
         self.data = dir.join(&self.data);
         if !self.gc_backups.is_empty() && !self.gc_backups.contains("://") {
             self.gc_backups = dir.join(&self.gc_backups).display().to_string();
@@ -204,13 +204,13 @@ pub fn overriding_variables(variables: &[(String, String)]) -> Vec<&str> {
 /// A variable's name without the prefix, if it is a node setting.
 fn key_of<'a>(name: &'a str, text: &str) -> Option<&'a str> {
     let key = name.strip_prefix(VARIABLE_PREFIX)?;
-    (!OTHER_VARIABLES.contains(&name) && !is_of_service(key, text)).then_some(key)
+    (!OTHER_VARIABLES.contains(&name) && !is_kubernetes_variable(key, text)).then_some(key)
 }
 
 /// Whether Kubernetes injected this variable for a service whose name starts with `cloudsync`:
 /// `SERVICE_HOST`, `SERVICE_PORT`, `SERVICE_PORT_CONTROL`, `PORT=tcp://…`, `PORT_7400_TCP`,
 /// `PORT_7400_TCP_ADDR` and so on.
-fn is_of_service(key: &str, text: &str) -> bool {
+fn is_kubernetes_variable(key: &str, text: &str) -> bool {
     let parts: Vec<&str> = key.split('_').collect();
     let is_number = |part: &&str| !part.is_empty() && part.bytes().all(|b| b.is_ascii_digit());
     parts.windows(2).any(|pair| matches!(pair, ["SERVICE", "HOST" | "PORT"]))

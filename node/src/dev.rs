@@ -22,7 +22,7 @@ use net::ClientConfig;
 use proto::cluster::ClusterStatus;
 use types::{Error, PartitionId, Result};
 
-use crate::limits::{DEV_NOTICE_TIMEOUT, DEV_QUESTION_TIMEOUT, DEV_START_PERIOD};
+use crate::limits::{DEV_NOTICE_TIMEOUT, DEV_REQUEST_TIMEOUT, DEV_START_PERIOD};
 
 use layout::no_cluster;
 pub use layout::{DevLayout, DevShape, NodePlan};
@@ -200,7 +200,7 @@ impl DevCluster {
     #[boxed]
     pub async fn connect(&self) -> Result<Connection> {
         let file = CredentialFile::load(&*self.env.disk, &self.credentials())?;
-        file.connect(&self.env, ClientConfig::default(), DEV_QUESTION_TIMEOUT).await
+        file.connect(&self.env, ClientConfig::default(), DEV_REQUEST_TIMEOUT).await
     }
 
     /// Locks the cluster's directory. Two programs starting and stopping processes concurrently would lose

@@ -31,21 +31,21 @@ use crate::store::{StoreRecord, TIME};
 use crate::unlock::{self, DERIVATION};
 
 /// A file and a reader that decodes and re-encodes it.
-struct Kept {
+struct NodeFile {
     name: &'static str,
     read: fn(&Home) -> Result<Vec<u8>>,
 }
 
-const KEPT: [Kept; 9] = [
-    Kept { name: "identity", read: |home| use_membership(&home.membership()?) },
-    Kept { name: "map", read: |home| use_map(&home.map()?) },
-    Kept { name: JOINING, read: |home| plain(&home.load::<Joining>(JOINING)?) },
-    Kept { name: REVOKED, read: |home| plain(&home.load::<Revoked>(REVOKED)?) },
-    Kept { name: "store", read: |home| use_record(StoreRecord::load(home)?) },
-    Kept { name: TIME, read: |home| plain(&home.load::<Millis>(TIME)?) },
-    Kept { name: repair::MOVED, read: |home| plain(&repair::moved(home)?) },
-    Kept { name: "disks", read: |home| use_disks(Record::load(home)?) },
-    Kept { name: DERIVATION, read: |home| plain(&home.load::<Derivation>(DERIVATION)?) },
+const NODE_FILES: [NodeFile; 9] = [
+    NodeFile { name: "identity", read: |home| use_membership(&home.membership()?) },
+    NodeFile { name: "map", read: |home| use_map(&home.map()?) },
+    NodeFile { name: JOINING, read: |home| plain(&home.load::<Joining>(JOINING)?) },
+    NodeFile { name: REVOKED, read: |home| plain(&home.load::<Revoked>(REVOKED)?) },
+    NodeFile { name: "store", read: |home| use_record(StoreRecord::load(home)?) },
+    NodeFile { name: TIME, read: |home| plain(&home.load::<Millis>(TIME)?) },
+    NodeFile { name: repair::MOVED, read: |home| plain(&repair::moved(home)?) },
+    NodeFile { name: "disks", read: |home| use_disks(Record::load(home)?) },
+    NodeFile { name: DERIVATION, read: |home| plain(&home.load::<Derivation>(DERIVATION)?) },
 ];
 
 fn plain<T: Serialize>(value: &T) -> Result<Vec<u8>> {
@@ -159,7 +159,7 @@ fn hex(bytes: &[u8]) -> String {
 fn files_of_a_node_are_frozen() {
     let (env, home) = filled();
     let mut lines = String::new();
-    for Kept { name, .. } in KEPT {
+    for NodeFile { name, .. } in NODE_FILES {
         let _ = writeln!(lines, "{name} = {}", hex(&env.disk.read(&home.join(name)).unwrap()));
     }
     expect![[r#"
@@ -187,7 +187,7 @@ proptest! {
     #[test]
     fn damaged_files_of_a_node_are_refused(file: Index, at: Index, garbage in vec(any::<u8>(), 0..80)) {
         let (env, home) = filled();
-        let Kept { name, read } = file.get(&KEPT);
+        let NodeFile { name, read } = file.get(&NODE_FILES);
         let (path, want) = (home.join(name), read(&home));
         let good = env.disk.read(&path).unwrap();
         let (before, after) = good.split_at(at.index(good.len()));
@@ -208,7 +208,7 @@ proptest! {
     #[test]
     fn invalid_node_files_are_handled_safely(file: Index, at: Index, garbage in vec(any::<u8>(), 0..80)) {
         let (_, home) = filled();
-        let Kept { name, read } = file.get(&KEPT);
+        let NodeFile { name, read } = file.get(&NODE_FILES);
         let good = home.read(name).unwrap();
         let (before, after) = good.split_at(at.index(good.len()));
         let over = after.get(garbage.len()..).unwrap_or_default();

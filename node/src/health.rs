@@ -31,7 +31,7 @@ pub struct Health {
     /// Its map epoch; 0 if it has no map.
     pub epoch: Epoch,
     /// Time since the root leader last acknowledged a heartbeat, if ever.
-    pub heard: Option<Duration>,
+    pub last_heartbeat: Option<Duration>,
     /// The report on each disk.
     pub disks: BTreeMap<DiskId, DiskReport>,
     /// Problems not tied to a single disk.
@@ -49,9 +49,9 @@ pub struct Health {
     /// Progress of search and thumbnails, if the node indexes.
     pub jobs: Option<NodeJobs>,
     /// S3 response counters.
-    pub answered: Arc<HttpCounters>,
+    pub s3_responses: Arc<HttpCounters>,
     /// Web response counters.
-    pub answered_web: Arc<HttpCounters>,
+    pub web_responses: Arc<HttpCounters>,
 }
 
 impl Health {
@@ -62,7 +62,7 @@ impl Health {
         if self.epoch == Epoch(0) {
             reasons.push("no cluster map is known".into());
         }
-        match self.heard {
+        match self.last_heartbeat {
             None => reasons.push("this node has not reached a leader of the root partition yet".into()),
             Some(ago) if ago > Duration::from_millis(NODE_SILENCE_MS_MAX) => {
                 reasons.push(format!(
@@ -112,8 +112,8 @@ impl Health {
         disks::add_chunks(&mut text, &self.indexes);
         self.jobs.iter().for_each(|jobs| add_jobs(&mut text, jobs));
         add_traffic(&mut text, counters);
-        add_answers(&mut text, ("s3", "S3"), &self.answered);
-        add_answers(&mut text, ("web", "the web"), &self.answered_web);
+        add_responses(&mut text, ("s3", "S3"), &self.s3_responses);
+        add_responses(&mut text, ("web", "the web"), &self.web_responses);
         text.finish()
     }
 
@@ -137,14 +137,15 @@ impl Health {
     }
 }
 
-fn add_answers(text: &mut Metrics, (name, endpoint): (&str, &str), answered: &HttpCounters) {
+fn add_responses(text: &mut Metrics, (name, endpoint): (&str, &str), s3_responses: &HttpCounters) {
     let about = format!("Requests to {endpoint}, by status class");
     text.family(&format!("{name}_requests_total"), "counter", &about);
-    for (class, count) in (1..).zip(answered.answers()) {
+    for (class, count) in (1..).zip(s3_responses.answers()) {
         text.add(&format!("status=\"{class}xx\""), count);
     }
     let about = format!("Time spent preparing responses for {endpoint}");
-    text.family(&format!("{name}_request_microseconds_total"), "counter", &about).add("", answered.micros());
+    text.family(&format!("{name}_request_microseconds_total"), "counter", &about)
+        .add("", s3_responses.micros());
 }
 
 fn add_jobs(text: &mut Metrics, jobs: &NodeJobs) {
@@ -165,7 +166,7 @@ fn add_jobs(text: &mut Metrics, jobs: &NodeJobs) {
 }
 
 fn add_traffic(text: &mut Metrics, counters: &Counters) {
-    let of_lane = |lane: Lane| format!("lane=\"{}\"", lane.name());
+    let lane_label = |lane: Lane| format!("lane=\"{}\"", lane.name());
     text.family("requests_total", "counter", "Requests received, by transport");
     Transport::ALL.iter().for_each(|t| text.add(&format!("transport=\"{t}\""), counters.of(*t).requests));
     text.family("errors_total", "counter", "Requests answered with an error, by transport");
@@ -178,14 +179,14 @@ fn add_traffic(text: &mut Metrics, counters: &Counters) {
         }
     }
     text.family("lane_requests_total", "counter", "Requests admitted, by lane");
-    Lane::ALL.iter().for_each(|lane| text.add(&of_lane(*lane), counters.lane(*lane).requests));
+    Lane::ALL.iter().for_each(|lane| text.add(&lane_label(*lane), counters.lane(*lane).requests));
     text.family("lane_errors_total", "counter", "Requests admitted and answered with an error, by lane");
-    Lane::ALL.iter().for_each(|lane| text.add(&of_lane(*lane), counters.lane(*lane).errors));
+    Lane::ALL.iter().for_each(|lane| text.add(&lane_label(*lane), counters.lane(*lane).errors));
     text.family("lane_bytes_total", "counter", "Request and response bytes, by lane and direction");
     for lane in Lane::ALL {
         let traffic = counters.lane(lane);
         for (direction, bytes) in [("received", traffic.received), ("sent", traffic.sent)] {
-            text.add(&format!("{},direction=\"{direction}\"", of_lane(lane)), bytes);
+            text.add(&format!("{},direction=\"{direction}\"", lane_label(lane)), bytes);
         }
     }
     text.family(
@@ -195,7 +196,7 @@ fn add_traffic(text: &mut Metrics, counters: &Counters) {
     );
     for lane in Lane::ALL {
         for (reason, count) in BusyReason::ALL.iter().zip(counters.lane(lane).refused) {
-            text.add(&format!("{},reason=\"{}\"", of_lane(lane), reason.name()), count);
+            text.add(&format!("{},reason=\"{}\"", lane_label(lane), reason.name()), count);
         }
     }
 }
@@ -257,7 +258,7 @@ mod tests {
             starting: vec![],
             partitions: [(PartitionId(0), group(Role::Leader, Some(1)))].into(),
             epoch: Epoch(5),
-            heard: Some(Duration::from_millis(300)),
+            last_heartbeat: Some(Duration::from_millis(300)),
             disks: [(DiskId(7), disk())].into(),
             disk_problems: vec!["/x: no disk".into()],
             healing: [(DiskId(7), healing())].into(),
@@ -266,8 +267,8 @@ mod tests {
             polls: 4,
             polls_woken: 9,
             jobs: None,
-            answered: Arc::default(),
-            answered_web: Arc::default(),
+            s3_responses: Arc::default(),
+            web_responses: Arc::default(),
         }
     }
 
@@ -285,8 +286,11 @@ mod tests {
         check(Health { starting: vec!["metaserver"], ..healthy() }, &["the metaserver is starting"]);
         check(Health { epoch: Epoch(0), ..healthy() }, &["no cluster map is known"]);
         let unheard = "this node has not reached a leader of the root partition";
-        check(Health { heard: None, ..healthy() }, &[&format!("{unheard} yet")]);
-        check(Health { heard: Some(Duration::from_secs(9)), ..healthy() }, &[&format!("{unheard} for 9 s")]);
+        check(Health { last_heartbeat: None, ..healthy() }, &[&format!("{unheard} yet")]);
+        check(
+            Health { last_heartbeat: Some(Duration::from_secs(9)), ..healthy() },
+            &[&format!("{unheard} for 9 s")],
+        );
         let partitions = [
             (PartitionId(1), group(Role::Follower, None)),
             (PartitionId(2), group(Role::Stopped, Some(1))),
@@ -325,10 +329,10 @@ mod tests {
         ] {
             assert!(text.lines().any(|found| found == line), "{line} is not in\n{text}");
         }
-        let is_sound = |line: &str| {
+        let is_valid = |line: &str| {
             line.starts_with("# ") || line.rsplit(' ').next().is_some_and(|n| n.parse::<u64>().is_ok())
         };
-        assert!(text.lines().all(is_sound), "{text}");
+        assert!(text.lines().all(is_valid), "{text}");
     }
     /// The names of all metrics in a text.
     fn metrics_in(text: &str) -> BTreeSet<&str> {

@@ -33,13 +33,13 @@ pub fn ignored(config: &NodeConfig, map: &ClusterMap, node: NodeId) -> Result<Ve
     } else {
         joined.region
     };
-    for (key, configured, is) in [
+    for (key, configured, actual) in [
         ("region", &config.region, region),
         ("zone", &config.zone, joined.zone),
         ("rack", &config.rack, joined.rack),
     ] {
-        if configured != is {
-            lines.push(format!("key `{key}` is {configured:?}, but node {node} joined in {is:?} and stays there: to move it, remove it and join again"));
+        if configured != actual {
+            lines.push(format!("key `{key}` is {configured:?}, but node {node} joined in {actual:?} and stays there: to move it, remove it and join again"));
         }
     }
     let count = |kind| map.of_kind(kind).count() as u32;
@@ -56,28 +56,28 @@ pub fn ignored(config: &NodeConfig, map: &ClusterMap, node: NodeId) -> Result<Ve
             configured.pg_count != default.pg_count && configured.pg_count != map.pg_count,
             map.pg_count.to_string(),
         ),
-        of_partitions(
+        partition_key(
             "tree_partitions",
             configured.tree_partitions,
             default.tree_partitions,
             count(PartitionKind::Tree),
         ),
-        of_partitions(
+        partition_key(
             "index_partitions",
             configured.index_partitions,
             default.index_partitions,
             count(PartitionKind::Index) / map.stores().count() as u32,
         ),
     ];
-    for (key, _, is) in keys.into_iter().filter(|(_, is_ignored, _)| *is_ignored) {
+    for (key, _, actual) in keys.into_iter().filter(|(_, is_ignored, _)| *is_ignored) {
         lines.push(format!(
-            "key `cluster.{key}` has no effect: the cluster was made with {is}, which cannot be changed"
+            "key `cluster.{key}` has no effect: the cluster was made with {actual}, which cannot be changed"
         ));
     }
     Ok(lines)
 }
 
-fn of_partitions(
+fn partition_key(
     key: &'static str,
     configured: u32,
     default: u32,

@@ -34,7 +34,7 @@ pub const META_DOWN_OUT_RANGE: std::ops::RangeInclusive<u32> = 5..=86_400;
 /// Allowed length of a lifecycle-rule "day", in seconds. Short days are for testing rules.
 pub const EXPIRY_DAY_RANGE: std::ops::RangeInclusive<u32> = 1..=86_400;
 /// Timeout for one request to a development cluster; retried during startup.
-pub const DEV_QUESTION_TIMEOUT: Duration = Duration::from_secs(5);
+pub const DEV_REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a starting development cluster may make no progress: eight nodes on two busy cores need a tenth of it.
 pub const DEV_START_TIMEOUT: Duration = Duration::from_secs(120);
 /// Polling interval while a development cluster starts.

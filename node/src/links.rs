@@ -101,7 +101,7 @@ impl raft::Network for RaftLinks {
 
 /// Rewrites a peer's rejection of this node, so that the caller does not mistake it for a rejection of
 /// itself.
-fn own_trouble(e: Error) -> Error {
+fn mask_node_rejection(e: Error) -> Error {
     match net::is_turned_away(&e) {
         true => {
             Error::unavailable(format!("this node is rejected by its peers, ask another ({})", e.message()))
@@ -116,7 +116,7 @@ pub struct OnBehalf(pub Arc<dyn Dial>);
 #[async_trait]
 impl Dial for OnBehalf {
     async fn call(&self, target: &Target, request: Request, timeout: Duration) -> Result<Reply> {
-        self.0.call(target, request, timeout).await.map_err(own_trouble)
+        self.0.call(target, request, timeout).await.map_err(mask_node_rejection)
     }
 }
 
@@ -137,20 +137,27 @@ impl MetaLinks {
 #[async_trait]
 impl metaserver::Links for MetaLinks {
     async fn ask_slot(&self, slot: Slot, request: Request, attempt: Duration) -> Result<Reply> {
-        self.cluster.send_until(slot, request, attempt, self.cluster.deadline()).await.map_err(own_trouble)
+        self.cluster
+            .send_until(slot, request, attempt, self.cluster.deadline())
+            .await
+            .map_err(mask_node_rejection)
     }
 
     async fn ask(&self, partition: PartitionId, request: Request, attempt: Duration) -> Result<Reply> {
         let answer = self.cluster.send_until(partition, request, attempt, self.cluster.deadline()).await;
-        answer.map_err(own_trouble)
+        answer.map_err(mask_node_rejection)
     }
 
     async fn call_node(&self, node: NodeId, request: Request, timeout: Duration) -> Result<Reply> {
-        self.cluster.call_node(node, request, timeout).await.map_err(own_trouble)
+        self.cluster.call_node(node, request, timeout).await.map_err(mask_node_rejection)
     }
 
     async fn read_node(&self, id: ChunkId, ticket: Ticket) -> Result<Bytes> {
-        self.blocks.get_chunk(id, Wanted::Node, ticket).await.map(|(bytes, _)| bytes).map_err(own_trouble)
+        self.blocks
+            .get_chunk(id, Wanted::Node, ticket)
+            .await
+            .map(|(bytes, _)| bytes)
+            .map_err(mask_node_rejection)
     }
 }
 
@@ -217,7 +224,7 @@ async fn register(
 #[async_trait]
 impl blockserver::ClusterLinks for BlockLinks {
     async fn call_node(&self, node: NodeId, request: Request, timeout: Duration) -> Result<Reply> {
-        self.cluster.call_live_node(node, request, timeout).await.map_err(own_trouble)
+        self.cluster.call_live_node(node, request, timeout).await.map_err(mask_node_rejection)
     }
 
     async fn register(&self, chunk: Registration) -> Result<Option<Receipt>> {
@@ -242,7 +249,7 @@ impl blockserver::ClusterLinks for BlockLinks {
                 Copies::One => self.cluster.ask(partition, &PinLocal(pin)).await,
                 Copies::Two => self.cluster.ask(partition, &pin).await,
             };
-            let answers = chunks.into_iter().zip(pinned.map_err(own_trouble)?.receipts);
+            let answers = chunks.into_iter().zip(pinned.map_err(mask_node_rejection)?.receipts);
             receipts.extend(answers.filter_map(|((id, _), receipt)| Some((id, receipt?))));
         }
         Ok(receipts)
@@ -267,7 +274,7 @@ impl blockserver::ClusterLinks for BlockLinks {
                 let count = chunks.len();
                 let answer = self.cluster.ask(partition, &LookUp { partition, chunks }).await?;
                 if answer.chunks.len() != count {
-                    return Err(Error::unavailable("the index has not answered about every chunk"));
+                    return Err(Error::unavailable("the index's response omits some chunks"));
                 }
                 found.extend(answer.chunks);
             }
@@ -319,11 +326,11 @@ mod tests {
 
     #[test]
     fn a_refusal_of_the_node_is_not_passed_on_to_its_clients() {
-        let about_the_node = Error::denied("tcp 10.0.0.2:7400: it was revoked")
+        let node_error = Error::denied("tcp 10.0.0.2:7400: it was revoked")
             .with_code(types::ErrorCode::CertificateRefused);
-        assert_eq!(own_trouble(about_the_node).kind(), types::ErrorKind::Unavailable);
-        let about_them = Error::denied("wrong name or password");
-        assert_eq!(own_trouble(about_them.clone()), about_them);
+        assert_eq!(mask_node_rejection(node_error).kind(), types::ErrorKind::Unavailable);
+        let user_error = Error::denied("wrong name or password");
+        assert_eq!(mask_node_rejection(user_error.clone()), user_error);
     }
 
     #[test]

@@ -10,7 +10,7 @@ use tracing::warn;
 use crate::home::Home;
 
 /// Saves every map after the current one, which came from disk. The spans follow only saved maps, so a node that has used
-/// the timing for regions starts with it after a crash (I-LIN).
+/// WAN timing starts with it after a crash (I-LIN).
 pub fn keep(home: Arc<Home>, mut maps: watch::Receiver<Arc<ClusterMap>>) -> Spans {
     let spans = Spans::default();
     publish(&spans, &maps.borrow());

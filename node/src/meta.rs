@@ -111,7 +111,7 @@ impl MetaKeeper {
         self.keeping.get().into_iter().for_each(JoinHandle::abort);
         if let Some(server) = self.service.meta() {
             server.shutdown().await;
-            self.remember(server.stamp().mark);
+            self.save_mark(server.stamp().mark);
         }
         Ok(())
     }
@@ -125,23 +125,25 @@ impl MetaKeeper {
                 self.close(server, failure.error()).await;
                 let remedied = match &failure {
                     StoreFailure::Refused(e) => self.yield_to_rival(e, is_alone).await,
-                    StoreFailure::Log(e) if e.kind() == ErrorKind::Corrupt => self.give_up(e),
+                    StoreFailure::Log(e) if e.kind() == ErrorKind::Corrupt => self.abandon(e),
                     StoreFailure::Log(_) => Ok(()),
                     StoreFailure::State(e) => self.remedy(&OpenError::State(e.clone())).map(drop),
                 };
                 if let Err(e) = remedied {
-                    return self.say("is lost", &e);
+                    return self.report_problem("is lost", &e);
                 }
             }
             sleep(STORE_REOPEN_PAUSE).await;
             match self.open().await {
                 Ok(()) => {}
-                Err(Failure::Other(e)) => self.say("cannot be opened, trying again", &e),
+                Err(Failure::Other(e)) => self.report_problem("cannot be opened, trying again", &e),
                 Err(Failure::Store(e)) => match self.remedy(&e) {
-                    Ok(Remedy::Reopen) => self.say("cannot be opened, trying again", &e.into_error()),
+                    Ok(Remedy::Reopen) => {
+                        self.report_problem("cannot be opened, trying again", &e.into_error())
+                    }
                     Ok(Remedy::Rebuild) => {}
                     Ok(Remedy::Replace) => self.replace(&e.into_error()).await,
-                    Err(e) => self.say("is lost", &e),
+                    Err(e) => self.report_problem("is lost", &e),
                 },
             }
         }
@@ -153,10 +155,10 @@ impl MetaKeeper {
         loop {
             let found = env::time::timeout(STORE_MARK_PERIOD, failure.wait_for(Option::is_some)).await;
             match found.map(|found| found.map(|found| found.clone())) {
-                Ok(Ok(found)) => return found.expect("waited for"),
-                Ok(Err(_)) => return StoreFailure::Log(Error::unavailable("its host has ended")),
+                Ok(Ok(found)) => return found.expect("wait_for returns only once it is set"),
+                Ok(Err(_)) => return StoreFailure::Log(Error::unavailable("its Raft host has stopped")),
                 Err(_) => {
-                    self.remember(server.stamp().mark);
+                    self.save_mark(server.stamp().mark);
                     self.time.note(&self.home, self.env.clock.wall());
                     if is_alone(server)
                         && let Some(rival) = self.rival().await
@@ -168,7 +170,7 @@ impl MetaKeeper {
         }
     }
 
-    fn remember(&self, mark: u64) {
+    fn save_mark(&self, mark: u64) {
         let record = StoreRecord { mark, ..self.record() };
         if record != self.record()
             && let Err(e) = self.save(record)
@@ -185,14 +187,14 @@ impl MetaKeeper {
 
     async fn close(&self, server: Arc<MetaService>, why: &Error) {
         let _open = self.open.lock().await;
-        self.say("is closed", why);
+        self.report_problem("is closed", why);
         self.service.set_meta(None);
         server.retire();
         server.shutdown().await;
     }
 
     /// Reports why the store is closed to the cluster and to callers, and logs it if it is new.
-    fn say(&self, what: &str, why: &Error) {
+    fn report_problem(&self, what: &str, why: &Error) {
         if self.service.set_store_problem(format!("{what}: {}", why.message())) {
             error!(store = %self.record().uuid, "the metadata store {what}: {why}");
         }
@@ -203,7 +205,7 @@ impl MetaKeeper {
         let tried = self.trial().take().unwrap_or(self.record());
         let found = remedy(&tried, self.has_others(), e)?;
         if let (Remedy::Rebuild, OpenError::State(e)) = (found, e) {
-            self.say("is rebuilding its state", e);
+            self.report_problem("is rebuilding its state", e);
             *self.trial() = Some(StoreRecord { states: tried.states + 1, fresh: true, ..tried });
         }
         Ok(found)
@@ -212,31 +214,31 @@ impl MetaKeeper {
     /// Handles rejection by peers. After a restore, it may be the peers that have to yield.
     async fn yield_to_rival(&self, why: &Error, is_alone: bool) -> Result<()> {
         match self.rival().await {
-            Some(rival) => self.give_up(&rival),
-            None if is_alone && rivals::is_in_doubt(&self.cluster.map(), self.membership.node) => Ok(()),
-            None => self.give_up(why),
+            Some(rival) => self.abandon(&rival),
+            None if is_alone && rivals::may_have_rival(&self.cluster.map(), self.membership.node) => Ok(()),
+            None => self.abandon(why),
         }
     }
 
     /// Unconditionally switches to a new store, after this one was rejected or failed while open.
-    fn give_up(&self, why: &Error) -> Result<()> {
+    fn abandon(&self, why: &Error) -> Result<()> {
         if !self.has_others() {
             return Err(lost(&self.record(), why));
         }
         let new = self.record().replaced_by(StoreUuid(self.env.random.bytes()));
-        self.say(&format!("was abandoned; peers are filling store {}", new.uuid), why);
+        self.report_problem(&format!("was abandoned; peers are filling store {}", new.uuid), why);
         self.save(new)
     }
 
     /// Asks peers to fill a new store, and abandons this one once they agree.
     async fn replace(&self, why: &Error) {
         let uuid = *self.successor().get_or_insert_with(|| StoreUuid(self.env.random.bytes()));
-        match self.agree(self.record().replaced_by(uuid)).await {
+        match self.register_replacement(self.record().replaced_by(uuid)).await {
             Ok(new) => {
-                self.say(&format!("was abandoned; peers are filling store {uuid}"), why);
+                self.report_problem(&format!("was abandoned; peers are filling store {uuid}"), why);
                 *self.successor() = None;
                 if let Err(e) = self.save(new) {
-                    self.say("cannot be replaced", &e);
+                    self.report_problem("cannot be replaced", &e);
                 }
             }
             // The peers would only report that they are waiting for this node.
@@ -248,13 +250,13 @@ impl MetaKeeper {
                     why.message(),
                     self.record().uuid
                 );
-                self.say("cannot be used", &Error::unavailable(advice));
+                self.report_problem("cannot be used", &Error::unavailable(advice));
             }
         }
     }
 
     /// Registers a replacement store, provided that all its data exists elsewhere.
-    async fn agree(&self, new: StoreRecord) -> Result<StoreRecord> {
+    async fn register_replacement(&self, new: StoreRecord) -> Result<StoreRecord> {
         // Keep it short, since the old store is not being retried meanwhile.
         let deadline = env::time::now() + LEADER_ATTEMPT_TIMEOUT;
         let status = self.cluster.ask_until(ROOT, &FetchStatus {}, LEADER_ATTEMPT_TIMEOUT, deadline);
@@ -269,7 +271,7 @@ impl MetaKeeper {
     }
 
     /// True when no other node holds metadata.
-    fn is_only(&self) -> bool {
+    fn is_sole_meta_node(&self) -> bool {
         let (map, node) = (self.map.borrow(), self.membership.node);
         !map.nodes.keys().any(|id| *id != node && map.replica(*id).is_some())
     }
@@ -287,7 +289,7 @@ impl MetaKeeper {
                 registered
             }
         };
-        let replica = record.replica(self.membership.node).expect("it has a number");
+        let replica = record.replica(self.membership.node).expect("the store is registered");
         if record.starts > 0 && !self.env.disk.exists(&record.log_dir(&self.home)) {
             // Create nothing in its place; an operator may want to put it back.
             let starts = record.starts;
@@ -297,7 +299,7 @@ impl MetaKeeper {
         }
         let start = record.next_start(self.env.random.u64());
         let state = self.platform.open_kv(&record.state_dir(&self.home)).map_err(damaged_state)?;
-        if rivals::is_in_doubt(&self.cluster.map(), self.membership.node) {
+        if rivals::may_have_rival(&self.cluster.map(), self.membership.node) {
             let map = recover::state_of(state.clone(), ROOT).and_then(|state| root::map(&state));
             let epoch = map.ok().flatten().map(|map| map.epoch);
             *self.history.lock().expect("lock poisoned") = epoch;
@@ -318,7 +320,7 @@ impl MetaKeeper {
         let server = match self.serve(host).await {
             Ok(server) => server,
             Err(e) => {
-                if self.is_only() {
+                if self.is_sole_meta_node() {
                     // No peer has seen this start, so the previous record can be restored.
                     self.save(kept)?;
                     *self.trial() = Some(record);

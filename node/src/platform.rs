@@ -105,7 +105,7 @@ pub struct CredentialStatus {
 /// Returns the page at a path, if there is one.
 pub type ShowPage = Arc<dyn Fn(&str) -> Option<Page> + Send + Sync>;
 
-/// Listeners that are open.
+/// A node's open listeners.
 #[async_trait]
 pub trait Listener: Send + Sync {
     /// Where clients and nodes connect.

@@ -49,14 +49,14 @@ pub fn is_early(status: &CredentialStatus, now: Millis) -> bool {
     u128::from(status.issued.since(now)) > CLOCK_SKEW_MAX.as_millis()
 }
 
-/// Time until the next renewal check; `None` if renewal is due. `chance` staggers nodes that joined together.
-fn wait(now: Millis, status: &CredentialStatus, chance: u64) -> Option<Duration> {
+/// Time until the next renewal check; `None` if renewal is due. `jitter_seed` staggers nodes that joined together.
+fn wait(now: Millis, status: &CredentialStatus, jitter_seed: u64) -> Option<Duration> {
     if !status.serial.is_counted() {
         return None; // Renew an unrecorded certificate at once, since the cluster cannot revoke it.
     }
-    let life = status.expires.since(status.issued);
-    let jitter = chance % (life / CERTIFICATE_JITTER_PART).max(1);
-    let due = status.issued.plus(life / 3 * CERTIFICATE_RENEW_THIRDS + jitter);
+    let lifetime = status.expires.since(status.issued);
+    let jitter = jitter_seed % (lifetime / CERTIFICATE_JITTER_PART).max(1);
+    let due = status.issued.plus(lifetime / 3 * CERTIFICATE_RENEW_THIRDS + jitter);
     let left = Duration::from_millis(due.since(now));
     (!left.is_zero()).then(|| left.min(CERTIFICATE_CHECK_PERIOD))
 }
@@ -80,7 +80,7 @@ pub struct Renewal {
 impl Renewal {
     /// Runs until it is aborted.
     pub async fn run(self) {
-        let chance = self.env.random.u64();
+        let jitter_seed = self.env.random.u64();
         // Reuse the request until it succeeds, so that a retry gets the same certificate.
         let mut pending = None;
         loop {
@@ -88,7 +88,7 @@ impl Renewal {
             let now = self.env.clock.wall();
             // Use the signer's clock: if ours is behind, every certificate would look future-dated.
             let is_early = |status| is_early(status, self.env.clock.agreed());
-            if let Some(time) = wait(now, &status, chance).filter(|_| !is_early(&status)) {
+            if let Some(time) = wait(now, &status, jitter_seed).filter(|_| !is_early(&status)) {
                 env::time::sleep(time).await;
                 continue;
             }
@@ -131,19 +131,20 @@ impl Renewal {
 
 /// The certificate revocation list. Persisted, so that it applies even before the first heartbeat after a
 /// restart.
-pub struct Refusals {
+pub struct RevokedCertificates {
     home: Arc<Home>,
     presence: Arc<dyn Presence>,
     version: AtomicU64,
 }
 
-impl Refusals {
+impl RevokedCertificates {
     /// Loads and enforces the persisted list.
     pub fn load(home: &Arc<Home>, presence: &Arc<dyn Presence>) -> Result<Self> {
         let before: Revoked = if home.has(REVOKED) { home.load(REVOKED)? } else { Revoked::default() };
-        let refusals = Self { home: home.clone(), presence: presence.clone(), version: AtomicU64::new(0) };
-        refusals.show(&before);
-        Ok(refusals)
+        let revoked_certificates =
+            Self { home: home.clone(), presence: presence.clone(), version: AtomicU64::new(0) };
+        revoked_certificates.enforce(&before);
+        Ok(revoked_certificates)
     }
 
     /// Version of the list in force.
@@ -153,14 +154,14 @@ impl Refusals {
 
     /// Installs a list received from the cluster.
     pub async fn hear(&self, list: Revoked) {
-        self.show(&list);
+        self.enforce(&list);
         let home = self.home.clone();
         if let Err(e) = env::task::blocking(move || home.save(REVOKED, &list)).await {
             warn!("the list of revoked certificates could not be saved: {e}");
         }
     }
 
-    fn show(&self, list: &Revoked) {
+    fn enforce(&self, list: &Revoked) {
         self.presence.refuse(list.until.keys().copied().collect());
         self.version.store(list.version, Ordering::Relaxed);
     }
@@ -184,7 +185,8 @@ mod tests {
     #[test]
     fn renewal_is_due_after_two_thirds_of_the_lifetime_plus_jitter() {
         let counted = status(Serial(7));
-        let at = |days_x10: u64, chance| wait(Millis(1000 + days_x10 * DAY_MS / 10), &counted, chance);
+        let at =
+            |days_x10: u64, jitter_seed| wait(Millis(1000 + days_x10 * DAY_MS / 10), &counted, jitter_seed);
         let hour = Some(CERTIFICATE_CHECK_PERIOD);
         assert_eq!([0, 300, 599].map(|day| at(day, 0)), [hour; 3]);
         assert_eq!(wait(Millis(1000 + 60 * DAY_MS - 5000), &counted, 0), Some(Duration::from_secs(5)));
@@ -192,7 +194,7 @@ mod tests {
         // The jitter is at most a twentieth of 90 days.
         let latest = DAY_MS * 45 / 10 - 1;
         assert_eq!([600, 644].map(|day| at(day, latest).is_some()), [true; 2]);
-        assert!((0..100).map(|n| n * DAY_MS / 10).all(|chance| at(645, chance).is_none()));
+        assert!((0..100).map(|n| n * DAY_MS / 10).all(|jitter_seed| at(645, jitter_seed).is_none()));
         assert_eq!(
             wait(Millis(1001), &status(Serial::uncounted(1)), 0),
             None,

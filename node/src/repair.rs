@@ -10,7 +10,7 @@ use metaserver::Unlocking;
 use net::Terms;
 use proto::map::{ClusterMap, ROOT, StoreInfo};
 use raft::HostConfig;
-use raft::recover::{self, Remains};
+use raft::recover::{self, SurvivingState};
 use tree::root::{self, Secrets};
 use types::limits::LOCAL_CERTIFICATE_VALIDITY;
 use types::{Error, ErrorKind, Identity, NodeId, PartitionId, ReplicaId, Result, StoreUuid};
@@ -39,7 +39,7 @@ impl StoppedMeta {
         let record = StoreRecord::load(&home).map_err(|e| e.context("this node holds no metadata"))?;
         let record = match record.number {
             Some(_) => record,
-            None => given_up(env, &home, &map, node)?.unwrap_or(record),
+            None => abandoned_store(env, &home, &map, node)?.unwrap_or(record),
         };
         if record.starts > 0 && !env.disk.exists(&record.log_dir(&home)) {
             let dir = home.join(format!("meta/{}", record.uuid));
@@ -54,10 +54,10 @@ impl StoppedMeta {
     }
 
     /// Inspects each of this node's replicas.
-    pub fn survey(&self) -> Result<Vec<Remains>> {
+    pub fn survey(&self) -> Result<Vec<SurvivingState>> {
         let found = recover::survey(&self.env, &self.config()?, &self.kv, &self.partitions());
         let found = found.map_err(raft::OpenError::into_error)?;
-        Ok(found.into_iter().filter(|remains| !remains.voters.is_empty()).collect())
+        Ok(found.into_iter().filter(|surviving| !surviving.voters.is_empty()).collect())
     }
 
     /// The node's id.
@@ -84,15 +84,15 @@ impl StoppedMeta {
         let found = self.survey()?;
         let orphans: Vec<PartitionId> = found
             .iter()
-            .filter(|remains| has_lost_most(remains, lost))
-            .map(|remains| remains.partition)
+            .filter(|surviving| has_lost_quorum(surviving, lost))
+            .map(|surviving| surviving.partition)
             .collect();
         if orphans.is_empty() {
             return Err(Error::invalid(
                 "no partition of this node has lost most of its voters: start those that are left",
             ));
         }
-        let voters = found.into_iter().flat_map(|remains| remains.voters);
+        let voters = found.into_iter().flat_map(|surviving| surviving.voters);
         let known = voters.chain(self.map.nodes.keys().filter_map(|node| self.map.replica(*node)));
         let replaced: Vec<ReplicaId> = known.filter(|replica| lost.contains(&replica.node())).collect();
         recover::take_over(&self.env, &self.config()?, &self.kv, &orphans, &replaced)
@@ -139,7 +139,7 @@ impl StoppedMeta {
 
 /// An abandoned store that the cluster still lists for this node and whose data may be intact. Use only on
 /// explicit request, since peers may have moved on without it.
-fn given_up(env: &Env, home: &Home, map: &ClusterMap, node: NodeId) -> Result<Option<StoreRecord>> {
+fn abandoned_store(env: &Env, home: &Home, map: &ClusterMap, node: NodeId) -> Result<Option<StoreRecord>> {
     let Some(StoreInfo { uuid, number }) = map.nodes.get(&node).and_then(|info| info.store) else {
         return Ok(None);
     };
@@ -165,9 +165,9 @@ pub fn forget(env: &Env, config: &NodeConfig) -> Result<NodeId> {
 }
 
 /// Exactly half is not a majority.
-fn has_lost_most(remains: &Remains, lost: &[NodeId]) -> bool {
-    let count = remains.voters.iter().filter(|voter| lost.contains(&voter.node())).count();
-    2 * count >= remains.voters.len()
+fn has_lost_quorum(surviving: &SurvivingState, lost: &[NodeId]) -> bool {
+    let count = surviving.voters.iter().filter(|voter| lost.contains(&voter.node())).count();
+    2 * count >= surviving.voters.len()
 }
 
 /// Address overrides: each node's old and new address. One applies until the map changes that node's address.
@@ -189,7 +189,7 @@ pub fn readdress(env: &Env, config: &NodeConfig, addresses: &[(NodeId, SocketAdd
     let mut moved = moved(&home)?;
     for (node, address) in addresses {
         let info = map.nodes.get(node);
-        let info = info.ok_or_else(|| Error::not_found(format!("this node knows of no node {node}")))?;
+        let info = info.ok_or_else(|| Error::not_found(format!("this node does not know node {node}")))?;
         moved.insert(*node, (info.native, *address));
     }
     home.save(MOVED, &moved)
@@ -221,7 +221,7 @@ mod tests {
         let (node, uuid) = (NodeId(2), StoreUuid([7; 16]));
         let mut map = client::testing::status(3).map;
         map.nodes.get_mut(&node).unwrap().store = Some(StoreInfo { uuid, number: 3 });
-        assert_eq!(given_up(&env, &home, &map, node), Ok(None), "it is not there");
+        assert_eq!(abandoned_store(&env, &home, &map, node), Ok(None), "it is not there");
         let left = StoreRecord { number: Some(3), starts: 4, ..StoreRecord::first(uuid) };
         let (replica, start) = (left.replica(node).unwrap(), left.next_start(9));
         let config = HostConfig::new(replica, start, Default::default(), left.log_dir(&home));
@@ -231,7 +231,7 @@ mod tests {
         ["state0", "state2"].iter().for_each(|name| {
             env.disk.create_dir_durably(&home.join(format!("meta/{uuid}/{name}"))).unwrap();
         });
-        let found = given_up(&env, &home, &map, node).unwrap().unwrap();
+        let found = abandoned_store(&env, &home, &map, node).unwrap().unwrap();
         assert_eq!(found, StoreRecord { starts: 5, states: 2, founded: true, ..left });
     }
 
@@ -249,9 +249,9 @@ mod tests {
         ] {
             let voters = voters.iter().map(|node| ReplicaId::new(NodeId(*node), 1)).collect();
             let (partition, applied, committed, last) = (PartitionId(1), 0, 0, 0);
-            let remains = Remains { partition, voters, applied, committed, last };
+            let surviving = SurvivingState { partition, voters, applied, committed, last };
             let lost: Vec<NodeId> = lost.iter().copied().map(NodeId).collect();
-            assert_eq!(has_lost_most(&remains, &lost), want, "{remains:?} {lost:?}");
+            assert_eq!(has_lost_quorum(&surviving, &lost), want, "{surviving:?} {lost:?}");
         }
     }
 }

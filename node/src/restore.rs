@@ -96,7 +96,7 @@ pub async fn restore(
     let others = map.nodes.keys().copied().filter(|id| *id != node && map.replica(*id).is_some()).collect();
     let known = if new.is_none() { home.map()?.gc_epoch } else { record.gc_epoch };
     let map = root::restored_map(map, &restorer)?;
-    let replica = map.replica(node).expect("a restored map has it");
+    let replica = map.replica(node).expect("a restored map lists this node's store");
     let store =
         StoreRecord { number: Some(replica.store()), founded: true, ..StoreRecord::first(restorer.store) };
     let filled = fill(env, platform, &home, (from.place, &name, &record), (&store, &restorer, &map)).await;
@@ -179,8 +179,11 @@ fn check_home(
         )));
     }
     if let Some(node) = node.filter(|node| *node != membership.node) {
-        let is = membership.node;
-        return Err(Error::invalid(format!("{} belongs to node {is}, not to node {node}", data.display())));
+        let actual = membership.node;
+        return Err(Error::invalid(format!(
+            "{} belongs to node {actual}, not to node {node}",
+            data.display()
+        )));
     }
     match StoreRecord::load(home) {
         Ok(store) if env.disk.exists(&store.log_dir(home)) => Err(Error::exists(format!(
@@ -224,7 +227,7 @@ async fn fill(
     (store, restorer, map): (&StoreRecord, &Restorer, &ClusterMap),
 ) -> Result<()> {
     let kv: Arc<dyn Kv> = platform.open_kv(&store.state_dir(home))?;
-    let replica = store.replica(restorer.node).expect("it has a number");
+    let replica = store.replica(restorer.node).expect("the store is registered");
     let start = store.next_start(env.random.u64());
     let config = HostConfig::new(replica, start, store.last(), store.log_dir(home));
     let new = NewStore::open(env, &config, kv).map_err(OpenError::into_error)?;

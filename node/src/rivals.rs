@@ -25,7 +25,7 @@ use crate::platform::Presence;
 use crate::store::StoreRecord;
 
 /// Whether this sole voter may have been restored concurrently with another node.
-pub fn is_in_doubt(map: &ClusterMap, node: NodeId) -> bool {
+pub fn may_have_rival(map: &ClusterMap, node: NodeId) -> bool {
     !is_one_history(map.epoch, Epoch(0)) && others(map, node).next().is_some()
 }
 
@@ -42,7 +42,7 @@ pub async fn yield_to_running_cluster(
     presence: &dyn Presence,
 ) -> Result<()> {
     let own = home.map()?;
-    if own.voters(ROOT) != [node] || !is_in_doubt(&own, node) {
+    if own.voters(ROOT) != [node] || !may_have_rival(&own, node) {
         return Ok(());
     }
     let record = StoreRecord::load(home)?;
@@ -80,7 +80,7 @@ async fn served_map(cluster: &Cluster, node: NodeId) -> Option<ClusterMap> {
 /// which its store was opened. Adopts newer maps from peers.
 pub async fn rival(cluster: &Cluster, node: NodeId, history: Epoch) -> Option<Error> {
     let own = cluster.map();
-    if !is_in_doubt(&own, node) {
+    if !may_have_rival(&own, node) {
         return None;
     }
     let requests = others(&own, node).map(async |id| {
@@ -106,7 +106,7 @@ mod tests {
     use super::*;
 
     /// Three meta nodes, with the cluster restored on `voter`.
-    fn brought_back(voter: u64, second: u64) -> ClusterMap {
+    fn restored_on(voter: u64, second: u64) -> ClusterMap {
         let mut map = client::testing::status(3).map;
         for (id, node) in &mut map.nodes {
             node.store = Some(StoreInfo { uuid: StoreUuid([id.0 as u8; 16]), number: 1 });
@@ -118,21 +118,21 @@ mod tests {
 
     #[test]
     fn one_of_two_restored_nodes_yields() {
-        let (one, two) = (brought_back(1, 500), brought_back(2, 900));
-        assert!(is_in_doubt(&one, NodeId(1)) && is_in_doubt(&two, NodeId(2)));
+        let (one, two) = (restored_on(1, 500), restored_on(2, 900));
+        assert!(may_have_rival(&one, NodeId(1)) && may_have_rival(&two, NodeId(2)));
         assert!(is_rival(one.epoch, two.epoch));
-        assert!(!is_rival(two.epoch, one.epoch), "it stays");
-        assert!(!is_rival(one.epoch, Epoch(one.epoch.0 + 1)), "it has come from the same");
+        assert!(!is_rival(two.epoch, one.epoch), "the later restore wins");
+        assert!(!is_rival(one.epoch, Epoch(one.epoch.0 + 1)), "both epochs come from the same restore");
     }
 
     #[test]
     fn unrestored_and_single_meta_node_clusters_have_no_rivals() {
-        let map = ClusterMap { epoch: Epoch(9), ..brought_back(1, 500) };
-        assert!(!is_in_doubt(&map, NodeId(1)));
-        let mut alone = brought_back(1, 500);
+        let map = ClusterMap { epoch: Epoch(9), ..restored_on(1, 500) };
+        assert!(!may_have_rival(&map, NodeId(1)));
+        let mut alone = restored_on(1, 500);
         for id in [2, 3] {
             alone.nodes.get_mut(&NodeId(id)).unwrap().store = None;
         }
-        assert!(!is_in_doubt(&alone, NodeId(1)));
+        assert!(!may_have_rival(&alone, NodeId(1)));
     }
 }

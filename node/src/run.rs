@@ -26,7 +26,7 @@ use crate::links::{BlockLinks, OnBehalf};
 use crate::listeners::{Listeners, View};
 use crate::meta::MetaKeeper;
 use crate::platform::{Listener, Platform, Presence};
-use crate::renewal::{self, Refusals, Renewal};
+use crate::renewal::{self, Renewal, RevokedCertificates};
 use crate::repair::{self, Moved};
 use crate::revocations;
 use crate::service::NodeService;
@@ -42,7 +42,7 @@ pub struct Node {
     cluster: Arc<Cluster>,
     tasks: Tasks,
     /// When the root leader last acknowledged a heartbeat.
-    heard: LastHeartbeat,
+    last_heartbeat: LastHeartbeat,
     pages: Option<PageServer>,
     keeper: Option<Arc<MetaKeeper>>,
     /// The running HTTP front ends.
@@ -65,7 +65,7 @@ struct Start {
     config: NodeConfig,
     membership: Membership,
     presence: Arc<dyn Presence>,
-    refusals: Arc<Refusals>,
+    revoked_certificates: Arc<RevokedCertificates>,
     map: watch::Sender<Arc<ClusterMap>>,
     moved: Moved,
 }
@@ -94,7 +94,7 @@ impl Node {
         let membership = home.membership()?;
         let presence = platform.appear(&config, &membership.credentials)?;
         renewal::check(membership.node, &presence.credential_status(), env.clock.wall())?;
-        let refusals = Arc::new(Refusals::load(&home, &presence)?);
+        let revoked_certificates = Arc::new(RevokedCertificates::load(&home, &presence)?);
         rivals::yield_to_running_cluster(&env, &home, membership.node, &*presence).await?;
         let (map, _) = watch::channel(Arc::new(home.map()?));
         for line in joined::ignored(&config, &map.borrow(), membership.node)? {
@@ -110,11 +110,11 @@ impl Node {
         let known = map.borrow().nodes.get(&membership.node).map(|info| info.native);
         if let Some(known) = known.filter(|known| *known != native) {
             moved.insert(membership.node, (known, native));
-            setup::follow(&env, &home, known, native);
+            setup::update_admin_address(&env, &home, known, native);
         }
-        let start = Start { env, platform, config, membership, presence, refusals, map, moved };
+        let start = Start { env, platform, config, membership, presence, revoked_certificates, map, moved };
         let (id, cluster) = (start.membership.node, start.view()?);
-        let heard = LastHeartbeat::default();
+        let last_heartbeat = LastHeartbeat::default();
         let mut node = Self {
             id,
             home,
@@ -122,7 +122,7 @@ impl Node {
             service,
             cluster,
             tasks: Tasks::default(),
-            heard,
+            last_heartbeat,
             pages: None,
             keeper: None,
             listeners: None,
@@ -169,7 +169,8 @@ impl Node {
     }
 
     async fn show(&self, start: &Start) -> Result<Option<PageServer>> {
-        let (service, cluster, heard) = (self.service.clone(), self.cluster.clone(), self.heard.clone());
+        let (service, cluster, last_heartbeat) =
+            (self.service.clone(), self.cluster.clone(), self.last_heartbeat.clone());
         let (counters, roles) = (self.listener.counters(), start.config.roles.clone());
         let responses = self.responses.clone();
         let health = move || {
@@ -181,7 +182,7 @@ impl Node {
                 starting: services.into_iter().filter(is_starting).map(|(_, name, _)| name).collect(),
                 partitions: meta.as_ref().map(|meta| meta.partitions()).unwrap_or_default(),
                 epoch: cluster.map().epoch,
-                heard: heard.ago(),
+                last_heartbeat: last_heartbeat.ago(),
                 disks: service.disks.get().map(|disks| disks.disks().reports()).unwrap_or_default(),
                 disk_problems: service.disks.get().map(|disks| disks.problems()).unwrap_or_default(),
                 scrubs: block.map(|block| block.scrubs()).unwrap_or_default(),
@@ -190,8 +191,8 @@ impl Node {
                 polls: meta.as_ref().map_or(0, |meta| meta.poll_count()),
                 polls_woken: meta.as_ref().map_or(0, |meta| meta.poll_woken_count()),
                 jobs: service.search.get().and_then(SearchService::figures),
-                answered: responses.s3.clone(),
-                answered_web: responses.web.clone(),
+                s3_responses: responses.s3.clone(),
+                web_responses: responses.web.clone(),
             }
         };
         start.platform.show(&start.config, Arc::new(move |path| health().page(path, &counters))).await
@@ -222,8 +223,8 @@ impl Node {
             cluster: self.cluster.clone(),
             counters: self.listener.counters(),
             config: config.clone(),
-            heard: self.heard.clone(),
-            refusals: start.refusals.clone(),
+            last_heartbeat: self.last_heartbeat.clone(),
+            revoked_certificates: start.revoked_certificates.clone(),
         };
         self.tasks.0.push(env::task::spawn(report.run()));
         if config.roles.contains(&Role::Block) {
@@ -337,39 +338,39 @@ struct Reporter {
     cluster: Arc<Cluster>,
     counters: Arc<Counters>,
     config: NodeConfig,
-    heard: LastHeartbeat,
-    refusals: Arc<Refusals>,
+    last_heartbeat: LastHeartbeat,
+    revoked_certificates: Arc<RevokedCertificates>,
 }
 
 impl Reporter {
     async fn run(self) {
-        let (mut silent, mut refused_for) = (false, None);
+        let (mut silent, mut last_refusal) = (false, None);
         loop {
-            let (attempt, patience) = match self.cluster.map().has_regions() {
+            let (attempt, timeout) = match self.cluster.map().has_regions() {
                 true => (DISTANT_ATTEMPT_TIMEOUT, DISTANT_LEADER_TIMEOUT),
                 false => (NODE_HEARTBEAT_PERIOD * 2, NODE_HEARTBEAT_PERIOD * 4),
             };
-            let deadline = env::time::now() + patience;
+            let deadline = env::time::now() + timeout;
             let heartbeat = self.heartbeat();
             let seen = self.cluster.ask_until(ROOT, &heartbeat, attempt, deadline).await;
             match seen {
                 Ok(HeartbeatSeen { map, level, keys, revoked, wall, refused }) => {
                     self.cluster.env.clock.hear(wall);
-                    (silent, refused_for) = (false, None);
+                    (silent, last_refusal) = (false, None);
                     if let Some(list) = revoked {
-                        self.refusals.hear(list).await;
+                        self.revoked_certificates.hear(list).await;
                     }
                     if let Some(meta) = self.service.meta() {
-                        meta.hear_level(level);
-                        keys.into_iter().for_each(|ring| meta.hear_ring(ring));
+                        meta.observe_level(level);
+                        keys.into_iter().for_each(|ring| meta.observe_ring(ring));
                         refused.into_iter().for_each(|why| meta.refuse(why));
                     }
-                    self.heard.note();
+                    self.last_heartbeat.note();
                     map.into_iter().for_each(|map| self.cluster.offer_map(map));
                 }
                 Err(e) if e.kind() == ErrorKind::Denied => {
                     // Log each reason once; heartbeats are retried several times a second.
-                    if refused_for.as_ref() != Some(&e) {
+                    if last_refusal.as_ref() != Some(&e) {
                         let node = self.node;
                         warn!(
                             "the cluster does not accept this node: {e}. If it was removed, let it join again with an empty \
@@ -377,7 +378,7 @@ impl Reporter {
                              `cloudsync renew`"
                         );
                     }
-                    refused_for = Some(e);
+                    last_refusal = Some(e);
                 }
                 Err(e) => {
                     if !silent {
@@ -406,7 +407,7 @@ impl Reporter {
             stamp: meta.as_ref().map(|meta| meta.stamp()),
             store_problem: self.service.store_problem(),
             partitions: meta.map(|meta| meta.partition_reports()).unwrap_or_default(),
-            revoked_version: self.refusals.version(),
+            revoked_version: self.revoked_certificates.version(),
             syncing_slots: block.map_or(0, |block| block.syncing_slots()),
             wall: self.cluster.env.clock.wall(),
             bytes_received: traffic.received,

@@ -154,7 +154,7 @@ impl NodeService {
         authorize(&node.identity, Action::ActAsNode)?;
         let AskFor { pass, method, header } = proto::decode(&request.header)?;
         if method == Method::AskFor as u16 {
-            return Err(Error::invalid("a node asks for one person at a time"));
+            return Err(Error::invalid("forwarded requests cannot be nested"));
         }
         let guest = self.recognise(&pass)?;
         let (identity, pass) = (guest.pass().identity(), Some(guest.pass().clone()));

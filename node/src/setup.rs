@@ -29,7 +29,7 @@ use crate::token::JoinToken;
 use crate::unlock;
 
 /// Error context for a rejected token.
-const DOING: &str = "presenting the token to the cluster";
+const TOKEN_CONTEXT: &str = "presenting the token to the cluster";
 /// Name of the first administrator.
 pub const ADMIN: &str = "admin";
 
@@ -127,7 +127,7 @@ pub async fn join(
     home.remove(JOINING)?;
     // Best effort: the first heartbeat also confirms the join. An unconfirmed node is eventually removed.
     if let Err(e) = ask(&*dial, token, &ConfirmJoin { node }).await {
-        warn!("node {node} has joined and must be started soon, or it is forgotten: {e}");
+        warn!("node {node} has joined and must be started soon, or the cluster will remove it: {e}");
     }
     Ok(node)
 }
@@ -192,12 +192,12 @@ async fn ask<Q: Call>(client: &dyn Dial, token: &JoinToken, question: &Q) -> Res
             let request = Request::of(question, bytes::Bytes::new());
             match client.call(&target, request, JOIN_ATTEMPT_TIMEOUT).await {
                 Ok(reply) => return reply.answer::<Q>(),
-                Err(e) if !e.is_transient() => return Err(e.context(DOING)),
+                Err(e) if !e.is_transient() => return Err(e.context(TOKEN_CONTEXT)),
                 Err(e) => error = e,
             }
         }
         if env::time::now() >= deadline {
-            return Err(error.context(DOING));
+            return Err(error.context(TOKEN_CONTEXT));
         }
         env::time::sleep(JOIN_PAUSE).await;
     }
@@ -205,7 +205,7 @@ async fn ask<Q: Call>(client: &dyn Dial, token: &JoinToken, question: &Q) -> Res
 
 /// Updates the node's address in the first administrator's credential file, if that is still in the data
 /// directory.
-pub(crate) fn follow(env: &Env, home: &Home, before: SocketAddr, now: SocketAddr) {
+pub(crate) fn update_admin_address(env: &Env, home: &Home, before: SocketAddr, now: SocketAddr) {
     let path = home.join(ADMIN_FILE);
     let Ok(mut file) = CredentialFile::load(&*env.disk, &path) else { return };
     let Some(known) = file.endpoints.iter_mut().find(|endpoint| **endpoint == before) else { return };
@@ -239,12 +239,12 @@ mod tests {
         let home = Home::lock(&env, std::path::Path::new("/data")).unwrap();
         let [before, now, other] =
             ["10.0.0.1:1", "10.0.0.1:2", "10.0.0.2:1"].map(|text| text.parse().unwrap());
-        follow(&env, &home, before, now);
-        assert!(!home.has(ADMIN_FILE), "they were moved to where they are safe");
+        update_admin_address(&env, &home, before, now);
+        assert!(!home.has(ADMIN_FILE), "a file that was moved away is not recreated");
         let file = CredentialFile { endpoints: vec![other, before], identity: "PEM".into(), token: None };
         file.save(&*env.disk, &home.join(ADMIN_FILE)).unwrap();
         for _ in 0..2 {
-            follow(&env, &home, before, now);
+            update_admin_address(&env, &home, before, now);
             let file = CredentialFile::load(&*env.disk, &home.join(ADMIN_FILE)).unwrap();
             assert_eq!(file.endpoints, [other, now]);
         }

@@ -129,9 +129,9 @@ pub fn lost(record: &StoreRecord, why: &Error) -> Error {
 /// `Unavailable` unless every partition that `node` votes in has a leader, which proves that peers hold all
 /// its data and can continue without it.
 pub fn check_others(status: &ClusterStatus, node: NodeId) -> Result<()> {
-    let of_node = status.map.partitions.iter().filter(|partition| partition.voters.contains(&node));
+    let voted_in = status.map.partitions.iter().filter(|partition| partition.voters.contains(&node));
     let led = |id: PartitionId| health::leader(status, id).is_some_and(|leader| leader != node);
-    match of_node.map(|partition| partition.id).find(|id| !led(*id)) {
+    match voted_in.map(|partition| partition.id).find(|id| !led(*id)) {
         None => Ok(()),
         Some(id) => Err(Error::unavailable(format!("partition {id} has no leader without this node"))),
     }
@@ -221,7 +221,7 @@ mod tests {
             for words in [&format!("put the directory meta/{} back", record.uuid), "admin backup restore"] {
                 assert!(e.message().contains(words), "{e}");
             }
-            assert!(!e.message().contains("empty"), "disks and keys are there: {e}");
+            assert!(!e.message().contains("empty"), "the directory still holds disks and keys: {e}");
         }
     }
 }

@@ -43,7 +43,7 @@ impl JoinToken {
     ) -> Result<(Self, TokenId)> {
         let TokenCreated { secret, id } = cluster.ask_root(question).await?;
         let authority = credentials.credentials()?.trust().to_pem();
-        Ok((Self { secret, control: admitting(&cluster.map()), authority }, id))
+        Ok((Self { secret, control: join_addresses(&cluster.map()), authority }, id))
     }
 
     /// The token as one line of text.
@@ -63,7 +63,7 @@ impl JoinToken {
 
 /// Control addresses of the nodes that can admit others: voters of the root first, because one of them is the
 /// leader.
-fn admitting(map: &ClusterMap) -> Vec<SocketAddr> {
+fn join_addresses(map: &ClusterMap) -> Vec<SocketAddr> {
     let ids = map.voters(ROOT);
     let voters = ids.iter().filter_map(|id| map.nodes.get(id));
     let others = map.nodes.iter().filter(|(id, node)| !ids.contains(id) && node.roles.contains(&Role::Meta));
@@ -139,7 +139,7 @@ mod tests {
         let mut map = client::testing::status(3).map;
         map.partitions[0].voters = vec![NodeId(2)];
         map.nodes.get_mut(&NodeId(1)).unwrap().roles = vec![Role::Block];
-        let ports: Vec<u16> = admitting(&map).iter().map(SocketAddr::port).collect();
+        let ports: Vec<u16> = join_addresses(&map).iter().map(SocketAddr::port).collect();
         assert_eq!(ports, [7404, 7406]);
     }
 }

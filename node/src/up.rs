@@ -21,9 +21,9 @@ use crate::setup::{ADMIN, init};
 const DISK_COUNT_DEFAULT: usize = 6;
 
 /// Offset of the S3 port from the native port: 7480 for 7400.
-const S3_PORT_DISTANCE: u16 = 80;
+const S3_PORT_OFFSET: u16 = 80;
 /// Offset of the web port: 7490 for 7400.
-const WEB_PORT_DISTANCE: u16 = 90;
+const WEB_PORT_OFFSET: u16 = 90;
 
 /// A single-node cluster that is ready to start.
 #[derive(Debug)]
@@ -80,12 +80,12 @@ pub fn prepare_embedded(
     let data = std::path::absolute(data).map_err(|e| Error::from(e).context(data.display()))?;
     let mut config = NodeConfig {
         native: listen,
-        control: neighbour(listen, 1),
+        control: offset_port(listen, 1),
         advertise,
-        admin: Some(SocketAddr::new(loopback(listen), neighbour(listen, 2).port())),
-        s3: S3Config { listen: Some(neighbour(listen, S3_PORT_DISTANCE)), ..S3Config::default() },
+        admin: Some(SocketAddr::new(loopback(listen), offset_port(listen, 2).port())),
+        s3: S3Config { listen: Some(offset_port(listen, S3_PORT_OFFSET)), ..S3Config::default() },
         web: WebConfig {
-            listen: Some(neighbour(listen, WEB_PORT_DISTANCE)),
+            listen: Some(offset_port(listen, WEB_PORT_OFFSET)),
             invite: true,
             ..WebConfig::default()
         },
@@ -115,7 +115,7 @@ pub fn prepare_embedded(
     drop(home);
     match created {
         true => init(env, platform, &config)?,
-        false => revive(env, platform, &config)?,
+        false => refresh_credentials(env, platform, &config)?,
     }
     Ok(Embedded { config, created })
 }
@@ -132,9 +132,9 @@ fn disk_path(data: &Path, number: usize) -> PathBuf {
 /// The highest disk number ever seen in the data directory.
 fn known_disk_count(env: &Env, home: &Home) -> Result<usize> {
     let record = Record::load(home)?.directories(&[]);
-    let there = env.disk.read_dir(&home.join(""))?.into_iter().map(|name| home.join(name));
+    let present = env.disk.read_dir(&home.join(""))?.into_iter().map(|name| home.join(name));
     let is_disk = |number: &usize, path: &PathBuf| *path == disk_path(&home.join(""), *number);
-    let all: BTreeSet<PathBuf> = record.into_iter().chain(there).collect();
+    let all: BTreeSet<PathBuf> = record.into_iter().chain(present).collect();
     let numbers = (1..=NODE_DISK_COUNT_MAX).filter(|number| all.iter().any(|path| is_disk(number, path)));
     Ok(numbers.max().unwrap_or_default())
 }
@@ -142,7 +142,7 @@ fn known_disk_count(env: &Env, home: &Home) -> Result<usize> {
 /// Re-signs certificates that expired while the cluster was off or are dated in the future, since no other
 /// node can. The running cluster later issues regular ones. Also updates the address in the administrator's
 /// credentials.
-fn revive(env: &Env, platform: &dyn Platform, config: &NodeConfig) -> Result<()> {
+fn refresh_credentials(env: &Env, platform: &dyn Platform, config: &NodeConfig) -> Result<()> {
     let now = env.clock.wall();
     let is_bad = |credentials: &str| {
         let credential_status = platform.appear(config, credentials)?.credential_status();
@@ -158,10 +158,10 @@ fn revive(env: &Env, platform: &dyn Platform, config: &NodeConfig) -> Result<()>
     }
     let file = CredentialFile::load(&*env.disk, &path)?;
     let address = config.announced(config.native);
-    let (has_moved, has_ended) = (!file.endpoints.contains(&address), is_bad(&file.identity)?);
-    if has_moved || has_ended {
+    let (has_moved, is_expired) = (!file.endpoints.contains(&address), is_bad(&file.identity)?);
+    if has_moved || is_expired {
         let endpoints = if has_moved { vec![address] } else { file.endpoints };
-        let identity = if has_ended {
+        let identity = if is_expired {
             let admin = Identity::Admin(ADMIN.to_owned());
             StoppedMeta::open(env, platform, config)?.issue(platform, config, &admin)?
         } else {
@@ -178,9 +178,9 @@ fn loopback(address: SocketAddr) -> IpAddr {
 }
 
 /// The address a few ports above `address`, or below it near the end of the port range.
-fn neighbour(address: SocketAddr, distance: u16) -> SocketAddr {
+fn offset_port(address: SocketAddr, offset: u16) -> SocketAddr {
     let port = address.port();
-    SocketAddr::new(address.ip(), port.checked_add(distance).unwrap_or_else(|| port - distance))
+    SocketAddr::new(address.ip(), port.checked_add(offset).unwrap_or_else(|| port - offset))
 }
 
 #[cfg(test)]
@@ -189,12 +189,12 @@ mod tests {
 
     /// Checks the disk count for the given recorded and present directories.
     #[track_caller]
-    fn check(remembered: &[&str], there: &[&str], want: usize) {
+    fn check(remembered: &[&str], present: &[&str], want: usize) {
         let (env, data) = (Env::simulated(1), Path::new("/data"));
         let home = Home::lock(&env, data).unwrap();
         let directories = remembered.iter().map(PathBuf::from).collect();
         Record { directories, ..Record::default() }.save(&home).unwrap();
-        there.iter().for_each(|name| env.disk.create_dir_durably(&data.join(name)).unwrap());
+        present.iter().for_each(|name| env.disk.create_dir_durably(&data.join(name)).unwrap());
         assert_eq!(known_disk_count(&env, &home), Ok(want));
     }
 
@@ -217,9 +217,9 @@ mod tests {
         let check = |mounted: &str, data: &str| unmounted_of(wanted, mounted, Path::new(data));
         assert_eq!(check(mounted, "/mnt/a/c"), Some("/mnt/a".into()));
         assert_eq!(check(mounted, "/mnt/my disk/c"), Some("/mnt/my disk".into()));
-        let there = format!("{mounted}/dev/sdc /mnt/a xfs rw 0 0\n");
+        let present = format!("{mounted}/dev/sdc /mnt/a xfs rw 0 0\n");
         for (mounted, data) in
-            [(&there[..], "/mnt/a/c"), (mounted, "/mnt/b/c"), (mounted, "/srv/c"), ("", "/mnt/a/c")]
+            [(&present[..], "/mnt/a/c"), (mounted, "/mnt/b/c"), (mounted, "/srv/c"), ("", "/mnt/a/c")]
         {
             assert_eq!(check(mounted, data), None, "{data}");
         }

@@ -123,7 +123,7 @@ async fn a_certificate_is_renewed_in_time_and_repaired_when_it_is_too_late() {
     }
     bench.stop();
     bench.start(true).await.unwrap();
-    assert!(bench.connect().await.is_ok(), "it was stored, too");
+    assert!(bench.connect().await.is_ok(), "the new certificate was persisted");
     bench.stop();
 
     bench.env.clock.jump(300 * DAY_MS);

@@ -20,15 +20,15 @@ use crate::{skip, state};
 /// Closes and deletes the replica. `Conflict` while it is a member; `Unavailable` if none of `voters` can
 /// confirm.
 pub async fn close_group(host: &Shared, id: PartitionId, voters: &BTreeSet<ReplicaId>) -> Result<()> {
-    must_be_out(host, id, voters).await?;
-    host.close_group(id, must_be_out(host, id, voters), delete(host, id)).await?;
+    confirm_removed(host, id, voters).await?;
+    host.close_group(id, confirm_removed(host, id, voters), delete(host, id)).await?;
     tracing::info!(partition = %id, "closed and deleted the replica: this node is no longer a member");
     Ok(())
 }
 
 /// Fails unless the leader confirms that this replica is not a member.
-async fn must_be_out(host: &Shared, id: PartitionId, voters: &BTreeSet<ReplicaId>) -> Result<()> {
-    let mut error = Error::unavailable("this node knows no voter to ask");
+async fn confirm_removed(host: &Shared, id: PartitionId, voters: &BTreeSet<ReplicaId>) -> Result<()> {
+    let mut error = Error::unavailable("no other voter is known");
     for voter in voters.iter().filter(|voter| **voter != host.config.replica) {
         let body = Body::Group(id, Message::HasMember(host.config.replica));
         match host.link.ask(&*host.network, *voter, body, MEMBER_ASK_TIMEOUT).await {
@@ -48,7 +48,7 @@ async fn must_be_out(host: &Shared, id: PartitionId, voters: &BTreeSet<ReplicaId
 async fn delete(host: &Shared, id: PartitionId) -> Result<()> {
     let (sender, durable) = oneshot::channel();
     host.log.forget(id, Box::new(move |result| drop(sender.send(result))));
-    durable.await.map_err(|_| Error::unavailable("the log has ended"))??;
+    durable.await.map_err(|_| Error::unavailable("the raft log is closed"))??;
     let mut batch = Batch::new();
     state::forget(&mut batch, id);
     skip::forget(&mut batch, id);

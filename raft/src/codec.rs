@@ -42,7 +42,7 @@ pub fn encode_entry(entry: &Entry) -> log::LogEntry {
 /// Reads an entry; commands share its memory.
 pub fn decode_entry(entry: log::LogEntry) -> Result<Entry> {
     let log::LogEntry { id, mut body } = entry;
-    let bad = || Error::corrupt(format!("entry {} of the raft log has no known content", id.index));
+    let bad = || Error::corrupt(format!("entry {} in the raft log is malformed", id.index));
     if body.is_empty() {
         return Err(bad());
     }
@@ -75,7 +75,7 @@ pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T> {
     match bytes.split_first() {
         Some((&VERSION, rest)) => match postcard::take_from_bytes(rest) {
             Ok((value, [])) => Ok(value),
-            Ok(_) => Err(Error::invalid("a raft message or value is longer than it says")),
+            Ok(_) => Err(Error::invalid("a raft message or value has trailing bytes")),
             Err(e) => Err(Error::invalid(format!("a raft message or value cannot be read: {e}"))),
         },
         Some((version, _)) => Err(Error::invalid(format!(

@@ -10,7 +10,7 @@ use types::limits::LOG_TAIL_COUNT_MAX;
 use types::{Error, ReplicaId, Result, Start};
 
 use crate::label::Last;
-use crate::limits::{LOG_TAILS_SIZE_MAX, WIDE_HEARTBEAT_TIMEOUT, WIDE_PROMISE, WIDE_VOTE_TIMEOUT};
+use crate::limits::{LOG_TAILS_SIZE_MAX, WAN_HEARTBEAT_TIMEOUT, WAN_PROMISE, WAN_VOTE_TIMEOUT};
 use crate::span::Spans;
 
 use crate::Archive;
@@ -78,7 +78,7 @@ impl HostConfig {
     }
 
     /// Converts to openraft's configuration; `Invalid` if the timings are inconsistent.
-    pub(crate) fn openraft(&self, can_lead: bool, is_wide: bool) -> Result<Arc<Config>> {
+    pub(crate) fn openraft(&self, can_lead: bool, is_wan: bool) -> Result<Arc<Config>> {
         let mut config = Config {
             cluster_name: "cloudsync".into(),
             heartbeat_interval: self.heartbeat_ms,
@@ -101,16 +101,15 @@ impl HostConfig {
             max_payload_entries: 4096,
             ..Config::default()
         };
-        if is_wide {
+        if is_wan {
             // With `election.rs` as the timer, these are only request timeouts and the followers' promise.
             config.enable_tick = false;
-            config.heartbeat_interval = WIDE_HEARTBEAT_TIMEOUT.as_millis() as u64;
-            config.election_timeout_min = WIDE_VOTE_TIMEOUT.as_millis() as u64;
-            config.election_timeout_max = WIDE_PROMISE.as_millis() as u64;
+            config.heartbeat_interval = WAN_HEARTBEAT_TIMEOUT.as_millis() as u64;
+            config.election_timeout_min = WAN_VOTE_TIMEOUT.as_millis() as u64;
+            config.election_timeout_max = WAN_PROMISE.as_millis() as u64;
         }
-        let valid = config
-            .validate()
-            .map_err(|e| Error::invalid(format!("raft settings do not fit together: {e}")))?;
+        let valid =
+            config.validate().map_err(|e| Error::invalid(format!("inconsistent raft settings: {e}")))?;
         Ok(Arc::new(valid))
     }
 }

@@ -1,4 +1,4 @@
-//! The election timer of a host with multi-region ("wide") timing. It replaces openraft's, which cannot
+//! The election timer of a host with multi-region (WAN) timing. It replaces openraft's, which cannot
 //! change while a group runs.
 //!
 //! Voters campaign one after another, nearest to the home region first. Each waits until the vote request of
@@ -12,7 +12,7 @@ use env::Random;
 use env::time::{Instant, now};
 use types::NodeId;
 
-use crate::limits::{WIDE_PROMISE, WIDE_VOTE_TIMEOUT};
+use crate::limits::{WAN_PROMISE, WAN_VOTE_TIMEOUT};
 use crate::span::GroupSpan;
 
 /// Decides when one replica stands for election.
@@ -47,7 +47,7 @@ impl ElectionTimer {
     /// Whether to campaign now. The silent `leader` is skipped in the order.
     pub fn poll(&self, leader: Option<NodeId>) -> bool {
         let mut wait = self.lock();
-        if matches!(*wait, Wait::Heard(at) if at.elapsed() < WIDE_PROMISE) {
+        if matches!(*wait, Wait::Heard(at) if at.elapsed() < WAN_PROMISE) {
             return false;
         }
         let span = self.span.get();
@@ -57,13 +57,13 @@ impl ElectionTimer {
         let ahead = span.voters.iter().take_while(|id| **id != self.node).filter(|id| Some(**id) != leader);
         let due = match *wait {
             // Other followers may have heard from the leader later.
-            Wait::Heard(at) => at + WIDE_PROMISE + one_way + self.period + turn * ahead.count() as u32,
+            Wait::Heard(at) => at + WAN_PROMISE + one_way + self.period + turn * ahead.count() as u32,
             Wait::Retry(at) => at,
         };
         if now() < due {
             return false;
         }
-        let pause = WIDE_VOTE_TIMEOUT.max(turn * 2);
+        let pause = WAN_VOTE_TIMEOUT.max(turn * 2);
         *wait =
             Wait::Retry(now() + pause + Duration::from_millis(self.random.below(pause.as_millis() as u64)));
         true

@@ -11,7 +11,7 @@ use crate::message::Append;
 
 /// Pending heartbeats per target replica.
 #[derive(Debug, Default)]
-pub struct Gathering(Mutex<BTreeMap<ReplicaId, Vec<Beat>>>);
+pub struct HeartbeatBatcher(Mutex<BTreeMap<ReplicaId, Vec<Beat>>>);
 
 /// One pending heartbeat.
 #[derive(Debug)]
@@ -21,13 +21,13 @@ pub struct Beat {
     pub answer: oneshot::Sender<Result<Bytes>>,
 }
 
-impl Gathering {
+impl HeartbeatBatcher {
     /// Queues a heartbeat. Returns `Some` to the first caller, which must send the batch.
-    pub fn add(&self, target: ReplicaId, beat: Beat) -> Option<First<'_>> {
+    pub fn add(&self, target: ReplicaId, beat: Beat) -> Option<PendingBatch<'_>> {
         let mut waiting = self.lock();
         let beats = waiting.entry(target).or_default();
         beats.push(beat);
-        (beats.len() == 1).then(|| First { gathering: self, target, is_done: false })
+        (beats.len() == 1).then(|| PendingBatch { batcher: self, target, is_done: false })
     }
 
     fn take(&self, target: ReplicaId) -> Vec<Beat> {
@@ -40,24 +40,24 @@ impl Gathering {
 }
 
 /// The obligation to send a batch. Dropping it fails the other waiters immediately.
-pub struct First<'a> {
-    gathering: &'a Gathering,
+pub struct PendingBatch<'a> {
+    batcher: &'a HeartbeatBatcher,
     target: ReplicaId,
     is_done: bool,
 }
 
-impl First<'_> {
+impl PendingBatch<'_> {
     /// Takes the pending heartbeats.
     pub fn take(mut self) -> Vec<Beat> {
         self.is_done = true;
-        self.gathering.take(self.target)
+        self.batcher.take(self.target)
     }
 }
 
-impl Drop for First<'_> {
+impl Drop for PendingBatch<'_> {
     fn drop(&mut self) {
         if !self.is_done {
-            self.gathering.take(self.target);
+            self.batcher.take(self.target);
         }
     }
 }

@@ -64,7 +64,7 @@ pub struct Group {
     /// Before this time votes are refused: this node may have promised a lease before it was restarted.
     pub(crate) votes_from: Instant,
     pub(crate) ticks: Ticks,
-    /// Replaces the ticks on a wide host.
+    /// Replaces the ticks on a host with WAN timing.
     pub(crate) election: Option<ElectionTimer>,
     /// Why the state machine has stopped the group, if it has.
     pub(crate) halt: Reason,
@@ -81,7 +81,7 @@ impl Group {
     /// Initializes a new group on one of its nodes. `Exists` if it already has a log.
     #[boxed]
     pub async fn initialize(&self, voters: BTreeSet<ReplicaId>) -> Result<()> {
-        assert!(voters.contains(&self.replica), "a group begins on one of its voters");
+        assert!(voters.contains(&self.replica), "a group is initialized on one of its voters");
         self.raft.initialize(plain_ids(&voters)).await.map_err(|e| error::initialize(self.id, e))
     }
 
@@ -109,7 +109,7 @@ impl Group {
         match timeout(PROPOSE_TIMEOUT, answer).await {
             Ok(Ok(answer)) => answer,
             Ok(Err(_)) => {
-                Err(self.unavailable("stopped while the command was waiting; its fate is not known"))
+                Err(self.unavailable("stopped while the command was waiting; its outcome is unknown"))
             }
             Err(_) => {
                 Err(self.unavailable("has no majority at the moment; the command may still be applied later"))
@@ -126,7 +126,7 @@ impl Group {
         }
         match timeout(PROPOSE_TIMEOUT, self.lead_and_apply()).await {
             Ok(ready) => ready.map(|()| self.applied()),
-            Err(_) => Err(self.unavailable("does not apply its log fast enough to be read")),
+            Err(_) => Err(self.unavailable("is too far behind its log to serve reads")),
         }
     }
 
@@ -241,7 +241,7 @@ impl Group {
     #[boxed]
     pub async fn add_learner(&self, node: ReplicaId) -> Result<()> {
         let _one = self.changing.lock().await;
-        self.change("adding a node", self.add_learner_alone(node)).await
+        self.change("adding a node", self.add_learner_locked(node)).await
     }
 
     /// Sets the voters to `voters` through a joint configuration. New ones become learners first, and old
@@ -251,7 +251,7 @@ impl Group {
         let _one = self.changing.lock().await;
         let change = async {
             for node in &voters {
-                self.add_learner_alone(*node).await?;
+                self.add_learner_locked(*node).await?;
             }
             self.change_members(ChangeMembers::ReplaceAllVoters(plain_ids(&voters))).await
         };
@@ -293,17 +293,17 @@ impl Group {
     /// Runs `read` on the live local state. Corruption is reported as `Unavailable`, since another replica
     /// can serve the read.
     pub fn read<T>(&self, read: impl FnOnce(&State) -> Result<T>) -> Result<T> {
-        self.sound(read(&self.store.read()))
+        self.check_damage(read(&self.store.read()))
     }
 
     /// A snapshot for incremental reading. It keeps deleted rows on disk while open.
     pub fn snapshot(&self) -> Result<State> {
-        self.sound(self.store.snapshot().map(|(state, _)| state))
+        self.check_damage(self.store.snapshot().map(|(state, _)| state))
     }
 
     /// Runs a read on a snapshot, passing the index of its last command.
     pub fn read_snapshot<T>(&self, read: impl FnOnce(&State, u64) -> Result<T>) -> Result<T> {
-        self.sound(self.store.snapshot().and_then(|(state, meta)| read(&state, meta.commands)))
+        self.check_damage(self.store.snapshot().and_then(|(state, meta)| read(&state, meta.commands)))
     }
 
     /// Pauses commands until the guard is dropped, for at most `COMMANDS_HELD_MAX`. Fails like
@@ -322,8 +322,8 @@ impl Group {
     pub async fn capture(&self, held: HeldGroup) -> Result<(State, u64)> {
         // Confirms that no other node has led, so the state was the same when the last partition was paused.
         self.linearize().await?;
-        let (state, meta) = self.sound(self.store.snapshot())?;
-        if !held.release.is_on() || meta.commands != held.commands {
+        let (state, meta) = self.check_damage(self.store.snapshot())?;
+        if !held.release.is_active() || meta.commands != held.commands {
             return Err(Error::conflict(format!(
                 "partition {} has changed meanwhile: hold it again",
                 self.id
@@ -332,14 +332,14 @@ impl Group {
         Ok((state, meta.commands))
     }
 
-    fn sound<T>(&self, read: Result<T>) -> Result<T> {
+    fn check_damage<T>(&self, read: Result<T>) -> Result<T> {
         match self.damage.note(read) {
             Err(e) if e.kind() == ErrorKind::Corrupt => Err(Error::unavailable(format!(
                 "the state of partition {} on node {} is damaged and will be replaced: ask another node",
                 self.id,
                 self.replica.node()
             ))),
-            sound => sound,
+            result => result,
         }
     }
 
@@ -353,7 +353,7 @@ impl Group {
         self.halt.get().cloned()
     }
 
-    async fn add_learner_alone(&self, node: ReplicaId) -> Result<()> {
+    async fn add_learner_locked(&self, node: ReplicaId) -> Result<()> {
         let known = self.raft.metrics().borrow_watched().membership_config.get_node(&node.0).is_some();
         if !known {
             self.change_members(ChangeMembers::AddNodes(BTreeMap::from([(node.0, EmptyNode::default())])))
@@ -390,7 +390,7 @@ impl Group {
     async fn change(&self, what: &str, change: impl Future<Output = Result<()>>) -> Result<()> {
         match timeout(MEMBERSHIP_CHANGE_TIMEOUT, change).await {
             Ok(result) => result,
-            Err(_) => Err(self.unavailable(&format!("is not done with {what}: are all its nodes up?"))),
+            Err(_) => Err(self.unavailable(&format!("has not finished {what}: are all its nodes up?"))),
         }
     }
 

@@ -35,7 +35,7 @@ pub async fn run(host: Weak<Shared>, period: Duration) {
 pub async fn answer(host: &Shared, beats: Vec<(PartitionId, Append)>) -> Bytes {
     let answers = beats.into_iter().map(async |(group, append)| {
         let group = host.group(group)?;
-        timeout(HEARTBEAT_TIMEOUT / 2, group.hear(append)).await.ok()?.ok()
+        timeout(HEARTBEAT_TIMEOUT / 2, group.handle_append(append)).await.ok()?.ok()
     });
     codec::encode(&join_all(answers).await)
 }

@@ -110,7 +110,7 @@ impl Host {
         let Envelope { source, target, known, body } = Envelope::decode(&message)?;
         if source.replica.node() != sender {
             return Err(Error::denied(format!(
-                "node {sender} may not speak for replica {} of node {}",
+                "node {sender} may not send as replica {} of node {}",
                 source.replica,
                 source.replica.node()
             )));
@@ -129,15 +129,15 @@ impl Host {
             return Ok(Answer::Refused(why).encode());
         }
         let body = match body {
-            Body::WideGroup(..) | Body::WideHeartbeats(_)
-                if !self.shared.link.is_wide() && !Mutant::PromiseUnchecked.is_planted() =>
+            Body::WanGroup(..) | Body::WanHeartbeats(_)
+                if !self.shared.link.is_wan() && !Mutant::PromiseUnchecked.is_planted() =>
             {
-                return Err(Error::unavailable("this node has not heard of the cluster's regions yet"));
+                return Err(Error::unavailable("this node has not learned of the cluster's regions yet"));
             }
-            Body::Group(group, message) | Body::WideGroup(group, message) => {
+            Body::Group(group, message) | Body::WanGroup(group, message) => {
                 self.running(group)?.handle(message).await?
             }
-            Body::Heartbeats(beats) | Body::WideHeartbeats(beats) => {
+            Body::Heartbeats(beats) | Body::WanHeartbeats(beats) => {
                 heartbeat::answer(&self.shared, beats).await
             }
         };

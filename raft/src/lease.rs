@@ -10,7 +10,7 @@ use env::Clock;
 use env::mutant::Mutant;
 use env::time::{Instant, now};
 
-use crate::limits::{CLOCK_JUMP_MS_MAX, WIDE_LEASE_MAX};
+use crate::limits::{CLOCK_JUMP_MS_MAX, WAN_LEASE_MAX};
 use crate::span::GroupSpan;
 
 /// The lease of a group's leader.
@@ -61,7 +61,7 @@ impl Lease {
     /// A majority that responded this recently cannot have elected another leader. A heartbeat is two round
     /// trips old when the next one is answered.
     pub fn duration(&self) -> Duration {
-        let most = if Mutant::LeaseOverPromise.is_planted() { Duration::MAX } else { WIDE_LEASE_MAX };
+        let most = if Mutant::LeaseOverPromise.is_planted() { Duration::MAX } else { WAN_LEASE_MAX };
         self.span.round_trip().map_or(self.base, |round_trip| most.min(self.base + round_trip * 2))
     }
 

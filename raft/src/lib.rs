@@ -174,7 +174,7 @@ pub struct GroupStatus {
     pub voters: BTreeSet<ReplicaId>,
     /// Non-voting replicas.
     pub learners: BTreeSet<ReplicaId>,
-    /// Why it has stopped or is waiting for a state, if known.
+    /// Why the group has stopped or is waiting for a state, if known.
     pub problem: Option<Error>,
     /// Restarts since its process started.
     pub restarts: u64,

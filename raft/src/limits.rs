@@ -101,18 +101,18 @@ pub const LOG_TRIM_PERIOD: Duration = Duration::from_secs(1);
 
 /// With regions, how long a follower refuses other candidates after hearing from its leader. It does not depend on
 /// latency, so nodes need not agree on a measurement. Spans two lost heartbeats.
-pub const WIDE_PROMISE: Duration = Duration::from_millis(1_200);
+pub const WAN_PROMISE: Duration = Duration::from_millis(1_200);
 /// The longest leader lease. Consecutive heartbeats renew it up to a round trip of almost 400 ms.
-pub const WIDE_LEASE_MAX: Duration = Duration::from_millis(800);
+pub const WAN_LEASE_MAX: Duration = Duration::from_millis(800);
 /// With regions, openraft's timeout for a heartbeat, which it takes from its heartbeat interval.
-pub const WIDE_HEARTBEAT_TIMEOUT: Duration = Duration::from_millis(600);
+pub const WAN_HEARTBEAT_TIMEOUT: Duration = Duration::from_millis(600);
 /// With regions, openraft's timeout for a vote, which it takes from its shortest election timeout.
-pub const WIDE_VOTE_TIMEOUT: Duration = Duration::from_millis(800);
+pub const WAN_VOTE_TIMEOUT: Duration = Duration::from_millis(800);
 /// How much later than its own request a pipelined acknowledgement may be dated (`pipeline.rs`).
 pub const ACK_SLACK: Duration = Duration::from_millis(300);
 /// Entries that a proposer starts per round trip between regions. A command waits for at most one round trip
 /// divided by this number.
-pub const WIDE_ENTRY_COUNT: u32 = 16;
+pub const WAN_ENTRY_COUNT: u32 = 16;
 /// Appends in flight to one follower: the entries and commit notices of a few round trips.
 pub const PIPELINE_COUNT_MAX: usize = 128;
 /// No further append starts while this many bytes are in flight to a follower: 30 MB/s at 140 ms.
@@ -122,8 +122,8 @@ pub const PIPELINE_SIZE_MAX: usize = 4 * MIB;
 pub const PIPELINE_RATE_MIN: u64 = 32 * 1024;
 
 /// A lease ends before the promises behind it, with 5 % left for clock drift (I-LIN).
-const _: () = assert!(ms(WIDE_LEASE_MAX) + ms(ACK_SLACK) + CLOCK_JUMP_MS_MAX < ms(WIDE_PROMISE) * 95 / 100);
-const _: () = assert!(ms(WIDE_HEARTBEAT_TIMEOUT) > ms(HEARTBEAT_TIMEOUT) + 2 * ms(HEARTBEAT_GATHER_TIME));
+const _: () = assert!(ms(WAN_LEASE_MAX) + ms(ACK_SLACK) + CLOCK_JUMP_MS_MAX < ms(WAN_PROMISE) * 95 / 100);
+const _: () = assert!(ms(WAN_HEARTBEAT_TIMEOUT) > ms(HEARTBEAT_TIMEOUT) + 2 * ms(HEARTBEAT_GATHER_TIME));
 const _: () = assert!(ms(MEMBERSHIP_CHANGE_TIMEOUT) > ms(SNAPSHOT_PIECE_TIMEOUT));
 
 const fn ms(time: Duration) -> u64 {

@@ -11,7 +11,7 @@ use tokio::sync::{oneshot, watch};
 use types::{Error, PartitionId, ReplicaId, Result, Stamp};
 
 use crate::config::HostConfig;
-use crate::gather::{Beat, Gathering};
+use crate::gather::{Beat, HeartbeatBatcher};
 use crate::limits::{HEARTBEAT_GATHER_TIME, HEARTBEAT_TIMEOUT};
 use crate::log::Log;
 use crate::message::{Answer, Append, Body, Envelope};
@@ -42,8 +42,8 @@ impl StoreFailure {
 #[derive(Debug)]
 pub struct Link {
     pub roster: Roster,
-    pub gathering: Gathering,
-    is_wide: AtomicBool,
+    pub batcher: HeartbeatBatcher,
+    is_wan: AtomicBool,
     stamp: Stamp,
     log: Arc<Log>,
     failure: watch::Sender<Option<StoreFailure>>,
@@ -52,18 +52,25 @@ pub struct Link {
 impl Link {
     pub fn new(config: &HostConfig, log: Arc<Log>, roster: Roster) -> Self {
         let stamp = Stamp { replica: config.replica, start: config.start, mark: 0 };
-        let is_wide = AtomicBool::new(config.spans.is_wide());
-        Self { roster, gathering: Gathering::default(), is_wide, stamp, log, failure: watch::channel(None).0 }
+        let is_wan = AtomicBool::new(config.spans.is_wan());
+        Self {
+            roster,
+            batcher: HeartbeatBatcher::default(),
+            is_wan,
+            stamp,
+            log,
+            failure: watch::channel(None).0,
+        }
     }
 
-    /// Whether all running groups have the timing for regions.
-    pub fn is_wide(&self) -> bool {
-        self.is_wide.load(Ordering::SeqCst)
+    /// Whether all running groups have WAN timing.
+    pub fn is_wan(&self) -> bool {
+        self.is_wan.load(Ordering::SeqCst)
     }
 
     /// Records that no group runs with single-site timing any more.
-    pub fn widen(&self) {
-        self.is_wide.store(true, Ordering::SeqCst);
+    pub fn switch_to_wan(&self) {
+        self.is_wan.store(true, Ordering::SeqCst);
     }
 
     /// This store's current stamp.
@@ -93,7 +100,7 @@ impl Link {
         match &*self.failure.borrow() {
             None => Ok(()),
             Some(failure) => Err(Error::unavailable(format!(
-                "the metadata store of node {} takes no part: {}",
+                "the metadata store of node {} is not participating: {}",
                 self.stamp.replica.node(),
                 failure.error()
             ))),
@@ -110,7 +117,7 @@ impl Link {
     ) -> Result<T> {
         self.check()?;
         let (source, known) = (self.stamp(), self.roster.newest(target.node()));
-        let body = if self.is_wide() { body.widened() } else { body };
+        let body = if self.is_wan() { body.with_wan_timing() } else { body };
         let envelope = Envelope { source, target, known, body };
         let answer = network.send(target.node(), envelope.encode(), timeout).await?;
         match Answer::decode(&answer)? {
@@ -134,7 +141,7 @@ impl Link {
         append: Append,
     ) -> Result<T> {
         let (answer, answered) = oneshot::channel();
-        if let Some(first) = self.gathering.add(target, Beat { group, append, answer }) {
+        if let Some(first) = self.batcher.add(target, Beat { group, append, answer }) {
             sleep(HEARTBEAT_GATHER_TIME).await;
             self.send_gathered(network, target, first.take()).await;
         }
@@ -155,7 +162,9 @@ impl Link {
         for (at, (group, answer)) in answers.into_iter().enumerate() {
             let body = match &bodies {
                 Ok(bodies) => bodies.get(at).cloned().flatten().ok_or_else(|| {
-                    Error::unavailable(format!("replica {target} does not follow in partition {group} now"))
+                    Error::unavailable(format!(
+                        "replica {target} rejected the heartbeat for partition {group}"
+                    ))
                 }),
                 Err(e) => Err(e.clone()),
             };
@@ -167,7 +176,10 @@ impl Link {
     fn check_source(&self, source: &Stamp, target: ReplicaId) -> Result<()> {
         let refused = match source.replica == target {
             true => self.roster.meet(source)?,
-            false => Some(format!("replica {target} was asked, replica {} has answered", source.replica)),
+            false => Some(format!(
+                "the request was for replica {target}, but replica {} responded",
+                source.replica
+            )),
         };
         refused.map_or(Ok(()), |why| Err(Error::denied(why)))
     }

@@ -246,7 +246,7 @@ impl Log {
             let body = match body {
                 Some(body) => body,
                 None => {
-                    let file = file.expect("only written entries leave the memory");
+                    let file = file.expect("only written entries are evicted from the cache");
                     let mut bytes = vec![0; place.size as usize];
                     file.read_exact_at(&mut bytes, u64::from(place.offset))?;
                     record::decode_entry(bytes.into(), group, id)?

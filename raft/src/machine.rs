@@ -77,7 +77,7 @@ impl Machine {
     }
 
     fn stop(&self, e: Error) -> io::Error {
-        tracing::error!("a group stops: {e}");
+        tracing::error!("stopping a group: {e}");
         let _ = self.halt.set(e.clone()); // Keep only the first error.
         error::to_io(e)
     }
@@ -101,7 +101,7 @@ impl Machine {
         }
         // After a panic, the partial changes are discarded.
         let applied = catch_unwind(AssertUnwindSafe(|| self.machine.apply(changes, index, command)));
-        applied.unwrap_or_else(|_| Err(Error::internal(format!("applying command {index} panics"))))
+        applied.unwrap_or_else(|_| Err(Error::internal(format!("applying command {index} panicked"))))
     }
 
     /// Applies a batch atomically. An error stops the group.
@@ -208,7 +208,9 @@ impl RaftStateMachine<TypeConfig> for Machine {
 
     async fn install_snapshot(&mut self, meta: &SnapshotMeta, data: SnapshotData) -> io::Result<()> {
         if self.missing_upto.is_some() {
-            return Err(self.stop(Error::internal("a group that waits for a state is not sent any")));
+            return Err(
+                self.stop(Error::internal("a group that is fetching its state cannot install a snapshot"))
+            );
         }
         let install = || {
             let (staged, commands) = match data {

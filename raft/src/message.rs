@@ -29,20 +29,20 @@ pub enum Body {
     /// Heartbeats of several groups. Response: for each, in order, an encoded `AppendEntriesResponse`, or
     /// `None` if the group rejects it.
     Heartbeats(Vec<(PartitionId, Append)>),
-    /// [`Body::Group`] from a wide host. Only another wide host may respond, since the sender relies on its
+    /// [`Body::Group`] from a WAN host. Only another WAN host may respond, since the sender relies on its
     /// longer promise.
-    WideGroup(PartitionId, Message),
-    /// [`Body::Heartbeats`] from a wide host.
-    WideHeartbeats(Vec<(PartitionId, Append)>),
+    WanGroup(PartitionId, Message),
+    /// [`Body::Heartbeats`] from a WAN host.
+    WanHeartbeats(Vec<(PartitionId, Append)>),
 }
 
 impl Body {
-    /// The same payload from a wide host.
-    pub fn widened(self) -> Self {
+    /// The same payload from a WAN host.
+    pub fn with_wan_timing(self) -> Self {
         match self {
-            Body::Group(group, message) => Body::WideGroup(group, message),
-            Body::Heartbeats(beats) => Body::WideHeartbeats(beats),
-            wide => wide,
+            Body::Group(group, message) => Body::WanGroup(group, message),
+            Body::Heartbeats(beats) => Body::WanHeartbeats(beats),
+            wan => wan,
         }
     }
 }
@@ -241,7 +241,7 @@ impl Append {
             last = Some(id);
         }
         if last.is_some_and(|last| last.term > self.vote.leader_id.term) {
-            return Err(Error::invalid(format!("a raft message has entry {last:?} of a term to come")));
+            return Err(Error::invalid(format!("a raft message has entry {last:?} from a future term")));
         }
         Ok(())
     }
@@ -281,8 +281,8 @@ mod tests {
         }
     }
 
-    /// Terms and indexes of the entries that the leader of term 5 sends after an entry of term 3 with index 7, to a node
-    /// that has nothing.
+    /// Sends `entries` after `prev`, each as (term, index), from the leader of term 5 to a node
+    /// with an empty log.
     async fn answer(prev: Option<(u64, u64)>, entries: &[(u64, u64)]) -> Result<Bytes> {
         let host = HostConfig::new(replica(1), Start::default(), Last::default(), "/log".into());
         let kv = Arc::new(MemKv::new(1));

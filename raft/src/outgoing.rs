@@ -73,7 +73,7 @@ impl Outgoing {
         let mut inner = self.lock();
         let held = inner.held.as_mut().filter(|held| held.view.meta.last_log_id.as_ref() == Some(position));
         let held = held.ok_or_else(|| {
-            Error::unavailable("the log after this snapshot is gone: a newer one is sent from its beginning")
+            Error::unavailable("the log after this snapshot was purged: restarting with a newer snapshot")
         })?;
         held.used = now();
         Ok(())
@@ -102,7 +102,7 @@ impl Outgoing {
     pub fn check(&self, prev: Option<&LogId>) -> Result<()> {
         if prev.map(LogId::index) < self.lock().floor {
             return Err(Error::unavailable(
-                "the entries that it needs are leaving the log: it gets a snapshot",
+                "the entries that the follower needs are being purged: it will get a snapshot",
             ));
         }
         Ok(())

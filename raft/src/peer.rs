@@ -98,11 +98,11 @@ impl Peer {
     /// Sends the snapshot blocks that the target lacks, a few at a time.
     async fn send_state(&self, vote: Vote, view: View) -> Result<Vote> {
         let _permit = self.streams.try_acquire().map_err(|_| {
-            Error::busy(format!("this node sends {SNAPSHOT_STREAM_COUNT_MAX} snapshots already"), 400)
+            Error::busy(format!("this node is already sending {SNAPSHOT_STREAM_COUNT_MAX} snapshots"), 400)
         })?;
         let View { state, meta, commands } = view.clone();
         let Some(snapshot) = meta.last_log_id else {
-            return Err(Error::internal("a state that has seen no entry is not sent"));
+            return Err(Error::internal("cannot send a snapshot of an empty state"));
         };
         self.outgoing.keep(&view)?;
         let (mut splitter, mut count) =
@@ -129,7 +129,7 @@ impl Peer {
                 Some(Ok(PieceAnswer::More)) => {}
                 Some(Ok(PieceAnswer::Done(vote))) => return Ok(vote),
                 Some(Err(e)) => return Err(e),
-                None => return Err(Error::internal("a whole snapshot was sent but not taken")),
+                None => return Err(Error::internal("the whole snapshot was sent but not installed")),
             }
         }
     }

@@ -16,7 +16,7 @@ use types::limits::{BATCH_OP_COUNT_MAX, COMMAND_SIZE_MAX, COMMANDS_HELD_MAX};
 use types::{Error, PartitionId, Result};
 
 use crate::engine::Commands;
-use crate::limits::{ENTRY_SIZE_TARGET, PROPOSER_QUEUE_COUNT_MAX, PROPOSER_QUEUE_SIZE_MAX, WIDE_ENTRY_COUNT};
+use crate::limits::{ENTRY_SIZE_TARGET, PROPOSER_QUEUE_COUNT_MAX, PROPOSER_QUEUE_SIZE_MAX, WAN_ENTRY_COUNT};
 use crate::machine::Raft;
 use crate::span::GroupSpan;
 use crate::{Applied, error};
@@ -45,7 +45,7 @@ pub struct Release(oneshot::Sender<()>);
 
 impl Release {
     /// False once the pause has timed out.
-    pub fn is_on(&self) -> bool {
+    pub fn is_active(&self) -> bool {
         !self.0.is_closed()
     }
 }
@@ -134,7 +134,7 @@ async fn run(group: PartitionId, raft: Raft, span: GroupSpan, mut queue: mpsc::R
     let mut is_open = false;
     loop {
         let has_capacity = in_flight.len() < WINDOW || is_open;
-        let can_open = !has_capacity && in_flight.len() < 2 * WIDE_ENTRY_COUNT as usize;
+        let can_open = !has_capacity && in_flight.len() < 2 * WAN_ENTRY_COUNT as usize;
         tokio::select! {
             biased;
             Some(()) = in_flight.next() => {}
@@ -144,7 +144,7 @@ async fn run(group: PartitionId, raft: Raft, span: GroupSpan, mut queue: mpsc::R
                 Some(Queued::Command(first)) => {
                     let proposals = gather(first, &mut next, &mut queue);
                     in_flight.push(write(group, raft.clone(), proposals));
-                    opens_at = span.round_trip().map(|time| env::time::now() + time / WIDE_ENTRY_COUNT);
+                    opens_at = span.round_trip().map(|time| env::time::now() + time / WAN_ENTRY_COUNT);
                     is_open = false;
                 }
                 Some(Queued::Hold(Hold { started, end })) => {
@@ -185,7 +185,7 @@ fn gather(first: Proposal, next: &mut Option<Queued>, queue: &mut mpsc::Receiver
             Err(_) => break,
         }
     }
-    assert!(size <= ENTRY_SIZE_TARGET || proposals.len() == 1, "entries have a size (I-BOUND)");
+    assert!(size <= ENTRY_SIZE_TARGET || proposals.len() == 1, "entry size is bounded (I-BOUND)");
     // Cancelled proposals were never acknowledged, so they can be dropped.
     proposals.retain(|proposal| !proposal.answer.is_closed());
     proposals

@@ -25,7 +25,7 @@ use crate::{gap, label, roster};
 
 /// A replica's surviving data for one group.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Remains {
+pub struct SurvivingState {
     /// The group's id.
     pub partition: PartitionId,
     /// The voters known to this replica.
@@ -44,9 +44,9 @@ pub fn survey(
     config: &HostConfig,
     kv: &Arc<dyn Kv>,
     groups: &[PartitionId],
-) -> Result<Vec<Remains>, OpenError> {
+) -> Result<Vec<SurvivingState>, OpenError> {
     let log = open_log(env, config, DiskQueue::inline())?;
-    groups.iter().map(|group| Ok(remains(&log, kv, *group)?)).collect()
+    groups.iter().map(|group| Ok(surviving_state(&log, kv, *group)?)).collect()
 }
 
 /// The start count in a log's label; `None` if there is none.
@@ -70,15 +70,15 @@ pub fn take_over(
 ) -> Result<(), OpenError> {
     let log = open_log(env, config, DiskQueue::inline())?;
     for group in groups {
-        let found = remains(&log, kv, *group)?;
+        let found = surviving_state(&log, kv, *group)?;
         if found.voters.is_empty() {
             return Err(OpenError::Other(Error::invalid(format!(
-                "this replica has nothing of partition {group}: choose a node that votes in it"
+                "this replica has no data for partition {group}: choose a node that votes in it"
             ))));
         }
     }
     for group in groups {
-        stand_alone(&log, kv, *group, config.replica)?;
+        become_sole_voter(&log, kv, *group, config.replica)?;
     }
     log.close();
     let mut batch = kv::Batch::new();
@@ -88,14 +88,14 @@ pub fn take_over(
     Ok(kv.write(batch, Durability::Synced)?)
 }
 
-fn remains(log: &Log, kv: &Arc<dyn Kv>, partition: PartitionId) -> Result<Remains> {
+fn surviving_state(log: &Log, kv: &Arc<dyn Kv>, partition: PartitionId) -> Result<SurvivingState> {
     let meta = StateStore::open(kv.clone(), partition)?.meta();
     let state = log.state(partition);
     let index = |id: Option<EntryId>| id.map_or(0, |id| id.index);
     let applied = meta.log.as_ref().map(EntryId::from);
     let membership = last_membership(log, partition)?;
     let voters = membership.as_ref().unwrap_or(meta.membership.membership()).voter_ids().map(ReplicaId);
-    Ok(Remains {
+    Ok(SurvivingState {
         partition,
         voters: voters.collect(),
         applied: meta.commands,
@@ -127,7 +127,12 @@ fn last_membership(
 const READ_SIZE_MAX: u64 = types::limits::MIB as u64;
 
 /// Appends a single-voter membership entry in a new term.
-pub(crate) fn stand_alone(log: &Log, kv: &Arc<dyn Kv>, group: PartitionId, replica: ReplicaId) -> Result<()> {
+pub(crate) fn become_sole_voter(
+    log: &Log,
+    kv: &Arc<dyn Kv>,
+    group: PartitionId,
+    replica: ReplicaId,
+) -> Result<()> {
     let applied = StateStore::open(kv.clone(), group)?.meta().log.as_ref().map(EntryId::from);
     if let Some(begin) = reconcile(log, group, applied)? {
         return Err(gap::lost(group, begin));
@@ -143,7 +148,7 @@ pub(crate) fn stand_alone(log: &Log, kv: &Arc<dyn Kv>, group: PartitionId, repli
     log.save_vote(group, SavedVote { term, node: replica.0, committed: false }, Box::new(|_| ()));
     log.append(group, vec![entry], Box::new(move |result| drop(done.set(result.map_err(Error::from)))))?;
     // This log's queue runs jobs synchronously.
-    durable.get().cloned().unwrap_or_else(|| Err(Error::internal("the log has ended")))
+    durable.get().cloned().unwrap_or_else(|| Err(Error::internal("the raft log is closed")))
 }
 
 /// A stamp that causes all messages from this store to be rejected.

@@ -13,7 +13,7 @@ use types::{PartitionId, ReplicaId, Result};
 use crate::config::HostConfig;
 use crate::error::OpenError;
 use crate::log::{EntryId, Log};
-use crate::recover::{self, stand_alone};
+use crate::recover::{self, become_sole_voter};
 use crate::roster;
 use crate::shared::open_log;
 use crate::state::{Meta, Staged, State, StateStore};
@@ -73,7 +73,7 @@ impl NewCopy<'_> {
     pub fn finish(self, commands: u64) -> Result<State> {
         let meta = Meta { log: Some(BEGIN.into()), commands, ..Meta::default() };
         self.state.adopt(self.staged, meta)?;
-        stand_alone(&self.store.log, &self.store.kv, self.group, self.store.replica)?;
+        become_sole_voter(&self.store.log, &self.store.kv, self.group, self.store.replica)?;
         Ok(self.state.read())
     }
 }

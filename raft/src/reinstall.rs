@@ -85,11 +85,11 @@ fn take(
 ) -> Result<Option<(Staged, PieceEnd)>> {
     let (position, end) = (piece.snapshot, piece.last.as_ref());
     if position < least || end.is_some_and(|end| end.meta.last_log_id != Some(position)) {
-        return Err(Error::invalid("it has sent another state than was asked for"));
+        return Err(Error::invalid("it sent a different state from the one requested"));
     }
     match receiver.begin(store, position) {
         Received::Pieces { count, .. } if count == piece.count => receiver.take(piece),
-        _ => Err(Error::invalid(format!("it has sent piece {} out of turn", piece.count))),
+        _ => Err(Error::invalid(format!("it sent piece {} out of order", piece.count))),
     }
 }
 
@@ -102,7 +102,7 @@ async fn finish(host: &Shared, group: &Group, gap: &Gap, staged: Staged, end: Pi
         Err(e) => Err(e),
     };
     match finished {
-        Ok(()) => tracing::info!(partition = %group.id, "the group has its state again"),
+        Ok(()) => tracing::info!(partition = %group.id, "the group's state has been restored"),
         Err(e) => {
             tracing::error!(partition = %group.id, "a state was fetched and cannot be used: {e}");
             gap.note(e.message().to_owned());
@@ -113,7 +113,7 @@ async fn finish(host: &Shared, group: &Group, gap: &Gap, staged: Staged, end: Pi
 impl Group {
     /// The next block of the local state, for a replica that has lost its own. `Unavailable` if this state is
     /// not recent enough.
-    pub(crate) fn give_piece(&self, fetch: &Fetch) -> Result<Piece> {
+    pub(crate) fn serve_piece(&self, fetch: &Fetch) -> Result<Piece> {
         let view = self.outgoing.view(&self.store)?;
         let snapshot =
             view.meta.last_log_id.filter(|position| *position >= fetch.least).ok_or_else(|| {

@@ -127,7 +127,7 @@ fn judge(known: Option<&Stamp>, heard: &Stamp) -> Verdict {
     }
     if now.count < before.count || (now.count == before.count && now.nonce != before.nonce) {
         return refused(format!(
-            "is a copy: start {} was heard, start {} came before or is another process",
+            "is a copy: start {} is on record, and start {} is older or from another process",
             before.count, now.count
         ));
     }
@@ -136,7 +136,7 @@ fn judge(known: Option<&Stamp>, heard: &Stamp) -> Verdict {
     }
     if heard.mark < known.mark {
         return refused(format!(
-            "has been set back: its log ends at commit {}, and it has acknowledged {}",
+            "has been rolled back: its log ends at commit {}, but it had acknowledged {}",
             heard.mark, known.mark
         ));
     }
@@ -193,9 +193,9 @@ mod tests {
         check(&[first, ((1, 9, 3, 2, 90), Err("is a copy"))]);
         check(&[first, ((1, 9, 4, 6, 90), Err("is a copy"))]);
         check(&[first, ((1, 8, 5, 6, 90), Err("is not the one known"))]);
-        check(&[first, ((1, 9, 5, 6, 79), Err("set back: its log ends at commit 79"))]);
+        check(&[first, ((1, 9, 5, 6, 79), Err("rolled back: its log ends at commit 79"))]);
         check(&[first, ((2, 8, 1, 1, 0), Ok(())), ((1, 9, 5, 6, 99), Err("replaced by a new one"))]);
         // A rejected stamp is not recorded.
-        check(&[first, ((1, 9, 5, 6, 79), Err("set back")), ((1, 9, 4, 5, 81), Ok(()))]);
+        check(&[first, ((1, 9, 5, 6, 79), Err("rolled back")), ((1, 9, 4, 5, 81), Ok(()))]);
     }
 }

@@ -23,7 +23,7 @@ use crate::gap::{self, Gap};
 use crate::group::Group;
 use crate::label::Last;
 use crate::lease::Lease;
-use crate::limits::{SNAPSHOT_STREAM_COUNT_MAX, WIDE_PROMISE};
+use crate::limits::{SNAPSHOT_STREAM_COUNT_MAX, WAN_PROMISE};
 use crate::link::{Link, StoreFailure};
 use crate::log::{EntryId, Log};
 use crate::log_store::LogStore;
@@ -73,7 +73,7 @@ impl Shared {
         kv: Arc<dyn Kv>,
         network: Arc<dyn Network>,
     ) -> Result<Self, OpenError> {
-        config.openraft(true, config.spans.is_wide())?;
+        config.openraft(true, config.spans.is_wan())?;
         let damage = Damage::default();
         let kv: Arc<dyn Kv> = Checked::new(kv, damage.clone());
         // Single-threaded tests outside the simulator must not wait on a real thread.
@@ -149,9 +149,9 @@ impl Shared {
         self.start_again(id).await
     }
 
-    /// Restarts all groups with the timing for regions, since openraft cannot change it while they run. One that fails to
+    /// Restarts all groups with WAN timing, since openraft cannot change it while they run. One that fails to
     /// start stays stopped, and is retried like any other.
-    pub(crate) async fn widen(&self) {
+    pub(crate) async fn switch_to_wan(&self) {
         let closed = self.starting.lock().await;
         if *closed {
             return;
@@ -161,7 +161,7 @@ impl Shared {
         for (group, _) in &running {
             group.stop().await;
         }
-        self.link.widen();
+        self.link.switch_to_wan();
         for (old, machine) in running {
             if let Ok(group) = self.start_group(old.id, machine).await {
                 self.lock().entry(old.id).and_modify(|slot| slot.group = group);
@@ -169,11 +169,11 @@ impl Shared {
         }
     }
 
-    /// Stops a group. If `is_over` then holds, unregisters it and calls `delete`; otherwise restarts it.
+    /// Stops a group. If `is_removed` then holds, unregisters it and calls `delete`; otherwise restarts it.
     pub(crate) async fn close_group(
         &self,
         id: PartitionId,
-        is_over: impl Future<Output = Result<()>>,
+        is_removed: impl Future<Output = Result<()>>,
         delete: impl Future<Output = Result<()>>,
     ) -> Result<()> {
         let closed = self.starting.lock().await;
@@ -182,7 +182,7 @@ impl Shared {
         }
         let Some(group) = self.group(id) else { return Ok(()) };
         group.stop().await;
-        if let Err(e) = is_over.await {
+        if let Err(e) = is_removed.await {
             self.start_again(id).await?;
             return Err(e);
         }
@@ -229,8 +229,8 @@ impl Shared {
         })?;
         let (halt, outgoing) = (machine.halt(), machine.outgoing());
         let had_voted = self.log.state(id).vote.is_some();
-        let is_wide = self.link.is_wide();
-        let span = if is_wide { self.config.spans.of(id) } else { Spans::default().of(id) };
+        let is_wan = self.link.is_wan();
+        let span = if is_wan { self.config.spans.of(id) } else { Spans::default().of(id) };
         let peers = Peers {
             span: span.clone(),
             network: self.network.clone(),
@@ -239,7 +239,7 @@ impl Shared {
             outgoing: outgoing.clone(),
             streams: self.streams.clone(),
         };
-        let config = self.config.openraft(begin.is_none(), is_wide)?;
+        let config = self.config.openraft(begin.is_none(), is_wan)?;
         let replica = self.config.replica;
         let raft = Raft::new(replica.0, config, peers, LogStore::new(self.log.clone(), id), machine);
         // Prefer the state machine's halt reason; openraft's error is only a consequence.
@@ -249,12 +249,11 @@ impl Shared {
             elect_if_alone(&raft, replica).await.map_err(fatal)?;
         }
         let (proposer, proposing) = Proposer::new(id, raft.clone(), span.clone());
-        let promise =
-            if is_wide { WIDE_PROMISE } else { Duration::from_millis(self.config.election_ms.start) };
+        let promise = if is_wan { WAN_PROMISE } else { Duration::from_millis(self.config.election_ms.start) };
         let votes_after = if had_voted { promise } else { Duration::ZERO };
         let period = Duration::from_millis(self.config.heartbeat_ms);
-        let election = is_wide
-            .then(|| ElectionTimer::new(replica.node(), span.clone(), period, self.env.random.clone()));
+        let election =
+            is_wan.then(|| ElectionTimer::new(replica.node(), span.clone(), period, self.env.random.clone()));
         Ok(Arc::new(Group {
             id,
             replica,
@@ -296,7 +295,7 @@ pub(crate) fn open_log(env: &Env, config: &HostConfig, queue: DiskQueue) -> Resu
         let log = Log::open(env, config.log_dir.clone(), queue)?;
         if log.mark() < config.last.mark && !Mutant::IdentityUnchecked.is_planted() {
             return Err(Error::corrupt(format!(
-                "the log of this node's metadata store ends at commit {}, and it had {}: it is an old copy",
+                "the log of this node's metadata store ends at commit {}, but had reached {}: it is an old copy",
                 log.mark(),
                 config.last.mark
             )));

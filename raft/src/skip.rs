@@ -82,7 +82,7 @@ mod tests {
     const GROUP: PartitionId = PartitionId(5);
 
     #[test]
-    fn a_skip_is_durable_and_of_one_group() {
+    fn a_skip_is_durable_and_affects_one_group() {
         let kv = MemKv::new(1);
         skip(&kv, GROUP, 7, "it cannot be read").unwrap();
         skip(&kv, GROUP, 7, "again").unwrap();

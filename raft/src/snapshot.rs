@@ -165,7 +165,7 @@ impl Receiver {
         let window = |receiving: &&mut Receiving| piece.count < receiving.count + SNAPSHOT_WINDOW as u64;
         let Some(receiving) = receiving.filter(window) else {
             return Err(Error::conflict(format!(
-                "piece {} of a snapshot is not expected: ask how much of it is here",
+                "piece {} of a snapshot was not expected: query the transfer's progress",
                 piece.count
             )));
         };
@@ -201,7 +201,7 @@ impl Receiving {
     fn write(&self, piece: &Piece) -> Result<Part> {
         if crc32fast::hash(&piece.rows) != piece.crc {
             return Err(Error::corrupt(format!(
-                "piece {} of a snapshot was damaged on its way: send it again",
+                "piece {} of a snapshot was damaged in transit: send it again",
                 piece.count
             )));
         }
@@ -327,7 +327,7 @@ mod tests {
         receiver.finish(position(9), Vote::new_committed(3, 2));
         assert!(
             matches!(receiver.begin(&store, position(9)), Received::Done(_)),
-            "its sender has not heard of it"
+            "the sender missed the response"
         );
     }
 }

@@ -1,6 +1,6 @@
 //! How far apart a group's voters are (decision 0043).
 //!
-//! A host with spans is *wide*: its followers give the longer promise that leases across regions need.
+//! A host with spans is a *WAN host*: its followers give the longer promise that leases across regions need.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use types::{NodeId, PartitionId};
 
-/// The extent of one group.
+/// How far apart one group's voters are.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct VoterSpan {
     /// The longest round trip between its voters; `None` for a group that stays at one site.
@@ -28,7 +28,7 @@ impl Spans {
         *self.lock() = spans;
     }
 
-    pub(crate) fn is_wide(&self) -> bool {
+    pub(crate) fn is_wan(&self) -> bool {
         !self.lock().is_empty()
     }
 

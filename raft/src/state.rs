@@ -118,10 +118,10 @@ impl Meta {
     /// Decodes it; `Corrupt` if a counter is too large to increment safely.
     fn parse(bytes: &[u8]) -> Result<Self> {
         let meta: Self = codec::decode_stored(bytes)?;
-        let is_possible = |log: &LogId| EntryId::from(log).is_possible();
+        let is_in_range = |log: &LogId| EntryId::from(log).is_in_range();
         if meta.generation > GENERATION_MAX
             || meta.commands > COUNTER_MAX
-            || !meta.log.as_ref().is_none_or(is_possible)
+            || !meta.log.as_ref().is_none_or(is_in_range)
         {
             return Err(Error::corrupt(format!("its state metadata is invalid: {meta:?}")));
         }
@@ -230,7 +230,7 @@ impl StateStore {
         // The count comes from a peer. A smaller count for a longer log means a divergent history (I-DET).
         if meta.commands < current.meta.commands {
             return Err(Error::corrupt(format!(
-                "a snapshot with {} commands is to replace the state of partition {}, which has seen {}",
+                "a snapshot with {} commands cannot replace the state of partition {}, which has seen {}",
                 meta.commands, self.group, current.meta.commands
             )));
         }
@@ -300,7 +300,7 @@ fn check_order(before: &Meta, after: &Meta) {
     assert!(after.log >= before.log, "entries are applied in their order");
     assert!(
         after.log > before.log || after.commands == before.commands,
-        "commands are counted with the entry that has them"
+        "the command count changes only with a new entry"
     );
 }
 

@@ -24,9 +24,9 @@ pub async fn run(host: Weak<Shared>) {
             host.link.report(failure);
             return;
         }
-        if host.config.spans.is_wide() && !host.link.is_wide() {
+        if host.config.spans.is_wan() && !host.link.is_wan() {
             tracing::info!("the cluster has regions: restarting all groups with longer timeouts");
-            host.widen().await;
+            host.switch_to_wan().await;
         }
         for id in stopped(&host) {
             restart(&host, id).await;
@@ -53,7 +53,8 @@ fn stopped(host: &Shared) -> Vec<PartitionId> {
             Some(_) => {}
             None => {
                 slot.problem = slot.group.halted();
-                let why = slot.problem.as_ref().map_or("its core ended".to_owned(), ToString::to_string);
+                let why =
+                    slot.problem.as_ref().map_or("its Raft core exited".to_owned(), ToString::to_string);
                 tracing::error!(partition = %id, "a group has stopped and will be started again: {why}");
                 slot.retry_at = Some(now + pause(slot.restarts));
             }
@@ -69,7 +70,7 @@ fn pause(restarts: u64) -> Duration {
 
 async fn restart(host: &Shared, id: PartitionId) {
     match host.restart_group(id).await {
-        Ok(()) => tracing::info!(partition = %id, "the group runs again"),
+        Ok(()) => tracing::info!(partition = %id, "the group is running again"),
         Err(e) => {
             tracing::error!(partition = %id, "the group could not be started again: {e}");
             if let Some(slot) = host.lock().get_mut(&id) {

@@ -32,7 +32,7 @@ async fn trim_all(host: &Shared) {
     let usages = host.log.usages();
     let tail = tail(host.config.log_tail, &usages);
     let has_capacity = usages.iter().sum::<u64>() <= LOG_HOLD_SIZE_MAX;
-    host.groups().iter().for_each(|group| forget_received(group));
+    host.groups().iter().for_each(|group| expire_received(group));
     let last = |group: &Group| last_to_remove(group, tail, has_capacity);
     let due: Vec<_> = host.groups().into_iter().filter_map(|group| Some((last(&group)?, group))).collect();
     if due.is_empty() {
@@ -65,7 +65,7 @@ fn last_to_remove(group: &Group, tail: LogTail, has_capacity: bool) -> Option<u6
 }
 
 /// Discards a partial snapshot whose sender has stopped.
-fn forget_received(group: &Group) {
+fn expire_received(group: &Group) {
     // If the lock is held, a transfer is active.
     if let Ok(mut receiver) = group.receiver.try_lock() {
         blocking::run(|| receiver.expire());
@@ -120,8 +120,8 @@ fn is_over(found: u64, tail: u64) -> bool {
 }
 
 /// The last entry to remove: one that precedes the tail and is no longer needed.
-fn upto(tail_start: u64, needless: u64) -> u64 {
-    tail_start.saturating_sub(1).min(needless)
+fn upto(tail_start: u64, unneeded: u64) -> u64 {
+    tail_start.saturating_sub(1).min(unneeded)
 }
 
 /// Removes the entries up to `upto`, whose effect is on disk.
@@ -143,7 +143,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_log_is_trimmed_when_that_gives_a_quarter_of_the_tail() {
+    fn a_log_is_trimmed_when_that_frees_a_quarter_of_the_tail() {
         let tail = LogTail { count: 100, size: 1000 };
         for (count, size, want) in [(0, 0, false), (25, 250, false), (26, 26, true), (1, 251, true)] {
             assert_eq!(is_worth_it((count, size), tail), want, "{count} {size}");
@@ -172,10 +172,10 @@ mod tests {
 
     #[test]
     fn only_unneeded_entries_are_trimmed() {
-        for (tail_start, needless, want) in
+        for (tail_start, unneeded, want) in
             [(0, 9, 0), (1, 9, 0), (5, 9, 4), (10, 9, 9), (11, 9, 9), (5, 0, 0)]
         {
-            assert_eq!(upto(tail_start, needless), want, "tail from {tail_start}, needless up to {needless}");
+            assert_eq!(upto(tail_start, unneeded), want, "tail from {tail_start}, needless up to {unneeded}");
         }
     }
 }

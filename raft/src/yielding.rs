@@ -58,7 +58,7 @@ mod tests {
         assert_eq!(
             pass(&[(0, 2), (3, 4), (3, 6)]).await,
             [(4, 4), (6, 6)],
-            "and no later for others like it"
+            "superseding an item does not extend the wait"
         );
         assert_eq!(pass(&[(0, 1), (0, 2)]).await, [(0, 1), (0, 2)]);
     }

@@ -41,8 +41,8 @@ async fn still_leads(cluster: &Cluster, node: ReplicaId) -> bool {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_leader_that_was_replaced_in_its_sleep_does_not_answer_from_memory() {
-    let cluster = Cluster::of_machines(1, 3).await;
+async fn a_leader_replaced_while_suspended_serves_no_stale_read() {
+    let cluster = Cluster::suspendable(1, 3).await;
     let first = node_of(&cluster, &cluster.leader(A).await);
     cluster.propose(A, "old").await;
     assert_eq!(read_after(&cluster, first, Duration::ZERO).await.unwrap(), ["old"]);
@@ -73,8 +73,8 @@ async fn a_leader_that_was_replaced_in_its_sleep_does_not_answer_from_memory() {
 
 /// No other leader was elected. A majority confirms that, which renews the lease.
 #[tokio::test(start_paused = true)]
-async fn a_leader_that_slept_a_little_asks_before_it_answers() {
-    let cluster = Cluster::of_machines(2, 3).await;
+async fn a_briefly_suspended_leader_confirms_leadership_before_a_read() {
+    let cluster = Cluster::suspendable(2, 3).await;
     let first = node_of(&cluster, &cluster.leader(A).await);
     cluster.propose(A, "old").await;
     assert!(still_leads(&cluster, first).await);
@@ -95,7 +95,7 @@ async fn a_leader_that_slept_a_little_asks_before_it_answers() {
 /// A lease that is valid needs no message.
 #[tokio::test(start_paused = true)]
 async fn a_leader_that_is_awake_answers_under_its_lease() {
-    let cluster = Cluster::of_machines(3, 3).await;
+    let cluster = Cluster::suspendable(3, 3).await;
     let first = node_of(&cluster, &cluster.leader(A).await);
     cluster.propose(A, "old").await;
     cluster.isolate(first, true);

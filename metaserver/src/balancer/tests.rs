@@ -58,8 +58,8 @@ fn only_worthwhile_moves_are_made() {
     let busy = [(1, 300), (2, 200), (3, 100)];
     assert_eq!(choose(&apart, &busy), Some((1, 2)));
     assert_eq!(choose(&apart, &[(1, 40), (2, 40)]), None, "no node is busy");
-    assert_eq!(choose(&apart, &[(1, 900)]), None, "one slot is as busy anywhere");
-    assert_eq!(choose(&apart, &[(1, 900), (2, 5)]), None, "a trifle");
+    assert_eq!(choose(&apart, &[(1, 900)]), None, "moving a lone slot only moves the hot spot");
+    assert_eq!(choose(&apart, &[(1, 900), (2, 5)]), None, "the gain is negligible");
     assert_eq!(choose(&apart, &[(1, 300), (2, 300), (9000, 290)]), None, "within the margin");
     let together = map_of(&[[1, 2, 3], [3, 1, 2]]);
     assert!(can_balance(&apart) && !can_balance(&together));

@@ -12,10 +12,10 @@ use crate::limits::GC_IDLE_MAX;
 
 /// One `T` for each partition.
 #[derive(Debug)]
-pub struct PartitionStates<T>(Mutex<BTreeMap<PartitionId, Held<T>>>);
+pub struct PartitionStates<T>(Mutex<BTreeMap<PartitionId, Entry<T>>>);
 
 #[derive(Debug)]
-struct Held<T> {
+struct Entry<T> {
     content: Arc<tokio::sync::Mutex<Option<T>>>,
     used: Instant,
 }
@@ -28,13 +28,13 @@ impl<T> Default for PartitionStates<T> {
 
 impl<T> PartitionStates<T> {
     /// Locks a partition's state, waiting if necessary.
-    pub async fn enter(&self, partition: PartitionId) -> OwnedMutexGuard<Option<T>> {
+    pub async fn lock_state(&self, partition: PartitionId) -> OwnedMutexGuard<Option<T>> {
         self.content(partition).lock_owned().await
     }
 
     /// Locks a partition's state, or returns `Busy` while another step, possibly a duplicate, holds it.
-    pub fn try_enter(&self, partition: PartitionId) -> Result<OwnedMutexGuard<Option<T>>> {
-        let busy = |_| Error::busy(format!("partition {partition} is at work for another step"), GC_RETRY_MS);
+    pub fn try_lock_state(&self, partition: PartitionId) -> Result<OwnedMutexGuard<Option<T>>> {
+        let busy = |_| Error::busy(format!("partition {partition} is busy with another step"), GC_RETRY_MS);
         self.content(partition).try_lock_owned().map_err(busy)
     }
 
@@ -48,12 +48,12 @@ impl<T> PartitionStates<T> {
 
     fn content(&self, partition: PartitionId) -> Arc<tokio::sync::Mutex<Option<T>>> {
         let (mut entries, now) = (self.lock(), env::time::now());
-        let entry = entries.entry(partition).or_insert_with(|| Held { content: Arc::default(), used: now });
+        let entry = entries.entry(partition).or_insert_with(|| Entry { content: Arc::default(), used: now });
         entry.used = now;
         entry.content.clone()
     }
 
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<PartitionId, Held<T>>> {
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<PartitionId, Entry<T>>> {
         self.0.lock().expect("lock poisoned")
     }
 }

@@ -41,10 +41,10 @@ pub fn plan(ledger: &GcLedger, cycle: GcEpoch, now: Millis, times: &Times) -> Op
         return None;
     }
     let haste = haste.unwrap_or_default();
-    let is_over = |ended: Millis| ended.plus(times.grace_ms) <= now;
+    let is_past_grace = |ended: Millis| ended.plus(times.grace_ms) <= now;
     let condemned_by = match haste.without_grace {
         true => Some(GcEpoch(cycle.0.saturating_sub(1))),
-        false => ledger.cycles.iter().rev().find(|done| is_over(done.ended)).map(|done| done.cycle),
+        false => ledger.cycles.iter().rev().find(|done| is_past_grace(done.ended)).map(|done| done.cycle),
     };
     // Nothing is condemned in cycle 0.
     Some(Plan { condemned_by: condemned_by.unwrap_or_default(), force: haste.force })
@@ -67,8 +67,8 @@ pub fn next_s(ledger: &GcLedger, now: Millis, times: &Times) -> Option<u64> {
 
 /// Bytes that became unreferenced without having been released; 0 within the tolerance. Catches a table
 /// missed by the mark phase before any data is lost.
-pub fn excess(ledger: &GcLedger, weighed: &GcTally, released: u64) -> u64 {
-    let excess = (ledger.abandoned + weighed.abandoned).saturating_sub(released);
+pub fn excess(ledger: &GcLedger, measured: &GcTally, released: u64) -> u64 {
+    let excess = (ledger.abandoned + measured.abandoned).saturating_sub(released);
     if excess > GC_EXCESS_SIZE_MAX { excess } else { 0 }
 }
 

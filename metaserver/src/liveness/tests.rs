@@ -50,7 +50,7 @@ pub(super) fn map() -> ClusterMap {
 }
 
 /// A heartbeat that reports the given disks.
-fn reports_of(node: u64, disks: &[(u32, DiskState)]) -> Heartbeat {
+fn reporting(node: u64, disks: &[(u32, DiskState)]) -> Heartbeat {
     let report = |state| DiskReport { state, ..DiskReport::default() };
     Heartbeat {
         node: NodeId(node),
@@ -72,8 +72,8 @@ fn reports_of(node: u64, disks: &[(u32, DiskState)]) -> Heartbeat {
 }
 
 /// A heartbeat that agrees with the map.
-fn same(node: u64) -> Heartbeat {
-    reports_of(node, if node == 1 { &[(1, DiskState::Healthy), (2, DiskState::ReadOnly)] } else { &[] })
+fn unchanged(node: u64) -> Heartbeat {
+    reporting(node, if node == 1 { &[(1, DiskState::Healthy), (2, DiskState::ReadOnly)] } else { &[] })
 }
 
 /// The same heartbeat from the `count`-th process to open the node's store.
@@ -103,7 +103,7 @@ fn check(heard: Vec<(u64, Heartbeat)>, now_ms: u64, want: &[&str]) {
 
 #[test]
 fn a_node_is_down_after_a_silence() {
-    let both = |one, two| vec![(one, same(1)), (two, same(2))];
+    let both = |one, two| vec![(one, unchanged(1)), (two, unchanged(2))];
     check(both(5000, 5000), 5000, &[]);
     check(both(5000, 3500), 5000, &[]);
     check(both(5000, 3499), 5000, &["2 down 2/102 []"]);
@@ -116,35 +116,40 @@ fn a_node_is_down_after_a_silence() {
 fn a_new_leader_does_not_mistake_missing_heartbeats_for_silence() {
     check(vec![], 0, &[]);
     check(vec![], 1500, &[]);
-    check(vec![(1400, same(1))], 1501, &["2 down 2/102 []"]);
+    check(vec![(1400, unchanged(1))], 1501, &["2 down 2/102 []"]);
     check(vec![], 1501, &["1 down 1/101 []", "2 down 2/102 []"]);
 }
 
 #[test]
 fn a_node_is_up_again_after_a_heartbeat() {
-    check(vec![(0, same(1)), (0, same(2)), (0, same(3))], 1500, &["3 up 3/103 []"]);
-    check(vec![(0, same(1)), (0, same(2)), (0, same(3))], 1501, &["1 down 1/101 []", "2 down 2/102 []"]);
+    check(vec![(0, unchanged(1)), (0, unchanged(2)), (0, unchanged(3))], 1500, &["3 up 3/103 []"]);
+    check(
+        vec![(0, unchanged(1)), (0, unchanged(2)), (0, unchanged(3))],
+        1501,
+        &["1 down 1/101 []", "2 down 2/102 []"],
+    );
 }
 
 #[test]
 fn the_map_follows_addresses() {
-    let native = started(1, Heartbeat { native: address(9), ..same(1) });
-    let control = started(1, Heartbeat { control: address(9), ..same(2) });
+    let native = started(1, Heartbeat { native: address(9), ..unchanged(1) });
+    let control = started(1, Heartbeat { control: address(9), ..unchanged(2) });
     check(vec![(0, native.clone()), (0, control)], 100, &["1 up 9/101 [2]", "2 up 2/9 []"]);
     // An address from a stale heartbeat is ignored.
-    check(vec![(0, native), (5000, same(2))], 5000, &["1 down 1/101 []"]);
+    check(vec![(0, native), (5000, unchanged(2))], 5000, &["1 down 1/101 []"]);
 }
 
 /// Node 2 and a running clone send heartbeats alternately.
 #[test]
 fn a_copy_of_a_node_does_not_move_it() {
-    let node = same(2);
-    let copy = || Heartbeat { native: address(9), ..same(2) };
+    let node = unchanged(2);
+    let copy = || Heartbeat { native: address(9), ..unchanged(2) };
     let turns = |first: Heartbeat, second: Heartbeat| -> Vec<(u64, Heartbeat)> {
         (0..20).map(|turn| (turn * 300, if turn % 2 == 0 { first.clone() } else { second.clone() })).collect()
     };
-    let rest =
-        |heard: Vec<(u64, Heartbeat)>| [heard, (0..20).map(|turn| (turn * 300, same(1))).collect()].concat();
+    let rest = |heard: Vec<(u64, Heartbeat)>| {
+        [heard, (0..20).map(|turn| (turn * 300, unchanged(1))).collect()].concat()
+    };
     let check = |heard: Vec<(u64, Heartbeat)>, want: &[&str]| {
         let mut heard = rest(heard);
         heard.sort_by_key(|(ms, _)| *ms);
@@ -184,18 +189,18 @@ fn report(partition: u32) -> PartitionReport {
 #[test]
 fn the_newest_leader_determines_the_voters() {
     let mut liveness = Liveness::new(SINCE_MS);
-    let mut reports_of = |ms, node, term, leading, voters: &[u64]| {
+    let mut reporting = |ms, node, term, leading, voters: &[u64]| {
         let voters = voters.iter().map(|id| ReplicaId::new(NodeId(*id), 1)).collect();
         let report = PartitionReport { term, leading, voters, ..report(3) };
-        liveness.heard(SINCE_MS + ms, Heartbeat { partitions: vec![report], ..same(node) }, &map());
+        liveness.heard(SINCE_MS + ms, Heartbeat { partitions: vec![report], ..unchanged(node) }, &map());
         let found = liveness.voters(SINCE_MS + ms).remove(&PartitionId(3))?;
         Some(found.into_iter().map(|replica| replica.node().0).collect::<Vec<_>>())
     };
-    assert_eq!(reports_of(0, 1, 7, false, &[1, 2, 3]), None, "a follower's report does not count");
-    assert_eq!(reports_of(100, 2, 5, true, &[1, 2]), Some(vec![1, 2]));
-    assert_eq!(reports_of(200, 1, 7, true, &[1, 3]), Some(vec![1, 3]));
-    assert_eq!(reports_of(300, 2, 5, true, &[1, 2]), Some(vec![1, 3]));
-    assert_eq!(reports_of(1800, 2, 5, true, &[1, 2]), Some(vec![1, 2]), "the other is silent");
+    assert_eq!(reporting(0, 1, 7, false, &[1, 2, 3]), None, "a follower's report does not count");
+    assert_eq!(reporting(100, 2, 5, true, &[1, 2]), Some(vec![1, 2]));
+    assert_eq!(reporting(200, 1, 7, true, &[1, 3]), Some(vec![1, 3]));
+    assert_eq!(reporting(300, 2, 5, true, &[1, 2]), Some(vec![1, 3]));
+    assert_eq!(reporting(1800, 2, 5, true, &[1, 2]), Some(vec![1, 2]), "the other is silent");
 }
 
 #[test]
@@ -204,7 +209,7 @@ fn a_replica_is_behind_until_it_reaches_its_catch_up_target() {
     let map = map();
     let mut behind = |ms, node, applied| {
         let report = PartitionReport { applied, ..report(3) };
-        liveness.heard(SINCE_MS + ms, Heartbeat { partitions: vec![report], ..same(node) }, &map);
+        liveness.heard(SINCE_MS + ms, Heartbeat { partitions: vec![report], ..unchanged(node) }, &map);
         liveness.behind_ms(NodeId(node), SINCE_MS + ms).get(&PartitionId(3)).copied()
     };
     // However fast the newest replica advances, the comparison uses its earlier position.
@@ -229,7 +234,7 @@ fn a_replica_is_behind_until_it_reaches_its_catch_up_target() {
 
 #[test]
 fn the_map_follows_disks() {
-    let one = |disks: &[(u32, DiskState)], want: &[&str]| check(vec![(0, reports_of(1, disks))], 100, want);
+    let one = |disks: &[(u32, DiskState)], want: &[&str]| check(vec![(0, reporting(1, disks))], 100, want);
     one(&[(1, DiskState::Healthy), (2, DiskState::ReadOnly)], &[]);
     one(&[(1, DiskState::ReadOnly), (2, DiskState::ReadOnly)], &["1 up 1/101 [1, 2]"]);
     one(&[(1, DiskState::ReadOnly), (2, DiskState::Healthy)], &["1 up 1/101 [1]"]);
@@ -239,12 +244,12 @@ fn the_map_follows_disks() {
 /// Disks that a node omits stay unchanged, and its reports on other nodes' disks are ignored.
 #[test]
 fn unreported_and_foreign_disks_are_left_unchanged() {
-    let one = |disks: &[(u32, DiskState)], want: &[&str]| check(vec![(0, reports_of(1, disks))], 100, want);
+    let one = |disks: &[(u32, DiskState)], want: &[&str]| check(vec![(0, reporting(1, disks))], 100, want);
     one(&[(2, DiskState::ReadOnly)], &[]);
     one(&[], &[]);
     one(&[(1, DiskState::Healthy), (2, DiskState::ReadOnly), (7, DiskState::Healthy)], &[]);
     one(&[(1, DiskState::Healthy), (2, DiskState::ReadOnly), (7, DiskState::ReadOnly)], &[]);
-    check(vec![(0, reports_of(2, &[(1, DiskState::ReadOnly)]))], 100, &[]);
+    check(vec![(0, reporting(2, &[(1, DiskState::ReadOnly)]))], 100, &[]);
 }
 
 /// A new node's grace period starts when it joins, however long the leader has been listening.
@@ -265,8 +270,8 @@ fn a_joining_node_gets_time_to_confirm() {
 /// Two processes claim to be node 1: one participates, and the other's store was rejected.
 #[test]
 fn a_store_is_held_by_the_participating_process() {
-    let first = started(1, Heartbeat { native: address(7), ..same(1) });
-    let second = Heartbeat { native: address(8), ..same(1) };
+    let first = started(1, Heartbeat { native: address(7), ..unchanged(1) });
+    let second = Heartbeat { native: address(8), ..unchanged(1) };
     let mut liveness = Liveness::new(SINCE_MS);
     liveness.heard(SINCE_MS, second.clone(), &map());
     assert_eq!(liveness.holder(NodeId(1), SINCE_MS), None);
@@ -281,20 +286,20 @@ fn a_store_is_held_by_the_participating_process() {
 /// With a storage node and its clone, one is accepted and the duplicate is reported.
 #[test]
 fn a_cloned_node_is_detected() {
-    let at = |port| Heartbeat { native: address(port), ..same(1) };
+    let at = |port| Heartbeat { native: address(port), ..unchanged(1) };
     let mut liveness = Liveness::new(SINCE_MS);
-    assert!(liveness.heard(SINCE_MS, same(1), &map()));
+    assert!(liveness.heard(SINCE_MS, unchanged(1), &map()));
     assert_eq!(liveness.copy_of(NodeId(1), SINCE_MS), None);
     assert!(!liveness.heard(SINCE_MS + 100, at(8), &map()));
-    assert!(liveness.heard(SINCE_MS + 200, same(1), &map()));
+    assert!(liveness.heard(SINCE_MS + 200, unchanged(1), &map()));
     assert_eq!(liveness.copy_of(NodeId(1), SINCE_MS + 200), Some(address(8)));
-    assert_eq!(liveness.address_of(NodeId(1)), Some(same(1).native));
+    assert_eq!(liveness.address_of(NodeId(1)), Some(unchanged(1).native));
     assert_eq!(liveness.copy_of(NodeId(1), SINCE_MS + 101 + NODE_SILENCE_MS_MAX), None, "it was stopped");
 }
 
 #[test]
 fn nodes_that_are_not_in_the_map_change_nothing() {
-    check(vec![(0, same(9))], 100, &[]);
+    check(vec![(0, unchanged(9))], 100, &[]);
 }
 
 /// A silent node could be running any build.
@@ -306,7 +311,7 @@ fn the_common_level_is_that_of_the_oldest_build() {
     let check = |heard: &[(u64, u64, u32)], now_ms, want: Option<u32>| {
         let mut liveness = Liveness::new(SINCE_MS);
         for (ms, node, level) in heard {
-            let heartbeat = Heartbeat { level: FeatureLevel(*level), ..same(*node) };
+            let heartbeat = Heartbeat { level: FeatureLevel(*level), ..unchanged(*node) };
             liveness.heard(SINCE_MS + ms, heartbeat, &map);
         }
         assert_eq!(liveness.level(SINCE_MS + now_ms, &map), want.map(FeatureLevel), "{heard:?}");
@@ -325,8 +330,8 @@ fn the_common_level_is_that_of_the_oldest_build() {
 fn the_last_report_is_remembered_with_its_age() {
     let mut liveness = Liveness::new(SINCE_MS);
     assert_eq!(liveness.last(NodeId(1), SINCE_MS), None);
-    liveness.heard(SINCE_MS, same(1), &map());
-    liveness.heard(SINCE_MS + 100, reports_of(1, &[]), &map());
-    assert_eq!(liveness.last(NodeId(1), SINCE_MS + 150), Some((50, &reports_of(1, &[]))));
+    liveness.heard(SINCE_MS, unchanged(1), &map());
+    liveness.heard(SINCE_MS + 100, reporting(1, &[]), &map());
+    assert_eq!(liveness.last(NodeId(1), SINCE_MS + 150), Some((50, &reporting(1, &[]))));
     assert_eq!(liveness.last(NodeId(2), SINCE_MS + 150), None);
 }

@@ -24,13 +24,13 @@ pub struct Person {
 }
 
 /// The default for `login_claim`.
-const USUAL_CLAIM: &str = "preferred_username";
+const DEFAULT_LOGIN_CLAIM: &str = "preferred_username";
 /// The email claim, which counts only if verified.
 const EMAIL: &str = "email";
 const EMAIL_VERIFIED: &str = "email_verified";
 
 /// Whether the ID token lacks needed claims. Many providers return the rest only from UserInfo.
-pub(super) fn lack(claims: &Value, config: &ProviderConfig) -> bool {
+pub(super) fn are_incomplete(claims: &Value, config: &ProviderConfig) -> bool {
     let wanted = [&config.login_claim[..], &config.groups_claim, "name", EMAIL];
     wanted.into_iter().any(|name| !name.is_empty() && claims[name].is_null())
 }
@@ -78,18 +78,20 @@ pub(super) fn person(claims: &Value, config: &ProviderConfig) -> Result<Person> 
 /// Describes the source of a name, for error messages.
 fn source(claim: &str) -> String {
     match claim {
-        USUAL_CLAIM => format!("the provider's `{claim}`"),
-        _ => format!("the provider's `{claim}`, which `login_claim` names in place of `{USUAL_CLAIM}`"),
+        DEFAULT_LOGIN_CLAIM => format!("the provider's `{claim}`"),
+        _ => {
+            format!("the provider's `{claim}`, which `login_claim` names in place of `{DEFAULT_LOGIN_CLAIM}`")
+        }
     }
 }
 
 /// The listed groups, or `None` if unknown: for a user in too many groups, Entra ID lists none and only
 /// signals the overage. Invalid group names are ignored. Accepts paths (`/design`) and objects keyed by name.
 fn groups(claims: &Value, claim: &str) -> Option<Vec<GroupName>> {
-    let is_cut_off = claims["hasgroups"] == true || !claims["_claim_names"][claim].is_null();
+    let has_overage = claims["hasgroups"] == true || !claims["_claim_names"][claim].is_null();
     let names: Vec<&str> = match &claims[claim] {
         Value::Null => return None,
-        Value::Array(names) if !(names.is_empty() && is_cut_off) => {
+        Value::Array(names) if !(names.is_empty() && has_overage) => {
             names.iter().filter_map(Value::as_str).collect()
         }
         Value::Array(_) => return None,
@@ -122,7 +124,7 @@ mod tests {
     use types::ErrorKind;
 
     use super::*;
-    use crate::provider::testing::config_of_chosen_names as config;
+    use crate::provider::testing::config_with_user_chosen_names as config;
 
     fn of(claims: Value) -> Person {
         person(&claims, &config()).unwrap()
@@ -198,7 +200,7 @@ mod tests {
     #[test]
     fn missing_claims_are_added_for_the_same_user() {
         let mut claims = json!({ "sub": "7", "email": "a@b" });
-        assert!(lack(&claims, &config()));
+        assert!(are_incomplete(&claims, &config()));
         add(&mut claims, json!({ "sub": "8", "preferred_username": "eve" }));
         let more = json!({ "sub": "7", "preferred_username": "ann", "email": "c@d", "email_verified": true, "groups": [] });
         add(&mut claims, more);

@@ -24,11 +24,11 @@ const SECRET: &str = "s3cret";
 
 /// Configuration with administrator-assigned login names.
 pub fn config() -> ProviderConfig {
-    ProviderConfig { login_claim: "uid".to_owned(), ..config_of_chosen_names() }
+    ProviderConfig { login_claim: "uid".to_owned(), ..config_with_user_chosen_names() }
 }
 
 /// Configuration with user-chosen login names.
-pub fn config_of_chosen_names() -> ProviderConfig {
+pub fn config_with_user_chosen_names() -> ProviderConfig {
     ProviderConfig {
         issuer: ISSUER.to_owned(),
         client_id: "cloudsync".to_owned(),

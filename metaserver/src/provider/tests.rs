@@ -6,7 +6,7 @@ use env::time::sleep;
 use serde_json::{Value, json};
 use types::ErrorKind;
 
-use super::testing::{FakeProvider, begin, config_of_chosen_names as config};
+use super::testing::{FakeProvider, begin, config_with_user_chosen_names as config};
 use super::*;
 
 struct Bench {

@@ -54,11 +54,11 @@ pub fn open(token: &str, keys: &[CoreJsonWebKey]) -> Result<Value, TokenError> {
         algorithm.filter(|algorithm| ALGORITHMS.contains(algorithm)).ok_or(TokenError::Signature)?;
     let signed = &token[..token.rfind('.').unwrap_or(0)];
     // The header's key id only selects candidate keys; it is not trusted.
-    let is_meant = |key: &&CoreJsonWebKey| match (head["kid"].as_str(), key.key_id()) {
+    let is_candidate = |key: &&CoreJsonWebKey| match (head["kid"].as_str(), key.key_id()) {
         (Some(wanted), Some(name)) => name.as_str() == wanted,
         _ => true,
     };
-    let mut keys = keys.iter().filter(is_meant);
+    let mut keys = keys.iter().filter(is_candidate);
     let is_signed = keys.any(|key| key.verify_signature(&algorithm, signed.as_bytes(), &signature).is_ok());
     is_signed.then_some(claims).ok_or(TokenError::Signature)
 }

@@ -56,15 +56,15 @@ impl Accounts {
         let CreateAccount { login, tenant, name, email, password, quota } = request;
         check_label(&name)?;
         check_label(&email)?;
-        self.server.expect_key(tenant).await?;
-        let made_up = password.is_none().then(|| readable(&self.server.env.random.bytes()));
-        let text = password.or(made_up.clone()).expect("one of them is there");
+        self.server.wait_for_key(tenant).await?;
+        let generated = password.is_none().then(|| readable(&self.server.env.random.bytes()));
+        let text = password.or(generated.clone()).expect("the password is either given or generated");
         let password = self.passwords.hash(text, self.server.env.random.bytes()).await?;
         let partition = self.server.login_partition(&login);
         let new = NewAccount { login, tenant, name, email, password, quota };
         let changed = self.server.change_people(partition, by, PeopleChange::CreateAccount(new)).await?;
         let home = changed.home.ok_or_else(|| Error::internal("an account was created without a home"))?;
-        Ok(AccountCreated { home, password: made_up, alike: changed.alike })
+        Ok(AccountCreated { home, password: generated, alike: changed.alike })
     }
 
     /// Creates an account for an invited user.
@@ -142,7 +142,7 @@ impl Accounts {
         is_admin: bool,
         device: Option<DeviceId>,
     ) -> Result<(Vec<AccountEdit>, Vec<String>)> {
-        let only_admin = |edits| match is_admin {
+        let require_admin = |edits| match is_admin {
             true => Ok((edits, Vec::new())),
             false => Err(Error::denied("only an administrator may do this")),
         };
@@ -151,20 +151,23 @@ impl Accounts {
                 name.iter().chain(&email).try_for_each(|text| check_label(text))?;
                 Ok((vec![AccountEdit::Describe { name, email }], Vec::new()))
             }
-            AccountChange::SetQuota(limit) => only_admin(vec![AccountEdit::SetQuota(limit)]),
-            AccountChange::Disable => only_admin(vec![AccountEdit::SetState(AccountState::Disabled)]),
-            AccountChange::Enable => only_admin(vec![AccountEdit::SetState(AccountState::Active)]),
+            AccountChange::SetQuota(limit) => require_admin(vec![AccountEdit::SetQuota(limit)]),
+            AccountChange::Disable => require_admin(vec![AccountEdit::SetState(AccountState::Disabled)]),
+            AccountChange::Enable => require_admin(vec![AccountEdit::SetState(AccountState::Active)]),
             AccountChange::Delete => {
                 let until = self.server.env.clock.wall().plus(ACCOUNT_GRACE_MS);
                 let state = AccountEdit::SetState(AccountState::Deleted(until));
-                only_admin(vec![AccountEdit::SignOut { keep: None }, state])
+                require_admin(vec![AccountEdit::SignOut { keep: None }, state])
             }
             AccountChange::Reset => {
                 let password = readable(&self.server.env.random.bytes());
                 let hash = self.passwords.hash(password.clone(), self.server.env.random.bytes()).await?;
                 let set = AccountEdit::SetPassword { hash, is_temporary: true };
-                let (edits, _) =
-                    only_admin(vec![set, AccountEdit::SetCodes(None), AccountEdit::SignOut { keep: None }])?;
+                let (edits, _) = require_admin(vec![
+                    set,
+                    AccountEdit::SetCodes(None),
+                    AccountEdit::SignOut { keep: None },
+                ])?;
                 Ok((edits, vec![password]))
             }
             AccountChange::ChangePassword { old, new } => {
@@ -187,7 +190,7 @@ impl Accounts {
                 let set = AccountEdit::SetPassword { hash, is_temporary: false };
                 Ok((vec![set, AccountEdit::SignOut { keep: device }], Vec::new()))
             }
-            AccountChange::Link => unreachable!("link_account() does that"),
+            AccountChange::Link => unreachable!("handled by link_account()"),
             AccountChange::UseCodes { code, sealed } => {
                 let secret = self.sign_ins.open_code_secret(login, &sealed)?;
                 let Some(CodeUsed::Step(used)) =
@@ -267,7 +270,7 @@ impl Accounts {
         let add = PeopleChange::AddDevice { login: login.clone(), device, code: None };
         let changed =
             self.server.change_people(self.server.login_partition(login), actor(caller), add).await?;
-        changed.device.ok_or_else(|| Error::internal("a token was made without an id"))
+        changed.device.ok_or_else(|| Error::internal("a token was created without an id"))
     }
 
     pub(super) async fn expire_device(
@@ -309,7 +312,7 @@ impl Accounts {
         let gone = device.filter(|id| id.slot() == slot).map(About::Device);
         let remove = PeopleChange::RemoveDevice { login, device };
         let changed = self.server.change_people(partition, actor(caller), remove).await;
-        let changed = self.server.or_announce_again(partition, gone, changed).await?;
+        let changed = self.server.republish_if_not_found(partition, gone, changed).await?;
         Ok(AccountChanged {
             secrets: Vec::new(),
             told: self.server.publish_revocations(partition, &changed).await?,
@@ -324,7 +327,7 @@ impl Metaserver {
 
     /// Waits for the tenant's key, without which nothing can be stored. A new tenant's key takes a moment to
     /// arrive.
-    pub(super) async fn expect_key(&self, tenant: TenantId) -> Result<()> {
+    pub(super) async fn wait_for_key(&self, tenant: TenantId) -> Result<()> {
         let deadline = env::time::now() + NODE_HEARTBEAT_PERIOD * 5;
         loop {
             match self.keys()?.current(tenant) {

@@ -30,7 +30,7 @@ impl BackupSource {
 
     pub(super) async fn back_up(&self, caller: &Caller, request: BackUp) -> Result<BackupStepDone> {
         match acting_node(&caller.identity) {
-            Ok(node) => self.server.must_hold_metadata(node)?,
+            Ok(node) => self.server.require_meta_node(node)?,
             Err(_) => authorize(&caller.identity, Action::AdministerCluster)?,
         }
         let BackUp { partition, backup, step } = request;
@@ -54,7 +54,7 @@ impl BackupSource {
     }
 
     async fn capture(&self, key: (u64, PartitionId)) -> Result<Captured> {
-        let Some(held) = self.captures.take_held(key) else { return Ok(self.captures.find(key)?.captured) };
+        let Some(held) = self.captures.take_pause(key) else { return Ok(self.captures.find(key)?.captured) };
         let (state, commands) = self.server.group(key.1)?.capture(held).await?;
         let derivation = match &self.server.keychain.unlocking.how {
             Unlock::Passphrase(derivation) => Some(*derivation),

@@ -38,9 +38,9 @@ impl Metaserver {
 
     /// Creates a namespace, or returns the existing one if the owner matches.
     pub(super) async fn put_namespace(&self, name: NamespaceName, owner: String) -> Result<NamespaceId> {
-        let (slot, whose) = (name_slot(&name), owner.clone());
+        let (slot, quota_owner) = (name_slot(&name), owner.clone());
         let command = NamespaceCommand::Create { name, owner, tenant: TenantId::FIRST };
-        self.propose_with_quota(slot, &whose, 0, command).await
+        self.propose_with_quota(slot, &quota_owner, 0, command).await
     }
 
     pub(super) async fn find_namespace(
@@ -73,20 +73,20 @@ impl Metaserver {
             ));
         }
         if authorize(caller.who(), Action::AdministerCluster).is_err() {
-            self.must_know(head.tenant, &owner).await?;
+            self.require_known_user(head.tenant, &owner).await?;
         }
         let bytes = self
             .group(partition)?
             .read_snapshot(|state, _| namespace::fetch_namespace(&served(state), namespace))?
             .totals
             .bytes;
-        let losers = move |state: &State| namespace::users_above(state, namespace);
-        let mut losers = self.read_newest(&self.group(partition)?, losers).await?;
-        losers.extend(before);
+        let former_users = move |state: &State| namespace::users_above(state, namespace);
+        let mut former_users = self.read_newest(&self.group(partition)?, former_users).await?;
+        former_users.extend(before);
         let command = NamespaceCommand::SetOwner { namespace, owner: owner.clone() };
         let () = self.propose_with_quota(namespace.slot(), &owner, bytes, command).await?;
         self.note(caller, "namespace.owner", &format!("id:{namespace} to {owner}"));
-        self.revoke_former_access(partition, head.tenant, &losers).await.map(drop)
+        self.revoke_former_access(partition, head.tenant, &former_users).await.map(drop)
     }
 
     pub(super) async fn delete_namespace(&self, caller: &Caller, request: DeleteNamespace) -> Result<()> {
@@ -111,12 +111,12 @@ impl Metaserver {
         &self,
         partition: PartitionId,
         tenant: TenantId,
-        losers: &BTreeSet<Principal>,
+        former_users: &BTreeSet<Principal>,
     ) -> Result<Told> {
         if !self.has_people() {
             return Ok(Told::default());
         }
-        let about: Vec<About> = losers.iter().filter_map(|who| About::of(tenant, who)).collect();
+        let about: Vec<About> = former_users.iter().filter_map(|who| About::of(tenant, who)).collect();
         let index = self.group(partition)?.applied();
         self.publish_revocations(partition, &PeopleChanged { about, index, ..PeopleChanged::default() }).await
     }

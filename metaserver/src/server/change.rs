@@ -12,7 +12,7 @@ impl Metaserver {
     /// Computes a change's consequences and proposes both. Changes are serialized, so a conflict requires two
     /// leaders.
     pub(super) async fn change_map(&self, change: MapChange) -> Result<MapChanged> {
-        self.must_lead_root()?;
+        self.require_root_leader()?;
         let _one = self.changing.lock().await;
         let mut tries = 1;
         loop {

@@ -20,7 +20,7 @@ use crate::liveness::Liveness;
 impl Metaserver {
     pub(super) async fn heartbeat(&self, caller: &Caller, mut heartbeat: Heartbeat) -> Result<HeartbeatSeen> {
         authorize(&caller.identity, Action::ActFor(heartbeat.node))?;
-        self.must_lead_root()?;
+        self.require_root_leader()?;
         let roles = self.roles_of(heartbeat.node)?;
         let root = self.root()?;
         root.read(|state| root::check_build(state, heartbeat.level))?;
@@ -28,7 +28,7 @@ impl Metaserver {
         let holds_metadata = heartbeat.stamp.is_some();
         if holds_metadata && !roles.contains(&Role::Meta) {
             return Err(Error::denied(format!(
-                "node {} has joined without metadata: it speaks for no store",
+                "node {} has joined without metadata: it cannot report a store",
                 heartbeat.node
             )));
         }
@@ -37,7 +37,9 @@ impl Metaserver {
         let revoked = root.read(|state| root::revoked(state, heartbeat.revoked_version))?;
         let refused = match &heartbeat.stamp {
             Some(stamp) if stamp.replica.node() == heartbeat.node => self.host.meet(stamp)?,
-            Some(stamp) => Some(format!("node {} speaks for replica {}", heartbeat.node, stamp.replica)),
+            Some(stamp) => {
+                Some(format!("node {} reported the stamp of replica {}", heartbeat.node, stamp.replica))
+            }
             None => None,
         };
         if refused.is_some() {
@@ -49,9 +51,9 @@ impl Metaserver {
         let now_ms = self.now_ms();
         let map = self.map.borrow();
         let liveness = liveness.get_or_insert_with(|| Liveness::new(now_ms));
-        let (node, speaks) = (heartbeat.node, holds_metadata);
+        let (node, has_stamp) = (heartbeat.node, holds_metadata);
         // A cloned metadata store is detected by its stamp.
-        if !liveness.heard(now_ms, heartbeat, &map) && !speaks {
+        if !liveness.heard(now_ms, heartbeat, &map) && !has_stamp {
             let other = liveness.address_of(node).map(|address| format!(" at {address}")).unwrap_or_default();
             return Err(Error::conflict(format!(
                 "another process{other} is running as node {node}: stop it, or this one. Copying a data directory does not create a new node"
@@ -73,7 +75,7 @@ impl Metaserver {
     ) -> Result<StoreRegistered> {
         let RegisterStore { node, store } = request;
         authorize(&caller.identity, Action::ActFor(node))?;
-        self.must_lead_root()?;
+        self.require_root_leader()?;
         self.refuse_second_store(node)?;
         self.change_map(MapChange::RegisterStore { node, store }).await?;
         let map = self.current_map()?;
@@ -123,7 +125,8 @@ impl Metaserver {
 
     pub(super) async fn fetch_status(&self, caller: &Caller, _: FetchStatus) -> Result<ClusterStatus> {
         authorize(&caller.identity, Action::ViewCluster)?;
-        let map = self.read_newest(&self.root()?, |state| root::map(state)).await?.ok_or_else(unfounded)?;
+        let map =
+            self.read_newest(&self.root()?, |state| root::map(state)).await?.ok_or_else(not_initialised)?;
         let (now_ms, wall) = (self.now_ms(), self.env.clock.wall());
         let liveness = self.liveness.lock().expect("lock poisoned");
         let status = |id: &NodeId| {
@@ -162,10 +165,10 @@ impl Metaserver {
         let node = acting_node(&caller.identity)?;
         let map = self.current_map()?;
         // A disk absent from the map has no slots, so ignore it.
-        let is_anothers = |disk: &DiskId| map.disks.get(disk).is_some_and(|info| info.node != node);
-        if let Some(filled) = request.slots.iter().find(|filled| is_anothers(&filled.disk)) {
+        let is_foreign = |disk: &DiskId| map.disks.get(disk).is_some_and(|info| info.node != node);
+        if let Some(filled) = request.slots.iter().find(|filled| is_foreign(&filled.disk)) {
             return Err(Error::denied(format!(
-                "node {node} may not speak for disk {}: only its own node may",
+                "node {node} may not report on disk {}: only its own node may",
                 filled.disk
             )));
         }
@@ -176,7 +179,7 @@ impl Metaserver {
         self.change_map(MapChange::FinishSync { slots }).await.map(drop)
     }
 
-    pub(super) fn must_lead_root(&self) -> Result<()> {
+    pub(super) fn require_root_leader(&self) -> Result<()> {
         if self.root()?.is_leader() {
             return Ok(());
         }
@@ -184,7 +187,7 @@ impl Metaserver {
     }
 
     pub(super) fn current_map(&self) -> Result<ClusterMap> {
-        self.root()?.read(|state| root::map(state))?.ok_or_else(unfounded)
+        self.root()?.read(|state| root::map(state))?.ok_or_else(not_initialised)
     }
 }
 
@@ -199,6 +202,6 @@ fn ahead(time: Millis, of: Millis) -> i64 {
     if time >= of { ms(time.since(of)) } else { -ms(of.since(time)) }
 }
 
-pub(super) fn unfounded() -> Error {
+pub(super) fn not_initialised() -> Error {
     Error::unavailable("the cluster is still being initialised")
 }

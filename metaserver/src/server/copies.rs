@@ -53,19 +53,20 @@ impl Metaserver {
             }
         }
         let mut pending = FuturesUnordered::from_iter(batches.into_iter().map(
-            |((region, partition), places)| async move {
-                let chunks = places.iter().map(|at| request.chunks[*at]).collect();
+            |((region, partition), positions)| async move {
+                let chunks = positions.iter().map(|at| request.chunks[*at]).collect();
                 let question = Request::of(&PinLocal(Pin { partition, scope, chunks }), Bytes::new());
                 let reply = self.links.ask(partition, question, REMOTE_PIN_TIMEOUT).await;
-                (region, places, reply.and_then(|reply| reply.answer::<PinLocal>()))
+                (region, positions, reply.and_then(|reply| reply.answer::<PinLocal>()))
             },
         ));
         let (mut both, deadline) = (vec![None; local.len()], env::time::now() + REMOTE_PIN_TIMEOUT);
         while both.iter().flatten().count() < local.iter().flatten().count()
-            && let Ok(Some((region, places, pinned))) = env::time::timeout_at(deadline, pending.next()).await
+            && let Ok(Some((region, positions, pinned))) =
+                env::time::timeout_at(deadline, pending.next()).await
         {
             for (at, remote) in
-                places.into_iter().zip(pinned.map(|pinned| pinned.receipts).unwrap_or_default())
+                positions.into_iter().zip(pinned.map(|pinned| pinned.receipts).unwrap_or_default())
             {
                 let remote = if Mutant::PinInOneRegion.is_planted() { local[at] } else { remote };
                 let Some((mut receipt, remote)) = local[at].zip(remote) else { continue };
@@ -78,7 +79,7 @@ impl Metaserver {
     }
 
     /// Returns once the content has the copies that the namespace requires at a commit.
-    pub(super) async fn secure_content(
+    pub(super) async fn ensure_copies(
         &self,
         group: &Group,
         id: NamespaceId,
@@ -92,13 +93,14 @@ impl Metaserver {
         let (map, policy) =
             (self.map.borrow().clone(), group.read(|state| namespace::content_policy(state, id))?);
         let (copies, writable) = (policy.copies_at_commit().min(map.copies_max()), map.writable_regions());
-        let mut short = References::default();
+        let mut under_replicated = References::default();
         for (manifest, coverage) in content {
             if coverage.copies() < copies || !coverage.regions().all(|region| writable.contains(&region)) {
-                short.add(manifest);
+                under_replicated.add(manifest);
             }
         }
-        if short == References::default() || self.copier.job(short, copies)?.await? == 0 {
+        if under_replicated == References::default() || self.copier.job(under_replicated, copies)?.await? == 0
+        {
             return Ok(());
         }
         Err(Error::unavailable("the content is in a region that does not answer: upload it again"))
@@ -120,7 +122,7 @@ impl Metaserver {
         caller: &Caller,
         request: LocateChunks,
     ) -> Result<ChunksLocated> {
-        self.must_hold_metadata(acting_node(&caller.identity)?)?;
+        self.require_meta_node(acting_node(&caller.identity)?)?;
         let LocateChunks { partition, chunks } = request;
         check_count(chunks.len(), PIN_COUNT_MAX)?;
         let group = self.group(partition)?;

@@ -93,7 +93,7 @@ impl Enrollment {
             self.server.change_map(MapChange::SetNodes { changes: vec![up] }).await?;
         }
         let certificate = self.sign(&secrets, &join.request, Identity::Node(id), issued)?;
-        info!(node = %id, serial = %issued.serial, "a node joins");
+        info!(node = %id, serial = %issued.serial, "a node joined");
         let map = self.server.current_map()?;
         assert!(map.nodes.contains_key(&id), "a command is applied here before it is answered (I-LIN)");
         Ok(Joined { node: id, cluster: map.cluster, certificate, secret: secrets.secret, unlock, map })
@@ -184,7 +184,7 @@ impl Enrollment {
         terms: CertificateTerms,
         token_hash: Option<[u8; 32]>,
     ) -> Result<(Identity, Issued, String)> {
-        self.server.must_lead_root()?;
+        self.server.require_root_leader()?;
         let secrets = self.secrets().await?;
         self.check_request(&secrets, request)?;
         let command = RootCommand::IssueCertificate { identity: identity.clone(), terms, token_hash };

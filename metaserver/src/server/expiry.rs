@@ -99,8 +99,10 @@ impl ObjectExpiry {
         let mut mark = None;
         while rules.iter().any(|rule| rule.upload_days.is_some()) {
             let (rules, time) = (rules.clone(), self.expiry_time());
-            let (ops, next) =
-                self.server.read(group, move |state| give_up(state, id, (&rules, time), mark)).await?;
+            let (ops, next) = self
+                .server
+                .read(group, move |state| expired_uploads(state, id, (&rules, time), mark))
+                .await?;
             self.remove(group, id, ops).await?;
             if next.is_none() {
                 return Ok(());
@@ -185,7 +187,7 @@ fn sweep(
     Ok((ops, page.next.map(|next| last.unwrap_or(next))))
 }
 
-fn give_up(
+fn expired_uploads(
     state: &State,
     id: NamespaceId,
     (rules, (now, day_ms)): (&[ExpiryRule], (Millis, u64)),
@@ -196,14 +198,14 @@ fn give_up(
     let page = namespace::list_uploads(state, &question, Seq(0))?;
     let last = page.uploads.last().filter(|_| page.more);
     let next = last.map(|last| ObjectMark { key: last.key.to_string(), version: Some(last.id) });
-    let has_ended = |key: &str, begun: Millis| {
+    let is_expired = |key: &str, begun: Millis| {
         rules.iter().any(|rule| {
             let days = rule.upload_days.filter(|_| key.starts_with(&rule.filter.prefix));
             days.is_some_and(|days| days_later(begun, days, day_ms) <= now)
         })
     };
-    let ended = page.uploads.into_iter().filter(|upload| has_ended(upload.key.as_str(), upload.begun));
-    Ok((ended.map(|upload| ObjectOp::AbortUpload { key: upload.key, upload: upload.id }).collect(), next))
+    let expired = page.uploads.into_iter().filter(|upload| is_expired(upload.key.as_str(), upload.begun));
+    Ok((expired.map(|upload| ObjectOp::AbortUpload { key: upload.key, upload: upload.id }).collect(), next))
 }
 
 /// The longest key prefix common to all rules.

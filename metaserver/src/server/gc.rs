@@ -57,10 +57,10 @@ impl Collector {
     pub(super) async fn collect_garbage(self: Arc<Self>) {
         while !self.server.is_retired() {
             env::time::sleep(NODE_WATCH_PERIOD).await;
-            self.gc.judging.forget_idle();
+            self.gc.mark_sets.forget_idle();
             self.gc.scans.forget_idle();
             self.captures.forget_idle();
-            if self.server.must_lead_root().is_err() {
+            if self.server.require_root_leader().is_err() {
                 *self.gc.progress() = Progress::default();
                 continue;
             }
@@ -70,7 +70,7 @@ impl Collector {
                     warn!(step = progress.step, "the garbage collection cycle will be retried: {e}");
                 }
                 progress.problem = Some(e.message().to_owned());
-                progress.rests_until = Some(env::time::now() + GC_RETRY_PERIOD);
+                progress.retry_at = Some(env::time::now() + GC_RETRY_PERIOD);
             }
             self.gc.progress().step = "";
         }
@@ -87,20 +87,20 @@ impl Collector {
             return Ok(());
         }
         let ledger = self.server.root()?.read(|state| root::gc_ledger(state))?;
-        let (is_resting, is_trial) = {
+        let (is_backing_off, is_dry_run) = {
             let progress = self.gc.progress();
-            (progress.rests_until.is_some_and(|until| env::time::now() < until), progress.is_trial_wanted)
+            (progress.retry_at.is_some_and(|until| env::time::now() < until), progress.is_dry_run_wanted)
         };
         let cycle = self.server.map.borrow().gc_epoch;
         let plan = plan(&ledger, cycle, self.server.env.clock.agreed(), &self.gc_times());
         match plan {
-            _ if is_trial => {
+            _ if is_dry_run => {
                 let tally = self.weigh(cycle, GcEpoch(0)).await?.tally;
                 let mut progress = self.gc.progress();
-                (progress.is_trial_wanted, progress.trial) = (false, Some(tally));
+                (progress.is_dry_run_wanted, progress.trial) = (false, Some(tally));
                 Ok(())
             }
-            Some(plan) if !is_resting => self.run_cycle(cycle, &ledger, plan).await,
+            Some(plan) if !is_backing_off => self.run_cycle(cycle, &ledger, plan).await,
             _ => Ok(()),
         }
     }
@@ -121,36 +121,36 @@ impl Collector {
             let made = self.backups.make().await;
             made.map_err(|e| e.context("nothing is deleted without a backup (--force overrides this)"))?;
         }
-        let weighed = self.weigh(cycle, plan.condemned_by).await?;
-        let excess = excess(ledger, &weighed.tally, weighed.released);
+        let mark_result = self.weigh(cycle, plan.condemned_by).await?;
+        let excess = excess(ledger, &mark_result.tally, mark_result.released);
         if excess > 0 && !plan.force {
             warn!(%cycle, excess, "garbage collection stopped: it found more garbage than expected");
             return self.server.propose(ROOT, RootCommand::Collect(GcChange::Stop(excess))).await;
         }
         let sweep = |marks| GcStep::Sweep(Judgement { marks, condemned_by: plan.condemned_by });
-        let swept = self.judge_all("condemning and sweeping", cycle, &weighed.marks, sweep).await?;
-        let tally = GcTally { marked: weighed.tally.marked, ..swept };
+        let swept = self.run_on_indexes("condemning and sweeping", cycle, &mark_result.marks, sweep).await?;
+        let tally = GcTally { marked: mark_result.tally.marked, ..swept };
         let done = GcCycle { cycle, ended: self.server.env.clock.agreed(), tally };
-        let end = GcChange::End { cycle: done, released: weighed.released };
+        let end = GcChange::End { cycle: done, released: mark_result.released };
         let () = self.server.propose(ROOT, RootCommand::Collect(end)).await?;
         let (condemned, swept) = (tally.condemned.chunks, tally.swept.chunks);
-        info!(%cycle, marked = tally.marked, condemned, swept, "a cycle of garbage collection has ended");
+        info!(%cycle, marked = tally.marked, condemned, swept, "a garbage collection cycle has finished");
         *self.gc.progress() = Progress::default();
         Ok(())
     }
 
     /// Runs the steps that change only epochs: marks referenced chunks and counts the rest.
-    async fn weigh(&self, cycle: GcEpoch, condemned_by: GcEpoch) -> Result<Weighed> {
+    async fn weigh(&self, cycle: GcEpoch, condemned_by: GcEpoch) -> Result<MarkResult> {
         let map = self.server.map.borrow().clone();
         let indexes: Vec<PartitionId> = map.of_kind(PartitionKind::Index).collect();
         let trees: Vec<PartitionId> = map.of_kind(PartitionKind::Tree).collect();
         // Safety depends on this order; `tree/tests/collection.rs` explores the alternatives.
-        let taken = self.each("beginning", cycle, &indexes, |_| GcStep::TakeMarks).await?;
+        let taken = self.run_step("beginning", cycle, &indexes, |_| GcStep::TakeMarks).await?;
         let marks: BTreeMap<PartitionId, MarksId> =
             taken.into_iter().map(|(partition, done)| (partition, done.marks)).collect();
-        self.each("fencing old receipts", cycle, &trees, |_| GcStep::Fence).await?;
+        self.run_step("fencing old receipts", cycle, &trees, |_| GcStep::Fence).await?;
         let marked =
-            self.each("marking what is in use", cycle, &trees, |_| GcStep::Mark(marks.clone())).await?;
+            self.run_step("marking what is in use", cycle, &trees, |_| GcStep::Mark(marks.clone())).await?;
         // A slot that moved may be in neither snapshot. Comparing maps would miss one that also moved back.
         let moves = self.server.read_newest(&self.server.root()?, |state| root::slot_ledger(state)).await?;
         let now = self.server.map.borrow().clone();
@@ -160,12 +160,12 @@ impl Collector {
             return Err(Error::stale_epoch("slots have moved to other partitions while they were marked"));
         }
         let weigh = |marks| GcStep::Weigh(Judgement { marks, condemned_by });
-        let mut tally = self.judge_all("weighing what is not", cycle, &marks, weigh).await?;
+        let mut tally = self.run_on_indexes("weighing what is not", cycle, &marks, weigh).await?;
         tally.marked = marked.values().map(|done| done.tally.marked).sum();
-        Ok(Weighed { marks, released: marked.values().map(|done| done.released).sum(), tally })
+        Ok(MarkResult { marks, released: marked.values().map(|done| done.released).sum(), tally })
     }
 
-    async fn judge_all(
+    async fn run_on_indexes(
         &self,
         name: &'static str,
         cycle: GcEpoch,
@@ -173,7 +173,7 @@ impl Collector {
         step: impl Fn(MarksId) -> GcStep,
     ) -> Result<GcTally> {
         let indexes: Vec<PartitionId> = marks.keys().copied().collect();
-        let done = self.each(name, cycle, &indexes, |partition| step(marks[&partition])).await?;
+        let done = self.run_step(name, cycle, &indexes, |partition| step(marks[&partition])).await?;
         let mut sum = GcTally::default();
         done.values().for_each(|done| sum += done.tally);
         // Content is released once, but each region may condemn a copy of it.
@@ -185,7 +185,7 @@ impl Collector {
     }
 
     /// Runs a step to completion on each partition, with limited concurrency.
-    async fn each(
+    async fn run_step(
         &self,
         name: &'static str,
         cycle: GcEpoch,
@@ -197,7 +197,7 @@ impl Collector {
             let question = Collect { partition, cycle, step: step(partition) };
             async move {
                 loop {
-                    self.server.must_lead_root()?;
+                    self.server.require_root_leader()?;
                     let request = Request::of(&question, Bytes::new());
                     let answer = self.server.links.ask(partition, request, GC_STEP_TIMEOUT).await;
                     let done = answer.and_then(|reply| reply.answer::<Collect>());
@@ -216,7 +216,7 @@ impl Collector {
 
     /// A step of a cycle in a partition that this node leads.
     pub(super) async fn collect(&self, caller: &Caller, request: Collect) -> Result<GcStepDone> {
-        self.server.must_hold_metadata(acting_node(&caller.identity)?)?;
+        self.server.require_meta_node(acting_node(&caller.identity)?)?;
         let Collect { partition, cycle, step } = request;
         match step {
             GcStep::TakeMarks => self.take_marks(partition, cycle).await,
@@ -232,7 +232,7 @@ impl Collector {
         // certificate.
         let session = caller.pass.as_deref().filter(|_| request.order.is_none());
         authorize((&caller.identity, session), Action::AdministerCluster)?;
-        self.server.must_lead_root()?;
+        self.server.require_root_leader()?;
         let change = match request.order {
             None => None,
             Some(GcOrder::Start(haste)) => Some(("gc.start", GcChange::Want(haste))),
@@ -240,13 +240,13 @@ impl Collector {
             Some(GcOrder::Resume) => Some(("gc.resume", GcChange::Pause(false))),
             Some(GcOrder::Try) => {
                 let mut progress = self.gc.progress();
-                (progress.is_trial_wanted, progress.trial) = (true, None);
+                (progress.is_dry_run_wanted, progress.trial) = (true, None);
                 None
             }
         };
         if let Some((action, change)) = change {
             let () = self.server.propose(ROOT, RootCommand::Collect(change)).await?;
-            self.gc.progress().rests_until = None;
+            self.gc.progress().retry_at = None;
             self.server.note(caller, action, "");
         }
         let ledger = self.server.read_newest(&self.server.root()?, |state| root::gc_ledger(state)).await?;
@@ -272,7 +272,7 @@ impl Collector {
 }
 
 /// Results of the mark phase, before anything is condemned.
-struct Weighed {
+struct MarkResult {
     marks: BTreeMap<PartitionId, MarksId>,
     /// Total bytes ever released by the tree partitions.
     released: u64,

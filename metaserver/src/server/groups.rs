@@ -17,7 +17,7 @@ use types::{ErrorKind, PartitionId, ReplicaId, Result};
 use super::Metaserver;
 use crate::feed::Feed;
 use crate::limits::VOTERS_CHECK_PERIOD;
-use crate::machine::{Followed, Replicated};
+use crate::machine::{NotifyingMachine, Replicated};
 use crate::polls::Polls;
 
 impl Metaserver {
@@ -35,13 +35,13 @@ impl Metaserver {
         let map = self.map.borrow().clone();
         for partition in map.partitions.iter().filter(|partition| partition.voters.contains(&self.node)) {
             self.open_group(partition).await?;
-            self.found_group(&map, partition).await?;
+            self.initialize_group(&map, partition).await?;
         }
         Ok(())
     }
 
     /// Starts a partition of a new region's index. Only one store may, or a replaced one would start a second history.
-    async fn found_group(&self, map: &ClusterMap, partition: &Partition) -> Result<()> {
+    async fn initialize_group(&self, map: &ClusterMap, partition: &Partition) -> Result<()> {
         let founder = || map.regions.all.get(&map.store_of(partition.id).ok()?.region)?.founder;
         if partition.voters != [self.node] || founder() != Some(self.host.replica()) {
             return Ok(());
@@ -67,7 +67,7 @@ impl Metaserver {
                 let machine = self.replica(id, NamespaceMachine::default());
                 let feed = Feed::default();
                 self.feeds().insert(id, feed.clone());
-                Arc::new(Followed::new(machine, self.polls.clone(), feed))
+                Arc::new(NotifyingMachine::new(machine, self.polls.clone(), feed))
             }
             PartitionKind::Index => {
                 let replica = self.replica(id, IndexMachine::default());
@@ -76,7 +76,7 @@ impl Metaserver {
             }
         };
         let group = self.host.open_group(id, machine).await?;
-        env::task::spawn(wake_at_end(group.watch_applied(), self.polls.clone()));
+        env::task::spawn(wake_on_stop(group.watch_applied(), self.polls.clone()));
         Ok(())
     }
 
@@ -115,7 +115,7 @@ impl Metaserver {
                 self.feeds().remove(&id);
             }
             Err(e) if matches!(e.kind(), ErrorKind::Conflict | ErrorKind::Unavailable) => {
-                debug!(partition = %id, "the copy stays for now: {e}");
+                debug!(partition = %id, "keeping the replica for now: {e}");
             }
             Err(e) => {
                 warn!(partition = %id, "could not delete an unneeded replica, trying again: {e}")
@@ -130,7 +130,7 @@ pub(super) fn replicas_of(map: &ClusterMap, partition: PartitionId) -> BTreeSet<
 }
 
 /// Wakes all waiters when a partition stops, so that they see the error.
-async fn wake_at_end(mut applied: watch::Receiver<u64>, polls: Polls) {
+async fn wake_on_stop(mut applied: watch::Receiver<u64>, polls: Polls) {
     while applied.changed().await.is_ok() {}
     polls.wake_all();
 }

@@ -101,7 +101,7 @@ impl Webhooks {
     async fn deliver_hook(self: Arc<Self>, due: DueHook) {
         let delivered = self.send_webhook(&due).await;
         if let Err(e) = &delivered {
-            debug!(namespace = %due.namespace, hook = due.id, "a webhook is tried again: {e}");
+            debug!(namespace = %due.namespace, hook = due.id, "webhook delivery will be retried: {e}");
         }
         self.hooks.end((due.namespace, due.id), delivered);
     }
@@ -111,7 +111,7 @@ impl Webhooks {
             signed_request(due, &self.server.secret.hook_secret(due.row.salt), self.server.env.clock.wall())?;
         let status = self.web.fetch(request).await?.status();
         if !status.is_success() {
-            return Err(Error::unavailable(format!("it answers {status}")));
+            return Err(Error::unavailable(format!("it responded with {status}")));
         }
         let delivered = HookChange::Delivered(due.id, due.seq);
         let change = PeopleChange::ChangeHooks { namespace: due.namespace, change: delivered };

@@ -31,7 +31,7 @@ impl Metaserver {
         check_count(chunks.len(), PIN_COUNT_MAX)?;
         let (group, rows) = (self.group(partition)?, self.index(partition)?);
         let chunks: Arc<[(ChunkKey, Possession)]> =
-            chunks.into_iter().map(|(id, shown)| (ChunkKey { id, scope }, shown)).collect();
+            chunks.into_iter().map(|(id, proof)| (ChunkKey { id, scope }, proof)).collect();
         let wanted = chunks.clone();
         let look_up = move |state: &State| rows.machine().look_up(state, &wanted);
         let found = self.read_newest(&group, look_up).await?;
@@ -59,7 +59,7 @@ impl Metaserver {
     }
 
     pub(super) async fn register(&self, caller: &Caller, request: Register) -> Result<Registered> {
-        self.must_hold_disks(acting_node(&caller.identity)?)?;
+        self.require_block_node(acting_node(&caller.identity)?)?;
         check_count(request.chunks.len(), BATCH_OP_COUNT_MAX)?;
         // A partition of another kind would read the command as one of its own.
         self.group(request.partition)?;
@@ -86,7 +86,7 @@ impl Metaserver {
     /// Lists the chunks that disks should hold. A fence makes the list authoritative: a node that has them
     /// all may report its disk complete.
     pub(super) async fn list_chunks(&self, caller: &Caller, request: ListChunks) -> Result<ChunkList> {
-        self.must_hold_disks(acting_node(&caller.identity)?)?;
+        self.require_block_node(acting_node(&caller.identity)?)?;
         let ListChunks { partition, first, last, after, flagged, fence } = request;
         let group = self.group(partition)?;
         self.index(partition)?;
@@ -104,7 +104,7 @@ impl Metaserver {
     }
 
     pub(super) async fn look_up_chunks(&self, caller: &Caller, request: LookUp) -> Result<LookedUp> {
-        self.must_hold_disks(acting_node(&caller.identity)?)?;
+        self.require_block_node(acting_node(&caller.identity)?)?;
         let LookUp { partition, chunks } = request;
         check_count(chunks.len(), BATCH_OP_COUNT_MAX)?;
         let group = self.group(partition)?;
@@ -114,7 +114,7 @@ impl Metaserver {
     }
 
     pub(super) async fn amend(&self, caller: &Caller, request: Amend) -> Result<Amended> {
-        self.must_hold_disks(acting_node(&caller.identity)?)?;
+        self.require_block_node(acting_node(&caller.identity)?)?;
         let Amend { partition, amendments } = request;
         check_count(amendments.len(), BATCH_OP_COUNT_MAX)?;
         self.group(partition)?;
@@ -136,7 +136,7 @@ impl Metaserver {
                     continue;
                 }
                 if let Err(e) = self.make_filter(partition, &index).await {
-                    debug!(%partition, "its filter could not be made, trying again: {e}");
+                    debug!(%partition, "could not build the Bloom filter, trying again: {e}");
                 }
             }
             env::time::sleep(FILTER_CHECK_PERIOD).await;
@@ -186,7 +186,7 @@ impl Metaserver {
 
     pub(super) fn index(&self, partition: PartitionId) -> Result<Arc<Replica<IndexMachine>>> {
         let index = self.indexes().get(&partition).cloned();
-        index.ok_or_else(|| Error::invalid(format!("partition {partition} is not one of the index")))
+        index.ok_or_else(|| Error::invalid(format!("partition {partition} is not an index partition")))
     }
 }
 

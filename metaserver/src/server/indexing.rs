@@ -168,7 +168,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_new_leader_keeps_the_workers_and_a_silent_one_costs_a_lease() {
+    fn a_new_leader_keeps_the_workers_and_drops_a_silent_one_after_a_lease() {
         let (mut leases, now) = (Leases::default(), env::time::now());
         let [one, two] = [NodeId(1), NodeId(2)];
         assert_eq!(leases.renew(None, &[one, two], now), []);

@@ -34,9 +34,9 @@ impl Metaserver {
     fn ring(&self) -> Result<KeyRing> {
         match self.root() {
             Ok(root) => root.read(|state| root::key_ring(state)),
-            Err(_) => self.keychain.heard().ok_or_else(|| {
+            Err(_) => self.keychain.received().ok_or_else(|| {
                 Error::unavailable(format!(
-                    "node {} has not heard of the cluster's keys yet: ask another, or try again",
+                    "node {} has not received the cluster's keys yet: ask another, or try again",
                     self.node
                 ))
             }),
@@ -44,8 +44,8 @@ impl Metaserver {
     }
 
     /// Records the root leader's key ring.
-    pub fn hear_ring(&self, ring: KeyRing) {
-        self.keychain.hear(ring);
+    pub fn observe_ring(&self, ring: KeyRing) {
+        self.keychain.receive(ring);
     }
 
     pub(super) fn keys(&self) -> Result<Arc<Keys>> {
@@ -84,7 +84,7 @@ impl Metaserver {
     }
 
     pub(super) async fn fetch_keys(&self, caller: &Caller, request: FetchKeys) -> Result<Keys> {
-        self.must_hold_disks(acting_node(&caller.identity)?)?;
+        self.require_block_node(acting_node(&caller.identity)?)?;
         let ring = match request.stale_ok {
             true => self.ring()?,
             false => self.newest_ring().await?,
@@ -93,7 +93,7 @@ impl Metaserver {
     }
 
     /// `Denied` unless the map says that the node stores data and so needs the keys.
-    pub(super) fn must_hold_disks(&self, node: NodeId) -> Result<()> {
+    pub(super) fn require_block_node(&self, node: NodeId) -> Result<()> {
         match self.map.borrow().nodes.get(&node) {
             Some(info) if info.roles.contains(&Role::Block) => Ok(()),
             Some(_) => Err(Error::denied(format!(

@@ -9,7 +9,7 @@ use tree::root;
 use types::{Error, Result};
 
 use super::Metaserver;
-use super::cluster::unfounded;
+use super::cluster::not_initialised;
 
 impl Metaserver {
     pub(super) async fn control_layout(
@@ -35,7 +35,10 @@ impl Metaserver {
 
     async fn plan_layout(&self) -> Result<LayoutPlan> {
         let plan = |state: &State| {
-            Ok(root::plan_layout(&root::map(state)?.ok_or_else(unfounded)?, root::cluster_layout(state)?))
+            Ok(root::plan_layout(
+                &root::map(state)?.ok_or_else(not_initialised)?,
+                root::cluster_layout(state)?,
+            ))
         };
         self.read_newest(&self.root()?, plan).await
     }

@@ -18,7 +18,7 @@ impl Metaserver {
             if root.is_leader() {
                 self.raise_root(&root).await?;
             }
-            self.hear_level(root.read(|state| tree::level(state))?);
+            self.observe_level(root.read(|state| tree::level(state))?);
         }
         let cluster = *self.lock_level();
         for group in self.host.groups().iter().filter(|group| group.is_leader()) {
@@ -30,9 +30,9 @@ impl Metaserver {
     }
 
     /// Records the root's level on a node without a root replica. Levels only increase.
-    pub fn hear_level(&self, level: FeatureLevel) {
-        let mut heard = self.lock_level();
-        *heard = level.max(*heard);
+    pub fn observe_level(&self, level: FeatureLevel) {
+        let mut current = self.lock_level();
+        *current = level.max(*current);
     }
 
     /// Whether the cluster's level supports user sign-in.
@@ -64,8 +64,8 @@ impl Metaserver {
     }
 
     async fn raise(&self, group: &Group, level: FeatureLevel) -> Result<()> {
-        let reached: FeatureLevel = self.put_through(group, Logged::set_level(level)).await?;
-        info!(partition = %group.id(), level = %reached, "the feature level is raised");
+        let reached: FeatureLevel = self.propose_encoded(group, Logged::set_level(level)).await?;
+        info!(partition = %group.id(), level = %reached, "raised the feature level");
         Ok(())
     }
 }

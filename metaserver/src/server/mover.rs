@@ -26,7 +26,7 @@ impl Metaserver {
         let mut reported = None;
         while !self.is_retired() {
             env::time::sleep(NODE_WATCH_PERIOD).await;
-            while let Some(current) = self.led_ledger().and_then(|ledger| ledger.current) {
+            while let Some(current) = self.ledger_if_leader().and_then(|ledger| ledger.current) {
                 let Err(e) = self.advance_move(current).await else { continue };
                 if reported.replace(current) != Some(current) {
                     warn!(slot = %current.slot, "a step of a slot move will be retried: {e}");
@@ -37,7 +37,7 @@ impl Metaserver {
     }
 
     /// The local ledger, if this node leads the root partition.
-    pub(super) fn led_ledger(&self) -> Option<SlotLedger> {
+    pub(super) fn ledger_if_leader(&self) -> Option<SlotLedger> {
         let root = self.host.group(ROOT).filter(|root| root.is_leader() && !self.is_retired())?;
         root.read(|state| root::slot_ledger(state)).ok()
     }
@@ -53,7 +53,7 @@ impl Metaserver {
                 Ok(_) if Mutant::MoveUnannounced.is_planted() => SlotChange::Commit { id, frozen_at: 0 },
                 Ok(SlotSeal { frozen_at, .. }) => SlotChange::Commit { id, frozen_at },
                 // The next leader resumes the move.
-                Err(_) if self.led_ledger().is_none() => return Ok(()),
+                Err(_) if self.ledger_if_leader().is_none() => return Ok(()),
                 Err(e) => {
                     warn!(%slot, %source, %target, "aborting a slot move: {e}");
                     SlotChange::Abort(id, e.message().to_owned())
@@ -64,7 +64,7 @@ impl Metaserver {
                     if phase == MovePhase::Committed { (target, source) } else { (source, target) };
                 while self.ask_step(current, owner, SlotStep::Serve).await? == SlotStepDone::More {}
                 while self.ask_step(current, other, SlotStep::Erase).await? == SlotStepDone::More {}
-                info!(%slot, %source, %target, ?phase, "a slot move has ended");
+                info!(%slot, %source, %target, ?phase, "a slot move has finished");
                 SlotChange::End(id)
             }
         };
@@ -74,7 +74,7 @@ impl Metaserver {
     /// Relays pages until the source is frozen and the target has verified its copy.
     async fn copy_slot(&self, current: SlotMove) -> Result<SlotSeal> {
         let SlotMove { source, target, .. } = current;
-        let unexpected = || Error::internal("a partition answered another step of the move");
+        let unexpected = || Error::internal("a partition's response does not match the move step");
         let SlotStepDone::Wants(mut number) = self.ask_step(current, target, SlotStep::Open).await? else {
             return Err(unexpected());
         };
@@ -106,16 +106,16 @@ impl Metaserver {
         partition: PartitionId,
         step: SlotStep,
     ) -> Result<SlotStepDone> {
-        if self.led_ledger().and_then(|ledger| ledger.current) != Some(current) {
+        if self.ledger_if_leader().and_then(|ledger| ledger.current) != Some(current) {
             return Err(Error::stale_epoch("the move was cancelled, or has another coordinator"));
         }
         let command = SlotCommand { id: current.id, slot: current.slot, step };
-        self.ask_other(partition, &TransferSlot(partition, command)).await
+        self.ask_partition(partition, &TransferSlot(partition, command)).await
     }
 
     /// A step of a move in a partition that this node leads.
     pub(super) async fn transfer_slot(&self, caller: &Caller, request: TransferSlot) -> Result<SlotStepDone> {
-        self.must_hold_metadata(acting_node(&caller.identity)?)?;
+        self.require_meta_node(acting_node(&caller.identity)?)?;
         let TransferSlot(partition, command) = request;
         self.tree_group(partition)?;
         self.propose(partition, NamespaceCommand::Transfer(command)).await

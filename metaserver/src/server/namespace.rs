@@ -51,7 +51,7 @@ impl Metaserver {
             })?;
             content.extend(coverage.map(|coverage| (manifest, coverage)));
         }
-        self.secure_content(&group, write.namespace, content).await?;
+        self.ensure_copies(&group, write.namespace, content).await?;
         let mut write = self.mutate(write);
         self.seal_content(&mut write, head.tenant)?;
         let author = author(caller);
@@ -93,7 +93,7 @@ impl Metaserver {
     async fn mark(&self, partition: types::PartitionId, namespace: types::NamespaceId) {
         let marked: Result<()> = self.propose(partition, NamespaceCommand::Mark { namespace }).await;
         if let Err(e) = marked {
-            tracing::debug!(%partition, "a write is not marked: {e}");
+            tracing::debug!(%partition, "could not mark a write: {e}");
         }
     }
 

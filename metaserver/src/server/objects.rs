@@ -125,10 +125,10 @@ impl Metaserver {
         }
         let (group, rows, wanted) = (self.group(partition)?, self.index(partition)?, keys.clone());
         let query = move |state: &State| rows.machine().possessions(state, &wanted);
-        let shown = self.read_newest(&group, query).await?;
+        let proofs = self.read_newest(&group, query).await?;
         // A placeholder proof for chunks that do not exist.
         let none = Possession([0; 16]);
-        let chunks = keys.iter().zip(shown).map(|(key, shown)| (key.id, shown.unwrap_or(none))).collect();
+        let chunks = keys.iter().zip(proofs).map(|(key, proofs)| (key.id, proofs.unwrap_or(none))).collect();
         let pin = Pin { partition, scope, chunks };
         let local = self.pin_local(caller, pin.clone()).await?.receipts;
         // The caller has no bytes to upload, so a missing second copy is left to the commit.

@@ -56,7 +56,7 @@ impl SignIns {
                 self.passwords.count_guess(from);
             }
         })?;
-        self.place(person, &returned.device, provider.config(), from).await.map_err(|e| {
+        self.route_sign_in(person, &returned.device, provider.config(), from).await.map_err(|e| {
             match e.is_transient() {
                 // The code is spent, so retrying at another node is pointless.
                 true => Error::conflict(format!("the code is used up, but {}: sign in again", e.message())),
@@ -66,7 +66,7 @@ impl SignIns {
     }
 
     /// Finds an authenticated user's account and forwards the sign-in to its leader.
-    async fn place(
+    async fn route_sign_in(
         &self,
         person: Person,
         device: &str,
@@ -80,7 +80,7 @@ impl SignIns {
         };
         let find = FindSubject { subject: subject.clone(), login: None };
         if let Some(known) = self.server.ask_slot(subject.slot(), &find).await?.login {
-            match self.pass_on(&known, vouch(&known, Claim::Known), from).await {
+            match self.forward_sign_in(&known, vouch(&known, Claim::Known), from).await {
                 // The account is now linked to another subject.
                 Err(e) if e.kind() == ErrorKind::NotFound => {}
                 answer => return answer,
@@ -93,11 +93,11 @@ impl SignIns {
         };
         // Record the mapping first, so that the user is found even after a rename. It grants no access.
         self.server.ask_slot(subject.slot(), &FindSubject { login: Some(login.clone()), ..find }).await?;
-        self.pass_on(&login, vouch(&login, claim), from).await
+        self.forward_sign_in(&login, vouch(&login, claim), from).await
     }
 
     /// Forwards a sign-in to the leader of the account's slot.
-    async fn pass_on(&self, login: &Login, proof: Proof, from: Option<IpAddr>) -> Result<SignedIn> {
+    async fn forward_sign_in(&self, login: &Login, proof: Proof, from: Option<IpAddr>) -> Result<SignedIn> {
         let request = Request::of(&SignIn { proof, from }, Bytes::new());
         self.server
             .links
@@ -107,14 +107,14 @@ impl SignIns {
     }
 
     /// Ensures that the account exists, is linked to the user and is active, and synchronizes its groups.
-    pub(super) async fn welcome(
+    pub(super) async fn provision(
         &self,
         partition: PartitionId,
         vouched: &Vouched,
         from: Option<IpAddr>,
     ) -> Result<()> {
         let provider = Actor { who: vouched.subject.provider(), from };
-        if let Err(e) = self.make_theirs(partition, vouched, &provider).await {
+        if let Err(e) = self.ensure_linked(partition, vouched, &provider).await {
             // Claiming another user's account counts as a failed attempt.
             if e.kind() == ErrorKind::Denied {
                 self.passwords.count_guess(from);
@@ -130,7 +130,7 @@ impl SignIns {
         self.server.ask_slot(group_slot(tenant), &FollowProvider { tenant, login, subject, groups }).await
     }
 
-    async fn make_theirs(&self, partition: PartitionId, vouched: &Vouched, provider: &Actor) -> Result<()> {
+    async fn ensure_linked(&self, partition: PartitionId, vouched: &Vouched, provider: &Actor) -> Result<()> {
         let Vouched { subject, login, claim, .. } = vouched;
         let name = login.clone();
         let read = move |state: &State| match namespace::account(state, &name) {
@@ -139,20 +139,20 @@ impl SignIns {
             Err(e) => Err(e),
         };
         let found = self.server.read_newest(&self.server.group(partition)?, read).await?;
-        let is_theirs = found.as_ref().is_some_and(|(_, link)| link.subject.as_ref() == Some(subject));
-        if !is_theirs && *claim == Claim::Known {
-            return Err(Error::not_found(format!("{login} is not theirs any more")));
+        let is_linked = found.as_ref().is_some_and(|(_, link)| link.subject.as_ref() == Some(subject));
+        if !is_linked && *claim == Claim::Known {
+            return Err(Error::not_found(format!("{login} is no longer linked to this user")));
         }
         let now = self.server.env.clock.wall();
         // An account opened for linking earlier may match a name that anyone can now choose.
         let is_by_name = self.provider_config().is_ok_and(ProviderConfig::has_proven_names);
-        let is_open = |open: Millis| is_by_name && now <= open;
+        let is_linkable = |open: Millis| is_by_name && now <= open;
         let change = match (found, claim) {
-            (Some((AccountState::Active, _)), _) if is_theirs => return Ok(()),
-            (Some((AccountState::Active, link)), _) if is_open(link.open) => {
+            (Some((AccountState::Active, _)), _) if is_linked => return Ok(()),
+            (Some((AccountState::Active, link)), _) if is_linkable(link.open) => {
                 ProviderChange::Link { login: login.clone(), subject: subject.clone() }
             }
-            (Some((_, link)), _) if is_theirs || is_open(link.open) => {
+            (Some((_, link)), _) if is_linked || is_linkable(link.open) => {
                 return Err(Error::denied(format!("the account {login} is disabled: ask an administrator")));
             }
             (Some(_), _) => {
@@ -169,7 +169,7 @@ impl SignIns {
                 )));
             }
             (None, Claim::New { tenant, name, email }) => {
-                self.server.expect_key(*tenant).await?;
+                self.server.wait_for_key(*tenant).await?;
                 let (login, name, email) = (login.clone(), name.clone(), email.clone());
                 ProviderChange::Create { login, tenant: *tenant, name, email, subject: subject.clone() }
             }
@@ -219,15 +219,15 @@ impl SignIns {
                 config.login_claim
             )));
         }
-        self.expect(caller, &login, LINK_OPEN_MS).await?;
+        self.open_for_linking(caller, &login, LINK_OPEN_MS).await?;
         Ok(AccountChanged { secrets: Vec::new(), told: Told::default() })
     }
 
-    async fn expect(&self, caller: &Caller, login: &Login, open_ms: u64) -> Result<()> {
+    async fn open_for_linking(&self, caller: &Caller, login: &Login, open_ms: u64) -> Result<()> {
         let (login, until) = (login.clone(), self.server.env.clock.wall().plus(open_ms));
         let partition = self.server.login_partition(&login);
-        let expect = PeopleChange::Provider(ProviderChange::Expect { login, until });
-        self.server.change_people(partition, actor(caller), expect).await.map(drop)
+        let open_for_linking = PeopleChange::Provider(ProviderChange::Expect { login, until });
+        self.server.change_people(partition, actor(caller), open_for_linking).await.map(drop)
     }
 
     /// Lets an administrator link an account to a provider subject.
@@ -238,7 +238,7 @@ impl SignIns {
         }
         let subject = Subject { issuer: self.provider_config()?.issuer.clone(), id };
         // Open the account just long enough for the next command.
-        self.expect(caller, &login, RIGHTS_ATTEMPT_TIMEOUT.as_millis() as u64).await?;
+        self.open_for_linking(caller, &login, RIGHTS_ATTEMPT_TIMEOUT.as_millis() as u64).await?;
         let link = ProviderChange::Link { login: login.clone(), subject: subject.clone() };
         let partition = self.server.login_partition(&login);
         self.server.change_people(partition, actor(caller), PeopleChange::Provider(link)).await?;

@@ -110,7 +110,7 @@ impl Notifier {
             let cursor = cursors.entry(group.id()).or_default();
             let changes = feed.after(*cursor, group.applied());
             *cursor = changes.index;
-            // The rows of a slot that is arriving or has left are not news.
+            // Rows of a slot that is moving in or out are not user changes.
             changed.extend(
                 changes.namespaces.into_iter().filter(|id| self.server.partition_of(*id) == group.id()),
             );
@@ -237,7 +237,7 @@ impl Notifier {
         for (partition, logins) in by_partition {
             for batch in logins.chunks(PUSH_LOOKUP_COUNT_MAX) {
                 let request = FindSubscribers { partition, logins: batch.to_vec() };
-                subscribers.extend(self.server.ask_other(partition, &request).await?.subscribers);
+                subscribers.extend(self.server.ask_partition(partition, &request).await?.subscribers);
             }
         }
         Ok(subscribers)

@@ -39,7 +39,7 @@ impl Metaserver {
                 Err(e) if e.code() == Some(ErrorCode::AllotmentIsShort) => {}
                 done => return done,
             }
-            if !self.widen(partition, slot, &login, more).await? {
+            if !self.extend_lease(partition, slot, &login, more).await? {
                 break;
             }
         }
@@ -58,11 +58,11 @@ impl Metaserver {
             Ok((namespace::head(state, namespace)?.owner, namespace::remaining_quota(state, namespace)?))
         };
         let (owner, own) = self.ask_namespace(caller, Ability::Add, view, query).await?;
-        let of_owner = match Principal::parse(&owner) {
+        let owner_quota = match Principal::parse(&owner) {
             Ok(Principal::User(login)) => self.free_quota_of(&login, namespace.slot(), wanted).await?,
             _ => None,
         };
-        Ok(QuotaLeft { bytes: own.into_iter().chain(of_owner).min() })
+        Ok(QuotaLeft { bytes: own.into_iter().chain(owner_quota).min() })
     }
 
     /// An account's remaining quota in a slot, after extending the lease if it is below `wanted`.
@@ -73,7 +73,7 @@ impl Metaserver {
         };
         for _ in 0..QUOTA_LEASE_TRY_COUNT_MAX {
             let is_short = remaining_quota()?.is_some_and(|left| left < wanted);
-            if !is_short || !self.widen(partition, slot, login, wanted).await? {
+            if !is_short || !self.extend_lease(partition, slot, login, wanted).await? {
                 break;
             }
         }
@@ -91,13 +91,19 @@ impl Metaserver {
     }
 
     /// Extends a slot's quota lease. Returns false if no quota is left.
-    async fn widen(&self, partition: PartitionId, slot: Slot, login: &Login, more: u64) -> Result<bool> {
+    async fn extend_lease(
+        &self,
+        partition: PartitionId,
+        slot: Slot,
+        login: &Login,
+        more: u64,
+    ) -> Result<bool> {
         let before = self.quota_lease(partition, slot, login)?;
         let want = before.map_or(0, |before| before.used).saturating_add(more);
         let question = ShareQuota { login: login.clone(), slot, want };
         let share = self.ask_slot(login_slot(login), &question).await?;
         if login_slot(login) != slot {
-            self.allot(partition, login, slot, QuotaLeaseStep::Take(share)).await?;
+            self.change_lease(partition, login, slot, QuotaLeaseStep::Take(share)).await?;
         }
         let after = self.quota_lease(partition, slot, login)?;
         let remaining_quota = |row: Option<QuotaLeaseRow>| row.map(|row| row.remaining_quota());
@@ -106,7 +112,7 @@ impl Metaserver {
         Ok(before.is_none() || remaining_quota(after) > remaining_quota(before) || is_gone)
     }
 
-    async fn allot(
+    async fn change_lease(
         &self,
         partition: PartitionId,
         login: &Login,
@@ -138,7 +144,7 @@ impl Metaserver {
         let (own, share) = self.quota_of(partition, &login, slot).await?;
         // Repeated requests against an exhausted quota must not write to the log.
         if share.stamp == 0 || own.is_none_or(|own| own.remaining_quota() > 0) {
-            self.allot(partition, &login, slot, QuotaLeaseStep::Give { want }).await?;
+            self.change_lease(partition, &login, slot, QuotaLeaseStep::Give { want }).await?;
         }
         Ok(self.quota_of(partition, &login, slot).await?.1)
     }
@@ -161,18 +167,18 @@ impl Metaserver {
     }
 
     /// Reclaims unused quota from all of an account's slots but one. An unreachable slot keeps its lease.
-    pub(super) async fn collect_quota(&self, login: &Login, but: Option<Slot>) -> Result<()> {
+    pub(super) async fn collect_quota(&self, login: &Login, except: Option<Slot>) -> Result<()> {
         let (partition, name) = (self.login_partition(login), login.clone());
         let read = move |state: &State| namespace::allotted(state, &name);
         for (slot, share) in self.read_newest(&self.group(partition)?, read).await? {
-            if Some(slot) == but || share.limit == 0 {
+            if Some(slot) == except || share.limit == 0 {
                 continue;
             }
             let question = ReturnQuota { login: login.clone(), slot, stamp: share.stamp };
             if let Ok(left) = self.ask_slot(slot, &question).await
                 && left.limit < share.limit
             {
-                self.allot(partition, login, slot, QuotaLeaseStep::Settle(left)).await?;
+                self.change_lease(partition, login, slot, QuotaLeaseStep::Settle(left)).await?;
             }
         }
         Ok(())
@@ -183,10 +189,10 @@ impl Metaserver {
         authorize(caller.who(), Action::ActAsNode)?;
         let ReturnQuota { login, slot, stamp } = request;
         let partition = self.map.borrow().tree_partition(slot);
-        self.allot(partition, &login, slot, QuotaLeaseStep::Return { stamp }).await?;
+        self.change_lease(partition, &login, slot, QuotaLeaseStep::Return { stamp }).await?;
         let read = move |state: &State| namespace::quota_lease(state, slot, &login);
         let row = self.read_newest(&self.group(partition)?, read).await?;
-        let row = row.ok_or_else(|| Error::internal("a part of a quota is gone"))?;
+        let row = row.ok_or_else(|| Error::internal("a quota lease is missing"))?;
         Ok(QuotaLease { limit: row.limit, stamp: row.stamp })
     }
 }

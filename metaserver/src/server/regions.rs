@@ -87,7 +87,7 @@ impl Metaserver {
             env::time::sleep(NODE_WATCH_PERIOD).await;
         }
         let audit = CopyAudit { regions: map.writable_regions(), missing: self.audit_pass(map).await? };
-        info!(missing = audit.missing, "the audit of regional copies has ended");
+        info!(missing = audit.missing, "the audit of regional copies has finished");
         self.change_map(MapChange::Regions(RegionChange::FinishAudit(map.regions.revision, audit)))
             .await
             .map(drop)
@@ -101,11 +101,11 @@ impl Metaserver {
         Ok(missing.into_iter().sum())
     }
 
-    /// Audits a range of slots, wherever they are by then.
-    async fn audit_slots(&self, began: &ClusterMap, (first, last): (Slot, Slot)) -> Result<u64> {
+    /// Audits a range of slots, following any that move.
+    async fn audit_slots(&self, initial: &ClusterMap, (first, last): (Slot, Slot)) -> Result<u64> {
         let (mut missing, mut next, mut problem) = (0, Some((first, Vec::new())), None);
         while let Some(from) = next.clone() {
-            self.check_audit(began)?;
+            self.check_audit(initial)?;
             let map = self.map.borrow().clone();
             let partition = map.tree_partition(from.0);
             let request = Request::of(&AuditCopies { epoch: map.epoch, from, last }, Bytes::new());
@@ -128,12 +128,12 @@ impl Metaserver {
     }
 
     /// Fails if an audit that began with this map must not continue.
-    fn check_audit(&self, began: &ClusterMap) -> Result<()> {
-        self.must_lead_root()?;
+    fn check_audit(&self, initial: &ClusterMap) -> Result<()> {
+        self.require_root_leader()?;
         let map = self.map.borrow();
         if self.is_retired()
-            || map.regions.revision != began.regions.revision
-            || map.writable_regions() != began.writable_regions()
+            || map.regions.revision != initial.regions.revision
+            || map.writable_regions() != initial.writable_regions()
         {
             return Err(Error::stale_epoch("the regions have changed"));
         }
@@ -141,12 +141,12 @@ impl Metaserver {
     }
 
     pub(super) async fn audit_copies(&self, caller: &Caller, request: AuditCopies) -> Result<CopiesAudited> {
-        self.must_hold_metadata(acting_node(&caller.identity)?)?;
+        self.require_meta_node(acting_node(&caller.identity)?)?;
         let (AuditCopies { epoch, from, last }, map) = (request, self.map.borrow().clone());
         if map.epoch < epoch {
             return Err(Error::stale_epoch(format!("this node has no map of epoch {epoch} yet: ask again")));
         }
-        // Its copies count, so auditing without it would only make needless ones.
+        // A down region's copies still count, so auditing without it would create needless ones.
         if let Some(store) = map.stores().find(|store| store.is_writable && !store.is_up()) {
             return Err(Error::unavailable(format!(
                 "region {} is down: bring it back, or evacuate it",

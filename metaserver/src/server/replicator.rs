@@ -60,7 +60,7 @@ impl Backlog {
     }
 
     /// When a namespace's lag may end; `None` unless it is region-safe and still lags.
-    fn settles(&mut self, id: NamespaceId, lag: Option<&Lag>) -> Option<Instant> {
+    fn settle_time(&mut self, id: NamespaceId, lag: Option<&Lag>) -> Option<Instant> {
         if lag.is_some_and(|lag| lag.replication.policy == ContentPolicy::RegionSafe) {
             return Some(*self.settling.entry(id).or_insert_with(|| env::time::now() + AUDIT_SETTLE_TIME));
         }
@@ -86,7 +86,10 @@ impl Replicator {
             let has_moved = slots.replace(map.tree.clone()).as_ref() != Some(&map.tree);
             let before = std::mem::take(&mut seen);
             for group in self.server.led_trees() {
-                match self.notice(&group, before.get(&group.id()).copied().filter(|_| !has_moved)).await {
+                match self
+                    .queue_changed(&group, before.get(&group.id()).copied().filter(|_| !has_moved))
+                    .await
+                {
                     Ok(index) => seen.extend([(group.id(), index)]),
                     Err(e) => debug!(partition = %group.id(), "cannot look for content to copy: {e}"),
                 }
@@ -104,8 +107,8 @@ impl Replicator {
         }
     }
 
-    /// Queues the namespaces that changed after a log index, or all that lag. Returns the index to continue at.
-    async fn notice(&self, group: &Arc<Group>, after: Option<u64>) -> Result<u64> {
+    /// Queues the namespaces that changed after a log index, or all that lag. Returns the index to resume from.
+    async fn queue_changed(&self, group: &Arc<Group>, after: Option<u64>) -> Result<u64> {
         let feed = self.server.feeds().get(&group.id()).cloned().ok_or_else(|| self.server.stopped())?;
         let applied = group.applied();
         let changes = feed.after(after.unwrap_or(applied), applied);
@@ -145,7 +148,7 @@ impl Replicator {
     async fn copy_next(&self, id: NamespaceId) -> Result<bool> {
         let started = env::time::now();
         let lag = self.lag(id).await?;
-        let is_settled = self.backlog().settles(id, lag.as_ref()).is_some_and(|time| time <= started);
+        let is_settled = self.backlog().settle_time(id, lag.as_ref()).is_some_and(|time| time <= started);
         let Some(Lag { replication, head, .. }) = lag else { return Ok(false) };
         if replication.policy == ContentPolicy::OneRegion {
             return Ok(false);

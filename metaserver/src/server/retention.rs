@@ -98,7 +98,7 @@ impl Pruner {
 
     /// The parameters of a retention scan.
     async fn terms(&self) -> Result<RetentionTerms> {
-        let cluster = self.server.ask_other(ROOT, &FetchClusterRetention {}).await?;
+        let cluster = self.server.ask_partition(ROOT, &FetchClusterRetention {}).await?;
         let (now, day_ms) = (self.server.env.clock.agreed(), self.expiry_day.as_millis() as u64);
         Ok(RetentionTerms { cluster, only: None, instead: None, now, day_ms })
     }
@@ -108,10 +108,10 @@ impl Pruner {
         loop {
             let aged =
                 self.server.read(group, move |state| namespace::old_versions(state, &terms, after)).await?;
-            for of_one in aged.items.chunk_by(|(a, _), (b, _)| a == b) {
-                for part in of_one.chunks(PURGE_COUNT_MAX) {
+            for same_namespace in aged.items.chunk_by(|(a, _), (b, _)| a == b) {
+                for part in same_namespace.chunks(PURGE_COUNT_MAX) {
                     let items = part.iter().map(|(_, item)| *item).collect();
-                    self.remove_for_good(group, RetentionCommand::Purge { namespace: part[0].0, items })
+                    self.purge_permanently(group, RetentionCommand::Purge { namespace: part[0].0, items })
                         .await?;
                 }
             }
@@ -137,17 +137,17 @@ impl Pruner {
                 continue;
             }
             for command in &commands {
-                self.remove_for_good(group, command.clone()).await?;
+                self.purge_permanently(group, command.clone()).await?;
             }
             before = commands;
         }
     }
 
     /// Concurrently changed items are rejected and revisited in the next scan.
-    async fn remove_for_good(&self, group: &Group, command: RetentionCommand) -> Result<()> {
+    async fn purge_permanently(&self, group: &Group, command: RetentionCommand) -> Result<()> {
         match self.server.propose::<_, Purged>(group.id(), NamespaceCommand::Retention(command)).await {
             Err(e) if e.is_transient() => return Err(e),
-            Err(e) => debug!(partition = %group.id(), "something stays for now: {e}"),
+            Err(e) => debug!(partition = %group.id(), "a purge was rejected: {e}"),
             Ok(_) => {}
         }
         // Leave the disk to other work.

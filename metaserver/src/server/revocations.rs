@@ -21,7 +21,11 @@ use crate::sessions::Sessions;
 
 impl Metaserver {
     /// Asks the leader of any partition, this node included.
-    pub(super) async fn ask_other<Q: Call>(&self, partition: PartitionId, question: &Q) -> Result<Q::Answer> {
+    pub(super) async fn ask_partition<Q: Call>(
+        &self,
+        partition: PartitionId,
+        question: &Q,
+    ) -> Result<Q::Answer> {
         let request = Request::of(question, Bytes::new());
         self.links.ask(partition, request, LEADER_ATTEMPT_TIMEOUT).await?.answer::<Q>()
     }
@@ -36,7 +40,7 @@ impl Metaserver {
         let mut told = Told::default();
         for about in changed.about.chunks(REVOCATION_PAGE_COUNT_MAX) {
             let announce = Announce { revocations: about.iter().map(revocation).collect() };
-            let announced = self.ask_other(ROOT, &announce).await.map_err(|e| {
+            let announced = self.ask_partition(ROOT, &announce).await.map_err(|e| {
                 Error::unavailable(format!(
                     "the change was applied, but some nodes may not know it yet: repeat the command ({})",
                     e.message()
@@ -50,7 +54,7 @@ impl Metaserver {
 
     /// If there is nothing to revoke, an earlier attempt may have committed without being published.
     /// Publishes it again before returning.
-    pub(super) async fn or_announce_again(
+    pub(super) async fn republish_if_not_found(
         &self,
         partition: PartitionId,
         gone: Option<About>,
@@ -83,8 +87,8 @@ impl Announcer {
     }
 
     pub(super) async fn announce(&self, caller: &Caller, request: Announce) -> Result<Announced> {
-        self.server.must_hold_metadata(acting_node(&caller.identity)?)?;
-        self.server.must_lead_root()?;
+        self.server.require_meta_node(acting_node(&caller.identity)?)?;
+        self.server.require_root_leader()?;
         let term = self.server.root()?.status().term;
         let newest: RevocationId =
             self.server.propose(ROOT, RootCommand::Announce(request.revocations)).await?;
@@ -102,9 +106,9 @@ impl Announcer {
     ) -> Result<RevocationPage> {
         let FollowRevocations { node, known, closed } = request;
         authorize(&caller.identity, Action::ActFor(node))?;
-        self.server.must_lead_root()?;
+        self.server.require_root_leader()?;
         let root = self.server.root()?;
-        self.sessions.hear(root.status().term, node, known, closed);
+        self.sessions.renew(root.status().term, node, known, closed);
         // A lease has to last until the next poll returns, so travel time comes out of the wait.
         let map = self.server.map.borrow().clone();
         let round_trip = map.round_trip(map.region_of(node), map.region_of(self.server.node));

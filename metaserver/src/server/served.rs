@@ -33,7 +33,7 @@ impl Metaserver {
     pub(super) async fn tenant_of(&self, login: &Login) -> Result<Option<TenantId>> {
         let find = || async {
             let partition = self.login_partition(login);
-            self.ask_other(partition, &FindAccounts { partition, logins: vec![login.clone()] }).await
+            self.ask_partition(partition, &FindAccounts { partition, logins: vec![login.clone()] }).await
         };
         Ok(net::rerouted(self.map.subscribe(), find).await?.tenants.pop().flatten())
     }

@@ -169,7 +169,7 @@ impl Deref for MetaService {
 
 /// All methods that a metaserver serves.
 pub(super) fn routes() -> Routes<MetaService> {
-    routes_of_sharing(routes_of_space(routes_of_regions(routes_of_indexing())))
+    sharing_routes(space_routes(region_routes(indexing_routes())))
         .on_request(Method::Raft, |s, caller, request| s.server.handle_raft(caller, request).boxed())
         .on(|s, _, request| s.enrollment.join(request).boxed())
         .on(|s, caller, request| s.server.heartbeat(caller, request).boxed())
@@ -260,7 +260,7 @@ pub(super) fn routes() -> Routes<MetaService> {
 }
 
 /// Routes for shared folders, links and access by file id.
-fn routes_of_sharing(routes: Routes<MetaService>) -> Routes<MetaService> {
+fn sharing_routes(routes: Routes<MetaService>) -> Routes<MetaService> {
     routes
         .on(|s, caller, request| s.server.stat_file(caller, request).boxed())
         .on(|s, caller, request| s.server.open_file(caller, request).boxed())
@@ -283,7 +283,7 @@ fn routes_of_sharing(routes: Routes<MetaService>) -> Routes<MetaService> {
 }
 
 /// Routes for regions and the layout.
-fn routes_of_regions(routes: Routes<MetaService>) -> Routes<MetaService> {
+fn region_routes(routes: Routes<MetaService>) -> Routes<MetaService> {
     routes
         .on(|s, caller, PinLocal(request)| s.server.pin_local(caller, request).boxed())
         .on(|s, caller, request| s.server.change_regions(caller, request).boxed())
@@ -302,7 +302,7 @@ fn routes_of_regions(routes: Routes<MetaService>) -> Routes<MetaService> {
 }
 
 /// Routes for the nodes that index files.
-fn routes_of_indexing() -> Routes<MetaService> {
+fn indexing_routes() -> Routes<MetaService> {
     Routes::<MetaService>::new()
         .on(|s, caller, request| s.indexing.renew_worker_lease(caller, request).boxed())
         .on(|s, caller, request| s.indexing.list_heads(caller, request).boxed())
@@ -312,7 +312,7 @@ fn routes_of_indexing() -> Routes<MetaService> {
 }
 
 /// Routes for retention, garbage collection and backups.
-fn routes_of_space(routes: Routes<MetaService>) -> Routes<MetaService> {
+fn space_routes(routes: Routes<MetaService>) -> Routes<MetaService> {
     routes
         .on(|s, caller, request| s.server.fetch_quota(caller, request).boxed())
         .on(|s, caller, request| s.collector.control_gc(caller, request).boxed())

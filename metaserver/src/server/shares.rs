@@ -71,9 +71,9 @@ impl Shares {
         let named: Vec<Principal> = changes.iter().map(|(who, _)| who.clone()).collect();
         let mut unknown = self.server.unknown(tenant, &named).await?;
         // A grant can be revoked even if its principal no longer exists.
-        let given = move |state: &State| namespace::grants(state, namespace, &named);
-        let given = self.server.read_newest(&self.server.group(partition)?, given).await?;
-        let members: BTreeSet<Principal> = given.into_iter().map(|grant| grant.who).collect();
+        let existing = move |state: &State| namespace::grants(state, namespace, &named);
+        let existing = self.server.read_newest(&self.server.group(partition)?, existing).await?;
+        let members: BTreeSet<Principal> = existing.into_iter().map(|grant| grant.who).collect();
         unknown.retain(|who, _| !members.contains(who));
         if !unknown.is_empty() && !partly {
             let result =
@@ -112,12 +112,12 @@ impl Shares {
     pub(super) async fn close_folder(&self, caller: &Caller, request: CloseFolder) -> Result<Told> {
         let (namespace, partition) = (request.namespace, self.server.partition_of(request.namespace));
         let head = self.server.authorize_newest(caller, namespace, Ability::Own).await?;
-        let losers = move |state: &State| namespace::users_above(state, namespace);
-        let losers = self.server.read_newest(&self.server.group(partition)?, losers).await?;
+        let former_users = move |state: &State| namespace::users_above(state, namespace);
+        let former_users = self.server.read_newest(&self.server.group(partition)?, former_users).await?;
         self.server.change_people(partition, actor(caller), PeopleChange::CloseFolder(request)).await?;
         // Reopening needs no revocation: the next request simply succeeds.
-        let losers = if request.is_closed { losers } else { BTreeSet::new() };
-        self.server.revoke_former_access(partition, head.tenant, &losers).await
+        let former_users = if request.is_closed { former_users } else { BTreeSet::new() };
+        self.server.revoke_former_access(partition, head.tenant, &former_users).await
     }
 
     pub(super) async fn explain_access(
@@ -205,7 +205,7 @@ impl Shares {
         let partition = self.server.tenant_partition(tenant);
         if authorize(caller.who(), Action::AdministerCluster).is_err() {
             authorize(caller.who(), Action::ViewTenant(tenant))?;
-            self.must_manage(caller, partition, tenant, &group, &change).await?;
+            self.require_manager(caller, partition, tenant, &group, &change).await?;
         }
         if let GroupChange::Add { members, .. } | GroupChange::Remove(members) = &change {
             check_count(members.len())?;
@@ -213,12 +213,12 @@ impl Shares {
             // A member can be removed even if it no longer exists.
             let (name, missing): (_, Vec<Principal>) = (group.clone(), unknown.keys().cloned().collect());
             let named = missing.clone();
-            let are_in = move |state: &State| namespace::are_members(state, tenant, &name, &named);
-            let are_in = self.server.read_newest(&self.server.group(partition)?, are_in).await?;
+            let membership = move |state: &State| namespace::are_members(state, tenant, &name, &named);
+            let membership = self.server.read_newest(&self.server.group(partition)?, membership).await?;
             missing
                 .iter()
-                .zip(are_in)
-                .filter(|(_, is_in)| *is_in)
+                .zip(membership)
+                .filter(|(_, is_member)| *is_member)
                 .for_each(|(who, _)| drop(unknown.remove(who)));
             if !unknown.is_empty() {
                 let results =
@@ -226,11 +226,11 @@ impl Shares {
                 return Ok(GroupChanged { results, told: Told::default() });
             }
         }
-        let is_end = matches!(change, GroupChange::Delete);
-        let gone = is_end.then(|| About::Group(tenant, group.clone()));
+        let is_delete = matches!(change, GroupChange::Delete);
+        let gone = is_delete.then(|| About::Group(tenant, group.clone()));
         let change = PeopleChange::ChangeGroup { tenant, group, change };
         let changed = self.server.change_people(partition, actor(caller), change).await;
-        let changed = self.server.or_announce_again(partition, gone, changed).await?;
+        let changed = self.server.republish_if_not_found(partition, gone, changed).await?;
         let told = match Mutant::CachedGroup.is_planted() {
             true => Told::default(),
             false => self.server.publish_revocations(partition, &changed).await?,
@@ -239,7 +239,7 @@ impl Shares {
     }
 
     /// `Denied` unless the caller manages the group and managers may make this change.
-    async fn must_manage(
+    async fn require_manager(
         &self,
         caller: &Caller,
         partition: PartitionId,
@@ -272,8 +272,8 @@ impl Shares {
 
     pub(super) async fn list_members(&self, caller: &Caller, request: ListMembers) -> Result<MemberPage> {
         let ListMembers { tenant, group: name, after } = request;
-        let is_in = principals(caller.who()).contains(&Principal::Group(name.clone()));
-        if !is_in && authorize(caller.who(), Action::ActAsNode).is_err() {
+        let is_member = principals(caller.who()).contains(&Principal::Group(name.clone()));
+        if !is_member && authorize(caller.who(), Action::ActAsNode).is_err() {
             authorize(caller.who(), Action::AdministerCluster)?;
         }
         authorize(caller.who(), Action::ViewTenant(tenant))?;
@@ -365,7 +365,7 @@ impl Metaserver {
         let missing = |what: &str| Error::not_found(format!("there is no {what} in tenant {tenant}"));
         let pending = by_partition.into_iter().map(async |(partition, logins)| {
             let found =
-                self.ask_other(partition, &FindAccounts { partition, logins: logins.clone() }).await?;
+                self.ask_partition(partition, &FindAccounts { partition, logins: logins.clone() }).await?;
             Ok::<_, Error>((logins, found.tenants))
         });
         for (logins, tenants) in futures::future::try_join_all(pending).await? {
@@ -389,7 +389,7 @@ impl Metaserver {
 
     /// `NotFound` unless the text names an identity in the tenant. Data given to a nonexistent owner would be
     /// lost.
-    pub(super) async fn must_know(&self, tenant: TenantId, owner: &str) -> Result<()> {
+    pub(super) async fn require_known_user(&self, tenant: TenantId, owner: &str) -> Result<()> {
         let who = Principal::parse(owner)?;
         if !matches!(who, Principal::User(_)) {
             return Err(Error::invalid(format!("{owner} is not a user: only users own namespaces")));

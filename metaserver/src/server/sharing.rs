@@ -23,14 +23,14 @@ use types::{DeviceId, Error, ErrorKind, PartitionId, Result, Scope};
 use super::Metaserver;
 use super::accounts::actor;
 use super::index::check_count;
-use super::sign_in::{Proven, SignIns, check_label};
+use super::sign_in::{Authenticated, SignIns, check_label};
 use super::view::permit;
 use crate::passwords::Passwords;
 
 impl Metaserver {
     pub(super) async fn stat_file(&self, caller: &Caller, request: StatFile) -> Result<Found> {
         let StatFile { view, file } = request;
-        must_name(caller, &file)?;
+        authorize_file(caller, &file)?;
         self.ask_namespace(caller, Ability::See, view, move |state, seq| {
             let (entry, contents) = namespace::stat_file(state, view.namespace, &file)?;
             Ok(Found { seq, entry, contents })
@@ -39,7 +39,7 @@ impl Metaserver {
     }
 
     pub(super) async fn open_file(&self, caller: &Caller, request: OpenFile) -> Result<Opened> {
-        must_name(caller, &request.file)?;
+        authorize_file(caller, &request.file)?;
         let opened = self.look_up_version(caller, Ability::Read, request, &caller.reader()).await?;
         Ok(Opened { manifest: self.open_content(opened.manifest)?, ..opened })
     }
@@ -143,7 +143,7 @@ impl ShareLinks {
             .server
             .change_people(partition, actor(caller), PeopleChange::AddLink { login, link })
             .await?;
-        let id = changed.device.ok_or_else(|| Error::internal("a link was made without an id"))?;
+        let id = changed.device.ok_or_else(|| Error::internal("a link was created without an id"))?;
         Ok(LinkCreated { token: DeviceToken { id, secret } })
     }
 
@@ -184,7 +184,7 @@ impl SignIns {
         password: Option<String>,
         is_counted: bool,
         from: Option<IpAddr>,
-    ) -> Result<Proven> {
+    ) -> Result<Authenticated> {
         let group = self.server.group(partition)?;
         let link =
             self.server.read_newest(&group, move |state: &State| namespace::shared_link(state, id)).await;
@@ -207,7 +207,7 @@ impl SignIns {
         let is_bound = role != AccessRole::Uploader || !Mutant::UploaderReads.is_planted();
         let role = Some(role).filter(|_| is_bound);
         let bounds = DeviceBounds { role, namespaces: vec![namespace], opened: Some(link.target) };
-        Ok(Proven { login: link.login, device: id, bounds, expires: link.expires, token: None })
+        Ok(Authenticated { login: link.login, device: id, bounds, expires: link.expires, token: None })
     }
 
     /// Throttled like an account password. Failures are counted in the leader's memory and reset on a leader
@@ -235,7 +235,7 @@ impl SignIns {
 }
 
 /// Returns `Denied` for a file outside the link's scope.
-fn must_name(caller: &Caller, file: &FileRef) -> Result<()> {
+fn authorize_file(caller: &Caller, file: &FileRef) -> Result<()> {
     let inode = if let FileRef::Inode(inode) = file { Some(*inode) } else { None };
     authorize(caller.who(), Action::NameFile(inode))
 }

@@ -28,7 +28,7 @@ use crate::passwords::{Failures, Passwords, code_used};
 use crate::provider::Provider;
 
 /// An authenticated user.
-pub(super) struct Proven {
+pub(super) struct Authenticated {
     pub login: Login,
     pub device: DeviceId,
     pub bounds: DeviceBounds,
@@ -64,13 +64,13 @@ impl SignIns {
             Proof::Token(token) | Proof::Link { token, .. } => token.id.slot(),
             Proof::Returned(returned) => return self.exchange(returned, from).await,
             Proof::Vouched(vouched) => {
-                self.server.must_hold_metadata(acting_node(&caller.identity)?)?;
+                self.server.require_meta_node(acting_node(&caller.identity)?)?;
                 login_slot(&vouched.login)
             }
         };
         let partition = self.server.map.borrow().tree_partition(slot);
         if self.server.group(partition).is_ok_and(|group| group.is_leader()) {
-            return self.let_in(partition, request.proof, from).await;
+            return self.authenticate(partition, request.proof, from).await;
         }
         if caller.identity.is_node() {
             return Err(Error::stale_epoch(format!(
@@ -92,16 +92,21 @@ impl SignIns {
         }
     }
 
-    async fn let_in(&self, partition: PartitionId, proof: Proof, from: Option<IpAddr>) -> Result<SignedIn> {
+    async fn authenticate(
+        &self,
+        partition: PartitionId,
+        proof: Proof,
+        from: Option<IpAddr>,
+    ) -> Result<SignedIn> {
         self.admit(&proof, from)?;
         if let Proof::Vouched(vouched) = &proof {
-            self.welcome(partition, vouched, from).await?;
+            self.provision(partition, vouched, from).await?;
         }
         // All later reads are at least as recent as the revocations known now.
         self.server.revocation_cache.freshen(Default::default()).await?;
         let noticed = self.server.revocation_cache.known();
         let has_link = matches!(proof, Proof::Link { .. });
-        let proven = match proof {
+        let authenticated = match proof {
             Proof::Password { login, password, code, device } => {
                 self.check_password(partition, login, password, code, device, from).await?
             }
@@ -116,7 +121,7 @@ impl SignIns {
                 return Err(Error::invalid("the code must be exchanged before sign-in"));
             }
         };
-        let Proven { login, device, bounds, expires, token } = proven;
+        let Authenticated { login, device, bounds, expires, token } = authenticated;
         let opened = bounds.opened;
         let Account { info, is_temporary, password, .. } = self.server.account(partition, &login).await?;
         if info.state != AccountState::Active {
@@ -156,7 +161,7 @@ impl SignIns {
         code: Option<String>,
         device: String,
         from: Option<IpAddr>,
-    ) -> Result<Proven> {
+    ) -> Result<Authenticated> {
         check_label(&device)?;
         let account = match self.server.account(partition, &login).await {
             Ok(account) => Some(account),
@@ -195,7 +200,7 @@ impl SignIns {
         device: String,
         code: Option<CodeUsed>,
         from: Option<IpAddr>,
-    ) -> Result<Proven> {
+    ) -> Result<Authenticated> {
         check_label(&device)?;
         let secret: [u8; 32] = self.server.env.random.bytes();
         let hash = *blake3::hash(&secret).as_bytes();
@@ -211,7 +216,7 @@ impl SignIns {
         let changed = self.server.change_people(partition, actor, add).await?;
         let id = changed.device.ok_or_else(|| Error::internal("a device was added without an id"))?;
         let token = Some(DeviceToken { id, secret });
-        Ok(Proven { login, device: id, bounds: DeviceBounds::default(), expires: None, token })
+        Ok(Authenticated { login, device: id, bounds: DeviceBounds::default(), expires: None, token })
     }
 
     async fn count_failure(&self, partition: PartitionId, actor: &Actor, login: Login) -> Result<()> {
@@ -265,7 +270,7 @@ impl SignIns {
         partition: PartitionId,
         token: DeviceToken,
         from: Option<IpAddr>,
-    ) -> Result<Proven> {
+    ) -> Result<Authenticated> {
         let DeviceToken { id, secret } = token;
         let group = self.server.group(partition)?;
         let device = self.server.read_newest(&group, move |state: &State| namespace::device(state, id)).await;
@@ -291,7 +296,7 @@ impl SignIns {
             let actor = Actor { who: format!("user/{login}"), from };
             self.server.change_people(partition, actor, PeopleChange::UseDevice(id)).await?;
         }
-        Ok(Proven { login, device: id, bounds: info.bounds, expires: info.expires, token: None })
+        Ok(Authenticated { login, device: id, bounds: info.bounds, expires: info.expires, token: None })
     }
 }
 

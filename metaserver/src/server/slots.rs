@@ -74,7 +74,7 @@ impl Metaserver {
 
     pub(super) async fn fetch_slot_load(&self, caller: &Caller, _: FetchSlotLoad) -> Result<SlotLoad> {
         match acting_node(&caller.identity) {
-            Ok(node) => self.must_hold_metadata(node)?,
+            Ok(node) => self.require_meta_node(node)?,
             Err(_) => authorize(&caller.identity, Action::AdministerCluster)?,
         }
         Ok(self.meter().rates(self.now_ms()))
@@ -94,7 +94,7 @@ impl Metaserver {
                 continue;
             }
             last_check = env::time::now();
-            let (map, ledger) = (self.map.borrow().clone(), self.led_ledger());
+            let (map, ledger) = (self.map.borrow().clone(), self.ledger_if_leader());
             let above = ledger.as_ref().and_then(|ledger| ledger.balance_above);
             let Some(above) = above.filter(|_| self.has_reached(LEVEL_OF_REGIONS) && can_balance(&map))
             else {
@@ -111,7 +111,7 @@ impl Metaserver {
             let Some((slot, target)) = choose_move(&map, &load, above) else { continue };
             match self.change_slots(SlotChange::Begin(slot, target)).await {
                 Ok(_) => info!(%slot, %target, commits_per_second = load[&slot], "moving a busy slot"),
-                Err(e) => debug!(%slot, "a busy slot stays for now: {e}"),
+                Err(e) => debug!(%slot, "cannot move a busy slot yet: {e}"),
             }
         }
     }

@@ -58,8 +58,8 @@ impl Traffic {
 
     pub(super) async fn report_traffic(&self, caller: &Caller, report: ReportTraffic) -> Result<()> {
         let node = acting_node(&caller.identity)?;
-        self.server.must_hold_metadata(node)?;
-        self.server.must_lead_root()?;
+        self.server.require_meta_node(node)?;
+        self.server.require_root_leader()?;
         let (ReportTraffic { mut round_trips_ms, writes }, map) = (report, self.server.map.borrow().clone());
         for (partition, counts) in writes.into_iter().filter(|(id, _)| map.partition(*id).is_ok()) {
             for (region, count) in counts.into_iter().filter(|(id, _)| map.regions.all.contains_key(id)) {
@@ -104,7 +104,7 @@ impl Traffic {
     }
 
     async fn move_homes(&self, map: &ClusterMap) -> Result<()> {
-        if self.server.must_lead_root().is_err() {
+        if self.server.require_root_leader().is_err() {
             return Ok(());
         }
         let drained = self.server.root()?.read(|state| root::cluster_layout(state))?.applied.nodes;
@@ -127,7 +127,7 @@ impl Traffic {
         if report == ReportTraffic::default() {
             return Ok(());
         }
-        self.server.ask_other(ROOT, &report).await
+        self.server.ask_partition(ROOT, &report).await
     }
 
     /// Samples the round trip to each other region, in milliseconds. Only the first live meta node of a

@@ -42,7 +42,7 @@ impl Metaserver {
         }
         let deadline = env::time::now() + BOOTSTRAP_TIMEOUT;
         loop {
-            match self.propose_beginning(&bootstrap).await {
+            match self.propose_bootstrap(&bootstrap).await {
                 Err(e) if e.is_transient() && env::time::now() < deadline => {
                     env::time::sleep(NODE_WATCH_PERIOD / 4).await
                 }
@@ -51,7 +51,7 @@ impl Metaserver {
         }
     }
 
-    async fn propose_beginning(&self, bootstrap: &Bootstrap) -> Result<()> {
+    async fn propose_bootstrap(&self, bootstrap: &Bootstrap) -> Result<()> {
         let cluster: ClusterId =
             self.propose(ROOT, RootCommand::Bootstrap(Box::new(bootstrap.clone()))).await?;
         let name = NamespaceName::parse(FIRST_NAMESPACE).expect("a valid name");
@@ -63,7 +63,7 @@ impl Metaserver {
     pub(super) fn start_upkeep(self: Arc<Self>) {
         env::task::spawn(self.clone().follow_map());
         env::task::spawn(self.clone().watch_nodes());
-        env::task::spawn(self.clone().forget());
+        env::task::spawn(self.clone().run_expiry());
         env::task::spawn(self.clone().keep_groups());
         env::task::spawn(self.clone().leave_groups());
         env::task::spawn(self.clone().keep_filters());
@@ -105,7 +105,7 @@ impl Metaserver {
 
     /// On the root leader, deletes expired tokens and certificates. Requires a trusted clock: otherwise
     /// revoked certificates would become valid again once the clock is corrected.
-    async fn forget(self: Arc<Self>) {
+    async fn run_expiry(self: Arc<Self>) {
         let (mut clock_trust, mut last_check) =
             (self.clock_trust(Duration::from_millis(DAY_MS)), env::time::now());
         while !self.is_retired() {
@@ -116,7 +116,7 @@ impl Metaserver {
             }
             last_check = env::time::now();
             if clock_trust.sample(self.clocks(), EXPIRED_CHECK_PERIOD)
-                && self.must_lead_root().is_ok()
+                && self.require_root_leader().is_ok()
                 && let Err(e) = self.forget_expired().await
             {
                 warn!("could not delete expired tokens and certificates, trying again: {e}");
@@ -132,7 +132,7 @@ impl Metaserver {
                 return;
             }
             if let Err(e) = self.watch_nodes_once().await {
-                warn!("changes of the nodes could not be committed, trying again: {e}");
+                warn!("could not commit node changes, trying again: {e}");
             }
         }
     }
@@ -144,7 +144,7 @@ impl Metaserver {
     async fn watch_nodes_once(&self) -> Result<()> {
         let (changes, away, abandoned_joins, out) = {
             let mut liveness = self.liveness.lock().expect("lock poisoned");
-            if self.must_lead_root().is_err() {
+            if self.require_root_leader().is_err() {
                 *liveness = None;
                 return Ok(());
             }
@@ -169,7 +169,7 @@ impl Metaserver {
         if !out.is_empty() {
             for (disk, is_out) in &out {
                 match is_out {
-                    true => warn!(%disk, "a disk is out: its slots go to others"),
+                    true => warn!(%disk, "marked a disk out: its slots move to other disks"),
                     false => info!(%disk, "a disk is back"),
                 }
             }
@@ -196,7 +196,7 @@ impl Metaserver {
                 .map(|liveness| (liveness.voters(now_ms), liveness.leaders(now_ms)))
                 .unwrap_or_default()
         };
-        let is_waited_for = |partition: &Partition, voters: &BTreeSet<ReplicaId>| {
+        let is_changing = |partition: &Partition, voters: &BTreeSet<ReplicaId>| {
             let lacks = |id: &NodeId| map.replica(*id).is_some_and(|replica| !voters.contains(&replica));
             partition.voters.iter().any(|id| lacks(id) && !away.contains(id))
         };
@@ -204,7 +204,7 @@ impl Metaserver {
         for partition in &map.partitions {
             // A partition without a leader cannot change.
             let voters = voters.get(&partition.id);
-            let is_in_flight = voters.is_some_and(|voters| is_waited_for(partition, voters));
+            let is_in_flight = voters.is_some_and(|voters| is_changing(partition, voters));
             in_flight += usize::from(is_in_flight);
             if is_in_flight || voters.is_none() {
                 frozen.insert(partition.id);
@@ -247,7 +247,7 @@ impl Metaserver {
             let now_wanted = wanted(&map);
             let kept = groups.iter().zip(&now_wanted).map(async |(group, wanted)| {
                 if let Err(e) = keep_voters_of(group, wanted).await {
-                    warn!(partition = %group.id(), "its voters could not be changed, trying again: {e}");
+                    warn!(partition = %group.id(), "could not change the voters, trying again: {e}");
                 }
             });
             // Stop waiting for a store that is no longer wanted; it may never respond.
@@ -270,7 +270,7 @@ impl Metaserver {
                 applied: status.applied,
                 problem: match status.problem {
                     Some(e) => e.message().to_owned(),
-                    None if status.role == raft::Role::Stopped => "its core has ended".to_owned(),
+                    None if status.role == raft::Role::Stopped => "its Raft core has exited".to_owned(),
                     None => String::new(),
                 },
                 restarts: status.restarts,

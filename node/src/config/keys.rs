@@ -23,7 +23,7 @@ pub(super) struct Key {
     /// Completes "it must be …".
     pub(super) allowed: &'static str,
     /// Sets the key; `None` when the value is not allowed.
-    pub(super) set: fn(&mut NodeConfig, &Given<'_>) -> Option<()>,
+    pub(super) set: fn(&mut NodeConfig, &RawValue<'_>) -> Option<()>,
     /// The value as TOML.
     pub(super) show: fn(&NodeConfig) -> toml::Value,
 }
@@ -33,130 +33,130 @@ pub(super) const KEYS: &[Key] = &[
     Key {
         name: "data",
         allowed: "the path of a directory",
-        set: |config, given| store(&mut config.data, given.path()),
+        set: |config, raw| store(&mut config.data, raw.path()),
         show: |config| text(config.data.display()),
     },
     Key {
         name: "zone",
         allowed: "a name of 1 to 63 characters from a-z A-Z 0-9 - _ .",
-        set: |config, given| store(&mut config.zone, given.domain_name().filter(|name| !name.is_empty())),
+        set: |config, raw| store(&mut config.zone, raw.domain_name().filter(|name| !name.is_empty())),
         show: |config| text(&config.zone),
     },
     Key {
         name: "region",
         allowed: "a name of up to 63 characters from a-z A-Z 0-9 - _ .",
-        set: |config, given| store(&mut config.region, given.domain_name()),
+        set: |config, raw| store(&mut config.region, raw.domain_name()),
         show: |config| text(&config.region),
     },
     Key {
         name: "rack",
         allowed: "a name of up to 63 characters from a-z A-Z 0-9 - _ .",
-        set: |config, given| store(&mut config.rack, given.domain_name()),
+        set: |config, raw| store(&mut config.rack, raw.domain_name()),
         show: |config| text(&config.rack),
     },
     Key {
         name: "roles",
         allowed: "a list of \"meta\" and \"block\", at least one",
-        set: |config, given| store(&mut config.roles, given.roles()),
+        set: |config, raw| store(&mut config.roles, raw.roles()),
         show: |config| list(config.roles.iter().map(|role| role_name(*role))),
     },
     Key {
         name: "native",
         allowed: "an address and port such as \"10.0.0.5:7400\"",
-        set: |config, given| store(&mut config.native, given.parse()),
+        set: |config, raw| store(&mut config.native, raw.parse()),
         show: |config| text(config.native),
     },
     Key {
         name: "control",
         allowed: "an address and port such as \"10.0.0.5:7401\"",
-        set: |config, given| store(&mut config.control, given.parse()),
+        set: |config, raw| store(&mut config.control, raw.parse()),
         show: |config| text(config.control),
     },
     Key {
         name: "advertise",
         allowed: "the address at which others reach this node, such as \"10.0.0.5\", or \"\" for those it listens on",
-        set: |config, given| store(&mut config.advertise, given.advertise()),
+        set: |config, raw| store(&mut config.advertise, raw.advertise()),
         show: |config| config.advertise.map_or_else(|| text(""), text),
     },
     Key {
         name: "admin",
         allowed: "an address and port such as \"127.0.0.1:7402\", or \"off\"",
-        set: |config, given| store(&mut config.admin, given.address_or_off()),
+        set: |config, raw| store(&mut config.admin, raw.address_or_off()),
         show: |config| config.admin.map_or_else(|| text("off"), text),
     },
     Key {
         name: "disks",
         allowed: "a list of directory paths",
-        set: |config, given| store(&mut config.disks, given.paths()),
+        set: |config, raw| store(&mut config.disks, raw.paths()),
         show: |config| list(config.disks.iter().map(|disk| disk.display())),
     },
     Key {
         name: "cluster.profile",
         allowed: "k+m such as \"4+2\"",
-        set: |config, given| store(&mut config.cluster.profile, given.profile()),
+        set: |config, raw| store(&mut config.cluster.profile, raw.profile()),
         show: |config| text(config.cluster.profile),
     },
     Key {
         name: "cluster.pg_count",
         allowed: "a power of two from 1 to 16384",
-        set: |config, given| store(&mut config.cluster.pg_count, given.pg_count()),
+        set: |config, raw| store(&mut config.cluster.pg_count, raw.pg_count()),
         show: |config| number(config.cluster.pg_count),
     },
     Key {
         name: "cluster.tree_partitions",
         allowed: "a number from 1 to 256",
-        set: |config, given| store(&mut config.cluster.tree_partitions, given.partition_count()),
+        set: |config, raw| store(&mut config.cluster.tree_partitions, raw.partition_count()),
         show: |config| number(config.cluster.tree_partitions),
     },
     Key {
         name: "cluster.index_partitions",
         allowed: "a number from 1 to 256",
-        set: |config, given| store(&mut config.cluster.index_partitions, given.partition_count()),
+        set: |config, raw| store(&mut config.cluster.index_partitions, raw.partition_count()),
         show: |config| number(config.cluster.index_partitions),
     },
     Key {
         name: "cluster.passphrase_file",
         allowed: "the path of a file, or \"\" for a key file in the data directory",
-        set: |config, given| store(&mut config.cluster.passphrase_file, given.optional_path()),
+        set: |config, raw| store(&mut config.cluster.passphrase_file, raw.optional_path()),
         show: |config| text(config.cluster.passphrase_file.as_deref().unwrap_or(Path::new("")).display()),
     },
     Key {
         name: "meta.down_out",
         allowed: "a number of seconds from 5 to 86400",
-        set: |config, given| store(&mut config.meta_down_out, given.seconds(&META_DOWN_OUT_RANGE)),
+        set: |config, raw| store(&mut config.meta_down_out, raw.seconds(&META_DOWN_OUT_RANGE)),
         show: |config| number(config.meta_down_out.as_secs() as i64),
     },
     Key {
         name: "meta.expiry_day",
         allowed: "a number of seconds from 1 to 86400",
-        set: |config, given| store(&mut config.meta_expiry_day, given.seconds(&EXPIRY_DAY_RANGE)),
+        set: |config, raw| store(&mut config.meta_expiry_day, raw.seconds(&EXPIRY_DAY_RANGE)),
         show: |config| number(config.meta_expiry_day.as_secs() as i64),
     },
     Key {
         name: "gc.period",
         allowed: "a number of seconds from 1 to 31536000",
-        set: |config, given| store(&mut config.gc_period, given.seconds(&GC_PERIOD_RANGE)),
+        set: |config, raw| store(&mut config.gc_period, raw.seconds(&GC_PERIOD_RANGE)),
         show: |config| number(config.gc_period.as_secs() as i64),
     },
     Key {
         name: "gc.grace",
         allowed: "a number of seconds from 0 to 31536000",
-        set: |config, given| store(&mut config.gc_grace, given.seconds(&GC_GRACE_RANGE)),
+        set: |config, raw| store(&mut config.gc_grace, raw.seconds(&GC_GRACE_RANGE)),
         show: |config| number(config.gc_grace.as_secs() as i64),
     },
     Key {
         name: "gc.backups",
         allowed: "a directory, \"s3://BUCKET/PREFIX\", or \"\" for a directory below `data`",
-        set: |config, given| store(&mut config.gc_backups, given.word(|_| true)),
+        set: |config, raw| store(&mut config.gc_backups, raw.word(|_| true)),
         show: |config| text(&config.gc_backups),
     },
     Key {
         name: "gc.backups_kept",
         allowed: "a number from 1 to 1000",
-        set: |config, given| {
+        set: |config, raw| {
             store(
                 &mut config.gc_backups_kept,
-                given.number().filter(|count| BACKUP_KEPT_COUNT_RANGE.contains(count)),
+                raw.number().filter(|count| BACKUP_KEPT_COUNT_RANGE.contains(count)),
             )
         },
         show: |config| number(config.gc_backups_kept),
@@ -164,7 +164,7 @@ pub(super) const KEYS: &[Key] = &[
     Key {
         name: "sync.download_mbps",
         allowed: "a number of megabits per second up to 4294967295, or 0 for no limit",
-        set: |config, given| store(&mut config.sync_download_mbps, given.number()),
+        set: |config, raw| store(&mut config.sync_download_mbps, raw.number()),
         show: |config| number(config.sync_download_mbps),
     },
 ];
@@ -181,18 +181,18 @@ impl Key {
 }
 
 /// A raw configuration value.
-pub(super) enum Given<'a> {
+pub(super) enum RawValue<'a> {
     /// From the file.
     Value(&'a toml::Value),
     /// From a variable: lists are separated by commas.
     Text(&'a str),
 }
 
-impl Given<'_> {
+impl RawValue<'_> {
     fn text(&self) -> Option<&str> {
         match self {
-            Given::Value(value) => value.as_str(),
-            Given::Text(text) => Some(text),
+            RawValue::Value(value) => value.as_str(),
+            RawValue::Text(text) => Some(text),
         }
     }
 
@@ -202,15 +202,15 @@ impl Given<'_> {
 
     pub(super) fn number<T: TryFrom<i64> + FromStr>(&self) -> Option<T> {
         match self {
-            Given::Value(value) => T::try_from(value.as_integer()?).ok(),
-            Given::Text(text) => text.parse().ok(),
+            RawValue::Value(value) => T::try_from(value.as_integer()?).ok(),
+            RawValue::Text(text) => text.parse().ok(),
         }
     }
 
     pub(super) fn list(&self) -> Option<Vec<&str>> {
         match self {
-            Given::Value(value) => value.as_array()?.iter().map(toml::Value::as_str).collect(),
-            Given::Text(text) => {
+            RawValue::Value(value) => value.as_array()?.iter().map(toml::Value::as_str).collect(),
+            RawValue::Text(text) => {
                 Some(text.split(',').map(str::trim).filter(|part| !part.is_empty()).collect())
             }
         }
@@ -222,8 +222,8 @@ impl Given<'_> {
 
     pub(super) fn flag(&self) -> Option<bool> {
         match self {
-            Given::Value(value) => value.as_bool(),
-            Given::Text(text) => text.parse().ok(),
+            RawValue::Value(value) => value.as_bool(),
+            RawValue::Text(text) => text.parse().ok(),
         }
     }
 
@@ -283,11 +283,11 @@ impl Given<'_> {
     }
 }
 
-impl fmt::Display for Given<'_> {
+impl fmt::Display for RawValue<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Given::Value(value) => value.fmt(f),
-            Given::Text(text) => write!(f, "{text:?}"),
+            RawValue::Value(value) => value.fmt(f),
+            RawValue::Text(text) => write!(f, "{text:?}"),
         }
     }
 }

@@ -14,29 +14,29 @@ pub(super) const MAIL_KEYS: &[Key] = &[
     Key {
         name: "mail.server",
         allowed: "a mail server such as \"smtps://mail.example.org\", or \"\" for none",
-        set: |config, given| {
+        set: |config, raw| {
             let is_good =
                 |text: &str| text.is_empty() || text.starts_with("smtps://") || text.starts_with("smtp://");
-            store(&mut config.mail.server, given.word(is_good))
+            store(&mut config.mail.server, raw.word(is_good))
         },
         show: |config| text(&config.mail.server),
     },
     Key {
         name: "mail.from",
         allowed: "a sender address such as \"CloudSync <files@example.org>\"",
-        set: |config, given| store(&mut config.mail.from, given.word(|_| true)),
+        set: |config, raw| store(&mut config.mail.from, raw.word(|_| true)),
         show: |config| text(&config.mail.from),
     },
     Key {
         name: "mail.user",
         allowed: "an SMTP user name, or \"\" for no authentication",
-        set: |config, given| store(&mut config.mail.user, given.word(|_| true)),
+        set: |config, raw| store(&mut config.mail.user, raw.word(|_| true)),
         show: |config| text(&config.mail.user),
     },
     Key {
         name: "mail.password_file",
         allowed: "the path of a file whose first line is the SMTP password, or \"\"",
-        set: |config, given| store(&mut config.mail.password_file, given.optional_path()),
+        set: |config, raw| store(&mut config.mail.password_file, raw.optional_path()),
         show: |config| path_text(&config.mail.password_file),
     },
 ];
@@ -62,8 +62,7 @@ impl MailConfig {
         }
         let mut password = String::new();
         if let Some(path) = &self.password_file {
-            let context =
-                |e: Error| e.context(format!("{}, which key `mail.password_file` names", path.display()));
+            let context = |e: Error| e.context(format!("{} (key `mail.password_file`)", path.display()));
             let bytes = env.disk.read(path).map_err(|e| context(e.into()))?;
             let text =
                 String::from_utf8(bytes).map_err(|_| context(Error::invalid("it is not UTF-8 text")))?;

@@ -17,57 +17,57 @@ pub(super) const S3_KEYS: &[Key] = &[
     Key {
         name: "s3.listen",
         allowed: "an address and port such as \"10.0.0.5:7480\", or \"off\"",
-        set: |config, given| store(&mut config.s3.listen, given.address_or_off()),
+        set: |config, raw| store(&mut config.s3.listen, raw.address_or_off()),
         show: |config| config.s3.listen.map_or_else(|| text("off"), text),
     },
     Key {
         name: "s3.region",
         allowed: "a region name such as \"us-east-1\"",
-        set: |config, given| store(&mut config.s3.region, given.word(is_region)),
+        set: |config, raw| store(&mut config.s3.region, raw.word(is_region)),
         show: |config| text(&config.s3.region),
     },
     Key {
         name: "s3.domain",
         allowed: "a domain for virtual-host addressing, such as \"s3.example.org\", or \"\" for path style only",
-        set: |config, given| store(&mut config.s3.domain, given.word(|_| true)),
+        set: |config, raw| store(&mut config.s3.domain, raw.word(|_| true)),
         show: |config| text(&config.s3.domain),
     },
     Key {
         name: "s3.web_domain",
         allowed: "a domain for bucket websites, such as \"web.example.org\", or \"\" for none",
-        set: |config, given| store(&mut config.s3.web_domain, given.word(|_| true)),
+        set: |config, raw| store(&mut config.s3.web_domain, raw.word(|_| true)),
         show: |config| text(&config.s3.web_domain),
     },
     Key {
         name: "s3.webhook",
         allowed: "a URL that receives events, such as \"https://example.org/events\", or \"\"",
-        set: |config, given| {
-            store(&mut config.s3.webhook, given.word(|text| text.is_empty() || text.starts_with("http")))
+        set: |config, raw| {
+            store(&mut config.s3.webhook, raw.word(|text| text.is_empty() || text.starts_with("http")))
         },
         show: |config| text(&config.s3.webhook),
     },
     Key {
         name: "s3.log_period",
         allowed: "a number of seconds from 1 to 3600",
-        set: |config, given| store(&mut config.s3.log_period, given.seconds(&ACCESS_LOG_PERIOD_RANGE)),
+        set: |config, raw| store(&mut config.s3.log_period, raw.seconds(&ACCESS_LOG_PERIOD_RANGE)),
         show: |config| number(config.s3.log_period.as_secs() as i64),
     },
     Key {
         name: "s3.certificate_file",
         allowed: "the path of a certificate chain (PEM), or \"\" for plain HTTP",
-        set: |config, given| store(&mut config.s3.certificate_file, given.optional_path()),
+        set: |config, raw| store(&mut config.s3.certificate_file, raw.optional_path()),
         show: |config| path_text(&config.s3.certificate_file),
     },
     Key {
         name: "s3.key_file",
         allowed: "the path of a file with the key of that certificate (PEM), or \"\"",
-        set: |config, given| store(&mut config.s3.key_file, given.optional_path()),
+        set: |config, raw| store(&mut config.s3.key_file, raw.optional_path()),
         show: |config| path_text(&config.s3.key_file),
     },
     Key {
         name: "s3.proxies",
         allowed: "a list of proxy IP addresses, such as \"10.0.0.2\"",
-        set: |config, given| store(&mut config.s3.proxies, given.addresses()),
+        set: |config, raw| store(&mut config.s3.proxies, raw.addresses()),
         show: |config| list(config.s3.proxies.iter()),
     },
 ];

@@ -14,19 +14,19 @@ pub(super) const SEARCH_KEYS: &[Key] = &[
     Key {
         name: "search.enabled",
         allowed: "true or false",
-        set: |config, given| store(&mut config.search.enabled, given.flag()),
+        set: |config, raw| store(&mut config.search.enabled, raw.flag()),
         show: |config| toml::Value::Boolean(config.search.enabled),
     },
     Key {
         name: "search.jobs",
         allowed: "a number of files to read at a time up to 255, or 0 to follow the number of cores",
-        set: |config, given| store(&mut config.search.jobs, given.number()),
+        set: |config, raw| store(&mut config.search.jobs, raw.number()),
         show: |config| number(config.search.jobs),
     },
     Key {
         name: "search.cache_mib",
         allowed: "a number of MiB from 16 to 4294967295",
-        set: |config, given| store(&mut config.search.cache_mib, given.number().filter(|mib| *mib >= 16)),
+        set: |config, raw| store(&mut config.search.cache_mib, raw.number().filter(|mib| *mib >= 16)),
         show: |config| number(config.search.cache_mib),
     },
 ];

@@ -196,24 +196,24 @@ impl NodeConfig {
     }
 
     /// The advertised form of a listen address.
-    pub fn announced(&self, listened: SocketAddr) -> SocketAddr {
+    pub fn announced(&self, listen_address: SocketAddr) -> SocketAddr {
         match self.advertise {
-            Some(ip) => SocketAddr::new(ip, listened.port()),
-            None => listened,
+            Some(ip) => SocketAddr::new(ip, listen_address.port()),
+            None => listen_address,
         }
     }
 
     /// Returns `Invalid` if the advertised addresses cannot be reached by others.
     pub fn check_announced(&self) -> Result<()> {
-        for listened in [self.native, self.control] {
-            if listened.port() == 0 {
+        for listen_address in [self.native, self.control] {
+            if listen_address.port() == 0 {
                 return Err(Error::invalid(format!(
-                    "{listened} has port 0, so peers could not find the node: specify a port"
+                    "{listen_address} has port 0, so peers could not find the node: specify a port"
                 )));
             }
-            if self.announced(listened).ip().is_unspecified() {
+            if self.announced(listen_address).ip().is_unspecified() {
                 return Err(Error::invalid(format!(
-                    "{listened} is a wildcard address, and peers need a specific one: set the key `advertise`, or \
+                    "{listen_address} is a wildcard address, and peers need a specific one: set the key `advertise`, or \
                      pass --advertise to `cloudsync up`"
                 )));
             }

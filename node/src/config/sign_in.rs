@@ -16,38 +16,38 @@ pub(super) const SIGN_IN_KEYS: &[Key] = &[
     Key {
         name: "sign_in.issuer",
         allowed: "the address of a provider such as \"https://id.example.org\", over http only on this machine",
-        set: |config, given| store(&mut config.sign_in.issuer, given.word(is_issuer)),
+        set: |config, raw| store(&mut config.sign_in.issuer, raw.word(is_issuer)),
         show: |config| text(&config.sign_in.issuer),
     },
     Key {
         name: "sign_in.client_id",
         allowed: "the client id registered with the provider",
-        set: |config, given| store(&mut config.sign_in.client_id, given.word(|_| true)),
+        set: |config, raw| store(&mut config.sign_in.client_id, raw.word(|_| true)),
         show: |config| text(&config.sign_in.client_id),
     },
     Key {
         name: "sign_in.client_secret_file",
         allowed: "the path of a file, or \"\" for a client without a secret",
-        set: |config, given| store(&mut config.sign_in.client_secret_file, given.optional_path()),
+        set: |config, raw| store(&mut config.sign_in.client_secret_file, raw.optional_path()),
         show: |config| path_text(&config.sign_in.client_secret_file),
     },
     Key {
         name: "sign_in.login_claim",
         allowed: "the name of the claim that has the login name",
-        set: |config, given| store(&mut config.sign_in.login_claim, given.word(|text| !text.is_empty())),
+        set: |config, raw| store(&mut config.sign_in.login_claim, raw.word(|text| !text.is_empty())),
         show: |config| text(&config.sign_in.login_claim),
     },
     Key {
         name: "sign_in.groups_claim",
         allowed: "the name of the claim that has the groups, or \"\" to leave groups alone",
-        set: |config, given| store(&mut config.sign_in.groups_claim, given.word(|_| true)),
+        set: |config, raw| store(&mut config.sign_in.groups_claim, raw.word(|_| true)),
         show: |config| text(&config.sign_in.groups_claim),
     },
     Key {
         name: "sign_in.scopes",
         allowed: "a list of names such as \"profile\"",
-        set: |config, given| {
-            let scopes = given.list().map(|names| names.into_iter().map(str::to_owned).collect());
+        set: |config, raw| {
+            let scopes = raw.list().map(|names| names.into_iter().map(str::to_owned).collect());
             store::<Vec<String>>(&mut config.sign_in.scopes, scopes)
         },
         show: |config| list(config.sign_in.scopes.iter()),
@@ -55,19 +55,19 @@ pub(super) const SIGN_IN_KEYS: &[Key] = &[
     Key {
         name: "sign_in.create",
         allowed: "true to create accounts on first sign-in, or false",
-        set: |config, given| store(&mut config.sign_in.create, given.flag()),
+        set: |config, raw| store(&mut config.sign_in.create, raw.flag()),
         show: |config| toml::Value::Boolean(config.sign_in.create),
     },
     Key {
         name: "sign_in.tenant",
         allowed: "the number of a tenant",
-        set: |config, given| store(&mut config.sign_in.tenant, given.number().filter(|tenant| *tenant > 0)),
+        set: |config, raw| store(&mut config.sign_in.tenant, raw.number().filter(|tenant| *tenant > 0)),
         show: |config| number(config.sign_in.tenant),
     },
     Key {
         name: "sign_in.ca_file",
         allowed: "the path of a file with certificates, or \"\"",
-        set: |config, given| store(&mut config.sign_in.ca_file, given.optional_path()),
+        set: |config, raw| store(&mut config.sign_in.ca_file, raw.optional_path()),
         show: |config| path_text(&config.sign_in.ca_file),
     },
 ];
@@ -116,8 +116,7 @@ impl SignInConfig {
         }
         let read = |key: &str, path: &Option<PathBuf>| -> Result<Option<String>> {
             let Some(path) = path else { return Ok(None) };
-            let context =
-                |e: Error| e.context(format!("{}, which key `sign_in.{key}` names", path.display()));
+            let context = |e: Error| e.context(format!("{} (key `sign_in.{key}`)", path.display()));
             let bytes = env.disk.read(path).map_err(|e| context(e.into()))?;
             String::from_utf8(bytes).map(Some).map_err(|_| context(Error::invalid("it is not UTF-8 text")))
         };
@@ -129,7 +128,7 @@ impl SignInConfig {
         let reach = if is_local(&self.issuer) { Reach::Loopback } else { Reach::Https };
         let authorities = read("ca_file", &self.ca_file)?;
         let web = WebClient::new(env, reach, authorities.as_deref())
-            .map_err(|e| e.context("the file of key `sign_in.ca_file`"))?;
+            .map_err(|e| e.context("the file set by key `sign_in.ca_file`"))?;
         let provider_config = ProviderConfig {
             issuer: self.issuer.clone(),
             client_id: self.client_id.clone(),

@@ -206,7 +206,7 @@ fn variables_win() {
 }
 
 /// The variables that Kubernetes injects for services named `cloudsync` and `cloudsync-admin`.
-const OF_KUBERNETES: [(&str, &str); 12] = [
+const KUBERNETES_VARIABLES: [(&str, &str); 12] = [
     ("CLOUDSYNC_SERVICE_HOST", "10.96.0.12"),
     ("CLOUDSYNC_SERVICE_PORT", "7400"),
     ("CLOUDSYNC_SERVICE_PORT_NATIVE_UDP", "7400"),
@@ -223,7 +223,7 @@ const OF_KUBERNETES: [(&str, &str); 12] = [
 
 #[test]
 fn kubernetes_variables_are_ignored() {
-    assert_eq!(load("", &OF_KUBERNETES), load("", &[]));
+    assert_eq!(load("", &KUBERNETES_VARIABLES), load("", &[]));
     for (name, text) in [
         ("CLOUDSYNC_PORT", "7400"),
         ("CLOUDSYNC_SERVICE", "x"),

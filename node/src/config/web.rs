@@ -20,55 +20,55 @@ pub(super) const WEB_KEYS: &[Key] = &[
     Key {
         name: "web.listen",
         allowed: "an address and port such as \"10.0.0.5:7490\", or \"off\"",
-        set: |config, given| store(&mut config.web.listen, given.address_or_off()),
+        set: |config, raw| store(&mut config.web.listen, raw.address_or_off()),
         show: |config| config.web.listen.map_or_else(|| text("off"), text),
     },
     Key {
         name: "web.address",
         allowed: "a public URL such as \"https://files.example.org\", or \"\" to use the request's host",
-        set: |config, given| {
+        set: |config, raw| {
             let is_good =
                 |text: &str| text.is_empty() || text.starts_with("https://") || text.starts_with("http://");
-            store(&mut config.web.address, given.word(is_good))
+            store(&mut config.web.address, raw.word(is_good))
         },
         show: |config| text(&config.web.address),
     },
     Key {
         name: "web.certificate_file",
         allowed: "the path of a certificate chain (PEM), or \"\" for plain HTTP",
-        set: |config, given| store(&mut config.web.certificate_file, given.optional_path()),
+        set: |config, raw| store(&mut config.web.certificate_file, raw.optional_path()),
         show: |config| path_text(&config.web.certificate_file),
     },
     Key {
         name: "web.key_file",
         allowed: "the path of a file with the key of that certificate (PEM), or \"\"",
-        set: |config, given| store(&mut config.web.key_file, given.optional_path()),
+        set: |config, raw| store(&mut config.web.key_file, raw.optional_path()),
         show: |config| path_text(&config.web.key_file),
     },
     Key {
         name: "web.hook_ca_file",
         allowed: "the path of a file with certificates, for web servers that webhooks go to, or \"\"",
-        set: |config, given| store(&mut config.web.hook_ca_file, given.optional_path()),
+        set: |config, raw| store(&mut config.web.hook_ca_file, raw.optional_path()),
         show: |config| path_text(&config.web.hook_ca_file),
     },
     Key {
         name: "web.push_services",
         allowed: "a list of hosts such as \"push.example.org:8443\" or \"*.example.org\", or [] to turn notifications off",
-        set: |config, given| {
-            store(&mut config.web.push_services, given.list()?.into_iter().map(host_pattern).collect())
+        set: |config, raw| {
+            store(&mut config.web.push_services, raw.list()?.into_iter().map(host_pattern).collect())
         },
         show: |config| list(config.web.push_services.iter()),
     },
     Key {
         name: "web.invite",
         allowed: "true to let any user invite others, or false",
-        set: |config, given| store(&mut config.web.invite, given.flag()),
+        set: |config, raw| store(&mut config.web.invite, raw.flag()),
         show: |config| toml::Value::Boolean(config.web.invite),
     },
     Key {
         name: "web.proxies",
         allowed: "a list of proxy IP addresses, such as \"10.0.0.2\"",
-        set: |config, given| store(&mut config.web.proxies, given.addresses()),
+        set: |config, raw| store(&mut config.web.proxies, raw.addresses()),
         show: |config| list(config.web.proxies.iter()),
     },
 ];
@@ -109,7 +109,7 @@ impl WebConfig {
             String::from_utf8(bytes).map_err(|_| Error::invalid("it is not UTF-8 text"))
         });
         let web = authorities.transpose().and_then(|text| WebClient::new(env, Reach::Https, text.as_deref()));
-        Ok(Arc::new(web.map_err(|e| e.context("the file of key `web.hook_ca_file`"))?))
+        Ok(Arc::new(web.map_err(|e| e.context("the file set by key `web.hook_ca_file`"))?))
     }
 
     /// Notifications get their own HTTPS client, so that they do not compete with webhooks for connections.

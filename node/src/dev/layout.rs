@@ -16,7 +16,7 @@ use crate::config::{ClusterConfig, NodeConfig};
 const FILE: &str = "cluster.json";
 /// At least this many nodes hold metadata, if there are that many: enough voters to lose one.
 const META_COUNT_MIN: usize = 3;
-/// Few nodes need few placement groups.
+/// A small cluster needs few placement groups.
 const PG_COUNT: u16 = 1024;
 
 /// Parameters of a new cluster.
@@ -88,7 +88,7 @@ impl DevLayout {
         Complement { nodes, disks: nodes, voters: self.voter_count() }
     }
 
-    /// Ports of a node.
+    /// Number of ports per node.
     pub const PORT_COUNT: usize = 3;
 
     /// A new cluster. `ports` holds three ports per node: native, then control, then admin.

@@ -13,7 +13,7 @@ use super::DevCluster;
 use super::layout::{DevLayout, NodePlan};
 use crate::limits::DEV_STOP_TIMEOUT;
 
-/// Longer command lines are not ours.
+/// Our nodes' command lines are shorter than this.
 const COMMAND_LINE_SIZE_MAX: usize = 64 * 1024;
 /// Below Linux's ephemeral range, so no outgoing connection takes a stopped node's port.
 const PORTS: Range<u16> = 10_000..32_768;

@@ -12,7 +12,7 @@ use types::{Error, ErrorKind, Result};
 use super::layout::DevLayout;
 use super::process::free_ports;
 use super::{DevCluster, DevShape};
-use crate::limits::{DEV_QUESTION_TIMEOUT, DEV_START_PERIOD, DEV_START_TIMEOUT, DEV_TOKEN_VALIDITY};
+use crate::limits::{DEV_REQUEST_TIMEOUT, DEV_START_PERIOD, DEV_START_TIMEOUT, DEV_TOKEN_VALIDITY};
 use crate::platform::RealPlatform;
 use crate::token::JoinToken;
 
@@ -38,18 +38,18 @@ impl DevCluster {
     }
 
     /// Creates missing nodes, starts stopped ones and waits until the cluster is complete. Reports each new
-    /// wait reason to `say`.
+    /// wait reason to `report`.
     #[boxed]
-    pub async fn up(&self, shape: DevShape, say: &(dyn Fn(&str) + Sync)) -> Result<Started> {
+    pub async fn up(&self, shape: DevShape, report: &(dyn Fn(&str) + Sync)) -> Result<Started> {
         self.prepare(shape)?;
         let _lock = self.lock()?;
         let mut layout = self.layout()?;
         let was_up = layout.nodes.iter().all(|node| self.running(node).is_some());
         if !was_up {
-            self.start_all(&mut layout, say).await?;
+            self.start_all(&mut layout, report).await?;
         }
         let expected = layout.complement();
-        let connection = self.wait_for(&layout, |status| missing(status, expected), say).await?;
+        let connection = self.wait_for(&layout, |status| missing(status, expected), report).await?;
         Ok(Started { connection, nodes: layout.nodes.len(), was_up })
     }
 
@@ -83,11 +83,11 @@ impl DevCluster {
     }
 
     /// Each step is idempotent and is recorded once done.
-    async fn start_all(&self, layout: &mut DevLayout, say: &(dyn Fn(&str) + Sync)) -> Result<()> {
+    async fn start_all(&self, layout: &mut DevLayout, report: &(dyn Fn(&str) + Sync)) -> Result<()> {
         if !layout.nodes[0].joined {
             let config = layout.config(&layout.nodes[0], &self.dir)?;
             let admin = config.data.join(ADMIN_FILE);
-            done_once(crate::init(&self.env, &RealPlatform(self.env.clone()), &config))?;
+            ignore_exists(crate::init(&self.env, &RealPlatform(self.env.clone()), &config))?;
             let identity = CredentialFile::load(&*self.env.disk, &admin)?.identity;
             let endpoints = layout.nodes.iter().map(|node| node.native).collect();
             CredentialFile { endpoints, identity, token: None }.save(&*self.env.disk, &self.credentials())?;
@@ -97,7 +97,7 @@ impl DevCluster {
         // Start existing members first; all may be needed for a quorum.
         self.start_joined(layout)?;
         if layout.nodes.iter().any(|node| !node.joined) {
-            self.join_others(layout, say).await?;
+            self.join_others(layout, report).await?;
             self.start_joined(layout)?;
         }
         Ok(())
@@ -112,12 +112,12 @@ impl DevCluster {
     }
 
     /// Joins the nodes sequentially, so that each node's number becomes its id.
-    async fn join_others(&self, layout: &mut DevLayout, say: &(dyn Fn(&str) + Sync)) -> Result<()> {
-        let cluster = self.wait_for(layout, |_| Vec::new(), say).await?.cluster;
+    async fn join_others(&self, layout: &mut DevLayout, report: &(dyn Fn(&str) + Sync)) -> Result<()> {
+        let cluster = self.wait_for(layout, |_| Vec::new(), report).await?.cluster;
         for name in layout.wan.regions.iter().cloned() {
             let add = ChangeRegions { change: RegionChange::Add { name, first: None }, dry_run: false };
             // A new cluster takes a moment to reach the feature level.
-            cluster.ask_until(ROOT, &add, DEV_QUESTION_TIMEOUT, env::time::now() + DEV_START_TIMEOUT).await?;
+            cluster.ask_until(ROOT, &add, DEV_REQUEST_TIMEOUT, env::time::now() + DEV_START_TIMEOUT).await?;
         }
         let credentials = CredentialFile::load(&*self.env.disk, &self.credentials())?;
         let waiting = layout.nodes.iter().filter(|node| !node.joined).count();
@@ -130,7 +130,7 @@ impl DevCluster {
         for index in 0..layout.nodes.len() {
             if !layout.nodes[index].joined {
                 let config = layout.config(&layout.nodes[index], &self.dir)?;
-                let joined = done_once(
+                let joined = ignore_exists(
                     crate::join(&self.env, &RealPlatform(self.env.clone()), &config, &token)
                         .await
                         .map(|_| ()),
@@ -148,7 +148,7 @@ impl DevCluster {
         &self,
         layout: &DevLayout,
         missing: impl Fn(&ClusterStatus) -> Vec<String>,
-        say: &(dyn Fn(&str) + Sync),
+        report: &(dyn Fn(&str) + Sync),
     ) -> Result<Connection> {
         let mut deadline = env::time::now() + DEV_START_TIMEOUT;
         let mut reported = String::new();
@@ -170,7 +170,7 @@ impl DevCluster {
                 Err(e) => return Err(e),
             };
             if waiting != reported {
-                say(&waiting);
+                report(&waiting);
                 reported = waiting;
                 deadline = env::time::now() + DEV_START_TIMEOUT;
             }
@@ -207,7 +207,7 @@ impl DevCluster {
 }
 
 /// A step that an earlier attempt finished counts as done.
-fn done_once(done: Result<()>) -> Result<()> {
+fn ignore_exists(done: Result<()>) -> Result<()> {
     match done {
         Err(e) if e.kind() == ErrorKind::Exists => Ok(()),
         done => done,
@@ -220,7 +220,7 @@ mod tests {
 
     #[test]
     fn a_completed_step_counts_as_success() {
-        assert_eq!(done_once(Err(Error::exists("x"))), Ok(()));
-        assert_eq!(done_once(Err(Error::invalid("x"))), Err(Error::invalid("x")));
+        assert_eq!(ignore_exists(Err(Error::exists("x"))), Ok(()));
+        assert_eq!(ignore_exists(Err(Error::invalid("x"))), Err(Error::invalid("x")));
     }
 }

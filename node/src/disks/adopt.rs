@@ -61,7 +61,7 @@ impl DiskKeeper {
                 return refuse(format!("belongs to cluster {cluster}: wipe it to use it here"));
             }
             Finding::Disk(DiskIdentity { uuid, node, .. }) if *node != membership.node => {
-                record.given.insert(path.to_owned(), *uuid);
+                record.adopted.insert(path.to_owned(), *uuid);
                 from = Some(*node);
             }
             Finding::Disk(_) => {}
@@ -113,14 +113,14 @@ impl DiskKeeper {
             let mut state = self.state();
             match &taken {
                 Ok(()) => {
-                    state.record.given.remove(&path);
+                    state.record.adopted.remove(&path);
                 }
                 Err(e) => {
                     warn!(path = %path.display(), "cannot adopt another node's disk: {e}");
                     if e.kind() == ErrorKind::Invalid {
                         // Its node is up. Drop the request, so that the disk is not taken if that node goes
                         // down later.
-                        state.record.given.remove(&path);
+                        state.record.adopted.remove(&path);
                     }
                 }
             }
@@ -139,7 +139,7 @@ impl DiskKeeper {
         let space = env.disk.submit(move |disk| Ok(disk.space(&root)?)).await?;
         let DiskIdentity { uuid, node, .. } = *identity;
         let ids = self.register(vec![(uuid, space.total)]).await?;
-        let id = ids.first().copied().expect("register() has one for each");
+        let id = ids.first().copied().expect("register() returns an id per disk");
         info!(disk = %id, path = %path.display(), "adopted a disk from node {node}");
         let (root, own) = (path.to_owned(), self.context.membership.node);
         env.disk.submit(move |disk| segments::hand_over(disk, &root, uuid, own, id)).await

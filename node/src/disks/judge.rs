@@ -135,7 +135,7 @@ impl Facts<'_> {
             found.extend(first.map(|first| (uuid, first)));
             for copy in paths.iter().filter(|path| Some(**path) != first) {
                 let other = first.or(paths.iter().copied().find(|path| path != copy));
-                let other = other.expect("there are two").display();
+                let other = other.expect("a copy implies a second path").display();
                 let copy = copy.display();
                 judgement
                     .problems
@@ -201,7 +201,7 @@ impl Facts<'_> {
             _ => None,
         };
         if *node != self.node {
-            if self.record.given.get(path) == Some(uuid) {
+            if self.record.adopted.get(path) == Some(uuid) {
                 judgement.take.insert(path.to_owned(), *identity);
                 return failure;
             }
@@ -248,7 +248,7 @@ impl Facts<'_> {
             }
             return None;
         };
-        let is_accounted_for = found.contains_key(last) || self.is_ours(*last);
+        let is_accounted_for = found.contains_key(last) || self.is_owned(*last);
         if is_accounted_for || *finding == Finding::Absent {
             return None;
         }
@@ -331,7 +331,7 @@ impl Facts<'_> {
         known.map(|(id, _)| id).or_else(|| in_map().map(|(id, _)| *id))
     }
 
-    fn is_ours(&self, uuid: DiskUuid) -> bool {
+    fn is_owned(&self, uuid: DiskUuid) -> bool {
         self.record.disks.contains_key(&uuid) && !self.is_gone(uuid)
     }
 

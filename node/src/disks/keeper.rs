@@ -135,7 +135,7 @@ impl DiskKeeper {
 
     async fn round(self: &Arc<Self>) {
         self.probe_all().await;
-        self.compare();
+        self.flag_slow_disks();
         let judgement = {
             // Hold the lock, so that no disk opens or closes between deciding and reporting.
             let mut state = self.state();
@@ -151,7 +151,7 @@ impl DiskKeeper {
     }
 
     /// Flags open disks that are much slower than the others.
-    fn compare(&self) {
+    fn flag_slow_disks(&self) {
         let reports = self.disks.reports();
         for (id, store) in self.disks.open() {
             let Some(own) = reports.get(&id) else { continue };
@@ -244,7 +244,7 @@ impl DiskKeeper {
     fn forget(&self, uuid: &DiskUuid) {
         let known = self.state().record.disks.remove(uuid);
         if let Some((id, _)) = known.and_then(|known| known.id) {
-            info!(disk = %id, "the cluster has removed this disk, or given it to another node: it is forgotten");
+            info!(disk = %id, "the cluster has removed this disk, or given it to another node: forgetting it");
             drop_later(self.disks.forget(id));
         }
     }
@@ -321,19 +321,19 @@ impl DiskKeeper {
         let at = path.display().to_string();
         let open = move || {
             let store = DiskStore::open(&env, config, move |path| platform.open_kv(path))?;
-            let named = store.id().map(|id| (id, report_of(&store, at)));
-            Ok((store, named))
+            let registered = store.id().map(|id| (id, report_of(&store, at)));
+            Ok((store, registered))
         };
-        let (store, named) = env::task::blocking(open).await?;
+        let (store, registered) = env::task::blocking(open).await?;
         {
             let mut state = self.state();
             state.record.see(store.uuid(), path);
-            if let Some((id, _)) = &named {
+            if let Some((id, _)) = &registered {
                 state.record.name(store.uuid(), *id, self.context.cluster.map().epoch);
             }
         }
         self.save().await;
-        Ok((store, named))
+        Ok((store, registered))
     }
 
     /// Puts a disk into service.
@@ -352,7 +352,7 @@ impl DiskKeeper {
 
     /// Persists the record. A failure is only logged, since disks carry their own identity.
     pub(super) async fn save(&self) {
-        let _alone = self.saving.lock().await;
+        let _guard = self.saving.lock().await;
         let (home, record) = (self.context.home.clone(), self.state().record.clone());
         if let Err(e) = env::task::blocking(move || record.save(&home)).await {
             warn!("could not save this node's disk inventory: {e}");

@@ -20,7 +20,7 @@ use crate::limits::DISK_REGISTER_PAUSE;
 impl DiskKeeper {
     /// Registers the new disks, unless other possibly new ones are still opening.
     pub(super) fn begin_registration(self: &Arc<Self>) {
-        let new = self.unnamed(&self.state());
+        let new = self.unregistered(&self.state());
         if new.is_empty() || self.is_registering.swap(true, Ordering::Relaxed) {
             return;
         }
@@ -33,11 +33,11 @@ impl DiskKeeper {
     }
 
     /// New disks, in configuration order; empty while another possibly new disk is still opening.
-    fn unnamed(&self, state: &State) -> Vec<(PathBuf, Arc<DiskStore>)> {
-        let is_coming = |(path, dir): (&PathBuf, &super::dir_state::DirState)| {
-            matches!(dir.stage, Stage::Opening) && !state.record.has_named(path)
+    fn unregistered(&self, state: &State) -> Vec<(PathBuf, Arc<DiskStore>)> {
+        let is_opening = |(path, dir): (&PathBuf, &super::dir_state::DirState)| {
+            matches!(dir.stage, Stage::Opening) && !state.record.is_registered(path)
         };
-        if state.dir_states.iter().any(is_coming) {
+        if state.dir_states.iter().any(is_opening) {
             return Vec::new();
         }
         let new = state.dir_states.iter().filter_map(|(path, dir)| match &dir.stage {
@@ -52,11 +52,11 @@ impl DiskKeeper {
 
     async fn name(&self, new: Vec<(PathBuf, Arc<DiskStore>)>) {
         let (paths, stores): (Vec<_>, Vec<_>) = new.iter().cloned().unzip();
-        let named = async {
+        let assigned = async {
             let ids = self.register(sizes(stores.clone()).await?).await?;
             let work = move || {
-                let named = paths.iter().zip(&stores).zip(&ids);
-                named
+                let assigned = paths.iter().zip(&stores).zip(&ids);
+                assigned
                     .map(|((path, store), id)| {
                         store.assign(*id)?;
                         Ok((*id, report_of(store, path.display().to_string())))
@@ -65,11 +65,11 @@ impl DiskKeeper {
             };
             env::task::blocking(work).await
         };
-        let named = named.await;
+        let assigned = assigned.await;
         let mut state = self.state();
-        match named {
-            Ok(named) => {
-                for ((path, store), (id, report)) in new.into_iter().zip(named) {
+        match assigned {
+            Ok(assigned) => {
+                for ((path, store), (id, report)) in new.into_iter().zip(assigned) {
                     self.serve(&mut state, &path, store, id, report);
                 }
             }

@@ -27,7 +27,7 @@ pub struct Record {
     /// Previously used directories that an administrator has approved for formatting.
     pub cleared: BTreeSet<PathBuf>,
     /// Disks being transferred from other nodes whose superblocks are not yet updated.
-    pub given: BTreeMap<PathBuf, DiskUuid>,
+    pub adopted: BTreeMap<PathBuf, DiskUuid>,
     /// All disks of the node.
     pub disks: BTreeMap<DiskUuid, KnownDisk>,
 }
@@ -67,7 +67,7 @@ impl Record {
             Some([version, ..]) => {
                 Err(Error::invalid(format!("its version is {version}, not {VERSION}: update this program")))
             }
-            Some([]) => Err(Error::corrupt("it ends after its first bytes")),
+            Some([]) => Err(Error::corrupt("it is truncated after the magic bytes")),
             None => Err(Error::corrupt("it is not a disk inventory file")),
         }
     }
@@ -87,7 +87,7 @@ impl Record {
     }
 
     /// Whether the disk last seen in a directory has an id.
-    pub fn has_named(&self, path: &Path) -> bool {
+    pub fn is_registered(&self, path: &Path) -> bool {
         let known = self.seen.get(path).and_then(|uuid| self.disks.get(uuid));
         known.is_some_and(|known| known.id.is_some())
     }
@@ -110,7 +110,7 @@ mod tests {
         let mut record = Record { directories: [PathBuf::from("/b")].into(), ..Record::default() };
         record.see(DiskUuid([7; 16]), Path::new("/a"));
         record.name(DiskUuid([7; 16]), DiskId(3), Epoch(9));
-        record.given.insert("/c".into(), DiskUuid([8; 16]));
+        record.adopted.insert("/c".into(), DiskUuid([8; 16]));
         record.cleared.insert("/d".into());
         record
     }
@@ -148,11 +148,14 @@ mod tests {
     fn directories_to_probe() {
         let mut record = record();
         record.see(DiskUuid([9; 16]), Path::new("/e"));
-        assert_eq!(["/a", "/e", "/x"].map(|path| record.has_named(Path::new(path))), [true, false, false]);
+        assert_eq!(
+            ["/a", "/e", "/x"].map(|path| record.is_registered(Path::new(path))),
+            [true, false, false]
+        );
         record.see(DiskUuid([7; 16]), Path::new("/f"));
         let directories = record.directories(&["/x".into(), "/b".into()]);
         assert_eq!(directories, ["/b", "/e", "/f", "/x"].map(PathBuf::from).into());
-        assert_eq!(record.seen[Path::new("/a")], DiskUuid([7; 16]), "it is not forgotten where it was");
+        assert_eq!(record.seen[Path::new("/a")], DiskUuid([7; 16]), "the old path is remembered");
         assert_eq!(record.disks[&DiskUuid([7; 16])].id, Some((DiskId(3), Epoch(9))));
     }
 }

@@ -21,13 +21,13 @@ impl Group {
             return Err(gap.problem());
         }
         match message {
-            Message::Append(append) => self.hear(append).await,
+            Message::Append(append) => self.handle_append(append).await,
             Message::EarlyAppend(append) => {
                 let (wait, prev) = (self.raft.wait(Some(APPEND_TIMEOUT)), append.prev().map(|id| id.index()));
                 let arrived =
                     wait.metrics(|metrics| metrics.last_log_index >= prev, "preceding entries").await;
                 arrived.map_err(|_| self.unavailable("lacks the preceding entries"))?;
-                self.hear(append).await
+                self.handle_append(append).await
             }
             Message::Vote(request) => {
                 self.check_votes()?;
@@ -50,12 +50,12 @@ impl Group {
                 Ok(codec::encode(&received))
             }
             Message::Piece(piece) => Ok(codec::encode(&self.take_piece(piece).await?)),
-            Message::Fetch(fetch) => Ok(codec::encode(&self.give_piece(&fetch)?)),
+            Message::Fetch(fetch) => Ok(codec::encode(&self.serve_piece(&fetch)?)),
         }
     }
 
     /// Handles an append or heartbeat from the leader.
-    pub(crate) async fn hear(&self, append: Append) -> Result<Bytes> {
+    pub(crate) async fn handle_append(&self, append: Append) -> Result<Bytes> {
         // Never acknowledge entries that cannot be written, but still accept heartbeats.
         let has_entries = !append.is_heartbeat();
         if has_entries {

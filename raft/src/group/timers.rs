@@ -28,7 +28,7 @@ impl Group {
         })
     }
 
-    /// Restarts a wide host's election timer.
+    /// Restarts the election timer under WAN timing.
     pub(super) fn postpone_election(&self) {
         self.election.iter().for_each(|election| election.reset());
     }

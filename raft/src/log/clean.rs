@@ -118,7 +118,7 @@ impl LogShared {
             match entry.read() {
                 Ok(body) => self.lock().copy(&entry, body),
                 Err(e) => {
-                    tracing::error!(error = %e, "a segment of the raft log cannot be cleaned and stays");
+                    tracing::error!(error = %e, "cannot clean a raft log segment; keeping it");
                     let mut state = self.lock();
                     let segment = state.segments.get_mut(&entry.place.segment);
                     segment.into_iter().for_each(|segment| segment.damaged = true);

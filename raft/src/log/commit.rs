@@ -249,7 +249,7 @@ impl LogShared {
     }
 
     pub(super) fn lock_headroom(&self) -> MutexGuard<'_, Headroom> {
-        self.headroom.lock().expect("never poisoned: nothing happens inside")
+        self.headroom.lock().expect("never poisoned: no panic inside")
     }
 
     pub(super) fn refresh_headroom(&self) {
@@ -277,13 +277,13 @@ impl LogShared {
             file.write_at(&[&batch.bytes], batch.offset)?;
             if batch.padding > 0 {
                 let end = batch.offset + batch.bytes.len() as u64;
-                unless_full(file.write_at(&[&vec![0; batch.padding as usize]], end))?;
+                ignore_disk_full(file.write_at(&[&vec![0; batch.padding as usize]], end))?;
             }
             file.sync_data()?;
             return Ok(file.clone());
         }
         let file = self.disk.open(&segment::path(&self.dir, batch.segment), OpenMode::CreateNew)?;
-        unless_full(file.allocate(self.sizes.segment))?;
+        ignore_disk_full(file.allocate(self.sizes.segment))?;
         let header = segment::Header { number: batch.segment, commit_first: batch.commit };
         file.write_at(&[&segment::encode(header), &batch.bytes], 0)?;
         file.sync_data()?;
@@ -307,6 +307,6 @@ impl LogShared {
 }
 
 /// Ignores a full disk: an optimization must not fail a log that still has space for its commits.
-fn unless_full(result: io::Result<()>) -> io::Result<()> {
+fn ignore_disk_full(result: io::Result<()>) -> io::Result<()> {
     result.or_else(|e| if e.kind() == io::ErrorKind::StorageFull { Ok(()) } else { Err(e) })
 }

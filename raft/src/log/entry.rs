@@ -12,7 +12,7 @@ pub struct EntryId {
 
 impl EntryId {
     /// False if the values are too large to increment safely.
-    pub fn is_possible(self) -> bool {
+    pub fn is_in_range(self) -> bool {
         self.term <= COUNTER_MAX && self.index <= COUNTER_MAX
     }
 }

@@ -91,7 +91,7 @@ pub fn decode(bytes: &Bytes) -> Option<(Framed, usize)> {
     let id = EntryId { index: u64_at(24), term: u64_at(32) };
     let commit = u64_at(16);
     // A vote stores a replica id in the index field.
-    if commit > COUNTER_MAX || id.term > COUNTER_MAX || header[40] != VOTE && !id.is_possible() {
+    if commit > COUNTER_MAX || id.term > COUNTER_MAX || header[40] != VOTE && !id.is_in_range() {
         return None;
     }
     let record = match header[40] {
@@ -177,8 +177,8 @@ fn decode_state(body: &[u8]) -> Option<GroupState> {
     };
     let state = GroupState { vote, purged: id()?, last: id()?, committed: id()? };
     let ids = [state.purged, state.last, state.committed];
-    let are_possible = ids.into_iter().flatten().all(EntryId::is_possible);
-    (rest.is_empty() && are_possible).then_some(state)
+    let are_in_range = ids.into_iter().flatten().all(EntryId::is_in_range);
+    (rest.is_empty() && are_in_range).then_some(state)
 }
 
 fn take_pair(rest: &mut &[u8]) -> Option<(u64, u64)> {

@@ -60,7 +60,7 @@ pub fn recover(disk: &dyn Disk, dir: &Path) -> Result<Recovered> {
         let previous = segments.last_key_value().map(|(number, _)| *number);
         let extent = replay.segment(number, previous, &bytes)?;
         if !extent.is_complete {
-            refuse_survivors(disk, dir, &bytes[extent.end..], &numbers[at..], replay.commit_next)?;
+            reject_later_commits(disk, dir, &bytes[extent.end..], &numbers[at..], replay.commit_next)?;
         }
         if extent.end == 0 {
             disk.remove_file(&path)?;
@@ -91,7 +91,13 @@ pub fn recover(disk: &dyn Disk, dir: &Path) -> Result<Recovered> {
 
 /// A commit starts only once the previous one is durable. An intact later commit after corrupt bytes
 /// therefore proves that they were durable, and truncating there would lose acknowledged data.
-fn refuse_survivors(disk: &dyn Disk, dir: &Path, rest: &[u8], numbers: &[u64], commit: u64) -> Result<()> {
+fn reject_later_commits(
+    disk: &dyn Disk,
+    dir: &Path,
+    rest: &[u8],
+    numbers: &[u64],
+    commit: u64,
+) -> Result<()> {
     let damaged = |number: u64| {
         Error::corrupt(format!(
             "{} is damaged before its end: the raft log of this node cannot be trusted; remove the node from the \

@@ -82,7 +82,7 @@ const FILLED_A: &str = "vote 1 purged 1.0 [1.1 1.2 2.3 2.4] last 2.4 committed 1
 const FILLED_B: &str = "vote 0 purged 4.2 [5.3] last 5.3 committed -";
 
 #[test]
-fn comes_back_as_it_was() {
+fn the_log_is_unchanged_after_a_crash() {
     let (env, disk) = sim(1);
     let log = open(&env).unwrap();
     assert_eq!(describe(&log, A), "vote 0 purged - [] last - committed -");
@@ -258,7 +258,7 @@ fn bit_rot_before_the_tail_is_refused() {
 }
 
 #[test]
-fn rot_under_a_running_log_is_reported_to_the_reader() {
+fn corruption_in_an_open_log_is_reported_to_the_reader() {
     let (env, disk) = sim(1);
     let log = open(&env).unwrap();
     let path = Path::new("/log/0000000000000001.raftlog");

@@ -75,8 +75,8 @@ fn apply(machine: &Machine, entries: &[Entry]) -> Result<Vec<String>> {
 }
 
 #[test]
-fn a_halt_leaves_nothing_of_its_batch() {
-    for (bad, want) in [("halt", "no build"), ("rot", "checksum"), ("panic", "applying command 3 panics")] {
+fn a_halt_discards_its_whole_batch() {
+    for (bad, want) in [("halt", "no build"), ("rot", "checksum"), ("panic", "applying command 3 panicked")] {
         let machine = open(&MemKv::new(1));
         assert_eq!(apply(&machine, &[entry(1, &["a"])]), Ok(vec!["a".to_owned()]));
         let error = apply(&machine, &[entry(2, &["b", bad]), entry(3, &["c"])]).unwrap_err();
@@ -170,7 +170,7 @@ async fn a_group_stops_before_a_command_that_it_cannot_apply() {
 
 /// State corruption is reported to the store's owner, since restarting the group would not help.
 #[tokio::test(start_paused = true)]
-async fn rot_under_a_group_is_reported() {
+async fn state_corruption_is_reported() {
     let (env, kv) = (Env::simulated(1), MemKv::new(1));
     let host = host(&env, &kv).await;
     let group = host.open_group(GROUP, Arc::new(Rows { is_damaged: false })).await.unwrap();

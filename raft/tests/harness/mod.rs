@@ -208,7 +208,7 @@ impl Cluster {
     }
 
     /// Like [`Cluster::with_leaders`], but on machines that can be suspended.
-    pub async fn of_machines(seed: u64, count: u64) -> Self {
+    pub async fn suspendable(seed: u64, count: u64) -> Self {
         let mut cluster = Self::start(seed, 0).await;
         cluster.is_owned = true;
         for id in 1..=count {

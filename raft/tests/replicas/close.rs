@@ -64,7 +64,7 @@ async fn a_member_ignores_requests_to_close() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_copy_that_is_closed_leaves_nothing_and_others_stay() {
+async fn closing_a_replica_deletes_it_and_keeps_the_others() {
     let mut cluster = four().await;
     assert_eq!(copies(&cluster, 4), []);
     replace(&cluster, replicas([1, 2, 4])).await;

@@ -214,7 +214,7 @@ async fn a_lone_voter_does_not_wait() {
 
 /// A leader whose disk fails acknowledges nothing more, and the others continue without it.
 #[tokio::test(start_paused = true)]
-async fn a_broken_disk_costs_the_leadership() {
+async fn a_leader_with_a_broken_disk_is_replaced() {
     let cluster = Cluster::with_leaders(6, 3).await;
     cluster.propose(A, "before").await;
     let old = cluster.leader(A).await;

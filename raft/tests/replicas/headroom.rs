@@ -17,13 +17,13 @@ const LITTLE: u64 = 2 << 20;
 const NOTHING: u64 = 400 << 10;
 
 /// Leaves `free` bytes on a node's disk, and waits until the node has noticed.
-async fn leave(cluster: &Cluster, id: ReplicaId, free: u64) {
+async fn set_free_space(cluster: &Cluster, id: ReplicaId, free: u64) {
     let node = &cluster.nodes[&id];
     let space = node.disk.space(Path::new("/")).unwrap();
     node.disk.set_capacity(space.total - space.free + free);
     let short = free < 1 << 30;
     let host = node.host.clone().unwrap();
-    eventually("a look at the disk", async || (host.is_short_of_space() == short).then_some(())).await;
+    eventually("a free space check", async || (host.is_short_of_space() == short).then_some(())).await;
 }
 
 #[tokio::test(start_paused = true)]
@@ -31,7 +31,7 @@ async fn a_full_disk_accepts_only_writes_that_free_space() {
     let mut cluster = Cluster::with_leaders(1, 3).await;
     cluster.propose(A, "before").await;
     for id in 1..=3 {
-        leave(&cluster, replica(id), LITTLE).await;
+        set_free_space(&cluster, replica(id), LITTLE).await;
     }
     let leader = cluster.leader(A).await;
     let id = leader.leader().unwrap();
@@ -50,14 +50,14 @@ async fn a_full_disk_accepts_only_writes_that_free_space() {
     assert_eq!(next.propose_freeing(Bytes::from_static(b"delete")).await.unwrap().index, 3);
     // In the last quarter of the reserve, only votes are written.
     for id in 1..=3 {
-        leave(&cluster, replica(id), NOTHING).await;
+        set_free_space(&cluster, replica(id), NOTHING).await;
     }
     env::time::sleep(Duration::from_secs(2)).await;
     let refused = cluster.leader(A).await.propose_freeing(Bytes::from_static(b"delete")).await.unwrap_err();
     assert_eq!(refused.kind(), ErrorKind::Busy, "{refused}");
     // Once space is available, everything resumes automatically.
     for id in 1..=3 {
-        leave(&cluster, replica(id), 2 << 30).await;
+        set_free_space(&cluster, replica(id), 2 << 30).await;
     }
     assert_eq!(cluster.propose(A, "after").await.index, 4);
     for id in 1..=4 {
@@ -69,7 +69,7 @@ async fn a_full_disk_accepts_only_writes_that_free_space() {
 async fn a_leader_with_a_full_disk_hands_over() {
     let cluster = Cluster::with_leaders(2, 3).await;
     let full = cluster.leader(A).await.leader().unwrap();
-    leave(&cluster, full, LITTLE).await;
+    set_free_space(&cluster, full, LITTLE).await;
     let next = eventually("another leader", async || {
         let group = cluster.leader(A).await;
         (group.leader() != Some(full)).then_some(group)
@@ -85,7 +85,7 @@ async fn a_follower_with_a_full_disk_waits() {
     cluster.propose(A, "before").await;
     let leader = cluster.leader(A).await.leader().unwrap();
     let full = (1..=3).map(replica).find(|id| *id != leader).unwrap();
-    leave(&cluster, full, NOTHING).await;
+    set_free_space(&cluster, full, NOTHING).await;
     env::time::sleep(Duration::from_secs(2)).await;
     for count in 0..100 {
         cluster.propose(A, &format!("{count}{}", "x".repeat(20_000))).await;
@@ -94,7 +94,7 @@ async fn a_follower_with_a_full_disk_waits() {
     assert_eq!((copy.status().role, copy.applied()), (Role::Follower, 1));
     assert_eq!(cluster.leader(A).await.leader(), Some(leader), "it does not change the leader");
     assert_eq!(copy.voters(), BTreeSet::from([1, 2, 3].map(replica)));
-    leave(&cluster, full, 2 << 30).await;
+    set_free_space(&cluster, full, 2 << 30).await;
     assert_eq!(cluster.caught_up(full, A).await.len(), 101);
     assert!(cluster.nodes[&full].host.as_ref().unwrap().failure().borrow().is_none());
 }

@@ -144,7 +144,7 @@ async fn a_fully_rolled_back_node_is_refused_by_the_others() {
     let found = env::time::timeout(Duration::from_secs(60), failure.wait_for(Option::is_some)).await;
     let failure = found.expect("it is notified").unwrap().clone();
     assert!(
-        matches!(&failure, Some(StoreFailure::Refused(e)) if e.message().contains("set back")),
+        matches!(&failure, Some(StoreFailure::Refused(e)) if e.message().contains("rolled back")),
         "{failure:?}"
     );
     // It stops responding, and the others continue without it.

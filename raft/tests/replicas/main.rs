@@ -11,4 +11,4 @@ mod heartbeats;
 mod identity;
 mod reinstall;
 mod snapshots;
-mod wide;
+mod wan;

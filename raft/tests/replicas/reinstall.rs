@@ -158,7 +158,7 @@ async fn an_interrupted_transfer_resumes() {
             assert_eq!(reinstalled(&cluster, replica(id)).await, before, "seed {seed}");
         }
         let pieces = cluster.net.large_count() - sent;
-        assert!(pieces < 60, "seed {seed}: {pieces} pieces for two times five");
+        assert!(pieces < 60, "seed {seed}: {pieces} pieces for two five-piece snapshots");
     }
 }
 

@@ -68,7 +68,7 @@ async fn an_interrupted_snapshot_is_sent_again() {
             kv::Read::scan(kv, b"m", b"", kv::Order::Forward, &mut visit).unwrap();
             count
         };
-        assert_eq!(rows(4), 202, "200 commands, their count, and what the state is");
+        assert_eq!(rows(4), 202, "200 commands, their count, and the state's metadata");
     }
 }
 

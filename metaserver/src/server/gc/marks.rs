@@ -12,14 +12,14 @@ use types::limits::{BATCH_OP_COUNT_MAX, GC_FALSE_MARK_RATE, GC_PAUSE};
 use types::{ChunkId, Error, GcEpoch, PartitionId, Result, Scope};
 
 use super::Collector;
-use crate::gc::{Judging, Round};
+use crate::gc::{MarkSet, SweepPass};
 use crate::limits::{GC_MARK_COUNT_MAX, GC_STEP_TIME};
 
 impl Collector {
     /// Begins the next epoch, and a new set of marks.
     pub(super) async fn take_marks(&self, partition: PartitionId, cycle: GcEpoch) -> Result<GcStepDone> {
         let index = self.server.index(partition)?;
-        let mut guard = self.gc.judging.try_enter(partition)?;
+        let mut guard = self.gc.mark_sets.try_lock_state(partition)?;
         let _: GcEpoch = self.server.propose(partition, IndexCommand::Advance(cycle.next())).await?;
         let group = self.server.group(partition)?;
         let count = self.server.read(&group, move |state| index.machine().stats(state)).await?.chunks;
@@ -27,18 +27,18 @@ impl Collector {
         let capacity = count + count / 8 + GC_MARK_COUNT_MAX as u64;
         let (marks, seed) = (self.server.env.random.u64(), self.server.env.random.bytes());
         let filter = BloomFilter::with_rate(capacity, GC_FALSE_MARK_RATE, &seed)?;
-        *guard = Some(Judging { cycle, marks, filter, pass: None });
+        *guard = Some(MarkSet { cycle, marks, filter, pass: None });
         Ok(GcStepDone { is_done: true, marks, ..GcStepDone::default() })
     }
 
     pub(in super::super) async fn mark_chunks(&self, caller: &Caller, request: Mark) -> Result<Marked> {
-        self.server.must_hold_metadata(acting_node(&caller.identity)?)?;
+        self.server.require_meta_node(acting_node(&caller.identity)?)?;
         let Mark { partition, marks, chunks, nodes } = request;
         if chunks.len() + nodes.len() > GC_MARK_COUNT_MAX {
             return Err(Error::invalid(format!("more than {GC_MARK_COUNT_MAX} marks in one request")));
         }
         {
-            let mut guard = self.gc.judging.enter(partition).await;
+            let mut guard = self.gc.mark_sets.lock_state(partition).await;
             let known = guard.as_mut().filter(|known| known.marks == marks).ok_or_else(gone)?;
             chunks.iter().chain(&nodes).for_each(|id| known.filter.insert(id));
         }
@@ -56,14 +56,14 @@ impl Collector {
         partition: PartitionId,
         cycle: GcEpoch,
         sweep: Judgement,
-        is_trial: bool,
+        is_dry_run: bool,
     ) -> Result<GcStepDone> {
         let (group, index) = (self.server.group(partition)?, self.server.index(partition)?);
-        let mut guard = self.gc.judging.try_enter(partition)?;
+        let mut guard = self.gc.mark_sets.try_lock_state(partition)?;
         let known = guard.as_mut().filter(|known| known.cycle == cycle && known.marks == sweep.marks);
-        let Judging { filter, pass, .. } = known.ok_or_else(gone)?;
-        let resumed = pass.take().filter(|pass| pass.sweep == sweep && pass.is_trial == is_trial);
-        let new = Round { sweep, is_trial, after: None, is_done: false, tally: GcTally::default() };
+        let MarkSet { filter, pass, .. } = known.ok_or_else(gone)?;
+        let resumed = pass.take().filter(|pass| pass.sweep == sweep && pass.is_dry_run == is_dry_run);
+        let new = SweepPass { sweep, is_dry_run, after: None, is_done: false, tally: GcTally::default() };
         let pass = pass.insert(resumed.unwrap_or(new));
         let until = env::time::now() + GC_STEP_TIME;
         while !pass.is_done && env::time::now() < until {
@@ -75,9 +75,9 @@ impl Collector {
             };
             let judged: Vec<(GcCandidate, Fate)> = page.iter().filter_map(judged).collect();
             for judged in judged.chunks(BATCH_OP_COUNT_MAX) {
-                let counts = match is_trial {
+                let counts = match is_dry_run {
                     true => vec![true; judged.len()],
-                    false => self.carry_out(partition, cycle, judged).await?,
+                    false => self.apply_verdicts(partition, cycle, judged).await?,
                 };
                 let done = judged.iter().zip(counts).filter(|(_, is_done)| *is_done);
                 done.for_each(|((found, fate), _)| count(&mut pass.tally, found, *fate, cycle));
@@ -93,7 +93,7 @@ impl Collector {
         Ok(GcStepDone { is_done: pass.is_done, tally: pass.tally, ..GcStepDone::default() })
     }
 
-    async fn carry_out(
+    async fn apply_verdicts(
         &self,
         partition: PartitionId,
         cycle: GcEpoch,

@@ -34,7 +34,7 @@ impl Collector {
         cycle: GcEpoch,
         marks: BTreeMap<PartitionId, MarksId>,
     ) -> Result<GcStepDone> {
-        let mut guard = self.gc.scans.try_enter(partition)?;
+        let mut guard = self.gc.scans.try_lock_state(partition)?;
         let known = guard.take().filter(|scan| scan.cycle == cycle && scan.marks == marks);
         let scan = match known {
             Some(scan) => guard.insert(scan),
@@ -60,7 +60,7 @@ impl Collector {
         // A commit that is not in the snapshot comes after the fence, so it has touched its chunks in this
         // cycle.
         if self.server.read_newest(&group, |state| namespace::gc_fence(state)).await? < cycle {
-            return Err(Error::conflict("it takes receipts that are older than this cycle: fence it first"));
+            return Err(Error::conflict("it still accepts receipts from before this cycle: fence it first"));
         }
         let state = Some(Arc::new(group.snapshot()?));
         let (next, nodes, seen) = (Vec::new(), Vec::new(), BTreeSet::new());
@@ -73,9 +73,9 @@ impl Collector {
         if !scan.nodes.is_empty() {
             let count = scan.nodes.len().min(GC_NODES_IN_FLIGHT);
             let found = self.expand_nodes(&scan.nodes[..count]).await?;
-            let below = self.mark(scan, found).await?;
+            let children = self.mark(scan, found).await?;
             scan.nodes.drain(..count);
-            scan.nodes.extend(below);
+            scan.nodes.extend(children);
             return Ok(());
         }
         let Some(state) = scan.state.clone() else { return Ok(()) };
@@ -97,8 +97,8 @@ impl Collector {
         let mut read = stream::iter(read).buffered(GC_NODES_IN_FLIGHT);
         let mut found = References::default();
         while let Some(node) = read.try_next().await? {
-            let below = node.entries.iter().map(|entry| entry.id);
-            if node.level == 0 { found.chunks.extend(below) } else { found.nodes.extend(below) }
+            let children = node.entries.iter().map(|entry| entry.id);
+            if node.level == 0 { found.chunks.extend(children) } else { found.nodes.extend(children) }
         }
         Ok(found)
     }
@@ -135,20 +135,20 @@ impl Collector {
             }
         });
         let scopes = BTreeMap::from_iter(try_join_all(sent).await?.concat());
-        let mut below = Vec::new();
+        let mut children = Vec::new();
         for id in nodes {
             let lost = || {
                 Error::unavailable(format!(
                     "a file needs chunk {id}, which is lost: remove it, or bring back its disks"
                 ))
             };
-            below.push(id.within(*scopes.get(&id).ok_or_else(lost)?));
+            children.push(id.within(*scopes.get(&id).ok_or_else(lost)?));
         }
         if scan.seen.len() > GC_NODE_COUNT_MAX {
             scan.seen.clear(); // At worst, some nodes are read again.
         }
-        scan.seen.extend(below.iter().map(|node| node.id));
-        Ok(below)
+        scan.seen.extend(children.iter().map(|node| node.id));
+        Ok(children)
     }
 
     async fn send_marks(
@@ -163,7 +163,11 @@ impl Collector {
             self.server.links.ask(partition, Request::of(&question, Bytes::new()), GC_STEP_TIMEOUT).await?;
         let found = reply.answer::<Mark>()?.nodes;
         if found.len() != nodes.len() {
-            return Err(Error::internal(format!("{} answers about {} nodes", found.len(), nodes.len())));
+            return Err(Error::internal(format!(
+                "got {} results for {} manifest nodes",
+                found.len(),
+                nodes.len()
+            )));
         }
         Ok(found)
     }

@@ -28,7 +28,7 @@ where
         let answer = ask().await;
         world.kv(1).release();
         let after = ask().await;
-        assert_ne!(before, after, "the commit is to be seen");
+        assert_ne!(before, after, "the commit must be visible");
         assert!(
             answer == before || answer == after,
             "after {reads} reads: {answer:?}\n{before:?}\n{after:?}"

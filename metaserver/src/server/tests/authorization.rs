@@ -75,7 +75,7 @@ use super::fixtures::{
 use super::world::World;
 
 /// One request per method, about node 1 or Ann's namespace.
-pub async fn questions(world: &World) -> Vec<Request> {
+pub async fn sample_requests(world: &World) -> Vec<Request> {
     fn of<Q: Call>(question: Q) -> Request {
         Request::of(&question, Bytes::new())
     }
@@ -138,15 +138,15 @@ pub async fn questions(world: &World) -> Vec<Request> {
         of(DestroyKeys { tenant: TenantId(9), dry_run: true }),
     ]
     .into_iter()
-    .chain(questions_about_people())
-    .chain(questions_about_buckets())
-    .chain(questions_about_what_stays())
-    .chain(questions_about_sharing())
+    .chain(account_requests())
+    .chain(bucket_requests())
+    .chain(retention_requests())
+    .chain(sharing_requests())
     .collect()
 }
 
 /// These target Ann's namespace, so authorized callers learn that it is not a bucket.
-fn questions_about_buckets() -> Vec<Request> {
+fn bucket_requests() -> Vec<Request> {
     fn of<Q: Call>(question: Q) -> Request {
         Request::of(&question, Bytes::new())
     }
@@ -176,7 +176,7 @@ fn questions_about_buckets() -> Vec<Request> {
 }
 
 /// Requests about Ann's namespace and her links.
-fn questions_about_sharing() -> Vec<Request> {
+fn sharing_requests() -> Vec<Request> {
     fn of<Q: Call>(question: Q) -> Request {
         Request::of(&question, Bytes::new())
     }
@@ -236,7 +236,7 @@ fn questions_about_sharing() -> Vec<Request> {
 }
 
 /// Requests about the retention policy of Ann's namespace and the default policy.
-fn questions_about_what_stays() -> Vec<Request> {
+fn retention_requests() -> Vec<Request> {
     fn of<Q: Call>(question: Q) -> Request {
         Request::of(&question, Bytes::new())
     }
@@ -256,7 +256,7 @@ fn questions_about_what_stays() -> Vec<Request> {
 }
 
 /// About Ann, her namespace, and the groups of the first tenant.
-fn questions_about_people() -> Vec<Request> {
+fn account_requests() -> Vec<Request> {
     fn of<Q: Call>(question: Q) -> Request {
         Request::of(&question, Bytes::new())
     }
@@ -353,12 +353,12 @@ fn callers() -> [(char, Caller); 10] {
 }
 
 /// One line per method: a letter for each authorized caller, a dot for each denied one.
-async fn table_of_verbs() -> String {
+async fn permission_table() -> String {
     let world = World::one().await;
     let callers = callers();
     let mut table = String::new();
     let mut covered = BTreeSet::new();
-    for request in questions(&world).await {
+    for request in sample_requests(&world).await {
         let method = Method::from_number(request.method).unwrap();
         covered.insert(method);
         table += &format!("{method:?} ");
@@ -366,16 +366,16 @@ async fn table_of_verbs() -> String {
             let before = world.state(1);
             let answer = world.server(1).call(who, request.clone(), env::time::now()).await;
             let denied = answer.is_err_and(|e| e.kind() == ErrorKind::Denied);
-            assert!(!denied || world.state(1) == before, "{method:?} was denied to {letter} and done");
+            assert!(!denied || world.state(1) == before, "{method:?} was denied to {letter} but took effect");
             table.push(if denied { '.' } else { *letter });
         }
         table.push('\n');
     }
-    assert_eq!(covered, routes().methods().collect(), "every verb is in the table");
+    assert_eq!(covered, routes().methods().collect(), "every method is in the table");
     table
 }
 
-fn check_who_may_ask_about_the_cluster(table: &str) {
+fn check_cluster_permissions(table: &str) {
     expect![[r#"
         Heartbeat 1.........
         Join 12Aousrvt-
@@ -459,7 +459,7 @@ fn check_who_may_ask_about_the_cluster(table: &str) {
     .assert_eq(table);
 }
 
-fn check_who_may_ask_about_data(table: &str) {
+fn check_data_permissions(table: &str) {
     expect![[r#"
         CreateBucket ..Aous.vt.
         FetchBucket 12A.......
@@ -529,17 +529,17 @@ fn check_who_may_ask_about_data(table: &str) {
 
 #[tokio::test(start_paused = true)]
 async fn each_verb_admits_the_expected_callers() {
-    let table = table_of_verbs().await;
+    let table = permission_table().await;
     let (cluster, data) = table.split_at(table.find("CreateBucket").unwrap());
-    check_who_may_ask_about_the_cluster(cluster);
-    check_who_may_ask_about_data(data);
+    check_cluster_permissions(cluster);
+    check_data_permissions(data);
 }
 
 #[tokio::test(start_paused = true)]
 async fn undecodable_requests_are_invalid() {
     let world = World::one().await;
     let before = world.state(1);
-    for good in questions(&world).await {
+    for good in sample_requests(&world).await {
         let valid = if good.header.is_empty() { &good.body } else { &good.header };
         let longer = [&valid[..], b"x"].concat();
         let newer = [&[valid[0] + 1], &valid[1..]].concat();
@@ -550,11 +550,11 @@ async fn undecodable_requests_are_invalid() {
             assert_eq!(error.kind(), ErrorKind::Invalid, "{} {bad:?}: {error}", good.method);
         }
     }
-    assert_ne!(before, world.state(1), "the token for the questions");
+    assert_ne!(before, world.state(1), "creating the sample requests' token is a write");
 }
 
 #[tokio::test(start_paused = true)]
-async fn foreign_and_unknown_verbs_are_invalid() {
+async fn foreign_and_unknown_methods_are_invalid() {
     let world = World::one().await;
     let strange =
         [0, 99, u16::MAX, Method::FetchMap as u16, Method::PutChunk as u16, Method::GetShard as u16];

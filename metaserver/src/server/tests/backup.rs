@@ -14,7 +14,7 @@ use types::{Error, ErrorKind, Identity, PartitionId, Result};
 
 use super::fixtures::{ANNS, admin, ann, mkdir, newest, node, p, refused};
 use super::world::World;
-use crate::limits::{BACKUP_AT_ONCE_MAX, GC_IDLE_MAX};
+use crate::limits::{CONCURRENT_BACKUP_COUNT_MAX, GC_IDLE_MAX};
 
 /// Counts a node's scheduled backups while there is space for them.
 #[derive(Debug, Default)]
@@ -103,7 +103,7 @@ async fn a_stalled_backup_blocks_no_requests() {
     world.write(vec![mkdir("/a")]).await;
     assert!(started.elapsed() >= COMMANDS_HELD_MAX / 2 && started.elapsed() <= COMMANDS_HELD_MAX * 2);
     refused(step(&world, partition, 1, BackupStep::Capture).await, ErrorKind::Conflict, "changed meanwhile");
-    for backup in 1..=BACKUP_AT_ONCE_MAX as u64 {
+    for backup in 1..=CONCURRENT_BACKUP_COUNT_MAX as u64 {
         step(&world, partition, backup, BackupStep::Hold).await.unwrap();
         step(&world, partition, backup, BackupStep::Capture).await.unwrap();
     }

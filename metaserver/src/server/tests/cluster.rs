@@ -7,7 +7,7 @@ use proto::map::{ClusterMap, Role};
 use proto::namespace::{FetchNamespace, Freshness, View};
 use types::{DiskId, DiskUuid, Epoch, ErrorKind, Identity, NamespaceId, NamespaceName, NodeId, PgId, Result};
 
-use super::fixtures::{HOME, admin, ann, bob, heartbeat, later, node, of_roles, refused};
+use super::fixtures::{HOME, admin, ann, bob, heartbeat, node, refused, sleep_ms, with_roles};
 use super::world::World;
 
 async fn create(world: &World, who: &Identity, name: &str) -> NamespaceId {
@@ -26,7 +26,7 @@ async fn a_name_is_one_namespace() {
     assert_eq!(find(&world, "home").await, Ok(NamespaceFound { namespace: HOME }));
     refused(find(&world, "team").await, ErrorKind::NotFound, "create it first");
     let team = create(&world, &admin(), "team").await;
-    assert_eq!(create(&world, &admin(), "team").await, team, "however often");
+    assert_eq!(create(&world, &admin(), "team").await, team, "creation is idempotent");
     assert_eq!(find(&world, "team").await, Ok(NamespaceFound { namespace: team }));
     assert_ne!(create(&world, &admin(), "other").await, team);
 }
@@ -61,13 +61,13 @@ async fn a_node_registers_its_own_disks() {
     let world = World::one().await;
     world.join(2, &[Role::Block]).await;
     assert_eq!(register(&world, 1, &[(1, 100), (2, 100)]).await, Ok(vec![1, 2]));
-    let epoch = world.decided().epoch;
+    let epoch = world.committed_map().epoch;
     assert_eq!(
         register(&world, 1, &[(2, 100), (1, 100)]).await,
         Ok(vec![2, 1]),
         "in the order of the request"
     );
-    assert_eq!(world.decided().epoch, epoch, "nothing is new");
+    assert_eq!(world.committed_map().epoch, epoch, "nothing is new");
     assert_eq!(register(&world, 2, &[(3, 100)]).await, Ok(vec![3]));
     refused(register(&world, 2, &[(4, 100), (1, 100)]).await, ErrorKind::Invalid, "belongs to node 1");
     let disks = vec![(DiskUuid([9; 16]), 100)];
@@ -75,19 +75,19 @@ async fn a_node_registers_its_own_disks() {
         let request = RegisterDisks { node: NodeId(1), disks: disks.clone() };
         refused(world.ask(1, &who, &request).await, ErrorKind::Denied, "act for node 1");
     }
-    assert_eq!(world.decided().disks.len(), 3);
+    assert_eq!(world.committed_map().disks.len(), 3);
 }
 
 /// Each change is computed from the map that the previous one produced.
 #[tokio::test(start_paused = true)]
-async fn changes_at_the_same_time_wait_for_each_other() {
+async fn concurrent_map_changes_are_serialized() {
     let world = World::one().await;
-    let before = world.decided().epoch;
+    let before = world.committed_map().epoch;
     let disks: Vec<[(u8, u64); 1]> = (1..=8).map(|uuid| [(uuid, 100)]).collect();
     let registered = futures::future::join_all(disks.iter().map(|disks| register(&world, 1, disks))).await;
     let ids: std::collections::BTreeSet<u32> = registered.into_iter().flat_map(Result::unwrap).collect();
     assert_eq!(ids, (1..=8).collect());
-    assert_eq!(world.decided().epoch.0, before.0 + 8);
+    assert_eq!(world.committed_map().epoch.0, before.0 + 8);
 }
 
 /// The syncing slots and their target disks.
@@ -110,12 +110,12 @@ async fn slots_serve_once_their_holder_reports_them_filled() {
     refused(finish(vec![]).await, ErrorKind::Invalid, "no placement table yet");
     for id in 2..=4 {
         world.join(id, &[Role::Block]).await;
-        world.until("it is up", || world.decided().nodes[&NodeId(id)].up).await;
+        world.until("it is up", || world.committed_map().nodes[&NodeId(id)].up).await;
         register(&world, id, &[(id as u8, 100)]).await.unwrap();
     }
-    assert!(syncing(&world.decided()).is_empty(), "a new table has nothing to fill");
+    assert!(syncing(&world.committed_map()).is_empty(), "a new table has nothing to fill");
     register(&world, 1, &[(1, 100)]).await.unwrap();
-    let moved = syncing(&world.decided());
+    let moved = syncing(&world.committed_map());
     assert!(!moved.is_empty(), "the new disk gets its share");
     // Only the disk's node may report completion, and only for its own slots.
     let by_another = world.ask(1, &node(2), &FinishSync { slots: moved.clone() }).await;
@@ -124,11 +124,11 @@ async fn slots_serve_once_their_holder_reports_them_filled() {
     finish(moved.iter().map(unknown).collect()).await.unwrap();
     let earlier = |filled: &FilledSlot| FilledSlot { since: Epoch(filled.since.0 - 1), ..*filled };
     finish(moved.iter().map(earlier).collect()).await.unwrap();
-    assert_eq!(syncing(&world.decided()), moved);
+    assert_eq!(syncing(&world.committed_map()), moved);
     finish(moved[1..].to_vec()).await.unwrap();
-    assert_eq!(syncing(&world.decided()), moved[..1]);
+    assert_eq!(syncing(&world.committed_map()), moved[..1]);
     finish(moved).await.unwrap();
-    assert!(syncing(&world.decided()).is_empty());
+    assert!(syncing(&world.committed_map()).is_empty());
 }
 
 #[tokio::test(start_paused = true)]
@@ -138,32 +138,32 @@ async fn the_status_shows_when_each_node_was_last_heard() {
         world.join(id, &[Role::Block]).await;
     }
     world.net.silence(3);
-    later(1000).await;
+    sleep_ms(1000).await;
     world.net.silence(2);
-    later(1000).await;
+    sleep_ms(1000).await;
     let status = world.ask(1, &ann(), &FetchStatus {}).await.unwrap();
-    assert_eq!(status.map, world.decided());
+    assert_eq!(status.map, world.committed_map());
     assert_eq!(status.nodes.keys().copied().collect::<Vec<_>>(), [1, 2, 3].map(NodeId));
     let silent = |id: u64| status.nodes[&NodeId(id)].silent_ms;
     assert!(silent(1).unwrap() <= 300, "{:?}", silent(1));
     assert!((1000..1400).contains(&silent(2).unwrap()), "{:?}", silent(2));
     assert_eq!(silent(3), None);
     let last = |id: u64| status.nodes[&NodeId(id)].last.clone();
-    assert_eq!((last(2), last(3)), (Some(of_roles(heartbeat(2), &[Role::Block])), None));
+    assert_eq!((last(2), last(3)), (Some(with_roles(heartbeat(2), &[Role::Block])), None));
     // The node knows its own groups' state before it has reported it.
     let own = last(1).unwrap();
     assert!(own.partitions.iter().all(|report| report.leading), "{own:?}");
-    assert_eq!(own.partitions.len(), world.decided().partitions.len());
+    assert_eq!(own.partitions.len(), world.committed_map().partitions.len());
     assert_eq!(proto::cluster::Heartbeat { partitions: Vec::new(), ..own }, heartbeat(1));
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_heartbeat_updates_nodes_with_an_older_map() {
     let world = World::one().await;
-    let epoch = world.decided().epoch;
+    let epoch = world.committed_map().epoch;
     for (have, newer) in [(Epoch(0), true), (epoch, false), (epoch.next(), false)] {
         let heartbeat = proto::cluster::Heartbeat { epoch: have, ..heartbeat(1) };
         let seen = world.ask(1, &node(1), &heartbeat).await.unwrap();
-        assert_eq!(seen.map, newer.then(|| world.decided()), "{have}");
+        assert_eq!(seen.map, newer.then(|| world.committed_map()), "{have}");
     }
 }

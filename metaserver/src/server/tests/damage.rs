@@ -40,7 +40,7 @@ fn stored() -> Registration {
 }
 
 /// One named request per read path.
-fn questions(world: &World) -> Vec<(&'static str, PendingRequest<'_>)> {
+fn sample_requests(world: &World) -> Vec<(&'static str, PendingRequest<'_>)> {
     let (view, path) = (newest(), p("/d/a"));
     let stale = View { freshness: Freshness::Stale, ..view };
     let list = list(view, "/d", None, 9);
@@ -67,15 +67,15 @@ fn questions(world: &World) -> Vec<(&'static str, PendingRequest<'_>)> {
 }
 
 /// Sends each request to its own freshly damaged state.
-async fn check(harm: impl Fn(&World), what: &str) {
-    let count = questions(&World::one().await).len();
+async fn check(damage: impl Fn(&World), what: &str) {
+    let count = sample_requests(&World::one().await).len();
     for at in 0..count {
         let world = World::one().await;
         world.add_disks().await;
         world.write(vec![mkdir("/d"), save("/d/a", Expect::Absent, "1")]).await;
         world.ask(1, &node(1), &Register { partition: INDEX, chunks: vec![stored()] }).await.unwrap();
-        harm(&world);
-        let (name, pending) = questions(&world).swap_remove(at);
+        damage(&world);
+        let (name, pending) = sample_requests(&world).swap_remove(at);
         let error = pending.await.expect_err(name);
         assert_eq!(error.kind(), ErrorKind::Unavailable, "{name}: {error}");
         let failure = world.server(1).failure();
@@ -92,7 +92,7 @@ async fn disk_corruption_is_never_served() {
 
 #[tokio::test(start_paused = true)]
 async fn undecodable_rows_are_never_served() {
-    check(World::scribble, "cannot be read").await;
+    check(World::corrupt_rows, "cannot be read").await;
 }
 
 /// Other replicas can serve the request.

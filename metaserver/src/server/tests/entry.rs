@@ -13,8 +13,8 @@ use types::limits::NODE_CERTIFICATE_VALIDITY;
 use types::{ErrorKind, Identity, NodeId, Result, Serial};
 
 use super::fixtures::{
-    CLUSTER, SECRET, TOKEN_MS, admin, ann, heartbeat, join_with, later, new_node, node, of_roles, refused,
-    store, token_for,
+    CLUSTER, SECRET, TOKEN_MS, admin, ann, heartbeat, join_with, new_node, node, refused, sleep_ms, store,
+    token_for, with_roles,
 };
 use super::world::World;
 
@@ -39,7 +39,7 @@ async fn a_token_admits_a_node_under_a_new_id() {
     let (found, new) = (&joined.map.nodes[&NodeId(2)], new_node(2, &[Role::Block]));
     assert_eq!((&found.zone, &found.roles), (&new.zone, &new.roles));
     assert_eq!((found.native, found.control, found.up), (new.native, new.control, false));
-    assert_eq!(world.decided(), joined.map);
+    assert_eq!(world.committed_map(), joined.map);
 }
 
 /// A token admits as many nodes as it was issued for, even concurrently. A retry counts as the same node.
@@ -59,7 +59,7 @@ async fn a_token_admits_as_many_nodes_as_it_was_made_for() {
             (Ok(first), Err(e)) => panic!("{} was admitted before: {e}", first.node),
         }
     }
-    assert_eq!(world.decided().nodes.len(), 4);
+    assert_eq!(world.committed_map().nodes.len(), 4);
     let list = world.ask(1, &admin(), &ListTokens {}).await.unwrap().tokens;
     assert_eq!(list[0].used_by.len(), 3);
     world.ask(1, &admin(), &RevokeToken { id: list[0].id }).await.unwrap();
@@ -81,13 +81,13 @@ async fn a_storage_node_cannot_become_a_meta_node() {
     let as_block = join_with(secret, request, 2, &[Role::Block]);
     let joined = world.ask(1, &Identity::Anonymous, &as_block).await.unwrap();
     assert_eq!((joined.node, joined.unlock), (NodeId(2), None), "the unlock key is for meta nodes");
-    refused(world.ask(1, &node(2), &heartbeat(2)).await, ErrorKind::Denied, "speaks for no store");
+    refused(world.ask(1, &node(2), &heartbeat(2)).await, ErrorKind::Denied, "cannot report a store");
     let register = RegisterStore { node: NodeId(2), store: store(2) };
     refused(world.ask(1, &node(2), &register).await, ErrorKind::Denied, "did not join as a meta node");
     let raft = Request { method: Method::Raft as u16, body: Bytes::from_static(b"?"), ..Request::default() };
     world.until("its map is known", || world.map(1).nodes.contains_key(&NodeId(2))).await;
     refused(world.send(1, &node(2), raft).await, ErrorKind::Denied, "cannot take part in Raft");
-    let seen = world.ask(1, &node(2), &of_roles(heartbeat(2), &[Role::Block])).await.unwrap();
+    let seen = world.ask(1, &node(2), &with_roles(heartbeat(2), &[Role::Block])).await.unwrap();
     assert_eq!(seen.keys, None);
 }
 
@@ -95,7 +95,7 @@ async fn a_storage_node_cannot_become_a_meta_node() {
 async fn joining_requires_a_valid_token() {
     let world = World::one().await;
     let expired = token(&world, TOKEN_MS).await;
-    later(TOKEN_MS + 1).await;
+    sleep_ms(TOKEN_MS + 1).await;
     let valid = token(&world, TOKEN_MS).await;
     let hash = *blake3::hash(&valid).as_bytes();
     let before = world.state(1);
@@ -207,6 +207,6 @@ async fn administrators_get_certificates_from_each_other() {
     // Expired entries are removed automatically.
     let count = || world.row_count(1, ROOT);
     let before = count();
-    later(3_600_000 + 700_000).await;
+    sleep_ms(3_600_000 + 700_000).await;
     assert_eq!(count(), before - 1, "Bob's was valid for a second");
 }

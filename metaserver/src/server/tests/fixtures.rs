@@ -77,7 +77,7 @@ pub fn node(id: u64) -> Identity {
 }
 
 /// Waits, in simulated time.
-pub async fn later(ms: u64) {
+pub async fn sleep_ms(ms: u64) {
     env::time::sleep(Duration::from_millis(ms)).await;
 }
 
@@ -87,7 +87,7 @@ pub async fn eventually<T>(what: &str, attempt: impl AsyncFn() -> Option<T>) -> 
         if let Some(found) = attempt().await {
             return found;
         }
-        later(20).await;
+        sleep_ms(20).await;
     }
     panic!("no {what} after a minute");
 }
@@ -152,7 +152,7 @@ pub fn heartbeat(id: u64) -> Heartbeat {
 }
 
 /// Only metadata nodes report a store.
-pub fn of_roles(heartbeat: Heartbeat, roles: &[Role]) -> Heartbeat {
+pub fn with_roles(heartbeat: Heartbeat, roles: &[Role]) -> Heartbeat {
     Heartbeat { stamp: heartbeat.stamp.filter(|_| roles.contains(&Role::Meta)), ..heartbeat }
 }
 

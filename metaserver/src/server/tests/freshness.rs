@@ -11,8 +11,10 @@ use proto::map::ROOT;
 use proto::namespace::{Expect, FetchNamespace, Freshness, JournalPage, Mode, PullJournal, Stat, View};
 use types::{ErrorKind, NamespaceId, NamespaceName, PartitionId, Result, Seq};
 
-use super::authorization::questions;
-use super::fixtures::{ANNS, admin, ann, at_least, eventually, later, mkdir, newest, node, p, refused, save};
+use super::authorization::sample_requests;
+use super::fixtures::{
+    ANNS, admin, ann, at_least, eventually, mkdir, newest, node, p, refused, save, sleep_ms,
+};
 use super::world::World;
 
 /// The partition of Ann's namespace.
@@ -29,9 +31,9 @@ fn applied(world: &World, id: u64) -> Seq {
 }
 
 /// One line per method: a node's response to a peer.
-async fn table_of_answers(world: &World, id: u64) -> String {
+async fn response_table(world: &World, id: u64) -> String {
     let mut table = String::new();
-    for request in questions(world).await {
+    for request in sample_requests(world).await {
         let method = Method::from_number(request.method).unwrap();
         let answer = world.send(id, &node(1), request).await;
         let outcome = answer.map_or_else(|e| format!("{:?}", e.kind()), |_| "ok".into());
@@ -40,7 +42,7 @@ async fn table_of_answers(world: &World, id: u64) -> String {
     table
 }
 
-fn check_answers_about_the_cluster(table: &str) {
+fn check_cluster_responses(table: &str) {
     expect![[r#"
         Heartbeat StaleEpoch
         Join StaleEpoch
@@ -124,7 +126,7 @@ fn check_answers_about_the_cluster(table: &str) {
     .assert_eq(table);
 }
 
-fn check_answers_about_data(table: &str) {
+fn check_data_responses(table: &str) {
     expect![[r#"
         CreateBucket Denied
         FetchBucket StaleEpoch
@@ -197,10 +199,10 @@ fn check_answers_about_data(table: &str) {
 async fn a_follower_serves_known_positions_and_redirects_the_rest() {
     let world = World::three().await;
     world.write(vec![mkdir("/a")]).await;
-    let table = table_of_answers(&world, 2).await;
+    let table = response_table(&world, 2).await;
     let (cluster, data) = table.split_at(table.find("CreateBucket").unwrap());
-    check_answers_about_the_cluster(cluster);
-    check_answers_about_data(data);
+    check_cluster_responses(cluster);
+    check_data_responses(data);
     assert_eq!(stat(&world, 2, at_least(Seq(1)), "/a").await, Ok(Seq(1)));
 }
 
@@ -208,12 +210,12 @@ async fn a_follower_serves_known_positions_and_redirects_the_rest() {
 async fn a_follower_that_is_a_little_behind_catches_up_before_it_answers() {
     let world = World::three().await;
     world.write(vec![mkdir("/a")]).await;
-    later(1000).await;
+    sleep_ms(1000).await;
     world.net.hold(2);
     let seq = world.write(vec![mkdir("/b")]).await.seq;
     assert!(applied(&world, 2) < seq);
     let release = async {
-        later(10).await;
+        sleep_ms(10).await;
         assert!(applied(&world, 2) < seq);
         world.net.release(2);
     };
@@ -225,7 +227,7 @@ async fn a_follower_that_is_a_little_behind_catches_up_before_it_answers() {
 async fn an_isolated_follower_answers_only_from_its_own_state() {
     let world = World::three().await;
     let old = world.write(vec![mkdir("/a")]).await.seq;
-    later(1000).await;
+    sleep_ms(1000).await;
     world.net.cut(2);
     let new = world.write(vec![mkdir("/b")]).await.seq;
     assert_eq!(stat(&world, 2, at_least(old), "/a").await, Ok(old));
@@ -258,11 +260,11 @@ async fn a_follower_does_not_deny_unseen_positions() {
 
 /// A leader without its majority acknowledges nothing and proves nothing.
 #[tokio::test(start_paused = true)]
-async fn a_leader_that_is_cut_off_promises_nothing() {
+async fn an_isolated_leader_acknowledges_nothing() {
     let world = World::three().await;
     let old = world.write(vec![mkdir("/a")]).await.seq;
     world.net.cut(1);
-    later(2000).await;
+    sleep_ms(2000).await;
     let batch = world.batch(Mode::Atomic, vec![mkdir("/lost")]);
     let lost = world.ask(1, &ann(), &batch).await.unwrap_err();
     assert!(lost.is_transient(), "{lost}");
@@ -281,7 +283,7 @@ async fn a_leader_that_is_cut_off_promises_nothing() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_next_leader_remembers_earlier_answers() {
+async fn the_next_leader_remembers_earlier_responses() {
     let world = World::three().await;
     let batch = world.batch(Mode::Atomic, vec![mkdir("/a")]);
     let first = world.ask(1, &ann(), &batch).await.unwrap();
@@ -297,7 +299,7 @@ async fn replicas_at_one_position_have_one_digest() {
     let world = World::three().await;
     world.write(vec![mkdir("/a"), save("/a/f", Expect::Absent, "1")]).await;
     let seq = world.write(vec![save("/a/f", Expect::Any, "2"), mkdir("/b")]).await.seq;
-    later(1000).await;
+    sleep_ms(1000).await;
     let mut digests = BTreeSet::new();
     for id in 1..=3 {
         let totals = world.ask(id, &ann(), &FetchNamespace { view: at_least(seq) }).await.unwrap();
@@ -316,13 +318,13 @@ async fn a_journal_can_be_followed_on_every_replica() {
         let question = PullJournal { namespace: ANNS, after: Seq(1), limit: 9, wait_ms };
         async move { world.ask(id, &ann(), &question).await }
     };
-    later(1000).await;
+    sleep_ms(1000).await;
     for id in 1..=3 {
         assert_eq!(pull(id, 100).await, Ok(JournalPage { records: vec![], head: Seq(1), floor: Seq(0) }));
     }
     let waiting = futures::future::join_all((1..=3).map(|id| pull(id, 60_000)));
     let write = async {
-        later(100).await;
+        sleep_ms(100).await;
         world.write(vec![mkdir("/b")]).await
     };
     for page in join(waiting, write).await.0 {

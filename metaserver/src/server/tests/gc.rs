@@ -64,7 +64,7 @@ async fn state(world: &World, id: ChunkId) -> Option<ChunkState> {
     found.first().map(|(known, _)| known.state)
 }
 
-pub const USUAL: GcHaste = GcHaste { without_grace: false, force: false };
+pub const NO_HASTE: GcHaste = GcHaste { without_grace: false, force: false };
 
 #[tokio::test(start_paused = true)]
 async fn only_unreferenced_chunks_are_deleted() {
@@ -75,15 +75,15 @@ async fn only_unreferenced_chunks_are_deleted() {
     world.write(vec![small("/kept", id(1), store(&world, id(1)).await)]).await;
     world.write(vec![small("/removed", id(2), store(&world, id(2)).await)]).await;
     world.write(vec![super::fixtures::rm("/removed")]).await;
-    assert_eq!(cycle(&world, USUAL).await.condemned.chunks, 0, "its writer may still reference it");
-    let tally = cycle(&world, USUAL).await;
+    assert_eq!(cycle(&world, NO_HASTE).await.condemned.chunks, 0, "its writer may still reference it");
+    let tally = cycle(&world, NO_HASTE).await;
     assert_eq!((tally.marked, tally.chunks, tally.condemned.chunks), (2, 4, 2), "the trash counts");
     assert_eq!(state(&world, id(3)).await, Some(ChunkState::Condemned(GcEpoch(1))));
-    assert_eq!(cycle(&world, USUAL).await.swept.chunks, 0, "readers get a grace period");
+    assert_eq!(cycle(&world, NO_HASTE).await.swept.chunks, 0, "readers get a grace period");
     env::time::sleep(EXPIRY_DAY * 2).await;
     // Rescued at the last moment by a client that has its bytes.
     world.write(vec![small("/late", id(4), store(&world, id(4)).await)]).await;
-    assert_eq!(cycle(&world, USUAL).await.swept.chunks, 1);
+    assert_eq!(cycle(&world, NO_HASTE).await.swept.chunks, 1);
     let left = [state(&world, id(1)).await, state(&world, id(2)).await, state(&world, id(4)).await];
     assert_eq!(left, [Some(ChunkState::Live); 3]);
     assert_eq!(state(&world, id(3)).await, None);
@@ -93,9 +93,9 @@ async fn only_unreferenced_chunks_are_deleted() {
 async fn nothing_is_swept_without_a_backup() {
     let world = world().await;
     store(&world, id(1)).await;
-    cycle(&world, USUAL).await;
-    assert_eq!(cycle(&world, USUAL).await.condemned.chunks, 1);
-    assert_eq!(world.backups.made.load(Ordering::Relaxed), 0, "nothing could go yet");
+    cycle(&world, NO_HASTE).await;
+    assert_eq!(cycle(&world, NO_HASTE).await.condemned.chunks, 1);
+    assert_eq!(world.backups.made.load(Ordering::Relaxed), 0, "nothing could be swept yet");
     world.backups.capacity.store(0, Ordering::Relaxed);
     let now = GcHaste { without_grace: true, force: false };
     control(&world, Some(GcOrder::Start(now))).await;
@@ -111,7 +111,7 @@ async fn nothing_is_swept_without_a_backup() {
     assert_eq!(
         cycle(&world, GcHaste { without_grace: true, force: true }).await.swept.chunks,
         1,
-        "who insists"
+        "force needs no backup"
     );
 }
 
@@ -119,11 +119,11 @@ async fn nothing_is_swept_without_a_backup() {
 async fn a_late_commit_is_rejected() {
     let world = world().await;
     let receipt = store(&world, id(1)).await;
-    cycle(&world, USUAL).await;
+    cycle(&world, NO_HASTE).await;
     let commit = |receipt| world.batch(Mode::PerItem, vec![small("/f", id(1), receipt)]);
     // An upload survives one cycle.
     assert!(world.ask(1, &ann(), &commit(receipt)).await.unwrap().results[0].is_ok());
-    cycle(&world, USUAL).await;
+    cycle(&world, NO_HASTE).await;
     let written: Written = world.ask(1, &ann(), &commit(receipt)).await.unwrap();
     refused(written.results.into_iter().next().unwrap(), ErrorKind::Busy, RECEIPT_IS_OLD);
     let again = store(&world, id(1)).await;
@@ -151,14 +151,14 @@ async fn long_files_are_marked_through_their_manifests() {
     let Receipt { generation, epoch, .. } = root.unwrap();
     let root = SECRET.receipt(&nodes.last().unwrap().0.within(Scope::FIRST), generation, epoch, 1000);
     world.write(vec![file("/long", manifest, vec![root])]).await;
-    let first = control(&world, Some(GcOrder::Start(USUAL))).await.cycle;
+    let first = control(&world, Some(GcOrder::Start(NO_HASTE))).await.cycle;
     let problem = eventually("a problem", async || control(&world, None).await.problem).await;
     assert!(problem.contains("a file needs chunk") && problem.contains("no disk has it"), "{problem}");
     env::time::sleep(GC_RETRY_PERIOD * 2).await;
-    assert_eq!(control(&world, None).await.cycle, first, "nothing is judged by half of the marks");
+    assert_eq!(control(&world, None).await.cycle, first, "incomplete marks condemn nothing");
     nodes.into_iter().for_each(|(id, bytes)| world.net.put_node(id, bytes));
     eventually("the end", async || (control(&world, None).await.cycle > first).then_some(())).await;
-    let tally = cycle(&world, USUAL).await;
+    let tally = cycle(&world, NO_HASTE).await;
     assert_eq!((tally.condemned.chunks, tally.marked > 100), (0, true));
 }
 
@@ -166,7 +166,7 @@ async fn long_files_are_marked_through_their_manifests() {
 async fn a_dry_run_changes_nothing_and_a_pause_stops_cycles() {
     let world = world().await;
     store(&world, id(1)).await;
-    cycle(&world, USUAL).await;
+    cycle(&world, NO_HASTE).await;
     control(&world, Some(GcOrder::Try)).await;
     let trial = eventually("a trial", async || control(&world, None).await.trial).await;
     assert_eq!(trial.condemned.chunks, 1);

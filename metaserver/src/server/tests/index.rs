@@ -86,7 +86,7 @@ async fn a_chunk_is_visible_only_to_callers_with_its_bytes() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_chunk_that_is_stored_again_keeps_its_incarnation() {
+async fn a_chunk_that_is_stored_again_keeps_its_generation() {
     let world = World::one().await;
     world.add_disks().await;
     let later = Generation::new(GcEpoch(0), 2);
@@ -168,12 +168,12 @@ async fn requests_are_accepted_up_to_their_limit() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_non_index_partition_knows_no_chunks() {
+async fn a_non_index_partition_rejects_index_requests() {
     let world = World::one().await;
     world.add_disks().await;
     for (partition, kind, words) in [
-        (ROOT, ErrorKind::Invalid, "not one of the index"),
-        (PartitionId(1), ErrorKind::Invalid, "not one of the index"),
+        (ROOT, ErrorKind::Invalid, "not an index partition"),
+        (PartitionId(1), ErrorKind::Invalid, "not an index partition"),
         (PartitionId(99), ErrorKind::StaleEpoch, "refresh the map"),
     ] {
         let answer = world.ask(1, &ann(), &fixtures::pin(partition, vec![chunk(1)])).await;
@@ -197,7 +197,7 @@ async fn a_chunk_that_is_registered_elsewhere_is_not_found() {
     assert_eq!(pin(&world, vec![chunk(1)]).await.unwrap().receipts, [None]);
     for partition in [ROOT, PartitionId(1)] {
         let before = world.group(1, partition).applied();
-        refused(register(partition).await, ErrorKind::Invalid, "is not one of the index");
+        refused(register(partition).await, ErrorKind::Invalid, "is not an index partition");
         assert_eq!(world.group(1, partition).applied(), before, "another kind's log never sees it");
     }
 }

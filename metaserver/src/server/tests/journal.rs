@@ -7,7 +7,7 @@ use futures::future::join;
 use proto::namespace::{Change, Expect, JournalPage, Mode, Op, PullJournal};
 use types::{ErrorKind, Identity, NamespaceId, Result, Seq};
 
-use super::fixtures::{ANNS, ann, bob, later, mkdir, mv, p, refused, rm, save};
+use super::fixtures::{ANNS, ann, bob, mkdir, mv, p, refused, rm, save, sleep_ms};
 use super::world::World;
 
 async fn pull(world: &World, who: &Identity, after: u64, limit: u32, wait_ms: u32) -> Result<JournalPage> {
@@ -32,7 +32,7 @@ async fn existing_records_are_returned_at_once_in_pages() {
         (0, 0, vec![1]),
     ] {
         let page = pull(&world, &ann(), after, limit, 60_000).await.unwrap();
-        assert_eq!((positions(&page), page.head), (want, Seq(5)), "{limit} behind {after}");
+        assert_eq!((positions(&page), page.head), (want, Seq(5)), "{limit} after {after}");
     }
     assert_eq!(env::time::now(), before, "the request did not wait");
 }
@@ -69,24 +69,24 @@ async fn a_waiting_reader_gets_the_next_record() {
     let world = World::one().await;
     world.write(vec![mkdir("/a")]).await;
     let write = async {
-        later(50).await;
+        sleep_ms(50).await;
         world.write(vec![mkdir("/b")]).await;
         env::time::now()
     };
     let (page, written) = join(pull(&world, &ann(), 1, 9, 60_000), write).await;
     assert_eq!(positions(&page.unwrap()), [2]);
-    assert_eq!(env::time::now(), written, "as soon as it was there");
+    assert_eq!(env::time::now(), written, "the poll returns as soon as the record is written");
 }
 
 /// Changes to other namespaces wake a reader but do not complete its request.
 #[tokio::test(start_paused = true)]
 async fn a_reader_waits_for_its_own_namespace() {
     let world = World::one().await;
-    let neighbour = world.give("bob", &bob()).await;
+    let neighbour = world.create_namespace("bob", &bob()).await;
     assert_eq!(world.map(1).namespace_partition(neighbour), world.map(1).namespace_partition(ANNS));
     let changes = async {
         for n in 0..5 {
-            later(50).await;
+            sleep_ms(50).await;
             let batch = world.batch(Mode::Atomic, vec![mkdir(&format!("/{n}"))]);
             let write = proto::namespace::WriteNamespace { namespace: neighbour, ..batch };
             world.ask(1, &bob(), &write).await.unwrap();

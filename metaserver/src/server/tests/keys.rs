@@ -111,7 +111,7 @@ async fn a_rotation_fails_no_request_in_flight() {
 
 /// Of two concurrent rotations, one is told to retry.
 #[tokio::test(start_paused = true)]
-async fn rotations_at_once_lose_no_key() {
+async fn concurrent_rotations_lose_no_key() {
     let world = World::one().await;
     world.write(vec![save("/f", Expect::Absent, PLAIN)]).await;
     let done = join_all((0..5).map(async |_| world.ask(1, &admin(), &RotateKeys {}).await)).await;
@@ -131,7 +131,7 @@ async fn destroyed_keys_are_named() {
     let destroy = |tenant, dry_run| DestroyKeys { tenant: TenantId(tenant), dry_run };
     let plan = world.ask(1, &admin(), &destroy(1, true)).await.unwrap();
     assert_eq!(plan.keys, [KeyId(2)]);
-    assert_eq!(world.open("/f", None).await.unwrap(), PLAIN, "a plan does nothing");
+    assert_eq!(world.open("/f", None).await.unwrap(), PLAIN, "a dry run changes nothing");
     refused(world.ask(1, &admin(), &destroy(7, false)).await, ErrorKind::NotFound, "tenant 7 has no key");
 
     assert_eq!(world.ask(1, &admin(), &destroy(1, false)).await, Ok(plan));
@@ -191,7 +191,7 @@ async fn any_replica_knows_the_keys() {
 async fn sealed_content_from_a_client_is_refused() {
     let world = World::one().await;
     let Op::CommitVersion { path, expect, content, attributes } = save("/f", Expect::Absent, "x") else {
-        panic!("it is one")
+        panic!("save() returns a commit")
     };
     let key = world.fetch_keys(1, false).await.unwrap().keys.remove(0);
     let NewContent::File { manifest, receipts } = content else { panic!("it is a file") };

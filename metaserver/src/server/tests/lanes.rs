@@ -11,7 +11,7 @@ use proto::namespace::{JournalPage, Mode, PullJournal, Stat, WriteNamespace};
 use proto::{Call, Method};
 use types::{ErrorKind, Identity, NamespaceId, Result, Seq};
 
-use super::fixtures::{ANNS, ann, bob, heartbeat, later, mkdir, newest, node, p};
+use super::fixtures::{ANNS, ann, bob, heartbeat, mkdir, newest, node, p, sleep_ms};
 use super::world::World;
 
 const LONG: Duration = Duration::from_secs(60);
@@ -62,7 +62,7 @@ async fn follow(world: &World, client: &Arc<Client>, count: usize) -> JoinSet<Re
 #[tokio::test(start_paused = true)]
 async fn clients_cannot_starve_nodes() {
     let world = World::three().await;
-    let neighbour = world.give("bob", &bob()).await;
+    let neighbour = world.create_namespace("bob", &bob()).await;
     let [anns, bobs, second] = clients(&world, [ann(), bob(), node(2)]);
     let mut polls = follow(&world, &anns, POLL_COUNT).await;
     assert_eq!(world.server(1).polls.count(), POLL_COUNT);
@@ -76,7 +76,7 @@ async fn clients_cannot_starve_nodes() {
         let batch = WriteNamespace { namespace, ..batch };
         writes.push(spawn(async move { client.ask(&batch).await }));
     }
-    later(10).await;
+    sleep_ms(10).await;
     let read = Stat { view: newest(), path: p("/") };
     for client in [&anns, &bobs] {
         assert_eq!(client.ask(&read).await.unwrap_err().kind(), ErrorKind::Busy);
@@ -105,7 +105,7 @@ async fn clients_cannot_starve_nodes() {
 async fn a_change_wakes_the_readers_of_its_namespace() {
     const COUNT: usize = 20;
     let world = World::one().await;
-    let neighbour = world.give("bob", &bob()).await;
+    let neighbour = world.create_namespace("bob", &bob()).await;
     assert_eq!(world.map(1).namespace_partition(neighbour), world.map(1).namespace_partition(ANNS));
     let [anns, bobs] = clients(&world, [ann(), bob()]);
     let mut waiting = follow(&world, &anns, COUNT).await;
@@ -115,7 +115,7 @@ async fn a_change_wakes_the_readers_of_its_namespace() {
         let batch = world.batch(Mode::Atomic, vec![mkdir(&format!("/{n}"))]);
         bobs.ask(&WriteNamespace { namespace: neighbour, ..batch }).await.unwrap();
     }
-    later(100).await;
+    sleep_ms(100).await;
     assert_eq!((woken(), world.server(1).polls.count()), (0, COUNT));
     world.write(vec![mkdir("/a"), mkdir("/b")]).await;
     while let Some(page) = waiting.join_next().await {

@@ -10,7 +10,7 @@ use proto::map::Role;
 use serde::{Deserialize, Serialize};
 use types::{ErrorKind, FeatureLevel, Identity, PartitionId};
 
-use super::fixtures::{ANNS, admin, heartbeat, join_with, later, node, refused, token_for};
+use super::fixtures::{ANNS, admin, heartbeat, join_with, node, refused, sleep_ms, token_for};
 use super::world::World;
 
 const NEXT: FeatureLevel = FeatureLevel(FeatureLevel::FIRST.0 + 1);
@@ -31,12 +31,12 @@ async fn the_level_goes_up_when_the_last_meta_node_is_updated() {
     let mut world = World::three().await;
     for id in [1, 2] {
         world.update(id, NEXT).await;
-        later(20_000).await;
+        sleep_ms(20_000).await;
         assert_eq!(levels(&world), [FeatureLevel::FIRST], "node 3 could not follow");
     }
     // A silent node could be running any build.
     world.net.silence(3);
-    later(20_000).await;
+    sleep_ms(20_000).await;
     assert_eq!(levels(&world), [FeatureLevel::FIRST]);
     world.update(3, NEXT).await;
     world.until("the next level everywhere", || levels(&world) == [NEXT]).await;
@@ -55,11 +55,11 @@ async fn builds_below_the_level_are_asked_to_update() {
     let token = world.ask(1, &admin(), &token_for(1)).await.unwrap();
     let request = net::KeyPair::create().unwrap().request().unwrap();
     let join = |level| Join { level, ..join_with(token.secret, request.clone(), 2, &[Role::Meta]) };
-    let before = world.decided();
+    let before = world.committed_map();
     let answer = ask_leader(&world, &Identity::Anonymous, &join(FeatureLevel::FIRST)).await;
     refused(answer, ErrorKind::Invalid, "update the node");
     refused(ask_leader(&world, &node(1), &heartbeat(1)).await, ErrorKind::Invalid, "update the node");
-    assert_eq!(world.decided(), before);
+    assert_eq!(world.committed_map(), before);
     assert!(ask_leader(&world, &Identity::Anonymous, &join(NEXT)).await.is_ok());
     assert!(ask_leader(&world, &node(1), &Heartbeat { level: NEXT, ..heartbeat(1) }).await.is_ok());
     // An older build cannot open a newer build's store either.

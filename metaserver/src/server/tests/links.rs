@@ -20,7 +20,7 @@ use super::fixtures::{caller, node};
 use crate::MetaService;
 
 /// Heartbeat interval, as in `node`.
-const PULSE: Duration = Duration::from_millis(300);
+const HEARTBEAT_PERIOD: Duration = Duration::from_millis(300);
 
 type Stall = dyn Fn(PartitionId, &Request) -> bool + Send;
 
@@ -56,7 +56,7 @@ impl Links {
     pub fn new() -> Self {
         let held = watch::channel(BTreeSet::new()).0;
         let links = Self { state: Arc::default(), held, random: Random::seeded(2) };
-        env::task::spawn(links.clone().pulse());
+        env::task::spawn(links.clone().send_heartbeats());
         links
     }
 
@@ -150,7 +150,7 @@ impl Links {
     }
 
     /// Sends every node's heartbeat to every server that it reaches; a real one looks for the leader.
-    async fn pulse(self) {
+    async fn send_heartbeats(self) {
         loop {
             let (heartbeats, targets): (Vec<Heartbeat>, Vec<NodeId>) = {
                 let state = self.lock();
@@ -168,7 +168,7 @@ impl Links {
                     }
                 }
             }
-            env::time::sleep(PULSE).await;
+            env::time::sleep(HEARTBEAT_PERIOD).await;
         }
     }
 
@@ -181,8 +181,8 @@ impl Links {
 
     fn hear(&self, id: NodeId, seen: HeartbeatSeen) {
         if let Some(server) = self.lock().servers.get(&id) {
-            server.hear_level(seen.level);
-            seen.keys.into_iter().for_each(|ring| server.hear_ring(ring));
+            server.observe_level(seen.level);
+            seen.keys.into_iter().for_each(|ring| server.observe_ring(ring));
         }
         seen.map.into_iter().for_each(|map| self.publish_map(id.0, map));
     }

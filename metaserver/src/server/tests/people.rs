@@ -120,16 +120,16 @@ impl UserCluster {
         self.administer(&new).await.unwrap().home
     }
 
-    pub async fn show(&self, proof: Proof) -> Result<SignedIn> {
+    pub async fn authenticate(&self, proof: Proof) -> Result<SignedIn> {
         self.ask_any(&caller(&Identity::Anonymous), &SignIn { proof, from: None }).await
     }
 
     pub async fn sign_in(&self, name: &str) -> Guest {
-        Guest { signed: self.show(password(name, PASSWORD)).await.unwrap() }
+        Guest { signed: self.authenticate(password(name, PASSWORD)).await.unwrap() }
     }
 
-    pub async fn again(&self, guest: &Guest) -> Guest {
-        let signed = self.show(Proof::Token(guest.signed.token.unwrap())).await.unwrap();
+    pub async fn sign_in_again(&self, guest: &Guest) -> Guest {
+        let signed = self.authenticate(Proof::Token(guest.signed.token.unwrap())).await.unwrap();
         Guest { signed: SignedIn { token: guest.signed.token, ..signed } }
     }
 
@@ -195,7 +195,7 @@ async fn people_sign_in_and_use_their_home() {
         "ask its owner",
     );
     // Tokens authenticate too, and administrators cannot read users' files.
-    let again = cluster.again(&ann).await;
+    let again = cluster.sign_in_again(&ann).await;
     cluster.ask(1, &again.caller(), &stat_root(home)).await.unwrap();
     refused(cluster.administer(&write(home, vec![mkdir("/b")])).await, ErrorKind::Denied, "may not");
     let again = CreateAccount {
@@ -213,28 +213,28 @@ async fn people_sign_in_and_use_their_home() {
 async fn a_failed_sign_in_reveals_nothing_and_is_delayed() {
     let cluster = UserCluster::one().await;
     cluster.create("ann").await;
-    let unknown = cluster.show(password("eve", PASSWORD)).await.unwrap_err();
-    let wrong = cluster.show(password("ann", "wrong horse")).await.unwrap_err();
+    let unknown = cluster.authenticate(password("eve", PASSWORD)).await.unwrap_err();
+    let wrong = cluster.authenticate(password("ann", "wrong horse")).await.unwrap_err();
     assert_eq!((wrong.kind(), &wrong), (ErrorKind::Denied, &unknown));
     for _ in 0..PASSWORD_FAILURE_COUNT_FREE {
-        let _ = cluster.show(password("ann", "wrong horse")).await;
+        let _ = cluster.authenticate(password("ann", "wrong horse")).await;
     }
     refused(
-        cluster.show(password("ann", PASSWORD)).await.map(drop),
+        cluster.authenticate(password("ann", PASSWORD)).await.map(drop),
         ErrorKind::Busy,
         "too many wrong passwords",
     );
     env::time::sleep(Duration::from_secs(3)).await;
     // The backoff does not reveal whether an account exists either.
     for _ in 0..PASSWORD_FAILURE_COUNT_FREE {
-        let _ = cluster.show(password("eve", PASSWORD)).await;
+        let _ = cluster.authenticate(password("eve", PASSWORD)).await;
     }
-    let unknown = cluster.show(password("eve", PASSWORD)).await.map(drop);
+    let unknown = cluster.authenticate(password("eve", PASSWORD)).await.map(drop);
     refused(unknown, ErrorKind::Busy, "too many wrong passwords");
     let ann = cluster.sign_in("ann").await;
     let token = ann.signed.token.unwrap();
     let forged = DeviceToken { secret: [0; 32], ..token };
-    refused(cluster.show(Proof::Token(forged)).await.map(drop), ErrorKind::Denied, "sign in again");
+    refused(cluster.authenticate(Proof::Token(forged)).await.map(drop), ErrorKind::Denied, "sign in again");
 }
 
 /// Many users can share an address, and a gateway signs in for all its clients.
@@ -245,14 +245,18 @@ async fn old_tokens_cause_no_lockout() {
     let token = cluster.sign_in("ann").await.signed.token.unwrap();
     let old = DeviceToken { secret: [0; 32], ..token };
     for _ in 0..=GUESS_COUNT_MAX {
-        refused(cluster.show(Proof::Token(old)).await.map(drop), ErrorKind::Denied, "sign in again");
+        refused(cluster.authenticate(Proof::Token(old)).await.map(drop), ErrorKind::Denied, "sign in again");
     }
     cluster.sign_in("ann").await;
     for number in 0..=GUESS_COUNT_MAX {
-        let _ = cluster.show(password(&format!("eve{number}"), PASSWORD)).await;
+        let _ = cluster.authenticate(password(&format!("eve{number}"), PASSWORD)).await;
     }
-    refused(cluster.show(password("ann", PASSWORD)).await.map(drop), ErrorKind::Busy, "from this address");
-    cluster.show(Proof::Token(token)).await.unwrap();
+    refused(
+        cluster.authenticate(password("ann", PASSWORD)).await.map(drop),
+        ErrorKind::Busy,
+        "from this address",
+    );
+    cluster.authenticate(Proof::Token(token)).await.unwrap();
 }
 
 #[tokio::test(start_paused = true)]
@@ -295,7 +299,7 @@ async fn groups_give_access_and_take_it_away() {
     change("design", GroupChange::Delete).await.unwrap();
     refused(cluster.ask(1, &bob.caller(), &stat_root(home)).await, ErrorKind::Denied, "sign in again");
     refused(
-        cluster.ask(1, &cluster.again(&bob).await.caller(), &stat_root(home)).await,
+        cluster.ask(1, &cluster.sign_in_again(&bob).await.caller(), &stat_root(home)).await,
         ErrorKind::Denied,
         "ask its owner",
     );
@@ -323,14 +327,14 @@ async fn a_namespace_is_given_only_to_an_existing_user() {
     let cluster = UserCluster::one().await;
     let (home, _) = (cluster.create("ann").await, cluster.create("bob").await);
     let ann = cluster.sign_in("ann").await;
-    let give = async |owner: &str| {
+    let transfer = async |owner: &str| {
         cluster.ask_any(&ann.caller(), &SetOwner { namespace: home, owner: owner.to_owned() }).await
     };
-    refused(give("user/eve").await, ErrorKind::NotFound, "no account eve");
-    refused(give("group/x").await, ErrorKind::Invalid, "is not a user");
-    give("user/bob").await.unwrap();
+    refused(transfer("user/eve").await, ErrorKind::NotFound, "no account eve");
+    refused(transfer("group/x").await, ErrorKind::Invalid, "is not a user");
+    transfer("user/bob").await.unwrap();
     refused(
-        cluster.ask(1, &cluster.again(&ann).await.caller(), &stat_root(home)).await,
+        cluster.ask(1, &cluster.sign_in_again(&ann).await.caller(), &stat_root(home)).await,
         ErrorKind::Denied,
         "ask its owner",
     );
@@ -349,7 +353,7 @@ async fn disabling_or_removing_ends_access_at_once() {
         valid_ms: None,
     };
     let token = cluster.ask_any(&ann.caller(), &new).await.unwrap().token;
-    let backup = Guest { signed: cluster.show(Proof::Token(token)).await.unwrap() };
+    let backup = Guest { signed: cluster.authenticate(Proof::Token(token)).await.unwrap() };
     cluster.ask(1, &backup.caller(), &stat_root(home)).await.unwrap();
     refused(
         cluster.ask(1, &backup.caller(), &write(home, vec![mkdir("/a")])).await,
@@ -367,14 +371,14 @@ async fn disabling_or_removing_ends_access_at_once() {
         .await
         .unwrap();
     refused(cluster.ask(1, &backup.caller(), &stat_root(home)).await, ErrorKind::Denied, "sign in again");
-    refused(cluster.show(Proof::Token(token)).await.map(drop), ErrorKind::Denied, "sign in again");
+    refused(cluster.authenticate(Proof::Token(token)).await.map(drop), ErrorKind::Denied, "sign in again");
     cluster.ask(1, &ann.caller(), &stat_root(home)).await.unwrap();
 
     cluster.administer(&ChangeAccount { login: name.clone(), change: AccountChange::Disable }).await.unwrap();
     refused(cluster.ask(1, &ann.caller(), &stat_root(home)).await, ErrorKind::Denied, "sign in again");
-    refused(cluster.show(password("ann", PASSWORD)).await.map(drop), ErrorKind::Denied, "disabled");
+    refused(cluster.authenticate(password("ann", PASSWORD)).await.map(drop), ErrorKind::Denied, "disabled");
     cluster.administer(&ChangeAccount { login: name, change: AccountChange::Enable }).await.unwrap();
-    cluster.ask(1, &cluster.again(&ann).await.caller(), &stat_root(home)).await.unwrap();
+    cluster.ask(1, &cluster.sign_in_again(&ann).await.caller(), &stat_root(home)).await.unwrap();
 }
 
 #[tokio::test(start_paused = true)]
@@ -434,16 +438,16 @@ async fn an_account_holds_no_more_than_its_quota_in_all_its_namespaces() {
         // owner's.
         store(&ann, home, "/b", 0).await.unwrap();
         store(&ann, design, "/c", 50).await.unwrap();
-        let give = async |owner: &str| {
+        let transfer = async |owner: &str| {
             cluster.administer(&SetOwner { namespace: design, owner: owner.to_owned() }).await
         };
-        refused(give("user/bob").await, ErrorKind::Conflict, "quota of bob");
+        refused(transfer("user/bob").await, ErrorKind::Conflict, "quota of bob");
         quota("bob", 60).await;
-        give("user/bob").await.unwrap();
-        let ann = cluster.again(&ann).await;
+        transfer("user/bob").await.unwrap();
+        let ann = cluster.sign_in_again(&ann).await;
         store(&ann, home, "/b", 80).await.unwrap();
         refused(store(&ann, home, "/c", 1).await, ErrorKind::Conflict, "quota");
-        refused(give("user/ann").await, ErrorKind::Conflict, "quota of ann");
+        refused(transfer("user/ann").await, ErrorKind::Conflict, "quota of ann");
         // A quota below current usage deletes nothing but blocks growth.
         quota("ann", 10).await;
         refused(store(&ann, home, "/c", 1).await, ErrorKind::Conflict, "quota");

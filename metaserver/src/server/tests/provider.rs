@@ -39,7 +39,7 @@ impl Bench {
         let (begin, returned) = begin();
         let url = self.cluster.ask_any(&caller(&Identity::Anonymous), &begin).await?.url;
         let code = self.fake.authorize(&url, claims);
-        self.cluster.show(Proof::Returned(Returned { code, ..returned })).await
+        self.cluster.authenticate(Proof::Returned(Returned { code, ..returned })).await
     }
 
     async fn change(&self, name: &str, change: AccountChange) {
@@ -73,7 +73,7 @@ async fn the_first_sign_in_creates_a_permanent_account() {
     assert_eq!((first.login.as_str(), first.is_temporary), ("ann", false));
     let guest = Guest { signed: first.clone() };
     bench.cluster.ask(1, &guest.caller(), &stat_root(first.home)).await.unwrap();
-    bench.cluster.again(&guest).await;
+    bench.cluster.sign_in_again(&guest).await;
     // Her identity survives a rename, and another user cannot claim it by taking her name.
     let again = bench.sign_in(person("7", "ann-lee")).await.unwrap();
     assert_eq!((again.login, again.home), (first.login, first.home));
@@ -81,11 +81,11 @@ async fn the_first_sign_in_creates_a_permanent_account() {
     refused(other.map(drop), ErrorKind::Denied, "admin user link ann");
     // She has no password, and the error does not reveal that.
     refused(
-        bench.cluster.show(password("ann", "")).await.map(drop),
+        bench.cluster.authenticate(password("ann", "")).await.map(drop),
         ErrorKind::Denied,
         "wrong name or password",
     );
-    let guest = bench.cluster.again(&guest).await;
+    let guest = bench.cluster.sign_in_again(&guest).await;
     let (old, new) = (String::new(), PASSWORD.to_owned());
     let change = ChangeAccount { login: login("ann"), change: AccountChange::ChangePassword { old, new } };
     refused(
@@ -147,7 +147,7 @@ async fn groups_are_those_that_the_provider_names() {
         bench.group(name, GroupChange::Add { members: members(), as_managers: false }).await;
     }
     // The provider's own grants are revoked on every node before the response. Other grants remain.
-    let first = bench.cluster.again(&first).await;
+    let first = bench.cluster.sign_in_again(&first).await;
     let second = Guest { signed: bench.sign_in(of(&["board"])).await.unwrap() };
     assert_eq!(groups(&second), ["board", "staff"].map(|name| GroupName::parse(name).unwrap()));
     assert_eq!(bench.members("design").await, []);
@@ -175,7 +175,10 @@ async fn users_cannot_vouch_for_themselves() {
         groups: None,
         device: "d".into(),
     };
-    let ann = bench.cluster.again(&Guest { signed: bench.sign_in(person("7", "ann")).await.unwrap() }).await;
+    let ann = bench
+        .cluster
+        .sign_in_again(&Guest { signed: bench.sign_in(person("7", "ann")).await.unwrap() })
+        .await;
     for who in [caller(&Identity::Anonymous), caller(&admin()), ann.caller()] {
         let proof = Proof::Vouched(vouched.clone());
         let answer = bench.cluster.ask(1, &who, &proto::accounts::SignIn { proof, from: None }).await;
@@ -193,9 +196,13 @@ async fn failed_provider_sign_ins_are_throttled() {
     let (begin, returned) = begin();
     let wrong = || Proof::Returned(Returned { code: "guess".into(), ..returned.clone() });
     for _ in 0..GUESS_COUNT_MAX {
-        refused(bench.cluster.show(wrong()).await, ErrorKind::Denied, "sign in again from the beginning");
+        refused(
+            bench.cluster.authenticate(wrong()).await,
+            ErrorKind::Denied,
+            "sign in again from the beginning",
+        );
     }
-    refused(bench.cluster.show(wrong()).await, ErrorKind::Busy, "too many");
+    refused(bench.cluster.authenticate(wrong()).await, ErrorKind::Busy, "too many");
     refused(bench.cluster.ask_any(&caller(&Identity::Anonymous), &begin).await, ErrorKind::Busy, "too many");
 }
 

@@ -62,10 +62,10 @@ async fn failed_deliveries_are_retried_unless_access_was_revoked() {
         subscribe(&cluster, &cluster.sign_in(name).await).await.unwrap();
     }
     service.statuses.lock().unwrap().extend([429, 503]);
-    cluster.give(&ann, home, "bob", Some(AccessRole::Viewer)).await;
+    cluster.set_role(&ann, home, "bob", Some(AccessRole::Viewer)).await;
     service.wait_for(1).await;
-    cluster.give(&ann, home, "bob", None).await;
-    cluster.give(&ann, home, "carl", Some(AccessRole::Viewer)).await;
+    cluster.set_role(&ann, home, "bob", None).await;
+    cluster.set_role(&ann, home, "carl", Some(AccessRole::Viewer)).await;
     assert_eq!(service.wait_for(3).await, ["/bob", "/carl", "/carl"]);
 }
 
@@ -77,7 +77,7 @@ async fn changes_are_coalesced_and_not_sent_to_their_author() {
     let (ann, bob) = (cluster.sign_in("ann").await, cluster.sign_in("bob").await);
     subscribe(&cluster, &ann).await.unwrap();
     subscribe(&cluster, &bob).await.unwrap();
-    cluster.give(&ann, home, "bob", Some(AccessRole::Editor)).await;
+    cluster.set_role(&ann, home, "bob", Some(AccessRole::Editor)).await;
     service.wait_for(1).await;
     cluster.change(&ann, home, 1, mkdir("/a")).await;
     service.wait_for(2).await;

@@ -120,7 +120,7 @@ async fn every_version_can_be_opened() {
     refused(open(&world, &ann(), "/x", None).await, ErrorKind::NotFound, "does not exist");
 }
 
-/// A file of `content`, with a receipt for every chunk in its row.
+/// A file with this `content` and a receipt for every chunk in its row.
 fn stored(path: &str, size: u64, content: Content, chunks: &[ChunkId]) -> Op {
     let each = size / chunks.len() as u64;
     let receipt = |chunk: &ChunkId| {

@@ -21,7 +21,7 @@ async fn a_revocation_applies_on_every_node() {
     let (ann, bob) = (cluster.sign_in("ann").await, cluster.sign_in("bob").await);
     for round in 0..5 {
         assert_eq!(cluster.share(&ann.caller(), home, &[("bob", Some(AccessRole::Viewer))]).await, [Ok(())]);
-        let bob = cluster.again(&bob).await;
+        let bob = cluster.sign_in_again(&bob).await;
         for id in [1, 2, 3] {
             let answer = cluster.ask(id, &bob.caller(), &stat_root(home)).await;
             assert!(
@@ -29,9 +29,9 @@ async fn a_revocation_applies_on_every_node() {
                 "{round} {id}: {answer:?}"
             );
         }
-        let ann = cluster.again(&ann).await;
+        let ann = cluster.sign_in_again(&ann).await;
         assert_eq!(cluster.share(&ann.caller(), home, &[("bob", None)]).await, [Ok(())]);
-        let renewed = cluster.again(&bob).await;
+        let renewed = cluster.sign_in_again(&bob).await;
         for id in [1, 2, 3] {
             for (guest, words) in [(&bob, "sign in again"), (&renewed, "ask its owner")] {
                 let view = View { namespace: home, freshness: Freshness::Stale };
@@ -52,7 +52,7 @@ async fn a_revocation_waits_for_a_node_that_is_cut_off() {
     cluster.0.revocation_cache(3).freshen(Duration::ZERO).await.unwrap();
     cluster.0.net.cut(3);
     let started = env::time::now();
-    cluster.share(&cluster.again(&ann).await.caller(), home, &[("bob", None)]).await;
+    cluster.share(&cluster.sign_in_again(&ann).await.caller(), home, &[("bob", None)]).await;
     assert!(started.elapsed() < REVOCATION_LEASE * 3, "{:?}", started.elapsed());
     let revocation_cache = cluster.0.revocation_cache(3);
     assert!(

@@ -36,7 +36,7 @@ impl UserCluster {
         written.results[0].clone().unwrap()
     }
 
-    pub async fn give(&self, who: &Guest, namespace: NamespaceId, to: &str, role: Option<AccessRole>) {
+    pub async fn set_role(&self, who: &Guest, namespace: NamespaceId, to: &str, role: Option<AccessRole>) {
         let changes = vec![(Principal::parse(to).unwrap(), role)];
         let change = ChangeAccess { namespace, changes, valid_ms: None, partly: false };
         assert_eq!(self.ask_any(&who.caller(), &change).await.unwrap().results, [Ok(())]);
@@ -48,9 +48,11 @@ impl UserCluster {
         self.ask_any(&who.caller(), &new).await.unwrap().token
     }
 
-    async fn enter(&self, token: DeviceToken, password: Option<&str>) -> Result<Guest> {
+    async fn open_link(&self, token: DeviceToken, password: Option<&str>) -> Result<Guest> {
         let password = password.map(str::to_owned);
-        self.show(Proof::Link { token, password, is_counted: false }).await.map(|signed| Guest { signed })
+        self.authenticate(Proof::Link { token, password, is_counted: false })
+            .await
+            .map(|signed| Guest { signed })
     }
 }
 
@@ -68,7 +70,7 @@ async fn access_to_a_folder_extends_to_nested_folders() {
     let inner = cluster.change(&ann, home, 3, share("/a/b")).await.namespace.unwrap();
     let outer = cluster.change(&ann, home, 4, share("/a")).await.namespace.unwrap();
     refused(cluster.ask_any(&bob.caller(), &list_root(inner)).await, ErrorKind::Denied, "ask its owner");
-    cluster.give(&ann, outer, "bob", Some(AccessRole::Editor)).await;
+    cluster.set_role(&ann, outer, "bob", Some(AccessRole::Editor)).await;
     assert!(cluster.ask_any(&bob.caller(), &list_root(inner)).await.is_ok());
     cluster.change(&bob, inner, 5, mkdir("/by-bob")).await;
     let who = Principal::parse("bob").unwrap();
@@ -78,13 +80,13 @@ async fn access_to_a_folder_extends_to_nested_folders() {
     // An editor cannot manage access.
     let result = cluster.ask_any(&bob.caller(), &write(inner, 6, share("/by-bob"))).await;
     refused(result, ErrorKind::Denied, "may not manage access");
-    cluster.give(&ann, inner, "bob", Some(AccessRole::Viewer)).await;
-    cluster.give(&ann, outer, "bob", None).await;
-    let bob = cluster.again(&bob).await;
-    assert!(cluster.ask_any(&bob.caller(), &list_root(inner)).await.is_ok(), "this was given to him itself");
+    cluster.set_role(&ann, inner, "bob", Some(AccessRole::Viewer)).await;
+    cluster.set_role(&ann, outer, "bob", None).await;
+    let bob = cluster.sign_in_again(&bob).await;
+    assert!(cluster.ask_any(&bob.caller(), &list_root(inner)).await.is_ok(), "his direct grant remains");
     refused(cluster.ask_any(&bob.caller(), &list_root(outer)).await, ErrorKind::Denied, "ask its owner");
-    cluster.give(&ann, inner, "bob", None).await;
-    let bob = cluster.again(&bob).await;
+    cluster.set_role(&ann, inner, "bob", None).await;
+    let bob = cluster.sign_in_again(&bob).await;
     refused(cluster.ask_any(&bob.caller(), &list_root(inner)).await, ErrorKind::Denied, "ask its owner");
 }
 
@@ -97,7 +99,7 @@ async fn shared_folders_are_found() {
     cluster.change(&ann, home, 1, mkdir("/photos")).await;
     let shared = Op::Share { dir: DirRef::Path(p("/photos")) };
     let id = cluster.change(&ann, home, 2, shared).await.namespace.unwrap();
-    cluster.give(&ann, id, "bob", Some(AccessRole::Viewer)).await;
+    cluster.set_role(&ann, id, "bob", Some(AccessRole::Viewer)).await;
     let partition = cluster.0.map(1).namespace_partition(id);
     for (who, role) in [(&ann, AccessRole::Owner), (&bob, AccessRole::Viewer)] {
         let page = cluster.ask_any(&who.caller(), &ListShared { partition, after: None }).await.unwrap();
@@ -116,15 +118,15 @@ async fn a_link_admits_a_visitor_without_an_account() {
     let other = cluster.change(&ann, home, 2, mkdir("/d")).await.inode;
     let target = LinkTarget { namespace: home, inode: file, is_file: true, role: AccessRole::Viewer };
     let token = cluster.link(&ann, target, Some("open sesame")).await;
-    refused(cluster.enter(token, None).await.map(drop), ErrorKind::Conflict, "asks for a password");
-    refused(cluster.enter(token, Some("open")).await.map(drop), ErrorKind::Denied, "wrong password");
+    refused(cluster.open_link(token, None).await.map(drop), ErrorKind::Conflict, "asks for a password");
+    refused(cluster.open_link(token, Some("open")).await.map(drop), ErrorKind::Denied, "wrong password");
     let wrong = DeviceToken { secret: [0; 32], ..token };
     refused(
-        cluster.enter(wrong, Some("open sesame")).await.map(drop),
+        cluster.open_link(wrong, Some("open sesame")).await.map(drop),
         ErrorKind::Denied,
         "this link has ended",
     );
-    let guest = cluster.enter(token, Some("open sesame")).await.unwrap();
+    let guest = cluster.open_link(token, Some("open sesame")).await.unwrap();
     assert_eq!((guest.signed.link, guest.signed.home), (Some(target), home));
 
     let open = |inode: InodeId| OpenFile { view: view(home), file: FileRef::Inode(inode), version: None };
@@ -144,7 +146,7 @@ async fn a_link_admits_a_visitor_without_an_account() {
     cluster.ask_any(&ann.caller(), &remove).await.unwrap();
     assert!(cluster.ask_any(&guest.caller(), &open(file)).await.is_err());
     refused(
-        cluster.enter(token, Some("open sesame")).await.map(drop),
+        cluster.open_link(token, Some("open sesame")).await.map(drop),
         ErrorKind::Denied,
         "this link has ended",
     );
@@ -160,7 +162,7 @@ async fn passwords_of_links_are_slow_to_guess() {
     let target = LinkTarget { namespace: home, inode, is_file: true, role: AccessRole::Viewer };
     let token = cluster.link(&ann, target, Some("open sesame")).await;
     for _ in 0..PASSWORD_FAILURE_COUNT_FREE {
-        refused(cluster.enter(token, Some("wheat")).await.map(drop), ErrorKind::Denied, "wrong password");
+        refused(cluster.open_link(token, Some("wheat")).await.map(drop), ErrorKind::Denied, "wrong password");
     }
-    refused(cluster.enter(token, Some("open sesame")).await.map(drop), ErrorKind::Busy, "wrong");
+    refused(cluster.open_link(token, Some("open sesame")).await.map(drop), ErrorKind::Busy, "wrong");
 }

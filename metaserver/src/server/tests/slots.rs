@@ -10,7 +10,7 @@ use proto::slot_moves::{ControlSlots, SlotLedger, SlotStep, TransferSlot};
 use types::{ErrorKind, PartitionId, Seq};
 
 use super::fixtures::{ANNS, admin, ann, eventually, mkdir, newest, node, p, refused};
-use super::gc::{USUAL, control, cycle, id, small, store};
+use super::gc::{NO_HASTE, control, cycle, id, small, store};
 use super::world::World;
 use crate::limits::GC_STEP_TIME;
 
@@ -79,13 +79,13 @@ async fn a_slot_that_moves_during_marking_keeps_its_chunks() {
     let (world, source, target) = world().await;
     world.add_disks().await;
     world.write(vec![small("/kept", id(1), store(&world, id(1)).await)]).await;
-    cycle(&world, USUAL).await;
+    cycle(&world, NO_HASTE).await;
     world.net.stall(move |partition, request| {
         partition == source
             && request.method == Method::Collect as u16
             && matches!(proto::decode::<Collect>(&request.header).unwrap().step, GcStep::Mark(_))
     });
-    control(&world, Some(GcOrder::Start(USUAL))).await;
+    control(&world, Some(GcOrder::Start(NO_HASTE))).await;
     env::time::sleep(GC_STEP_TIME).await;
     order(&world, ControlSlots::Move(ANNS.slot(), target)).await;
     world.net.stall(|_, _| false);
@@ -93,6 +93,6 @@ async fn a_slot_that_moves_during_marking_keeps_its_chunks() {
     let status = control(&world, None).await;
     assert!(status.ledger.cycles.iter().all(|cycle| cycle.tally.condemned.chunks == 0));
     assert!(status.problem.unwrap().contains("slots have moved"));
-    let tally = cycle(&world, USUAL).await;
+    let tally = cycle(&world, NO_HASTE).await;
     assert_eq!((tally.marked, tally.condemned.chunks), (1, 0));
 }

@@ -8,7 +8,7 @@ use proto::map::{ROOT, Role};
 use proto::namespace::Mode;
 use types::{Epoch, FeatureLevel, NodeId, PartitionId};
 
-use super::fixtures::{ANNS, ann, eventually, heartbeat, later, mkdir, replica};
+use super::fixtures::{ANNS, ann, eventually, heartbeat, mkdir, replica, sleep_ms};
 use super::world::World;
 use crate::limits::VOTERS_CHECK_PERIOD;
 
@@ -16,7 +16,7 @@ const DOWN_OUT: Duration = Duration::from_secs(60);
 
 /// A converged five-node cluster.
 async fn five(leader_stay: Duration) -> World {
-    let mut world = World::of_one(DOWN_OUT, leader_stay).await;
+    let mut world = World::one_with(DOWN_OUT, leader_stay).await;
     for id in 2..=5 {
         let joined = world.join(id, &[Role::Meta]).await;
         world.add(id, joined.map).await;
@@ -59,9 +59,9 @@ async fn a_new_node_takes_a_share_and_donors_keep_no_copy() {
     let world = five(Duration::MAX).await;
     let shares: Vec<usize> = copies(&world, &[1, 2, 3, 4, 5]).values().map(BTreeSet::len).collect();
     assert_eq!(shares, [3; 5]);
-    let before = world.decided();
-    later(10_000).await;
-    assert_eq!(world.decided(), before, "nothing moves any more");
+    let before = world.committed_map();
+    sleep_ms(10_000).await;
+    assert_eq!(world.committed_map(), before, "nothing moves any more");
     for id in 1..=5 {
         let server = world.server(id);
         let has = server.host.copies().unwrap();
@@ -88,11 +88,13 @@ async fn a_node_that_is_lost_is_replaced_in_each_of_its_partitions() {
     assert!(!had.is_empty());
     world.net.cut(lost);
     world.net.silence(lost);
-    later(DOWN_OUT.as_millis() as u64 / 2).await;
+    sleep_ms(DOWN_OUT.as_millis() as u64 / 2).await;
     let named_lost = || named(&world, &[1, lost])[&lost].clone();
     assert_eq!(named_lost(), had, "it may come back");
     world
-        .until("four that have it all", || named_lost().is_empty() && is_settled(&world, &[1, 2, 3, 4]))
+        .until("four nodes holding all replicas", || {
+            named_lost().is_empty() && is_settled(&world, &[1, 2, 3, 4])
+        })
         .await;
     assert_eq!(copies(&world, &[lost])[&lost], had, "no node can reach it");
     // The node returns, finds itself replaced, and gets new assignments.
@@ -100,7 +102,7 @@ async fn a_node_that_is_lost_is_replaced_in_each_of_its_partitions() {
     world.net.set_heartbeat(heartbeat(lost));
     world.until("a share for each of five", || is_settled(&world, &[1, 2, 3, 4, 5])).await;
     let batch = world.batch(Mode::Atomic, vec![mkdir("/a")]);
-    let leader = world.leader(world.decided().namespace_partition(ANNS)).await;
+    let leader = world.leader(world.committed_map().namespace_partition(ANNS)).await;
     world.ask(leader, &ann(), &batch).await.unwrap();
 }
 
@@ -108,14 +110,14 @@ async fn a_node_that_is_lost_is_replaced_in_each_of_its_partitions() {
 #[tokio::test(start_paused = true)]
 async fn an_old_map_closes_nothing() {
     let world = World::three().await;
-    let mut old = world.decided();
+    let mut old = world.committed_map();
     old.epoch = Epoch(old.epoch.0 + 100);
     old.partitions.iter_mut().for_each(|partition| partition.voters = vec![NodeId(1)]);
     // This map was never committed, and only node 3 has it.
     world.net.publish_map(3, old);
-    later(10 * VOTERS_CHECK_PERIOD.as_millis() as u64).await;
+    sleep_ms(10 * VOTERS_CHECK_PERIOD.as_millis() as u64).await;
     assert_eq!(copies(&world, &[3])[&3].len(), 5, "it is a member, whatever its map says");
-    assert!(world.vote(&[1, 2, 3], &[1, 2]));
+    assert!(world.has_voters(&[1, 2, 3], &[1, 2]));
 }
 
 /// Every partition reaches the root's level, even on nodes without a root replica.
@@ -136,8 +138,9 @@ async fn all_partitions_reach_the_level_of_the_root() {
 async fn leaders_are_those_that_the_map_prefers() {
     let stay = Duration::from_secs(10);
     let world = five(stay).await;
-    let preferred = |partition| world.decided().partition(partition).unwrap().preferred_leader().0;
-    let ids: Vec<PartitionId> = world.decided().partitions.iter().map(|partition| partition.id).collect();
+    let preferred = |partition| world.committed_map().partition(partition).unwrap().preferred_leader().0;
+    let ids: Vec<PartitionId> =
+        world.committed_map().partitions.iter().map(|partition| partition.id).collect();
     let leads = async || {
         let mut leads = BTreeMap::new();
         for id in &ids {
@@ -153,14 +156,14 @@ async fn leaders_are_those_that_the_map_prefers() {
     assert!(leaders.len() >= 4, "five partitions, five nodes: {leaders:?}");
     // A node that lost leadership gets a grace period, whatever the cause.
     let (id, home) = (ids[1], preferred(ids[1]));
-    let other = world.decided().voters(id).iter().find(|voter| voter.0 != home).unwrap().0;
+    let other = world.committed_map().voters(id).iter().find(|voter| voter.0 != home).unwrap().0;
     world.transfer(id, other).await;
-    later(stay.as_millis() as u64 - 2_000).await;
+    sleep_ms(stay.as_millis() as u64 - 2_000).await;
     assert_eq!(world.leader(id).await, other);
     eventually("the preferred leader again", async || (world.leader(id).await == home).then_some(())).await;
     // Leadership never moves to a down node.
     world.transfer(id, other).await;
     world.net.silence(home);
-    later(3 * stay.as_millis() as u64).await;
+    sleep_ms(3 * stay.as_millis() as u64).await;
     assert_eq!(world.leader(id).await, other);
 }

@@ -9,16 +9,18 @@ use proto::map::{DiskState, ROOT, Role};
 use proto::namespace::{FetchNamespace, Mode};
 use types::{DiskId, DiskUuid, ErrorKind, FeatureLevel, NamespaceName, NodeId, Stamp, Start};
 
-use super::fixtures::{admin, ann, eventually, heartbeat, later, mkdir, newest, node, of_roles, replica};
+use super::fixtures::{
+    admin, ann, eventually, heartbeat, mkdir, newest, node, replica, sleep_ms, with_roles,
+};
 use super::world::World;
 
 async fn seconds(count: u64) {
-    later(1000 * count).await;
+    sleep_ms(1000 * count).await;
 }
 
 /// The nodes that are up in the newest map.
 fn up(world: &World) -> Vec<u64> {
-    world.decided().nodes.iter().filter(|(_, node)| node.up).map(|(id, _)| id.0).collect()
+    world.committed_map().nodes.iter().filter(|(_, node)| node.up).map(|(id, _)| id.0).collect()
 }
 
 #[tokio::test(start_paused = true)]
@@ -28,10 +30,10 @@ async fn with_the_third_meta_node_all_three_vote() {
     let joined = world.join(3, &[Role::Meta]).await;
     world.add(3, joined.map).await;
     seconds(10).await;
-    assert!(world.vote(&[1], &[1]), "two tolerate no more than one does");
+    assert!(world.has_voters(&[1], &[1]), "two voters tolerate no more failures than one");
     let joined = world.join(4, &[Role::Meta, Role::Block]).await;
     world.add(4, joined.map).await;
-    world.until("three voters", || world.vote(&[1, 3, 4], &[1, 3, 4])).await;
+    world.until("three voters", || world.has_voters(&[1, 3, 4], &[1, 3, 4])).await;
 }
 
 #[tokio::test(start_paused = true)]
@@ -39,8 +41,8 @@ async fn every_node_follows_the_map() {
     let world = World::three().await;
     let disks = vec![(DiskUuid([1; 16]), 100)];
     world.ask(1, &node(1), &RegisterDisks { node: NodeId(1), disks }).await.unwrap();
-    let decided = world.decided();
-    world.until("the map everywhere", || (1..=3).all(|id| *world.map(id) == decided)).await;
+    let committed_map = world.committed_map();
+    world.until("the map everywhere", || (1..=3).all(|id| *world.map(id) == committed_map)).await;
 }
 
 #[tokio::test(start_paused = true)]
@@ -51,12 +53,12 @@ async fn a_silent_node_is_down_until_it_is_heard_again() {
     assert_eq!(up(&world), [1, 2]);
     world.net.silence(2);
     world.until("node 2 is down", || up(&world) == [1]).await;
-    let epoch = world.decided().epoch;
+    let epoch = world.committed_map().epoch;
     seconds(10).await;
-    assert_eq!((up(&world), world.decided().epoch), (vec![1], epoch), "decided once");
-    world.net.set_heartbeat(of_roles(heartbeat(2), &[Role::Block]));
+    assert_eq!((up(&world), world.committed_map().epoch), (vec![1], epoch), "decided once");
+    world.net.set_heartbeat(with_roles(heartbeat(2), &[Role::Block]));
     world.until("node 2 is up", || up(&world) == [1, 2]).await;
-    assert_eq!(world.decided().epoch, epoch.next());
+    assert_eq!(world.committed_map().epoch, epoch.next());
 }
 
 #[tokio::test(start_paused = true)]
@@ -65,12 +67,12 @@ async fn a_voter_that_is_down_keeps_its_vote() {
     world.net.silence(3);
     world.until("node 3 is down", || up(&world) == [1, 2]).await;
     seconds(10).await;
-    assert!(world.vote(&[1, 2, 3], &[1, 2]));
+    assert!(world.has_voters(&[1, 2, 3], &[1, 2]));
     world.net.set_heartbeat(heartbeat(3));
     world.until("node 3 is up", || up(&world) == [1, 2, 3]).await;
 }
 
-/// Not even for a minute.
+/// A newer voter change supersedes the stuck one well within a minute.
 #[tokio::test(start_paused = true)]
 async fn no_change_waits_for_a_node_that_is_not_wanted_any_more() {
     let mut world = World::three().await;
@@ -82,16 +84,16 @@ async fn no_change_waits_for_a_node_that_is_not_wanted_any_more() {
     }
     let decide = async |third| {
         let voters: Vec<NodeId> = [1, 2, third].map(NodeId).into();
-        let partitions = world.decided().partitions.iter().map(|p| (p.id, voters.clone())).collect();
+        let partitions = world.committed_map().partitions.iter().map(|p| (p.id, voters.clone())).collect();
         world.server(1).change_map(MapChange::SetVoters { partitions }).await.unwrap();
-        world.net.publish_map(third, world.decided());
+        world.net.publish_map(third, world.committed_map());
     };
     world.net.cut(4);
     decide(4).await;
     seconds(2).await;
-    assert!(!world.vote(&[1, 2, 4], &[1]), "it does not answer");
+    assert!(!world.has_voters(&[1, 2, 4], &[1]), "it does not answer");
     decide(5).await;
-    world.until("node 5 votes", || world.vote(&[1, 2, 5], &[1, 2, 5])).await;
+    world.until("node 5 votes", || world.has_voters(&[1, 2, 5], &[1, 2, 5])).await;
 }
 
 #[tokio::test(start_paused = true)]
@@ -108,12 +110,12 @@ async fn the_map_follows_node_reports() {
             ..heartbeat(1)
         });
     };
-    let states = || world.decided().disks.values().map(|disk| disk.state).collect::<Vec<_>>();
+    let states = || world.committed_map().disks.values().map(|disk| disk.state).collect::<Vec<_>>();
     use DiskState::{Healthy, Missing, ReadOnly, Slow};
     for disks in [[Healthy, ReadOnly], [Missing, Healthy], [Slow, Healthy]] {
         set_heartbeat(disks);
-        world.until("the disks as they are", || states() == disks).await;
-        assert_eq!(world.decided().nodes[&NodeId(1)].native.port(), 9000, "it listens elsewhere");
+        world.until("the reported disk states", || states() == disks).await;
+        assert_eq!(world.committed_map().nodes[&NodeId(1)].native.port(), 9000, "it listens elsewhere");
     }
 }
 
@@ -123,10 +125,10 @@ async fn a_retired_leader_marks_no_node_down() {
     let world = World::one().await;
     world.join(2, &[Role::Block]).await;
     world.server(1).retire();
-    let before = world.decided();
+    let before = world.committed_map();
     world.net.silence(2);
     seconds(10).await;
-    assert_eq!(world.decided(), before);
+    assert_eq!(world.committed_map(), before);
 }
 
 /// A new leader gives every node a grace period, then marks the old leader down.
@@ -177,12 +179,12 @@ async fn a_restarted_single_node_cluster_resumes() {
     let name = NamespaceName::parse("team").unwrap();
     let create = CreateNamespace { name, owner: None };
     let namespace = world.ask(1, &admin(), &create).await.unwrap();
-    let (map, totals) = (world.decided(), FetchNamespace { view: newest() });
+    let (map, totals) = (world.committed_map(), FetchNamespace { view: newest() });
     let before = world.ask(1, &ann(), &totals).await.unwrap();
     for _ in 0..2 {
         world.stop(1).await;
         world.start(1).await;
-        assert_eq!(world.decided(), map);
+        assert_eq!(world.committed_map(), map);
         assert_eq!(world.ask(1, &ann(), &totals).await, Ok(before));
         assert_eq!(world.ask(1, &admin(), &create).await, Ok(namespace));
     }
@@ -199,14 +201,14 @@ async fn a_restarted_first_node_is_one_of_three() {
     let batch = world.batch(Mode::Atomic, vec![mkdir("/b")]);
     assert_eq!(world.ask(leader, &ann(), &batch).await.unwrap().seq, old.next());
     world.start(1).await;
-    eventually("all of them again", async || {
+    eventually("node 1 to catch up", async || {
         let leader = world.leader(partition).await;
         let totals = world.ask(leader, &ann(), &FetchNamespace { view: newest() }).await.ok()?;
         let caught_up = world.group(1, partition).applied() == world.group(leader, partition).applied();
         (totals.seq == old.next() && caught_up).then_some(())
     })
     .await;
-    assert!(world.vote(&[1, 2, 3], &[1, 2, 3]));
+    assert!(world.has_voters(&[1, 2, 3], &[1, 2, 3]));
 }
 
 #[tokio::test(start_paused = true)]
@@ -230,7 +232,7 @@ async fn leaders_report_who_votes_and_at_which_level() {
 async fn a_running_clone_of_a_node_changes_no_map() {
     let world = World::three().await;
     seconds(3).await;
-    let before = world.decided();
+    let before = world.committed_map();
     let older = heartbeat(2).stamp.map(|stamp| Stamp { start: Start { count: 0, ..stamp.start }, ..stamp });
     for stamp in [None, older] {
         let copy = Heartbeat { native: heartbeat(9).native, stamp, ..heartbeat(2) };
@@ -240,8 +242,8 @@ async fn a_running_clone_of_a_node_changes_no_map() {
                 Ok(seen) => assert!(stamp.is_some() && seen.refused.is_some()),
                 Err(e) => assert_eq!((stamp, e.kind()), (None, ErrorKind::Conflict)),
             }
-            later(100).await;
+            sleep_ms(100).await;
         }
-        assert_eq!(world.decided(), before);
+        assert_eq!(world.committed_map(), before);
     }
 }

@@ -29,7 +29,7 @@ use types::{
 use super::backup::CountedBackups;
 use super::fixtures::{
     ANNS, CLUSTER, SECRET, UNLOCK, admin, ann, caller, eventually, heartbeat, join_with, new_node, node,
-    of_roles, replica, start, token_for,
+    replica, start, token_for, with_roles,
 };
 use super::hooks::WebhookReceiver;
 use super::late::LateKv;
@@ -83,11 +83,11 @@ fn signer(env: Env) -> Signer {
 impl World {
     /// A cluster of one metaserver, with Ann's namespace.
     pub async fn one() -> Self {
-        Self::of_one(META_DOWN_OUT_DEFAULT, Duration::MAX).await
+        Self::one_with(META_DOWN_OUT_DEFAULT, Duration::MAX).await
     }
 
     /// As [`World::one`], with these settings.
-    pub async fn of_one(down_out: Duration, leader_stay: Duration) -> Self {
+    pub async fn one_with(down_out: Duration, leader_stay: Duration) -> Self {
         let env = Env::simulated(1);
         let net = Links::new();
         let bootstrap = Bootstrap {
@@ -122,7 +122,7 @@ impl World {
             push_service,
         };
         world.add(1, map).await;
-        assert_eq!(world.give("ann", &ann()).await, ANNS);
+        assert_eq!(world.create_namespace("ann", &ann()).await, ANNS);
         world
     }
 
@@ -139,7 +139,7 @@ impl World {
             let joined = world.join(id, &[Role::Meta]).await;
             world.add(id, joined.map).await;
         }
-        world.until("three voters everywhere", || world.vote(&[1, 2, 3], &[1, 2, 3])).await;
+        world.until("three voters everywhere", || world.has_voters(&[1, 2, 3], &[1, 2, 3])).await;
         assert!(world.map(1).partitions.iter().all(|p| world.group(1, p.id).is_leader()));
         world
     }
@@ -151,7 +151,7 @@ impl World {
         let join = join_with(token.secret, request, id, roles);
         let joined = self.ask(1, &Identity::Anonymous, &join).await.unwrap();
         assert_eq!(joined.node, NodeId(id));
-        self.net.set_heartbeat(of_roles(heartbeat(id), roles));
+        self.net.set_heartbeat(with_roles(heartbeat(id), roles));
         joined
     }
 
@@ -267,7 +267,7 @@ impl World {
 
     /// True if every node in `seen_by` sees exactly these nodes as the current and intended voters of every
     /// partition.
-    pub fn vote(&self, nodes: &[u64], seen_by: &[u64]) -> bool {
+    pub fn has_voters(&self, nodes: &[u64], seen_by: &[u64]) -> bool {
         let voters = BTreeSet::from_iter(nodes.iter().map(|id| replica(*id)));
         seen_by.iter().all(|id| {
             let server = self.server(*id);
@@ -312,7 +312,7 @@ impl World {
     }
 
     /// Creates a namespace for a user directly, since no method does.
-    pub async fn give(&self, name: &str, owner: &Identity) -> NamespaceId {
+    pub async fn create_namespace(&self, name: &str, owner: &Identity) -> NamespaceId {
         let name = NamespaceName::parse(name).unwrap();
         self.server(1).put_namespace(name, owner.to_string()).await.unwrap()
     }
@@ -378,7 +378,7 @@ impl World {
     }
 
     /// Overwrites every state row on the first node with garbage.
-    pub fn scribble(&self) {
+    pub fn corrupt_rows(&self) {
         let mut batch = Batch::new();
         let mut visit = |key: &[u8], _: &[u8]| {
             batch.put(key, &[0]);
@@ -392,8 +392,8 @@ impl World {
         self.env.clock.wall()
     }
 
-    /// The map that the root's leader has decided.
-    pub fn decided(&self) -> ClusterMap {
+    /// The latest map committed in the root partition.
+    pub fn committed_map(&self) -> ClusterMap {
         self.group(1, ROOT).read(|state| root::map(state)).unwrap().unwrap()
     }
 }

@@ -111,16 +111,16 @@ async fn chunks_without_receipts_are_refused() {
         ("none", list(vec![]), "0 receipts for 2 chunks"),
         ("one is missing", list(vec![good[0]]), "1 receipts for 2 chunks"),
         ("one too many", list(vec![good[0], good[1], good[1]]), "3 receipts for 2 chunks"),
-        ("exchanged", list(vec![good[1], good[0]]), "not made by this cluster"),
+        ("swapped", list(vec![good[1], good[0]]), "not made by this cluster"),
         ("one is another chunk's", list(vec![good[0], good[0]]), "not made by this cluster"),
         ("made by another cluster", list(vec![good[0], forged(&two)]), "not made by this cluster"),
-        ("of a later epoch", list(vec![newer, good[1]]), "not made by this cluster"),
-        ("of another incarnation", list(vec![regenerated, good[1]]), "not made by this cluster"),
-        ("of a smaller chunk", list(vec![small, good[1]]), "holds 9 bytes, the manifest says 10"),
-        ("of another scope", list(vec![foreign, good[1]]), "not made by this cluster"),
+        ("from a later epoch", list(vec![newer, good[1]]), "not made by this cluster"),
+        ("for another generation", list(vec![regenerated, good[1]]), "not made by this cluster"),
+        ("for a smaller chunk", list(vec![small, good[1]]), "holds 9 bytes, the manifest says 10"),
+        ("for another scope", list(vec![foreign, good[1]]), "not made by this cluster"),
         ("for bytes that need none", (Manifest::inline(Bytes::new()), vec![good[0]]), "1 receipts for 0"),
-        ("of a smaller tree", tree(one.id, vec![small]), "holds 9 bytes, the manifest says 65"),
-        ("a tree without", tree(ChunkId([8; 32]), vec![]), "0 receipts for 1 chunks"),
+        ("for a smaller tree", tree(one.id, vec![small]), "holds 9 bytes, the manifest says 65"),
+        ("a tree without a receipt", tree(ChunkId([8; 32]), vec![]), "0 receipts for 1 chunks"),
         ("another tree's", tree(ChunkId([9; 32]), vec![root]), "not made by this cluster"),
         ("sizes do not add up", (Manifest { size: 1, ..listing(&[one]) }, vec![good[0]]), "chunks hold 10"),
     ];
@@ -138,7 +138,7 @@ async fn chunks_without_receipts_are_refused() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn each_change_of_a_batch_has_its_own_result_or_none_is_made() {
+async fn a_batch_is_applied_per_item_or_atomically() {
     let world = World::one().await;
     world.write(vec![save("/f", Expect::Absent, "1")]).await;
     let ops = vec![

@@ -95,7 +95,7 @@ const ALL: [&str; 3] = ["open /1 1", "open /2 2", "open /3 3"];
 const OPENING: [&str; 3] = ["1 missing /1: is being", "2 missing /2: is being", "3 missing /3: is being"];
 
 #[test]
-fn disks_are_where_they_say_they_are() {
+fn disks_are_identified_by_superblock_not_by_path() {
     World::new().check(&ALL, &OPENING, &[]);
     let exchanged = World::new().find("/1", disk(2)).find("/2", disk(1));
     exchanged.check(
@@ -191,11 +191,11 @@ fn foreign_disks_are_reported_and_left_alone() {
     instead.check(&ALL[1..], &away, &["/1: belongs to cluster 09"]);
     // A removed disk reappears.
     World::new().find("/9", disk(9)).check(&ALL, &OPENING, &["/9: disk 9 was removed from the cluster"]);
-    let mut given = World::new().find("/9", foreign(9, 1, 3));
-    given.record.given.insert("/9".into(), uuid(9));
-    given.check(&[&ALL[..], &["take /9"]].concat(), &OPENING, &[]);
+    let mut adopted = World::new().find("/9", foreign(9, 1, 3));
+    adopted.record.adopted.insert("/9".into(), uuid(9));
+    adopted.check(&[&ALL[..], &["take /9"]].concat(), &OPENING, &[]);
     let mut another = World::new().find("/9", foreign(8, 1, 3));
-    another.record.given.insert("/9".into(), uuid(9));
+    another.record.adopted.insert("/9".into(), uuid(9));
     another.check(&ALL, &OPENING, &["/9: belongs to node 3"]);
 }
 
@@ -230,9 +230,9 @@ fn an_open_disk_stays_open_while_present() {
     removed.map.disks.remove(&DiskId(1));
     removed.check(&["open /2 2", "open /3 3", "close /1", "forget 1"], &OPENING[1..], &[]);
     // Another node has it now.
-    let mut given = open();
-    given.map.disks.get_mut(&DiskId(1)).unwrap().node = NodeId(7);
-    given.check(&["open /2 2", "open /3 3", "close /1", "forget 1"], &OPENING[1..], &[]);
+    let mut adopted = open();
+    adopted.map.disks.get_mut(&DiskId(1)).unwrap().node = NodeId(7);
+    adopted.check(&["open /2 2", "open /3 3", "close /1", "forget 1"], &OPENING[1..], &[]);
     // The map is older than the disk.
     let mut young = open();
     young.map.disks.remove(&DiskId(1));

@@ -44,9 +44,9 @@ fn segments_stay_until_the_archive_has_them() {
     let log = open(&env).unwrap();
     log.keep_for_archive();
     fill(&log, 5);
-    assert_eq!(numbers(&*env.disk)[..5], [1, 2, 3, 4, 5], "none is needed, none is taken");
+    assert_eq!(numbers(&*env.disk)[..5], [1, 2, 3, 4, 5], "obsolete segments stay until archived");
     let again = log.next_archive_event();
-    assert_eq!(again, log.next_archive_event(), "after an error the same comes again");
+    assert_eq!(again, log.next_archive_event(), "the same event is offered again after an error");
     assert_eq!(take_all(&log, &*env.disk), "1 2 3 4");
     fill(&log, 1);
     assert_eq!(numbers(&*env.disk)[0], 5);
@@ -74,5 +74,5 @@ fn entries_that_the_archive_rejects_are_dropped_and_reported() {
     log.archived(&taking);
     fill(&log, 1);
     assert_eq!(numbers(&*env.disk)[0], 5, "it is dropped to free space");
-    assert_eq!(take_all(&log, &*env.disk), "2..5 5 6 7 8", "the first was taken after all");
+    assert_eq!(take_all(&log, &*env.disk), "2..5 5 6 7 8", "the first was archived despite being dropped");
 }

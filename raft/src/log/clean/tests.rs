@@ -48,7 +48,7 @@ fn a_quiet_group_does_not_make_the_log_grow() {
     }
     assert!(
         log.state(B).last.unwrap().index < 300 && log.lock().current > 200,
-        "quiet, and much was written"
+        "B stayed quiet while the log grew"
     );
     let before = [A, B].map(|group| describe(&log, group));
     drop(log);

@@ -6,7 +6,7 @@ use serde_json::Value;
 
 /// A provider's endpoints and keys.
 #[derive(Clone, Debug)]
-pub struct Described {
+pub struct Discovery {
     /// The authorization URL.
     pub authorization: Url,
     /// The token endpoint.
@@ -14,25 +14,25 @@ pub struct Described {
     /// The UserInfo endpoint, if any.
     pub user_info: Option<String>,
     /// The key set URL.
-    pub keys_at: String,
+    pub keys_url: String,
     /// The provider expects the client secret in the request body rather than a header.
     pub is_secret_in_body: bool,
     /// The signing keys.
     pub keys: Vec<CoreJsonWebKey>,
 }
 
-impl Described {
+impl Discovery {
     /// Reads the document, without the keys. An error says what is wrong with it.
     pub fn read(document: &Value, issuer: &str) -> Result<Self, String> {
         let text = |name: &str| document[name].as_str().filter(|text| !text.is_empty()).map(str::to_owned);
-        let needed = |name: &str| text(name).ok_or_else(|| format!("it names no `{name}`"));
+        let needed = |name: &str| text(name).ok_or_else(|| format!("it has no `{name}`"));
         let found = needed("issuer")?;
         if found != issuer {
             return Err(format!("it reports its issuer as {found:?}: set `issuer` to exactly that"));
         }
         let authorization = needed("authorization_endpoint")?;
         let authorization =
-            Url::parse(&authorization).map_err(|e| format!("{authorization:?} is no address: {e}"))?;
+            Url::parse(&authorization).map_err(|e| format!("{authorization:?} is not a valid URL: {e}"))?;
         let methods = document["token_endpoint_auth_methods_supported"].as_array();
         let is_secret_in_body =
             methods.is_some_and(|methods| !methods.iter().any(|method| method == "client_secret_basic"));
@@ -40,7 +40,7 @@ impl Described {
             authorization,
             token: needed("token_endpoint")?,
             user_info: text("userinfo_endpoint"),
-            keys_at: needed("jwks_uri")?,
+            keys_url: needed("jwks_uri")?,
             is_secret_in_body,
             keys: Vec::new(),
         })
@@ -67,13 +67,13 @@ mod tests {
             "jwks_uri": "https://a/k", "claims_parameter_supported": "perhaps", "scopes_supported": 7,
             "token_endpoint_auth_methods_supported": ["client_secret_post", 1],
         });
-        let found = Described::read(&document, "https://a").unwrap();
+        let found = Discovery::read(&document, "https://a").unwrap();
         assert_eq!((found.is_secret_in_body, found.user_info.clone()), (true, None));
         let keys =
             json!({ "keys": [{ "kty": "?" }, 7, { "kty": "RSA", "n": "AQAB", "e": "AQAB", "use": "sig" }] });
         assert_eq!(found.with_keys(&keys).keys.len(), 1);
-        assert!(Described::read(&document, "https://a/").unwrap_err().contains("reports its issuer"));
+        assert!(Discovery::read(&document, "https://a/").unwrap_err().contains("reports its issuer"));
         document["jwks_uri"] = json!("");
-        assert!(Described::read(&document, "https://a").unwrap_err().contains("`jwks_uri`"));
+        assert!(Discovery::read(&document, "https://a").unwrap_err().contains("`jwks_uri`"));
     }
 }

@@ -1,4 +1,4 @@
-//! Leases stay within the followers' promises while hosts change to the timing for regions.
+//! Leases stay within the followers' promises while hosts change to WAN timing.
 #![allow(clippy::unwrap_used)] // This whole file is test code, so its helpers may panic too.
 
 use std::time::Duration;
@@ -17,8 +17,8 @@ fn set_round_trip(cluster: &Cluster, node: ReplicaId, ms: u64) {
     cluster.nodes[&node].spans.set([(A, span)].into());
 }
 
-/// Three nodes, of which the first `count` have become wide.
-async fn widened(count: u64) -> Cluster {
+/// Three nodes, of which the first `count` have switched to WAN timing.
+async fn with_wan_timing(count: u64) -> Cluster {
     let cluster = Cluster::with_leaders(1, 3).await;
     cluster.propose(A, "before").await;
     (1..=count).for_each(|node| set_round_trip(&cluster, replica(node), 5));
@@ -28,7 +28,7 @@ async fn widened(count: u64) -> Cluster {
 
 #[tokio::test(start_paused = true)]
 async fn a_lease_ends_before_the_next_election_at_any_latency() {
-    let cluster = widened(3).await;
+    let cluster = with_wan_timing(3).await;
     let old = cluster.leader(A).await;
     let id = old.leader().unwrap();
     set_round_trip(&cluster, id, 5_000);
@@ -41,7 +41,7 @@ async fn a_lease_ends_before_the_next_election_at_any_latency() {
 
 #[tokio::test(start_paused = true)]
 async fn a_wide_leader_counts_only_wide_followers() {
-    let cluster = widened(2).await;
+    let cluster = with_wan_timing(2).await;
     let leader = cluster.leader_except(A, replica(3)).await;
     let other = if leader.leader() == Some(replica(1)) { replica(2) } else { replica(1) };
     cluster.isolate(other, true);
@@ -55,7 +55,7 @@ async fn a_wide_leader_counts_only_wide_followers() {
 
 #[tokio::test(start_paused = true)]
 async fn pipelined_appends_may_overtake_each_other() {
-    let cluster = widened(3).await;
+    let cluster = with_wan_timing(3).await;
     let leader = cluster.leader(A).await;
     let propose = async |ms| {
         sleep(Duration::from_millis(ms)).await;
