@@ -10,7 +10,7 @@ use types::{Error, Result};
 
 use crate::limits::BACKUP_FILE_SIZE_MAX;
 use crate::location::{BackupLocation, check_name};
-use crate::record::{self, is_name};
+use crate::record::{self, is_backup_name};
 
 /// A backup directory, created with the first backup.
 #[derive(Debug)]
@@ -46,11 +46,11 @@ impl BackupLocation for Directory {
     async fn get(&self, backup: &str, file: &str) -> Result<Bytes> {
         let path = self.path_of(backup)?.join(file);
         let read = move |disk: &dyn env::Disk| {
-            let at = |e: io::Error| Error::from(e).context(path.display());
-            if disk.metadata(&path).map_err(at)?.size > BACKUP_FILE_SIZE_MAX as u64 {
+            let with_path = |e: io::Error| Error::from(e).context(path.display());
+            if disk.metadata(&path).map_err(with_path)?.size > BACKUP_FILE_SIZE_MAX as u64 {
                 return Err(Error::corrupt(format!("{} is too large to be a backup file", path.display())));
             }
-            Ok(disk.read(&path).map_err(at)?.into())
+            Ok(disk.read(&path).map_err(with_path)?.into())
         };
         self.env.disk.submit(read).await
     }
@@ -60,7 +60,7 @@ impl BackupLocation for Directory {
         let read = move |disk: &dyn env::Disk| match disk.read_dir(&path) {
             Ok(names) => {
                 let names = names.into_iter().filter_map(|name| name.into_string().ok());
-                Ok(names.filter(|name| is_name(name)).collect())
+                Ok(names.filter(|name| is_backup_name(name)).collect())
             }
             Err(e) if e.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
             Err(e) => Err(Error::from(e).context(path.display())),

@@ -15,10 +15,10 @@ pub const BACKUP_TRY_COUNT_MAX: usize = 10;
 /// Delay between attempts: about one election.
 pub const BACKUP_PAUSE: Duration = Duration::from_secs(1);
 /// Keep-alive interval for partitions waiting to be read; well below `GC_IDLE_MAX`.
-pub const BACKUP_KEEP_PERIOD: Duration = Duration::from_secs(60);
+pub const BACKUP_KEEPALIVE_PERIOD: Duration = Duration::from_secs(60);
 /// Timeout for one object store upload or download.
 pub const BACKUP_REQUEST_TIMEOUT: Duration = Duration::from_secs(120);
 /// Lifetime of that request's signature; allows for queueing and clock skew.
-pub const BACKUP_SIGNED_TIME: Duration = Duration::from_secs(3600);
+pub const BACKUP_SIGNATURE_VALIDITY: Duration = Duration::from_secs(3600);
 /// Maximum number of attempts per object store request.
 pub const BACKUP_REQUEST_COUNT_MAX: usize = 5;

@@ -4,7 +4,7 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use types::{Error, Result};
 
-use crate::record::is_name;
+use crate::record::is_backup_name;
 
 /// A directory or bucket prefix. Returns `Unavailable` if unreachable and `NotFound` for a missing item.
 #[async_trait]
@@ -21,7 +21,7 @@ pub trait BackupLocation: Send + Sync + std::fmt::Debug {
 
 /// `Invalid` unless this is a backup name; the location may hold other data.
 pub fn check_name(name: &str) -> Result<()> {
-    if is_name(name) {
+    if is_backup_name(name) {
         return Ok(());
     }
     Err(Error::invalid(format!("{name:?} is not a backup name: see `cloudsync admin backup list`")))

@@ -59,7 +59,7 @@ impl Contents {
                 Err(e) => found.damaged.push((name, e)),
             }
         }
-        found.complete = in_order(found.complete);
+        found.complete = sort_backups(found.complete);
         Ok(found)
     }
 
@@ -67,7 +67,7 @@ impl Contents {
     pub fn infos(&self) -> Vec<BackupInfo> {
         let damaged = self.damaged.iter().map(|(name, _)| BackupInfo {
             name: name.clone(),
-            made: record::made_of(name),
+            made: record::creation_time(name),
             row_count: 0,
             size: 0,
         });
@@ -76,34 +76,34 @@ impl Contents {
 
     /// The backups to prune: each cluster's oldest beyond the count kept, and unusable ones older than all
     /// those kept. Never `newest`, which was just made.
-    fn old(&self, kept: usize, newest: Option<&str>) -> Vec<&str> {
-        let mut left: BTreeMap<ClusterId, usize> = BTreeMap::new();
-        let (mut stay, mut go) = (Vec::new(), Vec::new());
+    fn prunable(&self, kept: usize, newest: Option<&str>) -> Vec<&str> {
+        let mut counts: BTreeMap<ClusterId, usize> = BTreeMap::new();
+        let (mut retained, mut pruned) = (Vec::new(), Vec::new());
         for (name, record) in self.complete.iter().rev() {
-            let count = left.entry(record.cluster).or_default();
+            let count = counts.entry(record.cluster).or_default();
             *count += 1;
-            let stays = *count <= kept.max(1) || newest == Some(name);
-            if stays { stay.push(&name[..]) } else { go.push(&name[..]) }
+            let is_retained = *count <= kept.max(1) || newest == Some(name);
+            if is_retained { retained.push(&name[..]) } else { pruned.push(&name[..]) }
         }
-        let Some(first) = stay.iter().min() else { return Vec::new() };
+        let Some(first) = retained.iter().min() else { return Vec::new() };
         let rest = self.damaged.iter().map(|(name, _)| name).chain(&self.incomplete).map(|name| &name[..]);
-        go.extend(rest.filter(|name| name < first));
-        go
+        pruned.extend(rest.filter(|name| name < first));
+        pruned
     }
 }
 
 /// Sorts backups by monotonic counters rather than clocks. Groups them by cluster, with the most recently
 /// backed-up cluster last.
-fn in_order(found: Vec<(String, BackupRecord)>) -> Vec<(String, BackupRecord)> {
+fn sort_backups(found: Vec<(String, BackupRecord)>) -> Vec<(String, BackupRecord)> {
     let mut clusters: BTreeMap<ClusterId, Vec<(String, BackupRecord)>> = BTreeMap::new();
     for (name, record) in found {
         clusters.entry(record.cluster).or_default().push((name, record));
     }
     let mut clusters: Vec<_> = clusters.into_values().collect();
-    for of_one in &mut clusters {
-        of_one.sort_by(|(a, one), (b, other)| (one.growth(), a).cmp(&(other.growth(), b)));
+    for backups in &mut clusters {
+        backups.sort_by(|(a, one), (b, other)| (one.growth(), a).cmp(&(other.growth(), b)));
     }
-    clusters.sort_by_key(|of_one| of_one.iter().map(|(name, _)| name.clone()).max());
+    clusters.sort_by_key(|backups| backups.iter().map(|(name, _)| name.clone()).max());
     clusters.into_iter().flatten().collect()
 }
 
@@ -115,7 +115,7 @@ pub fn info(name: String, record: &BackupRecord) -> BackupInfo {
 /// Prunes old, incomplete and damaged backups, always keeping `newest`. A failed removal is reported but does
 /// not block new backups.
 pub async fn remove_old(location: &dyn BackupLocation, kept: usize, newest: Option<&str>) -> Result<()> {
-    for name in Contents::of(location).await?.old(kept, newest) {
+    for name in Contents::of(location).await?.prunable(kept, newest) {
         if let Err(e) = location.remove(name).await {
             warn!(name, "an old backup cannot be removed: {e}");
         }

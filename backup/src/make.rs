@@ -19,7 +19,7 @@ use types::limits::BACKUP_STEP_TIMEOUT;
 use types::{Error, ErrorKind, Millis, PartitionId, Result};
 
 use crate::limits::{
-    BACKUP_FILE_SIZE_TARGET, BACKUP_KEEP_PERIOD, BACKUP_PARTITIONS_IN_FLIGHT, BACKUP_PAUSE,
+    BACKUP_FILE_SIZE_TARGET, BACKUP_KEEPALIVE_PERIOD, BACKUP_PARTITIONS_IN_FLIGHT, BACKUP_PAUSE,
     BACKUP_TRY_COUNT_MAX,
 };
 use crate::location::BackupLocation;
@@ -33,10 +33,10 @@ pub async fn make(cluster: &Cluster, location: &dyn BackupLocation) -> Result<Ba
     loop {
         cluster.refresh_map(cluster.map().epoch).await;
         check_regions(&cluster.map())?;
-        let making = Making { cluster, location, backup: cluster.env.random.u64() };
-        let made = making.run().await;
-        // The partitions cannot know that the backup has ended.
-        making.release_all().await;
+        let job = BackupJob { cluster, location, backup: cluster.env.random.u64() };
+        let made = job.run().await;
+        // The partitions cannot know that the backup is over.
+        job.release_all().await;
         match made {
             Ok((name, record)) => {
                 verify::verify(location, &name, &record).await?;
@@ -70,28 +70,28 @@ fn check_regions(map: &ClusterMap) -> Result<()> {
     Err(Error::unavailable(format!("region {region} is down: bring it back, or evacuate and remove it")))
 }
 
-struct Making<'a> {
+struct BackupJob<'a> {
     cluster: &'a Cluster,
     location: &'a dyn BackupLocation,
     /// The backup id sent to partitions.
     backup: u64,
 }
 
-impl Making<'_> {
+impl BackupJob<'_> {
     async fn run(&self) -> Result<(String, BackupRecord)> {
         let map = self.cluster.map();
         let ids: Vec<PartitionId> = map.partitions.iter().map(|partition| partition.id).collect();
-        let hold = |id: &PartitionId| self.ask(*id, BackupStep::Hold);
+        let hold = |id: &PartitionId| self.send_step(*id, BackupStep::Hold);
         try_join_all(ids.iter().map(hold)).await?;
         let made = self.cluster.env.clock.agreed();
-        let capture = |id: &PartitionId| self.ask(*id, BackupStep::Capture);
+        let capture = |id: &PartitionId| self.send_step(*id, BackupStep::Capture);
         let captured = try_join_all(ids.iter().map(capture)).await?;
         let captured: Vec<Captured> = captured.into_iter().map(|done| done.captured).collect();
         let name = record::name_at(made);
         let copy = self.copy_all(&name, &map, &captured);
         let partitions = tokio::select! {
             copied = copy => copied?,
-            never = self.keep_all(&ids) => match never {},
+            never = self.keep_snapshots_alive(&ids) => match never {},
         };
         let record = self.record(made, &map, &captured, partitions);
         self.location.put(&name, record::FILE, file::wrap(&proto::encode(&record))).await?;
@@ -122,13 +122,13 @@ impl Making<'_> {
         stream::iter(copies).buffered(BACKUP_PARTITIONS_IN_FLIGHT).try_collect().await
     }
 
-    /// Reads a partition to its end, into files.
+    /// Copies all of a partition's rows into files.
     async fn copy(&self, name: &str, partition: &Partition, captured: &Captured) -> Result<CopiedPartition> {
         let Partition { id, kind, .. } = *partition;
         let (mut content, mut files) = (BytesMut::new(), Vec::new());
         let (mut last, mut row_count, mut digest) = (Bytes::new(), 0, Digest::default());
         loop {
-            let page = self.ask(id, BackupStep::Read(last)).await?;
+            let page = self.send_step(id, BackupStep::Read(last)).await?;
             file::append(&mut content, &page.rows);
             digest = digest.plus(Digest::from_bytes(&page.digest));
             row_count += page.row_count;
@@ -143,30 +143,30 @@ impl Making<'_> {
                 break;
             }
         }
-        self.ask(id, BackupStep::Release).await?;
+        self.send_step(id, BackupStep::Release).await?;
         let Captured { commands, level, .. } = *captured;
         Ok(CopiedPartition { id, kind, level, commands, row_count, digest: digest.to_bytes(), files })
     }
 
     /// Keeps snapshots alive while they wait to be read, since partitions drop idle ones.
-    async fn keep_all(&self, ids: &[PartitionId]) -> Infallible {
+    async fn keep_snapshots_alive(&self, ids: &[PartitionId]) -> Infallible {
         loop {
-            env::time::sleep(BACKUP_KEEP_PERIOD).await;
+            env::time::sleep(BACKUP_KEEPALIVE_PERIOD).await;
             // A partition that has been read has already released its snapshot.
-            join_all(ids.iter().map(|id| self.ask(*id, BackupStep::Capture))).await;
+            join_all(ids.iter().map(|id| self.send_step(*id, BackupStep::Capture))).await;
         }
     }
 
     async fn release_all(&self) {
         let map = self.cluster.map();
-        let release = |partition: &Partition| self.ask(partition.id, BackupStep::Release);
+        let release = |partition: &Partition| self.send_step(partition.id, BackupStep::Release);
         join_all(map.partitions.iter().map(release)).await;
     }
 
-    async fn ask(&self, partition: PartitionId, step: BackupStep) -> Result<BackupStepDone> {
-        let question = BackUp { partition, backup: self.backup, step };
+    async fn send_step(&self, partition: PartitionId, step: BackupStep) -> Result<BackupStepDone> {
+        let request = BackUp { partition, backup: self.backup, step };
         let deadline = env::time::now() + BACKUP_STEP_TIMEOUT;
-        let done = self.cluster.ask_until(partition, &question, BACKUP_STEP_TIMEOUT, deadline).await;
+        let done = self.cluster.ask_until(partition, &request, BACKUP_STEP_TIMEOUT, deadline).await;
         done.map_err(|e| e.context(format!("partition {partition}")))
     }
 }

@@ -7,7 +7,7 @@ use time::macros::format_description;
 use time::{OffsetDateTime, PrimitiveDateTime};
 use types::{ClusterId, Epoch, FeatureLevel, GcEpoch, Millis, PartitionId};
 
-/// Name of its file.
+/// The name of the record's file.
 pub const FILE: &str = "record";
 
 /// All partitions of a cluster at one moment.
@@ -37,13 +37,13 @@ pub struct CopiedPartition {
     pub kind: PartitionKind,
     /// Its feature level.
     pub level: FeatureLevel,
-    /// Commands it had applied.
+    /// The number of commands it had applied.
     pub commands: u64,
-    /// Rows it had.
+    /// Its row count.
     pub row_count: u64,
     /// Their digest, as computed by the partition's leader.
     pub digest: [u8; 32],
-    /// Bytes of each of its files, in their order.
+    /// The size of each of its files, in order.
     pub files: Vec<u64>,
 }
 
@@ -64,7 +64,7 @@ impl BackupRecord {
     }
 }
 
-/// Dates in names.
+/// The date format in backup names.
 const FORMAT: &[time::format_description::BorrowedFormatItem<'_>] =
     format_description!("[year]-[month]-[day]T[hour]-[minute]-[second]");
 
@@ -77,20 +77,20 @@ pub fn name_at(made: Millis) -> String {
 }
 
 /// The creation time encoded in a name.
-pub fn made_of(name: &str) -> Millis {
+pub fn creation_time(name: &str) -> Millis {
     let (date, ms) = name.rsplit_once('-').unwrap_or_default();
     let seconds = PrimitiveDateTime::parse(date, FORMAT).map_or(0, |date| date.assume_utc().unix_timestamp());
     Millis(u64::try_from(seconds).unwrap_or_default() * 1000 + ms.parse().unwrap_or(0))
 }
 
 /// Whether the name has the format of [`name_at`].
-pub fn is_name(name: &str) -> bool {
+pub fn is_backup_name(name: &str) -> bool {
     const FORM: &[u8] = b"0000-00-00T00-00-00-000";
-    let fits = |(is, form): (u8, &u8)| if *form == b'0' { is.is_ascii_digit() } else { is == *form };
+    let fits = |(byte, form): (u8, &u8)| if *form == b'0' { byte.is_ascii_digit() } else { byte == *form };
     name.len() == FORM.len() && name.bytes().zip(FORM).all(fits)
 }
 
-/// Name of a file with rows of a partition.
+/// The name of one of a partition's row files.
 pub fn rows_file(partition: PartitionId, number: usize) -> String {
     format!("partition-{partition}-{number:06}")
 }
@@ -105,10 +105,10 @@ mod tests {
     fn names_sort_chronologically() {
         let times = [0, 1, 999, 1000, 1_767_225_600_000, 253_402_300_799_999].map(Millis);
         let names = times.map(name_at);
-        assert_eq!(names.each_ref().map(|name| made_of(name)), times);
-        assert!(names.is_sorted() && names.iter().all(|name| is_name(name)), "{names:?}");
+        assert_eq!(names.each_ref().map(|name| creation_time(name)), times);
+        assert!(names.is_sorted() && names.iter().all(|name| is_backup_name(name)), "{names:?}");
         let others = ["", "photos", "2026-01-01", "2026-01-01T00-00-00-00x", "../6-01-01T00-00-00-000"];
-        assert!(!others.iter().any(|name| is_name(name)));
+        assert!(!others.iter().any(|name| is_backup_name(name)));
         assert_eq!(names[4], "2026-01-01T00-00-00-000");
         assert_eq!(rows_file(PartitionId(3), 7), "partition-3-000007");
     }

@@ -10,10 +10,11 @@ use rusty_s3::{Credentials, S3Action, UrlStyle};
 use types::{Error, Result};
 
 use crate::limits::{
-    BACKUP_FILE_SIZE_MAX, BACKUP_PAUSE, BACKUP_REQUEST_COUNT_MAX, BACKUP_REQUEST_TIMEOUT, BACKUP_SIGNED_TIME,
+    BACKUP_FILE_SIZE_MAX, BACKUP_PAUSE, BACKUP_REQUEST_COUNT_MAX, BACKUP_REQUEST_TIMEOUT,
+    BACKUP_SIGNATURE_VALIDITY,
 };
 use crate::location::{BackupLocation, check_name};
-use crate::record::{self, is_name};
+use crate::record::{self, is_backup_name};
 
 /// The default endpoint.
 const ENDPOINT_DEFAULT: &str = "https://s3.amazonaws.com";
@@ -37,7 +38,7 @@ impl S3Location {
             let known = |name: &&str| variables.iter().find(|(key, value)| key == name && !value.is_empty());
             names.iter().find_map(known).map(|(_, value)| value.clone())
         };
-        let need = |name: &str| {
+        let require = |name: &str| {
             let missing = || Error::invalid(format!("set the variable {name} to access s3://{location}"));
             find(&[name]).ok_or_else(missing)
         };
@@ -50,7 +51,7 @@ impl S3Location {
         let url = endpoint.parse().map_err(|e| invalid(format!("{e}")))?;
         let bucket = rusty_s3::Bucket::new(url, UrlStyle::Path, bucket.to_owned(), region);
         let bucket = bucket.map_err(|e| invalid(e.to_string()))?;
-        let (key, secret) = (need("AWS_ACCESS_KEY_ID")?, need("AWS_SECRET_ACCESS_KEY")?);
+        let (key, secret) = (require("AWS_ACCESS_KEY_ID")?, require("AWS_SECRET_ACCESS_KEY")?);
         let credentials = match find(&["AWS_SESSION_TOKEN"]) {
             Some(token) => Credentials::new_with_token(key, secret, token),
             None => Credentials::new(key, secret),
@@ -68,45 +69,45 @@ impl S3Location {
     }
 
     /// Retries a request until it gets a definite response. `NotFound` for a missing object.
-    async fn ask<'a>(&self, method: Method, action: &impl S3Action<'a>, body: Bytes) -> Result<Bytes> {
+    async fn send<'a>(&self, method: Method, action: &impl S3Action<'a>, body: Bytes) -> Result<Bytes> {
         let mut error = Error::internal("no request was made");
         for attempt in 0..BACKUP_REQUEST_COUNT_MAX {
             if attempt > 0 {
                 env::time::sleep(BACKUP_PAUSE * attempt as u32).await;
             }
-            match self.ask_once(method.clone(), action, &body).await {
+            match self.send_once(method.clone(), action, &body).await {
                 Err(e) if e.is_transient() => error = e,
-                answer => return answer,
+                response => return response,
             }
         }
         Err(error)
     }
 
-    async fn ask_once<'a>(&self, method: Method, action: &impl S3Action<'a>, body: &Bytes) -> Result<Bytes> {
+    async fn send_once<'a>(&self, method: Method, action: &impl S3Action<'a>, body: &Bytes) -> Result<Bytes> {
         let now = self.env.clock.wall();
         let now =
             jiff::Timestamp::from_millisecond(now.0 as i64).map_err(|e| Error::invalid(e.to_string()))?;
-        let url = action.sign_with_time(BACKUP_SIGNED_TIME, &now);
+        let url = action.sign_with_time(BACKUP_SIGNATURE_VALIDITY, &now);
         let address: Uri =
             url.as_str().parse().map_err(|e: http::uri::InvalidUri| Error::invalid(e.to_string()))?;
         let request = Request::builder().method(method).uri(address).body(body.to_vec());
-        let answer = self.web.fetch(request.map_err(|e| Error::internal(e.to_string()))?).await?;
-        let (status, body) = (answer.status(), Bytes::from(answer.into_body()));
-        let words = || {
+        let response = self.web.fetch(request.map_err(|e| Error::internal(e.to_string()))?).await?;
+        let (status, body) = (response.status(), Bytes::from(response.into_body()));
+        let message = || {
             let text = String::from_utf8_lossy(&body[..body.len().min(500)]).into_owned();
             format!("{} answers {status}: {text}", url.host_str().unwrap_or_default())
         };
         match status {
             _ if status.is_success() => Ok(body),
-            StatusCode::NOT_FOUND => Err(Error::not_found(words())),
-            StatusCode::FORBIDDEN | StatusCode::UNAUTHORIZED => Err(Error::denied(words())),
-            StatusCode::TOO_MANY_REQUESTS => Err(Error::unavailable(words())),
-            _ if status.is_server_error() => Err(Error::unavailable(words())),
-            _ => Err(Error::invalid(words())),
+            StatusCode::NOT_FOUND => Err(Error::not_found(message())),
+            StatusCode::FORBIDDEN | StatusCode::UNAUTHORIZED => Err(Error::denied(message())),
+            StatusCode::TOO_MANY_REQUESTS => Err(Error::unavailable(message())),
+            _ if status.is_server_error() => Err(Error::unavailable(message())),
+            _ => Err(Error::invalid(message())),
         }
     }
 
-    /// Lists the keys that start with this, relative to the prefix.
+    /// Lists the keys that begin with `start`, relative to the prefix.
     async fn keys(&self, start: &str) -> Result<Vec<String>> {
         let (mut keys, mut next) = (Vec::new(), None::<String>);
         loop {
@@ -115,13 +116,13 @@ impl S3Location {
             if let Some(next) = &next {
                 action.with_continuation_token(next.clone());
             }
-            let answer = self.ask(Method::GET, &action, Bytes::new()).await?;
-            let text = String::from_utf8_lossy(&answer);
+            let response = self.send(Method::GET, &action, Bytes::new()).await?;
+            let text = String::from_utf8_lossy(&response);
             let page = ListObjectsV2::parse_response(&text);
             let page =
                 page.map_err(|e| Error::unavailable(format!("cannot read the bucket listing: {e}")))?;
-            let below = |key: &str| key.strip_prefix(&self.prefix).map(str::to_owned);
-            keys.extend(page.contents.iter().filter_map(|object| below(&object.key)));
+            let relative_key = |key: &str| key.strip_prefix(&self.prefix).map(str::to_owned);
+            keys.extend(page.contents.iter().filter_map(|object| relative_key(&object.key)));
             next = page.next_continuation_token;
             if next.is_none() {
                 return Ok(keys);
@@ -140,12 +141,12 @@ impl BackupLocation for S3Location {
     async fn put(&self, backup: &str, file: &str, bytes: Bytes) -> Result<()> {
         let key = self.key(backup, file)?;
         let action = self.bucket.put_object(Some(&self.credentials), &key);
-        self.ask(Method::PUT, &action, bytes).await.map(drop)
+        self.send(Method::PUT, &action, bytes).await.map(drop)
     }
 
     async fn get(&self, backup: &str, file: &str) -> Result<Bytes> {
         let key = self.key(backup, file)?;
-        self.ask(Method::GET, &self.bucket.get_object(Some(&self.credentials), &key), Bytes::new()).await
+        self.send(Method::GET, &self.bucket.get_object(Some(&self.credentials), &key), Bytes::new()).await
     }
 
     async fn names(&self) -> Result<Vec<String>> {
@@ -153,7 +154,7 @@ impl BackupLocation for S3Location {
         let mut names: Vec<String> = keys
             .iter()
             .filter_map(|key| key.split('/').next())
-            .filter(|name| is_name(name))
+            .filter(|name| is_backup_name(name))
             .map(str::to_owned)
             .collect();
         names.dedup();
@@ -167,7 +168,7 @@ impl BackupLocation for S3Location {
         for file in std::iter::once(record.clone()).chain(rows) {
             let key = format!("{}{file}", self.prefix);
             let action = self.bucket.delete_object(Some(&self.credentials), &key);
-            self.ask(Method::DELETE, &action, Bytes::new()).await?;
+            self.send(Method::DELETE, &action, Bytes::new()).await?;
         }
         Ok(())
     }

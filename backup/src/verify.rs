@@ -26,8 +26,8 @@ pub async fn find(location: &dyn BackupLocation, name: Option<&str>) -> Result<(
     }
     let newest = complete.pop();
     // An unreadable backup may be the newest and intact, so a transient failure must not select an older one.
-    let is_missed = |name: &String| newest.as_ref().is_none_or(|(newest, _)| name > newest);
-    if let Some((_, e)) = damaged.into_iter().find(|(name, e)| e.is_transient() && is_missed(name)) {
+    let is_newer = |name: &String| newest.as_ref().is_none_or(|(newest, _)| name > newest);
+    if let Some((_, e)) = damaged.into_iter().find(|(name, e)| e.is_transient() && is_newer(name)) {
         return Err(e.context("the newest backup cannot be read: try again, or name another one"));
     }
     newest.ok_or_else(|| Error::not_found("there is no valid backup in this location"))
@@ -47,18 +47,18 @@ impl CopiedPartition {
         &self,
         location: &dyn BackupLocation,
         backup: &str,
-        mut take: impl FnMut(Rows) -> Result<ControlFlow<()>>,
+        mut on_page: impl FnMut(Rows) -> Result<ControlFlow<()>>,
     ) -> Result<()> {
         let (mut digest, mut row_count) = (Digest::default(), 0);
         for number in 0..self.files.len() {
             let name = record::rows_file(self.id, number);
-            let at = |e: Error| e.context(format!("{name} of backup {backup}"));
+            let with_context = |e: Error| e.context(format!("{name} of backup {backup}"));
             let pages = location.get(backup, &name).await.and_then(file::unwrap).and_then(file::pages);
-            for rows in pages.map_err(at)? {
+            for rows in pages.map_err(with_context)? {
                 let pairs = rows.iter().map(|(key, value)| (&key[..], &value[..]));
-                digest = digest.plus(tree::digest_rows(self.kind, self.level, pairs).map_err(at)?);
+                digest = digest.plus(tree::digest_rows(self.kind, self.level, pairs).map_err(with_context)?);
                 row_count += rows.len() as u64;
-                if take(rows)?.is_break() {
+                if on_page(rows)?.is_break() {
                     return Ok(());
                 }
             }

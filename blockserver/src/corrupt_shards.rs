@@ -36,8 +36,8 @@ impl Blockserver {
                 reads.push(async move {
                     let (chunk, slot) = (key.chunk, Some(slot));
                     let wanted = GetShard { disk, chunk, slot, generation: None, range: None };
-                    let (read_key, like, bytes) = self.get_shard_from(map, wanted).await.ok()?;
-                    let is_like = is_like((*key, *meta), (read_key, like));
+                    let (read_key, other_meta, bytes) = self.get_shard_from(map, wanted).await.ok()?;
+                    let is_like = is_like((*key, *meta), (read_key, other_meta));
                     is_like.then_some(ReturnedShard { disk, key: read_key, bytes })
                 });
             }
@@ -69,15 +69,15 @@ impl Blockserver {
         id: ChunkId,
         returned: &[ReturnedShard],
     ) -> Result<(SealKey, Bytes, Vec<usize>)> {
-        let mut right = None;
+        let mut intact = None;
         let mut corrupt_shards = Vec::new();
         for (at, copy) in returned.iter().enumerate() {
-            match self.opens(id, copy.bytes.clone()).await {
-                Some(key) => right = Some((key, copy.bytes.clone())),
+            match self.try_decrypt(id, copy.bytes.clone()).await {
+                Some(key) => intact = Some((key, copy.bytes.clone())),
                 None => corrupt_shards.push(at),
             }
         }
-        let (key, bytes) = right.ok_or_else(|| Error::corrupt("every copy is corrupt"))?;
+        let (key, bytes) = intact.ok_or_else(|| Error::corrupt("every copy is corrupt"))?;
         Ok((key, bytes, corrupt_shards))
     }
 
@@ -88,18 +88,18 @@ impl Blockserver {
         profile: Profile,
         returned: &[ReturnedShard],
     ) -> Result<(SealKey, Bytes, Vec<usize>)> {
-        for without in exclusions(returned.len(), profile) {
+        for excluded in exclusions(returned.len(), profile) {
             let mut shards = vec![None; profile.n()];
-            let trusted = returned.iter().enumerate().filter(|(at, _)| !without.contains(at));
+            let trusted = returned.iter().enumerate().filter(|(at, _)| !excluded.contains(at));
             trusted.for_each(|(_, returned)| {
                 shards[usize::from(returned.key.slot)] = Some(returned.bytes.clone())
             });
             let Ok(bytes) = self.join_parts(profile, meta, shards).await else { continue };
-            let Some(key) = self.opens(id, bytes.clone()).await else { continue };
+            let Some(key) = self.try_decrypt(id, bytes.clone()).await else { continue };
             let (stripe, payload) = (self.stripes.get(profile)?, bytes.clone());
-            let truth = env::task::blocking(move || stripe.encode(&payload)).await?;
+            let expected = env::task::blocking(move || stripe.encode(&payload)).await?;
             let is_wrong = |(_, returned): &(usize, &ReturnedShard)| {
-                truth[usize::from(returned.key.slot)] != returned.bytes
+                expected[usize::from(returned.key.slot)] != returned.bytes
             };
             let corrupt_shards = returned.iter().enumerate().filter(is_wrong).map(|(at, _)| at).collect();
             return Ok((key, bytes, corrupt_shards));
@@ -108,7 +108,7 @@ impl Blockserver {
     }
 
     /// The key that decrypts a payload; `None` if authentication fails.
-    async fn opens(&self, id: ChunkId, bytes: Bytes) -> Option<SealKey> {
+    async fn try_decrypt(&self, id: ChunkId, bytes: Bytes) -> Option<SealKey> {
         let key = self.keys.of(&bytes).await.ok()?;
         let opened = env::task::blocking(move || open(&key, &id, &bytes).map(|_| key)).await;
         opened.ok()
@@ -128,7 +128,7 @@ fn exclusions(count: usize, profile: Profile) -> Vec<Vec<usize>> {
     let spare = count.saturating_sub(profile.k.into());
     let one = (0..count).map(|one| vec![one]);
     let two = (0..count).flat_map(|one| (one + 1..count).map(move |two| vec![one, two]));
-    one.chain(two).filter(|without| without.len() <= spare).collect()
+    one.chain(two).filter(|excluded| excluded.len() <= spare).collect()
 }
 
 #[cfg(test)]

@@ -10,11 +10,11 @@ use types::DiskId;
 
 /// The disks of a node.
 #[derive(Debug, Default)]
-pub struct Disks(RwLock<BTreeMap<DiskId, Known>>);
+pub struct Disks(RwLock<BTreeMap<DiskId, DiskEntry>>);
 
 /// The state of one disk.
 #[derive(Debug)]
-struct Known {
+struct DiskEntry {
     /// `None` while it is missing or failed.
     open: Option<Arc<DiskStore>>,
     /// Cached from the last probe, so that a hung disk cannot block status queries.
@@ -24,24 +24,24 @@ struct Known {
 impl Disks {
     /// An open disk.
     pub fn get(&self, id: &DiskId) -> Option<Arc<DiskStore>> {
-        self.known().get(id)?.open.clone()
+        self.entries().get(id)?.open.clone()
     }
 
     /// All open disks.
     pub fn open(&self) -> BTreeMap<DiskId, Arc<DiskStore>> {
-        let known = self.known();
-        known.iter().filter_map(|(id, known)| Some((*id, known.open.clone()?))).collect()
+        let entries = self.entries();
+        entries.iter().filter_map(|(id, entry)| Some((*id, entry.open.clone()?))).collect()
     }
 
     /// Registers an open disk, replacing any previous entry. `report` comes from [`report_of`].
     pub fn insert(&self, id: DiskId, disk: Arc<DiskStore>, report: DiskReport) {
-        self.known_mut().insert(id, Known { open: Some(disk), report });
+        self.entries_mut().insert(id, DiskEntry { open: Some(disk), report });
     }
 
     /// Updates an open disk's report.
     pub fn set_report(&self, id: DiskId, report: DiskReport) {
-        if let Some(known) = self.known_mut().get_mut(&id).filter(|known| known.open.is_some()) {
-            known.report = report;
+        if let Some(entry) = self.entries_mut().get_mut(&id).filter(|entry| entry.open.is_some()) {
+            entry.report = report;
         }
     }
 
@@ -55,24 +55,24 @@ impl Disks {
         path: String,
     ) -> Option<Arc<DiskStore>> {
         let report = DiskReport { state, problem: why, path, ..DiskReport::default() };
-        self.known_mut().insert(id, Known { open: None, report })?.open
+        self.entries_mut().insert(id, DiskEntry { open: None, report })?.open
     }
 
     /// Removes a disk. Returns its store if it was open.
     pub fn forget(&self, id: DiskId) -> Option<Arc<DiskStore>> {
-        self.known_mut().remove(&id)?.open
+        self.entries_mut().remove(&id)?.open
     }
 
     /// The report on each disk.
     pub fn reports(&self) -> BTreeMap<DiskId, DiskReport> {
-        self.known().iter().map(|(id, known)| (*id, known.report.clone())).collect()
+        self.entries().iter().map(|(id, entry)| (*id, entry.report.clone())).collect()
     }
 
-    fn known(&self) -> RwLockReadGuard<'_, BTreeMap<DiskId, Known>> {
+    fn entries(&self) -> RwLockReadGuard<'_, BTreeMap<DiskId, DiskEntry>> {
         self.0.read().expect("lock poisoned")
     }
 
-    fn known_mut(&self) -> RwLockWriteGuard<'_, BTreeMap<DiskId, Known>> {
+    fn entries_mut(&self) -> RwLockWriteGuard<'_, BTreeMap<DiskId, DiskEntry>> {
         self.0.write().expect("lock poisoned")
     }
 }
@@ -127,17 +127,21 @@ pub fn report_of(disk: &DiskStore, path: String) -> DiskReport {
 
 /// A disk's state and problem description.
 fn state_of(stats: &segments::DiskStats) -> (DiskState, String) {
-    use segments::DiskCondition as Own;
+    use segments::DiskCondition;
     match &stats.state {
-        Own::Healthy if stats.is_rebuilding => (DiskState::Healthy, "its index is being rebuilt".to_owned()),
-        Own::Healthy if stats.lost > 0 => {
+        DiskCondition::Healthy if stats.is_rebuilding => {
+            (DiskState::Healthy, "its index is being rebuilt".to_owned())
+        }
+        DiskCondition::Healthy if stats.lost > 0 => {
             (DiskState::Healthy, format!("{} damaged shards are being rebuilt", stats.lost))
         }
-        Own::Healthy => (DiskState::Healthy, String::new()),
-        Own::Slow => (DiskState::Slow, "much slower than the others".to_owned()),
-        Own::BackfillFull => (DiskState::BackfillFull, "nearly full: add disks or remove data".to_owned()),
-        Own::Full => (DiskState::Full, "full: add disks or remove data".to_owned()),
-        Own::ReadOnly(why) => (DiskState::ReadOnly, why.clone()),
-        Own::Failed(why) => (DiskState::Failed, why.clone()),
+        DiskCondition::Healthy => (DiskState::Healthy, String::new()),
+        DiskCondition::Slow => (DiskState::Slow, "much slower than the others".to_owned()),
+        DiskCondition::BackfillFull => {
+            (DiskState::BackfillFull, "nearly full: add disks or remove data".to_owned())
+        }
+        DiskCondition::Full => (DiskState::Full, "full: add disks or remove data".to_owned()),
+        DiskCondition::ReadOnly(why) => (DiskState::ReadOnly, why.clone()),
+        DiskCondition::Failed(why) => (DiskState::Failed, why.clone()),
     }
 }

@@ -11,7 +11,7 @@ use proto::map::ClusterMap;
 use tracing::debug;
 use types::{ChunkKey, DiskId, Error, Profile, Result};
 
-use crate::gather::Found;
+use crate::gather::FoundShard;
 use crate::server::Blockserver;
 use crate::sources::Sources;
 
@@ -27,7 +27,7 @@ impl Blockserver {
         match self.try_excerpt(map, chunk, range).await {
             Ok(bytes) => bytes,
             Err(e) => {
-                debug!(%chunk, "its frames cannot be read alone: {e}");
+                debug!(%chunk, "the range read failed, so the whole chunk will be read: {e}");
                 None
             }
         }
@@ -46,7 +46,7 @@ impl Blockserver {
         if meta.compressed || wanted.len() >= meta.stored_size as usize / 2 {
             return Ok(None);
         }
-        let seal_key = self.keys.named(chunk.scope.tenant(), meta.key).await?;
+        let seal_key = self.keys.by_id(chunk.scope.tenant(), meta.key).await?;
         let pieces = pieces(meta, wanted).into_iter().map(|(slot, range)| {
             let slot = slot.unwrap_or(key.slot);
             self.read_piece(map, &sources, (ShardKey { slot, ..key }, meta), range)
@@ -56,12 +56,17 @@ impl Blockserver {
     }
 
     /// Fetches the metadata of a chunk's newest shards, without their bytes.
-    async fn fetch_metadata(&self, map: &ClusterMap, sources: &Sources, chunk: ChunkKey) -> Result<Found> {
+    async fn fetch_metadata(
+        &self,
+        map: &ClusterMap,
+        sources: &Sources,
+        chunk: ChunkKey,
+    ) -> Result<FoundShard> {
         let mut error = Error::not_found(format!("chunk {chunk} is on none of its disks"));
-        let mut disks = self.in_turn(map, sources.all(), |disk| *disk);
+        let mut disks = self.by_preference(map, sources.all(), |disk| *disk);
         while let Some(disk) = disks.pop() {
             let wanted = GetShard { disk, chunk, slot: None, generation: None, range: Some((0, 0)) };
-            match self.in_time(map, wanted).await {
+            match self.get_shard_or_time_out(map, wanted).await {
                 Err(e) => error = e,
                 found => return found,
             }
@@ -79,16 +84,17 @@ impl Blockserver {
         let disk: DiskId = sources.of_slot(key.slot).first().copied().unwrap_or_default();
         let (slot, generation) = (Some(key.slot), Some(key.generation));
         let range = Some((range.start, range.end - range.start));
-        let (_, like, bytes) =
-            self.in_time(map, GetShard { disk, chunk: key.chunk, slot, generation, range }).await?;
-        match like == meta {
+        let (_, found_meta, bytes) = self
+            .get_shard_or_time_out(map, GetShard { disk, chunk: key.chunk, slot, generation, range })
+            .await?;
+        match found_meta == meta {
             true => Ok(bytes),
             false => Err(Error::corrupt(format!("the shards of chunk {} differ", key.chunk))),
         }
     }
 
     /// Waits only for typical latency, since a full read can avoid a slow disk.
-    async fn in_time(&self, map: &ClusterMap, wanted: GetShard) -> Result<Found> {
+    async fn get_shard_or_time_out(&self, map: &ClusterMap, wanted: GetShard) -> Result<FoundShard> {
         let disk = wanted.disk;
         let read = env::time::timeout(self.read_hedge_delay(), self.get_shard_from(map, wanted)).await;
         read.unwrap_or_else(|_| Err(Error::unavailable(format!("disk {disk} is slow"))))

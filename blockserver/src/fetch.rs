@@ -32,7 +32,7 @@ pub(crate) struct Sealed {
 
 impl Blockserver {
     pub(crate) async fn get_chunk(&self, caller: &Caller, request: GetChunk) -> Result<(ChunkRead, Bytes)> {
-        let _busy = self.users.serve();
+        let _request_guard = self.throttle.begin_request();
         let (now, mut reader) = (self.env.clock.agreed(), caller.reader());
         let scope = request.ticket.scope;
         let chunk = ChunkKey { id: request.id, scope };
@@ -66,7 +66,7 @@ impl Blockserver {
             }
         };
         let bytes = match request.range {
-            Some(wanted) if range.is_none() => cut(&bytes, wanted),
+            Some(wanted) if range.is_none() => slice_range(&bytes, wanted),
             _ => bytes,
         };
         Ok((ChunkRead { tickets }, bytes))
@@ -96,7 +96,7 @@ impl Blockserver {
             read => return read,
         };
         match self.import(chunk, kind)?.0.await {
-            Ok(bytes) => Ok(cut(&bytes, range.unwrap_or((0, u32::MAX)))),
+            Ok(bytes) => Ok(slice_range(&bytes, range.unwrap_or((0, u32::MAX)))),
             Err(e) if e.kind() == ErrorKind::NotFound => Err(local),
             Err(e) => Err(e),
         }
@@ -140,7 +140,7 @@ impl Blockserver {
             Ok(None) if error.kind() == ErrorKind::NotFound => return Err(error),
             Ok(None) => return Err(error.context("the index does not have it")),
             Err(e) => {
-                debug!(%chunk, "the index could not be asked where it is: {e}");
+                debug!(%chunk, "could not look up the chunk in the index: {e}");
                 return Err(error);
             }
         };
@@ -200,14 +200,14 @@ async fn unseal(
         _ => {
             let payload = open(&key, &chunk.id, &sealed)?;
             let plain = if meta.compressed { decompress(&payload, plain_size)? } else { payload };
-            Ok(range.map_or_else(|| plain.clone(), |wanted| cut(&plain, wanted)))
+            Ok(range.map_or_else(|| plain.clone(), |wanted| slice_range(&plain, wanted)))
         }
     };
     if plain_size < STRIPE_SIZE_MIN { open() } else { env::task::blocking(open).await }
 }
 
 /// Slices a chunk by offset and length, clamped to its end.
-fn cut(bytes: &Bytes, (offset, count): (u32, u32)) -> Bytes {
+fn slice_range(bytes: &Bytes, (offset, count): (u32, u32)) -> Bytes {
     let start = (offset as usize).min(bytes.len());
     bytes.slice(start..start.saturating_add(count as usize).min(bytes.len()))
 }

@@ -17,7 +17,7 @@ use crate::server::Blockserver;
 use crate::sources::Sources;
 
 /// A shard or replica that was read.
-pub(crate) type Found = (ShardKey, ShardMeta, Bytes);
+pub(crate) type FoundShard = (ShardKey, ShardMeta, Bytes);
 
 /// Shards of one stripe by slot.
 pub(crate) type Shards = BTreeMap<u8, Bytes>;
@@ -31,8 +31,8 @@ impl Blockserver {
         sources: &Sources,
         chunk: ChunkKey,
         generation: Option<Generation>,
-    ) -> Result<Found> {
-        let mut waiting = self.in_turn(map, sources.all(), |disk| *disk);
+    ) -> Result<FoundShard> {
+        let mut waiting = self.by_preference(map, sources.all(), |disk| *disk);
         let mut error = Error::not_found(format!("chunk {chunk} is on none of its disks"));
         let mut reads = FuturesUnordered::new();
         let mut absent = 0;
@@ -69,13 +69,13 @@ impl Blockserver {
         (key, meta): (ShardKey, ShardMeta),
         profile: Profile,
         first: Bytes,
-    ) -> Result<Shards, (Error, Vec<Found>)> {
+    ) -> Result<Shards, (Error, Vec<FoundShard>)> {
         let k = usize::from(profile.k);
         let mut shards = Shards::from([(key.slot, first)]);
         let slots: Vec<u8> = (0..profile.n() as u8).filter(|slot| *slot != key.slot).collect();
         // Data shards come first: with all of them nothing needs to be computed.
         let holder = |slot: &u8| sources.of_slot(*slot).first().copied().unwrap_or_default();
-        let mut waiting = self.in_turn(map, slots, holder);
+        let mut waiting = self.by_preference(map, slots, holder);
         let mut reads = FuturesUnordered::new();
         let (mut error, mut others) = (None, Vec::new());
         let read = |slot: u8| async move {
@@ -113,16 +113,21 @@ impl Blockserver {
 
     /// Orders disks for popping from the end: local ones first, slow and unreachable ones last, otherwise
     /// stable.
-    pub(crate) fn in_turn<T>(&self, map: &ClusterMap, mut of: Vec<T>, disk: impl Fn(&T) -> DiskId) -> Vec<T> {
+    pub(crate) fn by_preference<T>(
+        &self,
+        map: &ClusterMap,
+        mut items: Vec<T>,
+        disk: impl Fn(&T) -> DiskId,
+    ) -> Vec<T> {
         let rank = |disk: DiskId| match map.state(disk) {
             Some(DiskState::Slow) => 2,
             Some(state) if !state.is_readable() => 3,
             None => 3,
             Some(_) => u8::from(self.disks.get(&disk).is_none()),
         };
-        of.sort_by_key(|one| rank(disk(one)));
-        of.reverse();
-        of
+        items.sort_by_key(|item| rank(disk(item)));
+        items.reverse();
+        items
     }
 
     /// The delay before a shard read is hedged.
@@ -132,7 +137,7 @@ impl Blockserver {
 
     /// Reassembles a payload.
     pub(crate) async fn join(&self, profile: Profile, meta: ShardMeta, found: Shards) -> Result<Bytes> {
-        self.join_parts(profile, meta, in_order(profile, found)).await
+        self.join_parts(profile, meta, by_slot(profile, found)).await
     }
 
     /// Reassembles a payload from shards indexed by slot.
@@ -159,7 +164,7 @@ impl Blockserver {
         sources: &Sources,
         key: ShardKey,
         meta: ShardMeta,
-    ) -> Result<Bytes, (Error, Option<Found>)> {
+    ) -> Result<Bytes, (Error, Option<FoundShard>)> {
         let mut error = Error::not_found(format!("no disk has slot {} of chunk {}", key.slot, key.chunk));
         let mut other = None;
         for &disk in sources.of_slot(key.slot) {
@@ -167,7 +172,9 @@ impl Blockserver {
                 let (chunk, slot) = (key.chunk, Some(key.slot));
                 let wanted = GetShard { disk, chunk, slot, generation, range: None };
                 match self.get_shard_from(map, wanted).await {
-                    Ok((found, like, bytes)) if is_like((key, meta), (found, like)) => return Ok(bytes),
+                    Ok((found, other_meta, bytes)) if is_like((key, meta), (found, other_meta)) => {
+                        return Ok(bytes);
+                    }
                     Ok(part) => other = Some(part),
                     // Corruption is more informative than another disk's "not found".
                     Err(e) if e.kind() == ErrorKind::Corrupt => error = e,
@@ -187,17 +194,17 @@ impl Blockserver {
     }
 
     /// Reads and verifies a shard from a local or remote disk.
-    pub(crate) async fn get_shard_from(&self, map: &ClusterMap, wanted: GetShard) -> Result<Found> {
+    pub(crate) async fn get_shard_from(&self, map: &ClusterMap, wanted: GetShard) -> Result<FoundShard> {
         let GetShard { disk, chunk, slot, generation, .. } = wanted;
         let started = env::time::now();
-        let note = || {
+        let record = || {
             let took = env::time::now().saturating_duration_since(started);
-            self.reads.lock().expect("lock poisoned").note(took);
+            self.reads.lock().expect("lock poisoned").record(took);
         };
         if let Some(local) = self.disks.get(&disk) {
             let found = local.get_shard(chunk, slot, generation, wanted.bytes()).await?;
-            note();
-            check_answer(&found.key, &found.meta, chunk, slot, generation)?;
+            record();
+            check_response(&found.key, &found.meta, chunk, slot, generation)?;
             return Ok((found.key, found.meta, found.bytes));
         }
         if !map.is_readable(disk) {
@@ -206,11 +213,11 @@ impl Blockserver {
         let request = Request::of(&wanted, Bytes::new());
         let reply = self.call_disk(map, disk, request, SHARD_READ_TIMEOUT).await?;
         let read: ShardRead = reply.answer::<GetShard>()?;
-        note();
+        record();
         if crc32fast::hash(&reply.body) != read.crc {
             return Err(Error::unavailable(format!("a shard of chunk {chunk} was damaged in transit")));
         }
-        check_answer(&read.key, &read.meta, chunk, slot, generation)
+        check_response(&read.key, &read.meta, chunk, slot, generation)
             .map_err(|e| e.context(format!("disk {disk}")))?;
         Ok((read.key, read.meta, reply.body))
     }
@@ -226,7 +233,9 @@ impl Blockserver {
         let mut error = Error::not_found(format!("no replica of chunk {} is left", key.chunk));
         for generation in [Some(key.generation), None] {
             match self.find_any(map, sources, key.chunk, generation).await {
-                Ok((found, like, bytes)) if is_like((key, meta), (found, like)) => return Ok(bytes),
+                Ok((found, other_meta, bytes)) if is_like((key, meta), (found, other_meta)) => {
+                    return Ok(bytes);
+                }
                 Ok(_) => {}
                 Err(e) if e.kind() == ErrorKind::NotFound => {}
                 Err(e) => error = e,
@@ -275,11 +284,11 @@ impl Blockserver {
             }
         }
         let stripe = self.stripes.get(profile)?;
-        let shards = in_order(profile, found);
+        let shards = by_slot(profile, found);
         let rebuild = move || {
             let shard = stripe.rebuild(&shards, usize::from(key.slot))?;
             if shard.len() != shard_size(profile, meta.stored_size as usize) {
-                return Err(Error::corrupt(format!("the shards of chunk {} are of a wrong size", key.chunk)));
+                return Err(Error::corrupt(format!("the shards of chunk {} have the wrong size", key.chunk)));
             }
             Ok(shard)
         };
@@ -293,19 +302,22 @@ pub(crate) fn is_gone(error: &Error) -> bool {
 }
 
 /// Whether two shards have the same stored bytes and coding, so that they fit one stripe.
-pub(crate) fn is_like((key, meta): (ShardKey, ShardMeta), (other, like): (ShardKey, ShardMeta)) -> bool {
-    key.generation.is_like(other.generation) && meta == like
+pub(crate) fn is_like(
+    (key, meta): (ShardKey, ShardMeta),
+    (other, other_meta): (ShardKey, ShardMeta),
+) -> bool {
+    key.generation.is_like(other.generation) && meta == other_meta
 }
 
 /// Shards by slot, with `None` for those that were not found.
-fn in_order(profile: Profile, mut found: Shards) -> Vec<Option<Bytes>> {
+fn by_slot(profile: Profile, mut found: Shards) -> Vec<Option<Bytes>> {
     let shards = (0..profile.n() as u8).map(|slot| found.remove(&slot)).collect();
-    assert!(found.is_empty(), "check_answer() refuses slots beyond the stripe");
+    assert!(found.is_empty(), "check_response() refuses slots beyond the stripe");
     shards
 }
 
 /// `Corrupt` unless an untrusted shard is plausible and matches the request.
-fn check_answer(
+fn check_response(
     key: &ShardKey,
     meta: &ShardMeta,
     chunk: ChunkKey,

@@ -19,7 +19,7 @@ use segments::DiskStore;
 use tracing::{debug, info, warn};
 use types::{ChunkId, DiskId, PgId, Result};
 
-use crate::limits::{AUDIT_PAUSE, FILLED_REPORT_PERIOD, HEAL_PERIOD, HEAL_PERIOD_MAX};
+use crate::limits::{AUDIT_PAUSE, BACKFILL_REPORT_PERIOD, HEAL_PERIOD, HEAL_PERIOD_MAX};
 use crate::reconcile::Reconciled;
 use crate::server::Blockserver;
 use crate::task::Task;
@@ -36,13 +36,13 @@ const LOOKUPS_IN_FLIGHT: usize = 16;
 /// Repairs a server's disks until the server is dropped.
 pub fn run_repair(server: &Arc<Blockserver>) {
     let this = Arc::downgrade(server);
-    let (filler, bringer, mender, auditor) = (this.clone(), this.clone(), this.clone(), this);
+    let (backfiller, restorer, rebuilder, auditor) = (this.clone(), this.clone(), this.clone(), this);
     let mut map = server.map.clone();
     env::task::spawn(async move {
         let mut failed = BTreeSet::new();
         loop {
-            let Some(server) = filler.upgrade() else { return };
-            failed = server.fill(failed).await;
+            let Some(server) = backfiller.upgrade() else { return };
+            failed = server.backfill(failed).await;
             drop(server);
             if let Ok(Err(_)) = env::time::timeout(HEAL_PERIOD, map.changed()).await {
                 return; // The node is stopping.
@@ -62,9 +62,9 @@ pub fn run_repair(server: &Arc<Blockserver>) {
                 }
                 Err(_) => pause = (pause * 2).min(HEAL_PERIOD_MAX),
             }
-            let Some(server) = bringer.upgrade() else { return };
+            let Some(server) = restorer.upgrade() else { return };
             match server.restore_displaced().await {
-                Ok(sum) if sum.made + sum.failed > 0 => pause = HEAL_PERIOD,
+                Ok(sum) if sum.restored + sum.failed > 0 => pause = HEAL_PERIOD,
                 Ok(_) => {}
                 Err(e) => debug!("could not list displaced shards, trying again: {e}"),
             }
@@ -73,7 +73,7 @@ pub fn run_repair(server: &Arc<Blockserver>) {
     env::task::spawn(async move {
         loop {
             env::time::sleep(HEAL_PERIOD).await;
-            let Some(server) = mender.upgrade() else { return };
+            let Some(server) = rebuilder.upgrade() else { return };
             let rebuilds = server.disks.open().into_iter().map(|(id, disk)| {
                 let server = &server;
                 async move {
@@ -120,11 +120,11 @@ impl Blockserver {
 
     /// Backfills slots by urgency in the newest map, leaving those that previously `failed` until last.
     /// Returns this round's failures.
-    async fn fill(&self, failed: BTreeSet<Task>) -> BTreeSet<Task> {
+    async fn backfill(&self, failed: BTreeSet<Task>) -> BTreeSet<Task> {
         let mut running = FuturesUnordered::new();
         let mut running_on: BTreeMap<DiskId, usize> = BTreeMap::new();
         let (mut epoch, mut waiting, mut started) = (None, Vec::new(), BTreeSet::new());
-        let (mut still, mut complete) = (BTreeSet::new(), Vec::new());
+        let (mut still_failing, mut complete) = (BTreeSet::new(), Vec::new());
         let mut reported = env::time::now();
         loop {
             let map = self.current_map();
@@ -136,17 +136,17 @@ impl Blockserver {
                 waiting.retain(|task| !started.contains(task));
             }
             while running.len() < SLOTS_IN_FLIGHT
-                && let Some(next) = waiting.iter().position(|task| is_free(&running_on, task.disk))
+                && let Some(next) = waiting.iter().position(|task| has_capacity(&running_on, task.disk))
             {
                 let task = waiting.remove(next);
                 started.insert(task);
                 *running_on.entry(task.disk).or_default() += 1;
                 running.push(async move { (task, self.reconcile(task).await) });
             }
-            match env::time::timeout(FILLED_REPORT_PERIOD, running.next()).await {
+            match env::time::timeout(BACKFILL_REPORT_PERIOD, running.next()).await {
                 Ok(None) => {
                     self.report(complete).await;
-                    return still;
+                    return still_failing;
                 }
                 Ok(Some((task, outcome))) => {
                     running_on.entry(task.disk).and_modify(|count| *count -= 1);
@@ -156,15 +156,15 @@ impl Blockserver {
                             complete.push(FilledSlot { pg, slot, disk, since })
                         }
                         outcome => {
-                            debug!(pg = pg.0, slot, ?outcome, "not filled yet");
-                            still.insert(task);
+                            debug!(pg = pg.0, slot, ?outcome, "the backfill is not complete yet");
+                            still_failing.insert(task);
                         }
                     }
                 }
                 Err(_) => {}
             }
             // Each report creates a new map.
-            let is_due = env::time::now().saturating_duration_since(reported) >= FILLED_REPORT_PERIOD;
+            let is_due = env::time::now().saturating_duration_since(reported) >= BACKFILL_REPORT_PERIOD;
             if is_due {
                 self.report(std::mem::take(&mut complete)).await;
                 reported = env::time::now();
@@ -193,9 +193,9 @@ impl Blockserver {
             let map = self.current_map();
             let mut parts = Vec::new();
             for known in page.chunks {
-                parts.extend(self.parts_to_keep(&map, known)?);
+                parts.extend(self.shards_to_repair(&map, known)?);
             }
-            sum.add(self.keep(&map, parts).await);
+            sum.add(self.ensure_shards(&map, parts).await);
             if !page.more {
                 return Ok(sum);
             }
@@ -203,7 +203,7 @@ impl Blockserver {
     }
 
     /// The shards of a degraded chunk that this node must repair.
-    fn parts_to_keep(&self, map: &ClusterMap, known: KnownChunk) -> Result<Vec<(KnownChunk, u8, DiskId)>> {
+    fn shards_to_repair(&self, map: &ClusterMap, known: KnownChunk) -> Result<Vec<(KnownChunk, u8, DiskId)>> {
         let slots = map.slots(map.pg(&known.stored.chunk.id))?;
         let wanted: Vec<u8> = match known.state {
             ChunkState::Lost => (0..known.part_count(map.profile)).collect(),
@@ -232,16 +232,16 @@ impl Blockserver {
             while let Some((key, known)) = lookups.try_next().await? {
                 let known = known.filter(|known| known.stored.generation == key.generation);
                 let slots = map.slots(map.pg(&key.chunk.id))?;
-                let is_its = slots.get(usize::from(key.slot)).is_some_and(|slot| slot.disk == id);
+                let belongs_here = slots.get(usize::from(key.slot)).is_some_and(|slot| slot.disk == id);
                 match known {
-                    Some(known) if is_its => parts.push((known, key.slot, id)),
+                    Some(known) if belongs_here => parts.push((known, key.slot, id)),
                     // The index does not expect it on this disk.
                     _ => disk.delete(key).await?,
                 }
             }
-            let sum = self.keep(&map, parts).await;
-            if sum.made > 0 {
-                info!(parts = sum.made, disk = %id, "replaced damaged shards");
+            let sum = self.ensure_shards(&map, parts).await;
+            if sum.restored > 0 {
+                info!(parts = sum.restored, disk = %id, "replaced damaged shards");
             }
         }
     }
@@ -252,14 +252,14 @@ impl Blockserver {
         for (id, disk) in self.disks.open() {
             // Skip a disk whose index is still being rebuilt.
             let Ok(Some(doubt)) = disk.doubt().await else { continue };
-            let mut is_known = true;
+            let mut is_reconciled = true;
             for task in self.slots(&self.current_map(), SlotState::Serving) {
                 if task.disk == id {
-                    is_known &= self.reconcile_slot(task).await;
+                    is_reconciled &= self.reconcile_slot(task).await;
                 }
             }
-            if is_known && let Err(e) = disk.trust(doubt).await {
-                debug!(disk = %id, "it will be looked through once more: {e}");
+            if is_reconciled && let Err(e) = disk.trust(doubt).await {
+                debug!(disk = %id, "the disk will be audited again: {e}");
             }
         }
     }
@@ -272,13 +272,13 @@ impl Blockserver {
             let order = |task: &Task| (task.pg, task.slot, task.disk);
             let after = tasks.iter().filter(|task| last.is_none_or(|last| order(task) > order(&last)));
             let next = after.min_by_key(|task| order(task)).copied();
-            *last = next; // `None`: from the beginning.
+            *last = next; // `None` restarts from the first slot.
             next
         };
         if let Some(task) = next {
             self.reconcile_slot(task).await;
-            if let Err(e) = self.compare_one(task).await {
-                debug!(pg = task.pg.0, slot = task.slot, "no chunk could be compared with its parts: {e}");
+            if let Err(e) = self.verify_random_chunk(task).await {
+                debug!(pg = task.pg.0, slot = task.slot, "could not verify a sampled chunk's shards: {e}");
             }
         }
     }
@@ -288,14 +288,14 @@ impl Blockserver {
         let Task { pg, slot, .. } = task;
         match self.reconcile(task).await {
             Ok(sum) => {
-                let Reconciled { made, failed, lost } = sum;
+                let Reconciled { restored, failed, lost } = sum;
                 if sum != Reconciled::default() {
-                    warn!(pg = pg.0, slot, made, failed, lost, "a disk was missing shards");
+                    warn!(pg = pg.0, slot, restored, failed, lost, "a disk was missing shards");
                 }
                 failed == 0
             }
             Err(e) => {
-                debug!(pg = pg.0, slot, "a slot could not be looked through: {e}");
+                debug!(pg = pg.0, slot, "a slot could not be audited: {e}");
                 false
             }
         }
@@ -303,6 +303,6 @@ impl Blockserver {
 }
 
 /// Whether the disk can take another concurrent backfill.
-fn is_free(running_on: &BTreeMap<DiskId, usize>, disk: DiskId) -> bool {
+fn has_capacity(running_on: &BTreeMap<DiskId, usize>, disk: DiskId) -> bool {
     running_on.get(&disk).is_none_or(|count| *count < SLOTS_PER_DISK)
 }

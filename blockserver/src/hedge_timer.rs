@@ -21,7 +21,7 @@ pub(crate) struct HedgeTimer {
 
 impl HedgeTimer {
     /// Records a latency sample.
-    pub(crate) fn note(&mut self, took: Duration) {
+    pub(crate) fn record(&mut self, took: Duration) {
         if self.recent.len() == COUNT {
             self.recent.pop_front();
         }
@@ -55,7 +55,7 @@ mod tests {
         const MIN: Duration = Duration::from_millis(50);
         const MAX: Duration = Duration::from_millis(1000);
         let mut hedge_timer = HedgeTimer::default();
-        took.iter().for_each(|ms| hedge_timer.note(Duration::from_millis(*ms)));
+        took.iter().for_each(|ms| hedge_timer.record(Duration::from_millis(*ms)));
         assert_eq!(hedge_timer.limit(MIN, MAX), Duration::from_millis(want));
     }
 
@@ -72,13 +72,13 @@ mod tests {
     #[test]
     fn one_request_in_a_hundred_may_be_hedged() {
         let mut hedge_timer = HedgeTimer::default();
-        assert!(!hedge_timer.spend(), "not before there were others");
+        assert!(!hedge_timer.spend(), "the budget starts empty");
         let second = (0..1000).filter(|_| {
-            hedge_timer.note(Duration::from_millis(1));
+            hedge_timer.record(Duration::from_millis(1));
             hedge_timer.spend()
         });
         assert_eq!(second.count(), 10);
-        (0..10_000).for_each(|_| hedge_timer.note(Duration::from_millis(1)));
+        (0..10_000).for_each(|_| hedge_timer.record(Duration::from_millis(1)));
         assert!(hedge_timer.spend());
         assert!(!hedge_timer.spend(), "unused budget does not accumulate");
     }

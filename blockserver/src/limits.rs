@@ -25,8 +25,8 @@ pub const GC_PART_COST: u64 = (GC_PART_COUNT * 4 * KIB) as u64;
 pub const HEAL_PERIOD_MAX: Duration = Duration::from_secs(16);
 /// How often a node checks for repair work when nothing wakes it.
 pub const HEAL_PERIOD: Duration = Duration::from_secs(2);
-/// How often a node reports slots that it has filled: each report creates a new map.
-pub const FILLED_REPORT_PERIOD: Duration = Duration::from_millis(500);
+/// How often a node reports slots that it has backfilled: each report creates a new map.
+pub const BACKFILL_REPORT_PERIOD: Duration = Duration::from_millis(500);
 /// Pause between slots in the background audit for missing shards.
 pub const AUDIT_PAUSE: Duration = Duration::from_secs(10);
 /// A shard write is hedged to a second disk once it takes longer than this and much longer than the others.
@@ -42,7 +42,7 @@ pub const REPAIR_RATE_MAX: u64 = 256 * MIB as u64;
 /// Rate increase after each user request with normal latency.
 pub const REPAIR_RATE_STEP: u64 = MIB as u64 / 4;
 /// Repair runs unthrottled once this long has passed since the last user request.
-pub const REPAIR_CALM_TIME: Duration = Duration::from_millis(250);
+pub const REPAIR_IDLE_TIME: Duration = Duration::from_millis(250);
 /// The window over which the repair rate is measured.
 pub const HEAL_RATE_TIME: Duration = Duration::from_secs(10);
 /// Target duration of a full scrub of a disk.

@@ -25,17 +25,17 @@ pub fn run_compaction(server: &Arc<Blockserver>) {
     let this = Arc::downgrade(server);
     env::task::spawn(crate::strays::run(this.clone()));
     env::task::spawn(async move {
-        let mut tidy: BTreeMap<DiskId, GcEpoch> = BTreeMap::new();
+        let mut cleaned_at: BTreeMap<DiskId, GcEpoch> = BTreeMap::new();
         loop {
             env::time::sleep(HEAL_PERIOD).await;
             let Some(server) = this.upgrade() else { return };
             let epoch = server.current_map().gc_epoch;
             let passes = server.disks.open().into_iter().map(|(id, disk)| {
-                let (server, is_clean) = (&server, tidy.get(&id).copied().unwrap_or_default() >= epoch);
+                let (server, is_clean) = (&server, cleaned_at.get(&id).copied().unwrap_or_default() >= epoch);
                 async move { (id, server.clean_disk(id, &disk, (!is_clean).then_some(epoch)).await) }
             });
             let done = futures::future::join_all(passes).await;
-            tidy.extend(done.into_iter().filter(|(_, is_clean)| *is_clean).map(|(id, _)| (id, epoch)));
+            cleaned_at.extend(done.into_iter().filter(|(_, is_clean)| *is_clean).map(|(id, _)| (id, epoch)));
         }
     });
 }
@@ -59,7 +59,7 @@ impl Blockserver {
     /// work remains.
     async fn clean_disk(&self, id: DiskId, disk: &DiskStore, epoch: Option<GcEpoch>) -> bool {
         let deleted = match epoch {
-            Some(epoch) => self.tidy(disk, epoch).await,
+            Some(epoch) => self.delete_orphans(disk, epoch).await,
             None => Ok(0),
         };
         match &deleted {
@@ -79,7 +79,7 @@ impl Blockserver {
             if stats.garbage == 0 || stats.is_rebuilding {
                 return Ok(());
             }
-            self.users.wait_for_budget(COMPACT_STEP_SIZE).await;
+            self.throttle.wait_for_budget(COMPACT_STEP_SIZE).await;
             if disk.compact_step(COMPACT_STEP_SIZE, garbage_threshold(stats.free, stats.total)).await?.is_done
             {
                 return Ok(());
@@ -88,7 +88,7 @@ impl Blockserver {
     }
 
     /// Scans all shards of a disk and returns the number deleted.
-    pub(crate) async fn tidy(&self, disk: &DiskStore, epoch: GcEpoch) -> Result<u64> {
+    pub(crate) async fn delete_orphans(&self, disk: &DiskStore, epoch: GcEpoch) -> Result<u64> {
         let (mut deleted, mut after) = (0, None);
         loop {
             let page = disk.list_shards(EVERYTHING.0, EVERYTHING.1, after, GC_PART_COUNT).await?;
@@ -100,7 +100,7 @@ impl Blockserver {
             deleted += orphans.len() as u64;
             let deletions = stream::iter(orphans).map(|key| disk.delete(key));
             deletions.buffer_unordered(DELETIONS_IN_FLIGHT).try_collect::<()>().await?;
-            self.users.wait_for_budget(GC_PART_COST).await;
+            self.throttle.wait_for_budget(GC_PART_COST).await;
             env::time::sleep(GC_PAUSE).await;
         }
     }

@@ -29,7 +29,7 @@ pub(crate) struct Progress(Mutex<BTreeMap<DiskId, Repair>>);
 
 #[derive(Debug, Default)]
 struct Repair {
-    /// Slots to fill, and how much of each is done, in thousandths.
+    /// Slots to backfill, and how much of each is done, in thousandths.
     slots: BTreeMap<(PgId, u8), u64>,
     /// Slots completed since the backlog was last empty.
     complete: u64,
@@ -37,7 +37,7 @@ struct Repair {
     made: u64,
     bytes: u64,
     /// Per slot, the shards that could not be rebuilt in the last pass.
-    aside: BTreeMap<(PgId, u8), u64>,
+    unrepaired: BTreeMap<(PgId, u8), u64>,
     rate: Rate,
     /// Recent time spent in each step.
     spent: [Duration; 4],
@@ -64,21 +64,21 @@ impl Rate {
 }
 
 impl Progress {
-    /// Sets the node's slots, both those to fill and the rest, and drops state for any others.
-    pub(crate) fn plan(&self, now: Instant, to_fill: &[Task], others: &[Task]) {
+    /// Sets the node's slots, both those to backfill and the rest, and drops state for any others.
+    pub(crate) fn plan(&self, now: Instant, to_backfill: &[Task], others: &[Task]) {
         let mut all = self.all();
         let mut held: BTreeMap<DiskId, BTreeSet<(PgId, u8)>> = BTreeMap::new();
-        for task in to_fill.iter().chain(others) {
+        for task in to_backfill.iter().chain(others) {
             held.entry(task.disk).or_default().insert((task.pg, task.slot));
         }
-        for task in to_fill {
+        for task in to_backfill {
             all.entry(task.disk).or_default();
         }
         for (id, repair) in all.iter_mut() {
-            let wanted = to_fill.iter().filter(|task| task.disk == *id).map(|task| (task.pg, task.slot));
+            let wanted = to_backfill.iter().filter(|task| task.disk == *id).map(|task| (task.pg, task.slot));
             let before = std::mem::take(&mut repair.slots);
             repair.slots = wanted.map(|slot| (slot, before.get(&slot).copied().unwrap_or(0))).collect();
-            repair.aside.retain(|slot, _| held.get(id).is_some_and(|held| held.contains(slot)));
+            repair.unrepaired.retain(|slot, _| held.get(id).is_some_and(|held| held.contains(slot)));
             if repair.slots.is_empty() {
                 (repair.started, repair.complete) = (None, 0);
             } else {
@@ -88,7 +88,7 @@ impl Progress {
     }
 
     /// Records that a slot's scan has reached a chunk.
-    pub(crate) fn at(&self, task: Task, (first, last): (ChunkId, ChunkId), chunk: ChunkId) {
+    pub(crate) fn advance(&self, task: Task, (first, last): (ChunkId, ChunkId), chunk: ChunkId) {
         let position = |id: ChunkId| u64::from_be_bytes(id.0[..8].try_into().expect("eight bytes"));
         let done = u128::from(position(chunk).saturating_sub(position(first))) * 1000;
         let share = done / u128::from((position(last) - position(first)).max(1));
@@ -103,15 +103,15 @@ impl Progress {
         let slot = (task.pg, task.slot);
         match failed {
             0 => {
-                repair.aside.remove(&slot);
+                repair.unrepaired.remove(&slot);
                 repair.complete += u64::from(repair.slots.remove(&slot).is_some());
             }
-            failed => drop(repair.aside.insert(slot, failed)),
+            failed => drop(repair.unrepaired.insert(slot, failed)),
         }
     }
 
     /// Records a restored shard.
-    pub(crate) fn made(&self, now: Instant, disk: DiskId, bytes: u64) {
+    pub(crate) fn record_restored(&self, now: Instant, disk: DiskId, bytes: u64) {
         let mut repair = self.of(disk);
         repair.made += 1;
         repair.bytes += bytes;
@@ -128,7 +128,7 @@ impl Progress {
         }
     }
 
-    /// Slots that are to be filled.
+    /// The number of slots left to backfill.
     pub(crate) fn slot_count(&self) -> u32 {
         self.all().values().map(|repair| repair.slots.len() as u32).sum()
     }
@@ -163,7 +163,7 @@ impl std::ops::Deref for Entry<'_> {
 
 impl std::ops::DerefMut for Entry<'_> {
     fn deref_mut(&mut self) -> &mut Repair {
-        self.all.get_mut(&self.disk).expect("it was put there")
+        self.all.get_mut(&self.disk).expect("the entry was inserted with the guard")
     }
 }
 
@@ -178,7 +178,7 @@ impl Repair {
         DiskHealing {
             slots: self.slots.len() as u32,
             per_mille: per_mille as u16,
-            aside: self.aside.values().sum(),
+            aside: self.unrepaired.values().sum(),
             made: self.made,
             bytes: self.bytes,
             bytes_per_second: self.rate.last,
@@ -188,15 +188,15 @@ impl Repair {
     }
 
     fn limit(&self) -> HealLimit {
-        if self.slots.is_empty() && self.aside.is_empty() {
+        if self.slots.is_empty() && self.unrepaired.is_empty() {
             return HealLimit::Nothing;
         }
-        if !self.aside.is_empty() && self.aside.len() >= self.slots.len() {
+        if !self.unrepaired.is_empty() && self.unrepaired.len() >= self.slots.len() {
             return HealLimit::Missing;
         }
         let steps = [HealLimit::Index, HealLimit::Users, HealLimit::Sources, HealLimit::Write];
         let longest = steps.into_iter().zip(self.spent).max_by_key(|(_, spent)| *spent);
-        longest.expect("there are steps").0
+        longest.expect("the list of steps is not empty").0
     }
 }
 
@@ -226,7 +226,7 @@ mod tests {
         let report_at = |seconds| progress.report(at(seconds)).remove(&DISK).unwrap();
         assert_eq!((report_at(0).slots, report_at(0).per_mille, report_at(0).seconds_left), (2, 0, None));
         let all = (ChunkId([0; 32]), ChunkId([0xff; 32]));
-        progress.at(task(0), all, chunk(128));
+        progress.advance(task(0), all, chunk(128));
         assert_eq!((report_at(10).per_mille, report_at(10).seconds_left), (250, Some(30)));
         progress.end(task(0), 0);
         progress.plan(at(10), &[task(1)], &[task(0)]);
@@ -284,7 +284,7 @@ mod tests {
         let (progress, started) = (Progress::default(), env::time::now());
         let half = HEAL_RATE_TIME / 2;
         let rate = |at| progress.report(at)[&DISK].bytes_per_second;
-        progress.made(started, DISK, 1_000_000);
+        progress.record_restored(started, DISK, 1_000_000);
         assert_eq!(rate(started + half), 0, "not known yet");
         let want = (1_000_000.0 / HEAL_RATE_TIME.as_secs_f64()) as u64;
         assert_eq!(rate(started + 2 * half), want);

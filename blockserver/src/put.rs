@@ -35,15 +35,15 @@ pub(crate) struct Incoming {
 }
 
 /// Verified facts about a chunk's content.
-struct Vouched {
+struct VerifiedContent {
     /// For a manifest node, the coverage and GC epoch of each child's receipt.
-    below: Vec<(Coverage, GcEpoch)>,
+    children: Vec<(Coverage, GcEpoch)>,
     /// File bytes that it covers.
     content_size: u64,
 }
 
 /// A chunk in its on-disk form.
-struct Coded {
+struct EncodedChunk {
     meta: ShardMeta,
     possession: Possession,
     fingerprint: u64,
@@ -67,7 +67,7 @@ impl Blockserver {
         copies: Copies,
     ) -> Result<ChunkStored> {
         authorize(caller.who(), Action::StoreChunks(request.scope))?;
-        let _busy = self.users.serve();
+        let _request_guard = self.throttle.begin_request();
         if body.is_empty() || body.len() > CHUNK_SIZE_MAX {
             return Err(Error::invalid(format!(
                 "a chunk has 1 to {CHUNK_SIZE_MAX} bytes, this one has {}",
@@ -75,7 +75,7 @@ impl Blockserver {
             )));
         }
         let chunk = ChunkKey { id: request.id, scope: request.scope };
-        let Vouched { below, content_size } = self.check_content(&request, &body)?;
+        let VerifiedContent { children, content_size } = self.check_content(&request, &body)?;
         let map = self.cluster_map();
         let region = map.region_of(self.node);
         if map.regions.all.get(&region).is_some_and(|region| region.is_evacuating) {
@@ -96,14 +96,14 @@ impl Blockserver {
         if let Some((region, epoch)) = second {
             (coverage, receipt.epoch) = (coverage.with_copy(region), receipt.epoch.min(epoch));
         }
-        for (child, epoch) in below {
+        for (child, epoch) in children {
             (coverage, receipt.epoch) = (coverage.and(child), receipt.epoch.min(epoch));
         }
         Ok(ChunkStored { receipt: self.secret.cover(&chunk, receipt, coverage) })
     }
 
     /// Verifies the chunk's hash and, for a manifest node, the receipts and sizes of its children.
-    fn check_content(&self, request: &PutChunk, body: &Bytes) -> Result<Vouched> {
+    fn check_content(&self, request: &PutChunk, body: &Bytes) -> Result<VerifiedContent> {
         let found = match request.kind {
             ChunkKind::Data => chunk::chunk_id(body),
             ChunkKind::ManifestNode => node_id(body),
@@ -115,7 +115,7 @@ impl Blockserver {
             )));
         }
         if request.kind == ChunkKind::Data {
-            return Ok(Vouched { below: Vec::new(), content_size: body.len() as u64 });
+            return Ok(VerifiedContent { children: Vec::new(), content_size: body.len() as u64 });
         }
         let node = parse_node(body)?;
         if node.entries.len() != request.receipts.len() {
@@ -124,11 +124,11 @@ impl Blockserver {
                 "{receipts} receipts for a manifest node with {entries} entries"
             )));
         }
-        let mut below = Vec::new();
+        let mut children = Vec::new();
         for (entry, receipt) in node.entries.iter().zip(&request.receipts) {
             let coverage =
                 self.secret.check_receipt(&ChunkKey { id: entry.id, scope: request.scope }, receipt)?;
-            below.push((coverage, receipt.epoch));
+            children.push((coverage, receipt.epoch));
             if entry.size != receipt.size {
                 return Err(Error::invalid(format!(
                     "chunk {} holds {} bytes, the manifest node says {}",
@@ -136,7 +136,7 @@ impl Blockserver {
                 )));
             }
         }
-        Ok(Vouched { below, content_size: node.size() })
+        Ok(VerifiedContent { children, content_size: node.size() })
     }
 
     /// Stores a chunk, or waits for the outcome if the same one is being stored right now.
@@ -178,7 +178,7 @@ impl Blockserver {
         let stripe = self.stripes.get(profile)?;
         let key = self.keys.current(chunk.scope.tenant()).await?;
         let plain_size = body.len() as u32;
-        let code = move || -> Result<Coded> {
+        let code = move || -> Result<EncodedChunk> {
             let possession = chunk::possession(&body);
             let stored = compress(&body);
             assert!(stored.bytes.len() <= body.len(), "incompressible data is stored uncompressed");
@@ -193,7 +193,7 @@ impl Blockserver {
             };
             if bytes.len() < STRIPE_SIZE_MIN {
                 let fingerprint = fingerprint(&bytes, 0)?;
-                return Ok(Coded {
+                return Ok(EncodedChunk {
                     meta: meta(Layout::Replica),
                     possession,
                     fingerprint,
@@ -209,9 +209,9 @@ impl Blockserver {
                 "shards are of one size"
             );
             let layout = Layout::Shard { k: profile.k, m: profile.m };
-            Ok(Coded { meta: meta(layout), possession, fingerprint, shards })
+            Ok(EncodedChunk { meta: meta(layout), possession, fingerprint, shards })
         };
-        let Coded { meta, possession, fingerprint, shards } =
+        let EncodedChunk { meta, possession, fingerprint, shards } =
             if (plain_size as usize) < STRIPE_SIZE_MIN { code()? } else { env::task::blocking(code).await? };
         // Equal bytes get the same generation, so a retry writes identical shards (decision 0007).
         let fingerprint =

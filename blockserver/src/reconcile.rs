@@ -31,7 +31,7 @@ const PARTS_IN_FLIGHT: usize = 8;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Reconciled {
     /// Shards restored.
-    pub(crate) made: u64,
+    pub(crate) restored: u64,
     /// Shards that cannot be restored now.
     pub(crate) failed: u64,
     /// Chunks found to be lost.
@@ -40,7 +40,7 @@ pub(crate) struct Reconciled {
 
 impl Reconciled {
     pub(crate) fn add(&mut self, other: Self) {
-        self.made += other.made;
+        self.restored += other.restored;
         self.failed += other.failed;
         self.lost += other.lost;
     }
@@ -48,8 +48,8 @@ impl Reconciled {
 
 /// How a shard was obtained.
 enum Obtained {
-    Here,
-    Made(ShardMeta, Bytes),
+    Present,
+    Restored(ShardMeta, Bytes),
     /// All holders responded, and too few shards remain.
     Gone,
 }
@@ -75,34 +75,38 @@ impl Blockserver {
             spend(Step::Index, started);
             after = page.chunks.last().map(|known| known.stored.chunk);
             let here = held_by(&store, &page.chunks, slot).await?;
-            let is_its = |known: &KnownChunk| slot < known.part_count(map.profile);
-            let wanted = page.chunks.into_iter().filter(is_its);
+            let belongs_here = |known: &KnownChunk| slot < known.part_count(map.profile);
+            let wanted = page.chunks.into_iter().filter(belongs_here);
             // Skip shards that are present and that the index places here.
             let wanted = wanted.filter(|known| {
                 let is_here = Mutant::AbsenceAsProof.is_planted() || here.contains(&key_of(known, slot));
                 !(is_here && known.holder(slot) == Holder::Home && known.state != ChunkState::Lost)
             });
-            sum.add(self.keep(&map, wanted.map(|known| (known, slot, disk)).collect()).await);
+            sum.add(self.ensure_shards(&map, wanted.map(|known| (known, slot, disk)).collect()).await);
             if !page.more {
                 self.progress.end(task, sum.failed);
                 return Ok(sum);
             }
-            after.into_iter().for_each(|chunk| self.progress.at(task, range, chunk.id));
+            after.into_iter().for_each(|chunk| self.progress.advance(task, range, chunk.id));
         }
     }
 
     /// Ensures that each shard is on its slot's local disk.
-    pub(crate) async fn keep(&self, map: &ClusterMap, parts: Vec<(KnownChunk, u8, DiskId)>) -> Reconciled {
-        let kept = stream::iter(parts).map(|(known, slot, disk)| async move {
-            (self.keep_part(map, &known, slot, disk).await, known.stored.chunk, slot)
+    pub(crate) async fn ensure_shards(
+        &self,
+        map: &ClusterMap,
+        parts: Vec<(KnownChunk, u8, DiskId)>,
+    ) -> Reconciled {
+        let outcomes = stream::iter(parts).map(|(known, slot, disk)| async move {
+            (self.ensure_shard(map, &known, slot, disk).await, known.stored.chunk, slot)
         });
-        let mut kept = kept.buffer_unordered(PARTS_IN_FLIGHT);
+        let mut outcomes = outcomes.buffer_unordered(PARTS_IN_FLIGHT);
         let mut sum = Reconciled::default();
-        while let Some((outcome, chunk, slot)) = kept.next().await {
+        while let Some((outcome, chunk, slot)) = outcomes.next().await {
             match outcome {
                 Ok(one) => sum.add(one),
                 Err(e) => {
-                    debug!(%chunk, slot, "a part is missing and cannot be made yet: {e}");
+                    debug!(%chunk, slot, "a shard is missing and cannot be restored yet: {e}");
                     sum.failed += 1;
                 }
             }
@@ -110,7 +114,7 @@ impl Blockserver {
         sum
     }
 
-    async fn keep_part(
+    async fn ensure_shard(
         &self,
         map: &ClusterMap,
         known: &KnownChunk,
@@ -120,15 +124,15 @@ impl Blockserver {
         let store = self.local(&disk)?;
         let (chunk, generation) = (known.stored.chunk, known.stored.generation);
         let amend = |event| self.links.amend(Amendment { chunk, generation, event });
-        let mut made = 0;
+        let mut restored = 0;
         match self.obtain(map, known, (slot, disk), &store).await? {
-            Obtained::Here => {}
-            Obtained::Made(meta, bytes) => {
+            Obtained::Present => {}
+            Obtained::Restored(meta, bytes) => {
                 let (started, size) = (env::time::now(), bytes.len() as u64);
                 store.put_shard(key_of(known, slot), meta, bytes, None, Purpose::Repair).await?;
                 self.progress.spend(disk, Step::Write, started.elapsed());
-                self.progress.made(env::time::now(), disk, size);
-                made = 1;
+                self.progress.record_restored(env::time::now(), disk, size);
+                restored = 1;
             }
             Obtained::Gone => {
                 if known.state != ChunkState::Lost && amend(ChunkEvent::Lost).await? {
@@ -137,7 +141,7 @@ impl Blockserver {
                 if self.cluster_map().has_regions() && self.import(chunk, known.stored.kind)?.1.await.is_ok()
                 {
                     info!(%chunk, "restored a lost chunk from another region");
-                    return Ok(Reconciled { made: 1, ..Reconciled::default() });
+                    return Ok(Reconciled { restored: 1, ..Reconciled::default() });
                 }
                 return Ok(Reconciled { lost: 1, ..Reconciled::default() });
             }
@@ -148,13 +152,13 @@ impl Blockserver {
         let was = known.holder(slot);
         if was != Holder::Home
             && amend(ChunkEvent::Moved { slot, was, now: Holder::Home }).await?
-            && let Holder::Disk(guest) = was
-            && guest != disk
+            && let Holder::Disk(spare) = was
+            && spare != disk
         {
             // The temporary holder's copy is now garbage.
-            let _ = self.delete_shard_on(map, guest, key_of(known, slot)).await;
+            let _ = self.delete_shard_on(map, spare, key_of(known, slot)).await;
         }
-        Ok(Reconciled { made, ..Reconciled::default() })
+        Ok(Reconciled { restored, ..Reconciled::default() })
     }
 
     /// Obtains a shard for a local disk: it is already there, is copied, or is rebuilt.
@@ -169,16 +173,16 @@ impl Blockserver {
         let was_lost = known.state == ChunkState::Lost;
         let is_here = store.has(key).await?;
         if is_here && !was_lost {
-            return Ok(Obtained::Here);
+            return Ok(Obtained::Present);
         }
         let size = u64::from(known.stored.sizes.disk) / u64::from(known.part_count(map.profile).max(1));
-        self.progress.spend(disk, Step::Users, self.users.wait_for_budget(size).await);
+        self.progress.spend(disk, Step::Users, self.throttle.wait_for_budget(size).await);
         let started = env::time::now();
         let slots = map.slots(map.pg(&key.chunk.id))?;
         let sources = Sources::of(map, slots, Some(known));
         let everywhere = || {
-            let anybody = map.disks.keys().copied().filter(|disk| map.is_readable(*disk));
-            sources.clone().and_anywhere(anybody)
+            let readable = map.disks.keys().copied().filter(|disk| map.is_readable(*disk));
+            sources.clone().and_anywhere(readable)
         };
         // One surviving shard is not enough; a lost chunk is found only once it is readable.
         if was_lost && self.read_from(map, key.chunk, everywhere()).await.is_err() {
@@ -194,7 +198,7 @@ impl Blockserver {
         self.progress.spend(disk, Step::Sources, started.elapsed());
         Ok(match found {
             // The lost chunk could be rebuilt, so its other shards are back.
-            Obtained::Made(..) if is_here => Obtained::Here,
+            Obtained::Restored(..) if is_here => Obtained::Present,
             found => found,
         })
     }
@@ -205,8 +209,8 @@ impl Blockserver {
             let (slot, generation) = (Some(key.slot), Some(key.generation));
             let wanted = GetShard { disk, chunk: key.chunk, slot, generation, range: None };
             match self.get_shard_from(map, wanted).await {
-                Ok(_) if Mutant::CopyElsewhere.is_planted() => return Ok(Obtained::Here),
-                Ok((_, meta, bytes)) => return Ok(Obtained::Made(meta, bytes)),
+                Ok(_) if Mutant::CopyElsewhere.is_planted() => return Ok(Obtained::Present),
+                Ok((_, meta, bytes)) => return Ok(Obtained::Restored(meta, bytes)),
                 Err(e) => debug!(%disk, slot = key.slot, "cannot fetch a shard from that disk: {e}"),
             }
         }
@@ -217,7 +221,7 @@ impl Blockserver {
             Err(e) => return Err(e),
         };
         match self.rebuild_shard(map, sources, key, meta).await {
-            Ok(bytes) => Ok(Obtained::Made(meta, bytes)),
+            Ok(bytes) => Ok(Obtained::Restored(meta, bytes)),
             Err(e) if is_absent(&e) => Ok(Obtained::Gone),
             Err(e) => Err(e),
         }

@@ -97,8 +97,9 @@ impl Blockserver {
                 _ => {}
             }
         }
-        let silent = map.stores().filter(|store| store.table.is_some() && !lacking.contains(&store.region));
-        match Vec::from_iter(silent.map(|store| map.regions.name(store.region))).join(" or ") {
+        let unresponsive =
+            map.stores().filter(|store| store.table.is_some() && !lacking.contains(&store.region));
+        match Vec::from_iter(unresponsive.map(|store| map.regions.name(store.region))).join(" or ") {
             names if names.is_empty() => Err(Error::not_found(format!("chunk {chunk} is in no region"))),
             names => Err(Error::unavailable(format!(
                 "chunk {chunk} may be in region {names}, which does not answer"

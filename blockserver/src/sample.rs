@@ -12,7 +12,7 @@ use crate::task::Task;
 
 impl Blockserver {
     /// Verifies all shards of a random chunk in a slot, and notifies any disk with a wrong one.
-    pub(crate) async fn compare_one(&self, task: Task) -> Result<()> {
+    pub(crate) async fn verify_random_chunk(&self, task: Task) -> Result<()> {
         let map = self.current_map();
         let (first, last) = task.pg.range(map.pg_count);
         let from = between(first, last, &self.env.random);
@@ -21,7 +21,7 @@ impl Blockserver {
         let chunk = known.stored.chunk;
         let found = self.read_payload(&map, chunk).await?;
         self.find_corrupt(&map, found).await?;
-        debug!(%chunk, "all its parts were compared");
+        debug!(%chunk, "verified all shards of the chunk");
         Ok(())
     }
 }

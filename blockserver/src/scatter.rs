@@ -83,7 +83,7 @@ impl Blockserver {
         for part in &parts {
             let slot = part.key.slot;
             let is_up = map.is_live(part.home) && !scatter.failed.contains(&part.home);
-            let disk = if is_up { Some(part.home) } else { self.detour(map, &scatter, &homes, part) };
+            let disk = if is_up { Some(part.home) } else { self.choose_spare(map, &scatter, &homes, part) };
             scatter.tried.insert(slot, disk.into_iter().collect());
             disk.into_iter().for_each(|disk| writes.push(write(slot, disk)));
         }
@@ -99,12 +99,12 @@ impl Blockserver {
             let slots = match env::time::timeout(hedge_delay, writes.next()).await {
                 Ok(None) => break,
                 Ok(Some((slot, disk, Ok(took)))) => {
-                    self.detours().hedge_timer.note(took);
+                    self.detours().hedge_timer.record(took);
                     scatter.durable.entry(slot).or_insert(disk);
                     continue;
                 }
                 Ok(Some((slot, disk, Err(e)))) => {
-                    debug!(%disk, slot, "a part is not durable there: {e}");
+                    debug!(%disk, slot, "a shard write failed: {e}");
                     scatter.failed.insert(disk);
                     match e.advice() == Advice::Retry(DISK_FULL_RETRY_MS.into()) {
                         true => is_full = true,
@@ -129,7 +129,7 @@ impl Blockserver {
                 }
             };
             for slot in slots {
-                if let Some(disk) = self.detour(map, &scatter, &homes, by_slot[&slot]) {
+                if let Some(disk) = self.choose_spare(map, &scatter, &homes, by_slot[&slot]) {
                     scatter.tried.entry(slot).or_default().push(disk);
                     writes.push(write(slot, disk));
                 }
@@ -167,7 +167,7 @@ impl Blockserver {
     }
 
     /// Chooses a spare disk for a shard.
-    fn detour(
+    fn choose_spare(
         &self,
         map: &ClusterMap,
         scatter: &Scatter,
@@ -179,7 +179,7 @@ impl Blockserver {
         let others = homes.iter().filter(|disk| map.is_live(**disk) && !scatter.failed.contains(disk));
         let held = scatter.held().into_iter().chain(others.copied()).collect();
         let spare = spare_selector.next(map.pg(&part.key.chunk.id), part.key.slot, &held, &scatter.failed)?;
-        debug!(disk = %spare.disk, is_clean = spare.is_clean, slot = part.key.slot, "a part goes to another disk");
+        debug!(disk = %spare.disk, is_clean = spare.is_clean, slot = part.key.slot, "redirecting a shard to a spare disk");
         Some(spare.disk)
     }
 

@@ -14,13 +14,13 @@ use types::{DiskId, Error, NodeId, Result};
 use crate::disks::Disks;
 use crate::limits::{SCRUB_PASS_TIME, SCRUB_PERIOD, SCRUB_STEP_MIN, SCRUB_STEP_SIZE};
 use crate::scrubs::Scrubs;
-use crate::yielding::Users;
+use crate::yielding::RepairThrottle;
 
 /// Verifies local disks in the background, yielding to user traffic.
 pub(crate) struct Scrubber {
     node: NodeId,
     disks: Arc<Disks>,
-    users: Arc<Users>,
+    throttle: Arc<RepairThrottle>,
     scrubs: Scrubs,
 }
 
@@ -37,7 +37,7 @@ pub(crate) fn spawn(scrubber: &Arc<Scrubber>) {
                     let used_bytes = reports.get(&id).map_or(0, |report| report.used_bytes);
                     async move {
                         if let Err(e) = scrubber.scrub(id, &disk, used_bytes, end).await {
-                            debug!(disk = %id, "it is not verified at the moment: {e}");
+                            debug!(disk = %id, "cannot scrub the disk at the moment: {e}");
                         }
                     }
                 });
@@ -49,14 +49,14 @@ pub(crate) fn spawn(scrubber: &Arc<Scrubber>) {
 }
 
 /// Bytes to scrub per period, so that a disk with this usage completes a pass on time.
-fn share(used_bytes: u64) -> u64 {
+fn bytes_per_period(used_bytes: u64) -> u64 {
     let periods = (SCRUB_PASS_TIME.as_secs() / SCRUB_PERIOD.as_secs()).max(1);
     if used_bytes == 0 { 0 } else { (used_bytes / periods).max(SCRUB_STEP_MIN) }
 }
 
 impl Scrubber {
-    pub(crate) fn new(node: NodeId, disks: Arc<Disks>, users: Arc<Users>) -> Self {
-        Self { node, disks, users, scrubs: Scrubs::default() }
+    pub(crate) fn new(node: NodeId, disks: Arc<Disks>, throttle: Arc<RepairThrottle>) -> Self {
+        Self { node, disks, throttle, scrubs: Scrubs::default() }
     }
 
     /// The mode and progress of each open disk.
@@ -66,19 +66,19 @@ impl Scrubber {
 
     /// Scrubs one period's share of a disk, or as much as possible if a full pass was requested.
     async fn scrub(&self, id: DiskId, disk: &DiskStore, used_bytes: u64, end: Instant) -> Result<()> {
-        let mut left = share(used_bytes);
+        let mut left = bytes_per_period(used_bytes);
         while env::time::now() < end {
-            let is_now = match self.scrubs.mode(id) {
+            let is_full_pass = match self.scrubs.mode(id) {
                 ScrubMode::Paused => return Ok(()),
                 ScrubMode::Now => true,
                 ScrubMode::Scheduled if left == 0 => return Ok(()),
                 ScrubMode::Scheduled => false,
             };
-            let budget = if is_now { SCRUB_STEP_SIZE } else { left.min(SCRUB_STEP_SIZE) };
-            self.users.wait_for_budget(budget).await;
+            let budget = if is_full_pass { SCRUB_STEP_SIZE } else { left.min(SCRUB_STEP_SIZE) };
+            self.throttle.wait_for_budget(budget).await;
             let progress = disk.scrub_step(budget).await?;
             left = left.saturating_sub(budget);
-            self.scrubs.note(id, progress);
+            self.scrubs.record(id, progress);
         }
         Ok(())
     }
@@ -101,9 +101,9 @@ mod tests {
     #[test]
     fn a_disk_is_verified_within_the_time_of_a_pass() {
         let periods = SCRUB_PASS_TIME.as_secs() / SCRUB_PERIOD.as_secs();
-        assert_eq!(share(0), 0);
-        assert_eq!(share(1), SCRUB_STEP_MIN);
+        assert_eq!(bytes_per_period(0), 0);
+        assert_eq!(bytes_per_period(1), SCRUB_STEP_MIN);
         let large = 20_000_000_000_000;
-        assert!(share(large) * (periods + 1) >= large && share(large) < large / 100);
+        assert!(bytes_per_period(large) * (periods + 1) >= large && bytes_per_period(large) < large / 100);
     }
 }

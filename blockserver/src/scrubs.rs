@@ -31,7 +31,7 @@ impl Scrubs {
         self.of(id, |state| state.mode)
     }
 
-    pub(crate) fn note(&self, id: DiskId, progress: ScrubProgress) {
+    pub(crate) fn record(&self, id: DiskId, progress: ScrubProgress) {
         self.of(id, |state| {
             if progress.found > state.progress.found && progress.passes == state.progress.passes {
                 warn!(disk = %id, found = progress.found, "scrub found damaged data: rebuilding it");
@@ -68,15 +68,15 @@ mod tests {
         let (scrubs, id) = (Scrubs::default(), DiskId(3));
         let at = |passes, checked| ScrubProgress { passes, checked, ..ScrubProgress::default() };
         assert_eq!(scrubs.mode(id), ScrubMode::Scheduled);
-        scrubs.note(id, at(4, 10));
+        scrubs.record(id, at(4, 10));
         assert_eq!(scrubs.control(id, Some(ScrubMode::Now)).checked, 10);
-        scrubs.note(id, at(4, 20));
+        scrubs.record(id, at(4, 20));
         assert_eq!(scrubs.mode(id), ScrubMode::Now);
-        scrubs.note(id, at(5, 0));
+        scrubs.record(id, at(5, 0));
         assert_eq!(scrubs.mode(id), ScrubMode::Scheduled);
         scrubs.control(id, Some(ScrubMode::Paused));
-        scrubs.note(id, at(6, 0));
+        scrubs.record(id, at(6, 0));
         assert_eq!(scrubs.control(id, None).mode, ScrubMode::Paused);
-        assert_eq!(scrubs.mode(DiskId(4)), ScrubMode::Scheduled, "the other readers continue");
+        assert_eq!(scrubs.mode(DiskId(4)), ScrubMode::Scheduled, "other disks are unaffected");
     }
 }

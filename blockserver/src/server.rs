@@ -24,15 +24,15 @@ use types::{DiskId, Error, NodeId, Result};
 use crate::disks::Disks;
 use crate::download_schedule::DownloadSchedule;
 use crate::hedge_timer::HedgeTimer;
-use crate::keys::KnownKeys;
+use crate::keys::KeyCache;
 use crate::links::ClusterLinks;
 use crate::scrub::Scrubber;
 use crate::shared_reads::{RecentChunks, SharedReads};
 use crate::single_flight::{Outcome, SingleFlight};
 use crate::stripes::StripeCache;
-use crate::yielding::Users;
+use crate::yielding::RepairThrottle;
 
-/// Entries of one [`ShardList`].
+/// Maximum number of entries in one [`ShardList`].
 const LIST_COUNT: usize = 1024;
 
 /// A blockserver's startup configuration.
@@ -59,7 +59,7 @@ pub struct Blockserver {
     pub(crate) disks: Arc<Disks>,
     pub(crate) map: watch::Receiver<Arc<ClusterMap>>,
     pub(crate) links: Arc<dyn ClusterLinks>,
-    pub(crate) keys: Arc<KnownKeys>,
+    pub(crate) keys: Arc<KeyCache>,
     pub(crate) stripes: StripeCache,
     /// The newest map, reduced to this node's region.
     regional: Mutex<Option<Arc<ClusterMap>>>,
@@ -70,7 +70,7 @@ pub struct Blockserver {
     pub(crate) downloads: Mutex<DownloadSchedule>,
     pub(crate) suspect_regions: crate::detours::SuspectRegions,
     pub(crate) detours: Mutex<crate::detours::Detours>,
-    pub(crate) users: Arc<Users>,
+    pub(crate) throttle: Arc<RepairThrottle>,
     scrubber: Arc<Scrubber>,
     pub(crate) progress: crate::progress::Progress,
     /// Shard read latencies.
@@ -103,9 +103,9 @@ impl Blockserver {
         links: Arc<dyn ClusterLinks>,
     ) -> Result<Arc<Self>> {
         let kernel = erasure::self_test()?;
-        let keys = KnownKeys::start(links.clone());
-        let users = Arc::new(Users::default());
-        let scrubber = Arc::new(Scrubber::new(config.node, config.disks.clone(), users.clone()));
+        let keys = KeyCache::start(links.clone());
+        let throttle = Arc::new(RepairThrottle::default());
+        let scrubber = Arc::new(Scrubber::new(config.node, config.disks.clone(), throttle.clone()));
         let server = Arc::new_cyclic(|this| Self {
             this: this.clone(),
             env,
@@ -125,7 +125,7 @@ impl Blockserver {
             downloads: Mutex::new(DownloadSchedule::new(config.download_rate, env::time::now())),
             suspect_regions: Default::default(),
             detours: Mutex::default(),
-            users,
+            throttle,
             scrubber,
             progress: Default::default(),
             reads: Mutex::default(),
@@ -139,7 +139,7 @@ impl Blockserver {
         self.disks.reports()
     }
 
-    /// Number of slots that this node holds and has not filled yet.
+    /// Number of slots that this node holds and has not backfilled yet.
     pub fn syncing_slots(&self) -> u32 {
         self.progress.slot_count()
     }
@@ -246,35 +246,35 @@ impl Blockserver {
 /// All methods that a blockserver serves.
 fn routes() -> Routes<Blockserver> {
     Routes::new()
-        .on_with_body(|s: &Blockserver, caller, question, body| {
-            s.put_chunk(caller, question, body, Copies::Two).map_ok(alone).boxed()
+        .on_with_body(|s: &Blockserver, caller, request, body| {
+            s.put_chunk(caller, request, body, Copies::Two).map_ok(without_body).boxed()
         })
-        .on_with_body(|s: &Blockserver, caller, PutLocal(question), body| {
-            s.put_chunk(caller, question, body, Copies::One).map_ok(alone).boxed()
+        .on_with_body(|s: &Blockserver, caller, PutLocal(request), body| {
+            s.put_chunk(caller, request, body, Copies::One).map_ok(without_body).boxed()
         })
-        .on_with_body(|s: &Blockserver, caller, question, _| s.get_local(caller, question).boxed())
-        .on(|s: &Blockserver, caller, question| s.import_chunk(caller, question).boxed())
-        .on_with_body(|s: &Blockserver, caller, question, _| s.get_chunk(caller, question).boxed())
-        .on_with_body(|s: &Blockserver, caller, question, _| s.sign_chunk(caller, question).boxed())
-        .on_with_body(|s: &Blockserver, caller, question, body| {
-            s.patch_chunk(caller, question, body).map_ok(alone).boxed()
+        .on_with_body(|s: &Blockserver, caller, request, _| s.get_local(caller, request).boxed())
+        .on(|s: &Blockserver, caller, request| s.import_chunk(caller, request).boxed())
+        .on_with_body(|s: &Blockserver, caller, request, _| s.get_chunk(caller, request).boxed())
+        .on_with_body(|s: &Blockserver, caller, request, _| s.sign_chunk(caller, request).boxed())
+        .on_with_body(|s: &Blockserver, caller, request, body| {
+            s.patch_chunk(caller, request, body).map_ok(without_body).boxed()
         })
-        .on_with_body(|s: &Blockserver, caller, question, body| s.get_delta(caller, question, body).boxed())
-        .on(|s: &Blockserver, caller, question| s.issue_tickets(caller, question).boxed())
-        .on(|s: &Blockserver, caller, question| s.schedule_download(caller, question).boxed())
-        .on_with_body(|s: &Blockserver, caller, question, body| {
-            s.put_shard(caller, question, body).map_ok(alone).boxed()
+        .on_with_body(|s: &Blockserver, caller, request, body| s.get_delta(caller, request, body).boxed())
+        .on(|s: &Blockserver, caller, request| s.issue_tickets(caller, request).boxed())
+        .on(|s: &Blockserver, caller, request| s.schedule_download(caller, request).boxed())
+        .on_with_body(|s: &Blockserver, caller, request, body| {
+            s.put_shard(caller, request, body).map_ok(without_body).boxed()
         })
-        .on_with_body(|s: &Blockserver, caller, question, _| s.get_shard(caller, question).boxed())
-        .on(|s: &Blockserver, caller, question| s.list_shards(caller, question).boxed())
-        .on(|s: &Blockserver, caller, question| s.delete_shard(caller, question).boxed())
-        .on(|s: &Blockserver, caller, question| s.distrust_shard(caller, question).boxed())
-        .on(|s: &Blockserver, caller, question| s.handle_scrub(caller, question).boxed())
+        .on_with_body(|s: &Blockserver, caller, request, _| s.get_shard(caller, request).boxed())
+        .on(|s: &Blockserver, caller, request| s.list_shards(caller, request).boxed())
+        .on(|s: &Blockserver, caller, request| s.delete_shard(caller, request).boxed())
+        .on(|s: &Blockserver, caller, request| s.distrust_shard(caller, request).boxed())
+        .on(|s: &Blockserver, caller, request| s.handle_scrub(caller, request).boxed())
         .on(|s: &Blockserver, caller, _: FetchHealing| s.fetch_healing(caller).boxed())
 }
 
 /// A response without a body.
-fn alone<T>(answer: T) -> (T, Bytes) {
+fn without_body<T>(answer: T) -> (T, Bytes) {
     (answer, Bytes::new())
 }
 

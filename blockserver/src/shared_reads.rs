@@ -51,9 +51,9 @@ impl Drop for Reader<'_> {
         let mut all = self.0.all();
         let (_, count) = all.get_mut(&self.1).expect("the entry exists while it has readers");
         *count -= 1;
-        let ended = if *count == 0 { all.remove(&self.1) } else { None };
+        let removed = if *count == 0 { all.remove(&self.1) } else { None };
         drop(all);
-        drop(ended); // Outside the lock: it may run arbitrary destructors.
+        drop(removed); // Outside the lock: it may run arbitrary destructors.
     }
 }
 
@@ -67,7 +67,7 @@ struct Recent {
     chunks: BTreeMap<ChunkKey, (Bytes, Instant)>,
     by_use: BTreeSet<(Instant, ChunkKey)>,
     size: usize,
-    is_swept: bool,
+    has_sweeper: bool,
 }
 
 impl RecentChunks {
@@ -81,7 +81,7 @@ impl RecentChunks {
     pub(crate) fn keep(&self, chunk: ChunkKey, bytes: Bytes) {
         let mut recent = lock(&self.0);
         recent.insert(chunk, bytes, env::time::now());
-        if !std::mem::replace(&mut recent.is_swept, true) {
+        if !std::mem::replace(&mut recent.has_sweeper, true) {
             let recent = self.0.clone();
             env::task::spawn(async move {
                 loop {
@@ -125,7 +125,7 @@ impl Recent {
             }
             self.remove(oldest);
         }
-        self.is_swept = false;
+        self.has_sweeper = false;
         None
     }
 }
@@ -179,6 +179,6 @@ mod tests {
         sleep(CHUNK_CACHE_TIME * 3 / 4).await;
         assert_eq!(kept(), [3]);
         sleep(CHUNK_CACHE_TIME).await;
-        assert_eq!((kept(), Arc::strong_count(&recent.0)), (vec![], 1), "the sweeper has ended");
+        assert_eq!((kept(), Arc::strong_count(&recent.0)), (vec![], 1), "the sweeper has exited");
     }
 }

@@ -36,7 +36,7 @@ impl<T: Clone + Send + 'static> SingleFlight<T> {
                 outcome
             });
             let failed = move |e| Err(Error::internal(format!("storing chunk {chunk} failed: {e}")));
-            (value, task.map(move |ended| ended.unwrap_or_else(failed)).boxed().shared())
+            (value, task.map(move |joined| joined.unwrap_or_else(failed)).boxed().shared())
         };
         self.0.lock().expect("lock poisoned").entry(chunk).or_insert_with(start).clone()
     }

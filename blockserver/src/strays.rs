@@ -97,7 +97,7 @@ impl Blockserver {
                 return Ok(());
             }
             after = page.last().map(|(key, _)| *key);
-            self.users.wait_for_budget(GC_PART_COST).await;
+            self.throttle.wait_for_budget(GC_PART_COST).await;
         }
     }
 }

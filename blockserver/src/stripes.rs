@@ -25,7 +25,11 @@ impl StripeCache {
             Entry::Occupied(entry) => entry.into_mut(),
             Entry::Vacant(entry) => entry.insert(Arc::new(Stripe::new(profile, self.kernel)?)),
         };
-        assert_eq!(stripe.profile(), profile, "a coder of another profile would give other bytes (I-READ)");
+        assert_eq!(
+            stripe.profile(),
+            profile,
+            "a coder for another profile would produce different bytes (I-READ)"
+        );
         Ok(stripe.clone())
     }
 }

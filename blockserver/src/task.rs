@@ -2,7 +2,7 @@
 
 use types::{DiskId, Epoch, PgId};
 
-/// A slot of a disk of this node.
+/// A slot on one of this node's disks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Task {
     pub(crate) pg: PgId,

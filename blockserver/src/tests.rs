@@ -62,7 +62,7 @@ async fn a_read_survives_any_two_nodes_being_down() {
         bench.put(1, &bytes).await.unwrap();
         let id = chunk::chunk_id(&bytes);
         for (a, b) in (1..=6).flat_map(|a| (a + 1..=6).map(move |b| (a, b))) {
-            bench.away(&[a, b]);
+            bench.offline(&[a, b]);
             let reader = (1..=8).find(|n| *n != a && *n != b).unwrap();
             assert_eq!(
                 bench.get(reader, id).await.unwrap(),
@@ -71,9 +71,9 @@ async fn a_read_survives_any_two_nodes_being_down() {
                 bytes.len()
             );
         }
-        bench.away(&[]);
+        bench.offline(&[]);
     }
-    assert_eq!(bench.world.index.lock().unwrap().len(), samples().len());
+    assert_eq!(bench.fake.index.lock().unwrap().len(), samples().len());
 }
 
 /// I-ACK: all shards are durable. They go to substitutes while their home disks are unavailable, and move
@@ -81,21 +81,21 @@ async fn a_read_survives_any_two_nodes_being_down() {
 #[tokio::test]
 async fn shards_of_absent_disks_go_to_substitutes_and_return() {
     let bench = Bench::new();
-    bench.away(&[3, 4]);
+    bench.offline(&[3, 4]);
     let chunks = samples();
     for bytes in &chunks {
         bench.put(1, bytes).await.unwrap();
     }
-    let guests: BTreeSet<_> = bench.exceptions().iter().map(|exception| exception.disk).collect();
-    assert_eq!(guests, [7, 8].map(|id| Some(DiskId(id))).into());
+    let spares: BTreeSet<_> = bench.exceptions().iter().map(|exception| exception.disk).collect();
+    assert_eq!(spares, [7, 8].map(|id| Some(DiskId(id))).into());
     // Full redundancy: two more nodes may fail.
-    bench.away(&[1, 2, 3, 4]);
+    bench.offline(&[1, 2, 3, 4]);
     for bytes in &chunks {
         assert_eq!(bench.get(5, chunk::chunk_id(bytes)).await.unwrap(), *bytes);
     }
-    bench.away(&[]);
+    bench.offline(&[]);
     bench.until(|| bench.exceptions().is_empty()).await;
-    bench.away(&[1, 2, 7, 8]);
+    bench.offline(&[1, 2, 7, 8]);
     for bytes in &chunks {
         assert_eq!(bench.get(5, chunk::chunk_id(bytes)).await.unwrap(), *bytes);
     }
@@ -106,26 +106,26 @@ async fn shards_of_absent_disks_go_to_substitutes_and_return() {
 async fn without_spares_a_chunk_is_degraded_or_refused() {
     let bench = Bench::new();
     let (bytes, small) = (noise(7, 300_000), noise(8, 5_000));
-    bench.away(&[3, 4, 7, 8]);
+    bench.offline(&[3, 4, 7, 8]);
     let error = bench.put(1, &bytes).await.unwrap_err();
     assert_eq!(error.kind(), ErrorKind::Unavailable);
     assert!(error.message().contains("4 of 6 shards are durable, 5 are needed"), "{error}");
-    assert!(bench.world.index.lock().unwrap().is_empty(), "a chunk that is not durable is not registered");
+    assert!(bench.fake.index.lock().unwrap().is_empty(), "a chunk that is not durable is not registered");
 
-    bench.away(&[4, 7, 8]);
+    bench.offline(&[4, 7, 8]);
     env::time::sleep(crate::limits::DISK_SUSPECT_TIME).await;
     bench.put(1, &bytes).await.unwrap();
     assert_eq!(bench.exceptions(), [Exception { slot: 3, disk: None }]);
     bench.change_map(|map| (3..=8).for_each(|id| map.nodes.get_mut(&NodeId(id)).unwrap().up = false));
     bench.put(1, &small).await.unwrap();
     assert_eq!(bench.exceptions().len(), 2, "two copies of three are durable");
-    bench.away(&[]);
+    bench.offline(&[]);
     bench.change_map(|map| map.nodes.values_mut().for_each(|node| node.up = true));
     bench.until(|| bench.exceptions().is_empty()).await;
     // The missing shard now exists, so the two nodes with its neighbours may fail.
-    bench.away(&[2, 3]);
+    bench.offline(&[2, 3]);
     assert_eq!(bench.get(5, chunk::chunk_id(&bytes)).await.unwrap(), bytes);
-    bench.away(&[1, 2]);
+    bench.offline(&[1, 2]);
     assert_eq!(bench.get(5, chunk::chunk_id(&small)).await.unwrap(), small);
 }
 
@@ -152,7 +152,7 @@ async fn impossible_responses_are_errors() {
     let bytes = noise(11, 300_000);
     bench.put(1, &bytes).await.unwrap();
     let id = chunk::chunk_id(&bytes);
-    let lies: [fn(&GetShard, &mut ShardRead); 6] = [
+    let tampers: [fn(&GetShard, &mut ShardRead); 6] = [
         |_, read| read.meta.layout = Layout::Shard { k: 255, m: 255 },
         |_, read| read.meta.layout = Layout::Shard { k: 0, m: 0 },
         |_, read| read.meta.stored_size = u32::MAX,
@@ -162,15 +162,15 @@ async fn impossible_responses_are_errors() {
             read.key.generation = request.generation.map_or(read.key.generation, |request| request.next())
         },
     ];
-    for (which, lie) in lies.into_iter().enumerate() {
-        bench.lie::<GetShard>(lie);
-        // Node 7 holds nothing of the chunk, node 2 one shard.
+    for (which, tamper) in tampers.into_iter().enumerate() {
+        bench.tamper::<GetShard>(tamper);
+        // Node 7 holds no shard of the chunk; node 2 holds one.
         for reader in [7, 2] {
             let found = bench.get(reader, id).await;
-            assert!(found.as_ref().map_or(true, |found| *found == bytes), "lie {which}, reader {reader}");
+            assert!(found.as_ref().map_or(true, |found| *found == bytes), "tamper {which}, reader {reader}");
         }
     }
-    bench.lie::<GetShard>(|_, _| {});
+    bench.tamper::<GetShard>(|_, _| {});
     assert_eq!(bench.get(7, id).await.unwrap(), bytes);
 }
 
@@ -197,14 +197,14 @@ async fn corrupt_shards_with_valid_checksums_are_detected() {
 }
 
 #[tokio::test]
-async fn a_slot_of_another_node_is_not_filled() {
+async fn another_nodes_slot_is_not_backfilled() {
     let server = Bench::new().server(7);
     let task = Task { pg: PgId(0), slot: 5, disk: DiskId(6), since: Epoch(0) };
     assert_eq!(server.reconcile(task).await.unwrap_err().kind(), ErrorKind::Unavailable);
 }
 
 #[tokio::test]
-async fn shards_that_no_chunk_has_are_refused() {
+async fn impossible_shards_are_refused() {
     let bench = Bench::new();
     let put = |slot, layout| {
         let (server, body) = (bench.server(3), noise(1, 100));
@@ -228,14 +228,14 @@ async fn shards_that_no_chunk_has_are_refused() {
 }
 
 #[tokio::test]
-async fn the_same_chunk_at_once_is_stored_once() {
+async fn concurrent_puts_of_a_chunk_store_it_once() {
     let bench = Bench::new();
     let bytes = noise(9, 200_000);
     let puts = (0..20).map(|_| bench.put(1, &bytes));
     let receipts: BTreeSet<_> =
         futures::future::join_all(puts).await.into_iter().map(|r| r.unwrap().generation).collect();
     assert_eq!(receipts.len(), 1);
-    assert_eq!(bench.world.index.lock().unwrap().len(), 1);
+    assert_eq!(bench.fake.index.lock().unwrap().len(), 1);
 }
 
 #[tokio::test]
@@ -276,7 +276,7 @@ async fn invalid_requests_are_refused() {
     assert!(error.message().contains("is not a manifest node"), "{error}");
     let missing = bench.get(1, ChunkId([9; 32])).await.unwrap_err();
     assert_eq!(missing.kind(), ErrorKind::NotFound);
-    bench.away(&[4]);
+    bench.offline(&[4]);
     let unknown = bench.get(1, ChunkId([9; 32])).await.unwrap_err();
     assert_eq!(unknown.kind(), ErrorKind::Unavailable, "a possible holder did not respond");
 }
@@ -294,22 +294,24 @@ async fn a_manifest_node_vouches_for_what_it_lists() {
     let _ = builder.finish();
     let (id, node) = builder.next_node().unwrap();
     let count = chunk::manifest::parse_node(&node).unwrap().entries.len();
-    let below = receipts[..count].to_vec();
+    let children = receipts[..count].to_vec();
     let put = |receipts| {
         let request = PutChunk { scope: SCOPE, id, kind: ChunkKind::ManifestNode, receipts };
         let (server, node) = (bench.server(1), node.clone());
         async move { server.put_chunk(&caller(alice()), request, node, Copies::Two).await }
     };
-    assert!(put(below[1..].to_vec()).await.unwrap_err().message().contains("receipts for a manifest node"));
-    let mut swapped = below.clone();
+    assert!(
+        put(children[1..].to_vec()).await.unwrap_err().message().contains("receipts for a manifest node")
+    );
+    let mut swapped = children.clone();
     swapped.swap(0, 1);
     assert_eq!(put(swapped).await.unwrap_err().kind(), ErrorKind::Denied);
     // A node's receipt is only as new as the oldest receipt of its children.
     let first = chunk::chunk_id(&chunks[0]);
-    let mut old = below.clone();
-    old[0] = SECRET.receipt(&first.within(SCOPE), below[0].generation, GcEpoch(1), below[0].size);
+    let mut old = children.clone();
+    old[0] = SECRET.receipt(&first.within(SCOPE), children[0].generation, GcEpoch(1), children[0].size);
     assert_eq!(put(old).await.unwrap().receipt.epoch, GcEpoch(1));
-    assert_eq!(put(below).await.unwrap().receipt.epoch, GcEpoch(2));
+    assert_eq!(put(children).await.unwrap().receipt.epoch, GcEpoch(2));
 
     let ticket = SECRET.ticket(ALICE, HOME, &id.within(SCOPE), bench.env.clock.wall());
     let request = GetChunk { id, ticket, kind: ChunkKind::ManifestNode, range: None };

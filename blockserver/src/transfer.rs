@@ -44,7 +44,7 @@ impl Blockserver {
     pub(crate) async fn issue_tickets(&self, caller: &Caller, request: IssueTickets) -> Result<Vec<Ticket>> {
         let IssueTickets { node, first, count } = request;
         let bytes = self.read_recent(caller, node, ChunkKind::ManifestNode).await?;
-        let entries = proven_node(node.id, &bytes)?.entries.into_iter().skip(first as usize);
+        let entries = parse_verified_node(node.id, &bytes)?.entries.into_iter().skip(first as usize);
         let (reader, now, Ticket { namespace, scope, .. }) =
             (caller.reader(), self.env.clock.agreed(), node.ticket);
         let ticket = |id: ChunkId| self.secret.ticket(&reader, namespace, &id.within(scope), now);
@@ -86,9 +86,9 @@ impl Blockserver {
         let receipts = match kind {
             ChunkKind::Data => Vec::new(),
             ChunkKind::ManifestNode => {
-                let parse = |(base, bytes): (&TicketedChunk, &Bytes)| proven_node(base.id, bytes);
+                let parse = |(base, bytes): (&TicketedChunk, &Bytes)| parse_verified_node(base.id, bytes);
                 let bases: Vec<ManifestNode> = bases.iter().zip(&old).map(parse).collect::<Result<_>>()?;
-                let entries = inherited(&proven_node(id, &body)?, &bases, receipts)?;
+                let entries = inherited(&parse_verified_node(id, &body)?, &bases, receipts)?;
                 self.complete_receipts(scope, entries, copies).await?
             }
         };
@@ -105,8 +105,9 @@ impl Blockserver {
     ) -> Result<Vec<Receipt>> {
         let lacking = entries.iter().filter(|(_, receipt)| receipt.is_none()).map(|(id, _)| id.within(scope));
         let known = self.links.look_up_all(Vec::from_iter(BTreeSet::from_iter(lacking))).await?;
-        let shown = known.iter().flatten().map(|known| (known.stored.chunk.id, known.stored.possession));
-        let pinned: BTreeMap<ChunkId, Receipt> = self.links.pin(scope, shown.collect(), copies).await?;
+        let possessions =
+            known.iter().flatten().map(|known| (known.stored.chunk.id, known.stored.possession));
+        let pinned: BTreeMap<ChunkId, Receipt> = self.links.pin(scope, possessions.collect(), copies).await?;
         let complete = |(id, receipt): (ChunkId, Option<Receipt>)| {
             let gone = || Error::not_found(format!("chunk {id} is not stored here: upload it"));
             receipt.or_else(|| pinned.get(&id).copied()).ok_or_else(gone)
@@ -131,7 +132,7 @@ impl Blockserver {
         {
             return Ok(bytes);
         }
-        let _busy = self.users.serve();
+        let _request_guard = self.throttle.begin_request();
         let (server, may_relay) = (self.handle()?, !caller.identity.is_node());
         let start = || {
             let server = server.clone();
@@ -161,7 +162,7 @@ impl Blockserver {
 }
 
 /// Parses a node whose id proves that it is one. File data must not pose as a node and unlock what it lists.
-fn proven_node(id: ChunkId, bytes: &[u8]) -> Result<ManifestNode> {
+fn parse_verified_node(id: ChunkId, bytes: &[u8]) -> Result<ManifestNode> {
     if node_id(bytes) != id {
         return Err(Error::invalid(format!("chunk {id} is not a manifest node with these bytes")));
     }

@@ -4,31 +4,31 @@ use std::sync::{Mutex, MutexGuard};
 
 use env::time::{Duration, Instant};
 
-use crate::limits::{REPAIR_CALM_TIME, REPAIR_RATE_MAX, REPAIR_RATE_MIN, REPAIR_RATE_STEP, REPAIR_YIELD_MAX};
+use crate::limits::{REPAIR_IDLE_TIME, REPAIR_RATE_MAX, REPAIR_RATE_MIN, REPAIR_RATE_STEP, REPAIR_YIELD_MAX};
 
 /// Window of the short-term latency average, in requests.
-const FEW: f64 = 16.0;
+const SHORT_WINDOW: f64 = 16.0;
 /// Window of the baseline latency average.
-const MANY: f64 = 1024.0;
+const BASELINE_WINDOW: f64 = 1024.0;
 /// Latency above this multiple of the baseline slows repair.
-const TOO_LONG: f64 = 1.5;
+const SLOWDOWN_RATIO: f64 = 1.5;
 
 /// Tracks user requests and the remaining repair budget.
 #[derive(Debug, Default)]
-pub(crate) struct Users(Mutex<Budget>);
+pub(crate) struct RepairThrottle(Mutex<Budget>);
 
 /// Guard for an in-flight user request.
-pub(crate) struct Busy<'a> {
-    users: &'a Users,
+pub(crate) struct RequestGuard<'a> {
+    throttle: &'a RepairThrottle,
     started: Instant,
 }
 
-impl Users {
+impl RepairThrottle {
     /// Records the start of a user request.
-    pub(crate) fn serve(&self) -> Busy<'_> {
+    pub(crate) fn begin_request(&self) -> RequestGuard<'_> {
         let started = env::time::now();
         self.budget().begin();
-        Busy { users: self, started }
+        RequestGuard { throttle: self, started }
     }
 
     /// Waits for the budget to move these bytes. The wait is capped, so that repair never starves (I-HEAL).
@@ -45,50 +45,50 @@ impl Users {
     }
 }
 
-impl Drop for Busy<'_> {
+impl Drop for RequestGuard<'_> {
     fn drop(&mut self) {
         let now = env::time::now();
-        self.users.budget().end(now, now.saturating_duration_since(self.started));
+        self.throttle.budget().end(now, now.saturating_duration_since(self.started));
     }
 }
 
 /// The repair rate allowed under user load. Pure.
 #[derive(Debug)]
 struct Budget {
-    serving: usize,
+    in_flight: usize,
     /// Time of the last user request.
     last: Option<Instant>,
     /// Short-term and baseline latency, in seconds.
     recent: f64,
-    usual: f64,
+    baseline: f64,
     /// Bytes per second.
     rate: u64,
     /// When the bytes spent so far are paid off.
-    paid: Option<Instant>,
+    paid_until: Option<Instant>,
 }
 
 impl Default for Budget {
     fn default() -> Self {
-        let (serving, last, paid) = (0, None, None);
-        Self { serving, last, recent: 0.0, usual: 0.0, rate: REPAIR_RATE_MAX, paid }
+        let (in_flight, last, paid_until) = (0, None, None);
+        Self { in_flight, last, recent: 0.0, baseline: 0.0, rate: REPAIR_RATE_MAX, paid_until }
     }
 }
 
 impl Budget {
     fn begin(&mut self) {
-        self.serving += 1;
+        self.in_flight += 1;
     }
 
     fn end(&mut self, now: Instant, took: Duration) {
-        self.serving = self.serving.checked_sub(1).expect("the request was counted when it started");
+        self.in_flight = self.in_flight.checked_sub(1).expect("the request was counted when it started");
         self.last = Some(now);
         let took = took.as_secs_f64();
-        if self.usual == 0.0 {
-            (self.recent, self.usual) = (took, took);
+        if self.baseline == 0.0 {
+            (self.recent, self.baseline) = (took, took);
         }
-        self.recent += (took - self.recent) / FEW;
-        self.usual += (took - self.usual) / MANY;
-        self.rate = match self.recent > TOO_LONG * self.usual {
+        self.recent += (took - self.recent) / SHORT_WINDOW;
+        self.baseline += (took - self.baseline) / BASELINE_WINDOW;
+        self.rate = match self.recent > SLOWDOWN_RATIO * self.baseline {
             true => (self.rate - self.rate / 8).max(REPAIR_RATE_MIN),
             false => (self.rate + REPAIR_RATE_STEP).min(REPAIR_RATE_MAX),
         };
@@ -96,15 +96,15 @@ impl Budget {
 
     /// Spends bytes and returns the delay to observe first; zero without user load.
     fn spend(&mut self, now: Instant, bytes: u64) -> Duration {
-        let is_calm = self.last.is_none_or(|last| now.saturating_duration_since(last) > REPAIR_CALM_TIME);
-        if self.serving == 0 && is_calm {
-            self.paid = None;
+        let is_idle = self.last.is_none_or(|last| now.saturating_duration_since(last) > REPAIR_IDLE_TIME);
+        if self.in_flight == 0 && is_idle {
+            self.paid_until = None;
             return Duration::ZERO;
         }
-        let from = self.paid.map_or(now, |paid| paid.max(now));
-        let paid = from + Duration::from_secs_f64(bytes as f64 / self.rate as f64);
+        let from = self.paid_until.map_or(now, |paid_until| paid_until.max(now));
+        let paid_until = from + Duration::from_secs_f64(bytes as f64 / self.rate as f64);
         let wait = from.saturating_duration_since(now).min(REPAIR_YIELD_MAX);
-        self.paid = Some(paid.min(now + REPAIR_YIELD_MAX));
+        self.paid_until = Some(paid_until.min(now + REPAIR_YIELD_MAX));
         wait
     }
 }
@@ -131,8 +131,8 @@ mod tests {
 
     #[test]
     fn the_rate_follows_user_latency() {
-        assert_eq!(after(&[(2000, 10)]).0.rate, REPAIR_RATE_MAX, "all is as usual");
-        assert_eq!(after(&[(2000, 10), (200, 40)]).0.rate, REPAIR_RATE_MIN, "it is not");
+        assert_eq!(after(&[(2000, 10)]).0.rate, REPAIR_RATE_MAX, "latency is normal");
+        assert_eq!(after(&[(2000, 10), (200, 40)]).0.rate, REPAIR_RATE_MIN, "latency is elevated");
         let (budget, _) = after(&[(2000, 10), (200, 40), (64, 10)]);
         assert!((REPAIR_RATE_MIN + 1..REPAIR_RATE_MAX).contains(&budget.rate), "the rate recovers gradually");
         assert_eq!(
@@ -145,7 +145,7 @@ mod tests {
     #[test]
     fn there_is_no_limit_without_users() {
         let (mut budget, now) = after(&[(2000, 10), (200, 40)]);
-        let later = now + REPAIR_CALM_TIME + MS;
+        let later = now + REPAIR_IDLE_TIME + MS;
         assert_eq!((0..100).map(|_| budget.spend(later, MIB as u64)).max(), Some(Duration::ZERO));
         budget.begin();
         budget.spend(later, REPAIR_RATE_MIN / 4);

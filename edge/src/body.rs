@@ -26,7 +26,7 @@ pub async fn assemble(
     let ReadPlan { length, steps, session } = plan;
     let (steps, reads, window) = (steps.into(), VecDeque::new(), READ_AHEAD_COUNT_MIN);
     let mut body = PlannedBody { uplink, key, session, length, steps, reads, window, sent: 0, checked };
-    let first = body.take().await?;
+    let first = body.read_step().await?;
     let rest =
         stream::try_unfold(body, |mut body| async move { Ok(body.next().await?.map(|bytes| (bytes, body))) });
     Ok(stream::iter(first.map(Ok)).chain(rest))
@@ -57,7 +57,7 @@ impl PlannedBody {
         if is_short || self.uplink.now() >= self.checked + ACCESS_VALIDITY {
             self.renew().await?;
         }
-        self.take().await
+        self.read_step().await
     }
 
     /// Fetches the page at `sent`, so that the check also covers the chunks already read ahead (I-ACL).
@@ -77,7 +77,7 @@ impl PlannedBody {
         Ok(())
     }
 
-    async fn take(&mut self) -> Result<Option<Bytes>> {
+    async fn read_step(&mut self) -> Result<Option<Bytes>> {
         for step in self.steps.iter().take(self.window).skip(self.reads.len()) {
             self.reads.push_back(task::spawn(read(self.uplink.clone(), self.key.clone(), step.clone())));
         }

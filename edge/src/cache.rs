@@ -117,7 +117,7 @@ impl Cache {
         if let Some(bytes) = fetched {
             self.metrics.origin_reads.add(1);
             self.metrics.origin_bytes.add(bytes.len());
-            if let Err(e) = self.keep(chunk, bytes, read_end).await {
+            if let Err(e) = self.store(chunk, bytes, read_end).await {
                 self.metrics.write_failures.add(1);
                 if self.metrics.write_failures.get().is_power_of_two() {
                     warn!("chunks are served but cannot be cached: {e}");
@@ -143,7 +143,7 @@ impl Cache {
         None
     }
 
-    async fn keep(self: &Arc<Self>, chunk: ChunkKey, bytes: Bytes, read_end: u32) -> Result<()> {
+    async fn store(self: &Arc<Self>, chunk: ChunkKey, bytes: Bytes, read_end: u32) -> Result<()> {
         let _queued = self.writes.try_acquire().map_err(|_| Error::unavailable("the disk is too slow"))?;
         let (_writer, cache) = (self.writer.lock().await, self.clone());
         task::blocking(move || Ok(cache.write_file(name_of(&chunk), &encrypt(&chunk, bytes), read_end)?))

@@ -44,7 +44,7 @@ impl Proxy {
         head.headers.remove(header::TRANSFER_ENCODING);
         head.headers.insert(header::CONTENT_LENGTH, plan.length.into());
         let bytes = assemble(self.uplink.clone(), lease.key.clone(), plan, requested_at).await?;
-        let frames = bytes.inspect_err(|e| debug!("a download ends early: {e}")).map_ok(Frame::data);
+        let frames = bytes.inspect_err(|e| debug!("a download was cut short: {e}")).map_ok(Frame::data);
         Ok(Response::from_parts(head, StreamBody::new(frames.err_into()).boxed_unsync()))
     }
 }

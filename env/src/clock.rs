@@ -44,8 +44,8 @@ impl Clock {
                 Millis(since.as_millis() as u64)
             }
             ClockSource::Simulated(start, skew) => {
-                let right = SIMULATED_START.plus(start.elapsed().as_millis() as u64);
-                Millis(right.0.saturating_add_signed(skew.load(Ordering::Relaxed)))
+                let accurate = SIMULATED_START.plus(start.elapsed().as_millis() as u64);
+                Millis(accurate.0.saturating_add_signed(skew.load(Ordering::Relaxed)))
             }
         }
     }
@@ -88,11 +88,11 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn machines_whose_clocks_are_wrong_agree_on_a_time() {
-        let [right, fast, slow] = [(); 3].map(|()| Clock::simulated());
+        let [accurate, fast, slow] = [(); 3].map(|()| Clock::simulated());
         fast.jump(10_800_000);
         slow.jump(-10_800_000);
         let check = || {
-            for clock in [&right, &fast.clone(), &slow] {
+            for clock in [&accurate, &fast.clone(), &slow] {
                 clock.hear(fast.wall());
                 assert_eq!(clock.agreed(), fast.wall());
             }
@@ -100,7 +100,7 @@ mod tests {
         check();
         fast.jump(-20_000_000);
         check();
-        assert_ne!(right.wall(), right.agreed());
+        assert_ne!(accurate.wall(), accurate.agreed());
     }
 
     /// Checks how a suspension appears on real and simulated clocks.

@@ -9,7 +9,7 @@ use std::process::{Command, ExitStatus};
 use bytes::Bytes;
 use rustix::fs::{MemfdFlags, memfd_create};
 
-use crate::limits::COMPLAINT_SIZE_MAX;
+use crate::limits::STDERR_SIZE_MAX;
 
 /// The path under which a program finds its input, which it can seek in.
 pub const INPUT_PATH: &str = "/proc/self/fd/0";
@@ -43,10 +43,10 @@ impl MemoryFile {
     }
 }
 
-/// What a program left behind.
+/// A program's exit status and output.
 #[derive(Debug)]
 pub struct Converted {
-    /// How it ended: by `SIGXFSZ` if it wrote too much.
+    /// Its exit status: killed by `SIGXFSZ` if it wrote too much.
     pub status: ExitStatus,
     /// Its standard output.
     pub output: Vec<u8>,
@@ -54,15 +54,15 @@ pub struct Converted {
     pub complaints: String,
 }
 
-/// Runs `program` with an empty environment, and blocks until it ends. It dies with the calling thread.
+/// Runs `program` with an empty environment, and blocks until it exits. It dies with the calling thread.
 pub fn run(program: &Path, args: &[&str], input: &MemoryFile, output_size_max: u64) -> io::Result<Converted> {
     let (output, complaints) = (MemoryFile::new(0, &[])?, MemoryFile::new(0, &[])?);
     let mut command = Command::new(program);
     command.args(args).env_clear();
     command.stdin(input.0.try_clone()?).stdout(output.0.try_clone()?).stderr(complaints.0.try_clone()?);
-    crate::process::tether(&mut command, output_size_max);
+    crate::process::confine_child(&mut command, output_size_max);
     let status = command.status()?;
-    let complaints = String::from_utf8_lossy(&complaints.tail(COMPLAINT_SIZE_MAX)?).into_owned();
+    let complaints = String::from_utf8_lossy(&complaints.tail(STDERR_SIZE_MAX)?).into_owned();
     Ok(Converted { status, output: output.tail(output_size_max)?, complaints })
 }
 

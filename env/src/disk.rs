@@ -121,17 +121,17 @@ pub trait Disk: Send + Sync + Debug {
 
     /// As [`Disk::create_dir_all`], for directories that must still be there after a crash.
     fn create_dir_durably(&self, path: &Path) -> io::Result<()> {
-        let above: Vec<&Path> = path.ancestors().filter(|dir| dir.file_name().is_some()).collect();
-        let missing = above.iter().take_while(|dir| !self.exists(dir)).count();
+        let ancestors: Vec<&Path> = path.ancestors().filter(|dir| dir.file_name().is_some()).collect();
+        let missing = ancestors.iter().take_while(|dir| !self.exists(dir)).count();
         // A killed process may have created the deepest existing directory without syncing it. An unreadable
         // parent cannot be ours.
-        if let Some(parent) = above.get(missing).and_then(|dir| dir.parent())
+        if let Some(parent) = ancestors.get(missing).and_then(|dir| dir.parent())
             && let Err(error) = self.sync_dir(parent)
             && error.kind() != io::ErrorKind::PermissionDenied
         {
             return Err(error);
         }
-        for dir in above[..missing].iter().rev() {
+        for dir in ancestors[..missing].iter().rev() {
             self.create_dir_all(dir)?;
             self.sync_dir(dir.parent().unwrap_or(Path::new("")))?;
         }

@@ -95,14 +95,14 @@ pub fn serve(idle_max: Duration, job: impl Fn(&mut UnixStream) -> io::Result<()>
     let server = system::getpid();
     while let Some(mut socket) = receive_socket(&control)? {
         // The job holds the writing end, so its death makes the other end readable.
-        let (ended, held) = io::pipe()?;
+        let (death_reader, death_writer) = io::pipe()?;
         let Some(child) = process::fork()? else {
-            drop((control, ended));
+            drop((control, death_reader));
             let done = catch_unwind(AssertUnwindSafe(|| detach(server).and_then(|()| job(&mut socket))));
             process::end_now(i32::from(!matches!(done, Ok(Ok(())))));
         };
-        drop((socket, held));
-        let mut either = [PollFd::new(&ended, PollFlags::IN), PollFd::new(&control, PollFlags::IN)];
+        drop((socket, death_writer));
+        let mut either = [PollFd::new(&death_reader, PollFlags::IN), PollFd::new(&control, PollFlags::IN)];
         let waited = rustix::io::retry_on_intr(|| poll(&mut either, None));
         // The job first, because it may not have made its group yet. Either may be gone already.
         let _ = system::kill_process(child, Signal::KILL);

@@ -57,17 +57,17 @@ mod tests {
     #[tokio::test]
     async fn input_arrives_in_order_and_an_error_comes_last() {
         let bytes: Vec<u8> = (0..3 * UPLOAD_READ_SIZE + 5).map(|n| n as u8).collect();
-        let mut come = pieces(std::io::Cursor::new(bytes.clone()));
+        let mut received = pieces(std::io::Cursor::new(bytes.clone()));
         let mut all = Vec::new();
-        while let Some(piece) = come.recv().await {
+        while let Some(piece) = received.recv().await {
             all.extend_from_slice(&piece.unwrap());
         }
         assert!(all == bytes);
-        let mut come = pieces(Broken(0));
-        assert_eq!(come.recv().await.unwrap().unwrap(), [1; 3][..]);
-        assert_eq!(come.recv().await.unwrap().unwrap(), [2; 3][..]);
-        let error = come.recv().await.unwrap().unwrap_err();
+        let mut received = pieces(Broken(0));
+        assert_eq!(received.recv().await.unwrap().unwrap(), [1; 3][..]);
+        assert_eq!(received.recv().await.unwrap().unwrap(), [2; 3][..]);
+        let error = received.recv().await.unwrap().unwrap_err();
         assert!(error.message().starts_with("standard input"), "{error}");
-        assert!(come.recv().await.is_none());
+        assert!(received.recv().await.is_none());
     }
 }

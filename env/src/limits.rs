@@ -17,4 +17,4 @@ pub const SIM_HUNG_DISK_PERIOD: Duration = Duration::from_millis(10);
 pub const DISK_JOB_COUNT_MAX: usize = 1024;
 
 /// Bytes kept from a converter's standard error: enough for the last few lines, which give its reason.
-pub const COMPLAINT_SIZE_MAX: u64 = 2048;
+pub const STDERR_SIZE_MAX: u64 = 2048;

@@ -70,7 +70,7 @@ pub fn replace(command: &[std::ffi::OsString], variables: &[(&str, String)]) -> 
     Command::new(program).args(args).envs(variables.iter().cloned()).exec()
 }
 
-/// Runs a command, given as its program and arguments, on this terminal. Blocks until it ends, and returns
+/// Runs a command, given as its program and arguments, on this terminal. Blocks until it exits, and returns
 /// whether it succeeded.
 pub fn run_attached(command: &[std::ffi::OsString]) -> io::Result<bool> {
     let (program, args) = command.split_first().ok_or(io::ErrorKind::InvalidInput)?;
@@ -109,7 +109,7 @@ pub(crate) fn drop_inheritance() -> io::Result<()> {
 }
 
 /// Makes the program die with the calling thread, and when it writes a file past `file_size_max`.
-pub(crate) fn tether(command: &mut Command, file_size_max: u64) {
+pub(crate) fn confine_child(command: &mut Command, file_size_max: u64) {
     use rustix::process::{Resource, Rlimit, Signal, set_parent_process_death_signal, setrlimit};
     use std::os::unix::process::CommandExt;
     let limit = Rlimit { current: Some(file_size_max), maximum: Some(file_size_max) };
@@ -187,7 +187,7 @@ struct Running(u32);
 
 impl Drop for Running {
     fn drop(&mut self) {
-        wait_for_end(&[self.0]);
+        wait_for_exit(&[self.0]);
     }
 }
 
@@ -196,10 +196,10 @@ pub fn kill_all(pids: &[u32]) {
     for pid in pids.iter().filter(|pid| is_running(**pid)) {
         signal(*pid, Signal::Kill);
     }
-    wait_for_end(pids);
+    wait_for_exit(pids);
 }
 
-fn wait_for_end(pids: &[u32]) {
+fn wait_for_exit(pids: &[u32]) {
     while pids.iter().any(|pid| is_running(*pid)) {
         std::thread::yield_now();
     }

@@ -91,7 +91,7 @@ impl Random {
             RandomSource::Seeded(rng) => {
                 rng.lock().expect("never poisoned: no panic inside").fill_bytes(bytes)
             }
-            RandomSource::Chosen(_) => panic!("choices have bounds"),
+            RandomSource::Chosen(_) => panic!("an enumerated source supports only below()"),
         }
     }
 
@@ -109,7 +109,7 @@ impl Random {
 
     /// A random number below `bound` (which is at least 1). The bias is below `bound / 2^64`.
     pub fn below(&self, bound: u64) -> u64 {
-        assert!(bound > 0, "below(0) has no answer");
+        assert!(bound > 0, "the bound must be at least 1");
         if let RandomSource::Chosen(choices) = &self.0 {
             return choices.below(bound);
         }

@@ -84,11 +84,11 @@ mod tests {
 
     #[test]
     fn a_hangup_does_not_stop_the_process() {
-        let (sender, heard) = channel();
+        let (sender, hangups) = channel();
         on_hangup(move || sender.send(()).unwrap()).unwrap();
         for _ in 0..2 {
             assert!(process::signal(std::process::id(), Signal::Hangup));
-            heard.recv().unwrap();
+            hangups.recv().unwrap();
         }
     }
 }

@@ -64,7 +64,7 @@ mod tests {
     use crate::testing::temp_dir;
 
     /// Receives one datagram.
-    fn heard(socket: &UnixDatagram) -> String {
+    fn receive_one(socket: &UnixDatagram) -> String {
         let mut bytes = [0; 64];
         let len = socket.recv(&mut bytes).unwrap();
         String::from_utf8(bytes[..len].to_vec()).unwrap()
@@ -86,7 +86,7 @@ mod tests {
                 (SupervisorEvent::Stopping, "STOPPING=1"),
             ] {
                 notify_at(&name, event).unwrap();
-                assert_eq!(heard(&socket), want);
+                assert_eq!(receive_one(&socket), want);
             }
         }
         assert!(notify_at(OsStr::new("/nowhere/notify"), SupervisorEvent::Ready).is_err());

@@ -93,15 +93,15 @@ impl<T: Send + 'static> JoinSet<T> {
     pub fn spawn_as(&mut self, owner: &Owner, future: impl Future<Output = T> + Send + 'static) {
         let task: BoxedTask<T> = Box::pin(future);
         let (id, task) = owner.own(task);
-        owner.remember(id, self.0.spawn(task));
+        owner.register_handle(id, self.0.spawn(task));
     }
 
-    /// Waits for the next task that ends; `None` when there is none left.
+    /// Waits for the next task to finish; `None` when there is none left.
     pub async fn join_next(&mut self) -> Option<std::result::Result<T, JoinError>> {
         self.0.join_next().await
     }
 
-    /// A task that has ended; `None` when none has.
+    /// A task that has finished; `None` when none has.
     pub fn try_join_next(&mut self) -> Option<std::result::Result<T, JoinError>> {
         self.0.try_join_next()
     }
@@ -111,7 +111,7 @@ impl<T: Send + 'static> JoinSet<T> {
         self.0.abort_all();
     }
 
-    /// Aborts all tasks and waits for them to end.
+    /// Aborts all tasks and waits for them to stop.
     pub async fn shutdown(&mut self) {
         self.0.shutdown().await;
     }

@@ -12,7 +12,7 @@ pub use tokio::time::Instant;
 
 /// The monotonic time. As on Linux, it stops while the machine is suspended.
 pub fn now() -> Instant {
-    Instant::now() - Owner::time_missed()
+    Instant::now() - Owner::time_suspended()
 }
 
 /// Global simulated time, unaffected by any machine's suspension. Used for the network.
@@ -32,7 +32,7 @@ pub async fn sleep(duration: Duration) {
 
 /// Waits until `deadline`.
 pub async fn sleep_until(deadline: Instant) {
-    tokio::time::sleep_until(deadline + Owner::time_missed()).await;
+    tokio::time::sleep_until(deadline + Owner::time_suspended()).await;
 }
 
 /// The deadline passed before the future was done.
@@ -51,5 +51,5 @@ pub fn timeout_at<F: Future>(
     deadline: Instant,
     future: F,
 ) -> impl Future<Output = Result<F::Output, Elapsed>> {
-    tokio::time::timeout_at(deadline + Owner::time_missed(), future).map_err(|_| Elapsed)
+    tokio::time::timeout_at(deadline + Owner::time_suspended(), future).map_err(|_| Elapsed)
 }

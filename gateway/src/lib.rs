@@ -7,8 +7,8 @@
 
 mod config;
 mod limits;
-mod people;
 mod s3;
+mod session_cache;
 
 use std::fmt;
 use std::net::SocketAddr;

@@ -11,7 +11,7 @@ pub const GATEWAY_SESSION_COUNT_MAX: usize = 256;
 /// Maximum number of open buckets per user.
 pub const GATEWAY_BUCKET_COUNT_MAX: usize = 1024;
 /// How long a gateway caches a rejected access key, since clients retry persistently.
-pub const GATEWAY_REFUSED_TIME: Duration = Duration::from_secs(10);
+pub const GATEWAY_REJECTION_CACHE_TIME: Duration = Duration::from_secs(10);
 /// How long a gateway caches the bucket and key data that it uses for authorization. A new policy takes up to
 /// this long to reach other gateways.
 pub const GATEWAY_CACHE_AGE_MAX: Duration = Duration::from_secs(1);
@@ -22,7 +22,7 @@ pub const EVENT_ATTEMPT_COUNT: usize = 5;
 /// Delay between delivery attempts.
 pub const EVENT_PAUSE: Duration = Duration::from_secs(2);
 /// Maximum number of concurrent requests per user, across all keys. Anonymous callers count as one user.
-pub const GATEWAY_PERSON_REQUEST_COUNT_MAX: usize = GATEWAY_REQUEST_COUNT_MAX / 2;
+pub const GATEWAY_USER_REQUEST_COUNT_MAX: usize = GATEWAY_REQUEST_COUNT_MAX / 2;
 /// Maximum number of concurrent requests per access key. Clients open tens of connections, not hundreds.
 pub const GATEWAY_KEY_REQUEST_COUNT_MAX: usize = GATEWAY_REQUEST_COUNT_MAX / 4;
 /// Maximum bytes of buffered access log lines.

@@ -4,10 +4,9 @@
 //! Owns: the list of operations (`operations.rs`), and the layers that correct the library where it is too
 //! lax (`guard.rs`, `intake.rs`) or too strict (`signed.rs`).
 
-mod about;
+mod access_check;
 mod acl;
 mod address;
-mod answer;
 mod app_state;
 mod attributes;
 mod body;
@@ -15,12 +14,13 @@ mod bucket;
 mod chunked;
 mod complete;
 mod conflict;
+mod convert;
 mod copy;
 mod cors;
 mod documents;
 mod encryption;
-mod entrance;
 mod error;
+mod error_body;
 mod events;
 mod facts;
 mod fixed;
@@ -29,18 +29,20 @@ pub mod fuzz;
 mod gate;
 mod guard;
 mod intake;
+mod key_encoding;
 mod lifecycle;
 mod limiter;
 mod links;
 mod list;
 mod lock;
 mod log;
+mod metadata;
 mod object;
 mod open;
 mod operations;
 mod policy;
 mod post;
-mod refusal;
+mod read_conditions;
 mod remove;
 mod rename;
 mod request_context;
@@ -51,10 +53,8 @@ mod signed;
 mod signer;
 mod subject;
 mod tags;
-mod texts;
 mod unset;
 mod upload;
-mod wanted;
 mod webhook;
 mod website;
 
@@ -80,18 +80,18 @@ use types::limits::GATEWAY_STOP_TIMEOUT;
 
 use crate::config::Config;
 use crate::limits::{REQUEST_SKEW_MAX, XML_SIZE_MAX};
-use crate::people::People;
+use crate::session_cache::SessionCache;
 use app_state::AppState;
 use intake::Unread;
 use limiter::LimitKey;
-use log::Logged;
+use log::LoggedRequest;
 use request_context::RequestContext;
 use subject::Subject;
 
 /// The S3 HTTP service.
 pub struct S3Frontend {
     /// Checks signatures first.
-    front: S3Service,
+    verifier: S3Service,
     service: S3Service,
     app: AppState,
     logging: JoinHandle<()>,
@@ -111,11 +111,11 @@ impl S3Auth for Secrets {
 impl S3Frontend {
     pub fn new(config: Config) -> Result<Self> {
         let (secret, domain) = (config.secret.clone(), config.domain.clone());
-        let people = Arc::new(People::new(config));
-        let webhook = webhook::Webhook::start(people.config().webhook.clone());
-        let period = people.config().log_period;
+        let sessions = Arc::new(SessionCache::new(config));
+        let webhook = webhook::Webhook::start(sessions.config().webhook.clone());
+        let period = sessions.config().log_period;
         let (rules, limiter, logs) = Default::default();
-        let app = AppState { people, rules, webhook, limiter, logs };
+        let app = AppState { sessions, rules, webhook, limiter, logs };
         let mut limits = S3Config::default();
         limits.xml_max_body_size = XML_SIZE_MAX;
         // The library would buffer a form in memory, so `post.rs` streams forms instead.
@@ -134,9 +134,9 @@ impl S3Frontend {
         builder.set_access(app.clone());
         builder.set_route(app.clone());
         let service = builder.build();
-        let front = signed::before(service.clone(), configure);
-        let logging = env::task::spawn(log::keep(app.clone(), period));
-        Ok(Self { front, service, app, logging })
+        let verifier = signed::with_verification(service.clone(), configure);
+        let logging = env::task::spawn(log::run_delivery(app.clone(), period));
+        Ok(Self { verifier, service, app, logging })
     }
 
     /// Flushes buffered data at shutdown.
@@ -155,9 +155,9 @@ impl S3Frontend {
         request_context.take(&self.app.limiter, LimitKey::All)?;
         head.extensions.insert(from);
         head.extensions.insert(request_context.clone());
-        let (config, bucket) = (self.app.people.config(), subject.bucket.as_deref());
+        let (config, bucket) = (self.app.sessions.config(), subject.bucket.as_deref());
         if let Some(bucket) = bucket.filter(|_| subject.is_site) {
-            return website::show(&self.app, &self.service, (from, &head), bucket).await.map(Some);
+            return website::serve(&self.app, &self.service, (from, &head), bucket).await.map(Some);
         }
         if head.method == Method::OPTIONS {
             let headers = cors::preflight(&self.app, &head, bucket).await?;
@@ -172,9 +172,9 @@ impl S3Frontend {
             return post::object(&self.app, from, head, body, bucket).await.map(Some);
         }
         if head.method == Method::PUT && bucket.is_some() && subject.key.is_empty() {
-            head.extensions.insert(signed::AboutBucket);
+            head.extensions.insert(signed::BucketPut);
         }
-        let Ok(mut answer) = self.front.call(signed::as_signed(head, body)).await else {
+        let Ok(mut answer) = self.verifier.call(signed::prepare_for_verification(head, body)).await else {
             return Ok(None);
         };
         if let (Some(origin), Some(bucket)) = (origin, bucket) {
@@ -191,9 +191,9 @@ impl S3Frontend {
     }
 
     /// Appends to the bucket's access log, if it has one.
-    fn note(
+    fn log_access(
         &self,
-        (logged, subject, request_context): (&Logged, &Subject, &RequestContext),
+        (logged, subject, request_context): (&LoggedRequest, &Subject, &RequestContext),
         answer: &Response<HttpBody>,
         time: Duration,
     ) {
@@ -202,8 +202,8 @@ impl S3Frontend {
         let Some(permit) = &rules.logging else { return };
         let id = answer.headers().get("x-amz-request-id").and_then(|id| id.to_str().ok()).unwrap_or("-");
         let (who, removed) = (request_context.who(), request_context.take_removed());
-        let people = (rules.owner.as_ref(), who.as_ref());
-        let lines = logged.lines(subject, people, &removed, (id, time.as_millis()), answer);
+        let logins = (rules.owner.as_ref(), who.as_ref());
+        let lines = logged.lines(subject, logins, &removed, (id, time.as_millis()), answer);
         self.app.logs.add(&rules, permit, logged.at, &lines);
     }
 }
@@ -217,24 +217,24 @@ impl Drop for S3Frontend {
 #[async_trait]
 impl HttpService for S3Frontend {
     async fn answer(&self, from: HttpPeer, request: Request<Incoming>) -> Option<Response<HttpBody>> {
-        let config = self.app.people.config();
+        let config = self.app.sessions.config();
         let from = from.behind(&config.proxies, request.headers());
         let (id, started) = (format!("{:016X}", config.env.random.u64()), env::time::now());
         let (head, body) = request.into_parts();
         // Omit the query string, which holds a presigned URL's signature.
         let (method, path) = (head.method.clone(), head.uri.path().to_owned());
         let (subject, logged) =
-            (Subject::of(config, &head), Logged::new(config.env.clock.wall(), from, &head));
+            (Subject::of(config, &head), LoggedRequest::new(config.env.clock.wall(), from, &head));
         let (request_context, unread) = (RequestContext::new(&id, from), Unread::default());
         let body = intake::watch(&head, body, &unread);
         let answer = match self.respond(from, (head.clone(), body), &subject, request_context.clone()).await {
             Ok(answer) => answer?,
-            Err(refused) => as_answer(refused)?,
+            Err(refused) => error_response(refused)?,
         };
         let (status, time) = (answer.status(), started.elapsed());
         config.counters.count(status, time);
         debug!(%id, %method, path, status = status.as_u16(), from = %from.address, micros = time.as_micros() as u64, "request");
-        let mut answer = refusal::fix_up(answer, &id, &config.region).await;
+        let mut answer = error_body::fix_up(answer, &id, &config.region).await;
         if !unread.skip(&head).await && head.version <= Version::HTTP_11 {
             answer.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
         }
@@ -244,13 +244,13 @@ impl HttpService for S3Frontend {
         if let Ok(id) = HeaderValue::from_str(&id) {
             answer.headers_mut().insert("x-amz-request-id", id);
         }
-        self.note((&logged, &subject, &request_context), &answer, time);
+        self.log_access((&logged, &subject, &request_context), &answer, time);
         Some(answer)
     }
 }
 
 /// Builds the response for an error raised outside the library.
-fn as_answer(error: S3Error) -> Option<Response<HttpBody>> {
+fn error_response(error: S3Error) -> Option<Response<HttpBody>> {
     let answer = error.to_http_response().ok()?;
     Some(answer.map(|body| body.boxed_unsync()))
 }

@@ -67,23 +67,23 @@ impl Default for Load {
 pub(crate) struct Admission {
     load: Load,
     counters: Arc<Counters>,
-    held: Mutex<Held>,
+    held: Mutex<InFlight>,
 }
 
 #[derive(Debug, Default)]
-struct Held {
+struct InFlight {
     lanes: [Allowance; Lane::ALL.len()],
     /// Usage per caller; idle callers are omitted.
     callers: BTreeMap<Identity, [Allowance; Lane::ALL.len()]>,
     client_connections: usize,
 }
 
-/// One connection of a caller.
+/// One connection's share of the server's capacity.
 #[derive(Clone, Debug)]
-pub(crate) struct Line(Arc<Origin>);
+pub(crate) struct ConnectionQuota(Arc<ConnectionState>);
 
 #[derive(Debug)]
-struct Origin {
+struct ConnectionState {
     admission: Arc<Admission>,
     identity: Identity,
     requests: AtomicUsize,
@@ -92,7 +92,7 @@ struct Origin {
 /// A request's connection, lane and size, whether or not it is currently admitted.
 #[derive(Clone, Debug)]
 pub(crate) struct Claim {
-    line: Line,
+    quota: ConnectionQuota,
     lane: Lane,
     bytes: usize,
 }
@@ -108,7 +108,7 @@ impl Admission {
 
     /// Admits a connection. `Busy` if there are too many client connections; the remaining slots are for
     /// nodes.
-    pub(crate) fn connect(self: &Arc<Self>, identity: &Identity) -> Result<Line> {
+    pub(crate) fn connect(self: &Arc<Self>, identity: &Identity) -> Result<ConnectionQuota> {
         if !identity.is_node() {
             let mut held = self.lock();
             if held.client_connections >= self.load.client_connections {
@@ -120,15 +120,15 @@ impl Admission {
             held.client_connections += 1;
         }
         let (admission, identity) = (self.clone(), identity.clone());
-        Ok(Line(Arc::new(Origin { admission, identity, requests: AtomicUsize::new(0) })))
+        Ok(ConnectionQuota(Arc::new(ConnectionState { admission, identity, requests: AtomicUsize::new(0) })))
     }
 
-    fn lock(&self) -> MutexGuard<'_, Held> {
+    fn lock(&self) -> MutexGuard<'_, InFlight> {
         self.held.lock().expect("lock poisoned")
     }
 }
 
-impl Drop for Origin {
+impl Drop for ConnectionState {
     fn drop(&mut self) {
         if !self.identity.is_node() {
             self.admission.lock().client_connections -= 1;
@@ -136,27 +136,27 @@ impl Drop for Origin {
     }
 }
 
-impl Line {
+impl ConnectionQuota {
     /// Admits a request of `bytes` before it is read, or reports the limit reached.
     pub(crate) fn admit(&self, method: u16, bytes: usize) -> Result<Permit> {
-        Claim { line: self.clone(), lane: Lane::of(&self.0.identity, method), bytes }.take()
+        Claim { quota: self.clone(), lane: Lane::of(&self.0.identity, method), bytes }.take()
     }
 }
 
 impl Claim {
     /// Admits or readmits the request.
     pub(crate) fn take(self) -> Result<Permit> {
-        let connection = &*self.line.0;
+        let connection = &*self.quota.0;
         let Admission { load, counters, .. } = &*connection.admission;
         let lane = self.lane as usize;
         let mut held = connection.admission.lock();
         let own = held.callers.get(&connection.identity).map_or(Allowance::default(), |own| own[lane]);
-        let on_line = connection.requests.load(Relaxed);
-        let refused = if on_line >= load.connection_requests && self.lane != Lane::Consensus {
-            let full = format!("this connection has {on_line} requests in progress");
+        let on_connection = connection.requests.load(Relaxed);
+        let refused = if on_connection >= load.connection_requests && self.lane != Lane::Consensus {
+            let full = format!("this connection has {on_connection} requests in progress");
             Some((BusyReason::Connection, full))
         } else {
-            refuse(load.lanes[lane], held.lanes[lane], own, self.bytes)
+            rejection_reason(load.lanes[lane], held.lanes[lane], own, self.bytes)
         };
         if let Some((reason, full)) = refused {
             counters.count_refusal(self.lane, reason);
@@ -175,7 +175,12 @@ impl Claim {
 }
 
 /// Why a caller with `own` of a lane's `held` usage cannot have `bytes` more, if it cannot.
-fn refuse(lane: Allowance, held: Allowance, own: Allowance, bytes: usize) -> Option<(BusyReason, String)> {
+fn rejection_reason(
+    lane: Allowance,
+    held: Allowance,
+    own: Allowance,
+    bytes: usize,
+) -> Option<(BusyReason, String)> {
     let free = Allowance { requests: lane.requests - held.requests, bytes: lane.bytes - held.bytes };
     if free.requests == 0 {
         return Some((BusyReason::Requests, format!("the node has {} requests in progress", held.requests)));
@@ -220,8 +225,8 @@ impl Permit {
 
 impl Drop for Permit {
     fn drop(&mut self) {
-        let Claim { line, lane, bytes } = &self.0;
-        let (connection, lane) = (&*line.0, *lane as usize);
+        let Claim { quota, lane, bytes } = &self.0;
+        let (connection, lane) = (&*quota.0, *lane as usize);
         let mut held = connection.admission.lock();
         held.lanes[lane].remove(*bytes);
         let own = held.callers.get_mut(&connection.identity).expect("taken with the permit");
@@ -286,7 +291,7 @@ mod tests {
         ] {
             let [lane, held, has] = [(8, 80), (others + own, others + own), (own, own)]
                 .map(|(requests, bytes)| Allowance { requests, bytes });
-            assert_eq!(refuse(lane, held, has, bytes).is_none(), want, "{others} {own} {bytes}");
+            assert_eq!(rejection_reason(lane, held, has, bytes).is_none(), want, "{others} {own} {bytes}");
         }
     }
 
@@ -294,11 +299,11 @@ mod tests {
     fn lanes_have_separate_capacity() {
         let admission = admission(1, 2, 100);
         let node = admission.connect(&Identity::Node(NodeId(1))).unwrap();
-        let lines = ["ann", "bob"].map(|name| admission.connect(&user(name)).unwrap());
-        let _held = lines.each_ref().map(|line| line.admit(Method::Stat as u16, 50).unwrap());
-        refused(lines[0].admit(Method::Stat as u16, 0), "in progress");
+        let quotas = ["ann", "bob"].map(|name| admission.connect(&user(name)).unwrap());
+        let _held = quotas.each_ref().map(|quota| quota.admit(Method::Stat as u16, 50).unwrap());
+        refused(quotas[0].admit(Method::Stat as u16, 0), "in progress");
         let _raft = [(); 1].map(|()| node.admit(Method::Raft as u16, 100).unwrap());
-        assert!(lines[0].admit(Method::FetchStatus as u16, 0).is_err(), "the connection is full");
+        assert!(quotas[0].admit(Method::FetchStatus as u16, 0).is_err(), "the connection is full");
         assert!(admission.connect(&user("eve")).unwrap().admit(Method::FetchStatus as u16, 0).is_ok());
     }
 

@@ -105,12 +105,12 @@ impl Dial for Client {
         let tally = self.dialer.counters.tally(target.transport);
         tally.count_request();
         let deadline = time::now() + timeout;
-        distance::travel(target.address).await;
+        distance::delay(target.address).await;
         let result = match check_size(request.header.len(), request.body.len()) {
             Ok(()) => self.pool(target).call(request, deadline).await,
             Err(e) => Err(e),
         };
-        distance::travel(target.address).await;
+        distance::delay(target.address).await;
         if result.is_err() {
             tally.count_error();
         }

@@ -95,14 +95,14 @@ pub(crate) fn target(server: &Server, transport: Transport) -> Target {
 }
 
 /// A service and its client.
-struct Line {
+struct Fixture {
     dial: Arc<dyn Dial>,
     target: Target,
     service: Arc<TestService>,
     _server: Option<Server>,
 }
 
-impl Line {
+impl Fixture {
     async fn real(transport: Transport, load: Load) -> Self {
         let (env, authority, service) = (Env::real(), authority(1), TestService::new());
         let config = ServerConfig { load, ..loopback() };
@@ -137,10 +137,10 @@ impl Line {
 
 macro_rules! suite {
     ($($case:ident),* $(,)?) => {
-        mod quic { $(#[tokio::test] async fn $case() { super::$case(super::Line::real(super::Transport::Quic, super::small_load()).await).await })* }
-        mod tcp { $(#[tokio::test] async fn $case() { super::$case(super::Line::real(super::Transport::Tcp, super::small_load()).await).await })* }
-        mod grpc { $(#[tokio::test] async fn $case() { super::$case(super::Line::real(super::Transport::Grpc, super::small_load()).await).await })* }
-        mod switchboard { $(#[tokio::test(start_paused = true)] async fn $case() { super::$case(super::Line::simulated(super::small_load())).await })* }
+        mod quic { $(#[tokio::test] async fn $case() { super::$case(super::Fixture::real(super::Transport::Quic, super::small_load()).await).await })* }
+        mod tcp { $(#[tokio::test] async fn $case() { super::$case(super::Fixture::real(super::Transport::Tcp, super::small_load()).await).await })* }
+        mod grpc { $(#[tokio::test] async fn $case() { super::$case(super::Fixture::real(super::Transport::Grpc, super::small_load()).await).await })* }
+        mod switchboard { $(#[tokio::test(start_paused = true)] async fn $case() { super::$case(super::Fixture::simulated(super::small_load())).await })* }
     };
 }
 
@@ -162,38 +162,38 @@ fn small_load() -> Load {
     Load::even(300, Allowance { requests: 600, bytes: 64 * MIB })
 }
 
-async fn echo(line: Line) {
+async fn echo(fixture: Fixture) {
     for (header, body) in [(&b""[..], &b""[..]), (b"h", b""), (b"", b"b"), (b"header", b"body")] {
-        let reply = line.call(request(ECHO, header, body), LONG).await.unwrap();
+        let reply = fixture.call(request(ECHO, header, body), LONG).await.unwrap();
         assert_eq!((&reply.header[..], &reply.body[..]), (header, body));
     }
 }
 
-async fn large_body(line: Line) {
+async fn large_body(fixture: Fixture) {
     let body: Bytes = (0..4 * MIB).map(|i| u8::try_from(i % 251).unwrap()).collect();
-    let calls = (0..6).map(|_| line.call(request(ECHO, b"large", body.clone()), LONG));
+    let calls = (0..6).map(|_| fixture.call(request(ECHO, b"large", body.clone()), LONG));
     for reply in futures::future::join_all(calls).await {
         assert!(reply.unwrap().body == body);
     }
 }
 
-async fn many_at_once(line: Line) {
+async fn many_at_once(fixture: Fixture) {
     let calls = (0..200u32).map(|i| {
         let body = Bytes::copy_from_slice(&i.to_le_bytes().repeat(i as usize * 10));
-        let line = &line;
-        async move { (line.call(request(ECHO, b"n", body.clone()), LONG).await.unwrap().body, body) }
+        let fixture = &fixture;
+        async move { (fixture.call(request(ECHO, b"n", body.clone()), LONG).await.unwrap().body, body) }
     });
     for (got, sent) in futures::future::join_all(calls).await {
         assert!(got == sent);
     }
 }
 
-async fn errors_arrive(line: Line) {
+async fn errors_arrive(fixture: Fixture) {
     for (i, kind) in ErrorKind::ALL.into_iter().enumerate() {
         let want =
             if kind == ErrorKind::Busy { Error::busy("as asked", 123) } else { Error::new(kind, "as asked") };
         let header = Bytes::from(vec![u8::try_from(i).unwrap()]);
-        let got = line.call(Request { method: FAIL, header, body: Bytes::new() }, LONG).await;
+        let got = fixture.call(Request { method: FAIL, header, body: Bytes::new() }, LONG).await;
         assert_eq!(got, Err(want));
     }
 }
@@ -202,83 +202,87 @@ async fn errors_arrive(line: Line) {
 const LATE_COUNT_MAX: usize = 1_000;
 
 /// The caller has timed out, but the call still runs.
-async fn late(line: Line) {
+async fn late(fixture: Fixture) {
     // On a busy machine a request may not arrive in time, so retry until one does.
     let short_timeout = Duration::from_millis(50);
     loop {
-        line.check(line.call(request(WAIT, b"", ""), short_timeout).await, ErrorKind::Unavailable, "");
-        if env::time::timeout(short_timeout, line.service.started.notified()).await.is_ok() {
+        fixture.check(fixture.call(request(WAIT, b"", ""), short_timeout).await, ErrorKind::Unavailable, "");
+        if env::time::timeout(short_timeout, fixture.service.started.notified()).await.is_ok() {
             break;
         }
     }
-    line.service.gate.add_permits(LATE_COUNT_MAX);
-    line.call(request(WAIT, b"", ""), LONG).await.unwrap();
-    while line.service.finished.load(SeqCst) < 2 {
+    fixture.service.gate.add_permits(LATE_COUNT_MAX);
+    fixture.call(request(WAIT, b"", ""), LONG).await.unwrap();
+    while fixture.service.finished.load(SeqCst) < 2 {
         tokio::task::yield_now().await;
     }
 }
 
-async fn broken_service(line: Line) {
-    line.check(
-        line.call(request(PANIC, b"", ""), LONG).await,
+async fn broken_service(fixture: Fixture) {
+    fixture.check(
+        fixture.call(request(PANIC, b"", ""), LONG).await,
         ErrorKind::Internal,
         "failed while handling the request",
     );
-    line.call(request(ECHO, b"", ""), LONG).await.unwrap();
+    fixture.call(request(ECHO, b"", ""), LONG).await.unwrap();
 }
 
 /// A request over the limit is rejected immediately, and released capacity is reused.
-async fn sheds_load(line: Line) {
-    let line = Arc::new(line);
+async fn sheds_load(fixture: Fixture) {
+    let fixture = Arc::new(fixture);
     let mut waiting = env::task::JoinSet::new();
     for _ in 0..301 {
-        let line = line.clone();
-        waiting.spawn(async move { line.call(request(WAIT, b"", ""), LONG).await });
+        let fixture = fixture.clone();
+        waiting.spawn(async move { fixture.call(request(WAIT, b"", ""), LONG).await });
     }
-    line.check(waiting.join_next().await.unwrap().unwrap(), ErrorKind::Busy, "in progress");
-    line.service.gate.add_permits(300);
+    fixture.check(waiting.join_next().await.unwrap().unwrap(), ErrorKind::Busy, "in progress");
+    fixture.service.gate.add_permits(300);
     while let Some(done) = waiting.join_next().await {
         done.unwrap().unwrap();
     }
-    let too_many_bytes = (0..5).map(|_| line.call(request(ECHO, b"", vec![0; 16 * MIB]), LONG));
+    let too_many_bytes = (0..5).map(|_| fixture.call(request(ECHO, b"", vec![0; 16 * MIB]), LONG));
     for got in futures::future::join_all(too_many_bytes).await {
         if let Err(error) = got {
             assert_eq!(error.kind(), ErrorKind::Busy, "{error}");
         }
     }
-    line.call(request(ECHO, b"", ""), LONG).await.unwrap();
+    fixture.call(request(ECHO, b"", ""), LONG).await.unwrap();
 }
 
-async fn caller_is_known(line: Line) {
-    let reply = line.call(request(WHO, b"", ""), LONG).await.unwrap();
-    assert_eq!(reply.header, format!("node/2 127.0.0.1 {}", line.target.transport));
+async fn caller_is_known(fixture: Fixture) {
+    let reply = fixture.call(request(WHO, b"", ""), LONG).await.unwrap();
+    assert_eq!(reply.header, format!("node/2 127.0.0.1 {}", fixture.target.transport));
 }
 
-async fn too_large(line: Line) {
-    line.check(
-        line.call(request(ECHO, b"", vec![0; 16 * MIB + 1]), LONG).await,
+async fn too_large(fixture: Fixture) {
+    fixture.check(
+        fixture.call(request(ECHO, b"", vec![0; 16 * MIB + 1]), LONG).await,
         ErrorKind::Invalid,
         "over the limit",
     );
     let header = vec![0; 8 * MIB + 1].into();
-    let got = line.call(Request { method: ECHO, header, body: Bytes::new() }, LONG).await;
-    line.check(got, ErrorKind::Invalid, "over the limit");
-    line.check(line.call(request(OVERSIZE, b"", ""), LONG).await, ErrorKind::Internal, "over the limit");
-    line.call(request(ECHO, b"", vec![0; 16 * MIB]), LONG).await.unwrap();
+    let got = fixture.call(Request { method: ECHO, header, body: Bytes::new() }, LONG).await;
+    fixture.check(got, ErrorKind::Invalid, "over the limit");
+    fixture.check(
+        fixture.call(request(OVERSIZE, b"", ""), LONG).await,
+        ErrorKind::Internal,
+        "over the limit",
+    );
+    fixture.call(request(ECHO, b"", vec![0; 16 * MIB]), LONG).await.unwrap();
 }
 
 /// Dropping a call is harmless: a received request still runs, and the connection stays usable.
-async fn gives_up(line: Line) {
+async fn gives_up(fixture: Fixture) {
     {
-        let call = line.call(request(WAIT, b"", ""), LONG);
+        let call = fixture.call(request(WAIT, b"", ""), LONG);
         tokio::select! {
             _ = call => panic!("the gate is closed"),
-            () = line.service.started.notified() => {}
+            () = fixture.service.started.notified() => {}
         }
     }
-    line.service.gate.add_permits(1);
-    while line.service.finished.load(SeqCst) < 1 {
+    fixture.service.gate.add_permits(1);
+    while fixture.service.finished.load(SeqCst) < 1 {
         tokio::task::yield_now().await;
     }
-    line.call(request(ECHO, b"", ""), LONG).await.unwrap();
+    fixture.call(request(ECHO, b"", ""), LONG).await.unwrap();
 }

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use crate::Transport;
 use crate::lane::Lane;
 
-/// Counts of one process in one role (server or client): per transport, and in a server per lane.
+/// A process's counters in one role (server or client): per transport, and in a server per lane.
 #[derive(Debug, Default)]
 pub struct Counters {
     transports: [Tally; Transport::ALL.len()],
@@ -49,7 +49,7 @@ impl BusyReason {
     }
 }
 
-/// Counts of one lane.
+/// Counters for one lane.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LaneTraffic {
     /// Requests admitted.
@@ -73,14 +73,14 @@ struct LaneTally {
     refused: [AtomicU64; BusyReason::ALL.len()],
 }
 
-/// Counts of one transport.
+/// Counters for one transport.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Traffic {
     /// Requests received (server) or made (client).
     pub requests: u64,
     /// Requests that failed or got no response.
     pub errors: u64,
-    /// Frame bytes received, also of requests that were never completed. For gRPC the bytes of HTTP/2.
+    /// Frame bytes received, including incomplete requests. For gRPC, HTTP/2 bytes.
     pub received: u64,
     /// Frame bytes sent.
     pub sent: u64,
@@ -95,7 +95,7 @@ pub(crate) struct Tally {
 }
 
 impl Counters {
-    /// Counts of one transport until now.
+    /// The totals for one transport.
     pub fn of(&self, transport: Transport) -> Traffic {
         let tally = self.tally(transport);
         Traffic {
@@ -106,7 +106,7 @@ impl Counters {
         }
     }
 
-    /// Counts of all transports together.
+    /// The totals across all transports.
     pub fn total(&self) -> Traffic {
         Transport::ALL.iter().map(|t| self.of(*t)).fold(Traffic::default(), |a, b| Traffic {
             requests: a.requests + b.requests,
@@ -116,7 +116,7 @@ impl Counters {
         })
     }
 
-    /// Counts of one lane until now.
+    /// The totals for one lane.
     pub fn lane(&self, lane: Lane) -> LaneTraffic {
         let tally = &self.lanes[lane as usize];
         LaneTraffic {

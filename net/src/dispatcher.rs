@@ -8,15 +8,15 @@ use env::time::{self, Duration, Instant};
 use futures::FutureExt;
 use types::{ClusterId, Error, Result};
 
-use crate::admission::{Admission, Line, Load, Permit};
+use crate::admission::{Admission, ConnectionQuota, Load, Permit};
 use crate::frame::{Frame, Hello, Prefix};
-use crate::limits::FAREWELL_TIMEOUT;
+use crate::limits::FINAL_FLUSH_TIMEOUT;
 use crate::limits::{REQUEST_DEADLINE_MS_DEFAULT, REQUEST_DEADLINE_MS_MAX};
 use crate::permit_slot::PermitSlot;
 use crate::{Caller, Counters, Guest, Request, Service, hello};
 
 /// Delivers a response, dropping it if the caller is gone.
-pub(crate) trait Outlet: Send {
+pub(crate) trait ResponseSink: Send {
     fn deliver(self, answer: Frame) -> impl Future<Output = ()> + Send;
 }
 
@@ -31,14 +31,14 @@ pub(crate) struct Dispatcher {
 /// The peer of a connection.
 pub(crate) struct ConnectionPeer {
     pub caller: Arc<Caller>,
-    pub line: Line,
+    pub quota: ConnectionQuota,
     guest: Option<Guest>,
 }
 
 impl ConnectionPeer {
     /// False once the session token has been invalidated.
-    pub(crate) fn is_welcome(&self) -> bool {
-        self.guest.as_ref().is_none_or(Guest::is_welcome)
+    pub(crate) fn is_session_valid(&self) -> bool {
+        self.guest.as_ref().is_none_or(Guest::is_session_valid)
     }
 
     /// Returns shortly after the session token is invalidated, so that a last request such as sign-out still
@@ -47,7 +47,7 @@ impl ConnectionPeer {
         match &self.guest {
             Some(guest) => {
                 guest.dismissed().await;
-                time::sleep(FAREWELL_TIMEOUT).await;
+                time::sleep(FINAL_FLUSH_TIMEOUT).await;
             }
             None => std::future::pending().await,
         }
@@ -69,12 +69,12 @@ impl Dispatcher {
     }
 
     /// Admits a connection; `Busy` if there are too many.
-    pub(crate) fn connect(&self, caller: &Caller) -> Result<Line> {
+    pub(crate) fn connect(&self, caller: &Caller) -> Result<ConnectionQuota> {
         self.admission.connect(&caller.identity)
     }
 
     /// Handles a connection's hello and authenticates any session token.
-    pub(crate) fn welcome(&self, caller: Caller, first: &Frame) -> Result<(Frame, ConnectionPeer)> {
+    pub(crate) fn handle_hello(&self, caller: Caller, first: &Frame) -> Result<(Frame, ConnectionPeer)> {
         let answer = self.greet(first)?;
         Ok((answer, self.admit_caller(caller, first.pass())?))
     }
@@ -89,8 +89,8 @@ impl Dispatcher {
             }
             None => caller,
         };
-        let line = self.connect(&caller)?;
-        Ok(ConnectionPeer { caller: Arc::new(caller), line, guest })
+        let quota = self.connect(&caller)?;
+        Ok(ConnectionPeer { caller: Arc::new(caller), quota, guest })
     }
 
     /// Answers a peer's first frame; an error means that the connection ends here.
@@ -101,10 +101,15 @@ impl Dispatcher {
     }
 
     /// Admits a request by its prefix, before buffering it. `Err` holds the response to send.
-    pub(crate) fn admit(&self, caller: &Caller, line: &Line, prefix: &Prefix) -> Result<Admitted, Frame> {
+    pub(crate) fn admit(
+        &self,
+        caller: &Caller,
+        quota: &ConnectionQuota,
+        prefix: &Prefix,
+    ) -> Result<Admitted, Frame> {
         let tally = self.counters.tally(caller.transport);
         tally.count_request();
-        let permit = line.admit(prefix.method, prefix.payload_size()).map_err(|e| {
+        let permit = quota.admit(prefix.method, prefix.payload_size()).map_err(|e| {
             tally.count_error();
             Frame::error(prefix.id, &e)
         })?;
@@ -124,7 +129,7 @@ impl Dispatcher {
         caller: &Caller,
         admitted: Admitted,
         request: Request,
-        outlet: impl Outlet,
+        sink: impl ResponseSink,
     ) {
         let Admitted { id, deadline, permit } = admitted;
         let lane = permit.lane();
@@ -135,7 +140,7 @@ impl Dispatcher {
         let late = done.is_err();
         let result = match done {
             Ok(Ok(result)) => result,
-            Ok(Err(_)) => Err(broken(caller)),
+            Ok(Err(_)) => Err(report_panic(caller)),
             Err(time::Elapsed) => {
                 Err(Error::unavailable("the server did not finish before the deadline; it may still finish"))
             }
@@ -146,19 +151,19 @@ impl Dispatcher {
         let is_error = result.is_err();
         let answer = Frame::answer(id, result);
         self.counters.count_answer(lane, answer.prefix.payload_size(), is_error);
-        let deliver = outlet.deliver(answer);
+        let deliver = sink.deliver(answer);
         if late {
             if let ((), Err(_)) = futures::join!(deliver, work) {
-                broken(caller);
+                report_panic(caller);
             }
         } else {
-            permit_slot.leave();
+            permit_slot.release();
             deliver.await;
         }
     }
 }
 
-fn broken(caller: &Caller) -> Error {
+fn report_panic(caller: &Caller) -> Error {
     tracing::error!(%caller.identity, %caller.address, "a request made the service panic");
     Error::internal("the server failed while handling the request; see its log")
 }

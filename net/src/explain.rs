@@ -30,16 +30,16 @@ pub(crate) fn from_io(error: &io::Error) -> Error {
     if let Some(tls) = error.get_ref().and_then(|e| e.downcast_ref::<rustls::Error>()) {
         return from_tls(tls);
     }
-    use io::ErrorKind as Io;
+    use io::ErrorKind;
     match error.kind() {
-        Io::ConnectionRefused => refused(),
-        Io::TimedOut => silent(),
-        Io::UnexpectedEof
-        | Io::ConnectionReset
-        | Io::ConnectionAborted
-        | Io::BrokenPipe
-        | Io::NotConnected => closed(),
-        Io::NetworkUnreachable | Io::HostUnreachable => {
+        ErrorKind::ConnectionRefused => refused(),
+        ErrorKind::TimedOut => silent(),
+        ErrorKind::UnexpectedEof
+        | ErrorKind::ConnectionReset
+        | ErrorKind::ConnectionAborted
+        | ErrorKind::BrokenPipe
+        | ErrorKind::NotConnected => closed(),
+        ErrorKind::NetworkUnreachable | ErrorKind::HostUnreachable => {
             Error::unavailable("there is no route to this address; check the address and the network")
         }
         _ => Error::unavailable(format!("{error}; check the address and the network")),
@@ -48,19 +48,23 @@ pub(crate) fn from_io(error: &io::Error) -> Error {
 
 /// Explains a TLS error.
 pub(crate) fn from_tls(error: &rustls::Error) -> Error {
-    use rustls::Error as Tls;
+    use rustls::Error as TlsError;
     match error {
-        Tls::AlertReceived(alert) => from_alert(u8::from(*alert)),
-        Tls::InvalidCertificate(CertificateError::Other(other)) => match other.0.downcast_ref::<Refusal>() {
-            Some(refusal) => refusal.0.clone(),
-            None => Error::denied(format!("the peer's certificate is not accepted: {other}")),
-        },
-        Tls::InvalidCertificate(e) => Error::denied(format!("the peer's certificate is not accepted: {e}")),
-        Tls::NoCertificatesPresented => no_certificate(),
-        Tls::NoApplicationProtocol => other_protocol(),
-        Tls::InvalidMessage(_)
-        | Tls::InappropriateMessage { .. }
-        | Tls::InappropriateHandshakeMessage { .. } => not_tls(),
+        TlsError::AlertReceived(alert) => from_alert(u8::from(*alert)),
+        TlsError::InvalidCertificate(CertificateError::Other(other)) => {
+            match other.0.downcast_ref::<Refusal>() {
+                Some(refusal) => refusal.0.clone(),
+                None => Error::denied(format!("the peer's certificate is not accepted: {other}")),
+            }
+        }
+        TlsError::InvalidCertificate(e) => {
+            Error::denied(format!("the peer's certificate is not accepted: {e}"))
+        }
+        TlsError::NoCertificatesPresented => no_certificate(),
+        TlsError::NoApplicationProtocol => other_protocol(),
+        TlsError::InvalidMessage(_)
+        | TlsError::InappropriateMessage { .. }
+        | TlsError::InappropriateHandshakeMessage { .. } => not_tls(),
         other => Error::invalid(format!(
             "the TLS handshake failed: {other}; is this the address of a CloudSync node?"
         )),
@@ -69,22 +73,24 @@ pub(crate) fn from_tls(error: &rustls::Error) -> Error {
 
 /// Explains a QUIC connection error.
 pub(crate) fn from_quic(error: &quinn::ConnectionError) -> Error {
-    use quinn::ConnectionError as Quic;
+    use quinn::ConnectionError;
     match error {
-        Quic::TransportError(e) => from_our_side_of_quic(e.code, &e.reason),
-        Quic::ConnectionClosed(close) => match alert_of(close.error_code) {
+        ConnectionError::TransportError(e) => from_local_quic(e.code, &e.reason),
+        ConnectionError::ConnectionClosed(close) => match alert_of(close.error_code) {
             Some(alert) => from_alert(alert),
             None => closed(),
         },
-        Quic::ApplicationClosed(_) | Quic::LocallyClosed | Quic::Reset => closed(),
-        Quic::TimedOut => silent(),
-        Quic::VersionMismatch => other_protocol(),
-        Quic::CidsExhausted => Error::internal("QUIC ran out of connection ids"),
+        ConnectionError::ApplicationClosed(_) | ConnectionError::LocallyClosed | ConnectionError::Reset => {
+            closed()
+        }
+        ConnectionError::TimedOut => silent(),
+        ConnectionError::VersionMismatch => other_protocol(),
+        ConnectionError::CidsExhausted => Error::internal("QUIC ran out of connection ids"),
     }
 }
 
 /// Explains a locally detected QUIC error.
-fn from_our_side_of_quic(code: quinn::TransportErrorCode, reason: &str) -> Error {
+fn from_local_quic(code: quinn::TransportErrorCode, reason: &str) -> Error {
     const OURS: &str = "other error: ";
     match alert_of(code) {
         Some(120) => other_protocol(),

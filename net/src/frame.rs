@@ -170,7 +170,7 @@ impl Frame {
     }
 
     /// Appends a session token to a hello, for a caller without a certificate.
-    pub(crate) fn showing(mut self, pass: Option<Bytes>) -> Self {
+    pub(crate) fn with_session_token(mut self, pass: Option<Bytes>) -> Self {
         if let Some(pass) = pass {
             self.header = [&self.header[..], &pass].concat().into();
             self.prefix.header_size = self.header.len();

@@ -262,7 +262,7 @@ async fn serve(
 ) {
     let answer = hyper::service::service_fn(move |request: Request<Incoming>| {
         let service = service.clone();
-        async move { service.answer(peer, request).await.ok_or(Ended) }
+        async move { service.answer(peer, request).await.ok_or(NoResponse) }
     });
     let mut http = auto::Builder::new(TokioExecutor::new());
     http.http1()
@@ -283,15 +283,15 @@ async fn serve(
 
 /// Ends a connection.
 #[derive(Debug)]
-struct Ended;
+struct NoResponse;
 
-impl std::fmt::Display for Ended {
+impl std::fmt::Display for NoResponse {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str("there is no answer")
     }
 }
 
-impl std::error::Error for Ended {}
+impl std::error::Error for NoResponse {}
 
 #[cfg(test)]
 mod tests {

@@ -93,7 +93,7 @@ const fn ms(time: Duration) -> u64 {
 pub const SHUTDOWN_MS_MAX: u64 = 2_000;
 
 /// Time allowed to flush the last packets of a response or of a stopping server.
-pub const FAREWELL_TIMEOUT: Duration = Duration::from_millis(500);
+pub const FINAL_FLUSH_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// A stopping node has time to transfer leadership, drain requests and close its stores.
-const _: () = assert!(ms(STOP_TIMEOUT) > ms(HAND_OVER_TIMEOUT) + SHUTDOWN_MS_MAX + ms(FAREWELL_TIMEOUT));
+const _: () = assert!(ms(STOP_TIMEOUT) > ms(HAND_OVER_TIMEOUT) + SHUTDOWN_MS_MAX + ms(FINAL_FLUSH_TIMEOUT));

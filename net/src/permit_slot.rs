@@ -40,7 +40,7 @@ impl PermitSlot {
     }
 
     /// Releases the permit.
-    pub(crate) fn leave(&self) {
+    pub(crate) fn release(&self) {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).take();
     }
 }

@@ -137,7 +137,7 @@ pub(crate) async fn read_payload(
             let piece = std::mem::take(piece);
             counters.tally(Transport::Quic).count_received(piece.len());
             if payload.len() + piece.len() > size {
-                return Err(Error::invalid("the stream goes on after its frame; the peer is broken"));
+                return Err(Error::invalid("the stream continues after its frame; the peer is broken"));
             }
             payload.extend_from_slice(&piece);
         }

@@ -38,7 +38,7 @@ async fn check(client: &Client, target: Target, kind: ErrorKind, part: &str) {
     assert!(error.message().contains(&target.to_string()), "names the target: {error}");
 }
 
-/// Credentials whose certificate ended an hour ago.
+/// Credentials whose certificate has expired.
 fn expired(authority: &Authority, identity: &Identity) -> Credentials {
     authority.issue(identity, Duration::ZERO, &long_ago()).unwrap()
 }
@@ -144,7 +144,7 @@ async fn wrong_ports() {
 #[tokio::test]
 async fn strangers() {
     let caller = Arc::new(client(&node(&authority(1), 2)));
-    for (says, kind, part) in [
+    for (response, kind, part) in [
         (&b"HTTP/1.1 400 Bad Request\r\n\r\n"[..], ErrorKind::Invalid, "does not speak TLS"),
         (b"", ErrorKind::Unavailable, "closed by the peer"),
     ] {
@@ -153,9 +153,9 @@ async fn strangers() {
             let address = stranger.local_addr().unwrap();
             let answer = async {
                 let (mut socket, _) = stranger.accept().await.unwrap();
-                let mut heard = [0; 1024];
-                let _ = socket.read(&mut heard).await.unwrap();
-                socket.write_all(says).await.unwrap();
+                let mut received = [0; 1024];
+                let _ = socket.read(&mut received).await.unwrap();
+                socket.write_all(response).await.unwrap();
             };
             tokio::join!(answer, check(&caller, address_of(transport, address), kind, part));
         }

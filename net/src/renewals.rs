@@ -49,11 +49,7 @@ async fn a_revoked_peer_is_disconnected_and_notified_at_once() {
         service.started.notified().await;
         own.refuse(BTreeSet::from([eve.serial()]));
         let error = waiting.await.unwrap().unwrap_err();
-        assert_eq!(
-            error.kind(),
-            ErrorKind::Unavailable,
-            "{transport}: what was sent may have been done: {error}"
-        );
+        assert_eq!(error.kind(), ErrorKind::Unavailable, "{transport}: the request may have run: {error}");
         let error = caller.call(&to, request(ECHO, b"", ""), LONG).await.unwrap_err();
         assert!(error.kind() == ErrorKind::Denied, "{transport}: {error}");
         assert!(error.message().contains("it was revoked; ask an administrator"), "{transport}: {error}");

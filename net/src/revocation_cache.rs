@@ -37,8 +37,8 @@ struct State {
     /// When a user was last served, on the same clock.
     used: Option<Duration>,
     /// The session token of each open connection.
-    guests: HashMap<u64, Arc<SessionToken>>,
-    guest_count: u64,
+    connections: HashMap<u64, Arc<SessionToken>>,
+    connection_count: u64,
     /// Connections closed by revocations and not yet reported.
     closed: u32,
 }
@@ -77,7 +77,7 @@ impl Revocations {
     }
 
     /// Whether a session token's claims may have changed.
-    fn outdate(&self, pass: &SessionToken) -> bool {
+    fn is_stale(&self, pass: &SessionToken) -> bool {
         let is_relevant = |about: &About| {
             let is_link = pass.bounds.opened.is_some() && matches!(about, About::Device(_));
             !(is_link && Mutant::LinkOutlived.is_planted())
@@ -110,8 +110,8 @@ impl RevocationCache {
         if !page.more {
             state.lease = state.lease.max(started + REVOCATION_LEASE);
         }
-        let State { revocations, guests, closed, .. } = &mut *state;
-        let gone = guests.values().filter(|pass| revocations.outdate(pass)).count();
+        let State { revocations, connections, closed, .. } = &mut *state;
+        let gone = connections.values().filter(|pass| revocations.is_stale(pass)).count();
         *closed += gone as u32;
         drop(state);
         self.0.changed.send_replace(());
@@ -167,7 +167,7 @@ impl RevocationCache {
             return Err(Error::denied(format!("the pass of {login} has run out: {SIGN_IN_AGAIN}"))
                 .with_code(ErrorCode::SignInAgain));
         }
-        if self.lock().revocations.outdate(pass) {
+        if self.lock().revocations.is_stale(pass) {
             return Err(Error::denied(format!("something about {login} has changed: {SIGN_IN_AGAIN}"))
                 .with_code(ErrorCode::SignInAgain));
         }
@@ -203,9 +203,9 @@ impl RevocationCache {
     /// Registers a user's connection until the guard is dropped.
     pub fn welcome(&self, pass: Arc<SessionToken>) -> Guest {
         let mut state = self.lock();
-        state.guest_count += 1;
-        let number = state.guest_count;
-        state.guests.insert(number, pass.clone());
+        state.connection_count += 1;
+        let number = state.connection_count;
+        state.connections.insert(number, pass.clone());
         Guest { revocation_cache: self.clone(), number, pass }
     }
 
@@ -229,14 +229,14 @@ impl Guest {
     }
 
     /// False once the session token has been invalidated.
-    pub fn is_welcome(&self) -> bool {
+    pub fn is_session_valid(&self) -> bool {
         self.revocation_cache.check(&self.pass).is_ok()
     }
 
     /// Waits until the session token is invalidated.
     pub async fn dismissed(&self) {
         let mut changed = self.revocation_cache.0.changed.subscribe();
-        while self.is_welcome() {
+        while self.is_session_valid() {
             let _ = changed.changed().await; // The cache outlives this guard.
         }
     }
@@ -244,7 +244,7 @@ impl Guest {
 
 impl Drop for Guest {
     fn drop(&mut self) {
-        self.revocation_cache.lock().guests.remove(&self.number);
+        self.revocation_cache.lock().connections.remove(&self.number);
     }
 }
 

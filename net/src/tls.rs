@@ -24,7 +24,7 @@ use tokio::net::TcpStream;
 use types::limits::KIB;
 use types::{Error, Identity, Result, Serial};
 
-use crate::pki::{EDGE_DNS_NAME, Facts, NODE_DNS_NAME, Trust};
+use crate::pki::{CertificateClaims, EDGE_DNS_NAME, NODE_DNS_NAME, Trust};
 use crate::{ClientIdentity, explain};
 
 /// Protocol of the native port: our frames. Changes only if the hello itself becomes incompatible.
@@ -83,7 +83,7 @@ pub(crate) fn server(env: &Env, own: &ClientIdentity, alpn: &[u8]) -> Result<Ser
 pub(crate) fn peer_of(certificates: Option<&[CertificateDer<'_>]>) -> Result<(Identity, Option<Serial>)> {
     match certificates.and_then(<[_]>::first) {
         Some(own) => {
-            let Facts { identity, serial, .. } = Facts::read(own)?;
+            let CertificateClaims { identity, serial, .. } = CertificateClaims::read(own)?;
             Ok((identity, Some(serial)))
         }
         None => Ok((Identity::Anonymous, None)),
@@ -127,8 +127,8 @@ impl fmt::Debug for Time {
 
 /// The validation time: now, or the start of validity if later. Validity starts at signing, so a future start
 /// only means that a clock is wrong; the certificate still belongs to its holder.
-fn judged_at(facts: &Facts, now: UnixTime) -> UnixTime {
-    now.max(UnixTime::since_unix_epoch(env::time::Duration::from_millis(facts.begins.0)))
+fn validation_time(claims: &CertificateClaims, now: UnixTime) -> UnixTime {
+    now.max(UnixTime::since_unix_epoch(env::time::Duration::from_millis(claims.begins.0)))
 }
 
 /// Delegates signature checks to the library, for both verifier traits.
@@ -166,24 +166,24 @@ struct NodeVerifier {
 }
 
 impl NodeVerifier {
-    fn check(&self, facts: &Facts) -> Result<()> {
+    fn check(&self, claims: &CertificateClaims) -> Result<()> {
         let cluster = self.own.trust().cluster();
-        if facts.cluster != cluster {
+        if claims.cluster != cluster {
             return Err(Error::denied(format!(
                 "the node belongs to cluster {}, our credentials to {cluster}; check the address and the credential file",
-                facts.cluster
+                claims.cluster
             )));
         }
         let (is_expected, kind) = match self.own.calls_edges {
-            true => (facts.identity.is_edge(), "an edge"),
-            false => (facts.identity.is_node(), "a node"),
+            true => (claims.identity.is_edge(), "an edge"),
+            false => (claims.identity.is_node(), "a node"),
         };
         if !is_expected {
-            let who = &facts.identity;
+            let who = &claims.identity;
             return Err(Error::denied(format!("the server is {who}, not {kind}; check the address")));
         }
-        if self.own.is_revoked(facts.serial) {
-            let who = &facts.identity;
+        if self.own.is_revoked(claims.serial) {
+            let who = &claims.identity;
             return Err(Error::denied(format!("the certificate of {who} was revoked; stop that node")));
         }
         Ok(())
@@ -204,9 +204,9 @@ impl ServerCertVerifier for NodeVerifier {
         let foreign = |e: Error| {
             refuse(Error::denied(format!("the server's certificate is not accepted: {}", e.message())))
         };
-        let facts = Facts::read(own).map_err(foreign)?;
-        self.check(&facts).map_err(refuse)?;
-        let now = judged_at(&facts, now);
+        let claims = CertificateClaims::read(own).map_err(foreign)?;
+        self.check(&claims).map_err(refuse)?;
+        let now = validation_time(&claims, now);
         let name = if self.own.calls_edges { EDGE_DNS_NAME } else { NODE_DNS_NAME };
         let name = ServerName::try_from(name).expect("the constant is a DNS name");
         self.chain
@@ -240,12 +240,12 @@ impl ClientCertVerifier for CallerVerifier {
         intermediates: &[CertificateDer<'_>],
         now: UnixTime,
     ) -> Result<ClientCertVerified, rustls::Error> {
-        let facts = Facts::read(own);
-        let now = facts.as_ref().map_or(now, |facts| judged_at(facts, now));
+        let claims = CertificateClaims::read(own);
+        let now = claims.as_ref().map_or(now, |claims| validation_time(claims, now));
         let verified = self.chain.verify_client_cert(own, intermediates, now)?;
-        match facts {
-            Ok(facts) if self.own.is_revoked(facts.serial) => Err(CertificateError::Revoked.into()),
-            Ok(facts) if facts.cluster == self.own.trust().cluster() => Ok(verified),
+        match claims {
+            Ok(claims) if self.own.is_revoked(claims.serial) => Err(CertificateError::Revoked.into()),
+            Ok(claims) if claims.cluster == self.own.trust().cluster() => Ok(verified),
             Ok(_) => Err(CertificateError::ApplicationVerificationFailure.into()),
             Err(_) => Err(CertificateError::BadEncoding.into()),
         }

@@ -10,8 +10,8 @@ use bytes::Bytes;
 use env::File;
 use types::limits::MIB;
 
-use crate::limits::{DISK_RESERVE_AHEAD_PART, SEGMENT_HEADERS_SIZE_MAX};
-use crate::segment::{self, Ended, SEGMENT_HEADER_SIZE};
+use crate::limits::{DISK_PREALLOCATION_DIVISOR, SEGMENT_HEADERS_SIZE_MAX};
+use crate::segment::{self, SEGMENT_HEADER_SIZE, SegmentEnd};
 use crate::shared::Shared;
 
 /// Space is reserved in steps of this size, so that many small appends do not scatter a segment over the disk.
@@ -35,7 +35,7 @@ pub(crate) struct Active {
 
 impl Active {
     /// Creates segment `number`, to be written from its start.
-    pub(crate) fn create(shared: &Shared, number: u32, before: Option<Ended>) -> io::Result<Self> {
+    pub(crate) fn create(shared: &Shared, number: u32, before: Option<SegmentEnd>) -> io::Result<Self> {
         let uuid = shared.superblock().uuid;
         shared.files.close(number);
         let file = segment::create(&*shared.disk, &shared.root, uuid, number, before)?;
@@ -52,7 +52,7 @@ impl Active {
     /// Rolls to the next segment; this one is sealed in the background.
     pub(crate) fn roll(&mut self, shared: &Shared) -> io::Result<()> {
         let end = u32::try_from(self.end).expect("the engine checks every offset in a segment");
-        let next = Active::create(shared, self.number + 1, Some(Ended { segment: self.number, end }))?;
+        let next = Active::create(shared, self.number + 1, Some(SegmentEnd { segment: self.number, end }))?;
         assert!(next.number > self.number, "a sealed segment is never written again");
         shared.set_frontier(next.number, next.end);
         let old = std::mem::replace(self, next);
@@ -62,7 +62,7 @@ impl Active {
 
     /// Writes at the end, which moves only on [`Active::advance`].
     pub(crate) fn append(&mut self, parts: &[Bytes], size: u64, free: u64) -> io::Result<()> {
-        assert!(!self.is_dirty, "prepare() cuts what a failed write left");
+        assert!(!self.is_dirty, "prepare() truncates any failed write");
         let end = self.end + size;
         let parts: Vec<&[u8]> = parts.iter().map(|part| &part[..]).collect();
         debug_assert_eq!(parts.iter().map(|part| part.len() as u64).sum::<u64>(), size);
@@ -102,7 +102,8 @@ impl Active {
     /// Preallocates only a small share of the free space.
     fn allocate(&mut self, end: u64, free: u64) -> io::Result<()> {
         if end > self.allocated {
-            let allocated = end.next_multiple_of(ALLOCATION_STEP).min(end + free / DISK_RESERVE_AHEAD_PART);
+            let allocated =
+                end.next_multiple_of(ALLOCATION_STEP).min(end + free / DISK_PREALLOCATION_DIVISOR);
             self.file.allocate(allocated)?;
             self.allocated = allocated;
         }

@@ -69,7 +69,7 @@ impl Background {
         self.queue.push(move || {
             let _ = done.send(work());
         });
-        is_done.await.map_err(|_| Error::internal("the disk's background stopped"))?
+        is_done.await.map_err(|_| Error::internal("the disk's background thread stopped"))?
     }
 }
 

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use proto::block::{ShardKey, ShardMeta};
 use types::limits::KIB;
 
-use super::index::{Entry, Known};
+use super::index::{Entry, ShardState};
 use super::record::{self, Replaced};
 use super::space::Purpose;
 
@@ -38,7 +38,7 @@ pub(crate) enum Change {
     /// has changed.
     Move {
         key: ShardKey,
-        known: Known,
+        known: ShardState,
         payload: Bytes,
     },
     /// Writes a tombstone for the records superseded by one that is about to be removed.
@@ -51,7 +51,7 @@ pub(crate) enum Change {
         segment: u32,
     },
     /// Marks a segment as dead from `start` on.
-    GiveUp {
+    Retire {
         segment: u32,
         start: u64,
     },
@@ -69,10 +69,10 @@ impl Change {
     }
 
     /// Whether the change comes from a writer rather than from compaction.
-    pub(crate) fn is_awaited(&self) -> bool {
+    pub(crate) fn is_foreground(&self) -> bool {
         !matches!(
             self,
-            Change::Move { .. } | Change::Outdate { .. } | Change::Roll { .. } | Change::GiveUp { .. }
+            Change::Move { .. } | Change::Outdate { .. } | Change::Roll { .. } | Change::Retire { .. }
         )
     }
 
@@ -84,7 +84,7 @@ impl Change {
             | Change::Quarantine { .. }
             | Change::Distrust { .. }
             | Change::Outdate { .. } => record::record_size(0),
-            Change::Roll { .. } | Change::GiveUp { .. } => 0,
+            Change::Roll { .. } | Change::Retire { .. } => 0,
         }
     }
 

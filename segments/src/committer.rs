@@ -99,7 +99,7 @@ impl Committer {
             if changes.waiting.len() >= DISK_QUEUE_COUNT_MAX {
                 return Err(self.full("too many writes are queued"));
             }
-            let kind = if change.is_awaited() { Kind::Sync } else { Kind::Upkeep };
+            let kind = if change.is_foreground() { Kind::Sync } else { Kind::Maintenance };
             let _operation = self.health.begin(kind);
             changes.waiting.push_back(WaitingChange { change, done, _permit: permit, _operation });
             !std::mem::replace(&mut changes.is_scheduled, true)
@@ -141,7 +141,7 @@ fn stopped() -> Error {
 impl CommitState {
     /// Commits until the queue is empty.
     fn run(&self) {
-        let mut engine = self.engine.lock().expect("a job that panicked ended the disk");
+        let mut engine = self.engine.lock().expect("a panicking job poisoned the disk's engine");
         while let Some(batch) = self.next_batch() {
             let (changes, waiting): (Vec<Change>, Vec<_>) = batch
                 .into_iter()

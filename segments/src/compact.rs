@@ -16,9 +16,9 @@ use types::{Error, ErrorKind, Result};
 
 use crate::change::Change;
 use crate::committer::Committer;
-use crate::emptying::Emptying;
-use crate::index::{Entry, Known, Usage};
-use crate::limits::{COMPACT_FREED_COUNT_MAX, COMPACT_PORTION_COUNT, COMPACT_PORTION_SIZE};
+use crate::compaction_state::CompactionJob;
+use crate::index::{Entry, ShardState, Usage};
+use crate::limits::{COMPACT_BATCH_COUNT, COMPACT_BATCH_SIZE, COMPACT_FREED_COUNT_MAX};
 use crate::read::read_record;
 use crate::segment::walk::Walk;
 use crate::segment::{self, SEGMENT_HEADER_SIZE};
@@ -41,22 +41,22 @@ pub struct Compacted {
 pub(crate) enum Next {
     /// No work at the moment.
     Done,
-    Commit(Portion),
+    Commit(CompactionBatch),
     /// This many bytes were freed.
     Freed(u64),
 }
 
 /// Changes that are committed together.
 #[derive(Debug, Default)]
-pub(crate) struct Portion {
+pub(crate) struct CompactionBatch {
     pub(crate) changes: Vec<Change>,
     /// Bytes that they write.
     pub(crate) size: u64,
     /// The progress once they are durable.
-    pub(crate) then: Option<Emptying>,
+    pub(crate) progress_after: Option<CompactionJob>,
 }
 
-impl Portion {
+impl CompactionBatch {
     fn push(&mut self, change: Change) {
         self.size += change.size_max();
         self.changes.push(change);
@@ -64,8 +64,8 @@ impl Portion {
 
     /// Whether the batch is full. An empty batch never is, whatever the budget.
     fn is_full(&self, budget: u64) -> bool {
-        let size = budget.clamp(1, COMPACT_PORTION_SIZE);
-        self.size >= size || self.changes.len() >= COMPACT_PORTION_COUNT
+        let size = budget.clamp(1, COMPACT_BATCH_SIZE);
+        self.size >= size || self.changes.len() >= COMPACT_BATCH_COUNT
     }
 
     fn of(change: Change) -> Self {
@@ -92,10 +92,10 @@ pub(crate) async fn step(
                 compacted.freed += size;
                 freed_count += 1;
             }
-            Next::Commit(Portion { changes, size, then }) => {
+            Next::Commit(CompactionBatch { changes, size, progress_after }) => {
                 committer.submit_all(changes).await?;
                 compacted.copied += size;
-                shared.compaction().emptying = then;
+                shared.compaction().job = progress_after;
             }
         }
     }
@@ -105,18 +105,18 @@ pub(crate) async fn step(
 /// Plans the next action. Unless the caller stores the returned progress, the segment starts over.
 pub(crate) fn next(shared: &Shared, percent: u8, budget: u64) -> Result<Next> {
     shared.check_writable()?;
-    let in_progress = shared.compaction().emptying.take();
-    if let Some(emptying) = in_progress
-        && emptying.tables.is_same(&shared.index.tables())
-        && let Some(usage) = shared.ask(|tables| tables.usage(emptying.segment))?
+    let in_progress = shared.compaction().job.take();
+    if let Some(job) = in_progress
+        && job.tables.is_same(&shared.index.tables())
+        && let Some(usage) = shared.query_index(|tables| tables.usage(job.segment))?
     {
-        return match u64::from(usage.end) <= emptying.start {
-            true => removal::remove(shared, emptying.segment, emptying.start).map(Next::Freed),
-            false => portion(shared, emptying, usage, budget).map(Next::Commit),
+        return match u64::from(usage.end) <= job.start {
+            true => removal::remove(shared, job.segment, job.start).map(Next::Freed),
+            false => next_batch(shared, job, usage, budget).map(Next::Commit),
         };
     }
-    let (tables, segments) = shared.ask(|tables| Ok((tables.clone(), tables.segments()?)))?;
-    if let Some((number, _)) = segments.iter().find(|(_, usage)| **usage == Usage::GIVEN_UP) {
+    let (tables, segments) = shared.query_index(|tables| Ok((tables.clone(), tables.segments()?)))?;
+    if let Some((number, _)) = segments.iter().find(|(_, usage)| **usage == Usage::RETIRED) {
         return removal::remove(shared, *number, SEGMENT_HEADER_SIZE).map(Next::Freed);
     }
     let mut files = segment::list(&*shared.disk, &shared.root)?;
@@ -125,59 +125,64 @@ pub(crate) fn next(shared: &Shared, percent: u8, budget: u64) -> Result<Next> {
     let chosen = choice::choose(shared, &segments, &files, percent)?;
     let Some(Chosen { segment, start }) = chosen else { return Ok(Next::Done) };
     if segment == shared.frontier().0 {
-        return Ok(Next::Commit(Portion::of(Change::Roll { segment })));
+        return Ok(Next::Commit(CompactionBatch::of(Change::Roll { segment })));
     }
     files.retain(|number| *number != segment || start > SEGMENT_HEADER_SIZE);
-    let emptying = Emptying { tables, segment, start, offset: start, others: files };
-    portion(shared, emptying, segments[&segment], budget).map(Next::Commit)
+    let job = CompactionJob { tables, segment, start, offset: start, others: files };
+    next_batch(shared, job, segments[&segment], budget).map(Next::Commit)
 }
 
 /// The changes that preserve a segment's next records.
-pub(crate) fn portion(shared: &Shared, mut emptying: Emptying, usage: Usage, budget: u64) -> Result<Portion> {
-    let number = emptying.segment;
+pub(crate) fn next_batch(
+    shared: &Shared,
+    mut job: CompactionJob,
+    usage: Usage,
+    budget: u64,
+) -> Result<CompactionBatch> {
+    let number = job.segment;
     let file = shared.files.get(number)?;
-    let mut portion = Portion::default();
-    for step in Walk::over_headers(&*file, shared.segment_id(number), emptying.offset, usage.end.into()) {
+    let mut batch = CompactionBatch::default();
+    for step in Walk::over_headers(&*file, shared.segment_id(number), job.offset, usage.end.into()) {
         let step = step?;
-        emptying.offset = step.end();
+        job.offset = step.end();
         // Index entries that point into unreadable regions are handled at the end.
         let Some(header) = step.header() else { continue };
-        if header.replaces.is_in(&emptying.others) && !Mutant::DroppedNote.is_planted() {
-            portion.push(Change::Outdate { key: header.key, replaced: header.replaces });
+        if header.replaces.is_in(&job.others) && !Mutant::DroppedNote.is_planted() {
+            batch.push(Change::Outdate { key: header.key, replaced: header.replaces });
         }
         if let Some(entry) = Entry::of(header, number)
-            && shared.ask(|tables| tables.entry(&header.key))? == Some(entry)
-            && let Some(change) = take(shared, header.key, entry)?
+            && shared.query_index(|tables| tables.entry(&header.key))? == Some(entry)
+            && let Some(change) = read_for_move(shared, header.key, entry)?
         {
-            portion.push(change);
+            batch.push(change);
         }
-        if portion.is_full(budget) {
+        if batch.is_full(budget) {
             break;
         }
     }
-    if portion.changes.is_empty() {
-        portion = rest(shared, &emptying, usage)?;
+    if batch.changes.is_empty() {
+        batch = remaining_entries(shared, &job, usage)?;
     }
-    Ok(Portion { then: Some(emptying), ..portion })
+    Ok(CompactionBatch { progress_after: Some(job), ..batch })
 }
 
 /// Handles index entries that the record scan missed: shards that are lost or about to be. The segment can
 /// then be deleted.
-fn rest(shared: &Shared, emptying: &Emptying, usage: Usage) -> Result<Portion> {
-    let Emptying { segment, start, .. } = *emptying;
-    let mut portion = Portion::default();
+fn remaining_entries(shared: &Shared, job: &CompactionJob, usage: Usage) -> Result<CompactionBatch> {
+    let CompactionJob { segment, start, .. } = *job;
+    let mut batch = CompactionBatch::default();
     if usage.records > 0 {
-        for (key, loss) in shared.ask(|tables| tables.lost_in(segment, COMPACT_PORTION_COUNT))? {
-            portion.push(Change::Move { key, known: Known::Lost(loss), payload: Bytes::new() });
+        for (key, loss) in shared.query_index(|tables| tables.lost_in(segment, COMPACT_BATCH_COUNT))? {
+            batch.push(Change::Move { key, known: ShardState::Lost(loss), payload: Bytes::new() });
         }
     }
-    if portion.changes.is_empty() && (usage.records == 0 || start > SEGMENT_HEADER_SIZE) {
-        return Ok(Portion::of(Change::GiveUp { segment, start }));
+    if batch.changes.is_empty() && (usage.records == 0 || start > SEGMENT_HEADER_SIZE) {
+        return Ok(CompactionBatch::of(Change::Retire { segment, start }));
     }
-    if portion.changes.is_empty() {
+    if batch.changes.is_empty() {
         let is_there = |entry: &Entry| entry.segment == segment;
-        let found = shared.ask(|tables| {
-            let found = tables.find(&is_there, None, COMPACT_PORTION_COUNT)?;
+        let found = shared.query_index(|tables| {
+            let found = tables.find(&is_there, None, COMPACT_BATCH_COUNT)?;
             // The last records may have been deleted since they were counted, so count them again.
             let records = tables.usage(segment)?.map_or(0, |usage| usage.records);
             match found.is_empty() && records > 0 {
@@ -188,22 +193,22 @@ fn rest(shared: &Shared, emptying: &Emptying, usage: Usage) -> Result<Portion> {
             }
         })?;
         for (key, entry) in found {
-            if portion.is_full(COMPACT_PORTION_SIZE) {
+            if batch.is_full(COMPACT_BATCH_SIZE) {
                 break;
             }
-            if let Some(change) = take(shared, key, entry)? {
-                portion.push(change);
+            if let Some(change) = read_for_move(shared, key, entry)? {
+                batch.push(change);
             }
         }
     }
-    Ok(portion)
+    Ok(batch)
 }
 
 /// Reads a shard for rewriting; a corrupt one is marked lost, as in a normal read. `None` if its index entry
 /// has changed.
-fn take(shared: &Shared, key: ShardKey, entry: Entry) -> Result<Option<Change>> {
+fn read_for_move(shared: &Shared, key: ShardKey, entry: Entry) -> Result<Option<Change>> {
     match read_record(shared, &key, &entry, None) {
-        Ok(payload) => Ok(Some(Change::Move { key, known: Known::Stored(entry), payload })),
+        Ok(payload) => Ok(Some(Change::Move { key, known: ShardState::Stored(entry), payload })),
         Err(error) if error.kind() == ErrorKind::Corrupt => {
             tracing::error!("disk {}: {error}; quarantined", shared.root.display());
             Ok(Some(Change::Quarantine { key, entry }))

@@ -17,7 +17,7 @@ use types::{Error, ErrorKind, Result};
 use crate::active::Active;
 use crate::change::Change;
 use crate::fault::{Consequence, Fault};
-use crate::index::{Entry, IndexChange, Known, Loss, Mode, not_known};
+use crate::index::{Entry, IndexChange, Loss, Mode, ShardState, index_unavailable};
 use crate::record::{self, ALIGNMENT, Content, Header, Replaced, Tail};
 use crate::segment::SEGMENT_HEADER_SIZE;
 use crate::shared::Shared;
@@ -53,14 +53,14 @@ impl Engine {
     pub(crate) fn commit(&mut self, changes: &[Change]) -> Vec<Result<()>> {
         let reason = self.shared.status().read_only.clone();
         if let Some(reason) = reason {
-            return changes.iter().map(|change| self.note_loss(change, &reason)).collect();
+            return changes.iter().map(|change| self.record_loss(change, &reason)).collect();
         }
-        self.try_commit(changes).unwrap_or_else(|fault| vec![Err(self.settle(fault)); changes.len()])
+        self.try_commit(changes).unwrap_or_else(|fault| vec![Err(self.handle_fault(fault)); changes.len()])
     }
 
     fn try_commit(&mut self, changes: &[Change]) -> Result<Vec<Result<()>>, Fault> {
         if self.shared.index.mode() == Mode::Lost {
-            return Err(Fault::Refused(not_known()));
+            return Err(Fault::Refused(index_unavailable()));
         }
         let space = self.prepare(changes)?;
         let shared = self.shared.clone();
@@ -79,13 +79,13 @@ impl Engine {
     }
 
     /// Records a loss in the index even though the disk accepts no writes.
-    fn note_loss(&self, change: &Change, reason: &str) -> Result<()> {
+    fn record_loss(&self, change: &Change, reason: &str) -> Result<()> {
         let Some((key, read)) = change.loss() else { return Err(Error::unavailable(reason)) };
         if self.shared.index.mode() == Mode::Lost {
-            return Err(not_known());
+            return Err(index_unavailable());
         }
         let mut index = self.shared.change();
-        if let Some(Entry { meta, segment, .. }) = self.suspect(&mut index, key, read)? {
+        if let Some(Entry { meta, segment, .. }) = self.entry_to_lose(&mut index, key, read)? {
             index.lose(*key, Loss { meta, segment })?;
         }
         self.shared.commit(index, None)
@@ -97,16 +97,16 @@ impl Engine {
         let space = self.shared.query_space().map_err(Fault::Refused)?;
         self.active.clean().map_err(Fault::Write)?;
         let has_records = self.active.end > SEGMENT_HEADER_SIZE;
-        let is_long = self.active.end + size > self.segment_size;
+        let would_overflow = self.active.end + size > self.segment_size;
         let active = self.active.number;
         let is_requested =
             changes.iter().any(|change| matches!(change, Change::Roll { segment } if *segment == active));
-        if has_records && (is_long || is_requested || self.active.is_suspect) {
+        if has_records && (would_overflow || is_requested || self.active.is_suspect) {
             self.active.roll(&self.shared).map_err(Fault::Write)?;
         }
         assert!(
             self.active.end == SEGMENT_HEADER_SIZE || self.active.end + size <= self.segment_size,
-            "only a batch that is larger than a segment passes its size"
+            "only an oversized batch may exceed the segment size"
         );
         Ok(space)
     }
@@ -119,8 +119,8 @@ impl Engine {
             }
             Change::Delete { key } => {
                 let known = group.change.known(key)?;
-                if known != Known::Absent {
-                    self.note(group, *key, Content::Deleted, self.replaced(&known));
+                if known != ShardState::Absent {
+                    self.append_marker(group, *key, Content::Deleted, self.replaced(&known));
                     group.change.delete(*key)?;
                 }
                 Ok(())
@@ -130,7 +130,7 @@ impl Engine {
             }
             Change::Quarantine { key, .. } | Change::Distrust { key } => {
                 let read = change.loss().and_then(|(_, read)| read);
-                if let Some(Entry { meta, segment, .. }) = self.suspect(&mut group.change, key, read)? {
+                if let Some(Entry { meta, segment, .. }) = self.entry_to_lose(&mut group.change, key, read)? {
                     // Also append a record, so that a rebuilt index does not consider the shard good.
                     self.lose(group, *key, Loss { meta, segment })?;
                 }
@@ -139,58 +139,58 @@ impl Engine {
             Change::Move { key, known, payload } => self.plan_move(group, *key, known, payload),
             Change::Outdate { key, replaced } => {
                 // Never write a tombstone against a live record.
-                if !self.known_for_certain(group, key)?.is_replaced(*replaced) {
-                    self.note(group, *key, Content::Outdated, *replaced);
+                if !self.definite_state(group, key)?.is_replaced(*replaced) {
+                    self.append_marker(group, *key, Content::Outdated, *replaced);
                 }
                 Ok(())
             }
             Change::Roll { .. } => Ok(()), // Handled before planning.
-            Change::GiveUp { segment, start } => group.change.give_up(*segment, *start),
+            Change::Retire { segment, start } => group.change.retire(*segment, *start),
         }
     }
 
     /// The entry that this change marks lost; `None` if it has been replaced. Takes corrupt bytes out of use.
-    fn suspect(
+    fn entry_to_lose(
         &self,
         index: &mut IndexChange,
         key: &ShardKey,
         read: Option<&Entry>,
     ) -> Result<Option<Entry>> {
         match (index.known(key)?, read) {
-            (Known::Stored(found), Some(entry)) if found == *entry => {
+            (ShardState::Stored(found), Some(entry)) if found == *entry => {
                 let size = record::record_size(entry.payload_size as usize);
                 index.quarantine(entry.segment, entry.offset.into(), size);
                 Ok(Some(found))
             }
-            (Known::Stored(found), None) => Ok(Some(found)),
-            (Known::Unknown, None) => Err(not_known()),
+            (ShardState::Stored(found), None) => Ok(Some(found)),
+            (ShardState::Unknown, None) => Err(index_unavailable()),
             _ => Ok(None),
         }
     }
 
     /// Looks up a shard, requiring a complete index.
-    fn known_for_certain(&self, group: &Group, key: &ShardKey) -> Result<Known> {
+    fn definite_state(&self, group: &Group, key: &ShardKey) -> Result<ShardState> {
         match group.change.known(key)? {
-            Known::Unknown => Err(not_known()),
+            ShardState::Unknown => Err(index_unavailable()),
             known => Ok(known),
         }
     }
 
     /// Location of the record that the key's next record supersedes.
-    fn replaced(&self, known: &Known) -> Replaced {
+    fn replaced(&self, known: &ShardState) -> Replaced {
         match (known.location(), known) {
             (Some((segment, _)), _) => Replaced::In(segment),
-            (None, Known::Unknown) => Replaced::UpTo(self.active.number - 1),
+            (None, ShardState::Unknown) => Replaced::UpTo(self.active.number - 1),
             (None, _) => Replaced::Nothing,
         }
     }
 
-    fn plan_move(&self, group: &mut Group, key: ShardKey, known: &Known, payload: &Bytes) -> Result<()> {
-        if self.known_for_certain(group, &key)? != *known {
+    fn plan_move(&self, group: &mut Group, key: ShardKey, known: &ShardState, payload: &Bytes) -> Result<()> {
+        if self.definite_state(group, &key)? != *known {
             return Ok(()); // The later change has written its own record.
         }
         match known {
-            Known::Stored(entry) => {
+            ShardState::Stored(entry) => {
                 let tail = record::tail(payload);
                 if tail.payload_crc != entry.payload_crc {
                     return Err(Error::unavailable(
@@ -202,8 +202,8 @@ impl Engine {
                 }
                 self.store(group, key, entry.meta, payload, tail, Replaced::In(entry.segment))
             }
-            Known::Lost(loss) => self.lose(group, key, *loss),
-            Known::Absent | Known::Unknown => Ok(()),
+            ShardState::Lost(loss) => self.lose(group, key, *loss),
+            ShardState::Absent | ShardState::Unknown => Ok(()),
         }
     }
 
@@ -227,7 +227,7 @@ impl Engine {
             return Err(Error::unavailable("a shard was damaged in transit: send it again"));
         }
         let known = group.change.known(&key)?;
-        if let Known::Stored(old) = known {
+        if let ShardState::Stored(old) = known {
             let same = old.meta == meta
                 && old.payload_size as usize == payload.len()
                 && old.payload_crc == tail.payload_crc;
@@ -268,12 +268,12 @@ impl Engine {
 
     /// Records a lost shard. The loss names the segment with its record or previous tombstone.
     fn lose(&self, group: &mut Group, key: ShardKey, Loss { meta, segment }: Loss) -> Result<()> {
-        self.note(group, key, Content::Lost(meta), Replaced::In(segment));
+        self.append_marker(group, key, Content::Lost(meta), Replaced::In(segment));
         group.change.lose(key, Loss { meta, segment: self.active.number })
     }
 
     /// Appends a record without a payload.
-    fn note(&self, group: &mut Group, key: ShardKey, content: Content, replaces: Replaced) {
+    fn append_marker(&self, group: &mut Group, key: ShardKey, content: Content, replaces: Replaced) {
         self.append(group, key, content, &Bytes::new(), record::tail(&[]), replaces);
     }
 
@@ -288,7 +288,7 @@ impl Engine {
         replaces: Replaced,
     ) -> Header {
         let offset = |offset: u64| {
-            u32::try_from(offset).expect("a batch passes SEGMENT_SIZE_MAX by far less than 3 GiB")
+            u32::try_from(offset).expect("a batch exceeds SEGMENT_SIZE_MAX by far less than 3 GiB")
         };
         let header = Header {
             key,
@@ -333,9 +333,9 @@ impl Engine {
     }
 
     /// Handles a failure and returns the error for the waiters.
-    fn settle(&mut self, fault: Fault) -> Error {
+    fn handle_fault(&mut self, fault: Fault) -> Error {
         let is_sync = matches!(fault, Fault::Sync(_));
-        match fault.meaning(&self.shared.root) {
+        match fault.consequence(&self.shared.root) {
             Consequence::Answer(error) => error,
             Consequence::Final(what, error) => self.shared.fail(what, &error),
             // The appended records stay durable but unacknowledged. No later batch can move the checkpoint

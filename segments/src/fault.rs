@@ -37,7 +37,7 @@ pub(crate) enum Consequence {
 }
 
 impl Fault {
-    pub(crate) fn meaning(self, root: &std::path::Path) -> Consequence {
+    pub(crate) fn consequence(self, root: &std::path::Path) -> Consequence {
         let (what, error) = match self {
             Fault::Write(error) => ("a write failed", error),
             Fault::Sync(error) => ("a sync failed", error),
@@ -66,18 +66,18 @@ mod tests {
     #[test]
     fn only_media_errors_stop_writes() {
         let io = |kind: io::ErrorKind| io::Error::from(kind);
-        let kind = |fault: Fault| match fault.meaning(std::path::Path::new("/disk")) {
+        let kind = |fault: Fault| match fault.consequence(std::path::Path::new("/disk")) {
             Consequence::Final(..) => "final",
             Consequence::Transient { answer, .. } => {
                 assert_eq!(answer.kind(), types::ErrorKind::Busy);
-                "passing"
+                "transient"
             }
             Consequence::IndexLost(_) => "index",
             Consequence::Answer(_) => "answer",
         };
-        assert_eq!(kind(Fault::Write(io(io::ErrorKind::StorageFull))), "passing");
-        assert_eq!(kind(Fault::Sync(io(io::ErrorKind::OutOfMemory))), "passing");
-        assert_eq!(kind(Fault::Write(io(io::ErrorKind::Interrupted))), "passing");
+        assert_eq!(kind(Fault::Write(io(io::ErrorKind::StorageFull))), "transient");
+        assert_eq!(kind(Fault::Sync(io(io::ErrorKind::OutOfMemory))), "transient");
+        assert_eq!(kind(Fault::Write(io(io::ErrorKind::Interrupted))), "transient");
         assert_eq!(kind(Fault::Write(io::Error::other("anything"))), "final");
         assert_eq!(kind(Fault::Sync(io(io::ErrorKind::ReadOnlyFilesystem))), "final");
         assert_eq!(kind(Fault::Index(Error::corrupt("rot"))), "index");

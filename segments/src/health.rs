@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use env::time::{self, Duration, Instant};
 
-use crate::limits::{DISK_AVERAGE_PART, DISK_PEER_COUNT_MIN, DISK_SLOW_FACTOR, DISK_SLOW_MICROS_MIN};
+use crate::limits::{DISK_AVERAGE_DIVISOR, DISK_PEER_COUNT_MIN, DISK_SLOW_FACTOR, DISK_SLOW_MICROS_MIN};
 
 /// Error counts since the disk was opened.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -44,7 +44,7 @@ pub(crate) enum Kind {
     /// Makes something durable.
     Sync,
     /// A background sync. No client waits for it, so it is excluded from the latency average.
-    Upkeep,
+    Maintenance,
 }
 
 /// Statistics since the disk was opened.
@@ -113,17 +113,17 @@ impl Drop for Operation {
         let average = match self.kind {
             Kind::Read => &self.health.read_micros,
             Kind::Sync => &self.health.sync_micros,
-            Kind::Upkeep => return,
+            Kind::Maintenance => return,
         };
-        let _ = average.fetch_update(Relaxed, Relaxed, |old| Some(moved(old, micros)));
+        let _ = average.fetch_update(Relaxed, Relaxed, |old| Some(updated_average(old, micros)));
     }
 }
 
 /// Updates a moving average with one more sample.
-fn moved(average: u64, value: u64) -> u64 {
+fn updated_average(average: u64, value: u64) -> u64 {
     match average {
         0 => value,
-        _ => average - average / DISK_AVERAGE_PART + (value / DISK_AVERAGE_PART).max(1),
+        _ => average - average / DISK_AVERAGE_DIVISOR + (value / DISK_AVERAGE_DIVISOR).max(1),
     }
 }
 
@@ -153,7 +153,7 @@ mod tests {
 
     #[test]
     fn the_average_follows_its_samples() {
-        let after = |values: &[u64]| values.iter().fold(0, |average, value| moved(average, *value));
+        let after = |values: &[u64]| values.iter().fold(0, |average, value| updated_average(average, *value));
         assert_eq!(after(&[]), 0);
         assert_eq!(after(&[800]), 800);
         assert_eq!(after(&[800, 1600]), 900);

@@ -19,7 +19,7 @@ use kv::Kv;
 use types::{Error, ErrorKind, Result};
 
 pub(crate) use change::IndexChange;
-pub(crate) use row::{Entry, Known, Loss, Totals, Usage};
+pub(crate) use row::{Entry, Loss, ShardState, Totals, Usage};
 pub(crate) use tables::{Damage, Tables};
 
 /// Opens the store of an index in a directory.
@@ -127,8 +127,8 @@ impl ShardIndex {
 }
 
 /// The error returned while the index is incomplete.
-pub(crate) fn not_known() -> Error {
-    Error::unavailable("the index of this disk is being rebuilt; ask another disk, or again later")
+pub(crate) fn index_unavailable() -> Error {
+    Error::unavailable("the index of this disk is being rebuilt; ask another disk, or try again later")
 }
 
 /// Name of a disk's first index directory. Later ones append a number.

@@ -12,7 +12,7 @@ mod background;
 mod change;
 mod committer;
 mod compact;
-mod emptying;
+mod compaction_state;
 mod engine;
 mod fault;
 mod files;

@@ -30,7 +30,7 @@ pub const DISK_SLOW_MICROS_MIN: u64 = 50_000;
 /// Minimum number of peers needed to judge a disk slow.
 pub const DISK_PEER_COUNT_MIN: usize = 2;
 /// The newest sample has weight 1/N in the moving average.
-pub const DISK_AVERAGE_PART: u64 = 8;
+pub const DISK_AVERAGE_DIVISOR: u64 = 8;
 /// Bytes that scrub evicts from the page cache at a time, ahead of verifying them.
 pub const SCRUB_WINDOW_SIZE: u64 = 4 * MIB as u64;
 /// Maximum number of lost shards one scrub step reports; the next step resumes there.
@@ -48,13 +48,13 @@ pub const DISK_REPAIR_FULL_PERCENT: u64 = 98;
 /// Compaction leaves 1/N of a disk free, because the index must be written before a segment can be deleted.
 pub const DISK_INDEX_RESERVE_DIVISOR: u64 = 256;
 /// Bytes that compaction queues at a time: a fraction of a group commit, to leave capacity for other writers.
-pub const COMPACT_PORTION_SIZE: u64 = 4 * MIB as u64;
+pub const COMPACT_BATCH_SIZE: u64 = 4 * MIB as u64;
 /// Maximum number of changes that compaction queues at a time.
-pub const COMPACT_PORTION_COUNT: usize = 1024;
+pub const COMPACT_BATCH_COUNT: usize = 1024;
 /// Maximum number of segments freed per compaction step; each costs an index flush.
 pub const COMPACT_FREED_COUNT_MAX: usize = 64;
 /// Preallocation takes at most 1/N of the free space.
-pub const DISK_RESERVE_AHEAD_PART: u64 = 64;
+pub const DISK_PREALLOCATION_DIVISOR: u64 = 64;
 /// A disk counts as failed while an operation has been pending for longer than this.
 pub const DISK_HANG_MAX: Duration = Duration::from_secs(10);
 /// Skip the free-space query once an operation has been pending this long, since it could hang too.
@@ -68,8 +68,8 @@ pub const DISK_QUEUE_RETRY_MS: u32 = 100;
 
 const _: () = assert!(ms(DISK_READ_TIMEOUT) < ms(DISK_HANG_MAX));
 const _: () = assert!(GROUP_COMMIT_SIZE_MAX as u64 <= SEGMENT_SIZE_MAX);
-const _: () = assert!(COMPACT_PORTION_SIZE * 2 <= GROUP_COMMIT_SIZE_MAX as u64);
-const _: () = assert!(COMPACT_PORTION_COUNT * 2 <= DISK_QUEUE_COUNT_MAX);
+const _: () = assert!(COMPACT_BATCH_SIZE * 2 <= GROUP_COMMIT_SIZE_MAX as u64);
+const _: () = assert!(COMPACT_BATCH_COUNT * 2 <= DISK_QUEUE_COUNT_MAX);
 const _: () = assert!(DISK_BACKFILL_FULL_PERCENT < DISK_FULL_PERCENT);
 const _: () = assert!(DISK_FULL_PERCENT < DISK_REPAIR_FULL_PERCENT && DISK_REPAIR_FULL_PERCENT < 100);
 

@@ -13,7 +13,7 @@ use env::disk::Cause;
 use proto::block::ShardKey;
 use types::{Error, Result};
 
-use crate::index::{Entry, Known, not_known};
+use crate::index::{Entry, ShardState, index_unavailable};
 use crate::limits::RECORD_BLOCK_SIZE;
 use crate::record::{self, Blocks, HEADER_SIZE, Header};
 use crate::shared::Shared;
@@ -73,7 +73,9 @@ fn open(shared: &Shared, key: &ShardKey, entry: &Entry) -> Result<Arc<dyn File>>
             shared.health.count(|count| count.unreadable += 1);
             corrupt(key, entry, "the segment cannot be opened")
         }
-        _ if error.kind() == io::ErrorKind::NotFound && superblock::is_there(&*shared.disk, &shared.root) => {
+        _ if error.kind() == io::ErrorKind::NotFound
+            && superblock::is_present(&*shared.disk, &shared.root) =>
+        {
             missing(shared, key, entry, "the segment is gone")
         }
         _ => unavailable(shared, &error),
@@ -83,11 +85,11 @@ fn open(shared: &Shared, key: &ShardKey, entry: &Entry) -> Result<Arc<dyn File>>
 /// The error for a missing record: lost, unless the index has changed meanwhile.
 fn missing(shared: &Shared, key: &ShardKey, entry: &Entry, flaw: &str) -> Error {
     match shared.known(key) {
-        Ok(Known::Stored(now)) if now == *entry => {
+        Ok(ShardState::Stored(now)) if now == *entry => {
             shared.health.count(|count| count.damaged += 1);
             corrupt(key, entry, flaw)
         }
-        Ok(Known::Unknown) => not_known(),
+        Ok(ShardState::Unknown) => index_unavailable(),
         Ok(_) => Error::conflict("the shard has moved: look it up again"),
         Err(error) => error,
     }

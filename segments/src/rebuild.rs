@@ -14,7 +14,7 @@ use proto::block::ShardKey;
 use types::{Error, Result};
 
 use crate::engine::Engine;
-use crate::index::{IndexChange, Known, Mode, Tables, Totals, Usage, tables};
+use crate::index::{IndexChange, Mode, ShardState, Tables, Totals, Usage, tables};
 use crate::limits::REBUILD_RUN_COUNT;
 use crate::record::{Content, Header, Replaced};
 use crate::records;
@@ -24,7 +24,7 @@ use crate::shared::Shared;
 
 /// Rebuilds a lost or incomplete index. A no-op for a good one.
 pub(crate) fn restore(shared: &Shared, engine: &Mutex<Engine>) -> Result<()> {
-    let lock = || engine.lock().expect("a job that panicked ended the disk");
+    let lock = || engine.lock().expect("a panicking job poisoned the disk's engine");
     if shared.index.mode() == Mode::Lost {
         lock().begin_rebuild()?;
     }
@@ -56,7 +56,7 @@ struct Rebuild<'a> {
     shared: &'a Shared,
     tables: &'a Tables,
     /// Record states since the last flush, in order.
-    run: Vec<(ShardKey, Known)>,
+    run: Vec<(ShardKey, ShardState)>,
     /// Compaction tombstones since the last flush.
     outdated: Vec<(ShardKey, Replaced)>,
     /// A loss has been seen, so rows in the lost table may need deleting.
@@ -68,7 +68,7 @@ impl Rebuild<'_> {
     fn segment(&mut self, number: u32) -> Result<u64> {
         let file = match self.shared.files.get(number) {
             Err(error) if Cause::of(&error) == Cause::Medium => {
-                self.note(number, 0, u64::MAX, "it cannot be opened")?;
+                self.report_bad(number, 0, u64::MAX, "it cannot be opened")?;
                 return Ok(SEGMENT_HEADER_SIZE + 1); // Assume that it is not empty.
             }
             opened => opened?,
@@ -91,9 +91,9 @@ impl Rebuild<'_> {
     }
 
     fn record(&mut self, number: u32, header: &Header) -> Result<()> {
-        match Known::of(header, number) {
+        match ShardState::of(header, number) {
             Some(known) => {
-                self.has_lost |= matches!(known, Known::Lost(_));
+                self.has_lost |= matches!(known, ShardState::Lost(_));
                 self.run.push((header.key, known));
             }
             None => self.outdated.push((header.key, header.replaces)),
@@ -104,14 +104,14 @@ impl Rebuild<'_> {
     /// Without the index, a torn tail cannot be told from acknowledged data, so it is kept and counted as
     /// damage.
     fn bad(&mut self, number: u32, bad: &Bad) -> Result<()> {
-        self.note(number, bad.offset, bad.size, bad.flaw)?;
+        self.report_bad(number, bad.offset, bad.size, bad.flaw)?;
         match bad.header {
             Some(header) if self.has_copy(&header)? => Ok(()),
             Some(header) => {
                 // A tombstone needs only its header.
                 let content = match header.content {
                     Content::Shard(meta) => Content::Lost(meta),
-                    note => note,
+                    tombstone => tombstone,
                 };
                 self.record(number, &Header { content, ..header })
             }
@@ -126,12 +126,12 @@ impl Rebuild<'_> {
             Some((_, known)) => *known,
             None => self.tables.known(&header.key)?,
         };
-        Ok(matches!(known, Known::Stored(entry) if entry.is_copy(header)))
+        Ok(matches!(known, ShardState::Stored(entry) if entry.is_copy(header)))
     }
 
-    fn note(&mut self, number: u32, offset: u64, size: u64, flaw: &str) -> Result<()> {
+    fn report_bad(&mut self, number: u32, offset: u64, size: u64, flaw: &str) -> Result<()> {
         self.shared.report_damage(number, offset, size, flaw);
-        self.tables.note_damage(number, offset, size)
+        self.tables.record_damage(number, offset, size)
     }
 
     /// Flushes the run, then applies its compaction tombstones, which can refer only to earlier records.
@@ -139,7 +139,7 @@ impl Rebuild<'_> {
         self.write_run()?;
         for (key, replaced) in std::mem::take(&mut self.outdated) {
             if self.tables.known(&key)?.is_replaced(replaced) {
-                self.run.push((key, Known::Absent));
+                self.run.push((key, ShardState::Absent));
             }
         }
         self.write_run()
@@ -158,7 +158,7 @@ impl Rebuild<'_> {
         self.tables.ingest(batch)
     }
 
-    fn last_of_each(&self) -> impl Iterator<Item = &(ShardKey, Known)> {
+    fn last_of_each(&self) -> impl Iterator<Item = &(ShardKey, ShardState)> {
         let rows = self.run.iter().enumerate();
         let is_last = |index: usize, key| self.run.get(index + 1).is_none_or(|(next, _)| next != key);
         rows.filter(move |(index, (key, _))| is_last(*index, key)).map(|(_, row)| row)

@@ -27,7 +27,7 @@ const KIND_OUTDATED: u8 = 5;
 const FLAG_COMPRESSED: u8 = 1;
 const FLAG_UP_TO: u8 = 2;
 
-/// Offsets take 32 bits: a group commit may pass the size at which a segment is sealed, but not by this much.
+/// Offsets take 32 bits: a group commit may exceed the size at which a segment is sealed, but not by this much.
 const _: () = assert!(SEGMENT_SIZE_MAX <= 1 << 31);
 
 /// The segment a record belongs to.
@@ -191,7 +191,7 @@ impl Header {
             return Err("the record has another version");
         }
         if bytes[88..96] != segment_id.disk || number(72) != segment_id.segment || number(76) != offset {
-            return Err("the record was written for another place");
+            return Err("the record was written for another location");
         }
         let layout = match number(12) {
             0 => Layout::Replica,
@@ -227,11 +227,11 @@ impl Header {
         };
         let payload_size = number(64);
         let has_payload = matches!(content, Content::Shard(_));
-        let says_nothing = content == Content::Outdated && replaces == Replaced::Nothing;
+        let has_no_target = content == Content::Outdated && replaces == Replaced::Nothing;
         if payload_size as usize > SEALED_SIZE_MAX
             || has_payload != (payload_size > 0)
             || number(80) > offset
-            || says_nothing
+            || has_no_target
         {
             return Err("the header contradicts itself");
         }
@@ -290,7 +290,7 @@ pub(crate) fn tail(payload: &[u8]) -> Tail {
     bytes.extend_from_slice(&payload_crc.to_le_bytes());
     bytes.extend_from_slice(&size.to_le_bytes());
     bytes.extend_from_slice(&TRAILER_MAGIC);
-    assert!(bytes.len() <= tail_size(payload.len()), "what follows is padding, never a cut");
+    assert!(bytes.len() <= tail_size(payload.len()), "the resize only pads and never truncates");
     bytes.resize(tail_size(payload.len()), 0);
     Tail { bytes, payload_crc }
 }

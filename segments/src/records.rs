@@ -12,7 +12,7 @@ use types::Result;
 
 use crate::segment::footer::{self, Footer};
 use crate::segment::walk::{Step, Walk};
-use crate::segment::{self, Opening};
+use crate::segment::{self, SegmentHeader};
 use crate::shared::Shared;
 
 /// The extent of a segment's records.
@@ -80,8 +80,8 @@ fn end_of(shared: &Shared, number: u32) -> io::Result<Option<u64>> {
         }
         opened => opened?,
     };
-    Ok(match segment::opening(&*file, shared.superblock().uuid, next)? {
-        Opening::Good(Some(ended)) if ended.segment == number => Some(ended.end.into()),
+    Ok(match segment::read_header(&*file, shared.superblock().uuid, next)? {
+        SegmentHeader::Good(Some(previous)) if previous.segment == number => Some(previous.end.into()),
         _ => None,
     })
 }

@@ -11,7 +11,7 @@ use crate::active::Active;
 use crate::holes::Holes;
 use crate::index::Mode;
 use crate::replay::{Replay, Writable};
-use crate::segment::{self, Ended, Opening, SEGMENT_HEADER_SIZE, footer};
+use crate::segment::{self, SEGMENT_HEADER_SIZE, SegmentEnd, SegmentHeader, footer};
 use crate::shared::Shared;
 
 /// The position up to which the index is complete.
@@ -24,18 +24,18 @@ struct Position {
 /// Completes the index, or begins a new one, and returns the segment to write.
 pub(crate) fn recover(shared: &Shared) -> Result<Active> {
     let numbers = usable_segments(shared)?;
-    keep_names(shared);
+    sync_segment_dir(shared);
     let mut holes = Holes::default();
     let known = known_position(shared, &mut holes);
     let completed =
-        known.and_then(|known| known.map(|known| complete(shared, &numbers, known, holes)).transpose());
+        known.and_then(|known| known.map(|known| catch_up(shared, &numbers, known, holes)).transpose());
     let active = match completed {
         Ok(Some(active)) => active,
-        Ok(None) => begin(shared, &numbers)?,
+        Ok(None) => start_without_index(shared, &numbers)?,
         Err(error) if error.kind() == ErrorKind::Corrupt => {
             shared.lose_index(&shared.index.tables(), &error);
             shared.index.replace(&*shared.disk, &shared.root, 0)?;
-            begin(shared, &usable_segments(shared)?)?
+            start_without_index(shared, &usable_segments(shared)?)?
         }
         Err(error) => return Err(error),
     };
@@ -46,7 +46,7 @@ pub(crate) fn recover(shared: &Shared) -> Result<Active> {
 
 /// Starts without an index. Existing data is unknown until the background rebuild completes; new writes go to
 /// a new segment.
-fn begin(shared: &Shared, numbers: &[u32]) -> Result<Active> {
+fn start_without_index(shared: &Shared, numbers: &[u32]) -> Result<Active> {
     let tables = shared.index.tables();
     let cleared = tables.clear();
     let is_read_only = shared.is_read_only();
@@ -80,13 +80,13 @@ fn empty_segment(shared: &Shared, numbers: &[u32]) -> Result<Option<Writable>> {
         Err(error) if Cause::of(&error) == Cause::Medium => return Ok(None),
         opened => opened?,
     };
-    let opening = segment::opening(&*file, shared.superblock().uuid, last)?;
-    let is_empty = matches!(opening, Opening::Good(_)) && file.len()? == SEGMENT_HEADER_SIZE;
+    let header = segment::read_header(&*file, shared.superblock().uuid, last)?;
+    let is_empty = matches!(header, SegmentHeader::Good(_)) && file.len()? == SEGMENT_HEADER_SIZE;
     Ok(is_empty.then_some((last, SEGMENT_HEADER_SIZE)))
 }
 
 /// Replays the records written after the checkpoint.
-fn complete(shared: &Shared, numbers: &[u32], known: Position, holes: Holes) -> Result<Active> {
+fn catch_up(shared: &Shared, numbers: &[u32], known: Position, holes: Holes) -> Result<Active> {
     shared.index.set_mode(Mode::Ready);
     let tables = shared.index.tables();
     shared.status().damage = tables.damage()?;
@@ -139,7 +139,7 @@ fn continue_writing(
         None => shared.disk.metadata(&path(last))?.size,
     };
     let end = u32::try_from(end).unwrap_or(u32::MAX);
-    Ok(Active::create(shared, known.max(last) + 1, Some(Ended { segment: last, end }))?)
+    Ok(Active::create(shared, known.max(last) + 1, Some(SegmentEnd { segment: last, end }))?)
 }
 
 /// Syncs a segment, since a killed process may have left data only in the page cache. Returns false if the
@@ -158,7 +158,7 @@ fn is_durable(shared: &Shared, number: u32) -> bool {
 }
 
 /// Syncs the directory, in case a killed process created the last segment without doing so.
-fn keep_names(shared: &Shared) {
+fn sync_segment_dir(shared: &Shared) {
     if !shared.is_read_only()
         && let Err(error) = shared.disk.sync_dir(&segment::directory(&shared.root))
     {
@@ -187,8 +187,8 @@ fn usable_segments(shared: &Shared) -> Result<Vec<u32>> {
             Err(error) if Cause::of(&error) == Cause::Medium => false,
             opened => {
                 let file = opened?;
-                let opening = segment::opening(&*file, shared.superblock().uuid, last)?;
-                opening == Opening::Other && file.len()? <= SEGMENT_HEADER_SIZE
+                let header = segment::read_header(&*file, shared.superblock().uuid, last)?;
+                header == SegmentHeader::Invalid && file.len()? <= SEGMENT_HEADER_SIZE
             }
         };
         if is_left_over && !shared.is_read_only() {

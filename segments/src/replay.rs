@@ -12,7 +12,7 @@ use env::disk::Cause;
 use types::{Error, Result};
 
 use crate::holes::Holes;
-use crate::index::{IndexChange, Known, Loss, Usage};
+use crate::index::{IndexChange, Loss, ShardState, Usage};
 use crate::limits::SEGMENT_MISSING_COUNT_MAX;
 use crate::record::{Content, Header};
 use crate::records;
@@ -38,7 +38,7 @@ pub(crate) struct Replay<'a> {
 }
 
 /// The result of replaying a segment.
-struct Followed {
+struct ReplayOutcome {
     /// The end of the last good record.
     end: u64,
     is_intact: bool,
@@ -52,19 +52,17 @@ impl Replay<'_> {
         let segments: BTreeMap<u32, Usage> = self.shared.index.tables().segments()?;
         if !segments.contains_key(&known) {
             return Err(Error::corrupt(format!(
-                "the index knows nothing of segment {known}, which it ends in"
+                "the index has no row for segment {known}, which holds its checkpoint"
             )));
         }
         let needed =
-            segments.iter().filter(|(_, usage)| **usage != Usage::GIVEN_UP).map(|(number, _)| *number);
+            segments.iter().filter(|(_, usage)| **usage != Usage::RETIRED).map(|(number, _)| *number);
         let later =
             (known..self.last).map(|before| before + 1).filter(|number| !segments.contains_key(number));
         for number in needed.chain(later).filter(|number| numbers.binary_search(number).is_err()) {
             self.missing.push(number);
             if self.missing.len() > SEGMENT_MISSING_COUNT_MAX {
-                return Err(Error::corrupt(format!(
-                    "more segments are gone before {number} than there were"
-                )));
+                return Err(Error::corrupt(format!("implausibly many segments are missing before {number}")));
             }
         }
         for number in &self.missing {
@@ -86,46 +84,46 @@ impl Replay<'_> {
             opened => opened?,
         };
         // If the sync failed, the last batch may have been acknowledged, so keep and report it.
-        let cuts = number == self.last && self.is_durable;
-        let mut followed = Followed { end: offset, is_intact: true, torn_at: None };
+        let may_truncate = number == self.last && self.is_durable;
+        let mut outcome = ReplayOutcome { end: offset, is_intact: true, torn_at: None };
         let shared = self.shared;
         let mut change = shared.change();
         let visited = records::visit(shared, number, &*file, offset, &mut |step| {
             match step {
                 Step::Record(header) => {
                     apply_record(&mut change, &header, number)?;
-                    followed.end = header.end();
+                    outcome.end = header.end();
                 }
-                Step::Bad(bad) if bad.may_be_torn && cuts => {
-                    followed.torn_at = Some(bad.offset);
+                Step::Bad(bad) if bad.may_be_torn && may_truncate => {
+                    outcome.torn_at = Some(bad.offset);
                     return Ok(ControlFlow::Break(()));
                 }
                 Step::Bad(bad) => {
                     self.lose(&mut change, number, &bad)?;
-                    followed.end = bad.offset + bad.size;
-                    followed.is_intact = false;
+                    outcome.end = bad.offset + bad.size;
+                    outcome.is_intact = false;
                 }
             }
             if change.len() >= BATCH_COUNT_MAX {
                 let full = std::mem::replace(&mut change, shared.change());
-                self.commit(full, number, followed.end)?;
+                self.commit(full, number, outcome.end)?;
                 change = shared.change();
             }
             Ok(ControlFlow::Continue(()))
         })?;
-        self.commit(change, number, followed.end)?;
+        self.commit(change, number, outcome.end)?;
         let is_last = number == self.last && !visited.has_footer;
-        if !is_last || !followed.is_intact || visited.end < offset {
+        if !is_last || !outcome.is_intact || visited.end < offset {
             return Ok(None);
         }
-        if let Some(torn) = followed.torn_at {
-            tracing::info!("segment {number}: a crash tore the last batch; it is cut at {torn}");
-            self.cut(number, torn)?;
+        if let Some(torn) = outcome.torn_at {
+            tracing::info!("segment {number}: a crash tore the last batch; truncating it at {torn}");
+            self.truncate(number, torn)?;
         }
-        Ok(Some((number, followed.end)))
+        Ok(Some((number, outcome.end)))
     }
 
-    fn cut(&self, number: u32, at: u64) -> Result<()> {
+    fn truncate(&self, number: u32, at: u64) -> Result<()> {
         let file = self.shared.disk.open(&segment::path(&self.shared.root, number), OpenMode::ReadWrite)?;
         file.set_len(at)?;
         Ok(file.sync_data()?)
@@ -141,7 +139,9 @@ impl Replay<'_> {
         let known = bad.header.map(|header| change.known(&header.key)).transpose()?;
         match bad.header {
             // The damaged record was a copy, and the original still exists.
-            Some(header) if matches!(known, Some(Known::Stored(entry)) if entry.is_copy(&header)) => Ok(()),
+            Some(header) if matches!(known, Some(ShardState::Stored(entry)) if entry.is_copy(&header)) => {
+                Ok(())
+            }
             Some(Header { key, content: Content::Shard(meta), .. }) => {
                 change.lose(key, Loss { meta, segment: number })
             }
@@ -189,7 +189,7 @@ impl Replay<'_> {
 }
 
 fn apply_record(change: &mut IndexChange, header: &Header, segment: u32) -> Result<()> {
-    match Known::of(header, segment) {
+    match ShardState::of(header, segment) {
         Some(known) => change.set(header.key, known),
         None if change.known(&header.key)?.is_replaced(header.replaces) => change.delete(header.key),
         None => Ok(()),

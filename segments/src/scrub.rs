@@ -22,15 +22,15 @@ use crate::shared::Shared;
 
 /// The result of one step.
 #[derive(Debug)]
-pub(crate) struct Stepped {
+pub(crate) struct ScrubStep {
     pub(crate) progress: ScrubProgress,
     /// Must be committed before the progress is saved.
     pub(crate) losses: Vec<Change>,
 }
 
 /// Reads the next records, up to about `budget` bytes, from the medium.
-pub(crate) fn step(shared: &Shared, now: Millis, budget: u64) -> Result<Stepped> {
-    let mut progress = shared.ask(|tables| tables.scrub_progress())?;
+pub(crate) fn step(shared: &Shared, now: Millis, budget: u64) -> Result<ScrubStep> {
+    let mut progress = shared.query_index(|tables| tables.scrub_progress())?;
     let numbers = segment::list(&*shared.disk, &shared.root)?;
     let (last, written) = shared.frontier();
     let mut scrub = Scrub { shared, left: budget, losses: Vec::new() };
@@ -42,13 +42,13 @@ pub(crate) fn step(shared: &Shared, now: Millis, budget: u64) -> Result<Stepped>
         progress.offset = progress.offset.max(SEGMENT_HEADER_SIZE);
         let is_last = number == last;
         if !scrub.segment(number, is_last.then_some(written), &mut progress)? {
-            return Ok(Stepped { progress, losses: scrub.losses });
+            return Ok(ScrubStep { progress, losses: scrub.losses });
         }
         (progress.segment, progress.offset) = (number + 1, 0);
     }
     let passes = progress.passes + 1;
     let done = ScrubProgress { segment: 0, offset: 0, passes, last_pass: Some(now), ..progress };
-    Ok(Stepped { progress: done, losses: scrub.losses })
+    Ok(ScrubStep { progress: done, losses: scrub.losses })
 }
 
 /// The initial progress of the next pass.
@@ -130,12 +130,12 @@ impl Scrub<'_> {
     ) -> Result<()> {
         let shared = self.shared;
         progress.found += 1;
-        let is_known = shared.ask(|tables| tables.is_quarantined(number, offset))?;
+        let is_known = shared.query_index(|tables| tables.is_quarantined(number, offset))?;
         let lost = self.entries(number, offset, size, header)?;
         if !is_known && lost.is_empty() {
             // A dead record, but still a sign of a failing disk.
             shared.report_damage(number, offset, size, "found by scrubbing; not in use");
-            shared.ask(|tables| tables.note_damage(number, offset, size))?;
+            shared.query_index(|tables| tables.record_damage(number, offset, size))?;
             shared.status().damage.quarantined += 1;
         }
         self.losses.extend(lost.into_iter().map(|(key, entry)| Change::Quarantine { key, entry }));
@@ -153,7 +153,7 @@ impl Scrub<'_> {
         let is_there = move |entry: &Entry| {
             entry.segment == number && (offset..offset.saturating_add(size)).contains(&entry.offset.into())
         };
-        self.shared.ask(|tables| match header {
+        self.shared.query_index(|tables| match header {
             Some(Header { key, content: Content::Shard(_), .. }) => {
                 let found = tables.entry(&key)?.filter(is_there);
                 Ok(found.map(|entry| (key, entry)).into_iter().collect())

@@ -10,7 +10,7 @@ use env::OpenMode;
 use env::disk::Cause;
 use tracing::warn;
 
-use crate::segment::{self, Opening, SEGMENT_HEADER_SIZE, footer, walk};
+use crate::segment::{self, SEGMENT_HEADER_SIZE, SegmentHeader, footer, walk};
 use crate::shared::Shared;
 use crate::space::{self, Purpose};
 
@@ -43,11 +43,11 @@ pub(crate) fn seal_all(shared: &Shared) {
         }
     });
     let Err(Failure { error, is_write }) = sealed else { return };
-    shared.unsealed().rests = true;
+    shared.unsealed().is_paused = true;
     if is_write && matches!(Cause::of(&error), Cause::Medium | Cause::Device) {
         shared.fail("a segment could not be sealed", &error.into());
     } else {
-        warn!("disk {}: a segment is sealed later: {error}", shared.root.display());
+        warn!("disk {}: sealing a segment failed and will be retried: {error}", shared.root.display());
     }
 }
 
@@ -58,7 +58,7 @@ fn seal_old(shared: &Shared) -> Result<(), Failure> {
         return Ok(());
     }
     let numbers = segment::list(&*shared.disk, &shared.root)?;
-    let from = shared.ask(|tables| tables.sealed_before()).unwrap_or(0);
+    let from = shared.query_index(|tables| tables.sealed_before()).unwrap_or(0);
     for pair in numbers.windows(2).filter(|pair| (from..until).contains(&pair[0]) && pair[0] + 1 == pair[1]) {
         let number = pair[0];
         let file = match shared.files.get(number) {
@@ -68,15 +68,15 @@ fn seal_old(shared: &Shared) -> Result<(), Failure> {
         if footer::read(&*file, shared.segment_id(number))?.is_some() {
             continue;
         }
-        let next = segment::opening(&*shared.files.get(pair[1])?, shared.superblock().uuid, pair[1])?;
-        if let Opening::Good(Some(ended)) = next
-            && ended.segment == number
+        let next = segment::read_header(&*shared.files.get(pair[1])?, shared.superblock().uuid, pair[1])?;
+        if let SegmentHeader::Good(Some(previous)) = next
+            && previous.segment == number
         {
-            seal(shared, number, ended.end.into(), None)?;
+            seal(shared, number, previous.end.into(), None)?;
         }
     }
     // On failure, the next start merely checks them again.
-    let _ = shared.ask(|tables| tables.set_sealed_before(until));
+    let _ = shared.query_index(|tables| tables.set_sealed_before(until));
     Ok(())
 }
 
@@ -95,7 +95,7 @@ fn seal(shared: &Shared, number: u32, end: u64, headers: Option<&[u8]>) -> Resul
             None => return Ok(()),
         },
     };
-    let headers = headers.or(read.as_deref()).expect("one of the two");
+    let headers = headers.or(read.as_deref()).expect("the headers were either given or read");
     // On a full disk, leave the remaining space to compaction; a footer can wait.
     let space = shared.disk.space(&shared.root)?;
     if !space::has_space(space, footer::size(headers), Purpose::Repair) {

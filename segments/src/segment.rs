@@ -41,7 +41,7 @@ pub(crate) fn list(disk: &dyn Disk, root: &Path) -> io::Result<Vec<u32>> {
 
 /// The end of a segment's records. Everything before it was durable when the next segment was created.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Ended {
+pub(crate) struct SegmentEnd {
     pub(crate) segment: u32,
     pub(crate) end: u32,
 }
@@ -53,7 +53,7 @@ pub(crate) fn create(
     root: &Path,
     uuid: DiskUuid,
     number: u32,
-    before: Option<Ended>,
+    before: Option<SegmentEnd>,
 ) -> io::Result<Arc<dyn File>> {
     let path = path(root, number);
     let file = match disk.open(&path, OpenMode::CreateNew) {
@@ -77,8 +77,8 @@ pub(crate) fn create(
     }
 }
 
-fn header_bytes(uuid: DiskUuid, number: u32, before: Option<Ended>) -> Vec<u8> {
-    let Ended { segment, end } = before.unwrap_or(Ended { segment: 0, end: 0 });
+fn header_bytes(uuid: DiskUuid, number: u32, before: Option<SegmentEnd>) -> Vec<u8> {
+    let SegmentEnd { segment, end } = before.unwrap_or(SegmentEnd { segment: 0, end: 0 });
     let mut bytes = Vec::with_capacity(HEADER_BLOCK_SIZE);
     bytes.extend_from_slice(&MAGIC);
     bytes.extend_from_slice(&VERSION.to_le_bytes());
@@ -93,35 +93,35 @@ fn header_bytes(uuid: DiskUuid, number: u32, before: Option<Ended>) -> Vec<u8> {
 
 /// The result of reading a segment header.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Opening {
+pub(crate) enum SegmentHeader {
     /// Valid, with the previous segment's end.
-    Good(Option<Ended>),
+    Good(Option<SegmentEnd>),
     /// Invalid or truncated.
-    Other,
+    Invalid,
     /// The read failed with a media error.
     Unreadable,
 }
 
 /// Reads the header. Returns only non-media errors.
-pub(crate) fn opening(file: &dyn File, uuid: DiskUuid, number: u32) -> io::Result<Opening> {
+pub(crate) fn read_header(file: &dyn File, uuid: DiskUuid, number: u32) -> io::Result<SegmentHeader> {
     let mut bytes = [0; USED_SIZE];
     match read_twice(file, &mut bytes, 0)? {
-        Bytes::Read => {}
-        Bytes::Missing => return Ok(Opening::Other),
-        Bytes::Unreadable => return Ok(Opening::Unreadable),
+        ReadOutcome::Read => {}
+        ReadOutcome::Missing => return Ok(SegmentHeader::Invalid),
+        ReadOutcome::Unreadable => return Ok(SegmentHeader::Unreadable),
     }
     let word = |at: usize| u32::from_le_bytes(bytes[at..at + 4].try_into().expect("four bytes"));
-    let before = Ended { segment: word(32), end: word(36) };
+    let before = SegmentEnd { segment: word(32), end: word(36) };
     let before = (before.end > 0).then_some(before);
     match bytes[..] == header_bytes(uuid, number, before) {
-        true => Ok(Opening::Good(before)),
-        false => Ok(Opening::Other),
+        true => Ok(SegmentHeader::Good(before)),
+        false => Ok(SegmentHeader::Invalid),
     }
 }
 
 /// The outcome of a read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Bytes {
+pub(crate) enum ReadOutcome {
     Read,
     /// The file is too short.
     Missing,
@@ -130,7 +130,7 @@ pub(crate) enum Bytes {
 }
 
 /// Fills `bytes`. Returns only non-media errors, which may be transient.
-pub(crate) fn read_twice(file: &dyn File, bytes: &mut [u8], offset: u64) -> io::Result<Bytes> {
+pub(crate) fn read_twice(file: &dyn File, bytes: &mut [u8], offset: u64) -> io::Result<ReadOutcome> {
     let first = file.read_exact_at(bytes, offset);
     let is_medium = |error: &io::Error| Cause::of(error) == Cause::Medium;
     let read = match first {
@@ -138,9 +138,9 @@ pub(crate) fn read_twice(file: &dyn File, bytes: &mut [u8], offset: u64) -> io::
         other => other,
     };
     match read {
-        Ok(()) => Ok(Bytes::Read),
-        Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => Ok(Bytes::Missing),
-        Err(error) if is_medium(&error) => Ok(Bytes::Unreadable),
+        Ok(()) => Ok(ReadOutcome::Read),
+        Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => Ok(ReadOutcome::Missing),
+        Err(error) if is_medium(&error) => Ok(ReadOutcome::Unreadable),
         Err(error) => Err(error),
     }
 }

@@ -10,10 +10,10 @@ use env::{Disk, Space};
 use proto::block::ShardKey;
 use types::{Error, ErrorKind, Result};
 
-use crate::emptying::Compaction;
+use crate::compaction_state::Compaction;
 use crate::files::SegmentFiles;
 use crate::health::Health;
-use crate::index::{Damage, IndexChange, Known, Mode, ShardIndex, Tables, Totals, not_known};
+use crate::index::{Damage, IndexChange, Mode, ShardIndex, ShardState, Tables, Totals, index_unavailable};
 use crate::limits::{DISK_FULL_HOLD, DISK_HANG_MAX, DISK_SPACE_SKIP_AFTER};
 use crate::record::SegmentId;
 use crate::space::{self, Purpose};
@@ -91,16 +91,16 @@ impl Shared {
     }
 
     /// Queries a complete index, marking it lost if it is corrupt.
-    pub(crate) fn ask<T>(&self, question: impl FnOnce(&Tables) -> Result<T>) -> Result<T> {
-        let (tables, Mode::Ready) = self.index.view() else { return Err(not_known()) };
-        question(&tables).map_err(|error| self.index_error(&tables, error))
+    pub(crate) fn query_index<T>(&self, query: impl FnOnce(&Tables) -> Result<T>) -> Result<T> {
+        let (tables, Mode::Ready) = self.index.view() else { return Err(index_unavailable()) };
+        query(&tables).map_err(|error| self.index_error(&tables, error))
     }
 
     /// Looks up a shard. During a rebuild, only recent changes are known.
-    pub(crate) fn known(&self, key: &ShardKey) -> Result<Known> {
+    pub(crate) fn known(&self, key: &ShardKey) -> Result<ShardState> {
         let (tables, mode) = self.index.view();
         let known = match mode {
-            Mode::Lost => Ok(Known::Unknown),
+            Mode::Lost => Ok(ShardState::Unknown),
             Mode::Rebuilding { .. } => tables.fresh(key),
             Mode::Ready => tables.known(key),
         };
@@ -119,7 +119,7 @@ impl Shared {
     pub(crate) fn lose_index(&self, tables: &Tables, error: &Error) -> Error {
         tracing::error!("disk {}: the index failed: {error}", self.root.display());
         self.index.lose(tables);
-        not_known()
+        index_unavailable()
     }
 
     pub(crate) fn report_damage(&self, segment: u32, offset: u64, size: u64, flaw: &str) {
@@ -151,7 +151,7 @@ impl Shared {
     }
 
     /// Queries free space, or returns the cached value if the disk may be hung.
-    pub(crate) fn space_in_time(&self) -> Result<Space> {
+    pub(crate) fn space_or_cached(&self) -> Result<Space> {
         match self.health.oldest() > DISK_SPACE_SKIP_AFTER {
             true => Ok(*self.space.lock().expect("never poisoned: no panic inside")),
             false => self.query_space(),
@@ -160,9 +160,9 @@ impl Shared {
 
     /// The disk's state, given this much space.
     pub(crate) fn state(&self, space: Space) -> DiskCondition {
-        let hangs = self.health.oldest();
-        if hangs > DISK_HANG_MAX {
-            let (root, seconds) = (self.root.display(), hangs.as_secs());
+        let pending_for = self.health.oldest();
+        if pending_for > DISK_HANG_MAX {
+            let (root, seconds) = (self.root.display(), pending_for.as_secs());
             return DiskCondition::Failed(format!(
                 "disk {root} has not answered for {seconds} s; check its cable"
             ));
@@ -201,7 +201,7 @@ impl Shared {
         self.health.count(|count| count.media_write_errors += 1);
         self.status().read_only = Some(reason.clone());
         if let Err(error) = self.update_superblock(|superblock| superblock.failed = true) {
-            tracing::error!("disk {root}: and its superblock cannot be written: {error}");
+            tracing::error!("disk {root}: its superblock cannot be written either: {error}");
         }
         Error::unavailable(reason)
     }

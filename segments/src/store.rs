@@ -19,12 +19,12 @@ use crate::change::Change;
 use crate::committer::Committer;
 use crate::compact::{self, Compacted};
 use crate::health::{DiskFailures, Kind};
-use crate::index::{Damage, Entry, Known, Mode, Tables, Totals, not_known};
+use crate::index::{Damage, Entry, Mode, ShardState, Tables, Totals, index_unavailable};
 use crate::limits::{DISK_QUEUE_RETRY_MS, DISK_READ_QUEUE_COUNT_MAX, DISK_READ_THREAD_COUNT};
 use crate::open::{DiskConfig, open_engine};
 use crate::progress::ScrubProgress;
 use crate::read::read_record;
-use crate::scrub::{self, Stepped};
+use crate::scrub::{self, ScrubStep};
 use crate::shared::{Shared, Status};
 use crate::space::Purpose;
 use crate::state::DiskCondition;
@@ -186,15 +186,15 @@ impl DiskStore {
                 };
             }
         });
-        let (error, noted) = match read.await? {
+        let (error, recorded) = match read.await? {
             Ok(found) => return Ok(found),
             Err(failed) => failed,
         };
-        let noted = match noted {
+        let recorded = match recorded {
             Ok(answer) => answer.await.unwrap_or_else(|_| Err(Error::internal("the committer stopped"))),
             Err(busy) => Err(busy),
         };
-        if let Err(failed) = noted {
+        if let Err(failed) = recorded {
             tracing::error!("disk {}: could not record a loss: {failed}", self.shared.root.display());
         }
         Err(error)
@@ -203,15 +203,15 @@ impl DiskStore {
     /// Whether the index lists the shard. Its bytes are not checked.
     pub async fn has(&self, key: ShardKey) -> Result<bool> {
         self.blocking(move |shared| match shared.known(&key)? {
-            Known::Unknown => Err(not_known()),
-            known => Ok(matches!(known, Known::Stored(_))),
+            ShardState::Unknown => Err(index_unavailable()),
+            known => Ok(matches!(known, ShardState::Stored(_))),
         })
         .await
     }
 
     /// Up to `limit` damaged shards that must be rebuilt, in order, after `after`.
     pub async fn lost(&self, after: Option<ShardKey>, limit: usize) -> Result<Vec<(ShardKey, ShardMeta)>> {
-        self.blocking(move |shared| shared.ask(|tables| tables.lost(after, limit))).await
+        self.blocking(move |shared| shared.query_index(|tables| tables.lost(after, limit))).await
     }
 
     /// Up to `limit` shards of the chunks from `first` to `last`, in order, after `after`.
@@ -223,7 +223,7 @@ impl DiskStore {
         limit: usize,
     ) -> Result<Vec<(ShardKey, ShardMeta)>> {
         self.blocking(move |shared| {
-            let found = shared.ask(|tables| tables.list((first, last), after, limit))?;
+            let found = shared.query_index(|tables| tables.list((first, last), after, limit))?;
             Ok(found.into_iter().map(|(key, entry)| (key, entry.meta)).collect())
         })
         .await
@@ -233,14 +233,14 @@ impl DiskStore {
     /// The caller sets the pace. `Unavailable` during an index rebuild.
     pub async fn scrub_step(&self, budget: u64) -> Result<ScrubProgress> {
         let (shared, now) = (self.shared.clone(), self.clock.wall());
-        let Stepped { progress, losses } =
+        let ScrubStep { progress, losses } =
             self.committer.run(move || scrub::step(&shared, now, budget)).await?;
         for change in losses {
             // On failure the progress is not saved, so the damage is found again.
             self.submit(change).await?;
         }
         self.blocking(move |shared| {
-            shared.ask(|tables| tables.set_scrub_progress(&scrub::begin_pass(progress)))?;
+            shared.query_index(|tables| tables.set_scrub_progress(&scrub::begin_pass(progress)))?;
             Ok(progress)
         })
         .await
@@ -248,7 +248,7 @@ impl DiskStore {
 
     /// The progress of [`DiskStore::scrub_step`].
     pub async fn scrub_progress(&self) -> Result<ScrubProgress> {
-        self.blocking(|shared| shared.ask(|tables| tables.scrub_progress())).await
+        self.blocking(|shared| shared.query_index(|tables| tables.scrub_progress())).await
     }
 
     /// Reclaims disk space by rewriting about `budget` live bytes from segments with at least
@@ -268,7 +268,7 @@ impl DiskStore {
     /// during an index rebuild.
     pub async fn doubt(&self) -> Result<Option<Doubt>> {
         let query = |tables: &Tables| Ok((!tables.is_trusted()?).then(|| Doubt(tables.clone())));
-        self.blocking(move |shared| shared.ask(query)).await
+        self.blocking(move |shared| shared.query_index(query)).await
     }
 
     /// Records that the disk has been reconciled since this doubt arose.
@@ -283,7 +283,7 @@ impl DiskStore {
 
     /// The disk's statistics. Queries the file system, which may block briefly.
     pub fn stats(&self) -> Result<DiskStats> {
-        let space = self.shared.space_in_time()?;
+        let space = self.shared.space_or_cached()?;
         let state = self.shared.state(space);
         let Status { totals, damage, .. } = self.shared.status().clone();
         let (Totals { records, bytes, garbage }, Damage { quarantined, lost }) = (totals, damage);
@@ -349,13 +349,13 @@ fn find(
     if let (Some(slot), Some(generation)) = (slot, generation) {
         let key = ShardKey { chunk, generation, slot };
         return match shared.known(&key)? {
-            Known::Stored(entry) => Ok((key, entry)),
-            Known::Lost(_) => Err(lost()),
-            Known::Absent => Err(absent()),
-            Known::Unknown => Err(not_known()),
+            ShardState::Stored(entry) => Ok((key, entry)),
+            ShardState::Lost(_) => Err(lost()),
+            ShardState::Absent => Err(absent()),
+            ShardState::Unknown => Err(index_unavailable()),
         };
     }
-    let found = shared.ask(|tables| {
+    let found = shared.query_index(|tables| {
         let stored = tables.newest(chunk, slot, generation)?;
         let is_lost = stored.is_none() && tables.newest_lost(chunk, slot, generation)?.is_some();
         Ok((stored, is_lost))

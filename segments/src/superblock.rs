@@ -171,7 +171,7 @@ pub(crate) fn lock(disk: &dyn Disk, root: &Path) -> Result<Arc<dyn File>> {
 }
 
 /// Whether a superblock exists, which shows that the disk itself is present.
-pub(crate) fn is_there(disk: &dyn Disk, root: &Path) -> bool {
+pub(crate) fn is_present(disk: &dyn Disk, root: &Path) -> bool {
     NAMES.iter().any(|name| disk.exists(&root.join(name)))
 }
 

@@ -27,7 +27,7 @@ use proto::block::{Layout, ShardKey, ShardMeta};
 use types::{ChunkId, ClusterId, Error, Generation, KeyId, NodeId, Result, Scope};
 
 use super::change::Change;
-use super::compact::{self, Next, Portion};
+use super::compact::{self, CompactionBatch, Next};
 use super::engine::Engine;
 use super::index::{Mode, Totals};
 use super::open::{DiskConfig, open_engine};
@@ -99,9 +99,9 @@ fn compact_a_bit(engine: &mut Engine, budget: u64, percent: u8) -> Result<bool> 
     match compact::next(&engine.shared, percent, budget)? {
         Next::Done => return Ok(true),
         Next::Freed(_) => {}
-        Next::Commit(Portion { changes, then, .. }) => {
+        Next::Commit(CompactionBatch { changes, progress_after, .. }) => {
             engine.commit(&changes).into_iter().collect::<Result<Vec<()>>>()?;
-            engine.shared.compaction().emptying = then;
+            engine.shared.compaction().job = progress_after;
         }
     }
     Ok(false)

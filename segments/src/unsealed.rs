@@ -11,7 +11,7 @@ pub(crate) struct Unsealed {
     /// Segments before this one come from an earlier process and are checked individually.
     pub(crate) check_until: u32,
     /// The last attempt failed; retry when another segment is queued.
-    pub(crate) rests: bool,
+    pub(crate) is_paused: bool,
 }
 
 #[derive(Debug)]
@@ -24,7 +24,7 @@ pub(crate) struct Waiting {
 impl Unsealed {
     /// Queues a segment, with its record `headers` if they are known.
     pub(crate) fn push(&mut self, number: u32, end: u64, headers: Option<Vec<u8>>) {
-        self.rests = false;
+        self.is_paused = false;
         let has_space = self.waiting.len() < SEGMENT_UNSEALED_COUNT_MAX;
         self.waiting.push_back(Waiting { number, end, headers: headers.filter(|_| has_space) });
     }
@@ -41,6 +41,6 @@ impl Unsealed {
 
     /// True when there is something to do.
     pub(crate) fn is_due(&self) -> bool {
-        !self.rests && (!self.waiting.is_empty() || self.check_until > 0)
+        !self.is_paused && (!self.waiting.is_empty() || self.check_until > 0)
     }
 }

@@ -4,34 +4,34 @@ use super::*;
 
 /// Shared state: isolated nodes, registered chunks and completed slots.
 #[derive(Default)]
-pub struct World {
+pub struct FakeClusterState {
     pub keys: Mutex<Keys>,
     pub key_fetches: AtomicUsize,
     pub servers: Mutex<BTreeMap<NodeId, Arc<Blockserver>>>,
-    pub away: Mutex<BTreeSet<NodeId>>,
+    pub offline: Mutex<BTreeSet<NodeId>>,
     pub index: Mutex<BTreeMap<ChunkKey, KnownChunk>>,
     /// The map that the index uses to determine home disks.
     pub map: Mutex<Option<watch::Receiver<Arc<ClusterMap>>>>,
     pub complete: Mutex<Vec<FilledSlot>>,
     /// A hook that tampers with responses.
-    pub lie: Mutex<Option<Lie>>,
+    pub tamper: Mutex<Option<Tamper>>,
 }
 
-pub type Lie = Arc<dyn Fn(&Request, Reply) -> Reply + Send + Sync>;
+pub type Tamper = Arc<dyn Fn(&Request, Reply) -> Reply + Send + Sync>;
 
-struct WorldLinks(Arc<World>);
+struct FakeLinks(Arc<FakeClusterState>);
 
 #[async_trait]
-impl ClusterLinks for WorldLinks {
+impl ClusterLinks for FakeLinks {
     async fn call_node(&self, node: NodeId, request: Request, _timeout: Duration) -> Result<Reply> {
-        if self.0.away.lock().unwrap().contains(&node) {
+        if self.0.offline.lock().unwrap().contains(&node) {
             return Err(Error::unavailable("away"));
         }
         let server = self.0.servers.lock().unwrap()[&node].clone();
         let caller = caller(Identity::Node(NodeId(1)));
         let reply = server.call(&caller, request.clone(), env::time::now()).await?;
-        let lie = self.0.lie.lock().unwrap().clone();
-        Ok(lie.map_or_else(|| reply.clone(), |lie| lie(&request, reply.clone())))
+        let tamper = self.0.tamper.lock().unwrap().clone();
+        Ok(tamper.map_or_else(|| reply.clone(), |tamper| tamper(&request, reply.clone())))
     }
 
     async fn register(&self, chunk: Registration) -> Result<Option<Receipt>> {
@@ -116,7 +116,7 @@ impl ClusterLinks for WorldLinks {
 }
 
 pub struct Bench {
-    pub world: Arc<World>,
+    pub fake: Arc<FakeClusterState>,
     pub map: watch::Sender<Arc<ClusterMap>>,
     pub env: Env,
     /// The disk behind `env`.
@@ -128,10 +128,10 @@ impl Bench {
     pub fn new() -> Self {
         let disk = Arc::new(SimDisk::new(1));
         let env = Env { disk: disk.clone(), ..Env::simulated(1) };
-        let world = Arc::new(World::default());
-        *world.keys.lock().unwrap() = Keys { version: 1, keys: vec![key(2)], destroyed: vec![] };
+        let fake = Arc::new(FakeClusterState::default());
+        *fake.keys.lock().unwrap() = Keys { version: 1, keys: vec![key(2)], destroyed: vec![] };
         let (map, _) = watch::channel(Arc::new(first_map()));
-        *world.map.lock().unwrap() = Some(map.subscribe());
+        *fake.map.lock().unwrap() = Some(map.subscribe());
         for node in 1..=8u32 {
             let id = NodeId(u64::from(node));
             let root = format!("/disk{node}");
@@ -140,20 +140,20 @@ impl Bench {
             let disk = DiskStore::open(&env, config, |_| Ok(Arc::new(MemKv::new(0)))).unwrap();
             let disks = Arc::new(Disks::from_iter([(DiskId(node), disk)]));
             let config = Config { node: id, secret: SECRET, disks, download_rate: None };
-            let links = Arc::new(WorldLinks(world.clone()));
+            let links = Arc::new(FakeLinks(fake.clone()));
             let server = Blockserver::start(env.clone(), config, map.subscribe(), links).unwrap();
             crate::heal::run_repair(&server);
-            world.servers.lock().unwrap().insert(id, server);
+            fake.servers.lock().unwrap().insert(id, server);
         }
-        Self { world, map, env, disk }
+        Self { fake, map, env, disk }
     }
 
     pub fn server(&self, node: u64) -> Arc<Blockserver> {
-        self.world.servers.lock().unwrap()[&NodeId(node)].clone()
+        self.fake.servers.lock().unwrap()[&NodeId(node)].clone()
     }
 
-    pub fn away(&self, nodes: &[u64]) {
-        *self.world.away.lock().unwrap() = nodes.iter().map(|n| NodeId(*n)).collect();
+    pub fn offline(&self, nodes: &[u64]) {
+        *self.fake.offline.lock().unwrap() = nodes.iter().map(|n| NodeId(*n)).collect();
     }
 
     pub async fn put(&self, node: u64, bytes: &Bytes) -> Result<Receipt> {
@@ -175,12 +175,12 @@ impl Bench {
 
     /// Sets the keys that nodes get when they next fetch them.
     pub fn set_keys(&self, version: u64, keys: Vec<SealKey>, destroyed: Vec<(KeyId, TenantId)>) {
-        *self.world.keys.lock().unwrap() = Keys { version, keys, destroyed };
+        *self.fake.keys.lock().unwrap() = Keys { version, keys, destroyed };
     }
 
     /// Tampers with all further responses to requests of type `Q`.
-    pub fn lie<Q: Call>(&self, change: impl Fn(&Q, &mut Q::Answer) + Send + Sync + 'static) {
-        let lie = move |request: &Request, reply: Reply| {
+    pub fn tamper<Q: Call>(&self, change: impl Fn(&Q, &mut Q::Answer) + Send + Sync + 'static) {
+        let tamper = move |request: &Request, reply: Reply| {
             if request.method != Q::METHOD as u16 {
                 return reply;
             }
@@ -188,7 +188,7 @@ impl Bench {
             change(&proto::decode(&request.header).unwrap(), &mut answer);
             Reply { header: proto::encode(&answer), body: reply.body }
         };
-        *self.world.lie.lock().unwrap() = Some(Arc::new(lie));
+        *self.fake.tamper.lock().unwrap() = Some(Arc::new(tamper));
     }
 
     pub fn change_map(&self, change: impl Fn(&mut ClusterMap)) {
@@ -209,7 +209,7 @@ impl Bench {
             }
             env::time::sleep(Duration::from_millis(20)).await;
         }
-        panic!("it never happened");
+        panic!("timed out waiting for the condition");
     }
 
     /// Overwrites everything a node has written.
@@ -238,11 +238,11 @@ impl Bench {
 
     /// All displaced shards, as slot and holder.
     pub fn exceptions(&self) -> Vec<Exception> {
-        self.world.index.lock().unwrap().values().flat_map(|known| known.exceptions.clone()).collect()
+        self.fake.index.lock().unwrap().values().flat_map(|known| known.exceptions.clone()).collect()
     }
 
     pub fn state_of(&self, bytes: &Bytes) -> ChunkState {
-        self.world.index.lock().unwrap()[&chunk::chunk_id(bytes).within(SCOPE)].state
+        self.fake.index.lock().unwrap()[&chunk::chunk_id(bytes).within(SCOPE)].state
     }
 
     /// Assigns a slot to a disk that has none of its shards.
@@ -255,7 +255,7 @@ impl Bench {
 
     pub fn is_complete(&self, task: Task) -> bool {
         let Task { pg, slot, disk, since } = task;
-        self.world.complete.lock().unwrap().contains(&FilledSlot { pg, slot, disk, since })
+        self.fake.complete.lock().unwrap().contains(&FilledSlot { pg, slot, disk, since })
     }
 
     pub fn change_slot(&self, slot: usize, change: PgSlot) {

@@ -3,18 +3,18 @@
 use super::*;
 
 #[tokio::test]
-async fn a_new_holder_is_filled_and_then_serves() {
+async fn a_new_holder_is_backfilled_and_then_serves() {
     let bench = Bench::new();
     let chunks = samples();
     for bytes in &chunks {
         bench.put(1, bytes).await.unwrap();
     }
-    bench.away(&[2]);
+    bench.offline(&[2]);
     let task = Task { pg: PgId(0), slot: 1, disk: DiskId(7), since: Epoch(2) };
     bench.move_slot(task, Some(2));
     bench.until(|| bench.is_complete(task)).await;
     bench.change_slot(1, PgSlot::serving(DiskId(7)));
-    bench.away(&[2, 3, 4]);
+    bench.offline(&[2, 3, 4]);
     for bytes in &chunks {
         assert_eq!(bench.get(1, chunk::chunk_id(bytes)).await.unwrap(), *bytes);
     }
@@ -28,7 +28,7 @@ async fn damaged_shards_are_rebuilt() {
         bench.put(1, bytes).await.unwrap();
     }
     // Block repair until all the damage has been detected.
-    bench.away(&[1, 2, 3, 4, 5, 6, 7, 8]);
+    bench.offline(&[1, 2, 3, 4, 5, 6, 7, 8]);
     for node in [2, 3] {
         bench.damage(node);
         bench.read_shards(node, &chunks).await;
@@ -39,10 +39,10 @@ async fn damaged_shards_are_rebuilt() {
         report.state == DiskState::Healthy && report.problem.contains("damaged shards are being rebuilt"),
         "{report:?}"
     );
-    bench.away(&[]);
+    bench.offline(&[]);
     bench.until(|| bench.lost(2) + bench.lost(3) == 0).await;
     // Two nodes fail in addition to the damaged ones, which leaves no redundancy.
-    bench.away(&[1, 4]);
+    bench.offline(&[1, 4]);
     for bytes in &chunks {
         assert_eq!(bench.get(5, chunk::chunk_id(bytes)).await.unwrap(), *bytes, "{} bytes", bytes.len());
     }
@@ -64,7 +64,7 @@ async fn inconsistent_shards_are_found_by_sampling() {
         let task = Task { pg: PgId(0), slot: 0, disk: DiskId(1), since: Epoch(0) };
         let read = || futures::executor::block_on(disk.get_shard(chunk, None, None, None));
         for _ in 0..200 {
-            bench.server(1).compare_one(task).await.unwrap();
+            bench.server(1).verify_random_chunk(task).await.unwrap();
             if read().is_ok_and(|read| read.bytes == found.bytes) {
                 break;
             }
@@ -85,7 +85,7 @@ async fn damage_does_not_prove_that_a_chunk_never_existed() {
         bench.read_shards(node, &chunks).await;
     }
     // One loss more than the code tolerates, but a node that may have shards is unreachable.
-    bench.away(&[6]);
+    bench.offline(&[6]);
     let stripe = chunk::chunk_id(&chunks[3]);
     let error = bench.get(5, stripe).await.unwrap_err();
     assert_eq!(error.kind(), ErrorKind::Unavailable, "{error}");
@@ -142,7 +142,7 @@ async fn data_only_on_abandoned_disks_is_lost() {
         }
         map.disks.remove(&DiskId(6));
     });
-    bench.away(&[4, 5, 6]);
+    bench.offline(&[4, 5, 6]);
     bench.until(|| bench.state_of(&bytes) == ChunkState::Lost).await;
     bench.put(1, &bytes).await.unwrap();
     assert_eq!(bench.get(2, chunk::chunk_id(&bytes)).await.unwrap(), bytes);
@@ -165,7 +165,7 @@ async fn vanished_shards_are_found_and_rebuilt() {
     }
     let task = Task { pg: PgId(0), slot: 1, disk: DiskId(2), since: Epoch(0) };
     let found = server.reconcile(task).await.unwrap();
-    assert_eq!(found, Reconciled { made: before.len() as u64, ..Reconciled::default() });
+    assert_eq!(found, Reconciled { restored: before.len() as u64, ..Reconciled::default() });
     assert_eq!(disk.list_shards(range.0, range.1, None, 99).await.unwrap(), before);
     assert_eq!(server.reconcile(task).await.unwrap(), Reconciled::default());
 }
@@ -185,20 +185,20 @@ async fn shards_that_no_chunk_needs_are_deleted() {
     let all = parts();
     let (gone, kept) = chunks.split_at(2);
     for bytes in gone {
-        bench.world.index.lock().unwrap().remove(&chunk::chunk_id(bytes).within(SCOPE));
+        bench.fake.index.lock().unwrap().remove(&chunk::chunk_id(bytes).within(SCOPE));
     }
-    let tidy = async |epoch| {
+    let delete_orphans = async |epoch| {
         let mut deleted = 0;
         for node in 1..=8 {
             for disk in bench.server(node).disks.open().values() {
-                deleted += bench.server(node).tidy(disk, GcEpoch(epoch)).await.unwrap();
+                deleted += bench.server(node).delete_orphans(disk, GcEpoch(epoch)).await.unwrap();
             }
         }
         deleted
     };
     // Written in epoch 2, so they can still be registered in the next.
-    assert_eq!((tidy(3).await, parts()), (0, all));
-    assert_eq!((tidy(4).await, parts()), (6, all - 6), "two small chunks, three copies each");
+    assert_eq!((delete_orphans(3).await, parts()), (0, all));
+    assert_eq!((delete_orphans(4).await, parts()), (6, all - 6), "two small chunks, three copies each");
     for bytes in kept {
         assert_eq!(bench.get(1, chunk::chunk_id(bytes)).await.unwrap(), *bytes);
     }

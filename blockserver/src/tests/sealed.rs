@@ -52,7 +52,7 @@ async fn a_range_read_transfers_only_its_frames() {
     let ticket = SECRET.ticket(ALICE, HOME, &id.within(SCOPE), bench.env.clock.wall());
     let moved = Arc::new(AtomicUsize::new(0));
     let counted = moved.clone();
-    *bench.world.lie.lock().unwrap() = Some(Arc::new(move |_: &Request, reply: Reply| {
+    *bench.fake.tamper.lock().unwrap() = Some(Arc::new(move |_: &Request, reply: Reply| {
         counted.fetch_add(reply.body.len(), Ordering::Relaxed);
         reply
     }));
@@ -78,7 +78,7 @@ async fn old_keys_open_new_ones_seal_and_destroyed_ones_are_named() {
     let (old, new) = (noise(21, 300_000), noise(22, 300_000));
     let [first, second] = [&old, &new].map(|bytes| chunk::chunk_id(bytes));
     bench.put(1, &old).await.unwrap();
-    assert_eq!(bench.world.key_fetches.load(Ordering::Relaxed), 1, "kept once it is known");
+    assert_eq!(bench.fake.key_fetches.load(Ordering::Relaxed), 1, "kept once it is known");
 
     // Node 2 learns the new key on a write, node 1 when it first encounters it.
     bench.set_keys(2, vec![key(2), key(4)], vec![]);
@@ -113,7 +113,7 @@ async fn old_keys_open_new_ones_seal_and_destroyed_ones_are_named() {
     assert_eq!(error.kind(), ErrorKind::Corrupt);
     assert!(error.message().contains("does not match key 4 of tenant 1"), "{error}");
     // Operations that need no key still work.
-    bench.away(&[2]);
+    bench.offline(&[2]);
     let task = Task { pg: PgId(0), slot: 1, disk: DiskId(8), since: Epoch(2) };
     bench.move_slot(task, None);
     bench.until(|| bench.is_complete(task)).await;
@@ -128,9 +128,9 @@ async fn an_unfinished_write_does_not_hide_a_complete_one() {
         bench.set_keys(1, vec![key(complete)], vec![]);
         bench.put(1, &bytes).await.unwrap();
         bench.set_keys(2, vec![key(2), key(4), key(rest)], vec![]);
-        bench.away(&[3, 4, 5, 6, 7, 8]);
+        bench.offline(&[3, 4, 5, 6, 7, 8]);
         assert_eq!(bench.put(2, &bytes).await.unwrap_err().kind(), ErrorKind::Unavailable);
-        bench.away(&[]);
+        bench.offline(&[]);
         for reader in [1, 2, 6, 8] {
             assert_eq!(
                 bench.get(reader, chunk::chunk_id(&bytes)).await.unwrap(),

@@ -13,8 +13,8 @@ fn ticketed(bench: &Bench, reader: &str, id: ChunkId) -> TicketedChunk {
     TicketedChunk { id, ticket: SECRET.ticket(reader, HOME, &id.within(SCOPE), bench.env.clock.wall()) }
 }
 
-async fn ask<Q: Call>(bench: &Bench, question: &Q, body: Bytes) -> Result<(Q::Answer, Bytes)> {
-    let reply = bench.server(2).call(&caller(alice()), Request::of(question, body), env::time::now()).await?;
+async fn send<Q: Call>(bench: &Bench, request: &Q, body: Bytes) -> Result<(Q::Answer, Bytes)> {
+    let reply = bench.server(2).call(&caller(alice()), Request::of(request, body), env::time::now()).await?;
     Ok((reply.answer::<Q>()?, reply.body))
 }
 
@@ -39,11 +39,11 @@ async fn bad_patches_are_refused_and_a_good_one_is_stored() {
     let (id, base) = (chunk::chunk_id(&new), ticketed(&bench, ALICE, chunk::chunk_id(&old)));
     bench.put(1, &old).await.unwrap();
     let ((), signature) =
-        ask(&bench, &SignChunk { chunk: base, block_size: BLOCK }, Bytes::new()).await.unwrap();
+        send(&bench, &SignChunk { chunk: base, block_size: BLOCK }, Bytes::new()).await.unwrap();
     let (good, patch) =
         (patch_of(id, ChunkKind::Data, base, vec![]), delta::diff(&signature, BLOCK, &new).unwrap());
     let foreign = ticketed(&bench, "user/bob", base.id);
-    for (question, body, want) in [
+    for (request, body, want) in [
         (good.clone(), patch.slice(..patch.len() - 1), ErrorKind::Invalid),
         (good.clone(), patch.slice(..12), ErrorKind::Invalid),
         (good.clone(), Bytes::new(), ErrorKind::Invalid),
@@ -53,10 +53,10 @@ async fn bad_patches_are_refused_and_a_good_one_is_stored() {
         (PatchChunk { bases: vec![foreign], ..good.clone() }, patch.clone(), ErrorKind::Denied),
         (PatchChunk { scope: Scope(2), ..good.clone() }, patch.clone(), ErrorKind::Denied),
     ] {
-        assert_eq!(ask(&bench, &question, body).await.unwrap_err().kind(), want, "{question:?}");
+        assert_eq!(send(&bench, &request, body).await.unwrap_err().kind(), want, "{request:?}");
     }
-    assert_eq!(bench.world.index.lock().unwrap().len(), 1);
-    let (stored, _) = ask(&bench, &good, patch).await.unwrap();
+    assert_eq!(bench.fake.index.lock().unwrap().len(), 1);
+    let (stored, _) = send(&bench, &good, patch).await.unwrap();
     SECRET.check_receipt(&id.within(SCOPE), &stored.receipt).unwrap();
     assert!(bench.get(3, id).await.unwrap() == new);
 }
@@ -69,9 +69,9 @@ async fn every_read_needs_a_ticket() {
     for (reader, want) in [(ALICE, None), ("user/bob", Some(ErrorKind::Denied))] {
         let chunk = ticketed(&bench, reader, chunk::chunk_id(&bytes));
         let errors = [
-            ask(&bench, &GetDelta { chunk, kind, block_size: None }, Bytes::new()).await.err(),
-            ask(&bench, &SignChunk { chunk, block_size: BLOCK }, Bytes::new()).await.err(),
-            ask(&bench, &ScheduleDownload { chunk, size: 1, is_in_use: false }, Bytes::new()).await.err(),
+            send(&bench, &GetDelta { chunk, kind, block_size: None }, Bytes::new()).await.err(),
+            send(&bench, &SignChunk { chunk, block_size: BLOCK }, Bytes::new()).await.err(),
+            send(&bench, &ScheduleDownload { chunk, size: 1, is_in_use: false }, Bytes::new()).await.err(),
         ];
         assert_eq!(errors.map(|error| error.map(|e| e.kind())), [want; 3]);
     }
@@ -87,30 +87,30 @@ async fn a_node_inherits_only_what_its_base_lists() {
         receipts.push(bench.put(1, bytes).await.unwrap());
     }
     let (old, old_bytes) = leaf(&[&kept]);
-    ask(&bench, &PutChunk { scope: SCOPE, id: old, kind, receipts: vec![receipts[0]] }, old_bytes)
+    send(&bench, &PutChunk { scope: SCOPE, id: old, kind, receipts: vec![receipts[0]] }, old_bytes)
         .await
         .unwrap();
-    let (old, posing) = (ticketed(&bench, ALICE, old), leaf(&[&secret]).1);
-    bench.put(1, &posing).await.unwrap();
-    let posing = ticketed(&bench, ALICE, chunk::chunk_id(&posing));
+    let (old, fake_node) = (ticketed(&bench, ALICE, old), leaf(&[&secret]).1);
+    bench.put(1, &fake_node).await.unwrap();
+    let fake_node = ticketed(&bench, ALICE, chunk::chunk_id(&fake_node));
     let patch = async |chunks: &[&Bytes], base, receipts| {
         let (id, bytes) = leaf(chunks);
         let body = delta::diff(b"", BLOCK, &bytes).unwrap();
-        ask(&bench, &patch_of(id, kind, base, receipts), body).await.map(drop).map_err(|e| e.kind())
+        send(&bench, &patch_of(id, kind, base, receipts), body).await.map(drop).map_err(|e| e.kind())
     };
     assert_eq!(patch(&[&kept, &added], old, vec![None, Some(receipts[1])]).await, Ok(()));
     assert_eq!(patch(&[&kept, &secret], old, vec![None, None]).await, Err(ErrorKind::Invalid));
     assert_eq!(patch(&[&kept, &secret], old, vec![None]).await, Err(ErrorKind::Invalid));
-    assert_eq!(patch(&[&secret], posing, vec![None]).await, Err(ErrorKind::Invalid));
+    assert_eq!(patch(&[&secret], fake_node, vec![None]).await, Err(ErrorKind::Invalid));
 
     let tickets = async |node, first| {
-        let answer = ask(&bench, &IssueTickets { node, first, count: u32::MAX }, Bytes::new()).await;
+        let answer = send(&bench, &IssueTickets { node, first, count: u32::MAX }, Bytes::new()).await;
         answer.map(|(tickets, _)| tickets.len()).map_err(|e| e.kind())
     };
     assert_eq!([tickets(old, 0).await, tickets(old, u32::MAX).await], [Ok(1), Ok(0)]);
-    assert_eq!(tickets(posing, 0).await, Err(ErrorKind::Invalid));
+    assert_eq!(tickets(fake_node, 0).await, Err(ErrorKind::Invalid));
     assert_eq!(tickets(ticketed(&bench, "user/bob", old.id), 0).await, Err(ErrorKind::Denied));
 
-    bench.world.index.lock().unwrap().remove(&chunk::chunk_id(&kept).within(SCOPE));
+    bench.fake.index.lock().unwrap().remove(&chunk::chunk_id(&kept).within(SCOPE));
     assert_eq!(patch(&[&kept, &kept], old, vec![None, None]).await, Err(ErrorKind::NotFound));
 }

@@ -166,7 +166,7 @@ fn open_files(disk: &dyn Disk, root: &Path) {
     assert_eq!(&disk.read(&root.join("g")).unwrap()[5..8], b"Abc");
     disk.remove_file(&root.join("g")).unwrap();
     disk.write_atomic(&root.join("g"), b"another").unwrap();
-    assert_eq!(reader.read_at(&mut bytes, 0).unwrap(), 9, "it lives as long as it is open");
+    assert_eq!(reader.read_at(&mut bytes, 0).unwrap(), 9, "a removed file stays readable while it is open");
     assert_eq!(disk.read(&root.join("g")).unwrap(), b"another");
 }
 

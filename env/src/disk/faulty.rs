@@ -105,14 +105,14 @@ impl FaultyDisk {
         Self(Arc::new(Plan { path: rules, rules: Mutex::default() }))
     }
 
-    fn meet(&self, path: &Path, operation: Operation) -> io::Result<()> {
-        self.0.meet(path, operation).map(drop)
+    fn inject(&self, path: &Path, operation: Operation) -> io::Result<()> {
+        self.0.inject(path, operation).map(drop)
     }
 }
 
 impl Plan {
     /// Applies a path's delays and errors, and returns its remaining faults.
-    fn meet(&self, path: &Path, operation: Operation) -> io::Result<Vec<Fault>> {
+    fn inject(&self, path: &Path, operation: Operation) -> io::Result<Vec<Fault>> {
         loop {
             let faults = self.faults(path, operation);
             if faults.contains(&Fault::Hang) {
@@ -210,132 +210,132 @@ fn flip(faults: &[Fault], bytes: &mut [u8]) {
 
 impl Disk for FaultyDisk {
     fn open(&self, path: &Path, mode: OpenMode) -> io::Result<Arc<dyn File>> {
-        self.meet(path, Operation::Open)?;
+        self.inject(path, Operation::Open)?;
         let file = RealDisk.open(path, mode)?;
         Ok(Arc::new(FaultyFile { plan: self.0.clone(), path: path.to_owned(), file }))
     }
 
     fn metadata(&self, path: &Path) -> io::Result<Metadata> {
-        self.meet(path, Operation::Name)?;
+        self.inject(path, Operation::Name)?;
         RealDisk.metadata(path)
     }
 
     fn read_dir(&self, path: &Path) -> io::Result<Vec<OsString>> {
-        self.meet(path, Operation::Name)?;
+        self.inject(path, Operation::Name)?;
         RealDisk.read_dir(path)
     }
 
     fn create_dir_all(&self, path: &Path) -> io::Result<()> {
-        self.meet(path, Operation::Name)?;
+        self.inject(path, Operation::Name)?;
         RealDisk.create_dir_all(path)
     }
 
     fn rename(&self, source: &Path, target: &Path) -> io::Result<()> {
-        self.meet(source, Operation::Name)?;
-        self.meet(target, Operation::Name)?;
+        self.inject(source, Operation::Name)?;
+        self.inject(target, Operation::Name)?;
         RealDisk.rename(source, target)
     }
 
     fn remove_file(&self, path: &Path) -> io::Result<()> {
-        self.meet(path, Operation::Name)?;
+        self.inject(path, Operation::Name)?;
         RealDisk.remove_file(path)
     }
 
     fn remove_dir_all(&self, path: &Path) -> io::Result<()> {
-        self.meet(path, Operation::Name)?;
+        self.inject(path, Operation::Name)?;
         RealDisk.remove_dir_all(path)
     }
 
     fn sync_dir(&self, path: &Path) -> io::Result<()> {
-        self.meet(path, Operation::Sync)?;
+        self.inject(path, Operation::Sync)?;
         RealDisk.sync_dir(path)
     }
 
     fn space(&self, path: &Path) -> io::Result<Space> {
-        let faults = self.0.meet(path, Operation::Space)?;
+        let faults = self.0.inject(path, Operation::Space)?;
         let space = RealDisk.space(path)?;
         Ok(if faults.contains(&Fault::Full) { Space { free: 0, ..space } } else { space })
     }
 
     fn remove_dir(&self, path: &Path) -> io::Result<()> {
-        self.meet(path, Operation::Name)?;
+        self.inject(path, Operation::Name)?;
         RealDisk.remove_dir(path)
     }
 
     fn read_link(&self, path: &Path) -> io::Result<PathBuf> {
-        self.meet(path, Operation::Name)?;
+        self.inject(path, Operation::Name)?;
         RealDisk.read_link(path)
     }
 
     fn symlink(&self, target: &Path, path: &Path) -> io::Result<()> {
-        self.meet(path, Operation::Name)?;
+        self.inject(path, Operation::Name)?;
         RealDisk.symlink(target, path)
     }
 
     fn hard_link(&self, source: &Path, path: &Path) -> io::Result<()> {
-        self.meet(path, Operation::Name)?;
+        self.inject(path, Operation::Name)?;
         RealDisk.hard_link(source, path)
     }
 
     fn set_attributes(&self, path: &Path, mode: Option<u16>, modified: Option<Nanos>) -> io::Result<()> {
-        self.meet(path, Operation::Name)?;
+        self.inject(path, Operation::Name)?;
         RealDisk.set_attributes(path, mode, modified)
     }
 
     fn xattrs(&self, path: &Path) -> io::Result<Vec<(OsString, Vec<u8>)>> {
-        self.meet(path, Operation::Name)?;
+        self.inject(path, Operation::Name)?;
         RealDisk.xattrs(path)
     }
 
     fn set_xattr(&self, path: &Path, name: &OsStr, value: &[u8]) -> io::Result<()> {
-        self.meet(path, Operation::Name)?;
+        self.inject(path, Operation::Name)?;
         RealDisk.set_xattr(path, name, value)
     }
 }
 
 impl FaultyFile {
-    fn meet(&self, operation: Operation) -> io::Result<Vec<Fault>> {
-        self.plan.meet(&self.path, operation)
+    fn inject(&self, operation: Operation) -> io::Result<Vec<Fault>> {
+        self.plan.inject(&self.path, operation)
     }
 }
 
 impl File for FaultyFile {
     fn read_at(&self, bytes: &mut [u8], offset: u64) -> io::Result<usize> {
-        let faults = self.meet(Operation::Read)?;
+        let faults = self.inject(Operation::Read)?;
         let count = self.file.read_at(bytes, offset)?;
         flip(&faults, &mut bytes[..count]);
         Ok(count)
     }
 
     fn read_append(&self, bytes: &mut BytesMut, count: usize, offset: u64) -> io::Result<usize> {
-        let (faults, start) = (self.meet(Operation::Read)?, bytes.len());
+        let (faults, start) = (self.inject(Operation::Read)?, bytes.len());
         let count = self.file.read_append(bytes, count, offset)?;
         flip(&faults, &mut bytes[start..]);
         Ok(count)
     }
 
     fn write_at(&self, parts: &[&[u8]], offset: u64) -> io::Result<()> {
-        self.meet(Operation::Write)?;
+        self.inject(Operation::Write)?;
         self.file.write_at(parts, offset)
     }
 
     fn sync_data(&self) -> io::Result<()> {
-        self.meet(Operation::Sync)?;
+        self.inject(Operation::Sync)?;
         self.file.sync_data()
     }
 
     fn len(&self) -> io::Result<u64> {
-        self.meet(Operation::Name)?;
+        self.inject(Operation::Name)?;
         self.file.len()
     }
 
     fn set_len(&self, len: u64) -> io::Result<()> {
-        self.meet(Operation::Write)?;
+        self.inject(Operation::Write)?;
         self.file.set_len(len)
     }
 
     fn allocate(&self, len: u64) -> io::Result<()> {
-        self.meet(Operation::Write)?;
+        self.inject(Operation::Write)?;
         self.file.allocate(len)
     }
 
@@ -344,17 +344,17 @@ impl File for FaultyFile {
     }
 
     fn try_lock(&self) -> io::Result<bool> {
-        self.meet(Operation::Name)?;
+        self.inject(Operation::Name)?;
         self.file.try_lock()
     }
 
     fn metadata(&self) -> io::Result<Metadata> {
-        self.meet(Operation::Name)?;
+        self.inject(Operation::Name)?;
         self.file.metadata()
     }
 
     fn next_data(&self, offset: u64) -> io::Result<Option<Range<u64>>> {
-        self.meet(Operation::Name)?;
+        self.inject(Operation::Name)?;
         self.file.next_data(offset)
     }
 }

@@ -307,13 +307,13 @@ mod tests {
         let dir = temp_dir();
         let path = dir.path().join("f");
         let file = RealDisk.open(&path, OpenMode::Create).unwrap();
-        let (pages, looker) = (4 * page_size(), fs::File::open(&path).unwrap());
+        let (pages, probe) = (4 * page_size(), fs::File::open(&path).unwrap());
         // Eviction of full pages cannot be tested: it is only advice, and in-memory file systems ignore it.
         file.write_at(&[&vec![1; pages as usize + 100]], 0).unwrap();
         file.sync_data().unwrap();
         file.uncache(0..pages + 100);
-        assert_ne!(is_cached(&looker, pages), Some(false), "the page that the next append goes to");
+        assert_ne!(is_cached(&probe, pages), Some(false), "the page that the next append goes to");
         file.uncache(pages..pages + 100);
-        assert_ne!(is_cached(&looker, pages), Some(false), "nothing but a part of a page");
+        assert_ne!(is_cached(&probe, pages), Some(false), "the range covers only part of a page");
     }
 }

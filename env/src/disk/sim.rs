@@ -34,7 +34,7 @@ pub use faults::{DiskCounts, DiskFault, DiskFaults, FaultRule, When};
 #[derive(Clone, Debug)]
 pub struct SimDisk {
     state: Arc<Mutex<State>>,
-    life: u64,
+    incarnation: u64,
 }
 
 /// A restorable image of a disk's durable state. Clones share it.
@@ -45,7 +45,7 @@ impl SimDisk {
     /// An empty, healthy disk of 1 TiB; `seed` determines crashes and faults.
     pub fn new(seed: u64) -> Self {
         let state = State::new(seed);
-        Self { life: state.life, state: Arc::new(Mutex::new(state)) }
+        Self { incarnation: state.incarnation, state: Arc::new(Mutex::new(state)) }
     }
 
     /// Simulates power loss. A random subset of unsynced changes survives: writes may be torn by sector, and
@@ -56,31 +56,31 @@ impl SimDisk {
     }
 
     /// A healthy copy of this disk after a power loss with the given randomness.
-    pub fn after_crash(&self, chance: &Random) -> Self {
-        let state = self.lock().after_crash(chance);
-        Self { life: state.life, state: Arc::new(Mutex::new(state)) }
+    pub fn after_crash(&self, crash_random: &Random) -> Self {
+        let state = self.lock().after_crash(crash_random);
+        Self { incarnation: state.incarnation, state: Arc::new(Mutex::new(state)) }
     }
 
     /// Simulates a process restart. Written data stays and locks are released. All earlier handles, including
     /// this one as a [`Disk`], fail with ESTALE, so the old process can change nothing.
     pub fn reopen(&self) -> Self {
-        let life = self.lock().start_life();
-        Self { state: self.state.clone(), life }
+        let incarnation = self.lock().start_incarnation();
+        Self { state: self.state.clone(), incarnation }
     }
 
     /// Replaces the fault plan.
     pub fn set_faults(&self, faults: DiskFaults) {
-        self.lock().dice.plan = faults;
+        self.lock().injector.plan = faults;
     }
 
     /// The current fault plan, with the remaining counts of [`When::Next`].
     pub fn faults(&self) -> DiskFaults {
-        self.lock().dice.plan.clone()
+        self.lock().injector.plan.clone()
     }
 
     /// Counts of the faults injected so far.
     pub fn counts(&self) -> DiskCounts {
-        self.lock().dice.counts
+        self.lock().injector.counts
     }
 
     /// Bit rot: flips `count` random bits in the durable bytes of all files at or below `prefix`. Returns how many, 0
@@ -100,11 +100,8 @@ impl SimDisk {
         let mut state = self.lock();
         let below: Vec<_> =
             image.0.iter().filter(|(path, _)| faults::is_below(path, prefix)).cloned().collect();
-        state
-            .tree
-            .put_back(prefix, &below)
-            .expect("a directory whose parent was there then and is there now");
-        state.dice.counts.rollbacks += 1;
+        state.tree.put_back(prefix, &below).expect("the directory's parent exists both in the image and now");
+        state.injector.counts.rollbacks += 1;
     }
 
     /// Empties the page cache: from now on reads see what a lost write or a failed sync left on the platter.
@@ -116,16 +113,16 @@ impl SimDisk {
     pub fn put_special(&self, path: &Path, kind: FileKind) {
         let mut state = self.lock();
         let _ = state.tree.remove_file(path); // The file may not exist.
-        let inode = state.tree.create_file(path).expect("a directory is above");
-        state.tree.facts_mut(inode).special = Some(kind);
+        let inode = state.tree.create_file(path).expect("the parent directory exists");
+        state.tree.attributes_mut(inode).special = Some(kind);
     }
 
     /// Flips one bit of a file, durably.
     pub fn flip_bit(&self, path: &Path, offset: u64, bit: u8) {
         let mut state = self.lock();
-        let found = state.tree.find(path).expect("there is such a file");
+        let found = state.tree.find(path).expect("the file exists");
         state.tree.edit(found, |body| body.content.flip_bit(offset, bit));
-        state.dice.counts.rotten_bits += 1;
+        state.injector.counts.rotten_bits += 1;
     }
 
     /// Shorthand for a rule that fails all syncs of this file.
@@ -140,7 +137,7 @@ impl SimDisk {
 
     /// Limits the disk to `bytes`.
     pub fn set_capacity(&self, bytes: u64) {
-        self.lock().dice.plan.capacity = bytes;
+        self.lock().injector.plan.capacity = bytes;
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
@@ -150,20 +147,20 @@ impl SimDisk {
     /// Locks for a process's operation, rejecting stale handles. The harness may use any handle.
     fn lock_as_disk(&self) -> io::Result<MutexGuard<'_, State>> {
         let mut state = self.lock();
-        if state.life == self.life { Ok(state) } else { Err(state.stale()) }
+        if state.incarnation == self.incarnation { Ok(state) } else { Err(state.stale()) }
     }
 
     /// Locks for a directory operation.
     fn lock_names(&self, path: &Path) -> io::Result<MutexGuard<'_, State>> {
         let mut state = self.lock_as_disk()?;
-        state.dice.check(DiskFault::NameError, path)?;
+        state.injector.check(DiskFault::NameError, path)?;
         Ok(state)
     }
 }
 
 impl Disk for SimDisk {
     fn delay(&self) -> Option<Duration> {
-        self.lock().dice.delay()
+        self.lock().injector.delay()
     }
 
     fn open(&self, path: &Path, mode: OpenMode) -> io::Result<Arc<dyn File>> {
@@ -180,7 +177,7 @@ impl Disk for SimDisk {
         if state.tree.file(inode).is_none() {
             return Err(io::ErrorKind::IsADirectory.into());
         }
-        if state.tree.facts(inode).link.is_some() {
+        if state.tree.attributes(inode).link.is_some() {
             return Err(io::Error::from_raw_os_error(libc::ELOOP));
         }
         Ok(Arc::new(SimFile::open(&self.state, &mut state, inode, !reads)))
@@ -214,14 +211,14 @@ impl Disk for SimDisk {
 
     fn sync_dir(&self, path: &Path) -> io::Result<()> {
         let mut state = self.lock_as_disk()?;
-        state.dice.check(DiskFault::SyncError, path)?;
+        state.injector.check(DiskFault::SyncError, path)?;
         state.tree.sync_dir(path)
     }
 
     fn space(&self, path: &Path) -> io::Result<Space> {
         let state = self.lock_as_disk()?;
         state.tree.find(path)?;
-        let total = state.dice.plan.capacity;
+        let total = state.injector.plan.capacity;
         Ok(Space { free: total.saturating_sub(state.tree.used()), total })
     }
 
@@ -232,7 +229,7 @@ impl Disk for SimDisk {
     fn read_link(&self, path: &Path) -> io::Result<PathBuf> {
         let state = self.lock_names(path)?;
         let inode = state.tree.find(path)?;
-        state.tree.facts(inode).link.ok_or(io::ErrorKind::InvalidInput.into())
+        state.tree.attributes(inode).link.ok_or(io::ErrorKind::InvalidInput.into())
     }
 
     fn symlink(&self, target: &Path, path: &Path) -> io::Result<()> {
@@ -243,7 +240,7 @@ impl Disk for SimDisk {
             Err(error) => return Err(error),
         }
         let inode = state.tree.create_file(path)?;
-        state.tree.facts_mut(inode).link = Some(target.to_owned());
+        state.tree.attributes_mut(inode).link = Some(target.to_owned());
         Ok(())
     }
 
@@ -251,24 +248,24 @@ impl Disk for SimDisk {
         let mut state = self.lock_names(path)?;
         let inode = state.tree.find(path)?;
         let changes = state.tree.file(inode).map_or(0, |body| body.content.changes());
-        let facts = state.tree.facts_mut(inode);
-        if facts.link.is_none() {
-            facts.mode = mode.or(facts.mode);
+        let attributes = state.tree.attributes_mut(inode);
+        if attributes.link.is_none() {
+            attributes.mode = mode.or(attributes.mode);
         }
-        facts.modified = modified.map(|time| (time, changes)).or(facts.modified);
+        attributes.modified = modified.map(|time| (time, changes)).or(attributes.modified);
         Ok(())
     }
 
     fn xattrs(&self, path: &Path) -> io::Result<Vec<(OsString, Vec<u8>)>> {
         let state = self.lock_names(path)?;
         let inode = state.tree.find(path)?;
-        Ok(state.tree.facts(inode).xattrs.into_iter().collect())
+        Ok(state.tree.attributes(inode).xattrs.into_iter().collect())
     }
 
     fn set_xattr(&self, path: &Path, name: &OsStr, value: &[u8]) -> io::Result<()> {
         let mut state = self.lock_names(path)?;
         let inode = state.tree.find(path)?;
-        state.tree.facts_mut(inode).xattrs.insert(name.to_owned(), value.to_owned());
+        state.tree.attributes_mut(inode).xattrs.insert(name.to_owned(), value.to_owned());
         Ok(())
     }
 }

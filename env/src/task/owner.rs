@@ -29,18 +29,18 @@ pub struct Owner(Arc<Shared>);
 struct Shared {
     name: String,
     random: Random,
-    life: Mutex<Life>,
+    state: Mutex<OwnerState>,
 }
 
 #[derive(Default)]
-struct Life {
+struct OwnerState {
     is_dead: bool,
     /// Wakers of tasks that were woken while the owner was paused; `None` while it runs.
     paused: Option<Vec<Waker>>,
     /// Start of the current suspension.
     suspended: Option<time::Instant>,
     /// Total time spent suspended.
-    missed: Duration,
+    suspended_for: Duration,
     tasks: BTreeMap<u64, Task>,
     next_id: u64,
 }
@@ -61,7 +61,7 @@ impl fmt::Debug for Owner {
 impl Owner {
     /// An owner whose delays are drawn from `random`.
     pub fn new(name: impl Into<String>, random: Random) -> Self {
-        Self(Arc::new(Shared { name: name.into(), random, life: Mutex::default() }))
+        Self(Arc::new(Shared { name: name.into(), random, state: Mutex::default() }))
     }
 
     /// The owner of the running task; `None` outside of simulations.
@@ -88,7 +88,7 @@ impl Owner {
     pub(super) fn spawn_boxed<T: Send + 'static>(&self, task: BoxedTask<T>) -> JoinHandle<T> {
         let (id, task) = self.own(task);
         let handle = tokio::spawn(task);
-        self.remember(id, handle.abort_handle());
+        self.register_handle(id, handle.abort_handle());
         handle
     }
 
@@ -108,10 +108,10 @@ impl Owner {
     /// Aborts all tasks, as process exit does. Their values are dropped, and they are never polled again.
     pub fn kill(&self) {
         let tasks = {
-            let mut life = self.lock();
-            life.is_dead = true;
-            life.paused = None;
-            std::mem::take(&mut life.tasks)
+            let mut state = self.lock();
+            state.is_dead = true;
+            state.paused = None;
+            std::mem::take(&mut state.tasks)
         };
         tasks.into_values().filter_map(|task| task.handle).for_each(|handle| handle.abort());
     }
@@ -123,28 +123,28 @@ impl Owner {
 
     /// Like [`Owner::pause`], but also stops the owner's monotonic clock, as when its machine is suspended.
     pub fn suspend(&self) {
-        let mut life = self.lock();
-        life.paused.get_or_insert_default();
-        life.suspended.get_or_insert_with(time::Instant::now);
+        let mut state = self.lock();
+        state.paused.get_or_insert_default();
+        state.suspended.get_or_insert_with(time::Instant::now);
     }
 
     /// Resumes the paused tasks.
     pub fn resume(&self) {
         let held = {
-            let mut life = self.lock();
-            let missed = life.suspended.take().map_or(Duration::ZERO, |since| since.elapsed());
-            life.missed += missed;
-            life.paused.take()
+            let mut state = self.lock();
+            let suspended_for = state.suspended.take().map_or(Duration::ZERO, |since| since.elapsed());
+            state.suspended_for += suspended_for;
+            state.paused.take()
         };
         held.into_iter().flatten().for_each(Waker::wake);
     }
 
     /// How much time the machine of the running task has spent suspended.
-    pub(crate) fn time_missed() -> Duration {
-        CURRENT.with_borrow(|owner| owner.as_ref().map_or(Duration::ZERO, |owner| owner.lock().missed))
+    pub(crate) fn time_suspended() -> Duration {
+        CURRENT.with_borrow(|owner| owner.as_ref().map_or(Duration::ZERO, |owner| owner.lock().suspended_for))
     }
 
-    /// Tasks that have not ended, by where they were started.
+    /// The spawn location of each live task.
     pub fn task_sites(&self) -> Vec<String> {
         let sites = |task: &Task| format!("{}:{}", task.site.file(), task.site.line());
         self.lock().tasks.values().map(sites).collect()
@@ -155,21 +155,21 @@ impl Owner {
         self.lock().tasks.len()
     }
 
-    /// Wraps `future` as this owner's task. Pass its handle to [`Owner::remember`] after spawning.
+    /// Wraps `future` as this owner's task. Pass its handle to [`Owner::register_handle`] after spawning.
     #[track_caller]
     pub(super) fn own<F: Future + Unpin>(&self, future: F) -> (u64, Owned<F>) {
-        let mut life = self.lock();
-        life.next_id += 1;
-        let id = life.next_id;
-        life.tasks.insert(id, Task { handle: None, site: Location::caller() });
+        let mut state = self.lock();
+        state.next_id += 1;
+        let id = state.next_id;
+        state.tasks.insert(id, Task { handle: None, site: Location::caller() });
         (id, Owned { id, owner: self.clone(), future: Some(future) })
     }
 
-    pub(super) fn remember(&self, id: u64, handle: AbortHandle) {
-        let mut life = self.lock();
-        if life.is_dead {
+    pub(super) fn register_handle(&self, id: u64, handle: AbortHandle) {
+        let mut state = self.lock();
+        if state.is_dead {
             handle.abort();
-        } else if let Some(task) = life.tasks.get_mut(&id) {
+        } else if let Some(task) = state.tasks.get_mut(&id) {
             task.handle = Some(handle);
         }
     }
@@ -182,8 +182,8 @@ impl Owner {
         done
     }
 
-    fn lock(&self) -> MutexGuard<'_, Life> {
-        self.0.life.lock().expect("lock poisoned")
+    fn lock(&self) -> MutexGuard<'_, OwnerState> {
+        self.0.state.lock().expect("lock poisoned")
     }
 }
 
@@ -200,16 +200,16 @@ impl<F: Future + Unpin> Future for Owned<F> {
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<F::Output> {
         let owner = self.owner.clone();
         {
-            let mut life = owner.lock();
-            if life.is_dead {
+            let mut state = owner.lock();
+            if state.is_dead {
                 return Poll::Pending; // Aborted; the runtime drops it next.
             }
-            if let Some(held) = &mut life.paused {
+            if let Some(held) = &mut state.paused {
                 held.push(context.waker().clone());
                 return Poll::Pending;
             }
         }
-        let future = self.future.as_mut().expect("a task is not polled after its end");
+        let future = self.future.as_mut().expect("a task is not polled after it completes");
         let done = owner.enter(|| Pin::new(future).poll(context));
         if done.is_ready() {
             owner.enter(|| self.future = None);

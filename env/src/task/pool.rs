@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, mpsc};
 
 use tokio::sync::Semaphore;
 
-use super::boxes::BoxedJob as Job;
+use super::boxes::BoxedJob;
 use super::queue::wait_for;
 use super::{Owner, thread};
 use crate::Disk;
@@ -18,7 +18,7 @@ pub struct DiskPool(Workers);
 
 enum Workers {
     Threads {
-        jobs: Option<mpsc::SyncSender<Job>>,
+        jobs: Option<mpsc::SyncSender<BoxedJob>>,
         threads: Vec<std::thread::JoinHandle<()>>,
         /// Number of running jobs.
         busy: Arc<AtomicUsize>,
@@ -37,7 +37,7 @@ impl DiskPool {
             let permits = Arc::new(Semaphore::new(count + waiting_max));
             return Self(Workers::Simulated { owner, disk: disk.clone(), permits });
         }
-        let (jobs, queued) = mpsc::sync_channel::<Job>(waiting_max);
+        let (jobs, queued) = mpsc::sync_channel::<BoxedJob>(waiting_max);
         let (queued, busy) = (Arc::new(Mutex::new(queued)), Arc::new(AtomicUsize::new(0)));
         let start = || {
             let (queued, busy) = (queued.clone(), busy.clone());
@@ -69,7 +69,7 @@ impl DiskPool {
     }
 }
 
-fn run(queued: &Mutex<mpsc::Receiver<Job>>, busy: &AtomicUsize) {
+fn run(queued: &Mutex<mpsc::Receiver<BoxedJob>>, busy: &AtomicUsize) {
     loop {
         let next = queued.lock().expect("lock poisoned").recv();
         let Ok(job) = next else { return };

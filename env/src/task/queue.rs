@@ -1,10 +1,10 @@
-//! Blocking jobs of one disk, in order.
+//! Runs one disk's blocking jobs in order.
 
 use std::sync::{Arc, mpsc as thread_mpsc};
 
 use tokio::sync::mpsc::{self, error::TrySendError};
 
-use super::boxes::{BoxedJob as Job, returning};
+use super::boxes::{BoxedJob, returning};
 use super::{Owner, thread};
 use crate::Disk;
 use crate::limits::{DISK_JOB_COUNT_MAX, SIM_HUNG_DISK_PERIOD};
@@ -17,8 +17,8 @@ pub struct DiskQueue(Inner);
 
 #[derive(Debug)]
 enum Inner {
-    Thread { jobs: Option<thread_mpsc::SyncSender<Job>>, thread: Option<std::thread::JoinHandle<()>> },
-    Simulated(mpsc::Sender<Job>),
+    Thread { jobs: Option<thread_mpsc::SyncSender<BoxedJob>>, thread: Option<std::thread::JoinHandle<()>> },
+    Simulated(mpsc::Sender<BoxedJob>),
     Inline,
 }
 
@@ -30,7 +30,7 @@ impl DiskQueue {
             owner.spawn(run_simulated(owner.clone(), disk.clone(), queued));
             return Self(Inner::Simulated(jobs));
         }
-        let (jobs, queued) = thread_mpsc::sync_channel::<Job>(DISK_JOB_COUNT_MAX);
+        let (jobs, queued) = thread_mpsc::sync_channel::<BoxedJob>(DISK_JOB_COUNT_MAX);
         let thread = thread(name, move || queued.into_iter().for_each(|job| job()));
         Self(Inner::Thread { jobs: Some(jobs), thread: Some(thread) })
     }
@@ -47,10 +47,12 @@ impl DiskQueue {
             Inner::Inline => job(),
             Inner::Thread { jobs, .. } => {
                 let jobs = jobs.as_ref().expect("only drop() takes it");
-                jobs.send(Box::new(job)).expect("a job that panicked ended the queue");
+                jobs.send(Box::new(job)).expect("a panicking job killed the queue's thread");
             }
             Inner::Simulated(jobs) => match jobs.try_send(Box::new(job)) {
-                Err(TrySendError::Full(_)) => panic!("users of a disk's queue wait for its jobs"),
+                Err(TrySendError::Full(_)) => {
+                    panic!("the disk queue overflowed: callers must wait for their jobs")
+                }
                 // The node was killed.
                 Ok(()) | Err(TrySendError::Closed(_)) => {}
             },
@@ -68,7 +70,7 @@ impl Drop for DiskQueue {
     }
 }
 
-async fn run_simulated(owner: Owner, disk: Arc<dyn Disk>, mut jobs: mpsc::Receiver<Job>) {
+async fn run_simulated(owner: Owner, disk: Arc<dyn Disk>, mut jobs: mpsc::Receiver<BoxedJob>) {
     while let Some(job) = jobs.recv().await {
         wait_for(&owner, &*disk).await;
         job();

@@ -14,7 +14,7 @@ fn owner(name: &str) -> Owner {
     Owner::new(name, Random::seeded(1))
 }
 
-fn say(seen: &Seen, what: &str) {
+fn log_event(seen: &Seen, what: &str) {
     let name = Owner::current().map_or("nobody".to_owned(), |owner| owner.name().to_owned());
     seen.lock().unwrap().push(format!("{name} {what}"));
 }
@@ -26,7 +26,7 @@ fn recorded(seen: &Seen) -> Vec<String> {
 async fn ticks(seen: Seen, what: &'static str) {
     loop {
         time::sleep(Duration::from_millis(10)).await;
-        say(&seen, what);
+        log_event(&seen, what);
     }
 }
 
@@ -38,22 +38,22 @@ async fn tasks_inherit_their_owner() {
         .spawn(async move {
             let deeper = inner.clone();
             let mut set = JoinSet::new();
-            set.spawn(async move { say(&deeper, "in a set") });
+            set.spawn(async move { log_event(&deeper, "in a set") });
             set.join_next().await;
             let deeper = inner.clone();
-            spawn(async move { say(&deeper, "below") }).await.unwrap();
+            spawn(async move { log_event(&deeper, "below") }).await.unwrap();
             let deeper = inner.clone();
             blocking(move || {
-                say(&deeper, "blocks");
+                log_event(&deeper, "blocks");
                 Ok(())
             })
             .await
             .unwrap();
-            say(&inner, "itself");
+            log_event(&inner, "itself");
         })
         .await
         .unwrap();
-    say(&seen, "outside");
+    log_event(&seen, "outside");
     assert_eq!(recorded(&seen), ["a in a set", "a below", "a blocks", "a itself", "nobody outside"]);
 }
 
@@ -81,7 +81,7 @@ async fn a_paused_owner_resumes_later() {
     assert_eq!(recorded(&seen).len(), 1);
     owner.resume();
     time::sleep(Duration::from_millis(1)).await;
-    assert_eq!(recorded(&seen).len(), 1, "the timer that ran out meanwhile");
+    assert_eq!(recorded(&seen).len(), 1, "the timer expired during the pause");
     time::sleep(Duration::from_millis(25)).await;
     assert_eq!(recorded(&seen).len(), 2);
 }
@@ -91,7 +91,7 @@ async fn values_are_dropped_as_their_owner() {
     struct Last(Seen);
     impl Drop for Last {
         fn drop(&mut self) {
-            say(&self.0, "dropped");
+            log_event(&self.0, "dropped");
         }
     }
     let (seen, owner) = (Seen::default(), owner("a"));
@@ -115,11 +115,11 @@ async fn a_queue_keeps_the_order_and_dies_with_its_owner() {
         let queue = DiskQueue::start("test", &queue_disk);
         for n in 0..5 {
             let seen = inner.clone();
-            queue.push(move || say(&seen, &n.to_string()));
+            queue.push(move || log_event(&seen, &n.to_string()));
         }
         time::sleep(Duration::from_secs(1)).await;
         let seen = inner.clone();
-        queue.push(move || say(&seen, "late"));
+        queue.push(move || log_event(&seen, "late"));
         std::future::pending::<()>().await;
     });
     time::sleep(Duration::from_secs(1)).await;
@@ -136,7 +136,7 @@ fn a_real_queue_finishes_its_jobs_before_it_is_gone() {
     let queue = DiskQueue::start("test", &disk);
     for n in 0..100 {
         let seen = seen.clone();
-        queue.push(move || say(&seen, &n.to_string()));
+        queue.push(move || log_event(&seen, &n.to_string()));
     }
     drop(queue);
     let want: Vec<String> = (0..100).map(|n| format!("nobody {n}")).collect();
@@ -144,7 +144,7 @@ fn a_real_queue_finishes_its_jobs_before_it_is_gone() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_panic_of_blocking_work_is_an_error() {
+async fn a_panic_in_blocking_work_is_an_error() {
     let work = || -> Result<()> { panic!("as asked") };
     assert_eq!(blocking(work).await.unwrap_err().kind(), types::ErrorKind::Internal);
     let disk: Arc<dyn Disk> = Arc::new(SimDisk::new(1));
@@ -165,7 +165,7 @@ fn a_seed_decides_the_order() {
                 set.spawn_as(&owner, async move {
                     for _ in 0..5 {
                         blocking(|| Ok(())).await.unwrap();
-                        say(&seen, "ran");
+                        log_event(&seen, "ran");
                     }
                 });
             }
@@ -209,7 +209,7 @@ fn a_pool_whose_jobs_hang_is_full() {
 
 /// In a simulation its jobs belong to the node, and run after delays that the seed decides.
 #[tokio::test(start_paused = true)]
-async fn a_pool_of_a_simulation_dies_with_its_owner() {
+async fn a_simulated_pool_dies_with_its_owner() {
     let (seen, owner) = (Seen::default(), owner("a"));
     let inner = seen.clone();
     owner.spawn(async move {
@@ -217,13 +217,13 @@ async fn a_pool_of_a_simulation_dies_with_its_owner() {
         let pool = DiskPool::start("test", &disk, 2, 2);
         for n in 0..6 {
             let seen = inner.clone();
-            if !pool.try_push(move || say(&seen, "works")) {
-                say(&inner, &format!("refused {n}"));
+            if !pool.try_push(move || log_event(&seen, "works")) {
+                log_event(&inner, &format!("refused {n}"));
             }
         }
         time::sleep(Duration::from_secs(1)).await;
         let seen = inner.clone();
-        assert!(pool.try_push(move || say(&seen, "too late")));
+        assert!(pool.try_push(move || log_event(&seen, "too late")));
         Owner::current().unwrap().kill();
     });
     time::sleep(Duration::from_secs(2)).await;

@@ -2,36 +2,36 @@
 
 use std::collections::BTreeSet;
 
-use access::{Acl, Grantee as Whom, Permission as May};
+use access::{Acl, Grantee, Permission};
 use http::HeaderMap;
 use proto::objects::ObjectOp;
 use s3s::dto::*;
 use s3s::{S3Request, S3Response, S3Result, s3_error};
 use types::Login;
 
-use super::answer;
 use super::app_state::AppState;
-use super::error::refused;
+use super::convert;
+use super::error::to_s3_error;
 use super::gate::{ACL, acl_of};
-use super::open::open_known;
+use super::open::open_for_metadata;
 use super::rules::Rules;
 use super::settings::{self, name};
 
-const EVERYBODY: &str = "http://acs.amazonaws.com/groups/global/AllUsers";
-const SIGNED_IN: &str = "http://acs.amazonaws.com/groups/global/AuthenticatedUsers";
+const ALL_USERS: &str = "http://acs.amazonaws.com/groups/global/AllUsers";
+const AUTHENTICATED_USERS: &str = "http://acs.amazonaws.com/groups/global/AuthenticatedUsers";
 
 /// The ACL given in the headers, if any.
-pub fn of_headers(
+pub fn from_headers(
     headers: &HeaderMap,
     owner: Option<&Login>,
     bucket_owner: Option<&Login>,
 ) -> S3Result<Option<Acl>> {
     let text = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
     let mut grants = Vec::new();
-    for permission in May::ALL {
+    for permission in Permission::ALL {
         let name = format!("x-amz-grant-{}", permission.name().to_lowercase().replace('_', "-"));
         for grantee in text(&name).into_iter().flat_map(|header| header.split(',')) {
-            grants.push((grantee_of_header(grantee.trim())?, permission));
+            grants.push((parse_grantee(grantee.trim())?, permission));
         }
     }
     match (text("x-amz-acl"), grants.is_empty()) {
@@ -47,14 +47,16 @@ fn canned_acl(name: &str, owner: Option<&Login>, bucket_owner: Option<&Login>) -
     let mut acl = Acl::private(owner.cloned());
     let others = match name {
         "private" => vec![],
-        "public-read" => vec![(Whom::Anyone, May::Read)],
-        "public-read-write" => vec![(Whom::Anyone, May::Read), (Whom::Anyone, May::Write)],
-        "authenticated-read" => vec![(Whom::SignedIn, May::Read)],
+        "public-read" => vec![(Grantee::Anyone, Permission::Read)],
+        "public-read-write" => {
+            vec![(Grantee::Anyone, Permission::Read), (Grantee::Anyone, Permission::Write)]
+        }
+        "authenticated-read" => vec![(Grantee::SignedIn, Permission::Read)],
         "bucket-owner-read" | "bucket-owner-full-control" => {
-            let permission = if name.ends_with("read") { May::Read } else { May::FullControl };
+            let permission = if name.ends_with("read") { Permission::Read } else { Permission::FullControl };
             let is_another = |bucket_owner: &&Login| Some(*bucket_owner) != owner;
             let named =
-                bucket_owner.filter(is_another).map(|login| (Whom::Person(login.clone()), permission));
+                bucket_owner.filter(is_another).map(|login| (Grantee::Person(login.clone()), permission));
             acl.grants.extend(named);
             return Ok(acl);
         }
@@ -65,44 +67,44 @@ fn canned_acl(name: &str, owner: Option<&Login>, bucket_owner: Option<&Login>) -
 }
 
 /// `id=bob`, or `uri=http://…/AllUsers`.
-fn grantee_of_header(text: &str) -> S3Result<Whom> {
+fn parse_grantee(text: &str) -> S3Result<Grantee> {
     let (kind, value) =
-        text.split_once('=').ok_or_else(|| s3_error!(InvalidArgument, "{text} is no grantee"))?;
+        text.split_once('=').ok_or_else(|| s3_error!(InvalidArgument, "{text} is not a valid grantee"))?;
     let value = value.trim_matches('"');
     match kind {
-        "id" => person(value),
-        "uri" => group(value),
+        "id" => user_grantee(value),
+        "uri" => group_grantee(value),
         "emailAddress" => Err(s3_error!(UnresolvableGrantByEmailAddress)),
         _ => Err(s3_error!(InvalidArgument, "a grantee must be an id or a uri")),
     }
 }
 
-fn person(id: &str) -> S3Result<Whom> {
-    Login::parse(id).map(Whom::Person).map_err(|_| s3_error!(InvalidArgument, "Invalid id"))
+fn user_grantee(id: &str) -> S3Result<Grantee> {
+    Login::parse(id).map(Grantee::Person).map_err(|_| s3_error!(InvalidArgument, "Invalid id"))
 }
 
 /// Rejects grants to unknown users. Those in `known` are assumed to exist.
-pub async fn check_people(app: &AppState, acl: &Acl, known: [Option<&Login>; 2]) -> S3Result<()> {
-    let people = acl.grants.iter().filter_map(|(whom, _)| match whom {
-        Whom::Person(login) if !known.contains(&Some(login)) => Some(login.clone()),
+pub async fn check_grantees_exist(app: &AppState, acl: &Acl, known: [Option<&Login>; 2]) -> S3Result<()> {
+    let users = acl.grants.iter().filter_map(|(principal, _)| match principal {
+        Grantee::Person(login) if !known.contains(&Some(login)) => Some(login.clone()),
         _ => None,
     });
-    let people: BTreeSet<Login> = people.collect();
-    match app.people.gateway().cluster.find_unknown(people).await.map_err(refused)?.first() {
+    let users: BTreeSet<Login> = users.collect();
+    match app.sessions.gateway().cluster.find_unknown(users).await.map_err(to_s3_error)?.first() {
         None => Ok(()),
         Some(login) => Err(s3_error!(InvalidArgument, "Invalid id: there is no account {login}")),
     }
 }
 
-fn group(uri: &str) -> S3Result<Whom> {
+fn group_grantee(uri: &str) -> S3Result<Grantee> {
     match uri {
-        EVERYBODY => Ok(Whom::Anyone),
-        SIGNED_IN => Ok(Whom::SignedIn),
+        ALL_USERS => Ok(Grantee::Anyone),
+        AUTHENTICATED_USERS => Ok(Grantee::SignedIn),
         _ => Err(s3_error!(InvalidArgument, "Invalid group uri")),
     }
 }
 
-fn of_document(document: &AccessControlPolicy, owner: Option<&Login>) -> S3Result<Acl> {
+fn from_document(document: &AccessControlPolicy, owner: Option<&Login>) -> S3Result<Acl> {
     let named = document.owner.as_ref().and_then(|owner| owner.id.as_deref());
     if named.is_some_and(|named| Some(named) != owner.map(Login::as_str)) {
         return Err(s3_error!(AccessDenied, "the owner cannot be changed"));
@@ -111,43 +113,51 @@ fn of_document(document: &AccessControlPolicy, owner: Option<&Login>) -> S3Resul
         let (Some(grantee), Some(permission)) = (&grant.grantee, &grant.permission) else {
             return Err(s3_error!(MalformedACLError));
         };
-        let permission = May::parse(permission.as_str()).ok_or_else(|| s3_error!(MalformedACLError))?;
-        let whom = match (grantee.type_.as_str(), &grantee.id, &grantee.uri) {
-            (Type::CANONICAL_USER, Some(id), _) => person(id)?,
-            (Type::GROUP, _, Some(uri)) => group(uri)?,
+        let permission =
+            Permission::parse(permission.as_str()).ok_or_else(|| s3_error!(MalformedACLError))?;
+        let principal = match (grantee.type_.as_str(), &grantee.id, &grantee.uri) {
+            (Type::CANONICAL_USER, Some(id), _) => user_grantee(id)?,
+            (Type::GROUP, _, Some(uri)) => group_grantee(uri)?,
             (Type::AMAZON_CUSTOMER_BY_EMAIL, ..) => return Err(s3_error!(UnresolvableGrantByEmailAddress)),
             _ => return Err(s3_error!(MalformedACLError)),
         };
-        Ok((whom, permission))
+        Ok((principal, permission))
     };
     let grants = document.grants.iter().flatten().map(grant).collect::<S3Result<_>>()?;
     Ok(Acl { owner: owner.cloned(), grants })
 }
 
 fn grants(acl: &Acl) -> Option<Vec<Grant>> {
-    let grant = |(whom, permission): &(Whom, May)| {
-        let (type_, id, uri) = match whom {
-            Whom::Anyone => (Type::GROUP, None, Some(EVERYBODY.to_owned())),
-            Whom::SignedIn => (Type::GROUP, None, Some(SIGNED_IN.to_owned())),
-            Whom::Person(login) => (Type::CANONICAL_USER, Some(login.to_string()), None),
+    let grant = |(principal, permission): &(Grantee, Permission)| {
+        let (type_, id, uri) = match principal {
+            Grantee::Anyone => (Type::GROUP, None, Some(ALL_USERS.to_owned())),
+            Grantee::SignedIn => (Type::GROUP, None, Some(AUTHENTICATED_USERS.to_owned())),
+            Grantee::Person(login) => (Type::CANONICAL_USER, Some(login.to_string()), None),
         };
         let type_ = Type::from_static(type_);
-        let grantee = Grantee { display_name: id.clone(), email_address: None, id, type_, uri };
-        Grant { grantee: Some(grantee), permission: Some(Permission::from_static(permission.name())) }
+        let grantee = s3s::dto::Grantee { display_name: id.clone(), email_address: None, id, type_, uri };
+        Grant {
+            grantee: Some(grantee),
+            permission: Some(s3s::dto::Permission::from_static(permission.name())),
+        }
     };
     // Groups come first, as in canned ACLs.
-    let (people, groups): (Vec<_>, Vec<_>) =
-        acl.grants.iter().partition(|(whom, _)| matches!(whom, Whom::Person(_)));
-    Some(groups.into_iter().chain(people).map(grant).collect())
+    let (users, groups): (Vec<_>, Vec<_>) =
+        acl.grants.iter().partition(|(principal, _)| matches!(principal, Grantee::Person(_)));
+    Some(groups.into_iter().chain(users).map(grant).collect())
 }
 
 fn owner(acl: &Acl) -> Option<Owner> {
-    acl.owner.as_ref().and_then(|owner| answer::owner(owner.as_str()))
+    acl.owner.as_ref().and_then(|owner| convert::owner(owner.as_str()))
 }
 
 /// The owner and ACL field of a new object; `None` for the default.
-pub async fn of_new<T>(app: &AppState, request: &S3Request<T>, rules: &Rules) -> S3Result<Option<String>> {
-    let (visit, headers) = (app.visit(request)?, &request.headers);
+pub async fn for_new_object<T>(
+    app: &AppState,
+    request: &S3Request<T>,
+    rules: &Rules,
+) -> S3Result<Option<String>> {
+    let (auth, headers) = (app.auth(request)?, &request.headers);
     let canned = headers.get("x-amz-acl").and_then(|value| value.to_str().ok());
     if !rules.has_acls {
         let has_grants = headers.keys().any(|name| name.as_str().starts_with("x-amz-grant-"));
@@ -156,12 +166,12 @@ pub async fn of_new<T>(app: &AppState, request: &S3Request<T>, rules: &Rules) ->
             _ => Err(s3_error!(AccessControlListNotSupported, "The bucket does not allow ACLs")),
         };
     }
-    let (who, bucket_owner) = (visit.login(), rules.owner.as_ref());
-    let is_given = canned == Some("bucket-owner-full-control") && prefers_bucket_owner(rules);
-    let owner = if is_given { bucket_owner } else { who };
-    let acl = of_headers(headers, owner, bucket_owner)?.unwrap_or_else(|| Acl::private(owner.cloned()));
+    let (who, bucket_owner) = (auth.login(), rules.owner.as_ref());
+    let goes_to_bucket_owner = canned == Some("bucket-owner-full-control") && prefers_bucket_owner(rules);
+    let owner = if goes_to_bucket_owner { bucket_owner } else { who };
+    let acl = from_headers(headers, owner, bucket_owner)?.unwrap_or_else(|| Acl::private(owner.cloned()));
     rules.check_acl(&acl)?;
-    check_people(app, &acl, [who, bucket_owner]).await?;
+    check_grantees_exist(app, &acl, [who, bucket_owner]).await?;
     Ok((acl != Acl::private(bucket_owner.cloned())).then(|| acl.to_string()))
 }
 
@@ -187,23 +197,23 @@ fn check_has_acls(rules: &Rules) -> S3Result<()> {
 }
 
 /// The requested ACL, from headers or the body.
-async fn wanted(
+async fn requested_acl(
     app: &AppState,
     headers: &HeaderMap,
     document: Option<&AccessControlPolicy>,
     owner: Option<&Login>,
     rules: &Rules,
 ) -> S3Result<Acl> {
-    let acl = match (of_headers(headers, owner, rules.owner.as_ref())?, document) {
+    let acl = match (from_headers(headers, owner, rules.owner.as_ref())?, document) {
         (Some(acl), None) => acl,
-        (None, Some(document)) => of_document(document, owner)?,
+        (None, Some(document)) => from_document(document, owner)?,
         (None, None) => {
             return Err(s3_error!(MissingSecurityHeader, "Your request was missing a required header"));
         }
         (Some(_), Some(_)) => return Err(s3_error!(UnexpectedContent)),
     };
     rules.check_acl(&acl)?;
-    check_people(app, &acl, [owner, rules.owner.as_ref()]).await?;
+    check_grantees_exist(app, &acl, [owner, rules.owner.as_ref()]).await?;
     Ok(acl)
 }
 
@@ -214,7 +224,8 @@ pub async fn set_bucket(
     let (input, rules) = (&request.input, app.rules_of(&request.input.bucket).await?);
     check_has_acls(&rules)?;
     let owner = rules.owner.as_ref();
-    let acl = wanted(app, &request.headers, input.access_control_policy.as_ref(), owner, &rules).await?;
+    let acl =
+        requested_acl(app, &request.headers, input.access_control_policy.as_ref(), owner, &rules).await?;
     settings::set(app, &request, &input.bucket, name::ACL, Some(acl.to_string().into())).await?;
     Ok(S3Response::new(PutBucketAclOutput {}))
 }
@@ -225,7 +236,7 @@ pub async fn object(
 ) -> S3Result<S3Response<GetObjectAclOutput>> {
     let GetObjectAclInput { bucket, key, version_id, .. } = &request.input;
     let rules = app.rules_of(bucket).await?;
-    let (_, opened) = open_known(app, &request, (bucket, key, version_id.as_ref())).await?;
+    let (_, opened) = open_for_metadata(app, &request, (bucket, key, version_id.as_ref())).await?;
     let acl = match rules.has_acls {
         true => acl_of(&opened.fields, rules.owner.as_ref())?,
         false => Acl::private(rules.owner.clone()),
@@ -242,14 +253,14 @@ pub async fn set_object(
     let rules = app.rules_of(&input.bucket).await?;
     check_has_acls(&rules)?;
     let version = input.version_id.as_ref();
-    let (bucket, opened) = open_known(app, &request, (&input.bucket, &input.key, version)).await?;
+    let (bucket, opened) = open_for_metadata(app, &request, (&input.bucket, &input.key, version)).await?;
     let owner = acl_of(&opened.fields, rules.owner.as_ref())?.owner;
     let document = input.access_control_policy.as_ref();
-    let acl = wanted(app, &request.headers, document, owner.as_ref(), &rules).await?;
-    let (key, version) = (answer::key(&input.key)?, Some(opened.entry.which()));
+    let acl = requested_acl(app, &request.headers, document, owner.as_ref(), &rules).await?;
+    let (key, version) = (convert::key(&input.key)?, Some(opened.entry.which()));
     let fields = [(ACL.to_owned(), Some(acl.to_string()))].into();
     let op = ObjectOp::Describe { key, version, fields, lock: None, bypass: false };
-    bucket.apply(op).await.map_err(refused)?;
+    bucket.apply(op).await.map_err(to_s3_error)?;
     Ok(S3Response::new(PutObjectAclOutput::default()))
 }
 
@@ -271,7 +282,7 @@ mod tests {
         }
         assert!(canned_acl("public", Some(&bob), None).is_err());
         for bad in ["bob", "id=-", "uri=http://x", "emailAddress=a@b"] {
-            assert!(grantee_of_header(bad).is_err(), "{bad}");
+            assert!(parse_grantee(bad).is_err(), "{bad}");
         }
     }
 }

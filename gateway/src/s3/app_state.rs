@@ -9,12 +9,12 @@ use super::limiter::ConcurrencyLimiter;
 use super::log::Logs;
 use super::rules::{Rules, RulesCache};
 use super::webhook::Webhook;
-use crate::people::People;
+use crate::session_cache::SessionCache;
 
 /// Sessions and caches. Clones share state.
 #[derive(Clone, Debug)]
 pub struct AppState {
-    pub people: Arc<People>,
+    pub sessions: Arc<SessionCache>,
     pub rules: Arc<RulesCache>,
     pub webhook: Webhook,
     pub limiter: ConcurrencyLimiter,
@@ -24,7 +24,7 @@ pub struct AppState {
 impl AppState {
     /// A bucket's parsed access and lifecycle settings.
     pub async fn rules_of(&self, bucket: &str) -> S3Result<Arc<Rules>> {
-        self.rules.of(self.people.gateway(), &bucket_name(bucket)?).await
+        self.rules.of(self.sessions.gateway(), &bucket_name(bucket)?).await
     }
 }
 

@@ -5,11 +5,11 @@ use s3s::dto::*;
 use s3s::{S3Request, S3Response, S3Result, s3_error};
 use types::limits::OBJECT_PAGE_COUNT_MAX;
 
-use super::about;
-use super::answer;
 use super::app_state::AppState;
 use super::body::ALGORITHMS;
+use super::convert;
 use super::encryption::{self, CUSTOMER};
+use super::metadata;
 use super::open::open;
 
 /// Marks the only response whose ETag is unquoted.
@@ -28,18 +28,18 @@ pub async fn get(
     }
     let what = (&bucket[..], &key[..], version_id.as_ref());
     let (_, opened) = open(app, &request, what, Span::Nothing).await?;
-    encryption::of_known(app, &request.headers, &opened.fields, CUSTOMER)?;
+    encryption::for_existing_object(app, &request.headers, &opened.fields, CUSTOMER)?;
     let wants = |name: &str| {
         object_attributes.iter().any(|names| names.as_str().split(',').any(|n| n.trim() == name))
     };
-    let sum = |at: usize| about::header(&opened.fields, ALGORITHMS[at].0);
+    let sum = |at: usize| metadata::header(&opened.fields, ALGORITHMS[at].0);
     let checksum = Checksum {
         checksum_crc32: sum(0),
         checksum_crc32c: sum(1),
         checksum_crc64nvme: sum(2),
         checksum_sha1: sum(3),
         checksum_sha256: sum(4),
-        checksum_type: about::checksum_type(&opened.fields),
+        checksum_type: metadata::checksum_type(&opened.fields),
     };
     let object_parts = match wants("ObjectParts") && opened.part_count > 0 {
         true => Some(parts(app, &request, &opened).await?),
@@ -47,12 +47,12 @@ pub async fn get(
     };
     let mut response = S3Response::new(GetObjectAttributesOutput {
         checksum: wants("Checksum").then_some(checksum),
-        e_tag: answer::tag(&opened.entry.etag).filter(|_| wants("ETag")),
-        last_modified: Some(answer::seconds(opened.entry.modified)),
+        e_tag: convert::tag(&opened.entry.etag).filter(|_| wants("ETag")),
+        last_modified: Some(convert::seconds(opened.entry.modified)),
         object_parts,
-        object_size: answer::size(opened.entry.size).filter(|_| wants("ObjectSize")),
+        object_size: convert::size(opened.entry.size).filter(|_| wants("ObjectSize")),
         storage_class: wants("StorageClass").then(|| StorageClass::from_static(StorageClass::STANDARD)),
-        version_id: opened.shown.map(|version| answer::version(version, false)),
+        version_id: opened.shown.map(|version| convert::version(version, false)),
         ..GetObjectAttributesOutput::default()
     });
     response.extensions.insert(Unquoted);
@@ -94,7 +94,7 @@ async fn parts(
 }
 
 fn part(piece: Piece, number: i32) -> ObjectPart {
-    let sum = |at: usize| about::header(&piece.fields, ALGORITHMS[at].0);
+    let sum = |at: usize| metadata::header(&piece.fields, ALGORITHMS[at].0);
     ObjectPart {
         checksum_crc32: sum(0),
         checksum_crc32c: sum(1),
@@ -102,6 +102,6 @@ fn part(piece: Piece, number: i32) -> ObjectPart {
         checksum_sha1: sum(3),
         checksum_sha256: sum(4),
         part_number: Some(number),
-        size: answer::size(piece.manifest.size),
+        size: convert::size(piece.manifest.size),
     }
 }

@@ -18,7 +18,7 @@ use types::{Error, ObjectKey};
 
 use super::app_state::AppState;
 use super::chunked::Trailers;
-use super::error::{named, refused};
+use super::error::{custom_error, to_s3_error};
 use crate::limits::XML_SIZE_MAX;
 
 /// A checksum's header name and result accessor.
@@ -42,7 +42,7 @@ pub struct Incoming {
     content_md5: Option<String>,
     content_length: Option<u64>,
     /// A checksum expected in a trailer.
-    awaited: Option<&'static str>,
+    expected_trailer: Option<&'static str>,
     trailers: Option<Trailers>,
     /// The error that aborted the body.
     refusal: Option<S3Error>,
@@ -62,15 +62,15 @@ pub struct Received {
 }
 
 impl Incoming {
-    /// Reads a request body with the declared `length` and `md5`. `usual` is the default checksum.
+    /// Reads a request body with the declared `length` and `md5`. `default_checksum` is the default checksum.
     pub fn new<T>(
         request: &S3Request<T>,
         source: Option<StreamingBlob>,
         declared: (Option<i64>, Option<String>),
-        usual: Option<&str>,
+        default_checksum: Option<&str>,
     ) -> S3Result<Self> {
         let source = source.ok_or_else(|| s3_error!(IncompleteBody, "there is no body"))?;
-        Self::of(&request.headers, request.extensions.get(), source, declared, usual)
+        Self::of(&request.headers, request.extensions.get(), source, declared, default_checksum)
     }
 
     fn of(
@@ -78,7 +78,7 @@ impl Incoming {
         trailers: Option<&Trailers>,
         source: StreamingBlob,
         (length, md5): (Option<i64>, Option<String>),
-        usual: Option<&str>,
+        default_checksum: Option<&str>,
     ) -> S3Result<Self> {
         let text = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
         let announced: Vec<(&str, String)> =
@@ -88,19 +88,26 @@ impl Incoming {
         }
         let trailer = text("x-amz-trailer").map(|names| names.to_lowercase()).unwrap_or_default();
         let mut named = trailer.split(',').map(str::trim).filter(|name| !name.is_empty());
-        let awaited = named.find_map(|name| ALGORITHMS.iter().find(|(known, _)| *known == name));
-        let awaited = awaited.map(|(name, _)| *name);
-        let wanted = announced.first().map(|(name, _)| *name).or(awaited).map(str::to_owned);
+        let expected_trailer = named.find_map(|name| ALGORITHMS.iter().find(|(known, _)| *known == name));
+        let expected_trailer = expected_trailer.map(|(name, _)| *name);
+        let wanted = announced.first().map(|(name, _)| *name).or(expected_trailer).map(str::to_owned);
         let named = text("x-amz-sdk-checksum-algorithm").or(text("x-amz-checksum-algorithm"));
-        let wanted = wanted.or_else(|| named.or(usual).map(header_of));
+        let wanted = wanted.or_else(|| named.or(default_checksum).map(header_of));
         let content_length = length.and_then(|length| u64::try_from(length).ok());
         let (trailers, hasher) = (trailers.cloned(), hasher(wanted.as_deref())?);
         let (announced, content_md5) = (announced, md5);
-        Ok(Self { announced, content_md5, content_length, awaited, trailers, ..Self::plain(source, hasher) })
+        Ok(Self {
+            announced,
+            content_md5,
+            content_length,
+            expected_trailer,
+            trailers,
+            ..Self::plain(source, hasher)
+        })
     }
 
     /// Reads an object being rewritten, optionally with this checksum.
-    pub fn again(size: u64, source: Option<StreamingBlob>, algorithm: Option<&str>) -> S3Result<Self> {
+    pub fn internal(size: u64, source: Option<StreamingBlob>, algorithm: Option<&str>) -> S3Result<Self> {
         let source = source.ok_or_else(|| s3_error!(IncompleteBody))?;
         let hasher = hasher(algorithm.map(header_of).as_deref())?;
         Ok(Self { content_length: Some(size), ..Self::plain(source, hasher) })
@@ -109,9 +116,20 @@ impl Incoming {
     /// Reads a body with no declared values.
     fn plain(source: StreamingBlob, hasher: ChecksumHasher) -> Self {
         let (announced, content_md5, content_length) = Default::default();
-        let (awaited, trailers, refusal) = Default::default();
+        let (expected_trailer, trailers, refusal) = Default::default();
         let (md5, size) = (Md5::new(), 0);
-        Self { source, md5, hasher, size, announced, content_md5, content_length, awaited, trailers, refusal }
+        Self {
+            source,
+            md5,
+            hasher,
+            size,
+            announced,
+            content_md5,
+            content_length,
+            expected_trailer,
+            trailers,
+            refusal,
+        }
     }
 
     /// Verifies the body against the declared values.
@@ -135,7 +153,9 @@ impl Incoming {
                 .filter_map(|(name, _)| Some((*name, trailers.get(*name)?.to_str().ok()?.trim().to_owned())));
             announced.extend(sums);
         }
-        if let Some(name) = self.awaited.filter(|name| !announced.iter().any(|(known, _)| known == name)) {
+        if let Some(name) =
+            self.expected_trailer.filter(|name| !announced.iter().any(|(known, _)| known == name))
+        {
             return Err(s3_error!(IncompleteBody, "the declared trailer {name} is missing"));
         }
         for (name, value) in announced {
@@ -154,8 +174,8 @@ impl Incoming {
     }
 
     /// Converts a storage error, preferring any error in the body itself.
-    fn refused(&mut self, error: Error) -> S3Error {
-        self.refusal.take().unwrap_or_else(|| refused(error))
+    fn to_s3_error(&mut self, error: Error) -> S3Error {
+        self.refusal.take().unwrap_or_else(|| to_s3_error(error))
     }
 }
 
@@ -171,7 +191,7 @@ pub async fn checked(headers: &HeaderMap, trailers: Option<&Trailers>, body: Bod
     let mut incoming = Incoming::of(headers, trailers, body.into(), declared, None)?;
     let mut document = Vec::new();
     while let Some(bytes) = incoming.next().await {
-        document.extend_from_slice(&bytes.map_err(|e| incoming.refused(e))?);
+        document.extend_from_slice(&bytes.map_err(|e| incoming.to_s3_error(e))?);
         if document.len() > XML_SIZE_MAX {
             return Err(s3_error!(MaxMessageLengthExceeded));
         }
@@ -184,33 +204,33 @@ impl Received {
     /// The resulting metadata fields.
     pub fn fields(&self) -> Fields {
         let nonce = self.nonce.iter().map(|nonce| (NONCE.to_owned(), nonce.clone()));
-        of_sums(&self.sums).into_iter().chain(nonce).collect()
+        checksum_fields(&self.sums).into_iter().chain(nonce).collect()
     }
 }
 
 /// Checks the quota before reading the body.
 pub async fn check_quota(bucket: &Bucket, key: &ObjectKey, length: Option<i64>) -> S3Result<()> {
-    match large(length) {
-        Some(length) => bucket.check_quota(key, length).await.map_err(refused),
+    match length_if_large(length) {
+        Some(length) => bucket.check_quota(key, length).await.map_err(to_s3_error),
         None => Ok(()),
     }
 }
 
-/// Checks the quota for part `number`. `there` is the first existing part from that number on.
+/// Checks the quota for part `number`. `existing` is the first existing part from that number on.
 pub async fn check_part_quota(
     bucket: &Bucket,
-    there: Option<&Part>,
+    existing: Option<&Part>,
     (number, length): (u32, Option<i64>),
 ) -> S3Result<()> {
-    let before = there.filter(|part| part.number == number).map_or(0, |part| part.size);
-    match large(length) {
-        Some(length) => bucket.check_part_quota(before, length).await.map_err(refused),
+    let before = existing.filter(|part| part.number == number).map_or(0, |part| part.size);
+    match length_if_large(length) {
+        Some(length) => bucket.check_part_quota(before, length).await.map_err(to_s3_error),
         None => Ok(()),
     }
 }
 
 /// The length, if it is large enough to justify a quota check.
-fn large(length: Option<i64>) -> Option<u64> {
+fn length_if_large(length: Option<i64>) -> Option<u64> {
     length.and_then(|length| u64::try_from(length).ok()).filter(|length| *length > INLINE_SIZE_MAX as u64)
 }
 
@@ -224,18 +244,18 @@ pub async fn store(
     let size = body.content_length.unwrap_or(0);
     let Some(cipher) = cipher else {
         let content = bucket.store(size, &mut body).await;
-        return Ok((content.map_err(|e| body.refused(e))?, body.finish()?));
+        return Ok((content.map_err(|e| body.to_s3_error(e))?, body.finish()?));
     };
-    let nonce = types::hex(app.people.config().env.random.bytes::<16>());
-    let mut hide = cipher.stream(&nonce, 0);
-    let content = bucket.store(size, (&mut body).map(move |bytes| bytes.map(&mut hide))).await;
-    let content = content.map_err(|e| body.refused(e))?;
+    let nonce = types::hex(app.sessions.config().env.random.bytes::<16>());
+    let mut encrypt = cipher.stream(&nonce, 0);
+    let content = bucket.store(size, (&mut body).map(move |bytes| bytes.map(&mut encrypt))).await;
+    let content = content.map_err(|e| body.to_s3_error(e))?;
     let received = body.finish()?;
     Ok((content, Received { etag: cipher.tag(&received.etag), nonce: Some(nonce), ..received }))
 }
 
 /// Converts checksums to fields.
-pub fn of_sums(sums: &Checksum) -> Fields {
+pub fn checksum_fields(sums: &Checksum) -> Fields {
     let field = |(name, sum): &Algorithm| Some(((*name).to_owned(), sum(sums).clone()?));
     ALGORITHMS.iter().filter_map(field).collect()
 }
@@ -254,7 +274,7 @@ pub fn hasher(wanted: Option<&str>) -> S3Result<ChecksumHasher> {
         Some("x-amz-checksum-sha1") => hasher.sha1 = Some(Sha1::new()),
         Some("x-amz-checksum-sha256") => hasher.sha256 = Some(Sha256::new()),
         None | Some("x-amz-checksum-crc64nvme") => hasher.crc64nvme = Some(Crc64Nvme::new()),
-        Some(other) => return Err(s3_error!(InvalidRequest, "{other} is no checksum")),
+        Some(other) => return Err(s3_error!(InvalidRequest, "{other} is not a supported checksum")),
     }
     Ok(hasher)
 }
@@ -269,7 +289,7 @@ fn truncation_error(error: StdError) -> S3Error {
         error if error.ends_with("SignatureMismatch") => s3_error!(SignatureDoesNotMatch),
         error if error.ends_with("Sha256Mismatch") => {
             let message = "The provided 'x-amz-content-sha256' header does not match what was computed.";
-            named("XAmzContentSHA256Mismatch", StatusCode::BAD_REQUEST, message)
+            custom_error("XAmzContentSHA256Mismatch", StatusCode::BAD_REQUEST, message)
         }
         error => s3_error!(IncompleteBody, "the request body was interrupted: {error}"),
     }
@@ -323,7 +343,7 @@ mod tests {
     }
 
     /// The error for the body `hello` with these headers and trailers.
-    async fn wrong(
+    async fn error_code(
         before: &[(&'static str, &'static str)],
         after: &[(&'static str, &'static str)],
     ) -> String {
@@ -335,14 +355,18 @@ mod tests {
     #[tokio::test]
     async fn announced_checksums_must_arrive() {
         const SUM: (&str, &str) = ("x-amz-checksum-crc32", "NhCmhg==");
-        const AWAITED: (&str, &str) = ("x-amz-trailer", "x-amz-checksum-crc32");
+        const EXPECTED_TRAILER: (&str, &str) = ("x-amz-trailer", "x-amz-checksum-crc32");
         for (before, after, want) in [
             (&[][..], &[][..], ""),
             (&[SUM], &[], ""),
-            (&[AWAITED], &[SUM], ""),
-            (&[AWAITED], &[], "IncompleteBody"),
-            (&[AWAITED], &[("x-amz-checksum-sha1", "qvTGHdzF6KLavt4PO0gs2a6pQ00=")], "IncompleteBody"),
-            (&[AWAITED], &[("x-amz-checksum-crc32", "AAAAAA==")], "BadDigest"),
+            (&[EXPECTED_TRAILER], &[SUM], ""),
+            (&[EXPECTED_TRAILER], &[], "IncompleteBody"),
+            (
+                &[EXPECTED_TRAILER],
+                &[("x-amz-checksum-sha1", "qvTGHdzF6KLavt4PO0gs2a6pQ00=")],
+                "IncompleteBody",
+            ),
+            (&[EXPECTED_TRAILER], &[("x-amz-checksum-crc32", "AAAAAA==")], "BadDigest"),
             (&[("x-amz-checksum-crc32", "AAAAAA==")], &[], "BadDigest"),
             (&[("x-amz-checksum-crc32", "no sum")], &[], "InvalidRequest"),
             (&[("content-md5", "XUFAKrxLKna5cZ2REBfFkg==")], &[], ""),
@@ -350,7 +374,7 @@ mod tests {
             (&[("content-md5", "AAAA")], &[], "InvalidDigest"),
             (&[("content-length", "6"), SUM], &[], "IncompleteBody"),
         ] {
-            assert_eq!(wrong(before, after).await, want, "{before:?} {after:?}");
+            assert_eq!(error_code(before, after).await, want, "{before:?} {after:?}");
         }
     }
 
@@ -367,8 +391,8 @@ mod tests {
         }
         // An unreadable copy source is not the client's fault.
         let lost = stream::iter([Err::<Bytes, _>(Error::unavailable("no disk"))]);
-        let mut again = Incoming::again(1, Some(StreamingBlob::wrap(lost)), None).unwrap();
-        let error = again.next().await.unwrap().unwrap_err();
-        assert_eq!(again.refused(error).code().as_str(), "ServiceUnavailable");
+        let mut copy = Incoming::internal(1, Some(StreamingBlob::wrap(lost)), None).unwrap();
+        let error = copy.next().await.unwrap().unwrap_err();
+        assert_eq!(copy.to_s3_error(error).code().as_str(), "ServiceUnavailable");
     }
 }

@@ -7,11 +7,11 @@ use s3s::{S3Request, S3Response, S3Result, s3_error};
 use types::{ErrorCode, Millis, NamespaceName};
 
 use super::app_state::{AppState, bucket_name};
-use super::error::refused;
+use super::error::to_s3_error;
 use super::rules::Rules;
 use super::settings::{self, name};
 use super::tags::{NewBucketTags, TAGGING};
-use super::{acl, address, answer, policy};
+use super::{acl, address, convert, policy};
 use crate::limits::BUCKET_COUNT_MAX;
 
 pub async fn list(
@@ -19,7 +19,7 @@ pub async fn list(
     request: S3Request<ListBucketsInput>,
 ) -> S3Result<S3Response<ListBucketsOutput>> {
     let session = app.session(&request)?;
-    let found = session.cluster.list_namespaces().await.map_err(refused)?;
+    let found = session.cluster.list_namespaces().await.map_err(to_s3_error)?;
     let ListBucketsInput { prefix, continuation_token, max_buckets, .. } = &request.input;
     let (prefix_text, after) =
         (prefix.as_deref().unwrap_or_default(), continuation_token.as_deref().unwrap_or_default());
@@ -36,14 +36,14 @@ pub async fn list(
     names.truncate(limit);
     let bucket = |(name, created): (NamespaceName, Millis)| Bucket {
         name: Some(name.to_string()),
-        creation_date: Some(answer::time(created)),
+        creation_date: Some(convert::time(created)),
         ..Bucket::default()
     };
     let buckets: Vec<Bucket> = names.into_iter().map(bucket).collect();
     Ok(S3Response::new(ListBucketsOutput {
         continuation_token: buckets.last().filter(|_| has_more).and_then(|last| last.name.clone()),
         buckets: Some(buckets),
-        owner: session.login.as_ref().and_then(|login| answer::owner(login.as_str())),
+        owner: session.login.as_ref().and_then(|login| convert::owner(login.as_str())),
         prefix: prefix.clone(),
     }))
 }
@@ -71,9 +71,9 @@ fn check_name(name: &str) -> S3Result<NamespaceName> {
 fn check_new_name(name: &str) -> S3Result<NamespaceName> {
     let starts = ["xn--", "sthree-", "amzn-s3-demo-"];
     let ends = ["-s3alias", "--ol-s3", ".mrap", "--x-s3", "--table-s3"];
-    let is_taken =
+    let is_reserved =
         starts.iter().any(|start| name.starts_with(start)) || ends.iter().any(|end| name.ends_with(end));
-    if is_taken {
+    if is_reserved {
         return Err(s3_error!(InvalidBucketName, "{name} is not a usable S3 bucket name"));
     }
     check_name(name)
@@ -86,7 +86,7 @@ pub async fn create(
     let session = app.session(&request)?;
     let input = &request.input;
     let name = check_new_name(&input.bucket)?;
-    if session.cluster.list_namespaces().await.map_err(refused)?.len() >= BUCKET_COUNT_MAX {
+    if session.cluster.list_namespaces().await.map_err(to_s3_error)?.len() >= BUCKET_COUNT_MAX {
         return Err(s3_error!(
             TooManyBuckets,
             "the limit of {BUCKET_COUNT_MAX} buckets is reached: delete one first"
@@ -102,14 +102,14 @@ pub async fn create(
     if let Some(tags) = request.extensions.get().map(NewBucketTags::setting).transpose()?.flatten() {
         changes.push(BucketChange::Set(TAGGING.to_owned(), Some(tags)));
     }
-    if let Some(acl) = acl::of_headers(&request.headers, session.login.as_ref(), session.login.as_ref())? {
-        acl::check_people(app, &acl, [session.login.as_ref(), None]).await?;
+    if let Some(acl) = acl::from_headers(&request.headers, session.login.as_ref(), session.login.as_ref())? {
+        acl::check_grantees_exist(app, &acl, [session.login.as_ref(), None]).await?;
         changes.push(BucketChange::Set(name::ACL.to_owned(), Some(acl.to_string().into())));
     }
     if let Err(e) = session.cluster.create_bucket(&name, changes.clone()).await {
         // In us-east-1, an owner may recreate an identical bucket.
         if e.code() != Some(ErrorCode::BucketIsYours) {
-            return Err(refused(e));
+            return Err(to_s3_error(e));
         }
         if !has_settings(&*app.rules_of(&input.bucket).await?, &changes) {
             return Err(s3_error!(
@@ -118,7 +118,7 @@ pub async fn create(
             ));
         }
     }
-    let config = app.people.config();
+    let config = app.sessions.config();
     // The location is a path in us-east-1 and a URL elsewhere.
     let location = match &config.region[..] {
         "us-east-1" => format!("/{name}"),
@@ -148,7 +148,7 @@ pub async fn head(
     request: S3Request<HeadBucketInput>,
 ) -> S3Result<S3Response<HeadBucketOutput>> {
     settings::bucket(app, &request, &request.input.bucket).await?;
-    let bucket_region = Some(app.people.config().region.clone());
+    let bucket_region = Some(app.sessions.config().region.clone());
     Ok(S3Response::new(HeadBucketOutput { bucket_region, ..HeadBucketOutput::default() }))
 }
 
@@ -161,7 +161,7 @@ pub async fn delete(
     app.rules.forget(&bucket_name(&request.input.bucket)?);
     deleted.map_err(|e| match e.kind() {
         types::ErrorKind::Conflict => s3_error!(BucketNotEmpty),
-        _ => refused(e),
+        _ => to_s3_error(e),
     })?;
     Ok(S3Response::new(DeleteBucketOutput {}))
 }
@@ -171,7 +171,7 @@ pub async fn location(
     request: S3Request<GetBucketLocationInput>,
 ) -> S3Result<S3Response<GetBucketLocationOutput>> {
     settings::bucket(app, &request, &request.input.bucket).await?;
-    let region = &app.people.config().region;
+    let region = &app.sessions.config().region;
     // us-east-1 has an empty location constraint.
     let location_constraint = (region != "us-east-1").then(|| BucketLocationConstraint::from(region.clone()));
     Ok(S3Response::new(GetBucketLocationOutput { location_constraint }))
@@ -227,8 +227,11 @@ mod tests {
         for bad in ["ab", "Abc", "-ab", "ab-", "a..b", "10.0.0.1", "a_b", &"a".repeat(64)] {
             assert!(check_name(bad).is_err(), "{bad}");
         }
-        for taken in ["xn--a", "abc-s3alias", "abc--ol-s3"] {
-            assert!(check_new_name(taken).is_err() && check_name(taken).is_ok(), "{taken}: it may be there");
+        for reserved in ["xn--a", "abc-s3alias", "abc--ol-s3"] {
+            assert!(
+                check_new_name(reserved).is_err() && check_name(reserved).is_ok(),
+                "{reserved}: an existing bucket may have this name"
+            );
         }
     }
 }

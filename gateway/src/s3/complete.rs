@@ -12,25 +12,24 @@ use s3s::{S3Request, S3Response, S3Result, s3_error};
 use types::limits::{OBJECT_PAGE_COUNT_MAX, PART_SIZE_MIN};
 use types::{ErrorCode, Millis, NamespaceName, ObjectKey, ObjectVersion, VersionId};
 
-use super::about::{self, CHECKSUM_TYPE};
 use super::app_state::{AppState, bucket_name};
-use super::body::{self, ALGORITHMS, Incoming, of_sums};
+use super::body::{self, ALGORITHMS, Incoming, checksum_fields};
 use super::encryption;
-use super::error::{default_message, refused};
+use super::error::{default_message, to_s3_error};
 use super::events::Event;
+use super::metadata::{self, CHECKSUM_TYPE};
 use super::open::open_with;
 use super::request_context::RequestContext;
 use super::rules::Rules;
 use super::upload::{part_number, upload_id};
-use super::{address, answer, conflict, object};
-use crate::people::{Session, with_bucket};
+use super::{address, conflict, convert, object};
+use crate::session_cache::{Session, with_bucket};
 
-/// Largest upload that can be re-read within a few seconds without sending keep-alives. Local, since nothing
-/// else depends on it.
+/// Largest upload that can be re-read within a few seconds, so that it needs no keep-alives.
 const SILENT_SIZE_MAX: u64 = 256 << 20;
 
 /// The multipart ETag: a hash of the concatenated part ETags, plus the part count.
-pub fn tag_of_parts<'a>(tags: impl ExactSizeIterator<Item = &'a str>) -> S3Result<String> {
+pub fn multipart_etag<'a>(tags: impl ExactSizeIterator<Item = &'a str>) -> S3Result<String> {
     let (count, mut md5) = (tags.len(), Md5::new());
     for tag in tags {
         let digit = |at: usize| tag.get(at..at + 2).and_then(|digits| u8::from_str_radix(digits, 16).ok());
@@ -42,7 +41,7 @@ pub fn tag_of_parts<'a>(tags: impl ExactSizeIterator<Item = &'a str>) -> S3Resul
 
 /// Combines part checksums of one algorithm: a full-object CRC, or a checksum of checksums. `kind` selects
 /// which.
-fn sum_of_parts(parts: &[StoredPart], kind: Option<&str>) -> Option<Fields> {
+fn combined_checksum(parts: &[StoredPart], kind: Option<&str>) -> Option<Fields> {
     use base64::Engine;
     let base64 = &base64::engine::general_purpose::STANDARD;
     let (name, _) =
@@ -61,7 +60,7 @@ fn sum_of_parts(parts: &[StoredPart], kind: Option<&str>) -> Option<Fields> {
     }
     let mut hasher = body::hasher(Some(name)).ok()?;
     sums.iter().for_each(|(sum, _)| hasher.update(sum));
-    let mut fields = of_sums(&hasher.finalize());
+    let mut fields = checksum_fields(&hasher.finalize());
     fields.values_mut().for_each(|sum| *sum = format!("{sum}-{}", parts.len()));
     fields.insert(CHECKSUM_TYPE.to_owned(), ChecksumType::COMPOSITE.to_owned());
     Some(fields)
@@ -172,24 +171,24 @@ pub async fn complete(
 ) -> S3Result<S3Response<CompleteMultipartUploadOutput>> {
     let (session, input) = (app.session(&request)?, &request.input);
     let (name, key, upload) =
-        (bucket_name(&input.bucket)?, answer::key(&input.key)?, upload_id(&input.upload_id)?);
+        (bucket_name(&input.bucket)?, convert::key(&input.key)?, upload_id(&input.upload_id)?);
     let wanted = input.multipart_upload.as_ref().and_then(|upload| upload.parts.clone()).unwrap_or_default();
     let parts = choose(&wanted)?;
     let ((initial, started), mut stored) = match with_bucket!(session, &name, bucket => all_parts(&bucket, &key, upload))
     {
         // An earlier attempt may have completed and lost its response; if so, respond as before.
         Err(e) if e.code() == Some(ErrorCode::NoUpload) => Default::default(),
-        found => found.map_err(refused)?,
+        found => found.map_err(to_s3_error)?,
     };
     stored.retain(|part| parts.iter().any(|(number, _)| *number == part.number));
     check_parts(&wanted, &stored)?;
-    let etag = tag_of_parts(parts.iter().map(|(_, tag)| &tag[..]))?;
+    let etag = multipart_etag(parts.iter().map(|(_, tag)| &tag[..]))?;
     let kind = input.checksum_type.as_ref().map(|kind| kind.as_str());
-    let fields =
-        sum_of_parts(&stored, kind.or(initial.get(CHECKSUM_TYPE).map(|kind| &kind[..]))).unwrap_or_default();
+    let fields = combined_checksum(&stored, kind.or(initial.get(CHECKSUM_TYPE).map(|kind| &kind[..])))
+        .unwrap_or_default();
     let size = stored.iter().map(|part| part.size).sum();
     if !stored.is_empty() {
-        encryption::check_named(&request.headers, &initial)?;
+        encryption::check_customer_key(&request.headers, &initial)?;
         check_whole(input, (&initial, &fields), size)?;
     }
     let condition = object::condition(input.if_match.as_ref(), input.if_none_match.as_ref());
@@ -213,11 +212,15 @@ pub async fn complete(
             publish(&app, &rules, &request, (size, &etag, done));
             Ok(respond(&app, &request, &etag, done, (&initial, &fields)))
         };
-        return if size > SILENT_SIZE_MAX { Ok(later(store)) } else { Box::pin(store).await };
+        return if size > SILENT_SIZE_MAX {
+            Ok(respond_with_keepalives(store))
+        } else {
+            Box::pin(store).await
+        };
     }
     let about = Details { etag: etag.clone(), fields: fields.clone(), ..Details::default() };
     let op = ObjectOp::CompleteUpload { key, upload, condition, parts, part_size_min: PART_SIZE_MIN, about };
-    let done = session.apply(&name, &op).await.map_err(refused)?;
+    let done = session.apply(&name, &op).await.map_err(to_s3_error)?;
     publish(app, &rules, &request, (size, &etag, done));
     let (initial, fields) = match stored.is_empty() {
         // A retry: reconstruct the response from the object.
@@ -231,7 +234,7 @@ pub async fn complete(
 }
 
 /// Responds immediately and sends whitespace until the result is ready, so that clients do not time out.
-fn later(
+fn respond_with_keepalives(
     store: impl Future<Output = S3Result<S3Response<CompleteMultipartUploadOutput>>> + Send + 'static,
 ) -> S3Response<CompleteMultipartUploadOutput> {
     let store = async move {
@@ -264,23 +267,23 @@ fn respond(
     done: Done,
     (initial, fields): (&Fields, &Fields),
 ) -> S3Response<CompleteMultipartUploadOutput> {
-    let (input, shown) = (&request.input, encryption::shown(initial));
-    let sum = |at: usize| about::header(fields, ALGORITHMS[at].0);
-    let origin = (request.extensions.get::<HttpPeer>(), app.people.config().domain.as_deref());
+    let (input, sse) = (&request.input, encryption::response_values(initial));
+    let sum = |at: usize| metadata::header(fields, ALGORITHMS[at].0);
+    let origin = (request.extensions.get::<HttpPeer>(), app.sessions.config().domain.as_deref());
     let mut response = S3Response::new(CompleteMultipartUploadOutput {
         bucket: Some(input.bucket.clone()),
         key: Some(input.key.clone()),
         location: Some(address::of(&request.headers, origin, (&input.bucket, &input.key))),
-        e_tag: answer::tag(etag),
-        version_id: answer::new_version(done.version),
+        e_tag: convert::tag(etag),
+        version_id: convert::new_version(done.version),
         checksum_crc32: sum(0),
         checksum_crc32c: sum(1),
         checksum_crc64nvme: sum(2),
         checksum_sha1: sum(3),
         checksum_sha256: sum(4),
-        checksum_type: about::checksum_type(fields),
-        server_side_encryption: shown.kind,
-        ssekms_key_id: shown.named,
+        checksum_type: metadata::checksum_type(fields),
+        server_side_encryption: sse.kind,
+        ssekms_key_id: sse.kms_key_id,
         ..CompleteMultipartUploadOutput::default()
     });
     response.headers.extend(encryption::customer_headers(initial));
@@ -295,19 +298,19 @@ async fn as_file(
     condition: Condition,
     about: Details,
 ) -> S3Result<Done> {
-    let bucket = with_bucket!(session, name, bucket => bucket.ready()).map_err(refused)?;
+    let bucket = with_bucket!(session, name, bucket => bucket.ready()).map_err(to_s3_error)?;
     let opened = bucket.open(key, Some(ObjectVersion::Upload(upload)), Span::Range(0, u64::MAX)).await;
-    let opened = opened.map_err(refused)?;
+    let opened = opened.map_err(to_s3_error)?;
     if encryption::is_encrypted(&opened.fields) {
         return Err(s3_error!(
             NotImplemented,
             "folder buckets do not support multipart uploads with a separate encryption key: use a single request"
         ));
     }
-    let body = Incoming::again(opened.range.1, answer::body(bucket.read(opened, None)), None)?;
+    let body = Incoming::internal(opened.range.1, convert::body(bucket.read(opened, None)), None)?;
     let (content, _) = body::store(app, &bucket, body, None).await?;
     let put = ObjectOp::Put { key: key.clone(), condition, content, about };
-    bucket.store_uploaded(upload, put).await.map_err(refused)
+    bucket.store_uploaded(upload, put).await.map_err(to_s3_error)
 }
 
 #[cfg(test)]
@@ -318,8 +321,8 @@ mod tests {
     fn the_multipart_etag_matches_s3() {
         // MD5 of the MD5s of "a" and "b".
         let tags = ["0cc175b9c0f1b6a831c399e269772661", "92eb5ffee6ae2fec3ad71c777531578f"];
-        assert_eq!(tag_of_parts(tags.into_iter()).unwrap(), "96e024ba2074fe77e8e965ba43a704be-2");
-        assert!(tag_of_parts(["x"].into_iter()).is_err());
+        assert_eq!(multipart_etag(tags.into_iter()).unwrap(), "96e024ba2074fe77e8e965ba43a704be-2");
+        assert!(multipart_etag(["x"].into_iter()).is_err());
     }
 
     #[test]

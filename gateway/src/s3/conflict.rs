@@ -6,16 +6,16 @@ use proto::objects::{Condition, Fields};
 use s3s::{S3ErrorCode, S3Result};
 use types::Millis;
 
-use super::error::named;
+use super::error::custom_error;
 use super::open::open_with;
 use super::rules::Rules;
-use crate::people::Session;
+use crate::session_cache::Session;
 
 /// The field set on an upload that started while the object existed.
 const REPLACES: &str = "upload-replaces";
 
 /// Records whether the upload replaces an object. Skipped for files, whose metadata is visible to users.
-pub async fn note(session: &Session, rules: &Rules, key: &str, fields: &mut Fields) {
+pub async fn record_replacement(session: &Session, rules: &Rules, key: &str, fields: &mut Fields) {
     if !rules.objects.has_files && open_with(session, (&rules.name, key, None), Span::Nothing).await.is_ok() {
         fields.insert(REPLACES.to_owned(), "true".to_owned());
     }
@@ -31,7 +31,7 @@ pub async fn check(
     if condition.matches.is_none() && condition.none_matches.is_none() {
         return Ok(());
     }
-    let is_between = match open_with(session, (bucket, key, None), Span::Nothing).await {
+    let has_conflict = match open_with(session, (bucket, key, None), Span::Nothing).await {
         Ok((_, found)) => {
             condition.matches.as_ref() == Some(&found.entry.etag) && found.entry.modified > started
         }
@@ -43,8 +43,8 @@ pub async fn check(
     };
     let message =
         "The conditional request cannot succeed due to a conflicting operation against this resource.";
-    match is_between {
-        true => Err(named("ConditionalRequestConflict", StatusCode::CONFLICT, message)),
+    match has_conflict {
+        true => Err(custom_error("ConditionalRequestConflict", StatusCode::CONFLICT, message)),
         false => Ok(()),
     }
 }

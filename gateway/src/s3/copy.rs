@@ -9,19 +9,19 @@ use s3s::dto::*;
 use s3s::{S3Request, S3Response, S3Result, s3_error};
 use types::{ObjectKey, Result};
 
-use super::about::{self, details_of};
 use super::app_state::{AppState, bucket_name};
 use super::body::{self, ALGORITHMS, Incoming, Received};
 use super::encryption::{self, encrypted};
-use super::error::refused;
+use super::error::to_s3_error;
 use super::events::Event;
+use super::metadata::{self, details_of};
 use super::open::open_with;
+use super::read_conditions::ReadConditions;
 use super::request_context::RequestContext;
 use super::tags::TAGGING;
 use super::upload::{self, part_number, upload_id};
-use super::wanted::Wanted;
-use super::{answer, gate, lock};
-use crate::people::with_bucket;
+use super::{convert, gate, lock};
+use crate::session_cache::with_bucket;
 
 /// The source of a copy.
 struct Source {
@@ -52,27 +52,32 @@ impl Source {
         let what = (&self.bucket[..], &self.key[..], self.version.as_ref());
         let session = app.admit_also(request, "s3:GetObject", what).await?;
         let (bucket, opened) = open_with(&session, what, span).await?;
-        let cipher = encryption::of_known(app, &request.headers, &opened.fields, encryption::SOURCE)?;
+        let cipher =
+            encryption::for_existing_object(app, &request.headers, &opened.fields, encryption::SOURCE)?;
         Ok((bucket, opened, cipher))
     }
 }
 
 /// Checks the source's preconditions.
 fn check_source<T>(request: &S3Request<T>, opened: &ObjectOpened) -> S3Result<()> {
-    request.extensions.get::<Wanted>().map_or(Ok(()), |wanted| wanted.check_source(opened))
+    request.extensions.get::<ReadConditions>().map_or(Ok(()), |wanted| wanted.check_source(opened))
 }
 
 /// Whether the object has this full-object checksum.
 fn has_sum(fields: &Fields, algorithm: &str) -> bool {
     let is_whole =
-        about::checksum_type(fields).is_some_and(|kind| kind.as_str() == ChecksumType::FULL_OBJECT);
+        metadata::checksum_type(fields).is_some_and(|kind| kind.as_str() == ChecksumType::FULL_OBJECT);
     is_whole && fields.contains_key(&body::header_of(algorithm))
 }
 
 /// Whether the headers make a self-copy count as a change. Users do this to refresh an object.
-fn renews(headers: &http::HeaderMap) -> bool {
-    let names =
-        ["x-amz-storage-class", "x-amz-server-side-encryption", "x-amz-checksum-algorithm", about::REDIRECT];
+fn changes_object(headers: &http::HeaderMap) -> bool {
+    let names = [
+        "x-amz-storage-class",
+        "x-amz-server-side-encryption",
+        "x-amz-checksum-algorithm",
+        metadata::REDIRECT,
+    ];
     headers.keys().any(|name| names.contains(&name.as_str()))
 }
 
@@ -92,7 +97,7 @@ async fn store(
 ) -> Result<proto::namespace::Done> {
     let (key, condition) = (key.clone(), condition.clone());
     if contents.len() <= 1 {
-        let content = contents.pop().unwrap_or_else(nothing);
+        let content = contents.pop().unwrap_or_else(empty_content);
         return bucket.apply(ObjectOp::Put { key, condition, content, about }).await;
     }
     let begin = ObjectOp::BeginUpload { key: key.clone(), about: about.clone() };
@@ -117,7 +122,7 @@ async fn store(
 }
 
 /// The content of an empty object.
-fn nothing() -> Content {
+fn empty_content() -> Content {
     Content { manifest: chunk::manifest::Manifest::inline(bytes::Bytes::new()), receipts: Vec::new() }
 }
 
@@ -128,8 +133,8 @@ pub async fn object(
     let session = app.session(&request)?;
     let input = &request.input;
     let (name, key, source) =
-        (bucket_name(&input.bucket)?, answer::key(&input.key)?, Source::new(&input.copy_source)?);
-    let (found, opened, opener) = source.open(app, &request, Span::Range(0, u64::MAX)).await?;
+        (bucket_name(&input.bucket)?, convert::key(&input.key)?, Source::new(&input.copy_source)?);
+    let (found, opened, source_cipher) = source.open(app, &request, Span::Range(0, u64::MAX)).await?;
     check_source(&request, &opened)?;
     let declared: Details = details_of!(request);
     let replaces = |directive: Option<&str>| directive == Some("REPLACE");
@@ -138,24 +143,25 @@ pub async fn object(
     let mut about =
         Details { etag: opened.entry.etag.clone(), fields: opened.fields.clone(), lock: declared.lock };
     // The ACL, encryption, legal hold and redirect are not copied.
-    let is_new = |name: &str| [gate::ACL, about::REDIRECT, lock::HOLD].contains(&name);
-    about.fields.retain(|name, _| !is_new(name) && !encryption::is_about(name));
-    let redirect = declared.fields.get(about::REDIRECT).map(|to| (about::REDIRECT.to_owned(), to.clone()));
+    let is_new = |name: &str| [gate::ACL, metadata::REDIRECT, lock::HOLD].contains(&name);
+    about.fields.retain(|name, _| !is_new(name) && !encryption::is_encryption_field(name));
+    let redirect =
+        declared.fields.get(metadata::REDIRECT).map(|to| (metadata::REDIRECT.to_owned(), to.clone()));
     about.fields.extend(redirect);
-    let cipher = about::prepare(app, &request, (&input.bucket, &input.key), &mut about).await?;
-    let is_itself = source.bucket == input.bucket && source.key == input.key && source.version.is_none();
-    let is_same = !renews(&request.headers) && encryption::is_same(&opened.fields, &about.fields);
-    if is_itself && !replaces_all && !replaces_tags && is_same {
+    let cipher = metadata::prepare(app, &request, (&input.bucket, &input.key), &mut about).await?;
+    let is_self_copy = source.bucket == input.bucket && source.key == input.key && source.version.is_none();
+    let is_same = !changes_object(&request.headers) && encryption::is_same(&opened.fields, &about.fields);
+    if is_self_copy && !replaces_all && !replaces_tags && is_same {
         return Err(s3_error!(
             InvalidRequest,
             "This copy request is illegal because it is trying to copy an object to itself without changing the object's \
              metadata, storage class, website redirect location or encryption attributes."
         ));
     }
-    let is_of_bytes = |name: &str| name.starts_with("x-amz-checksum-");
+    let is_checksum = |name: &str| name.starts_with("x-amz-checksum-");
     if replaces_all {
         let kept = |name: &str| {
-            is_of_bytes(name) || name == TAGGING || name == gate::ACL || encryption::is_about(name)
+            is_checksum(name) || name == TAGGING || name == gate::ACL || encryption::is_encryption_field(name)
         };
         about.fields.retain(|name, _| kept(name));
         let declared = declared.fields.iter().filter(|(name, _)| *name != TAGGING);
@@ -165,19 +171,19 @@ pub async fn object(
         about.fields.remove(TAGGING);
         about.fields.extend(declared.fields.get(TAGGING).map(|tags| (TAGGING.to_owned(), tags.clone())));
     }
-    let version = opened.shown.map(|version| answer::version(version, false));
+    let version = opened.shown.map(|version| convert::version(version, false));
     let is_whole = opened.part_count == 0 || !app.rules_of(&input.bucket).await?.objects.has_files;
     let algorithm = input.checksum_algorithm.as_ref().map(|algorithm| algorithm.as_str().to_owned());
     let has_sum = algorithm.as_deref().is_none_or(|algorithm| has_sum(&opened.fields, algorithm));
-    let contents = match (&opener, &cipher) {
-        (None, None) if is_whole && has_sum => found.contents(opened).await.map_err(refused)?,
+    let contents = match (&source_cipher, &cipher) {
+        (None, None) if is_whole && has_sum => found.contents(opened).await.map_err(to_s3_error)?,
         _ => {
             // Different keys require re-encryption.
-            let bucket = with_bucket!(session, &name, bucket => bucket.ready()).map_err(refused)?;
-            body::check_quota(&bucket, &key, answer::size(opened.entry.size)).await?;
+            let bucket = with_bucket!(session, &name, bucket => bucket.ready()).map_err(to_s3_error)?;
+            body::check_quota(&bucket, &key, convert::size(opened.entry.size)).await?;
             let target = (&*bucket, cipher.as_ref(), algorithm.as_deref());
-            let (content, received) = read_again(app, (&found, opened, opener), target).await?;
-            about.fields.retain(|name, _| !is_of_bytes(name));
+            let (content, received) = rewrite(app, (&found, opened, source_cipher), target).await?;
+            about.fields.retain(|name, _| !is_checksum(name));
             about.fields.extend(received.fields());
             about.etag = received.etag;
             vec![content]
@@ -189,7 +195,7 @@ pub async fn object(
         let done = store(&bucket, &key, &condition, contents.clone(), about.clone()).await?;
         Ok((done, bucket.open(&key, None, Span::Nothing).await?))
     });
-    let (done, stored) = put.map_err(refused)?;
+    let (done, stored) = put.map_err(to_s3_error)?;
     let rules = app.rules_of(&input.bucket).await?;
     let request_context = RequestContext::of(&request.extensions);
     let (name, size, etag) = ("ObjectCreated:Copy", stored.entry.size, &about.etag[..]);
@@ -197,22 +203,22 @@ pub async fn object(
         &rules,
         &Event { name, bucket: &input.bucket, key: &input.key, size, etag, done, request_context },
     );
-    let sum = |name: &str| about::header(&sums, name);
+    let sum = |name: &str| metadata::header(&sums, name);
     Ok(S3Response::new(encrypted!(
         CopyObjectOutput {
             copy_object_result: Some(CopyObjectResult {
-                e_tag: answer::tag(&about.etag),
-                last_modified: Some(answer::seconds(stored.entry.modified)),
+                e_tag: convert::tag(&about.etag),
+                last_modified: Some(convert::seconds(stored.entry.modified)),
                 checksum_crc32: sum("x-amz-checksum-crc32"),
                 checksum_crc32c: sum("x-amz-checksum-crc32c"),
                 checksum_crc64nvme: sum("x-amz-checksum-crc64nvme"),
                 checksum_sha1: sum("x-amz-checksum-sha1"),
                 checksum_sha256: sum("x-amz-checksum-sha256"),
-                checksum_type: about::checksum_type(&sums),
+                checksum_type: metadata::checksum_type(&sums),
             }),
             copy_source_version_id: version,
             // Unlike other operations, a copy also reports the null version.
-            version_id: done.version.map(|version| answer::version(version, false)),
+            version_id: done.version.map(|version| convert::version(version, false)),
             ..CopyObjectOutput::default()
         },
         &sums
@@ -236,22 +242,22 @@ pub async fn part(
     let session = app.session(&request)?;
     let input = &request.input;
     let (name, key, source) =
-        (bucket_name(&input.bucket)?, answer::key(&input.key)?, Source::new(&input.copy_source)?);
+        (bucket_name(&input.bucket)?, convert::key(&input.key)?, Source::new(&input.copy_source)?);
     let (upload, number) = (upload_id(&input.upload_id)?, part_number(input.part_number)?);
     let wanted = input.copy_source_range.as_deref().map(range).transpose()?;
     let span =
         wanted.map_or(Span::Range(0, u64::MAX), |(first, last)| Span::Range(first, last.saturating_add(1)));
-    let (found, opened, opener) = source.open(app, &request, span).await?;
+    let (found, opened, source_cipher) = source.open(app, &request, span).await?;
     let existing = with_bucket!(session, &name, bucket => bucket.list_parts(&key, upload, number - 1, 1));
-    let existing = existing.map_err(refused)?;
-    let cipher = encryption::of_upload(app, &request.headers, &existing.upload.fields)?;
+    let existing = existing.map_err(to_s3_error)?;
+    let cipher = encryption::for_upload(app, &request.headers, &existing.upload.fields)?;
     check_source(&request, &opened)?;
     if wanted.is_some_and(|(_, last)| last >= opened.entry.size) {
         return Err(s3_error!(InvalidRange, "the source has {} bytes", opened.entry.size));
     }
-    let version = opened.shown.map(|version| answer::version(version, false));
+    let version = opened.shown.map(|version| convert::version(version, false));
     let is_whole = opened.range == (0, opened.entry.size) && opened.part_count == 0;
-    let is_plain = opener.is_none() && cipher.is_none();
+    let is_plain = source_cipher.is_none() && cipher.is_none();
     // All parts of an upload use the checksum algorithm chosen when it was created.
     let algorithm = existing.upload.fields.get(upload::ALGORITHM).cloned();
     let is_summed = algorithm.as_deref().is_none_or(|algorithm| has_sum(&opened.fields, algorithm));
@@ -261,24 +267,24 @@ pub async fn part(
         let sums = sums.filter(|(name, _)| wanted.as_ref().is_none_or(|wanted| wanted == *name));
         let fields = sums.map(|(name, sum)| (name.clone(), sum.clone())).collect();
         let about = Details { etag: opened.entry.etag.clone(), fields, ..Details::default() };
-        let content = found.contents(opened).await.map_err(refused)?.pop();
-        (content.unwrap_or_else(nothing), about)
+        let content = found.contents(opened).await.map_err(to_s3_error)?.pop();
+        (content.unwrap_or_else(empty_content), about)
     } else {
         // Re-chunk the range; interior chunks deduplicate.
-        let bucket = with_bucket!(session, &name, bucket => bucket.ready()).map_err(refused)?;
-        let size = answer::size(opened.range.1 - opened.range.0);
+        let bucket = with_bucket!(session, &name, bucket => bucket.ready()).map_err(to_s3_error)?;
+        let size = convert::size(opened.range.1 - opened.range.0);
         body::check_part_quota(&bucket, existing.parts.first(), (number, size)).await?;
         let target = (&*bucket, cipher.as_ref(), algorithm.as_deref());
-        let (content, received) = read_again(app, (&found, opened, opener), target).await?;
+        let (content, received) = rewrite(app, (&found, opened, source_cipher), target).await?;
         (content, Details { etag: received.etag.clone(), fields: received.fields(), ..Details::default() })
     };
     let (etag, sums) = (about.etag.clone(), about.fields.clone());
-    let sum = |name: &str| about::header(&sums, name);
+    let sum = |name: &str| metadata::header(&sums, name);
     let op = ObjectOp::PutPart { key, upload, number, content, about };
-    session.apply(&name, &op).await.map_err(refused)?;
+    session.apply(&name, &op).await.map_err(to_s3_error)?;
     let result = CopyPartResult {
-        e_tag: answer::tag(&etag),
-        last_modified: Some(answer::seconds(app.people.config().env.clock.wall())),
+        e_tag: convert::tag(&etag),
+        last_modified: Some(convert::seconds(app.sessions.config().env.clock.wall())),
         checksum_crc32: sum("x-amz-checksum-crc32"),
         checksum_crc32c: sum("x-amz-checksum-crc32c"),
         checksum_crc64nvme: sum("x-amz-checksum-crc64nvme"),
@@ -296,13 +302,13 @@ pub async fn part(
 }
 
 /// Re-reads an opened object and stores it again.
-async fn read_again(
+async fn rewrite(
     app: &AppState,
-    (source, opened, opener): (&Arc<Bucket>, ObjectOpened, Option<Cipher>),
+    (source, opened, source_cipher): (&Arc<Bucket>, ObjectOpened, Option<Cipher>),
     (target, cipher, algorithm): (&Bucket, Option<&Cipher>, Option<&str>),
 ) -> S3Result<(Content, Received)> {
     let size = opened.range.1 - opened.range.0;
-    let body = Incoming::again(size, answer::body(source.read(opened, opener)), algorithm)?;
+    let body = Incoming::internal(size, convert::body(source.read(opened, source_cipher)), algorithm)?;
     body::store(app, target, body, cipher).await
 }
 
@@ -328,7 +334,7 @@ mod tests {
             ("content-type", false),
         ] {
             let header = (http::HeaderName::from_static(name), http::HeaderValue::from_static("x"));
-            assert_eq!(renews(&[header].into_iter().collect()), want, "{name}");
+            assert_eq!(changes_object(&[header].into_iter().collect()), want, "{name}");
         }
     }
 
@@ -339,6 +345,6 @@ mod tests {
         };
         let sum = ("x-amz-checksum-sha256", "x");
         assert!(has_sum(&fields(&[sum]), "SHA256") && !has_sum(&fields(&[sum]), "CRC32"));
-        assert!(!has_sum(&fields(&[sum, (about::CHECKSUM_TYPE, "COMPOSITE")]), "SHA256"));
+        assert!(!has_sum(&fields(&[sum, (metadata::CHECKSUM_TYPE, "COMPOSITE")]), "SHA256"));
     }
 }

@@ -6,7 +6,7 @@ use s3s::dto::*;
 use s3s::{S3Request, S3Response, S3Result, s3_error};
 
 use super::app_state::AppState;
-use super::error::named;
+use super::error::custom_error;
 use super::settings::{self, name};
 
 pub async fn get(
@@ -116,7 +116,7 @@ pub async fn preflight(app: &AppState, head: &Parts, bucket: Option<&str>) -> S3
         None => Vec::new(),
     };
     let message = "CORSResponse: This CORS request is not allowed.";
-    let forbidden = || named("AccessForbidden", http::StatusCode::FORBIDDEN, message);
+    let forbidden = || custom_error("AccessForbidden", http::StatusCode::FORBIDDEN, message);
     answer(&rules, origin, method, &headers).ok_or_else(forbidden)
 }
 

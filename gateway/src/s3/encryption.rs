@@ -12,8 +12,8 @@ use super::app_state::AppState;
 use super::rules::Rules;
 use super::settings::{self, name};
 
-const KIND: &str = "x-amz-server-side-encryption";
-const NAMED: &str = "x-amz-server-side-encryption-aws-kms-key-id";
+const SSE_HEADER: &str = "x-amz-server-side-encryption";
+const KMS_KEY_HEADER: &str = "x-amz-server-side-encryption-aws-kms-key-id";
 /// Prefix of the customer key headers.
 pub const CUSTOMER: &str = "x-amz-server-side-encryption-customer-";
 /// Prefix of those headers for a copy source.
@@ -52,10 +52,14 @@ fn customer_key(headers: &HeaderMap, prefix: &str) -> S3Result<Option<([u8; 32],
 }
 
 /// A new object's encryption fields and key.
-pub fn of_new(app: &AppState, headers: &HeaderMap, rules: &Rules) -> S3Result<(Fields, Option<Cipher>)> {
-    let (kind, named) = (text(headers, KIND), text(headers, NAMED));
+pub fn for_new_object(
+    app: &AppState,
+    headers: &HeaderMap,
+    rules: &Rules,
+) -> S3Result<(Fields, Option<Cipher>)> {
+    let (kind, kms_key_id) = (text(headers, SSE_HEADER), text(headers, KMS_KEY_HEADER));
     if let Some((key, md5)) = customer_key(headers, CUSTOMER)? {
-        if kind.is_some() || named.is_some() {
+        if kind.is_some() || kms_key_id.is_some() {
             return Err(s3_error!(
                 InvalidArgument,
                 "specify either an SSE-C key or a server-managed key, not both"
@@ -65,17 +69,20 @@ pub fn of_new(app: &AppState, headers: &HeaderMap, rules: &Rules) -> S3Result<(F
             .map(|(name, value)| (format!("{CUSTOMER}{name}"), value));
         return Ok((fields.into(), Some(Cipher::new(key))));
     }
-    let (kind, named) = match (kind, named) {
-        (None, None) => by_default(rules)?,
-        (kind, named) => (kind.map(str::to_owned), named.map(str::to_owned)),
+    let (kind, kms_key_id) = match (kind, kms_key_id) {
+        (None, None) => bucket_default(rules)?,
+        (kind, kms_key_id) => (kind.map(str::to_owned), kms_key_id.map(str::to_owned)),
     };
-    match (kind.as_deref(), named) {
+    match (kind.as_deref(), kms_key_id) {
         (None | Some(ServerSideEncryption::AES256), None) => Ok((Fields::new(), None)),
-        (Some(ServerSideEncryption::AWS_KMS), named) => {
-            let named = named.unwrap_or_else(|| DEFAULT_KEY.to_owned());
-            let cipher = named_key(app, &named);
+        (Some(ServerSideEncryption::AWS_KMS), kms_key_id) => {
+            let kms_key_id = kms_key_id.unwrap_or_else(|| DEFAULT_KEY.to_owned());
+            let cipher = named_key(app, &kms_key_id);
             let kind = ServerSideEncryption::AWS_KMS.to_owned();
-            Ok(([(KIND.to_owned(), kind), (NAMED.to_owned(), named)].into(), Some(cipher)))
+            Ok((
+                [(SSE_HEADER.to_owned(), kind), (KMS_KEY_HEADER.to_owned(), kms_key_id)].into(),
+                Some(cipher),
+            ))
         }
         (_, Some(_)) => Err(s3_error!(InvalidArgument, "a key id is allowed only with aws:kms")),
         (Some(other), None) => {
@@ -85,13 +92,13 @@ pub fn of_new(app: &AppState, headers: &HeaderMap, rules: &Rules) -> S3Result<(F
 }
 
 fn named_key(app: &AppState, name: &str) -> Cipher {
-    Cipher::new(app.people.config().secret.named_key(name))
+    Cipher::new(app.sessions.config().secret.named_key(name))
 }
 
 /// The bucket's default encryption.
-fn by_default(rules: &Rules) -> S3Result<(Option<String>, Option<String>)> {
-    let kept: Option<ServerSideEncryptionConfiguration> = settings::read(&rules.objects, name::ENCRYPTION)?;
-    let mut rules = kept.into_iter().flat_map(|kept| kept.rules);
+fn bucket_default(rules: &Rules) -> S3Result<(Option<String>, Option<String>)> {
+    let stored: Option<ServerSideEncryptionConfiguration> = settings::read(&rules.objects, name::ENCRYPTION)?;
+    let mut rules = stored.into_iter().flat_map(|stored| stored.rules);
     let kind = rules.find_map(|rule| rule.apply_server_side_encryption_by_default);
     Ok(kind
         .map_or((None, None), |kind| (Some(kind.sse_algorithm.as_str().to_owned()), kind.kms_master_key_id)))
@@ -99,7 +106,7 @@ fn by_default(rules: &Rules) -> S3Result<(Option<String>, Option<String>)> {
 
 /// The key for reading an object. The request must carry the customer key if one was used, and no other
 /// encryption headers.
-pub fn of_known(
+pub fn for_existing_object(
     app: &AppState,
     headers: &HeaderMap,
     fields: &Fields,
@@ -118,18 +125,18 @@ pub fn of_known(
              object."
         )),
         (None, Some(_)) => Err(s3_error!(InvalidRequest, "the object is not encrypted with an SSE-C key")),
-        (None, None) => Ok(fields.get(NAMED).map(|name| named_key(app, name))),
+        (None, None) => Ok(fields.get(KMS_KEY_HEADER).map(|name| named_key(app, name))),
     }
 }
 
 /// The key for an upload's part. A mismatch is a client error rather than an access violation.
-pub fn of_upload(app: &AppState, headers: &HeaderMap, initial: &Fields) -> S3Result<Option<Cipher>> {
-    check_named(headers, initial)?;
-    of_known(app, headers, initial, CUSTOMER)
+pub fn for_upload(app: &AppState, headers: &HeaderMap, initial: &Fields) -> S3Result<Option<Cipher>> {
+    check_customer_key(headers, initial)?;
+    for_existing_object(app, headers, initial, CUSTOMER)
 }
 
 /// Rejects a customer key that does not match. A metadata-only request may omit the key.
-pub fn check_named(headers: &HeaderMap, fields: &Fields) -> S3Result<()> {
+pub fn check_customer_key(headers: &HeaderMap, fields: &Fields) -> S3Result<()> {
     let given = customer_key(headers, CUSTOMER)?;
     match given.is_none_or(|(_, md5)| fields.get(&format!("{CUSTOMER}key-md5")) == Some(&md5)) {
         true => Ok(()),
@@ -142,50 +149,50 @@ pub fn check_named(headers: &HeaderMap, fields: &Fields) -> S3Result<()> {
 
 /// Rejects a read that carries encryption settings.
 pub fn check_read(headers: &HeaderMap) -> S3Result<()> {
-    match text(headers, KIND).or(text(headers, NAMED)) {
-        Some(_) => Err(s3_error!(InvalidArgument, "{KIND} is valid only on write requests")),
+    match text(headers, SSE_HEADER).or(text(headers, KMS_KEY_HEADER)) {
+        Some(_) => Err(s3_error!(InvalidArgument, "{SSE_HEADER} is valid only on write requests")),
         None => Ok(()),
     }
 }
 
 /// Whether this is an encryption field, which copies do not inherit.
-pub fn is_about(field: &str) -> bool {
-    field.starts_with(KIND) || field == NONCE
+pub fn is_encryption_field(field: &str) -> bool {
+    field.starts_with(SSE_HEADER) || field == NONCE
 }
 
 /// Whether the object has per-object encryption.
 pub fn is_encrypted(fields: &Fields) -> bool {
-    fields.keys().any(|name| name.starts_with(KIND))
+    fields.keys().any(|name| name.starts_with(SSE_HEADER))
 }
 
 /// Whether two objects have the same encryption fields.
 pub fn is_same(one: &Fields, other: &Fields) -> bool {
-    let about = |fields: &Fields| -> Fields {
+    let sse_fields = |fields: &Fields| -> Fields {
         fields
             .iter()
-            .filter(|(name, _)| is_about(name))
+            .filter(|(name, _)| is_encryption_field(name))
             .map(|(name, value)| (name.clone(), value.clone()))
             .collect()
     };
-    about(one) == about(other)
+    sse_fields(one) == sse_fields(other)
 }
 
 /// The encryption values of a response.
-pub struct Shown {
+pub struct SseValues {
     pub kind: Option<ServerSideEncryption>,
-    pub named: Option<String>,
+    pub kms_key_id: Option<String>,
     pub algorithm: Option<String>,
     pub md5: Option<String>,
 }
 
 /// The encryption values of a response.
-pub fn shown(fields: &Fields) -> Shown {
+pub fn response_values(fields: &Fields) -> SseValues {
     let field = |name: &str| fields.get(name).cloned();
     let algorithm = field(&format!("{CUSTOMER}algorithm"));
-    let kind = field(KIND).unwrap_or_else(|| ServerSideEncryption::AES256.to_owned());
-    Shown {
+    let kind = field(SSE_HEADER).unwrap_or_else(|| ServerSideEncryption::AES256.to_owned());
+    SseValues {
         kind: algorithm.is_none().then(|| ServerSideEncryption::from(kind)),
-        named: field(NAMED),
+        kms_key_id: field(KMS_KEY_HEADER),
         algorithm,
         md5: field(&format!("{CUSTOMER}key-md5")),
     }
@@ -193,8 +200,8 @@ pub fn shown(fields: &Fields) -> Shown {
 
 /// Customer key response headers that the library does not support.
 pub fn customer_headers(fields: &Fields) -> impl Iterator<Item = (HeaderName, HeaderValue)> {
-    let about = fields.iter().filter(|(name, _)| name.starts_with(CUSTOMER));
-    about.filter_map(|(name, value)| {
+    let sse_fields = fields.iter().filter(|(name, _)| name.starts_with(CUSTOMER));
+    sse_fields.filter_map(|(name, value)| {
         Some((HeaderName::try_from(name).ok()?, HeaderValue::try_from(value).ok()?))
     })
 }
@@ -202,19 +209,19 @@ pub fn customer_headers(fields: &Fields) -> impl Iterator<Item = (HeaderName, He
 /// Adds the encryption values to a response.
 macro_rules! encrypted {
     ($output:expr, $fields:expr) => {{
-        let shown = $crate::s3::encryption::shown($fields);
+        let sse = $crate::s3::encryption::response_values($fields);
         let mut output = $output;
-        output.server_side_encryption = shown.kind;
-        output.ssekms_key_id = shown.named;
-        output.sse_customer_algorithm = shown.algorithm;
-        output.sse_customer_key_md5 = shown.md5;
+        output.server_side_encryption = sse.kind;
+        output.ssekms_key_id = sse.kms_key_id;
+        output.sse_customer_algorithm = sse.algorithm;
+        output.sse_customer_key_md5 = sse.md5;
         output
     }};
 }
 pub(crate) use encrypted;
 
 /// The default configuration: everything is encrypted.
-fn always() -> ServerSideEncryptionConfiguration {
+fn default_configuration() -> ServerSideEncryptionConfiguration {
     let kind = ServerSideEncryptionByDefault {
         kms_master_key_id: None,
         sse_algorithm: ServerSideEncryption::from_static(ServerSideEncryption::AES256),
@@ -231,7 +238,7 @@ pub async fn get(
     request: s3s::S3Request<GetBucketEncryptionInput>,
 ) -> S3Result<s3s::S3Response<GetBucketEncryptionOutput>> {
     let found = settings::fetch(app, &request, &request.input.bucket, name::ENCRYPTION).await?;
-    let found = Some(found.unwrap_or_else(always));
+    let found = Some(found.unwrap_or_else(default_configuration));
     Ok(s3s::S3Response::new(GetBucketEncryptionOutput { server_side_encryption_configuration: found }))
 }
 

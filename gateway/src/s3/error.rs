@@ -5,7 +5,7 @@ use s3s::{S3Error, S3ErrorCode};
 use types::{Error, ErrorCode, ErrorKind};
 
 /// Maps by error code if S3 has an equivalent, and otherwise by kind.
-pub fn refused(error: Error) -> S3Error {
+pub fn to_s3_error(error: Error) -> S3Error {
     let named = error.code().and_then(name_of);
     let code = named.unwrap_or_else(|| match error.kind() {
         ErrorKind::NotFound => S3ErrorCode::NoSuchBucket,
@@ -51,9 +51,9 @@ const CONDITIONS: [(&str, &str); 8] = [
 
 /// The precondition to name in an error.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Unmet(pub &'static str);
+pub struct FailedCondition(pub &'static str);
 
-impl Unmet {
+impl FailedCondition {
     /// The request's first precondition. On reads, negated ones produce 304 instead.
     pub fn of(method: &Method, headers: &HeaderMap) -> Option<Self> {
         let reads = [Method::GET, Method::HEAD].contains(method);
@@ -65,7 +65,7 @@ impl Unmet {
 }
 
 /// Builds an error whose code the library does not define.
-pub fn named(code: &'static str, status: StatusCode, message: impl Into<String>) -> S3Error {
+pub fn custom_error(code: &'static str, status: StatusCode, message: impl Into<String>) -> S3Error {
     let mut error = S3Error::with_message(S3ErrorCode::Custom(code.into()), message.into());
     error.set_status_code(status);
     error
@@ -96,13 +96,13 @@ pub fn default_message(code: &str) -> String {
         "SignatureDoesNotMatch" => {
             "The request signature we calculated does not match the signature you provided. Check your key and signing method."
         }
-        _ => return words(code),
+        _ => return humanize(code),
     };
     known.to_owned()
 }
 
 /// Turns `NoSuchTagSet` into `No such tag set`.
-fn words(code: &str) -> String {
+fn humanize(code: &str) -> String {
     let mut text = String::new();
     for letter in code.chars() {
         match letter.is_ascii_uppercase() && !text.is_empty() {
@@ -129,7 +129,7 @@ mod tests {
             (Error::conflict("it is another").with_code(ErrorCode::ConditionFailed), "PreconditionFailed"),
             (Error::unavailable("no quorum"), "ServiceUnavailable"),
         ] {
-            assert_eq!(refused(error).code().as_str(), want);
+            assert_eq!(to_s3_error(error).code().as_str(), want);
         }
     }
 }

@@ -52,7 +52,7 @@ impl Event<'_> {
         let key: String = form_urlencoded::byte_serialize(key.as_bytes()).collect();
         let object = json!({
             "key": key, "size": size, "eTag": etag, "sequencer": format!("{:016X}", done.seq.0),
-            "versionId": super::answer::new_version(done.version),
+            "versionId": super::convert::new_version(done.version),
         });
         let person = |login: Option<&Login>| json!({ "principalId": login.map(Login::as_str) });
         let s3 = json!({
@@ -77,8 +77,8 @@ impl AppState {
         let wanted: Option<NotificationConfiguration> =
             settings::read(&rules.objects, name::NOTIFICATION).ok().flatten();
         let topics = wanted.and_then(|wanted| wanted.topic_configurations).unwrap_or_default();
-        let config = self.people.config();
-        let time = super::answer::iso(config.env.clock.wall());
+        let config = self.sessions.config();
+        let time = super::convert::iso(config.env.clock.wall());
         for topic in topics.iter().filter(|topic| is_wanted(topic, event)) {
             let record = event.record(topic, rules.owner.as_ref(), (&config.region, &time));
             self.webhook.publish(json!({ "Records": [record] }).to_string());
@@ -96,7 +96,7 @@ fn is_supported(name: &str) -> bool {
 
 fn is_wanted(topic: &TopicConfiguration, event: &Event<'_>) -> bool {
     let names = topic.events.iter().map(|name| name.as_ref().trim_start_matches("s3:"));
-    let mut is_meant = names
+    let mut name_matches = names
         .map(|name| name.strip_suffix('*').map_or(name == event.name, |start| event.name.starts_with(start)));
     let rules = topic
         .filter
@@ -111,7 +111,7 @@ fn is_wanted(topic: &TopicConfiguration, event: &Event<'_>) -> bool {
             _ => false,
         }
     };
-    is_meant.any(|is_meant| is_meant) && rules.into_iter().flatten().all(fits)
+    name_matches.any(|name_matches| name_matches) && rules.into_iter().flatten().all(fits)
 }
 
 pub async fn get(

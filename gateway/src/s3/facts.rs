@@ -5,7 +5,7 @@ use proto::expiry::TAGGING;
 
 /// The supported condition keys, supplied by `gate.rs` and by log delivery. A condition on any other key
 /// would be constant.
-const FACTS: [&str; 19] = [
+const CONDITION_KEYS: [&str; 19] = [
     "aws:currenttime",
     "aws:epochtime",
     "aws:principalarn",
@@ -28,20 +28,20 @@ const FACTS: [&str; 19] = [
 ];
 
 /// Whether this condition key is supported.
-pub fn is_fact(name: &str) -> bool {
+pub fn is_condition_key(name: &str) -> bool {
     let starts = ["s3:x-amz-", "s3:existingobjecttag/", "s3:requestobjecttag/"];
-    FACTS.contains(&name) || starts.iter().any(|start| name.starts_with(start))
+    CONDITION_KEYS.contains(&name) || starts.iter().any(|start| name.starts_with(start))
 }
 
 /// The additional actions implied by an upload's headers.
 pub fn implied_actions(headers: &HeaderMap) -> Vec<&'static str> {
     let has = |start: &str| headers.keys().any(|name| name.as_str().starts_with(start));
     // These grant nothing to anyone but the bucket owner.
-    let is_closed = |acl: &http::HeaderValue| acl == "private" || acl == "bucket-owner-full-control";
-    let is_open = headers.get("x-amz-acl").is_some_and(|acl| !is_closed(acl)) || has("x-amz-grant-");
+    let is_private = |acl: &http::HeaderValue| acl == "private" || acl == "bucket-owner-full-control";
+    let grants_access = headers.get("x-amz-acl").is_some_and(|acl| !is_private(acl)) || has("x-amz-grant-");
     let is_retained = has("x-amz-object-lock-mode") || has("x-amz-object-lock-retain-until-date");
     let actions = [
-        (is_open, "s3:PutObjectAcl"),
+        (grants_access, "s3:PutObjectAcl"),
         (has(TAGGING), "s3:PutObjectTagging"),
         (is_retained, "s3:PutObjectRetention"),
         (has("x-amz-object-lock-legal-hold"), "s3:PutObjectLegalHold"),
@@ -81,7 +81,7 @@ mod tests {
             ("s3:tlsversion", false),
             ("aws:principalorgid", false),
         ] {
-            assert_eq!(is_fact(name), want, "{name}");
+            assert_eq!(is_condition_key(name), want, "{name}");
         }
     }
 }

@@ -62,31 +62,31 @@ pub fn chunks(data: &[u8]) {
     let Some((at, data)) = data.split_first() else { return };
     let (one, other) = data.split_at(usize::from(*at).min(data.len()));
     let mut split = ChunkSizes::default();
-    let are_small = split.are_small(one) && split.are_small(other);
-    assert_eq!(ChunkSizes::default().are_small(data), are_small);
+    let within_limit = split.within_limit(one) && split.within_limit(other);
+    assert_eq!(ChunkSizes::default().within_limit(data), within_limit);
 }
 
 /// A stored document must round-trip.
-fn keep<D: for<'xml> Deserialize<'xml> + Serialize>(data: &[u8]) -> Option<D> {
+fn round_trip<D: for<'xml> Deserialize<'xml> + Serialize>(data: &[u8]) -> Option<D> {
     let document = D::deserialize(&mut Deserializer::new(data)).ok()?;
-    let kept = documents::write(&document).ok()?;
-    let again = D::deserialize(&mut Deserializer::new(&kept));
-    let again = again.unwrap_or_else(|e| panic!("{e}: {}", String::from_utf8_lossy(&kept)));
-    assert_eq!(documents::write(&again).ok(), Some(kept));
+    let written = documents::write(&document).ok()?;
+    let again = D::deserialize(&mut Deserializer::new(&written));
+    let again = again.unwrap_or_else(|e| panic!("{e}: {}", String::from_utf8_lossy(&written)));
+    assert_eq!(documents::write(&again).ok(), Some(written));
     Some(document)
 }
 
 /// Fuzzes request documents.
 pub fn document(data: &[u8]) {
-    keep::<CORSConfiguration>(data).map(|found| cors::check(&found.cors_rules));
-    keep::<BucketLifecycleConfiguration>(data).map(|found| lifecycle::read(&found.rules));
-    keep::<WebsiteConfiguration>(data).map(|found| website::check(&found));
-    keep::<BucketLoggingStatus>(data);
-    keep::<NotificationConfiguration>(data);
-    keep::<ObjectLockConfiguration>(data);
-    keep::<OwnershipControls>(data);
-    keep::<PublicAccessBlockConfiguration>(data);
-    keep::<ServerSideEncryptionConfiguration>(data);
+    round_trip::<CORSConfiguration>(data).map(|found| cors::check(&found.cors_rules));
+    round_trip::<BucketLifecycleConfiguration>(data).map(|found| lifecycle::read(&found.rules));
+    round_trip::<WebsiteConfiguration>(data).map(|found| website::check(&found));
+    round_trip::<BucketLoggingStatus>(data);
+    round_trip::<NotificationConfiguration>(data);
+    round_trip::<ObjectLockConfiguration>(data);
+    round_trip::<OwnershipControls>(data);
+    round_trip::<PublicAccessBlockConfiguration>(data);
+    round_trip::<ServerSideEncryptionConfiguration>(data);
     let _ = Delete::deserialize(&mut Deserializer::new(data));
     let _ = CompletedMultipartUpload::deserialize(&mut Deserializer::new(data));
     let text = String::from_utf8_lossy(data);

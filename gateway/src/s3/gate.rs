@@ -15,19 +15,19 @@ use s3s::{S3Error, S3ErrorCode, S3Request, S3Result, s3_error};
 use types::Login;
 
 use super::app_state::{AppState, bucket_name};
-use super::error::refused;
+use super::error::to_s3_error;
 use super::facts::implied_actions;
 use super::open::open_with;
 use super::rules::Rules;
 use super::signer::Signer;
-use crate::people::Session;
+use crate::session_cache::Session;
 
 /// The field that holds an object's owner and ACL.
 pub const ACL: &str = "acl";
 
 /// A request's caller and effective session.
 #[derive(Clone, Debug)]
-pub struct Visit {
+pub struct RequestAuth {
     /// The signer; `None` if anonymous.
     pub caller: Option<Arc<Session>>,
     signer: Signer,
@@ -53,8 +53,8 @@ pub struct AccessRequest<'a> {
     pub uri: &'a Uri,
 }
 
-impl Visit {
-    /// Creates a visit for a verified signer or an anonymous caller.
+impl RequestAuth {
+    /// Creates the state for a verified signer or an anonymous caller.
     pub fn new(caller: Option<Arc<Session>>, signer: Signer, from: Option<HttpPeer>) -> Self {
         Self { caller, signer, from, session: None }
     }
@@ -72,13 +72,13 @@ impl Visit {
 
 impl AppState {
     /// The request's caller.
-    pub fn visit<'r, T>(&self, request: &'r S3Request<T>) -> S3Result<&'r Visit> {
+    pub fn auth<'r, T>(&self, request: &'r S3Request<T>) -> S3Result<&'r RequestAuth> {
         request.extensions.get().ok_or_else(|| s3_error!(InternalError, "the request was not authenticated"))
     }
 
     /// The request's effective session.
     pub fn session<T>(&self, request: &S3Request<T>) -> S3Result<Arc<Session>> {
-        self.visit(request)?.session.clone().ok_or_else(|| s3_error!(AccessDenied))
+        self.auth(request)?.session.clone().ok_or_else(|| s3_error!(AccessDenied))
     }
 
     /// Authorizes an additional action and returns its session.
@@ -90,8 +90,8 @@ impl AppState {
     ) -> S3Result<Arc<Session>> {
         let (headers, uri) = (&request.headers, &request.uri);
         let version = version.map(|version| &version[..]);
-        let access_request = AccessRequest { action, bucket, key: Some(key), version, headers, uri };
-        self.admit(self.visit(request)?, &access_request).await
+        let access = AccessRequest { action, bucket, key: Some(key), version, headers, uri };
+        self.admit(self.auth(request)?, &access).await
     }
 
     /// Whether a requested governance bypass applies. Callers admitted by the bucket need an explicit
@@ -102,11 +102,11 @@ impl AppState {
         wanted: Option<bool>,
         (session, what): (&Arc<Session>, (&str, &str, Option<&String>)),
     ) -> S3Result<bool> {
-        let is_let_in = |session: &Arc<Session>| Arc::ptr_eq(session, self.people.gateway());
-        if wanted != Some(true) || !is_let_in(session) {
+        let is_admitted = |session: &Arc<Session>| Arc::ptr_eq(session, self.sessions.gateway());
+        if wanted != Some(true) || !is_admitted(session) {
             return Ok(wanted == Some(true));
         }
-        match is_let_in(&self.admit_also(request, "s3:BypassGovernanceRetention", what).await?) {
+        match is_admitted(&self.admit_also(request, "s3:BypassGovernanceRetention", what).await?) {
             true => Ok(true),
             false => Err(s3_error!(AccessDenied, "you may not bypass governance retention in this bucket")),
         }
@@ -120,16 +120,15 @@ impl AppState {
         rules: &Rules,
         (bucket, key): (&str, &str),
     ) -> S3Result<()> {
-        let (visit, headers, uri) = (self.visit(request)?, &request.headers, &request.uri);
-        let is_let_in =
-            visit.session.as_ref().is_some_and(|session| Arc::ptr_eq(session, self.people.gateway()));
-        let is_granted = has_grant(rules, visit.login(), "s3:PutObject");
+        let (auth, headers, uri) = (self.auth(request)?, &request.headers, &request.uri);
+        let is_admitted =
+            auth.session.as_ref().is_some_and(|session| Arc::ptr_eq(session, self.sessions.gateway()));
+        let is_granted = has_grant(rules, auth.login(), "s3:PutObject");
         for action in implied_actions(headers) {
-            let access_request =
-                AccessRequest { action, bucket, key: Some(key), version: None, headers, uri };
-            match self.ask_policy(rules, visit, &access_request).await? {
+            let access = AccessRequest { action, bucket, key: Some(key), version: None, headers, uri };
+            match self.evaluate_policy(rules, auth, &access).await? {
                 PolicyDecision::Allowed => {}
-                PolicyDecision::Silent if !is_let_in || is_granted => {}
+                PolicyDecision::Silent if !is_admitted || is_granted => {}
                 _ => {
                     return Err(s3_error!(
                         AccessDenied,
@@ -142,70 +141,65 @@ impl AppState {
     }
 
     /// Returns the caller with an authorized session.
-    pub async fn enter(&self, visit: Visit, access_request: &AccessRequest<'_>) -> S3Result<Visit> {
-        let session = Some(self.admit(&visit, access_request).await?);
-        Ok(Visit { session, ..visit })
+    pub async fn authorize(&self, auth: RequestAuth, access: &AccessRequest<'_>) -> S3Result<RequestAuth> {
+        let session = Some(self.admit(&auth, access).await?);
+        Ok(RequestAuth { session, ..auth })
     }
 
     /// The session to use for an action. `AccessDenied` if the gateway can already tell that it is forbidden.
-    pub async fn admit(&self, visit: &Visit, access_request: &AccessRequest<'_>) -> S3Result<Arc<Session>> {
-        let rules = self.rules.of(self.people.gateway(), &bucket_name(access_request.bucket)?).await?;
-        check_owner(&rules, access_request)?;
-        let who = visit.login();
+    pub async fn admit(&self, auth: &RequestAuth, access: &AccessRequest<'_>) -> S3Result<Arc<Session>> {
+        let rules = self.rules.of(self.sessions.gateway(), &bucket_name(access.bucket)?).await?;
+        check_owner(&rules, access)?;
+        let who = auth.login();
         let is_owner = who.is_some() && who == rules.owner.as_ref();
-        let verdict = self.ask_policy(&rules, visit, access_request).await?;
+        let verdict = self.evaluate_policy(&rules, auth, access).await?;
         // An owner must not be able to lock themselves out.
-        let is_about_policy = access_request.action.ends_with("BucketPolicy");
-        if verdict == PolicyDecision::Denied && !(is_owner && is_about_policy) {
+        let is_policy_action = access.action.ends_with("BucketPolicy");
+        if verdict == PolicyDecision::Denied && !(is_owner && is_policy_action) {
             return Err(s3_error!(AccessDenied, "the bucket policy denies this request"));
         }
-        if let Some(caller) = &visit.caller
+        if let Some(caller) = &auth.caller
             && (is_owner || !caller.is_unrestricted)
         {
             return Ok(caller.clone());
         }
         let is_restricted = rules.block.restrict_public_buckets == Some(true)
             && rules.policy.as_ref().is_some_and(access::Policy::is_public);
-        let is_let_in = (verdict == PolicyDecision::Allowed && !is_restricted)
-            || (access_request.version.is_none() && has_grant(&rules, who, access_request.action))
-            || self.has_object_grant(&rules, visit, access_request).await?;
-        match &visit.caller {
-            Some(caller) if is_let_in => caller.confirm().await.map_err(refused)?,
+        let is_admitted = (verdict == PolicyDecision::Allowed && !is_restricted)
+            || (access.version.is_none() && has_grant(&rules, who, access.action))
+            || self.has_object_grant(&rules, auth, access).await?;
+        match &auth.caller {
+            Some(caller) if is_admitted => caller.confirm().await.map_err(to_s3_error)?,
             Some(caller) => return Ok(caller.clone()),
-            None if is_let_in => {}
+            None if is_admitted => {}
             None => return Err(s3_error!(AccessDenied)),
         }
-        Ok(self.people.gateway().clone())
+        Ok(self.sessions.gateway().clone())
     }
 
-    async fn ask_policy(
+    async fn evaluate_policy(
         &self,
         rules: &Rules,
-        visit: &Visit,
-        access_request: &AccessRequest<'_>,
+        auth: &RequestAuth,
+        access: &AccessRequest<'_>,
     ) -> S3Result<PolicyDecision> {
         let Some(policy) = &rules.policy else { return Ok(PolicyDecision::Silent) };
-        let mut facts = self.facts(visit, access_request);
-        if let Some(key) = access_request.key.filter(|_| policy.asks_for("s3:existingobjecttag")) {
-            let version = access_request.version.map(str::to_owned);
-            let found = open_with(
-                self.people.gateway(),
-                (access_request.bucket, key, version.as_ref()),
-                Span::Nothing,
-            )
-            .await;
+        let mut facts = self.facts(auth, access);
+        if let Some(key) = access.key.filter(|_| policy.asks_for("s3:existingobjecttag")) {
+            let version = access.version.map(str::to_owned);
+            let found =
+                open_with(self.sessions.gateway(), (access.bucket, key, version.as_ref()), Span::Nothing)
+                    .await;
             add_tags(
                 &mut facts,
                 "s3:existingobjecttag/",
                 found.ok().and_then(|(_, found)| tags(&found.fields)),
             );
         }
-        let resource = access_request
-            .key
-            .map_or(access_request.bucket.to_owned(), |key| format!("{}/{key}", access_request.bucket));
-        let action = versioned(access_request);
+        let resource = access.key.map_or(access.bucket.to_owned(), |key| format!("{}/{key}", access.bucket));
+        let action = versioned(access);
         Ok(policy.decide(&PolicyQuestion {
-            who: visit.login().into(),
+            who: auth.login().into(),
             action: &action,
             resource: &resource,
             facts: &facts,
@@ -213,30 +207,29 @@ impl AppState {
     }
 
     /// The condition key values. The gateway's own keys cannot collide with header names.
-    fn facts(&self, visit: &Visit, access_request: &AccessRequest<'_>) -> Facts {
+    fn facts(&self, auth: &RequestAuth, access: &AccessRequest<'_>) -> Facts {
         let mut facts = Facts::new();
         let mut add = |name: String, value: String| drop(facts.insert(name, vec![value]));
-        let text = |name: &str| {
-            access_request.headers.get(name).and_then(|value| value.to_str().ok()).map(str::to_owned)
-        };
-        let now = self.people.config().env.clock.wall();
+        let text =
+            |name: &str| access.headers.get(name).and_then(|value| value.to_str().ok()).map(str::to_owned);
+        let now = self.sessions.config().env.clock.wall();
         let seconds = now.0 / 1000;
         add("aws:epochtime".to_owned(), seconds.to_string());
         add("aws:currenttime".to_owned(), seconds.to_string());
-        if let Some(from) = visit.from {
+        if let Some(from) = auth.from {
             add("aws:sourceip".to_owned(), from.address.ip().to_canonical().to_string());
             add("aws:securetransport".to_owned(), from.is_secure.to_string());
         }
-        if let Some(login) = visit.login() {
+        if let Some(login) = auth.login() {
             add("aws:username".to_owned(), login.to_string());
             add("aws:userid".to_owned(), login.to_string());
             add("aws:principalarn".to_owned(), format!("arn:aws:iam::any:user/{login}"));
         }
-        visit.signer.facts(now).for_each(|(name, value)| add(name.to_owned(), value));
+        auth.signer.facts(now).for_each(|(name, value)| add(name.to_owned(), value));
         for (name, header) in [("aws:useragent", "user-agent"), ("aws:referer", "referer")] {
             text(header).into_iter().for_each(|value| add(name.to_owned(), value));
         }
-        let query = access_request.uri.query().unwrap_or_default();
+        let query = access.uri.query().unwrap_or_default();
         for (name, value) in form_urlencoded::parse(query.as_bytes()) {
             let name = name.to_lowercase();
             if ["prefix", "delimiter", "max-keys", "versionid"].contains(&&name[..])
@@ -245,11 +238,8 @@ impl AppState {
                 add(format!("s3:{name}"), value.into_owned());
             }
         }
-        for name in access_request
-            .headers
-            .keys()
-            .map(http::HeaderName::as_str)
-            .filter(|name| name.starts_with("x-amz-"))
+        for name in
+            access.headers.keys().map(http::HeaderName::as_str).filter(|name| name.starts_with("x-amz-"))
         {
             text(name).into_iter().for_each(|value| add(format!("s3:{name}"), value));
         }
@@ -267,26 +257,25 @@ impl AppState {
     async fn has_object_grant(
         &self,
         rules: &Rules,
-        visit: &Visit,
-        access_request: &AccessRequest<'_>,
+        auth: &RequestAuth,
+        access: &AccessRequest<'_>,
     ) -> S3Result<bool> {
-        let permission = match access_request.action {
+        let permission = match access.action {
             "s3:GetObject" => Permission::Read,
             "s3:GetObjectAcl" => Permission::ReadAcl,
             "s3:PutObjectAcl" => Permission::WriteAcl,
             _ => return Ok(false),
         };
-        let Some(key) = access_request.key.filter(|_| rules.has_acls) else { return Ok(false) };
-        let version = access_request.version.map(str::to_owned);
-        match open_with(self.people.gateway(), (access_request.bucket, key, version.as_ref()), Span::Nothing)
-            .await
+        let Some(key) = access.key.filter(|_| rules.has_acls) else { return Ok(false) };
+        let version = access.version.map(str::to_owned);
+        match open_with(self.sessions.gateway(), (access.bucket, key, version.as_ref()), Span::Nothing).await
         {
             Ok((_, found)) => {
                 let acl = acl_of(&found.fields, rules.owner.as_ref())?;
-                let is_own = visit.login().is_some() && visit.login() == acl.owner.as_ref();
-                Ok(is_own || rules.counted(acl).allows(visit.login(), permission))
+                let is_own = auth.login().is_some() && auth.login() == acl.owner.as_ref();
+                Ok(is_own || rules.effective_acl(acl).allows(auth.login(), permission))
             }
-            Err(e) if is_missing(&e) => self.may_list(rules, visit, access_request).await,
+            Err(e) if is_missing(&e) => self.may_list(rules, auth, access).await,
             Err(e) => Err(e),
         }
     }
@@ -294,20 +283,19 @@ impl AppState {
     async fn may_list(
         &self,
         rules: &Rules,
-        visit: &Visit,
-        access_request: &AccessRequest<'_>,
+        auth: &RequestAuth,
+        access: &AccessRequest<'_>,
     ) -> S3Result<bool> {
-        if has_grant(rules, visit.login(), "s3:ListBucket") {
+        if has_grant(rules, auth.login(), "s3:ListBucket") {
             return Ok(true);
         }
         let Some(policy) = &rules.policy else { return Ok(false) };
-        let mut facts = self.facts(visit, access_request);
-        facts
-            .insert("s3:prefix".to_owned(), access_request.key.iter().map(|key| (*key).to_owned()).collect());
+        let mut facts = self.facts(auth, access);
+        facts.insert("s3:prefix".to_owned(), access.key.iter().map(|key| (*key).to_owned()).collect());
         let question = PolicyQuestion {
-            who: visit.login().into(),
+            who: auth.login().into(),
             action: "s3:ListBucket",
-            resource: access_request.bucket,
+            resource: access.bucket,
             facts: &facts,
         };
         Ok(policy.decide(&question) == PolicyDecision::Allowed)
@@ -324,15 +312,14 @@ fn is_missing(error: &S3Error) -> bool {
 /// An object's owner and ACL; defaults to the bucket owner.
 pub fn acl_of(fields: &Fields, owner: Option<&Login>) -> S3Result<Acl> {
     match fields.get(ACL) {
-        Some(text) => text.parse().map_err(refused),
+        Some(text) => text.parse().map_err(to_s3_error),
         None => Ok(Acl::private(owner.cloned())),
     }
 }
 
 /// Checks the expected bucket owner, if one is given.
-fn check_owner(rules: &Rules, access_request: &AccessRequest<'_>) -> S3Result<()> {
-    let expected =
-        access_request.headers.get("x-amz-expected-bucket-owner").and_then(|value| value.to_str().ok());
+fn check_owner(rules: &Rules, access: &AccessRequest<'_>) -> S3Result<()> {
+    let expected = access.headers.get("x-amz-expected-bucket-owner").and_then(|value| value.to_str().ok());
     if expected.is_some_and(|expected| Some(expected) != rules.owner.as_ref().map(Login::as_str)) {
         return Err(s3_error!(AccessDenied, "the bucket belongs to another user"));
     }
@@ -350,7 +337,7 @@ fn has_grant(rules: &Rules, who: Option<&Login>, action: &str) -> bool {
         "s3:PutBucketAcl" => Permission::WriteAcl,
         _ => return false,
     };
-    rules.has_acls && rules.counted(rules.acl.clone()).allows(who, permission)
+    rules.has_acls && rules.effective_acl(rules.acl.clone()).allows(who, permission)
 }
 
 /// Actions that have a versioned variant, such as `s3:GetObjectVersionAcl`.
@@ -364,12 +351,10 @@ const VERSIONED: [&str; 7] = [
     "s3:DeleteObjectTagging",
 ];
 
-fn versioned(access_request: &AccessRequest<'_>) -> String {
-    match access_request.version {
-        Some(_) if VERSIONED.contains(&access_request.action) => {
-            access_request.action.replacen("Object", "ObjectVersion", 1)
-        }
-        _ => access_request.action.to_owned(),
+fn versioned(access: &AccessRequest<'_>) -> String {
+    match access.version {
+        Some(_) if VERSIONED.contains(&access.action) => access.action.replacen("Object", "ObjectVersion", 1),
+        _ => access.action.to_owned(),
     }
 }
 

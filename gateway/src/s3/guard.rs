@@ -85,7 +85,7 @@ fn check_region(credential: &str) -> S3Result<()> {
 
 /// The subresources that a write may address. The library ignores unknown ones, so it would turn a rename
 /// into an empty upload.
-const KNOWN: [&str; 29] = [
+const KNOWN_SUBRESOURCES: [&str; 29] = [
     "accelerate",
     "acl",
     "analytics",
@@ -122,7 +122,9 @@ pub fn check_subject(head: &Parts) -> S3Result<()> {
     let is_change = [http::Method::PUT, http::Method::POST, http::Method::DELETE].contains(&head.method);
     let query = head.uri.query().filter(|_| is_change).unwrap_or_default();
     let mut names = form_urlencoded::parse(query.as_bytes()).filter(|(_, value)| value.is_empty());
-    match names.find(|(name, _)| !KNOWN.contains(&&name[..]) && !name.to_lowercase().starts_with("x-amz-")) {
+    match names.find(|(name, _)| {
+        !KNOWN_SUBRESOURCES.contains(&&name[..]) && !name.to_lowercase().starts_with("x-amz-")
+    }) {
         Some((name, _)) => Err(s3_error!(NotImplemented, "{name} is not implemented yet")),
         None => Ok(()),
     }
@@ -181,7 +183,7 @@ mod tests {
     }
 
     #[test]
-    fn changes_with_unknown_facts_are_refused() {
+    fn writes_to_unknown_subresources_are_refused() {
         for (uri, is_known) in [
             ("/b/k?renameObject", true),
             ("/b/k?x-id=PutObject", true),
@@ -228,9 +230,9 @@ mod tests {
         assert!(check(&head(link, &[("content-type", "a/b")])).is_ok());
         assert!(check(&head(link, &[("x-amz-acl", "public-read")])).is_err());
         assert!(check(&head(&format!("{link}%3Bx-amz-acl"), &[("x-amz-acl", "private")])).is_ok());
-        let says = format!("{link}&x-amz-acl=private");
-        assert!(check(&head(&says, &[("x-amz-acl", "private")])).is_ok());
-        assert!(check(&head(&says, &[("x-amz-acl", "public-read")])).is_err());
+        let with_acl = format!("{link}&x-amz-acl=private");
+        assert!(check(&head(&with_acl, &[("x-amz-acl", "private")])).is_ok());
+        assert!(check(&head(&with_acl, &[("x-amz-acl", "public-read")])).is_err());
         let signed =
             |names: &str| format!("AWS4-HMAC-SHA256 Credential=a, SignedHeaders={names}, Signature=1");
         let authorization =

@@ -26,18 +26,18 @@ pub fn watch(head: &Parts, body: Incoming, unread: &Unread) -> Body {
     let is_signed = kind.is_some_and(|kind| kind.starts_with("STREAMING-") && kind != chunked::UNSIGNED);
     let chunks = is_signed.then(ChunkSizes::default);
     let (body, unread) = (Some(body), unread.clone());
-    Body::http_body_unsync(Watched { body, is_started: false, chunks, silence: None, unread })
+    Body::http_body_unsync(Watched { body, is_started: false, chunks, idle_timeout: None, unread })
 }
 
-/// Maximum bytes drained after a rejection. Local, since nothing else depends on it.
+/// Maximum bytes drained after a rejection.
 const REFUSED_SIZE_MAX: u64 = 64 << 20;
 
 /// The unread remainder of a body. Clones share state.
 #[derive(Clone, Debug, Default)]
-pub struct Unread(Arc<Mutex<Option<Rest>>>);
+pub struct Unread(Arc<Mutex<Option<Remainder>>>);
 
 #[derive(Debug)]
-struct Rest {
+struct Remainder {
     body: Incoming,
     /// Reading has started.
     is_started: bool,
@@ -47,7 +47,8 @@ impl Unread {
     /// Drains a small remainder. Otherwise returns false, so that the connection closes, and drains while the
     /// response is sent, since many clients read only after sending everything.
     pub async fn skip(&self, head: &Parts) -> bool {
-        let Some(Rest { body, is_started }) = self.lock().take().filter(|rest| !rest.body.is_end_stream())
+        let Some(Remainder { body, is_started }) =
+            self.lock().take().filter(|rest| !rest.body.is_end_stream())
         else {
             return true;
         };
@@ -65,7 +66,7 @@ impl Unread {
         false
     }
 
-    fn lock(&self) -> MutexGuard<'_, Option<Rest>> {
+    fn lock(&self) -> MutexGuard<'_, Option<Remainder>> {
         self.0.lock().expect("lock poisoned")
     }
 }
@@ -91,7 +92,7 @@ struct Watched {
     is_started: bool,
     chunks: Option<ChunkSizes>,
     /// The idle timeout.
-    silence: Option<BoxFuture<'static, ()>>,
+    idle_timeout: Option<BoxFuture<'static, ()>>,
     unread: Unread,
 }
 
@@ -109,28 +110,29 @@ impl HttpBody for Watched {
             None => None,
             Some(body) => {
                 let Poll::Ready(frame) = Pin::new(body).poll_frame(context) else {
-                    let silence = this.silence.get_or_insert_with(|| sleep(GATEWAY_BODY_TIMEOUT).boxed());
-                    ready!(silence.poll_unpin(context));
+                    let idle_timeout =
+                        this.idle_timeout.get_or_insert_with(|| sleep(GATEWAY_BODY_TIMEOUT).boxed());
+                    ready!(idle_timeout.poll_unpin(context));
                     let error = s3_error!(RequestTimeout, "no data was received for a minute");
                     return Poll::Ready(Some(Err(error.into())));
                 };
                 frame
             }
         };
-        this.silence = None;
+        this.idle_timeout = None;
         if !matches!(frame, Some(Ok(_))) || this.body.as_ref().is_some_and(HttpBody::is_end_stream) {
             this.body = None;
         }
         let Some(frame) = frame else {
             // Report this only once; nothing follows an error.
-            let is_whole = this.chunks.take().is_none_or(|chunks| chunks.is_over());
+            let is_whole = this.chunks.take().is_none_or(|chunks| chunks.is_finished());
             return Poll::Ready(
                 (!is_whole).then(|| Err(s3_error!(IncompleteBody, "the final chunk is missing").into())),
             );
         };
         if let (Some(chunks), Ok(frame)) = (&mut this.chunks, &frame)
             && let Some(bytes) = frame.data_ref()
-            && !chunks.are_small(bytes)
+            && !chunks.within_limit(bytes)
         {
             let error =
                 s3_error!(InvalidRequest, "a signed chunk can have at most {SIGNED_CHUNK_SIZE_MAX} bytes");
@@ -151,7 +153,7 @@ impl HttpBody for Watched {
 impl Drop for Watched {
     fn drop(&mut self) {
         let is_started = self.is_started;
-        *self.unread.lock() = self.body.take().map(|body| Rest { body, is_started });
+        *self.unread.lock() = self.body.take().map(|body| Remainder { body, is_started });
     }
 }
 
@@ -160,16 +162,16 @@ impl Drop for Watched {
 pub struct ChunkSizes {
     /// The size parsed so far; `None` after its digits.
     digits: Option<u64>,
-    is_behind_digits: bool,
+    is_past_digits: bool,
     /// Bytes left in the chunk, including its CRLF.
     left: u64,
     /// The final chunk has been seen.
-    is_over: bool,
+    is_finished: bool,
 }
 
 impl ChunkSizes {
     /// Returns false if a chunk declares a size over the limit.
-    pub fn are_small(&mut self, mut bytes: &[u8]) -> bool {
+    pub fn within_limit(&mut self, mut bytes: &[u8]) -> bool {
         while let Some((&byte, rest)) = bytes.split_first() {
             if self.left > 0 {
                 let skipped = self.left.min(bytes.len() as u64);
@@ -181,26 +183,26 @@ impl ChunkSizes {
             match (byte, (byte as char).to_digit(16)) {
                 (b'\n', _) => {
                     let size = self.digits.take().unwrap_or(0);
-                    (self.is_behind_digits, self.is_over) = (false, size == 0);
+                    (self.is_past_digits, self.is_finished) = (false, size == 0);
                     // The last chunk is empty; trailers follow.
                     self.left = if size == 0 { u64::MAX } else { size + 2 };
                 }
-                (_, Some(digit)) if !self.is_behind_digits => {
+                (_, Some(digit)) if !self.is_past_digits => {
                     let size = self.digits.unwrap_or(0) * 16 + u64::from(digit);
                     if size > SIGNED_CHUNK_SIZE_MAX as u64 {
                         return false;
                     }
                     self.digits = Some(size);
                 }
-                _ => self.is_behind_digits = true,
+                _ => self.is_past_digits = true,
             }
         }
         true
     }
 
     /// Whether the final chunk was seen; otherwise the stream is truncated.
-    pub fn is_over(&self) -> bool {
-        self.is_over
+    pub fn is_finished(&self) -> bool {
+        self.is_finished
     }
 }
 
@@ -223,10 +225,10 @@ mod tests {
         async fn answer(&self, _: HttpPeer, request: Request<Incoming>) -> Option<Response<HttpBody>> {
             let ((head, body), unread) = (request.into_parts(), Unread::default());
             drop(watch(&head, body, &unread));
-            let goes_on = unread.skip(&head).await;
+            let keeps_alive = unread.skip(&head).await;
             let body = Full::new(Bytes::from("refused")).map_err(Into::into).boxed_unsync();
             let answer = Response::builder().status(StatusCode::FORBIDDEN);
-            answer.header("connection", if goes_on { "keep-alive" } else { "close" }).body(body).ok()
+            answer.header("connection", if keeps_alive { "keep-alive" } else { "close" }).body(body).ok()
         }
     }
 
@@ -254,9 +256,9 @@ mod tests {
         for (text, is_good) in [(&good[..], true), (&bad, false), (end, true)] {
             for size in [1, 2, 7, text.len()] {
                 let mut sizes = ChunkSizes::default();
-                let is_small = text.as_bytes().chunks(size).all(|bytes| sizes.are_small(bytes));
+                let is_small = text.as_bytes().chunks(size).all(|bytes| sizes.within_limit(bytes));
                 assert_eq!(is_small, is_good, "{text} in pieces of {size}");
-                assert_eq!(sizes.is_over(), text == end, "{text} in pieces of {size}");
+                assert_eq!(sizes.is_finished(), text == end, "{text} in pieces of {size}");
             }
         }
     }

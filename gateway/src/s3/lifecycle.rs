@@ -11,10 +11,10 @@ use types::Millis;
 use types::limits::DAY_MS;
 
 use super::app_state::{AppState, bucket_name};
-use super::error::refused;
+use super::error::to_s3_error;
 use super::rules::Rules;
 use super::settings::{self, name};
-use super::{answer, tags};
+use super::{convert, tags};
 
 pub async fn get(
     app: &AppState,
@@ -32,7 +32,7 @@ pub async fn set(
 ) -> S3Result<S3Response<PutBucketLifecycleConfigurationOutput>> {
     let mut wanted = request.input.lifecycle_configuration.clone().ok_or_else(|| s3_error!(MalformedXML))?;
     for rule in wanted.rules.iter_mut().filter(|rule| rule.id.is_none()) {
-        rule.id = Some(format!("rule-{:016x}", app.people.config().env.random.u64()));
+        rule.id = Some(format!("rule-{:016x}", app.sessions.config().env.random.u64()));
     }
     let rules = read(&wanted.rules)?;
     change(app, &request, &request.input.bucket, Some((settings::write(&wanted)?, rules))).await?;
@@ -61,7 +61,7 @@ async fn change<T>(
         BucketChange::Set(name::LIFECYCLE.to_owned(), document),
         BucketChange::Set(EXPIRY.to_owned(), rules),
     ];
-    session.cluster.change_bucket(info.id, changes).await.map_err(refused)?;
+    session.cluster.change_bucket(info.id, changes).await.map_err(to_s3_error)?;
     app.rules.forget(&bucket_name(name)?);
     Ok(())
 }
@@ -92,7 +92,7 @@ fn rule(rule: &LifecycleRule) -> S3Result<ExpiryRule> {
     }
     let moves = rule.transitions.iter().flatten().filter_map(|transition| transition.date.as_ref());
     let mut dates = moves.chain(rule.expiration.as_ref().and_then(|expiration| expiration.date.as_ref()));
-    if dates.any(|date| !answer::millis(date).0.is_multiple_of(DAY_MS)) {
+    if dates.any(|date| !convert::millis(date).0.is_multiple_of(DAY_MS)) {
         return Err(s3_error!(InvalidArgument, "'Date' must be at midnight GMT"));
     }
     if rule.transitions.is_some() || rule.noncurrent_version_transitions.is_some() {
@@ -100,7 +100,7 @@ fn rule(rule: &LifecycleRule) -> S3Result<ExpiryRule> {
     }
     let expiration = rule.expiration.as_ref();
     let newest = match expiration.map(|expiration| (&expiration.date, expiration.days)) {
-        Some((Some(date), None)) => Some(Expiry::At(answer::millis(date))),
+        Some((Some(date), None)) => Some(Expiry::At(convert::millis(date))),
         Some((None, Some(count))) => Some(Expiry::Days(days(Some(count))?)),
         Some((Some(_), Some(_))) => return Err(s3_error!(MalformedXML, "specify a date or days, not both")),
         _ => None,
@@ -147,7 +147,12 @@ fn filter(rule: &LifecycleRule) -> S3Result<ObjectFilter> {
 }
 
 /// The expiration header: an object's expiry time and rule.
-pub fn end(rules: &Rules, key: &str, (size, modified): (u64, Millis), fields: &Fields) -> Option<String> {
+pub fn expiration_header(
+    rules: &Rules,
+    key: &str,
+    (size, modified): (u64, Millis),
+    fields: &Fields,
+) -> Option<String> {
     let found = tags::pairs(fields);
     let fits = |rule: &&ExpiryRule| {
         rule.filter.fits(key, size)
@@ -156,12 +161,13 @@ pub fn end(rules: &Rules, key: &str, (size, modified): (u64, Millis), fields: &F
     let ends =
         rules.expiry.iter().filter(fits).filter_map(|rule| Some((rule.end(modified, DAY_MS)?, &rule.name)));
     let (end, name) = ends.min()?;
-    Some(format!("expiry-date=\"{}\", rule-id=\"{name}\"", answer::http_date(end)))
+    Some(format!("expiry-date=\"{}\", rule-id=\"{name}\"", convert::http_date(end)))
 }
 
 /// The expiration header of an opened object.
-pub fn end_of(rules: &Rules, entry: &ObjectEntry, fields: &Fields) -> Option<String> {
-    end(rules, entry.key.as_str(), (entry.size, entry.modified), fields).filter(|_| entry.is_newest)
+pub fn object_expiration_header(rules: &Rules, entry: &ObjectEntry, fields: &Fields) -> Option<String> {
+    expiration_header(rules, entry.key.as_str(), (entry.size, entry.modified), fields)
+        .filter(|_| entry.is_newest)
 }
 
 #[cfg(test)]

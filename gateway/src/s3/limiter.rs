@@ -9,7 +9,7 @@ use s3s::{S3Result, s3_error};
 use types::Login;
 use types::limits::GATEWAY_REQUEST_COUNT_MAX;
 
-use crate::limits::{GATEWAY_KEY_REQUEST_COUNT_MAX, GATEWAY_PERSON_REQUEST_COUNT_MAX};
+use crate::limits::{GATEWAY_KEY_REQUEST_COUNT_MAX, GATEWAY_USER_REQUEST_COUNT_MAX};
 
 /// The permits in use. Clones share state.
 #[derive(Clone, Debug, Default)]
@@ -41,7 +41,7 @@ impl ConcurrencyLimiter {
         let count_max = match limit_key {
             LimitKey::All => GATEWAY_REQUEST_COUNT_MAX,
             LimitKey::Key(_) => GATEWAY_KEY_REQUEST_COUNT_MAX,
-            LimitKey::Anonymous | LimitKey::Person(_) => GATEWAY_PERSON_REQUEST_COUNT_MAX,
+            LimitKey::Anonymous | LimitKey::Person(_) => GATEWAY_USER_REQUEST_COUNT_MAX,
         };
         let mut taken = self.lock();
         let count = taken.entry(limit_key.clone()).or_default();
@@ -77,7 +77,7 @@ mod tests {
         let limiter = ConcurrencyLimiter::default();
         let person = |name: &str| LimitKey::Person(Login::parse(name).unwrap());
         let taken: Vec<Permit> =
-            (0..GATEWAY_PERSON_REQUEST_COUNT_MAX).map(|_| limiter.take(person("ann")).unwrap()).collect();
+            (0..GATEWAY_USER_REQUEST_COUNT_MAX).map(|_| limiter.take(person("ann")).unwrap()).collect();
         assert_eq!(limiter.take(person("ann")).unwrap_err().code().as_str(), "SlowDown");
         assert!(limiter.take(person("bob")).is_ok() && limiter.take(LimitKey::Anonymous).is_ok());
         drop(taken);

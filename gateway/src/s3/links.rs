@@ -115,7 +115,10 @@ pub fn response_overrides(uri: &Uri, is_signed: bool) -> S3Result<HeaderMap> {
             ));
         }
         let value = HeaderValue::from_bytes(value.as_bytes());
-        overrides.insert(header, value.map_err(|e| s3_error!(e, InvalidArgument, "{name} is no header"))?);
+        overrides.insert(
+            header,
+            value.map_err(|e| s3_error!(e, InvalidArgument, "{name} is not a valid header value"))?,
+        );
     }
     Ok(overrides)
 }

@@ -6,11 +6,11 @@ use s3s::{S3Request, S3Response, S3Result, s3_error};
 use types::NamespaceName;
 use types::limits::OBJECT_PAGE_COUNT_MAX;
 
-use super::answer;
 use super::app_state::{AppState, bucket_name};
-use super::error::refused;
-use super::texts::Texts;
-use crate::people::{Session, with_bucket};
+use super::convert;
+use super::error::to_s3_error;
+use super::key_encoding::KeyEncoding;
+use crate::session_cache::{Session, with_bucket};
 
 /// Their common parameters.
 struct ListParameters<'a> {
@@ -18,7 +18,7 @@ struct ListParameters<'a> {
     prefix: &'a str,
     delimiter: &'a str,
     limit: i32,
-    texts: Texts,
+    key_encoding: KeyEncoding,
 }
 
 impl<'a> ListParameters<'a> {
@@ -39,7 +39,7 @@ impl<'a> ListParameters<'a> {
             prefix: text(prefix),
             delimiter: text(delimiter),
             limit,
-            texts: Texts::new(encoding)?,
+            key_encoding: KeyEncoding::new(encoding)?,
         })
     }
 
@@ -58,9 +58,9 @@ impl<'a> ListParameters<'a> {
             }
             // A zero-length page is never truncated, but the bucket must exist.
             let count = left.max(1);
-            let texts = (self.prefix, self.delimiter);
-            let page = with_bucket!(session, &self.name, bucket => bucket.list(texts, after.clone(), (versions, count)));
-            let ObjectPage { lines: more, next, .. } = page.map_err(refused)?;
+            let prefix_and_delimiter = (self.prefix, self.delimiter);
+            let page = with_bucket!(session, &self.name, bucket => bucket.list(prefix_and_delimiter, after.clone(), (versions, count)));
+            let ObjectPage { lines: more, next, .. } = page.map_err(to_s3_error)?;
             if self.limit == 0 {
                 return Ok((Vec::new(), None));
             }
@@ -73,7 +73,7 @@ impl<'a> ListParameters<'a> {
     }
 
     fn text(&self, text: &str) -> String {
-        self.texts.write(text)
+        self.key_encoding.write(text)
     }
 
     fn echoed_delimiter(&self) -> Option<String> {
@@ -91,9 +91,9 @@ impl<'a> ListParameters<'a> {
     fn objects(&self, lines: &[Listed], owner: Option<&Owner>) -> Option<Vec<Object>> {
         let object = |entry: &ObjectEntry| Object {
             key: Some(self.text(entry.key.as_str())),
-            e_tag: answer::tag(&entry.etag),
-            last_modified: Some(answer::seconds(entry.modified)),
-            size: answer::size(entry.size),
+            e_tag: convert::tag(&entry.etag),
+            last_modified: Some(convert::seconds(entry.modified)),
+            size: convert::size(entry.size),
             storage_class: Some(ObjectStorageClass::from_static(ObjectStorageClass::STANDARD)),
             owner: owner.cloned(),
             ..Object::default()
@@ -114,7 +114,7 @@ fn mark(key: &str) -> Option<ObjectMark> {
 }
 
 async fn owner_of(session: &Session, name: &NamespaceName) -> S3Result<Option<Owner>> {
-    Ok(answer::owner(&session.cluster.fetch_bucket(name).await.map_err(refused)?.owner))
+    Ok(convert::owner(&session.cluster.fetch_bucket(name).await.map_err(to_s3_error)?.owner))
 }
 
 pub async fn v1(
@@ -123,14 +123,19 @@ pub async fn v1(
 ) -> S3Result<S3Response<ListObjectsOutput>> {
     let session = app.session(&request)?;
     let input = &request.input;
-    let texts = (&input.prefix, &input.delimiter);
-    let params = ListParameters::new(&input.bucket, texts, input.max_keys, input.encoding_type.as_ref())?;
+    let prefix_and_delimiter = (&input.prefix, &input.delimiter);
+    let params = ListParameters::new(
+        &input.bucket,
+        prefix_and_delimiter,
+        input.max_keys,
+        input.encoding_type.as_ref(),
+    )?;
     let marker = input.marker.clone().unwrap_or_default();
     let (lines, next) = params.page(&session, mark(&marker), false).await?;
     let owner = owner_of(&session, &params.name).await?;
     Ok(S3Response::new(ListObjectsOutput {
         name: Some(input.bucket.clone()),
-        prefix: Some(params.texts.write_prefix(params.prefix)),
+        prefix: Some(params.key_encoding.write_prefix(params.prefix)),
         marker: Some(params.text(&marker)),
         max_keys: Some(params.limit),
         is_truncated: Some(next.is_some()),
@@ -139,7 +144,7 @@ pub async fn v1(
         contents: params.objects(&lines, owner.as_ref()),
         common_prefixes: params.prefixes(&lines),
         delimiter: params.echoed_delimiter(),
-        encoding_type: params.texts.encoding(),
+        encoding_type: params.key_encoding.encoding(),
         ..ListObjectsOutput::default()
     }))
 }
@@ -150,12 +155,17 @@ pub async fn v2(
 ) -> S3Result<S3Response<ListObjectsV2Output>> {
     let session = app.session(&request)?;
     let input = &request.input;
-    let texts = (&input.prefix, &input.delimiter);
-    let params = ListParameters::new(&input.bucket, texts, input.max_keys, input.encoding_type.as_ref())?;
+    let prefix_and_delimiter = (&input.prefix, &input.delimiter);
+    let params = ListParameters::new(
+        &input.bucket,
+        prefix_and_delimiter,
+        input.max_keys,
+        input.encoding_type.as_ref(),
+    )?;
     let after = match &input.continuation_token {
         // An empty token means the start and is echoed back.
         Some(token) if token.is_empty() => None,
-        Some(token) => Some(open_token(token)?),
+        Some(token) => Some(parse_token(token)?),
         None => mark(input.start_after.as_deref().unwrap_or_default()),
     };
     let (lines, next) = params.page(&session, after, false).await?;
@@ -163,7 +173,7 @@ pub async fn v2(
     let owner = if wants_owner { owner_of(&session, &params.name).await? } else { None };
     Ok(S3Response::new(ListObjectsV2Output {
         name: Some(input.bucket.clone()),
-        prefix: Some(params.texts.write_prefix(params.prefix)),
+        prefix: Some(params.key_encoding.write_prefix(params.prefix)),
         max_keys: Some(params.limit),
         key_count: Some(lines.len() as i32),
         continuation_token: input.continuation_token.clone(),
@@ -172,7 +182,7 @@ pub async fn v2(
         contents: params.objects(&lines, owner.as_ref()),
         common_prefixes: params.prefixes(&lines),
         delimiter: params.echoed_delimiter(),
-        encoding_type: params.texts.encoding(),
+        encoding_type: params.key_encoding.encoding(),
         start_after: input.start_after.as_ref().map(|text| params.text(text)),
         ..ListObjectsV2Output::default()
     }))
@@ -189,7 +199,7 @@ fn token(mark: &ObjectMark) -> String {
     if text.parse::<f64>().is_ok() { format!("k{text}") } else { text }
 }
 
-fn open_token(token: &str) -> S3Result<ObjectMark> {
+fn parse_token(token: &str) -> S3Result<ObjectMark> {
     let bad = || s3_error!(InvalidArgument, "The continuation token provided is incorrect");
     let token = token.strip_prefix('k').unwrap_or(token);
     let (key, version) = match token.split_once('.') {
@@ -211,27 +221,32 @@ pub async fn versions(
 ) -> S3Result<S3Response<ListObjectVersionsOutput>> {
     let session = app.session(&request)?;
     let input = &request.input;
-    let texts = (&input.prefix, &input.delimiter);
-    let params = ListParameters::new(&input.bucket, texts, input.max_keys, input.encoding_type.as_ref())?;
+    let prefix_and_delimiter = (&input.prefix, &input.delimiter);
+    let params = ListParameters::new(
+        &input.bucket,
+        prefix_and_delimiter,
+        input.max_keys,
+        input.encoding_type.as_ref(),
+    )?;
     let after = input.key_marker.as_ref().filter(|key| !key.is_empty());
     let version = input.version_id_marker.as_ref().filter(|text| !text.is_empty());
     let version = match version {
         Some(text) => {
-            Some(answer::id(text).ok_or_else(|| s3_error!(InvalidArgument, "no such version marker"))?)
+            Some(convert::id(text).ok_or_else(|| s3_error!(InvalidArgument, "no such version marker"))?)
         }
         None => None,
     };
     let after = after.map(|key| ObjectMark { key: key.clone(), version });
     let (lines, next) = params.page(&session, after, true).await?;
     let owner = owner_of(&session, &params.name).await?;
-    let id = |entry: &ObjectEntry| Some(answer::version(entry.version, entry.is_null));
+    let id = |entry: &ObjectEntry| Some(convert::version(entry.version, entry.is_null));
     let version = |entry: &ObjectEntry| ObjectVersion {
         key: Some(params.text(entry.key.as_str())),
         version_id: id(entry),
         is_latest: Some(entry.is_newest),
-        e_tag: answer::tag(&entry.etag),
-        last_modified: Some(answer::seconds(entry.modified)),
-        size: answer::size(entry.size),
+        e_tag: convert::tag(&entry.etag),
+        last_modified: Some(convert::seconds(entry.modified)),
+        size: convert::size(entry.size),
         storage_class: Some(ObjectVersionStorageClass::from_static(ObjectVersionStorageClass::STANDARD)),
         owner: owner.clone(),
         ..ObjectVersion::default()
@@ -240,12 +255,12 @@ pub async fn versions(
         key: Some(params.text(entry.key.as_str())),
         version_id: id(entry),
         is_latest: Some(entry.is_newest),
-        last_modified: Some(answer::seconds(entry.modified)),
+        last_modified: Some(convert::seconds(entry.modified)),
         owner: owner.clone(),
     };
     Ok(S3Response::new(ListObjectVersionsOutput {
         name: Some(input.bucket.clone()),
-        prefix: Some(params.texts.write_prefix(params.prefix)),
+        prefix: Some(params.key_encoding.write_prefix(params.prefix)),
         delimiter: params.echoed_delimiter(),
         key_marker: Some(params.text(input.key_marker.as_deref().unwrap_or_default())),
         version_id_marker: Some(input.version_id_marker.clone().unwrap_or_default()),
@@ -255,11 +270,11 @@ pub async fn versions(
         // Use the numeric id even for the `null` version, since it marks a position.
         next_version_id_marker: next
             .and_then(|next| next.version)
-            .map(|version| answer::version(version, false)),
+            .map(|version| convert::version(version, false)),
         versions: Some(entries(&lines).filter(|entry| !entry.is_marker).map(version).collect()),
         delete_markers: Some(entries(&lines).filter(|entry| entry.is_marker).map(marker).collect()),
         common_prefixes: params.prefixes(&lines),
-        encoding_type: params.texts.encoding(),
+        encoding_type: params.key_encoding.encoding(),
         ..ListObjectVersionsOutput::default()
     }))
 }
@@ -274,16 +289,16 @@ mod tests {
     fn continuation_tokens_round_trip() {
         for (key, version) in [("a", None), ("ä/\n.x", Some(VersionId(300)))] {
             let mark = ObjectMark { key: key.to_owned(), version };
-            assert_eq!(open_token(&token(&mark)).unwrap(), mark);
+            assert_eq!(parse_token(&token(&mark)).unwrap(), mark);
         }
         for (key, want) in
             [("1234567890", "k31323334353637383930"), ("1>1", "k313e31"), ("photo", "70686f746f")]
         {
             let mark = ObjectMark { key: key.to_owned(), version: None };
-            assert_eq!((&token(&mark)[..], open_token(want).unwrap()), (want, mark));
+            assert_eq!((&token(&mark)[..], parse_token(want).unwrap()), (want, mark));
         }
         for bad in ["", "x", "k", "6", "zz", "61.", "ff", "ää"] {
-            assert!(open_token(bad).is_err(), "{bad}");
+            assert!(parse_token(bad).is_err(), "{bad}");
         }
     }
 }

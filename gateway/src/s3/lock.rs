@@ -6,9 +6,9 @@ use s3s::dto::*;
 use s3s::{S3Request, S3Response, S3Result, s3_error};
 use types::Millis;
 
-use super::answer;
 use super::app_state::{AppState, bucket_name};
-use super::error::refused;
+use super::convert;
+use super::error::to_s3_error;
 use super::open::open;
 use super::retention::{self, ON, mode};
 use super::settings::{self, name};
@@ -37,11 +37,11 @@ async fn set<T>(
     bypass: bool,
 ) -> S3Result<()> {
     let session = app.session(request)?;
-    let (key, version, name) = (answer::key(key)?, answer::wanted(version)?, bucket_name(bucket)?);
+    let (key, version, name) = (convert::key(key)?, convert::wanted(version)?, bucket_name(bucket)?);
     let is_hold = matches!(change, LockChange::Held(_));
     let fields = is_hold.then(|| (HOLD.to_owned(), Some("said".to_owned()))).into_iter().collect();
     let op = ObjectOp::Describe { key, version, fields, lock: Some(change), bypass };
-    session.apply(&name, &op).await.map_err(refused)?;
+    session.apply(&name, &op).await.map_err(to_s3_error)?;
     Ok(())
 }
 
@@ -56,7 +56,7 @@ pub async fn get_retention(
     }
     let retention = ObjectLockRetention {
         mode: Some(ObjectLockRetentionMode::from(mode(lock).to_owned())),
-        retain_until_date: Some(answer::time(lock.until)),
+        retain_until_date: Some(convert::time(lock.until)),
     };
     Ok(S3Response::new(GetObjectRetentionOutput { retention: Some(retention) }))
 }
@@ -148,7 +148,7 @@ pub async fn put_configuration(
         ));
     }
     let changes = vec![BucketChange::Lockable, BucketChange::Set(name::RETENTION.to_owned(), document)];
-    session.cluster.change_bucket(info.id, changes).await.map_err(refused)?;
+    session.cluster.change_bucket(info.id, changes).await.map_err(to_s3_error)?;
     app.rules.forget(&bucket_name(&request.input.bucket)?);
     Ok(S3Response::new(PutObjectLockConfigurationOutput::default()))
 }

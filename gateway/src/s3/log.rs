@@ -6,6 +6,6 @@ mod line;
 mod target;
 
 pub use buffer::Logs;
-pub use delivery::{deliver, keep};
-pub use line::{Logged, Refused};
+pub use delivery::{deliver, run_delivery};
+pub use line::{LoggedError, LoggedRequest};
 pub use target::{get, set};

@@ -9,18 +9,18 @@ use s3s::dto::*;
 use s3s::{S3Request, S3Response, S3Result, s3_error};
 use types::ObjectKey;
 
-use super::about::{self, details_of};
 use super::app_state::{AppState, bucket_name};
 use super::body::{self, ALGORITHMS, Incoming, Received};
 use super::encryption::{self, CUSTOMER, encrypted};
-use super::error::refused;
+use super::error::to_s3_error;
 use super::events::Event;
+use super::metadata::{self, details_of};
 use super::open::open;
+use super::read_conditions::ReadConditions;
 use super::request_context::RequestContext;
-use super::wanted::Wanted;
-use super::{answer, lifecycle, retention};
+use super::{convert, lifecycle, retention};
 use crate::limits::PART_SIZE_MAX;
-use crate::people::with_bucket;
+use crate::session_cache::with_bucket;
 
 /// All bytes of an object.
 const ALL: Span = Span::Range(0, u64::MAX);
@@ -39,18 +39,18 @@ pub async fn put(
     mut request: S3Request<PutObjectInput>,
 ) -> S3Result<S3Response<PutObjectOutput>> {
     let session = app.session(&request)?;
-    let (name, key) = (bucket_name(&request.input.bucket)?, answer::key(&request.input.key)?);
+    let (name, key) = (bucket_name(&request.input.bucket)?, convert::key(&request.input.key)?);
     let mut about: Details = details_of!(request);
     let length = request.input.content_length;
     if length.is_some_and(|length| length as u64 > PART_SIZE_MAX) {
         return Err(s3_error!(EntityTooLarge));
     }
     let cipher =
-        about::prepare(app, &request, (&request.input.bucket, &request.input.key), &mut about).await?;
+        metadata::prepare(app, &request, (&request.input.bucket, &request.input.key), &mut about).await?;
     let source = request.input.body.take();
     let body = Incoming::new(&request, source, (length, request.input.content_md5.clone()), None)?;
     // Check the bucket and the caller's access before reading any data.
-    let bucket = with_bucket!(session, &name, bucket => bucket.ready()).map_err(refused)?;
+    let bucket = with_bucket!(session, &name, bucket => bucket.ready()).map_err(to_s3_error)?;
     body::check_quota(&bucket, &key, length).await?;
     let (content, received) = body::store(app, &bucket, body, cipher.as_ref()).await?;
     about.etag = received.etag.clone();
@@ -65,9 +65,9 @@ pub async fn put(
         Some(offset) => append(&key, offset, content, about)?,
         None => ObjectOp::Put { key, condition, content, about },
     };
-    let done = session.apply(&name, &op).await.map_err(refused)?;
-    let (rules, now) = (app.rules_of(&input.bucket).await?, app.people.config().env.clock.wall());
-    let expiration = lifecycle::end(&rules, &input.key, (received.size, now), &fields);
+    let done = session.apply(&name, &op).await.map_err(to_s3_error)?;
+    let (rules, now) = (app.rules_of(&input.bucket).await?, app.sessions.config().env.clock.wall());
+    let expiration = lifecycle::expiration_header(&rules, &input.key, (received.size, now), &fields);
     let name = if request.method == http::Method::POST { "ObjectCreated:Post" } else { "ObjectCreated:Put" };
     let (size, etag, request_context) =
         (received.size, &received.etag[..], RequestContext::of(&request.extensions));
@@ -94,8 +94,8 @@ fn append(key: &ObjectKey, offset: i64, content: Content, mut about: Details) ->
 fn stored(done: Done, received: &Received) -> PutObjectOutput {
     let sums = received.sums.clone();
     PutObjectOutput {
-        e_tag: answer::tag(&received.etag),
-        version_id: answer::new_version(done.version),
+        e_tag: convert::tag(&received.etag),
+        version_id: convert::new_version(done.version),
         checksum_crc32: sums.checksum_crc32,
         checksum_crc32c: sums.checksum_crc32c,
         checksum_crc64nvme: sums.checksum_crc64nvme,
@@ -107,7 +107,7 @@ fn stored(done: Done, received: &Received) -> PutObjectOutput {
 }
 
 /// Fills in the object metadata for any response type.
-macro_rules! known {
+macro_rules! object_output {
     ($output:ident, $opened:expr, $wants_sums:expr, $range:expr, $rules:expr) => {{
         let (opened, range): (&ObjectOpened, Option<(u64, u64)>) = (&$opened, $range);
         let fields = &opened.fields;
@@ -121,38 +121,38 @@ macro_rules! known {
             }
             _ => range.is_none().then_some(fields),
         };
-        let sum = |name: &str| summed.and_then(|fields| about::header(fields, name));
+        let sum = |name: &str| summed.and_then(|fields| metadata::header(fields, name));
         let (mode, until, hold) = retention::headers(opened.lock);
         encrypted!(
             $output {
                 accept_ranges: Some("bytes".to_owned()),
-                cache_control: about::header(fields, "cache-control"),
+                cache_control: metadata::header(fields, "cache-control"),
                 checksum_crc32: sum(ALGORITHMS[0].0),
                 checksum_crc32c: sum(ALGORITHMS[1].0),
                 checksum_crc64nvme: sum(ALGORITHMS[2].0),
                 checksum_sha1: sum(ALGORITHMS[3].0),
                 checksum_sha256: sum(ALGORITHMS[4].0),
-                checksum_type: summed.and_then(|_| about::checksum_type(fields)),
-                content_disposition: about::header(fields, "content-disposition"),
-                content_encoding: about::header(fields, "content-encoding"),
-                content_language: about::header(fields, "content-language"),
-                content_length: answer::size(range.map_or(opened.entry.size, |(start, end)| end - start)),
+                checksum_type: summed.and_then(|_| metadata::checksum_type(fields)),
+                content_disposition: metadata::header(fields, "content-disposition"),
+                content_encoding: metadata::header(fields, "content-encoding"),
+                content_language: metadata::header(fields, "content-language"),
+                content_length: convert::size(range.map_or(opened.entry.size, |(start, end)| end - start)),
                 content_range: range.map(|(start, end)| format!(
                     "bytes {start}-{}/{}",
                     end - 1,
                     opened.entry.size
                 )),
-                content_type: about::header(fields, "content-type")
+                content_type: metadata::header(fields, "content-type")
                     .or(Some("binary/octet-stream".to_owned())),
-                e_tag: answer::tag(&opened.entry.etag),
-                expiration: lifecycle::end_of(&$rules, &opened.entry, fields),
-                last_modified: Some(answer::time(opened.entry.modified)),
-                metadata: about::metadata(fields),
+                e_tag: convert::tag(&opened.entry.etag),
+                expiration: lifecycle::object_expiration_header(&$rules, &opened.entry, fields),
+                last_modified: Some(convert::time(opened.entry.modified)),
+                metadata: metadata::metadata(fields),
                 object_lock_mode: mode,
                 object_lock_retain_until_date: until,
                 object_lock_legal_hold_status: hold,
-                version_id: opened.shown.map(|version| answer::version(version, false)),
-                website_redirect_location: about::header(fields, about::REDIRECT),
+                version_id: opened.shown.map(|version| convert::version(version, false)),
+                website_redirect_location: metadata::header(fields, metadata::REDIRECT),
                 ..$output::default()
             },
             fields
@@ -161,8 +161,8 @@ macro_rules! known {
 }
 
 /// A read's conditions and range; `None` for the whole object.
-fn read_options<T>(request: &S3Request<T>, part: Option<i32>) -> S3Result<(Wanted, Option<Span>)> {
-    let wanted: Wanted = request.extensions.get().cloned().unwrap_or_default();
+fn read_options<T>(request: &S3Request<T>, part: Option<i32>) -> S3Result<(ReadConditions, Option<Span>)> {
+    let wanted: ReadConditions = request.extensions.get().cloned().unwrap_or_default();
     let span = match (wanted.range, part) {
         (Some(_), Some(_)) => {
             return Err(s3_error!(
@@ -196,38 +196,38 @@ pub async fn get(
     encryption::check_read(&request.headers)?;
     let what = (&bucket[..], &key[..], version_id.as_ref());
     let (mut found, mut opened) = open(app, &request, what, span.unwrap_or(ALL)).await?;
-    if wanted.range.is_some() && !wanted.is_about(&opened.entry) {
+    if wanted.range.is_some() && !wanted.if_range_matches(&opened.entry) {
         span = None;
         (found, opened) = open(app, &request, what, ALL).await?;
     }
-    let cipher = encryption::of_known(app, &request.headers, &opened.fields, CUSTOMER)?;
+    let cipher = encryption::for_existing_object(app, &request.headers, &opened.fields, CUSTOMER)?;
     wanted.check(&opened)?;
     let range = part_of(span, &opened)?;
     let wants_sums = checksum_mode.is_some();
     let rules = app.rules_of(bucket).await?;
-    let mut output = known!(GetObjectOutput, opened, wants_sums, range, rules);
+    let mut output = object_output!(GetObjectOutput, opened, wants_sums, range, rules);
     output.tag_count = super::tags::count(&opened.fields);
     output.parts_count =
         (matches!(span, Some(Span::Part(_))) && opened.part_count > 0).then_some(opened.part_count as i32);
-    let mut headers: http::HeaderMap = about::odd_headers(&opened.fields).collect();
-    let edges = &app.people.config().edges;
+    let mut headers: http::HeaderMap = metadata::verbatim_headers(&opened.fields).collect();
+    let edges = &app.sessions.config().edges;
     // Edges get no keys, so an object with its own encryption key passes through uncached.
     let mut bytes = match edges.wants_plan(&request.headers).filter(|_| cipher.is_none()) {
         Some(challenge) => {
             let plan = edges
                 .open_plan(challenge, PlanSource::object(found, opened), &mut headers)
                 .await
-                .map_err(refused)?;
-            output.content_length = answer::size(plan.len() as u64);
+                .map_err(to_s3_error)?;
+            output.content_length = convert::size(plan.len() as u64);
             futures::stream::iter([Ok(plan)]).boxed()
         }
         None => found.read(opened, cipher),
     };
     // Read the first bytes before responding, so that an unreadable object gives an error rather than a
     // truncated body.
-    let first = bytes.next().await.transpose().map_err(refused)?;
+    let first = bytes.next().await.transpose().map_err(to_s3_error)?;
     let bytes = futures::stream::iter(first.map(Ok)).chain(bytes).boxed();
-    output.body = answer::body(bytes);
+    output.body = convert::body(bytes);
     let mut response = S3Response::new(output);
     response.headers.extend(headers);
     Ok(response)
@@ -243,19 +243,19 @@ pub async fn head(
     // Only the size is needed, not the content's location.
     let what = (&bucket[..], &key[..], version_id.as_ref());
     let (_, opened) = open(app, &request, what, span.unwrap_or(Span::Nothing)).await?;
-    encryption::of_known(app, &request.headers, &opened.fields, CUSTOMER)?;
-    if wanted.range.is_some() && !wanted.is_about(&opened.entry) {
+    encryption::for_existing_object(app, &request.headers, &opened.fields, CUSTOMER)?;
+    if wanted.range.is_some() && !wanted.if_range_matches(&opened.entry) {
         span = None;
     }
     wanted.check(&opened)?;
     let range = part_of(span, &opened)?;
     let wants_sums = checksum_mode.is_some();
     let rules = app.rules_of(bucket).await?;
-    let mut output = known!(HeadObjectOutput, opened, wants_sums, range, rules);
+    let mut output = object_output!(HeadObjectOutput, opened, wants_sums, range, rules);
     output.parts_count =
         (matches!(span, Some(Span::Part(_))) && opened.part_count > 0).then_some(opened.part_count as i32);
     let mut response = S3Response::new(output);
-    response.headers.extend(about::odd_headers(&opened.fields));
+    response.headers.extend(metadata::verbatim_headers(&opened.fields));
     if let Some(count) = super::tags::count(&opened.fields) {
         response.headers.insert("x-amz-tagging-count", count.into());
     }

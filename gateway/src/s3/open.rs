@@ -8,10 +8,10 @@ use proto::buckets::{ObjectOpened, Span};
 use s3s::{S3ErrorCode, S3Request, S3Result, s3_error};
 use types::ErrorKind;
 
-use super::answer;
 use super::app_state::{AppState, bucket_name};
-use super::error::{named, refused};
-use crate::people::{Session, with_bucket};
+use super::convert;
+use super::error::{custom_error, to_s3_error};
+use crate::session_cache::{Session, with_bucket};
 
 /// Opens the requested version. A delete marker gives an error that says so.
 pub async fn open(
@@ -24,7 +24,7 @@ pub async fn open(
 }
 
 /// Opens a version for its tags or ACL. A delete marker is distinguished from a missing object.
-pub async fn open_known(
+pub async fn open_for_metadata(
     app: &AppState,
     request: &S3Request<impl Sized>,
     what: (&str, &str, Option<&String>),
@@ -46,17 +46,17 @@ pub async fn open_with(
     (bucket, key, version): (&str, &str, Option<&String>),
     span: Span,
 ) -> S3Result<(Arc<Bucket>, ObjectOpened)> {
-    let (name, key, version) = (bucket_name(bucket)?, answer::key(key)?, answer::wanted(version)?);
+    let (name, key, version) = (bucket_name(bucket)?, convert::key(key)?, convert::wanted(version)?);
     let opened = with_bucket!(session, &name, bucket => async {
         let opened = bucket.open(&key, version, span).await?;
         Ok((bucket, opened))
     });
     let (bucket, opened) = opened.map_err(|e| match (e.kind(), span) {
         (ErrorKind::Invalid, Span::Part(_)) => {
-            named("InvalidPartNumber", StatusCode::RANGE_NOT_SATISFIABLE, e.message())
+            custom_error("InvalidPartNumber", StatusCode::RANGE_NOT_SATISFIABLE, e.message())
         }
         _ => {
-            let mut error = refused(e);
+            let mut error = to_s3_error(e);
             // Clients use this to distinguish a missing object from a deleted one.
             if *error.code() == S3ErrorCode::NoSuchKey {
                 let value = http::HeaderValue::from_static("false");
@@ -74,11 +74,11 @@ pub async fn open_with(
         };
         let mut headers = http::HeaderMap::new();
         headers.insert("x-amz-delete-marker", http::HeaderValue::from_static("true"));
-        if let Ok(modified) = answer::http_date(opened.entry.modified).parse() {
+        if let Ok(modified) = convert::http_date(opened.entry.modified).parse() {
             headers.insert(http::header::LAST_MODIFIED, modified);
         }
         if let Some(version) = opened.shown
-            && let Ok(version) = answer::version(version, false).parse()
+            && let Ok(version) = convert::version(version, false).parse()
         {
             headers.insert("x-amz-version-id", version);
         }

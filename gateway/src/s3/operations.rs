@@ -99,9 +99,9 @@ operations! {
     get_object_tagging: GetObjectTaggingInput => GetObjectTaggingOutput, "s3:GetObjectTagging", tags::get;
     put_object_tagging: PutObjectTaggingInput => PutObjectTaggingOutput, "", tags::put;
     delete_object_tagging: DeleteObjectTaggingInput => DeleteObjectTaggingOutput, "s3:DeleteObjectTagging", tags::delete;
-    get_bucket_tagging: GetBucketTaggingInput => GetBucketTaggingOutput, "s3:GetBucketTagging", tags::of_bucket;
-    put_bucket_tagging: PutBucketTaggingInput => PutBucketTaggingOutput, "s3:PutBucketTagging", tags::set_of_bucket;
-    delete_bucket_tagging: DeleteBucketTaggingInput => DeleteBucketTaggingOutput, "s3:PutBucketTagging", tags::delete_of_bucket;
+    get_bucket_tagging: GetBucketTaggingInput => GetBucketTaggingOutput, "s3:GetBucketTagging", tags::get_for_bucket;
+    put_bucket_tagging: PutBucketTaggingInput => PutBucketTaggingOutput, "s3:PutBucketTagging", tags::set_for_bucket;
+    delete_bucket_tagging: DeleteBucketTaggingInput => DeleteBucketTaggingOutput, "s3:PutBucketTagging", tags::delete_for_bucket;
 
     get_object_lock_configuration: GetObjectLockConfigurationInput => GetObjectLockConfigurationOutput, "s3:GetBucketObjectLockConfiguration", lock::get_configuration;
     put_object_lock_configuration: PutObjectLockConfigurationInput => PutObjectLockConfigurationOutput, "s3:PutBucketObjectLockConfiguration", lock::put_configuration;

@@ -5,8 +5,8 @@ use s3s::dto::*;
 use s3s::{S3Request, S3Response, S3Result, s3_error};
 
 use super::app_state::AppState;
-use super::error::named;
-use super::facts::is_fact;
+use super::error::custom_error;
+use super::facts::is_condition_key;
 use super::settings::{self, name};
 
 pub async fn get(
@@ -26,7 +26,7 @@ pub async fn set(
     let PutBucketPolicyInput { bucket, policy: text, .. } = &request.input;
     let policy = Policy::parse(text).map_err(|e| s3_error!(MalformedPolicy, "{}", e.message()))?;
     // Validate only new policies; stored ones keep their behaviour.
-    if let Some(fact) = policy.facts().find(|fact| !is_fact(fact)) {
+    if let Some(fact) = policy.facts().find(|fact| !is_condition_key(fact)) {
         return Err(s3_error!(
             MalformedPolicy,
             "Policy has an invalid condition key: {fact} is not supported"
@@ -47,7 +47,7 @@ pub async fn status(
     settings::bucket(app, &request, &request.input.bucket).await?;
     let rules = app.rules_of(&request.input.bucket).await?;
     let is_public = rules.policy.as_ref().is_some_and(Policy::is_public)
-        || (rules.has_acls && rules.counted(rules.acl.clone()).is_public());
+        || (rules.has_acls && rules.effective_acl(rules.acl.clone()).is_public());
     let policy_status = Some(PolicyStatus { is_public: Some(is_public) });
     Ok(S3Response::new(GetBucketPolicyStatusOutput { policy_status }))
 }
@@ -59,7 +59,7 @@ pub async fn get_block(
     let found = settings::fetch(app, &request, &request.input.bucket, name::BLOCK).await?;
     let missing = || {
         let message = "The public access block configuration was not found";
-        named("NoSuchPublicAccessBlockConfiguration", http::StatusCode::NOT_FOUND, message)
+        custom_error("NoSuchPublicAccessBlockConfiguration", http::StatusCode::NOT_FOUND, message)
     };
     let found = found.ok_or_else(missing)?;
     Ok(S3Response::new(GetPublicAccessBlockOutput { public_access_block_configuration: Some(found) }))

@@ -19,20 +19,20 @@ use s3s::{Body, S3Request, S3Result, s3_error};
 use serde_json::Value;
 use types::Millis;
 
-use super::about::OddHeaders;
 use super::app_state::AppState;
-use super::error::refused;
-use super::gate::{AccessRequest, Visit};
+use super::error::to_s3_error;
+use super::gate::{AccessRequest, RequestAuth};
+use super::metadata::VerbatimHeaders;
 use super::request_context::RequestContext;
 use super::signer::Signer;
-use super::{address, answer, object, tags};
+use super::{address, convert, object, tags};
 use crate::limits::{FORM_FIELD_SIZE_MAX, FORM_SIZE_MAX, PART_SIZE_MAX};
 
 /// Form fields by lower-case name.
 type Form = BTreeMap<String, String>;
 
 /// Fields that are exempt from the policy.
-const FREE: [&str; 6] =
+const EXEMPT_FIELDS: [&str; 6] =
     ["policy", "signature", "awsaccesskeyid", "x-amz-signature", "x-amz-security-token", "file"];
 
 /// Whether the request is a form upload.
@@ -78,12 +78,12 @@ pub async fn object(
     submitted.insert("bucket".to_owned(), bucket.to_owned());
     let (caller, signer) = sign_in(app, &submitted).await?;
     let (min, max) = match (submitted.get("policy"), &caller) {
-        (Some(policy), _) => check(policy, &submitted, app.people.config().env.clock.wall())?,
+        (Some(policy), _) => check(policy, &submitted, app.sessions.config().env.clock.wall())?,
         (None, Some(_)) => return Err(s3_error!(InvalidArgument, "a signature requires a policy")),
         (None, None) => (0, u64::MAX),
     };
-    let visit = Visit::new(caller, signer, Some(from));
-    RequestContext::of(&head.extensions).enter(&app.limiter, visit.login(), signer.key)?;
+    let auth = RequestAuth::new(caller, signer, Some(from));
+    RequestContext::of(&head.extensions).admit_caller(&app.limiter, auth.login(), signer.key)?;
     let (headers, key) = (headers(&submitted)?, submitted["key"].clone());
     let access_request = AccessRequest {
         action: "s3:PutObject",
@@ -93,7 +93,7 @@ pub async fn object(
         headers: &headers,
         uri: &head.uri,
     };
-    let visit = app.enter(visit, &access_request).await?;
+    let auth = app.authorize(auth, &access_request).await?;
     let size = Arc::new(AtomicU64::new(0));
     let (seen, last) = (size.clone(), size);
     let bytes = file.map(move |bytes| {
@@ -114,14 +114,14 @@ pub async fn object(
             Err(s3_error!(EntityTooSmall, "the policy requires at least {min} bytes"))
         }
     });
-    let origin = (Some(&from), app.people.config().domain.as_deref());
+    let origin = (Some(&from), app.sessions.config().domain.as_deref());
     let location = address::of(&head.headers, origin, (bucket, &key));
-    let input = input(&submitted, (bucket, &key), answer::body(bytes.chain(end).boxed()))?;
+    let input = input(&submitted, (bucket, &key), convert::body(bytes.chain(end).boxed()))?;
     let mut extensions = http::Extensions::new();
-    extensions.insert(visit);
+    extensions.insert(auth);
     extensions.insert(RequestContext::of(&head.extensions));
     let expires = submitted.get_key_value("expires").map(|(name, text)| (name.clone(), text.clone()));
-    extensions.insert(OddHeaders(expires.into_iter().collect()));
+    extensions.insert(VerbatimHeaders(expires.into_iter().collect()));
     let request = S3Request {
         input,
         method: head.method,
@@ -142,7 +142,7 @@ pub async fn object(
 async fn sign_in(
     app: &AppState,
     submitted: &Form,
-) -> S3Result<(Option<Arc<crate::people::Session>>, Signer)> {
+) -> S3Result<(Option<Arc<crate::session_cache::Session>>, Signer)> {
     let field = |name: &str| submitted.get(name).map(|text| &text[..]);
     let (id, scope) = match (field("x-amz-credential"), field("awsaccesskeyid")) {
         (Some(credential), _) => {
@@ -156,12 +156,12 @@ async fn sign_in(
     let policy = field("policy").ok_or_else(missing)?;
     let signature = field("x-amz-signature").or(field("signature")).ok_or_else(missing)?;
     let key = AccessKey::parse(id).map_err(|_| s3_error!(InvalidAccessKeyId))?;
-    let secret = secret_text(&app.people.config().secret.key_secret(key.salt));
+    let secret = secret_text(&app.sessions.config().secret.key_secret(key.salt));
     if !is_signed(&secret, scope, policy, signature) {
         return Err(s3_error!(SignatureDoesNotMatch));
     }
-    let caller = app.people.session(&key).await.map_err(refused)?;
-    Ok((Some(caller), Signer::of_form(key, scope.is_empty())))
+    let caller = app.sessions.session(&key).await.map_err(to_s3_error)?;
+    Ok((Some(caller), Signer::from_form(key, scope.is_empty())))
 }
 
 /// Verifies a policy's signature: version 4 if there is a scope (`date/region/s3/aws4_request`), otherwise
@@ -196,13 +196,13 @@ fn check(policy: &str, submitted: &Form, now: Millis) -> S3Result<(u64, u64)> {
     let policy: Value = serde_json::from_slice(&text).map_err(|_| malformed())?;
     let expiration = policy["expiration"].as_str().filter(|text| text.contains('T')).ok_or_else(malformed)?;
     let expiration = Timestamp::parse(TimestampFormat::DateTime, expiration).map_err(|_| malformed())?;
-    if answer::millis(&expiration) <= now {
+    if convert::millis(&expiration) <= now {
         return Err(s3_error!(AccessDenied, "Invalid according to Policy: Policy expired."));
     }
     let conditions = policy["conditions"].as_array().filter(|all| !all.is_empty()).ok_or_else(malformed)?;
     let (mut sizes, mut allowed) = ((0, u64::MAX), Vec::new());
     for condition in conditions {
-        let (name, wanted, is_start) = match condition {
+        let (name, wanted, is_prefix) = match condition {
             Value::Object(pair) if pair.len() == 1 => {
                 let (name, wanted) = pair.iter().next().ok_or_else(malformed)?;
                 (name.to_lowercase(), wanted.as_str().ok_or_else(malformed)?, false)
@@ -230,7 +230,7 @@ fn check(policy: &str, submitted: &Form, now: Millis) -> S3Result<(u64, u64)> {
         let found = submitted.get(&name).map_or("", |text| &text[..]);
         // Every listed media type must have the prefix.
         let mut kinds = found.split(',').map(str::trim);
-        let holds = match is_start {
+        let holds = match is_prefix {
             true if name == "content-type" => kinds.all(|kind| kind.starts_with(wanted)),
             true => found.starts_with(wanted),
             false => found == wanted,
@@ -243,13 +243,13 @@ fn check(policy: &str, submitted: &Form, now: Millis) -> S3Result<(u64, u64)> {
         }
         allowed.push(name);
     }
-    let is_free = |name: &&String| {
-        FREE.contains(&&name[..])
+    let is_permitted = |name: &&String| {
+        EXEMPT_FIELDS.contains(&&name[..])
             || name.starts_with("x-ignore-")
             || name.starts_with("x-amz-checksum-")
             || allowed.contains(name)
     };
-    if let Some(extra) = submitted.keys().find(|name| !is_free(name)) {
+    if let Some(extra) = submitted.keys().find(|name| !is_permitted(name)) {
         return Err(s3_error!(AccessDenied, "Invalid according to Policy: Extra input fields: {extra}"));
     }
     Ok(sizes)
@@ -319,9 +319,10 @@ fn respond(
         let etag = format!("\"{etag}\"");
         let pairs = [("bucket", bucket), ("key", key), ("etag", &etag)];
         let query = form_urlencoded::Serializer::new(String::new()).extend_pairs(pairs).finish();
-        let joint = if page.contains('?') { '&' } else { '?' };
-        answer =
-            answer.status(StatusCode::SEE_OTHER).header(header::LOCATION, format!("{page}{joint}{query}"));
+        let separator = if page.contains('?') { '&' } else { '?' };
+        answer = answer
+            .status(StatusCode::SEE_OTHER)
+            .header(header::LOCATION, format!("{page}{separator}{query}"));
     } else {
         answer = answer.header(header::LOCATION, location);
         let status = match submitted.get("success_action_status").map(|status| &status[..]) {

@@ -10,12 +10,12 @@ use types::limits::{BATCH_OP_COUNT_MAX, OBJECT_PAGE_COUNT_MAX};
 use types::{ErrorKind, ObjectKey, ObjectVersion};
 
 use super::app_state::{AppState, bucket_name};
-use super::error::{default_message, refused};
+use super::error::{default_message, to_s3_error};
 use super::events::Event;
 use super::request_context::RequestContext;
 use super::rules::Rules;
-use super::{answer, object};
-use crate::people::with_bucket;
+use super::{convert, object};
+use crate::session_cache::with_bucket;
 
 fn remove(
     key: ObjectKey,
@@ -27,18 +27,18 @@ fn remove(
         matches: tag,
         none_matches: None,
         size: size.and_then(|size| u64::try_from(size).ok()),
-        modified: modified.map(answer::millis),
+        modified: modified.map(convert::millis),
     };
     ObjectOp::Delete { key, version, condition, bypass }
 }
 
 /// A deletion's result: its delete marker flag and version ids.
 fn outcome(done: Done, version: Option<ObjectVersion>) -> (Option<bool>, Option<String>, Option<String>) {
-    let marker = done.version.map(|marker| answer::version(marker, false));
+    let marker = done.version.map(|marker| convert::version(marker, false));
     let is_marker = marker.is_some().then_some(true);
     let named = version.map(|version| match version {
-        ObjectVersion::Null => answer::version(types::VersionId(0), true),
-        ObjectVersion::Id(id) | ObjectVersion::Upload(id) => answer::version(id, false),
+        ObjectVersion::Null => convert::version(types::VersionId(0), true),
+        ObjectVersion::Id(id) | ObjectVersion::Upload(id) => convert::version(id, false),
     });
     (is_marker, named, marker)
 }
@@ -64,13 +64,13 @@ pub async fn one(
 ) -> S3Result<S3Response<DeleteObjectOutput>> {
     let session = app.session(&request)?;
     let input = &request.input;
-    let (name, version) = (bucket_name(&input.bucket)?, answer::wanted(input.version_id.as_ref())?);
+    let (name, version) = (bucket_name(&input.bucket)?, convert::wanted(input.version_id.as_ref())?);
     let tag = object::condition(input.if_match.as_ref(), None).matches;
     let modified = input.if_match_last_modified_time.as_ref();
     let what = (&input.bucket[..], &input.key[..], input.version_id.as_ref());
     let bypass = app.bypass(&request, input.bypass_governance_retention, (&session, what)).await?;
-    let op = remove(answer::key(&input.key)?, version, bypass, (tag, input.if_match_size, modified));
-    let done = session.apply(&name, &op).await.map_err(refused)?;
+    let op = remove(convert::key(&input.key)?, version, bypass, (tag, input.if_match_size, modified));
+    let done = session.apply(&name, &op).await.map_err(to_s3_error)?;
     let rules = app.rules_of(&input.bucket).await?;
     publish(app, &rules, &RequestContext::of(&request.extensions), (&input.bucket, &input.key), done);
     let (delete_marker, named, marker) = outcome(done, version);
@@ -113,7 +113,7 @@ pub async fn many(
             let what = (&input.bucket[..], &object.key[..], version);
             let session = app.admit_also(&request, "s3:DeleteObject", what).await?;
             let bypass = app.bypass(&request, input.bypass_governance_retention, (&session, what)).await?;
-            let (key, version) = (answer::key(&object.key)?, answer::wanted(version));
+            let (key, version) = (convert::key(&object.key)?, convert::wanted(version));
             let version =
                 version.map_err(|_| s3_error!(NoSuchVersion, "The specified version does not exist."))?;
             Ok((session, version, remove(key, version, bypass, condition)))
@@ -134,14 +134,14 @@ pub async fn many(
             let done = match done {
                 // Other keys may still be allowed through another session.
                 Err(e) if e.kind() == ErrorKind::Denied => run.iter().map(|_| Err(e.clone())).collect(),
-                done => done.map_err(refused)?,
+                done => done.map_err(to_s3_error)?,
             };
             for ((object, _, version, _), done) in run.iter().zip(done) {
                 match done {
                     Ok(done) => {
                         publish(app, &rules, &request_context, (&input.bucket, &object.key), done);
                         if rules.logging.is_some() {
-                            request_context.remove(&object.key);
+                            request_context.record_removed(&object.key);
                         }
                         let (delete_marker, version_id, delete_marker_version_id) = outcome(done, *version);
                         let key = Some(object.key.clone());
@@ -152,7 +152,7 @@ pub async fn many(
                             version_id,
                         });
                     }
-                    Err(error) => refuse(object, refused(error)),
+                    Err(error) => refuse(object, to_s3_error(error)),
                 }
             }
         }

@@ -11,11 +11,11 @@ use s3s::{Body, S3Request, S3Response, S3Result, s3_error};
 
 use super::address::decoded;
 use super::app_state::{AppState, bucket_name};
-use super::error::refused;
-use super::gate::{AccessRequest, Visit};
+use super::error::to_s3_error;
+use super::gate::{AccessRequest, RequestAuth};
 use super::request_context::RequestContext;
 use super::signer::Signer;
-use super::{answer, guard};
+use super::{convert, guard};
 
 #[async_trait]
 impl S3Route for AppState {
@@ -33,11 +33,11 @@ impl S3Route for AppState {
         let S3Request { headers, uri, extensions, .. } = &request;
         let signer: Signer = extensions.get().cloned().unwrap_or_default();
         let key = signer.key.ok_or_else(|| s3_error!(AccessDenied))?;
-        let caller = self.people.session(&key).await.map_err(refused)?;
-        RequestContext::of(extensions).enter(&self.limiter, caller.login.as_ref(), Some(key))?;
-        let visit = Visit::new(Some(caller), signer, extensions.get().copied());
+        let caller = self.sessions.session(&key).await.map_err(to_s3_error)?;
+        RequestContext::of(extensions).admit_caller(&self.limiter, caller.login.as_ref(), Some(key))?;
+        let auth = RequestAuth::new(Some(caller), signer, extensions.get().copied());
         let text = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
-        let located = guard::bucket_and_path(uri, headers, self.people.config().domain.as_deref());
+        let located = guard::bucket_and_path(uri, headers, self.sessions.config().domain.as_deref());
         let (bucket, target) = located.ok_or_else(|| s3_error!(InvalidURI))?;
         let target = decoded(target);
         let source = text("x-amz-rename-source")
@@ -53,8 +53,8 @@ impl S3Route for AppState {
             headers,
             uri,
         };
-        let from = self.admit(&visit, &access_request("s3:DeleteObject", &source)).await?;
-        let session = self.admit(&visit, &access_request("s3:PutObject", &target)).await?;
+        let from = self.admit(&auth, &access_request("s3:DeleteObject", &source)).await?;
+        let session = self.admit(&auth, &access_request("s3:PutObject", &target)).await?;
         // Source and destination must be authorized by the same session.
         if !Arc::ptr_eq(&from, &session) {
             return Err(s3_error!(AccessDenied, "you have access to only one of the two keys"));
@@ -64,12 +64,12 @@ impl S3Route for AppState {
             Condition { matches: tag(matches), none_matches: tag(none_matches), ..Condition::default() }
         };
         let op = ObjectOp::Rename {
-            source: answer::key(&source)?,
+            source: convert::key(&source)?,
             condition: condition("x-amz-rename-source-if-match", "x-amz-rename-source-if-none-match"),
-            target: answer::key(&target)?,
+            target: convert::key(&target)?,
             replace: condition("if-match", "if-none-match"),
         };
-        session.apply(&bucket_name(&bucket)?, &op).await.map_err(refused)?;
+        session.apply(&bucket_name(&bucket)?, &op).await.map_err(to_s3_error)?;
         Ok(S3Response::new(Body::empty()))
     }
 }

@@ -40,7 +40,7 @@ impl RequestContext {
     }
 
     /// Records a verified or anonymous caller. `SlowDown` if it exceeds its concurrency limit.
-    pub fn enter(
+    pub fn admit_caller(
         &self,
         limiter: &ConcurrencyLimiter,
         who: Option<&Login>,
@@ -61,7 +61,7 @@ impl RequestContext {
     }
 
     /// Records an object deleted by a batch request.
-    pub fn remove(&self, key: &str) {
+    pub fn record_removed(&self, key: &str) {
         self.lock().removed.push(key.to_owned());
     }
 

@@ -6,7 +6,7 @@ use s3s::{S3Error, S3ErrorCode, S3Result, s3_error};
 use types::Millis;
 use types::limits::DAY_MS;
 
-use super::answer;
+use super::convert;
 use super::rules::Rules;
 use super::settings::{self, name};
 
@@ -19,7 +19,7 @@ const COMPLIANCE: &str = "COMPLIANCE";
 const DAYS_PER_YEAR: u64 = 365;
 
 /// The lock requested in an upload's headers.
-pub fn of_headers(mode: Option<&str>, until: Option<&Timestamp>, hold: Option<&str>) -> S3Result<Lock> {
+pub fn from_headers(mode: Option<&str>, until: Option<&Timestamp>, hold: Option<&str>) -> S3Result<Lock> {
     let is_held = match hold {
         None | Some("OFF") => false,
         Some(ON) => true,
@@ -39,11 +39,11 @@ pub fn retention(mode: &str, until: &Timestamp) -> S3Result<Lock> {
         COMPLIANCE => false,
         _ => return Err(s3_error!(MalformedXML, "the mode must be GOVERNANCE or COMPLIANCE")),
     };
-    Ok(Lock { until: answer::millis(until), is_soft, is_held: false })
+    Ok(Lock { until: convert::millis(until), is_soft, is_held: false })
 }
 
 /// The bucket's default lock.
-pub fn by_default(rules: &Rules, now: Millis) -> S3Result<Lock> {
+pub fn bucket_default(rules: &Rules, now: Millis) -> S3Result<Lock> {
     let kept: Option<ObjectLockConfiguration> = settings::read(&rules.objects, name::RETENTION)?;
     let retention = kept.and_then(|kept| kept.rule).and_then(|rule| rule.default_retention);
     let Some(DefaultRetention { days, mode, years }) = retention else { return Ok(Lock::default()) };
@@ -82,7 +82,7 @@ pub fn headers(lock: Lock) -> (Option<ObjectLockMode>, Option<Timestamp>, Option
     let is_set = lock.until != Millis(0);
     (
         is_set.then(|| ObjectLockMode::from(mode(lock).to_owned())),
-        is_set.then(|| answer::time(lock.until)),
+        is_set.then(|| convert::time(lock.until)),
         lock.is_held.then(|| ObjectLockLegalHoldStatus::from(ON.to_owned())),
     )
 }

@@ -12,9 +12,9 @@ use s3s::{S3Result, s3_error};
 use types::{Login, NamespaceName};
 
 use super::documents::{self, name};
-use super::error::refused;
+use super::error::to_s3_error;
 use crate::limits::{GATEWAY_BUCKET_COUNT_MAX, GATEWAY_CACHE_AGE_MAX};
-use crate::people::Session;
+use crate::session_cache::Session;
 
 /// A bucket's parsed access and lifecycle settings.
 #[derive(Debug)]
@@ -49,9 +49,9 @@ impl Rules {
         let owner = info.owner.strip_prefix("user/").and_then(|name| Login::parse(name).ok());
         let text = |name: &str| objects.settings.get(name).map(|text| String::from_utf8_lossy(text));
         // An unparsable policy allows nothing.
-        let policy = text(name::POLICY).map(|text| Policy::parse(&text)).transpose().map_err(refused)?;
+        let policy = text(name::POLICY).map(|text| Policy::parse(&text)).transpose().map_err(to_s3_error)?;
         let acl = match text(name::ACL) {
-            Some(text) => text.parse().map_err(refused)?,
+            Some(text) => text.parse().map_err(to_s3_error)?,
             None => Acl::private(owner.clone()),
         };
         let block = documents::read(&objects, name::BLOCK)?.unwrap_or_default();
@@ -62,14 +62,14 @@ impl Rules {
         };
         let has_acls = !rules.into_iter().any(is_enforced);
         let expiry = objects.settings.get(EXPIRY).map(|setting| decode_rules(setting));
-        let expiry = expiry.transpose().map_err(refused)?.unwrap_or_default();
+        let expiry = expiry.transpose().map_err(to_s3_error)?.unwrap_or_default();
         let logging: Option<BucketLoggingStatus> = documents::read(&objects, name::LOGGING)?;
         let (name, logging) = (name.to_string(), logging.and_then(|status| status.logging_enabled));
         Ok(Self { name, owner, objects, policy, acl, block, expiry, has_acls, logging })
     }
 
     /// Removes the grants that this bucket ignores.
-    pub fn counted(&self, acl: Acl) -> Acl {
+    pub fn effective_acl(&self, acl: Acl) -> Acl {
         if self.block.ignore_public_acls == Some(true) { acl.without_public() } else { acl }
     }
 
@@ -90,7 +90,7 @@ impl RulesCache {
             return Ok(rules);
         }
         let requested_at = now();
-        let info = gateway.cluster.fetch_bucket(name).await.map_err(refused)?;
+        let info = gateway.cluster.fetch_bucket(name).await.map_err(to_s3_error)?;
         let rules = Arc::new(Rules::new(name, info)?);
         let mut known = self.lock();
         if known.len() >= GATEWAY_BUCKET_COUNT_MAX {

@@ -10,8 +10,8 @@ use s3s::{S3Request, S3Result};
 
 use super::app_state::{AppState, bucket_name};
 pub use super::documents::{name, read, write};
-use super::error::refused;
-use crate::people::Session;
+use super::error::to_s3_error;
+use crate::session_cache::Session;
 
 /// Fetches a bucket's settings, if the caller may see them.
 pub async fn bucket<T>(
@@ -20,7 +20,7 @@ pub async fn bucket<T>(
     name: &str,
 ) -> S3Result<(Arc<Session>, BucketInfo, ObjectBucket)> {
     let session = app.session(request)?;
-    let info = session.cluster.fetch_bucket(&bucket_name(name)?).await.map_err(refused)?;
+    let info = session.cluster.fetch_bucket(&bucket_name(name)?).await.map_err(to_s3_error)?;
     let objects = info.objects.clone();
     Ok((session, info, objects))
 }
@@ -33,7 +33,7 @@ pub async fn change<T>(
     change: BucketChange,
 ) -> S3Result<()> {
     let (session, info, _) = bucket(app, request, name).await?;
-    let changed = session.cluster.change_bucket(info.id, vec![change]).await.map_err(refused);
+    let changed = session.cluster.change_bucket(info.id, vec![change]).await.map_err(to_s3_error);
     app.rules.forget(&bucket_name(name)?);
     changed
 }

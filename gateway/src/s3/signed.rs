@@ -16,40 +16,40 @@ use s3s::{Body, S3, S3Request, S3Response, S3Result, s3_error};
 
 use super::body;
 use super::chunked::{self, Trailers};
-use super::error::Unmet;
+use super::error::FailedCondition;
 use super::links::LinkVersion;
+use super::read_conditions::ReadConditions;
 use super::signer::Signer;
 use super::tags::NewBucketTags;
-use super::wanted::Wanted;
-use super::{about, links};
+use super::{links, metadata};
 use crate::limits::XML_SIZE_MAX;
 
 /// An unsigned chunked body, set aside because the library would buffer it. No signature covers it.
 #[derive(Clone)]
-struct Aside(Arc<Mutex<Option<Body>>>);
+struct DeferredBody(Arc<Mutex<Option<Body>>>);
 
 /// Marks a PUT to a bucket rather than an object, whose body is a document.
 #[derive(Clone, Copy, Debug)]
-pub struct AboutBucket;
+pub struct BucketPut;
 
 /// The inner service, which handles verified requests.
-struct Inside(S3Service);
+struct InnerService(S3Service);
 
 /// Implements no operations, so the outer service can only verify.
-struct Closed;
+struct NoOperations;
 
-impl S3 for Closed {}
+impl S3 for NoOperations {}
 
 /// Wraps `service` with signature verification, set up by `configure`.
-pub fn before(service: S3Service, configure: impl FnOnce(&mut S3ServiceBuilder)) -> S3Service {
-    let mut builder = S3ServiceBuilder::new(Closed);
+pub fn with_verification(service: S3Service, configure: impl FnOnce(&mut S3ServiceBuilder)) -> S3Service {
+    let mut builder = S3ServiceBuilder::new(NoOperations);
     configure(&mut builder);
-    builder.set_route(Inside(service));
+    builder.set_route(InnerService(service));
     builder.build()
 }
 
 /// Prepares a request for signature verification.
-pub fn as_signed(mut head: Parts, body: Body) -> Request<Body> {
+pub fn prepare_for_verification(mut head: Parts, body: Body) -> Request<Body> {
     let is_unsigned = chunked::is_unsigned(&head);
     match links::version(&head.uri) {
         // Version 2 signs these parameters as headers.
@@ -61,12 +61,12 @@ pub fn as_signed(mut head: Parts, body: Body) -> Request<Body> {
     if !is_unsigned {
         return Request::from_parts(head, body);
     }
-    head.extensions.insert(Aside(Arc::new(Mutex::new(Some(body)))));
+    head.extensions.insert(DeferredBody(Arc::new(Mutex::new(Some(body)))));
     Request::from_parts(head, Body::empty())
 }
 
 #[async_trait]
-impl S3Route for Inside {
+impl S3Route for InnerService {
     fn is_match(&self, _: &Method, _: &Uri, _: &HeaderMap, _: &mut http::Extensions) -> bool {
         true
     }
@@ -90,9 +90,10 @@ impl S3Route for Inside {
             links::copy_headers(&uri, &mut headers);
         }
         headers.remove(header::AUTHORIZATION);
-        let aside = extensions.remove::<Aside>();
-        let aside = aside.and_then(|Aside(body)| body.lock().unwrap_or_else(PoisonError::into_inner).take());
-        let (mut body, trailers) = match aside.map(chunked::open) {
+        let deferred = extensions.remove::<DeferredBody>();
+        let deferred = deferred
+            .and_then(|DeferredBody(body)| body.lock().unwrap_or_else(PoisonError::into_inner).take());
+        let (mut body, trailers) = match deferred.map(chunked::open) {
             Some((body, trailers)) => (body, Some(trailers)),
             None => (input, trailing_headers.map(Trailers::Signed)),
         };
@@ -104,11 +105,11 @@ impl S3Route for Inside {
                 None => headers.remove(header::CONTENT_LENGTH),
             };
         }
-        let is_about_bucket = extensions.remove::<AboutBucket>().is_some();
-        if is_about_bucket || has_document_body(&method, &uri) {
+        let is_bucket_put = extensions.remove::<BucketPut>().is_some();
+        if is_bucket_put || has_document_body(&method, &uri) {
             body = body::checked(&headers, extensions.get(), body).await?;
         }
-        if is_about_bucket {
+        if is_bucket_put {
             let document = body.store_all_limited(XML_SIZE_MAX).await;
             let document = document.map_err(|_| s3_error!(MaxMessageLengthExceeded))?;
             extensions.insert(NewBucketTags::read(&document)?);
@@ -133,12 +134,12 @@ impl S3Route for Inside {
 /// Handles a verified or anonymous request.
 pub async fn answer(service: &S3Service, mut request: Request<Body>) -> S3Result<Response<Body>> {
     let method = request.method().clone();
-    let condition = Unmet::of(&method, request.headers());
-    let wanted = Wanted::take(&method, request.headers_mut());
+    let condition = FailedCondition::of(&method, request.headers());
+    let wanted = ReadConditions::take(&method, request.headers_mut());
     request.extensions_mut().insert(wanted);
     if [Method::PUT, Method::POST].contains(&method) {
-        let odd = about::take_odd(request.headers_mut());
-        request.extensions_mut().insert(odd);
+        let verbatim = metadata::take_verbatim(request.headers_mut());
+        request.extensions_mut().insert(verbatim);
     }
     normalize_source(request.headers_mut());
     let mut answer = service.call(request).await.map_err(|_| s3_error!(InternalError))?;
@@ -157,8 +158,8 @@ pub async fn answer(service: &S3Service, mut request: Request<Body>) -> S3Result
 fn normalize_source(headers: &mut HeaderMap) {
     let Some(source) = headers.get_mut("x-amz-copy-source") else { return };
     let text = String::from_utf8_lossy(source.as_bytes()).replace('+', "%20");
-    if let Ok(mended) = HeaderValue::from_bytes(text.as_bytes()) {
-        *source = mended;
+    if let Ok(normalized) = HeaderValue::from_bytes(text.as_bytes()) {
+        *source = normalized;
     }
 }
 

@@ -14,7 +14,7 @@ pub struct Signer {
     /// The access key; `None` if anonymous.
     pub key: Option<AccessKey>,
     /// The signature's version and location.
-    way: Option<(&'static str, &'static str)>,
+    scheme: Option<(&'static str, &'static str)>,
     /// The signing time, if given.
     at: Option<Millis>,
 }
@@ -26,23 +26,23 @@ impl Signer {
             Some(_) => links::text(uri, "X-Amz-Date"),
             None => headers.get("x-amz-date").and_then(|value| value.to_str().ok()).map(str::to_owned),
         };
-        let way = match links::version(uri) {
+        let scheme = match links::version(uri) {
             Some(LinkVersion::Two) => ("REST-QUERY-STRING", "AWS"),
             Some(LinkVersion::Four) => ("REST-QUERY-STRING", "AWS4-HMAC-SHA256"),
             None => ("REST-HEADER", "AWS4-HMAC-SHA256"),
         };
-        Self { way: key.map(|_| way), at: date.and_then(|date| time(&date)), key }
+        Self { scheme: key.map(|_| scheme), at: date.and_then(|date| time(&date)), key }
     }
 
     /// Describes the signer of a POST form.
-    pub fn of_form(key: AccessKey, is_old: bool) -> Self {
-        let version = if is_old { "AWS" } else { "AWS4-HMAC-SHA256" };
-        Self { way: Some(("POST", version)), at: None, key: Some(key) }
+    pub fn from_form(key: AccessKey, is_v2: bool) -> Self {
+        let version = if is_v2 { "AWS" } else { "AWS4-HMAC-SHA256" };
+        Self { scheme: Some(("POST", version)), at: None, key: Some(key) }
     }
 
     /// The condition key values.
     pub fn facts(self, now: Millis) -> impl Iterator<Item = (&'static str, String)> {
-        let (auth_type, version) = self.way.unzip();
+        let (auth_type, version) = self.scheme.unzip();
         let age = self.at.filter(|_| self.key.is_some()).map(|at| now.since(at).to_string());
         let facts = [
             ("s3:authtype", auth_type.map(str::to_owned)),

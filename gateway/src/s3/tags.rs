@@ -11,14 +11,14 @@ use s3s::xml::Deserializer;
 use s3s::{S3Request, S3Response, S3Result, s3_error};
 use types::ErrorKind;
 
-use super::answer;
 use super::app_state::{AppState, bucket_name};
-use super::error::refused;
+use super::convert;
+use super::error::to_s3_error;
 use super::gate::AccessRequest;
-use super::open::open_known;
+use super::open::open_for_metadata;
 use super::settings;
 use crate::limits::{BUCKET_TAG_COUNT_MAX, OBJECT_TAG_COUNT_MAX};
-use crate::people::Session;
+use crate::session_cache::Session;
 
 /// An object's tags.
 pub fn pairs(fields: &Fields) -> Vec<(String, String)> {
@@ -101,10 +101,10 @@ pub async fn get(
 ) -> S3Result<S3Response<GetObjectTaggingOutput>> {
     let GetObjectTaggingInput { bucket, key, version_id, .. } = &request.input;
     let what = (&bucket[..], &key[..], version_id.as_ref());
-    let (_, opened) = open_known(app, &request, what).await?;
+    let (_, opened) = open_for_metadata(app, &request, what).await?;
     let mut tag_set = parse(opened.fields.get(TAGGING).map_or("", |text| &text[..]))?;
     tag_set.sort_by(|a, b| a.key.cmp(&b.key));
-    let version_id = opened.shown.map(|version| answer::version(version, false));
+    let version_id = opened.shown.map(|version| convert::version(version, false));
     Ok(S3Response::new(GetObjectTaggingOutput { tag_set, version_id }))
 }
 
@@ -116,8 +116,8 @@ async fn set<T>(
 ) -> S3Result<Option<String>> {
     let name = bucket_name(bucket)?;
     let op = ObjectOp::Describe {
-        key: answer::key(key)?,
-        version: answer::wanted(version)?,
+        key: convert::key(key)?,
+        version: convert::wanted(version)?,
         fields: BTreeMap::from([(TAGGING.to_owned(), tags)]),
         lock: None,
         bypass: false,
@@ -125,12 +125,12 @@ async fn set<T>(
     let done = match session.apply(&name, &op).await {
         // Open the object to tell whether a delete marker hides it.
         Err(e) if e.kind() == ErrorKind::NotFound => {
-            open_known(app, request, (bucket, key, version)).await?;
-            return Err(refused(e));
+            open_for_metadata(app, request, (bucket, key, version)).await?;
+            return Err(to_s3_error(e));
         }
-        done => done.map_err(refused)?,
+        done => done.map_err(to_s3_error)?,
     };
-    Ok(done.version.map(|version| answer::version(version, false)))
+    Ok(done.version.map(|version| convert::version(version, false)))
 }
 
 pub async fn put(
@@ -151,7 +151,7 @@ pub async fn put(
         headers: &headers,
         uri,
     };
-    let session = app.admit(app.visit(&request)?, &access_request).await?;
+    let session = app.admit(app.auth(&request)?, &access_request).await?;
     check(tagging.tag_set.clone(), OBJECT_TAG_COUNT_MAX)?;
     let what = (&bucket[..], &key[..], version_id.as_ref());
     let version_id = set((app, &request, &session), what, (!tags.is_empty()).then_some(tags)).await?;
@@ -169,7 +169,7 @@ pub async fn delete(
     Ok(S3Response::new(DeleteObjectTaggingOutput { version_id }))
 }
 
-pub async fn of_bucket(
+pub async fn get_for_bucket(
     app: &AppState,
     request: S3Request<GetBucketTaggingInput>,
 ) -> S3Result<S3Response<GetBucketTaggingOutput>> {
@@ -180,7 +180,7 @@ pub async fn of_bucket(
     Ok(S3Response::new(GetBucketTaggingOutput { tag_set: tags.collect() }))
 }
 
-pub async fn set_of_bucket(
+pub async fn set_for_bucket(
     app: &AppState,
     request: S3Request<PutBucketTaggingInput>,
 ) -> S3Result<S3Response<PutBucketTaggingOutput>> {
@@ -190,7 +190,7 @@ pub async fn set_of_bucket(
     Ok(S3Response::new(PutBucketTaggingOutput {}))
 }
 
-pub async fn delete_of_bucket(
+pub async fn delete_for_bucket(
     app: &AppState,
     request: S3Request<DeleteBucketTaggingInput>,
 ) -> S3Result<S3Response<DeleteBucketTaggingOutput>> {

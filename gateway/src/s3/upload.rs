@@ -7,24 +7,24 @@ use s3s::{S3Request, S3Response, S3Result, s3_error};
 use types::limits::{OBJECT_PAGE_COUNT_MAX, PART_COUNT_MAX};
 use types::{NamespaceName, VersionId};
 
-use super::about::{self, CHECKSUM_TYPE, details_of};
 use super::app_state::{AppState, bucket_name};
 use super::body::{self, ALGORITHMS, Incoming};
 use super::encryption::{self, encrypted};
-use super::error::refused;
+use super::error::to_s3_error;
 use super::gate::acl_of;
+use super::key_encoding::KeyEncoding;
+use super::metadata::{self, CHECKSUM_TYPE, details_of};
 use super::rules::Rules;
-use super::texts::Texts;
-use super::{answer, conflict};
+use super::{conflict, convert};
 use crate::limits::PART_SIZE_MAX;
-use crate::people::{Session, with_bucket};
+use crate::session_cache::{Session, with_bucket};
 
 /// The default checksum algorithm for an upload's parts.
 pub const ALGORITHM: &str = "x-amz-checksum-algorithm";
 
 /// Parses an upload id.
 pub fn upload_id(text: &str) -> S3Result<VersionId> {
-    answer::id(text).ok_or_else(|| s3_error!(NoSuchUpload))
+    convert::id(text).ok_or_else(|| s3_error!(NoSuchUpload))
 }
 
 /// Validates a part number.
@@ -38,11 +38,11 @@ pub fn part_number(number: i32) -> S3Result<u32> {
 /// An upload's checksum algorithm and type (full-object or composite).
 fn sums(fields: &Fields) -> (Option<ChecksumAlgorithm>, Option<ChecksumType>) {
     let algorithm = fields.get(ALGORITHM).cloned().map(ChecksumAlgorithm::from);
-    let usual = algorithm.as_ref().map(|algorithm| match algorithm.as_str() {
+    let default_checksum = algorithm.as_ref().map(|algorithm| match algorithm.as_str() {
         ChecksumAlgorithm::CRC64NVME => ChecksumType::from_static(ChecksumType::FULL_OBJECT),
         _ => ChecksumType::from_static(ChecksumType::COMPOSITE),
     });
-    (algorithm, fields.get(CHECKSUM_TYPE).cloned().map(ChecksumType::from).or(usual))
+    (algorithm, fields.get(CHECKSUM_TYPE).cloned().map(ChecksumType::from).or(default_checksum))
 }
 
 pub async fn begin(
@@ -51,9 +51,9 @@ pub async fn begin(
 ) -> S3Result<S3Response<CreateMultipartUploadOutput>> {
     let session = app.session(&request)?;
     let input = &request.input;
-    let (name, key) = (bucket_name(&input.bucket)?, answer::key(&input.key)?);
+    let (name, key) = (bucket_name(&input.bucket)?, convert::key(&input.key)?);
     let mut about = details_of!(request);
-    about::prepare(app, &request, (&input.bucket, &input.key), &mut about).await?;
+    metadata::prepare(app, &request, (&input.bucket, &input.key), &mut about).await?;
     for (name, value) in [
         (ALGORITHM, input.checksum_algorithm.as_ref().map(|algorithm| algorithm.as_str())),
         (CHECKSUM_TYPE, input.checksum_type.as_ref().map(|kind| kind.as_str())),
@@ -61,16 +61,16 @@ pub async fn begin(
         about.fields.extend(value.map(|value| (name.to_owned(), value.to_owned())));
     }
     let rules = app.rules_of(&input.bucket).await?;
-    conflict::note(&session, &rules, &input.key, &mut about.fields).await;
+    conflict::record_replacement(&session, &rules, &input.key, &mut about.fields).await;
     let fields = about.fields.clone();
     let (checksum_algorithm, checksum_type) = sums(&fields);
     let op = ObjectOp::BeginUpload { key, about };
-    let done = session.apply(&name, &op).await.map_err(refused)?;
+    let done = session.apply(&name, &op).await.map_err(to_s3_error)?;
     Ok(S3Response::new(encrypted!(
         CreateMultipartUploadOutput {
             bucket: Some(input.bucket.clone()),
             key: Some(input.key.clone()),
-            upload_id: done.version.map(|upload| answer::version(upload, false)),
+            upload_id: done.version.map(|upload| convert::version(upload, false)),
             checksum_algorithm,
             checksum_type,
             ..CreateMultipartUploadOutput::default()
@@ -85,7 +85,7 @@ pub async fn put_part(
 ) -> S3Result<S3Response<UploadPartOutput>> {
     let session = app.session(&request)?;
     let input = &request.input;
-    let (name, key) = (bucket_name(&input.bucket)?, answer::key(&input.key)?);
+    let (name, key) = (bucket_name(&input.bucket)?, convert::key(&input.key)?);
     let (upload, number) = (upload_id(&input.upload_id)?, part_number(input.part_number)?);
     if input.content_length.is_some_and(|length| length as u64 > PART_SIZE_MAX) {
         return Err(s3_error!(EntityTooLarge));
@@ -94,20 +94,20 @@ pub async fn put_part(
     let announced = (request.input.content_length, request.input.content_md5.clone());
     // Settings given at initiation apply to every part.
     let existing = with_bucket!(session, &name, bucket => bucket.list_parts(&key, upload, number - 1, 1));
-    let existing = existing.map_err(refused)?;
-    let cipher = encryption::of_upload(app, &request.headers, &existing.upload.fields)?;
-    let usual = existing.upload.fields.get(ALGORITHM).map(|name| &name[..]);
-    let body = Incoming::new(&request, source, announced, usual)?;
-    let bucket = with_bucket!(session, &name, bucket => bucket.ready()).map_err(refused)?;
+    let existing = existing.map_err(to_s3_error)?;
+    let cipher = encryption::for_upload(app, &request.headers, &existing.upload.fields)?;
+    let default_checksum = existing.upload.fields.get(ALGORITHM).map(|name| &name[..]);
+    let body = Incoming::new(&request, source, announced, default_checksum)?;
+    let bucket = with_bucket!(session, &name, bucket => bucket.ready()).map_err(to_s3_error)?;
     body::check_part_quota(&bucket, existing.parts.first(), (number, request.input.content_length)).await?;
     let (content, received) = body::store(app, &bucket, body, cipher.as_ref()).await?;
     let about = Details { etag: received.etag.clone(), fields: received.fields(), ..Details::default() };
     let op = ObjectOp::PutPart { key, upload, number, content, about };
-    session.apply(&name, &op).await.map_err(refused)?;
+    session.apply(&name, &op).await.map_err(to_s3_error)?;
     let sums = received.sums;
     Ok(S3Response::new(encrypted!(
         UploadPartOutput {
-            e_tag: answer::tag(&received.etag),
+            e_tag: convert::tag(&received.etag),
             checksum_crc32: sums.checksum_crc32,
             checksum_crc32c: sums.checksum_crc32c,
             checksum_crc64nvme: sums.checksum_crc64nvme,
@@ -126,8 +126,8 @@ pub async fn abort(
     let session = app.session(&request)?;
     let input = &request.input;
     let name = bucket_name(&input.bucket)?;
-    let op = ObjectOp::AbortUpload { key: answer::key(&input.key)?, upload: upload_id(&input.upload_id)? };
-    session.apply(&name, &op).await.map_err(refused)?;
+    let op = ObjectOp::AbortUpload { key: convert::key(&input.key)?, upload: upload_id(&input.upload_id)? };
+    session.apply(&name, &op).await.map_err(to_s3_error)?;
     Ok(S3Response::new(AbortMultipartUploadOutput::default()))
 }
 
@@ -139,7 +139,7 @@ fn initiator(owner: Option<Owner>) -> Option<Initiator> {
 /// The future object's owner.
 fn owner(rules: &Rules, upload: &Upload) -> Option<Owner> {
     let acl = acl_of(&upload.fields, rules.owner.as_ref()).ok()?;
-    acl.owner.and_then(|owner| answer::owner(owner.as_str()))
+    acl.owner.and_then(|owner| convert::owner(owner.as_str()))
 }
 
 /// Groups keys by common prefix.
@@ -164,7 +164,7 @@ fn marker_after(group: String) -> ObjectMark {
 
 /// Listing entries, plus the last one as a marker if more follow.
 #[derive(Default)]
-struct Lines {
+struct ListedUploads {
     uploads: Vec<Upload>,
     groups: Vec<String>,
     next: Option<(String, Option<VersionId>)>,
@@ -177,15 +177,15 @@ async fn list_page(
     groups: &Groups,
     mut after: Option<ObjectMark>,
     limit: usize,
-) -> S3Result<Lines> {
-    let (mut lines, mut last) = (Lines::default(), None);
+) -> S3Result<ListedUploads> {
+    let (mut lines, mut last) = (ListedUploads::default(), None);
     loop {
         let left = limit - lines.uploads.len() - lines.groups.len();
         // Once the page is full, check for one more.
         let count = left.max(1) as u32;
         let page =
             with_bucket!(session, name, bucket => bucket.list_uploads(&groups.prefix, after.clone(), count));
-        let page = page.map_err(refused)?;
+        let page = page.map_err(to_s3_error)?;
         if left == 0 {
             lines.next = last.filter(|_| !page.uploads.is_empty());
             return Ok(lines);
@@ -219,7 +219,7 @@ pub async fn list(
 ) -> S3Result<S3Response<ListMultipartUploadsOutput>> {
     let session = app.session(&request)?;
     let input = &request.input;
-    let (name, texts) = (bucket_name(&input.bucket)?, Texts::new(input.encoding_type.as_ref())?);
+    let (name, key_encoding) = (bucket_name(&input.bucket)?, KeyEncoding::new(input.encoding_type.as_ref())?);
     let limit =
         input.max_uploads.unwrap_or(OBJECT_PAGE_COUNT_MAX as i32).clamp(1, OBJECT_PAGE_COUNT_MAX as i32);
     let after = input.key_marker.clone().filter(|key| !key.is_empty());
@@ -233,39 +233,39 @@ pub async fn list(
     });
     let page = list_page(&session, &name, &groups, after, limit as usize).await?;
     let rules = app.rules_of(&input.bucket).await?;
-    let common = |prefix: String| CommonPrefix { prefix: Some(texts.write(&prefix)) };
+    let common = |prefix: String| CommonPrefix { prefix: Some(key_encoding.write(&prefix)) };
     let upload = |upload: &Upload| {
         let (checksum_algorithm, checksum_type) = sums(&upload.fields);
         MultipartUpload {
             checksum_algorithm,
             checksum_type,
             initiator: initiator(owner(&rules, upload)),
-            key: Some(texts.write(upload.key.as_str())),
-            upload_id: Some(answer::version(upload.id, false)),
-            initiated: Some(answer::seconds(upload.begun)),
+            key: Some(key_encoding.write(upload.key.as_str())),
+            upload_id: Some(convert::version(upload.id, false)),
+            initiated: Some(convert::seconds(upload.begun)),
             owner: owner(&rules, upload),
             storage_class: Some(StorageClass::from_static(StorageClass::STANDARD)),
         }
     };
     Ok(S3Response::new(ListMultipartUploadsOutput {
         bucket: Some(input.bucket.clone()),
-        prefix: Some(texts.write_prefix(&text(&input.prefix))),
-        key_marker: Some(texts.write(&text(&input.key_marker))),
+        prefix: Some(key_encoding.write_prefix(&text(&input.prefix))),
+        key_marker: Some(key_encoding.write(&text(&input.key_marker))),
         upload_id_marker: Some(text(&input.upload_id_marker)),
         max_uploads: Some(limit),
         delimiter: input
             .delimiter
             .as_ref()
             .filter(|delimiter| !delimiter.is_empty())
-            .map(|delimiter| texts.write(delimiter)),
-        encoding_type: texts.encoding(),
+            .map(|delimiter| key_encoding.write(delimiter)),
+        encoding_type: key_encoding.encoding(),
         is_truncated: Some(page.next.is_some()),
         next_upload_id_marker: page
             .next
             .as_ref()
             .and_then(|(_, id)| *id)
-            .map(|id| answer::version(id, false)),
-        next_key_marker: page.next.map(|(key, _)| texts.write(&key)),
+            .map(|id| convert::version(id, false)),
+        next_key_marker: page.next.map(|(key, _)| key_encoding.write(&key)),
         uploads: Some(page.uploads.iter().map(upload).collect()),
         common_prefixes: Some(page.groups.into_iter().map(common).collect()),
         ..ListMultipartUploadsOutput::default()
@@ -279,23 +279,23 @@ pub async fn list_parts(
     let session = app.session(&request)?;
     let input = &request.input;
     let (name, key, upload) =
-        (bucket_name(&input.bucket)?, answer::key(&input.key)?, upload_id(&input.upload_id)?);
+        (bucket_name(&input.bucket)?, convert::key(&input.key)?, upload_id(&input.upload_id)?);
     let after = input.part_number_marker.unwrap_or(0).max(0);
     let limit =
         input.max_parts.unwrap_or(OBJECT_PAGE_COUNT_MAX as i32).clamp(1, OBJECT_PAGE_COUNT_MAX as i32);
     let page =
         with_bucket!(session, &name, bucket => bucket.list_parts(&key, upload, after as u32, limit as u32));
-    let page = page.map_err(refused)?;
+    let page = page.map_err(to_s3_error)?;
     let part = |part: &StoredPart| Part {
         part_number: Some(part.number as i32),
-        size: answer::size(part.size),
-        e_tag: answer::tag(&part.etag),
-        last_modified: Some(answer::seconds(part.modified)),
-        checksum_crc32: about::header(&part.fields, ALGORITHMS[0].0),
-        checksum_crc32c: about::header(&part.fields, ALGORITHMS[1].0),
-        checksum_crc64nvme: about::header(&part.fields, ALGORITHMS[2].0),
-        checksum_sha1: about::header(&part.fields, ALGORITHMS[3].0),
-        checksum_sha256: about::header(&part.fields, ALGORITHMS[4].0),
+        size: convert::size(part.size),
+        e_tag: convert::tag(&part.etag),
+        last_modified: Some(convert::seconds(part.modified)),
+        checksum_crc32: metadata::header(&part.fields, ALGORITHMS[0].0),
+        checksum_crc32c: metadata::header(&part.fields, ALGORITHMS[1].0),
+        checksum_crc64nvme: metadata::header(&part.fields, ALGORITHMS[2].0),
+        checksum_sha1: metadata::header(&part.fields, ALGORITHMS[3].0),
+        checksum_sha256: metadata::header(&part.fields, ALGORITHMS[4].0),
     };
     let owner = owner(&*app.rules_of(&input.bucket).await?, &page.upload);
     let (checksum_algorithm, checksum_type) = sums(&page.upload.fields);

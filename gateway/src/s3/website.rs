@@ -65,7 +65,7 @@ pub fn site_of(head: &Parts, domain: &str) -> Option<String> {
 }
 
 /// Serves a website path.
-pub async fn show(
+pub async fn serve(
     app: &AppState,
     service: &S3Service,
     (from, head): (HttpPeer, &Parts),
@@ -150,7 +150,7 @@ fn route(
     let prefix = |rule: &RoutingRule| {
         rule.condition.as_ref().and_then(|condition| condition.key_prefix_equals.clone())
     };
-    let is_about = |rule: &&RoutingRule| {
+    let applies = |rule: &&RoutingRule| {
         let code = rule
             .condition
             .as_ref()
@@ -158,7 +158,7 @@ fn route(
         path.starts_with(&prefix(rule).unwrap_or_default()[..])
             && code == status.as_ref().map(StatusCode::as_str)
     };
-    let rule = site.routing_rules.iter().flatten().find(is_about)?;
+    let rule = site.routing_rules.iter().flatten().find(applies)?;
     let to = &rule.redirect;
     let key = match (&to.replace_key_with, &to.replace_key_prefix_with) {
         (Some(key), _) => key.clone(),
@@ -192,7 +192,7 @@ mod tests {
 
     #[test]
     fn a_rule_applies_its_redirect() {
-        let leads = |protocol: Option<&'static str>, host: Option<&str>, prefix: &str| {
+        let location_for = |protocol: Option<&'static str>, host: Option<&str>, prefix: &str| {
             let redirect = Redirect {
                 host_name: host.map(str::to_owned),
                 protocol: protocol.map(Protocol::from_static),
@@ -212,8 +212,8 @@ mod tests {
             (None, Some("example.org"), "http://example.org/new%20%C3%BC/a"),
             (Some("https"), Some("example.org"), "https://example.org/new%20%C3%BC/a"),
         ] {
-            assert_eq!(leads(protocol, host, prefix).as_deref(), Some(want));
+            assert_eq!(location_for(protocol, host, prefix).as_deref(), Some(want));
         }
-        assert_eq!(leads(None, None, "other/"), None);
+        assert_eq!(location_for(None, None, "other/"), None);
     }
 }

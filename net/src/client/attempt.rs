@@ -1,4 +1,4 @@
-//! One attempt at a call over a connection: how long its caller waits, and how it can fail.
+//! One attempt to call over a connection: how long its caller waits, and how it can fail.
 
 use env::time::{self, Instant};
 use types::{Error, ErrorKind};

@@ -15,7 +15,7 @@ static DELAYS: LazyLock<BTreeMap<u16, u16>> = LazyLock::new(|| {
 });
 
 /// Waits for as long as a message to or from this address would travel.
-pub(super) async fn travel(address: SocketAddr) {
+pub(super) async fn delay(address: SocketAddr) {
     if let Some(ms) = DELAYS.get(&address.port()).filter(|_| address.ip().is_loopback()) {
         env::time::sleep(Duration::from_millis((*ms).into())).await;
     }

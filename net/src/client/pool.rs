@@ -41,13 +41,13 @@ impl Pool {
         let load = |slot: &&PoolSlot| slot.in_flight.load(Relaxed) / share;
         let slot = self.slots.iter().min_by_key(load).expect("a pool has a connection");
         slot.in_flight.fetch_add(1, Relaxed);
-        let _busy = Busy(slot);
-        let mut again = true;
+        let _in_flight = InFlightGuard(slot);
+        let mut may_retry = true;
         loop {
             let link = self.link(slot, deadline).await.map_err(|e| e.context(self.target))?;
             match link.call(request.clone(), deadline).await {
                 Ok(frame) => return frame.into_result(),
-                Err(failure) if failure.unsent && again => again = false,
+                Err(failure) if failure.unsent && may_retry => may_retry = false,
                 Err(failure) => return Err(failure.error.context(self.target)),
             }
         }
@@ -69,8 +69,8 @@ impl Pool {
     fn dialing(&self, slot: &PoolSlot) -> Dialing {
         let mut held = slot.dialing.lock().expect("lock poisoned");
         let pass = self.dialer.own.pass();
-        if let Some((dialing, shown)) = &*held
-            && *shown == pass
+        if let Some((dialing, presented)) = &*held
+            && *presented == pass
         {
             let usable = match dialing.peek() {
                 None => true,
@@ -93,9 +93,9 @@ impl Pool {
 }
 
 /// Counts a call against a connection until it completes or is cancelled.
-struct Busy<'a>(&'a PoolSlot);
+struct InFlightGuard<'a>(&'a PoolSlot);
 
-impl Drop for Busy<'_> {
+impl Drop for InFlightGuard<'_> {
     fn drop(&mut self) {
         self.0.in_flight.fetch_sub(1, Relaxed);
     }

@@ -54,7 +54,7 @@ impl QuicLink {
         let ours = hello::ours(dialer.own.trust().cluster());
         let greet = async {
             let first = link
-                .exchange(Frame::hello(&ours).showing(dialer.own.pass()))
+                .exchange(Frame::hello(&ours).with_session_token(dialer.own.pass()))
                 .await
                 .map_err(|failure| failure.error)?;
             hello::check(&ours, &Hello::decode(&first)?)

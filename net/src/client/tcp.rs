@@ -43,7 +43,9 @@ impl TcpLink {
         let ours = hello::ours(dialer.own.trust().cluster());
         let greet = async {
             // If the write fails, the read reports why: a certificate rejection arrives only now.
-            let _ = write_now(&mut write, Frame::hello(&ours).showing(dialer.own.pass()), &counters).await;
+            let _ =
+                write_now(&mut write, Frame::hello(&ours).with_session_token(dialer.own.pass()), &counters)
+                    .await;
             hello::check(&ours, &Hello::decode(&reader.frame().await?)?)
         };
         explain::within(HANDSHAKE_MS_MAX, greet).await?;
@@ -67,11 +69,11 @@ impl TcpLink {
         if self.queue.send(Frame::request(id, request, deadline_ms(deadline))).await.is_err() {
             return Err(Failure::unsent(explain::closed()));
         }
-        (&mut answer.arrives).await.unwrap_or_else(|_| Err(Failure::broken(explain::closed())))
+        (&mut answer.response).await.unwrap_or_else(|_| Err(Failure::broken(explain::closed())))
     }
 
     pub(super) fn is_alive(&self) -> bool {
-        self.pending.lock().ended.is_none()
+        self.pending.lock().close_reason.is_none()
     }
 }
 
@@ -101,7 +103,7 @@ struct Pending(Mutex<Waiting>);
 #[derive(Default)]
 struct Waiting {
     waiters: HashMap<u64, oneshot::Sender<Result<Frame, Failure>>>,
-    ended: Option<Error>,
+    close_reason: Option<Error>,
 }
 
 impl Pending {
@@ -111,19 +113,19 @@ impl Pending {
 
     fn expect(&self, id: u64) -> Result<PendingCall<'_>, Failure> {
         let mut waiting = self.lock();
-        if let Some(error) = &waiting.ended {
+        if let Some(error) = &waiting.close_reason {
             return Err(Failure::unsent(error.clone()));
         }
-        let (waiter, arrives) = oneshot::channel();
+        let (waiter, response) = oneshot::channel();
         waiting.waiters.insert(id, waiter);
-        Ok(PendingCall { pending: self, id, arrives })
+        Ok(PendingCall { pending: self, id, response })
     }
 
     /// Closes the queue and fails all calls, marking those still queued as unsent.
     fn end(&self, error: Error, mut queued: mpsc::Receiver<Frame>) {
         let waiters = {
             let mut waiting = self.lock();
-            waiting.ended = Some(error.clone());
+            waiting.close_reason = Some(error.clone());
             std::mem::take(&mut waiting.waiters)
         };
         queued.close();
@@ -140,7 +142,7 @@ impl Pending {
 struct PendingCall<'a> {
     pending: &'a Pending,
     id: u64,
-    arrives: oneshot::Receiver<Result<Frame, Failure>>,
+    response: oneshot::Receiver<Result<Frame, Failure>>,
 }
 
 impl Drop for PendingCall<'_> {

@@ -18,9 +18,9 @@ use tokio::sync::Notify;
 
 /// Signals when a socket's peer is gone.
 #[derive(Clone)]
-pub(super) struct UnreachableWatcher(Arc<Wire>);
+pub(super) struct UnreachableWatcher(Arc<WatcherState>);
 
-struct Wire {
+struct WatcherState {
     /// A second handle to the socket; errors can be read from either.
     socket: tokio::net::UdpSocket,
     refused: Notify,
@@ -35,9 +35,9 @@ impl UnreachableWatcher {
         }
         socket.set_nonblocking(true)?;
         let handle = tokio::net::UdpSocket::from_std(socket.try_clone()?)?;
-        let wire = Self(Arc::new(Wire { socket: handle, refused: Notify::new() }));
+        let watcher = Self(Arc::new(WatcherState { socket: handle, refused: Notify::new() }));
         let inner = TokioRuntime.wrap_udp_socket(socket)?;
-        Ok((wire.clone(), Arc::new(WatchedSocket { inner, wire })))
+        Ok((watcher.clone(), Arc::new(WatchedSocket { inner, watcher })))
     }
 
     /// Waits until the peer's port is unreachable. Never returns on systems that do not report it.
@@ -70,14 +70,14 @@ impl UnreachableWatcher {
 /// Wraps quinn's socket to check for errors after sending.
 struct WatchedSocket {
     inner: Arc<dyn AsyncUdpSocket>,
-    wire: UnreachableWatcher,
+    watcher: UnreachableWatcher,
 }
 
 impl AsyncUdpSocket for WatchedSocket {
     fn try_send(&self, transmit: &Transmit<'_>) -> io::Result<()> {
         let sent = self.inner.try_send(transmit);
-        if self.wire.is_refused() {
-            self.wire.0.refused.notify_one();
+        if self.watcher.is_refused() {
+            self.watcher.0.refused.notify_one();
         }
         sent
     }

@@ -12,7 +12,7 @@ use crate::identity::{parse_cluster_uri, parse_identity_uri};
 
 /// The claims in a peer's certificate. Trust them only after verifying the chain.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Facts {
+pub(crate) struct CertificateClaims {
     pub cluster: ClusterId,
     pub identity: Identity,
     pub serial: Serial,
@@ -22,7 +22,7 @@ pub(crate) struct Facts {
     pub expires: Millis,
 }
 
-impl Facts {
+impl CertificateClaims {
     /// Reads a node's, admin's or user's certificate.
     pub(crate) fn read(der: &CertificateDer<'_>) -> Result<Self> {
         let certificate = parse(der)?;
@@ -49,7 +49,7 @@ fn serial(certificate: &X509Certificate<'_>) -> Result<Serial> {
     let bytes = certificate.raw_serial();
     let digits = &bytes[bytes.iter().take_while(|byte| **byte == 0).count()..];
     if digits.len() > size_of::<u64>() {
-        return Err(Error::invalid("the certificate has a serial that no CloudSync cluster gives"));
+        return Err(Error::invalid("the certificate has a serial that no CloudSync cluster issues"));
     }
     Ok(Serial(digits.iter().fold(0, |number, byte| number << 8 | u64::from(*byte))))
 }

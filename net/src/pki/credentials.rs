@@ -7,7 +7,7 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer, PrivatePkcs8KeyDer};
 use rustls::sign::CertifiedKey;
 use types::{ClusterId, Error, Identity, Millis, Result, Serial};
 
-use super::certificate::{self, Facts, internal};
+use super::certificate::{self, CertificateClaims, internal};
 use super::trust::Trust;
 
 /// A private key that has no certificate yet: a joining node creates one and never sends it anywhere.
@@ -51,7 +51,7 @@ impl fmt::Debug for KeyPair {
 #[derive(Clone)]
 pub struct Credentials {
     trust: Trust,
-    facts: Facts,
+    claims: CertificateClaims,
     certified: Arc<CertifiedKey>,
     key_pem: String,
 }
@@ -69,15 +69,15 @@ impl Credentials {
             .into_iter()
             .find(|c| c != trust.certificate())
             .ok_or_else(|| Error::invalid("no certificate besides the authority's; copy the whole file"))?;
-        let facts = Facts::read(&own)?;
-        if facts.cluster != trust.cluster {
+        let claims = CertificateClaims::read(&own)?;
+        if claims.cluster != trust.cluster {
             return Err(Error::invalid(format!(
-                "the certificate is of cluster {} but the authority of {}; copy the whole file again",
-                facts.cluster, trust.cluster
+                "the certificate belongs to cluster {} but the authority to {}; copy the whole file again",
+                claims.cluster, trust.cluster
             )));
         }
         let certified = Arc::new(certified(own, key)?);
-        Ok(Self { trust, facts, certified, key_pem: key.to_pem() })
+        Ok(Self { trust, claims, certified, key_pem: key.to_pem() })
     }
 
     /// Certificate, authority's certificate and private key as one text.
@@ -92,27 +92,27 @@ impl Credentials {
 
     /// The cluster these are for.
     pub fn cluster(&self) -> ClusterId {
-        self.facts.cluster
+        self.claims.cluster
     }
 
     /// The holder's identity.
     pub fn identity(&self) -> &Identity {
-        &self.facts.identity
+        &self.claims.identity
     }
 
     /// The certificate's serial number.
     pub fn serial(&self) -> Serial {
-        self.facts.serial
+        self.claims.serial
     }
 
     /// When they were issued.
     pub fn issued(&self) -> Millis {
-        self.facts.issued
+        self.claims.issued
     }
 
     /// Expiry time.
     pub fn expires(&self) -> Millis {
-        self.facts.expires
+        self.claims.expires
     }
 
     pub(crate) fn certified(&self) -> Arc<CertifiedKey> {
@@ -123,7 +123,7 @@ impl Credentials {
 impl fmt::Debug for Credentials {
     /// Omits the key.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Credentials({} of {})", self.facts.identity, self.facts.cluster)
+        write!(f, "Credentials({} of {})", self.claims.identity, self.claims.cluster)
     }
 }
 

@@ -82,7 +82,7 @@ fn mismatched_credentials_are_refused() {
     check(block(&a, 0) + &block(&a, 2), "no certificate of a CloudSync authority");
     check(block(&a, 1) + &block(&a, 2), "no certificate besides");
     check(block(&a, 0) + &block(&a, 1) + &block(&b, 2), "does not belong to the certificate");
-    check(block(&a, 0) + &block(&b, 1) + &block(&a, 2), "but the authority of");
+    check(block(&a, 0) + &block(&b, 1) + &block(&a, 2), "but the authority to");
     check(a.replacen("MII", "M!!", 1), "damaged");
     assert!(Authority::from_pem(&one.trust().to_pem()).is_err());
     assert!(one.sign("nonsense", &terms(node, 1), &env).is_err());

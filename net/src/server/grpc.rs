@@ -17,9 +17,9 @@ use types::Error;
 
 use super::acceptor::Acceptor;
 use crate::Caller;
-use crate::admission::Line;
+use crate::admission::ConnectionQuota;
 use crate::client_identity::RevocationWatcher;
-use crate::dispatcher::{Dispatcher, Outlet};
+use crate::dispatcher::{Dispatcher, ResponseSink};
 use crate::frame::{Frame, Kind};
 use crate::grpc::{FirstFailure, FrameCodec, MESSAGE_SIZE_MAX, SERVICE, WINDOW, Watched};
 use crate::limits::{CONNECTION_REQUEST_COUNT_MAX, HEARTBEAT_MS, PEER_SILENCE_MS_MAX};
@@ -33,11 +33,11 @@ pub(super) async fn serve(acceptor: Acceptor, dispatcher: Arc<Dispatcher>) {
     let mut stop = acceptor.stop.clone();
     let (counters, greeter) = (dispatcher.counters.clone(), dispatcher.clone());
     let accept = acceptor.accept(move |io, caller, revocation_watcher: RevocationWatcher| {
-        let (handover, counters, line) = (handover.clone(), counters.clone(), greeter.connect(&caller));
+        let (handover, counters, quota) = (handover.clone(), counters.clone(), greeter.connect(&caller));
         async move {
-            let Ok(line) = line else { return };
+            let Ok(quota) = quota else { return };
             let (ended, end) = oneshot::channel();
-            let owner = Owner { peer: Peer { caller: Arc::new(caller), line }, _ended: ended };
+            let owner = Owner { peer: Peer { caller: Arc::new(caller), quota }, _ended: ended };
             let cut = revocation_watcher.wait().boxed();
             let connection = Watched { io, counters, failure: FirstFailure::default(), cut, owner };
             if handover.send(connection).await.is_ok() {
@@ -60,7 +60,7 @@ pub(super) async fn serve(acceptor: Acceptor, dispatcher: Arc<Dispatcher>) {
         .serve_with_incoming_shutdown(incoming, async move { stop.wait().await });
     let (served, ()) = futures::join!(http, accept);
     if let Err(error) = served {
-        tracing::warn!(%error, "the control port ends");
+        tracing::warn!(%error, "the control port stopped serving");
     }
 }
 
@@ -76,7 +76,7 @@ struct Owner {
 #[derive(Clone)]
 struct Peer {
     caller: Arc<Caller>,
-    line: Line,
+    quota: ConnectionQuota,
 }
 
 impl Connected for Connection {
@@ -129,27 +129,32 @@ impl UnaryService<Frame> for Call {
         let dispatcher = self.0.clone();
         async move {
             let peer = request.extensions().get::<Peer>().cloned();
-            let Peer { caller, line } =
+            let Peer { caller, quota } =
                 peer.ok_or_else(|| Status::internal("connection without a caller"))?;
-            Ok(Response::new(answer(request.into_inner(), dispatcher, caller, &line).await))
+            Ok(Response::new(answer(request.into_inner(), dispatcher, caller, &quota).await))
         }
         .boxed()
     }
 }
 
-async fn answer(frame: Frame, dispatcher: Arc<Dispatcher>, caller: Arc<Caller>, line: &Line) -> Frame {
+async fn answer(
+    frame: Frame,
+    dispatcher: Arc<Dispatcher>,
+    caller: Arc<Caller>,
+    quota: &ConnectionQuota,
+) -> Frame {
     match frame.prefix.kind {
         Kind::Hello => dispatcher.greet(&frame).unwrap_or_else(|e| Frame::error(0, &e)),
         Kind::Request => {
             let id = frame.prefix.id;
-            let ticket = match dispatcher.admit(&caller, line, &frame.prefix) {
-                Ok(ticket) => ticket,
+            let admission = match dispatcher.admit(&caller, quota, &frame.prefix) {
+                Ok(admission) => admission,
                 Err(refusal) => return refusal,
             };
-            let (outlet, answered) = oneshot::channel();
+            let (sink, answered) = oneshot::channel();
             // Run in a separate task, because HTTP/2 drops this future when the caller goes away.
             env::task::spawn(async move {
-                dispatcher.answer(&caller, ticket, frame.into_request(), Once(outlet)).await;
+                dispatcher.answer(&caller, admission, frame.into_request(), OneshotSink(sink)).await;
             });
             let gone =
                 || Frame::error(id, &Error::internal("the answer was lost; the server's log says more"));
@@ -160,9 +165,9 @@ async fn answer(frame: Frame, dispatcher: Arc<Dispatcher>, caller: Arc<Caller>, 
 }
 
 /// Passes the response to the waiting future.
-struct Once(oneshot::Sender<Frame>);
+struct OneshotSink(oneshot::Sender<Frame>);
 
-impl Outlet for Once {
+impl ResponseSink for OneshotSink {
     async fn deliver(self, answer: Frame) {
         let _ = self.0.send(answer);
     }

@@ -13,10 +13,10 @@ use types::{Error, Result};
 
 use super::acceptor::bind_error;
 use super::stop::Stop;
-use crate::admission::Line;
-use crate::dispatcher::{ConnectionPeer, Dispatcher, Outlet};
+use crate::admission::ConnectionQuota;
+use crate::dispatcher::{ConnectionPeer, Dispatcher, ResponseSink};
 use crate::frame::{Frame, Kind};
-use crate::limits::FAREWELL_TIMEOUT;
+use crate::limits::FINAL_FLUSH_TIMEOUT;
 use crate::limits::{CONNECTION_COUNT_MAX, CONNECTION_REQUEST_COUNT_MAX, LATCH_COUNT};
 use crate::quic::{
     ABANDONED, REJECTED, STOPPING, read_frame, read_payload, read_prefix, transport_config, write_frame,
@@ -62,18 +62,23 @@ pub(super) async fn serve(
         connections.spawn(async move {
             let handshake = async { incoming.await.map_err(|e| explain::from_quic(&e)) };
             match explain::within(HANDSHAKE_MS_MAX, handshake).await {
-                Ok(accepted) => welcome(accepted, dispatcher, &own, stop).await,
+                Ok(accepted) => serve_until_revoked(accepted, dispatcher, &own, stop).await,
                 Err(error) => tracing::debug!(%error, "refused a caller"),
             }
         });
     }
     while connections.join_next().await.is_some() {}
     endpoint.close(STOPPING, b"the node is stopping");
-    let _ = time::timeout(FAREWELL_TIMEOUT, endpoint.wait_idle()).await;
+    let _ = time::timeout(FINAL_FLUSH_TIMEOUT, endpoint.wait_idle()).await;
 }
 
 /// Serves a connection until it ends, or its caller's certificate is revoked.
-async fn welcome(accepted: Connection, dispatcher: Arc<Dispatcher>, own: &ClientIdentity, stop: Stop) {
+async fn serve_until_revoked(
+    accepted: Connection,
+    dispatcher: Arc<Dispatcher>,
+    own: &ClientIdentity,
+    stop: Stop,
+) {
     let Ok((identity, serial)) = quic::peer(&accepted) else {
         return accepted.close(REJECTED, b"no identity");
     };
@@ -96,7 +101,7 @@ async fn connection(connection: Connection, caller: Caller, dispatcher: Arc<Disp
     };
     // Every request holds a sender, so the channel closes once all responses are delivered.
     let (busy, mut all_answered) = mpsc::channel::<()>(LATCH_COUNT);
-    let mut is_widened = false;
+    let mut is_limit_raised = false;
     loop {
         let stream = tokio::select! {
             () = stop.wait() => break,
@@ -104,15 +109,15 @@ async fn connection(connection: Connection, caller: Caller, dispatcher: Arc<Disp
             stream = connection.accept_bi() => stream,
         };
         let Ok((send, receive)) = stream else { break };
-        if !is_widened && busy.strong_count() >= INITIAL_STREAM_COUNT as usize / 4 {
-            is_widened = true;
+        if !is_limit_raised && busy.strong_count() >= INITIAL_STREAM_COUNT as usize / 4 {
+            is_limit_raised = true;
             // Allow more streams than requests, so that excess requests get `Busy` instead of silence.
             connection.set_max_concurrent_bi_streams((2 * CONNECTION_REQUEST_COUNT_MAX).into());
         }
         let (dispatcher, busy) = (dispatcher.clone(), busy.clone());
-        let (caller, line) = (peer.caller.clone(), peer.line.clone());
+        let (caller, quota) = (peer.caller.clone(), peer.quota.clone());
         env::task::spawn(async move {
-            request(send, receive, &caller, &line, &dispatcher).await;
+            request(send, receive, &caller, &quota, &dispatcher).await;
             drop(busy);
         });
     }
@@ -127,7 +132,7 @@ async fn connection(connection: Connection, caller: Caller, dispatcher: Arc<Disp
 async fn greet(caller: Caller, connection: &Connection, dispatcher: &Dispatcher) -> Result<ConnectionPeer> {
     let (mut send, mut receive) = connection.accept_bi().await.map_err(|e| explain::from_quic(&e))?;
     let first = read_frame(&mut receive, &dispatcher.counters).await;
-    let (answer, result) = match first.and_then(|frame| dispatcher.welcome(caller, &frame)) {
+    let (answer, result) = match first.and_then(|frame| dispatcher.handle_hello(caller, &frame)) {
         Ok((answer, peer)) => (answer, Ok(peer)),
         Err(error) => (Frame::error(0, &error), Err(error)),
     };
@@ -143,7 +148,7 @@ async fn request(
     mut send: SendStream,
     mut receive: RecvStream,
     caller: &Caller,
-    line: &Line,
+    quota: &ConnectionQuota,
     dispatcher: &Dispatcher,
 ) {
     let prefix = time::timeout(
@@ -167,17 +172,18 @@ async fn request(
             return;
         }
     };
-    let ticket = match dispatcher.admit(caller, line, &prefix) {
-        Ok(ticket) => ticket,
+    let admission = match dispatcher.admit(caller, quota, &prefix) {
+        Ok(admission) => admission,
         Err(refusal) => {
             let _ = receive.stop(ABANDONED);
             return ReplyStream { stream: send, counters: &dispatcher.counters }.deliver(refusal).await;
         }
     };
-    match time::timeout_at(ticket.deadline, read_payload(&mut receive, prefix, &dispatcher.counters)).await {
+    match time::timeout_at(admission.deadline, read_payload(&mut receive, prefix, &dispatcher.counters)).await
+    {
         Ok(Ok(frame)) => {
-            let outlet = ReplyStream { stream: send, counters: &dispatcher.counters };
-            dispatcher.answer(caller, ticket, frame.into_request(), outlet).await;
+            let sink = ReplyStream { stream: send, counters: &dispatcher.counters };
+            dispatcher.answer(caller, admission, frame.into_request(), sink).await;
         }
         Ok(Err(error)) => refuse(send, receive, &error, dispatcher).await,
         Err(time::Elapsed) => {
@@ -199,12 +205,12 @@ struct ReplyStream<'a> {
     counters: &'a Counters,
 }
 
-impl Outlet for ReplyStream<'_> {
+impl ResponseSink for ReplyStream<'_> {
     /// Waits until the caller has the whole response, so that a stopping server does not close early. Times
     /// out quickly if the caller has vanished.
     async fn deliver(mut self, answer: Frame) {
         if write_frame(&mut self.stream, answer, self.counters).await.is_ok_and(|wanted| wanted) {
-            let _ = time::timeout(FAREWELL_TIMEOUT, self.stream.stopped()).await;
+            let _ = time::timeout(FINAL_FLUSH_TIMEOUT, self.stream.stopped()).await;
         }
     }
 }

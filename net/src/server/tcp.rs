@@ -11,7 +11,7 @@ use types::{Error, Result};
 use super::acceptor::{Acceptor, linger};
 use super::stop::Stop;
 use crate::client_identity::RevocationWatcher;
-use crate::dispatcher::{ConnectionPeer, Dispatcher, Outlet};
+use crate::dispatcher::{ConnectionPeer, Dispatcher, ResponseSink};
 use crate::frame::{Frame, Kind};
 use crate::limits::SERVER_SILENCE_MAX;
 use crate::tcp::{FrameReader, QUEUE_COUNT_MAX, write_frames, write_now};
@@ -68,7 +68,7 @@ async fn connection(
         tokio::select! {
             () = stop.wait() => {}
             result = receive(&mut reader, &peer, &dispatcher, queue.clone()) => if let Err(error) = result {
-                tracing::debug!(%address, %error, "connection ends");
+                tracing::debug!(%address, %error, "closing the connection");
                 // Id 0 addresses the connection as a whole.
                 Queue(queue).deliver(Frame::error(0, &error)).await;
             }
@@ -102,7 +102,7 @@ where
     R: AsyncRead + Unpin,
     W: AsyncWrite,
 {
-    let (answer, peer) = dispatcher.welcome(caller, &reader.frame().await?)?;
+    let (answer, peer) = dispatcher.handle_hello(caller, &reader.frame().await?)?;
     write_now(write, answer, &dispatcher.counters).await?;
     Ok(peer)
 }
@@ -114,18 +114,18 @@ async fn receive<R: AsyncRead + Unpin>(
     dispatcher: &Arc<Dispatcher>,
     queue: mpsc::Sender<Frame>,
 ) -> Result<()> {
-    let ConnectionPeer { caller, line, .. } = peer;
+    let ConnectionPeer { caller, quota, .. } = peer;
     while let Some(prefix) = reader.prefix().await? {
         if prefix.kind != Kind::Request {
             return Err(Error::invalid(format!("expected a request but got {:?}", prefix.kind)));
         }
-        match dispatcher.admit(caller, line, &prefix) {
-            Ok(ticket) => {
+        match dispatcher.admit(caller, quota, &prefix) {
+            Ok(admission) => {
                 let request = reader.payload(prefix).await?.into_request();
                 let (dispatcher, caller, queue) = (dispatcher.clone(), caller.clone(), queue.clone());
-                env::task::spawn(
-                    async move { dispatcher.answer(&caller, ticket, request, Queue(queue)).await },
-                );
+                env::task::spawn(async move {
+                    dispatcher.answer(&caller, admission, request, Queue(queue)).await
+                });
             }
             Err(refusal) => {
                 // Respond before skipping the body, so that the sender of a large request learns early.
@@ -139,7 +139,7 @@ async fn receive<R: AsyncRead + Unpin>(
 
 struct Queue(mpsc::Sender<Frame>);
 
-impl Outlet for Queue {
+impl ResponseSink for Queue {
     async fn deliver(self, answer: Frame) {
         let _ = self.0.send(answer).await;
     }

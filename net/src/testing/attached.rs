@@ -13,7 +13,7 @@ use types::{Identity, Result};
 use super::event::{LinkEventKind, Packet};
 use super::fabric::{Fabric, Side};
 use crate::Caller;
-use crate::dispatcher::{ConnectionPeer, Dispatcher, Outlet};
+use crate::dispatcher::{ConnectionPeer, Dispatcher, ResponseSink};
 use crate::frame::Frame;
 
 /// The service at each address.
@@ -39,7 +39,7 @@ pub(super) struct Answer {
 }
 
 /// Receives an [`Answer`], or `None` if the connection was lost. Closed when the service was killed.
-pub(super) type Inlet = oneshot::Receiver<Option<Answer>>;
+pub(super) type ResponseReceiver = oneshot::Receiver<Option<Answer>>;
 
 impl Attachments {
     pub(super) fn find(&self, address: SocketAddr) -> Option<Arc<Attached>> {
@@ -68,16 +68,21 @@ impl Attached {
     }
 
     /// Sends a request here; `None` when it is lost at once.
-    pub(super) fn ask(&self, packet: Packet, identity: CallerIdentity, frame: Frame) -> Option<Inlet> {
+    pub(super) fn send_request(
+        &self,
+        packet: Packet,
+        identity: CallerIdentity,
+        frame: Frame,
+    ) -> Option<ResponseReceiver> {
         let arrival = self.fabric.send(&packet)?;
         let copy = self.fabric.send_copy(&packet).map(|arrival| (arrival, identity.clone(), frame.clone()));
-        let (sender, inlet) = oneshot::channel();
-        let return_path = |outlet| ReturnPath { fabric: self.fabric.clone(), packet, outlet };
+        let (sender, receiver) = oneshot::channel();
+        let return_path = |sink| ReturnPath { fabric: self.fabric.clone(), packet, sink };
         self.receive(arrival, return_path(Some(sender)), identity, frame);
         if let Some((arrival, identity, frame)) = copy {
             self.receive(arrival, return_path(None), identity, frame);
         }
-        Some(inlet)
+        Some(receiver)
     }
 
     fn receive(&self, arrival: Instant, return_path: ReturnPath, identity: CallerIdentity, frame: Frame) {
@@ -97,13 +102,13 @@ impl Attached {
                 .find(&dispatcher, identity)
                 .map_err(|refused| Frame::error(frame.prefix.id, &refused))
                 .and_then(|peer| {
-                    let admitted = dispatcher.admit(&peer.caller, &peer.line, &frame.prefix)?;
+                    let admitted = dispatcher.admit(&peer.caller, &peer.quota, &frame.prefix)?;
                     Ok((peer.caller.clone(), admitted))
                 });
             match admitted {
                 Err(refusal) => return_path.deliver(refusal).await,
-                Ok((caller, ticket)) => {
-                    dispatcher.answer(&caller, ticket, frame.into_request(), return_path).await;
+                Ok((caller, admission)) => {
+                    dispatcher.answer(&caller, admission, frame.into_request(), return_path).await;
                 }
             }
         });
@@ -140,7 +145,7 @@ impl Connections {
         if let Some(known) = all.get(&key) {
             return Ok(known.clone());
         }
-        all.retain(|_, peer| peer.is_welcome());
+        all.retain(|_, peer| peer.is_session_valid());
         let peer = Arc::new(dispatcher.admit_caller(caller, pass.as_deref())?);
         all.insert(key, peer.clone());
         Ok(peer)
@@ -152,24 +157,24 @@ struct ReturnPath {
     fabric: Arc<Fabric>,
     packet: Packet,
     /// `None` for a duplicated request.
-    outlet: Option<oneshot::Sender<Option<Answer>>>,
+    sink: Option<oneshot::Sender<Option<Answer>>>,
 }
 
 impl ReturnPath {
     fn lose(self) {
-        if let Some(outlet) = self.outlet {
-            let _ = outlet.send(None);
+        if let Some(sink) = self.sink {
+            let _ = sink.send(None);
         }
     }
 }
 
-impl Outlet for ReturnPath {
+impl ResponseSink for ReturnPath {
     async fn deliver(self, frame: Frame) {
         let packet = self.packet.answer(&frame);
         self.fabric.note(LinkEventKind::Answered, &packet);
-        if let Some(outlet) = self.outlet {
+        if let Some(sink) = self.sink {
             let arrival = self.fabric.send(&packet);
-            let _ = outlet.send(arrival.map(|arrival| Answer { frame, packet, arrival }));
+            let _ = sink.send(arrival.map(|arrival| Answer { frame, packet, arrival }));
         }
     }
 }

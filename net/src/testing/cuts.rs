@@ -9,7 +9,7 @@ use std::net::{IpAddr, SocketAddr};
 #[derive(Debug, Default)]
 pub(super) struct Cuts {
     /// From, to.
-    ways: BTreeSet<(IpAddr, IpAddr)>,
+    directions: BTreeSet<(IpAddr, IpAddr)>,
     /// Isolated machines, each with the peers that it has been reconnected to.
     isolated: BTreeMap<IpAddr, BTreeSet<IpAddr>>,
 }
@@ -17,12 +17,12 @@ pub(super) struct Cuts {
 impl Cuts {
     pub(super) fn is_cut(&self, from: SocketAddr, to: SocketAddr) -> bool {
         let (from, to) = (from.ip(), to.ip());
-        let shuts_out = |a, b| self.isolated.get(&a).is_some_and(|friends| !friends.contains(&b));
-        from != to && (self.ways.contains(&(from, to)) || shuts_out(from, to) || shuts_out(to, from))
+        let blocks = |a, b| self.isolated.get(&a).is_some_and(|reconnected| !reconnected.contains(&b));
+        from != to && (self.directions.contains(&(from, to)) || blocks(from, to) || blocks(to, from))
     }
 
     pub(super) fn cut_one_way(&mut self, from: SocketAddr, to: SocketAddr) {
-        self.ways.insert((from.ip(), to.ip()));
+        self.directions.insert((from.ip(), to.ip()));
     }
 
     pub(super) fn cut(&mut self, a: SocketAddr, b: SocketAddr) {
@@ -44,9 +44,9 @@ impl Cuts {
 
     pub(super) fn heal(&mut self, a: SocketAddr, b: SocketAddr) {
         for (from, to) in [(a.ip(), b.ip()), (b.ip(), a.ip())] {
-            self.ways.remove(&(from, to));
-            if let Some(friends) = self.isolated.get_mut(&from) {
-                friends.insert(to);
+            self.directions.remove(&(from, to));
+            if let Some(reconnected) = self.isolated.get_mut(&from) {
+                reconnected.insert(to);
             }
         }
     }
@@ -54,7 +54,7 @@ impl Cuts {
     pub(super) fn rejoin(&mut self, address: SocketAddr) {
         let machine = address.ip();
         self.isolated.remove(&machine);
-        self.ways.retain(|(from, to)| *from != machine && *to != machine);
+        self.directions.retain(|(from, to)| *from != machine && *to != machine);
     }
 
     pub(super) fn heal_all(&mut self) {

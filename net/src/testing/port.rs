@@ -41,19 +41,20 @@ impl Port {
         let (identity, address, transport) = (self.identity.clone(), self.address, target.transport);
         let caller = Caller { identity, pass: None, address, transport };
         let caller_identity = CallerIdentity { caller, pass: self.pass.clone() };
-        let Some(inlet) = server.ask(*packet, caller_identity, Frame::request(packet.number, request, ms))
+        let Some(receiver) =
+            server.send_request(*packet, caller_identity, Frame::request(packet.number, request, ms))
         else {
             return Err(self.wait_for_timeout(packet).await);
         };
         // Otherwise a waiting caller would keep a dead server alive.
         drop(server);
-        match inlet.await {
+        match receiver.await {
             Ok(Some(answer)) if self.fabric.arrive(&answer.packet, answer.arrival).await => {
                 self.fabric.note(LinkEventKind::Returned, &answer.packet);
                 Ok(answer.frame)
             }
             Ok(_) => Err(self.wait_for_timeout(packet).await),
-            Err(_) => Err(self.hear(LinkEventKind::Closed, explain::closed(), packet).await),
+            Err(_) => Err(self.await_failure(LinkEventKind::Closed, explain::closed(), packet).await),
         }
     }
 
@@ -61,14 +62,14 @@ impl Port {
     async fn send_to_closed_port(&self, packet: &Packet) -> Error {
         match self.fabric.send(packet) {
             Some(arrival) if self.fabric.arrive(packet, arrival).await => {
-                self.hear(LinkEventKind::Refused, explain::refused(), packet).await
+                self.await_failure(LinkEventKind::Refused, explain::refused(), packet).await
             }
             _ => self.wait_for_timeout(packet).await,
         }
     }
 
     /// Waits for the failure notification for `packet`, which travels like a response.
-    async fn hear(&self, kind: LinkEventKind, error: Error, packet: &Packet) -> Error {
+    async fn await_failure(&self, kind: LinkEventKind, error: Error, packet: &Packet) -> Error {
         let failure_notice = packet.failure_notice();
         match self.fabric.send(&failure_notice) {
             Some(arrival) if self.fabric.arrive(&failure_notice, arrival).await => {

@@ -44,7 +44,7 @@ async fn call(dial: &Arc<dyn Dial>, to: SocketAddr, request: Request, timeout: D
     dial.call(&Target { transport: Transport::Tcp, address: to, node: None }, request, timeout).await
 }
 
-struct Two {
+struct Pair {
     network: Switchboard,
     a: SocketAddr,
     b: SocketAddr,
@@ -52,7 +52,7 @@ struct Two {
     service: Arc<TestService>,
 }
 
-impl Two {
+impl Pair {
     fn new() -> Self {
         let (network, service) = (Switchboard::new(), TestService::new());
         let (a, b) = (address(1), address(2));
@@ -106,50 +106,50 @@ impl Service for Recorder {
 
 #[tokio::test(start_paused = true)]
 async fn cuts_are_silent_and_heal() {
-    let two = Two::new();
-    two.check(ECHO, Ok(()), Duration::ZERO).await;
-    two.network.cut(two.a, two.b);
-    two.check(ECHO, Err("silent"), SILENCE).await;
-    two.network.heal(two.a, two.b);
-    two.check(ECHO, Ok(()), Duration::ZERO).await;
+    let pair = Pair::new();
+    pair.check(ECHO, Ok(()), Duration::ZERO).await;
+    pair.network.cut(pair.a, pair.b);
+    pair.check(ECHO, Err("silent"), SILENCE).await;
+    pair.network.heal(pair.a, pair.b);
+    pair.check(ECHO, Ok(()), Duration::ZERO).await;
 
     // Only the response is lost; the call ran.
-    two.service.gate.add_permits(1);
-    two.network.cut_one_way(two.b, two.a);
-    two.check(WAIT, Err("silent"), SILENCE).await;
-    assert_eq!(two.service.finished.load(SeqCst), 1);
-    two.network.heal_all();
-    two.check(ECHO, Ok(()), Duration::ZERO).await;
+    pair.service.gate.add_permits(1);
+    pair.network.cut_one_way(pair.b, pair.a);
+    pair.check(WAIT, Err("silent"), SILENCE).await;
+    assert_eq!(pair.service.finished.load(SeqCst), 1);
+    pair.network.heal_all();
+    pair.check(ECHO, Ok(()), Duration::ZERO).await;
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_slow_service_on_a_good_link_is_waited_for() {
-    let two = Two::new();
-    two.check(WAIT, Err("in time"), TIMEOUT).await;
+    let pair = Pair::new();
+    pair.check(WAIT, Err("in time"), TIMEOUT).await;
 }
 
 #[tokio::test(start_paused = true)]
 async fn delay_counts_both_ways() {
-    let two = Two::new();
-    two.network.set_latency(ms(30));
-    two.check(ECHO, Ok(()), ms(60)).await;
-    two.network.set_link(two.b, two.a, link(ms(5)));
-    two.check(ECHO, Ok(()), ms(35)).await;
+    let pair = Pair::new();
+    pair.network.set_latency(ms(30));
+    pair.check(ECHO, Ok(()), ms(60)).await;
+    pair.network.set_link(pair.b, pair.a, link(ms(5)));
+    pair.check(ECHO, Ok(()), ms(35)).await;
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_killed_process_stops_half_way() {
-    let two = Two::new();
+    let pair = Pair::new();
     let kill = async {
-        two.service.started.notified().await;
-        two.network.detach(two.b);
+        pair.service.started.notified().await;
+        pair.network.detach(pair.b);
     };
-    tokio::join!(two.check(WAIT, Err("closed by the peer"), Duration::ZERO), kill);
-    two.service.gate.add_permits(1);
-    two.check(ECHO, Err("connection refused"), Duration::ZERO).await;
-    assert_eq!(two.service.finished.load(SeqCst), 0);
+    tokio::join!(pair.check(WAIT, Err("closed by the peer"), Duration::ZERO), kill);
+    pair.service.gate.add_permits(1);
+    pair.check(ECHO, Err("connection refused"), Duration::ZERO).await;
+    assert_eq!(pair.service.finished.load(SeqCst), 0);
 
     let next = TestService::new();
-    two.network.attach(two.b, next.clone());
-    two.check(ECHO, Ok(()), Duration::ZERO).await;
+    pair.network.attach(pair.b, next.clone());
+    pair.check(ECHO, Ok(()), Duration::ZERO).await;
 }

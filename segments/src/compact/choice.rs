@@ -10,7 +10,7 @@ use env::disk::Cause;
 use types::Result;
 
 use super::removal;
-use crate::emptying::Notes;
+use crate::compaction_state::TombstoneCounts;
 use crate::index::{Entry, Usage};
 use crate::record::record_size;
 use crate::segment::walk::Walk;
@@ -34,9 +34,9 @@ pub(super) fn choose(
     percent: u8,
 ) -> Result<Option<Chosen>> {
     // Do I/O outside the lock, so that a hung disk does not block other callers.
-    let mut notes = std::mem::take(&mut shared.compaction().notes);
-    let chosen = choose_with(shared, segments, files, percent, &mut notes);
-    shared.compaction().notes = notes;
+    let mut tombstones = std::mem::take(&mut shared.compaction().tombstones);
+    let chosen = choose_with(shared, segments, files, percent, &mut tombstones);
+    shared.compaction().tombstones = tombstones;
     chosen
 }
 
@@ -45,12 +45,13 @@ fn choose_with(
     segments: &BTreeMap<u32, Usage>,
     files: &[u32],
     percent: u8,
-    notes: &mut BTreeMap<u32, Notes>,
+    tombstones: &mut BTreeMap<u32, TombstoneCounts>,
 ) -> Result<Option<Chosen>> {
     let (active, start) = (shared.frontier().0, SEGMENT_HEADER_SIZE);
     let available = space::space_for_compaction(shared.query_space()?);
     let is_empty = |number: u32, usage: &Usage| usage.size() == 0 && number != active;
-    let is_candidate = |number: u32, usage: &Usage| is_empty(number, usage) || is_worth(usage, 0, percent);
+    let is_candidate =
+        |number: u32, usage: &Usage| is_empty(number, usage) || is_worth_compacting(usage, 0, percent);
     let mut found: Vec<(u64, u32)> = segments
         .iter()
         .filter(|(number, usage)| is_candidate(**number, usage))
@@ -61,15 +62,17 @@ fn choose_with(
     for (_, segment) in found {
         let usage = &segments[&segment];
         // An unreadable segment may hold unknown tombstones.
-        let Some(noted) = scan_notes(shared, notes, segment, usage)?.map(|notes| notes.size(files)) else {
+        let Some(tombstone_size) =
+            count_tombstones(shared, tombstones, segment, usage)?.map(|tombstones| tombstones.size(files))
+        else {
             continue;
         };
         if is_empty(segment, usage) {
             if !removal::is_end_needed(shared, segment)? {
                 return Ok(Some(Chosen { segment, start }));
             }
-        } else if is_worth(usage, noted, percent) {
-            if segment == active || usage.bytes + noted <= available {
+        } else if is_worth_compacting(usage, tombstone_size, percent) {
+            if segment == active || usage.bytes + tombstone_size <= available {
                 return Ok(Some(Chosen { segment, start }));
             }
             too_large = too_large.or(Some(segment));
@@ -98,10 +101,10 @@ fn end_that_fits(
             continue;
         };
         let entry = Entry::of(header, number);
-        let is_live = entry.is_some() && shared.ask(|tables| tables.entry(&header.key))? == entry;
+        let is_live = entry.is_some() && shared.query_index(|tables| tables.entry(&header.key))? == entry;
         let copied = if is_live { record_size(header.payload_size as usize) } else { 0 };
-        let noted = if header.replaces.is_in(files) { record_size(0) } else { 0 };
-        needs.push((u64::from(header.offset), copied + noted));
+        let tombstone_size = if header.replaces.is_in(files) { record_size(0) } else { 0 };
+        needs.push((u64::from(header.offset), copied + tombstone_size));
     }
     let (mut left, mut start) = (available, None);
     for (offset, need) in needs.into_iter().rev() {
@@ -112,38 +115,39 @@ fn end_that_fits(
 }
 
 /// Whether enough is freed after writing tombstones of this size.
-fn is_worth(usage: &Usage, notes: u64, percent: u8) -> bool {
-    let freed = usage.garbage().saturating_sub(notes);
+fn is_worth_compacting(usage: &Usage, tombstones: u64, percent: u8) -> bool {
+    let freed = usage.garbage().saturating_sub(tombstones);
     freed > 0 && freed * 100 >= usage.size() * u64::from(percent)
 }
 
 /// Scans the not yet examined records of a segment for those they supersede; `None` if it cannot be opened.
-fn scan_notes<'a>(
+fn count_tombstones<'a>(
     shared: &Shared,
-    notes: &'a mut BTreeMap<u32, Notes>,
+    tombstones: &'a mut BTreeMap<u32, TombstoneCounts>,
     number: u32,
     usage: &Usage,
-) -> Result<Option<&'a Notes>> {
+) -> Result<Option<&'a TombstoneCounts>> {
     let file = match shared.files.get(number) {
         Err(error) if error.kind() == io::ErrorKind::NotFound || Cause::of(&error) == Cause::Medium => {
             return Ok(None);
         }
         opened => opened?,
     };
-    let (notes, end) = (notes.entry(number).or_default(), u64::from(usage.end));
-    if notes.offset >= end {
-        return Ok(Some(notes));
+    let (tombstones, end) = (tombstones.entry(number).or_default(), u64::from(usage.end));
+    if tombstones.offset >= end {
+        return Ok(Some(tombstones));
     }
     let segment_id = shared.segment_id(number);
-    let footer = if notes.offset == SEGMENT_HEADER_SIZE { footer::read(&*file, segment_id)? } else { None };
+    let footer =
+        if tombstones.offset == SEGMENT_HEADER_SIZE { footer::read(&*file, segment_id)? } else { None };
     match footer {
-        Some(footer) => footer.headers.iter().for_each(|header| notes.add(number, header)),
+        Some(footer) => footer.headers.iter().for_each(|header| tombstones.add(number, header)),
         None => {
-            for step in Walk::over_headers(&*file, segment_id, notes.offset, end) {
-                step?.header().into_iter().for_each(|header| notes.add(number, header));
+            for step in Walk::over_headers(&*file, segment_id, tombstones.offset, end) {
+                step?.header().into_iter().for_each(|header| tombstones.add(number, header));
             }
         }
     }
-    notes.offset = end;
-    Ok(Some(notes))
+    tombstones.offset = end;
+    Ok(Some(tombstones))
 }

@@ -23,13 +23,13 @@ pub(super) fn remove(shared: &Shared, number: u32, start: u64) -> Result<u64> {
     seal::seal_all(shared);
     shared.check_writable()?;
     // A crash must not bring back entries that point into it.
-    shared.ask(|tables| tables.flush())?;
+    shared.query_index(|tables| tables.flush())?;
     let size = match shared.disk.metadata(&segment::path(&shared.root, number)) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => 0, // Already deleted before a crash.
         found => found?.size,
     };
-    let is_cut = size > 0 && (start > SEGMENT_HEADER_SIZE || is_end_needed(shared, number)?);
-    let result = if is_cut { cut(shared, number, start) } else { unlink(shared, number) };
+    let is_truncated = size > 0 && (start > SEGMENT_HEADER_SIZE || is_end_needed(shared, number)?);
+    let result = if is_truncated { truncate(shared, number, start) } else { unlink(shared, number) };
     result.map_err(|error| match Cause::of(&error) {
         Cause::Medium | Cause::Device => shared.fail("a segment could not be removed", &error.into()),
         Cause::Space | Cause::Resource => error.into(),
@@ -38,11 +38,11 @@ pub(super) fn remove(shared: &Shared, number: u32, start: u64) -> Result<u64> {
     if start > SEGMENT_HEADER_SIZE {
         shared.unsealed().push(number, start, None);
     } else {
-        shared.ask(|tables| tables.set_segments([(number, is_cut.then_some(Usage::EMPTY))]))?;
+        shared.query_index(|tables| tables.set_segments([(number, is_truncated.then_some(Usage::EMPTY))]))?;
     }
-    shared.compaction().notes.remove(&number);
+    shared.compaction().tombstones.remove(&number);
     shared.status().out_of_space = None;
-    Ok(if is_cut { size.saturating_sub(start) } else { size })
+    Ok(if is_truncated { size.saturating_sub(start) } else { size })
 }
 
 /// Deletes the file durably, since tombstones for its records are dropped from now on.
@@ -54,7 +54,7 @@ fn unlink(shared: &Shared, number: u32) -> io::Result<()> {
     shared.disk.sync_dir(&segment::directory(&shared.root))
 }
 
-fn cut(shared: &Shared, number: u32, end: u64) -> io::Result<()> {
+fn truncate(shared: &Shared, number: u32, end: u64) -> io::Result<()> {
     let file = shared.disk.open(&segment::path(&shared.root, number), OpenMode::ReadWrite)?;
     if file.len()? > end {
         file.set_len(end)?;

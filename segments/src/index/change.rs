@@ -8,9 +8,9 @@ use kv::{Batch, Durability};
 use proto::block::ShardKey;
 use types::{DiskUuid, Result};
 
-use super::not_known;
+use super::index_unavailable;
 use super::row::{
-    Checkpoint, Entry, Known, Loss, Totals, Usage, damaged, fresh_bytes, key_bytes, loss_bytes,
+    Checkpoint, Entry, Loss, ShardState, Totals, Usage, damaged, fresh_bytes, key_bytes, loss_bytes,
 };
 use super::tables::{CHECKPOINT, Damage, FRESH, LOST, SHARDS, Tables, extent_key, segment_key};
 use crate::segment::SEGMENT_HEADER_SIZE;
@@ -20,14 +20,14 @@ pub(crate) struct IndexChange {
     tables: Tables,
     is_fresh: bool,
     batch: Batch,
-    pending: BTreeMap<ShardKey, Known>,
-    segments: BTreeMap<u32, Counted>,
+    pending: BTreeMap<ShardKey, ShardState>,
+    segments: BTreeMap<u32, UsageChange>,
     pub(crate) totals: Totals,
     pub(crate) damage: Damage,
 }
 
 /// A segment's usage; absent if its file is not needed.
-struct Counted {
+struct UsageChange {
     before: Option<Usage>,
     now: Option<Usage>,
 }
@@ -39,7 +39,7 @@ impl IndexChange {
         Self { tables, is_fresh, batch: Batch::new(), pending, segments, totals, damage }
     }
 
-    pub(crate) fn known(&self, key: &ShardKey) -> Result<Known> {
+    pub(crate) fn known(&self, key: &ShardKey) -> Result<ShardState> {
         if let Some(known) = self.pending.get(key) {
             return Ok(*known);
         }
@@ -47,13 +47,13 @@ impl IndexChange {
             return self.tables.fresh(key);
         }
         if let Some(entry) = self.tables.entry(key)? {
-            return Ok(Known::Stored(entry));
+            return Ok(ShardState::Stored(entry));
         }
         // Skip the per-key lookup on a disk without losses.
         if self.damage.lost == 0 {
-            return Ok(Known::Absent);
+            return Ok(ShardState::Absent);
         }
-        Ok(self.tables.loss(key)?.map_or(Known::Absent, Known::Lost))
+        Ok(self.tables.loss(key)?.map_or(ShardState::Absent, ShardState::Lost))
     }
 
     /// Number of changes.
@@ -62,19 +62,19 @@ impl IndexChange {
     }
 
     pub(crate) fn put(&mut self, key: ShardKey, entry: Entry) -> Result<()> {
-        self.set(key, Known::Stored(entry))
+        self.set(key, ShardState::Stored(entry))
     }
 
     pub(crate) fn delete(&mut self, key: ShardKey) -> Result<()> {
-        self.set(key, Known::Absent)
+        self.set(key, ShardState::Absent)
     }
 
     /// Marks a shard lost because its record is damaged.
     pub(crate) fn lose(&mut self, key: ShardKey, loss: Loss) -> Result<()> {
-        self.set(key, Known::Lost(loss))
+        self.set(key, ShardState::Lost(loss))
     }
 
-    pub(crate) fn set(&mut self, key: ShardKey, known: Known) -> Result<()> {
+    pub(crate) fn set(&mut self, key: ShardKey, known: ShardState) -> Result<()> {
         if self.is_fresh {
             self.batch.put(&key_bytes(FRESH, &key), &fresh_bytes(&known));
             self.pending.insert(key, known);
@@ -83,25 +83,25 @@ impl IndexChange {
         let before = self.known(&key)?;
         self.count(&before, false)?;
         match before {
-            Known::Stored(old) => self.uncount(&key, &old),
-            Known::Lost(_) => {
+            ShardState::Stored(old) => self.uncount(&key, &old),
+            ShardState::Lost(_) => {
                 assert!(self.damage.lost > 0, "a recovered shard was counted as lost");
                 self.batch.delete(&key_bytes(LOST, &key));
                 self.damage.lost -= 1;
             }
-            Known::Absent | Known::Unknown => {}
+            ShardState::Absent | ShardState::Unknown => {}
         }
         match &known {
-            Known::Stored(entry) => {
+            ShardState::Stored(entry) => {
                 self.totals.records += 1;
                 self.totals.bytes += u64::from(entry.payload_size);
                 self.batch.put(&key_bytes(SHARDS, &key), &entry.to_bytes());
             }
-            Known::Lost(loss) => {
+            ShardState::Lost(loss) => {
                 self.damage.lost += 1;
                 self.batch.put(&key_bytes(LOST, &key), &loss_bytes(loss));
             }
-            Known::Absent | Known::Unknown => {}
+            ShardState::Absent | ShardState::Unknown => {}
         }
         self.count(&known, true)?;
         self.pending.insert(key, known);
@@ -120,10 +120,10 @@ impl IndexChange {
     }
 
     /// Counts the record behind an entry as live or dead.
-    fn count(&mut self, known: &Known, is_needed: bool) -> Result<()> {
+    fn count(&mut self, known: &ShardState, is_needed: bool) -> Result<()> {
         let Some((segment, size)) = known.location() else { return Ok(()) };
-        let counted = self.segment(segment)?;
-        match (&mut counted.now, is_needed) {
+        let usage_change = self.segment(segment)?;
+        match (&mut usage_change.now, is_needed) {
             (Some(usage), _) => usage.count(size, is_needed),
             (now, true) => now.insert(Usage::EMPTY).count(size, true),
             // The file is gone, and its contents were lost.
@@ -131,13 +131,13 @@ impl IndexChange {
         }
     }
 
-    fn segment(&mut self, number: u32) -> Result<&mut Counted> {
+    fn segment(&mut self, number: u32) -> Result<&mut UsageChange> {
         use std::collections::btree_map::Entry;
         Ok(match self.segments.entry(number) {
             Entry::Occupied(found) => found.into_mut(),
             Entry::Vacant(new) => {
                 let before = self.tables.usage(number)?;
-                new.insert(Counted { before, now: before })
+                new.insert(UsageChange { before, now: before })
             }
         })
     }
@@ -152,15 +152,15 @@ impl IndexChange {
 
     /// Marks a segment dead from `start` on. If that is all of it, its file may be deleted without counting
     /// as missing.
-    pub(crate) fn give_up(&mut self, segment: u32, start: u64) -> Result<()> {
+    pub(crate) fn retire(&mut self, segment: u32, start: u64) -> Result<()> {
         if self.is_fresh {
-            return Err(not_known());
+            return Err(index_unavailable());
         }
         let Some(usage) = &mut self.segment(segment)?.now else { return Ok(()) };
         if start > SEGMENT_HEADER_SIZE {
             usage.end = u32::try_from(start).map_or(usage.end, |start| usage.end.min(start));
         } else if usage.records == 0 {
-            *usage = Usage::GIVEN_UP;
+            *usage = Usage::RETIRED;
         }
         Ok(())
     }
@@ -189,12 +189,12 @@ impl IndexChange {
         }
         self.write_segments()?;
         if !self.is_fresh {
-            let place = match complete {
-                Some(place) => Some(place),
+            let position = match complete {
+                Some(position) => Some(position),
                 // The checkpoint's totals must match the rows even if its position does not move.
                 None => self.tables.checkpoint(uuid)?.map(|found| (found.segment, found.offset)),
             };
-            if let Some((segment, offset)) = place {
+            if let Some((segment, offset)) = position {
                 let checkpoint = Checkpoint { uuid, segment, offset, totals: self.totals };
                 self.batch.put(CHECKPOINT, &checkpoint.to_bytes());
             }
@@ -205,7 +205,7 @@ impl IndexChange {
 
     fn write_segments(&mut self) -> Result<()> {
         let garbage = |usage: Option<Usage>| usage.map_or(0, |usage| usage.garbage());
-        for (number, Counted { before, now }) in std::mem::take(&mut self.segments) {
+        for (number, UsageChange { before, now }) in std::mem::take(&mut self.segments) {
             if !self.is_fresh {
                 let total = (self.totals.garbage + garbage(now)).checked_sub(garbage(before));
                 self.totals.garbage = total.ok_or_else(damaged)?;

@@ -41,7 +41,7 @@ pub(crate) struct Loss {
 
 /// A shard's state in the index.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Known {
+pub(crate) enum ShardState {
     /// Stored at this location.
     Stored(Entry),
     Lost(Loss),
@@ -51,13 +51,13 @@ pub(crate) enum Known {
     Unknown,
 }
 
-impl Known {
+impl ShardState {
     /// The state that a record implies; `None` if it depends on other records.
-    pub(crate) fn of(header: &Header, segment: u32) -> Option<Known> {
+    pub(crate) fn of(header: &Header, segment: u32) -> Option<ShardState> {
         Some(match header.content {
-            Content::Shard(_) => Known::Stored(Entry::of(header, segment)?),
-            Content::Lost(meta) => Known::Lost(Loss { meta, segment }),
-            Content::Deleted => Known::Absent,
+            Content::Shard(_) => ShardState::Stored(Entry::of(header, segment)?),
+            Content::Lost(meta) => ShardState::Lost(Loss { meta, segment }),
+            Content::Deleted => ShardState::Absent,
             Content::Outdated => return None,
         })
     }
@@ -65,9 +65,9 @@ impl Known {
     /// Segment and size of the record behind this state.
     pub(crate) fn location(&self) -> Option<(u32, u64)> {
         match self {
-            Known::Stored(entry) => Some((entry.segment, record_size(entry.payload_size as usize))),
-            Known::Lost(loss) => Some((loss.segment, record_size(0))),
-            Known::Absent | Known::Unknown => None,
+            ShardState::Stored(entry) => Some((entry.segment, record_size(entry.payload_size as usize))),
+            ShardState::Lost(loss) => Some((loss.segment, record_size(0))),
+            ShardState::Absent | ShardState::Unknown => None,
         }
     }
 
@@ -99,7 +99,7 @@ pub(crate) struct Usage {
 
 impl Usage {
     pub(crate) const EMPTY: Usage = Usage { end: SEGMENT_HEADER_SIZE as u32, records: 0, bytes: 0 };
-    pub(crate) const GIVEN_UP: Usage = Usage { end: 0, ..Usage::EMPTY };
+    pub(crate) const RETIRED: Usage = Usage { end: 0, ..Usage::EMPTY };
 
     /// Bytes of all its records.
     pub(crate) fn size(&self) -> u64 {
@@ -157,8 +157,8 @@ pub(crate) fn key_bytes(table: u8, key: &ShardKey) -> [u8; KEY_SIZE] {
 
 pub(crate) fn parse_key(bytes: &[u8]) -> Result<ShardKey> {
     let bytes: &[u8; KEY_SIZE] = bytes.try_into().map_err(|_| damaged())?;
-    let (chunk, rest) = bytes[1..].split_first_chunk().expect("it is longer");
-    let (generation, slot) = rest.split_first_chunk().expect("it is longer");
+    let (chunk, rest) = bytes[1..].split_first_chunk().expect("the key is long enough");
+    let (generation, slot) = rest.split_first_chunk().expect("the key is long enough");
     Ok(ShardKey {
         chunk: ChunkKey::from_bytes(chunk),
         generation: Generation(u64::from_be_bytes(*generation)),
@@ -212,19 +212,19 @@ fn parse_meta(bytes: &[u8]) -> Result<ShardMeta> {
 }
 
 /// Encodes the row of a shard that changed during a rebuild.
-pub(crate) fn fresh_bytes(known: &Known) -> Vec<u8> {
+pub(crate) fn fresh_bytes(known: &ShardState) -> Vec<u8> {
     match known {
-        Known::Stored(entry) => [&[1], &entry.to_bytes()[..]].concat(),
-        Known::Lost(loss) => [&[2], &loss_bytes(loss)[..]].concat(),
-        Known::Absent | Known::Unknown => vec![0],
+        ShardState::Stored(entry) => [&[1], &entry.to_bytes()[..]].concat(),
+        ShardState::Lost(loss) => [&[2], &loss_bytes(loss)[..]].concat(),
+        ShardState::Absent | ShardState::Unknown => vec![0],
     }
 }
 
-pub(crate) fn parse_fresh(bytes: &[u8]) -> Result<Known> {
+pub(crate) fn parse_fresh(bytes: &[u8]) -> Result<ShardState> {
     match bytes.split_first() {
-        Some((0, [])) => Ok(Known::Absent),
-        Some((1, rest)) => Ok(Known::Stored(Entry::parse(rest)?)),
-        Some((2, rest)) => Ok(Known::Lost(parse_loss(rest)?)),
+        Some((0, [])) => Ok(ShardState::Absent),
+        Some((1, rest)) => Ok(ShardState::Stored(Entry::parse(rest)?)),
+        Some((2, rest)) => Ok(ShardState::Lost(parse_loss(rest)?)),
         _ => Err(damaged()),
     }
 }
@@ -245,8 +245,8 @@ pub(crate) fn parse_scrub(bytes: &[u8]) -> Option<ScrubProgress> {
         let at = 4 + 8 * index;
         u64::from_le_bytes(bytes[at..at + 8].try_into().expect("eight bytes"))
     };
-    let is_place = number(0).is_multiple_of(ALIGNMENT as u64) && number(0) <= u32::MAX.into();
-    is_place.then(|| ScrubProgress {
+    let is_valid_offset = number(0).is_multiple_of(ALIGNMENT as u64) && number(0) <= u32::MAX.into();
+    is_valid_offset.then(|| ScrubProgress {
         segment: word(bytes, 0),
         offset: number(0),
         checked: number(1),
@@ -322,9 +322,9 @@ impl Checkpoint {
         let number = |at: usize| u64::from_le_bytes(bytes[at..at + 8].try_into().expect("eight bytes"));
         // Writing can resume only at a record boundary.
         let offset = number(21);
-        let is_place = offset.is_multiple_of(ALIGNMENT as u64)
+        let is_valid_offset = offset.is_multiple_of(ALIGNMENT as u64)
             && (SEGMENT_HEADER_SIZE..=u32::MAX.into()).contains(&offset);
-        (bytes[0] == VERSION && is_place).then(|| Checkpoint {
+        (bytes[0] == VERSION && is_valid_offset).then(|| Checkpoint {
             uuid: DiskUuid(bytes[1..17].try_into().expect("16 bytes")),
             segment: u32::from_le_bytes(bytes[17..21].try_into().expect("four bytes")),
             offset,

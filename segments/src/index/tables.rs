@@ -11,8 +11,8 @@ use proto::block::{ShardKey, ShardMeta};
 use types::{ChunkId, ChunkKey, DiskUuid, Generation, Result};
 
 use super::row::{
-    Checkpoint, Entry, Known, Loss, Totals, Usage, damaged, key_bytes, loss_bytes, parse_fresh, parse_key,
-    parse_loss, parse_scrub, scrub_bytes,
+    Checkpoint, Entry, Loss, ShardState, Totals, Usage, damaged, key_bytes, loss_bytes, parse_fresh,
+    parse_key, parse_loss, parse_scrub, scrub_bytes,
 };
 use crate::progress::ScrubProgress;
 
@@ -56,20 +56,24 @@ impl Tables {
     }
 
     /// Looks up a shard in complete tables.
-    pub(crate) fn known(&self, key: &ShardKey) -> Result<Known> {
+    pub(crate) fn known(&self, key: &ShardKey) -> Result<ShardState> {
         match self.entry(key)? {
-            Some(entry) => Ok(Known::Stored(entry)),
-            None => Ok(self.loss(key)?.map_or(Known::Absent, Known::Lost)),
+            Some(entry) => Ok(ShardState::Stored(entry)),
+            None => Ok(self.loss(key)?.map_or(ShardState::Absent, ShardState::Lost)),
         }
     }
 
     /// Looks up a shard that changed during the rebuild.
-    pub(crate) fn fresh(&self, key: &ShardKey) -> Result<Known> {
-        Ok(self.get(FRESH, key, parse_fresh)?.unwrap_or(Known::Unknown))
+    pub(crate) fn fresh(&self, key: &ShardKey) -> Result<ShardState> {
+        Ok(self.get(FRESH, key, parse_fresh)?.unwrap_or(ShardState::Unknown))
     }
 
     /// Up to `limit` shards that changed during the rebuild, in order, after `after`.
-    pub(crate) fn all_fresh(&self, after: Option<ShardKey>, limit: usize) -> Result<Vec<(ShardKey, Known)>> {
+    pub(crate) fn all_fresh(
+        &self,
+        after: Option<ShardKey>,
+        limit: usize,
+    ) -> Result<Vec<(ShardKey, ShardState)>> {
         self.list_in(FRESH, (ALL, after, limit), |_| true, parse_fresh)
     }
 
@@ -249,7 +253,7 @@ impl Tables {
     /// Counts live records, including loss markers, in total and per segment. A full scan.
     pub(crate) fn count_live(&self) -> Result<(Totals, BTreeMap<u32, Usage>)> {
         let (mut totals, mut segments) = (Totals::default(), BTreeMap::new());
-        let mut count = |known: Known| match known.location() {
+        let mut count = |known: ShardState| match known.location() {
             Some((segment, size)) => segments.entry(segment).or_insert(Usage::EMPTY).count(size, true),
             None => Ok(()),
         };
@@ -257,9 +261,9 @@ impl Tables {
             let entry = Entry::parse(value)?;
             totals.records += 1;
             totals.bytes += u64::from(entry.payload_size);
-            count(Known::Stored(entry))
+            count(ShardState::Stored(entry))
         })?;
-        self.each(LOST, |_, value| count(Known::Lost(parse_loss(value)?)))?;
+        self.each(LOST, |_, value| count(ShardState::Lost(parse_loss(value)?)))?;
         Ok((totals, segments))
     }
 
@@ -300,7 +304,7 @@ impl Tables {
     }
 
     /// Records corruption found during a rebuild.
-    pub(crate) fn note_damage(&self, segment: u32, offset: u64, size: u64) -> Result<()> {
+    pub(crate) fn record_damage(&self, segment: u32, offset: u64, size: u64) -> Result<()> {
         let mut batch = Batch::new();
         batch.put(&extent_key(segment, offset), &size.to_le_bytes());
         self.kv.write(batch, Durability::Buffered)
@@ -362,17 +366,17 @@ pub(super) fn extent_key(segment: u32, offset: u64) -> Vec<u8> {
 }
 
 /// Writes or deletes a shard's row in the lost table.
-pub(crate) fn lost_row(batch: &mut Batch, key: &ShardKey, known: &Known) {
+pub(crate) fn lost_row(batch: &mut Batch, key: &ShardKey, known: &ShardState) {
     match known {
-        Known::Lost(loss) => batch.put(&key_bytes(LOST, key), &loss_bytes(loss)),
+        ShardState::Lost(loss) => batch.put(&key_bytes(LOST, key), &loss_bytes(loss)),
         _ => batch.delete(&key_bytes(LOST, key)),
     }
 }
 
 /// Writes or deletes a shard's row in the stored table.
-pub(crate) fn shard_row(batch: &mut Batch, key: &ShardKey, known: &Known) {
+pub(crate) fn shard_row(batch: &mut Batch, key: &ShardKey, known: &ShardState) {
     match known {
-        Known::Stored(entry) => batch.put(&key_bytes(SHARDS, key), &entry.to_bytes()),
+        ShardState::Stored(entry) => batch.put(&key_bytes(SHARDS, key), &entry.to_bytes()),
         _ => batch.delete(&key_bytes(SHARDS, key)),
     }
 }

@@ -7,7 +7,7 @@ use std::io;
 
 use env::File;
 
-use super::{Bytes, read_twice};
+use super::{ReadOutcome, read_twice};
 use crate::record::{HEADER_SIZE, Header, SegmentId};
 
 const MAGIC: [u8; 8] = *b"CSFOOTER";
@@ -56,7 +56,7 @@ fn tail(segment_id: SegmentId, count: u32, offset: u32, crc: u32) -> [u8; TAIL_S
 pub(crate) fn read(file: &dyn File, segment_id: SegmentId) -> io::Result<Option<Footer>> {
     let Some(tail_start) = file.len()?.checked_sub(TAIL_SIZE as u64) else { return Ok(None) };
     let mut found = [0; TAIL_SIZE];
-    if read_twice(file, &mut found, tail_start)? != Bytes::Read {
+    if read_twice(file, &mut found, tail_start)? != ReadOutcome::Read {
         return Ok(None);
     }
     let number = |at: usize| u32::from_le_bytes(found[at..at + 4].try_into().expect("four bytes"));
@@ -66,7 +66,7 @@ pub(crate) fn read(file: &dyn File, segment_id: SegmentId) -> io::Result<Option<
         return Ok(None);
     }
     let mut bytes = vec![0; size];
-    if read_twice(file, &mut bytes, start.into())? != Bytes::Read || crc32fast::hash(&bytes) != crc {
+    if read_twice(file, &mut bytes, start.into())? != ReadOutcome::Read || crc32fast::hash(&bytes) != crc {
         return Ok(None);
     }
     let parse = |bytes: &[u8]| {

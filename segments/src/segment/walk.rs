@@ -10,7 +10,7 @@ use env::File;
 use env::mutant::Mutant;
 use types::limits::KIB;
 
-use super::{Bytes, read_twice};
+use super::{ReadOutcome, read_twice};
 use crate::record::{self, ALIGNMENT, Flaw, HEADER_SIZE, Header, SegmentId};
 
 /// Bytes read at once when searching for the next record.
@@ -138,7 +138,7 @@ impl<'a> Walk<'a> {
         let size = usize::try_from(header.end() - start).expect("a record fits in memory");
         let mut bytes = vec![0; size];
         Ok(match read_twice(self.file, &mut bytes, start)? {
-            Bytes::Read => {
+            ReadOutcome::Read => {
                 record::check_payload(header, &bytes).map_err(|flaw| Defect { flaw, is_unreadable: false })
             }
             other => Err(fault(other)),
@@ -153,9 +153,9 @@ impl<'a> Walk<'a> {
         while at + HEADER_SIZE as u64 <= self.end {
             let size = window.len().min(usize::try_from(self.end - at).unwrap_or(usize::MAX));
             let holes = match read_twice(self.file, &mut window[..size], at)? {
-                Bytes::Read => Vec::new(),
-                Bytes::Missing => break,
-                Bytes::Unreadable => self.read_sectors(&mut window[..size], at)?,
+                ReadOutcome::Read => Vec::new(),
+                ReadOutcome::Missing => break,
+                ReadOutcome::Unreadable => self.read_sectors(&mut window[..size], at)?,
             };
             met_unreadable |= !holes.is_empty();
             let is_clear = |start: usize| {
@@ -180,7 +180,7 @@ impl<'a> Walk<'a> {
         while start < window.len() {
             let rest = SECTOR_SIZE - (at + start as u64) % SECTOR_SIZE;
             let end = window.len().min(start + usize::try_from(rest).expect("at most a sector"));
-            if read_twice(self.file, &mut window[start..end], at + start as u64)? != Bytes::Read {
+            if read_twice(self.file, &mut window[start..end], at + start as u64)? != ReadOutcome::Read {
                 holes.push(start..end);
             }
             start = end;
@@ -206,9 +206,9 @@ impl Iterator for Walk<'_> {
     }
 }
 
-fn fault(read: Bytes) -> Defect {
+fn fault(read: ReadOutcome) -> Defect {
     match read {
-        Bytes::Unreadable => Defect { flaw: "it cannot be read", is_unreadable: true },
+        ReadOutcome::Unreadable => Defect { flaw: "it cannot be read", is_unreadable: true },
         _ => Defect { flaw: "the segment ends before it", is_unreadable: false },
     }
 }
@@ -217,7 +217,7 @@ fn fault(read: Bytes) -> Defect {
 fn read_header(file: &dyn File, segment_id: SegmentId, offset: u64) -> io::Result<Result<Header, Defect>> {
     let mut bytes = [0; HEADER_SIZE];
     Ok(match read_twice(file, &mut bytes, offset)? {
-        Bytes::Read => u32::try_from(offset)
+        ReadOutcome::Read => u32::try_from(offset)
             .map_err(|_| "no segment is this long")
             .and_then(|offset| Header::parse(&bytes, segment_id, offset))
             .map_err(|flaw| Defect { flaw, is_unreadable: false }),

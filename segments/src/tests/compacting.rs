@@ -8,8 +8,8 @@ use types::ErrorKind;
 
 use super::faulty::{EIO, EMFILE, Op};
 use super::*;
-use crate::emptying::Emptying;
-use crate::index::Known;
+use crate::compaction_state::CompactionJob;
+use crate::index::ShardState;
 use crate::segment;
 use crate::{Compacted, DiskCondition, DiskStore};
 
@@ -48,12 +48,12 @@ fn check(engine: &Engine, stored: &[u64], lost: &[u64], when: &str) {
     for n in 1..40 {
         let known = engine.shared.known(&key(n)).unwrap();
         match known {
-            Known::Stored(_) => assert_eq!(read(engine, n).unwrap(), payload(n), "{when}: {n}"),
-            Known::Lost(loss) => assert_eq!(loss.meta, meta(n), "{when}: {n}"),
+            ShardState::Stored(_) => assert_eq!(read(engine, n).unwrap(), payload(n), "{when}: {n}"),
+            ShardState::Lost(loss) => assert_eq!(loss.meta, meta(n), "{when}: {n}"),
             _ => {}
         }
-        assert_eq!(matches!(known, Known::Stored(_)), stored.contains(&n), "{when}: {n} is {known:?}");
-        assert_eq!(matches!(known, Known::Lost(_)), lost.contains(&n), "{when}: {n} is {known:?}");
+        assert_eq!(matches!(known, ShardState::Stored(_)), stored.contains(&n), "{when}: {n} is {known:?}");
+        assert_eq!(matches!(known, ShardState::Lost(_)), lost.contains(&n), "{when}: {n} is {known:?}");
     }
     check_usage(engine, when);
 }
@@ -176,7 +176,7 @@ fn damaged_records_are_lost_and_the_rest_is_moved() {
             seal::seal_all(&engine.shared);
         }
         delete(&mut engine, &[1]);
-        let Known::Stored(entry) = engine.shared.known(&key(4)).unwrap() else { panic!() };
+        let ShardState::Stored(entry) = engine.shared.known(&key(4)).unwrap() else { panic!() };
         disk.sim.flip_bit(&segment_path(1), u64::from(entry.offset) + at, 2);
         compact(&mut engine, 1).unwrap();
         assert_eq!(segments(&disk).len(), 1, "{at}, sealed: {is_sealed}");
@@ -200,9 +200,9 @@ fn concurrently_deleted_records_are_not_reported_missing() {
     let counted = tables.usage(1).unwrap().unwrap();
     delete(&mut engine, &[1]);
     let start = segment::SEGMENT_HEADER_SIZE;
-    let emptying = Emptying { tables, segment: 1, start, offset: start, others: vec![2] };
-    let portion = compact::portion(&engine.shared, emptying, counted, u64::MAX).unwrap();
-    assert!(portion.changes.is_empty(), "{portion:?}");
+    let job = CompactionJob { tables, segment: 1, start, offset: start, others: vec![2] };
+    let batch = compact::next_batch(&engine.shared, job, counted, u64::MAX).unwrap();
+    assert!(batch.changes.is_empty(), "{batch:?}");
     check_always(&disk, &kv, engine, &[2], &[]);
 }
 
@@ -246,7 +246,7 @@ fn a_lost_segment_is_detected_among_compacted_ones() {
 fn a_late_reader_must_repeat_its_lookup() {
     let (disk, _, mut engine) = filled(3);
     assert_eq!(engine.commit(&[put(4), put(5)]), [Ok(()), Ok(())]);
-    let Known::Stored(old) = engine.shared.known(&key(4)).unwrap() else { panic!() };
+    let ShardState::Stored(old) = engine.shared.known(&key(4)).unwrap() else { panic!() };
     delete(&mut engine, &[5]);
     compact(&mut engine, 1).unwrap();
     assert!(!segments(&disk).contains(&old.segment));

@@ -14,7 +14,7 @@ use types::{DiskId, DiskUuid, ErrorKind};
 use super::*;
 use crate::record::{self, Content, HEADER_SIZE, Header, Replaced, SegmentId};
 use crate::segment::walk::{Step, Walk};
-use crate::segment::{self, Ended, Opening, footer};
+use crate::segment::{self, SegmentEnd, SegmentHeader, footer};
 use crate::superblock::{self, Superblock};
 
 const UUID: DiskUuid = DiskUuid(*b"diskuuid-and-the");
@@ -84,7 +84,7 @@ fn records() -> Vec<(Header, Bytes)> {
 fn sealed() -> (SimDisk, Arc<dyn File>, u64) {
     let disk = SimDisk::new(1);
     disk.create_dir_all(&segment::directory(Path::new(ROOT))).unwrap();
-    let before = Some(Ended { segment: 2, end: 5000 });
+    let before = Some(SegmentEnd { segment: 2, end: 5000 });
     let file = segment::create(&disk, Path::new(ROOT), UUID, SEGMENT_ID.segment, before).unwrap();
     let mut headers = Vec::new();
     let mut end = 4096;
@@ -190,14 +190,14 @@ proptest! {
         let (disk, file, _) = sealed();
         let good = disk.read(&segment::path(Path::new(ROOT), 3)).unwrap();
         let mut start = damage.within(*good.first_chunk::<4096>().unwrap());
-        let before = Opening::Good(Some(Ended { segment: 2, end: 5000 }));
+        let before = SegmentHeader::Good(Some(SegmentEnd { segment: 2, end: 5000 }));
         file.write_at(&[&start], 0).unwrap();
-        let found = segment::opening(&*file, UUID, 3).unwrap();
-        prop_assert_eq!(found, if start[..44] == good[..44] { before } else { Opening::Other });
+        let found = segment::read_header(&*file, UUID, 3).unwrap();
+        prop_assert_eq!(found, if start[..44] == good[..44] { before } else { SegmentHeader::Invalid });
         reseal(&mut start, 0..40, 40);
         file.write_at(&[&start], 0).unwrap();
-        let found = segment::opening(&*file, UUID, 3).unwrap();
-        prop_assert!(found == Opening::Other || start[..32] == good[..32]);
+        let found = segment::read_header(&*file, UUID, 3).unwrap();
+        prop_assert!(found == SegmentHeader::Invalid || start[..32] == good[..32]);
     }
 
     #[test]

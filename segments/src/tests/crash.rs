@@ -14,7 +14,7 @@ const RESTARTS: u64 = 8;
 
 /// The states that a reader may observe for a key.
 #[derive(Clone, Copy, Debug, PartialEq)]
-enum Known {
+enum ShardState {
     Absent,
     Present,
     /// The last change was not acknowledged.
@@ -25,7 +25,7 @@ struct Run {
     random: Random,
     disk: FaultyDisk,
     kv: MemKv,
-    model: Vec<Known>,
+    model: Vec<ShardState>,
     rebuilt: bool,
 }
 
@@ -41,7 +41,7 @@ fn acknowledged_shards_survive_power_cuts_and_a_lost_index() {
 
 impl Run {
     fn new(seed: u64) -> Self {
-        let model = vec![Known::Absent; usize::try_from(KEYS).unwrap()];
+        let model = vec![ShardState::Absent; usize::try_from(KEYS).unwrap()];
         let (disk, kv) = (FaultyDisk::new(seed), MemKv::new(seed));
         Self { random: Random::seeded(seed), disk, kv, model, rebuilt: false }
     }
@@ -94,12 +94,12 @@ impl Run {
             let results = engine.commit(&changes);
             for ((n, is_put), result) in batch.into_iter().zip(results) {
                 let known = &mut self.model[usize::try_from(n).unwrap()];
-                let wanted = if is_put { Known::Present } else { Known::Absent };
+                let wanted = if is_put { ShardState::Present } else { ShardState::Absent };
                 *known = match result {
                     Ok(()) => wanted,
                     Err(error) => {
                         assert!(self.disk.is_cut(), "{error}");
-                        if *known == wanted { wanted } else { Known::Either }
+                        if *known == wanted { wanted } else { ShardState::Either }
                     }
                 };
             }
@@ -126,13 +126,13 @@ impl Run {
             let found = match read(engine, n) {
                 Ok(bytes) => {
                     assert_eq!(bytes, payload(n), "{when}: wrong bytes under key {n}");
-                    Known::Present
+                    ShardState::Present
                 }
-                Err(error) if error.kind() == ErrorKind::NotFound => Known::Absent,
+                Err(error) if error.kind() == ErrorKind::NotFound => ShardState::Absent,
                 Err(error) => panic!("{when}: key {n}: {error}"),
             };
             assert!(
-                *known == found || *known == Known::Either,
+                *known == found || *known == ShardState::Either,
                 "{when}: key {n} is {found:?}, not {known:?}"
             );
             // A disk that failed while opening may expose data that is not durable.

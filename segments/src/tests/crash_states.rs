@@ -10,7 +10,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use env::{Choices, Random};
 
 use super::*;
-use crate::index::Known;
+use crate::index::ShardState;
 
 const KEYS: u64 = 8;
 const STEPS: u64 = 12;
@@ -181,8 +181,8 @@ impl Crashed {
     }
 
     /// Opens one disk state with several index states.
-    fn check(&self, chance: &Random, seen: &mut BTreeSet<u64>, when: &str) {
-        let disk = self.disk.sim.after_crash(chance);
+    fn check(&self, crash_random: &Random, seen: &mut BTreeSet<u64>, when: &str) {
+        let disk = self.disk.sim.after_crash(crash_random);
         let mut hasher = DefaultHasher::new();
         disk.image().hash(&mut hasher);
         let image = hasher.finish();
@@ -211,17 +211,17 @@ impl Crashed {
         let (mut records, mut lost) = (0, 0);
         for (n, allowed) in (0..KEYS).zip(&self.allowed) {
             let found = match tables.known(&key(n)).unwrap() {
-                Known::Stored(_) => {
+                ShardState::Stored(_) => {
                     assert_eq!(read(engine, n).unwrap(), payload(n), "{when}: wrong bytes under key {n}");
                     records += 1;
                     PRESENT
                 }
-                Known::Lost(_) => {
+                ShardState::Lost(_) => {
                     lost += 1;
                     LOST
                 }
-                Known::Absent => ABSENT,
-                Known::Unknown => panic!("{when}: the index does not know key {n}"),
+                ShardState::Absent => ABSENT,
+                ShardState::Unknown => panic!("{when}: the index does not know key {n}"),
             };
             assert!(found & allowed != 0, "{when}: key {n} is {found}, not {allowed}");
         }

@@ -225,7 +225,7 @@ fn a_misdirected_write_is_not_taken_for_the_record_it_hit() {
     file.read_exact_at(&mut record, b.offset.into()).unwrap();
     file.write_at(&[&record], a.offset.into()).unwrap();
     let error = read(&engine, 1).unwrap_err();
-    assert!(error.kind() == ErrorKind::Corrupt && error.message().contains("another place"), "{error}");
+    assert!(error.kind() == ErrorKind::Corrupt && error.message().contains("another location"), "{error}");
 }
 
 #[test]
@@ -306,6 +306,6 @@ fn the_index_is_rebuilt_from_footers_even_if_one_is_damaged() {
         }
         // The next segment records where these records end, so later bytes do not count as damage.
         assert_eq!(engine.shared.status().damage.quarantined, 0);
-        assert_eq!(engine.active.number, number + 1, "one that is empty is not left behind");
+        assert_eq!(engine.active.number, number + 1, "an empty segment is reused");
     }
 }

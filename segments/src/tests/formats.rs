@@ -13,7 +13,7 @@ use super::*;
 use crate::index::{Damage, Entry, IndexChange, Loss, Tables, Totals};
 use crate::progress::ScrubProgress;
 use crate::record::{self, Content, HEADER_SIZE, Header, Replaced, SegmentId};
-use crate::segment::{self, Ended, Opening, footer};
+use crate::segment::{self, SegmentEnd, SegmentHeader, footer};
 use crate::superblock::Superblock;
 
 const SEGMENT_ID: SegmentId = SegmentId { disk: *b"diskuuid", segment: 0x0a0b };
@@ -221,7 +221,7 @@ fn a_sealed_segment() {
     let root = Path::new("/disk");
     disk.create_dir_all(&segment::directory(root)).unwrap();
     let uuid = DiskUuid(*b"diskuuid-and-the");
-    let before = Some(Ended { segment: SEGMENT_ID.segment - 1, end: 0x0102_0304 });
+    let before = Some(SegmentEnd { segment: SEGMENT_ID.segment - 1, end: 0x0102_0304 });
     let file = segment::create(&disk, root, uuid, SEGMENT_ID.segment, before).unwrap();
     let content = Content::Shard(meta(1));
     let header = Header { offset: 4096, batch_offset: 4096, ..header(content, b"payload") };
@@ -240,8 +240,8 @@ fn a_sealed_segment() {
         .assert_eq(&hex(&bytes[end + HEADER_SIZE..]));
     let found = footer::read(&*file, SEGMENT_ID).unwrap().unwrap();
     assert_eq!((found.start, found.headers), (header.end(), vec![header]));
-    assert_eq!(segment::opening(&*file, uuid, SEGMENT_ID.segment).unwrap(), Opening::Good(before));
-    assert_eq!(segment::opening(&*file, uuid, 1).unwrap(), Opening::Other);
+    assert_eq!(segment::read_header(&*file, uuid, SEGMENT_ID.segment).unwrap(), SegmentHeader::Good(before));
+    assert_eq!(segment::read_header(&*file, uuid, 1).unwrap(), SegmentHeader::Invalid);
 }
 
 #[test]

@@ -8,7 +8,7 @@ use types::ErrorKind;
 
 use super::*;
 use crate::DiskStore;
-use crate::index::Known;
+use crate::index::ShardState;
 
 fn filled() -> (FaultyDisk, MemKv, Engine) {
     let (disk, kv) = (FaultyDisk::new(1), MemKv::new(1));
@@ -25,23 +25,23 @@ fn filled() -> (FaultyDisk, MemKv, Engine) {
 }
 
 #[track_caller]
-fn check_all(engine: &Engine, absent: &[u64], lost: &[u64], count_of: u64) {
+fn check_all(engine: &Engine, absent: &[u64], lost: &[u64], key_count: u64) {
     let tables = engine.shared.index.tables();
     let mut sizes = 0;
-    for n in 1..count_of {
+    for n in 1..key_count {
         let known = tables.known(&key(n)).unwrap();
         match known {
-            Known::Stored(_) => {
+            ShardState::Stored(_) => {
                 assert_eq!(read(engine, n).unwrap(), payload(n));
                 sizes += payload(n).len() as u64;
             }
-            Known::Lost(found) => assert!(found.meta == meta(n) && lost.contains(&n), "{n} is lost"),
-            Known::Absent => assert!(absent.contains(&n), "{n} is absent"),
-            Known::Unknown => panic!("{n} is not known"),
+            ShardState::Lost(found) => assert!(found.meta == meta(n) && lost.contains(&n), "{n} is lost"),
+            ShardState::Absent => assert!(absent.contains(&n), "{n} is absent"),
+            ShardState::Unknown => panic!("{n} is not known"),
         }
     }
     let status = engine.shared.status().clone();
-    let records = count_of - 1 - (absent.len() + lost.len()) as u64;
+    let records = key_count - 1 - (absent.len() + lost.len()) as u64;
     assert_eq!((status.totals.records, status.totals.bytes), (records, sizes));
     assert_eq!(status.damage.lost, lost.len() as u64);
     assert_eq!(count(engine), records);
@@ -155,12 +155,12 @@ async fn an_index_that_rots_is_rebuilt() {
     let store = store(&disk, &kv);
     kv::Kv::flush(&kv).unwrap();
     assert!(kv.rot(100) > 10);
-    let mut met = 0;
+    let mut unavailable = 0;
     for n in [1, 2, 6, 7, 8, 9, 10] {
-        met += u64::from(get(&store, n, true).await == Err(ErrorKind::Unavailable));
+        unavailable += u64::from(get(&store, n, true).await == Err(ErrorKind::Unavailable));
         store.settled().await;
     }
-    assert!(met > 0);
+    assert!(unavailable > 0);
     for n in (1..20).filter(|n| ![3, 4, 5].contains(n)) {
         assert_eq!(get(&store, n, true).await, Ok(payload(n)), "{n}");
     }
@@ -189,7 +189,10 @@ async fn a_possibly_incomplete_index_is_in_doubt() {
         assert_eq!(doubt.is_some(), want);
         if let Some(doubt) = doubt {
             drop(store);
-            assert!(self::store(&disk, kv).doubt().await.unwrap().is_some(), "not by a restart");
+            assert!(
+                self::store(&disk, kv).doubt().await.unwrap().is_some(),
+                "a restart does not clear the doubt"
+            );
             let store = self::store(&disk, kv);
             store.trust(doubt).await.unwrap();
             assert!(store.doubt().await.unwrap().is_none());

@@ -202,7 +202,7 @@ async fn a_failed_sync_is_final() {
     assert_eq!(kind(store.delete(key(1)).await), ErrorKind::Unavailable);
     assert_eq!(kind(get(&store, 2).await), ErrorKind::NotFound);
     for _ in 0..2 {
-        assert_eq!(get(&store, 1).await.unwrap(), payload(1), "reading goes on");
+        assert_eq!(get(&store, 1).await.unwrap(), payload(1), "reads still work");
         assert!(matches!(store.stats().unwrap().state, DiskCondition::ReadOnly(_)));
     }
     drop(store);

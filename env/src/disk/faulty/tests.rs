@@ -41,7 +41,7 @@ fn disk(dir: &Path) -> (FaultyDisk, Arc<dyn File>, Arc<dyn File>) {
     (disk, bad, good)
 }
 
-fn say(dir: &Path, rules: &str) {
+fn set_rules(dir: &Path, rules: &str) {
     let text = rules.replace("DIR", dir.to_str().unwrap());
     RealDisk.write_atomic(&dir.join("rules"), text.as_bytes()).unwrap();
 }
@@ -57,24 +57,24 @@ fn faults_affect_only_their_target() {
     let dir = temp_dir();
     let dir = dir.path();
     let (disk, bad, good) = disk(dir);
-    say(dir, "DIR/bad read EIO");
+    set_rules(dir, "DIR/bad read EIO");
     assert_eq!((read(&bad), read(&good).is_ok()), (Err(libc::EIO), true));
     bad.write_at(&[b"x"], 0).unwrap();
-    say(dir, "DIR/bad write ENOSPC\nDIR/bad sync EIO");
+    set_rules(dir, "DIR/bad write ENOSPC\nDIR/bad sync EIO");
     assert_eq!(read(&bad).unwrap(), b"x123456789");
     assert_eq!(bad.write_at(&[b"x"], 0).unwrap_err().raw_os_error(), Some(libc::ENOSPC));
     assert_eq!(bad.sync_data().unwrap_err().raw_os_error(), Some(libc::EIO));
     good.sync_data().unwrap();
-    say(dir, "DIR/bad read flip");
+    set_rules(dir, "DIR/bad read flip");
     assert_eq!(read(&bad).unwrap(), b"x1234%6789");
     assert_eq!(read(&good).unwrap(), b"0123456789");
-    say(dir, "DIR/bad any full");
+    set_rules(dir, "DIR/bad any full");
     assert_eq!(disk.space(&dir.join("bad")).unwrap().free, 0);
     assert_ne!(disk.space(&dir.join("badly")).unwrap().free, 0);
     assert!(bad.write_at(&[b"x"], 0).is_err() && read(&bad).is_ok());
-    say(dir, "DIR/bad open EMFILE");
+    set_rules(dir, "DIR/bad open EMFILE");
     assert_eq!(disk.open(&dir.join("bad/f"), OpenMode::Read).unwrap_err().raw_os_error(), Some(libc::EMFILE));
-    say(dir, "rubbish");
+    set_rules(dir, "rubbish");
     assert!(disk.open(&dir.join("bad/f"), OpenMode::Read).is_err(), "the previous rules stay in force");
     RealDisk.remove_file(&dir.join("rules")).unwrap();
     assert!(disk.open(&dir.join("bad/f"), OpenMode::Read).is_ok());
@@ -84,9 +84,9 @@ fn faults_affect_only_their_target() {
 fn operations_hang_until_the_rule_is_removed() {
     let dir = temp_dir();
     let (_, bad, good) = disk(dir.path());
-    say(dir.path(), "DIR/bad read hang");
+    set_rules(dir.path(), "DIR/bad read hang");
     let reader = std::thread::spawn(move || read(&bad));
     assert!(read(&good).is_ok());
-    say(dir.path(), "");
+    set_rules(dir.path(), "");
     assert_eq!(reader.join().unwrap().unwrap(), b"0123456789");
 }

@@ -50,20 +50,20 @@ pub(super) fn set_attributes(path: &Path, mode: Option<u16>, modified: Option<Na
     if let Some(mode) = mode {
         // A path-only handle needs no read permission and does not follow a substituted symlink.
         let flags = libc::O_PATH | libc::O_NOFOLLOW;
-        let named = fs::OpenOptions::new().read(true).custom_flags(flags).open(path)?;
-        if !named.metadata()?.is_symlink() {
-            let handle = c_path(Path::new(&format!("/proc/self/fd/{}", named.as_raw_fd())))?;
+        let path_handle = fs::OpenOptions::new().read(true).custom_flags(flags).open(path)?;
+        if !path_handle.metadata()?.is_symlink() {
+            let handle = c_path(Path::new(&format!("/proc/self/fd/{}", path_handle.as_raw_fd())))?;
             // SAFETY: the path is a valid C string.
             check(unsafe { libc::chmod(handle.as_ptr(), libc::mode_t::from(mode)) })?;
         }
     }
     if let Some(Nanos(modified)) = modified {
-        let now = libc::timespec { tv_sec: 0, tv_nsec: libc::UTIME_OMIT };
-        let then = libc::timespec {
+        let access_time = libc::timespec { tv_sec: 0, tv_nsec: libc::UTIME_OMIT };
+        let modify_time = libc::timespec {
             tv_sec: modified.div_euclid(NANOS_PER_SECOND),
             tv_nsec: modified.rem_euclid(NANOS_PER_SECOND),
         };
-        let (path, times) = (c_path(path)?, [now, then]);
+        let (path, times) = (c_path(path)?, [access_time, modify_time]);
         // SAFETY: the path is a valid C string, and there are two times.
         check(unsafe {
             libc::utimensat(libc::AT_FDCWD, path.as_ptr(), times.as_ptr(), libc::AT_SYMLINK_NOFOLLOW)
@@ -76,7 +76,7 @@ pub(super) fn set_attributes(path: &Path, mode: Option<u16>, modified: Option<Na
 pub(super) fn xattrs(path: &Path) -> io::Result<Vec<(OsString, Vec<u8>)>> {
     let path = c_path(path)?;
     // SAFETY: the kernel writes at most `size` bytes, and nothing when that is 0.
-    let names = fill(|buffer, size| unsafe { libc::llistxattr(path.as_ptr(), buffer.cast(), size) });
+    let names = read_sized(|buffer, size| unsafe { libc::llistxattr(path.as_ptr(), buffer.cast(), size) });
     let names = match names {
         Err(e) if e.raw_os_error() == Some(libc::ENOTSUP) => return Ok(Vec::new()),
         names => names?,
@@ -88,7 +88,7 @@ pub(super) fn xattrs(path: &Path) -> io::Result<Vec<(OsString, Vec<u8>)>> {
     {
         let name = CStr::from_bytes_with_nul(name).map_err(io::Error::other)?;
         // SAFETY: as above.
-        let value = fill(|buffer, size| unsafe {
+        let value = read_sized(|buffer, size| unsafe {
             libc::lgetxattr(path.as_ptr(), name.as_ptr(), buffer.cast(), size)
         });
         match value {
@@ -109,11 +109,12 @@ pub(super) fn set_xattr(path: &Path, name: &OsStr, value: &[u8]) -> io::Result<(
 }
 
 /// Queries the size, then the data, retrying if it grew in between.
-fn fill(ask: impl Fn(*mut u8, usize) -> isize) -> io::Result<Vec<u8>> {
+fn read_sized(syscall: impl Fn(*mut u8, usize) -> isize) -> io::Result<Vec<u8>> {
     loop {
-        let size = usize::try_from(ask(std::ptr::null_mut(), 0)).map_err(|_| io::Error::last_os_error())?;
+        let size =
+            usize::try_from(syscall(std::ptr::null_mut(), 0)).map_err(|_| io::Error::last_os_error())?;
         let mut bytes = vec![0; size];
-        match usize::try_from(ask(bytes.as_mut_ptr(), size)) {
+        match usize::try_from(syscall(bytes.as_mut_ptr(), size)) {
             Ok(filled) => {
                 bytes.truncate(filled);
                 return Ok(bytes);
@@ -130,6 +131,6 @@ fn c_path(path: &Path) -> io::Result<CString> {
     Ok(CString::new(path.as_os_str().as_bytes())?)
 }
 
-fn check(answer: libc::c_int) -> io::Result<()> {
-    if answer == 0 { Ok(()) } else { Err(io::Error::last_os_error()) }
+fn check(code: libc::c_int) -> io::Result<()> {
+    if code == 0 { Ok(()) } else { Err(io::Error::last_os_error()) }
 }

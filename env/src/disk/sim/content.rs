@@ -240,7 +240,7 @@ impl Change {
     fn apply(&self, bytes: &mut Vec<u8>) {
         match self {
             Change::Write(offset, part) => {
-                let start = usize::try_from(*offset).expect("a file of a simulation fits in memory");
+                let start = usize::try_from(*offset).expect("a simulated file fits in memory");
                 let end = start + part.len();
                 if bytes.len() < end {
                     bytes.resize(end, 0);

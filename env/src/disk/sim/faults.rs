@@ -170,13 +170,13 @@ impl DiskCounts {
 
 /// Executes the fault plan.
 #[derive(Debug)]
-pub struct Dice {
+pub struct FaultInjector {
     pub plan: DiskFaults,
     pub counts: DiskCounts,
     pub random: Random,
 }
 
-impl Dice {
+impl FaultInjector {
     pub fn new(seed: u64) -> Self {
         let (plan, counts) = (DiskFaults::default(), DiskCounts::default());
         Self { plan, counts, random: Random::seeded(seed) }

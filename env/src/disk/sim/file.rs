@@ -45,13 +45,15 @@ impl SimFile {
             return Err(io::Error::from_raw_os_error(libc::EBADF));
         }
         let path = state.path(self.inode);
-        state.dice.check(DiskFault::WriteError, &path)?;
+        state.injector.check(DiskFault::WriteError, &path)?;
         Ok(state)
     }
 
     fn misdirect(&self, state: &mut State, bytes: &[u8], offset: u64) {
         let end = offset + bytes.len() as u64;
-        if let Some((other, at)) = state.elsewhere(self.inode, offset, |content| content.durable_len()) {
+        if let Some((other, at)) =
+            state.misdirected_target(self.inode, offset, |content| content.durable_len())
+        {
             state.tree.edit(other, |body| body.content.overwrite(at, bytes));
         }
         state.tree.edit(self.inode, |body| body.content.write_elsewhere(end));
@@ -66,16 +68,16 @@ impl File for SimFile {
     fn read_at(&self, bytes: &mut [u8], offset: u64) -> io::Result<usize> {
         let mut state = self.lock()?;
         let path = state.path(self.inode);
-        state.dice.check(DiskFault::ReadError, &path)?;
+        state.injector.check(DiskFault::ReadError, &path)?;
         let mut count = bytes.len();
-        if count > 1 && state.dice.strikes(DiskFault::ShortRead, &path) {
-            count = 1 + state.dice.random.below(count as u64 - 1) as usize;
+        if count > 1 && state.injector.strikes(DiskFault::ShortRead, &path) {
+            count = 1 + state.injector.random.below(count as u64 - 1) as usize;
         }
         let body = state.tree.file(self.inode).expect("an open file exists");
         let count = body.content.read(&mut bytes[..count], offset);
         if count > 0
-            && state.dice.strikes(DiskFault::MisdirectedRead, &path)
-            && let Some((other, at)) = state.elsewhere(self.inode, offset, |content| content.len())
+            && state.injector.strikes(DiskFault::MisdirectedRead, &path)
+            && let Some((other, at)) = state.misdirected_target(self.inode, offset, |content| content.len())
         {
             let body = state.tree.file(other).expect("was just found");
             body.content.read(&mut bytes[..count], at);
@@ -91,8 +93,8 @@ impl File for SimFile {
             return Ok(());
         }
         let mut result = Ok(());
-        if state.dice.strikes(DiskFault::ShortWrite, &path) {
-            bytes.truncate(state.dice.random.below(bytes.len() as u64) as usize);
+        if state.injector.strikes(DiskFault::ShortWrite, &path) {
+            bytes.truncate(state.injector.random.below(bytes.len() as u64) as usize);
             result = Err(io_error());
         }
         if let Err(end) = state.check_space(self.inode, offset.saturating_add(bytes.len() as u64)) {
@@ -102,9 +104,9 @@ impl File for SimFile {
         if bytes.is_empty() {
             return result;
         }
-        if state.dice.strikes(DiskFault::LostWrite, &path) {
+        if state.injector.strikes(DiskFault::LostWrite, &path) {
             state.tree.edit(self.inode, |body| body.content.write_lost(offset, bytes));
-        } else if state.dice.strikes(DiskFault::MisdirectedWrite, &path) {
+        } else if state.injector.strikes(DiskFault::MisdirectedWrite, &path) {
             self.misdirect(&mut state, &bytes, offset);
         } else {
             state.tree.edit(self.inode, |body| body.content.write(offset, bytes));
@@ -115,8 +117,8 @@ impl File for SimFile {
     fn sync_data(&self) -> io::Result<()> {
         let mut state = self.lock()?;
         let path = state.path(self.inode);
-        let random = state.dice.random.clone();
-        let result = state.dice.check(DiskFault::SyncError, &path);
+        let random = state.injector.random.clone();
+        let result = state.injector.check(DiskFault::SyncError, &path);
         state.tree.edit(self.inode, |body| match result {
             Ok(()) => body.content.sync(),
             Err(_) => body.content.sync_failed(&random),

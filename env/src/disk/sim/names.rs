@@ -84,7 +84,7 @@ impl Links {
 
     /// True when `dir` is `inode` or below it.
     pub fn is_below(&self, dir: InodeNumber, inode: InodeNumber) -> bool {
-        !self.current.leads_to(dir, Some(inode))
+        !self.current.is_reachable(dir, Some(inode))
     }
 
     /// Links or moves `inode`. Returns the inode that it replaces.
@@ -107,17 +107,17 @@ impl Links {
     pub fn sync(&mut self, dir: InodeNumber) {
         let mut dirs = BTreeSet::from([dir]);
         // Directories that must survive because a durable entry was moved into them.
-        let mut homes = BTreeSet::new();
+        let mut required_dirs = BTreeSet::new();
         let mut covered = Vec::new();
         for change in self.pending.iter().rev() {
-            let makes_home = homes.contains(&change.inode);
-            let covers = makes_home || change.dirs.iter().any(|dir| dirs.contains(dir));
+            let is_required = required_dirs.contains(&change.inode);
+            let covers = is_required || change.dirs.iter().any(|dir| dirs.contains(dir));
             covered.push(covers);
             if covers {
                 dirs.extend(&change.dirs);
-                let is_move = makes_home || change.is_rename;
+                let is_move = is_required || change.is_rename;
                 let targets = change.target.iter().filter(|_| is_move);
-                homes.extend(targets.flat_map(|(dir, _)| self.durable.at_and_above(*dir)));
+                required_dirs.extend(targets.flat_map(|(dir, _)| self.durable.self_and_ancestors(*dir)));
             }
         }
         let pending = std::mem::take(&mut self.pending).into_iter().zip(covered.into_iter().rev());
@@ -183,11 +183,11 @@ impl Names {
             Some(other) => change.replaced == Some(*other) && is_empty(*other),
             None => true,
         };
-        is_free && self.leads_to(target.0, Some(change.inode))
+        is_free && self.is_reachable(target.0, Some(change.inode))
     }
 
     /// Whether `dir` is reachable from the root without passing through `without`.
-    fn leads_to(&self, dir: InodeNumber, without: Option<InodeNumber>) -> bool {
+    fn is_reachable(&self, dir: InodeNumber, without: Option<InodeNumber>) -> bool {
         let mut at = dir;
         while at != ROOT {
             if Some(at) == without {
@@ -200,15 +200,15 @@ impl Names {
     }
 
     /// `dir` and its linked ancestors.
-    fn at_and_above(&self, dir: InodeNumber) -> impl Iterator<Item = InodeNumber> {
+    fn self_and_ancestors(&self, dir: InodeNumber) -> impl Iterator<Item = InodeNumber> {
         std::iter::successors(Some(dir), |at| self.locations.get(at).map(|(parent, _)| *parent))
     }
 
     /// Drops the contents of unreachable directories.
     fn forget_unreachable(&mut self) {
-        let lost = self.locations.keys().copied().filter(|inode| !self.leads_to(*inode, None));
+        let lost = self.locations.keys().copied().filter(|inode| !self.is_reachable(*inode, None));
         for inode in lost.collect::<Vec<_>>() {
-            let location = self.locations.remove(&inode).expect("these are keys");
+            let location = self.locations.remove(&inode).expect("the inode is a key of this map");
             self.children.remove(&location);
         }
     }

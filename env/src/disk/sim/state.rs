@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use types::{Millis, Nanos};
 
 use super::content::{Content, Losses};
-use super::faults::{Dice, DiskFault, FaultRule, When, is_below};
+use super::faults::{DiskFault, FaultInjector, FaultRule, When, is_below};
 use super::names::InodeNumber;
 use super::tree::Tree;
 use crate::Random;
@@ -19,31 +19,32 @@ const SECTOR_SIZE: u64 = 512;
 #[derive(Debug)]
 pub struct State {
     pub tree: Tree,
-    pub dice: Dice,
+    pub injector: FaultInjector,
     /// The process incarnation. Handles from earlier ones are stale.
-    pub life: u64,
+    pub incarnation: u64,
     /// Advances on each restart or crash. Files opened in earlier epochs are stale.
     pub epoch: u64,
 }
 
 impl State {
     pub fn new(seed: u64) -> Self {
-        Self { tree: Tree::new(), dice: Dice::new(seed), life: 0, epoch: 0 }
+        Self { tree: Tree::new(), injector: FaultInjector::new(seed), incarnation: 0, epoch: 0 }
     }
 
-    /// The state after a power loss with outcomes drawn from `chance`.
-    pub fn after_crash(&self, chance: &Random) -> Self {
-        let dice = Dice { random: chance.clone(), ..Dice::new(0) };
-        let mut state = Self { tree: self.tree.clone(), dice, life: self.life, epoch: self.epoch };
+    /// The state after a power loss with outcomes drawn from `crash_random`.
+    pub fn after_crash(&self, crash_random: &Random) -> Self {
+        let injector = FaultInjector { random: crash_random.clone(), ..FaultInjector::new(0) };
+        let mut state =
+            Self { tree: self.tree.clone(), injector, incarnation: self.incarnation, epoch: self.epoch };
         state.crash();
-        state.dice = Dice::new(0);
+        state.injector = FaultInjector::new(0);
         state
     }
 
     /// Power loss.
     pub fn crash(&mut self) {
-        let (lost_names, Losses { lost, torn }) = self.tree.crash(&self.dice.random);
-        let counts = &mut self.dice.counts;
+        let (lost_names, Losses { lost, torn }) = self.tree.crash(&self.injector.random);
+        let counts = &mut self.injector.counts;
         counts.crashes += 1;
         counts.crash_lost_names += lost_names;
         counts.crash_lost_changes += lost;
@@ -52,41 +53,42 @@ impl State {
     }
 
     /// Starts a new process incarnation, keeping the data and invalidating all handles.
-    pub fn start_life(&mut self) -> u64 {
+    pub fn start_incarnation(&mut self) -> u64 {
         self.tree.close_all();
         self.epoch += 1;
-        self.life += 1;
-        self.life
+        self.incarnation += 1;
+        self.incarnation
     }
 
     /// The error for a stale handle.
     pub fn stale(&mut self) -> io::Error {
-        self.dice.counts.stale += 1;
+        self.injector.counts.stale += 1;
         io::Error::from_raw_os_error(libc::ESTALE)
     }
 
     /// Adds a rule for one path.
     pub fn always(&mut self, prefix: &Path, fault: DiskFault) {
-        self.dice.plan.rules.push(FaultRule { prefix: prefix.to_owned(), fault, when: When::Always });
+        self.injector.plan.rules.push(FaultRule { prefix: prefix.to_owned(), fault, when: When::Always });
     }
 
     /// An inode's metadata.
     pub fn describe(&self, inode: InodeNumber) -> Metadata {
-        let (content, facts) = (self.tree.file(inode).map(|body| &body.content), self.tree.facts(inode));
+        let (content, attributes) =
+            (self.tree.file(inode).map(|body| &body.content), self.tree.attributes(inode));
         let changes = content.map_or(0, |content| content.changes());
-        let kind = match (content, &facts.link) {
+        let kind = match (content, &attributes.link) {
             (None, _) => FileKind::Dir,
             (Some(_), Some(_)) => FileKind::Symlink,
-            (Some(_), None) => facts.special.unwrap_or(FileKind::File),
+            (Some(_), None) => attributes.special.unwrap_or(FileKind::File),
         };
         // There is no clock, so the change count serves as the time unless one was set since.
         let counted = Nanos::from(Millis(changes));
-        let set = facts.modified.filter(|(_, after)| *after == changes);
+        let set = attributes.modified.filter(|(_, after)| *after == changes);
         Metadata {
             kind,
             size: content.map_or(0, |content| content.len()),
             modified: set.map_or(counted, |(time, _)| time),
-            mode: facts.mode,
+            mode: attributes.mode,
             stamp: (changes, inode.0),
             device: 0,
             links: 1,
@@ -96,28 +98,28 @@ impl State {
 
     /// The path that rules are compared with.
     pub fn path(&self, inode: InodeNumber) -> PathBuf {
-        if self.dice.plan.rules.is_empty() { PathBuf::new() } else { self.tree.path(inode) }
+        if self.injector.plan.rules.is_empty() { PathBuf::new() } else { self.tree.path(inode) }
     }
 
     /// Whether `inode` may grow to `end` bytes; `Err` is the end that fits.
     pub fn check_space(&mut self, inode: InodeNumber, end: u64) -> Result<(), u64> {
-        let free = self.dice.plan.capacity.saturating_sub(self.tree.used());
+        let free = self.injector.plan.capacity.saturating_sub(self.tree.used());
         let taken = self.tree.file(inode).map_or(0, |body| body.content.footprint());
         if end <= taken + free {
             return Ok(());
         }
-        self.dice.counts.full += 1;
+        self.injector.counts.full += 1;
         Err(taken + free)
     }
 
     /// Where a misdirected access to `inode` at `offset` lands; `None` if there is no such place.
-    pub fn elsewhere(
+    pub fn misdirected_target(
         &self,
         inode: InodeNumber,
         offset: u64,
         len: fn(&Content) -> u64,
     ) -> Option<(InodeNumber, u64)> {
-        let random = &self.dice.random;
+        let random = &self.injector.random;
         let siblings = self.tree.siblings(inode);
         let other = siblings[random.below(siblings.len() as u64) as usize];
         let sectors = len(&self.tree.file(other)?.content).div_ceil(SECTOR_SIZE);
@@ -138,7 +140,7 @@ impl State {
             return 0;
         }
         for _ in 0..count {
-            let (mut at, bit) = (self.dice.random.below(total), self.dice.random.below(8) as u8);
+            let (mut at, bit) = (self.injector.random.below(total), self.injector.random.below(8) as u8);
             for (inode, size) in &sizes {
                 if at < *size {
                     self.tree.edit(*inode, |body| body.content.flip_bit(at, bit));
@@ -147,7 +149,7 @@ impl State {
                 at -= size;
             }
         }
-        self.dice.counts.rotten_bits += count;
+        self.injector.counts.rotten_bits += count;
         count
     }
 }

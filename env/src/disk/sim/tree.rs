@@ -22,7 +22,7 @@ pub struct Tree {
     files: BTreeMap<InodeNumber, Body>,
     dirs: BTreeSet<InodeNumber>,
     /// Inode attributes, which survive crashes.
-    facts: BTreeMap<InodeNumber, Facts>,
+    attributes: BTreeMap<InodeNumber, InodeAttributes>,
     /// Bytes of all files that have a name or are open.
     used: u64,
     inode_next: u64,
@@ -30,7 +30,7 @@ pub struct Tree {
 
 /// An inode's attributes.
 #[derive(Clone, Debug, Default)]
-pub struct Facts {
+pub struct InodeAttributes {
     pub mode: Option<u16>,
     /// An explicitly set time, and the change count for which it is valid.
     pub modified: Option<(Nanos, u64)>,
@@ -54,8 +54,8 @@ impl Tree {
     /// An empty root.
     pub fn new() -> Self {
         let dirs = BTreeSet::from([ROOT]);
-        let (files, facts) = (BTreeMap::new(), BTreeMap::new());
-        Self { links: Links::default(), files, dirs, facts, used: 0, inode_next: ROOT.0 + 1 }
+        let (files, attributes) = (BTreeMap::new(), BTreeMap::new());
+        Self { links: Links::default(), files, dirs, attributes, used: 0, inode_next: ROOT.0 + 1 }
     }
 
     /// Bytes of all files that have a name or are open.
@@ -114,13 +114,13 @@ impl Tree {
     }
 
     /// An inode's attributes.
-    pub fn facts(&self, inode: InodeNumber) -> Facts {
-        self.facts.get(&inode).cloned().unwrap_or_default()
+    pub fn attributes(&self, inode: InodeNumber) -> InodeAttributes {
+        self.attributes.get(&inode).cloned().unwrap_or_default()
     }
 
     /// Mutable access to an inode's attributes.
-    pub fn facts_mut(&mut self, inode: InodeNumber) -> &mut Facts {
-        self.facts.entry(inode).or_default()
+    pub fn attributes_mut(&mut self, inode: InodeNumber) -> &mut InodeAttributes {
+        self.attributes.entry(inode).or_default()
     }
 
     /// Names in the directory at `path`, sorted.
@@ -314,7 +314,7 @@ impl Tree {
         self.files.values_mut().for_each(|body| body.content.drop_cache());
     }
 
-    /// The directory above `path`, and its name there.
+    /// The parent directory of `path`, and its file name.
     fn parent(&self, path: &Path) -> io::Result<(InodeNumber, OsString)> {
         let name = path.file_name().ok_or(io::ErrorKind::InvalidInput)?;
         Ok((self.find_dir(path.parent().unwrap_or(Path::new("/")))?, name.to_owned()))
@@ -348,7 +348,7 @@ impl Tree {
             if inode != ROOT && !is_open && !self.links.remembers(inode) {
                 self.files.remove(&inode);
                 self.dirs.remove(&inode);
-                self.facts.remove(&inode);
+                self.attributes.remove(&inode);
             }
         }
     }

@@ -10,7 +10,7 @@ use types::Millis;
 use types::limits::DAY_MS;
 
 use crate::limits::{ACCESS_LOG_OBJECT_SIZE, ACCESS_LOG_SIZE_MAX};
-use crate::s3::answer;
+use crate::s3::convert;
 use crate::s3::rules::Rules;
 
 /// The log buffer. Clones share state.
@@ -52,14 +52,14 @@ impl Logs {
         let format = logging.target_object_key_format.as_ref();
         let parts = format.and_then(|format| format.partitioned_prefix.as_ref());
         let date = parts.and_then(|parts| parts.partition_date_source.as_ref());
-        let is_of_events = date.is_some_and(|date| date.as_str() == PartitionDateSource::EVENT_TIME);
+        let uses_event_time = date.is_some_and(|date| date.as_str() == PartitionDateSource::EVENT_TIME);
         self.put(
             BatchKey {
                 source: rules.name.clone(),
                 target: logging.target_bucket.clone(),
                 prefix: logging.target_prefix.clone(),
                 is_partitioned: parts.is_some(),
-                day: is_of_events.then_some(at.0 / DAY_MS),
+                day: uses_event_time.then_some(at.0 / DAY_MS),
             },
             lines,
         );
@@ -97,7 +97,7 @@ impl Logs {
 impl BatchKey {
     /// The key for a log object written at `now`.
     pub fn key(&self, account: &str, region: &str, now: Millis, unique: u64) -> String {
-        let date = answer::date(self.day.map_or(now, |day| Millis(day * DAY_MS)));
+        let date = convert::date(self.day.map_or(now, |day| Millis(day * DAY_MS)));
         let (year, month, day) = (date.year(), date.month() as u8, date.day());
         let (hour, minute, second) = date.to_hms();
         let Self { prefix, source, .. } = self;

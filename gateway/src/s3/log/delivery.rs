@@ -11,14 +11,14 @@ use tracing::warn;
 
 use super::buffer::BatchKey;
 use super::target;
-use crate::people::with_bucket;
 use crate::s3::app_state::{AppState, bucket_name};
 use crate::s3::body::{self, Incoming};
-use crate::s3::error::refused;
-use crate::s3::{answer, encryption, retention};
+use crate::s3::error::to_s3_error;
+use crate::s3::{convert, encryption, retention};
+use crate::session_cache::with_bucket;
 
 /// Flushes the buffer periodically.
-pub async fn keep(app: AppState, period: Duration) {
+pub async fn run_delivery(app: AppState, period: Duration) {
     loop {
         // Whichever comes first.
         let _ = env::time::timeout(period, app.logs.until_full()).await;
@@ -44,19 +44,19 @@ pub async fn deliver(app: &AppState) {
 async fn store(app: &AppState, batch_key: &BatchKey, lines: &str) -> S3Result<()> {
     let (source, target) = (app.rules_of(&batch_key.source).await?, app.rules_of(&batch_key.target).await?);
     target::check_allowed((&batch_key.source, &source), (&target, &batch_key.prefix))?;
-    let (config, name) = (app.people.config(), bucket_name(&batch_key.target)?);
+    let (config, name) = (app.sessions.config(), bucket_name(&batch_key.target)?);
     let (now, account) = (config.env.clock.wall(), source.owner.as_ref().map_or("-", |owner| owner.as_str()));
-    let key = answer::key(&batch_key.key(account, &config.region, now, config.env.random.u64()))?;
-    let (mut fields, cipher) = encryption::of_new(app, &HeaderMap::new(), &target)?;
-    let gateway = app.people.gateway();
-    let bucket = with_bucket!(gateway, &name, bucket => bucket.ready()).map_err(refused)?;
+    let key = convert::key(&batch_key.key(account, &config.region, now, config.env.random.u64()))?;
+    let (mut fields, cipher) = encryption::for_new_object(app, &HeaderMap::new(), &target)?;
+    let gateway = app.sessions.gateway();
+    let bucket = with_bucket!(gateway, &name, bucket => bucket.ready()).map_err(to_s3_error)?;
     let bytes = Bytes::copy_from_slice(lines.as_bytes());
     let source = StreamingBlob::wrap(futures::stream::iter([Ok::<_, types::Error>(bytes)]));
-    let incoming = Incoming::again(lines.len() as u64, Some(source), None)?;
+    let incoming = Incoming::internal(lines.len() as u64, Some(source), None)?;
     let (content, received) = body::store(app, &bucket, incoming, cipher.as_ref()).await?;
     fields.insert("content-type".to_owned(), "text/plain".to_owned());
     fields.extend(received.fields());
-    let about = Details { etag: received.etag, fields, lock: retention::by_default(&target, now)? };
+    let about = Details { etag: received.etag, fields, lock: retention::bucket_default(&target, now)? };
     let op = ObjectOp::Put { key, condition: Condition::default(), content, about };
-    gateway.apply(&name, &op).await.map_err(refused).map(drop)
+    gateway.apply(&name, &op).await.map_err(to_s3_error).map(drop)
 }

@@ -5,11 +5,11 @@ use http::{HeaderMap, HeaderValue, Method, Response, Uri, Version, header};
 use net::{HttpBody, HttpPeer};
 use types::{Login, Millis};
 
-use crate::s3::answer;
+use crate::s3::convert;
 use crate::s3::subject::Subject;
 
 /// The logged fields of a request.
-pub struct Logged {
+pub struct LoggedRequest {
     pub at: Millis,
     from: HttpPeer,
     method: Method,
@@ -22,12 +22,12 @@ pub struct Logged {
     size: Option<HeaderValue>,
     is_copy: bool,
     /// The signature's version and location.
-    proof: (&'static str, &'static str),
+    signature_kind: (&'static str, &'static str),
 }
 
 /// The logged fields of an error response.
 #[derive(Clone, Debug)]
-pub struct Refused {
+pub struct LoggedError {
     pub code: String,
     pub size: usize,
 }
@@ -58,7 +58,7 @@ const RESOURCES: [(&str, &str); 22] = [
     ("website", "WEBSITE"),
 ];
 
-impl Logged {
+impl LoggedRequest {
     pub fn new(at: Millis, from: HttpPeer, head: &Parts) -> Self {
         let value = |name: &str| head.headers.get(name).cloned();
         Self {
@@ -72,7 +72,7 @@ impl Logged {
             agent: value("user-agent"),
             size: value("x-amz-decoded-content-length").or(value("content-length")),
             is_copy: head.headers.contains_key("x-amz-copy-source"),
-            proof: proof(head),
+            signature_kind: signature_kind(head),
         }
     }
 
@@ -96,10 +96,10 @@ impl Logged {
         (owner, who): (Option<&Login>, Option<&Login>),
         removed: &[String],
         (id, time_ms): (&str, u128),
-        answered: &Response<HttpBody>,
+        response: &Response<HttpBody>,
     ) -> String {
-        let (status, headers) = (answered.status(), answered.headers());
-        let refused = answered.extensions().get::<Refused>();
+        let (status, headers) = (response.status(), response.headers());
+        let refused = response.extensions().get::<LoggedError>();
         let text = |value: Option<&HeaderValue>| quotable(value.and_then(|value| value.to_str().ok()));
         let size = match self.method {
             Method::PUT | Method::POST => text(self.size.as_ref()),
@@ -115,7 +115,7 @@ impl Logged {
         let from = self.from.address.ip().to_canonical();
         let (referer, agent, host) =
             (text(self.referer.as_ref()), text(self.agent.as_ref()), text(self.host.as_ref()));
-        let (signature, auth_type) = self.proof;
+        let (signature, auth_type) = self.signature_kind;
         let line = |operation: &str, key: &str, status: u16, version: &str| {
             let key = if key.is_empty() { "-" } else { key };
             format!(
@@ -134,7 +134,7 @@ impl Logged {
 }
 
 /// The signature's version and location.
-fn proof(head: &Parts) -> (&'static str, &'static str) {
+fn signature_kind(head: &Parts) -> (&'static str, &'static str) {
     let header = head.headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
     let query = head.uri.query().unwrap_or_default();
     match header {
@@ -166,7 +166,7 @@ fn quotable(text: Option<&str>) -> String {
 
 /// `06/Feb/2019:00:00:38 +0000`.
 fn time(at: Millis) -> String {
-    let at = answer::date(at);
+    let at = convert::date(at);
     let month = at.month().to_string();
     let (hour, minute, second) = at.to_hms();
     format!("{:02}/{}/{}:{hour:02}:{minute:02}:{second:02} +0000", at.day(), &month[..3], at.year())
@@ -191,12 +191,12 @@ mod tests {
         let mut answer = Response::builder().header("content-length", "12").body(body).unwrap();
         *answer.status_mut() = StatusCode::from_u16(status).unwrap();
         if status >= 400 {
-            answer.extensions_mut().insert(Refused { code: "NoSuchKey".to_owned(), size: 99 });
+            answer.extensions_mut().insert(LoggedError { code: "NoSuchKey".to_owned(), size: 99 });
         }
         let subject = Subject { bucket: Some("b".to_owned()), key: key.to_owned(), is_site: false };
         let (ann, bob) = (Login::parse("ann").unwrap(), Login::parse("bob").unwrap());
         let removed = if uri.contains("delete") { vec!["a b".to_owned()] } else { vec![] };
-        let logged = Logged::new(Millis(1_549_411_238_000), from, &head);
+        let logged = LoggedRequest::new(Millis(1_549_411_238_000), from, &head);
         logged.lines(&subject, (Some(&ann), Some(&bob)), &removed, ("ID", 7), &answer)
     }
 

@@ -29,7 +29,7 @@ pub async fn set(
 ) -> S3Result<S3Response<PutBucketLoggingOutput>> {
     let PutBucketLoggingInput { bucket, bucket_logging_status: wanted, .. } = &request.input;
     // Logs reveal others' activity, so a caller admitted only by policy may not choose their target.
-    if Arc::ptr_eq(&app.session(&request)?, app.people.gateway()) {
+    if Arc::ptr_eq(&app.session(&request)?, app.sessions.gateway()) {
         return Err(s3_error!(AccessDenied, "only a manager of the bucket can configure its logging"));
     }
     let document = match &wanted.logging_enabled {

@@ -73,40 +73,40 @@ fn random_faults_occur_at_the_configured_rate() {
 async fn a_lost_answer_means_that_the_work_was_done() {
     for (is_answer, runs) in [(false, 0), (true, 1)] {
         for (timeout, part, took) in [(TIMEOUT, "silent", SILENCE), (ms(100), "in time", ms(100))] {
-            let two = Two::new();
-            let (from, to) = if is_answer { (two.b, two.a) } else { (two.a, two.b) };
-            two.network.set_link(from, to, lossy());
-            two.service.gate.add_permits(1);
+            let pair = Pair::new();
+            let (from, to) = if is_answer { (pair.b, pair.a) } else { (pair.a, pair.b) };
+            pair.network.set_link(from, to, lossy());
+            pair.service.gate.add_permits(1);
             let started = time::now();
-            let error = call(&two.dial, two.b, request(WAIT, b"", ""), timeout).await.unwrap_err();
+            let error = call(&pair.dial, pair.b, request(WAIT, b"", ""), timeout).await.unwrap_err();
             assert!(error.message().contains(part) && started.elapsed() == took, "{error}");
-            assert_eq!(two.service.finished.load(SeqCst), runs);
-            let counts = two.network.counts();
+            assert_eq!(pair.service.finished.load(SeqCst), runs);
+            let counts = pair.network.counts();
             let want = (1 - runs as u64, runs as u64, 1, 1);
             assert_eq!((counts.lost, counts.answers_lost, counts.dropped, counts.timed_out), want);
-            two.check_nothing_left();
+            pair.check_nothing_left();
         }
     }
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_duplicated_request_runs_twice_and_is_answered_once() {
-    let two = Two::new();
+    let pair = Pair::new();
     let duplicate = LinkFaults { duplicate_per_million: 1_000_000, ..LinkFaults::default() };
-    two.network.set_default(duplicate);
-    two.service.gate.add_permits(2);
-    two.check(WAIT, Ok(()), Duration::ZERO).await;
+    pair.network.set_default(duplicate);
+    pair.service.gate.add_permits(2);
+    pair.check(WAIT, Ok(()), Duration::ZERO).await;
     time::sleep(ms(1)).await;
-    assert_eq!(two.service.finished.load(SeqCst), 2);
-    let counts = two.network.counts();
+    assert_eq!(pair.service.finished.load(SeqCst), 2);
+    let counts = pair.network.counts();
     assert_eq!((counts.sent, counts.duplicated, counts.delivered), (1, 1, 2));
     assert_eq!((counts.answered, counts.returned), (2, 1));
-    two.check_nothing_left();
+    pair.check_nothing_left();
 
     // A copy whose original is still in progress counts as load, and does not delay the caller.
-    two.service.gate.add_permits(1);
-    two.check(WAIT, Ok(()), Duration::ZERO).await;
-    assert_eq!(two.network.open_calls(), BTreeMap::from([(two.b, OpenCalls { calling: 0, answering: 1 })]));
+    pair.service.gate.add_permits(1);
+    pair.check(WAIT, Ok(()), Duration::ZERO).await;
+    assert_eq!(pair.network.open_calls(), BTreeMap::from([(pair.b, OpenCalls { calling: 0, answering: 1 })]));
 }
 
 /// Sends ten concurrent requests in order and returns what the service saw.
@@ -140,16 +140,18 @@ async fn late_requests_are_overtaken() {
 
 #[tokio::test(start_paused = true)]
 async fn a_slow_link_queues() {
-    let two = Two::new();
+    let pair = Pair::new();
     let slow = LinkFaults { bytes_per_second: NonZeroU64::new(1024), ..LinkFaults::default() };
-    two.network.set_link(two.a, two.b, slow);
+    pair.network.set_link(pair.a, pair.b, slow);
     let started = time::now();
-    let two = &two;
+    let pair = &pair;
     let ask = |count: usize| {
         // Each has a 24-byte header.
         let request = Request { body: vec![0; 1000].into(), ..request(ECHO, b"", "") };
         async move {
-            call(&two.dial, two.b, request, TIMEOUT * 10).await.map(|_| (count, started.elapsed().as_secs()))
+            call(&pair.dial, pair.b, request, TIMEOUT * 10)
+                .await
+                .map(|_| (count, started.elapsed().as_secs()))
         }
     };
     let done = futures::future::join_all((1..=13).map(ask)).await;
@@ -157,7 +159,7 @@ async fn a_slow_link_queues() {
         assert_eq!(done, &Ok((count, count as u64)));
     }
     assert!(done[11].is_err() && done[12].is_err(), "the queue is ten seconds long");
-    let counts = two.network.counts();
+    let counts = pair.network.counts();
     assert_eq!((counts.slowed, counts.crowded, counts.lost), (11, 2, 2));
 }
 
@@ -222,52 +224,52 @@ async fn a_partition_separates_its_sides() {
 #[tokio::test(start_paused = true)]
 async fn a_cut_drops_messages_in_flight() {
     for (healed_after, delivered) in [(ms(90), 0), (ms(40), 1)] {
-        let two = Two::new();
-        two.network.set_default(link(ms(60)));
-        two.service.gate.add_permits(1);
+        let pair = Pair::new();
+        pair.network.set_default(link(ms(60)));
+        pair.service.gate.add_permits(1);
         let cut = async {
             time::sleep(ms(10)).await;
-            two.network.cut(two.a, two.b);
+            pair.network.cut(pair.a, pair.b);
             time::sleep(healed_after - ms(10)).await;
-            two.network.heal(two.a, two.b);
+            pair.network.heal(pair.a, pair.b);
         };
-        let (got, ()) = tokio::join!(two.call(WAIT), cut);
-        assert_eq!((got.is_ok(), two.network.counts().delivered), (delivered == 1, delivered));
-        two.check_nothing_left();
+        let (got, ()) = tokio::join!(pair.call(WAIT), cut);
+        assert_eq!((got.is_ok(), pair.network.counts().delivered), (delivered == 1, delivered));
+        pair.check_nothing_left();
     }
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_refusal_travels_as_well() {
-    let two = Two::new();
-    two.network.detach(two.b);
-    two.network.set_default(link(ms(30)));
-    two.check(ECHO, Err("connection refused"), ms(60)).await;
-    two.network.cut_one_way(two.b, two.a);
-    two.check(ECHO, Err("silent"), ms(30) + SILENCE).await;
-    two.network.heal_all();
-    two.network.cut_one_way(two.a, two.b);
-    two.check(ECHO, Err("silent"), SILENCE).await;
-    let counts = two.network.counts();
+    let pair = Pair::new();
+    pair.network.detach(pair.b);
+    pair.network.set_default(link(ms(30)));
+    pair.check(ECHO, Err("connection refused"), ms(60)).await;
+    pair.network.cut_one_way(pair.b, pair.a);
+    pair.check(ECHO, Err("silent"), ms(30) + SILENCE).await;
+    pair.network.heal_all();
+    pair.network.cut_one_way(pair.a, pair.b);
+    pair.check(ECHO, Err("silent"), SILENCE).await;
+    let counts = pair.network.counts();
     assert_eq!((counts.refused, counts.answers_lost, counts.lost), (1, 1, 1));
-    two.check_nothing_left();
+    pair.check_nothing_left();
 }
 
 /// A setting for one port applies to its whole machine.
 #[tokio::test(start_paused = true)]
 async fn a_machine_always_reaches_itself() {
-    let two = Two::new();
-    let (control, recorder) = (SocketAddr::new(two.b.ip(), 2), Arc::new(Recorder::default()));
-    two.network.attach(control, recorder);
-    two.network.set_default(LinkFaults { delay: ms(10), ..lossy() });
-    two.network.isolate(two.b);
-    let dial = two.network.dialer(two.b, Identity::Anonymous);
-    for to in [two.b, control] {
+    let pair = Pair::new();
+    let (control, recorder) = (SocketAddr::new(pair.b.ip(), 2), Arc::new(Recorder::default()));
+    pair.network.attach(control, recorder);
+    pair.network.set_default(LinkFaults { delay: ms(10), ..lossy() });
+    pair.network.isolate(pair.b);
+    let dial = pair.network.dialer(pair.b, Identity::Anonymous);
+    for to in [pair.b, control] {
         call(&dial, to, request(ECHO, b"", ""), ms(1)).await.unwrap();
     }
-    two.network.set_default(LinkFaults::default());
-    two.network.heal(two.a, control);
-    two.check(ECHO, Ok(()), Duration::ZERO).await;
-    two.network.cut(two.a, control);
-    two.check(ECHO, Err("silent"), SILENCE).await;
+    pair.network.set_default(LinkFaults::default());
+    pair.network.heal(pair.a, control);
+    pair.check(ECHO, Ok(()), Duration::ZERO).await;
+    pair.network.cut(pair.a, control);
+    pair.check(ECHO, Err("silent"), SILENCE).await;
 }

@@ -145,7 +145,7 @@ async fn a_paused_server_answers_later() {
             }
             assert_eq!(started.elapsed(), if want.is_ok() { ms(10) } else { Duration::ZERO });
             time::sleep(ms(1)).await;
-            assert_eq!(owned.finished(), 1, "what was received is carried out");
+            assert_eq!(owned.finished(), 1, "a received request still runs");
             owned.check_nothing_left();
         }
     }
@@ -196,7 +196,7 @@ async fn a_killed_caller_leaves_nothing_behind() {
         assert!(!owned.network.open_calls().contains_key(&address(1)));
         owned.service.gate.add_permits(1);
         time::sleep(ms(20)).await;
-        assert_eq!(owned.finished(), runs, "what was sent is carried out");
+        assert_eq!(owned.finished(), runs, "a sent request still runs");
         assert_eq!(owned.network.counts().returned, 0);
         owned.check_nothing_left();
 

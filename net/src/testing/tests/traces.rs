@@ -22,16 +22,16 @@ fn lines(written: &Written) -> Vec<String> {
 
 #[tokio::test(start_paused = true)]
 async fn a_trace_reads_like_a_log() {
-    let two = Two::new();
-    let written = trace(&two.network);
-    two.network.set_default(link(ms(15)));
+    let pair = Pair::new();
+    let written = trace(&pair.network);
+    pair.network.set_default(link(ms(15)));
     let stat = proto::Method::Stat as u16;
-    call(&two.dial, two.b, request(stat, b"head", "body!"), TIMEOUT).await.unwrap_err();
-    two.network.cut(two.a, two.b);
-    two.call(40_000).await.unwrap_err();
-    two.network.heal_all();
-    two.network.detach(two.b);
-    two.call(ECHO).await.unwrap_err();
+    call(&pair.dial, pair.b, request(stat, b"head", "body!"), TIMEOUT).await.unwrap_err();
+    pair.network.cut(pair.a, pair.b);
+    pair.call(40_000).await.unwrap_err();
+    pair.network.heal_all();
+    pair.network.detach(pair.b);
+    pair.call(ECHO).await.unwrap_err();
     let want = [
         "0.000 #1 Sent Stat 10.0.0.1:1 > 10.0.0.2:1 4+5",
         "0.015 #1 Delivered Stat 10.0.0.1:1 > 10.0.0.2:1 4+5",
@@ -48,26 +48,26 @@ async fn a_trace_reads_like_a_log() {
 
 #[tokio::test(start_paused = true)]
 async fn a_hook_may_act() {
-    let two = Two::new();
-    let (network, a, b) = (two.network.clone(), two.a, two.b);
-    two.network.on_event(move |event| {
+    let pair = Pair::new();
+    let (network, a, b) = (pair.network.clone(), pair.a, pair.b);
+    pair.network.on_event(move |event| {
         if event.kind == Delivered {
             network.cut_one_way(b, a);
         }
     });
-    two.check(ECHO, Err("silent"), SILENCE).await;
+    pair.check(ECHO, Err("silent"), SILENCE).await;
 
     // The service is detached between a request and its duplicate; neither arrives.
-    let two = Two::new();
-    let (network, b) = (two.network.clone(), two.b);
-    two.network.set_default(LinkFaults { duplicate_per_million: 1_000_000, ..LinkFaults::default() });
-    two.network.on_event(move |event| {
+    let pair = Pair::new();
+    let (network, b) = (pair.network.clone(), pair.b);
+    pair.network.set_default(LinkFaults { duplicate_per_million: 1_000_000, ..LinkFaults::default() });
+    pair.network.on_event(move |event| {
         if event.kind == Duplicated {
             network.detach(b);
         }
     });
-    two.check(ECHO, Err("closed"), Duration::ZERO).await;
-    assert_eq!(two.network.counts().delivered, 0);
+    pair.check(ECHO, Err("closed"), Duration::ZERO).await;
+    assert_eq!(pair.network.counts().delivered, 0);
 }
 
 #[tokio::test]
@@ -131,7 +131,7 @@ mod seeded {
     }
 
     /// Kills, pauses and isolates nodes, then heals everything.
-    async fn trouble(network: &Switchboard, random: &Random) -> Vec<Owner> {
+    async fn inject_faults(network: &Switchboard, random: &Random) -> Vec<Owner> {
         let mut nodes: Vec<Owner> = (1..=NODES).map(|id| start(network, id, random)).collect();
         for _ in 0..40 {
             let id = u8::try_from(random.below(NODES.into())).unwrap();
@@ -157,7 +157,7 @@ mod seeded {
         nodes
     }
 
-    async fn live(network: Switchboard, random: Random) {
+    async fn run_workload(network: Switchboard, random: Random) {
         let mut clients = JoinSet::new();
         for id in 11..=14 {
             let dial = network.dialer(address(id), Identity::Anonymous);
@@ -172,7 +172,7 @@ mod seeded {
                 }
             });
         }
-        let nodes = trouble(&network, &random).await;
+        let nodes = inject_faults(&network, &random).await;
         while let Some(done) = clients.join_next().await {
             done.unwrap();
         }
@@ -189,7 +189,7 @@ mod seeded {
             let network = Switchboard::seeded(Random::seeded(random.u64()));
             network.set_default(bad());
             let written = if traced { trace(&network) } else { Written::default() };
-            live(network.clone(), random).await;
+            run_workload(network.clone(), random).await;
             let events = written.lock().unwrap().clone();
             (events, network.counts())
         })
@@ -237,7 +237,7 @@ mod seeded {
         let mut ends: BTreeMap<u64, u64> = BTreeMap::new();
         let mut at = Duration::ZERO;
         for event in &events {
-            assert!(event.at >= at, "time goes on");
+            assert!(event.at >= at, "time is monotonic");
             at = event.at;
             let count = ends.entry(event.packet.number).or_default();
             *count += u64::from(matches!(event.kind, Returned | Refused | Closed | TimedOut));

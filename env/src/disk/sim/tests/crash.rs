@@ -155,7 +155,7 @@ fn a_write_is_lost_intact_truncated_or_torn() {
         file.write_at(&[&[1; 65_536]], 500).unwrap();
         disk.crash();
         let bytes = disk.read(path("/a")).unwrap();
-        assert!(bytes.len() >= 1000 && bytes[..500] == [0; 500], "what was synced and not written is there");
+        assert!(bytes.len() >= 1000 && bytes[..500] == [0; 500], "synced bytes outside the write survive");
         let edges = (501..bytes.len()).filter(|at| bytes[*at] != bytes[*at - 1]);
         let sizes: BTreeSet<usize> = edges.map(|at| if at % 4096 == 0 { 4096 } else { at % 512 }).collect();
         outcomes.insert(match (bytes.len(), sizes.first(), sizes.last()) {

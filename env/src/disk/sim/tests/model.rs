@@ -159,7 +159,7 @@ impl Model {
             Step::RemoveFile { file: at } => self.remove(&file(at)),
             Step::RemoveDir { dir: at } => self.remove(&dir(at)),
             Step::CreateDir { dir: at } => {
-                for above in at_and_above(&dir(at)).iter().rev() {
+                for above in self_and_ancestors(&dir(at)).iter().rev() {
                     self.create(above, None);
                 }
             }
@@ -218,7 +218,7 @@ impl Model {
     }
 
     fn is_named(&self, path: &Path) -> bool {
-        at_and_above(path).iter().all(|at| self.entries[at].is_named)
+        self_and_ancestors(path).iter().all(|at| self.entries[at].is_named)
     }
 
     /// Compares with the disk before a crash.
@@ -258,7 +258,7 @@ impl Model {
     }
 }
 
-fn at_and_above(path: &Path) -> Vec<PathBuf> {
+fn self_and_ancestors(path: &Path) -> Vec<PathBuf> {
     path.ancestors().filter(|at| at.file_name().is_some()).map(Path::to_owned).collect()
 }
 

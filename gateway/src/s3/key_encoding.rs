@@ -5,11 +5,11 @@ use s3s::{S3Result, s3_error};
 
 /// The encoding of keys, prefixes and markers in a listing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Texts {
+pub struct KeyEncoding {
     is_encoded: bool,
 }
 
-impl Texts {
+impl KeyEncoding {
     /// Uses the requested encoding.
     pub fn new(encoding: Option<&EncodingType>) -> S3Result<Self> {
         match encoding.map(EncodingType::as_str) {
@@ -26,16 +26,16 @@ impl Texts {
 
     /// Encodes one string.
     pub fn write(self, text: &str) -> String {
-        self.write_but(text, "")
+        self.write_except(text, "")
     }
 
     /// Encodes the requested prefix. Only some clients decode it, so a line break, which XML allows, is left
     /// as it is.
     pub fn write_prefix(self, text: &str) -> String {
-        self.write_but(text, "\n")
+        self.write_except(text, "\n")
     }
 
-    fn write_but(self, text: &str, plain: &str) -> String {
+    fn write_except(self, text: &str, plain: &str) -> String {
         if !self.is_encoded {
             return text.to_owned();
         }
@@ -54,14 +54,14 @@ mod tests {
 
     #[test]
     fn all_strings_are_encoded_or_none() {
-        let url = Texts::new(Some(&EncodingType::from_static("url"))).unwrap();
+        let url = KeyEncoding::new(Some(&EncodingType::from_static("url"))).unwrap();
         for (text, want) in
             [("a+b/", "a%2Bb/"), ("100%/ü ", "100%25/%C3%BC%20"), ("year=2015", "year%3D2015")]
         {
             assert_eq!((url.write(text), url.write_prefix(text)), (want.to_owned(), want.to_owned()));
-            assert_eq!(Texts::new(None).unwrap().write(text), text);
+            assert_eq!(KeyEncoding::new(None).unwrap().write(text), text);
         }
         assert_eq!((&url.write("\n")[..], &url.write_prefix("\n+")[..]), ("%0A", "\n%2B"));
-        assert!(Texts::new(Some(&EncodingType::from_static("base64"))).is_err());
+        assert!(KeyEncoding::new(Some(&EncodingType::from_static("base64"))).is_err());
     }
 }

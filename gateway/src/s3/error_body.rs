@@ -6,8 +6,8 @@ use http_body_util::{BodyExt, Full};
 use net::HttpBody;
 
 use super::attributes::Unquoted;
-use super::error::{Unmet, default_message};
-use super::log::Refused;
+use super::error::{FailedCondition, default_message};
+use super::log::LoggedError;
 
 /// Fixes up the library's XML: adds a message, the request id and, where relevant, the correct region to
 /// errors, and unquotes one ETag.
@@ -27,7 +27,7 @@ pub async fn fix_up(answer: Response<HttpBody>, id: &str, region: &str) -> Respo
         let code = text.split_once("<Code>").and_then(|(_, rest)| rest.split_once("</Code>"));
         let code = code.map_or("-", |(code, _)| code).to_owned();
         text = complete(&text, &code, head.extensions.get().copied(), (id, region));
-        head.extensions.insert(Refused { code, size: text.len() });
+        head.extensions.insert(LoggedError { code, size: text.len() });
     } else {
         text = text.replace("<ETag>\"", "<ETag>").replace("\"</ETag>", "</ETag>");
     }
@@ -35,16 +35,22 @@ pub async fn fix_up(answer: Response<HttpBody>, id: &str, region: &str) -> Respo
     Response::from_parts(head, Full::new(Bytes::from(text)).map_err(|never| match never {}).boxed_unsync())
 }
 
-fn complete(text: &str, code: &str, condition: Option<Unmet>, (id, region): (&str, &str)) -> String {
+fn complete(
+    text: &str,
+    code: &str,
+    condition: Option<FailedCondition>,
+    (id, region): (&str, &str),
+) -> String {
     let message = match text.contains("<Message>") {
         true => String::new(),
         false => format!("<Message>{}</Message>", default_message(code)),
     };
     let condition =
         condition.filter(|_| ["PreconditionFailed", "ConditionalRequestConflict"].contains(&code));
-    let condition = condition.map_or(String::new(), |Unmet(name)| format!("<Condition>{name}</Condition>"));
-    let is_elsewhere = code == "AuthorizationHeaderMalformed";
-    let region = if is_elsewhere { format!("<Region>{region}</Region>") } else { String::new() };
+    let condition =
+        condition.map_or(String::new(), |FailedCondition(name)| format!("<Condition>{name}</Condition>"));
+    let is_wrong_region = code == "AuthorizationHeaderMalformed";
+    let region = if is_wrong_region { format!("<Region>{region}</Region>") } else { String::new() };
     text.replace("</Error>", &format!("{message}{condition}{region}<RequestId>{id}</RequestId></Error>"))
 }
 
@@ -83,8 +89,8 @@ mod tests {
             (Method::PUT, &[], None),
         ] {
             let header = |name: &&'static str| (HeaderName::from_static(name), HeaderValue::from_static("*"));
-            let condition = Unmet::of(&method, &headers.iter().map(header).collect());
-            assert_eq!(condition, want.map(Unmet), "{headers:?}");
+            let condition = FailedCondition::of(&method, &headers.iter().map(header).collect());
+            assert_eq!(condition, want.map(FailedCondition), "{headers:?}");
             let text = complete("<Error></Error>", "PreconditionFailed", condition, ("7", "x"));
             assert_eq!(text.contains("<Condition>"), want.is_some());
         }

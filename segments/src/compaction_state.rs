@@ -8,14 +8,14 @@ use crate::segment::SEGMENT_HEADER_SIZE;
 
 #[derive(Debug, Default)]
 pub(crate) struct Compaction {
-    pub(crate) emptying: Option<Emptying>,
+    pub(crate) job: Option<CompactionJob>,
     /// Cached scan results, so that a segment full of live tombstones is not re-read each time.
-    pub(crate) notes: BTreeMap<u32, Notes>,
+    pub(crate) tombstones: BTreeMap<u32, TombstoneCounts>,
 }
 
 /// The segment being compacted.
 #[derive(Clone, Debug)]
-pub(crate) struct Emptying {
+pub(crate) struct CompactionJob {
     /// The index that determined liveness.
     pub(crate) tables: Tables,
     pub(crate) segment: u32,
@@ -29,19 +29,19 @@ pub(crate) struct Emptying {
 
 /// Counts the records that this segment supersedes, by location. Each needs a tombstone while it exists.
 #[derive(Debug)]
-pub(crate) struct Notes {
+pub(crate) struct TombstoneCounts {
     /// Records before this offset have been scanned.
     pub(crate) offset: u64,
     counts: BTreeMap<Replaced, u64>,
 }
 
-impl Default for Notes {
+impl Default for TombstoneCounts {
     fn default() -> Self {
         Self { offset: SEGMENT_HEADER_SIZE, counts: BTreeMap::new() }
     }
 }
 
-impl Notes {
+impl TombstoneCounts {
     /// Accounts for one record of this segment.
     pub(crate) fn add(&mut self, segment: u32, header: &Header) {
         // Records in the same segment are deleted with it.

@@ -7,8 +7,8 @@ use s3s::access::{S3Access, S3AccessContext};
 use s3s::path::S3Path;
 
 use super::app_state::AppState;
-use super::error::refused;
-use super::gate::{AccessRequest, Visit, query};
+use super::error::to_s3_error;
+use super::gate::{AccessRequest, RequestAuth, query};
 use super::operations;
 use super::request_context::RequestContext;
 use super::signer::Signer;
@@ -18,30 +18,30 @@ impl S3Access for AppState {
     async fn check(&self, context: &mut S3AccessContext<'_>) -> S3Result<()> {
         let signer: Signer = context.extensions_mut().get().cloned().unwrap_or_default();
         let caller = match &signer.key {
-            Some(key) => Some(self.people.session(key).await.map_err(refused)?),
+            Some(key) => Some(self.sessions.session(key).await.map_err(to_s3_error)?),
             None => None,
         };
         let who = caller.as_ref().and_then(|caller| caller.login.as_ref());
-        RequestContext::of(context.extensions_mut()).enter(&self.limiter, who, signer.key)?;
+        RequestContext::of(context.extensions_mut()).admit_caller(&self.limiter, who, signer.key)?;
         let from = context.extensions_mut().get::<HttpPeer>().copied();
-        let visit = Visit::new(caller, signer, from);
+        let auth = RequestAuth::new(caller, signer, from);
         let (bucket, key) = match context.s3_path() {
             S3Path::Root => (None, None),
             S3Path::Bucket { bucket } => (Some(&**bucket), None),
             S3Path::Object { bucket, key } => (Some(&**bucket), Some(&**key)),
         };
-        let visit = match (bucket, operations::action(context.s3_op().name())) {
+        let auth = match (bucket, operations::action(context.s3_op().name())) {
             (Some(bucket), Some(action)) => {
                 let (headers, uri) = (context.headers(), context.uri());
                 let version = query(uri, "versionId");
                 let access_request =
                     AccessRequest { action, bucket, key, version: version.as_deref(), headers, uri };
-                self.enter(visit, &access_request).await?
+                self.authorize(auth, &access_request).await?
             }
             // The operation authorizes each of its actions itself.
-            _ => visit.with_own_rights(),
+            _ => auth.with_own_rights(),
         };
-        context.extensions_mut().insert(visit);
+        context.extensions_mut().insert(auth);
         Ok(())
     }
 }

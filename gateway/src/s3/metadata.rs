@@ -13,17 +13,17 @@ use super::app_state::AppState;
 use super::{acl, encryption, gate, retention};
 
 /// Prefix of user-defined metadata.
-const OWN: &str = "x-amz-meta-";
+const USER_METADATA_PREFIX: &str = "x-amz-meta-";
 /// How part checksums were combined.
 pub const CHECKSUM_TYPE: &str = "x-amz-checksum-type";
 /// The object's website redirect target.
 pub const REDIRECT: &str = "x-amz-website-redirect-location";
 /// Maximum size of user-defined metadata, as in S3.
-const OWN_SIZE_MAX: usize = 2048;
+const USER_METADATA_SIZE_MAX: usize = 2048;
 /// The Expires header, which may hold arbitrary text.
 const EXPIRES: &str = "expires";
 /// Upload headers that are stored and returned with the object.
-const KEPT: [&str; 7] = [
+const STORED_HEADERS: [&str; 7] = [
     "cache-control",
     "content-disposition",
     "content-encoding",
@@ -35,12 +35,12 @@ const KEPT: [&str; 7] = [
 
 /// Upload headers that the library would reject or reformat.
 #[derive(Clone, Debug, Default)]
-pub struct OddHeaders(pub Fields);
+pub struct VerbatimHeaders(pub Fields);
 
 /// Extracts those headers. Invalid UTF-8 is decoded as Latin-1, as browsers send it.
-pub fn take_odd(headers: &mut HeaderMap) -> OddHeaders {
-    let mut odd = Fields::new();
-    for name in KEPT {
+pub fn take_verbatim(headers: &mut HeaderMap) -> VerbatimHeaders {
+    let mut verbatim = Fields::new();
+    for name in STORED_HEADERS {
         let Some(value) = headers.get(name).filter(|value| name == EXPIRES || value.to_str().is_err()) else {
             continue;
         };
@@ -49,15 +49,16 @@ pub fn take_odd(headers: &mut HeaderMap) -> OddHeaders {
             Err(_) => value.as_bytes().iter().copied().map(char::from).collect(),
         };
         headers.remove(name);
-        odd.extend((!text.is_empty()).then(|| (name.to_owned(), text)));
+        verbatim.extend((!text.is_empty()).then(|| (name.to_owned(), text)));
     }
-    OddHeaders(odd)
+    VerbatimHeaders(verbatim)
 }
 
 /// Collects the metadata headers of any kind of upload request.
 macro_rules! details_of {
     ($request:expr) => {{
-        let (input, odd) = (&$request.input, $request.extensions.get::<$crate::s3::about::OddHeaders>());
+        let (input, verbatim) =
+            (&$request.input, $request.extensions.get::<$crate::s3::metadata::VerbatimHeaders>());
         if input.storage_class.as_ref().is_some_and(|class| class.as_str() != "STANDARD") {
             return Err(s3_error!(InvalidStorageClass, "the only storage class is STANDARD"));
         }
@@ -67,21 +68,21 @@ macro_rules! details_of {
             ("content-encoding", &input.content_encoding),
             ("content-language", &input.content_language),
             ("content-type", &input.content_type),
-            ($crate::s3::about::REDIRECT, &input.website_redirect_location),
+            ($crate::s3::metadata::REDIRECT, &input.website_redirect_location),
         ];
         let headers = headers.map(|(name, value)| (name, value.as_deref()));
-        let mut fields = $crate::s3::about::fields(&headers, input.metadata.as_ref())?;
-        fields.extend(odd.cloned().unwrap_or_default().0);
+        let mut fields = $crate::s3::metadata::fields(&headers, input.metadata.as_ref())?;
+        fields.extend(verbatim.cloned().unwrap_or_default().0);
         if let Some(tags) = &input.tagging {
             $crate::s3::tags::parse(tags)?;
             fields.insert($crate::s3::tags::TAGGING.to_owned(), tags.clone());
         }
-        let lock = $crate::s3::retention::of_headers(
+        let lock = $crate::s3::retention::from_headers(
             input.object_lock_mode.as_ref().map(|mode| mode.as_str()),
             input.object_lock_retain_until_date.as_ref(),
             input.object_lock_legal_hold_status.as_ref().map(|status| status.as_str()),
         )?;
-        $crate::s3::about::about(fields, lock)
+        $crate::s3::metadata::details(fields, lock)
     }};
 }
 pub(crate) use details_of;
@@ -102,12 +103,15 @@ pub fn fields(headers: &[(&str, Option<&str>)], metadata: Option<&Metadata>) -> 
             fields.insert((*name).to_owned(), value);
         }
     }
-    let own = metadata.into_iter().flatten();
-    let size: usize = own.clone().map(|(name, value)| name.len() + value.len()).sum();
-    if size > OWN_SIZE_MAX {
+    let user_fields = metadata.into_iter().flatten();
+    let size: usize = user_fields.clone().map(|(name, value)| name.len() + value.len()).sum();
+    if size > USER_METADATA_SIZE_MAX {
         return Err(s3_error!(MetadataTooLarge));
     }
-    fields.extend(own.map(|(name, value)| (format!("{OWN}{}", name.to_lowercase()), value.clone())));
+    fields.extend(
+        user_fields
+            .map(|(name, value)| (format!("{USER_METADATA_PREFIX}{}", name.to_lowercase()), value.clone())),
+    );
     Ok(fields)
 }
 
@@ -120,23 +124,23 @@ pub async fn prepare<T>(
 ) -> S3Result<Option<Cipher>> {
     let rules = app.rules_of(bucket).await?;
     app.admit_implied(request, &rules, (bucket, key)).await?;
-    let acl = acl::of_new(app, request, &rules).await?;
+    let acl = acl::for_new_object(app, request, &rules).await?;
     about.fields.extend(acl.map(|acl| (gate::ACL.to_owned(), acl)));
     if about.lock.until == Millis(0) {
-        let held = retention::by_default(&rules, app.people.config().env.clock.wall())?;
+        let held = retention::bucket_default(&rules, app.sessions.config().env.clock.wall())?;
         about.lock = Lock { is_held: about.lock.is_held, ..held };
     }
-    let (fields, cipher) = encryption::of_new(app, &request.headers, &rules)?;
+    let (fields, cipher) = encryption::for_new_object(app, &request.headers, &rules)?;
     about.fields.extend(fields);
     Ok(cipher)
 }
 
 /// Metadata without an ETag, which is computed from the body.
-pub fn about(fields: Fields, lock: Lock) -> Details {
+pub fn details(fields: Fields, lock: Lock) -> Details {
     Details { etag: String::new(), fields, lock }
 }
 
-/// A stored header. The library rejects non-ASCII values, so [`odd_headers`] returns those.
+/// A stored header. The library rejects non-ASCII values, so [`verbatim_headers`] returns those.
 pub fn header(fields: &Fields, name: &str) -> Option<String> {
     fields.get(name).filter(|value| value.is_ascii()).cloned()
 }
@@ -150,17 +154,20 @@ pub fn checksum_type(fields: &Fields) -> Option<ChecksumType> {
 
 /// The user-defined metadata.
 pub fn metadata(fields: &Fields) -> Option<Metadata> {
-    let own = fields.iter().filter(|(_, value)| value.is_ascii());
-    let own = own.filter_map(|(name, value)| Some((name.strip_prefix(OWN)?.to_owned(), value.clone())));
-    Some(own.collect())
+    let user_fields = fields.iter().filter(|(_, value)| value.is_ascii());
+    let user_fields = user_fields.filter_map(|(name, value)| {
+        Some((name.strip_prefix(USER_METADATA_PREFIX)?.to_owned(), value.clone()))
+    });
+    Some(user_fields.collect())
 }
 
 /// Headers returned verbatim, bypassing the library: non-ASCII values and possibly invalid dates.
-pub fn odd_headers(fields: &Fields) -> impl Iterator<Item = (HeaderName, HeaderValue)> {
-    let is_shown = |name: &str| name.starts_with(OWN) || KEPT.contains(&name);
-    let odd =
-        fields.iter().filter(move |(name, value)| is_shown(name) && (*name == EXPIRES || !value.is_ascii()));
-    odd.filter_map(|(name, value)| {
+pub fn verbatim_headers(fields: &Fields) -> impl Iterator<Item = (HeaderName, HeaderValue)> {
+    let is_returned = |name: &str| name.starts_with(USER_METADATA_PREFIX) || STORED_HEADERS.contains(&name);
+    let verbatim = fields
+        .iter()
+        .filter(move |(name, value)| is_returned(name) && (*name == EXPIRES || !value.is_ascii()));
+    verbatim.filter_map(|(name, value)| {
         Some((HeaderName::try_from(name).ok()?, HeaderValue::from_bytes(value.as_bytes()).ok()?))
     })
 }
@@ -192,13 +199,14 @@ mod tests {
         ] {
             let value = HeaderValue::from_bytes(sent).unwrap();
             let mut headers = HeaderMap::from_iter([(HeaderName::from_static(name), value)]);
-            let OddHeaders(odd) = take_odd(&mut headers);
+            let VerbatimHeaders(verbatim) = take_verbatim(&mut headers);
             assert_eq!(
-                (odd.get(name).map(|text| &text[..]), headers.is_empty()),
+                (verbatim.get(name).map(|text| &text[..]), headers.is_empty()),
                 (want, want.is_some()),
                 "{name}"
             );
-            let back: Vec<_> = odd_headers(&odd).map(|(_, value)| value.as_bytes().to_vec()).collect();
+            let back: Vec<_> =
+                verbatim_headers(&verbatim).map(|(_, value)| value.as_bytes().to_vec()).collect();
             assert_eq!(back, want.iter().map(|text| text.as_bytes().to_vec()).collect::<Vec<_>>());
         }
     }

@@ -22,7 +22,7 @@ use types::{Error, ErrorCode, ErrorKind, Login, NamespaceName, Result};
 
 use crate::config::Config;
 use crate::limits::{
-    GATEWAY_BUCKET_COUNT_MAX, GATEWAY_CACHE_AGE_MAX, GATEWAY_REFUSED_TIME, GATEWAY_SESSION_COUNT_MAX,
+    GATEWAY_BUCKET_COUNT_MAX, GATEWAY_CACHE_AGE_MAX, GATEWAY_REJECTION_CACHE_TIME, GATEWAY_SESSION_COUNT_MAX,
 };
 
 /// Runs an idempotent operation on a bucket: `with_bucket!(session, &name, bucket => future)`. If the cached
@@ -34,7 +34,7 @@ macro_rules! with_bucket {
             match $session.bucket($name, is_fresh).await {
                 Err(error) => break Err(error),
                 Ok($bucket) => match $act.await {
-                    Err(error) if !is_fresh && $crate::people::is_gone(&error) => is_fresh = true,
+                    Err(error) if !is_fresh && $crate::session_cache::is_gone(&error) => is_fresh = true,
                     done => break done,
                 },
             }
@@ -45,19 +45,19 @@ pub(crate) use with_bucket;
 
 /// All recently active sessions.
 #[derive(Debug)]
-pub struct People {
+pub struct SessionCache {
     config: Config,
     gateway: Arc<Session>,
-    sessions: Mutex<BTreeMap<AccessKey, Known>>,
+    sessions: Mutex<BTreeMap<AccessKey, CachedSession>>,
     uses: AtomicU64,
 }
 
 /// A cached access key.
 #[derive(Debug, Default)]
-struct Known {
+struct CachedSession {
     session: Arc<OnceCell<Arc<Session>>>,
     /// When the cluster last rejected it.
-    refused: Option<Instant>,
+    rejected_at: Option<Instant>,
     /// LRU counter; higher is more recent.
     used: u64,
 }
@@ -78,7 +78,7 @@ pub struct Session {
     buckets: Mutex<BTreeMap<NamespaceName, Arc<Bucket>>>,
 }
 
-impl People {
+impl SessionCache {
     pub fn new(config: Config) -> Self {
         let gateway = Arc::new(Session::new(None, true, config.cluster.clone()));
         Self { config, gateway, sessions: Mutex::default(), uses: AtomicU64::new(0) }
@@ -104,7 +104,7 @@ impl People {
                 oldest.map(|oldest| sessions.remove(&oldest));
             }
             let known = sessions.entry(*key).or_default();
-            if known.refused.is_some_and(|at| at.elapsed() < GATEWAY_REFUSED_TIME) {
+            if known.rejected_at.is_some_and(|at| at.elapsed() < GATEWAY_REJECTION_CACHE_TIME) {
                 return Err(Error::denied(
                     "the key has expired or its owner is disabled: create a new one with 'cloudsync key create'",
                 ));
@@ -114,12 +114,13 @@ impl People {
         };
         let session = known.get_or_try_init(|| self.sign_in(key)).await.cloned();
         if session.as_ref().is_err_and(|e| e.kind() == ErrorKind::Denied) {
-            self.sessions().insert(*key, Known { refused: Some(now()), used, ..Known::default() });
+            self.sessions()
+                .insert(*key, CachedSession { rejected_at: Some(now()), used, ..CachedSession::default() });
         }
         session
     }
 
-    fn sessions(&self) -> MutexGuard<'_, BTreeMap<AccessKey, Known>> {
+    fn sessions(&self) -> MutexGuard<'_, BTreeMap<AccessKey, CachedSession>> {
         self.sessions.lock().expect("lock poisoned")
     }
 
@@ -191,7 +192,7 @@ impl Session {
 
 /// Whether the error means that the bucket itself is missing.
 pub fn is_gone(error: &Error) -> bool {
-    let is_of_object =
+    let is_object_error =
         matches!(error.code(), Some(ErrorCode::NoObject | ErrorCode::NoVersion | ErrorCode::NoUpload));
-    error.kind() == ErrorKind::NotFound && !is_of_object
+    error.kind() == ErrorKind::NotFound && !is_object_error
 }

@@ -12,7 +12,7 @@ const SOURCE: &str = "x-amz-copy-source-";
 
 /// A request's range and conditions. For a copy, they apply to the source.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Wanted {
+pub struct ReadConditions {
     /// The range; `None` for the whole object.
     pub range: Option<Span>,
     /// The If-Range validator: an ETag or a date.
@@ -27,10 +27,10 @@ pub struct Wanted {
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Tags {
     Any,
-    These(Vec<String>),
+    List(Vec<String>),
 }
 
-impl Wanted {
+impl ReadConditions {
     /// Extracts these headers from a read or copy, since the library would reject malformed ones.
     pub fn take(method: &Method, headers: &mut HeaderMap) -> Self {
         let start = match [Method::GET, Method::HEAD].contains(method) {
@@ -55,32 +55,32 @@ impl Wanted {
     }
 
     /// Whether the If-Range validator matches this object.
-    pub fn is_about(&self, entry: &ObjectEntry) -> bool {
+    pub fn if_range_matches(&self, entry: &ObjectEntry) -> bool {
         let Some(text) = &self.if_range else { return true };
         match http_date(text) {
             Some(time) => time.0 / 1000 == entry.modified.0 / 1000,
             // Weak ETags are not valid for ranges.
-            None => !text.starts_with("W/") && tags(text).is_some_and(|tags| tags.have(&entry.etag)),
+            None => !text.starts_with("W/") && tags(text).is_some_and(|tags| tags.contains_tag(&entry.etag)),
         }
     }
 
     /// Evaluates the conditions, ETags before dates, per RFC 9110.
     pub fn check(&self, opened: &ObjectOpened) -> S3Result<()> {
         let (tag, seconds) = (&opened.entry.etag, opened.entry.modified.0 / 1000);
-        let is_unwanted = match (&self.matches, self.unmodified_since) {
-            (Some(tags), _) => !tags.have(tag),
+        let precondition_fails = match (&self.matches, self.unmodified_since) {
+            (Some(tags), _) => !tags.contains_tag(tag),
             (None, Some(time)) => seconds > time.0 / 1000,
             (None, None) => false,
         };
-        if is_unwanted {
+        if precondition_fails {
             return Err(s3_error!(PreconditionFailed));
         }
-        let is_known = match (&self.none_matches, self.modified_since) {
-            (Some(tags), _) => tags.have(tag),
+        let is_not_modified = match (&self.none_matches, self.modified_since) {
+            (Some(tags), _) => tags.contains_tag(tag),
             (None, Some(time)) => seconds <= time.0 / 1000,
             (None, None) => false,
         };
-        if !is_known {
+        if !is_not_modified {
             return Ok(());
         }
         // A 304 response still carries the validators.
@@ -97,10 +97,10 @@ impl Wanted {
 }
 
 impl Tags {
-    fn have(&self, tag: &str) -> bool {
+    fn contains_tag(&self, tag: &str) -> bool {
         match self {
             Self::Any => true,
-            Self::These(tags) => tags.iter().any(|one| one == tag),
+            Self::List(tags) => tags.iter().any(|one| one == tag),
         }
     }
 }
@@ -120,7 +120,7 @@ fn tags(text: &str) -> Option<Tags> {
         tags.extend(Some(tag.trim().to_owned()).filter(|tag| !tag.is_empty()));
         rest = after.split_once(',').map_or("", |(_, rest)| rest.trim_start());
     }
-    (!tags.is_empty()).then_some(Tags::These(tags))
+    (!tags.is_empty()).then_some(Tags::List(tags))
 }
 
 /// Parses a range; `None` if it is malformed or multiple.
@@ -162,12 +162,12 @@ mod tests {
     /// Monday, 1 January 2001, 01:01:01.
     const MODIFIED: Millis = Millis(978_310_861_500);
 
-    fn wanted(headers: &[(&str, &str)]) -> Wanted {
+    fn wanted(headers: &[(&str, &str)]) -> ReadConditions {
         let header = |(name, value): &(&str, &str)| {
             (HeaderName::try_from(*name).unwrap(), HeaderValue::from_str(value).unwrap())
         };
         let mut headers: HeaderMap = headers.iter().map(header).collect();
-        let wanted = Wanted::take(&Method::GET, &mut headers);
+        let wanted = ReadConditions::take(&Method::GET, &mut headers);
         assert!(headers.is_empty(), "the library sees none of them: {headers:?}");
         wanted
     }
@@ -234,9 +234,9 @@ mod tests {
             ("Mon, 01 Jan 2001 01:01:02 GMT", false),
             ("", false),
         ] {
-            assert_eq!(wanted(&[("if-range", text)]).is_about(&opened().entry), want, "{text}");
+            assert_eq!(wanted(&[("if-range", text)]).if_range_matches(&opened().entry), want, "{text}");
         }
-        assert!(wanted(&[]).is_about(&opened().entry));
+        assert!(wanted(&[]).if_range_matches(&opened().entry));
     }
 
     #[test]
@@ -278,7 +278,7 @@ mod tests {
             .map(|(name, value)| (HeaderName::from_static(name), HeaderValue::from_static(value)))
             .into_iter()
             .collect();
-        let wanted = Wanted::take(&Method::PUT, &mut headers);
+        let wanted = ReadConditions::take(&Method::PUT, &mut headers);
         assert_eq!(wanted.check_source(&opened()).unwrap_err().code().as_str(), "PreconditionFailed");
         assert_eq!((wanted.range, headers.len()), (None, 2));
     }
