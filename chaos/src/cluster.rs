@@ -28,13 +28,15 @@ impl TestCluster {
         let cluster = DevCluster::at(env, &dir.join("cluster"), DevCluster::program_beside(env)?)?;
         if env.disk.exists(cluster.dir()) {
             let error =
-                format!("{} has the cluster of an earlier run: choose another directory", dir.display());
+                format!("{} holds a cluster from an earlier run: choose another directory", dir.display());
             return Err(Error::exists(error));
         }
-        let victim = Self(cluster);
+        let test_cluster = Self(cluster);
         let shape = DevShape { nodes: node_count, zones: 3, profile: Profile { k: 4, m: 2 } };
-        victim.up(shape, &|waiting| crate::progress::progress(format_args!("waiting: {waiting}"))).await?;
-        Ok(victim)
+        test_cluster
+            .up(shape, &|waiting| crate::progress::progress(format_args!("waiting: {waiting}")))
+            .await?;
+        Ok(test_cluster)
     }
 
     /// Sends a signal to one node; `NotFound` when it is not running.
@@ -47,12 +49,12 @@ impl TestCluster {
     }
 
     /// Nodes whose process has exited, with their last log lines.
-    pub fn ended(&self) -> Result<Vec<String>> {
+    pub fn exited(&self) -> Result<Vec<String>> {
         let nodes = self.layout()?.nodes.into_iter();
-        let ended = nodes.filter(|node| !node.pid.is_some_and(process::is_running));
+        let exited = nodes.filter(|node| !node.pid.is_some_and(process::is_running));
         let describe =
-            |node: NodePlan| format!("node {} has ended: {}", node.number, self.log_tail(&node).join(" / "));
-        Ok(ended.map(describe).collect())
+            |node: NodePlan| format!("node {} has exited: {}", node.number, self.log_tail(&node).join(" / "));
+        Ok(exited.map(describe).collect())
     }
 
     /// Lines of all logs that report a panic.

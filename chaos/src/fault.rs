@@ -47,11 +47,11 @@ impl fmt::Display for Fault {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Planned {
     /// Fault-free time before it.
-    pub calm_ms: u64,
+    pub idle_ms: u64,
     /// The kind of fault.
     pub fault: Fault,
     /// How long until it is undone.
-    pub away_ms: u64,
+    pub outage_ms: u64,
 }
 
 /// The next fault of a random schedule. Some outages are shorter than the failure detector's timeout and some
@@ -64,20 +64,20 @@ pub fn draw(random: &Random) -> Planned {
         65..85 => Fault::Pause,
         _ => Fault::KillAll,
     };
-    let away_ms = match fault {
+    let outage_ms = match fault {
         Fault::Pause => 1_000 + random.below(4_000),
         Fault::KillAll => random.below(2_000),
         _ => 300 + random.below(8_000),
     };
-    Planned { calm_ms: 500 + random.below(4_000), fault, away_ms }
+    Planned { idle_ms: 500 + random.below(4_000), fault, outage_ms }
 }
 
 /// The schedule of the smoke test: one fault of each kind, except the killing of a single node.
 pub const SMOKE: [Planned; 4] = [
-    Planned { calm_ms: 4_000, fault: Fault::KillTwo, away_ms: 4_000 },
-    Planned { calm_ms: 3_000, fault: Fault::KillLeader, away_ms: 3_000 },
-    Planned { calm_ms: 2_000, fault: Fault::Pause, away_ms: 2_000 },
-    Planned { calm_ms: 2_000, fault: Fault::KillAll, away_ms: 500 },
+    Planned { idle_ms: 4_000, fault: Fault::KillTwo, outage_ms: 4_000 },
+    Planned { idle_ms: 3_000, fault: Fault::KillLeader, outage_ms: 3_000 },
+    Planned { idle_ms: 2_000, fault: Fault::Pause, outage_ms: 2_000 },
+    Planned { idle_ms: 2_000, fault: Fault::KillAll, outage_ms: 500 },
 ];
 
 /// The nodes that a fault takes down. At most one of them is a voter, unless the fault hits all nodes.

@@ -28,7 +28,7 @@ pub struct Injection {
     /// Event time, in milliseconds since the start.
     pub at_ms: u64,
     /// How long until it was undone.
-    pub away_ms: u64,
+    pub outage_ms: u64,
     /// How long it then took until the cluster was healthy.
     pub heal_ms: u64,
 }
@@ -55,7 +55,7 @@ impl Injector<'_> {
 
     /// Performs a fault and waits until the cluster is healthy again. An error means that it is not.
     pub async fn inject(&self, planned: Planned) -> Result<Injection> {
-        env::time::sleep(Duration::from_millis(planned.calm_ms)).await;
+        env::time::sleep(Duration::from_millis(planned.idle_ms)).await;
         let status = self.view.fetch_status().await?;
         let victims = fault::victims(planned.fault, &status, &self.random);
         if victims.is_empty() {
@@ -64,7 +64,7 @@ impl Injector<'_> {
         let at_ms = self.now_ms();
         crate::progress::progress(format_args!(
             "{at_ms} ms: {} {victims:?} for {} ms",
-            planned.fault, planned.away_ms
+            planned.fault, planned.outage_ms
         ));
         self.perform(planned, &victims).await?;
         let undone_ms = self.now_ms();
@@ -75,7 +75,7 @@ impl Injector<'_> {
             "{} ms: healthy again, {heal_ms} ms after the end of the fault",
             self.now_ms()
         ));
-        Ok(Injection { fault: planned.fault, at_ms, away_ms: undone_ms - at_ms, heal_ms })
+        Ok(Injection { fault: planned.fault, at_ms, outage_ms: undone_ms - at_ms, heal_ms })
     }
 
     async fn perform(&self, planned: Planned, victims: &[NodeId]) -> Result<()> {
@@ -86,7 +86,7 @@ impl Injector<'_> {
         } else {
             self.cluster.kill(&numbers).await?;
         }
-        env::time::sleep(Duration::from_millis(planned.away_ms)).await;
+        env::time::sleep(Duration::from_millis(planned.outage_ms)).await;
         if is_pause {
             return victims.iter().try_for_each(|node| self.cluster.signal(*node, Signal::Continue));
         }
@@ -99,8 +99,8 @@ impl Injector<'_> {
         let mut good_count = 0;
         while good_count < HEALTHY_COUNT {
             env::time::sleep(HEALTHY_PERIOD).await;
-            if let Some(ended) = self.cluster.ended()?.into_iter().next() {
-                return Err(Error::unavailable(ended));
+            if let Some(exited) = self.cluster.exited()?.into_iter().next() {
+                return Err(Error::unavailable(exited));
             }
             let missing = match self.view.fetch_status().await {
                 Ok(status) => missing(&status, self.expected),

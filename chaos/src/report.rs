@@ -80,7 +80,7 @@ impl fmt::Display for Report {
         let Operations { all, commits, reads, unknown, refused, slowest_ms } = self.operations;
         writeln!(
             f,
-            "operations: {all}, of these {commits} commits and {reads} reads of files; {refused} changes were refused, \
+            "operations: {all}, of these {commits} commits and {reads} file reads; {refused} changes were refused, \
              {unknown} of unknown outcome; the slowest took {slowest_ms} ms"
         )?;
         f.write_str("faults:")?;
@@ -100,7 +100,7 @@ impl fmt::Display for Report {
 }
 
 fn end(injection: &Injection) -> u64 {
-    injection.at_ms + injection.away_ms + injection.heal_ms
+    injection.at_ms + injection.outage_ms + injection.heal_ms
 }
 
 /// The longest time without an acknowledged write from `start_ms` to `end_ms`. `times_ms` are in order.

@@ -28,7 +28,7 @@ const SHORT_TIMEOUT: Duration = Duration::from_millis(1_500);
 /// Slack allowed beyond an operation's request deadlines, for busy machines.
 const GRACE: Duration = Duration::from_secs(10);
 /// A fault-free period at the end, whose writes must survive too.
-const LAST_CALM: Duration = Duration::from_secs(2);
+const FINAL_IDLE: Duration = Duration::from_secs(2);
 /// Bytes of chunks requested from all nodes at the end.
 const SERVED_BYTES_MAX: u64 = 256 << 20;
 
@@ -70,10 +70,10 @@ pub async fn run(env: &Env, plan: &Plan, dir: &Path) -> Result<Report> {
     };
     let clients = Clients::start(sessions, plan.seed, started);
     let (injections, broken) = inject_all(&injector, plan).await;
-    env::time::sleep(LAST_CALM).await;
+    env::time::sleep(FINAL_IDLE).await;
     let history = clients.end().await?;
     crate::progress::progress(format_args!(
-        "{} ms: clients stopped, looking at everything",
+        "{} ms: clients stopped, surveying the cluster",
         injector.now_ms()
     ));
     let survey = oracle::survey(&open(env, &cluster, LONG_TIMEOUT).await?, SERVED_BYTES_MAX).await;
@@ -81,9 +81,9 @@ pub async fn run(env: &Env, plan: &Plan, dir: &Path) -> Result<Report> {
     let mut healed = CheckResult::new(Invariant::Heal, "the cluster is healthy after every fault");
     healed.exercised = (injections.len() + broken.len()) as u64;
     healed.violations = broken;
-    let mut processes = CheckResult::new(Invariant::Processes, "no process ended or panicked on its own");
+    let mut processes = CheckResult::new(Invariant::Processes, "no process exited or panicked on its own");
     processes.exercised = plan.node_count.into();
-    processes.violations = [cluster.ended()?, cluster.panics()?].concat();
+    processes.violations = [cluster.exited()?, cluster.panics()?].concat();
     verdicts.extend([healed, processes]);
     verdicts.sort_by_key(|verdict| verdict.invariant);
     Ok(Report::new(plan.seed, verdicts, injections, &history))

@@ -86,7 +86,7 @@ impl ExtractError {
         Self::Refused(reason.into())
     }
 
-    /// A decoder's complaint about a file in `format`.
+    /// A decoder's error for a file in `format`.
     pub(crate) fn unreadable(format: &str, cause: impl fmt::Display) -> Self {
         Self::Refused(format!("damaged or unsupported {format}: {cause}"))
     }

@@ -4,17 +4,17 @@ use std::time::Duration;
 
 const MIB: u64 = 1 << 20;
 
-/// Most text that is kept of one file: about 1,500 pages.
+/// Maximum text kept from one file: about 1,500 pages.
 pub const TEXT_SIZE_MAX: usize = 4 << 20;
 /// Largest document or picture. The caller and the worker each hold all of it in memory.
 pub const FILE_SIZE_MAX: u64 = 128 * MIB;
-/// How much is read of a larger HTML, XML or RTF file, most of which is not text.
+/// Bytes read from a larger HTML, XML or RTF file, most of which is not text.
 pub const MARKUP_SIZE_MAX: u64 = 16 * MIB;
-/// How much is read of the start of a large video: the first keyframes at 400 Mbit/s, or an index and a keyframe.
+/// Bytes read from the start of a large video: the first keyframes at 400 Mbit/s, or an index and a keyframe.
 pub const VIDEO_HEAD_SIZE: u64 = 24 * MIB;
-/// The least that is read of the end of a large video, where cameras put the index.
+/// Minimum bytes read from the end of a large video, where cameras put the index.
 pub const VIDEO_TAIL_SIZE_MIN: u64 = 8 * MIB;
-/// The most that is read of its end: the index of about ten hours.
+/// Maximum bytes read from the end of a large video: the index of about ten hours.
 pub const VIDEO_TAIL_SIZE_MAX: u64 = 64 * MIB;
 /// An index grows with the video. It is at most this fraction of it, except at very low bit rates.
 pub const VIDEO_SIZE_PER_INDEX_BYTE: u64 = 100;
@@ -40,7 +40,7 @@ pub const SIDE_MAX: u32 = 2048;
 pub const PIXEL_COUNT_MAX: u64 = 100_000_000;
 /// Largest JPEG, which is decoded at an eighth of its size. Phones take pictures of 200 megapixels.
 pub const JPEG_PIXEL_COUNT_MAX: u64 = 256_000_000;
-/// Most memory for one decoded picture, or for a converter's output.
+/// Maximum memory for one decoded picture, or for a converter's output.
 pub const DECODED_SIZE_MAX: u64 = 4 * PIXEL_COUNT_MAX;
 /// Largest video frame: 8K, with room for padding.
 pub const FRAME_PIXEL_COUNT_MAX: u64 = 36_000_000;
@@ -49,9 +49,9 @@ pub const SVG_SIZE_MAX: usize = 16 << 20;
 
 /// Private memory of a job, and of each program that it starts.
 pub const MEMORY_SIZE_MAX: u64 = 1024 * MIB;
-/// Address space of the same. It also covers libraries, reservations and shared mappings.
+/// Address space of a job or program. It also covers libraries, reservations and shared mappings.
 pub const ADDRESS_SPACE_SIZE_MAX: u64 = 4 * MEMORY_SIZE_MAX;
-/// CPU time of the same. 2,000 pages of PDF take about ten seconds.
+/// CPU time of a job or program. 2,000 pages of PDF take about ten seconds.
 pub const CPU_TIME_MAX: Duration = Duration::from_secs(30);
 /// Elapsed time of a job. It is generous because jobs yield to all other work, and only has to catch one that hangs.
 pub const WALL_TIME_MAX: Duration = Duration::from_secs(300);

@@ -71,7 +71,7 @@ fn is_valid(task: Task, extracted: &Extracted) -> bool {
     }
 }
 
-/// Decoders quote the file in their complaints.
+/// Sanitizes a decoder's error message, which may quote the file.
 fn one_line(reason: &str) -> String {
     reason.chars().map(|c| if c.is_control() { ' ' } else { c }).take(REASON_SIZE_MAX).collect()
 }

@@ -74,7 +74,7 @@ fn encoded(pixels: &RgbaImage, format: image::ImageFormat) -> Vec<u8> {
 fn check_refused(task: Task, name: &str, file: impl AsRef<[u8]>, reason: &str) {
     let result = run(task, name, file.as_ref());
     assert!(
-        matches!(&result, Err(ExtractError::Refused(said)) if said.contains(reason)),
+        matches!(&result, Err(ExtractError::Refused(message)) if message.contains(reason)),
         "{name}: {result:?}"
     );
 }

@@ -1,4 +1,4 @@
-//! The optional external programs, and what their endings mean.
+//! The optional external programs, and what their exit statuses mean.
 
 use std::os::unix::process::ExitStatusExt;
 use std::path::PathBuf;

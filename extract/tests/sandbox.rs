@@ -67,7 +67,7 @@ fn decode(task: Task, input: &Input) -> Result<Extracted, ExtractError> {
             }));
         }
         "hang" => {
-            let empty = MemoryFile::new(0, &[]).expect("memory is free");
+            let empty = MemoryFile::new(0, &[]).expect("an empty memory file can be created");
             converter::run(&converter::find("sleep").expect("it is installed"), &["600"], &empty, 0).is_ok()
         }
         "allocate" => std::hint::black_box(vec![0_u8; argument.parse().expect("a size")]).len() > 1,
@@ -106,7 +106,7 @@ async fn can(sandbox: &Sandbox, action: &str, argument: &str) -> bool {
     ask(sandbox, action, argument).await.expect("the job ends normally") == "true"
 }
 
-/// Of the worker and the job.
+/// The pids of the worker and the job.
 async fn pids(sandbox: &Sandbox) -> (u32, u32) {
     let text = ask(sandbox, "pids", "-").await.expect("the job ends normally");
     let pids: Vec<u32> = text.split(' ').flat_map(str::parse).collect();

@@ -14,7 +14,7 @@ use crate::limits::{FEED_PAUSE, FEED_RETRY_PAUSE, FEED_WAIT};
 /// Receives a namespace and its journal head.
 type OnHead<'a> = &'a (dyn Fn(NamespaceId, Seq) + Sync);
 
-/// Reports every namespace once, then each one that changes, for as long as it runs. Heads may be repeated.
+/// Reports every namespace once, then each one that changes. Never returns. Heads may be repeated.
 pub async fn follow_heads(cluster: &Cluster, on_head: OnHead<'_>) {
     let mut maps = cluster.watch_map();
     loop {

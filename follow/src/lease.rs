@@ -30,7 +30,7 @@ impl Workers {
         Self { cluster, ownership: watch::Sender::default(), fetched: Mutex::default() }
     }
 
-    /// Holds a lease for as long as it runs.
+    /// Keeps renewing this node's lease. Never returns.
     pub async fn hold_lease(&self) {
         loop {
             if let Err(e) = self.fetch(true).await {

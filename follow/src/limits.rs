@@ -26,7 +26,7 @@ pub const RETRY_PAUSE_MIN: Duration = Duration::from_millis(500);
 /// The longest pause before a retry.
 pub const RETRY_PAUSE_MAX: Duration = Duration::from_secs(300);
 
-/// A bulk upload counts as ended after this long without a large batch.
+/// A bulk upload counts as finished after this long without a large batch.
 pub const HOLD_QUIET_TIME: Duration = Duration::from_millis(1500);
 
 /// The longest that a bulk upload holds back its jobs, so that an endless one is still indexed.

@@ -69,7 +69,7 @@ impl<J> JobQueue<J> {
         self.enqueue(jobs);
     }
 
-    /// Queues a batch of a bulk upload. Its jobs start when the upload has ended, so that they do not slow it down.
+    /// Queues a batch of a bulk upload. Its jobs start when the upload has finished, so that they do not slow it down.
     pub fn hold(&mut self, source: NamespaceId, jobs: Vec<J>, lane: JobLane, now: Instant) {
         let jobs = self.admit(jobs, lane, now);
         let hold = self.held.entry(source).or_insert(Hold { jobs: Vec::new(), since: now, due: now });

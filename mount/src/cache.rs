@@ -97,7 +97,7 @@ impl DiskCache {
     }
 
     fn delete(&self, id: ChunkId) {
-        let _ = self.disk.remove_file(&self.path(id)); // The next start finds what stays behind.
+        let _ = self.disk.remove_file(&self.path(id)); // The next start finds any leftover file.
     }
 
     fn path(&self, id: ChunkId) -> PathBuf {

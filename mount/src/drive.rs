@@ -93,7 +93,7 @@ impl Drive {
     /// Logs all changes so far. Only durable ones survive a power cut.
     pub async fn save(self: &Arc<Self>, is_durable: bool) -> io::Result<()> {
         self.on_disk(move |drive| {
-            drive.state.save(is_durable, |is_whole| drive.with(|overlay| overlay.take_delta(is_whole)))
+            drive.state.save(is_durable, |is_full| drive.with(|overlay| overlay.take_delta(is_full)))
         })
         .await
     }

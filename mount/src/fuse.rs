@@ -1,4 +1,4 @@
-//! Translates between the kernel's requests and the drive. Decides nothing.
+//! Translates the kernel's requests into calls on the drive, with no logic of its own.
 //!
 //! Every request that can wait becomes a task, so a slow download holds up nothing else.
 
@@ -48,7 +48,7 @@ pub(crate) struct FuseShell {
 macro_rules! serve {
     ($shell:ident = $self:ident, $reply:ident, $call:expr, $value:pat => $answer:expr) => {{
         let $shell = $self.clone();
-        let _inside = $self.runtime.enter();
+        let _runtime_guard = $self.runtime.enter();
         env::task::spawn(async move {
             let result: CallResult<_> = async { $call }.await;
             match result {
@@ -147,7 +147,7 @@ impl Filesystem for FuseShell {
     }
 
     fn forget(&self, _: &Request, ino: INodeNo, count: u64) {
-        let _inside = self.runtime.enter();
+        let _runtime_guard = self.runtime.enter();
         self.drive.with(|overlay| overlay.forget(self.ino(ino), count));
     }
 
@@ -181,14 +181,15 @@ impl Filesystem for FuseShell {
 
     fn mkdir(&self, request: &Request, dir: INodeNo, name: &OsStr, mode: u32, _: u32, _: Owner, reply: ReplyEntry) {
         let (at, user) = (self.dentry(dir, name), user(request));
-        serve!(shell = self, reply, shell.drive.make(at?, InodeBody::Dir, Some(mode as u16)).await,
+        serve!(shell = self, reply, shell.drive.create_entry(at?, InodeBody::Dir, Some(mode as u16)).await,
             stat => shell.entry(reply, stat, user));
     }
 
     fn symlink(&self, request: &Request, dir: INodeNo, name: &OsStr, target: &Path, _: Owner, reply: ReplyEntry) {
         let (at, user) = (self.dentry(dir, name), user(request));
         let body = target.to_str().map(|target| InodeBody::Link(target.to_owned())).ok_or(CallError(libc::EILSEQ));
-        serve!(shell = self, reply, shell.drive.make(at?, body?, None).await, stat => shell.entry(reply, stat, user));
+        serve!(shell = self, reply, shell.drive.create_entry(at?, body?, None).await,
+            stat => shell.entry(reply, stat, user));
     }
 
     /// Programs fall back to a rename or a copy.
@@ -256,7 +257,7 @@ impl Filesystem for FuseShell {
         &self, _: &Request, ino: INodeNo, handle: FileHandle, _: OpenFlags, _: Option<LockOwner>, _: bool,
         reply: ReplyEmpty,
     ) {
-        let _inside = self.runtime.enter();
+        let _runtime_guard = self.runtime.enter();
         self.drive.change(|overlay| overlay.close(self.ino(ino), handle == WRITER));
         reply.ok();
     }

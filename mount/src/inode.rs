@@ -67,7 +67,7 @@ pub(crate) struct Intent {
     pub attributes: Attributes,
 }
 
-/// The tie to an entry in the cluster. An atomic save passes it to the file that takes over the name.
+/// The association with an entry in the cluster. An atomic save passes it to the file that takes over the name.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Binding {
     pub remote: Option<Upstream>,

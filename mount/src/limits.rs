@@ -29,9 +29,9 @@ pub const KERNEL_CACHE_TIME: Duration = Duration::from_secs(600);
 
 /// Changes in one round. Each may carry an inline file.
 pub const ROUND_OP_COUNT_MAX: usize = 200;
-/// Files that are uploaded at once.
+/// Maximum number of concurrent uploads.
 pub const STORE_COUNT_MAX: usize = 32;
-/// Journal pages that a listing reads to catch up before it gives up.
+/// Maximum number of journal pages that a listing reads to catch up.
 pub const LISTING_ATTEMPT_COUNT_MAX: usize = 1000;
 /// Pages of the trash that are searched for the source of a rename.
 pub const TRASH_SEARCH_PAGE_COUNT_MAX: usize = 100;

@@ -84,7 +84,7 @@ impl Overlay {
         for ino in all {
             if let Some(InodeBody::Spooled(id)) = overlay.get(ino).map(|inode| &inode.body) {
                 match spooled(*id) {
-                    Some(size) => overlay.live(ino, |live| live.size = size),
+                    Some(size) => overlay.update_live(ino, |live| live.size = size),
                     // A file that was never closed or synced was lost in a power cut.
                     None => overlay.discard(ino),
                 }
@@ -150,9 +150,9 @@ impl Overlay {
     }
 
     /// The changes since the last call, or everything, and the spool files to delete once those are durable.
-    pub fn take_delta(&mut self, is_whole: bool) -> (StateDelta, Vec<SpoolId>) {
+    pub fn take_delta(&mut self, is_full: bool) -> (StateDelta, Vec<SpoolId>) {
         let unsaved = take(&mut self.unsaved);
-        let inos = if is_whole { self.inodes.keys().copied().collect() } else { unsaved };
+        let inos = if is_full { self.inodes.keys().copied().collect() } else { unsaved };
         let rows = inos.into_iter().map(|ino| (ino, self.get(ino).cloned())).collect();
         (StateDelta { last_id: self.last_id, rows }, take(&mut self.garbage))
     }
@@ -162,7 +162,7 @@ impl Overlay {
     }
 
     /// Changes state that is not saved.
-    pub fn live(&mut self, ino: Ino, change: impl FnOnce(&mut Live)) {
+    pub fn update_live(&mut self, ino: Ino, change: impl FnOnce(&mut Live)) {
         if let Some(inode) = self.inodes.get_mut(&ino) {
             change(&mut inode.live);
         }
@@ -255,7 +255,7 @@ impl Overlay {
 
     fn touch_dir(&mut self, dir: Ino) {
         let wall = self.wall;
-        self.live(dir, |live| live.changed = Some(wall));
+        self.update_live(dir, |live| live.changed = Some(wall));
     }
 
     fn invalidate_attributes(&mut self, ino: Ino) {

@@ -63,7 +63,7 @@ impl Mount {
         if drive.with(|overlay| overlay.get(root).is_none_or(|inode| inode.kind() != Kind::Dir)) {
             return Err(Error::invalid(format!("{} is not a directory", config.remote)));
         }
-        drive.with(|overlay| overlay.live(root, |live| live.lookups += 1));
+        drive.with(|overlay| overlay.update_live(root, |live| live.lookups += 1));
         drive.save(true).await?;
         let shell = FuseShell::new(drive.clone(), root);
         let (env, attached, settings) = (env.clone(), shell.clone(), config.clone());
@@ -198,6 +198,6 @@ async fn invalidate(drive: Arc<Drive>, shell: FuseShell, notifier: Notifier) {
             }
             Ok(())
         };
-        let _ = blocking(notify).await; // It does not fail.
+        let _ = blocking(notify).await; // The closure never fails.
     }
 }

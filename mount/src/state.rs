@@ -76,8 +76,8 @@ impl StateDir {
         let dir = self.dir.join("lost+found");
         self.disk.create_dir_durably(&dir)?;
         let mut paths = (0..).map(|copy| dir.join(format!("{}.{copy}", id.0)));
-        let target = paths.find(|path| !self.disk.exists(path)).expect("the numbers do not end");
-        tracing::warn!("the state log is incomplete; kept a file without a name as {}", printable(&target));
+        let target = paths.find(|path| !self.disk.exists(path)).expect("the range is unbounded");
+        tracing::warn!("the state log is incomplete; saved an orphaned file as {}", printable(&target));
         self.disk.rename(&self.spool_path(id), &target)
     }
 
@@ -152,7 +152,7 @@ impl StateDir {
 }
 
 fn encode(delta: &StateDelta) -> Vec<u8> {
-    let body = postcard::to_stdvec(delta).expect("memory takes any value");
+    let body = postcard::to_stdvec(delta).expect("serializing to memory cannot fail");
     let size = u32::try_from(body.len()).expect("a frame is far below 4 GiB");
     [&size.to_le_bytes()[..], &chunk::chunk_id(&body).0[..CHECKSUM_SIZE], &body].concat()
 }
@@ -201,7 +201,7 @@ mod tests {
             let id = overlay.new_spool_id();
             state.open_spool(id, OpenMode::CreateNew).unwrap().write_at(&[b"text"], 0).unwrap();
             overlay.create(at(name), InodeBody::Spooled(id), Some(0o644)).unwrap();
-            state.save(true, |is_whole| overlay.take_delta(is_whole)).unwrap();
+            state.save(true, |is_full| overlay.take_delta(is_full)).unwrap();
         }
         (state, overlay)
     }
@@ -228,7 +228,7 @@ mod tests {
         overlay.unlink(&at("a"), false).unwrap();
         overlay.forget(ino, 1);
         for (is_durable, left) in [(false, 2), (true, 1)] {
-            state.save(is_durable, |is_whole| overlay.take_delta(is_whole)).unwrap();
+            state.save(is_durable, |is_full| overlay.take_delta(is_full)).unwrap();
             assert_eq!(state.disk.read_dir(&dir.join("spool")).unwrap().len(), left);
         }
     }

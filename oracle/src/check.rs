@@ -40,7 +40,7 @@ pub fn check(history: &History, survey: &Result<Survey>) -> Vec<CheckResult> {
     if let Some(e) = problem {
         for verdict in &mut verdicts {
             *verdict = CheckResult::new(verdict.invariant, verdict.claim);
-            verdict.judge(Err(format!("looking at it failed: {e}")));
+            verdict.judge(Err(format!("the survey failed: {e}")));
         }
     }
     verdicts.push(limits::answered(history));
@@ -49,12 +49,12 @@ pub fn check(history: &History, survey: &Result<Survey>) -> Vec<CheckResult> {
 
 fn judge(history: &History, survey: &Survey) -> Vec<CheckResult> {
     let order = order::Order::of(history, survey);
-    let known = sessions::known(&history.operations, &order.certain);
+    let min_seqs = sessions::min_seqs(&history.operations, &order.exact_seqs);
     let mut verdicts = order.verdicts().to_vec();
-    verdicts.extend(answers::verdicts(history, survey, &order, &known));
-    verdicts.push(sessions::never_back(history, &known));
+    verdicts.extend(answers::verdicts(history, survey, &order, &min_seqs));
+    verdicts.push(sessions::check_monotonic_reads(history, &min_seqs));
     verdicts.push(blobs::durable(history, survey, &order));
-    verdicts.push(blobs::right_bytes(history, survey, &order));
+    verdicts.push(blobs::correct_bytes(history, survey, &order));
     verdicts.push(journal::completeness(survey));
     verdicts.push(journal::followers(history, survey));
     verdicts.push(journal::mirrors(history, survey));

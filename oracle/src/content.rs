@@ -16,7 +16,7 @@ use types::limits::{
 use crate::mix::{SizeClass, SizeWeights};
 
 /// Number of shared prefixes.
-const LEAD_COUNT: u64 = 4;
+const PREFIX_COUNT: u64 = 4;
 /// Content up to this size shares nothing: it is a single chunk, which includes its unique tail.
 const UNSHARED_SIZE: u64 = 128 * KIB as u64;
 /// Size of the unique tail after a shared prefix.
@@ -73,7 +73,7 @@ impl KnownContent {
     }
 }
 
-/// How to make a content.
+/// The parameters from which a file's bytes are generated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Recipe {
     /// Equal for all contents of one run.
@@ -83,7 +83,7 @@ pub struct Recipe {
     /// Sequence number within that client.
     pub number: u64,
     /// Length of the shared prefix.
-    pub lead: u64,
+    pub prefix_size: u64,
     /// Total size in bytes.
     pub size: u64,
 }
@@ -93,11 +93,11 @@ impl Recipe {
     pub fn bytes(&self, range: Range<u64>) -> Vec<u8> {
         let (start, end) = (range.start.min(self.size), range.end.min(self.size));
         let mut bytes = Vec::with_capacity(end.saturating_sub(start) as usize);
-        let shared = self.number % LEAD_COUNT;
-        let lead = Stream::new(&[self.seed, shared], shared == 0);
-        lead.append(start.min(self.lead)..end.min(self.lead), &mut bytes);
+        let shared = self.number % PREFIX_COUNT;
+        let prefix = Stream::new(&[self.seed, shared], shared == 0);
+        prefix.append(start.min(self.prefix_size)..end.min(self.prefix_size), &mut bytes);
         let own = Stream::new(&[self.seed, self.client as u64, self.number], self.number.is_multiple_of(3));
-        own.append(start.max(self.lead)..end.max(self.lead), &mut bytes);
+        own.append(start.max(self.prefix_size)..end.max(self.prefix_size), &mut bytes);
         bytes
     }
 }
@@ -153,13 +153,13 @@ fn root_of(bytes: &Bytes) -> ChunkId {
 
 /// Generates random contents for one client.
 #[derive(Clone, Debug)]
-pub(crate) struct Maker {
+pub(crate) struct ContentGenerator {
     seed: u64,
     client: usize,
     number: u64,
 }
 
-impl Maker {
+impl ContentGenerator {
     /// Creates the generator for `client`. Contents with one `seed` share prefixes.
     pub fn new(seed: u64, client: usize) -> Self {
         Self { seed, client, number: 0 }
@@ -176,8 +176,8 @@ impl Maker {
             SizeClass::Tree => between(TREE_SIZES),
         };
         self.number += 1;
-        let lead = if size <= UNSHARED_SIZE { 0 } else { size - TAIL_SIZE };
-        Recipe { seed: self.seed, client: self.client, number: self.number, lead, size }
+        let prefix_size = if size <= UNSHARED_SIZE { 0 } else { size - TAIL_SIZE };
+        Recipe { seed: self.seed, client: self.client, number: self.number, prefix_size, size }
     }
 }
 
@@ -189,8 +189,8 @@ mod tests {
     use crate::mix::Mix;
 
     fn recipe(client: usize, number: u64, size: u64) -> Recipe {
-        let lead = if size <= UNSHARED_SIZE { 0 } else { size - TAIL_SIZE };
-        Recipe { seed: 7, client, number, lead, size }
+        let prefix_size = if size <= UNSHARED_SIZE { 0 } else { size - TAIL_SIZE };
+        Recipe { seed: 7, client, number, prefix_size, size }
     }
 
     fn chunks(recipe: Recipe) -> BTreeSet<ChunkId> {
@@ -202,8 +202,8 @@ mod tests {
     fn contents_are_distinct_and_reproducible() {
         let sizes = SizeWeights { tree: 0, ..Mix::default().sizes };
         let make = |client| {
-            let (mut maker, random) = (Maker::new(1, client), Random::seeded(client as u64));
-            (0..30).map(|_| KnownContent::make(maker.draw(&sizes, &random)).1).collect::<Vec<_>>()
+            let (mut generator, random) = (ContentGenerator::new(1, client), Random::seeded(client as u64));
+            (0..30).map(|_| KnownContent::make(generator.draw(&sizes, &random)).1).collect::<Vec<_>>()
         };
         let hashes: BTreeSet<Hash> = make(0).into_iter().chain(make(1)).map(|content| content.hash).collect();
         assert_eq!(hashes.len(), 60);
@@ -236,14 +236,14 @@ mod tests {
     fn the_largest_contents_need_a_manifest_tree() {
         let sizes = SizeWeights { inline: 0, replica: 0, stripe: 0, chunks: 0, tree: 1 };
         for client in 0..2 {
-            let recipe = Maker::new(1, client).draw(&sizes, &Random::seeded(1));
+            let recipe = ContentGenerator::new(1, client).draw(&sizes, &Random::seeded(1));
             assert!(TREE_SIZES.contains(&(recipe.size as usize)));
-            for number in 1..=LEAD_COUNT {
+            for number in 1..=PREFIX_COUNT {
                 let size = TREE_SIZES.start as u64;
-                let chunks = chunks(Recipe { number, size, lead: size - TAIL_SIZE, ..recipe });
+                let chunks = chunks(Recipe { number, size, prefix_size: size - TAIL_SIZE, ..recipe });
                 // Compressible content is periodic, so its chunks are long and identical.
                 let is_tree = chunks.len() > MANIFEST_INLINE_COUNT_MAX;
-                assert!(is_tree || number == LEAD_COUNT, "{number}: {}", chunks.len());
+                assert!(is_tree || number == PREFIX_COUNT, "{number}: {}", chunks.len());
             }
         }
     }

@@ -85,7 +85,7 @@ impl EntryChange {
             Change::Returned { dir, entry, .. } => Self::Added { at: at(dir, entry), kind: entry.kind },
             Change::Split { dir, entry, .. } => Self::Split { at: at(dir, entry) },
             Change::Base { .. } => Self::Begun,
-            Change::Object { .. } => panic!("a namespace of files has no objects"),
+            Change::Object { .. } => panic!("a file namespace has no objects"),
         }
     }
 

@@ -6,11 +6,11 @@ use std::time::Duration;
 use tokio::sync::watch;
 use types::Seq;
 
-use crate::history::{ClientRequest, Followed, Operation, Outcome, Shown, Via};
+use crate::history::{ClientRequest, Followed, Operation, Outcome, ReplyBody, Via};
 use crate::session::Session;
 use crate::worker::{Shared, unanswered};
 
-/// How long it waits for the next record.
+/// How long a pull waits for the next record.
 const WAIT: Duration = Duration::from_millis(700);
 /// Pause after an error and between immediately available pages.
 const PAUSE: Duration = Duration::from_millis(50);
@@ -68,7 +68,7 @@ impl Follower {
             let page = self.session.namespace.pull_journal(cursor, WAIT).await;
             let page = page.map(|page| {
                 records = page.records;
-                (Shown::Records(records.len()), Some(page.head))
+                (ReplyBody::Records(records.len()), Some(page.head))
             });
             Outcome::of(page)
         };

@@ -108,7 +108,7 @@ pub enum Step {
 #[derive(Clone, Debug)]
 pub enum Outcome {
     /// The operation succeeded.
-    Done(Shown, Option<Seq>),
+    Done(ReplyBody, Option<Seq>),
     /// The operation definitely failed.
     Refused(Error, Option<Seq>),
     /// No response arrived in time.
@@ -117,7 +117,7 @@ pub enum Outcome {
 
 /// A response's payload.
 #[derive(Clone, Debug)]
-pub enum Shown {
+pub enum ReplyBody {
     /// The entries that were changed, one for each step.
     Changed(Vec<InodeId>),
     /// The entry at the path.
@@ -198,7 +198,7 @@ impl Operation {
 
 impl Outcome {
     /// Classifies an error. A transient one leaves the outcome unknown.
-    pub fn of(answer: Result<(Shown, Option<Seq>)>) -> Self {
+    pub fn of(answer: Result<(ReplyBody, Option<Seq>)>) -> Self {
         match answer {
             Ok((shown, seq)) => Outcome::Done(shown, seq),
             Err(e) if e.is_transient() => Outcome::Unknown,

@@ -36,7 +36,7 @@ mod tests;
 
 pub use check::{Inventory, check, leaks, objects, revoked, shared};
 pub use content::{Hash, KnownContent, Recipe};
-pub use history::{ClientRequest, Followed, History, Mirrored, Operation, Outcome, Shown, Step, Via};
+pub use history::{ClientRequest, Followed, History, Mirrored, Operation, Outcome, ReplyBody, Step, Via};
 pub use mix::{Mix, SizeWeights};
 pub use objects::{ObjectHistory, ObjectState, Objects, Sighting};
 pub use replay::{Inode, Revision, Tree};
@@ -45,7 +45,7 @@ pub use run::{Workload, run};
 pub use session::Session;
 pub use shares::{
     AccessRoute, Folder, GrantHolder, MoveObservation, Participant, Rights, RightsChange, ShareAction,
-    Shares, SharesSeen, Tried,
+    ShareAttempt, Shares, SharesSeen,
 };
 pub use survey::{FoundVersion, ReplicaDigest, Served, Survey, survey};
 pub use verdict::{CheckResult, Color, Invariant};

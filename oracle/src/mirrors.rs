@@ -14,7 +14,7 @@ use crate::session::Session;
 const PAUSE_MS_MAX: u64 = 1_500;
 /// Maximum number of steps to follow after settling.
 const STEP_COUNT_MAX: u64 = 4;
-/// How long it waits for the next record.
+/// How long a pull waits for the next record.
 const WAIT: Duration = Duration::from_millis(300);
 /// Maximum number of mirrors per client and run.
 const MIRROR_COUNT_MAX: usize = 50;

@@ -47,7 +47,7 @@ pub struct Mix {
     /// Lists the versions of a file.
     pub versions: u32,
     /// Reads from a specific node at a position that some client has seen.
-    pub show: u32,
+    pub read_at_node: u32,
     /// Asks the leader for the newest state.
     pub ask_leader: u32,
     /// Percentage of operations in the shared directories.
@@ -65,9 +65,9 @@ pub struct Mix {
 /// Weights of the sizes of new contents. All zero is inline.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SizeWeights {
-    /// Part of the version row.
+    /// Stored inline, in the version row.
     pub inline: u32,
-    /// One chunk, kept as copies.
+    /// One replicated chunk.
     pub replica: u32,
     /// A chunk or two, each a stripe.
     pub stripe: u32,
@@ -99,11 +99,11 @@ pub(crate) enum Act {
     Stat,
     List,
     Versions,
-    Show,
+    ReadAtNode,
     AskLeader,
 }
 
-/// How large a content is.
+/// The size class of a file's content.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum SizeClass {
     Inline,
@@ -149,7 +149,7 @@ impl Default for Mix {
             stat: 4,
             list: 5,
             versions: 3,
-            show: 6,
+            read_at_node: 6,
             ask_leader: 4,
             shared_percent: 30,
             sizes: SizeWeights { inline: 80, replica: 70, stripe: 20, chunks: 29, tree: 1 },
@@ -162,7 +162,7 @@ impl Default for Mix {
 
 impl Mix {
     /// Frequent leader reads only, for a client that has no other way to learn of a new leader.
-    pub fn asking(&self) -> Self {
+    pub fn leader_reads_only(&self) -> Self {
         let pause_ms = self.pause_ms.start..self.pause_ms.start + 1;
         Self { ask_leader: 1, pause_ms, ..self.idle() }
     }
@@ -189,7 +189,7 @@ impl Mix {
             stat: 0,
             list: 0,
             versions: 0,
-            show: 0,
+            read_at_node: 0,
             ask_leader: 0,
             ..self.clone()
         }
@@ -217,7 +217,7 @@ impl Mix {
             (Act::Stat, self.stat),
             (Act::List, self.list),
             (Act::Versions, self.versions),
-            (Act::Show, self.show),
+            (Act::ReadAtNode, self.read_at_node),
             (Act::AskLeader, self.ask_leader),
         ];
         draw(&weights, random).unwrap_or(Act::Stat)
@@ -242,9 +242,9 @@ fn draw<T: Copy>(weights: &[(T, u32)], random: &Random) -> Option<T> {
     let sum: u64 = weights.iter().map(|(_, weight)| u64::from(*weight)).sum();
     let mut left = random.below(sum.max(1));
     weights.iter().find_map(|(choice, weight)| {
-        let is_it = left < u64::from(*weight);
+        let is_match = left < u64::from(*weight);
         left = left.saturating_sub((*weight).into());
-        is_it.then_some(*choice)
+        is_match.then_some(*choice)
     })
 }
 

@@ -159,7 +159,7 @@ pub fn refusal(tree: &mut Tree, steps: &[Step]) -> Option<ErrorKind> {
         for step in others {
             let Effect { inode, change } = effect(tree, step)?;
             let inode = inode.expect("only existing entries are moved");
-            tree.perform(inode, &change).expect("the reference breaks no rule of the tree");
+            tree.perform(inode, &change).expect("the model keeps the tree valid");
             moves.push((inode, change));
         }
         effect(tree, last)

@@ -55,7 +55,7 @@ impl Objects {
             let one = one.map_err(|e| Error::internal(format!("a client failed: {e}")))?;
             object_history.sightings.extend(one.sightings);
             object_history.created.extend(one.created);
-            object_history.wanted.extend(one.wanted);
+            object_history.attempted_keys.extend(one.attempted_keys);
             object_history.refused.extend(one.refused);
             object_history.known.extend(one.known);
         }

@@ -121,7 +121,7 @@ impl Tree {
                 self.unlink(at);
                 Ok(())
             }
-            EntryChange::Begun => Err("a namespace begins once".to_owned()),
+            EntryChange::Begun => Err("a namespace can have only one base record".to_owned()),
         }
     }
 
@@ -198,7 +198,7 @@ impl Tree {
     ) -> impl Iterator<Item = (&'a Name, InodeId, &'a Inode)> {
         let start = match after {
             Some(name) => Bound::Excluded((dir, name.clone())),
-            None => Bound::Included((dir, Name::parse("\u{1}").expect("the smallest name is a name"))),
+            None => Bound::Included((dir, Name::parse("\u{1}").expect("the smallest name is valid"))),
         };
         let entries = self.entries.range((start, Bound::Unbounded));
         let within = entries.take_while(move |((parent, _), _)| *parent == dir);
@@ -220,7 +220,7 @@ impl Tree {
         self.check_free(at)?;
         match self.inodes.get(&inode) {
             Some(known) if known.place.is_some() => return Err(format!("{inode} is added a second time")),
-            Some(known) if known.kind != kind => return Err(format!("{inode} comes back as something else")),
+            Some(known) if known.kind != kind => return Err(format!("{inode} is restored as another kind")),
             Some(_) => self.trash.retain(|(_, id)| *id != inode),
             None if kind != Kind::Dir => return Err(format!("file {inode} is added without a version")),
             None => drop(self.inodes.insert(inode, Inode::new(kind))),
@@ -279,7 +279,7 @@ impl Tree {
         match self.entry(at.dir, &at.name) {
             Some(found) if found == inode => Ok(()),
             found => {
-                Err(format!("{inode} should be {:?} of {}, but there is {found:?}", at.name.as_str(), at.dir))
+                Err(format!("{inode} should be {:?} in {}, but there is {found:?}", at.name.as_str(), at.dir))
             }
         }
     }
@@ -290,7 +290,7 @@ impl Tree {
             return Err(format!("{} is not a directory of the tree", at.dir));
         }
         match self.entry(at.dir, &at.name) {
-            Some(found) => Err(format!("{:?} of {} is taken by {found}", at.name.as_str(), at.dir)),
+            Some(found) => Err(format!("{:?} in {} is taken by {found}", at.name.as_str(), at.dir)),
             None => Ok(()),
         }
     }

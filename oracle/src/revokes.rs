@@ -104,7 +104,7 @@ impl Revokes {
             self.round().await?;
         }
         while let Some(done) = probers.join_next().await {
-            done.map_err(|e| Error::internal(format!("an intruder failed: {e}")))?;
+            done.map_err(|e| Error::internal(format!("a prober failed: {e}")))?;
         }
         Ok(std::mem::take(&mut self.context.reader_state().attempts))
     }
@@ -121,7 +121,7 @@ impl Revokes {
         for right in [Right::Account, Right::Device, source] {
             self.retry_change(right, true).await?;
         }
-        self.enter().await?;
+        self.refresh_credentials().await?;
         sleep(self.draw(OPEN_MS)).await;
         if !self.retry_change(lost, false).await? {
             return Ok(()); // The outcome is unknown.
@@ -142,29 +142,29 @@ impl Revokes {
     }
 
     /// Retries a change until it is acknowledged. Returns false if the run ends first.
-    async fn retry_change(&mut self, right: Right, is_given: bool) -> Result<bool> {
-        while self.rights.contains(&right) != is_given {
+    async fn retry_change(&mut self, right: Right, is_granted: bool) -> Result<bool> {
+        while self.rights.contains(&right) != is_granted {
             if self.context.is_over() {
                 return Ok(false);
             }
-            match self.change(right, is_given).await {
-                Ok(()) if is_given => drop(self.rights.insert(right)),
+            match self.change(right, is_granted).await {
+                Ok(()) if is_granted => drop(self.rights.insert(right)),
                 Ok(()) => drop(self.rights.remove(&right)),
                 Err(e) if e.is_transient() => sleep(PAUSE).await,
-                Err(e) => return Err(e.context(format!("{right:?} to be {is_given}"))),
+                Err(e) => return Err(e.context(format!("setting {right:?} to {is_granted}"))),
             }
         }
         Ok(true)
     }
 
-    async fn change(&mut self, right: Right, is_given: bool) -> Result<()> {
+    async fn change(&mut self, right: Right, is_granted: bool) -> Result<()> {
         let (owner, login) = (self.context.owner.clone(), Login::parse(READER)?);
         let reader = Principal::User(login.clone());
-        match (right, is_given) {
-            (Right::Grant, _) => share(&owner, self.context.namespace, reader, is_given).await,
+        match (right, is_granted) {
+            (Right::Grant, _) => share(&owner, self.context.namespace, reader, is_granted).await,
             (Right::Membership, _) => {
                 let members = vec![reader];
-                let change = match is_given {
+                let change = match is_granted {
                     true => GroupChange::Add { members, as_managers: false },
                     false => GroupChange::Remove(members),
                 };
@@ -172,7 +172,7 @@ impl Revokes {
                 owner.change_group(TenantId::FIRST, &group, change).await?.results.into_iter().collect()
             }
             (Right::Account, _) => {
-                let change = if is_given { AccountChange::Enable } else { AccountChange::Disable };
+                let change = if is_granted { AccountChange::Enable } else { AccountChange::Disable };
                 owner.change_account(&login, change).await.map(drop)
             }
             (Right::Device, true) => {
@@ -208,7 +208,7 @@ impl Revokes {
     }
 
     /// Gets a current session token and a ticket, best effort.
-    async fn enter(&mut self) -> Result<()> {
+    async fn refresh_credentials(&mut self) -> Result<()> {
         while self.token.is_some() && !self.context.is_over() {
             match self.sign_in(self.token()).await {
                 Ok(signed) => {
@@ -249,8 +249,8 @@ impl Revokes {
 }
 
 /// Grants or revokes read access to a namespace.
-async fn share(owner: &Cluster, namespace: NamespaceId, who: Principal, is_given: bool) -> Result<()> {
-    let changes = vec![(who, is_given.then_some(AccessRole::Viewer))];
+async fn share(owner: &Cluster, namespace: NamespaceId, who: Principal, is_granted: bool) -> Result<()> {
+    let changes = vec![(who, is_granted.then_some(AccessRole::Viewer))];
     let change = ChangeAccess { namespace, changes, valid_ms: None, partly: false };
     owner.change_access(change).await?.results.into_iter().collect()
 }

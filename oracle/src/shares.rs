@@ -28,12 +28,12 @@ use types::{Error, ErrorKind, GroupName, Login, Path, Principal, Result, TenantI
 use crate::revokes::DialerFactory;
 use crate::survey::with_retries;
 use context::{FILE, Settled, ShareContext};
-use guest::{LINK_PASSWORD, Person, Prober, apply, note, place};
+use guest::{LINK_PASSWORD, Person, Prober, apply, folder_path, note};
 use mover::Mover;
 
 pub use mover::MoveObservation;
 pub use rights::{Folder, GrantHolder, Participant, Rights, RightsChange, ShareAction};
-pub use tried::{AccessRoute, Tried};
+pub use tried::{AccessRoute, ShareAttempt};
 
 const OWNER: &str = "ann";
 const GROUP: &str = "crew";
@@ -44,7 +44,7 @@ const MEMBER_COUNT: usize = 2;
 const PAUSE: Duration = Duration::from_millis(50);
 /// How long each change stays in effect. Exceeds the lifetime of a duplicated request, which would undo the
 /// next change.
-const STAND_MS: std::ops::Range<u64> = 300..1_200;
+const HOLD_MS: std::ops::Range<u64> = 300..1_200;
 
 /// The sharing workload's participants.
 pub struct Shares {
@@ -61,7 +61,7 @@ pub struct Shares {
 #[derive(Debug, Default)]
 pub struct SharesSeen {
     /// Attempts made while no change was in flight.
-    pub tried: Vec<Tried>,
+    pub tried: Vec<ShareAttempt>,
     /// Observations of the moving folder.
     pub observations: Vec<MoveObservation>,
     /// Files that members added, each with whether it exists at the end.
@@ -85,11 +85,14 @@ impl Shares {
         admin.change_group(TenantId::FIRST, &GroupName::parse(GROUP)?, GroupChange::Create).await?;
         let mut folders = BTreeMap::new();
         for folder in Folder::ALL {
-            change(&owner, Op::Mkdir { path: place(folder), parents: true, attributes: Default::default() })
-                .await?;
+            change(
+                &owner,
+                Op::Mkdir { path: folder_path(folder), parents: true, attributes: Default::default() },
+            )
+            .await?;
         }
         for folder in Folder::ALL {
-            let id = owner.cluster.share(owner.home.id(), &place(folder)).await?;
+            let id = owner.cluster.share(owner.home.id(), &folder_path(folder)).await?;
             apply(&owner.namespace(id), note(Path::parse(FILE)?)).await?;
             folders.insert(folder, id);
         }
@@ -99,7 +102,7 @@ impl Shares {
             // Mount the folders in members' homes, which by itself grants nothing.
             for folder in [Folder::Work, Folder::Photos] {
                 let content = NewContent::Symlink { target: mount_target(folders[&folder]) };
-                let (path, expect, attributes) = (place(folder), Expect::Absent, Attributes::default());
+                let (path, expect, attributes) = (folder_path(folder), Expect::Absent, Attributes::default());
                 change(&member, Op::CommitVersion { path, expect, content, attributes }).await?;
             }
             members.push((login, member));
@@ -133,11 +136,11 @@ impl Shares {
             rights = rights.after(change);
             let settled = Settled { number, rights: rights.clone(), since: now() };
             self.context.state().settled = Some(settled);
-            let stand_ms = STAND_MS.start + self.random.below(STAND_MS.end - STAND_MS.start);
-            sleep(Duration::from_millis(stand_ms)).await;
+            let hold_ms = HOLD_MS.start + self.random.below(HOLD_MS.end - HOLD_MS.start);
+            sleep(Duration::from_millis(hold_ms)).await;
         }
         while let Some(done) = probers.join_next().await {
-            done.map_err(|e| Error::internal(format!("a guest failed: {e}")))?;
+            done.map_err(|e| Error::internal(format!("a prober failed: {e}")))?;
         }
         Ok(self)
     }
@@ -156,7 +159,7 @@ impl Shares {
         let (tried, added) = (std::mem::take(&mut state.tried), std::mem::take(&mut state.added));
         let is_there = |(folder, path): (Folder, Path)| {
             let path = path.to_string();
-            (format!("{path} of {folder:?}"), there.contains(&(folder, path)))
+            (format!("{path} in {folder:?}"), there.contains(&(folder, path)))
         };
         Ok(SharesSeen { tried, observations, added: added.into_iter().map(is_there).collect(), end })
     }
@@ -172,10 +175,10 @@ impl Shares {
                     MEMBER_COUNT => GrantHolder::Group,
                     member => GrantHolder::Member(member),
                 };
-                RightsChange::Give(folder, holder, roles.get(below(roles.len() + 2)).copied())
+                RightsChange::SetRole(folder, holder, roles.get(below(roles.len() + 2)).copied())
             }
             5 | 6 => RightsChange::Join(below(MEMBER_COUNT), below(2) == 0),
-            7 => RightsChange::Place(rights.is_apart()),
+            7 => RightsChange::SetMounted(rights.is_unmounted()),
             _ if rights.has_link() => RightsChange::Link(None),
             _ => {
                 let roles = [AccessRole::Viewer, AccessRole::Uploader, AccessRole::Editor];
@@ -187,7 +190,7 @@ impl Shares {
     /// Retries a change until it is acknowledged. Returns false if the run ends first.
     async fn retry_change(&self, members: &[Login], change: RightsChange) -> Result<bool> {
         while !self.context.is_over() {
-            match self.decide(members, change).await {
+            match self.send_change(members, change).await {
                 Ok(()) => return Ok(true),
                 Err(e) if e.is_transient() => sleep(PAUSE).await,
                 Err(e) => return Err(e.context(format!("{change:?}"))),
@@ -196,10 +199,10 @@ impl Shares {
         Ok(false)
     }
 
-    async fn decide(&self, members: &[Login], change: RightsChange) -> Result<()> {
+    async fn send_change(&self, members: &[Login], change: RightsChange) -> Result<()> {
         let cluster = &self.owner.cluster;
         match change {
-            RightsChange::Give(folder, holder, role) => {
+            RightsChange::SetRole(folder, holder, role) => {
                 let who = match holder {
                     GrantHolder::Member(member) => Principal::User(members[member].clone()),
                     GrantHolder::Group => Principal::Group(GroupName::parse(GROUP)?),
@@ -235,12 +238,12 @@ impl Shares {
                     done => done.map(drop),
                 }
             }
-            RightsChange::Place(is_in) => self.put(is_in).await,
+            RightsChange::SetMounted(is_in) => self.set_mounted(is_in).await,
         }
     }
 
     /// Takes `Plans` out of `Work`, or puts it back.
-    async fn put(&self, is_in: bool) -> Result<()> {
+    async fn set_mounted(&self, is_in: bool) -> Result<()> {
         let work = self.owner.namespace(self.context.folders[&Folder::Work]);
         let path = Path::parse("/plans")?;
         if work.stat(&path).await?.is_some() == is_in {
@@ -266,7 +269,8 @@ fn logins(admin: &Cluster, owner: &Login) -> Result<Vec<Login>> {
             break;
         }
     }
-    let colocated = colocated.ok_or_else(|| Error::internal("no name is in the partition of the owner"))?;
+    let colocated =
+        colocated.ok_or_else(|| Error::internal("no candidate login is in the owner's partition"))?;
     Ok(vec![colocated, Login::parse("dan")?])
 }
 
@@ -281,7 +285,7 @@ async fn create(admin: &Cluster, front_end: &Arc<Cluster>, login: &Login) -> Res
     };
     admin.create_account(new).await?;
     let (login, password, device) = (login.clone(), PASSWORD.to_owned(), "tablet".to_owned());
-    Person::enter(front_end, Proof::Password { login, password, code: None, device }).await
+    Person::sign_in(front_end, Proof::Password { login, password, code: None, device }).await
 }
 
 async fn change(person: &Person, op: Op) -> Result<()> {

@@ -28,7 +28,7 @@ pub async fn survey(session: &Session, served_bytes_max: u64) -> Result<Survey> 
     let early = journal(session).await?;
     let early_tree = list_all(&session.namespace).await?;
     let mut digests = vec![ask_voters(session, end_of(&early)).await];
-    let bad_restores = trash::bring_back(session, Tree::after(root, &early).0.trash()).await?;
+    let bad_restores = trash::restore_all(session, Tree::after(root, &early).0.trash()).await?;
     let journal = journal(session).await?;
     let tree = list_all(&session.namespace).await?;
     let (mut kept, mut sources) = read_all(session, &session.namespace, &tree).await?;

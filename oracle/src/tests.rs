@@ -80,7 +80,7 @@ fn a_good_cluster_is_green_and_everything_is_exercised() {
 
 /// Runs a cluster with a bug; `invariant` must be found broken.
 fn find(bug: Bug, invariant: Invariant) {
-    let (swap, seconds) = if bug == Bug::DoesHalves { (20, 60) } else { (mix().swap, 20) };
+    let (swap, seconds) = if bug == Bug::NonAtomicBatches { (20, 60) } else { (mix().swap, 20) };
     let (history, survey) = run_simulated(1, work(bug, 1, Mix { swap, ..mix() }, seconds));
     let verdicts = check(&history, &survey);
     let broken: Vec<_> = verdicts.iter().filter(|verdict| verdict.color() == Color::Red).collect();
@@ -94,13 +94,13 @@ fn find(bug: Bug, invariant: Invariant) {
 fn bugs_are_found() {
     for (bug, invariant) in [
         (Bug::LosesWrites, Invariant::Ack),
-        (Bug::DoesTwice, Invariant::Lin),
+        (Bug::AppliesTwice, Invariant::Lin),
         (Bug::IgnoresBase, Invariant::Cas),
-        (Bug::AnswersBehind, Invariant::Lin),
-        (Bug::LeadsBehind, Invariant::Lin),
-        (Bug::ShowsAhead, Invariant::Lin),
-        (Bug::DoesHalves, Invariant::Tree),
-        (Bug::BeginsAgain, Invariant::Ack),
+        (Bug::StaleFollower, Invariant::Lin),
+        (Bug::StaleLeader, Invariant::Lin),
+        (Bug::UnderreportsPosition, Invariant::Lin),
+        (Bug::NonAtomicBatches, Invariant::Tree),
+        (Bug::ResetsState, Invariant::Ack),
         (Bug::LosesChunks, Invariant::Ack),
         (Bug::SwapsContents, Invariant::Read),
         (Bug::SkipsRecords, Invariant::Jrn),
@@ -120,8 +120,8 @@ fn a_seed_replays() {
         format!("{history:?}")
     };
     let (first, second, other) = (replay(5), replay(5), replay(6));
-    assert!(first == second, "the same seed, another history");
-    assert!(first != other, "another seed, the same history");
+    assert!(first == second, "the same seed gave different histories");
+    assert!(first != other, "different seeds gave the same history");
 }
 
 #[test]

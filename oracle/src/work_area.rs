@@ -50,7 +50,7 @@ impl WorkArea {
     }
 
     /// Whether the client still lacks a home directory.
-    pub fn is_homeless(&self) -> bool {
+    pub fn needs_home(&self) -> bool {
         self.own.is_empty()
     }
 
@@ -79,8 +79,8 @@ impl WorkArea {
     /// A directory that may exist; with `movable`, not the home.
     pub fn dir(&self, movable: bool, random: &Random) -> Path {
         let home = self.own.keys().next();
-        let is_it = |path: &Path, kind| kind == Kind::Dir && !(movable && Some(path) == home);
-        self.pick(random, is_it).unwrap_or_else(|| shared_dir(1, random))
+        let is_match = |path: &Path, kind| kind == Kind::Dir && !(movable && Some(path) == home);
+        self.pick(random, is_match).unwrap_or_else(|| shared_dir(1, random))
     }
 
     /// Two directories, neither in the other, and a free path.
@@ -102,7 +102,7 @@ impl WorkArea {
     }
 
     /// A free path for a new directory or file.
-    pub fn free(&mut self, kind: Kind, random: &Random) -> Path {
+    pub fn free_path(&mut self, kind: Kind, random: &Random) -> Path {
         let is_crowded = kind == Kind::Dir && self.paths(Kind::Dir).count() >= DIR_COUNT_MAX;
         match kind {
             Kind::Dir if is_crowded || self.is_shared(random) => shared_dir(0, random),
@@ -121,7 +121,7 @@ impl WorkArea {
     }
 
     /// Records an acknowledged change.
-    pub fn happened(&mut self, step: &Step) {
+    pub fn record_change(&mut self, step: &Step) {
         match step {
             Step::Mkdir(path) => self.add(path, Kind::Dir),
             Step::Commit { path, .. } => self.add(path, Kind::File),
@@ -149,7 +149,7 @@ impl WorkArea {
     }
 
     /// Forgets the paths touched by a write with an unknown outcome.
-    pub fn is_unsure(&mut self, step: &Step) {
+    pub fn forget_paths(&mut self, step: &Step) {
         match step {
             Step::Mkdir(path) | Step::Commit { path, .. } | Step::Remove(path, _) => drop(self.take(path)),
             Step::Restore(path, _) | Step::Split(path) => drop(self.take(path)),
@@ -163,9 +163,9 @@ impl WorkArea {
     }
 
     /// Picks a private entry, unless the next operation should target the shared area.
-    fn pick(&self, random: &Random, is_it: impl Fn(&Path, Kind) -> bool) -> Option<Path> {
+    fn pick(&self, random: &Random, is_match: impl Fn(&Path, Kind) -> bool) -> Option<Path> {
         let all: Vec<&Path> =
-            self.own.iter().filter(|(path, kind)| is_it(path, **kind)).map(|(path, _)| path).collect();
+            self.own.iter().filter(|(path, kind)| is_match(path, **kind)).map(|(path, _)| path).collect();
         if all.is_empty() || self.is_shared(random) {
             return None;
         }
@@ -218,7 +218,7 @@ fn kind_of(path: &Path) -> Kind {
     if is_file { Kind::File } else { Kind::Dir }
 }
 
-/// A shared directory, `depth_min` levels below the topmost or more.
+/// A shared directory, at least `depth_min` levels below `/shared`.
 fn shared_dir(depth_min: u64, random: &Random) -> Path {
     let depth = depth_min + random.below(SHARED_DEPTH_MAX + 1 - depth_min);
     let deeper = |dir: Path, _| join(&dir, &format!("d{}", random.below(SHARED_NAME_COUNT)));
@@ -231,12 +231,12 @@ fn shared_file(random: &Random) -> Path {
 }
 
 fn join(dir: &Path, name: &str) -> Path {
-    let name = Name::parse(name).expect("letters, digits and a hyphen are a name");
+    let name = Name::parse(name).expect("letters, digits and a hyphen form a valid name");
     dir.join(name).expect("these directories are not deep")
 }
 
 fn parse(path: &str) -> Path {
-    Path::parse(path).expect("letters, digits, hyphens and slashes are a path")
+    Path::parse(path).expect("letters, digits, hyphens and slashes form a valid path")
 }
 
 #[cfg(test)]
@@ -246,43 +246,43 @@ mod tests {
     fn at_home(shared_percent: u64) -> (WorkArea, Random) {
         let mix = Mix { shared_percent, ..Mix::default() };
         let mut work_area = WorkArea::new(3, Seq(40), &mix);
-        assert!(work_area.is_homeless());
+        assert!(work_area.needs_home());
         let home = work_area.new_home();
         assert_eq!(home.to_string(), "/client3-40-1");
-        work_area.happened(&Step::Mkdir(home));
+        work_area.record_change(&Step::Mkdir(home));
         (work_area, Random::seeded(1))
     }
 
     #[test]
     fn acknowledged_entries_are_found_again() {
         let (mut work_area, random) = at_home(0);
-        let dir = work_area.free(Kind::Dir, &random);
-        work_area.happened(&Step::Mkdir(dir.clone()));
+        let dir = work_area.free_path(Kind::Dir, &random);
+        work_area.record_change(&Step::Mkdir(dir.clone()));
         let path = join(&dir, "f9");
-        work_area.happened(&Step::Commit { path, base: None, content: test_content() });
+        work_area.record_change(&Step::Commit { path, base: None, content: test_content() });
         let moved = work_area.target_for(&dir, Kind::Dir, &random);
-        work_area.happened(&Step::Rename(dir, moved.clone()));
+        work_area.record_change(&Step::Rename(dir, moved.clone()));
         assert_eq!(work_area.file(&random), join(&moved, "f9"));
-        work_area.happened(&Step::Remove(join(&moved, "f9"), false));
+        work_area.record_change(&Step::Remove(join(&moved, "f9"), false));
         assert_eq!(work_area.removed(&random), join(&moved, "f9"));
         assert!(work_area.file(&random).is_within(&WorkArea::shared()), "it has no file any more");
-        work_area.happened(&Step::Undelete(join(&moved, "f9")));
+        work_area.record_change(&Step::Undelete(join(&moved, "f9")));
         assert_eq!(work_area.file(&random), join(&moved, "f9"));
-        work_area.is_unsure(&Step::Remove(moved.clone(), true));
+        work_area.forget_paths(&Step::Remove(moved.clone(), true));
         assert!(work_area.file(&random).is_within(&WorkArea::shared()), "its existence is unknown");
     }
 
     fn test_content() -> crate::content::KnownContent {
-        let recipe = crate::content::Recipe { seed: 1, client: 3, number: 1, lead: 0, size: 20 };
+        let recipe = crate::content::Recipe { seed: 1, client: 3, number: 1, prefix_size: 0, size: 20 };
         crate::content::KnownContent::make(recipe).1
     }
 
     #[test]
     fn clients_work_in_the_shared_area_as_configured() {
         let (mut work_area, random) = at_home(100);
-        let meet: std::collections::BTreeSet<Path> = (0..2_000).map(|_| work_area.file(&random)).collect();
-        assert_eq!(meet.len() as u64, 3 * (1 + 3 + 9 + 27));
-        assert!(work_area.free(Kind::Dir, &random).is_within(&WorkArea::shared()));
+        let files: std::collections::BTreeSet<Path> = (0..2_000).map(|_| work_area.file(&random)).collect();
+        assert_eq!(files.len() as u64, 3 * (1 + 3 + 9 + 27));
+        assert!(work_area.free_path(Kind::Dir, &random).is_within(&WorkArea::shared()));
         assert!((0..100).all(|_| work_area.dir(true, &random) != WorkArea::shared()));
     }
 

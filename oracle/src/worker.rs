@@ -16,8 +16,8 @@ use proto::namespace::{Attributes, Done, Entry, Expect, Mode, Op};
 use tokio::sync::watch;
 use types::{Error, ErrorKind, Path, Result, Seq, VersionId};
 
-use crate::content::{KnownContent, Maker, Recipe};
-use crate::history::{ClientRequest, Operation, Outcome, Shown, Step, Via};
+use crate::content::{ContentGenerator, KnownContent, Recipe};
+use crate::history::{ClientRequest, Operation, Outcome, ReplyBody, Step, Via};
 use crate::mix::{Mix, SizeClass, SizeWeights};
 use crate::session::Session;
 use crate::work_area::WorkArea;
@@ -32,7 +32,7 @@ const CONTENT_COUNT: usize = 32;
 pub(crate) struct Shared {
     /// The operation weights.
     pub mix: Mix,
-    /// The last this many clients only make leader reads.
+    /// Number of clients, at the end of the list, that only make leader reads.
     pub leader_reader_count: usize,
     /// How long an operation may take beyond the deadlines of its requests.
     pub grace: Duration,
@@ -98,7 +98,7 @@ pub(crate) struct Worker {
     shared: Arc<Shared>,
     mix: Mix,
     random: Random,
-    maker: Maker,
+    generator: ContentGenerator,
     work_area: WorkArea,
     operations: Vec<Operation>,
 }
@@ -115,13 +115,13 @@ impl Worker {
     ) -> Self {
         let worker_count = sessions.len() - shared.leader_reader_count;
         let rival = (client + 1) % worker_count;
-        let mix = if client < worker_count { shared.mix.clone() } else { shared.mix.asking() };
+        let mix = if client < worker_count { shared.mix.clone() } else { shared.mix.leader_reads_only() };
         Self {
             client,
             session: sessions[client].clone(),
             rival: (rival, sessions[rival].clone()),
             random,
-            maker: Maker::new(seed, client),
+            generator: ContentGenerator::new(seed, client),
             work_area: WorkArea::new(client, shared.began, &shared.mix),
             operations: Vec::new(),
             mix,
@@ -156,9 +156,9 @@ impl Worker {
 
     fn note(&mut self, operation: Operation) -> &Operation {
         if operation.is_done() {
-            operation.steps().iter().for_each(|step| self.work_area.happened(step));
+            operation.steps().iter().for_each(|step| self.work_area.record_change(step));
         } else if matches!(operation.outcome, Outcome::Unknown) {
-            operation.steps().iter().for_each(|step| self.work_area.is_unsure(step));
+            operation.steps().iter().for_each(|step| self.work_area.forget_paths(step));
         }
         self.operations.push(operation);
         self.operations.last().expect("one was pushed")
@@ -195,10 +195,10 @@ impl Worker {
         let work = async {
             let found = session.namespace.stat(path).await;
             let found = found.and_then(|entry| entry.ok_or_else(|| Error::not_found(format!("{path}"))));
-            Outcome::of(found.map(|entry| (Shown::Entry(entry), None)))
+            Outcome::of(found.map(|entry| (ReplyBody::Entry(entry), None)))
         };
         match &self.perform(Via::Session, ClientRequest::Stat(path.clone()), 1, work).await.outcome {
-            Outcome::Done(Shown::Entry(entry), _) => (Some(entry.clone()), true),
+            Outcome::Done(ReplyBody::Entry(entry), _) => (Some(entry.clone()), true),
             Outcome::Refused(e, _) => (None, e.kind() == ErrorKind::NotFound),
             _ => (None, false),
         }
@@ -247,7 +247,7 @@ impl Worker {
             };
             let (version, seq) = (opened.version.clone(), opened.seq);
             let hash = session.read(opened, range).await;
-            Outcome::Done(Shown::File(version, hash), Some(seq))
+            Outcome::Done(ReplyBody::File(version, hash), Some(seq))
         };
         self.perform(Via::Session, request, 4, work).await;
     }
@@ -272,7 +272,7 @@ impl Worker {
         if self.shared.written.load(Ordering::Relaxed) > self.shared.mix.written_bytes_max {
             sizes = SizeWeights { inline: 1, replica: 0, stripe: 0, chunks: 0, tree: 0 };
         }
-        let recipe = self.maker.draw(&sizes, &self.random);
+        let recipe = self.generator.draw(&sizes, &self.random);
         self.shared.written.fetch_add(recipe.size, Ordering::Relaxed);
         recipe
     }
@@ -280,7 +280,7 @@ impl Worker {
 
 async fn put(session: &Session, path: &Path, seen: Option<Entry>, bytes: bytes::Bytes) -> Outcome {
     let uploaded = session.put(path, seen, bytes).await;
-    Outcome::of(uploaded.map(|uploaded| (Shown::Changed(Vec::new()), uploaded.seq)))
+    Outcome::of(uploaded.map(|uploaded| (ReplyBody::Changed(Vec::new()), uploaded.seq)))
 }
 
 fn begin_put(
@@ -307,7 +307,7 @@ fn changed(results: Vec<Result<Done>>, seq: Option<Seq>) -> Outcome {
     match own {
         None => {
             let inodes = results.into_iter().filter_map(Result::ok).map(|done| done.inode).collect();
-            Outcome::Done(Shown::Changed(inodes), seq)
+            Outcome::Done(ReplyBody::Changed(inodes), seq)
         }
         Some(e) if e.is_transient() => Outcome::Unknown,
         Some(e) => Outcome::Refused(e.clone(), seq),

@@ -64,9 +64,9 @@ pub struct IndexBucket {
 
 #[derive(Default)]
 pub struct BucketState {
-    /// `None` until they are open.
+    /// `None` until the indexes are open.
     pub shards: Option<Shards>,
-    /// As committed.
+    /// Each namespace's position, as last committed.
     pub positions: BTreeMap<NamespaceId, Position>,
     /// Namespaces with changes that are not committed yet: the newest head, and since when.
     pub behind: BTreeMap<NamespaceId, (Seq, Instant)>,

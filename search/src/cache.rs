@@ -91,7 +91,7 @@ impl DerivedCache {
     /// Deletes the files of all content that is not `needed` ([`ContentId::short`]), then the least recently used
     /// until a tenth of the space is free.
     pub fn sweep(&self, needed: Option<&BTreeSet<u64>>) {
-        let Ok(_one) = self.sweeping.try_lock() else { return };
+        let Ok(_guard) = self.sweeping.try_lock() else { return };
         let (disk, now) = (&self.storage.disk, self.clock.wall());
         let list =
             |dir: &Path| Vec::from_iter(disk.read_dir(dir).into_iter().flatten().map(|name| dir.join(name)));

@@ -113,7 +113,7 @@ impl Checkpoints {
     }
 
     /// Whether this is the namespace of the checkpoints.
-    pub async fn are_in(&self, namespace: NamespaceId) -> Result<bool> {
+    pub async fn is_own_namespace(&self, namespace: NamespaceId) -> Result<bool> {
         Ok(namespace.slot() == slot()? && self.open(false).await?.is_some_and(|own| own.id() == namespace))
     }
 

@@ -23,7 +23,7 @@ pub struct Covered {
 pub struct Coverage {
     pub namespaces: BTreeMap<NamespaceId, Covered>,
     /// There are more namespaces than one search covers.
-    pub is_cut: bool,
+    pub is_truncated: bool,
     start: NamespaceId,
     /// The path of the folder to which the search is confined.
     folder: Path,
@@ -38,7 +38,7 @@ impl Coverage {
             Some(dir) => rights.files(&[(start, dir)]).await?.pop().flatten().ok_or_else(denied)?.path,
             None => Path::root(),
         };
-        let mut coverage = Self { namespaces: BTreeMap::new(), is_cut: false, start, folder };
+        let mut coverage = Self { namespaces: BTreeMap::new(), is_truncated: false, start, folder };
         let (mut level, mut seen) = (vec![(start, Some(Path::root()))], BTreeSet::from([start]));
         let mut others = search.others.iter();
         while !level.is_empty() {
@@ -66,7 +66,7 @@ impl Coverage {
                 next.extend(others.by_ref().map(|id| (*id, None)));
             }
             next.retain(|(id, _)| {
-                coverage.is_cut |= seen.len() >= SEARCH_NAMESPACE_COUNT_MAX && !seen.contains(id);
+                coverage.is_truncated |= seen.len() >= SEARCH_NAMESPACE_COUNT_MAX && !seen.contains(id);
                 seen.len() < SEARCH_NAMESPACE_COUNT_MAX && seen.insert(*id)
             });
             level = next;

@@ -94,7 +94,7 @@ impl Deriver {
         let namespace = Namespace::of(self.cluster.clone(), file.namespace);
         let opened = namespace.open_file(&FileRef::Inode(file.inode), Some(file.version)).await?;
         if opened.version.content_root != file.content_root {
-            return Err(Error::not_found("the version has other content: the cluster was restored"));
+            return Err(Error::not_found("the version's content has changed: the cluster was restored"));
         }
         let mut extents = Vec::new();
         for range in ranges {

@@ -58,27 +58,27 @@ impl FollowerContext {
 pub struct BucketFollower {
     context: FollowerContext,
     bucket: Arc<IndexBucket>,
-    /// Namespaces in the middle of their work.
+    /// The journal tails of namespaces that are being indexed.
     tails: BTreeMap<NamespaceId, Tail>,
     /// Namespaces that could not be read, and when to try again.
-    passed_over: BTreeMap<NamespaceId, Instant>,
+    deferred: BTreeMap<NamespaceId, Instant>,
     /// Failed downloads of a checkpoint.
     restore_failures: u32,
     /// The last namespace that got a turn.
     turn: NamespaceId,
-    /// Content that has lost a file since the last commit of contents.
+    /// Content that a file has stopped referring to since the last commit of contents.
     released: BTreeSet<u64>,
     contents_due: Instant,
 }
 
 impl BucketFollower {
     pub fn new(context: FollowerContext, bucket: Arc<IndexBucket>) -> Self {
-        let (tails, passed_over, released) = Default::default();
+        let (tails, deferred, released) = Default::default();
         Self {
             context,
             bucket,
             tails,
-            passed_over,
+            deferred,
             restore_failures: 0,
             turn: NamespaceId(0),
             released,
@@ -103,7 +103,7 @@ impl BucketFollower {
             }
         }
         self.bucket.state().finished.clear();
-        let _ = self.rest().await; // The next owner of these files checks them.
+        let _ = self.close_writer().await; // The next owner of these files checks them.
     }
 
     async fn step(&mut self) -> Result<()> {
@@ -126,15 +126,15 @@ impl BucketFollower {
         };
         let is_idle = !has_work && self.released.is_empty();
         if is_idle && env::time::timeout(WRITER_IDLE_TIME, self.bucket.wake.notified()).await.is_err() {
-            self.rest().await?;
+            self.close_writer().await?;
             self.bucket.wake.notified().await;
         }
         Ok(())
     }
 
-    async fn rest(&self) -> Result<()> {
+    async fn close_writer(&self) -> Result<()> {
         let Some(shards) = self.bucket.state().shards.clone() else { return Ok(()) };
-        blocking(move || shards.names.rest().and(shards.contents.rest())).await
+        blocking(move || shards.names.close_writer().and(shards.contents.close_writer())).await
     }
 
     /// The open indexes. Those under suspicion are checked, and stay searchable meanwhile.
@@ -146,7 +146,7 @@ impl BucketFollower {
         if let Some(shards) = open.filter(|_| !is_suspect) {
             return Ok(shards);
         }
-        let _ = self.rest().await; // The check below shows whether it matters.
+        let _ = self.close_writer().await; // The check below shows whether it matters.
         if !self.context.storage.vault.has_key(self.bucket.id.tenant) {
             return Err(Error::unavailable("this node does not have the tenant's key yet"));
         }
@@ -156,7 +156,7 @@ impl BucketFollower {
         let positions = blocking(move || Position::load_all(&searcher)).await?;
 
         let (mut state, now) = (self.bucket.state(), env::time::now());
-        // What was rebuilt or restored is behind what was open before.
+        // A rebuilt or restored index may be behind the one that was open before.
         for (namespace, position) in std::mem::replace(&mut state.positions, positions) {
             if state.positions.get(&namespace) != Some(&position) {
                 state.behind.entry(namespace).or_insert((position.cursor().unwrap_or_default(), now));
@@ -208,7 +208,7 @@ impl BucketFollower {
 
     /// Commits one batch of names. Returns the pause before the next, or `None` if more is waiting.
     async fn follow(&mut self, shards: &Shards) -> Result<Option<Duration>> {
-        let mut active = self.take_turns();
+        let mut active = self.next_namespaces();
         if active.is_empty() {
             return Ok(Some(COMMIT_PAUSE));
         }
@@ -233,7 +233,7 @@ impl BucketFollower {
                     }
                     failure => {
                         debug!("cannot follow namespace {id}: {failure:?}");
-                        self.passed_over.insert(id, env::time::now() + TAIL_TIMEOUT);
+                        self.deferred.insert(id, env::time::now() + TAIL_TIMEOUT);
                     }
                 }
             }
@@ -255,7 +255,7 @@ impl BucketFollower {
         let shards = shards.clone();
         let commit = move || {
             let mut changes = batch.commit(&shards.names)?;
-            changes.added = lacking(&shards, changes.added)?;
+            changes.added = unindexed(&shards, changes.added)?;
             Ok(changes)
         };
         let changes = self.context.commit(commit).await?;
@@ -265,12 +265,12 @@ impl BucketFollower {
     }
 
     /// Picks the namespaces for a batch, round-robin, and gives each a tail.
-    fn take_turns(&mut self) -> BTreeSet<NamespaceId> {
-        self.passed_over.retain(|_, until| *until > env::time::now());
+    fn next_namespaces(&mut self) -> BTreeSet<NamespaceId> {
+        self.deferred.retain(|_, until| *until > env::time::now());
         let state = self.bucket.state();
         let order = state.behind.range(self.turn.next()..).chain(state.behind.range(..=self.turn));
         let mut taken = BTreeSet::new();
-        for (id, _) in order.filter(|(id, _)| !self.passed_over.contains_key(id)).take(TAIL_COUNT_MAX) {
+        for (id, _) in order.filter(|(id, _)| !self.deferred.contains_key(id)).take(TAIL_COUNT_MAX) {
             let cursor = state.positions.get(id).and_then(|position| position.cursor());
             self.tails.entry(*id).or_insert_with(|| Tail::new(self.context.cluster.clone(), *id, cursor));
             taken.insert(*id);
@@ -315,12 +315,12 @@ impl BucketFollower {
 }
 
 /// The files whose content is not in the index.
-fn lacking(shards: &Shards, files: Vec<SourceFile>) -> Result<Vec<SourceFile>> {
-    let (contents, mut lacking) = (shards.contents.searcher(), Vec::new());
+fn unindexed(shards: &Shards, files: Vec<SourceFile>) -> Result<Vec<SourceFile>> {
+    let (contents, mut unindexed) = (shards.contents.searcher(), Vec::new());
     for file in files {
         if with_term(&contents, &content_term(file.content().within(file.namespace)), 1)?.is_empty() {
-            lacking.push(file);
+            unindexed.push(file);
         }
     }
-    Ok(lacking)
+    Ok(unindexed)
 }

@@ -89,7 +89,7 @@ impl Indexer {
         Self { node, config, context, owned, has_unplaced, files, followers, queries }
     }
 
-    /// Does this node's share of the work for as long as it runs.
+    /// Does this node's share of the indexing work. Never returns.
     pub async fn run(self: Arc<Self>, workers: Arc<Workers>) {
         while self.refresh_keys().await.is_err() {
             env::time::sleep(FAILURE_PAUSE / 4).await;
@@ -101,9 +101,9 @@ impl Indexer {
         tokio::join!(
             workers.hold_lease(),
             self.follow(&workers),
-            self.place(),
-            self.keep_keys(),
-            self.keep_checkpoints(),
+            self.assign_unplaced(),
+            self.refresh_keys_periodically(),
+            self.checkpoint_periodically(),
             self.sweep()
         );
     }
@@ -151,7 +151,7 @@ impl Indexer {
     }
 
     /// Finds the tenant, and so the bucket, of each namespace that no open index has.
-    async fn place(&self) {
+    async fn assign_unplaced(&self) {
         loop {
             self.has_unplaced.notified().await;
             let ids = Vec::from_iter(self.owned().unplaced.keys().copied());
@@ -179,8 +179,8 @@ impl Indexer {
         {
             return Ok(bucket.id.tenant);
         }
-        if self.context.checkpoints.are_in(id).await? {
-            return Err(Error::not_found("indexing the checkpoints would cause the next one"));
+        if self.context.checkpoints.is_own_namespace(id).await? {
+            return Err(Error::not_found("the checkpoint namespace is not indexed"));
         }
         Ok(Namespace::of(self.context.cluster.clone(), id).fetch_namespace().await?.scope.tenant())
     }

@@ -67,10 +67,14 @@ impl Jobs {
             if lane == JobLane::New && files.len() < BULK_FILE_COUNT { RESERVED_JOB_COUNT } else { 0 };
         let capacity = (JOB_COUNT_MAX + reserve).saturating_sub(self.state().queue.unfinished());
         let now = env::time::now();
-        let mut of_bucket = bucket.state();
-        of_bucket.needs_comparing |= files.len() > capacity;
+        let mut bucket_state = bucket.state();
+        bucket_state.needs_comparing |= files.len() > capacity;
         let is_new = |file: &SourceFile| {
-            of_bucket.unread.entry(file.namespace).or_default().insert(file.content().within(file.namespace))
+            bucket_state
+                .unread
+                .entry(file.namespace)
+                .or_default()
+                .insert(file.content().within(file.namespace))
         };
         let job = |file| Job { file, purpose: Purpose::Index(bucket.clone()), crashes: 0 };
         let jobs = files.into_iter().take(capacity).filter(is_new).map(job);
@@ -113,7 +117,7 @@ impl Jobs {
         }
     }
 
-    /// Takes jobs down to the lane `lowest`, one at a time, for as long as it runs.
+    /// Runs jobs from the lanes down to `lowest`, one at a time. Never returns.
     pub async fn work(self: Arc<Self>, lowest: JobLane) {
         loop {
             let woken = self.wake.notified();
@@ -142,14 +146,14 @@ impl Jobs {
         let Job { file, purpose, crashes } = &mut running.job;
         let is_last_attempt = *crashes + 1 >= CRASH_COUNT_MAX;
         let outcome = match purpose {
-            Purpose::Render(size) => self.show(file, *size, is_last_attempt).await,
+            Purpose::Render(size) => self.render_for_viewers(file, *size, is_last_attempt).await,
             Purpose::Index(bucket) if bucket.state().is_closed => Ok(()),
             Purpose::Index(bucket) => self.read(bucket, file, is_last_attempt).await,
         };
         match &outcome {
             Err(DeriveError::Crashed) => *crashes += 1,
             Err(DeriveError::Unavailable(e)) => {
-                debug!("cannot read a file of namespace {}: {e}", file.namespace)
+                debug!("cannot read a file in namespace {}: {e}", file.namespace)
             }
             Ok(()) | Err(DeriveError::Gone) => {}
         }
@@ -165,7 +169,12 @@ impl Jobs {
     }
 
     /// Makes a thumbnail and hands it to its viewers, unless all have scrolled on.
-    async fn show(&self, file: &SourceFile, size: u32, is_last_attempt: bool) -> Result<(), DeriveError> {
+    async fn render_for_viewers(
+        &self,
+        file: &SourceFile,
+        size: u32,
+        is_last_attempt: bool,
+    ) -> Result<(), DeriveError> {
         let key = (file.content(), size);
         {
             let mut state = self.state();

@@ -25,7 +25,7 @@ pub const PLAINTEXT_MEMORY_SIZE: usize = 512 * MIB;
 /// Smaller index files are held in memory, without a descriptor.
 pub const RESIDENT_SIZE: usize = 256 * KIB;
 
-/// Of larger files, reads of this size are kept in memory. Smaller ones that follow each other read this far ahead.
+/// In larger files, reads of at least this size are cached in memory. Smaller sequential reads read ahead this far.
 pub const LARGE_READ_SIZE: usize = 16 * KIB;
 
 /// Memory of one index writer; it writes a segment when that is full.

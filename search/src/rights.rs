@@ -39,19 +39,19 @@ impl Rights<'_> {
         request: impl Fn(PartitionId, Vec<T>) -> Q,
     ) -> Result<Vec<Option<A>>> {
         let once = || async {
-            let (map, mut places) = (self.cluster.map(), BTreeMap::<PartitionId, Vec<usize>>::new());
-            for (place, item) in items.iter().enumerate() {
-                places.entry(map.namespace_partition(namespace(item))).or_default().push(place);
+            let (map, mut indexes) = (self.cluster.map(), BTreeMap::<PartitionId, Vec<usize>>::new());
+            for (index, item) in items.iter().enumerate() {
+                indexes.entry(map.namespace_partition(namespace(item))).or_default().push(index);
             }
-            let mut asking = Vec::new();
-            for (partition, places) in &places {
+            let mut requests = Vec::new();
+            for (partition, indexes) in &indexes {
                 let (partition, question) =
-                    (*partition, request(*partition, places.iter().map(|at| items[*at]).collect()));
-                asking.push(async move { self.cluster.ask(partition, &question).await });
+                    (*partition, request(*partition, indexes.iter().map(|at| items[*at]).collect()));
+                requests.push(async move { self.cluster.ask(partition, &question).await });
             }
             let mut found = Vec::from_iter(items.iter().map(|_| None));
-            for (places, answers) in places.values().zip(try_join_all(asking).await?) {
-                places.iter().zip(answers).for_each(|(place, answer)| found[*place] = answer);
+            for (indexes, answers) in indexes.values().zip(try_join_all(requests).await?) {
+                indexes.iter().zip(answers).for_each(|(index, answer)| found[*index] = answer);
             }
             Ok(found)
         };

@@ -101,7 +101,7 @@ impl SearchService {
         self.indexer.as_ref().map(|(indexer, _)| indexer.figures(&ownership))
     }
 
-    /// Stops indexing. Other nodes take over when the lease has ended.
+    /// Stops indexing. Other nodes take over when the lease expires.
     pub fn stop(&self) {
         if let Some((indexer, task)) = &self.indexer {
             task.abort();
@@ -130,7 +130,7 @@ impl SearchService {
             self.ask(caller, node, QueryIndex { query: query.clone(), scopes }, PEER_TIMEOUT)
         };
         let (mut results, mut matches) = (SearchResults::default(), Vec::new());
-        results.progress.is_partial = coverage.is_cut;
+        results.progress.is_partial = coverage.is_truncated;
         for answer in join_all(scopes.into_iter().map(ask)).await {
             match answer {
                 Ok((IndexMatches { matches: found, progress }, _)) => {
@@ -140,7 +140,7 @@ impl SearchService {
                     results.progress.waiting += progress.waiting;
                 }
                 Err(e) => {
-                    debug!("a part of the index does not answer: {e}");
+                    debug!("part of the index is not responding: {e}");
                     results.progress.is_partial = true;
                 }
             }

@@ -106,11 +106,11 @@ impl Shard {
         drop(slot);
         self.commits.fetch_add(1, Ordering::Relaxed);
         self.reader.reload().map_err(failed)?;
-        if Arc::strong_count(writers) > WRITER_COUNT_MAX { self.rest() } else { Ok(()) }
+        if Arc::strong_count(writers) > WRITER_COUNT_MAX { self.close_writer() } else { Ok(()) }
     }
 
     /// Finishes the merges in progress and closes the writer.
-    pub fn rest(&self) -> Result<()> {
+    pub fn close_writer(&self) -> Result<()> {
         let Some((writer, _)) = self.writer().take() else { return Ok(()) };
         writer.wait_merging_threads().and_then(|()| self.reader.reload()).map_err(failed)
     }

@@ -28,7 +28,7 @@ impl ContentId {
         Self(hash.as_bytes()[..16].try_into().expect("16 of 32 bytes"))
     }
 
-    /// Enough of it to tell whether a cached file is still needed.
+    /// A prefix that is enough to tell whether a cached file is still needed.
     pub fn short(self) -> u64 {
         u64::from_be_bytes(self.0[..8].try_into().expect("8 of 16 bytes"))
     }

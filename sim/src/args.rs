@@ -35,10 +35,7 @@ impl RunArgs {
     pub fn options(&self) -> Result<PlanOptions> {
         let unknown = |name: &str| {
             let known = FaultKind::ALL.map(|k| format!("{k:?}").to_lowercase()).to_vec();
-            Error::invalid(format!(
-                "there is no kind of fault {name:?}: choose of {}, none",
-                known.join(", ")
-            ))
+            Error::invalid(format!("unknown fault kind {name:?}: choose from {}, none", known.join(", ")))
         };
         let kinds = match &self.faults[..] {
             [] => FaultKind::ALL.to_vec(),
@@ -68,7 +65,7 @@ impl RunArgs {
     }
 
     /// Converts back to command-line arguments.
-    pub fn words(&self) -> Vec<String> {
+    pub fn to_argv(&self) -> Vec<String> {
         let mut words = vec![
             format!("--nodes={}", self.nodes),
             format!("--clients={}", self.clients),

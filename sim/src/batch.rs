@@ -44,7 +44,7 @@ fn run(first: u64, count: u64, twice: u64, args: &RunArgs) -> Result<(usize, usi
             return;
         }
         if !outcome.is_good {
-            progress(format_args!("seed {} is broken:", outcome.seed));
+            progress(format_args!("seed {} failed:", outcome.seed));
             let problems = outcome.problems.iter().take(PROBLEM_COUNT);
             problems.for_each(|problem| progress(format_args!("    {problem}")));
             progress(format_args!("    replay: {}", replay(outcome.seed, args)));
@@ -55,7 +55,7 @@ fn run(first: u64, count: u64, twice: u64, args: &RunArgs) -> Result<(usize, usi
     summary(&outcomes, args);
     let equal = repeated - unequal.len();
     progress(format_args!("{equal} of {repeated} repeated seeds have equal traces; unequal: {unequal:?}"));
-    progress(format_args!("broken seeds: {failed:?}"));
+    progress(format_args!("failed seeds: {failed:?}"));
     if let Some(seed) = failed.first() {
         progress(format_args!("a smaller run that breaks the same invariant as seed {seed}:"));
         shrink::shrink(*seed, args)?;

@@ -39,7 +39,7 @@ pub fn run(requests: usize, batch: usize) -> Result<()> {
 }
 
 async fn start(world: &mut World) -> Result<Namespace> {
-    world.found().await?;
+    world.bootstrap().await?;
     let cluster = world.client(1).await?;
     for _ in 0..STATUS_COUNT_MAX {
         env::time::sleep(SIM_CONNECT_TIMEOUT / 10).await;

@@ -12,7 +12,7 @@ use net::testing::{Jitter, LinkFaults};
 use types::limits::{SIM_BEHIND, SIM_LATE_BY, SIM_WAKE_TIME};
 use types::{NodeId, PartitionId, Result};
 
-use crate::plan::{Fault, Led, MetadataDamage};
+use crate::plan::{Fault, MetadataDamage, TargetPartition};
 use crate::world::{World, healthy_links};
 
 /// The disk directory on every node.
@@ -32,11 +32,11 @@ pub async fn begin(
     match fault {
         Fault::Crash(nodes) => return Ok(crash(world, nodes)),
         Fault::CrashAll => return Ok(crash(world, &all)),
-        Fault::CrashLeader(led) => return Ok(crash(world, &leader_of(client, *led, home).await)),
+        Fault::CrashLeader(target) => return Ok(crash(world, &leader_of(client, *target, home).await)),
         Fault::Pause(node) => world.pause(*node),
         Fault::Suspend(node) => world.suspend(*node),
-        Fault::SuspendLeader(led) => {
-            let leader = leader_of(client, *led, home).await;
+        Fault::SuspendLeader(target) => {
+            let leader = leader_of(client, *target, home).await;
             split(world, &leader);
             leader.iter().for_each(|node| world.suspend(*node));
         }
@@ -45,7 +45,7 @@ pub async fn begin(
             world.network.cut_one_way(world.address(*from), world.address(*to));
         }
         Fault::Split(nodes) => split(world, nodes),
-        Fault::SplitLeader(led) => split(world, &leader_of(client, *led, home).await),
+        Fault::SplitLeader(target) => split(world, &leader_of(client, *target, home).await),
         Fault::Loss(chance) => {
             world.network.set_default(LinkFaults { loss_per_million: *chance, ..healthy_links() })
         }
@@ -103,7 +103,9 @@ pub async fn begin(
             world.platform(*node).lose(DISK.as_ref());
             return Ok(down);
         }
-        Fault::Metadata(nodes, damage) if damage.is_late() => nodes.iter().for_each(|node| world.copy(*node)),
+        Fault::Metadata(nodes, damage) if damage.is_late() => {
+            nodes.iter().for_each(|node| world.snapshot_data(*node))
+        }
         Fault::Metadata(nodes, damage) => {
             let down = crash(world, nodes);
             nodes.iter().for_each(|node| world.damage_metadata(*node, *damage));
@@ -187,7 +189,7 @@ async fn leave_behind(
     behind: NodeId,
     damage: MetadataDamage,
 ) -> Result<()> {
-    world.copy(node);
+    world.snapshot_data(node);
     world.network.isolate(world.address(behind));
     time::sleep(SIM_BEHIND).await;
     world.crash(node);
@@ -201,11 +203,11 @@ async fn leave_behind(
 }
 
 /// A partition's leader; empty if no node responds.
-async fn leader_of(client: &Cluster, led: Led, home: PartitionId) -> Vec<NodeId> {
+async fn leader_of(client: &Cluster, target: TargetPartition, home: PartitionId) -> Vec<NodeId> {
     let Ok(status) = client.fetch_status().await else { return Vec::new() };
-    let partition = match led {
-        Led::Home => home,
-        Led::Place(place) => status.map.partitions[place % status.map.partitions.len()].id,
+    let partition = match target {
+        TargetPartition::Home => home,
+        TargetPartition::Index(place) => status.map.partitions[place % status.map.partitions.len()].id,
     };
     leader(&status, partition).into_iter().collect()
 }

@@ -141,7 +141,7 @@ pub fn run(count: u64, names: &[String], args: &RunArgs) -> Result<bool> {
     let are_plain = mutants.iter().any(|mutant| !is_special(mutant) && !is_scenario(mutant));
     let mut tried: Vec<&RunArgs> = if are_plain { vec![args, &quiet] } else { Vec::new() };
     tried.extend(special.iter().map(|(_, args)| args));
-    tried.dedup_by_key(|args| args.words());
+    tried.dedup_by_key(|args| args.to_argv());
     for args in tried {
         let healthy = Found::of("", count, args)?;
         if healthy.in_seeds > 0 {
@@ -166,15 +166,15 @@ pub fn run(count: u64, names: &[String], args: &RunArgs) -> Result<bool> {
         }
         let special = special.iter().find(|(other, _)| other == mutant);
         let mut found = Found::of(name, count, special.map_or(args, |(_, args)| args))?;
-        let mut how = special.map_or(String::new(), |(_, args)| format!(" ({})", args.words().join(" ")));
+        let mut how = special.map_or(String::new(), |(_, args)| format!(" ({})", args.to_argv().join(" ")));
         if found.in_seeds == 0 && special.is_none() {
             (found, how) =
                 (Found::of(name, count, &quiet)?, format!(" (--faults {})", QUIET_KINDS.join(",")));
         }
         found_count += usize::from(found.in_seeds > 0);
-        let (in_seeds, promises) = (found.in_seeds, Vec::from_iter(found.promises).join(", "));
+        let (in_seeds, invariants) = (found.in_seeds, Vec::from_iter(found.invariants).join(", "));
         print(format_args!(
-            "{name:<18} found in {in_seeds} of {count} seeds{how} by {promises}; {}",
+            "{name:<18} found in {in_seeds} of {count} seeds{how} by {invariants}; {}",
             found.first
         ));
     }
@@ -191,7 +191,7 @@ fn named(names: &[String]) -> Result<Vec<Mutant>> {
         let found = Mutant::ALL.into_iter().find(|mutant| mutant.name() == name);
         found.ok_or_else(|| {
             let known = Mutant::ALL.map(Mutant::name).join(", ");
-            Error::invalid(format!("there is no planted bug {name:?}: choose of {known}"))
+            Error::invalid(format!("there is no planted bug {name:?}: choose from {known}"))
         })
     };
     names.iter().map(find).collect()
@@ -231,7 +231,7 @@ fn passes(mutant: &str, [package, target, dashes, test]: &[&str; 4]) -> Result<b
 #[derive(Default)]
 struct Found {
     in_seeds: u64,
-    promises: BTreeSet<String>,
+    invariants: BTreeSet<String>,
     first: String,
 }
 
@@ -244,8 +244,8 @@ impl Found {
                 return;
             }
             found.in_seeds += 1;
-            let promise = |problem: &String| problem.split(':').next().unwrap_or_default().to_owned();
-            found.promises.extend(outcome.problems.iter().map(promise));
+            let invariant_of = |problem: &String| problem.split(':').next().unwrap_or_default().to_owned();
+            found.invariants.extend(outcome.problems.iter().map(invariant_of));
             if found.first.is_empty() {
                 let problem = outcome.problems.first().map_or("", String::as_str);
                 found.first = format!("seed {}: {problem}", outcome.seed);

@@ -57,13 +57,17 @@ impl Outcome {
         let line = output.lines().rev().find_map(|line| serde_json::from_str(line).ok());
         line.unwrap_or_else(|| {
             let last = output.lines().last().unwrap_or("nothing");
-            Self { seed, problems: vec![format!("the run ended early, and said: {last}")], ..Self::default() }
+            Self {
+                seed,
+                problems: vec![format!("the run exited early; its last line was: {last}")],
+                ..Self::default()
+            }
         })
     }
 
     /// One line.
     pub fn to_json(&self) -> String {
-        serde_json::to_string(self).expect("plain values can be written")
+        serde_json::to_string(self).expect("plain values can be serialized")
     }
 }
 

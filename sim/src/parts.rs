@@ -41,9 +41,8 @@ pub async fn judge(
     region: RegionId,
     chunks: &BTreeSet<ChunkId>,
 ) -> [CheckResult; 2] {
-    let mut complete = CheckResult::new(Invariant::Heal, "every acknowledged chunk has all its parts");
-    let mut one =
-        CheckResult::new(Invariant::Bound, "another attempt to store a chunk leaves no second one behind");
+    let mut complete = CheckResult::new(Invariant::Heal, "every acknowledged chunk has all its shards");
+    let mut one = CheckResult::new(Invariant::Bound, "retrying a chunk write leaves no duplicate");
     let deadline = time::now() + SIM_PARTS_TIMEOUT;
     let mut incomplete: BTreeMap<ChunkId, String> =
         chunks.iter().map(|chunk| (*chunk, String::new())).collect();
@@ -55,7 +54,7 @@ pub async fn judge(
                     let all = seen.chunks.get(chunk).into_iter().flat_map(BTreeMap::values);
                     let best = all.max_by_key(|one| one.found.len());
                     let (count, total) = best.map_or((0, 1), |best| (best.found.len(), best.total));
-                    *problem = format!("{count} of {total} parts");
+                    *problem = format!("{count} of {total} shards");
                     count < total
                 });
                 for ((chunk, ..), attempts) in seen.attempts {
@@ -111,7 +110,7 @@ fn shard_count(profile: Profile, layout: Layout) -> usize {
     }
 }
 
-/// Everything a disk holds of a group.
+/// All shards of a placement group on a disk.
 pub async fn list(
     world: &World,
     map: &ClusterMap,

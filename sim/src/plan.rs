@@ -15,7 +15,7 @@ use types::{NodeId, Profile};
 
 use crate::world::Shape;
 use budget::{Budget, duration};
-pub use fault::{Fault, FaultKind, Led, MetadataDamage, RegionFault};
+pub use fault::{Fault, FaultKind, MetadataDamage, RegionFault, TargetPartition};
 
 /// A fault and its times, in milliseconds since the workload began.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -106,7 +106,7 @@ impl Plan {
         let shape =
             Shape { nodes: options.nodes, meta: META_COUNT, profile: Profile { k: 4, m: 2 }, pg_count: 64 };
         let (last, others): (Vec<FaultKind>, Vec<FaultKind>) =
-            options.kinds.iter().partition(|kind| kind.is_for_good());
+            options.kinds.iter().partition(|kind| kind.is_permanent());
         let is_lost = !last.is_empty() && (options.kinds.len() == 1 || random.below(3) == 0);
         // Swarm testing: each seed omits about a third of the fault kinds. A final permanent loss needs its
         // budget.

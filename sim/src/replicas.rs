@@ -22,8 +22,8 @@ pub async fn judge(harness: &Cluster) -> CheckResult {
             let found = fetch_digests(harness, voters, *id).await;
             compare(&mut verdict, *id, &found);
             let first = found.first().map(|(_, digest)| digest.applied);
-            let is_level = found.iter().all(|(_, digest)| Some(digest.applied) == first);
-            if (found.len() == voters.len() && is_level) || time::now() >= deadline {
+            let is_in_step = found.iter().all(|(_, digest)| Some(digest.applied) == first);
+            if (found.len() == voters.len() && is_in_step) || time::now() >= deadline {
                 break;
             }
             time::sleep(SIM_HEAL_PERIOD).await;

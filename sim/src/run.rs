@@ -95,7 +95,7 @@ pub async fn run(plan: &Plan, trace: &Trace) -> Report {
     let limit = Duration::from_secs(plan.seconds) + SIM_HEAL_TIMEOUT + SIM_STOP_TIMEOUT;
     let outcome = time::timeout(limit, run_in(world, plan, trace)).await.unwrap_or_else(|_| {
         let calls = network.open_calls();
-        Err(Error::internal(format!("the run does not come to its end; calls in progress: {calls:?}")))
+        Err(Error::internal(format!("the run does not finish; calls in progress: {calls:?}")))
     });
     let mut report = outcome.unwrap_or_else(|e| Report {
         verdicts: Vec::new(),
@@ -110,8 +110,8 @@ pub async fn run(plan: &Plan, trace: &Trace) -> Report {
 }
 
 async fn run_in(mut world: World, plan: &Plan, trace: &Trace) -> Result<Report> {
-    world.found().await.map_err(|e| e.context("founding the cluster"))?;
-    trace.note("the cluster is founded");
+    world.bootstrap().await.map_err(|e| e.context("bootstrapping the cluster"))?;
+    trace.note("the cluster is bootstrapped");
     let expected = Complement {
         nodes: plan.shape.nodes as usize,
         disks: plan.shape.nodes as usize,
@@ -151,16 +151,16 @@ async fn run_in(mut world: World, plan: &Plan, trace: &Trace) -> Result<Report> 
     let working =
         env::task::spawn(async move { oracle::run(sessions, &workload, &random, began, stopped).await });
     let revoking = env::task::spawn(revokes.run());
-    let handling = env::task::spawn(objects.run());
+    let object_task = env::task::spawn(objects.run());
     let sharing = shares.map(|shares| env::task::spawn(shares.run()));
 
     for scheduled in &plan.schedule {
         time::sleep_until(began + Duration::from_millis(scheduled.at_ms)).await;
-        trace.note(format_args!("strikes: {:?}", scheduled.fault));
+        trace.note(format_args!("fault begins: {:?}", scheduled.fault));
         let down =
             inject::begin(&mut world, &scheduled.fault, &harness, harness.map().tree_partition(slot)).await?;
         time::sleep(Duration::from_millis(scheduled.for_ms)).await;
-        trace.note(format_args!("ends: {:?}", scheduled.fault));
+        trace.note(format_args!("fault ends: {:?}", scheduled.fault));
         inject::end(&mut world, &scheduled.fault, &down).await?;
     }
     time::sleep_until(began + Duration::from_secs(plan.seconds)).await;
@@ -169,7 +169,7 @@ async fn run_in(mut world: World, plan: &Plan, trace: &Trace) -> Result<Report> 
     let history = working.await.map_err(|e| Error::internal(e.to_string()))??;
     trace.note(format_args!("{} operations", history.operations.len()));
     let attempts = revoking.await.map_err(|e| Error::internal(e.to_string()))??;
-    let (mut object_history, bucket) = handling.await.map_err(|e| Error::internal(e.to_string()))??;
+    let (mut object_history, bucket) = object_task.await.map_err(|e| Error::internal(e.to_string()))??;
     let shares = match sharing {
         Some(sharing) => Some(sharing.await.map_err(|e| Error::internal(e.to_string()))??),
         None => None,
@@ -186,10 +186,10 @@ async fn run_in(mut world: World, plan: &Plan, trace: &Trace) -> Result<Report> 
     let mut verdicts = oracle::check(&history, &survey);
     verdicts.extend(oracle::revoked(&attempts));
     if let Some(shares) = shares {
-        let shared = shares.end().await.map_err(|e| e.context("looking at shared folders"))?;
+        let shared = shares.end().await.map_err(|e| e.context("checking shared folders"))?;
         verdicts.extend(oracle::shared(&shared));
     }
-    object_history.observe(&bucket).await.map_err(|e| e.context("looking at objects"))?;
+    object_history.observe(&bucket).await.map_err(|e| e.context("checking objects"))?;
     verdicts.extend(oracle::objects(&object_history));
     verdicts.push(heal_verdict(healed));
     verdicts.extend(moves);
@@ -197,11 +197,11 @@ async fn run_in(mut world: World, plan: &Plan, trace: &Trace) -> Result<Report> 
     let chunks = survey.iter().flat_map(|survey| &survey.served).map(|served| served.chunk).collect();
     verdicts.extend(holders.map(|holders| holders.judge(&chunks)));
     verdicts.extend(judge_shards(&world, plan, &harness, &chunks).await?);
-    let after = at_rest(&world, held, LAST_SAMPLE_COUNT).await;
+    let after = idle_inventory(&world, held, LAST_SAMPLE_COUNT).await;
     trace.note(format_args!("held: {held:?}, {after:?}"));
     let mut leaks = oracle::leaks(held, after);
     if leaks.color() == Color::Red {
-        leaks.violations.extend(more(&sites, &world.task_sites()));
+        leaks.violations.extend(grown_sites(&sites, &world.task_sites()));
     }
     verdicts.push(leaks);
     let acknowledged = history.operations.iter().filter(|operation| operation.is_done()).count();
@@ -252,7 +252,7 @@ async fn prepare_shares(
 ) -> Result<Shares> {
     let gone = plan.gone();
     let node = world.ids().into_iter().rev().find(|id| !gone.contains(id));
-    let node = node.ok_or_else(|| Error::invalid("every node goes for good"))?;
+    let node = node.ok_or_else(|| Error::invalid("the plan permanently removes every node"))?;
     let (admin, front_end) = (world.client(first).await?, world.front_end(first + 1, node).await?);
     let random = Random::seeded(plan.seed ^ SHARES_SEED);
     Shares::prepare(admin, front_end, world.dialers(first + 2), random, stopped).await
@@ -262,7 +262,7 @@ async fn prepare_shares(
 /// leaders are, so a typical sample stands in for the minimum.
 async fn baseline(world: &World, plan: &Plan) -> Result<Inventory> {
     if plan.regions == 1 {
-        return Ok(at_rest(world, Inventory::default(), IDLE_SAMPLE_COUNT).await);
+        return Ok(idle_inventory(world, Inventory::default(), IDLE_SAMPLE_COUNT).await);
     }
     world.settle().await?;
     let mut samples = Vec::new();
@@ -276,7 +276,7 @@ async fn baseline(world: &World, plan: &Plan) -> Result<Inventory> {
 
 /// The minimum resource use over many samples, since transient use is not a leak. Stops once it is within
 /// `before`.
-async fn at_rest(world: &World, before: Inventory, sample_count: usize) -> Inventory {
+async fn idle_inventory(world: &World, before: Inventory, sample_count: usize) -> Inventory {
     let mut least = world.inventory();
     for _ in 0..sample_count {
         if least.permits <= before.permits && least.tasks <= before.tasks && least.requests <= before.requests
@@ -295,9 +295,9 @@ async fn at_rest(world: &World, before: Inventory, sample_count: usize) -> Inven
 }
 
 /// Spawn sites with more tasks than before.
-fn more(before: &BTreeMap<String, u64>, after: &BTreeMap<String, u64>) -> Vec<String> {
+fn grown_sites(before: &BTreeMap<String, u64>, after: &BTreeMap<String, u64>) -> Vec<String> {
     let grown = after.iter().filter(|(site, count)| before.get(*site).copied().unwrap_or(0) < **count);
-    grown.map(|(site, count)| format!("{count} tasks of {site}")).collect()
+    grown.map(|(site, count)| format!("{count} tasks spawned at {site}")).collect()
 }
 
 fn heal_verdict(healed: Result<()>) -> CheckResult {

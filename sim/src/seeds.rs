@@ -20,7 +20,7 @@ pub fn each(seeds: &[u64], args: &RunArgs, mutant: &str, mut take: impl FnMut(Ou
         let runs = stream::iter(seeds.iter().enumerate()).map(|(index, seed)| {
             let log = logs.join(index.to_string());
             let mut words = vec!["run".to_owned(), "--json".to_owned(), format!("--seed={seed}")];
-            words.extend(args.words());
+            words.extend(args.to_argv());
             let (program, variables) = (program.clone(), [(MUTANT_VARIABLE, mutant.to_owned())]);
             async move {
                 let output = env::process::run_detached_with(&program, &words, &variables, &log).await?;
@@ -38,6 +38,6 @@ pub fn each(seeds: &[u64], args: &RunArgs, mutant: &str, mut take: impl FnMut(Ou
 
 /// The command that replays a seed with full output.
 pub fn replay(seed: u64, args: &RunArgs) -> String {
-    let words = args.words().join(" ");
+    let words = args.to_argv().join(" ");
     format!("make sim-run ARGS='--seed={seed} {words} --trace trace.txt --picture picture.svg'")
 }

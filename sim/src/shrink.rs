@@ -64,13 +64,13 @@ impl Smallest {
     }
 
     fn try_out(&mut self, smaller: RunArgs) -> Result<()> {
-        if smaller.words() == self.args.words() {
+        if smaller.to_argv() == self.args.to_argv() {
             return Ok(());
         }
         if let Some(problem) = broken(self.seed, &smaller)?
-            && promise(&problem) == promise(&self.problem)
+            && invariant_of(&problem) == invariant_of(&self.problem)
         {
-            progress(format_args!("still broken with {}", smaller.words().join(" ")));
+            progress(format_args!("still fails with {}", smaller.to_argv().join(" ")));
             (self.args, self.problem) = (smaller, problem);
         }
         Ok(())
@@ -84,6 +84,6 @@ fn broken(seed: u64, args: &RunArgs) -> Result<Option<String>> {
     Ok(first)
 }
 
-fn promise(problem: &str) -> &str {
+fn invariant_of(problem: &str) -> &str {
     problem.split(':').next().unwrap_or_default()
 }

@@ -69,10 +69,10 @@ impl Mover {
             admin.refresh_map(admin.map().epoch).await;
             moved
         });
-        let mut verdict = CheckResult::new(Invariant::Heal, "every slot move ends");
+        let mut verdict = CheckResult::new(Invariant::Heal, "every slot move finishes");
         match settled.await {
             Ok(Ok(moved)) => verdict.exercised = moved,
-            stuck => verdict.judge(Err(format!("a slot move has not ended: {stuck:?}"))),
+            stuck => verdict.judge(Err(format!("a slot move has not finished: {stuck:?}"))),
         }
         Some(verdict)
     }

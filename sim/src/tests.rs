@@ -51,7 +51,7 @@ fn scenario(seed: u64) -> String {
     env::task::run_simulated(seed, async move {
         let mut world = World::new(seed, SHAPE, &Trace::new(false));
         let began = time::now();
-        world.found().await.unwrap();
+        world.bootstrap().await.unwrap();
         wait_until_healthy(&world).await;
         let mut scenario = format!("healthy after {:?}\n", began.elapsed());
         let client = world.client(1).await.unwrap();
@@ -71,7 +71,7 @@ fn scenario(seed: u64) -> String {
                 )
                 .await;
             scenario.push_str(&format!("{:?} {done:?}\n", began.elapsed()));
-            assert!(done.unwrap()[0].is_ok(), "one voter of three may be away");
+            assert!(done.unwrap()[0].is_ok(), "one voter of three may be down");
             if round % 2 == 0 {
                 world.start(victim).await.unwrap();
             } else {
@@ -113,10 +113,10 @@ fn people_share_folders_while_nodes_fail() {
 }
 
 /// Runs a scenario on a healthy cluster, with a client that has a namespace.
-fn in_a_whole_cluster<F: Future<Output = ()>>(scenario: impl FnOnce(World, Arc<Cluster>, Session) -> F) {
+fn in_a_healthy_cluster<F: Future<Output = ()>>(scenario: impl FnOnce(World, Arc<Cluster>, Session) -> F) {
     env::task::run_simulated(1, async move {
         let mut world = World::new(1, SHAPE, &Trace::new(false));
-        world.found().await.unwrap();
+        world.bootstrap().await.unwrap();
         wait_until_healthy(&world).await;
         let client = world.client(1).await.unwrap();
         let session = session(&client).await;
@@ -138,7 +138,7 @@ async fn follower(client: &Cluster, session: &Session) -> NodeId {
 /// Regression test: the server must not retry a halted replica forever.
 #[test]
 fn a_halted_replica_reports_it() {
-    in_a_whole_cluster(|world, client, session| async move {
+    in_a_healthy_cluster(|world, client, session| async move {
         let stopped = follower(&client, &session).await;
         world.disk(stopped).fail_syncs(LocalPath::new("/data/meta"));
         let seq = session
@@ -158,7 +158,7 @@ fn a_halted_replica_reports_it() {
 /// Regression test: a session must not see an older state after listing versions.
 #[test]
 fn a_session_remembers_how_new_a_list_of_versions_was() {
-    in_a_whole_cluster(|world, client, writer| async move {
+    in_a_healthy_cluster(|world, client, writer| async move {
         let path = Path::parse("/f").unwrap();
         writer.put(&path, None, Bytes::from_static(b"1")).await.unwrap();
         let seen = writer.namespace.stat(&path).await.unwrap();
@@ -205,7 +205,7 @@ fn a_node_that_never_started_does_not_vote() {
 #[test]
 fn corrupt_states_are_rebuilt_whenever_the_damage_is_detected() {
     for count in 1..=12 {
-        in_a_whole_cluster(|mut world, client, session| async move {
+        in_a_healthy_cluster(|mut world, client, session| async move {
             let path = |number| Path::parse(&format!("/{number}")).unwrap();
             for number in 0..20 {
                 session.put(&path(number), None, Bytes::from_static(b"1")).await.unwrap();
@@ -222,7 +222,7 @@ fn corrupt_states_are_rebuilt_whenever_the_damage_is_detected() {
 /// Every node renews its certificate, which is visible only in the certificate list.
 #[test]
 fn all_nodes_renew_their_certificates_when_they_are_old() {
-    in_a_whole_cluster(|mut world, client, session| async move {
+    in_a_healthy_cluster(|mut world, client, session| async move {
         let path = Path::parse("/f").unwrap();
         session.put(&path, None, Bytes::from_static(b"1")).await.unwrap();
         let days = 65; // Two thirds of 90 days, plus jitter.

@@ -60,7 +60,7 @@ struct SimNode {
     env: Env,
     disk: SimDisk,
     platform: Arc<SimPlatform>,
-    lives: u64,
+    process_count: u64,
     /// An earlier image of its data directory.
     copy: Option<(DiskImage, StoreImages)>,
     process: Option<Process>,
@@ -91,7 +91,7 @@ impl World {
     }
 
     /// Bootstraps the cluster on node 1, then joins and starts the others.
-    pub async fn found(&mut self) -> Result<()> {
+    pub async fn bootstrap(&mut self) -> Result<()> {
         let token = self.begin().await?;
         for id in self.ids().split_off(1) {
             self.join(id, &token).await?;
@@ -109,7 +109,7 @@ impl World {
     pub async fn begin(&mut self) -> Result<JoinToken> {
         let first = &mut self.nodes[0];
         first
-            .on_its_own(|env, platform, config| async move { node::init(&env, &*platform, &config) })
+            .run_setup_step(|env, platform, config| async move { node::init(&env, &*platform, &config) })
             .await?;
         first.start().await?;
         let admin = self.client(0).await?;
@@ -129,7 +129,7 @@ impl World {
         let step = |env, platform: Arc<dyn Platform>, config| async move {
             node::join(&env, &*platform, &config, &token).await.map(drop)
         };
-        self.node(id).on_its_own(step).await
+        self.node(id).run_setup_step(step).await
     }
 
     /// The address of a client. Clients have no disk that outlives them.
@@ -189,7 +189,7 @@ impl World {
         &self.get(id).platform
     }
 
-    /// Starts the process of a node; returns when it serves.
+    /// Starts the process of a node; returns once it is serving.
     pub async fn start(&mut self, id: NodeId) -> Result<()> {
         self.trace.note(format_args!("node {id} starts"));
         self.network.rejoin(self.address(id));
@@ -198,22 +198,22 @@ impl World {
 
     /// Simulates power loss: the process dies, the machine goes silent, and unsynced data is lost.
     pub fn crash(&mut self, id: NodeId) {
-        self.trace.note(format_args!("node {id} loses its power"));
+        self.trace.note(format_args!("node {id} loses power"));
         self.network.isolate(self.address(id));
         let network = self.network.clone();
         self.node(id).crash(&network);
     }
 
-    /// Copies the data directory of a node, for [`MetadataDamage::SetBack`] and
-    /// [`MetadataDamage::NodeSetBack`].
-    pub fn copy(&mut self, id: NodeId) {
+    /// Copies the data directory of a node, for [`MetadataDamage::RolledBack`] and
+    /// [`MetadataDamage::NodeRolledBack`].
+    pub fn snapshot_data(&mut self, id: NodeId) {
         let node = self.node(id);
         node.copy = Some((node.disk.image(), node.platform.image()));
     }
 
     /// Damages a node's metadata. Its process must be stopped.
     pub fn damage_metadata(&mut self, id: NodeId, damage: MetadataDamage) {
-        self.trace.note(format_args!("harms the metadata of node {id}: {damage:?}"));
+        self.trace.note(format_args!("damages the metadata of node {id}: {damage:?}"));
         self.node(id).damage_metadata(damage);
     }
 
@@ -283,11 +283,11 @@ impl World {
     }
 
     fn get(&self, id: NodeId) -> &SimNode {
-        self.nodes.iter().find(|node| node.id == id).expect("only ids of the world are used")
+        self.nodes.iter().find(|node| node.id == id).expect("the node exists")
     }
 
     fn node(&mut self, id: NodeId) -> &mut SimNode {
-        self.nodes.iter_mut().find(|node| node.id == id).expect("only ids of the world are used")
+        self.nodes.iter_mut().find(|node| node.id == id).expect("the node exists")
     }
 }
 
@@ -321,18 +321,18 @@ impl SimNode {
         let env = Env { disk: Arc::new(disk.clone()), ..Env::simulated(seed + 1) };
         let platform =
             Arc::new(SimPlatform::new(network.clone(), Random::seeded(seed + 2), env.clock.clone()));
-        Self { id: NodeId(number), config, env, disk, platform, lives: 0, copy: None, process: None }
+        Self { id: NodeId(number), config, env, disk, platform, process_count: 0, copy: None, process: None }
     }
 
     /// Runs a step of the node's set-up as a process of its own.
-    async fn on_its_own<F>(
+    async fn run_setup_step<F>(
         &mut self,
         step: impl FnOnce(Env, Arc<dyn Platform>, NodeConfig) -> F + Send + 'static,
     ) -> Result<()>
     where
         F: Future<Output = Result<()>> + Send + 'static,
     {
-        let owner = self.new_life();
+        let owner = self.new_owner();
         let (env, platform, config) = (self.env.clone(), self.platform.clone(), self.config.clone());
         let done = owner.spawn(async move { step(env, platform, config).await });
         let done = done.await.map_err(|e| Error::internal(e.to_string()))?;
@@ -341,17 +341,17 @@ impl SimNode {
     }
 
     /// Creates a new process owner and invalidates the previous process's disk handles.
-    fn new_life(&mut self) -> Owner {
-        self.lives += 1;
+    fn new_owner(&mut self) -> Owner {
+        self.process_count += 1;
         self.disk = self.disk.reopen();
         self.env.disk = Arc::new(self.disk.clone());
-        Owner::new(format!("node{}.{}", self.id, self.lives), Random::seeded(self.env.random.u64()))
+        Owner::new(format!("node{}.{}", self.id, self.process_count), Random::seeded(self.env.random.u64()))
     }
 
     /// Starts the process. Returns once it serves, or with the error that prevented it.
     async fn start(&mut self) -> Result<()> {
-        assert!(self.process.is_none(), "node {} runs already", self.id);
-        let owner = self.new_life();
+        assert!(self.process.is_none(), "node {} is already running", self.id);
+        let owner = self.new_owner();
         let (env, platform, config) = (self.env.clone(), self.platform.clone(), self.config.clone());
         let (started, start) = oneshot::channel();
         owner.spawn(async move {
@@ -379,7 +379,7 @@ impl SimNode {
         let remove = |path: &Path| {
             disk.remove_dir_all(path).and_then(|()| disk.sync_dir(&data)).expect("a healthy disk removes it");
         };
-        let set_back = |path: &Path| {
+        let roll_back = |path: &Path| {
             let (files, stores) = self.copy.as_ref().expect("it was copied before");
             disk.put_back(files, path);
             self.platform.put_back(stores, path);
@@ -394,8 +394,8 @@ impl SimNode {
                 stores.iter().for_each(|store| remove(&meta.join(store)));
             }
             MetadataDamage::StatesLost => self.platform.lose(&meta),
-            MetadataDamage::SetBack => set_back(&meta),
-            MetadataDamage::NodeSetBack => set_back(&data),
+            MetadataDamage::RolledBack => roll_back(&meta),
+            MetadataDamage::NodeRolledBack => roll_back(&data),
             MetadataDamage::StatesRot(count) => self.platform.rot(&meta, count),
             MetadataDamage::LogRot(count) => drop(disk.rot(&meta, count)),
         }

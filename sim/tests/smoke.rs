@@ -36,7 +36,7 @@ fn a_run_prints_its_plan_and_draws_its_history() {
 #[test]
 fn invalid_arguments_are_refused() {
     let output = sim("run --seed 1 --faults earthquake");
-    assert!(output.contains("there is no kind of fault \"earthquake\": choose of crash, pause"), "{output}");
+    assert!(output.contains("unknown fault kind \"earthquake\": choose from crash, pause"), "{output}");
     let output = sim("shrink --seed 4 --seconds 2 --faults none");
     assert!(output.contains("seed 4 does not fail"), "{output}");
 }

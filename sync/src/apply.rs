@@ -94,7 +94,7 @@ impl Applier<'_> {
             exchanged => exchanged,
         };
         if let Err(error) = swap() {
-            // Back in staging, it spares the next attempt its download and does not crowd the trash.
+            // Move it back to staging, so that the next attempt needs no download and the trash stays clean.
             if volume.stat(&trashed).is_ok_and(|found| found.id.inode == new.inode) {
                 volume.rename_new(&trashed, &staged)?;
             }
@@ -213,7 +213,7 @@ impl Applier<'_> {
             let initial = volume.stat(&staged)?.mode;
             let mode = mode.unwrap_or(with_executable(initial, node.is_executable) & allowed);
             // A write within the same tick would leave the time unchanged. With coarse ticks, so would a later
-            // one that meets a time from the future.
+            // write that happens to fall on a future timestamp.
             let (now, mut modified) = (Nanos::from(self.now), entry.attributes.modified);
             if self.folder.is_within_tick(modified, now) || (self.folder.is_coarse() && modified > now) {
                 modified = Nanos(now.0 - 2 * self.folder.tick.as_nanos() as i64);

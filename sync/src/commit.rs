@@ -9,9 +9,9 @@ use types::{NamespaceId, Seq};
 use crate::item::{Data, ItemId};
 use crate::limits::{COMMIT_COUNT_MAX, COMMIT_OP_COUNT_MAX, COMMIT_SIZE_MAX};
 
-/// What a request means beyond its operations.
+/// The purpose of a commit request.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Meaning {
+pub enum BatchPurpose {
     /// One independent operation per item.
     Changes,
     /// One file's local version and the merge, atomically.
@@ -26,7 +26,7 @@ pub struct Batch {
     /// The namespace that it changes.
     pub namespace: NamespaceId,
     /// What it is for.
-    pub meaning: Meaning,
+    pub purpose: BatchPurpose,
     /// The items that it changes, in order.
     pub items: Vec<ItemId>,
     /// The journal position that includes it, once the cluster has answered.
@@ -61,12 +61,12 @@ impl Commits {
     }
 
     /// Adds an item's operations.
-    pub fn add(&mut self, namespace: NamespaceId, id: ItemId, meaning: Meaning, ops: Vec<Op>) {
+    pub fn add(&mut self, namespace: NamespaceId, id: ItemId, purpose: BatchPurpose, ops: Vec<Op>) {
         let open =
-            self.batches.iter().find(|(_, batch)| meaning == Meaning::Changes && batch.takes(namespace));
+            self.batches.iter().find(|(_, batch)| purpose == BatchPurpose::Changes && batch.takes(namespace));
         let number = open.map_or(self.count + 1, |(number, _)| *number);
         self.count = self.count.max(number);
-        let new = Batch { namespace, meaning, items: Vec::new(), seq: None, ops: Vec::new(), size: 0 };
+        let new = Batch { namespace, purpose, items: Vec::new(), seq: None, ops: Vec::new(), size: 0 };
         let batch = self.batches.entry(number).or_insert(new);
         batch.size += ops.iter().map(size_of_op).sum::<usize>();
         batch.ops.extend(ops);
@@ -78,7 +78,7 @@ impl Commits {
     pub fn take_unsent(&mut self) -> Vec<(u64, NamespaceId, Mode, Vec<Op>)> {
         let unsent = self.batches.iter_mut().filter(|(_, batch)| !batch.ops.is_empty());
         let mode =
-            |batch: &Batch| if batch.meaning == Meaning::Changes { Mode::PerItem } else { Mode::Atomic };
+            |batch: &Batch| if batch.purpose == BatchPurpose::Changes { Mode::PerItem } else { Mode::Atomic };
         unsent
             .map(|(number, batch)| (*number, batch.namespace, mode(batch), std::mem::take(&mut batch.ops)))
             .collect()
@@ -106,7 +106,7 @@ impl Commits {
 impl Batch {
     fn takes(&self, namespace: NamespaceId) -> bool {
         let has_capacity = (1..COMMIT_OP_COUNT_MAX).contains(&self.ops.len()) && self.size < COMMIT_SIZE_MAX;
-        has_capacity && self.namespace == namespace && self.meaning == Meaning::Changes
+        has_capacity && self.namespace == namespace && self.purpose == BatchPurpose::Changes
     }
 }
 

@@ -14,7 +14,7 @@ pub struct Deletions {
     pub approved: BTreeSet<ItemId>,
     /// The user has been asked.
     pub is_guarded: bool,
-    /// How many of the held items did not count then, such as directories.
+    /// Held items that were not counted when the guard was raised, such as directories.
     pub uncounted: usize,
     /// When the first and the latest of the held items vanished.
     times: (Option<Instant>, Instant),

@@ -36,7 +36,7 @@ use crate::local::LocalFolder;
 use crate::open::open;
 use crate::remote::Remote;
 use crate::scan::Scanner;
-use crate::schedule::{Schedule, Shortage, backoff};
+use crate::schedule::{Schedule, WaitReason, backoff};
 use crate::small_reads::SmallReads;
 use crate::status::{ActiveTransfer, Explanation, FolderStatus, Guard, GuardAnswer};
 use crate::store::Store;
@@ -49,7 +49,7 @@ const DOWNLOADS: &str = "downloads";
 /// Something that the engine has to react to.
 #[derive(Debug)]
 pub enum Event {
-    /// Its timer has fired, or housekeeping has ended.
+    /// Its timer has fired, or housekeeping has finished.
     Timer,
     /// Anything may have changed, on either side.
     Refresh,
@@ -65,7 +65,7 @@ pub enum Event {
     Reply(QueryId, Result<Reply>),
     /// The cluster has answered a commit request.
     Committed(u64, Result<Vec<Result<Done>>>),
-    /// A transfer has ended.
+    /// A transfer has finished.
     Prepared(ItemId, StepResult<Prepared>),
 }
 
@@ -78,7 +78,7 @@ pub enum Request {
     Exclude(String, bool, oneshot::Sender<Result<()>>),
 }
 
-/// What a step leaves to its caller.
+/// The result of a step, which the caller acts on.
 pub struct Output {
     /// Work to run in the background.
     pub jobs: Vec<BoxFuture<'static, Event>>,
@@ -107,19 +107,19 @@ pub struct Engine {
     unsynced: Unsynced,
     /// The running transfers.
     transfers: BTreeMap<ItemId, ActiveTransfer>,
-    /// Their results, until they are used.
+    /// The results of finished transfers, until they are used.
     prepared: BTreeMap<ItemId, Prepared>,
     /// Small downloads that are not durable yet.
     staged: Vec<ItemId>,
     /// How often in a row a writer has got in the way of reading a file.
-    disturbances: BTreeMap<ItemId, u32>,
+    torn_reads: BTreeMap<ItemId, u32>,
     small_reads: SmallReads,
     holds_large: bool,
     is_starting: bool,
     /// Everything was synced, and nothing has happened since.
-    is_dozing: bool,
+    is_quiescent: bool,
     /// The remote tree has changes that are not committed.
-    has_news: bool,
+    has_remote_changes: bool,
     has_leftovers: bool,
     conflict_count: u64,
     merge_count: u64,
@@ -159,12 +159,12 @@ impl Engine {
             transfers: BTreeMap::new(),
             prepared: BTreeMap::new(),
             staged: Vec::new(),
-            disturbances: BTreeMap::new(),
+            torn_reads: BTreeMap::new(),
             small_reads: SmallReads::default(),
             holds_large: false,
             is_starting: true,
-            is_dozing: false,
-            has_news: false,
+            is_quiescent: false,
+            has_remote_changes: false,
             has_leftovers: true,
             conflict_count: 0,
             merge_count: 0,
@@ -179,8 +179,11 @@ impl Engine {
     pub fn step(&mut self, now: Instant, events: Vec<Event>) -> Result<Output, EngineStop> {
         self.now = now;
         // A long poll that ends without changes must not wake the disk.
-        let is_news = |event: &Event| !matches!(event, Event::Reply(_, Ok(Reply::Pulled(page))) if page.records.is_empty());
-        self.is_dozing &= !events.iter().any(is_news);
+        let is_empty_poll = |event: &Event| match event {
+            Event::Reply(_, Ok(Reply::Pulled(page))) => page.records.is_empty(),
+            _ => false,
+        };
+        self.is_quiescent &= events.iter().all(is_empty_poll);
         self.check_presence()?;
         let mut requests = Vec::new();
         for event in events {
@@ -203,8 +206,8 @@ impl Engine {
         queries.into_iter().for_each(|(id, namespace, query)| self.ask(id, namespace, query));
         self.send_commits();
         let is_idle = self.is_idle();
-        self.keep_house(is_idle);
-        self.is_dozing = is_idle && self.schedule.len() == 0 && self.next_scan.is_none();
+        self.run_housekeeping(is_idle);
+        self.is_quiescent = is_idle && self.schedule.len() == 0 && self.next_scan.is_none();
         Ok(Output {
             jobs: std::mem::take(&mut self.jobs),
             wake: self.next_due(),
@@ -256,13 +259,13 @@ impl Engine {
             now + backoff(failures, RECONNECT_DELAY_MAX).mul_f64(jitter)
         })?;
         let changed = self.store.take_changed();
-        self.has_news |= !changed.is_empty();
+        self.has_remote_changes |= !changed.is_empty();
         self.schedule.wake_changed(&changed);
         if self.journal.errors().count() < failing {
             self.schedule.retry_now();
         }
         if self.journal.unsettled_count() < unsettled {
-            self.schedule.release(Shortage::Journal, usize::MAX);
+            self.schedule.release(WaitReason::Journal, usize::MAX);
         }
         Ok(())
     }
@@ -294,12 +297,12 @@ impl Engine {
         let staged =
             self.prepared.iter().filter(|(_, done)| matches!(done, Prepared::Download(..))).map(|(id, _)| id);
         self.store.set_setting(DOWNLOADS, &running.chain(staged).collect::<Vec<_>>())?;
-        self.has_news = false;
+        self.has_remote_changes = false;
         Ok(self.store.commit()?)
     }
 
     fn check_presence(&self) -> Result<(), EngineStop> {
-        if self.is_dozing || self.folder.is_present() {
+        if self.is_quiescent || self.folder.is_present() {
             Ok(())
         } else {
             Err(EngineStop::Guard(Guard::FolderMissing))
@@ -323,7 +326,7 @@ impl Engine {
     }
 
     /// Clears the staging directory and purges the trash. Failures are only logged: the next attempt may work.
-    fn keep_house(&mut self, is_idle: bool) {
+    fn run_housekeeping(&mut self, is_idle: bool) {
         let is_unused = is_idle && self.schedule.len() == 0 && self.journal.is_settled();
         if is_unused && std::mem::take(&mut self.has_leftovers) {
             self.prepared.clear();
@@ -349,10 +352,10 @@ impl Engine {
             return true;
         }
         let is_working = self.schedule.has_work(true) || self.commits.len() > 0 || !self.transfers.is_empty();
-        let is_looking = !self.scanner.trees.is_empty() || self.debouncer.next_due(self.now).is_some();
-        let is_deleting = !self.schedule.held(Shortage::Deletion).is_empty() && !self.deletions.is_guarded;
+        let is_scanning = !self.scanner.trees.is_empty() || self.debouncer.next_due(self.now).is_some();
+        let is_deleting = !self.schedule.held(WaitReason::Deletion).is_empty() && !self.deletions.is_guarded;
         self.journal.is_idle()
-            && !(is_working || is_looking || is_deleting || self.schedule.has_quiet_delays())
+            && !(is_working || is_scanning || is_deleting || self.schedule.has_quiet_delays())
     }
 
     fn next_due(&self) -> Option<Instant> {

@@ -6,7 +6,7 @@ use env::disk::Cause;
 use env::time::Instant;
 use types::{Error, ErrorKind};
 
-use crate::schedule::Shortage;
+use crate::schedule::WaitReason;
 use crate::status::Guard;
 
 /// Why one step was not taken. Only `Fatal` affects other items.
@@ -16,8 +16,8 @@ pub enum StepFailure {
     Stale,
     /// The step can be taken at this time.
     Later(Instant),
-    /// It can be taken once this is available.
-    Held(Shortage),
+    /// The step can be taken once this is available.
+    Held(WaitReason),
     /// It has failed, and is retried with growing delays.
     Failed(Error),
     /// The state cannot be read or written.
@@ -47,7 +47,7 @@ impl From<Error> for StepFailure {
     }
 }
 
-/// The problem of a download that does not fit.
+/// The error for a download that does not fit on the disk.
 pub fn disk_is_full() -> Error {
     Error::invalid("the disk is full: free some space, or exclude a folder")
 }

@@ -78,7 +78,7 @@ impl Debouncer {
     }
 
     /// Adds a path to the next scan.
-    pub fn look_at(&mut self, path: PathBuf) {
+    pub fn add_path(&mut self, path: PathBuf) {
         self.ready.push(path);
     }
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use types::limits::{BATCH_OP_COUNT_MAX, GIB, JOURNAL_WAIT_MS_MAX, MIB, PATH_SIZE_MAX};
 
-/// Commands that wait for the engine.
+/// Capacity of the engine's command queue.
 pub const COMMAND_COUNT_MAX: usize = 16;
 /// Hints are collected for this long, so that both halves of a rename or an atomic save are seen together.
 pub const HINT_DELAY: Duration = Duration::from_millis(25);
@@ -20,8 +20,8 @@ pub const FINE_TICK: Duration = Duration::from_millis(20);
 pub const COARSE_TICK: Duration = Duration::from_secs(2);
 /// A file is usually empty only between its creation and its first write.
 pub const EMPTY_FILE_DELAY: Duration = Duration::from_millis(500);
-/// After this many reads that a writer disturbed, a file is uploaded if two reads agree.
-pub const DISTURBED_READ_COUNT_MAX: u32 = 5;
+/// After this many reads torn by a concurrent writer, a file is uploaded if two reads agree.
+pub const TORN_READ_COUNT_MAX: u32 = 5;
 /// Scan period for a folder that cannot be watched.
 pub const UNWATCHED_SCAN_PERIOD: Duration = Duration::from_secs(60);
 /// The boot-time clock must gain this much on the monotonic one to count as a suspend.
@@ -74,7 +74,7 @@ pub const SMALL_TRANSFER_COUNT_MAX: usize = 256;
 pub const SLOW_READ_TIME: Duration = Duration::from_micros(80);
 /// This many slow reads in a row mean a cold disk. A single one may have been preempted.
 pub const SLOW_READ_COUNT_MIN: u32 = 4;
-/// Inline files that are then read in the background before the disk is timed again.
+/// Inline files that are read in the background after a disk is found cold, before the disk is timed again.
 pub const BACKGROUND_READ_COUNT: u32 = 1000;
 /// Large transfers in flight.
 pub const LARGE_TRANSFER_COUNT_MAX: usize = 4;
@@ -86,7 +86,7 @@ pub const FREE_SPACE_MIN: u64 = 32 * MIB as u64;
 pub const SPACE_RETRY_DELAY: Duration = Duration::from_secs(1);
 /// Larger text files are not merged.
 pub const MERGE_SIZE_MAX: u64 = 4 * MIB as u64;
-/// Nor are longer ones: comparing them takes quadratic time in the worst case.
+/// Text files with more lines are not merged: comparing them takes quadratic time in the worst case.
 pub const MERGE_LINE_COUNT_MAX: usize = 50_000;
 /// An ignore file is a list of patterns; anything larger is a mistake.
 pub const IGNORE_FILE_SIZE_MAX: u64 = MIB as u64;

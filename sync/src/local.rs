@@ -81,7 +81,7 @@ impl LocalFolder {
 
     /// Whether another file system is mounted here. Staging and trash cannot serve it, and unmounting it would
     /// look like a deletion.
-    pub fn is_foreign(&self, dir: &Path) -> bool {
+    pub fn is_mount_point(&self, dir: &Path) -> bool {
         self.volume.metadata(dir).is_ok_and(|found| found.device != self.device)
     }
 

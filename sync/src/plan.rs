@@ -24,7 +24,7 @@ use crate::trees::Trees;
 pub enum Plan {
     /// The trees agree, or the item is excluded.
     Idle,
-    /// Nothing until this item has changed.
+    /// Wait until the given item has changed.
     Wait(ItemId),
     /// A step, possibly for another item that is in the way.
     Take(ItemId, Step),
@@ -257,7 +257,7 @@ impl<T: Trees> Planner<'_, T> {
         let lineage = self.trees.lineage(side, to)?;
         let Some(depth) = lineage.iter().position(|(above, _)| *above == id) else { return Ok(None) };
         // The target is inside the item. Either one of the directories between them is about to leave, or the
-        // two sides' moves contradict each other. Then the cluster's move stands, because it came first.
+        // two sides' moves contradict each other. Then the cluster's move wins, because it came first.
         if side == Side::Remote && self.is_own_ancestor(id)? && !Mutant::CycleIgnored.is_planted() {
             return Ok(Some(rewrite(id, Rewrite::Yield)));
         }

@@ -25,7 +25,7 @@ use crate::rewrite::remove_tree;
 use crate::store::Store;
 use crate::trees::Trees;
 
-/// What scans remember.
+/// State that is kept between scans.
 pub struct Scanner {
     watcher: Option<Box<dyn Watcher>>,
     /// Why changes may go unnoticed, so that the folder has to be scanned periodically.
@@ -191,9 +191,9 @@ impl Scan<'_> {
         if is_deep {
             self.scanner.trees.remove(&dir);
             let watched = self.scanner.watcher.as_mut().map_or(Ok(()), |watcher| watcher.watch(&path));
-            let is_about_dir =
+            let is_dir_error =
                 |e: &io::Error| matches!(e.kind(), io::ErrorKind::NotFound | io::ErrorKind::PermissionDenied);
-            if let Some(error) = watched.err().filter(|error| !is_about_dir(error)) {
+            if let Some(error) = watched.err().filter(|error| !is_dir_error(error)) {
                 self.scanner.unwatched = Some(cannot_watch(&error));
             }
         }

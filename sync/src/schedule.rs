@@ -8,9 +8,9 @@ use types::{Error, ErrorCode, ErrorKind};
 use crate::item::ItemId;
 use crate::limits::{QUIET_RETRY_COUNT_MAX, RETRY_DELAY_MAX, RETRY_DELAY_MIN, URGENT_COUNT_MAX};
 
-/// Something that many items can wait for.
+/// A resource or approval that many items can wait for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Shortage {
+pub enum WaitReason {
     /// Capacity in a commit request.
     Commit,
     /// A slot for a small transfer.
@@ -105,17 +105,17 @@ impl Schedule {
     }
 
     /// Parks an item until [`Schedule::release`].
-    pub fn hold(&mut self, id: ItemId, hold: Shortage) {
+    pub fn hold(&mut self, id: ItemId, hold: WaitReason) {
         self.held[hold as usize].insert(id);
     }
 
     /// The items that wait for this.
-    pub fn held(&self, hold: Shortage) -> &BTreeSet<ItemId> {
+    pub fn held(&self, hold: WaitReason) -> &BTreeSet<ItemId> {
         &self.held[hold as usize]
     }
 
     /// Reschedules up to `count` held items.
-    pub fn release(&mut self, hold: Shortage, count: usize) {
+    pub fn release(&mut self, hold: WaitReason, count: usize) {
         let held = &mut self.held[hold as usize];
         let queue = if count == usize::MAX { &mut self.backlog } else { &mut self.urgent };
         queue.extend(std::iter::from_fn(|| held.pop_first()).take(count));

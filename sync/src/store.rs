@@ -25,7 +25,7 @@ use crate::trees::Trees;
 const VERSION: i64 = 1;
 
 /// The setting that holds the exclusions that have outlived their items.
-const RETURNING: &str = "returning exclusions";
+const PENDING_EXCLUSIONS: &str = "returning exclusions";
 
 /// The exclusive lock keeps a second process out, and lets the log work without shared memory.
 const SETTINGS: &str = "
@@ -55,7 +55,7 @@ pub struct Store {
     cache: RefCell<BTreeMap<ItemId, Arc<Item>>>,
     next_id: i64,
     excluded: BTreeSet<ItemId>,
-    returning: BTreeSet<InodeId>,
+    pending_exclusions: BTreeSet<InodeId>,
     /// Items written since the last [`Store::take_changed`].
     changed: Vec<ItemId>,
 }
@@ -70,12 +70,16 @@ impl Store {
         match connection.query_row("PRAGMA user_version", [], |row| row.get(0)).map_err(failed)? {
             0 => connection.execute_batch(SCHEMA).map_err(failed)?,
             VERSION => {}
-            _ => return Err(Error::invalid("a newer version of CloudSync has synced this folder: update")),
+            _ => {
+                return Err(Error::invalid(
+                    "this folder was synced by a newer version of CloudSync: upgrade to continue",
+                ));
+            }
         }
-        let (cache, excluded, returning, changed) = Default::default();
-        let mut store = Self { connection, cache, next_id: 1, excluded, returning, changed };
+        let (cache, excluded, pending_exclusions, changed) = Default::default();
+        let mut store = Self { connection, cache, next_id: 1, excluded, pending_exclusions, changed };
         store.next_id = store.setting("next id")?.unwrap_or(1);
-        store.returning = store.setting(RETURNING)?.unwrap_or_default();
+        store.pending_exclusions = store.setting(PENDING_EXCLUSIONS)?.unwrap_or_default();
         store.excluded = store.ids("SELECT id FROM items WHERE is_excluded", [])?.into_iter().collect();
         Ok(store)
     }
@@ -106,16 +110,16 @@ impl Store {
     pub fn clear(&mut self, excluded: BTreeSet<InodeId>) -> Result<()> {
         self.cache.get_mut().clear();
         self.excluded.clear();
-        self.set_setting(RETURNING, &excluded)?;
-        self.returning = excluded;
+        self.set_setting(PENDING_EXCLUSIONS, &excluded)?;
+        self.pending_exclusions = excluded;
         self.connection.execute_batch("DELETE FROM items; DELETE FROM outlines").map_err(failed)
     }
 
     /// Whether a new item inherits an exclusion from before [`Store::clear`]. True only once.
     pub fn take_exclusion(&mut self, inode: InodeId) -> Result<bool> {
-        let was_excluded = self.returning.remove(&inode);
+        let was_excluded = self.pending_exclusions.remove(&inode);
         if was_excluded {
-            self.set_setting(RETURNING, &self.returning.clone())?;
+            self.set_setting(PENDING_EXCLUSIONS, &self.pending_exclusions.clone())?;
         }
         Ok(was_excluded)
     }

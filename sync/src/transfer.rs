@@ -1,7 +1,7 @@
 //! The slow parts of steps, which run in the background: hashing, uploading, downloading and merging.
 //!
-//! A transfer changes neither the folder nor the cluster's tree. It only prepares, and the engine uses the
-//! result if it still fits.
+//! A transfer changes neither the folder nor the cluster's tree. The engine applies its result
+//! later, unless the file has changed meanwhile.
 
 use std::io;
 use std::path::PathBuf;
@@ -28,7 +28,7 @@ pub struct Source {
     pub volume: Arc<dyn Volume>,
     /// Its absolute path.
     pub path: PathBuf,
-    /// What it must still be after it has been read.
+    /// The fingerprint that the file must still have after it has been read.
     pub fingerprint: Fingerprint,
 }
 
@@ -136,12 +136,12 @@ pub async fn upload_prefix(
 
 /// A version to download.
 #[derive(Debug)]
-pub struct Wanted {
+pub struct DownloadSpec {
     /// The folder's file system.
     pub volume: Arc<dyn Volume>,
     /// The file to write.
     pub staging: PathBuf,
-    /// The newest that the remote tree knows of.
+    /// The file's newest version in the remote tree.
     pub version: VersionRef,
     /// Its content root.
     pub content: ChunkId,
@@ -153,10 +153,10 @@ pub struct Wanted {
 /// engine to make durable together.
 pub async fn download(
     remote: Arc<dyn Remote>,
-    wanted: Wanted,
+    spec: DownloadSpec,
     similar: Option<(PathBuf, Outline)>,
 ) -> StepResult<Prepared> {
-    let Wanted { volume, staging, version, content, size } = wanted;
+    let DownloadSpec { volume, staging, version, content, size } = spec;
     let (target, basis) = blocking(move || {
         let basis = |(path, outline): (PathBuf, _)| {
             Some(Basis { file: volume.open(&path, OpenMode::ReadEntry).ok()?, outline })
@@ -176,12 +176,12 @@ pub async fn download(
 pub struct Divergence {
     /// The local side.
     pub source: Source,
-    /// The content root that hashing it has given.
+    /// The local file's content root.
     pub mine: Data,
     /// The content from which both started.
     pub base: Data,
     /// The cluster's side.
-    pub theirs: Wanted,
+    pub theirs: DownloadSpec,
     /// Whether the file's name allows a merge.
     pub is_mergeable: bool,
 }

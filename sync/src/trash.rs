@@ -57,7 +57,7 @@ pub fn purge(folder: &LocalFolder, now: Millis, needed: u64) -> io::Result<()> {
     let mut batches = Vec::new();
     for (name, _) in volume.list(&trash)? {
         if let Some(time) = name.to_str().and_then(|name| name.parse().ok()) {
-            batches.push((Millis(time), open_tree(volume, trash.join(name))));
+            batches.push((Millis(time), make_deletable(volume, trash.join(name))));
         }
     }
     batches.sort();
@@ -83,7 +83,7 @@ fn expired_count(batches: &[(Millis, u64)], now: Millis, mut free: u64, needed: 
 }
 
 /// Makes every directory in a tree deletable, as far as possible, and returns the size of its files.
-fn open_tree(volume: &dyn Volume, top: PathBuf) -> u64 {
+fn make_deletable(volume: &dyn Volume, top: PathBuf) -> u64 {
     let (mut dirs, mut size) = (vec![top], 0);
     while let Some(dir) = dirs.pop() {
         for (name, status) in volume.list(&dir).unwrap_or_default() {

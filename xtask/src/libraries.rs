@@ -26,7 +26,7 @@ pub struct Library {
 
 /// Gets the libraries from cargo, sorted by name. Works offline once they have been fetched.
 pub fn load(root: &Path) -> Result<Vec<Library>, String> {
-    parse(&metadata::ask(root, &["--locked", "--filter-platform", PLATFORM])?)
+    parse(&metadata::run(root, &["--locked", "--filter-platform", PLATFORM])?)
 }
 
 /// Parses `cargo metadata` output into the binary's transitive runtime dependencies, excluding build scripts

@@ -6,7 +6,7 @@
 #![allow(
     clippy::disallowed_methods,
     clippy::disallowed_types,
-    reason = "a tool for the tree, no part of the product"
+    reason = "a development tool, not part of the product"
 )]
 #![allow(clippy::print_stdout, reason = "printing is what it is for")]
 
@@ -56,5 +56,5 @@ fn write_licences(root: &Path) -> Result<bool, String> {
 fn root() -> Result<PathBuf, String> {
     let package = std::env::var_os("CARGO_MANIFEST_DIR").ok_or("start it with `cargo xtask`")?;
     let root = PathBuf::from(package).parent().map(PathBuf::from);
-    root.ok_or_else(|| "xtask/ has no directory above it".to_owned())
+    root.ok_or_else(|| "xtask/ has no parent directory".to_owned())
 }

@@ -27,11 +27,11 @@ pub struct Dependency {
 
 /// Gets the crates from cargo. Works offline once the libraries have been fetched.
 pub fn load(root: &Path) -> Result<Vec<Crate>, String> {
-    parse(&ask(root, &["--no-deps"])?)
+    parse(&run(root, &["--no-deps"])?)
 }
 
 /// The output of `cargo metadata`.
-pub fn ask(root: &Path, options: &[&str]) -> Result<String, String> {
+pub fn run(root: &Path, options: &[&str]) -> Result<String, String> {
     let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
     let output = Command::new(cargo)
         .args(["metadata", "--format-version", "1"])
@@ -58,7 +58,8 @@ fn krate(root: &str, package: &Value) -> Result<Crate, String> {
     let directory = manifest.strip_suffix("/Cargo.toml").unwrap_or(manifest);
     let dependencies = package["dependencies"].as_array().ok_or("a package without dependencies")?;
     Ok(Crate {
-        name: below(root, directory).ok_or_else(|| format!("{directory} lies outside of the workspace"))?,
+        name: relative_path(root, directory)
+            .ok_or_else(|| format!("{directory} lies outside of the workspace"))?,
         dependencies: dependencies.iter().map(|value| dependency(root, value)).collect(),
     })
 }
@@ -66,12 +67,12 @@ fn krate(root: &str, package: &Value) -> Result<Crate, String> {
 fn dependency(root: &str, value: &Value) -> Dependency {
     Dependency {
         package: value["name"].as_str().unwrap_or_default().to_owned(),
-        krate: value["path"].as_str().and_then(|path| below(root, path)),
+        krate: value["path"].as_str().and_then(|path| relative_path(root, path)),
         is_dev: value["kind"] == "dev",
     }
 }
 
-fn below(root: &str, path: &str) -> Option<String> {
+fn relative_path(root: &str, path: &str) -> Option<String> {
     Some(path.strip_prefix(root)?.trim_matches('/').to_owned())
 }
 

@@ -24,7 +24,7 @@ impl SourceFile {
         let code = if path.ends_with(".rs") { rust::strip(text) } else { String::new() };
         let mut file = Self { path: path.to_owned(), text: text.to_owned(), code, test_ranges: Vec::new() };
         if file.is_named_as_test() {
-            file.become_test();
+            file.mark_as_test();
         } else {
             file.test_ranges = rust::regions(&file.code).into_iter().map(|region| region.range).collect();
         }
@@ -84,7 +84,7 @@ impl SourceFile {
         self.is_rust() && (is_named || is_below("tests") || is_below("examples"))
     }
 
-    fn become_test(&mut self) {
+    fn mark_as_test(&mut self) {
         self.test_ranges = std::iter::once(0..self.text.len()).collect();
     }
 }
@@ -107,7 +107,7 @@ fn mark_declared_tests(files: &mut [SourceFile]) {
     for module in files.iter().flat_map(declared).collect::<Vec<_>>() {
         let belongs =
             |path: &str| path.strip_prefix(&module).is_some_and(|rest| rest.starts_with(['.', '/']));
-        files.iter_mut().filter(|file| belongs(&file.path)).for_each(SourceFile::become_test);
+        files.iter_mut().filter(|file| belongs(&file.path)).for_each(SourceFile::mark_as_test);
     }
 }
 
@@ -127,13 +127,18 @@ pub fn load(root: &Path) -> Result<Vec<SourceFile>, String> {
     Ok(files)
 }
 
-fn walk(root: &Path, below: &str, ignored: &Ignored, files: &mut Vec<SourceFile>) -> Result<(), String> {
-    let directory = root.join(below);
+fn walk(
+    root: &Path,
+    relative_path: &str,
+    ignored: &Ignored,
+    files: &mut Vec<SourceFile>,
+) -> Result<(), String> {
+    let directory = root.join(relative_path);
     let problem = |e: std::io::Error| format!("cannot read {}: {e}", directory.display());
     for entry in std::fs::read_dir(&directory).map_err(problem)? {
         let entry = entry.map_err(problem)?;
         let name = entry.file_name().to_string_lossy().into_owned();
-        let path = if below.is_empty() { name } else { format!("{below}/{name}") };
+        let path = if relative_path.is_empty() { name } else { format!("{relative_path}/{name}") };
         let kind = entry.file_type().map_err(problem)?;
         if ignored.matches(&path) || path == STAND_IN {
             continue;

@@ -1,4 +1,4 @@
-//! Decoded pixels, and their way to a thumbnail: shrink, convert to sRGB, turn upright, encode.
+//! Turns decoded pixels into a thumbnail: shrinks, converts to sRGB, rotates upright and encodes.
 //!
 //! Shrinking comes first, so that the other steps see few pixels.
 

@@ -24,7 +24,7 @@ const PAGE_SIDE_MIN: u32 = 512;
 /// `heif-convert` numbers its outputs if a file holds several pictures.
 const LINK_NAMES: [&str; 4] = ["picture.jpg", "picture-1.jpg", "picture.png", "picture-1.png"];
 
-/// The links of this worker. A confined job cannot make its own.
+/// This worker's output symlinks. A confined job cannot make its own.
 static LINKS: OnceLock<PathBuf> = OnceLock::new();
 
 /// Makes the links that later jobs of this process use, for as long as the result lives.

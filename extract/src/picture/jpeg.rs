@@ -1,4 +1,4 @@
-//! JPEG, decoded at the fewest eighths of its size that cover the thumbnail.
+//! JPEG, decoded at the smallest scale (in eighths) that is at least as large as the thumbnail.
 
 use image::metadata::Orientation;
 use moxcms::DataColorSpace;
@@ -44,7 +44,7 @@ pub(super) fn decode(bytes: &[u8], side: u32) -> Result<Bitmap, ExtractError> {
     Ok(Bitmap { original, orientation: orientation.unwrap_or(bitmap.orientation), profile, ..bitmap })
 }
 
-/// Adobe's programs store the absence of ink.
+/// Converts CMYK to RGBA. Adobe's programs store inverted ink values.
 fn from_cmyk(mut inks: Vec<u8>, is_inverted: bool, profile: Option<&[u8]>) -> Vec<u8> {
     if is_inverted {
         inks.iter_mut().for_each(|ink| *ink = !*ink);

@@ -52,7 +52,7 @@ pub(super) fn read(bytes: &[u8], sink: &mut Sink) -> Result<(), ExtractError> {
         }
         parts.into_iter().try_for_each(|name| package.read_xml(name, &OFFICE_OPEN, sink))
     };
-    // The text before a damaged place is still worth finding.
+    // Text extracted before the damage is still worth indexing.
     match read {
         _ if !sink.is_empty() => Ok(()),
         _ if package.budget == 0 => Err(too_large()),

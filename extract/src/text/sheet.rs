@@ -35,7 +35,7 @@ pub(super) fn read_xlsb(bytes: &[u8], sink: &mut Sink) -> Result<(), ExtractErro
     stream_sheets!(Xlsb::new(Cursor::new(bytes)), sink)
 }
 
-/// Also explains the other files that share this container.
+/// Also gives specific errors for other formats that use the same container.
 pub(super) fn read_xls(bytes: &[u8], sink: &mut Sink) -> Result<(), ExtractError> {
     let has_stream =
         |name: &str| contains(bytes, &name.bytes().flat_map(|byte| [byte, 0]).collect::<Vec<_>>());

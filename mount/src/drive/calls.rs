@@ -67,7 +67,7 @@ impl Drive {
     }
 
     /// Creates a directory or a link.
-    pub async fn make(
+    pub async fn create_entry(
         self: &Arc<Self>,
         at: Dentry,
         body: InodeBody,
@@ -113,7 +113,7 @@ impl Drive {
         let end = offset.saturating_add(count.into());
         let mut is_sequential = false;
         self.with(|overlay| {
-            overlay.live(ino, |live| {
+            overlay.update_live(ino, |live| {
                 // Programs that only look at a file's header should not fetch more.
                 is_sequential = offset > 0 && offset.abs_diff(live.read_end) <= SEQUENTIAL_GAP_MAX;
                 live.read_end = end;
@@ -173,7 +173,7 @@ impl Drive {
                 Err(_) if self.body(ino)? != InodeBody::Spooled(id) => {}
                 synced => synced?,
             }
-            self.with(|overlay| overlay.live(ino, |live| live.synced = live.synced.max(stamp)));
+            self.with(|overlay| overlay.update_live(ino, |live| live.synced = live.synced.max(stamp)));
         }
         Ok(self.save(true).await?)
     }
@@ -239,11 +239,11 @@ impl Drive {
         if self.is_draining.load(std::sync::atomic::Ordering::Relaxed) {
             return Err(CallError(libc::EIO));
         }
-        self.with(|overlay| overlay.live(ino, |live| live.writing += 1));
+        self.with(|overlay| overlay.update_live(ino, |live| live.writing += 1));
         let edited =
             self.on_disk(move |drive| edit(&*drive.state.open_spool(id, OpenMode::ReadWrite)?)).await;
         self.with(|overlay| {
-            overlay.live(ino, |live| live.writing -= 1);
+            overlay.update_live(ino, |live| live.writing -= 1);
             overlay.wrote(ino, |size| if edited.is_ok() { resize(size) } else { size });
         });
         Ok(edited?)
@@ -254,7 +254,7 @@ impl Drive {
             drive.state.remove_spool(id);
             Ok(())
         };
-        let _ = self.on_disk(remove).await; // The next start clears what stays behind.
+        let _ = self.on_disk(remove).await; // The next start clears any leftover file.
     }
 
     /// Lists a directory, and the entry too if it is one, to know whether that is empty.

@@ -64,7 +64,7 @@ impl Drive {
                 self.reader.cache.retain_pins(pass.files.ids);
                 tokio::select! {
                     _ = changes.changed() => {}
-                    () = self.any_settled(&pass.unsettled) => {}
+                    () = self.until_any_settles(&pass.unsettled) => {}
                 }
             }
             sleep(PIN_PAUSE).await;
@@ -72,7 +72,7 @@ impl Drive {
     }
 
     /// Waits until one of the files has other content or is gone.
-    async fn any_settled(&self, files: &[(Ino, InodeBody)]) {
+    async fn until_any_settles(&self, files: &[(Ino, InodeBody)]) {
         if files.is_empty() {
             return std::future::pending().await;
         }
@@ -81,7 +81,7 @@ impl Drive {
             overlay.get(*ino).is_some_and(|inode| inode.at.is_some() && inode.body == *body)
         };
         while self.with(|overlay| files.iter().all(|file| is_same(overlay, file))) {
-            let _ = changes.changed().await; // The sender is ours.
+            let _ = changes.changed().await; // The drive holds the sender, so this cannot fail.
             sleep(PIN_PAUSE).await;
         }
     }
@@ -92,8 +92,10 @@ impl Drive {
         let size_max = self.reader.cache.capacity / 10 * 9;
         let (mut next, mut namespaces) = (vec![top], BTreeSet::new());
         while let Some(ino) = next.pop() {
-            let look = |inode: &MountInode| (inode.body.clone(), inode.volume, inode.is_outdated());
-            let Some((body, volume, is_outdated)) = self.with(|o| o.get(ino).map(look)) else { continue };
+            let summarize = |inode: &MountInode| (inode.body.clone(), inode.volume, inode.is_outdated());
+            let Some((body, volume, is_outdated)) = self.with(|o| o.get(ino).map(summarize)) else {
+                continue;
+            };
             if is_outdated || matches!(body, InodeBody::Spooled(_)) {
                 pass.unsettled.push((ino, body.clone()));
             }

@@ -71,8 +71,8 @@ impl Drive {
     /// Returns how long to sleep unless something changes.
     async fn round(self: &Arc<Self>, transfers: &mut JoinSet<()>) -> Result<Option<Duration>> {
         let confirmed = self.confirm().await;
-        let hurries = self.is_draining.load(Ordering::Relaxed);
-        let round = self.with(|overlay| overlay.plan(STORE_COUNT_MAX - transfers.len(), hurries));
+        let is_urgent = self.is_draining.load(Ordering::Relaxed);
+        let round = self.with(|overlay| overlay.plan(STORE_COUNT_MAX - transfers.len(), is_urgent));
         // An intent must be durable before its change is sent.
         let saved = self.save(true).await;
         let wait = if round.steps.is_empty() { round.wait } else { Some(Duration::ZERO) };
@@ -129,12 +129,12 @@ impl Drive {
 
     fn finished(&self, ino: Ino, result: Result<()>) {
         self.with(|overlay| {
-            let Err(error) = result else { return overlay.live(ino, |live| live.failures = 0) };
+            let Err(error) = result else { return overlay.update_live(ino, |live| live.failures = 0) };
             // A lost race is resolved by the journal, so it is worth a message only if it persists.
             let is_race =
                 matches!(error.kind(), ErrorKind::Conflict | ErrorKind::Exists | ErrorKind::NotFound);
             if overlay.failed(ino) == if is_race { 3 } else { 0 } {
-                tracing::warn!("cannot send the change of {}: {error}", overlay.describe(ino));
+                tracing::warn!("cannot send the change to {}: {error}", overlay.describe(ino));
             }
         });
     }
@@ -153,7 +153,7 @@ impl Drive {
         if result.is_err() {
             self.finished(ino, result);
         }
-        self.change(|overlay| overlay.live(ino, |live| live.is_busy = false));
+        self.change(|overlay| overlay.update_live(ino, |live| live.is_busy = false));
     }
 
     /// Takes the source of a rename out of the trash for as long as it takes to copy it. If it is not there, the

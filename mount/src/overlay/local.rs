@@ -19,12 +19,12 @@ impl Overlay {
     /// Finds an entry and counts the kernel's reference to it.
     pub fn lookup(&mut self, at: &Dentry) -> CallResult<Ino> {
         let ino = self.find(at).ok_or(CallError(ENOENT))?;
-        self.live(ino, |live| live.lookups += 1);
+        self.update_live(ino, |live| live.lookups += 1);
         Ok(ino)
     }
 
     pub fn forget(&mut self, ino: Ino, count: u64) {
-        self.live(ino, |live| live.lookups = live.lookups.saturating_sub(count));
+        self.update_live(ino, |live| live.lookups = live.lookups.saturating_sub(count));
         if self.get(ino).is_some_and(|inode| inode.at.is_none()) {
             self.settle(ino);
         }
@@ -55,7 +55,7 @@ impl Overlay {
         if inode.at.is_none() && (inode.live.opens == 0 || writes && inode.live.writers == 0) {
             return Err(CallError(ESTALE));
         }
-        self.live(ino, |live| {
+        self.update_live(ino, |live| {
             (live.opens, live.writers) = (live.opens + 1, live.writers + u32::from(writes))
         });
         Ok(())
@@ -64,14 +64,14 @@ impl Overlay {
     /// Ends a program's use of a file.
     pub fn close(&mut self, ino: Ino, writes: bool) {
         if writes {
-            self.live(ino, |live| live.closed = Some(live.stamp));
+            self.update_live(ino, |live| live.closed = Some(live.stamp));
         }
         self.release(ino, writes);
     }
 
     /// Undoes [`Self::open`] without counting the content as saved.
     pub fn release(&mut self, ino: Ino, writes: bool) {
-        self.live(ino, |live| {
+        self.update_live(ino, |live| {
             live.opens = live.opens.saturating_sub(1);
             live.writers = live.writers.saturating_sub(writes.into());
         });
@@ -84,7 +84,7 @@ impl Overlay {
     /// Closes what programs still had open at unmount.
     pub fn release_all(&mut self) {
         for ino in self.pending.clone() {
-            self.live(ino, |live| (live.opens, live.writers) = (0, 0));
+            self.update_live(ino, |live| (live.opens, live.writers) = (0, 0));
             self.settle(ino);
         }
     }
@@ -209,7 +209,7 @@ impl Overlay {
             _ => VACATE_TIME,
         };
         let due = self.now + wait;
-        self.live(ino, |live| live.due = due);
+        self.update_live(ino, |live| live.due = due);
     }
 }
 

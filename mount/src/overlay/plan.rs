@@ -50,14 +50,14 @@ pub(crate) struct PushRound {
 }
 
 impl Overlay {
-    /// Plans a round with up to `transfers` uploads, and marks its steps as started. `hurries` skips settling
+    /// Plans a round with up to `transfers` uploads, and marks its steps as started. `is_urgent` skips settling
     /// times.
-    pub fn plan(&mut self, mut transfers: usize, hurries: bool) -> PushRound {
+    pub fn plan(&mut self, mut transfers: usize, is_urgent: bool) -> PushRound {
         let (unconfirmed, copied) = (self.unconfirmed(), self.copy_sources());
         let (mut round, mut blocked) = (PushRound::default(), Vec::new());
         for &ino in &self.pending {
             let MountInode { live, binding, .. } = &self.inodes[&ino];
-            let due = if hurries { live.retry } else { live.due.max(live.retry) };
+            let due = if is_urgent { live.retry } else { live.due.max(live.retry) };
             if due > self.now {
                 round.wait_until(due - self.now);
                 continue;
@@ -110,7 +110,7 @@ impl Overlay {
     /// Ends an upload. Content that has changed since `stamp` is uploaded again.
     pub fn prepared(&mut self, ino: Ino, stamp: u64, prepared: Prepared) {
         if self.get(ino).is_some_and(|inode| inode.live.stamp == stamp) {
-            self.live(ino, |live| live.prepared = Some(prepared));
+            self.update_live(ino, |live| live.prepared = Some(prepared));
             self.settle(ino);
         }
     }
@@ -128,7 +128,7 @@ impl Overlay {
     pub fn failed(&mut self, ino: Ino) -> u32 {
         let (now, failures) = (self.now, self.get(ino).map_or(0, |inode| inode.live.failures));
         // The receipts may be the reason.
-        self.live(ino, |live| {
+        self.update_live(ino, |live| {
             (live.retry, live.failures, live.prepared) = (now + retry_time(failures), failures + 1, None);
         });
         failures
@@ -167,7 +167,7 @@ impl Overlay {
 
     fn begin(&mut self, ino: Ino, step: &PushStep) {
         match step {
-            PushStep::Store(_) | PushStep::Spool => self.live(ino, |live| live.is_busy = true),
+            PushStep::Store(_) | PushStep::Spool => self.update_live(ino, |live| live.is_busy = true),
             PushStep::Send(send) => self.edit(ino, |inode| inode.binding.sent = Some(send.1.clone())),
             PushStep::Undo => self.undo(ino),
             PushStep::List(_) | PushStep::Conflict(_) => {}
@@ -192,7 +192,7 @@ impl Overlay {
         if let Some(dir) = places.find_map(|at| self.unlisted(at.dir)) {
             return Some(PushStep::List(dir));
         }
-        let Some(at) = &inode.at else { return self.removal(ino, copied) };
+        let Some(at) = &inode.at else { return self.removal_step(ino, copied) };
         let volume = self.volume_of(at.dir)?;
         let is_open = inode.live.writers > 0;
         let waits = !inode.is_saved() || is_open && (inode.is_uploaded() || inode.is_outdated());
@@ -229,7 +229,7 @@ impl Overlay {
         send(op, intent)
     }
 
-    fn removal(&self, ino: Ino, copied: &BTreeSet<InodeId>) -> Option<PushStep> {
+    fn removal_step(&self, ino: Ino, copied: &BTreeSet<InodeId>) -> Option<PushStep> {
         let (inode, remote) = (&self.inodes[&ino], self.remote(ino)?);
         if inode.kind() == Kind::Dir && !inode.is_listed {
             return Some(PushStep::List(ino));

@@ -100,7 +100,7 @@ impl Overlay {
         }
         let changed = self.inodes[&dir].live.changed;
         snapshot.entries.values().for_each(|entry| self.put(volume, snapshot.dir, entry, false));
-        self.live(dir, |live| live.changed = changed);
+        self.update_live(dir, |live| live.changed = changed);
     }
 
     /// Applies the records that follow the cursor and skips the others.
@@ -148,19 +148,19 @@ impl Overlay {
         if let Some(&replaced) = self.stored.get(&remote.at).filter(|other| Some(**other) != known(self)) {
             self.remove(replaced);
         }
-        if let Some(ino) = known(self).filter(|ino| self.starts_over(*ino, &remote)) {
+        if let Some(ino) = known(self).filter(|ino| self.is_replacement(*ino, &remote)) {
             self.remove(ino);
         }
         match known(self) {
             Some(ino) => self.update(ino, remote),
-            None if self.inodes[&dir].is_listed => self.arrive(remote, is_new),
+            None if self.inodes[&dir].is_listed => self.add_remote(remote, is_new),
             None => {}
         }
     }
 
     /// Whether a known entry is better treated as new: a link with another target, or an untouched file that lands on
     /// the name of a local one, which is a conflict between the two.
-    fn starts_over(&self, ino: Ino, new: &Upstream) -> bool {
+    fn is_replacement(&self, ino: Ino, new: &Upstream) -> bool {
         let inode = &self.inodes[&ino];
         let is_new_file =
             |other: Ino| self.remote(other).is_none() && self.inodes[&other].resembles(&new.entry);
@@ -203,7 +203,7 @@ impl Overlay {
         }
     }
 
-    fn arrive(&mut self, remote: Upstream, is_new: bool) {
+    fn add_remote(&mut self, remote: Upstream, is_new: bool) {
         let (at, entry) = (remote.at.clone(), &remote.entry);
         let fits = |ino: &Ino| self.remote(*ino).is_none() && self.inodes[ino].resembles(entry);
         let root = (entry.kind == Kind::File).then_some(entry.content_root);

@@ -6,7 +6,7 @@
 use types::{ErrorKind, Seq};
 
 use super::order::Order;
-use crate::history::{ClientRequest, History, Operation, Outcome, Shown, Via};
+use crate::history::{ClientRequest, History, Operation, Outcome, ReplyBody, Via};
 use crate::model;
 use crate::replay::Tree;
 use crate::survey::Survey;
@@ -38,7 +38,7 @@ pub fn verdicts(history: &History, survey: &Survey, order: &Order, known: &[Seq]
         let newest = Seq(future.0.saturating_sub(1)).min(end);
         match operation.seq() {
             Some(seq) => {
-                verdicts[0].violations.extend(displaced(
+                verdicts[0].violations.extend(real_time_violation(
                     operation,
                     seq,
                     is_newest.then_some(reported),
@@ -50,7 +50,7 @@ pub fn verdicts(history: &History, survey: &Survey, order: &Order, known: &[Seq]
             None => pending.push(Pending { operation, first: oldest.min(newest), last: newest }),
         }
         // Only an explicit position can fall inside a batch.
-        verdicts[2].exercised += u64::from(operation.seq().is_some() && !order.inside.is_empty());
+        verdicts[2].exercised += u64::from(operation.seq().is_some() && !order.mid_batch_seqs.is_empty());
     }
     let commits =
         pending.iter().filter(|pending| pending.operation.is_write() && is_commit(pending.operation));
@@ -70,18 +70,18 @@ fn sweep(survey: &Survey, order: &Order, mut pending: Vec<Pending<'_>>, verdicts
         while pending.last().is_some_and(|next| next.first == seq) {
             open.extend(pending.pop());
         }
-        let is_inside = order.inside.contains(&seq);
+        let is_mid_batch = order.mid_batch_seqs.contains(&seq);
         open.retain(|Pending { operation, last, .. }| {
-            if is_inside && operation.seq() == Some(seq) {
+            if is_mid_batch && operation.seq() == Some(seq) {
                 verdicts[2]
                     .violations
                     .push(format!("{operation} was answered from position {seq}, half a change"));
                 return false;
             }
-            let wrong = if is_inside {
-                Err("the change at it is half done".to_owned())
+            let wrong = if is_mid_batch {
+                Err("the position is inside an atomic batch".to_owned())
             } else {
-                fits(&mut tree, operation)
+                check_response(&mut tree, operation)
             };
             if let Err(why) = &wrong
                 && *last == seq
@@ -113,7 +113,7 @@ fn is_commit(operation: &Operation) -> bool {
 }
 
 /// Reports a position that violates real-time order.
-fn displaced(
+fn real_time_violation(
     operation: &Operation,
     seq: Seq,
     reported: Option<Seq>,
@@ -125,7 +125,7 @@ fn displaced(
     }
     if future <= seq {
         return Some(format!(
-            "{operation} was answered from position {seq}, but {future} began after it had ended"
+            "{operation} was answered from position {seq}, but {future} began after it had finished"
         ));
     }
     let reported = reported.filter(|reported| seq < *reported)?;
@@ -135,7 +135,7 @@ fn displaced(
 }
 
 /// Checks a response against this tree.
-fn fits(tree: &mut Tree, operation: &Operation) -> Result<(), String> {
+fn check_response(tree: &mut Tree, operation: &Operation) -> Result<(), String> {
     let shown = match &operation.outcome {
         Outcome::Done(shown, _) => shown,
         Outcome::Refused(e, _) => {
@@ -148,15 +148,15 @@ fn fits(tree: &mut Tree, operation: &Operation) -> Result<(), String> {
         }
         Outcome::Unknown => return Ok(()),
     };
-    let missing = |kind: ErrorKind| format!("it was shown, but the tree says: {kind}");
+    let missing = |kind: ErrorKind| format!("it was returned, but the model says: {kind}");
     match (&operation.request, shown) {
-        (ClientRequest::Stat(path), Shown::Entry(entry)) => {
+        (ClientRequest::Stat(path), ReplyBody::Entry(entry)) => {
             let (id, inode) = model::found(tree, path).map_err(missing)?;
             let name = path.names().last().map_or("", |name| name.as_str());
-            let is_it = model::is_entry(entry, name, id, inode);
-            is_it.then_some(()).ok_or_else(|| format!("{entry:?} was shown, there is {id} as {inode:?}"))
+            let is_match = model::is_entry(entry, name, id, inode);
+            is_match.then_some(()).ok_or_else(|| format!("{entry:?} was shown, there is {id} as {inode:?}"))
         }
-        (ClientRequest::List(path, after), Shown::Entries(entries, more)) => {
+        (ClientRequest::List(path, after), ReplyBody::Entries(entries, more)) => {
             let mut want = model::list(tree, path, after.as_ref()).map_err(missing)?;
             for entry in entries {
                 let found =
@@ -168,7 +168,7 @@ fn fits(tree: &mut Tree, operation: &Operation) -> Result<(), String> {
                 next => Err(format!("the listing ends ({more}) before {:?}", next.map(|(name, ..)| name))),
             }
         }
-        (ClientRequest::Versions(path, before), Shown::Versions(versions, more)) => {
+        (ClientRequest::Versions(path, before), ReplyBody::Versions(versions, more)) => {
             let inode = model::file(tree, path).map_err(missing)?;
             let older = |id: &types::VersionId| before.is_none_or(|before| *id < before);
             let mut want = inode.versions.iter().rev().filter(|(id, _)| older(id));
@@ -178,9 +178,9 @@ fn fits(tree: &mut Tree, operation: &Operation) -> Result<(), String> {
             }
             (want.next().is_some() == *more)
                 .then_some(())
-                .ok_or_else(|| "the history has another end".to_owned())
+                .ok_or_else(|| "the history ends in the wrong place".to_owned())
         }
-        (ClientRequest::Read(path, version, _), Shown::File(opened, _)) => {
+        (ClientRequest::Read(path, version, _), ReplyBody::File(opened, _)) => {
             let inode = model::file(tree, path).map_err(missing)?;
             let id = version.unwrap_or(inode.version());
             let found = inode.versions.get(&id).filter(|revision| model::is_version(opened, id, revision));

@@ -6,7 +6,7 @@ use types::{ErrorKind, Seq};
 
 use super::order::Order;
 use crate::entry_change::FileVersion;
-use crate::history::{ClientRequest, History, Operation, Outcome, Shown, Step};
+use crate::history::{ClientRequest, History, Operation, Outcome, ReplyBody, Step};
 use crate::survey::{FoundVersion, Survey};
 use crate::verdict::{CheckResult, Invariant};
 
@@ -17,16 +17,17 @@ pub fn durable(history: &History, survey: &Survey, order: &Order) -> CheckResult
         CheckResult::new(Invariant::Ack, "every acknowledged version can be read, from every node");
     let kept: BTreeMap<FileVersion, &FoundVersion> =
         survey.kept.iter().map(|kept| ((kept.inode, kept.version), kept)).collect();
-    let made: BTreeMap<Seq, FileVersion> = order.made.iter().map(|(version, seq)| (*seq, *version)).collect();
+    let made: BTreeMap<Seq, FileVersion> =
+        order.version_seqs.iter().map(|(version, seq)| (*seq, *version)).collect();
     for (operation, seq) in history.operations.iter().zip(&order.seqs) {
         match (operation.steps(), &operation.outcome, seq) {
             ([Step::Commit { .. } | Step::Restore(..)], Outcome::Done(..), Some(seq)) => {
                 // The I-LIN checker reports a missing version record.
                 if let Some(version) = made.get(seq) {
-                    verdict.judge(is_kept(operation, *version, kept.get(version).copied(), order));
+                    verdict.judge(check_retained(operation, *version, kept.get(version).copied(), order));
                 }
             }
-            (_, Outcome::Done(Shown::File(version, Err(e)), _), _) if is_loss(e.kind()) => {
+            (_, Outcome::Done(ReplyBody::File(version, Err(e)), _), _) if is_loss(e.kind()) => {
                 verdict.judge(Err(format!("{operation}: version {} is lost: {e}", version.id)));
             }
             _ => {}
@@ -40,7 +41,7 @@ pub fn durable(history: &History, survey: &Survey, order: &Order) -> CheckResult
     verdict
 }
 
-fn is_kept(
+fn check_retained(
     operation: &Operation,
     made: FileVersion,
     kept: Option<&FoundVersion>,
@@ -69,11 +70,11 @@ fn is_loss(kind: ErrorKind) -> bool {
 }
 
 /// I-READ: no read returned bytes that were not written as the version it named.
-pub fn right_bytes(history: &History, survey: &Survey, order: &Order) -> CheckResult {
+pub fn correct_bytes(history: &History, survey: &Survey, order: &Order) -> CheckResult {
     let mut verdict = CheckResult::new(Invariant::Read, "right bytes or an error");
-    let is_judged = |made: FileVersion| order.made.get(&made).is_none_or(|seq| *seq > history.began);
+    let is_judged = |made: FileVersion| order.version_seqs.get(&made).is_none_or(|seq| *seq > history.began);
     for operation in &history.operations {
-        let (ClientRequest::Read(_, _, range), Outcome::Done(Shown::File(version, Ok(hash)), _)) =
+        let (ClientRequest::Read(_, _, range), Outcome::Done(ReplyBody::File(version, Ok(hash)), _)) =
             (&operation.request, &operation.outcome)
         else {
             continue;
@@ -83,26 +84,30 @@ pub fn right_bytes(history: &History, survey: &Survey, order: &Order) -> CheckRe
             let content = order.contents.get(&made);
             let want =
                 content.map(|content| range.as_ref().map_or(content.hash, |range| content.hash_of(range)));
-            verdict.judge(is_equal(format_args!("{operation}: version {}", version.id), *hash, want));
+            verdict.judge(check_equal(format_args!("{operation}: version {}", version.id), *hash, want));
         }
     }
     for kept in survey.kept.iter().filter(|kept| is_judged((kept.inode, kept.version))) {
         if let Ok(hash) = kept.hash {
             let want = order.contents.get(&(kept.inode, kept.version)).map(|content| content.hash);
-            verdict.judge(is_equal(format_args!("version {} of {}", kept.version, kept.inode), hash, want));
+            verdict.judge(check_equal(
+                format_args!("version {} of {}", kept.version, kept.inode),
+                hash,
+                want,
+            ));
         }
     }
     verdict
 }
 
-fn is_equal<T: PartialEq + std::fmt::Debug>(
+fn check_equal<T: PartialEq + std::fmt::Debug>(
     what: std::fmt::Arguments<'_>,
     found: T,
     want: Option<T>,
 ) -> Result<(), String> {
     match want {
         Some(want) if want == found => Ok(()),
-        Some(want) => Err(format!("{what} was read as {found:?}, written was {want:?}")),
+        Some(want) => Err(format!("{what} was read as {found:?}, but was written as {want:?}")),
         None => Err(format!("{what} was read as {found:?}, which no client wrote")),
     }
 }

@@ -37,7 +37,7 @@ pub fn followers(history: &History, survey: &Survey) -> CheckResult {
     for followed in &history.followed {
         verdict.exercised += followed.records.len() as u64;
         let what = |what: String| format!("follower {}: {what}", followed.client);
-        verdict.violations.extend(misled(followed, survey).map(what));
+        verdict.violations.extend(first_discrepancy(followed, survey).map(what));
     }
     verdict
 }
@@ -60,7 +60,7 @@ pub fn mirrors(history: &History, survey: &Survey) -> CheckResult {
 }
 
 /// The first discrepancy in a follower's view.
-fn misled(followed: &Followed, survey: &Survey) -> Option<String> {
+fn first_discrepancy(followed: &Followed, survey: &Survey) -> Option<String> {
     let Followed { records, is_at_end, .. } = followed;
     if let Some(gap) = gap(records) {
         return Some(gap);
@@ -97,9 +97,10 @@ fn differences(tree: &Tree, listed: &[(Path, Entry)]) -> Vec<String> {
     for (path, entry) in listed {
         found.insert(path);
         let name = path.names().last().map_or("", |name| name.as_str());
-        let is_it = |(id, inode): &(InodeId, &crate::replay::Inode)| model::is_entry(entry, name, *id, inode);
+        let is_match =
+            |(id, inode): &(InodeId, &crate::replay::Inode)| model::is_entry(entry, name, *id, inode);
         let expected = replayed.get(path);
-        if !expected.is_some_and(is_it) {
+        if !expected.is_some_and(is_match) {
             differences.push(format!("{path} is listed as {entry:?}, the journal's replay has {expected:?}"));
         }
     }

@@ -2,7 +2,7 @@
 
 use types::ErrorKind;
 
-use crate::history::{History, Operation, Outcome, Shown};
+use crate::history::{History, Operation, Outcome, ReplyBody};
 use crate::verdict::{CheckResult, Invariant};
 
 /// Resources that must be released, as counted by the harness.
@@ -18,12 +18,12 @@ pub struct Inventory {
 
 /// I-BOUND: every operation ends on time, and never with an error that implies a bug.
 pub fn answered(history: &History) -> CheckResult {
-    let claim = "every operation is answered in time, and not with an error of our making";
+    let claim = "every operation is answered in time, and never with an error that implies a bug";
     let mut verdict = CheckResult::new(Invariant::Bound, claim);
     for operation in &history.operations {
         let took_ms = operation.end_ms - operation.start_ms;
-        let of_ours = error(operation).filter(|e| is_ours(e.kind(), operation));
-        verdict.judge(match of_ours {
+        let unexpected = error(operation).filter(|e| implies_bug(e.kind(), operation));
+        verdict.judge(match unexpected {
             _ if took_ms > operation.allowed_ms => {
                 Err(format!("{operation} took {took_ms} ms, at most {} are allowed", operation.allowed_ms))
             }
@@ -36,13 +36,13 @@ pub fn answered(history: &History) -> CheckResult {
 
 fn error(operation: &Operation) -> Option<&types::Error> {
     match &operation.outcome {
-        Outcome::Refused(e, _) | Outcome::Done(Shown::File(_, Err(e)), _) => Some(e),
+        Outcome::Refused(e, _) | Outcome::Done(ReplyBody::File(_, Err(e)), _) => Some(e),
         _ => None,
     }
 }
 
 /// Errors that this workload should never cause. The tree model checks the others.
-fn is_ours(kind: ErrorKind, operation: &Operation) -> bool {
+fn implies_bug(kind: ErrorKind, operation: &Operation) -> bool {
     let is_reading = operation.is_done();
     match kind {
         ErrorKind::Denied | ErrorKind::Corrupt | ErrorKind::Internal => true,

@@ -8,24 +8,26 @@ use crate::verdict::{CheckResult, Invariant};
 /// I-ACK, I-LIN and I-CAS of objects.
 pub fn objects(object_history: &ObjectHistory) -> [CheckResult; 3] {
     let mut kept = CheckResult::new(Invariant::Ack, "every object matches its acknowledged writes");
-    let mut read =
-        CheckResult::new(Invariant::Lin, "an object is read as it was last stored, and refused for a reason");
+    let mut read = CheckResult::new(
+        Invariant::Lin,
+        "reads return the last write, and no request is refused without cause",
+    );
     let mut once = CheckResult::new(Invariant::Cas, "only one of several competing creates succeeds");
     for sighting in &object_history.sightings {
         let verdict = if sighting.is_last { &mut kept } else { &mut read };
-        let (key, may_be, found) = (&sighting.key, &sighting.may_be, &sighting.found);
-        verdict.judge(match may_be.contains(found) {
+        let (key, allowed_states, found) = (&sighting.key, &sighting.allowed_states, &sighting.found);
+        verdict.judge(match allowed_states.contains(found) {
             true => Ok(()),
-            false => Err(format!("object {key} is {found:?}, and not one of {may_be:?}")),
+            false => Err(format!("object {key} is {found:?}, and not one of {allowed_states:?}")),
         });
     }
     object_history.refused.iter().for_each(|refused| read.judge(Err(refused.clone())));
     let mut winners: BTreeMap<&str, usize> = BTreeMap::new();
     object_history.created.iter().for_each(|(key, _)| *winners.entry(key).or_default() += 1);
-    for key in object_history.wanted.iter().collect::<BTreeSet<_>>() {
+    for key in object_history.attempted_keys.iter().collect::<BTreeSet<_>>() {
         once.judge(match winners.get(&key[..]).copied().unwrap_or(0) {
             0 | 1 => Ok(()),
-            count => Err(format!("{count} have created object {key}")),
+            count => Err(format!("{count} clients have created object {key}")),
         });
     }
     [kept, read, once]
@@ -40,9 +42,9 @@ mod tests {
     #[test]
     fn acknowledged_objects_exist_and_are_created_once() {
         let [a, b] = [1, 2].map(|byte| Some(Hash([byte; 32])));
-        let sighting = |may_be: &[_], found, is_last| Sighting {
+        let sighting = |allowed_states: &[_], found, is_last| Sighting {
             key: "k".to_owned(),
-            may_be: may_be.to_vec(),
+            allowed_states: allowed_states.to_vec(),
             found,
             is_last,
         };
@@ -52,7 +54,7 @@ mod tests {
         let good = ObjectHistory {
             sightings: vec![sighting(&[a], a, true), sighting(&[None, b], None, false)],
             created: vec![("s".to_owned(), Hash::default())],
-            wanted: vec!["s".to_owned(), "s".to_owned()],
+            attempted_keys: vec!["s".to_owned(), "s".to_owned()],
             ..ObjectHistory::default()
         };
         assert_eq!(count(&good), [(1, 0), (1, 0), (1, 0)]);

@@ -12,7 +12,7 @@ use types::{InodeId, Seq};
 use super::realtime::{RealTime, first};
 use crate::content::KnownContent;
 use crate::entry_change::{EntryChange, FileVersion};
-use crate::history::{History, Operation, Outcome, Shown, Step};
+use crate::history::{History, Operation, Outcome, ReplyBody, Step};
 use crate::model::{self, Effect};
 use crate::replay::Tree;
 use crate::survey::Survey;
@@ -24,13 +24,13 @@ pub struct Order {
     /// Each operation's position; for a write, that of its last record.
     pub seqs: Vec<Option<Seq>>,
     /// The unambiguous positions. Only these constrain other operations.
-    pub certain: Vec<Option<Seq>>,
+    pub exact_seqs: Vec<Option<Seq>>,
     /// Positions inside an atomic batch, which must never be visible.
-    pub inside: BTreeSet<Seq>,
+    pub mid_batch_seqs: BTreeSet<Seq>,
     /// The content of each version written by the clients.
     pub contents: BTreeMap<FileVersion, KnownContent>,
     /// The position that created each version.
-    pub made: BTreeMap<FileVersion, Seq>,
+    pub version_seqs: BTreeMap<FileVersion, Seq>,
     /// The real-time bounds implied by these positions.
     pub real_time: RealTime,
     verdicts: [CheckResult; 3],
@@ -52,7 +52,7 @@ impl Order {
             lost: Vec::new(),
             ambiguous: BTreeSet::new(),
             contents: BTreeMap::new(),
-            made: versions_of(&survey.early),
+            version_seqs: versions_of(&survey.early),
             faults: Vec::new(),
         };
         search.claim_reported(history.began);
@@ -63,7 +63,7 @@ impl Order {
             }
             let _ = tree.apply(record); // A record that breaks a rule is reported by the checker of I-TREE.
         }
-        search.give_up();
+        search.report_unmatched();
         search.finish()
     }
 
@@ -74,7 +74,7 @@ impl Order {
 }
 
 /// A change whose position is not known.
-struct Floating {
+struct UnplacedWrite {
     operation: usize,
     /// Exclusive lower bound.
     after: Seq,
@@ -91,15 +91,15 @@ struct Search<'a> {
     /// The operation and step expected at each position.
     claims: BTreeMap<Seq, (usize, usize)>,
     /// Writes whose window has not opened, nearest last.
-    waiting: Vec<Floating>,
+    waiting: Vec<UnplacedWrite>,
     /// Writes that may be at this position.
-    open: Vec<Floating>,
+    open: Vec<UnplacedWrite>,
     /// Writes whose window has closed without a match.
-    lost: Vec<Floating>,
+    lost: Vec<UnplacedWrite>,
     /// Operations whose positions are interchangeable.
     ambiguous: BTreeSet<usize>,
     contents: BTreeMap<FileVersion, KnownContent>,
-    made: BTreeMap<FileVersion, Seq>,
+    version_seqs: BTreeMap<FileVersion, Seq>,
     faults: Vec<(Invariant, String)>,
 }
 
@@ -125,9 +125,9 @@ impl Search<'_> {
                 (Outcome::Done(..), None) => self.real_time.started_after(operation.end_ms),
                 (Outcome::Unknown, _) => Seq(u64::MAX),
             };
-            self.waiting.push(Floating { operation: index, after, before });
+            self.waiting.push(UnplacedWrite { operation: index, after, before });
         }
-        self.waiting.sort_by_key(|floating| std::cmp::Reverse(floating.after));
+        self.waiting.sort_by_key(|unplaced| std::cmp::Reverse(unplaced.after));
     }
 
     /// Notes that an operation's last record is at `last`.
@@ -156,20 +156,21 @@ impl Search<'_> {
         }
         let seq = record.seq;
         self.open_until(seq);
-        let fits = |floating: &&Floating| made(tree, &self.operations[floating.operation], 0, record);
-        let fitting: Vec<usize> = self.open.iter().filter(fits).map(|floating| floating.operation).collect();
+        let fits =
+            |unplaced: &&UnplacedWrite| would_produce(tree, &self.operations[unplaced.operation], 0, record);
+        let fitting: Vec<usize> = self.open.iter().filter(fits).map(|unplaced| unplaced.operation).collect();
         if let Some(index) = fitting.first().copied() {
             if fitting.len() > 1 {
                 self.ambiguous.extend(fitting);
             }
-            self.open.retain(|floating| floating.operation != index);
+            self.open.retain(|unplaced| unplaced.operation != index);
             let steps = self.operations[index].steps();
             self.claim(index, Seq(seq.0 + steps.len() as u64 - 1));
             return self.keep_content(&steps[0], record);
         }
         let refused = |operation: &&Operation| matches!(operation.outcome, Outcome::Refused(..));
         let mut refused = self.operations.iter().filter(refused);
-        let fault = match refused.find(|operation| made(tree, operation, 0, record)) {
+        let fault = match refused.find(|operation| would_produce(tree, operation, 0, record)) {
             Some(operation) => {
                 let is_commit = matches!(operation.steps(), [Step::Commit { .. }]);
                 let invariant = if is_commit { Invariant::Cas } else { Invariant::Lin };
@@ -195,17 +196,17 @@ impl Search<'_> {
     /// Opens the windows that include `seq` and closes expired ones. Orders by earliest deadline, with
     /// acknowledged writes before indeterminate ones.
     fn open_until(&mut self, seq: Seq) {
-        while let Some(floating) = self.waiting.pop_if(|floating| floating.after < seq) {
-            let at = self.open.partition_point(|open| open.before <= floating.before);
-            self.open.insert(at, floating);
+        while let Some(unplaced) = self.waiting.pop_if(|unplaced| unplaced.after < seq) {
+            let at = self.open.partition_point(|open| open.before <= unplaced.before);
+            self.open.insert(at, unplaced);
         }
         let passed = self.open.partition_point(|open| open.before <= seq);
         self.lost.extend(self.open.drain(..passed));
     }
 
-    fn give_up(&mut self) {
+    fn report_unmatched(&mut self) {
         let left = self.lost.iter().chain(&self.open).chain(&self.waiting);
-        let left = left.map(|floating| &self.operations[floating.operation]).filter(|o| o.is_done());
+        let left = left.map(|unplaced| &self.operations[unplaced.operation]).filter(|o| o.is_done());
         let faults =
             left.map(|o| (Invariant::Ack, format!("{o} was acknowledged and is not in the journal")));
         self.faults.extend(faults);
@@ -215,41 +216,42 @@ impl Search<'_> {
     fn finish(mut self) -> Order {
         let is_certain =
             |(index, seq): (usize, &Option<Seq>)| seq.filter(|_| !self.ambiguous.contains(&index));
-        let certain: Vec<Option<Seq>> = self.seqs.iter().enumerate().map(is_certain).collect();
-        let real_time = RealTime::new(self.operations, &certain);
+        let exact_seqs: Vec<Option<Seq>> = self.seqs.iter().enumerate().map(is_certain).collect();
+        let real_time = RealTime::new(self.operations, &exact_seqs);
         let placed = |operation: &&Operation| !matches!(operation.outcome, Outcome::Refused(..));
-        let writes = self.operations.iter().zip(&certain).filter(|(o, _)| o.is_write() && placed(o));
+        let writes = self.operations.iter().zip(&exact_seqs).filter(|(o, _)| o.is_write() && placed(o));
         let writes: Vec<_> = writes.filter_map(|(operation, seq)| Some((operation, (*seq)?))).collect();
-        let displaced = writes.iter().filter_map(|(operation, last)| displaced(operation, *last, &real_time));
-        self.faults.extend(displaced.map(|text| (Invariant::Lin, text)));
+        let violations =
+            writes.iter().filter_map(|(operation, last)| real_time_violation(operation, *last, &real_time));
+        self.faults.extend(violations.map(|text| (Invariant::Lin, text)));
         let acknowledged = self.operations.iter().filter(|o| o.is_write() && o.is_done()).count();
         let conditional = self.operations.iter().filter(|operation| is_conditional(operation)).count();
         let mut verdicts = [
             CheckResult::new(Invariant::Ack, "every acknowledged change is in the journal"),
             CheckResult::new(Invariant::Cas, "no silent overwrite"),
-            CheckResult::new(Invariant::Lin, "every change is done once, in the order of real time"),
+            CheckResult::new(Invariant::Lin, "every change is applied once, in real-time order"),
         ];
         for (verdict, exercised) in verdicts.iter_mut().zip([acknowledged, conditional, writes.len()]) {
             verdict.exercised = exercised as u64;
             let own = self.faults.iter().filter(|(invariant, _)| *invariant == verdict.invariant);
             verdict.violations.extend(own.map(|(_, text)| text.clone()));
         }
-        let inside = self.inside();
+        let mid_batch_seqs = self.mid_batch_seqs();
         Order {
             seqs: self.seqs,
-            certain,
-            inside,
+            exact_seqs,
+            mid_batch_seqs,
             contents: self.contents,
-            made: self.made,
+            version_seqs: self.version_seqs,
             real_time,
             verdicts,
         }
     }
 
-    fn inside(&self) -> BTreeSet<Seq> {
+    fn mid_batch_seqs(&self) -> BTreeSet<Seq> {
         let last = |index: usize| self.operations[index].steps().len() - 1;
-        let inside = self.claims.iter().filter(|(_, (index, step))| *step < last(*index));
-        inside.map(|(seq, _)| *seq).collect()
+        let claims = self.claims.iter().filter(|(_, (index, step))| *step < last(*index));
+        claims.map(|(seq, _)| *seq).collect()
     }
 }
 
@@ -259,7 +261,7 @@ fn versions_of(journal: &[Record]) -> BTreeMap<FileVersion, Seq> {
 }
 
 /// Reports a position that violates real-time order.
-fn displaced(operation: &Operation, last: Seq, real_time: &RealTime) -> Option<String> {
+fn real_time_violation(operation: &Operation, last: Seq, real_time: &RealTime) -> Option<String> {
     let first = first(operation, last);
     let (reported, future) =
         (real_time.reported_before(operation.start_ms), real_time.started_after(operation.end_ms));
@@ -269,7 +271,8 @@ fn displaced(operation: &Operation, last: Seq, real_time: &RealTime) -> Option<S
         ));
     }
     let is_too_late = operation.is_done() && future <= last;
-    is_too_late.then(|| format!("{operation} is at position {last}, but {future} began after it had ended"))
+    is_too_late
+        .then(|| format!("{operation} is at position {last}, but {future} began after it had finished"))
 }
 
 /// Whether this is a conditional commit with a definite outcome.
@@ -279,7 +282,7 @@ fn is_conditional(operation: &Operation) -> bool {
 }
 
 /// Whether a step of an operation would produce this record.
-fn made(tree: &Tree, operation: &Operation, step: usize, record: &Record) -> bool {
+fn would_produce(tree: &Tree, operation: &Operation, step: usize, record: &Record) -> bool {
     let Some(requested) = operation.steps().get(step) else { return false };
     let is_effect = model::effect(tree, requested).is_ok_and(|effect| effect.is(record));
     is_effect && shown_inode(operation, step).is_none_or(|inode| inode == record.inode)
@@ -288,14 +291,14 @@ fn made(tree: &Tree, operation: &Operation, step: usize, record: &Record) -> boo
 /// The changed entry, as reported to the client.
 fn shown_inode(operation: &Operation, step: usize) -> Option<InodeId> {
     match &operation.outcome {
-        Outcome::Done(Shown::Changed(inodes), _) => inodes.get(step).copied(),
+        Outcome::Done(ReplyBody::Changed(inodes), _) => inodes.get(step).copied(),
         _ => None,
     }
 }
 
 /// Explains how the record at an operation's reported position differs from the operation.
 fn compare(tree: &Tree, operation: &Operation, step: usize, record: &Record) -> Option<(Invariant, String)> {
-    if made(tree, operation, step, record) {
+    if would_produce(tree, operation, step, record) {
         return None;
     }
     let (requested, seq) = (&operation.steps()[step], record.seq);

@@ -12,14 +12,18 @@ const CHUNK_MS_MAX: u64 = (REVOCATION_LEASE.as_millis() + REVOCATION_CHUNK_GRACE
 /// blockservers once the partition grace period is over.
 pub fn revoked(attempts: &[Attempt]) -> [CheckResult; 2] {
     let mut metadata = CheckResult::new(Invariant::Acl, "no access is granted after a revocation");
-    let mut chunks = CheckResult::new(Invariant::Acl, "after a revoke a ticket soon opens nothing");
+    let mut chunks = CheckResult::new(Invariant::Acl, "a ticket stops working soon after a revocation");
     for attempt in attempts {
         let verdict = match attempt.access_kind {
             AccessKind::Metadata | AccessKind::SignIn => &mut metadata,
             AccessKind::Chunk if attempt.after_ms > CHUNK_MS_MAX => &mut chunks,
             AccessKind::Chunk => continue,
         };
-        verdict.judge(if attempt.is_granted { Err(format!("{attempt}, and let in")) } else { Ok(()) });
+        verdict.judge(if attempt.is_granted {
+            Err(format!("{attempt}, and access was granted"))
+        } else {
+            Ok(())
+        });
     }
     [metadata, chunks]
 }

@@ -7,11 +7,11 @@ use types::Seq;
 use crate::history::{ClientRequest, History, Operation, Via};
 use crate::verdict::{CheckResult, Invariant};
 
-/// The oldest state that each operation may observe, given what its client had seen or been shown. `certain`
+/// The oldest state that each operation may observe, given what its client had seen or been shown. `exact_seqs`
 /// holds the operations' positions.
-pub fn known(operations: &[Operation], certain: &[Option<Seq>]) -> Vec<Seq> {
+pub fn min_seqs(operations: &[Operation], exact_seqs: &[Option<Seq>]) -> Vec<Seq> {
     let mut answers: BTreeMap<usize, Vec<(u64, Seq)>> = BTreeMap::new();
-    for (operation, seq) in operations.iter().zip(certain) {
+    for (operation, seq) in operations.iter().zip(exact_seqs) {
         let Some(seq) = seq.filter(|_| is_remembered(operation)) else { continue };
         answers.entry(operation.client).or_default().push((operation.end_ms, seq));
     }
@@ -44,7 +44,7 @@ fn is_remembered(operation: &Operation) -> bool {
 }
 
 /// I-LIN: once a session has seen a position, or a node was sent one, reads return that state or a newer one.
-pub fn never_back(history: &History, known: &[Seq]) -> CheckResult {
+pub fn check_monotonic_reads(history: &History, known: &[Seq]) -> CheckResult {
     let mut verdict = CheckResult::new(Invariant::Lin, "reads never go back in time");
     for (operation, known) in history.operations.iter().zip(known) {
         let Some(seq) = operation.seq().filter(|_| !operation.is_write() && *known > Seq(0)) else {

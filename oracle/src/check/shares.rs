@@ -1,6 +1,6 @@
 //! I-ACL for shared folders: exactly the authorized users have access, by any route. Pure.
 
-use crate::shares::{MoveObservation, SharesSeen, Tried};
+use crate::shares::{MoveObservation, ShareAttempt, SharesSeen};
 use crate::verdict::{CheckResult, Invariant};
 
 /// I-ACL: a grant applies through inheritance and links, at every node, while it lasts. I-ACK: members'
@@ -8,7 +8,7 @@ use crate::verdict::{CheckResult, Invariant};
 pub fn shared(shared: &SharesSeen) -> [CheckResult; 4] {
     let SharesSeen { tried, added, observations, end } = shared;
     let [refused, admitted] = rights(tried);
-    let mut kept = CheckResult::new(Invariant::Ack, "what members add to a shared folder is there");
+    let mut kept = CheckResult::new(Invariant::Ack, "files that members add to a shared folder persist");
     for (what, is_there) in added {
         kept.judge(if *is_there { Ok(()) } else { Err(format!("{what} is gone")) });
     }
@@ -18,14 +18,14 @@ pub fn shared(shared: &SharesSeen) -> [CheckResult; 4] {
     [refused, admitted, kept, moved]
 }
 
-fn rights(all: &[Tried]) -> [CheckResult; 2] {
+fn rights(all: &[ShareAttempt]) -> [CheckResult; 2] {
     let mut refused = CheckResult::new(Invariant::Acl, "unauthorized users cannot use a shared folder");
     let mut admitted = CheckResult::new(Invariant::Acl, "authorized users can use a shared folder");
     for tried in all {
-        let Tried { is_allowed, is_done, .. } = *tried;
+        let ShareAttempt { is_allowed, is_done, .. } = *tried;
         let verdict = if is_allowed { &mut admitted } else { &mut refused };
         verdict.judge(match (is_allowed, is_done) {
-            (false, true) => Err(format!("{tried}, and did")),
+            (false, true) => Err(format!("{tried}, and succeeded")),
             (true, false) => Err(format!("{tried}, and was refused")),
             _ => Ok(()),
         });
@@ -33,11 +33,11 @@ fn rights(all: &[Tried]) -> [CheckResult; 2] {
     [refused, admitted]
 }
 
-/// It may briefly be in both locations but never in neither. The source was checked first.
+/// A moving folder may briefly be in both locations but never in neither. The source was checked first.
 fn check_move(observation: &MoveObservation) -> Result<(), String> {
     let MoveObservation { what, at_source, at_target } = observation;
     match (at_source, at_target) {
-        (None, None) => Err(format!("{what}: it was nowhere")),
+        (None, None) => Err(format!("{what}: the folder was in neither location")),
         (Some(false), _) | (_, Some(false)) => Err(format!("{what}: a part of it was missing")),
         _ => Ok(()),
     }
@@ -61,7 +61,7 @@ mod tests {
             (Participant::Visitor, Folder::Work, ShareAction::Read, AccessRoute::Direct);
         let one = |(is_allowed, is_done): &(bool, bool)| {
             let (is_allowed, is_done) = (*is_allowed, *is_done);
-            Tried { who, folder, action, route, is_allowed, is_done, after_ms: 7 }
+            ShareAttempt { who, folder, action, route, is_allowed, is_done, after_ms: 7 }
         };
         SharesSeen { tried: all.iter().map(one).collect(), ..SharesSeen::default() }
     }

@@ -8,7 +8,7 @@ use types::{Error, ErrorKind, InodeId, Seq, VersionId};
 
 use super::*;
 use crate::content::KnownContent;
-use crate::history::{ClientRequest, Operation, Outcome, Shown, Step};
+use crate::history::{ClientRequest, Operation, Outcome, ReplyBody, Step};
 use crate::verdict::{Color, Invariant};
 use good::*;
 
@@ -78,7 +78,7 @@ fn lost_changes() {
     });
     plant(Ack, "of Some(InodeId(2)), the client was told Some(InodeId(3))", |h, _| {
         let swap = find(h, "rename /d to /x, rename /e to /d, rename /x to /e");
-        swap.outcome = Outcome::Done(Shown::Changed(vec![FILE, OTHER, DIR]), Some(Seq(12)));
+        swap.outcome = Outcome::Done(ReplyBody::Changed(vec![FILE, OTHER, DIR]), Some(Seq(12)));
     });
     // The last records are gone, as if a node had bootstrapped the cluster again.
     plant(Ack, "the journal ends at 5", |_, s| {
@@ -103,7 +103,7 @@ fn lost_blobs() {
     plant(Ack, "version 3 is lost: not found: no disk has it", |h, _| {
         let lost = Err(Error::not_found("no disk has it"));
         find(h, "read /d/g").outcome =
-            Outcome::Done(Shown::File(version(4, Some(3), content(4)), lost), Some(Seq(7)));
+            Outcome::Done(ReplyBody::File(version(4, Some(3), content(4)), lost), Some(Seq(7)));
     });
     plant(Ack, "came back as 9", |_, s| s.bad_restores.push("/d/g came back as 9".into()));
 }
@@ -144,7 +144,7 @@ fn changes_out_of_order() {
         let mkdir = find(h, "mkdir /d");
         (mkdir.start_ms, mkdir.end_ms) = (260, 290);
     });
-    plant(Lin, "is at position 12, but 6 began after it had ended", |h, _| {
+    plant(Lin, "is at position 12, but 6 began after it had finished", |h, _| {
         let swap = find(h, "rename /d to /x, rename /e to /d, rename /x to /e");
         (swap.start_ms, swap.end_ms) = (760, 790);
     });
@@ -156,7 +156,7 @@ fn changes_out_of_order() {
 #[test]
 fn wrong_bytes() {
     use Invariant::Read;
-    let showing = |id, content: KnownContent, hash| Shown::File(version(id, None, content), Ok(hash));
+    let showing = |id, content: KnownContent, hash| ReplyBody::File(version(id, None, content), Ok(hash));
     plant(Read, "version 1 was read as", |h, _| {
         find(h, "read /d/f").outcome = Outcome::Done(showing(2, content(2), content(3).hash), Some(Seq(2)));
     });
@@ -183,7 +183,7 @@ fn silent_overwrites() {
     plant(Cas, "which is Versioned", |h, s| {
         let put =
             h.operations.iter_mut().filter(|o| o.request.to_string() == "put /d/f on version 1 of 3").nth(1);
-        put.unwrap().outcome = Outcome::Done(Shown::Changed(Vec::new()), Some(Seq(4)));
+        put.unwrap().outcome = Outcome::Done(ReplyBody::Changed(Vec::new()), Some(Seq(4)));
         s.early[3] = versioned(4, "/d/f", place(DIR, "f"), Some(3), content(30));
     });
     // A rejected write was applied.
@@ -210,34 +210,34 @@ fn silent_overwrites() {
 fn answers_from_another_tree() {
     use Invariant::Lin;
     plant(Lin, "version 1 was read as", |h, _| {
-        let old = Shown::File(version(2, None, content(2)), Ok(content(2).hash));
+        let old = ReplyBody::File(version(2, None, content(2)), Ok(content(2).hash));
         find(h, "read /d/g").outcome = Outcome::Done(old, Some(Seq(7)));
     });
     // A response reports one position but has the next one's data.
     plant(Lin, "list /d (800 to 850 ms), at position 4: the listing shows", |h, _| {
         set_seq(find(h, "list /d"), 4)
     });
-    plant(Lin, "it was shown, but the tree says: not found", |h, _| {
+    plant(Lin, "it was returned, but the model says: not found", |h, _| {
         find(h, "read /d/g").request = ClientRequest::Read(path("/d/f"), None, None);
     });
     plant(Lin, "the listing ends (false) before Some", |h, _| {
-        find(h, "list /d").outcome = Outcome::Done(Shown::Entries(Vec::new(), false), Some(Seq(5)));
+        find(h, "list /d").outcome = Outcome::Done(ReplyBody::Entries(Vec::new(), false), Some(Seq(5)));
     });
     plant(Lin, "the listing ends (true) before None", |h, _| {
         find(h, "list / after d").outcome =
-            Outcome::Done(Shown::Entries(vec![dir("e", DIR)], true), Some(Seq(12)));
+            Outcome::Done(ReplyBody::Entries(vec![dir("e", DIR)], true), Some(Seq(12)));
     });
     plant(Lin, "the history shows", |h, _| {
         let versions = vec![version(8, Some(3), content(2))];
-        find(h, "history /d/g").outcome = Outcome::Done(Shown::Versions(versions, true), Some(Seq(8)));
+        find(h, "history /d/g").outcome = Outcome::Done(ReplyBody::Versions(versions, true), Some(Seq(8)));
     });
-    plant(Lin, "the history has another end", |h, _| {
+    plant(Lin, "the history ends in the wrong place", |h, _| {
         let versions = vec![version(8, Some(4), content(2))];
-        find(h, "history /d/g").outcome = Outcome::Done(Shown::Versions(versions, false), Some(Seq(8)));
+        find(h, "history /d/g").outcome = Outcome::Done(ReplyBody::Versions(versions, false), Some(Seq(8)));
     });
     plant(Lin, "was answered from position 13, the journal ends at 12", |h, _| set_seq(find(h, "head"), 13));
     plant(Lin, "stat /d/g (900 to 950 ms), at position 5: Entry", |h, _| {
-        let shown = Shown::Entry(file("g", 3, content(3)));
+        let shown = ReplyBody::Entry(file("g", 3, content(3)));
         find(h, "stat /d/g").outcome = Outcome::Done(shown, None);
     });
 }
@@ -278,7 +278,7 @@ fn reads_that_go_back_in_time_are_detected() {
     use Invariant::Lin;
     // The session had seen position 5.
     plant(Lin, "was answered from position 3 to a client that knew 5", |h, _| {
-        let old = Shown::File(version(3, Some(2), content(3)), Ok(content(3).hash));
+        let old = ReplyBody::File(version(3, Some(2), content(3)), Ok(content(3).hash));
         *find(h, "read /d/g") = Operation {
             request: ClientRequest::Read(path("/d/f"), None, None),
             outcome: Outcome::Done(old, Some(Seq(3))),
@@ -287,7 +287,8 @@ fn reads_that_go_back_in_time_are_detected() {
     });
     // The request required a minimum position.
     plant(Lin, "which was shown position 8, (1900 to 1950 ms) was answered from position 1", |h, _| {
-        find(h, "list /").outcome = Outcome::Done(Shown::Entries(vec![dir("d", DIR)], false), Some(Seq(1)));
+        find(h, "list /").outcome =
+            Outcome::Done(ReplyBody::Entries(vec![dir("d", DIR)], false), Some(Seq(1)));
     });
     plant(Lin, "at node 2, which was shown position 8, (1900 to 1950 ms), at position 9: refused", |h, _| {
         find(h, "list /").outcome = Outcome::Refused(Error::invalid("position 8 is ahead"), None);
@@ -296,13 +297,12 @@ fn reads_that_go_back_in_time_are_detected() {
     plant(Lin, "was answered from position 9, but 12 had been reported before it began", |h, _| {
         set_seq(find(h, "head"), 9)
     });
-    plant(Lin, "was answered from position 12, but 6 began after it had ended", |h, _| {
+    plant(Lin, "was answered from position 12, but 6 began after it had finished", |h, _| {
         let head = find(h, "head");
         (head.start_ms, head.end_ms) = (760, 790);
     });
 }
 
-/// The I-LIN exception, when enabled, applies only to sessions without a leader.
 #[test]
 fn mirrors_that_differ_from_the_tree() {
     use Invariant::Jrn;
@@ -345,10 +345,10 @@ fn wrong_follower_reads_are_detected() {
 fn invalid_trees() {
     use Invariant::Tree;
     plant(Tree, "/e/g is listed twice", |_, s| s.tree.push(s.tree[2].clone()));
-    plant(Tree, "3 of /e/h is in the tree twice", |_, s| {
+    plant(Tree, "inode 3 at /e/h is in the tree twice", |_, s| {
         s.early_tree.push((path("/e/h"), file("h", 8, content(2))));
     });
-    plant(Tree, "/z/f is in no directory", |_, s| {
+    plant(Tree, "/z/f has no parent directory", |_, s| {
         s.tree.push((path("/z/f"), dir("f", InodeId(9))));
     });
     // Half of an exchange was seen.
@@ -364,7 +364,7 @@ fn plant_record(record: Record, words: &str) {
 #[test]
 fn records_that_break_a_rule() {
     let new = |inode, at| added(13, InodeId(inode), "/x", at);
-    plant_record(new(9, place(ROOT, "d")), "\"d\" of 1 is taken by 4");
+    plant_record(new(9, place(ROOT, "d")), "\"d\" in 1 is taken by 4");
     plant_record(new(9, place(InodeId(8), "x")), "8 is not a directory of the tree");
     plant_record(new(9, place(FILE, "x")), "3 is not a directory of the tree");
     plant_record(new(4, place(DIR, "x")), "4 is added a second time");
@@ -411,7 +411,7 @@ fn hung_operations_and_unexpected_errors() {
     plant(Bound, "denied: a ticket", |h, _| {
         let denied = Err(Error::denied("a ticket"));
         find(h, "read /d/g").outcome =
-            Outcome::Done(Shown::File(version(4, Some(3), content(4)), denied), Some(Seq(7)));
+            Outcome::Done(ReplyBody::File(version(4, Some(3), content(4)), denied), Some(Seq(7)));
     });
 }
 
@@ -435,6 +435,6 @@ fn a_state_that_cannot_be_inspected_counts_as_lost() {
     let (history, _) = good();
     let verdicts = check(&history, &Err(Error::unavailable("no leader")));
     let (green, red): (Vec<_>, Vec<_>) = verdicts.iter().partition(|v| v.color() == Color::Green);
-    assert_eq!((green.len(), green[0].invariant), (1, Invariant::Bound), "this needs no looking at");
-    assert!(red.iter().all(|verdict| verdict.violations == ["looking at it failed: unavailable: no leader"]));
+    assert_eq!((green.len(), green[0].invariant), (1, Invariant::Bound), "this needs no survey");
+    assert!(red.iter().all(|verdict| verdict.violations == ["the survey failed: unavailable: no leader"]));
 }

@@ -16,27 +16,27 @@ pub fn always_a_tree(survey: &Survey) -> CheckResult {
     verdict.exercised = (survey.journal.len() + survey.tree.len()) as u64;
     verdict.violations = Tree::after(survey.root, &survey.journal).1;
     for listing in [&survey.early_tree, &survey.tree] {
-        verdict.violations.extend(strays(survey, listing));
+        verdict.violations.extend(listing_violations(survey, listing));
     }
     verdict
 }
 
-fn strays(survey: &Survey, listing: &[(Path, Entry)]) -> Vec<String> {
+fn listing_violations(survey: &Survey, listing: &[(Path, Entry)]) -> Vec<String> {
     let dirs = listing.iter().filter(|(_, entry)| entry.kind == Kind::Dir).map(|(path, _)| path.clone());
     let dirs: BTreeSet<Path> = dirs.chain([Path::root()]).collect();
     let mut inodes = BTreeSet::from([survey.root]);
     let mut names = BTreeSet::new();
-    let mut strays = Vec::new();
+    let mut listing_violations = Vec::new();
     for (path, entry) in listing {
         if !names.insert(path) {
-            strays.push(format!("{path} is listed twice"));
+            listing_violations.push(format!("{path} is listed twice"));
         }
         if !inodes.insert(entry.inode) {
-            strays.push(format!("{} of {path} is in the tree twice", entry.inode));
+            listing_violations.push(format!("inode {} at {path} is in the tree twice", entry.inode));
         }
         if path.split_last().is_none_or(|(parent, _)| !dirs.contains(&parent)) {
-            strays.push(format!("{path} is in no directory"));
+            listing_violations.push(format!("{path} has no parent directory"));
         }
     }
-    strays
+    listing_violations
 }

@@ -12,7 +12,7 @@ use tokio::sync::watch;
 use types::{ErrorKind, ObjectKey, Result, VersionId};
 
 use super::sighting::{ObjectHistory, ObjectState, SHARED, Sighting, list, read};
-use crate::content::{Hash, KnownContent, Maker};
+use crate::content::{ContentGenerator, Hash, KnownContent};
 use crate::mix::SizeWeights;
 
 /// Number of keys that a client has at a time.
@@ -41,9 +41,9 @@ pub struct ObjectClient {
     client: usize,
     bucket: Arc<Bucket>,
     random: Random,
-    maker: Maker,
+    generator: ContentGenerator,
     stop: watch::Receiver<bool>,
-    places: Vec<TrackedKey>,
+    tracked: Vec<TrackedKey>,
     key_count: u64,
     shared_count: u64,
     object_history: ObjectHistory,
@@ -56,9 +56,19 @@ impl ObjectClient {
         random: Random,
         stop: watch::Receiver<bool>,
     ) -> Self {
-        let (maker, places, object_history) =
-            (Maker::new(seed, client), Vec::new(), ObjectHistory::default());
-        Self { client, bucket, random, maker, stop, places, key_count: 0, shared_count: 0, object_history }
+        let (generator, tracked, object_history) =
+            (ContentGenerator::new(seed, client), Vec::new(), ObjectHistory::default());
+        Self {
+            client,
+            bucket,
+            random,
+            generator,
+            stop,
+            tracked,
+            key_count: 0,
+            shared_count: 0,
+            object_history,
+        }
     }
 
     pub fn bucket(&self) -> Arc<Bucket> {
@@ -68,15 +78,15 @@ impl ObjectClient {
     /// Runs until stopped.
     pub async fn run(mut self) -> ObjectHistory {
         while !*self.stop.borrow() && self.stop.has_changed().is_ok() {
-            while self.places.len() < KEY_COUNT {
+            while self.tracked.len() < KEY_COUNT {
                 self.key_count += 1;
                 let key = parse(&format!("{}/{:03}", self.client, self.key_count));
-                self.places.push(TrackedKey { key, state: None });
+                self.tracked.push(TrackedKey { key, state: None });
             }
             Box::pin(self.act()).await;
             env::time::sleep(Duration::from_millis(self.random.below(PAUSE_MS))).await;
         }
-        let known = self.places.into_iter().map(|place| (place.key, vec![place.state]));
+        let known = self.tracked.into_iter().map(|place| (place.key, vec![place.state]));
         self.object_history.known.extend(known);
         self.object_history
     }
@@ -98,7 +108,8 @@ impl ObjectClient {
 
     /// Uploads new bytes and returns them with their receipts.
     async fn store(&mut self) -> Result<(Bytes, Hash, Stored)> {
-        let (bytes, KnownContent { hash, .. }) = KnownContent::make(self.maker.draw(&SIZES, &self.random));
+        let (bytes, KnownContent { hash, .. }) =
+            KnownContent::make(self.generator.draw(&SIZES, &self.random));
         let source = stream::iter([Ok(bytes.clone())]);
         let stored = self.bucket.store(bytes.len() as u64, source).await?;
         Ok((bytes, hash, stored))
@@ -115,13 +126,13 @@ impl ObjectClient {
     /// Records a write's effect. After an unknown outcome, the key is retired.
     fn note(&mut self, at: usize, what: &str, outcome: WriteOutcome, then: ObjectState) {
         match outcome {
-            WriteOutcome::Done => self.places[at].state = then,
+            WriteOutcome::Done => self.tracked[at].state = then,
             WriteOutcome::Refused => {
-                let key = &self.places[at].key;
+                let key = &self.tracked[at].key;
                 self.object_history.refused.push(format!("{what} {key}"));
             }
             WriteOutcome::Unknown => {
-                let TrackedKey { key, state } = self.places.swap_remove(at);
+                let TrackedKey { key, state } = self.tracked.swap_remove(at);
                 self.object_history.known.push((key, vec![state, then]));
             }
         }
@@ -131,24 +142,26 @@ impl ObjectClient {
         let (_, hash, content) = self.store().await?;
         let none_matches = only_new.then(|| "*".to_owned());
         let (key, condition) =
-            (self.places[at].key.clone(), Condition { none_matches, ..Condition::default() });
-        let outcome = self.apply(ObjectOp::Put { key, condition, content, about: about(hash) }).await;
-        let is_there = only_new && self.places[at].state.is_some();
+            (self.tracked[at].key.clone(), Condition { none_matches, ..Condition::default() });
+        let outcome = self.apply(ObjectOp::Put { key, condition, content, about: details_of(hash) }).await;
+        let is_there = only_new && self.tracked[at].state.is_some();
         match outcome {
             WriteOutcome::Done if is_there => {
-                let key = &self.places[at].key;
-                self.object_history.refused.push(format!("not refused: create {key}, which was there"));
+                let key = &self.tracked[at].key;
+                self.object_history
+                    .refused
+                    .push(format!("create {key} succeeded although the object existed"));
             }
             WriteOutcome::Refused if is_there => {}
             // It could take effect only if the existing object were deleted, which will not happen.
-            WriteOutcome::Unknown if is_there => self.note(at, "put", outcome, self.places[at].state),
+            WriteOutcome::Unknown if is_there => self.note(at, "put", outcome, self.tracked[at].state),
             outcome => self.note(at, "put", outcome, Some(hash)),
         }
         Ok(())
     }
 
     async fn remove(&mut self, at: usize) -> Result<()> {
-        let (key, condition) = (self.places[at].key.clone(), Condition::default());
+        let (key, condition) = (self.tracked[at].key.clone(), Condition::default());
         let outcome = self.apply(ObjectOp::Delete { key, version: None, condition, bypass: false }).await;
         self.note(at, "remove", outcome, None);
         Ok(())
@@ -156,9 +169,9 @@ impl ObjectClient {
 
     /// Renames an object to another's key, replacing that object.
     async fn rename(&mut self, at: usize) -> Result<()> {
-        let to = (at + 1) % self.places.len();
-        let (source, target) = (self.places[at].key.clone(), self.places[to].key.clone());
-        let Some(moved) = self.places[at].state else { return Ok(()) };
+        let to = (at + 1) % self.tracked.len();
+        let (source, target) = (self.tracked[at].key.clone(), self.tracked[to].key.clone());
+        let Some(moved) = self.tracked[at].state else { return Ok(()) };
         let (condition, replace) = (Condition::default(), Condition::default());
         let outcome = self.apply(ObjectOp::Rename { source, condition, target, replace }).await;
         // Remove the higher index first, so that the other does not shift.
@@ -171,14 +184,14 @@ impl ObjectClient {
 
     /// Runs a multipart upload, sometimes aborting it, which must change nothing.
     async fn upload(&mut self, at: usize) -> Result<()> {
-        let key = self.places[at].key.clone();
+        let key = self.tracked[at].key.clone();
         let initiated =
             self.bucket.apply(ObjectOp::BeginUpload { key: key.clone(), about: Details::default() }).await?;
         let upload = initiated.version.unwrap_or(VersionId(0));
         let (mut hasher, mut parts) = (blake3::Hasher::new(), Vec::new());
         for number in 1..=1 + self.random.below(3) as u32 {
             let (bytes, hash, content) = self.store().await?;
-            let (key, about) = (key.clone(), about(hash));
+            let (key, about) = (key.clone(), details_of(hash));
             parts.push((number, about.etag.clone()));
             self.bucket.apply(ObjectOp::PutPart { key, upload, number, content, about }).await?;
             hasher.update(&bytes);
@@ -188,7 +201,7 @@ impl ObjectClient {
             self.bucket.apply(ObjectOp::AbortUpload { key, upload }).await?;
             return self.observe(at).await;
         }
-        let (condition, about) = (Condition::default(), about(hash));
+        let (condition, about) = (Condition::default(), details_of(hash));
         let op = ObjectOp::CompleteUpload { key, upload, condition, parts, part_size_min: 0, about };
         let outcome = self.apply(op).await;
         self.note(at, "complete", outcome, Some(hash));
@@ -196,20 +209,25 @@ impl ObjectClient {
     }
 
     async fn observe(&mut self, at: usize) -> Result<()> {
-        let TrackedKey { key, state } = &self.places[at];
-        let (found, may_be) = (read(&self.bucket, key).await?, vec![*state]);
-        self.object_history.sightings.push(Sighting { key: key.to_string(), may_be, found, is_last: false });
+        let TrackedKey { key, state } = &self.tracked[at];
+        let (found, allowed_states) = (read(&self.bucket, key).await?, vec![*state]);
+        self.object_history.sightings.push(Sighting {
+            key: key.to_string(),
+            allowed_states,
+            found,
+            is_last: false,
+        });
         Ok(())
     }
 
     /// Checks that a listing has exactly the expected keys, plus perhaps indeterminate ones.
     async fn list(&mut self) -> Result<()> {
         let listed = list(&self.bucket, &format!("{}/", self.client)).await?;
-        for TrackedKey { key, state } in &self.places {
+        for TrackedKey { key, state } in &self.tracked {
             let is_listed = listed.contains(key);
             let found = if is_listed { state.or(Some(Hash::default())) } else { None };
-            let (key, may_be) = (format!("{key} in a listing"), vec![*state]);
-            self.object_history.sightings.push(Sighting { key, may_be, found, is_last: false });
+            let (key, allowed_states) = (format!("{key} in a listing"), vec![*state]);
+            self.object_history.sightings.push(Sighting { key, allowed_states, found, is_last: false });
         }
         Ok(())
     }
@@ -219,9 +237,9 @@ impl ObjectClient {
         let (_, hash, content) = self.store().await?;
         self.shared_count += 1;
         let name = format!("{SHARED}{}", self.shared_count);
-        self.object_history.wanted.push(name.clone());
+        self.object_history.attempted_keys.push(name.clone());
         let condition = Condition { none_matches: Some("*".to_owned()), ..Condition::default() };
-        let op = ObjectOp::Put { key: parse(&name), condition, content, about: about(hash) };
+        let op = ObjectOp::Put { key: parse(&name), condition, content, about: details_of(hash) };
         match self.bucket.apply(op).await {
             Ok(_) => self.object_history.created.push((name, hash)),
             Err(e) if e.is_transient() || e.kind() == ErrorKind::Conflict => {}
@@ -231,10 +249,10 @@ impl ObjectClient {
     }
 }
 
-fn about(hash: Hash) -> Details {
+fn details_of(hash: Hash) -> Details {
     Details { etag: format!("{hash:?}"), ..Details::default() }
 }
 
 fn parse(key: &str) -> ObjectKey {
-    ObjectKey::parse(key).expect("digits and slashes are a key")
+    ObjectKey::parse(key).expect("digits and slashes form a valid key")
 }

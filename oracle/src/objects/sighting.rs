@@ -22,7 +22,7 @@ pub struct Sighting {
     /// The object and the context of the observation.
     pub key: String,
     /// The allowed states; several after a write with an unknown outcome.
-    pub may_be: Vec<ObjectState>,
+    pub allowed_states: Vec<ObjectState>,
     /// The observed state.
     pub found: ObjectState,
     /// Taken after the workload ended and the cluster recovered.
@@ -37,7 +37,7 @@ pub struct ObjectHistory {
     /// Every acknowledged create-if-absent.
     pub created: Vec<(String, Hash)>,
     /// Keys that were tried.
-    pub wanted: Vec<String>,
+    pub attempted_keys: Vec<String>,
     /// Operations rejected without cause.
     pub refused: Vec<String>,
     /// The allowed final states of each key.
@@ -48,29 +48,34 @@ impl ObjectHistory {
     /// Reads all expected and all listed objects once the cluster is idle.
     pub async fn observe(&mut self, bucket: &Arc<Bucket>) -> Result<()> {
         let mut known = std::mem::take(&mut self.known);
-        let mut shared: Vec<String> = self.wanted.clone();
+        let mut shared: Vec<String> = self.attempted_keys.clone();
         shared.sort();
         shared.dedup();
         for key in shared {
             let made = self.created.iter().filter(|(created, _)| *created == key);
-            let may_be: Vec<ObjectState> = made.map(|(_, hash)| Some(*hash)).collect();
+            let allowed_states: Vec<ObjectState> = made.map(|(_, hash)| Some(*hash)).collect();
             // If no create was acknowledged, any client's object may be there.
-            if !may_be.is_empty() {
-                known.push((ObjectKey::parse(&key)?, may_be));
+            if !allowed_states.is_empty() {
+                known.push((ObjectKey::parse(&key)?, allowed_states));
             }
         }
         let mut there = list(bucket, "").await?;
-        for (key, may_be) in known {
+        for (key, allowed_states) in known {
             let found = read(bucket, &key).await?;
             let is_listed = there.iter().position(|listed| *listed == key).map(|at| there.swap_remove(at));
             // Listed objects must be readable, and vice versa.
             let found = if is_listed.is_some() == found.is_some() { found } else { Some(Hash::default()) };
-            self.sightings.push(Sighting { key: key.to_string(), may_be, found, is_last: true });
+            self.sightings.push(Sighting { key: key.to_string(), allowed_states, found, is_last: true });
         }
         there.retain(|key| !key.as_str().starts_with(SHARED));
         for key in there {
             let found = Some(Hash::default());
-            self.sightings.push(Sighting { key: key.to_string(), may_be: vec![None], found, is_last: true });
+            self.sightings.push(Sighting {
+                key: key.to_string(),
+                allowed_states: vec![None],
+                found,
+                is_last: true,
+            });
         }
         Ok(())
     }

@@ -67,6 +67,6 @@ impl fmt::Display for Attempt {
         let Attempt { access_kind, node, lost, after_ms, .. } = self;
         write!(f, "{access_kind:?} tried")?;
         node.iter().try_for_each(|node| write!(f, " at node {node}"))?;
-        write!(f, " {after_ms} ms after it was acknowledged that {lost:?} is taken away")
+        write!(f, " {after_ms} ms after the revocation of {lost:?} was acknowledged")
     }
 }

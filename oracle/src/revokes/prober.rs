@@ -40,7 +40,7 @@ pub(super) async fn run(context: Arc<RevokeContext>, node: NodeId, info: NodeInf
             Some(chunk) if !is_meta || random.below(4) == 0 => {
                 (AccessKind::Chunk, Request::of(&chunk, Bytes::new()))
             }
-            _ if is_meta => (AccessKind::Metadata, question(&context, &random)),
+            _ if is_meta => (AccessKind::Metadata, metadata_request(&context, &random)),
             _ => continue,
         };
         let started = now();
@@ -50,7 +50,7 @@ pub(super) async fn run(context: Arc<RevokeContext>, node: NodeId, info: NodeInf
 }
 
 /// A linearizable or stale read of the namespace.
-fn question(context: &RevokeContext, random: &Random) -> Request {
+fn metadata_request(context: &RevokeContext, random: &Random) -> Request {
     let freshness = if random.below(3) == 0 { Freshness::Linearizable } else { Freshness::Stale };
     let view = View { namespace: context.namespace, freshness };
     match random.below(2) {

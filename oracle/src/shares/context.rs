@@ -10,7 +10,7 @@ use tokio::sync::watch;
 use types::{NamespaceId, Path, Result};
 
 use super::rights::{Folder, Rights};
-use super::tried::{Tried, decision};
+use super::tried::{ShareAttempt, decision};
 use crate::revokes::DialerFactory;
 
 /// A file that each folder has from the beginning.
@@ -35,7 +35,7 @@ pub struct ShareState {
     /// The newest link.
     pub link: Option<DeviceToken>,
     /// The recorded attempts.
-    pub tried: Vec<Tried>,
+    pub tried: Vec<ShareAttempt>,
     /// Files whose creation was acknowledged.
     pub added: Vec<(Folder, Path)>,
 }
@@ -66,11 +66,11 @@ impl ShareContext {
     }
 
     /// Records the result of an attempt begun under `then`, unless permissions changed meanwhile.
-    pub fn note<T>(&self, then: &Settled, tried: Tried, answer: &Result<T>) {
+    pub fn note<T>(&self, then: &Settled, tried: ShareAttempt, answer: &Result<T>) {
         let mut state = self.state();
         let is_settled = state.settled.as_ref().is_some_and(|now| now.number == then.number);
         if let Some(is_done) = decision(tried.is_allowed, answer).filter(|_| is_settled) {
-            state.tried.push(Tried { is_done, ..tried });
+            state.tried.push(ShareAttempt { is_done, ..tried });
         }
     }
 }

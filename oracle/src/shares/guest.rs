@@ -17,7 +17,7 @@ use types::{Error, Name, NamespaceId, NodeId, Path, RequestId, Result};
 
 use super::context::{FILE, Settled, ShareContext};
 use super::rights::{Folder, Participant, Rights, RightsChange, ShareAction};
-use super::tried::{AccessRoute, Tried};
+use super::tried::{AccessRoute, ShareAttempt};
 
 /// Request timeout.
 const TIMEOUT: Duration = Duration::from_millis(2_500);
@@ -40,7 +40,7 @@ pub struct Person {
 
 impl Person {
     /// Signs in through a front end.
-    pub async fn enter(front_end: &Arc<Cluster>, proof: Proof) -> Result<Self> {
+    pub async fn sign_in(front_end: &Arc<Cluster>, proof: Proof) -> Result<Self> {
         let signed = front_end.admit(proof.clone(), None).await?;
         let lasting = signed.token.map_or(proof, Proof::Token);
         let user_session = Arc::new(UserSession::new(front_end.clone(), lasting, &signed));
@@ -88,7 +88,7 @@ impl Prober {
     async fn follow_link(&mut self, link: Option<DeviceToken>) {
         let Some(token) = link else { return };
         let proof = Proof::Link { token, password: Some(LINK_PASSWORD.to_owned()), is_counted: false };
-        if let Ok(Ok(person)) = timeout(TIMEOUT, Person::enter(&self.context.front_end, proof)).await {
+        if let Ok(Ok(person)) = timeout(TIMEOUT, Person::sign_in(&self.context.front_end, proof)).await {
             (self.person, self.link) = (Some(person), link);
             self.passes.clear();
         }
@@ -107,14 +107,14 @@ impl Prober {
         let is_allowed = settled.rights.allow(self.who, folder, action);
         if matches!(route, AccessRoute::Node { is_stale: true, .. }) {
             // A stale state may lack recent grants or have the folder in its old location.
-            let before = settled.rights.clone().after(RightsChange::Place(true));
+            let before = settled.rights.clone().after(RightsChange::SetMounted(true));
             if before.allow(self.who, folder, action) {
                 return;
             }
         }
         // A path through an inaccessible folder cannot be resolved.
         let sees =
-            !settled.rights.is_apart() && settled.rights.allow(self.who, Folder::Work, ShareAction::Look);
+            !settled.rights.is_unmounted() && settled.rights.allow(self.who, Folder::Work, ShareAction::Look);
         if route == AccessRoute::Mount && folder == Folder::Plans && is_allowed && !sees {
             return;
         }
@@ -123,7 +123,7 @@ impl Prober {
             ShareAction::Add => format!("/{:016x}", self.random.u64()),
             _ => FILE.to_owned(),
         };
-        let path = Path::parse(&path).expect("hexadecimal digits are a name");
+        let path = Path::parse(&path).expect("hexadecimal digits form a valid name");
         let pending = async {
             match route {
                 AccessRoute::Node { node, is_stale } => {
@@ -133,8 +133,12 @@ impl Prober {
                     act(&person.namespace(self.context.folders[&folder]), (action, &path)).await
                 }
                 AccessRoute::Mount => {
-                    let names =
-                        place(folder).names().iter().chain(path.names()).cloned().collect::<Vec<Name>>();
+                    let names = folder_path(folder)
+                        .names()
+                        .iter()
+                        .chain(path.names())
+                        .cloned()
+                        .collect::<Vec<Name>>();
                     let (namespace, path) = person.home.follow(&Path::try_from(names)?).await?;
                     act(&namespace, (action, &path)).await
                 }
@@ -145,7 +149,8 @@ impl Prober {
             self.context.state().added.push((folder, path));
         }
         let after_ms = began.duration_since(settled.since).as_millis() as u64;
-        let tried = Tried { who: self.who, folder, action, route, is_allowed, is_done: false, after_ms };
+        let tried =
+            ShareAttempt { who: self.who, folder, action, route, is_allowed, is_done: false, after_ms };
         self.context.note(settled, tried, &answer);
     }
 
@@ -153,9 +158,9 @@ impl Prober {
     fn draw(&self, rights: &Rights) -> (Folder, ShareAction) {
         let all = Folder::ALL.into_iter().flat_map(|folder| ShareAction::ALL.map(|action| (folder, action)));
         let is_wanted = self.random.below(2) == 0;
-        let of_kind =
+        let is_of_wanted_kind =
             |(folder, action): &(Folder, ShareAction)| rights.allow(self.who, *folder, *action) == is_wanted;
-        let (some, others): (Vec<_>, Vec<_>) = all.partition(of_kind);
+        let (some, others): (Vec<_>, Vec<_>) = all.partition(is_of_wanted_kind);
         let some = if some.is_empty() { others } else { some };
         some[self.random.below(some.len() as u64) as usize]
     }
@@ -211,7 +216,7 @@ impl Prober {
 }
 
 /// A folder's path in the homes of its owner and members.
-pub fn place(folder: Folder) -> Path {
+pub fn folder_path(folder: Folder) -> Path {
     let path = match folder {
         Folder::Work => "/desk",
         Folder::Plans => "/desk/plans",
@@ -237,7 +242,7 @@ async fn act(namespace: &Namespace, (action, path): (ShareAction, &Path)) -> Res
     match action {
         ShareAction::Look => match namespace.stat(path).await? {
             Some(_) => Ok(()),
-            None => Err(Error::not_found("it is not there, by this way")),
+            None => Err(Error::not_found("not found by this route")),
         },
         ShareAction::Read => namespace.open_version(path, None).await.map(drop),
         ShareAction::Add | ShareAction::Change => apply(namespace, change(action, path.clone())).await,

@@ -26,10 +26,10 @@ const OBSERVE_PAUSE_MS: u64 = 30;
 /// Pause between moves.
 const REST_MS: u64 = 800;
 /// One move in three is interrupted within this time.
-const CUT_MS: u64 = 400;
+const INTERRUPT_MS: u64 = 400;
 
 /// A possible location of the folder.
-type Site = (NamespaceId, Path);
+type FolderLocation = (NamespaceId, Path);
 
 /// One observation: whether the folder was complete at each location where it existed.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -44,8 +44,8 @@ pub struct MoveObservation {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Leg {
-    from: Site,
-    to: Site,
+    from: FolderLocation,
+    to: FolderLocation,
 }
 
 /// The mover and its observer.
@@ -54,7 +54,7 @@ pub struct Mover {
     cluster: Arc<Cluster>,
     random: Random,
     places: Vec<NamespaceId>,
-    home: Site,
+    home: FolderLocation,
     expected: Contents,
     hash: Hash,
     leg: Mutex<Option<Leg>>,
@@ -88,10 +88,10 @@ impl Mover {
 
     /// Moves and observes the folder until stopped.
     pub async fn run(&self) {
-        tokio::join!(self.carry(), self.watch());
+        tokio::join!(self.keep_moving(), self.watch());
     }
 
-    async fn carry(&self) {
+    async fn keep_moving(&self) {
         let mut at = self.home.clone();
         let blocks = Blocks::new(self.cluster.clone());
         for number in 0.. {
@@ -102,16 +102,19 @@ impl Mover {
             let others: Vec<NamespaceId> = self.places.iter().copied().filter(|id| *id != at.0).collect();
             let target = others[self.random.below(others.len() as u64) as usize];
             // An interrupted move may still take effect, so use a new name each time.
-            let to = (target, Path::parse(&format!("/letters{number}")).expect("digits are a name"));
+            let to = (
+                target,
+                Path::parse(&format!("/letters{number}")).expect("letters and digits form a valid name"),
+            );
             let leg = Leg { from: at.clone(), to: to.clone() };
             *self.leg.lock().expect("lock poisoned") = Some(leg.clone());
             let (source, target) = (self.namespace(at.0), self.namespace(to.0));
             let moving = target.move_from(&blocks, (&source, &at.1), (&to.1, Expect::Absent));
-            let cut_ms = match self.random.below(3) {
-                0 => 1 + self.random.below(CUT_MS),
+            let interrupt_ms = match self.random.below(3) {
+                0 => 1 + self.random.below(INTERRUPT_MS),
                 _ => 60_000,
             };
-            let _ = timeout(Duration::from_millis(cut_ms), moving).await; // The observer decides.
+            let _ = timeout(Duration::from_millis(interrupt_ms), moving).await; // The observer decides.
             match self.find(leg).await {
                 Some(found) => at = found,
                 None => break,
@@ -120,7 +123,7 @@ impl Mover {
     }
 
     /// The folder's location after a possibly interrupted move; `None` if the run ends before it is known.
-    async fn find(&self, leg: Leg) -> Option<Site> {
+    async fn find(&self, leg: Leg) -> Option<FolderLocation> {
         while !self.context.is_over() {
             if let Ok(observation) = self.observe(&leg).await {
                 let is_there = observation.at_target.is_some();
@@ -153,13 +156,13 @@ impl Mover {
     }
 
     async fn observe(&self, Leg { from, to }: &Leg) -> Result<MoveObservation> {
-        let what = format!("{} of {} to {} of {}", from.1, from.0, to.1, to.0);
+        let what = format!("{} in {} to {} in {}", from.1, from.0, to.1, to.0);
         let at_source = self.is_complete(from).await?;
         Ok(MoveObservation { what, at_source, at_target: self.is_complete(to).await? })
     }
 
     /// Whether the folder is complete in the newest state; `None` if it does not exist.
-    async fn is_complete(&self, (namespace, path): &Site) -> Result<Option<bool>> {
+    async fn is_complete(&self, (namespace, path): &FolderLocation) -> Result<Option<bool>> {
         let found = self.namespace(*namespace).describe(path).await?;
         let is_complete = |contents: Contents| {
             let (found, expected) = (contents.totals, self.expected.totals);
@@ -193,8 +196,8 @@ impl Mover {
         };
         match with_retries(read).await {
             Ok(hash) if hash == self.hash => Ok(()),
-            Ok(_) => Err(format!("{top} of {namespace} has other bytes than were stored")),
-            Err(e) => Err(format!("{top} of {namespace} cannot be read: {e}")),
+            Ok(_) => Err(format!("{top} in {namespace} differs from what was stored")),
+            Err(e) => Err(format!("{top} in {namespace} cannot be read: {e}")),
         }
     }
 }

@@ -68,22 +68,22 @@ impl ShareAction {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RightsChange {
     /// Sets or revokes a role in a folder.
-    Give(Folder, GrantHolder, Option<AccessRole>),
+    SetRole(Folder, GrantHolder, Option<AccessRole>),
     /// Adds a member to the group, or removes them.
     Join(usize, bool),
     /// Creates a link to a folder, or removes the link.
     Link(Option<(Folder, AccessRole)>),
     /// Whether `Plans` is mounted in `Work`.
-    Place(bool),
+    SetMounted(bool),
 }
 
 /// The permissions in effect.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Rights {
-    given: BTreeMap<(Folder, GrantHolder), AccessRole>,
+    grants: BTreeMap<(Folder, GrantHolder), AccessRole>,
     group: BTreeSet<usize>,
     link: Option<(Folder, AccessRole)>,
-    is_apart: bool,
+    is_unmounted: bool,
 }
 
 impl Rights {
@@ -93,26 +93,28 @@ impl Rights {
     }
 
     /// Whether `Plans` is unmounted.
-    pub fn is_apart(&self) -> bool {
-        self.is_apart
+    pub fn is_unmounted(&self) -> bool {
+        self.is_unmounted
     }
 
     /// Applies a change.
     pub fn after(mut self, change: RightsChange) -> Self {
         match change {
-            RightsChange::Give(folder, holder, Some(role)) => drop(self.given.insert((folder, holder), role)),
-            RightsChange::Give(folder, holder, None) => drop(self.given.remove(&(folder, holder))),
+            RightsChange::SetRole(folder, holder, Some(role)) => {
+                drop(self.grants.insert((folder, holder), role))
+            }
+            RightsChange::SetRole(folder, holder, None) => drop(self.grants.remove(&(folder, holder))),
             RightsChange::Join(member, true) => drop(self.group.insert(member)),
             RightsChange::Join(member, false) => drop(self.group.remove(&member)),
             RightsChange::Link(link) => self.link = link,
-            RightsChange::Place(is_in) => self.is_apart = !is_in,
+            RightsChange::SetMounted(is_in) => self.is_unmounted = !is_in,
         }
         self
     }
 
     /// Whether the user may perform the action. Nested folders inherit grants.
     pub fn allow(&self, who: Participant, folder: Folder, action: ShareAction) -> bool {
-        let above = (folder == Folder::Plans && !self.is_apart).then_some(Folder::Work);
+        let above = (folder == Folder::Plans && !self.is_unmounted).then_some(Folder::Work);
         let folders = || [Some(folder), above].into_iter().flatten();
         match who {
             Participant::Visitor => self
@@ -122,7 +124,7 @@ impl Rights {
                 let group = self.group.contains(&member).then_some(GrantHolder::Group);
                 let holders = || [Some(GrantHolder::Member(member)), group].into_iter().flatten();
                 let roles = folders().flat_map(|at| holders().map(move |holder| (at, holder)));
-                roles.filter_map(|given| self.given.get(&given)).any(|role| action.is_allowed_to(*role))
+                roles.filter_map(|key| self.grants.get(&key)).any(|role| action.is_allowed_to(*role))
             }
         }
     }
@@ -131,7 +133,7 @@ impl Rights {
 #[cfg(test)]
 mod tests {
     use super::Folder::{Photos, Plans, Work};
-    use super::RightsChange::{Give, Join, Link, Place};
+    use super::RightsChange::{Join, Link, SetMounted, SetRole};
     use super::*;
 
     /// Checks a user's permissions (look, read, add, change) in each folder after these changes.
@@ -149,18 +151,18 @@ mod tests {
     fn grants_are_inherited_by_subfolders() {
         let (member, bob) = (Participant::Member(0), GrantHolder::Member(0));
         check(&[], member, ["....", "....", "...."]);
-        check(&[Give(Work, bob, Some(AccessRole::Viewer))], member, ["lr..", "lr..", "...."]);
-        check(&[Give(Plans, bob, Some(AccessRole::Editor))], member, ["....", "lrac", "...."]);
+        check(&[SetRole(Work, bob, Some(AccessRole::Viewer))], member, ["lr..", "lr..", "...."]);
+        check(&[SetRole(Plans, bob, Some(AccessRole::Editor))], member, ["....", "lrac", "...."]);
         let both = [
-            Give(Work, bob, Some(AccessRole::Viewer)),
-            Give(Plans, GrantHolder::Group, Some(AccessRole::Uploader)),
+            SetRole(Work, bob, Some(AccessRole::Viewer)),
+            SetRole(Plans, GrantHolder::Group, Some(AccessRole::Uploader)),
         ];
         check(&both, member, ["lr..", "lr..", "...."]);
         check(&[both[0], both[1], Join(0, true)], member, ["lr..", "lra.", "...."]);
         check(&[both[0], both[1], Join(0, true), Join(0, false)], member, ["lr..", "lr..", "...."]);
-        check(&[both[0], Place(false)], member, ["lr..", "....", "...."]);
-        check(&[both[0], Place(false), Place(true)], member, ["lr..", "lr..", "...."]);
-        check(&[both[0], Give(Work, bob, None)], member, ["....", "....", "...."]);
+        check(&[both[0], SetMounted(false)], member, ["lr..", "....", "...."]);
+        check(&[both[0], SetMounted(false), SetMounted(true)], member, ["lr..", "lr..", "...."]);
+        check(&[both[0], SetRole(Work, bob, None)], member, ["....", "....", "...."]);
     }
 
     #[test]
@@ -168,7 +170,7 @@ mod tests {
         let link = |folder, role| Link(Some((folder, role)));
         check(&[link(Work, AccessRole::Uploader)], Participant::Visitor, ["..a.", "..a.", "...."]);
         check(
-            &[link(Work, AccessRole::Viewer), Place(false)],
+            &[link(Work, AccessRole::Viewer), SetMounted(false)],
             Participant::Visitor,
             ["lr..", "....", "...."],
         );

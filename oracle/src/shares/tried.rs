@@ -24,7 +24,7 @@ pub enum AccessRoute {
 
 /// One access attempt.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Tried {
+pub struct ShareAttempt {
     /// The acting user.
     pub who: Participant,
     /// The target folder.
@@ -52,7 +52,7 @@ pub fn decision<T>(is_allowed: bool, answer: &Result<T>) -> Option<bool> {
     }
 }
 
-impl fmt::Display for Tried {
+impl fmt::Display for ShareAttempt {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { who, folder, action, route, after_ms, .. } = self;
         write!(

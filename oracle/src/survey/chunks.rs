@@ -99,7 +99,7 @@ async fn ask(session: &Session, source: Source, node: NodeId) -> Result<Vec<Sour
         ChunkKind::ManifestNode => node_id(&reply.body),
     };
     if found != id {
-        return Err(Error::corrupt(format!("it is {found}")));
+        return Err(Error::corrupt(format!("the bytes hash to {found}")));
     }
     if kind == ChunkKind::Data {
         return Ok(Vec::new());

@@ -33,7 +33,7 @@ pub struct Survey {
 pub struct FoundVersion {
     /// The file's inode.
     pub inode: InodeId,
-    /// Its id: the position of its commit in the journal.
+    /// The version number, counted from 1 within the file.
     pub version: VersionId,
     /// The version it replaced; `None` for the first.
     pub base: Option<VersionId>,

@@ -11,7 +11,7 @@ const BACK: &str = "/back";
 const OP_SIZE: usize = 100;
 
 /// Restores these paths, given in removal order. Returns those that failed or came back different.
-pub(super) async fn bring_back(session: &Session, trash: &[(Path, InodeId)]) -> Result<Vec<String>> {
+pub(super) async fn restore_all(session: &Session, trash: &[(Path, InodeId)]) -> Result<Vec<String>> {
     let mut bad_restores = Vec::new();
     let apply = async |op: Op| session.namespace.apply(op, OP_SIZE).await;
     let back = |inode: InodeId| Path::parse(BACK)?.join(Name::parse(&inode.to_string())?);
@@ -27,7 +27,7 @@ pub(super) async fn bring_back(session: &Session, trash: &[(Path, InodeId)]) -> 
             Ok(done) => done.inode,
             Err(e) if e.is_transient() => return Err(e),
             Err(e) => {
-                bad_restores.push(format!("{path} does not come back: {e}"));
+                bad_restores.push(format!("{path} cannot be restored: {e}"));
                 continue;
             }
         };

@@ -49,19 +49,19 @@ pub enum Bug {
     /// Acknowledges changes without storing them.
     LosesWrites,
     /// Applies restores twice.
-    DoesTwice,
+    AppliesTwice,
     /// Ignores write preconditions.
     IgnoresBase,
     /// Followers ignore the requested minimum position.
-    AnswersBehind,
+    StaleFollower,
     /// The leader responds from a stale state.
-    LeadsBehind,
+    StaleLeader,
     /// Reports the position before the one it serves.
-    ShowsAhead,
+    UnderreportsPosition,
     /// Applies batches non-atomically.
-    DoesHalves,
+    NonAtomicBatches,
     /// Resets to an empty state after a while.
-    BeginsAgain,
+    ResetsState,
     /// Loses chunk data but still reports it as stored.
     LosesChunks,
     /// Opens a version with the bytes of another.
@@ -145,7 +145,7 @@ impl FakeCluster {
     }
 
     /// True once in `times`, if the cluster has this bug.
-    fn breaks(&self, bug: Bug, times: u64) -> bool {
+    fn triggers(&self, bug: Bug, times: u64) -> bool {
         self.bug == bug && self.has_faults() && self.random.below(times) == 0
     }
 
@@ -174,15 +174,15 @@ impl FakeCluster {
     }
 
     async fn write(&self, write: WriteNamespace) -> Result<Written> {
-        let _alone = self.writing.lock().await;
-        if self.bug != Bug::DoesHalves || write.mode != Mode::Atomic || !self.would_be_done(&write) {
-            return self.write_whole(write);
+        let _guard = self.writing.lock().await;
+        if self.bug != Bug::NonAtomicBatches || write.mode != Mode::Atomic || !self.would_succeed(&write) {
+            return self.apply_write(write);
         }
         let mut all = Vec::new();
         let mut seq = Seq(0);
         for op in write.ops.clone() {
             let (request, ops) = (RequestId(self.random.bytes()), vec![op]);
-            let written = self.write_whole(WriteNamespace { request, ops, ..write })?;
+            let written = self.apply_write(WriteNamespace { request, ops, ..write })?;
             seq = written.seq;
             all.extend(written.results);
             env::time::sleep(Duration::from_millis(60)).await;
@@ -191,7 +191,7 @@ impl FakeCluster {
     }
 
     /// True when all changes of a batch would succeed.
-    fn would_be_done(&self, write: &WriteNamespace) -> bool {
+    fn would_succeed(&self, write: &WriteNamespace) -> bool {
         let state = self.state.lock().unwrap();
         let mut overlay = Overlay::new(&state.replicas[0].kv);
         let answer = self.replica.apply(&mut overlay, 0, &self.command(write.clone())).unwrap();
@@ -203,9 +203,9 @@ impl FakeCluster {
         Stamped { time: self.env.clock.wall(), command }.encode()
     }
 
-    fn write_whole(&self, mut write: WriteNamespace) -> Result<Written> {
+    fn apply_write(&self, mut write: WriteNamespace) -> Result<Written> {
         let mut state = self.state.lock().unwrap();
-        if self.bug == Bug::BeginsAgain
+        if self.bug == Bug::ResetsState
             && self.started.elapsed() > Duration::from_secs(8)
             && state.log.len() > 200
         {
@@ -221,12 +221,12 @@ impl FakeCluster {
             }
         }
         let is_restore = matches!(write.ops[..], [Op::RestoreVersion { .. }]);
-        if self.breaks(Bug::LosesWrites, 20) {
+        if self.triggers(Bug::LosesWrites, 20) {
             let mut overlay = Overlay::new(&state.replicas[0].kv);
             return decode_answer(&self.replica.apply(&mut overlay, 0, &self.command(write)).unwrap());
         }
         let answer = self.append(&mut state, self.command(write.clone()));
-        if is_restore && self.bug == Bug::DoesTwice {
+        if is_restore && self.bug == Bug::AppliesTwice {
             self.append(
                 &mut state,
                 self.command(WriteNamespace { request: RequestId(self.random.bytes()), ..write }),
@@ -238,23 +238,23 @@ impl FakeCluster {
     /// A node's state that meets the requested freshness.
     fn view(&self, node: usize, view: View) -> Result<(MemKv, Seq)> {
         let mut state = self.state.lock().unwrap();
-        let is_behind = node > 0 || self.breaks(Bug::LeadsBehind, 1);
+        let is_behind = node > 0 || self.triggers(Bug::StaleLeader, 1);
         let node = if node == 0 && is_behind { 1 } else { node };
         let lag = if self.has_faults() { LAG } else { Duration::ZERO };
         self.catch_up(&mut state, node, lag);
         let kv = state.replicas[node].kv.clone();
         let seq = namespace::head(&kv, NAMESPACE)?.seq;
         match view.freshness {
-            Freshness::Linearizable if node > 0 && self.bug != Bug::LeadsBehind => {
-                Err(Error::stale_epoch("it does not lead"))
+            Freshness::Linearizable if node > 0 && self.bug != Bug::StaleLeader => {
+                Err(Error::stale_epoch("not the leader"))
             }
-            Freshness::AtLeast(wanted) if seq < wanted && node > 0 && self.bug != Bug::AnswersBehind => {
+            Freshness::AtLeast(wanted) if seq < wanted && node > 0 && self.bug != Bug::StaleFollower => {
                 Err(Error::stale_epoch("it is behind"))
             }
             Freshness::AtLeast(wanted) if seq < wanted && node == 0 => {
                 Err(Error::invalid(format!("position {wanted} is ahead of {seq}")))
             }
-            _ if self.breaks(Bug::ShowsAhead, 20) => Ok((kv, Seq(seq.0.saturating_sub(1)))),
+            _ if self.triggers(Bug::UnderreportsPosition, 20) => Ok((kv, Seq(seq.0.saturating_sub(1)))),
             _ => Ok((kv, seq)),
         }
     }
@@ -269,7 +269,7 @@ impl FakeCluster {
             .last_opened
             .replace(manifest.clone())
             .filter(|other| is_inline(other) && is_inline(&manifest));
-        let manifest = other.filter(|_| self.breaks(Bug::SwapsContents, 5)).unwrap_or(manifest);
+        let manifest = other.filter(|_| self.triggers(Bug::SwapsContents, 5)).unwrap_or(manifest);
         let tickets = listed(&manifest).iter().map(ticket).collect();
         Ok(Opened { seq, version, manifest, tickets })
     }
@@ -280,7 +280,7 @@ impl FakeCluster {
         loop {
             let (kv, _) = self.view(node, view)?;
             let mut page = namespace::pull_journal(&kv, NAMESPACE, question.after, question.limit)?;
-            if page.records.len() > 2 && self.breaks(Bug::SkipsRecords, 3) {
+            if page.records.len() > 2 && self.triggers(Bug::SkipsRecords, 3) {
                 page.records.remove(1);
             }
             if !page.records.is_empty() || env::time::now() >= deadline {
@@ -291,7 +291,7 @@ impl FakeCluster {
     }
 
     fn put_chunk(&self, put: &PutChunk, body: Bytes) -> ChunkStored {
-        let body = (!self.breaks(Bug::LosesChunks, 10)).then_some(body);
+        let body = (!self.triggers(Bug::LosesChunks, 10)).then_some(body);
         self.state.lock().unwrap().chunks.insert(put.id, body);
         ChunkStored { receipt: receipt(&put.id) }
     }
@@ -316,7 +316,7 @@ impl FakeCluster {
             Method::FetchMap => proto::encode(&proto::cluster::MapFetched { map: Some(map()) }),
             Method::FindNamespace => proto::encode(&proto::catalog::NamespaceFound { namespace: NAMESPACE }),
             Method::WriteNamespace if node > 0 => {
-                return Err(Error::stale_epoch("it does not lead"));
+                return Err(Error::stale_epoch("not the leader"));
             }
             Method::WriteNamespace => proto::encode(&self.write(proto::decode(&header)?).await?),
             Method::Stat => {
@@ -360,7 +360,7 @@ impl FakeCluster {
                 answer_body = body;
                 proto::encode(&read)
             }
-            other => panic!("{other:?} is asked for by no client"),
+            other => panic!("{other:?} is never sent by a client"),
         };
         Ok(Reply { header, body: answer_body })
     }
@@ -375,7 +375,7 @@ impl Dial for FakeCluster {
         if self.bug == Bug::LosesVoter && node == 2 {
             return Err(Error::unavailable("refused"));
         }
-        if self.breaks(Bug::Hangs, 300) {
+        if self.triggers(Bug::Hangs, 300) {
             env::time::sleep(Duration::from_secs(600)).await;
         }
         let answer = self.answer(node, request).await;
@@ -390,7 +390,9 @@ impl Dial for FakeCluster {
 
 /// The same command, a millisecond later.
 fn later(command: &Bytes) -> Bytes {
-    let Ok(Logged::Command { body, .. }) = Logged::read(command) else { panic!("it is one of ours") };
+    let Ok(Logged::Command { body, .. }) = Logged::read(command) else {
+        panic!("the log holds only commands")
+    };
     let mut stamped: Stamped<NamespaceCommand> = proto::decode(body).unwrap();
     stamped.time.0 += 1;
     stamped.encode()

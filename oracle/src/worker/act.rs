@@ -7,7 +7,7 @@ use proto::namespace::{DirRef, Kind, ListDir, ListVersions, OpenVersion, OrderBy
 use types::{NodeId, Path, Result, Seq, VersionId};
 
 use super::Worker;
-use crate::history::{ClientRequest, Outcome, Shown, Step, Via};
+use crate::history::{ClientRequest, Outcome, ReplyBody, Step, Via};
 use crate::mix::Act;
 use crate::session::Session;
 use crate::work_area::WorkArea;
@@ -20,7 +20,7 @@ const RANGE_SIZE_MAX: u64 = 200_000;
 impl Worker {
     /// Runs one random operation and any reads that it needs first.
     pub(super) async fn act(&mut self) {
-        if self.work_area.is_homeless() {
+        if self.work_area.needs_home() {
             self.change(vec![Step::Mkdir(WorkArea::shared())]).await;
             let home = self.work_area.new_home();
             return self.change(vec![Step::Mkdir(home)]).await;
@@ -32,7 +32,7 @@ impl Worker {
             Act::Overwrite => self.overwrite().await,
             Act::Race => self.race_for_file().await,
             Act::Mkdir => {
-                let path = self.work_area.free(Kind::Dir, &self.random);
+                let path = self.work_area.free_path(Kind::Dir, &self.random);
                 self.change(vec![Step::Mkdir(path)]).await;
             }
             Act::Rename => self.rename(Kind::File).await,
@@ -68,13 +68,13 @@ impl Worker {
                 let path = self.work_area.file(&self.random);
                 self.versions(&path).await;
             }
-            Act::Show => self.show().await,
+            Act::ReadAtNode => self.read_at_node().await,
             Act::AskLeader => self.ask_leader().await,
         }
     }
 
     async fn put_new(&mut self) {
-        let path = self.work_area.free(Kind::File, &self.random);
+        let path = self.work_area.free_path(Kind::File, &self.random);
         let recipe = self.new_recipe();
         self.put_at(path, recipe).await;
     }
@@ -86,7 +86,7 @@ impl Worker {
             stored.get(at).map(|content| content.recipe)
         };
         let Some(recipe) = stored else { return self.put_new().await };
-        let path = self.work_area.free(Kind::File, &self.random);
+        let path = self.work_area.free_path(Kind::File, &self.random);
         // The client skips the commit if the content is unchanged.
         if !path.is_within(&WorkArea::shared()) {
             self.put(path, None, recipe).await;
@@ -185,7 +185,7 @@ impl Worker {
         let work = async {
             let after = after.map(|name| PageToken { value: 0, name });
             let listing = session.namespace.list_dir(&path, after).await;
-            Outcome::of(listing.map(|l| (Shown::Entries(l.entries, l.next.is_some()), Some(l.seq))))
+            Outcome::of(listing.map(|l| (ReplyBody::Entries(l.entries, l.next.is_some()), Some(l.seq))))
         };
         self.perform(Via::Session, request, 1, work).await;
     }
@@ -194,17 +194,17 @@ impl Worker {
         let session = self.session.clone();
         let work = async {
             let found = session.namespace.list_versions(path, None).await;
-            Outcome::of(found.map(|found| (Shown::Versions(found.versions, found.more), Some(found.seq))))
+            Outcome::of(found.map(|found| (ReplyBody::Versions(found.versions, found.more), Some(found.seq))))
         };
         let request = ClientRequest::Versions(path.clone(), None);
         match &self.perform(Via::Session, request, 1, work).await.outcome {
-            Outcome::Done(Shown::Versions(versions, _), _) => versions.iter().map(|v| v.id).collect(),
+            Outcome::Done(ReplyBody::Versions(versions, _), _) => versions.iter().map(|v| v.id).collect(),
             _ => Vec::new(),
         }
     }
 
     /// Sends a node a position that some client has seen. The response must be at least as new.
-    async fn show(&mut self) {
+    async fn read_at_node(&mut self) {
         let voters = self.session.voters();
         let shown = Seq(self.shared.newest.load(Ordering::Relaxed));
         if let Some(node) = self.one_of(&voters) {
@@ -218,7 +218,9 @@ impl Worker {
         }
         let session = self.session.clone();
         let work = async {
-            Outcome::of(session.namespace.fetch_namespace().await.map(|stats| (Shown::Head, Some(stats.seq))))
+            Outcome::of(
+                session.namespace.fetch_namespace().await.map(|stats| (ReplyBody::Head, Some(stats.seq))),
+            )
         };
         self.perform(Via::Leader, ClientRequest::Head, 1, work).await;
     }
@@ -258,7 +260,7 @@ async fn ask(
     via: Via,
     request: ClientRequest,
     limit: u32,
-) -> Result<(Shown, Option<Seq>)> {
+) -> Result<(ReplyBody, Option<Seq>)> {
     let (node, view) = match via {
         Via::Node { node, shown } => (Some(node), session.at_least(shown)),
         Via::Leader | Via::Session => (None, session.newest()),
@@ -266,23 +268,23 @@ async fn ask(
     Ok(match request {
         ClientRequest::Stat(path) => {
             let found = send(session, node, &Stat { view, path }).await?;
-            (Shown::Entry(found.entry), Some(found.seq))
+            (ReplyBody::Entry(found.entry), Some(found.seq))
         }
         ClientRequest::List(path, after) => {
             let after = after.map(|name| PageToken { value: 0, name });
             let (dir, order) = (DirRef::Path(path), OrderBy::Name);
             let question = ListDir { view, dir, order, descending: false, after, limit };
             let page = send(session, node, &question).await?;
-            (Shown::Entries(page.entries, page.next.is_some()), Some(page.seq))
+            (ReplyBody::Entries(page.entries, page.next.is_some()), Some(page.seq))
         }
         ClientRequest::Versions(path, before) => {
             let page = send(session, node, &ListVersions { view, path, before, limit }).await?;
-            (Shown::Versions(page.versions, page.more), Some(page.seq))
+            (ReplyBody::Versions(page.versions, page.more), Some(page.seq))
         }
         ClientRequest::Read(path, version, range) => {
             let opened = send(session, node, &OpenVersion { view, path, version }).await?;
             let (version, seq) = (opened.version.clone(), opened.seq);
-            (Shown::File(version, session.read(opened, range).await), Some(seq))
+            (ReplyBody::File(version, session.read(opened, range).await), Some(seq))
         }
         ClientRequest::Write(_) | ClientRequest::Head | ClientRequest::Pull(_) => {
             unreachable!("these requests are sent elsewhere")

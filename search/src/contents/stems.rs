@@ -28,7 +28,7 @@ const LANGUAGES: [(Lang, Language); 18] = [
     (Lang::Tur, Language::Turkish),
 ];
 
-/// A language with a stemmer, by its place in the table. Indexes store it: append only.
+/// A language with a stemmer, by its index in the table. Indexes store it: append only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct StemLanguage(pub u8);
 

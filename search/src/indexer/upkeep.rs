@@ -22,19 +22,19 @@ impl Indexer {
         self.context
             .storage
             .vault
-            .set_keys(keys.inspect_err(|e| debug!("cannot fetch the keys of the index: {e}"))?);
+            .set_keys(keys.inspect_err(|e| debug!("cannot fetch the index's encryption keys: {e}"))?);
         self.close(|id| self.context.storage.vault.is_destroyed(id.tenant));
         Ok(())
     }
 
-    pub(super) async fn keep_keys(&self) {
+    pub(super) async fn refresh_keys_periodically(&self) {
         loop {
             env::time::sleep(KEY_REFRESH_PERIOD).await;
             let _ = self.refresh_keys().await; // The old keys serve until the next attempt.
         }
     }
 
-    pub(super) async fn keep_checkpoints(&self) {
+    pub(super) async fn checkpoint_periodically(&self) {
         let mut saved = BTreeMap::new();
         loop {
             env::time::sleep(CHECKPOINT_PERIOD).await;

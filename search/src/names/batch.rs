@@ -16,7 +16,7 @@ pub struct NameBatch {
     tenant: TenantId,
     /// Each entry that was accessed: as committed, and as it is now.
     entries: BTreeMap<EntryKey, (Option<NameRecord>, Option<NameRecord>)>,
-    /// The directories in which entries were put, with those entries. They may have left again.
+    /// Each directory and entry that this batch has put there. The entry may have moved since.
     children: BTreeSet<(EntryKey, InodeId)>,
     /// Namespaces whose committed entries are all gone.
     cleared: BTreeSet<NamespaceId>,
@@ -30,7 +30,7 @@ pub struct NameChanges {
     pub positions: BTreeMap<NamespaceId, Option<Position>>,
     /// Files with content that they did not have before.
     pub added: Vec<SourceFile>,
-    /// Content that lost a file, and may have no other.
+    /// Content that a file stopped referring to, and that may now be unreferenced.
     pub released: BTreeSet<u64>,
     /// A namespace with entries was cleared; its content is not in `released`.
     pub has_cleared: bool,

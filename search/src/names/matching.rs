@@ -50,7 +50,7 @@ fn word_query(word: &str, tier: Tier) -> Box<dyn Query> {
         Tier::Whole | Tier::Words => sequence(NAMES.words, [word]),
         Tier::Prefix if length <= 3 => head(),
         Tier::Prefix => Box::new(BooleanQuery::intersection(vec![head(), inside()])),
-        // A number with another digit is another number.
+        // Numbers are never matched fuzzily: one changed digit makes a different number.
         Tier::Similar if length >= 4 && !word.starts_with(char::is_numeric) => {
             let errors = if length >= 8 { 2 } else { 1 };
             let similar = FuzzyTermQuery::new(Term::from_field_text(NAMES.words, word), errors, true);

@@ -6,7 +6,7 @@ use env::Random;
 use types::NodeId;
 use types::limits::{CLOCK_SKEW_MAX, PARTITION_COUNT_MAX};
 
-use super::fault::{Fault, FaultKind, Led, MetadataDamage};
+use super::fault::{Fault, FaultKind, MetadataDamage, TargetPartition};
 use crate::world::Shape;
 
 /// The first meta nodes, which vote unless one is down for long.
@@ -45,7 +45,7 @@ impl Budget {
         Some(match kind {
             FaultKind::Crash => match pick(6) {
                 0 => Fault::CrashAll,
-                1 => Fault::CrashLeader(led(random)),
+                1 => Fault::CrashLeader(target_partition(random)),
                 2 => Fault::Crash(two_with_one_voter(shape, random)),
                 // A temporary loss of quorum: no responses, but no wrong ones either.
                 3 => Fault::Crash(vec![NodeId(1 + pick(2)), NodeId(3)]),
@@ -54,7 +54,7 @@ impl Budget {
             FaultKind::Pause => match pick(3) {
                 0 => Fault::Pause(node()),
                 1 => Fault::Suspend(node()),
-                _ => Fault::SuspendLeader(led(random)),
+                _ => Fault::SuspendLeader(target_partition(random)),
             },
             FaultKind::Partition => match pick(4) {
                 0 => Fault::Isolate(node()),
@@ -62,7 +62,7 @@ impl Budget {
                     let from = node();
                     Fault::CutOneWay(from, NodeId(1 + from.0 % shape.nodes))
                 }
-                3 => Fault::SplitLeader(led(random)),
+                3 => Fault::SplitLeader(target_partition(random)),
                 _ => Fault::Split(two_with_one_voter(shape, random)),
             },
             FaultKind::Links => match pick(3) {
@@ -124,7 +124,7 @@ impl Budget {
         }
         if random.below(2) == 0 {
             // Only damage that the node can detect itself, since better-informed peers may be down.
-            let detectable = [MetadataDamage::Lost, MetadataDamage::LogLost, MetadataDamage::SetBack];
+            let detectable = [MetadataDamage::Lost, MetadataDamage::LogLost, MetadataDamage::RolledBack];
             let damaged_voter = 1 + random.below(VOTER_COUNT);
             let behind = 1 + (damaged_voter + random.below(VOTER_COUNT - 1)) % VOTER_COUNT;
             let damage = detectable[random.below(detectable.len() as u64) as usize];
@@ -140,13 +140,13 @@ impl Budget {
             // Its pending repairs are lost too.
             5 if self.can_lose(shape, 1) => {
                 self.damaged.push(node);
-                MetadataDamage::NodeSetBack
+                MetadataDamage::NodeRolledBack
             }
-            _ => MetadataDamage::SetBack,
+            _ => MetadataDamage::RolledBack,
         };
         let mut nodes = vec![node];
         // Both keep their logs, and the third voter has the state.
-        if damage.is_of_states() && random.below(2) == 0 {
+        if damage.affects_only_states() && random.below(2) == 0 {
             nodes.push(NodeId(1 + node.0 % shape.meta));
         }
         Some(Fault::Metadata(nodes, damage))
@@ -174,11 +174,11 @@ impl Budget {
 }
 
 /// Usually picks the partition that clients use.
-fn led(random: &Random) -> Led {
+fn target_partition(random: &Random) -> TargetPartition {
     if random.below(3) > 0 {
-        Led::Home
+        TargetPartition::Home
     } else {
-        Led::Place(random.below(PARTITION_COUNT_MAX.into()) as usize)
+        TargetPartition::Index(random.below(PARTITION_COUNT_MAX.into()) as usize)
     }
 }
 

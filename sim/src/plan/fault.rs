@@ -11,14 +11,14 @@ pub enum Fault {
     /// Power loss of all nodes at once.
     CrashAll,
     /// Power loss of the node that leads this partition when the fault begins.
-    CrashLeader(Led),
+    CrashLeader(TargetPartition),
     /// Pauses a node while time continues.
     Pause(NodeId),
     /// Suspends the node's machine, which also stops its monotonic clock.
     Suspend(NodeId),
     /// Suspends the machine of this partition's leader. On resuming, it can reach its clients first and the
     /// other nodes a moment later.
-    SuspendLeader(Led),
+    SuspendLeader(TargetPartition),
     /// Cuts all traffic between the node and the others.
     Isolate(NodeId),
     /// Drops all traffic from the first node to the second.
@@ -26,7 +26,7 @@ pub enum Fault {
     /// These nodes cannot reach the others; clients reach all.
     Split(Vec<NodeId>),
     /// The node that leads this partition cannot reach the others; clients reach all.
-    SplitLeader(Led),
+    SplitLeader(TargetPartition),
     /// Drops messages with this probability, in millionths.
     Loss(u32),
     /// Reorders messages by delaying them with this probability, in millionths.
@@ -101,11 +101,11 @@ pub enum RegionFault {
 
 /// The partition whose leader is targeted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Led {
+pub enum TargetPartition {
     /// The partition of the clients' namespace.
     Home,
     /// Any partition, by its position in the map.
-    Place(usize),
+    Index(usize),
 }
 
 /// Damage to a node's metadata.
@@ -118,9 +118,9 @@ pub enum MetadataDamage {
     /// The states are gone.
     StatesLost,
     /// The log and state are rolled back to the start of the fault.
-    SetBack,
+    RolledBack,
     /// The whole data directory is rolled back.
-    NodeSetBack,
+    NodeRolledBack,
     /// This many state rows are corrupted.
     StatesRot(u64),
     /// This many log bits flip.
@@ -129,13 +129,13 @@ pub enum MetadataDamage {
 
 impl MetadataDamage {
     /// Whether the log and its votes stay intact.
-    pub fn is_of_states(self) -> bool {
+    pub fn affects_only_states(self) -> bool {
         matches!(self, MetadataDamage::StatesLost | MetadataDamage::StatesRot(_))
     }
 
     /// Whether the node keeps running and is damaged only when the fault ends.
     pub fn is_late(self) -> bool {
-        matches!(self, MetadataDamage::SetBack | MetadataDamage::NodeSetBack)
+        matches!(self, MetadataDamage::RolledBack | MetadataDamage::NodeRolledBack)
     }
 }
 
@@ -177,7 +177,7 @@ impl FaultKind {
     ];
 
     /// Whether the fault removes nodes permanently.
-    pub fn is_for_good(self) -> bool {
+    pub fn is_permanent(self) -> bool {
         matches!(self, FaultKind::Voter | FaultKind::Loss)
     }
 

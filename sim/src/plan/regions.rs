@@ -4,7 +4,7 @@ use env::Random;
 use types::limits::CLOCK_SKEW_MAX;
 use types::{NodeId, RegionId};
 
-use super::fault::{Fault, FaultKind, Led, RegionFault};
+use super::fault::{Fault, FaultKind, RegionFault, TargetPartition};
 use crate::world::Shape;
 
 /// The kinds that apply to regions.
@@ -27,11 +27,11 @@ pub fn draw(kind: FaultKind, region_count: u8, random: &Random) -> Fault {
     let skew_ms = CLOCK_SKEW_MAX.as_millis() as u64;
     match (kind, random.below(6)) {
         (FaultKind::Crash, 0) => Fault::Regions(vec![region, other], RegionFault::Crash),
-        (FaultKind::Crash, 1) => Fault::CrashLeader(Led::Home),
+        (FaultKind::Crash, 1) => Fault::CrashLeader(TargetPartition::Home),
         (FaultKind::Crash, _) => one(RegionFault::Crash),
         (FaultKind::Pause, 0..3) => Fault::Pause(node),
-        (FaultKind::Pause, _) => Fault::SuspendLeader(Led::Home),
-        (FaultKind::Partition, 0) => Fault::SplitLeader(Led::Home),
+        (FaultKind::Pause, _) => Fault::SuspendLeader(TargetPartition::Home),
+        (FaultKind::Partition, 0) => Fault::SplitLeader(TargetPartition::Home),
         (FaultKind::Partition, 1) => one(RegionFault::CutFrom(other)),
         (FaultKind::Partition, 2) => one(RegionFault::CutOutbound),
         (FaultKind::Partition, 3) => one(RegionFault::CutInbound),

@@ -18,7 +18,7 @@ fn plans_stay_within_the_budget() {
     for seed in 0..300 {
         let plan = Plan::draw(seed, &PlanOptions::default());
         let is_voter = |node: &NodeId| node.0 <= plan.shape.meta;
-        let mut harms = 0;
+        let mut metadata_faults = 0;
         let (mut damaged, mut skews) = (BTreeSet::new(), BTreeMap::from([(NodeId(1), 0)]));
         for scheduled in &plan.schedule {
             match &scheduled.fault {
@@ -41,28 +41,31 @@ fn plans_stay_within_the_budget() {
                 }
                 Fault::Metadata(nodes, damage) => {
                     assert!(nodes.iter().all(is_voter), "{scheduled}");
-                    assert!(nodes.len() == 1 || (nodes.len() == 2 && damage.is_of_states()), "{scheduled}");
+                    assert!(
+                        nodes.len() == 1 || (nodes.len() == 2 && damage.affects_only_states()),
+                        "{scheduled}"
+                    );
                     assert!(nodes.len() == 1 || nodes[0] != nodes[1], "{scheduled}");
-                    harms += 1;
-                    damaged.extend(nodes.iter().filter(|_| *damage == MetadataDamage::NodeSetBack));
+                    metadata_faults += 1;
+                    damaged.extend(nodes.iter().filter(|_| *damage == MetadataDamage::NodeRolledBack));
                 }
                 Fault::MetadataBehind(node, behind, damage) => {
                     assert!(node != behind && [node, behind].iter().all(|node| node.0 <= 3), "{scheduled}");
                     assert!(
                         matches!(
                             damage,
-                            MetadataDamage::Lost | MetadataDamage::LogLost | MetadataDamage::SetBack
+                            MetadataDamage::Lost | MetadataDamage::LogLost | MetadataDamage::RolledBack
                         ),
                         "{scheduled}"
                     );
-                    harms += 1;
+                    metadata_faults += 1;
                 }
                 _ => {}
             }
         }
         damaged.extend(plan.gone());
         let voters_gone = plan.gone().into_iter().filter(is_voter).count();
-        assert!(harms + voters_gone <= 1, "seed {seed}: what two voters had");
+        assert!(metadata_faults + voters_gone <= 1, "seed {seed}: more than one voter loses data");
         assert!(damaged.len() <= 2, "seed {seed}");
         let (least, most) = (skews.values().min().unwrap(), skews.values().max().unwrap());
         assert!(most - least <= CLOCK_SKEW_MAX.as_millis() as i64, "seed {seed}: {skews:?}");
@@ -75,7 +78,7 @@ fn plans_stay_within_the_budget() {
 #[test]
 fn permanent_losses_come_last_and_leave_enough_nodes() {
     for (kind, count) in [(FaultKind::Voter, 1), (FaultKind::Loss, 2)] {
-        let kinds = FaultKind::ALL.into_iter().filter(|other| !other.is_for_good()).chain([kind]).collect();
+        let kinds = FaultKind::ALL.into_iter().filter(|other| !other.is_permanent()).chain([kind]).collect();
         let options = PlanOptions { kinds, ..PlanOptions::default() };
         let plans = (0..100).map(|seed| Plan::draw(seed, &options));
         let plans = Vec::from_iter(plans.filter(|plan| !plan.gone().is_empty()));

@@ -15,7 +15,7 @@ fn remote(cluster: &Arc<Cluster>) -> Arc<dyn Remote> {
 
 async fn violations(seed: u64, writers: Writers) -> Vec<String> {
     let mut world = World::new(seed, SHAPE, &Trace::new(false));
-    world.found().await.unwrap();
+    world.bootstrap().await.unwrap();
     wait_until_healthy(&world).await;
     let mut connections: Vec<Connect> = Vec::new();
     for number in 1..=3 {

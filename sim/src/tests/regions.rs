@@ -14,7 +14,7 @@ use crate::plan::RegionFault;
 pub(super) fn in_three_regions(scenario: impl AsyncFnOnce(World, [Session; 3])) {
     env::task::run_simulated(1, async move {
         let mut world = World::regional(1, 3, &Trace::new(false));
-        world.found().await.unwrap();
+        world.bootstrap().await.unwrap();
         let settling = timed(world.settle()).await;
         assert!(settling < LEADER_STAY * 3, "{settling:?}");
         let open = async |region| session(&world.client(region).await.unwrap()).await;

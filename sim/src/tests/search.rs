@@ -16,15 +16,15 @@ use super::*;
 const SMALL: Shape = Shape { nodes: 3, meta: 3, profile: Profile { k: 2, m: 1 }, pg_count: 8 };
 
 /// Runs a scenario on three nodes that all index, with an administrator and the user Ann.
-fn with_search<F: Future<Output = ()>>(seed: u64, story: impl FnOnce(World, Arc<Cluster>, Person) -> F) {
+fn with_search<F: Future<Output = ()>>(seed: u64, scenario: impl FnOnce(World, Arc<Cluster>, Person) -> F) {
     env::task::run_simulated(seed, async move {
         let mut world = World::new(seed, SMALL, &Trace::new(false));
         world.configure(|config| (config.search.enabled, config.search.jobs) = (true, 2));
         world.configure(|config| config.search.checkpoint_size_min = 0);
-        world.found().await.unwrap();
+        world.bootstrap().await.unwrap();
         time::sleep(Duration::from_secs(20)).await;
         let (admin, ann) = (world.client(1).await.unwrap(), Person::new(&world, 2, "ann").await);
-        story(world, admin, ann).await;
+        scenario(world, admin, ann).await;
     });
 }
 
@@ -191,7 +191,7 @@ fn filters_apply_before_the_limit() {
         ann.cluster.share(ann.signed.home, &p("/old/team")).await.unwrap();
         let team = ann.cluster.resolve(ann.signed.home, &p("/old/team")).await.unwrap().0;
         Person::new(&world, 3, "bob").await;
-        super::sharing::give(&ann.cluster, team, "bob", Some(proto::shares::AccessRole::Viewer)).await;
+        super::sharing::set_role(&ann.cluster, team, "bob", Some(proto::shares::AccessRole::Viewer)).await;
         settle(&admin).await;
 
         let (none, csv, team) = (SearchFilter::default, "/old/deep/plan.csv", "/old/team/plan b.txt");
@@ -230,7 +230,7 @@ fn what_is_looked_at_comes_first_and_a_poisoned_file_is_tried_three_times() {
         time::sleep(Duration::from_secs(1)).await;
         let last = ann.home().stat(&p("/199.jpg")).await.unwrap().unwrap();
         assert_eq!(ann.cluster.fetch_thumbnail(home, last.inode, 256).await.unwrap().1, "photo 199");
-        assert!(run_count(&world) < 100, "it has overtaken the others");
+        assert!(run_count(&world) < 100, "the requested thumbnail is rendered ahead of the queue");
         assert!(ask(&ann, "/", SearchQuery::new("x", 1)).await.progress.percent().is_some());
         settle(&admin).await;
         assert_eq!(run_count(&world), 200);
@@ -250,7 +250,7 @@ fn what_is_looked_at_comes_first_and_a_poisoned_file_is_tried_three_times() {
         settle(&admin).await;
         assert_eq!(run_count(&world), 206);
 
-        // The cache goes with the files.
+        // Removing the files clears their cache entries.
         let removals = (0..200).map(|number| remove(&format!("/{number}.jpg")));
         ann.home().apply_all(Mode::Atomic, removals.collect()).await.unwrap();
         time::sleep(Duration::from_secs(70) + types::limits::SIM_GC_PERIOD).await;

@@ -33,10 +33,10 @@ impl Person {
         let login = new.login.clone();
         world.client(number).await.unwrap().create_account(new).await.unwrap();
         let (password, device) = (PASSWORD.to_owned(), "tablet".to_owned());
-        Self::enter(world, number, Proof::Password { login, password, code: None, device }).await.unwrap()
+        Self::sign_in(world, number, Proof::Password { login, password, code: None, device }).await.unwrap()
     }
 
-    pub async fn enter(world: &World, number: u64, proof: Proof) -> types::Result<Self> {
+    pub async fn sign_in(world: &World, number: u64, proof: Proof) -> types::Result<Self> {
         let nodes = world.ids().into_iter().map(|id| world.address(id)).collect::<Vec<_>>();
         let admin = world.client(number).await?;
         let addresses: Vec<_> = admin.map().nodes.values().map(|node| node.native).collect();
@@ -51,9 +51,9 @@ impl Person {
     }
 
     /// The same user with a fresh session token.
-    pub async fn again(&self, world: &World, number: u64) -> Self {
+    pub async fn sign_in_again(&self, world: &World, number: u64) -> Self {
         let token = self.signed.token.expect("a password sign-in returns a token");
-        Self::enter(world, number, Proof::Token(token)).await.unwrap()
+        Self::sign_in(world, number, Proof::Token(token)).await.unwrap()
     }
 
     pub fn home(&self) -> Arc<Namespace> {
@@ -85,7 +85,7 @@ pub fn note(path: &str) -> Op {
     Op::CommitVersion { path: p(path), expect: Expect::Absent, content, attributes: Default::default() }
 }
 
-pub async fn give(owner: &Cluster, namespace: NamespaceId, who: &str, role: Option<AccessRole>) {
+pub async fn set_role(owner: &Cluster, namespace: NamespaceId, who: &str, role: Option<AccessRole>) {
     let changes = vec![(Principal::parse(who).unwrap(), role)];
     let change = ChangeAccess { namespace, changes, valid_ms: None, partly: false };
     let changed = owner.change_access(change).await.unwrap();
@@ -94,7 +94,7 @@ pub async fn give(owner: &Cluster, namespace: NamespaceId, who: &str, role: Opti
 
 #[test]
 fn users_share_and_unshare_a_folder() {
-    in_a_whole_cluster(|world, _, _| async move {
+    in_a_healthy_cluster(|world, _, _| async move {
         let (ann, bob) = (Person::new(&world, 2, "ann").await, Person::new(&world, 3, "bob").await);
         let home = ann.home();
         let dirs = Op::Mkdir { path: p("/a/photos/new"), parents: true, attributes: Default::default() };
@@ -112,7 +112,7 @@ fn users_share_and_unshare_a_folder() {
         assert_eq!(ann.cluster.resolve(ann.signed.home, &p("/a/photos/f")).await, Ok((shared, p("/f"))));
 
         // Bob mounts it elsewhere and reads until his access is revoked.
-        give(&ann.cluster, shared, "bob", Some(AccessRole::Viewer)).await;
+        set_role(&ann.cluster, shared, "bob", Some(AccessRole::Viewer)).await;
         let content = NewContent::Symlink { target: mount_target(shared) };
         let (expect, attributes) = (Expect::Absent, Default::default());
         change(&bob.home(), Op::CommitVersion { path: p("/ann"), expect, content, attributes }).await;
@@ -133,7 +133,7 @@ fn users_share_and_unshare_a_folder() {
         change(&home, Op::Undelete { path }).await;
         assert_eq!(ann.finds("/a/photos/f").await, Ok(true));
 
-        give(&ann.cluster, shared, "bob", None).await;
+        set_role(&ann.cluster, shared, "bob", None).await;
         for (node, namespace) in world.ids().into_iter().flat_map(|node| [(node, shared), (node, inner)]) {
             let question = FetchNamespace { view: view(namespace) };
             let result = bob
@@ -149,7 +149,7 @@ fn users_share_and_unshare_a_folder() {
 /// A folder's new owner gets all its contents and sole control of access.
 #[test]
 fn a_former_owner_keeps_no_access_to_a_folder() {
-    in_a_whole_cluster(|world, _, _| async move {
+    in_a_healthy_cluster(|world, _, _| async move {
         let ann = Person::new(&world, 2, "ann").await;
         let (bob, eve) = (Person::new(&world, 3, "bob").await, Person::new(&world, 4, "eve").await);
         let home = ann.home();
@@ -158,15 +158,15 @@ fn a_former_owner_keeps_no_access_to_a_folder() {
         change(&home, note("/a/in/f")).await;
         let inner = ann.cluster.share(ann.signed.home, &p("/a/in")).await.unwrap();
         let outer = ann.cluster.share(ann.signed.home, &p("/a")).await.unwrap();
-        give(&ann.cluster, ann.signed.home, "eve", Some(AccessRole::Editor)).await;
+        set_role(&ann.cluster, ann.signed.home, "eve", Some(AccessRole::Editor)).await;
         let sees = async |who: &Person, id| {
             let found = who.namespace(id).stat(&p("/f")).await;
             found.map(|found| found.is_some()).map_err(|e| e.kind())
         };
-        assert_eq!(sees(&eve, outer).await, Ok(true), "it stands in a home that she may use");
+        assert_eq!(sees(&eve, outer).await, Ok(true), "the folder is inside a home that she can access");
 
         ann.cluster.set_owner(outer, "user/bob".to_owned()).await.unwrap();
-        let (ann, eve) = (ann.again(&world, 2).await, eve.again(&world, 4).await);
+        let (ann, eve) = (ann.sign_in_again(&world, 2).await, eve.sign_in_again(&world, 4).await);
         assert_eq!(sees(&ann, outer).await, Err(ErrorKind::Denied));
         assert_eq!(
             sees(&eve, outer).await,
@@ -185,7 +185,7 @@ fn view(namespace: NamespaceId) -> proto::namespace::View {
 /// A link grants access only to its target, until it is removed.
 #[test]
 fn a_link_opens_one_thing() {
-    in_a_whole_cluster(|world, _, _| async move {
+    in_a_healthy_cluster(|world, _, _| async move {
         let ann = Person::new(&world, 2, "ann").await;
         let home = ann.home();
         change(&home, note("/secret")).await;
@@ -201,17 +201,17 @@ fn a_link_opens_one_thing() {
             download_limit: None,
         };
         let token = ann.cluster.create_link(&ann.signed.login, new).await.unwrap();
-        let enter = |password: Option<&str>| {
-            Person::enter(
+        let sign_in = |password: Option<&str>| {
+            Person::sign_in(
                 &world,
                 4,
                 Proof::Link { token, password: password.map(str::to_owned), is_counted: false },
             )
         };
         let kind = |entered: types::Result<Person>| entered.err().map(|e| e.kind());
-        assert_eq!(kind(enter(None).await), Some(ErrorKind::Conflict));
-        assert_eq!(kind(enter(Some("open wheat")).await), Some(ErrorKind::Denied));
-        let guest = enter(Some("open sesame")).await.unwrap();
+        assert_eq!(kind(sign_in(None).await), Some(ErrorKind::Conflict));
+        assert_eq!(kind(sign_in(Some("open wheat")).await), Some(ErrorKind::Denied));
+        let guest = sign_in(Some("open sesame")).await.unwrap();
         assert_eq!(
             guest.signed.link.map(|link| (link.namespace, link.inode)),
             Some((ann.signed.home, inode))
@@ -241,6 +241,6 @@ fn a_link_opens_one_thing() {
         );
         ann.cluster.remove_device(&ann.signed.login, Some(token.id)).await.unwrap();
         assert!(there.open_file(&FileRef::Inode(inode), None).await.is_err());
-        assert_eq!(kind(enter(Some("open sesame")).await), Some(ErrorKind::Denied));
+        assert_eq!(kind(sign_in(Some("open sesame")).await), Some(ErrorKind::Denied));
     });
 }

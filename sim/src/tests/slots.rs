@@ -14,7 +14,7 @@ use proto::slot_moves::ControlSlots;
 use tokio::sync::watch;
 use types::{PartitionId, Seq, Slot, TenantId};
 
-use super::sharing::{Person, give, note};
+use super::sharing::{Person, note, set_role};
 use super::*;
 
 /// Enough meta nodes for partitions to have different voters.
@@ -43,7 +43,7 @@ async fn settle(admin: &Cluster, nodes: usize) {
 fn in_a_wide_cluster<F: Future<Output = ()>>(scenario: impl FnOnce(World, Arc<Cluster>) -> F) {
     env::task::run_simulated(1, async move {
         let mut world = World::new(1, WIDE, &Trace::new(false));
-        world.found().await.unwrap();
+        world.bootstrap().await.unwrap();
         let admin = world.client(1).await.unwrap();
         settle(&admin, 6).await;
         scenario(world, admin).await;
@@ -112,9 +112,9 @@ fn planned_slot_moves_fail_no_request() {
         let ann = Arc::new(Person::new(&world, 2, "ann").await);
         let (home, front_end) = (ann.home(), world.front_end(3, NodeId(1)).await.unwrap());
         fill(&home).await;
-        let idle = ann.again(&world, 4).await.home();
+        let idle = ann.sign_in_again(&world, 4).await.home();
         let writer = Repeated::write(10, home.clone()).await;
-        let watched = ann.again(&world, 5).await.home();
+        let watched = ann.sign_in_again(&world, 5).await.home();
         let reader = Repeated::start(20, move |_| {
             let watched = watched.clone();
             async move {
@@ -210,7 +210,7 @@ fn a_replica_that_missed_a_slot_move_authorizes_no_one() {
     in_a_wide_cluster(|world, admin| async move {
         let (ann, bob) = (Person::new(&world, 2, "ann").await, Person::new(&world, 3, "bob").await);
         let (namespace, slot) = (ann.signed.home, ann.signed.home.slot());
-        give(&ann.cluster, namespace, "user/bob", Some(AccessRole::Viewer)).await;
+        set_role(&ann.cluster, namespace, "user/bob", Some(AccessRole::Viewer)).await;
         pause(20_000).await;
         let status = admin.fetch_status().await.unwrap();
         let led_by = |id| leader(&status, id).unwrap();
@@ -248,7 +248,7 @@ fn a_replica_that_missed_a_slot_move_authorizes_no_one() {
         assert_eq!(read().await, Ok(()));
         world.network.cut(world.address(behind), world.address(led_by(source)));
         admin.move_slot(slot, target).await.unwrap();
-        give(&ann.cluster, namespace, "user/bob", None).await;
+        set_role(&ann.cluster, namespace, "user/bob", None).await;
         admin.move_slot(slot, source).await.unwrap();
         assert_eq!(read().await, Err(ErrorKind::StaleEpoch));
     });

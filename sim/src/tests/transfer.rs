@@ -20,7 +20,7 @@ use device::{Device, Saved, bytes_of, file_of, noise};
 
 /// Runs a scenario with a device that writes and one that reads.
 fn with_two_devices(scenario: impl AsyncFnOnce(Device, Device)) {
-    in_a_whole_cluster(async |world, _, _| {
+    in_a_healthy_cluster(async |world, _, _| {
         let device = |number| Device::new(&world, World::client_address(number));
         scenario(device(2).await, device(3).await).await;
     });
@@ -38,8 +38,9 @@ fn manifest_of(bytes: &[u8]) -> Manifest {
 
 /// Bytes whose manifest has several leaves.
 fn long_content() -> Vec<u8> {
-    let is_high = |bytes: &Vec<u8>| matches!(manifest_of(bytes).content, Content::Tree { height: 2, .. });
-    (0..).map(|seed| noise(seed, 30 * MIB)).find(is_high).unwrap()
+    let has_two_levels =
+        |bytes: &Vec<u8>| matches!(manifest_of(bytes).content, Content::Tree { height: 2, .. });
+    (0..).map(|seed| noise(seed, 30 * MIB)).find(has_two_levels).unwrap()
 }
 
 fn edited(bytes: &[u8], range: Range<usize>, with: &[u8]) -> Vec<u8> {
@@ -51,7 +52,7 @@ fn basis(bytes: &[u8], outline: &Outline) -> Option<Basis> {
 }
 
 /// Replaces `old` by `new` on one device and downloads it on the other. Returns the bytes that both exchanged.
-async fn pass_on((writer, reader): (&Device, &Device), (saved, old): (&Saved, &[u8]), new: &[u8]) -> usize {
+async fn sync_edit((writer, reader): (&Device, &Device), (saved, old): (&Saved, &[u8]), new: &[u8]) -> usize {
     drop((writer.traffic(), reader.traffic()));
     let next = writer.save("/f", file_of(new), Some(saved.previous())).await;
     assert_eq!(next.stored.manifest, manifest_of(new), "the chunks do not depend on the previous version");
@@ -80,7 +81,7 @@ fn an_edit_costs_kilobytes() {
                 (boundary..boundary + 1, b"x", 60),
             ] {
                 let size =
-                    pass_on((&writer, &reader), (&saved, &old), &edited(&old, range.clone(), with)).await;
+                    sync_edit((&writer, &reader), (&saved, &old), &edited(&old, range.clone(), with)).await;
                 assert!(size <= size_max * KIB, "{size} bytes for {range:?} of {end}");
             }
         }
@@ -92,7 +93,7 @@ fn a_rewritten_file_is_sent_whole_after_a_few_attempts() {
     with_two_devices(async |writer, reader| {
         let (old, new) = (noise(1, 8 * MIB), noise(2, 8 * MIB));
         let saved = writer.save("/f", file_of(&old), None).await;
-        let size = pass_on((&writer, &reader), (&saved, &old), &new).await;
+        let size = sync_edit((&writer, &reader), (&saved, &old), &new).await;
         assert!((2 * new.len()..2 * new.len() + 100 * KIB).contains(&size), "{size}");
     });
 }
@@ -163,10 +164,10 @@ fn a_basis_may_change_under_a_download() {
 #[test]
 fn older_servers_get_and_send_whole_chunks() {
     with_two_devices(async |writer, reader| {
-        [&writer, &reader].into_iter().for_each(Device::meet_old_servers);
+        [&writer, &reader].into_iter().for_each(Device::simulate_old_servers);
         let old = long_content();
         let saved = writer.save("/f", file_of(&old), None).await;
-        let size = pass_on((&writer, &reader), (&saved, &old), &edited(&old, MIB..MIB, b"x")).await;
+        let size = sync_edit((&writer, &reader), (&saved, &old), &edited(&old, MIB..MIB, b"x")).await;
         assert!((128 * KIB..3 * MIB).contains(&size), "{size}");
         reader.check_fetch(&saved, None, &old).await;
     });
@@ -266,7 +267,7 @@ fn patches_work_across_regions() {
         let (writer, reader, old) = (device(1).await, device(2).await, long_content());
         assert_ne!(writer.cluster.region(), reader.cluster.region());
         let saved = writer.save("/f", file_of(&old), None).await;
-        let size = pass_on((&writer, &reader), (&saved, &old), &edited(&old, MIB..MIB, b"x")).await;
+        let size = sync_edit((&writer, &reader), (&saved, &old), &edited(&old, MIB..MIB, b"x")).await;
         assert!(size < 32 * KIB, "{size}");
     });
 }

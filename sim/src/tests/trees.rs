@@ -62,7 +62,7 @@ fn trees_round_trip_unchanged() {
     for first in (0..cases).step_by(CASES_PER_WORLD as usize) {
         env::task::run_simulated(first, async move {
             let mut world = World::new(first, SHAPE, &Trace::new(false));
-            world.found().await.unwrap();
+            world.bootstrap().await.unwrap();
             wait_until_healthy(&world).await;
             let scratch = temp_dir();
             round_trip(&connect(&world, Arc::new(RealDisk)).await, scratch.path(), first).await;
@@ -88,17 +88,17 @@ async fn round_trip(cluster: &Arc<Cluster>, root: &LocalPath, case: u64) {
     let (source, back) = (place(""), place("-back"));
     let target = Path::parse(&format!("/{case}")).unwrap();
     let random = Random::seeded(case);
-    let mut grower = Grower { disk: &*cluster.env.disk, random: &random, mark: "" };
-    let disk = grower.disk;
+    let mut generator = TreeGenerator { disk: &*cluster.env.disk, random: &random, mark: "" };
+    let disk = generator.disk;
     let same = |back: &LocalPath, is_new: bool, when: &str| {
         let (want, found) = (describe(disk, &source, is_new), describe(disk, back, is_new));
         assert_eq!(found, want, "case {case}, {when}");
     };
-    grower.dir(&source, 0);
+    generator.dir(&source, 0);
     transfer(cluster, &source, &target, &back).await;
     same(&back, true, "as it was stored");
-    grower.mark = "+";
-    grower.change(&source, 0);
+    generator.mark = "+";
+    generator.change(&source, 0);
     transfer(cluster, &source, &target, &back).await;
     same(&back, false, "changed, over the existing tree");
     transfer(cluster, &source, &target, &place("-new")).await;
@@ -120,7 +120,7 @@ async fn transfer(cluster: &Arc<Cluster>, source: &LocalPath, target: &Path, bac
 }
 
 /// Generates and mutates trees.
-struct Grower<'a> {
+struct TreeGenerator<'a> {
     disk: &'a dyn Disk,
     random: &'a Random,
     /// Prefix for new names. Reusing an old name could turn a file into a directory, which transfers do not
@@ -128,7 +128,7 @@ struct Grower<'a> {
     mark: &'a str,
 }
 
-impl Grower<'_> {
+impl TreeGenerator<'_> {
     fn one_of<T: Copy>(&self, choices: &[T]) -> T {
         choices[self.random.below(choices.len() as u64) as usize]
     }
@@ -227,7 +227,7 @@ fn describe(disk: &dyn Disk, top: &LocalPath, has_modes: bool) -> BTreeMap<PathB
         let is_link = entry.kind == FileKind::Symlink;
         let mode = entry.mode.filter(|_| has_modes);
         let attributes = (!is_link).then_some((mode, entry.modified.0));
-        let below = path.strip_prefix(top).expect("it is below").to_owned();
+        let below = path.strip_prefix(top).expect("the path is inside the tree").to_owned();
         found.insert(below, format!("{:?} {attributes:?} {content}", entry.kind));
     }
     found

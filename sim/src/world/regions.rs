@@ -20,7 +20,7 @@ use crate::trace::Trace;
 pub const REGION_NAMES: [&str; 4] = ["us-east", "us-west", "europe", "asia"];
 /// Nodes per region, each in a zone of its own.
 const NODE_COUNT: u64 = 3;
-/// Clients that have a region.
+/// Number of client addresses that are assigned to regions.
 const CLIENT_COUNT: u64 = 36;
 
 impl Shape {

@@ -10,7 +10,7 @@ use crate::item::{ItemId, ROOT, Sent, Side, TreeNode};
 use crate::limits::{LARGE_TRANSFER_COUNT_MAX, SMALL_TRANSFER_COUNT_MAX, STEP_ITEM_COUNT_MAX};
 use crate::plan::{Plan, Planner, Step};
 use crate::rewrite::Rewrite;
-use crate::schedule::Shortage;
+use crate::schedule::WaitReason;
 use crate::trees::Trees;
 
 impl Engine {
@@ -20,7 +20,7 @@ impl Engine {
         }
         for _ in 0..STEP_ITEM_COUNT_MAX {
             match self.schedule.next(self.now, self.takes_backlog()) {
-                Some(id) => self.attend(id)?,
+                Some(id) => self.process_item(id)?,
                 None if self.find_work()? => {}
                 None => return Ok(()),
             }
@@ -52,16 +52,16 @@ impl Engine {
 
     /// Bulk work pauses while its pipeline is full, so that memory stays bounded.
     pub(super) fn takes_backlog(&self) -> bool {
-        self.schedule.held(Shortage::Commit).is_empty()
-            && self.schedule.held(Shortage::SmallTransfer).is_empty()
+        self.schedule.held(WaitReason::Commit).is_empty()
+            && self.schedule.held(WaitReason::SmallTransfer).is_empty()
     }
 
     /// Releases the items that can proceed now. Returns whether there is work.
     fn find_work(&mut self) -> Result<bool> {
         let [small, large] = self.transfer_counts();
-        self.schedule.release(Shortage::SmallTransfer, SMALL_TRANSFER_COUNT_MAX.saturating_sub(small));
+        self.schedule.release(WaitReason::SmallTransfer, SMALL_TRANSFER_COUNT_MAX.saturating_sub(small));
         if !self.holds_large {
-            self.schedule.release(Shortage::LargeTransfer, LARGE_TRANSFER_COUNT_MAX.saturating_sub(large));
+            self.schedule.release(WaitReason::LargeTransfer, LARGE_TRANSFER_COUNT_MAX.saturating_sub(large));
         }
         if !self.schedule.has_work(true) && self.commits.len() == 0 {
             self.schedule.sweep();
@@ -74,12 +74,12 @@ impl Engine {
         Planner { trees: &self.store, rules: self.folder.rules }.plan(id)
     }
 
-    fn attend(&mut self, id: ItemId) -> Result<()> {
+    fn process_item(&mut self, id: ItemId) -> Result<()> {
         if self.commits.is_busy(id) {
             return Ok(()); // It is woken when its commit is over.
         }
         if self.store.find(id)?.is_some() && !self.journal.is_settled_at(&self.store, id)? {
-            self.schedule.hold(id, Shortage::Journal);
+            self.schedule.hold(id, WaitReason::Journal);
             return Ok(());
         }
         match self.plan(id)? {
@@ -107,7 +107,7 @@ impl Engine {
     fn forget(&mut self, id: ItemId) -> Result<()> {
         self.schedule.succeed(id);
         self.prepared.remove(&id);
-        self.disturbances.remove(&id);
+        self.torn_reads.remove(&id);
         self.deletions.approved.remove(&id);
         self.set_sent(id, None)
     }
@@ -134,7 +134,7 @@ impl Engine {
             StepFailure::Failed(error) => self.schedule.fail(id, self.now, &error),
             StepFailure::Fatal(error) => return Err(error),
             StepFailure::Stale => {
-                self.look_again(target)?;
+                self.rescan(target)?;
                 let error =
                     Error::conflict("it keeps changing, or an entry that is not synced is in the way");
                 self.schedule.fail(id, self.now, &error);
@@ -144,11 +144,11 @@ impl Engine {
     }
 
     /// Scans where an item is and where it is going.
-    fn look_again(&mut self, id: ItemId) -> Result<()> {
+    fn rescan(&mut self, id: ItemId) -> Result<()> {
         let Some(item) = self.store.find(id)? else { return Ok(()) };
         for TreeNode { at, .. } in [&item.local, &item.remote].into_iter().flatten() {
             if at.parent == ROOT || self.store.item(at.parent)?.local.is_some() {
-                self.debouncer.look_at(self.folder.path_at(&self.store, at)?);
+                self.debouncer.add_path(self.folder.path_at(&self.store, at)?);
             }
         }
         Ok(())
@@ -159,7 +159,7 @@ impl Engine {
         tracing::debug!(id = id.0, ?step, ?item, "taking a step");
         // Recovery needs the remote tree that a local change was made for. Downloads start only after a commit.
         let is_download = item.kind == Kind::File && matches!(step, Step::Create(_) | Step::Update(_));
-        if self.has_news && step.side() == Some(Side::Local) && !is_download {
+        if self.has_remote_changes && step.side() == Some(Side::Local) && !is_download {
             self.commit().map_err(|_| Error::unavailable("the folder's state cannot be saved"))?;
         }
         match step {

@@ -14,13 +14,13 @@ use super::{Engine, Event};
 use crate::failure::{StepFailure, StepResult, disk_is_full};
 use crate::item::{Data, Fingerprint, Item, ItemId, Side};
 use crate::limits::{
-    DISTURBED_READ_COUNT_MAX, EMPTY_FILE_DELAY, FREE_SPACE_MIN, LARGE_TRANSFER_COUNT_MAX,
-    SINGLE_SYNC_COUNT_MAX, SMALL_FILE_SIZE_MAX, SMALL_TRANSFER_COUNT_MAX, SPACE_RETRY_DELAY,
+    EMPTY_FILE_DELAY, FREE_SPACE_MIN, LARGE_TRANSFER_COUNT_MAX, SINGLE_SYNC_COUNT_MAX, SMALL_FILE_SIZE_MAX,
+    SMALL_TRANSFER_COUNT_MAX, SPACE_RETRY_DELAY, TORN_READ_COUNT_MAX,
 };
 use crate::merge::is_mergeable;
-use crate::schedule::Shortage;
+use crate::schedule::WaitReason;
 use crate::status::ActiveTransfer;
-use crate::transfer::{self, Divergence, Prepared, Source, Verdict, Wanted, data_of};
+use crate::transfer::{self, Divergence, DownloadSpec, Prepared, Source, Verdict, data_of};
 use crate::trash::purge;
 use crate::trees::Trees;
 
@@ -31,7 +31,7 @@ impl Engine {
         if source.fingerprint.size <= INLINE_SIZE_MAX as u64
             && let Some(root) = self.read_in_step(|| source.digest())?
         {
-            return Ok(self.learn(id, source.fingerprint, Data::File(root))?);
+            return Ok(self.record_content(id, source.fingerprint, Data::File(root))?);
         }
         self.start(id, Side::Local, source.fingerprint.size, transfer::read(source).boxed())
     }
@@ -53,10 +53,10 @@ impl Engine {
         else {
             return Ok(());
         };
-        let is_news = item.base.as_ref().is_some_and(|base| base.data != remote.data);
+        let is_change = item.base.as_ref().is_some_and(|base| base.data != remote.data);
         let is_settled = !self.folder.is_within_tick(fingerprint.modified, self.env.clock.wall().into());
         if local.data == Data::Unknown
-            && is_news
+            && is_change
             && is_settled
             && fingerprint.size == item.remote_entry()?.size
         {
@@ -67,7 +67,7 @@ impl Engine {
             };
             // Any other file is left to the planner.
             if source.digest().is_ok_and(|root| Data::File(root) == remote.data) {
-                self.learn(id, fingerprint, remote.data.clone())?;
+                self.record_content(id, fingerprint, remote.data.clone())?;
             }
         }
         Ok(())
@@ -88,16 +88,16 @@ impl Engine {
         {
             return Ok(Some(stored));
         }
-        let is_restless = self.disturbances.get(&id).is_some_and(|count| *count >= DISTURBED_READ_COUNT_MAX);
-        let source = self.source(id, item, is_restless)?;
+        let keeps_changing = self.torn_reads.get(&id).is_some_and(|count| *count >= TORN_READ_COUNT_MAX);
+        let source = self.source(id, item, keeps_changing)?;
         let Fingerprint { size, modified, .. } = source.fingerprint;
-        if size <= INLINE_SIZE_MAX as u64 && !is_restless {
+        if size <= INLINE_SIZE_MAX as u64 && !keeps_changing {
             let Some(stored) = self.read_in_step(|| source.inline())? else {
                 return self
                     .start(id, Side::Local, size, transfer::read_inline(source).boxed())
                     .map(|()| None);
             };
-            self.learn(id, source.fingerprint, data_of(&stored))?;
+            self.record_content(id, source.fingerprint, data_of(&stored))?;
             return Ok(Some(stored).filter(is_new));
         }
         let mut previous = None;
@@ -106,7 +106,7 @@ impl Engine {
         {
             // A rename or a chmod changes the fingerprint too. Hashing settles that without the cluster.
             let is_unread = item.node(Side::Local)?.data == Data::Unknown;
-            if is_unread && !is_restless && (size, modified) == (entry.size, entry.attributes.modified) {
+            if is_unread && !keeps_changing && (size, modified) == (entry.size, entry.attributes.modified) {
                 return self.read(id, item).map(|()| None);
             }
             previous = Some(Previous {
@@ -115,7 +115,7 @@ impl Engine {
                 outline: self.store.outline(id, content)?,
             });
         }
-        let job = match is_restless {
+        let job = match keeps_changing {
             true => transfer::upload_prefix(self.remote.clone(), namespace, source, previous).boxed(),
             false => transfer::upload(self.remote.clone(), namespace, source, previous).boxed(),
         };
@@ -142,17 +142,17 @@ impl Engine {
     }
 
     fn download(&mut self, id: ItemId, item: &Item, content: &ChunkId) -> StepResult {
-        let wanted = self.wanted(id, item, content)?;
-        self.check_slot(id, wanted.size)?;
+        let spec = self.download_spec(id, item, content)?;
+        self.check_slot(id, spec.size)?;
         let volume = &self.folder.volume;
-        let staged = if wanted.size > SMALL_FILE_SIZE_MAX {
-            volume.stat(&wanted.staging).map_or(0, |found| found.size)
+        let staged = if spec.size > SMALL_FILE_SIZE_MAX {
+            volume.stat(&spec.staging).map_or(0, |found| found.size)
         } else {
             0
         };
         let running = self.transfers.iter().filter(|(other, transfer)| **other != id && !transfer.is_upload);
         let promised: u64 = running.map(|(_, transfer)| transfer.size).sum();
-        let needed = wanted.size.saturating_sub(staged) + FREE_SPACE_MIN;
+        let needed = spec.size.saturating_sub(staged) + FREE_SPACE_MIN;
         let free = volume.space(&self.folder.root)?.free;
         if promised > 0 && free < needed + promised {
             return Err(StepFailure::Later(self.now + SPACE_RETRY_DELAY));
@@ -164,12 +164,12 @@ impl Engine {
             }
         }
         let similar =
-            if wanted.size > INLINE_SIZE_MAX as u64 { self.similar_file(id, item, content)? } else { None };
+            if spec.size > INLINE_SIZE_MAX as u64 { self.similar_file(id, item, content)? } else { None };
         self.start(
             id,
             Side::Remote,
-            wanted.size,
-            transfer::download(self.remote.clone(), wanted, similar).boxed(),
+            spec.size,
+            transfer::download(self.remote.clone(), spec, similar).boxed(),
         )
     }
 
@@ -184,10 +184,10 @@ impl Engine {
         Ok(Some((self.folder.path(&self.store, id)?, self.store.outline(id, content)?)))
     }
 
-    fn wanted(&self, id: ItemId, item: &Item, content: &ChunkId) -> StepResult<Wanted> {
+    fn download_spec(&self, id: ItemId, item: &Item, content: &ChunkId) -> StepResult<DownloadSpec> {
         let (entry, (namespace, _)) = (item.remote_entry()?, self.locate(&item.node(Side::Remote)?.at)?);
         let (volume, staging) = (self.folder.volume.clone(), self.folder.staging(id));
-        Ok(Wanted {
+        Ok(DownloadSpec {
             volume,
             staging,
             version: (namespace, entry.inode, entry.version),
@@ -200,7 +200,7 @@ impl Engine {
     pub(super) fn reconcile(&mut self, id: ItemId, item: &Item) -> StepResult {
         let (local, remote) = (item.node(Side::Local)?, item.node(Side::Remote)?);
         let Data::File(theirs) = &remote.data else {
-            // Of two targets for a link, the cluster's stands and the local one goes to the trash.
+            // If a link has two targets, the cluster's wins and the local one goes to the trash.
             return Ok(self.mark_replaceable(id, local.data.clone())?);
         };
         match self.prepared.remove(&id) {
@@ -210,18 +210,18 @@ impl Engine {
                 match *verdict {
                     Verdict::Equal(outline) => {
                         self.store.set_outline(id, theirs, &outline)?;
-                        Ok(self.learn(id, fingerprint, remote.data.clone())?)
+                        Ok(self.record_content(id, fingerprint, remote.data.clone())?)
                     }
                     Verdict::Outdated => Ok(self.mark_replaceable(id, local.data.clone())?),
                     Verdict::Merged(mine, merged) => {
-                        self.learn(id, fingerprint, data_of(&mine))?;
+                        self.record_content(id, fingerprint, data_of(&mine))?;
                         self.push_merge(id, item, mine, merged)
                     }
                     Verdict::Conflict(mine) => self.push_conflict(id, item, mine),
                 }
             }
             _ => {
-                let (source, theirs) = (self.source(id, item, false)?, self.wanted(id, item, theirs)?);
+                let (source, theirs) = (self.source(id, item, false)?, self.download_spec(id, item, theirs)?);
                 let (size, mine) = (source.fingerprint.size, local.data.clone());
                 let base = item.base.as_ref().map_or(Data::Unknown, |base| base.data.clone());
                 let divergence =
@@ -242,18 +242,18 @@ impl Engine {
     }
 
     /// The local file, once it can be read safely: a write within the tick of its timestamps would go unnoticed.
-    fn source(&mut self, id: ItemId, item: &Item, is_restless: bool) -> StepResult<Source> {
+    fn source(&mut self, id: ItemId, item: &Item, keeps_changing: bool) -> StepResult<Source> {
         let (path, fingerprint) = (self.folder.path(&self.store, id)?, item.fingerprint.unwrap_or_default());
         if let Some(due) = self.debouncer.writing_until(&path) {
             return Err(StepFailure::Later(due));
         }
         let now = self.env.clock.wall().into();
-        if !is_restless
+        if !keeps_changing
             && [fingerprint.modified, fingerprint.changed]
                 .iter()
                 .any(|time| self.folder.is_within_tick(*time, now))
         {
-            self.note_disturbance(id);
+            self.note_torn_read(id);
             return Err(StepFailure::Later(env::time::now() + self.folder.tick));
         }
         if fingerprint.size == 0
@@ -264,13 +264,13 @@ impl Engine {
         Ok(Source { volume: self.folder.volume.clone(), path, fingerprint })
     }
 
-    fn note_disturbance(&mut self, id: ItemId) {
-        *self.disturbances.entry(id).or_default() += 1;
+    fn note_torn_read(&mut self, id: ItemId) {
+        *self.torn_reads.entry(id).or_default() += 1;
     }
 
     /// Records the content of a local file, unless it has changed since it was read.
-    fn learn(&mut self, id: ItemId, fingerprint: Fingerprint, data: Data) -> Result<()> {
-        self.disturbances.remove(&id);
+    fn record_content(&mut self, id: ItemId, fingerprint: Fingerprint, data: Data) -> Result<()> {
+        self.torn_reads.remove(&id);
         if self
             .store
             .find(id)?
@@ -295,9 +295,9 @@ impl Engine {
         match size > SMALL_FILE_SIZE_MAX {
             _ if self.transfers.contains_key(&id) => Ok(()),
             true if self.holds_large || large >= LARGE_TRANSFER_COUNT_MAX => {
-                Err(StepFailure::Held(Shortage::LargeTransfer))
+                Err(StepFailure::Held(WaitReason::LargeTransfer))
             }
-            false if small >= SMALL_TRANSFER_COUNT_MAX => Err(StepFailure::Held(Shortage::SmallTransfer)),
+            false if small >= SMALL_TRANSFER_COUNT_MAX => Err(StepFailure::Held(WaitReason::SmallTransfer)),
             _ => Ok(()),
         }
     }
@@ -337,7 +337,7 @@ impl Engine {
                     let _ = self.folder.volume.remove_file(&self.folder.staging(id));
                 }
                 match &failure {
-                    StepFailure::Stale => self.note_disturbance(id),
+                    StepFailure::Stale => self.note_torn_read(id),
                     // Finds out whether the cluster is reachable at all.
                     StepFailure::Failed(error) if error.is_transient() => self.journal.refresh(),
                     _ => {}
@@ -347,10 +347,12 @@ impl Engine {
         };
         match &prepared {
             Prepared::Digest(fingerprint, content) => {
-                return self.learn(id, *fingerprint, Data::File(*content));
+                return self.record_content(id, *fingerprint, Data::File(*content));
             }
-            Prepared::Upload(Some(fingerprint), stored) => self.learn(id, *fingerprint, data_of(stored))?,
-            Prepared::Upload(None, _) => _ = self.disturbances.remove(&id),
+            Prepared::Upload(Some(fingerprint), stored) => {
+                self.record_content(id, *fingerprint, data_of(stored))?
+            }
+            Prepared::Upload(None, _) => _ = self.torn_reads.remove(&id),
             Prepared::Download(..) if size <= SMALL_FILE_SIZE_MAX => self.staged.push(id),
             Prepared::Download(..) | Prepared::Verdict(..) => {}
         }

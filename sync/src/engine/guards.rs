@@ -9,7 +9,7 @@ use super::Engine;
 use crate::item::{Item, ItemId, Side};
 use crate::limits::{MAJORITY_DELETION_COUNT, MASS_DELETION_COUNT};
 use crate::rewrite::Rewrite;
-use crate::schedule::Shortage;
+use crate::schedule::WaitReason;
 use crate::status::GuardAnswer;
 use crate::trees::Trees;
 
@@ -17,13 +17,13 @@ impl Engine {
     /// When the held deletions are checked. They can be counted only once everything has been planned.
     pub(super) fn deletions_due(&self) -> Option<Instant> {
         let is_counted = !self.schedule.has_work(true) && self.scanner.trees.is_empty();
-        let is_waiting = !self.deletions.is_guarded && !self.schedule.held(Shortage::Deletion).is_empty();
+        let is_waiting = !self.deletions.is_guarded && !self.schedule.held(WaitReason::Deletion).is_empty();
         (is_counted && is_waiting).then(|| self.deletions.due())
     }
 
     /// Approves the held deletions once they are due, or raises the guard.
     pub(super) fn release_deletions(&mut self) -> Result<()> {
-        if self.schedule.held(Shortage::Deletion).is_empty() && !self.schedule.has_work(true) {
+        if self.schedule.held(WaitReason::Deletion).is_empty() && !self.schedule.has_work(true) {
             self.deletions.reset();
         }
         if self.deletions_due().is_none_or(|due| due > self.now) {
@@ -33,7 +33,7 @@ impl Engine {
         let is_majority = count >= MAJORITY_DELETION_COUNT && self.store.file_count(2 * count)? < 2 * count;
         if (count >= MASS_DELETION_COUNT || is_majority) && !Mutant::MassDeleteUnguarded.is_planted() {
             self.deletions.is_guarded = true;
-            self.deletions.uncounted = self.schedule.held(Shortage::Deletion).len() - count;
+            self.deletions.uncounted = self.schedule.held(WaitReason::Deletion).len() - count;
             return Ok(());
         }
         self.answer_deletions(GuardAnswer::Delete)
@@ -42,7 +42,7 @@ impl Engine {
     /// The number of held deletions, without directories and Git's housekeeping.
     fn vanished_files(&self) -> Result<usize> {
         let mut count = 0;
-        for id in self.schedule.held(Shortage::Deletion) {
+        for id in self.schedule.held(WaitReason::Deletion) {
             let is_file = self.store.find(*id)?.is_some_and(|item| item.kind != Kind::Dir);
             count += usize::from(is_file && !self.is_in_git_directory(*id)?);
         }
@@ -60,7 +60,7 @@ impl Engine {
     }
 
     fn answer_deletions(&mut self, answer: GuardAnswer) -> Result<()> {
-        for id in self.schedule.held(Shortage::Deletion) {
+        for id in self.schedule.held(WaitReason::Deletion) {
             match answer {
                 GuardAnswer::Delete => _ = self.deletions.approved.insert(*id),
                 GuardAnswer::Restore if self.store.find(*id)?.is_some_and(|item| item.local.is_none()) => {
@@ -70,7 +70,7 @@ impl Engine {
             }
         }
         self.deletions.reset();
-        self.schedule.release(Shortage::Deletion, usize::MAX);
+        self.schedule.release(WaitReason::Deletion, usize::MAX);
         Ok(())
     }
 }

@@ -8,12 +8,12 @@ use proto::namespace::{Attributes, Done, Expect, Kind, NewContent, Op};
 use types::{Error, ErrorKind, NamespaceId, Path, Result, Seq};
 
 use super::{Engine, Event};
-use crate::commit::Meaning;
+use crate::commit::BatchPurpose;
 use crate::failure::{StepFailure, StepResult};
 use crate::item::{Data, Item, ItemId, Location, Sent, Side, TreeNode};
 use crate::limits::COMMIT_OP_COUNT_MAX;
 use crate::rewrite::Rewrite;
-use crate::schedule::Shortage;
+use crate::schedule::WaitReason;
 use crate::transfer::data_of;
 use crate::trees::Trees;
 
@@ -24,7 +24,7 @@ impl Engine {
         let (namespace, path) = self.target(&item.remote.as_ref().unwrap_or(local).at)?;
         // The name's previous holder may still be on its way into the remote tree.
         if self.journal.creating.get(&local.at).is_some_and(|other| self.commits.is_busy(*other)) {
-            return Err(StepFailure::Held(Shortage::Commit));
+            return Err(StepFailure::Held(WaitReason::Commit));
         }
         let (expect, attributes) = (expect(item), self.attributes(id, item)?);
         let is_executable = attributes.executable;
@@ -70,7 +70,7 @@ impl Engine {
     /// Never recursive, so that it cannot take along an edit that this device has not seen.
     pub(super) fn push_deletion(&mut self, id: ItemId, item: &Item) -> StepResult {
         if !self.deletions.approved.contains(&id) {
-            return Err(StepFailure::Held(Shortage::Deletion));
+            return Err(StepFailure::Held(WaitReason::Deletion));
         }
         let (namespace, path) = self.target(&item.node(Side::Remote)?.at)?;
         // If the file is put back from now on, it is a new one, which this deletion does not concern.
@@ -92,7 +92,7 @@ impl Engine {
         let now = Attributes { modified: self.env.clock.wall().into(), ..attributes.clone() };
         let first = commit(path.clone(), expect(item), mine, attributes);
         let second = commit(path, Expect::Version(entry.inode, entry.version.next()), merged, now);
-        self.commits.add(namespace, id, Meaning::Merge, vec![first, second]);
+        self.commits.add(namespace, id, BatchPurpose::Merge, vec![first, second]);
         Ok(())
     }
 
@@ -109,13 +109,13 @@ impl Engine {
             conflicts::record_ops(inode, &path, &self.config.device, manifest, receipts, attributes)
                 .map_err(StepFailure::Failed)?
         };
-        self.commits.add(namespace, id, Meaning::Conflict(item.node(Side::Local)?.data.clone()), ops);
+        self.commits.add(namespace, id, BatchPurpose::Conflict(item.node(Side::Local)?.data.clone()), ops);
         Ok(())
     }
 
     fn push(&mut self, namespace: NamespaceId, id: ItemId, sent: Option<Sent>, op: Op) -> StepResult {
         self.set_sent(id, sent)?;
-        self.commits.add(namespace, id, Meaning::Changes, vec![op]);
+        self.commits.add(namespace, id, BatchPurpose::Changes, vec![op]);
         Ok(())
     }
 
@@ -129,7 +129,7 @@ impl Engine {
         if self.commits.has_capacity(namespace) {
             Ok((namespace, path))
         } else {
-            Err(StepFailure::Held(Shortage::Commit))
+            Err(StepFailure::Held(WaitReason::Commit))
         }
     }
 
@@ -166,9 +166,9 @@ impl Engine {
         };
         let Some(batch) = self.commits.batch(number) else { return Ok(()) };
         batch.seq = Some(results.iter().flatten().map(|done| done.seq).max().unwrap_or(Seq(0)));
-        let (meaning, items) = (batch.meaning.clone(), batch.items.clone());
-        let outcomes: Vec<Result<()>> = match meaning {
-            Meaning::Changes => results.into_iter().map(|result| result.map(drop)).collect(),
+        let (purpose, items) = (batch.purpose.clone(), batch.items.clone());
+        let outcomes: Vec<Result<()>> = match purpose {
+            BatchPurpose::Changes => results.into_iter().map(|result| result.map(drop)).collect(),
             _ => vec![results.into_iter().try_for_each(|result| result.map(drop))],
         };
         for (id, outcome) in items.into_iter().zip(outcomes) {
@@ -178,10 +178,10 @@ impl Engine {
                 continue;
             }
             self.schedule.succeed(id);
-            match &meaning {
-                Meaning::Changes => {}
-                Meaning::Merge => self.merge_count += 1,
-                Meaning::Conflict(mine) => {
+            match &purpose {
+                BatchPurpose::Changes => {}
+                BatchPurpose::Merge => self.merge_count += 1,
+                BatchPurpose::Conflict(mine) => {
                     self.conflict_count += 1;
                     if self.store.find(id)?.is_some() {
                         self.mark_replaceable(id, mine.clone())?;
@@ -214,7 +214,7 @@ impl Engine {
         items.iter().for_each(|id| _ = self.deletions.approved.remove(id));
         self.schedule.wake(&items);
         let count = if self.commits.len() == 0 { usize::MAX } else { COMMIT_OP_COUNT_MAX };
-        self.schedule.release(Shortage::Commit, count);
+        self.schedule.release(WaitReason::Commit, count);
         items
     }
 }

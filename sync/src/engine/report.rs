@@ -9,7 +9,7 @@ use crate::limits::{PROBLEM_COUNT_MAX, SHOWN_TRANSFER_COUNT_MAX};
 use crate::local::STATE_DIR;
 use crate::plan::{Plan, Step};
 use crate::rewrite::Rewrite;
-use crate::schedule::Shortage;
+use crate::schedule::WaitReason;
 use crate::status::{Explanation, FolderState, FolderStatus, Guard, SyncProblem};
 use crate::trees::Trees;
 
@@ -33,7 +33,7 @@ impl Engine {
         let guard = self
             .deletions
             .is_guarded
-            .then(|| self.schedule.held(Shortage::Deletion).len().saturating_sub(self.deletions.uncounted));
+            .then(|| self.schedule.held(WaitReason::Deletion).len().saturating_sub(self.deletions.uncounted));
         let mut transfers: Vec<_> = self.transfers.values().collect();
         transfers.sort_by_key(|transfer| std::cmp::Reverse(transfer.size));
         let pending = self.schedule.len() + self.commits.len() + transfers.len();
@@ -48,7 +48,7 @@ impl Engine {
             },
             pending: pending as u64,
             transfers: transfers.into_iter().take(SHOWN_TRANSFER_COUNT_MAX).cloned().collect(),
-            held: self.schedule.held(Shortage::LargeTransfer).len() as u64,
+            held: self.schedule.held(WaitReason::LargeTransfer).len() as u64,
             conflicts: self.conflict_count,
             merged: self.merge_count,
             problem_count: (problems.len() + all.count()) as u64,
@@ -125,10 +125,10 @@ impl Engine {
         }
         let is_held = |hold| self.schedule.held(hold).contains(&id);
         let reason = match self.plan(id)? {
-            _ if is_held(Shortage::Deletion) && self.deletions.is_guarded => {
+            _ if is_held(WaitReason::Deletion) && self.deletions.is_guarded => {
                 "so many files have vanished that their deletion needs your answer"
             }
-            _ if is_held(Shortage::LargeTransfer) && self.holds_large => "large transfers are on hold",
+            _ if is_held(WaitReason::LargeTransfer) && self.holds_large => "large transfers are on hold",
             Plan::Idle if self.store.is_excluded(id)? => "it is excluded on this device",
             Plan::Wait(other) => {
                 return Ok(Explanation::not_synced(format!("it is waiting for {}", self.shown_path(other)?)));

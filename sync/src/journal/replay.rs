@@ -27,7 +27,7 @@ pub(super) struct Replay<'a> {
 
 impl Replay<'_> {
     pub(super) fn follower(&mut self) -> &mut Follower {
-        self.followers.get_mut(&self.top).expect("a follower removes only those inside it")
+        self.followers.get_mut(&self.top).expect("a follower removes only nested followers, never itself")
     }
 
     pub(super) fn opened(&mut self, root: Option<RemoteRoot>) -> Result<(), EngineStop> {

@@ -156,7 +156,7 @@ impl Model {
     }
 
     /// Plans an item and takes the step. Returns the plan.
-    pub fn attend(&mut self, id: ItemId) -> Plan {
+    pub fn process_item(&mut self, id: ItemId) -> Plan {
         let plan = Planner { trees: self, rules: self.rules }.plan(id).unwrap();
         if let Plan::Take(id, step) = plan.clone() {
             self.take(id, step);
@@ -170,7 +170,7 @@ impl Model {
         for _ in 0..ROUND_COUNT_MAX {
             let mut ids: Vec<_> = self.items.keys().map(|id| (random.u64(), *id)).collect();
             ids.sort();
-            let plans: Vec<_> = ids.into_iter().map(|(_, id)| self.attend(id)).collect();
+            let plans: Vec<_> = ids.into_iter().map(|(_, id)| self.process_item(id)).collect();
             if !plans.iter().any(|plan| matches!(plan, Plan::Take(..))) {
                 assert!(plans.iter().all(|plan| *plan == Plan::Idle), "deadlock: {plans:?}");
                 return;

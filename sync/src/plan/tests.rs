@@ -141,8 +141,8 @@ fn a_move_between_namespaces_deletes_only_after_the_copy_exists() {
     model.settle(&random);
     run(&mut model, Side::Local, "mv a s/a");
     let original = model.on(Side::Remote)[1];
-    model.attend(original);
-    assert!(matches!(model.attend(original), Plan::Wait(_)));
+    model.process_item(original);
+    assert!(matches!(model.process_item(original), Plan::Wait(_)));
     model.settle(&random);
     assert_eq!(model.listing(Side::Remote), ["s/", "s/a:1"]);
 }
@@ -189,7 +189,7 @@ fn random_case(seed: u64) {
         // Users keep working while sync is halfway done, which is also what a crash leaves behind.
         for _ in 0..if is_interleaved { random.below(6) } else { 0 } {
             let id = model.items.keys().nth(random.below(model.items.len() as u64 + 1) as usize).copied();
-            let _: Option<Plan> = id.map(|id| model.attend(id));
+            let _: Option<Plan> = id.map(|id| model.process_item(id));
         }
     }
     let changed = model.clone();

@@ -58,7 +58,7 @@ impl Scan<'_> {
                 }
             };
             let old = known.remove(&*rules.key(&at.name));
-            if kind == Kind::Dir && self.folder.is_foreign(&path.join(&listed)) {
+            if kind == Kind::Dir && self.folder.is_mount_point(&path.join(&listed)) {
                 if !self.is_ignored(&at, true)? {
                     self.scanner
                         .skipped

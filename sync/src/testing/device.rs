@@ -53,11 +53,11 @@ impl SimDevice {
             is_paused: false,
             database: Some(database.clone().into()),
         };
-        let database = Connection::open(database).expect("a database in memory opens");
+        let database = Connection::open(database).expect("an in-memory database can be opened");
         Self { env, volume, config, connect, process: None, _database: database }
     }
 
-    /// Starts the engine, unless it runs.
+    /// Starts the engine, unless it is running.
     pub async fn start(&mut self) {
         if self.process.is_none() {
             let owner = Owner::new("device", Random::seeded(self.env.random.u64()));
@@ -69,7 +69,7 @@ impl SimDevice {
         }
     }
 
-    /// Ends the engine where it is.
+    /// Kills the engine abruptly.
     pub async fn kill(&mut self) {
         if let Some((owner, _)) = self.process.take() {
             owner.kill();
@@ -85,7 +85,7 @@ impl SimDevice {
 
     /// The folder of a running device.
     pub fn folder(&self) -> &SyncedFolder {
-        &self.process.as_ref().expect("the device runs").1
+        &self.process.as_ref().expect("the device is running").1
     }
 
     /// The status of a running device.

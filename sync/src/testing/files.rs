@@ -45,7 +45,7 @@ pub(super) struct Files {
     pub sink: Option<HintSink>,
     pub watched: BTreeSet<u64>,
     /// Events are dropped, as by a full queue.
-    pub is_deaf: bool,
+    pub drops_events: bool,
     clock: Clock,
 }
 
@@ -59,7 +59,7 @@ impl Files {
             synced_entries: None,
             sink: None,
             watched,
-            is_deaf: false,
+            drops_events: false,
             clock,
         };
         files.allocate(FileKind::Dir, Vec::new());
@@ -144,7 +144,7 @@ impl Files {
             .parent()
             .and_then(|dir| self.lookup(dir).ok())
             .is_some_and(|dir| self.watched.contains(&dir));
-        if let Some(sink) = self.sink.as_ref().filter(|_| is_watched && !self.is_deaf) {
+        if let Some(sink) = self.sink.as_ref().filter(|_| is_watched && !self.drops_events) {
             sink(hint(path.to_owned()));
         }
     }

@@ -47,7 +47,7 @@ pub(super) fn tokens(bytes: &[u8]) -> BTreeSet<u64> {
 }
 
 /// Whether a user or a merge can have produced these bytes: seven lines, or one token repeated.
-pub(super) fn is_whole(bytes: &[u8]) -> bool {
+pub(super) fn is_intact(bytes: &[u8]) -> bool {
     match bytes.contains(&0) {
         true => tokens(bytes).len() == 1 && bytes.len().is_multiple_of(8),
         false => bytes.len() as u64 == 8 * LINE_COUNT,
@@ -76,7 +76,7 @@ pub(super) fn write(files: &mut Files, path: &Path, bytes: Vec<u8>) -> io::Resul
 impl User {
     /// Does one thing, durably. An operation that is impossible, such as a move to a taken name, does nothing.
     pub(super) fn act(&self, files: &mut Files) {
-        // Each token with the number of each copy: sync can hold two for a while.
+        // Copies of a token are numbered, because sync can briefly leave two.
         let present = |files: &Files| {
             let mut copies = BTreeSet::new();
             for token in entries(files).iter().flat_map(|(_, inode)| tokens(&files.inodes[inode].bytes)) {

@@ -12,7 +12,7 @@ use types::{NamespaceId, Path, Result, VersionId};
 
 use super::device::{Connect, SimDevice, Snapshot};
 use super::files::{Files, Personality};
-use super::user::{FOLDER, User, is_whole, tokens};
+use super::user::{FOLDER, User, is_intact, tokens};
 use super::volume::SimVolume;
 use crate::digest::read_whole;
 use crate::limits::SIM_POLL_PERIOD;
@@ -73,7 +73,7 @@ impl SyncWorld {
             }
             2 => _ = volume.machine().calls_left.get_or_insert(random.below(60)),
             3 => device.owner().into_iter().for_each(|owner| owner.suspend()),
-            4 => volume.machine().files.is_deaf = true,
+            4 => volume.machine().files.drops_events = true,
             5 => device.env.clock.jump(random.below(200_000) as i64 - 100_000),
             6 | 7 if self.writers == Writers::All => {
                 let (user, mut calls_left) =
@@ -95,12 +95,12 @@ impl SyncWorld {
             device.volume.machine().intruder = None;
             recover(device, &self.user.random).await;
         }
-        let mut calm = 0;
+        let mut synced_count = 0;
         for _ in 0..400 {
             sleep(SIM_POLL_PERIOD).await;
             let is_synced = self.devices.iter().all(|device| device.status().state == FolderState::Synced);
-            calm = if is_synced { calm + 1 } else { 0 };
-            if calm == 3 {
+            synced_count = if is_synced { synced_count + 1 } else { 0 };
+            if synced_count == 3 {
                 return;
             }
         }
@@ -160,9 +160,9 @@ impl SyncWorld {
                     Kind::Symlink => (FileKind::Symlink, entry.target.into_bytes()),
                     Kind::File => {
                         for version in self.observer.list_versions(self.namespace, entry.inode).await? {
-                            let is_whole = is_whole(&self.read(&entry, version.id).await?);
+                            let is_intact = is_intact(&self.read(&entry, version.id).await?);
                             torn.extend(
-                                (!is_whole)
+                                (!is_intact)
                                     .then(|| format!("I-SYNC: version {} of {path} is torn", version.id)),
                             );
                         }
@@ -206,7 +206,7 @@ async fn recover(device: &mut SimDevice, random: &Random) {
     device.owner().into_iter().for_each(|owner| owner.resume());
     device.start().await;
     let files = &mut device.volume.machine().files;
-    if let (true, Some(sink)) = (std::mem::take(&mut files.is_deaf), &files.sink) {
+    if let (true, Some(sink)) = (std::mem::take(&mut files.drops_events), &files.sink) {
         sink(Hint::Overflow);
     }
 }

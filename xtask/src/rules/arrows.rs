@@ -66,7 +66,8 @@ fn mismatches(diagram: &[Entry], crates: &[Crate]) -> Vec<Finding> {
         });
     let gone =
         diagram.iter().filter(|entry| crates.iter().all(|krate| krate.name != entry.krate)).map(|entry| {
-            let advice = format!("{} is no member of the workspace: take it out of the diagram", entry.krate);
+            let advice =
+                format!("{} is not a member of the workspace: take it out of the diagram", entry.krate);
             Finding::new(RULE, DIAGRAM_PAGE, entry.line, advice)
         });
     unknown.chain(gone).collect()
@@ -108,7 +109,7 @@ fn parse(text: &str) -> (Vec<Entry>, Vec<Finding>) {
 }
 
 /// The diagram's crates, bottom up.
-pub fn crates_from_below(files: &[SourceFile]) -> Vec<String> {
+pub fn crates_bottom_up(files: &[SourceFile]) -> Vec<String> {
     let diagram = files.iter().find(|file| file.path == DIAGRAM_PAGE).map(|file| parse(&file.text).0);
     diagram.unwrap_or_default().into_iter().rev().map(|entry| entry.krate).collect()
 }
@@ -184,7 +185,11 @@ mod tests {
             &["write `layer crate ->", "b is not in the diagram"],
         );
         check_arrows(&GOOD.replace("servers b -> kv\n", ""), &[], &["b is not in the diagram"]);
-        check_arrows(&GOOD.replace("tools cli", "tools x -> nothing\ntools cli"), &[], &["x is no member"]);
+        check_arrows(
+            &GOOD.replace("tools cli", "tools x -> nothing\ntools cli"),
+            &[],
+            &["x is not a member"],
+        );
         assert_eq!(check(&[], &crates(&[])).len(), 1);
     }
 }

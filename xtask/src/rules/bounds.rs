@@ -2,7 +2,7 @@
 //!
 //! Tool crates are exempt.
 
-use super::limits::{NUMBERS, PAGE, is_page};
+use super::limits::{LIMITS_FILE, NUMBERS, is_limits_file};
 use crate::finding::Finding;
 use crate::rust::{self, CodePath, LineIndex};
 use crate::tree::SourceFile;
@@ -13,7 +13,7 @@ pub const RULE: &str = "bounds";
 const TOOLS: &[&str] = &["bench", "chaos", "oracle", "xtask"];
 
 /// Constructors of bounded queues and semaphores.
-const SIZED: &[[&str; 2]] = &[
+const BOUNDED: &[[&str; 2]] = &[
     ["mpsc", "channel"],
     ["mpsc", "sync_channel"],
     ["broadcast", "channel"],
@@ -21,14 +21,14 @@ const SIZED: &[[&str; 2]] = &[
     ["Semaphore", "const_new"],
 ];
 /// Constructors of unbounded queues.
-const UNSIZED: &[[&str; 2]] = &[["mpsc", "unbounded_channel"], ["mpsc", "unbounded"]];
+const UNBOUNDED: &[[&str; 2]] = &[["mpsc", "unbounded_channel"], ["mpsc", "unbounded"]];
 
 /// A position in the code, and the advice for it.
 type Violation = (usize, String);
 
 /// Checks product code, except for the limits files.
 pub fn check(files: &[SourceFile]) -> Vec<Finding> {
-    let is_bound = |file: &&SourceFile| !TOOLS.contains(&file.crate_name()) && !is_page(&file.path);
+    let is_bound = |file: &&SourceFile| !TOOLS.contains(&file.crate_name()) && !is_limits_file(&file.path);
     files.iter().filter(|file| file.is_in_src()).filter(is_bound).flat_map(check_file).collect()
 }
 
@@ -53,8 +53,9 @@ fn times(code: &str) -> Vec<Violation> {
         let mut kinds = rust::words(kind).map(|word| &kind[word]);
         let counts_ms = name.ends_with("_MS") || name.contains("_MS_");
         let is_time = kinds.any(|word| word == "Duration" || (counts_ms && is_integer(word)));
-        (is_time && is_constant)
-            .then(|| (at, format!("move {name} to {PAGE}, with its reason and its relation to others")))
+        (is_time && is_constant).then(|| {
+            (at, format!("move {name} to {LIMITS_FILE}, with its reason and its relation to others"))
+        })
     };
     rust::positions(code, "const").filter_map(time).collect()
 }
@@ -69,7 +70,7 @@ fn literals(code: &str) -> Vec<Violation> {
         let open = at + code[at..].find('(')?;
         let is_literal = code[open + 1..].trim_start().starts_with(|c: char| c.is_ascii_digit());
         let call = &code[at..rust::after_bracket(code, open)];
-        is_literal.then(|| (at, format!("{call} is a time without a name: give it one on {PAGE}")))
+        is_literal.then(|| (at, format!("{call} is an unnamed duration: name it in {LIMITS_FILE}")))
     };
     code.match_indices("Duration::from_").filter_map(time).collect()
 }
@@ -81,12 +82,12 @@ fn queues(code: &str) -> Vec<Violation> {
         let is = |list: &[[&str; 2]]| list.iter().any(|known| name == known);
         let has_number = rust::words(arguments).any(|word| arguments.as_bytes()[word.start].is_ascii_digit());
         // The variant without an argument is std's unbounded channel.
-        let is_endless = is(UNSIZED) || (is(SIZED) && arguments.trim().is_empty());
+        let is_unbounded = is(UNBOUNDED) || (is(BOUNDED) && arguments.trim().is_empty());
         let name = name.join("::");
-        if is_endless {
-            Some((*at, format!("{name} never says that it is full: give it a bound from {PAGE}")))
-        } else if is(SIZED) && has_number {
-            Some((*at, format!("take the bound of {name} from the limits page, {PAGE}")))
+        if is_unbounded {
+            Some((*at, format!("{name} is unbounded: give it a bound from {LIMITS_FILE}")))
+        } else if is(BOUNDED) && has_number {
+            Some((*at, format!("take the bound of {name} from {LIMITS_FILE}")))
         } else {
             None
         }
@@ -172,9 +173,12 @@ mod tests {
 
     #[test]
     fn times_have_names() {
-        check_code("\nsleep(Duration::from_secs(5))", &["kv/src/a.rs:2 Duration::from_secs(5) is a time"]);
-        check_code("env::time::Duration::from_millis( 4 * PERIOD )", &["is a time without a name"]);
-        check_code("Duration::from_millis(1_000)", &["is a time without a name"]);
+        check_code(
+            "\nsleep(Duration::from_secs(5))",
+            &["kv/src/a.rs:2 Duration::from_secs(5) is an unnamed duration"],
+        );
+        check_code("env::time::Duration::from_millis( 4 * PERIOD )", &["is an unnamed duration"]);
+        check_code("Duration::from_millis(1_000)", &["is an unnamed duration"]);
     }
 
     #[test]
@@ -193,7 +197,7 @@ mod tests {
             "use tokio::sync::mpsc; fn f() { mpsc::unbounded_channel::<u8>() }",
             "use tokio::sync::mpsc::unbounded_channel; fn f() { unbounded_channel() }",
         ] {
-            check_code(code, &["never says that it is full"]);
+            check_code(code, &["is unbounded"]);
         }
     }
 

@@ -6,7 +6,7 @@
 mod graph;
 mod modules;
 
-use graph::{Arrow, Graph};
+use graph::{FileEdge, Graph};
 
 use crate::finding::Finding;
 use crate::tree::SourceFile;
@@ -14,7 +14,7 @@ use crate::tree::SourceFile;
 /// Name of the rule.
 pub const RULE: &str = "circles";
 
-const ITSELF: &str = "xtask/src/rules/circles.rs";
+const THIS_FILE: &str = "xtask/src/rules/circles.rs";
 
 /// Tolerated edges that close a cycle. The list may only shrink.
 const KNOWN: &[(&str, &str)] = &[];
@@ -25,22 +25,25 @@ pub fn check(files: &[SourceFile]) -> Vec<Finding> {
 }
 
 fn check_with(files: &[SourceFile], known: &[(&str, &str)]) -> Vec<Finding> {
-    let graph = Graph::new(modules::arrows(files));
-    let is_known = |arrow: &Arrow| known.iter().any(|(from, to)| *from == arrow.from && *to == arrow.to);
+    let graph = Graph::new(modules::edges(files));
+    let is_known = |edge: &FileEdge| known.iter().any(|(from, to)| *from == edge.from && *to == edge.to);
     let others = graph.without(is_known);
     let stale = known.iter().filter(|(from, to)| !graph.has(from, to) || others.route(to, from).is_none());
     let stale = stale.map(|(from, to)| {
-        let advice = format!("{from} -> {to} closes no circle any more: take it off the list");
-        Finding::new(RULE, ITSELF, 1, advice)
+        let advice = format!("{from} -> {to} no longer closes a cycle: take it off the list");
+        Finding::new(RULE, THIS_FILE, 1, advice)
     });
-    others.circles().iter().map(|circle| finding(circle)).chain(stale).collect()
+    others.cycles().iter().map(|cycle| finding(cycle)).chain(stale).collect()
 }
 
 /// Reports a cycle at the source of its first edge.
-fn finding(circle: &[Arrow]) -> Finding {
-    let steps: Vec<String> = circle.iter().map(|arrow| format!("{}:{}", arrow.from, arrow.line)).collect();
-    let (first, route) = (&circle[0], steps.join(" -> "));
-    let advice = format!("{route} -> {} is a circle: move what both need below both", first.from);
+fn finding(cycle: &[FileEdge]) -> Finding {
+    let steps: Vec<String> = cycle.iter().map(|edge| format!("{}:{}", edge.from, edge.line)).collect();
+    let (first, route) = (&cycle[0], steps.join(" -> "));
+    let advice = format!(
+        "{route} -> {} is a cycle: move the shared code into a module that both can import",
+        first.from
+    );
     Finding::new(RULE, &first.from, first.line, advice)
 }
 

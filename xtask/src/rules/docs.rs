@@ -7,7 +7,7 @@ use crate::tree::SourceFile;
 pub const RULE: &str = "docs";
 
 /// Stop words.
-const FILLING: &[&str] = &["the", "a", "an", "its", "this", "that", "of", "it"];
+const STOP_WORDS: &[&str] = &["the", "a", "an", "its", "this", "that", "of", "it"];
 
 /// Checks every `///` comment in product code.
 pub fn check(files: &[SourceFile]) -> Vec<Finding> {
@@ -25,7 +25,8 @@ fn check_file(file: &SourceFile) -> Vec<Finding> {
     alone
         .filter_map(|(index, line)| Some((index + 1, line.filter(|line| says_nothing(line))?)))
         .map(|(line, comment)| {
-            let advice = format!("'{}' says no more than the name: say shape, unit or error", comment.trim());
+            let advice =
+                format!("'{}' adds nothing to the name: give the format, unit or errors", comment.trim());
             Finding::new(RULE, &file.path, line, advice)
         })
         .collect()
@@ -34,7 +35,7 @@ fn check_file(file: &SourceFile) -> Vec<Finding> {
 /// Whether at most one meaningful word remains.
 fn says_nothing(comment: &str) -> bool {
     let words = comment.split(|c: char| !(c.is_alphanumeric() || c == '_')).filter(|word| !word.is_empty());
-    words.filter(|word| !FILLING.contains(&word.to_lowercase().as_str())).count() < 2
+    words.filter(|word| !STOP_WORDS.contains(&word.to_lowercase().as_str())).count() < 2
 }
 
 #[cfg(test)]

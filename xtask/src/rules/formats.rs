@@ -26,7 +26,7 @@ pub fn check(files: &[SourceFile]) -> Vec<Finding> {
     for directory in golden_directories(files) {
         if !pages.iter().any(|page| page.text.contains(&directory)) {
             let advice =
-                format!("no page of {FORMATS} mentions {directory}: draw the format and name its test");
+                format!("no page of {FORMATS} mentions {directory}: describe the format and name its test");
             findings.push(Finding::new(RULE, &directory, 1, advice));
         }
     }

@@ -28,7 +28,7 @@ fn check_file(file: &SourceFile) -> Vec<Finding> {
     let decisions = variants(&code).into_iter().filter(|variant| decides(&code, variant.clone()));
     let mut lines: Vec<usize> = decisions.map(|variant| lines.line(variant.start)).collect();
     lines.dedup();
-    let advice = format!("only {CRATE} tells identities apart: ask it whether the caller may");
+    let advice = format!("only {CRATE} may branch on an identity: ask it to authorize the caller");
     lines.into_iter().map(|line| Finding::new(RULE, &file.path, line, advice.clone())).collect()
 }
 
@@ -163,7 +163,7 @@ mod tests {
             "if matches!(caller, Identity::Node(_)) {}",
             "if !matches!((a, f(b)), (Some(Identity::Node(_)), _)) {}",
         ] {
-            check_code(code, &["cli/src/a.rs:4 only access tells identities apart"]);
+            check_code(code, &["cli/src/a.rs:4 only access may branch on an identity"]);
         }
     }
 
@@ -178,7 +178,7 @@ mod tests {
             "if Some(&Identity::Node(node)) != caller {}",
             "let is = all.iter().any(|identity| *identity == Identity::Admin(name));",
         ] {
-            check_code(code, &["cli/src/a.rs:4 only access tells identities apart"]);
+            check_code(code, &["cli/src/a.rs:4 only access may branch on an identity"]);
         }
     }
 

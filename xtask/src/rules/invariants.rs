@@ -15,7 +15,7 @@ pub const PAGE: &str = "docs/invariants.md";
 /// Every invariant that code cites is defined in docs/invariants.md: in a heading or in bold.
 pub fn check(files: &[SourceFile]) -> Vec<Finding> {
     let Some(page) = files.iter().find(|file| file.path == PAGE) else {
-        return vec![Finding::new(RULE, PAGE, 1, "is missing; it defines the promises that code cites")];
+        return vec![Finding::new(RULE, PAGE, 1, "is missing; it defines the invariants that code cites")];
     };
     let defines = |line: &str| line.starts_with('#') || line.contains("**");
     let defined: BTreeSet<&str> =

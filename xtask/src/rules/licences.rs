@@ -15,7 +15,12 @@ pub fn check(files: &[SourceFile], libraries: &[Library]) -> Vec<Finding> {
     let want = render(libraries);
     match files.iter().find(|file| file.path == FILE) {
         Some(file) if file.text == want => Vec::new(),
-        _ => vec![Finding::new(RULE, FILE, 1, "the libraries are others now: run `cargo xtask licences`")],
+        _ => vec![Finding::new(
+            RULE,
+            FILE,
+            1,
+            "the list of libraries is out of date: run `cargo xtask licences`",
+        )],
     }
 }
 

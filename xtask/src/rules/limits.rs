@@ -8,9 +8,9 @@ use crate::tree::SourceFile;
 pub const RULE: &str = "limits";
 
 /// The file that holds the limits of a crate, relative to the crate.
-pub const PAGE: &str = "src/limits.rs";
+pub const LIMITS_FILE: &str = "src/limits.rs";
 /// The shared limits are spread over the files of this directory.
-const PARTS: &str = "types/src/limits/";
+const SHARED_LIMITS_DIR: &str = "types/src/limits/";
 
 /// Numeric types.
 pub const NUMBERS: &[&str] =
@@ -18,12 +18,12 @@ pub const NUMBERS: &[&str] =
 
 /// Looks for `const …_MAX: <number>` without a comment.
 pub fn check(files: &[SourceFile]) -> Vec<Finding> {
-    files.iter().filter(|file| file.is_in_src() && !is_page(&file.path)).flat_map(check_file).collect()
+    files.iter().filter(|file| file.is_in_src() && !is_limits_file(&file.path)).flat_map(check_file).collect()
 }
 
 /// Whether this is a limits file.
-pub fn is_page(path: &str) -> bool {
-    path.split_once('/').is_some_and(|(_, file)| file == PAGE) || path.starts_with(PARTS)
+pub fn is_limits_file(path: &str) -> bool {
+    path.split_once('/').is_some_and(|(_, file)| file == LIMITS_FILE) || path.starts_with(SHARED_LIMITS_DIR)
 }
 
 fn check_file(file: &SourceFile) -> Vec<Finding> {
@@ -33,7 +33,7 @@ fn check_file(file: &SourceFile) -> Vec<Finding> {
         .filter(|(index, _)| !has_comment(&text, *index))
         .map(|(index, name)| {
             let advice =
-                format!("move {name} to {PAGE} with its reason, or say in a comment why it is local");
+                format!("move {name} to {LIMITS_FILE} with its reason, or say in a comment why it is local");
             Finding::new(RULE, &file.path, index + 1, advice)
         })
         .collect()

@@ -53,7 +53,7 @@ fn camel_case(words: &str) -> String {
 
 /// All product types by name. Lower crates come first, because their names take precedence.
 fn types(files: &[SourceFile]) -> BTreeMap<String, Vec<Definition<'_>>> {
-    let crates = arrows::crates_from_below(files);
+    let crates = arrows::crates_bottom_up(files);
     let height = |file: &SourceFile| {
         crates.iter().position(|krate| krate == file.crate_name()).unwrap_or(crates.len())
     };
@@ -73,7 +73,7 @@ fn shared(name: &str, definitions: &[Definition<'_>]) -> Vec<Finding> {
     let (first, others) = definitions.split_first().expect("a name has at least one definition");
     let finding = |other: &Definition<'_>| {
         let advice = format!(
-            "{name} is a word of the glossary and already the type at {}:{}: give the second a name of its own",
+            "{name} is a glossary term and already names the type at {}:{}: give the second a name of its own",
             first.file.path, first.line
         );
         Finding::new(RULE, &other.file.path, other.line, advice)
@@ -144,7 +144,7 @@ mod tests {
     fn a_noun_is_one_type() {
         check_types(
             &[("cli/src/a.rs", "\nstruct Shard;"), ("types/src/id.rs", "pub struct Shard(u32);")],
-            &["cli/src/a.rs:2 Shard is a word of the glossary and already the type at types/src/id.rs:1"],
+            &["cli/src/a.rs:2 Shard is a glossary term and already names the type at types/src/id.rs:1"],
         );
         check_types(
             &[("kv/src/a.rs", "enum Rack {}"), ("cli/src/a.rs", "trait Rack {}")],

@@ -13,7 +13,7 @@ pub const RULE: &str = "proofs";
 /// `invariants`.
 pub fn check(files: &[SourceFile]) -> Vec<Finding> {
     let cited: BTreeSet<&str> =
-        files.iter().flat_map(checkers).flat_map(str::lines).flat_map(promises).collect();
+        files.iter().flat_map(checkers).flat_map(str::lines).flat_map(cited_invariants).collect();
     let page = files.iter().find(|file| file.path == PAGE).map_or("", |page| page.text.as_str());
     let headings = page.lines().enumerate().filter(|(_, line)| line.starts_with("## "));
     let defined = headings.filter_map(|(index, line)| Some((index + 1, *citations(line).first()?)));
@@ -39,7 +39,7 @@ fn checkers(file: &SourceFile) -> Vec<&str> {
 }
 
 /// The invariants that a line cites. A step such as `I-DISK-1` also counts for its parent.
-fn promises(line: &str) -> impl Iterator<Item = &str> {
+fn cited_invariants(line: &str) -> impl Iterator<Item = &str> {
     citations(line)
         .into_iter()
         .map(|id| id.trim_end_matches(|c: char| c.is_ascii_digit()).trim_end_matches('-'))

@@ -10,9 +10,9 @@ use crate::tree::SourceFile;
 pub const RULE: &str = "sentences";
 
 /// The accessor for an error's message.
-const WORDS: &str = ".message()";
+const ACCESSOR: &str = ".message()";
 /// String tests that imply a decision.
-const QUESTIONS: &[&str] =
+const STRING_TESTS: &[&str] =
     &[".contains(", ".starts_with(", ".ends_with(", ".find(", ".strip_prefix(", ".strip_suffix(", "==", "!="];
 
 /// Checks product code. Tests may assert on messages.
@@ -23,19 +23,19 @@ pub fn check(files: &[SourceFile]) -> Vec<Finding> {
 fn check_file(file: &SourceFile) -> Vec<Finding> {
     let code = file.product_code();
     let lines = LineIndex::new(&code);
-    let accesses = code.match_indices(WORDS).map(|(at, _)| start_of(&code, at)..at + WORDS.len());
+    let accesses = code.match_indices(ACCESSOR).map(|(at, _)| start_of(&code, at)..at + ACCESSOR.len());
     let accesses: Vec<Range<usize>> = accesses.collect();
-    let named = accesses.iter().flat_map(|words| uses(&code, words));
+    let named = accesses.iter().flat_map(|access| uses(&code, access));
     let mut found: Vec<usize> = accesses
         .iter()
         .cloned()
         .chain(named)
-        .filter(|words| decides(&code, words))
-        .map(|words| lines.line(words.end))
+        .filter(|access| decides(&code, access))
+        .map(|access| lines.line(access.end))
         .collect();
     found.sort_unstable();
     found.dedup();
-    let advice = "words of an error decide here: give it a code (types/src/error_code.rs)";
+    let advice = "this branches on an error's message: give the error a code (types/src/error_code.rs)";
     found.into_iter().map(|line| Finding::new(RULE, &file.path, line, advice)).collect()
 }
 
@@ -45,16 +45,16 @@ fn start_of(code: &str, end: usize) -> usize {
 }
 
 /// Uses of a variable bound to the message, up to the end of its block.
-fn uses(code: &str, words: &Range<usize>) -> Vec<Range<usize>> {
+fn uses(code: &str, access: &Range<usize>) -> Vec<Range<usize>> {
     let variable = || {
-        let before = code[..words.start].trim_end().strip_suffix('=')?.trim_end();
+        let before = code[..access.start].trim_end().strip_suffix('=')?.trim_end();
         let name = &before[start_of(before, before.len())..];
         let is_declared = before[..before.len() - name.len()].trim_end().ends_with("let");
-        (is_declared && code[words.end..].starts_with(';')).then_some(name)
+        (is_declared && code[access.end..].starts_with(';')).then_some(name)
     };
     let Some(name) = variable() else { return Vec::new() };
-    let block = &code[words.end..end_of_block(code, words.end)];
-    rust::positions(block, name).map(|at| words.end + at..words.end + at + name.len()).collect()
+    let block = &code[access.end..end_of_block(code, access.end)];
+    rust::positions(block, name).map(|at| access.end + at..access.end + at + name.len()).collect()
 }
 
 fn end_of_block(code: &str, from: usize) -> usize {
@@ -66,10 +66,10 @@ fn end_of_block(code: &str, from: usize) -> usize {
     end.map_or(code.len(), |end| from + end)
 }
 
-fn decides(code: &str, words: &Range<usize>) -> bool {
+fn decides(code: &str, access: &Range<usize>) -> bool {
     let (before, after) =
-        (code[..words.start].trim_end_matches(['&', '*', ' ', '\n']), code[words.end..].trim_start());
-    QUESTIONS.iter().any(|question| after.starts_with(question))
+        (code[..access.start].trim_end_matches(['&', '*', ' ', '\n']), code[access.end..].trim_start());
+    STRING_TESTS.iter().any(|question| after.starts_with(question))
         || ["==", "!="].iter().any(|operator| before.ends_with(operator))
         || (before.ends_with("match") && after.starts_with('{'))
 }

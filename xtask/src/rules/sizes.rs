@@ -26,7 +26,7 @@ fn check_file(file: &SourceFile) -> Vec<Finding> {
             format!("{lines} lines, at most {lines_max}: give one of its concepts a file of its own");
         Some(Finding::new(RULE, &file.path, lines, advice))
     } else if lines > FILE_LINES_GOOD && !is_tests {
-        let advice = format!("{lines} lines, the aim is {FILE_LINES_GOOD}");
+        let advice = format!("{lines} lines, the target is {FILE_LINES_GOOD}");
         Some(Finding::warning(RULE, &file.path, lines, advice))
     } else {
         None
@@ -63,7 +63,7 @@ mod tests {
     #[test]
     fn a_file_over_the_target_size_only_warns() {
         let findings = check(&[SourceFile::new("kv/src/a.rs", &"//\n".repeat(600))]);
-        expect(&findings, &["600 lines, the aim is 400"]);
+        expect(&findings, &["600 lines, the target is 400"]);
         assert!(!findings[0].fails);
     }
 

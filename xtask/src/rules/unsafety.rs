@@ -17,7 +17,7 @@ const FILES: &[&str] = &[
     "kv/src/rocks.rs",
 ];
 
-const ITSELF: &str = "xtask/src/rules/unsafety.rs";
+const THIS_FILE: &str = "xtask/src/rules/unsafety.rs";
 
 /// Maximum number of lines between a justification and its `unsafe`.
 const REASON_LINES_MAX: usize = 6; // A reason of three lines, above attributes and the head of a statement.
@@ -35,7 +35,7 @@ fn check_with(files: &[SourceFile], allowed: &[&str]) -> Vec<Finding> {
         .filter(|path| !positions.iter().any(|(file, lines)| file.path == **path && !lines.is_empty()));
     let stale = stale.map(|path| {
         let advice = format!("{path} has nothing unsafe: take it off the list");
-        Finding::new(RULE, ITSELF, 1, advice)
+        Finding::new(RULE, THIS_FILE, 1, advice)
     });
     let found = positions
         .iter()
@@ -51,9 +51,9 @@ fn positions(file: &SourceFile) -> Vec<usize> {
 
 fn judge(file: &SourceFile, line: usize, allowed: &[&str]) -> Option<Finding> {
     let advice = if !allowed.contains(&file.path.as_str()) {
-        "this file may not be unsafe: use what env, chunk or kv offer"
+        "this file may not use `unsafe`: use what env, chunk or kv offer"
     } else if !has_reason(file, line) {
-        "say above it in a comment why this is right: `// SAFETY: …`"
+        "say above it in a comment why this is sound: `// SAFETY: …`"
     } else {
         return None;
     };

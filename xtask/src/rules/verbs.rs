@@ -31,7 +31,7 @@ fn check_row(files: &[SourceFile], line: usize, row: &str) -> Vec<Finding> {
     let missing = crates.iter().filter(|krate| !has_function(files, krate, verb));
     let finding = |krate: &&str| {
         let advice = format!(
-            "{krate} has no function {verb}: call this step of the path so, or take {krate} off the line"
+            "{krate} has no function {verb}: give that name to its part of the operation, or take {krate} off the line"
         );
         Finding::new(RULE, DIAGRAM_PAGE, line, advice)
     };

@@ -8,26 +8,26 @@ use crate::tree::SourceFile;
 pub const RULE: &str = "words";
 
 /// This file has to spell the words.
-const ITSELF: &str = "xtask/src/rules/words.rs";
+const THIS_FILE: &str = "xtask/src/rules/words.rs";
 
-const EMPTY_NAMES: &[&str] = &["util", "utils", "common", "manager", "helper", "helpers", "misc"];
+const VAGUE_NAMES: &[&str] = &["util", "utils", "common", "manager", "helper", "helpers", "misc"];
 const UNFINISHED: &[&str] = &["todo!", "unimplemented!", "#[ignore", "TODO", "FIXME", "XXX"];
-const MACHINES: &[&str] = &["/root/", "/Users/", "/work/"];
+const MACHINE_PATHS: &[&str] = &["/root/", "/Users/", "/work/"];
 
 /// Checks file names and contents. `home` is the current user's home directory.
 pub fn check(files: &[SourceFile], home: &str) -> Vec<Finding> {
     // A single-component home (`/` or `/root`) is either too short to search for or already listed.
     let home = home.trim_end_matches('/');
     let home = (home.matches('/').count() > 1).then(|| format!("{home}/"));
-    let machines: Vec<&str> = MACHINES.iter().copied().chain(home.as_deref()).collect();
-    let texts = files.iter().filter(|file| file.path != ITSELF && file.path != "Cargo.lock");
+    let machine_paths: Vec<&str> = MACHINE_PATHS.iter().copied().chain(home.as_deref()).collect();
+    let texts = files.iter().filter(|file| file.path != THIS_FILE && file.path != "Cargo.lock");
     let names = files.iter().filter_map(check_name);
-    names.chain(texts.flat_map(|file| check_text(file, &machines))).collect()
+    names.chain(texts.flat_map(|file| check_text(file, &machine_paths))).collect()
 }
 
 fn check_name(file: &SourceFile) -> Option<Finding> {
     let mut words = file.path.split(['/', '_', '-', '.']);
-    let empty = words.find(|word| EMPTY_NAMES.contains(word))?;
+    let empty = words.find(|word| VAGUE_NAMES.contains(word))?;
     Some(Finding::new(
         RULE,
         &file.path,
@@ -36,19 +36,21 @@ fn check_name(file: &SourceFile) -> Option<Finding> {
     ))
 }
 
-fn check_text(file: &SourceFile, machines: &[&str]) -> Vec<Finding> {
+fn check_text(file: &SourceFile, machine_paths: &[&str]) -> Vec<Finding> {
     let lines = file.text.lines().enumerate();
     lines
-        .filter_map(|(index, line)| Some(Finding::new(RULE, &file.path, index + 1, advice(line, machines)?)))
+        .filter_map(|(index, line)| {
+            Some(Finding::new(RULE, &file.path, index + 1, advice(line, machine_paths)?))
+        })
         .collect()
 }
 
-fn advice(line: &str, machines: &[&str]) -> Option<String> {
+fn advice(line: &str, machine_paths: &[&str]) -> Option<String> {
     if let Some(word) = UNFINISHED.iter().find(|word| has_word(line, word)) {
         return Some(format!("'{word}': finish it or leave it out"));
     }
-    let path = machines.iter().find(|path| has_word(line, path))?;
-    Some(format!("'{path}' is a path of one machine: derive it, or take it from the environment"))
+    let path = machine_paths.iter().find(|path| has_word(line, path))?;
+    Some(format!("'{path}' is a machine-specific path: derive it, or take it from the environment"))
 }
 
 /// Whether the line contains `word` as a whole word.

@@ -32,13 +32,13 @@ const RESTRICTED_PATHS: &[(&[&str], &[&str], &str)] = &[
     (
         &["tokio::main", "tokio::runtime::Builder", "tokio::runtime::Runtime"],
         &["env", "cli", "chaos", "bench"],
-        "take the runtime you are called on; tests use #[tokio::test]",
+        "use the caller's runtime; tests use #[tokio::test]",
     ),
 ];
 
 /// Blocking calls, the crates allowed to make them, and the alternative. The simulator's only thread must
 /// never block. Tests are exempt.
-const WAITING: &[(&[&str], &[&str], &str)] = &[
+const BLOCKING_CALLS: &[(&[&str], &[&str], &str)] = &[
     (&[".blocking_recv(", ".blocking_send("], &["env"], "use env::task::blocking, Disk::submit or DiskQueue"),
     // Tantivy's own threads wait for each other's locks.
     (&["Condvar"], &["env", "search"], "use env::task::blocking, Disk::submit or DiskQueue"),
@@ -60,7 +60,7 @@ const LIBRARIES: &[(&[&str], &str)] = &[
 /// Checks all Rust code and the dependencies in the manifests.
 pub fn check(files: &[SourceFile], crates: &[Crate]) -> Vec<Finding> {
     let code = files.iter().filter(|file| file.is_rust()).flat_map(check_code);
-    let waiting = files.iter().filter(|file| file.is_rust()).flat_map(check_waiting);
+    let waiting = files.iter().filter(|file| file.is_rust()).flat_map(check_blocking);
     crates.iter().flat_map(check_manifest).chain(code).chain(waiting).collect()
 }
 
@@ -85,7 +85,7 @@ fn owner(package: &str) -> Option<&'static str> {
     LIBRARIES.iter().find(|(packages, _)| packages.contains(&package)).map(|(_, owner)| *owner)
 }
 
-fn check_waiting(file: &SourceFile) -> Vec<Finding> {
+fn check_blocking(file: &SourceFile) -> Vec<Finding> {
     let krate = file.crate_name();
     if krate == "xtask" {
         return Vec::new();
@@ -93,7 +93,7 @@ fn check_waiting(file: &SourceFile) -> Vec<Finding> {
     let code = file.product_code();
     let lines = code.lines().enumerate();
     let refused = |line: &str| {
-        let mut restrictions = WAITING.iter().filter(|(_, crates, _)| !crates.contains(&krate));
+        let mut restrictions = BLOCKING_CALLS.iter().filter(|(_, crates, _)| !crates.contains(&krate));
         restrictions
             .find_map(|(calls, _, advice)| Some((calls.iter().find(|call| line.contains(**call))?, *advice)))
     };
@@ -101,7 +101,7 @@ fn check_waiting(file: &SourceFile) -> Vec<Finding> {
         .filter_map(|(index, line)| {
             let (call, advice) = refused(line)?;
             let call = call.trim_matches(['.', '(']);
-            Some(Finding::new(RULE, &file.path, index + 1, format!("{call} holds a thread: {advice}")))
+            Some(Finding::new(RULE, &file.path, index + 1, format!("{call} blocks a thread: {advice}")))
         })
         .collect()
 }
@@ -124,7 +124,7 @@ fn check_code(file: &SourceFile) -> Vec<Finding> {
         .filter(|path| !is_reported(path))
         .filter_map(|path| {
             let advice =
-                format!("{} is not for {krate}: {}", path.segments.join("::"), refusal(krate, path)?);
+                format!("{} is not allowed in {krate}: {}", path.segments.join("::"), refusal(krate, path)?);
             Some(Finding::new(RULE, &file.path, path.line, advice))
         })
         .collect()
@@ -169,9 +169,9 @@ mod tests {
     #[test]
     fn the_machine_is_behind_env() {
         for (code, want) in [
-            ("std::fs::read(p)", "std::fs::read is not for kv: use Env::disk"),
-            ("use std::{fs, io};", "std::fs is not for kv"),
-            ("use std::time::{Duration, Instant};", "std::time::Instant is not for kv: use env::time"),
+            ("std::fs::read(p)", "std::fs::read is not allowed in kv: use Env::disk"),
+            ("use std::{fs, io};", "std::fs is not allowed in kv"),
+            ("use std::time::{Duration, Instant};", "std::time::Instant is not allowed in kv: use env::time"),
             ("use std::time; fn f() { time::Instant::now() }", "std::time::Instant::now"),
             ("use std::time::*;", "std::time::*"),
             ("use tokio::time::sleep;", "tokio::time::sleep"),
@@ -193,12 +193,12 @@ mod tests {
         check_in(
             "segments/src/a.rs",
             "\nqueue.blocking_recv()",
-            &["a.rs:2 blocking_recv holds a thread: use env::task"],
+            &["a.rs:2 blocking_recv blocks a thread: use env::task"],
         );
-        check_in("client/src/a.rs", "sender.blocking_send(x)", &["blocking_send holds"]);
-        check_in("client/src/a.rs", "handle.block_on(f)", &["block_on holds"]);
-        check_in("kv/src/a.rs", "use std::sync::Condvar;", &["Condvar holds"]);
-        check_in("node/src/a.rs", "tokio::task::block_in_place(f)", &["block_in_place holds"]);
+        check_in("client/src/a.rs", "sender.blocking_send(x)", &["blocking_send blocks"]);
+        check_in("client/src/a.rs", "handle.block_on(f)", &["block_on blocks"]);
+        check_in("kv/src/a.rs", "use std::sync::Condvar;", &["Condvar blocks"]);
+        check_in("node/src/a.rs", "tokio::task::block_in_place(f)", &["block_in_place blocks"]);
         check_in("raft/src/blocking.rs", "tokio::task::block_in_place(f)", &[]);
         check_in("env/src/task.rs", "runtime.block_on(f)", &[]);
         check_in("kv/src/a.rs", "// .block_on(\nlet a = \".block_on(\";", &[]);

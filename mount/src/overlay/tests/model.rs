@@ -287,7 +287,7 @@ impl Device {
                 PushStep::Send(send) if !is_lost => drop(server.apply(send.0)),
                 _ => {}
             }
-            self.overlay.live(ino, |live| live.is_busy = false);
+            self.overlay.update_live(ino, |live| live.is_busy = false);
         }
     }
 

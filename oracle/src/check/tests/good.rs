@@ -4,7 +4,7 @@ use proto::namespace::{Change, Entry, Kind, NamespaceStats, Place, Record, Total
 use types::{Error, ErrorKind, InodeId, Millis, Name, NodeId, Path, Seq, VersionId};
 
 use crate::content::{Hash, KnownContent, Recipe};
-use crate::history::{ClientRequest, Followed, History, Mirrored, Operation, Outcome, Shown, Step, Via};
+use crate::history::{ClientRequest, Followed, History, Mirrored, Operation, Outcome, ReplyBody, Step, Via};
 use crate::survey::{FoundVersion, ReplicaDigest, Served, Survey};
 
 pub const ROOT: InodeId = InodeId(1);
@@ -22,7 +22,7 @@ pub fn place(dir: InodeId, name: &str) -> Place {
 
 /// The `number`-th content.
 pub fn content(number: u64) -> KnownContent {
-    KnownContent::make(Recipe { seed: 1, client: 0, number, lead: 0, size: 20 + number }).1
+    KnownContent::make(Recipe { seed: 1, client: 0, number, prefix_size: 0, size: 20 + number }).1
 }
 
 pub fn record(seq: u64, inode: InodeId, path: &str, change: Change) -> Record {
@@ -98,10 +98,10 @@ pub fn refused(kind: ErrorKind, seq: Option<u64>) -> Outcome {
 }
 
 fn changed(inodes: &[InodeId], seq: Option<u64>) -> Outcome {
-    Outcome::Done(Shown::Changed(inodes.to_vec()), seq.map(Seq))
+    Outcome::Done(ReplyBody::Changed(inodes.to_vec()), seq.map(Seq))
 }
 
-fn at(shown: Shown, seq: u64) -> Outcome {
+fn at(shown: ReplyBody, seq: u64) -> Outcome {
     Outcome::Done(shown, Some(Seq(seq)))
 }
 
@@ -146,7 +146,7 @@ fn journal() -> Vec<Record> {
 fn operations() -> Vec<Operation> {
     use Via::{Leader, Session};
     let read = |path_text: &str, version, range| ClientRequest::Read(path(path_text), version, range);
-    let shown = |v: Version, hash: Hash, seq| at(Shown::File(v, Ok(hash)), seq);
+    let shown = |v: Version, hash: Hash, seq| at(ReplyBody::File(v, Ok(hash)), seq);
     let node = Via::Node { node: NodeId(2), shown: Seq(8) };
     let swap = vec![rename("/d", "/x"), rename("/e", "/d"), rename("/x", "/e")];
     vec![
@@ -173,14 +173,14 @@ fn operations() -> Vec<Operation> {
             800,
             Session,
             ClientRequest::List(path("/d"), None),
-            at(Shown::Entries(vec![file("g", 4, content(4))], false), 5),
+            at(ReplyBody::Entries(vec![file("g", 4, content(4))], false), 5),
         ),
         operation(
             0,
             900,
             Session,
             ClientRequest::Stat(path("/d/g")),
-            Outcome::Done(Shown::Entry(file("g", 4, content(4))), None),
+            Outcome::Done(ReplyBody::Entry(file("g", 4, content(4))), None),
         ),
         operation(0, 1_000, Leader, one(Step::Remove(path("/d/g"), false)), changed(&[FILE], Some(6))),
         operation(0, 1_100, Session, ClientRequest::Stat(path("/d/g")), refused(ErrorKind::NotFound, None)),
@@ -196,7 +196,7 @@ fn operations() -> Vec<Operation> {
         operation(0, 1_500, Leader, one(Step::Restore(path("/d/g"), made(2))), changed(&[FILE], Some(8))),
         operation(1, 1_600, Session, ClientRequest::Versions(path("/d/g"), None), {
             let versions = vec![version(8, Some(4), content(2)), version(4, Some(3), content(4))];
-            at(Shown::Versions(versions, true), 8)
+            at(ReplyBody::Versions(versions, true), 8)
         }),
         operation(0, 1_700, Session, one(Step::Mkdir(path("/e"))), changed(&[OTHER], None)),
         operation(1, 1_800, Leader, one(Step::Mkdir(path("/d"))), refused(ErrorKind::Exists, Some(9))),
@@ -205,14 +205,14 @@ fn operations() -> Vec<Operation> {
             1_900,
             node,
             ClientRequest::List(path("/"), None),
-            at(Shown::Entries(vec![dir("d", DIR)], true), 9),
+            at(ReplyBody::Entries(vec![dir("d", DIR)], true), 9),
         ),
         operation(2, 2_000, Leader, ClientRequest::Write(swap), changed(&[DIR, OTHER, DIR], Some(12))),
-        operation(1, 2_100, Leader, ClientRequest::Head, at(Shown::Head, 12)),
+        operation(1, 2_100, Leader, ClientRequest::Head, at(ReplyBody::Head, 12)),
         operation(1, 2_200, Session, ClientRequest::List(path("/"), Some(Name::parse("d").unwrap())), {
-            at(Shown::Entries(vec![dir("e", DIR)], false), 12)
+            at(ReplyBody::Entries(vec![dir("e", DIR)], false), 12)
         }),
-        operation(3, 2_300, Session, ClientRequest::Pull(Seq(0)), at(Shown::Records(12), 12)),
+        operation(3, 2_300, Session, ClientRequest::Pull(Seq(0)), at(ReplyBody::Records(12), 12)),
     ]
 }
 

@@ -11,7 +11,7 @@ use proto::shares::{AccessRole, ListMounts};
 use types::{Login, NamespaceId, Seq, TenantId};
 
 use super::*;
-use crate::tests::sharing::give;
+use crate::tests::sharing::set_role;
 
 async fn mount(who: &Person, path: &str, namespace: NamespaceId) {
     let content = NewContent::Symlink { target: mount_target(namespace) };
@@ -32,7 +32,7 @@ fn nothing_is_found_or_shown_without_access() {
         }
         put(&bob, "/my merger", "x").await;
         let team = ann.cluster.share(home, &p("/team")).await.unwrap();
-        give(&ann.cluster, team, "bob", Some(AccessRole::Viewer)).await;
+        set_role(&ann.cluster, team, "bob", Some(AccessRole::Viewer)).await;
         // A mount grants nothing, and the files behind it do not crowd out Bob's own.
         mount(&bob, "/stolen", home).await;
         settle(&admin).await;
@@ -82,8 +82,9 @@ fn nothing_is_found_or_shown_without_access() {
             download_limit: None,
         };
         let token = ann.cluster.create_link(&Login::parse("ann").unwrap(), new).await.unwrap();
-        let guest =
-            Person::enter(&world, 4, Proof::Link { token, password: None, is_counted: false }).await.unwrap();
+        let guest = Person::sign_in(&world, 4, Proof::Link { token, password: None, is_counted: false })
+            .await
+            .unwrap();
         let beside = put(&ann, "/team/beside.jpg", "others").await;
         assert!(guest.cluster.fetch_thumbnail(team, photo, 256).await.is_ok());
         assert!(guest.cluster.fetch_thumbnail(team, beside, 256).await.is_err());
@@ -96,7 +97,7 @@ fn nothing_is_found_or_shown_without_access() {
         world.ids().into_iter().for_each(|id| world.disk(id).set_capacity(400 << 20));
         let board = ann.cluster.share(home, &p("/team/board")).await.unwrap();
         ann.cluster.close_folder(board, true).await.unwrap();
-        bob = bob.again(&world, 3).await;
+        bob = bob.sign_in_again(&world, 3).await;
         assert_eq!((find(&bob, "bonus").await.len(), find(&bob, "salaries").await.len()), (0, 0));
         assert_eq!(find(&bob, "plan").await, ["/ann/plan.txt"]);
         time::sleep(Duration::from_secs(2)).await;
@@ -107,7 +108,7 @@ fn nothing_is_found_or_shown_without_access() {
         );
         world.ids().into_iter().for_each(|id| world.disk(id).set_capacity(1 << 40));
         settle(&admin).await;
-        assert_eq!(find(&ann.again(&world, 2).await, "bonus").await, ["/team/board/salaries.txt"]);
+        assert_eq!(find(&ann.sign_in_again(&world, 2).await, "bonus").await, ["/team/board/salaries.txt"]);
     });
 }
 
@@ -119,17 +120,17 @@ fn the_list_of_mounts_reveals_no_name_inside_a_closed_folder() {
         let team = ann.cluster.share(home, &p("/team")).await.unwrap();
         ann.cluster.share(home, &p("/team/board/layoffs")).await.unwrap();
         let board = ann.cluster.share(home, &p("/team/board")).await.unwrap();
-        give(&ann.cluster, team, "bob", Some(AccessRole::Viewer)).await;
+        set_role(&ann.cluster, team, "bob", Some(AccessRole::Viewer)).await;
         let mounts = async |who: Person| {
             let view = View { namespace: team, freshness: Freshness::Linearizable };
             let list = who.cluster.ask(team.slot(), &ListMounts { view }).await.unwrap();
             BTreeSet::from_iter(list.mounts.iter().map(|(_, path)| path.to_string()))
         };
         let all = BTreeSet::from(["/board".to_owned(), "/board/layoffs".to_owned()]);
-        assert_eq!(mounts(bob.again(&world, 3).await).await, all);
+        assert_eq!(mounts(bob.sign_in_again(&world, 3).await).await, all);
         ann.cluster.close_folder(board, true).await.unwrap();
-        assert_eq!(mounts(bob.again(&world, 3).await).await, BTreeSet::from(["/board".to_owned()]));
-        assert_eq!(mounts(ann.again(&world, 2).await).await, all);
+        assert_eq!(mounts(bob.sign_in_again(&world, 3).await).await, BTreeSet::from(["/board".to_owned()]));
+        assert_eq!(mounts(ann.sign_in_again(&world, 2).await).await, all);
     });
 }
 
@@ -151,24 +152,24 @@ fn a_search_agrees_with_every_acknowledged_change_of_access() {
             let (truth, is_over, checked) =
                 (Cell::new((0, Some(false))), Cell::new(false), Cell::new([0; 2]));
             let changes = async {
-                let (random, mut is_given, mut is_closed) = (env::Random::seeded(seed), false, false);
+                let (random, mut is_granted, mut is_closed) = (env::Random::seeded(seed), false, false);
                 for round in 1..=30 {
                     truth.set((round, None));
-                    let ann = ann.again(&world, 2).await;
+                    let ann = ann.sign_in_again(&world, 2).await;
                     if random.below(3) == 0 {
                         is_closed = !is_closed;
                         ann.cluster.close_folder(inner, is_closed).await.unwrap();
                     } else {
-                        is_given = !is_given;
-                        give(&ann.cluster, team, "bob", is_given.then_some(AccessRole::Viewer)).await;
+                        is_granted = !is_granted;
+                        set_role(&ann.cluster, team, "bob", is_granted.then_some(AccessRole::Viewer)).await;
                     }
-                    truth.set((round, Some(is_given && !is_closed)));
+                    truth.set((round, Some(is_granted && !is_closed)));
                     time::sleep(Duration::from_millis(random.below(600))).await;
                 }
                 is_over.set(true);
             };
             let searches = async {
-                let (first, mut bob) = (&bob, bob.again(&world, 3).await);
+                let (first, mut bob) = (&bob, bob.sign_in_again(&world, 3).await);
                 while !is_over.get() {
                     let before = truth.get();
                     let (home, root) = (bob.home(), Path::root());
@@ -187,7 +188,7 @@ fn a_search_agrees_with_every_acknowledged_change_of_access() {
                         checked.update(|[no, yes]| [no + u32::from(!may), yes + u32::from(may)]);
                     }
                     if is_signed_out {
-                        bob = first.again(&world, 3).await;
+                        bob = first.sign_in_again(&world, 3).await;
                     }
                 }
             };
@@ -206,7 +207,7 @@ fn nested_shared_folders_are_searched_without_revealing_closed_ones() {
         let inner = ann.cluster.share(home, &p("/team/secret/inner")).await.unwrap();
         let team = ann.cluster.share(home, &p("/team")).await.unwrap();
         let secret = ann.cluster.share(home, &p("/team/secret")).await.unwrap();
-        give(&ann.cluster, team, "bob", Some(AccessRole::Viewer)).await;
+        set_role(&ann.cluster, team, "bob", Some(AccessRole::Viewer)).await;
         mount(&bob, "/ann", team).await;
         settle(&admin).await;
         assert_eq!(
@@ -215,8 +216,8 @@ fn nested_shared_folders_are_searched_without_revealing_closed_ones() {
         );
         assert_eq!(find(&bob, "merger").await, ["/ann/secret/inner/plan.txt"]);
 
-        give(&ann.cluster, inner, "bob", Some(AccessRole::Viewer)).await;
+        set_role(&ann.cluster, inner, "bob", Some(AccessRole::Viewer)).await;
         ann.cluster.close_folder(secret, true).await.unwrap();
-        assert_eq!(find(&bob.again(&world, 3).await, "merger").await, ["/plan.txt"]);
+        assert_eq!(find(&bob.sign_in_again(&world, 3).await, "merger").await, ["/plan.txt"]);
     });
 }

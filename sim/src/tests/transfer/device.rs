@@ -100,7 +100,7 @@ impl Device {
     }
 
     /// Makes the servers look as if they predated patches.
-    pub fn meet_old_servers(&self) {
+    pub fn simulate_old_servers(&self) {
         self.before_each_request(|method| {
             match (Method::OpenFiles..=Method::ScheduleDownload).contains(&method) {
                 true => Err(Error::invalid("this node does not support the method")),
@@ -134,7 +134,7 @@ impl Device {
     pub async fn check_fetch(&self, saved: &Saved, basis: Option<Basis>, want: &[u8]) {
         let target = file_of(b"");
         assert!(self.fetch(saved, basis, &target).await.unwrap() == saved.stored.outline);
-        assert!(bytes_of(&target) == want, "other bytes arrived");
+        assert!(bytes_of(&target) == want, "the downloaded bytes differ");
     }
 }
 

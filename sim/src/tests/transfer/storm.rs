@@ -78,7 +78,7 @@ fn one_commit_reaches_all_devices_with_one_read_per_chunk() {
         let mut world = World::new(1, SHAPE, &trace);
         let mbps = (count * FILE_SIZE * 8).div_ceil(STORM_TIME.as_micros() as usize);
         world.configure(|config| config.sync_download_mbps = mbps as u32);
-        world.found().await.unwrap();
+        world.bootstrap().await.unwrap();
         wait_until_healthy(&world).await;
         let writer = Device::new(&world, World::client_address(1)).await;
         let (bytes, head) =

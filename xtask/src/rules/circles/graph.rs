@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// A dependency of one file on another.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Arrow {
+pub struct FileEdge {
     /// Path of the dependent file.
     pub from: String,
     /// Path of the file that it depends on.
@@ -13,49 +13,49 @@ pub struct Arrow {
     pub line: usize,
 }
 
-/// Files and their arrows.
+/// Files and their outgoing edges.
 #[derive(Default)]
-pub struct Graph(BTreeMap<String, Vec<Arrow>>);
+pub struct Graph(BTreeMap<String, Vec<FileEdge>>);
 
 impl Graph {
-    /// Takes arrows in any order.
-    pub fn new(arrows: impl IntoIterator<Item = Arrow>) -> Self {
+    /// Takes edges in any order.
+    pub fn new(edges: impl IntoIterator<Item = FileEdge>) -> Self {
         let mut graph = Self::default();
-        for arrow in arrows {
-            graph.0.entry(arrow.from.clone()).or_default().push(arrow);
+        for edge in edges {
+            graph.0.entry(edge.from.clone()).or_default().push(edge);
         }
         graph
     }
 
-    /// The graph without some arrows.
-    pub fn without(&self, is_left_out: impl Fn(&Arrow) -> bool) -> Self {
-        Self::new(self.0.values().flatten().filter(|arrow| !is_left_out(arrow)).cloned())
+    /// The graph without some edges.
+    pub fn without(&self, is_left_out: impl Fn(&FileEdge) -> bool) -> Self {
+        Self::new(self.0.values().flatten().filter(|edge| !is_left_out(edge)).cloned())
     }
 
-    /// True when there is an arrow between the two.
+    /// True when there is an edge from `from` to `to`.
     pub fn has(&self, from: &str, to: &str) -> bool {
-        self.after(from).iter().any(|arrow| arrow.to == to)
+        self.outgoing(from).iter().any(|edge| edge.to == to)
     }
 
-    fn after(&self, file: &str) -> &[Arrow] {
+    fn outgoing(&self, file: &str) -> &[FileEdge] {
         self.0.get(file).map_or(&[], Vec::as_slice)
     }
 
     /// A shortest path with at least one edge.
-    pub fn route(&self, from: &str, to: &str) -> Option<Vec<&Arrow>> {
-        // The arrow by which each file was reached first.
-        let mut reached: BTreeMap<&str, &Arrow> = BTreeMap::new();
+    pub fn route(&self, from: &str, to: &str) -> Option<Vec<&FileEdge>> {
+        // The edge by which each file was reached first.
+        let mut reached: BTreeMap<&str, &FileEdge> = BTreeMap::new();
         let mut next = VecDeque::from([from]);
         while let Some(file) = next.pop_front() {
-            for arrow in self.after(file) {
-                if !reached.contains_key(arrow.to.as_str()) {
-                    reached.insert(&arrow.to, arrow);
-                    next.push_back(&arrow.to);
+            for edge in self.outgoing(file) {
+                if !reached.contains_key(edge.to.as_str()) {
+                    reached.insert(&edge.to, edge);
+                    next.push_back(&edge.to);
                 }
             }
         }
         let mut route = vec![*reached.get(to)?];
-        while let Some(first) = route.last().filter(|arrow| arrow.from != from) {
+        while let Some(first) = route.last().filter(|edge| edge.from != from) {
             route.push(reached[first.from.as_str()]);
         }
         route.reverse();
@@ -63,9 +63,9 @@ impl Graph {
     }
 
     /// One shortest cycle per strongly connected component.
-    pub fn circles(&self) -> Vec<Vec<Arrow>> {
+    pub fn cycles(&self) -> Vec<Vec<FileEdge>> {
         let mut seen: BTreeSet<&str> = BTreeSet::new();
-        let mut circles = Vec::new();
+        let mut cycles = Vec::new();
         for file in self.0.keys() {
             if seen.contains(file.as_str()) {
                 continue;
@@ -75,8 +75,8 @@ impl Graph {
             let group: Vec<&String> = self.0.keys().filter(is_mutual).collect();
             seen.extend(group.iter().map(|file| file.as_str()));
             let routes = group.iter().filter_map(|file| self.route(file, file));
-            circles.extend(routes.min_by_key(Vec::len).map(|route| route.into_iter().cloned().collect()));
+            cycles.extend(routes.min_by_key(Vec::len).map(|route| route.into_iter().cloned().collect()));
         }
-        circles
+        cycles
     }
 }

@@ -2,23 +2,23 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::graph::Arrow;
+use super::graph::FileEdge;
 use crate::rust::{self, CodePath};
 use crate::tree::SourceFile;
 
 /// Maximum length of a re-export chain; a longer one would be a cycle.
-const HANDOVER_COUNT_MAX: usize = 8;
+const REEXPORT_DEPTH_MAX: usize = 8;
 
 /// A path from the crate root.
 type ModulePath = Vec<String>;
 
 /// All dependencies between files of the same crate.
-pub fn arrows(files: &[SourceFile]) -> Vec<Arrow> {
+pub fn edges(files: &[SourceFile]) -> Vec<FileEdge> {
     let product = || files.iter().filter(|file| file.is_in_src() && !file.is_test());
     let crates: BTreeSet<&str> = product().map(SourceFile::crate_name).collect();
     crates
         .into_iter()
-        .flat_map(|krate| Modules::new(product().filter(|file| file.crate_name() == krate)).arrows())
+        .flat_map(|krate| Modules::new(product().filter(|file| file.crate_name() == krate)).edges())
         .collect()
 }
 
@@ -40,26 +40,26 @@ impl<'a> Modules<'a> {
         Self(files.map(module).collect())
     }
 
-    fn arrows(&self) -> Vec<Arrow> {
-        self.0.iter().flat_map(|(own, module)| self.arrows_of(own, module)).collect()
+    fn edges(&self) -> Vec<FileEdge> {
+        self.0.iter().flat_map(|(own, module)| self.edges_of(own, module)).collect()
     }
 
-    fn arrows_of(&self, own: &ModulePath, module: &Module<'a>) -> Vec<Arrow> {
+    fn edges_of(&self, own: &ModulePath, module: &Module<'a>) -> Vec<FileEdge> {
         let inline = rust::modules(&module.code);
         let rest = rust::without_imports(&module.code);
-        let mut arrows: BTreeMap<&str, usize> = BTreeMap::new();
+        let mut edges: BTreeMap<&str, usize> = BTreeMap::new();
         for path in module.paths.iter().filter(|path| is_needed(path, &rest)) {
             let around = inline.iter().filter(|(_, body)| body.contains(&path.position));
             let place: ModulePath = own.iter().cloned().chain(around.map(|(name, _)| name.clone())).collect();
-            let target = self.absolute(&path.segments, &place).and_then(|path| self.holder(&path, 0));
+            let target = self.absolute(&path.segments, &place).and_then(|path| self.defining_file(&path, 0));
             if let Some(target) = target.filter(|target| *target != module.file.path) {
-                let line = arrows.entry(target).or_insert(path.line);
+                let line = edges.entry(target).or_insert(path.line);
                 *line = path.line.min(*line);
             }
         }
-        let arrow =
-            |(to, line): (&str, usize)| Arrow { from: module.file.path.clone(), to: to.to_owned(), line };
-        arrows.into_iter().map(arrow).collect()
+        let edge =
+            |(to, line): (&str, usize)| FileEdge { from: module.file.path.clone(), to: to.to_owned(), line };
+        edges.into_iter().map(edge).collect()
     }
 
     /// The path from the crate root; `None` if it leaves the crate.
@@ -85,34 +85,34 @@ impl<'a> Modules<'a> {
     }
 
     /// The file that defines the item; `None` if it is in another crate.
-    fn holder(&self, path: &[String], handovers: usize) -> Option<&str> {
+    fn defining_file(&self, path: &[String], depth: usize) -> Option<&str> {
         let len = (0..=path.len()).rev().find(|len| self.0.contains_key(&path[..*len]))?;
         let (own, rest) = path.split_at(len);
         let module = &self.0[own];
         // `a::*` depends on `a` itself, wherever its names come from.
-        let Some(name) = rest.first().filter(|name| *name != "*" && handovers < HANDOVER_COUNT_MAX) else {
+        let Some(name) = rest.first().filter(|name| *name != "*" && depth < REEXPORT_DEPTH_MAX) else {
             return Some(&module.file.path);
         };
         let import = module.paths.iter().find(|path| path.alias.as_ref() == Some(name));
         match import {
             Some(import) => {
                 let target = self.absolute(&import.segments, own)?;
-                self.holder(&[&target, &rest[1..]].concat(), handovers + 1)
+                self.defining_file(&[&target, &rest[1..]].concat(), depth + 1)
             }
-            None => Some(self.glob_holder(own, name, handovers).unwrap_or(&module.file.path)),
+            None => Some(self.glob_defining_file(own, name, depth).unwrap_or(&module.file.path)),
         }
     }
 
     /// The file from which a `pub use x::*` of this module takes the name.
-    fn glob_holder(&self, own: &[String], name: &String, handovers: usize) -> Option<&str> {
+    fn glob_defining_file(&self, own: &[String], name: &String, depth: usize) -> Option<&str> {
         let globs =
             self.0[own].paths.iter().filter(|path| path.is_export && path.alias.as_deref() == Some("*"));
         let targets = globs.filter_map(|glob| self.absolute(&glob.segments[..glob.segments.len() - 1], own));
         targets
             .filter_map(|target| {
-                let holder = self.0.get(&target).filter(|module| declares(&module.code, name))?;
+                let defining_file = self.0.get(&target).filter(|module| declares(&module.code, name))?;
                 let path = [&target[..], std::slice::from_ref(name)].concat();
-                self.holder(&path, handovers + 1).or(Some(&holder.file.path))
+                self.defining_file(&path, depth + 1).or(Some(&defining_file.file.path))
             })
             .next()
     }

@@ -14,7 +14,7 @@ fn check_files(sources: &[(&str, &str)], want: &[&str]) {
 
 #[test]
 fn two_files_that_need_each_other() {
-    let want = ["kv/src/a.rs:2 kv/src/a.rs:2 -> kv/src/b.rs:1 -> kv/src/a.rs is a circle"];
+    let want = ["kv/src/a.rs:2 kv/src/a.rs:2 -> kv/src/b.rs:1 -> kv/src/a.rs is a cycle"];
     for (a, b) in [
         ("\nuse crate::b::B;", "use crate::a::A;"),
         ("\nfn f() { crate::b::f() }", "fn f() -> super::a::A {}"),
@@ -29,7 +29,7 @@ fn two_files_that_need_each_other() {
 
 #[test]
 fn a_file_and_the_one_it_is_part_of() {
-    let want = ["kv/src/a.rs:1 kv/src/a.rs:1 -> kv/src/a/b.rs:1 -> kv/src/a.rs is a circle"];
+    let want = ["kv/src/a.rs:1 kv/src/a.rs:1 -> kv/src/a/b.rs:1 -> kv/src/a.rs is a cycle"];
     check_files(&[("a.rs", "mod b; use b::B;"), ("a/b.rs", "use super::A;")], &want);
     check_files(&[("a.rs", "mod b; fn f() { b::f() }"), ("a/b.rs", "fn f() { super::g() }")], &want);
     check_files(&[("a.rs", "mod b; use self::b::B;"), ("a/b.rs", "use super::*;")], &want);
@@ -103,8 +103,8 @@ fn the_list_only_shrinks() {
         tree(&[("a.rs", "use crate::b::B;"), ("b.rs", "use crate::a::A;"), ("c.rs", "use crate::a::A;")]);
     expect(&check_with(&files, &[("kv/src/b.rs", "kv/src/a.rs")]), &[]);
     let stale = [("kv/src/b.rs", "kv/src/a.rs"), ("kv/src/c.rs", "kv/src/a.rs")];
-    expect(&check_with(&files, &stale), &["kv/src/c.rs -> kv/src/a.rs closes no circle any more"]);
-    expect(&check_with(&files, &[("kv/src/b.rs", "kv/src/c.rs")]), &["is a circle", "take it off the list"]);
+    expect(&check_with(&files, &stale), &["kv/src/c.rs -> kv/src/a.rs no longer closes a cycle"]);
+    expect(&check_with(&files, &[("kv/src/b.rs", "kv/src/c.rs")]), &["is a cycle", "take it off the list"]);
     // Removing one edge breaks a cycle.
     let both = [("kv/src/a.rs", "kv/src/b.rs"), ("kv/src/b.rs", "kv/src/a.rs")];
     assert_eq!(check_with(&files, &both).len(), 2);
