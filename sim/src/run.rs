@@ -204,14 +204,18 @@ async fn run_in(mut world: World, plan: &Plan, trace: &Trace) -> Result<Report> 
         leaks.violations.extend(grown_sites(&sites, &world.task_sites()));
     }
     verdicts.push(leaks);
+    Ok(report_of(&world, &history, verdicts))
+}
+
+fn report_of(world: &World, history: &oracle::History, verdicts: Vec<CheckResult>) -> Report {
     let acknowledged = history.operations.iter().filter(|operation| operation.is_done()).count();
-    Ok(Report {
+    Report {
         verdicts,
         failure: None,
         operations: (history.operations.len() as u64, acknowledged as u64),
         counts: world.counts(),
         simulated: Duration::ZERO,
-    })
+    }
 }
 
 /// Checks that each region has all shards of the chunks in its index.
