@@ -55,7 +55,7 @@ pub async fn prepare_codes(visitor: Visitor) -> Result<Json<Authenticator>> {
     Ok(Json(Authenticator { secret: prepared.secret, uri, sealed: STANDARD.encode(&prepared.sealed) }))
 }
 
-/// The first code of an authenticator.
+/// The first code from a new authenticator.
 #[derive(Clone, Deserialize, ToSchema)]
 pub struct FirstCode {
     code: String,

@@ -13,9 +13,9 @@ use types::{Login, PartitionId, TenantId};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::app::App;
-use crate::history::person_of;
+use crate::history::login_of;
 use crate::input::{JsonBody, QueryParams};
-use crate::origin::address_of;
+use crate::origin::public_url_of;
 use crate::problem::{Problem, Result};
 use crate::visitor::Visitor;
 
@@ -153,9 +153,9 @@ pub async fn create(
     let (tenant, password) = (TenantId::FIRST, None);
     let new = CreateAccount { login: login.clone(), tenant, name, email, password, quota };
     let created = visitor.cluster.create_account(new).await?;
-    let here = address_of(app.config.address.as_deref(), peer, &headers);
+    let public_url = public_url_of(app.config.address.as_deref(), peer, &headers);
     Ok(Json(NewAccount {
-        url: created.password.as_ref().map(|password| format!("{here}/join#{login}:{password}")),
+        url: created.password.as_ref().map(|password| format!("{public_url}/join#{login}:{password}")),
         password: created.password,
         alike: created.alike.iter().map(Login::to_string).collect(),
         login: login.to_string(),
@@ -248,7 +248,7 @@ pub struct Audit {
 pub async fn audit(visitor: Visitor) -> Result<Json<Audit>> {
     let line = |event: proto::audit::AuditEvent| AuditLine {
         time: event.time.0,
-        who: person_of(&event.actor.who),
+        who: login_of(&event.actor.who),
         from: event.actor.from.map(|from| from.to_string()),
         action: event.action,
         target: event.target,

@@ -10,12 +10,12 @@ use proto::session_token::SessionToken;
 use tokio::sync::Semaphore;
 
 use crate::follower::Follower;
-use crate::inviters::Inviters;
+use crate::inviters::InvitationLimiter;
 use crate::limits::LIVE_CLIENT_COUNT_MAX;
 use crate::mail::Mailer;
-use crate::person::{People, Person};
-use crate::readers::Readers;
-use crate::uploads::Turns;
+use crate::person::{Person, SessionCache};
+use crate::recent_downloads::RecentDownloads;
+use crate::uploads::UploadLocks;
 
 /// The S3 endpoint on the same node.
 #[derive(Clone, Debug)]
@@ -31,9 +31,9 @@ pub struct S3Endpoint {
 }
 
 impl S3Endpoint {
-    /// The URL for S3 clients; `here` is the web endpoint's public URL.
-    pub fn address(&self, here: &str) -> String {
-        let host = here.parse::<http::Uri>().ok().and_then(|uri| uri.host().map(str::to_owned));
+    /// The URL for S3 clients; `public_url` is the web endpoint's public URL.
+    pub fn address(&self, public_url: &str) -> String {
+        let host = public_url.parse::<http::Uri>().ok().and_then(|uri| uri.host().map(str::to_owned));
         let host = self.domain.clone().or(host).unwrap_or_else(|| "localhost".to_owned());
         format!("{}://{host}:{}", if self.is_encrypted { "https" } else { "http" }, self.port)
     }
@@ -72,32 +72,32 @@ pub struct Config {
 #[derive(Debug)]
 pub struct App {
     pub config: Config,
-    pub people: People,
+    pub sessions: SessionCache,
     pub follower: Follower,
     /// Looks up resumable uploads.
     pub keeper: Keeper,
     /// Serializes appends to each upload on this node.
-    pub turns: Turns,
+    pub upload_locks: UploadLocks,
     /// Recent downloads through shared links.
-    pub readers: Readers,
+    pub recent_downloads: RecentDownloads,
     /// The invitation rate limiter.
-    pub inviters: Inviters,
+    pub inviters: InvitationLimiter,
     /// Limits the number of live connections.
     pub live: Arc<Semaphore>,
 }
 
 impl App {
     pub fn new(config: Config) -> Self {
-        let people = People::new(config.cluster.clone());
+        let sessions = SessionCache::new(config.cluster.clone());
         let follower = Follower::new(config.cluster.clone());
         let keeper = Keeper::new(config.cluster.clone());
         let live = Arc::new(Semaphore::new(LIVE_CLIENT_COUNT_MAX));
-        let (turns, readers, inviters) = Default::default();
-        Self { config, people, follower, keeper, turns, readers, inviters, live }
+        let (upload_locks, recent_downloads, inviters) = Default::default();
+        Self { config, sessions, follower, keeper, upload_locks, recent_downloads, inviters, live }
     }
 
     /// A user's session claims; `None` if the token can no longer be verified here.
-    pub fn pass(&self, person: &Person) -> Option<SessionToken> {
+    pub fn session_claims(&self, person: &Person) -> Option<SessionToken> {
         self.config.secret.open_session_token(&person.user_session.pass()).ok()
     }
 
@@ -121,13 +121,13 @@ mod tests {
             domain: domain.map(str::to_owned),
             region: "r".into(),
         };
-        for (here, domain, is_encrypted, want) in [
+        for (public_url, domain, is_encrypted, want) in [
             ("http://127.0.0.1:7490", None, false, "http://127.0.0.1:7480"),
             ("https://files.example.org", None, true, "https://files.example.org:7480"),
             ("http://[::1]:7490", None, false, "http://[::1]:7480"),
             ("https://files.example.org", Some("s3.example.org"), true, "https://s3.example.org:7480"),
         ] {
-            assert_eq!(endpoint(domain, is_encrypted).address(here), want);
+            assert_eq!(endpoint(domain, is_encrypted).address(public_url), want);
         }
     }
 }

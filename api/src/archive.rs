@@ -55,14 +55,14 @@ pub async fn download(visitor: Visitor, RawQuery(query): RawQuery) -> problem::R
             _ => {}
         }
     }
-    let mut tops = Vec::new();
+    let mut selection = Vec::new();
     for path in &paths {
         let (space, path) = visitor.find(ns.as_deref(), Some(path)).await?;
         let entry = space.namespace.stat(&path).await?;
         let entry = entry.ok_or_else(|| Problem::not_found(format!("{path} does not exist")))?;
-        tops.push(Top { space, path, entry });
+        selection.push(SelectedEntry { space, path, entry });
     }
-    if tops.is_empty() {
+    if selection.is_empty() {
         return Err(Problem::invalid("name at least one 'path'"));
     }
     let more = if paths.len() > 1 { format!(" and {} more", paths.len() - 1) } else { String::new() };
@@ -70,13 +70,13 @@ pub async fn download(visitor: Visitor, RawQuery(query): RawQuery) -> problem::R
     let (sender, mut receiver) = mpsc::channel(ARCHIVE_QUEUE_COUNT_MAX);
     let archive =
         Archive { person: visitor.person.clone(), writer: Writer::default(), names: BTreeSet::new(), sender };
-    env::task::spawn(archive.run(tops));
+    env::task::spawn(archive.run(selection));
     let bytes = stream::poll_fn(move |context| receiver.poll_recv(context));
     Ok(attachment(&name, "application/zip", Body::from_stream(bytes)))
 }
 
 /// A selected top-level entry.
-struct Top {
+struct SelectedEntry {
     space: Arc<Space>,
     path: Path,
     entry: Entry,
@@ -91,9 +91,9 @@ struct Archive {
 }
 
 impl Archive {
-    async fn run(mut self, tops: Vec<Top>) {
-        for top in tops {
-            if let Err(e) = self.add_tree(top).await {
+    async fn run(mut self, selection: Vec<SelectedEntry>) {
+        for selected in selection {
+            if let Err(e) = self.add_tree(selected).await {
                 // Abort the connection, so that a partial archive does not look complete.
                 let _ = self.sender.send(Err(e)).await;
                 return;
@@ -111,11 +111,11 @@ impl Archive {
     }
 
     /// Adds an entry recursively.
-    async fn add_tree(&mut self, Top { space, path, entry }: Top) -> Result<()> {
-        let name = self.unused(path.split_last().map_or("files", |(_, name)| name.as_str()));
-        let mut open = vec![(path, name, entry)];
+    async fn add_tree(&mut self, SelectedEntry { space, path, entry }: SelectedEntry) -> Result<()> {
+        let name = self.unique_name(path.split_last().map_or("files", |(_, name)| name.as_str()));
+        let mut stack = vec![(path, name, entry)];
         let mut count = 0;
-        while let Some((path, name, entry)) = open.pop() {
+        while let Some((path, name, entry)) = stack.pop() {
             count += 1;
             if count > ARCHIVE_ENTRY_COUNT_MAX {
                 return Err(Error::invalid(format!(
@@ -127,11 +127,11 @@ impl Archive {
                 Kind::Dir => {
                     let head = self.writer.folder(&name, modified);
                     self.send(head).await?;
-                    let mut below = space.namespace.list_whole_dir(&path).await?;
-                    below.reverse(); // The stack pops from the end.
-                    for entry in below {
+                    let mut children = space.namespace.list_whole_dir(&path).await?;
+                    children.reverse(); // The stack pops from the end.
+                    for entry in children {
                         let name = format!("{name}/{}", sanitize(&entry.name));
-                        open.push((path.join(Name::parse(&entry.name)?)?, name, entry));
+                        stack.push((path.join(Name::parse(&entry.name)?)?, name, entry));
                     }
                 }
                 Kind::File => self.add_file(&space, &path, &name, modified).await?,
@@ -149,14 +149,14 @@ impl Archive {
         self.send(head).await?;
         let mut bytes = bytes_of(self.person.blocks().clone(), opened, 0..size).await?.boxed();
         while let Some(bytes) = bytes.next().await {
-            let packed = self.writer.add(&mut file, &bytes?);
-            self.send(packed).await?;
+            let encoded = self.writer.add(&mut file, &bytes?);
+            self.send(encoded).await?;
         }
         let end = self.writer.end(file);
         self.send(end).await
     }
 
-    fn unused(&mut self, name: &str) -> String {
+    fn unique_name(&mut self, name: &str) -> String {
         let name = sanitize(name);
         let others = (2..).map(|number| format!("{name} ({number})"));
         let mut free = std::iter::once(name.clone()).chain(others).filter(|name| !self.names.contains(name));

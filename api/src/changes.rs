@@ -150,10 +150,10 @@ pub async fn apply(
         let step = visitor.plan(ns.as_deref(), change).await;
         planned.push((index, step));
     }
-    let request = headers.get("idempotency-key").map(|key| request_of(&visitor, key.as_bytes()));
+    let request = headers.get("idempotency-key").map(|key| request_id_of(&visitor, key.as_bytes()));
     let mut results = vec![Outcome::default(); planned.len()];
     let is_split = planned.windows(2).any(|pair| match (&pair[0].1, &pair[1].1) {
-        (Ok(a), Ok(b)) => !a.joins(b),
+        (Ok(a), Ok(b)) => !a.can_batch_with(b),
         _ => false,
     });
     if mode == BatchMode::All {
@@ -197,9 +197,9 @@ struct Step {
 
 impl Step {
     /// Whether two steps can share a batch.
-    fn joins(&self, other: &Self) -> bool {
-        let is_within = self.from.is_none() && other.from.is_none();
-        is_within && self.space.namespace.id() == other.space.namespace.id()
+    fn can_batch_with(&self, other: &Self) -> bool {
+        let is_same_namespace = self.from.is_none() && other.from.is_none();
+        is_same_namespace && self.space.namespace.id() == other.space.namespace.id()
     }
 }
 
@@ -207,8 +207,8 @@ impl Step {
 fn next_group(planned: &mut Vec<(usize, Result<Step>)>, results: &mut [Outcome]) -> Vec<(usize, Step)> {
     let mut group: Vec<(usize, Step)> = Vec::new();
     while let Some((_, step)) = planned.first() {
-        let joins = |step: &Step| group.first().is_none_or(|(_, first)| first.joins(step));
-        if step.as_ref().is_ok_and(|step| !joins(step)) {
+        let can_batch_with = |step: &Step| group.first().is_none_or(|(_, first)| first.can_batch_with(step));
+        if step.as_ref().is_ok_and(|step| !can_batch_with(step)) {
             break;
         }
         match planned.remove(0) {
@@ -235,7 +235,7 @@ fn outcome(done: types::Result<Done>, is_removal: bool) -> Outcome {
 }
 
 /// Derives the request id from the user and the idempotency key.
-fn request_of(person: &Person, key: &[u8]) -> RequestId {
+fn request_id_of(person: &Person, key: &[u8]) -> RequestId {
     let text = [person.login.as_str().as_bytes(), b" ", key].concat();
     let mut id = [0; 16];
     id.copy_from_slice(&blake3::hash(&text).as_bytes()[..16]);
@@ -296,8 +296,8 @@ impl Person {
     ) -> Result<(Option<Arc<Space>>, Path, Arc<Space>, Path)> {
         let (from, source) = self.find_entry(ns, path).await?;
         let (space, target) = self.find_entry(to_ns.or(ns), to).await?;
-        let is_other = from.namespace.id() != space.namespace.id();
-        Ok((Some(from).filter(|_| is_other), source, space, target))
+        let is_cross_namespace = from.namespace.id() != space.namespace.id();
+        Ok((Some(from).filter(|_| is_cross_namespace), source, space, target))
     }
 
     /// Moves or copies an entry from another namespace without copying its data.

@@ -3,9 +3,9 @@
 //! Owns: preventing uploaded content from running in this site's origin.
 
 pub mod batch;
-mod intake;
 pub mod pieces;
 mod served;
+mod upload_body;
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -32,9 +32,9 @@ use crate::input::QueryParams;
 use crate::person::{Person, Space};
 use crate::problem::{Problem, Reason, Result};
 use crate::visitor::Visitor;
-pub use intake::Intake;
 pub use served::is_listed;
-use served::{Part, disposition, part_of, shown_as};
+use served::{Part, disposition, inline_media_type, requested_range};
+pub use upload_body::UploadBody;
 
 /// Selects a file version.
 #[derive(Clone, Debug, Deserialize, IntoParams)]
@@ -74,55 +74,55 @@ pub async fn read(
     let mut name = path.split_last().map(|(_, name)| name.to_string()).unwrap_or_default();
     let version = params.version.map(VersionId);
     let opened = open(&visitor, &space, &path, version).await?;
-    if visitor.opened.is_some_and(|opened| opened.is_file) {
+    if visitor.link_target.is_some_and(|target| target.is_file) {
         name = visitor.describe_file(&space, path.clone()).await?.map_or(name, |found| found.entry.name);
     }
-    if let Some(params) = &params.name {
-        name = Name::parse(params)?.into();
+    if let Some(requested) = &params.name {
+        name = Name::parse(requested)?.into();
     }
     let tag = format!("\"{}\"", opened.version.content_root);
-    let mut answer = Response::new(Body::empty());
-    let response_headers = answer.headers_mut();
+    let mut response = Response::new(Body::empty());
+    let response_headers = response.headers_mut();
     serve_safely(response_headers, &name, &opened.version.attributes.media_type, params.download.is_some());
     response_headers.insert(header::ACCEPT_RANGES, HeaderValue::from_static("bytes"));
     response_headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("private, no-cache"));
     response_headers
         .insert(header::ETAG, HeaderValue::from_str(&tag).map_err(|_| Error::internal("a hash is ASCII"))?);
     if is_listed(&headers, header::IF_NONE_MATCH, &tag) {
-        *answer.status_mut() = StatusCode::NOT_MODIFIED;
-        return Ok(answer);
+        *response.status_mut() = StatusCode::NOT_MODIFIED;
+        return Ok(response);
     }
     let size = opened.version.size;
-    let range = match part_of(&headers, &tag, size) {
+    let range = match requested_range(&headers, &tag, size) {
         Part::Whole => 0..size,
         Part::Range(range) => {
             let text = format!("bytes {}-{}/{size}", range.start, range.end - 1);
-            *answer.status_mut() = StatusCode::PARTIAL_CONTENT;
-            insert(answer.headers_mut(), header::CONTENT_RANGE, &text);
+            *response.status_mut() = StatusCode::PARTIAL_CONTENT;
+            insert(response.headers_mut(), header::CONTENT_RANGE, &text);
             range
         }
-        Part::Nothing => {
-            insert(answer.headers_mut(), header::CONTENT_RANGE, &format!("bytes */{size}"));
-            *answer.status_mut() = StatusCode::RANGE_NOT_SATISFIABLE;
-            return Ok(answer);
+        Part::Unsatisfiable => {
+            insert(response.headers_mut(), header::CONTENT_RANGE, &format!("bytes */{size}"));
+            *response.status_mut() = StatusCode::RANGE_NOT_SATISFIABLE;
+            return Ok(response);
         }
     };
-    answer.headers_mut().insert(header::CONTENT_LENGTH, HeaderValue::from(range.end - range.start));
+    response.headers_mut().insert(header::CONTENT_LENGTH, HeaderValue::from(range.end - range.start));
     if method != Method::HEAD {
         let path = if path.is_root() { format!("/{name}") } else { path.to_string() };
         visitor.begin_download(&path, range.start).await?;
         let (blocks, edges) = (visitor.blocks().clone(), &app.config.edges);
-        *answer.body_mut() = match edges.wants_plan(&headers) {
+        *response.body_mut() = match edges.wants_plan(&headers) {
             Some(challenge) => {
                 let source = PlanSource::file(Download::open(blocks, opened, range.clone()).await?, range);
-                let plan = edges.open_plan(challenge, source, answer.headers_mut()).await?;
-                answer.headers_mut().insert(header::CONTENT_LENGTH, plan.len().into());
+                let plan = edges.open_plan(challenge, source, response.headers_mut()).await?;
+                response.headers_mut().insert(header::CONTENT_LENGTH, plan.len().into());
                 Body::from(plan)
             }
             None => Body::from_stream(bytes_of(blocks, opened, range).await?),
         };
     }
-    Ok(answer)
+    Ok(response)
 }
 
 /// Opens a version, by default the newest. A file link always opens its own file, whatever the path.
@@ -132,7 +132,7 @@ pub async fn open(
     path: &Path,
     version: Option<VersionId>,
 ) -> Result<Opened, Error> {
-    match person.opened.filter(|opened| opened.is_file) {
+    match person.link_target.filter(|target| target.is_file) {
         Some(target) => space.namespace.open_file(&FileRef::Inode(target.inode), version).await,
         None => space.namespace.open_version(path, version).await,
     }
@@ -141,11 +141,11 @@ pub async fn open(
 /// Sets headers so that browsers display only passive content, isolated from our origin.
 fn serve_safely(headers: &mut HeaderMap, name: &str, declared: &str, is_download: bool) {
     let media_type = crate::entries::media_type(name, declared);
-    let shown = shown_as(&media_type).filter(|_| !is_download);
-    insert(headers, header::CONTENT_TYPE, shown.unwrap_or("application/octet-stream"));
-    insert(headers, header::CONTENT_DISPOSITION, &disposition(name, shown.is_some()));
+    let inline_type = inline_media_type(&media_type).filter(|_| !is_download);
+    insert(headers, header::CONTENT_TYPE, inline_type.unwrap_or("application/octet-stream"));
+    insert(headers, header::CONTENT_DISPOSITION, &disposition(name, inline_type.is_some()));
     // Browsers' PDF viewers do not work in a sandbox.
-    if shown != Some("application/pdf") {
+    if inline_type != Some("application/pdf") {
         insert(
             headers,
             header::CONTENT_SECURITY_POLICY,
@@ -204,28 +204,33 @@ pub async fn write(
     headers: HeaderMap,
     body: Body,
 ) -> Result<Json<Entry>> {
-    let intake = Intake::new(body);
-    let stored = store(&visitor, &target, &headers, &intake).await;
+    let upload_body = UploadBody::new(body);
+    let stored = store(&visitor, &target, &headers, &upload_body).await;
     if stored.is_err() {
-        intake.linger().await;
+        upload_body.linger().await;
     }
     stored.map(Json)
 }
 
-async fn store(visitor: &Visitor, target: &Target, headers: &HeaderMap, intake: &Intake) -> Result<Entry> {
+async fn store(
+    visitor: &Visitor,
+    target: &Target,
+    headers: &HeaderMap,
+    upload_body: &UploadBody,
+) -> Result<Entry> {
     let (space, path) = visitor.find(target.ns.as_deref(), Some(&target.path)).await?;
-    let there = space.namespace.look_for(&path).await?;
-    check_conditions(headers, &path, there.as_ref())?;
+    let existing = space.namespace.look_for(&path).await?;
+    check_conditions(headers, &path, existing.as_ref())?;
     let declared = UploadMetadata {
         modified: target.modified,
         media_type: declared_type(headers),
         size: length_of(headers),
     };
-    let uploaded = put_bytes(visitor, (&space, &path), there, declared, intake.bytes()).await?;
+    let uploaded = put_bytes(visitor, (&space, &path), existing, declared, upload_body.bytes()).await?;
     let name = path.split_last().map(|(_, name)| name.to_string()).unwrap_or_default();
     // An upload-only caller cannot see the existing file.
-    let seen = space.namespace.look_for(&path).await?;
-    Ok(seen.map_or_else(
+    let visible_entry = space.namespace.look_for(&path).await?;
+    Ok(visible_entry.map_or_else(
         || {
             let (version, size) = (uploaded.version, uploaded.size);
             FileEntry { version, size, ..FileEntry::new(&name, InodeId(0), Kind::File) }.into()
@@ -241,35 +246,35 @@ struct UploadMetadata<'a> {
     size: Option<u64>,
 }
 
-/// Stores bytes as the newest version of a file. `there` is the existing entry, if any.
+/// Stores bytes as the newest version of a file. `existing` is the existing entry, if any.
 async fn put_bytes(
     visitor: &Visitor,
     (space, path): (&Space, &Path),
-    there: Option<FileEntry>,
+    existing: Option<FileEntry>,
     declared: UploadMetadata<'_>,
     bytes: impl Stream<Item = Result<Bytes, Error>> + Send,
 ) -> Result<Uploaded> {
-    let attributes = attributes(visitor, there.as_ref(), declared.modified, declared.media_type);
-    let state = FileState::of(path, there)?;
+    let attributes = attributes(visitor, existing.as_ref(), declared.modified, declared.media_type);
+    let state = FileState::of(path, existing)?;
     if let Some(size) = declared.size {
         check_quota(space, &state, size).await?;
     }
     let uploaded = space.uploader.upload_stream(bytes, path, &state, attributes).await?;
-    visitor.note_upload(&path.to_string()).await;
+    visitor.record_upload(&path.to_string()).await;
     Ok(uploaded)
 }
 
 /// Attributes for new content. Unspecified ones are preserved.
 pub fn attributes(
     person: &Person,
-    there: Option<&FileEntry>,
+    existing: Option<&FileEntry>,
     modified: Option<u64>,
     declared: &str,
 ) -> Attributes {
-    let known = there.map(|entry| entry.attributes.clone()).unwrap_or_default();
+    let current = existing.map(|entry| entry.attributes.clone()).unwrap_or_default();
     let modified = modified.map_or_else(|| person.cluster.env.clock.wall(), Millis);
     let media_type = if declared == "application/octet-stream" { String::new() } else { declared.to_owned() };
-    Attributes { modified: Nanos::from(modified), media_type, ..known }
+    Attributes { modified: Nanos::from(modified), media_type, ..current }
 }
 
 /// Checks the quota before the upload, allowing for the file it replaces.
@@ -293,16 +298,16 @@ fn declared_type(headers: &HeaderMap) -> &str {
 }
 
 /// Evaluates `If-Match` and `If-None-Match`.
-pub fn check_conditions(headers: &HeaderMap, path: &Path, there: Option<&FileEntry>) -> Result<()> {
-    let tag = there.map(|entry| format!("\"{}\"", etag(&entry.content_root)));
+pub fn check_conditions(headers: &HeaderMap, path: &Path, existing: Option<&FileEntry>) -> Result<()> {
+    let tag = existing.map(|entry| format!("\"{}\"", etag(&entry.content_root)));
     let is_any = |name| headers.get(name).is_some_and(|value| value.as_bytes() == b"*");
-    if there.is_some() && is_any(header::IF_NONE_MATCH) {
+    if existing.is_some() && is_any(header::IF_NONE_MATCH) {
         return Err(Problem::new(Reason::Exists, format!("{path} exists")));
     }
-    let params = headers.contains_key(header::IF_MATCH);
+    let has_if_match = headers.contains_key(header::IF_MATCH);
     let is_met =
         tag.is_some_and(|tag| is_any(header::IF_MATCH) || is_listed(headers, header::IF_MATCH, &tag));
-    if params && !is_met {
+    if has_if_match && !is_met {
         return Err(Problem::new(Reason::Changed, format!("{path} has changed: reload it")));
     }
     Ok(())
@@ -310,8 +315,8 @@ pub fn check_conditions(headers: &HeaderMap, path: &Path, there: Option<&FileEnt
 
 /// A response served as a named attachment.
 pub fn attachment(name: &str, media_type: &'static str, body: Body) -> Response {
-    let mut answer = body.into_response();
-    insert(answer.headers_mut(), header::CONTENT_TYPE, media_type);
-    insert(answer.headers_mut(), header::CONTENT_DISPOSITION, &disposition(name, false));
-    answer
+    let mut response = body.into_response();
+    insert(response.headers_mut(), header::CONTENT_TYPE, media_type);
+    insert(response.headers_mut(), header::CONTENT_DISPOSITION, &disposition(name, false));
+    response
 }

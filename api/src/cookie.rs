@@ -24,16 +24,16 @@ pub fn value_in<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
 }
 
 /// Sets a cookie that scripts cannot read and that is not sent with cross-site writes.
-pub fn keep(name: &str, value: &str, is_secure: bool) -> HeaderValue {
-    set(name, value, WEB_COOKIE_AGE.as_secs(), is_secure)
+pub fn set(name: &str, value: &str, is_secure: bool) -> HeaderValue {
+    build(name, value, WEB_COOKIE_AGE.as_secs(), is_secure)
 }
 
 /// Clears the cookie.
-pub fn forget(name: &str, is_secure: bool) -> HeaderValue {
-    set(name, "", 0, is_secure)
+pub fn clear(name: &str, is_secure: bool) -> HeaderValue {
+    build(name, "", 0, is_secure)
 }
 
-fn set(name: &str, value: &str, age: u64, is_secure: bool) -> HeaderValue {
+fn build(name: &str, value: &str, age: u64, is_secure: bool) -> HeaderValue {
     let secure = if is_secure { "; Secure" } else { "" };
     let text = format!("{name}={value}; Path=/; Max-Age={age}; HttpOnly; SameSite=Lax{secure}");
     HeaderValue::from_str(&text).expect("tokens and names of cookies are ASCII")
@@ -57,6 +57,6 @@ mod tests {
         assert_eq!(read(header::COOKIE, format!("cc={text}")), None);
         assert_eq!(read(header::AUTHORIZATION, format!("Basic {text}")), None);
         assert_eq!(read(header::COOKIE, format!("c={}", &text[..text.len() - 1])), None);
-        assert_eq!(keep("c", "v", true), "c=v; Path=/; Max-Age=7776000; HttpOnly; SameSite=Lax; Secure");
+        assert_eq!(set("c", "v", true), "c=v; Path=/; Max-Age=7776000; HttpOnly; SameSite=Lax; Secure");
     }
 }

@@ -310,8 +310,8 @@ impl Person {
 
     /// The user's most permissive role.
     async fn role_in(&self, namespace: NamespaceId) -> Result<Role> {
-        if let Some(opened) = self.opened {
-            return Ok(opened.role.into());
+        if let Some(link_target) = self.link_target {
+            return Ok(link_target.role.into());
         }
         if namespace == self.home {
             return Ok(Role::Owner);

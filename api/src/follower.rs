@@ -54,7 +54,7 @@ impl Follower {
     }
 
     /// Reassigns the namespaces whose slots have moved to another partition.
-    fn hand_over(&self, partition: PartitionId) {
+    fn reassign_moved(&self, partition: PartitionId) {
         let (mut all, map) = (self.watched(), self.node.map());
         let Some(watched) = all.get_mut(&partition) else { return };
         let is_here = |(id, _): &(NamespaceId, _)| map.namespace_partition(*id) == partition;
@@ -69,7 +69,7 @@ impl Follower {
         let mut after = 0;
         while self.is_watched(partition) {
             let poll = || {
-                self.hand_over(partition);
+                self.reassign_moved(partition);
                 self.node.follow_partition(partition, after, LIVE_POLL_TIME)
             };
             let polled = net::rerouted(self.node.watch_map(), poll).await;
@@ -106,9 +106,9 @@ impl Follower {
     fn publish(&self, partition: PartitionId, id: NamespaceId, seq: Seq) {
         if let Some(sender) = self.watched().get(&partition).and_then(|watched| watched.get(&id)) {
             sender.send_if_modified(|known| {
-                let is_news = *known < Some(seq);
+                let has_advanced = *known < Some(seq);
                 *known = (*known).max(Some(seq));
-                is_news
+                has_advanced
             });
         }
     }

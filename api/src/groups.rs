@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use types::GroupName;
 use utoipa::ToSchema;
 
-use crate::history::person_of;
+use crate::history::login_of;
 use crate::input::JsonBody;
 use crate::problem::{Problem, Result};
 use crate::sharing::{AccessOutcome, read_principal};
@@ -98,7 +98,7 @@ pub struct Members {
 pub async fn members(visitor: Visitor, Path(name): Path<String>) -> Result<Json<Members>> {
     let members = visitor.cluster.list_members(visitor.tenant(), &GroupName::parse(&name)?).await?;
     let member = |member: proto::groups::GroupMember| Member {
-        who: person_of(&member.who.to_string()),
+        who: login_of(&member.who.to_string()),
         is_manager: member.is_manager,
         since: member.since.0,
     };
@@ -138,11 +138,11 @@ pub async fn change(
 ) -> Result<Json<MembersChanged>> {
     let (name, tenant) = (GroupName::parse(&name)?, visitor.tenant());
     let read = |who: &Vec<String>| who.iter().map(|who| read_principal(who)).collect::<Result<Vec<_>>>();
-    let (members, gone, as_managers) = (read(&payload.add)?, read(&payload.remove)?, payload.as_managers);
+    let (members, removed, as_managers) = (read(&payload.add)?, read(&payload.remove)?, payload.as_managers);
     let mut results = Vec::new();
     let changes = [
         Some(GroupChange::Add { members, as_managers }).filter(|_| !payload.add.is_empty()),
-        Some(GroupChange::Remove(gone)).filter(|_| !payload.remove.is_empty()),
+        Some(GroupChange::Remove(removed)).filter(|_| !payload.remove.is_empty()),
     ];
     for change in changes.into_iter().flatten() {
         let changed = visitor.cluster.change_group(tenant, &name, change).await?;

@@ -59,14 +59,14 @@ pub async fn versions(visitor: Visitor, QueryParams(params): QueryParams<Before>
         size: version.size,
         modified: version.attributes.modified.millis().0,
         committed: version.committed.0,
-        author: person_of(&version.author),
+        author: login_of(&version.author),
         pin: pins.remove(&version.id),
     };
     Ok(Json(Versions { versions: page.versions.into_iter().map(version).collect(), more: page.more }))
 }
 
 /// Strips the identity prefix from a user's name.
-pub fn person_of(identity: &str) -> String {
+pub fn login_of(identity: &str) -> String {
     identity.strip_prefix("user/").unwrap_or(identity).to_owned()
 }
 
@@ -107,7 +107,7 @@ pub async fn trash(visitor: Visitor, QueryParams(params): QueryParams<Before>) -
             path: removed.path,
             size,
             time: removed.time.0,
-            by: person_of(&removed.author),
+            by: login_of(&removed.author),
         }
     };
     Ok(Json(TrashListing {

@@ -13,7 +13,7 @@ use utoipa::ToSchema;
 use crate::app::App;
 use crate::input::JsonBody;
 use crate::mail::read_address;
-use crate::origin::address_of;
+use crate::origin::public_url_of;
 use crate::problem::{Problem, Reason, Result};
 use crate::visitor::Visitor;
 
@@ -48,7 +48,7 @@ pub async fn invite(
     visitor: Visitor,
     JsonBody(Invitation { email }): JsonBody<Invitation>,
 ) -> Result<Json<Invited>> {
-    if !app.config.can_invite || visitor.opened.is_some() {
+    if !app.config.can_invite || visitor.link_target.is_some() {
         return Err(Problem::new(
             Reason::Denied,
             "invitations are disabled: ask an administrator to create the account",
@@ -59,7 +59,7 @@ pub async fn invite(
     let login = Login::parse(email)?;
     app.inviters.count(&visitor.login)?;
     let password = app.config.cluster.invite(&login, &visitor.login).await?;
-    let address = address_of(app.config.address.as_deref(), peer, &headers);
+    let address = public_url_of(app.config.address.as_deref(), peer, &headers);
     let url = format!("{address}/join#{login}:{password}");
     let text = format!(
         "{by} invites you to share files on {address}.\n\nOpen this address and choose a password:\n\n  {url}\n\n\

@@ -11,13 +11,13 @@ use crate::problem::{Problem, Reason, Result};
 
 /// The window's start and the count per user.
 #[derive(Debug, Default)]
-pub struct Inviters(Mutex<(Option<Instant>, BTreeMap<Login, usize>)>);
+pub struct InvitationLimiter(Mutex<(Option<Instant>, BTreeMap<Login, usize>)>);
 
-impl Inviters {
+impl InvitationLimiter {
     /// Counts an invitation; `busy` over the limit.
     pub fn count(&self, login: &Login) -> Result<()> {
-        let mut held = self.0.lock().expect("lock poisoned");
-        let (window_start, counts) = &mut *held;
+        let mut guard = self.0.lock().expect("lock poisoned");
+        let (window_start, counts) = &mut *guard;
         if window_start.is_none_or(|window_start| window_start.elapsed() >= INVITATION_PERIOD) {
             (*window_start, *counts) = (Some(now()), BTreeMap::new());
         }
@@ -40,7 +40,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn invitations_per_user_are_limited() {
         let (ann, bob) = (Login::parse("ann").unwrap(), Login::parse("bob").unwrap());
-        let inviters = Inviters::default();
+        let inviters = InvitationLimiter::default();
         (0..INVITATION_COUNT_MAX).for_each(|_| assert!(inviters.count(&ann).is_ok()));
         assert_eq!(inviters.count(&ann).unwrap_err().code(), Reason::Busy);
         assert!(inviters.count(&bob).is_ok());

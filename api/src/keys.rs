@@ -15,7 +15,7 @@ use utoipa::ToSchema;
 use crate::app::App;
 use crate::entries::Role;
 use crate::input::JsonBody;
-use crate::origin::address_of;
+use crate::origin::public_url_of;
 use crate::person::Person;
 use crate::problem::{Problem, Result};
 use crate::visitor::Visitor;
@@ -69,12 +69,12 @@ pub async fn create_key(
     let bounds = params.bounds(&visitor)?;
     let new = CreateKey { name: params.name, bounds, valid_ms: params.valid_ms };
     let created = visitor.cluster.create_key(&visitor.login, new).await?;
-    let here = address_of(app.config.address.as_deref(), peer, &headers);
+    let public_url = public_url_of(app.config.address.as_deref(), peer, &headers);
     Ok(Json(NewKey {
         id: created.key.device.to_string(),
         access_key: created.key.to_string(),
         secret_key: secret_text(&created.secret),
-        endpoint: app.config.s3.as_ref().map(|s3| s3.address(&here)),
+        endpoint: app.config.s3.as_ref().map(|s3| s3.address(&public_url)),
         region: app.config.s3.as_ref().map_or_else(String::new, |s3| s3.region.clone()),
     }))
 }

@@ -37,7 +37,7 @@ mod place;
 mod problem;
 mod provider;
 mod push;
-mod readers;
+mod recent_downloads;
 mod routes;
 mod search;
 mod session;

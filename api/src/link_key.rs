@@ -23,7 +23,7 @@ pub const BASE: &str = "/api/v1";
 /// The path prefix of link requests.
 pub const LINK_PREFIX: &str = "/api/v1/link/";
 /// The endpoints available through a link.
-const OPEN: [&str; 10] = [
+const LINK_ENDPOINTS: [&str; 10] = [
     "entry",
     "entries",
     "content",
@@ -41,12 +41,12 @@ const OPEN: [&str; 10] = [
 pub struct LinkKey(String);
 
 /// Strips the link prefix from the URL, so that the ordinary routes handle the rest.
-pub fn enter(head: &mut Parts) {
+pub fn extract_key(head: &mut Parts) {
     let path = head.uri.path();
     let Some((token, rest)) = path.strip_prefix(LINK_PREFIX).and_then(|rest| rest.split_once('/')) else {
         return;
     };
-    if !OPEN.contains(&rest) && !rest.starts_with("uploads/") {
+    if !LINK_ENDPOINTS.contains(&rest) && !rest.starts_with("uploads/") {
         return;
     }
     let query = head.uri.query().map(|query| format!("?{query}")).unwrap_or_default();
@@ -64,34 +64,41 @@ impl LinkKey {
     }
 
     /// The link holder's session.
-    pub async fn holder(&self, app: &App, peer: HttpPeer, headers: &HeaderMap) -> Result<Arc<Person>> {
-        admit(app, peer, headers, &self.0).await
+    pub async fn session(&self, app: &App, peer: HttpPeer, headers: &HeaderMap) -> Result<Arc<Person>> {
+        authenticate(app, peer, headers, &self.0).await
     }
 }
 
-pub async fn admit(app: &App, peer: HttpPeer, headers: &HeaderMap, token: &str) -> Result<Arc<Person>> {
+pub async fn authenticate(
+    app: &App,
+    peer: HttpPeer,
+    headers: &HeaderMap,
+    token: &str,
+) -> Result<Arc<Person>> {
     let token = read_token(token)?;
-    let word =
-        cookie::value_in(headers, &cookie_name(&token)).and_then(|word| URL_SAFE_NO_PAD.decode(word).ok());
-    let password = word.and_then(|word| String::from_utf8(word).ok());
+    let value =
+        cookie::value_in(headers, &cookie_name(&token)).and_then(|value| URL_SAFE_NO_PAD.decode(value).ok());
+    let password = value.and_then(|value| String::from_utf8(value).ok());
     let has_password = password.is_some();
-    let found = app.people.find(Proof::Link { token, password, is_counted: true }, peer.address.ip()).await;
-    found.map_err(|e| closed(e, has_password))
+    let found = app.sessions.find(Proof::Link { token, password, is_counted: true }, peer.address.ip()).await;
+    found.map_err(|e| link_problem(e, has_password))
 }
 
 /// Explains a rejected link. If no password is needed or none was tried, the link has expired or been
 /// revoked.
-pub fn closed(error: types::Error, has_password: bool) -> Problem {
+pub fn link_problem(error: types::Error, has_password: bool) -> Problem {
     match error.kind() {
         ErrorKind::Conflict => Problem::new(Reason::WrongPassword, error.message()),
         ErrorKind::Denied if has_password => Problem::new(Reason::WrongPassword, error.message()),
-        ErrorKind::Denied => Problem::not_found("this link has ended: ask the sender for a new one"),
+        ErrorKind::Denied => {
+            Problem::not_found("this link has expired or was revoked: ask the sender for a new one")
+        }
         _ => error.into(),
     }
 }
 
 pub fn read_token(text: &str) -> Result<DeviceToken> {
-    line::from_line("", text).map_err(|_| Problem::not_found("this link is not complete: copy all of it"))
+    line::from_line("", text).map_err(|_| Problem::not_found("this link is incomplete: copy the whole URL"))
 }
 
 pub fn cookie_name(token: &DeviceToken) -> String {
@@ -107,7 +114,7 @@ mod tests {
     #[track_caller]
     fn check(uri: &str, want: &str, token: Option<&str>) {
         let (mut head, ()) = Request::builder().uri(uri).body(()).unwrap().into_parts();
-        enter(&mut head);
+        extract_key(&mut head);
         assert_eq!(head.uri, want);
         assert_eq!(head.extensions.get::<LinkKey>().map(|key| &key.0[..]), token);
     }

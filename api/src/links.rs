@@ -18,10 +18,10 @@ use utoipa::ToSchema;
 
 use crate::app::App;
 use crate::entries::{Kind, Role};
-use crate::history::person_of;
+use crate::history::login_of;
 use crate::input::{JsonBody, QueryParams};
-use crate::link_key::{LINK_PREFIX, admit, closed, cookie_name, read_token};
-use crate::origin::{address_of, is_secure};
+use crate::link_key::{LINK_PREFIX, authenticate, cookie_name, link_problem, read_token};
+use crate::origin::{is_secure, public_url_of};
 use crate::place::Place;
 use crate::problem::{Problem, Result};
 use crate::visitor::Visitor;
@@ -79,7 +79,7 @@ pub async fn create(
     let token = visitor.cluster.create_link(&visitor.login, new).await?;
     let url = format!(
         "{}/s/{}",
-        address_of(app.config.address.as_deref(), peer, &headers),
+        public_url_of(app.config.address.as_deref(), peer, &headers),
         line::to_line("", &token)
     );
     Ok(Json(NewAddress { id: token.id.to_string(), url }))
@@ -208,12 +208,12 @@ pub async fn show(
     headers: HeaderMap,
     Path(token): Path<String>,
 ) -> Result<Json<Opened>> {
-    let person = admit(&app, peer, &headers, &token).await?;
+    let person = authenticate(&app, peer, &headers, &token).await?;
     let found = person.describe_file(&person.space(person.home), types::Path::root()).await?;
     let entry = found.ok_or_else(|| Problem::not_found("the target of this link no longer exists"))?.entry;
-    let role = person.opened.map_or(Role::Viewer, |opened| opened.role.into());
+    let role = person.link_target.map_or(Role::Viewer, |target| target.role.into());
     let kind = if entry.is_dir() { Kind::Dir } else { Kind::File };
-    Ok(Json(Opened { name: entry.name, kind, role, owner: person_of(person.login.as_str()) }))
+    Ok(Json(Opened { name: entry.name, kind, role, owner: login_of(person.login.as_str()) }))
 }
 
 /// A link's password.
@@ -237,7 +237,7 @@ pub async fn open(
 ) -> Result<Response> {
     let token = read_token(&text)?;
     let proof = Proof::Link { token, password: Some(password.clone()), is_counted: true };
-    app.people.find(proof, peer.address.ip()).await.map_err(|e| closed(e, true))?;
+    app.sessions.find(proof, peer.address.ip()).await.map_err(|e| link_problem(e, true))?;
     let value = URL_SAFE_NO_PAD.encode(password);
     let secure = if is_secure(peer, &headers) { "; Secure" } else { "" };
     let cookie = format!(

@@ -42,7 +42,7 @@ enum ServerMessage<'a> {
     At { id: &'a str, seq: u64 },
     /// The watched path is gone or no longer accessible.
     Gone { id: &'a str, code: Reason },
-    /// Its session has ended.
+    /// The client has been signed out.
     SignedOut { signed_out: bool },
 }
 
@@ -88,38 +88,38 @@ enum Event {
     Changed(usize),
     Repeat,
     /// The user's permissions have changed.
-    Dismissed,
+    Revoked,
 }
 
 impl Live {
     async fn run(mut self) {
         let mut repeat = now() + LIVE_REPEAT_PERIOD;
-        let Some(mut guest) = self.guest() else { return };
+        let Some(mut registration) = self.registration() else { return };
         loop {
-            let is_over = match self.next(&guest, repeat).await {
+            let should_close = match self.next(&registration, repeat).await {
                 Event::Received(Some(Message::Text(text))) => self.on_message(&text).await.is_none(),
                 Event::Received(Some(Message::Close(_)) | None) => true,
                 Event::Received(Some(_)) => false,
                 Event::Changed(index) => self.notify(index).await.is_none(),
                 Event::Repeat => {
                     repeat = now() + LIVE_REPEAT_PERIOD;
-                    self.tell_all().await.is_none()
+                    self.notify_all().await.is_none()
                 }
-                Event::Dismissed => match self.renew_session().await {
-                    Some(welcome) => {
-                        guest = welcome;
+                Event::Revoked => match self.renew_session().await {
+                    Some(renewed) => {
+                        registration = renewed;
                         self.reauthorize().await.is_none()
                     }
                     None => true,
                 },
             };
-            if is_over {
+            if should_close {
                 return;
             }
         }
     }
 
-    async fn next(&mut self, guest: &Guest, repeat: Instant) -> Event {
+    async fn next(&mut self, registration: &Guest, repeat: Instant) -> Event {
         let changes: Vec<_> = self.watches.iter_mut().map(|watch| watch.seen.changed().boxed()).collect();
         let changed = match changes.is_empty() {
             true => pending().boxed(),
@@ -129,21 +129,21 @@ impl Live {
             message = self.socket.recv() => Event::Received(message.and_then(std::result::Result::ok)),
             index = changed => Event::Changed(index),
             () = sleep_until(repeat) => Event::Repeat,
-            () = guest.dismissed() => Event::Dismissed,
+            () = registration.dismissed() => Event::Revoked,
         }
     }
 
     /// Registers the connection with the revocation cache.
-    fn guest(&self) -> Option<Guest> {
-        let pass = self.app.pass(&self.person)?;
-        Some(self.app.config.revocation_cache.welcome(Arc::new(pass)))
+    fn registration(&self) -> Option<Guest> {
+        let claims = self.app.session_claims(&self.person)?;
+        Some(self.app.config.revocation_cache.welcome(Arc::new(claims)))
     }
 
     /// Renews the session token, or tells the client that it is signed out.
     async fn renew_session(&mut self) -> Option<Guest> {
         let old = self.person.user_session.pass();
         match self.person.user_session.renew(&old).await {
-            Ok(()) => self.guest(),
+            Ok(()) => self.registration(),
             Err(e) => {
                 if e.kind() == ErrorKind::Denied {
                     self.send(&ServerMessage::SignedOut { signed_out: true }).await;
@@ -185,7 +185,7 @@ impl Live {
         Some(())
     }
 
-    async fn tell_all(&mut self) -> Option<()> {
+    async fn notify_all(&mut self) -> Option<()> {
         for index in 0..self.watches.len() {
             self.notify(index).await?;
         }

@@ -37,7 +37,9 @@ impl Mailer {
     /// `Invalid` for malformed settings. Does not connect until the first email.
     pub fn new(server: MailServer) -> Result<Self> {
         let MailServer { address, login, from } = server;
-        let from = from.parse().map_err(|e| Error::invalid(format!("{from:?} is no address: {e}")))?;
+        let from = from
+            .parse()
+            .map_err(|e| Error::invalid(format!("{from:?} is not a valid email address: {e}")))?;
         let bad = || {
             Error::invalid(format!("{address:?} is not a mail server URL such as smtps://mail.example.org"))
         };
@@ -136,11 +138,11 @@ mod tests {
     async fn an_email_is_submitted() {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = format!("smtp://{}", listener.local_addr().unwrap());
-        let taken = env::task::spawn(receive_email(listener));
+        let server_task = env::task::spawn(receive_email(listener));
         let mailer = Mailer::new(server(&address)).unwrap();
         // An attempted header injection stays in the subject.
         mailer.send("ann@example.org", "Änn\r\nBcc: bob@example.org", "open this".into()).await.unwrap();
-        let transcript = taken.await.unwrap();
+        let transcript = server_task.await.unwrap();
         assert!(
             transcript.contains("RCPT TO:<ann@example.org>") && transcript.contains("open this"),
             "{transcript}"

@@ -31,7 +31,7 @@ pub fn is_secure(peer: HttpPeer, headers: &HeaderMap) -> bool {
 }
 
 /// The public URL without a trailing slash: as configured, or else from the request.
-pub fn address_of(configured: Option<&str>, peer: HttpPeer, headers: &HeaderMap) -> String {
+pub fn public_url_of(configured: Option<&str>, peer: HttpPeer, headers: &HeaderMap) -> String {
     if let Some(address) = configured {
         return address.trim_end_matches('/').to_owned();
     }

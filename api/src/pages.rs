@@ -24,25 +24,26 @@ pub async fn show(method: Method, uri: Uri, headers: HeaderMap) -> Response {
         |name| headers.get(name).and_then(|value: &HeaderValue| value.to_str().ok()).unwrap_or_default();
     match web_assets::find(path, text(header::ACCEPT_ENCODING)) {
         Some(asset) => serve(asset, text(header::IF_NONE_MATCH)),
-        None => (StatusCode::NOT_FOUND, "This file belongs to another version: load the page again.")
-            .into_response(),
+        None => {
+            (StatusCode::NOT_FOUND, "This file belongs to another version: reload the page.").into_response()
+        }
     }
 }
 
-fn serve(asset: Asset, known: &str) -> Response {
-    let mut answer = Response::new(Body::empty());
-    let mut set_header = |name, value| answer.headers_mut().insert(name, HeaderValue::from_static(value));
+fn serve(asset: Asset, if_none_match: &str) -> Response {
+    let mut response = Response::new(Body::empty());
+    let mut set_header = |name, value| response.headers_mut().insert(name, HeaderValue::from_static(value));
     set_header(header::CONTENT_TYPE, asset.media_type);
     set_header(header::ETAG, asset.etag);
     set_header(header::VARY, "accept-encoding");
     set_header(header::CACHE_CONTROL, if asset.is_immutable { IMMUTABLE } else { "no-cache" });
     asset.encoding.map(|encoding| set_header(header::CONTENT_ENCODING, encoding));
-    if known.split(',').any(|tag| tag.trim() == asset.etag) {
-        *answer.status_mut() = StatusCode::NOT_MODIFIED;
+    if if_none_match.split(',').any(|tag| tag.trim() == asset.etag) {
+        *response.status_mut() = StatusCode::NOT_MODIFIED;
     } else {
-        *answer.body_mut() = Body::from(asset.bytes);
+        *response.body_mut() = Body::from(asset.bytes);
     }
-    answer
+    response
 }
 
 #[cfg(test)]
@@ -56,8 +57,9 @@ mod tests {
         assert_eq!(page.status(), StatusCode::OK);
         assert_eq!(page.headers()[header::CACHE_CONTROL], "no-cache");
         assert_eq!(get("/api/v1/nothing").await.status(), StatusCode::NOT_FOUND);
-        let known = HeaderMap::from_iter([(header::IF_NONE_MATCH, page.headers()[header::ETAG].clone())]);
-        let again = show(Method::GET, "/".parse().unwrap(), known).await;
+        let if_none_match =
+            HeaderMap::from_iter([(header::IF_NONE_MATCH, page.headers()[header::ETAG].clone())]);
+        let again = show(Method::GET, "/".parse().unwrap(), if_none_match).await;
         assert_eq!(again.status(), StatusCode::NOT_MODIFIED);
     }
 }

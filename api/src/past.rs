@@ -11,7 +11,7 @@ use types::{Millis, Name, Path, Seq};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::entries::Entry;
-use crate::history::person_of;
+use crate::history::login_of;
 use crate::input::{JsonBody, QueryParams};
 use crate::limits::{ACTIVITY_PAGE_COUNT, ACTIVITY_SCAN_COUNT_MAX};
 use crate::problem::{Problem, Result};
@@ -44,9 +44,9 @@ pub struct PastFolder {
 )]
 pub async fn list(
     visitor: Visitor,
-    QueryParams(moment): QueryParams<PastParameters>,
+    QueryParams(params): QueryParams<PastParameters>,
 ) -> Result<Json<PastFolder>> {
-    let PastParameters { ns, path, time } = moment;
+    let PastParameters { ns, path, time } = params;
     let (space, path) = visitor.find(ns.as_deref(), path.as_deref()).await?;
     let mut past = Past::open(space.namespace.clone(), Millis(time)).await?;
     let entries = past.list(&path).await?.into_iter().map(Entry::from).collect();
@@ -201,11 +201,11 @@ fn to_activity(record: proto::namespace::Record, under: &Path) -> Option<Activit
         Change::Attributed { .. } | Change::Base { .. } | Change::Object { .. } => return None,
     };
     let is_within = |path: &str| Path::parse(path).is_ok_and(|path| path.is_within(under));
-    let is_meant = is_within(&record.path) || from.as_deref().is_some_and(is_within);
-    is_meant.then(|| Activity {
+    let is_relevant = is_within(&record.path) || from.as_deref().is_some_and(is_within);
+    is_relevant.then(|| Activity {
         seq: record.seq.0,
         time: record.time.0,
-        who: person_of(&record.author),
+        who: login_of(&record.author),
         what,
         path: record.path,
         from,

@@ -18,21 +18,21 @@ use types::{DeviceId, Error, ErrorKind, Login, NamespaceId};
 use crate::limits::{WEB_SESSION_COUNT_MAX, WEB_SESSION_REQUEST_COUNT_MAX, WEB_SESSION_SPACE_COUNT_MAX};
 
 /// All recently active sessions.
-pub struct People {
+pub struct SessionCache {
     node: Arc<Cluster>,
-    known: Mutex<Known>,
+    generations: Mutex<SessionGenerations>,
 }
 
 /// Two generations of sessions. The older one is dropped when the cache is full.
 #[derive(Default)]
-struct Known {
-    young: BTreeMap<SessionKey, Remembered>,
-    old: BTreeMap<SessionKey, Remembered>,
+struct SessionGenerations {
+    young: BTreeMap<SessionKey, SessionSlot>,
+    old: BTreeMap<SessionKey, SessionSlot>,
 }
 
 /// A hash of the session's credential.
 type SessionKey = [u8; 32];
-type Remembered = Arc<OnceCell<Arc<Person>>>;
+type SessionSlot = Arc<OnceCell<Arc<Person>>>;
 
 /// A signed-in user and their view of the cluster.
 pub struct Person {
@@ -44,7 +44,7 @@ pub struct Person {
     /// The session's device.
     pub device: DeviceId,
     /// The link's target, for a link session.
-    pub opened: Option<LinkTarget>,
+    pub link_target: Option<LinkTarget>,
     pub user_session: Arc<UserSession>,
     pub cluster: Arc<Cluster>,
     blocks: OnceLock<Arc<Blocks>>,
@@ -60,14 +60,14 @@ pub struct Space {
     pub uploader: Uploader,
 }
 
-impl fmt::Debug for People {
+impl fmt::Debug for SessionCache {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("People").finish_non_exhaustive()
     }
 }
 
-impl Known {
-    fn slot(&mut self, key: SessionKey) -> Remembered {
+impl SessionGenerations {
+    fn slot(&mut self, key: SessionKey) -> SessionSlot {
         if let Some(slot) = self.young.get(&key) {
             return slot.clone();
         }
@@ -85,18 +85,18 @@ impl Known {
     }
 }
 
-impl People {
+impl SessionCache {
     /// `node` is a cluster view with the node's own permissions.
     pub fn new(node: Arc<Cluster>) -> Self {
-        Self { node, known: Mutex::default() }
+        Self { node, generations: Mutex::default() }
     }
 
     /// Signs a user in as a new device and returns its token.
     pub async fn sign_in(&self, proof: Proof, from: IpAddr) -> Result<(DeviceToken, Arc<Person>), Error> {
-        let signed = self.node.admit(proof, Some(from)).await?;
-        let token = signed.token.ok_or_else(|| Error::internal("sign-in did not return a device"))?;
-        let slot = self.known().slot(key_of(&Proof::Token(token)));
-        let person = async || Arc::new(Person::new(&self.node, Proof::Token(token), signed));
+        let signed_in = self.node.admit(proof, Some(from)).await?;
+        let token = signed_in.token.ok_or_else(|| Error::internal("sign-in did not return a device"))?;
+        let slot = self.generations().slot(key_of(&Proof::Token(token)));
+        let person = async || Arc::new(Person::new(&self.node, Proof::Token(token), signed_in));
         Ok((token, slot.get_or_init(person).await.clone()))
     }
 
@@ -104,10 +104,10 @@ impl People {
     /// or has expired.
     pub async fn find(&self, proof: Proof, from: IpAddr) -> Result<Arc<Person>, Error> {
         let key = key_of(&proof);
-        let slot = self.known().slot(key);
+        let slot = self.generations().slot(key);
         let admit = async || {
-            let signed = self.node.admit(proof.clone(), Some(from)).await?;
-            Ok::<_, Error>(Arc::new(Person::new(&self.node, proof, signed)))
+            let signed_in = self.node.admit(proof.clone(), Some(from)).await?;
+            Ok::<_, Error>(Arc::new(Person::new(&self.node, proof, signed_in)))
         };
         let found = slot.get_or_try_init(admit).await.cloned();
         let found = found.and_then(|person| match person.user_session.has_ended() {
@@ -117,19 +117,19 @@ impl People {
             false => Ok(person),
         });
         if found.as_ref().is_err_and(|e| [ErrorKind::Denied, ErrorKind::NotFound].contains(&e.kind())) {
-            self.known().forget(&key);
+            self.generations().forget(&key);
         }
         found
     }
 
-    /// Whether a previously valid token has ended.
-    pub fn has_ended(&self, token: &DeviceToken) -> bool {
-        let slot = self.known().young.get(&key_of(&Proof::Token(*token))).cloned();
+    /// Whether a previously valid token has expired or been revoked.
+    pub fn is_signed_out(&self, token: &DeviceToken) -> bool {
+        let slot = self.generations().young.get(&key_of(&Proof::Token(*token))).cloned();
         slot.is_some_and(|slot| slot.get().is_some_and(|person| person.user_session.has_ended()))
     }
 
-    fn known(&self) -> MutexGuard<'_, Known> {
-        self.known.lock().expect("lock poisoned")
+    fn generations(&self) -> MutexGuard<'_, SessionGenerations> {
+        self.generations.lock().expect("lock poisoned")
     }
 }
 
@@ -138,15 +138,15 @@ fn key_of(proof: &Proof) -> SessionKey {
 }
 
 impl Person {
-    fn new(node: &Arc<Cluster>, proof: Proof, signed: SignedIn) -> Self {
+    fn new(node: &Arc<Cluster>, proof: Proof, signed_in: SignedIn) -> Self {
         let (Proof::Token(DeviceToken { id: device, .. })
         | Proof::Link { token: DeviceToken { id: device, .. }, .. }) = proof
         else {
-            unreachable!("only what lasts is shown again");
+            unreachable!("sessions are created only from device or link tokens");
         };
-        let user_session = Arc::new(UserSession::new(node.clone(), proof, &signed));
+        let user_session = Arc::new(UserSession::new(node.clone(), proof, &signed_in));
         let cluster = Arc::new(user_session.view());
-        let SignedIn { login, home, is_temporary, link: opened, .. } = signed;
+        let SignedIn { login, home, is_temporary, link: link_target, .. } = signed_in;
         let permits = Arc::new(Semaphore::new(WEB_SESSION_REQUEST_COUNT_MAX));
         let (blocks, spaces) = Default::default();
         Self {
@@ -154,7 +154,7 @@ impl Person {
             home,
             is_temporary: AtomicBool::new(is_temporary),
             device,
-            opened,
+            link_target,
             user_session,
             cluster,
             blocks,
@@ -190,15 +190,15 @@ mod tests {
 
     #[test]
     fn frequent_callers_stay_cached() {
-        let mut known = Known::default();
+        let mut generations = SessionGenerations::default();
         let key = |number: u64| *blake3::hash(&number.to_le_bytes()).as_bytes();
-        let often = known.slot(key(0));
+        let frequent = generations.slot(key(0));
         for number in 1..2 * WEB_SESSION_COUNT_MAX as u64 {
-            known.slot(key(number));
-            assert!(Arc::ptr_eq(&known.slot(key(0)), &often));
-            assert!(known.young.len() + known.old.len() <= WEB_SESSION_COUNT_MAX);
+            generations.slot(key(number));
+            assert!(Arc::ptr_eq(&generations.slot(key(0)), &frequent));
+            assert!(generations.young.len() + generations.old.len() <= WEB_SESSION_COUNT_MAX);
         }
-        known.forget(&key(0));
-        assert!(!Arc::ptr_eq(&known.slot(key(0)), &often));
+        generations.forget(&key(0));
+        assert!(!Arc::ptr_eq(&generations.slot(key(0)), &frequent));
     }
 }

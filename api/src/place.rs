@@ -43,15 +43,15 @@ impl Person {
 
     /// Describes the entry at a path. A file link always describes its own file.
     pub async fn describe_file(&self, space: &Space, path: Path) -> Result<Option<Found>> {
-        Ok(match self.opened.filter(|opened| opened.is_file) {
-            Some(opened) => space.namespace.find(&FileRef::Inode(opened.inode)).await?,
+        Ok(match self.link_target.filter(|link_target| link_target.is_file) {
+            Some(link_target) => space.namespace.find(&FileRef::Inode(link_target.inode)).await?,
             None => space.namespace.describe(&path).await?,
         })
     }
 
     /// The namespace that a request names.
     pub fn namespace(&self, ns: Option<&str>) -> Result<NamespaceId> {
-        match ns.filter(|_| self.opened.is_none()) {
+        match ns.filter(|_| self.link_target.is_none()) {
             None | Some(HOME) => Ok(self.home),
             Some(id) => {
                 let id = id.parse().map_err(|_| Problem::invalid(format!("{id:?} is not a namespace id")))?;

@@ -121,13 +121,13 @@ impl Problem {
 
 impl From<Error> for Problem {
     fn from(error: Error) -> Self {
-        let named = match error.code() {
+        let specific = match error.code() {
             Some(ErrorCode::NoRoom) => Some(Reason::NoRoom),
             Some(ErrorCode::WrongPassword) => Some(Reason::WrongPassword),
             Some(ErrorCode::CodeNeeded) => Some(Reason::CodeNeeded),
             _ => None,
         };
-        let code = named.unwrap_or(match error.kind() {
+        let code = specific.unwrap_or(match error.kind() {
             ErrorKind::NotFound => Reason::NotFound,
             ErrorKind::Exists => Reason::Exists,
             ErrorKind::Conflict => Reason::Conflict,
@@ -151,12 +151,12 @@ impl IntoResponse for Problem {
         let status = StatusCode::from_u16(self.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
         let retry = self.retry_after_ms.map(|ms| HeaderValue::from(ms.div_ceil(1000).max(1)));
         let code = self.code;
-        let mut answer = (status, Json(self)).into_response();
-        answer.extensions_mut().insert(code);
-        let headers = answer.headers_mut();
+        let mut response = (status, Json(self)).into_response();
+        response.extensions_mut().insert(code);
+        let headers = response.headers_mut();
         headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("application/problem+json"));
         retry.map(|retry| headers.insert(header::RETRY_AFTER, retry));
-        answer
+        response
     }
 }
 
@@ -178,8 +178,8 @@ mod tests {
             let json = serde_json::to_value(Problem::from(error)).unwrap();
             assert_eq!((json["code"].as_str(), json["status"].as_u64()), (Some(code), Some(status)));
         }
-        let answer = Problem::from(Error::busy("full", 5001)).into_response();
-        assert_eq!(answer.headers()[header::RETRY_AFTER], "6");
-        assert_eq!(answer.headers()[header::CONTENT_TYPE], "application/problem+json");
+        let response = Problem::from(Error::busy("full", 5001)).into_response();
+        assert_eq!(response.headers()[header::RETRY_AFTER], "6");
+        assert_eq!(response.headers()[header::CONTENT_TYPE], "application/problem+json");
     }
 }

@@ -16,12 +16,12 @@ use utoipa::{IntoParams, ToSchema};
 use crate::app::App;
 use crate::cookie;
 use crate::input::QueryParams;
-use crate::origin::{address_of, is_secure};
+use crate::origin::{is_secure, public_url_of};
 use crate::problem::{Problem, Result};
 use crate::session::device_name;
 
 /// The callback path.
-const RETURN: &str = "/api/v1/sign-in/return";
+const CALLBACK_PATH: &str = "/api/v1/sign-in/return";
 /// The cookie that holds the pending sign-in.
 const COOKIE: &str = "cloudsync-sign-in";
 /// Its lifetime in seconds.
@@ -39,7 +39,7 @@ pub struct SignInMethods {
     get, path = "/sign-in", tag = "session",
     responses((status = 200, body = SignInMethods), Problem)
 )]
-pub async fn ways(State(app): State<Arc<App>>) -> Json<SignInMethods> {
+pub async fn methods(State(app): State<Arc<App>>) -> Json<SignInMethods> {
     Json(SignInMethods { provider: app.config.has_provider })
 }
 
@@ -63,22 +63,23 @@ struct PendingSignIn {
     get, path = "/sign-in/provider", tag = "session", params(ReturnTarget),
     responses((status = 303, description = "Redirect to the provider"), Problem)
 )]
-pub async fn leave(
+pub async fn start(
     State(app): State<Arc<App>>,
     Extension(peer): Extension<HttpPeer>,
     headers: HeaderMap,
     QueryParams(ReturnTarget { then }): QueryParams<ReturnTarget>,
 ) -> Result<Response> {
-    let redirect = format!("{}{RETURN}", address_of(app.config.address.as_deref(), peer, &headers));
+    let redirect = format!("{}{CALLBACK_PATH}", public_url_of(app.config.address.as_deref(), peer, &headers));
     let sign_in = BrowserSignIn::new(&app.config.env.random, redirect);
     let url = app.config.cluster.sign_in_address(&sign_in).await?;
     let then = then.filter(|then| is_local(then)).unwrap_or_else(|| "/".to_owned());
     let value = line::to_line("", &PendingSignIn { sign_in, then });
     let secure = if is_secure(peer, &headers) { "; Secure" } else { "" };
     // Use SameSite=Lax, because the callback is a navigation from another site.
-    let cookie =
-        format!("{COOKIE}={value}; Path={RETURN}; Max-Age={COOKIE_AGE}; HttpOnly; SameSite=Lax{secure}");
-    Ok(go(&url, Some(&cookie)))
+    let cookie = format!(
+        "{COOKIE}={value}; Path={CALLBACK_PATH}; Max-Age={COOKIE_AGE}; HttpOnly; SameSite=Lax{secure}"
+    );
+    Ok(redirect_to(&url, Some(&cookie)))
 }
 
 /// Completes sign-in on return from the provider.
@@ -98,9 +99,9 @@ pub async fn callback(
     let PendingSignIn { sign_in, then } = pending.ok_or_else(unknown)?;
     let agent = headers.get(header::USER_AGENT).and_then(|agent| agent.to_str().ok()).unwrap_or_default();
     let proof = sign_in.read(&query.unwrap_or_default(), &device_name(agent)).ok_or_else(unknown)??;
-    let (token, _) = app.people.sign_in(proof, peer.address.ip()).await?;
-    let cookie = cookie::keep(&app.cookie_name(), &line::token_line(&token), is_secure(peer, &headers));
-    Ok(go(&then, cookie.to_str().ok()))
+    let (token, _) = app.sessions.sign_in(proof, peer.address.ip()).await?;
+    let cookie = cookie::set(&app.cookie_name(), &line::token_line(&token), is_secure(peer, &headers));
+    Ok(redirect_to(&then, cookie.to_str().ok()))
 }
 
 /// Whether the path is local. `//elsewhere` and `/\elsewhere` are not.
@@ -108,14 +109,14 @@ fn is_local(path: &str) -> bool {
     path.starts_with('/') && !path[1..].starts_with(['/', '\\']) && !path.contains(char::is_control)
 }
 
-fn go(to: &str, cookie: Option<&str>) -> Response {
-    let mut answer = StatusCode::SEE_OTHER.into_response();
+fn redirect_to(to: &str, cookie: Option<&str>) -> Response {
+    let mut response = StatusCode::SEE_OTHER.into_response();
     for (name, value) in [(header::LOCATION, Some(to)), (header::SET_COOKIE, cookie)] {
         if let Some(value) = value.and_then(|value| HeaderValue::from_str(value).ok()) {
-            answer.headers_mut().insert(name, value);
+            response.headers_mut().insert(name, value);
         }
     }
-    answer
+    response
 }
 
 #[cfg(test)]

@@ -35,7 +35,7 @@ impl utoipa::IntoResponses for Problem {
     /// Every operation can return an error.
     fn responses() -> BTreeMap<String, RefOr<Response>> {
         let content = ContentBuilder::new().schema(Some(Ref::from_schema_name("Problem"))).build();
-        let response = ResponseBuilder::new().description("Why it was refused");
+        let response = ResponseBuilder::new().description("The reason for the error");
         let response = response.content("application/problem+json", content).build();
         BTreeMap::from([("default".to_owned(), response.into())])
     }
@@ -51,8 +51,8 @@ fn api() -> OpenApiRouter<Arc<App>> {
     let routes = OpenApiRouter::new()
         .routes(routes!(session::show, session::sign_in, session::sign_out))
         .routes(routes!(session::change_password))
-        .routes(routes!(provider::ways))
-        .routes(routes!(provider::leave))
+        .routes(routes!(provider::methods))
+        .routes(routes!(provider::start))
         .routes(routes!(provider::callback))
         .routes(routes!(devices::list, devices::remove_others))
         .routes(routes!(devices::remove))

@@ -7,7 +7,7 @@ use types::{Millis, Path};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::entries::Entry;
-use crate::history::person_of;
+use crate::history::login_of;
 use crate::input::QueryParams;
 use crate::limits::WEB_HIT_COUNT_DEFAULT;
 use crate::problem::{Problem, Result};
@@ -125,7 +125,7 @@ impl FileMatch {
         };
         let snippet =
             hit.snippet.into_iter().map(|part| TextRun { text: part.text, is_match: part.is_match });
-        let (path, owner) = (path.to_string(), person_of(&hit.owner));
+        let (path, owner) = (path.to_string(), login_of(&hit.owner));
         Self { ns, path, entry: hit.entry.into(), owner, snippet: snippet.collect() }
     }
 }

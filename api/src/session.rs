@@ -65,20 +65,21 @@ pub async fn sign_in(
     headers: HeaderMap,
     JsonBody(payload): JsonBody<Credentials>,
 ) -> Result<Response> {
-    let login = Login::parse(&payload.login).map_err(|_| wrong("wrong name or password"))?;
+    let login = Login::parse(&payload.login).map_err(|_| wrong_password("wrong name or password"))?;
     let agent = headers.get(header::USER_AGENT).and_then(|agent| agent.to_str().ok()).unwrap_or_default();
     let code = payload.code.filter(|code| !code.trim().is_empty());
     let proof = Proof::Password { login, password: payload.password, code, device: device_name(agent) };
-    let (token, person) = app.people.sign_in(proof, peer.address.ip()).await.map_err(|e| match e.kind() {
-        ErrorKind::Denied => wrong(e.message()),
-        _ => e.into(),
-    })?;
-    let cookie = cookie::keep(&app.cookie_name(), &line::token_line(&token), is_secure(peer, &headers));
+    let (token, person) =
+        app.sessions.sign_in(proof, peer.address.ip()).await.map_err(|e| match e.kind() {
+            ErrorKind::Denied => wrong_password(e.message()),
+            _ => e.into(),
+        })?;
+    let cookie = cookie::set(&app.cookie_name(), &line::token_line(&token), is_secure(peer, &headers));
     let session = person.describe(&app).await?;
     Ok(([(header::SET_COOKIE, cookie)], Json(session)).into_response())
 }
 
-fn wrong(detail: &str) -> Problem {
+fn wrong_password(detail: &str) -> Problem {
     Problem::new(Reason::WrongPassword, detail)
 }
 
@@ -97,7 +98,7 @@ pub async fn sign_out(
     visitor: Visitor,
 ) -> Result<Response> {
     visitor.cluster.remove_device(&visitor.login, Some(visitor.device)).await?;
-    let cookie = cookie::forget(&app.cookie_name(), is_secure(peer, &headers));
+    let cookie = cookie::clear(&app.cookie_name(), is_secure(peer, &headers));
     Ok((StatusCode::NO_CONTENT, [(header::SET_COOKIE, cookie)]).into_response())
 }
 
@@ -131,8 +132,8 @@ impl Person {
         let used = match account.quota {
             None => stored().await?,
             Some(quota) => {
-                let question = FetchQuota { namespace: self.home, wanted: 0 };
-                match self.cluster.ask(self.home.slot(), &question).await?.bytes {
+                let request = FetchQuota { namespace: self.home, wanted: 0 };
+                match self.cluster.ask(self.home.slot(), &request).await?.bytes {
                     Some(left) => quota.saturating_sub(left),
                     None => stored().await?,
                 }
@@ -146,7 +147,7 @@ impl Person {
             is_temporary: self.is_temporary.load(Ordering::Relaxed),
             used,
             quota: account.quota,
-            is_admin: app.pass(self).is_some_and(|pass| pass.is_administrator()),
+            is_admin: app.session_claims(self).is_some_and(|claims| claims.is_administrator()),
             has_codes: account.has_codes,
             recovery_count: account.recovery_count,
         })

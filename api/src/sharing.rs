@@ -11,7 +11,7 @@ use types::{GroupName, Principal};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::entries::Role;
-use crate::history::person_of;
+use crate::history::login_of;
 use crate::input::{JsonBody, QueryParams};
 use crate::problem::{Problem, Result};
 use crate::visitor::Visitor;
@@ -46,7 +46,7 @@ pub async fn shared(visitor: Visitor) -> Result<Json<Shared>> {
         Some(SharedFolder {
             ns: folder.id.to_string(),
             name: folder.name,
-            owner: person_of(&folder.owner),
+            owner: login_of(&folder.owner),
             role: role.into(),
             places: places.iter().map(ToString::to_string).collect(),
         })
@@ -120,13 +120,13 @@ pub async fn access(
 ) -> Result<Json<Access>> {
     let list = visitor.cluster.list_access(visitor.namespace(params.ns.as_deref())?).await?;
     let grant = |grant: proto::shares::AccessGrant| AccessLine {
-        who: person_of(&grant.who.to_string()),
+        who: login_of(&grant.who.to_string()),
         role: grant.role.into(),
         since: grant.since.0,
         until: grant.until.map(|until| until.0),
     };
     let grants = list.grants.into_iter().map(grant).collect();
-    Ok(Json(Access { owner: person_of(&list.owner), grants, closed: list.is_closed }))
+    Ok(Json(Access { owner: login_of(&list.owner), grants, closed: list.is_closed }))
 }
 
 /// A principal's new role.
@@ -197,8 +197,8 @@ pub async fn change_access(
     if let Some(is_closed) = payload.closed {
         sessions += visitor.cluster.close_folder(namespace, is_closed).await?.connections;
     }
-    let question = ChangeAccess { namespace, changes, valid_ms: payload.valid_ms, partly: true };
-    let changed = visitor.cluster.change_access(question).await?;
+    let request = ChangeAccess { namespace, changes, valid_ms: payload.valid_ms, partly: true };
+    let changed = visitor.cluster.change_access(request).await?;
     sessions += changed.told.connections;
     for (index, done) in indexes.into_iter().zip(changed.results) {
         results[index] = done.into();
@@ -214,8 +214,8 @@ pub async fn change_access(
 pub async fn leave(visitor: Visitor, Path(ns): Path<String>) -> Result<StatusCode> {
     let namespace = visitor.namespace(Some(&ns))?;
     let changes = vec![(Principal::User(visitor.login.clone()), None)];
-    let question = ChangeAccess { namespace, changes, valid_ms: None, partly: false };
-    let changed = visitor.cluster.change_access(question).await?;
+    let request = ChangeAccess { namespace, changes, valid_ms: None, partly: false };
+    let changed = visitor.cluster.change_access(request).await?;
     changed.results.into_iter().collect::<types::Result<Vec<()>>>()?;
     Ok(StatusCode::NO_CONTENT)
 }
@@ -261,10 +261,10 @@ pub async fn explain(
     let namespace = visitor.namespace(ns.as_deref())?;
     let reasons = visitor.cluster.explain_access(namespace, &read_principal(&who)?).await?;
     let reason = |reason: proto::shares::AccessReason| AccessReason {
-        who: person_of(&reason.grant.who.to_string()),
+        who: login_of(&reason.grant.who.to_string()),
         role: reason.grant.role.into(),
         through: reason.through.iter().map(GroupName::to_string).collect(),
-        by: person_of(&reason.grant.by),
+        by: login_of(&reason.grant.by),
         until: reason.grant.until.map(|until| until.0),
     };
     Ok(Json(AccessReasons { reasons: reasons.into_iter().map(reason).collect() }))

@@ -43,31 +43,32 @@ impl Site {
         if let Err(problem) = origin::check(&head) {
             return problem.into_response();
         }
-        link_key::enter(&mut head);
+        link_key::extract_key(&mut head);
         head.extensions.insert(from);
         let headers = head.headers.clone();
-        let answer = self.router.clone().call(Request::from_parts(head, body)).await;
-        let mut answer = answer.unwrap_or_else(|never| match never {});
-        if answer.extensions().get() == Some(&Reason::Denied) && self.has_ended(&headers) {
-            answer = Problem::sign_in().into_response();
+        let response = self.router.clone().call(Request::from_parts(head, body)).await;
+        let mut response = response.unwrap_or_else(|never| match never {});
+        if response.extensions().get() == Some(&Reason::Denied) && self.is_signed_out(&headers) {
+            response = Problem::sign_in().into_response();
         }
-        if answer.extensions().get() == Some(&Reason::SignInNeeded) && headers.contains_key(header::COOKIE) {
-            let forget = cookie::forget(&self.app.cookie_name(), origin::is_secure(from, &headers));
-            answer.headers_mut().insert(header::SET_COOKIE, forget);
+        if response.extensions().get() == Some(&Reason::SignInNeeded) && headers.contains_key(header::COOKIE)
+        {
+            let cleared = cookie::clear(&self.app.cookie_name(), origin::is_secure(from, &headers));
+            response.headers_mut().insert(header::SET_COOKIE, cleared);
         }
-        protect(answer.headers_mut());
-        answer
+        add_security_headers(response.headers_mut());
+        response
     }
 
     /// Whether the caller has been signed out meanwhile.
-    fn has_ended(&self, headers: &HeaderMap) -> bool {
+    fn is_signed_out(&self, headers: &HeaderMap) -> bool {
         let token = cookie::token_in(headers, &self.app.cookie_name());
-        token.is_some_and(|token| self.app.people.has_ended(&token))
+        token.is_some_and(|token| self.app.sessions.is_signed_out(&token))
     }
 }
 
 /// Adds default security headers: no foreign scripts and no framing.
-fn protect(headers: &mut HeaderMap) {
+fn add_security_headers(headers: &mut HeaderMap) {
     let rules = "default-src 'self'; img-src 'self' blob: data:; media-src 'self' blob:; object-src 'none'; \
                  base-uri 'none'; form-action 'self'; frame-ancestors 'none'";
     for (name, value) in [
@@ -85,10 +86,10 @@ impl HttpService for Site {
     async fn answer(&self, from: HttpPeer, request: Request<Incoming>) -> Option<Response<HttpBody>> {
         let (started, method, path) = (now(), request.method().clone(), request.uri().path().to_owned());
         let from = from.behind(&self.app.config.proxies, request.headers());
-        let answer = self.respond(from, request.map(Body::new)).await;
-        let (status, time) = (answer.status(), started.elapsed());
+        let response = self.respond(from, request.map(Body::new)).await;
+        let (status, time) = (response.status(), started.elapsed());
         self.app.config.counters.count(status, time);
         debug!(%method, path, status = status.as_u16(), from = %from.address, micros = time.as_micros() as u64, "web request");
-        Some(answer.map(|body| body.map_err(Into::into).boxed_unsync()))
+        Some(response.map(|body| body.map_err(Into::into).boxed_unsync()))
     }
 }

@@ -54,11 +54,11 @@ pub async fn read(
     }
     let size = snap(params.size.unwrap_or(TILE_SIZE));
     let tag = |content: &ChunkId| format!("\"{content}-{size}\"");
-    // A cached picture outlives a revoke, so anything but a tile is checked on each use.
-    let is_users_tile = size == TILE_SIZE && visitor.opened.is_none();
+    // A cached image would outlive revoked access, so only tiles may be cached without revalidation.
+    let is_users_tile = size == TILE_SIZE && visitor.link_target.is_none();
     let caching = |content: &ChunkId| {
-        let may_keep = is_users_tile && params.etag.as_ref() == Some(&etag(content));
-        let rule = if may_keep { "private, max-age=3600" } else { "private, no-cache" };
+        let may_cache = is_users_tile && params.etag.as_ref() == Some(&etag(content));
+        let rule = if may_cache { "private, max-age=3600" } else { "private, no-cache" };
         [(header::ETAG, tag(content)), (header::CACHE_CONTROL, rule.into()), (header::VARY, "Cookie".into())]
     };
     if is_listed(&headers, header::IF_NONE_MATCH, &tag(&entry.content_root)) {
@@ -66,7 +66,7 @@ pub async fn read(
     }
     let (info, image) = visitor.cluster.fetch_thumbnail(space.namespace.id(), entry.inode, size).await?;
     if size > TILE_SIZE && method != Method::HEAD {
-        let is_file_link = visitor.opened.is_some_and(|opened| opened.is_file);
+        let is_file_link = visitor.link_target.is_some_and(|target| target.is_file);
         let path = if is_file_link { format!("/{}", entry.name) } else { path.to_string() };
         visitor.begin_preview(&path).await?;
     }

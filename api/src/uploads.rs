@@ -4,7 +4,7 @@
 //! Knows nothing of: how received data is stored.
 
 mod destination;
-mod turns;
+mod locks;
 
 use std::fmt;
 use std::str::FromStr;
@@ -29,7 +29,7 @@ use types::{Error, ErrorKind, Millis, NamespaceId, Path, VersionId};
 use utoipa::ToSchema;
 
 use crate::app::App;
-use crate::content::{Intake, attributes, bytes_of, check_conditions, check_quota, length_of, open};
+use crate::content::{UploadBody, attributes, bytes_of, check_conditions, check_quota, length_of, open};
 use crate::input::JsonBody;
 use crate::limits::RESUMABLE_SIZE_MAX;
 use crate::link_key::{BASE, LinkKey};
@@ -37,7 +37,7 @@ use crate::person::{Person, Space};
 use crate::problem::{Problem, Reason, Result};
 use crate::visitor::Visitor;
 use destination::METADATA;
-pub use turns::Turns;
+pub use locks::UploadLocks;
 
 /// The version of the protocol.
 const VERSION: HeaderValue = HeaderValue::from_static("1.0.0");
@@ -79,7 +79,7 @@ impl UploadId {
     /// The upload's name in the cluster. It differs per user and does not reveal the id to others who can
     /// list the namespace.
     fn name(self, person: &Person) -> String {
-        let link = person.opened.map(|_| person.device.to_string()).unwrap_or_default();
+        let link = person.link_target.map(|_| person.device.to_string()).unwrap_or_default();
         let text = format!("{:032x} {} {link}", self.secret, person.login.as_str());
         blake3::hash(text.as_bytes()).to_hex().to_string()
     }
@@ -96,9 +96,9 @@ impl<S: Sync> FromRequestParts<S> for TusVersion {
             return Ok(Self);
         }
         let text = "the request needs the header 'Tus-Resumable: 1.0.0'";
-        let mut answer = respond(Err(Problem::new(Reason::Changed, text)));
-        answer.headers_mut().insert(SUPPORTED_VERSIONS, VERSION);
-        Err(answer)
+        let mut response = respond(Err(Problem::new(Reason::Changed, text)));
+        response.headers_mut().insert(SUPPORTED_VERSIONS, VERSION);
+        Err(response)
     }
 }
 
@@ -135,21 +135,21 @@ pub async fn begin(
     headers: HeaderMap,
     body: Body,
 ) -> Response {
-    let intake = Intake::new(body);
+    let upload_body = UploadBody::new(body);
     let created = create(&app, &visitor, &headers).await;
     let id = match created {
         Ok(id) => id,
         Err(problem) => {
-            intake.linger().await;
+            upload_body.linger().await;
             return respond(Err(problem));
         }
     };
     let address = format!("uploads/{id}");
     let address = link.map_or_else(|| format!("{BASE}/{address}"), |link| link.address(&address));
     // An empty file completes immediately.
-    let has_bytes = is_bytes(&headers) || number(&headers, &LENGTH) == Some(0);
+    let has_bytes = has_upload_data(&headers) || number_header(&headers, &LENGTH) == Some(0);
     let added = match has_bytes {
-        true => receive(app, visitor, (id, 0), headers, intake).await,
+        true => receive(app, visitor, (id, 0), headers, upload_body).await,
         false => Ok(offset_headers(&app, 0)),
     };
     respond(added.map(|reply_headers| {
@@ -158,21 +158,21 @@ pub async fn begin(
 }
 
 async fn create(app: &App, visitor: &Visitor, headers: &HeaderMap) -> Result<UploadId> {
-    let length = number(headers, &LENGTH)
+    let length = number_header(headers, &LENGTH)
         .ok_or_else(|| Problem::invalid("Upload-Length must be the file size in bytes"))?;
     if length > RESUMABLE_SIZE_MAX {
         let text = format!("at most {RESUMABLE_SIZE_MAX} bytes can be sent this way: use PUT {BASE}/content");
         return Err(Problem::new(Reason::TooLarge, text));
     }
-    let fields = destination::keep(headers)?;
-    let (headers, target) = (destination::recall(&fields), destination::target(headers)?);
+    let fields = destination::save_headers(headers)?;
+    let (headers, target) = (destination::restore_headers(&fields), destination::target(headers)?);
     let (space, path) = visitor.find(target.ns.as_deref(), Some(&target.path)).await?;
-    let there = space.namespace.look_for(&path).await?;
-    check_conditions(&headers, &path, there.as_ref())?;
-    if there.is_none() {
+    let existing = space.namespace.look_for(&path).await?;
+    check_conditions(&headers, &path, existing.as_ref())?;
+    if existing.is_none() {
         check_folder(&space, &path).await?;
     }
-    let state = FileState::of(&path, there)?;
+    let state = FileState::of(&path, existing)?;
     let secret = u128::from_be_bytes(app.config.env.random.bytes());
     let id = UploadId { namespace: space.namespace.id(), secret };
     let name = id.name(visitor);
@@ -207,13 +207,16 @@ pub async fn status(
         let id: UploadId = id.parse()?;
         let name = id.name(&visitor);
         // A client asks only after it has stopped sending, so first persist the data in flight.
-        let _turn = app.turns.take(&name).await;
-        let kept = app.keeper.find(id.namespace, &name).await?;
-        let mut reply_headers = offset_headers(&app, app.keeper.offset(&kept).await?);
-        reply_headers.insert(LENGTH, kept.length.into());
-        reply_headers.insert(EXPIRES, expiry(kept.changed));
-        reply_headers
-            .extend(destination::recall(&kept.fields).remove(METADATA).map(|metadata| (METADATA, metadata)));
+        let _guard = app.upload_locks.acquire(&name).await;
+        let stored_upload = app.keeper.find(id.namespace, &name).await?;
+        let mut reply_headers = offset_headers(&app, app.keeper.offset(&stored_upload).await?);
+        reply_headers.insert(LENGTH, stored_upload.length.into());
+        reply_headers.insert(EXPIRES, expiry(stored_upload.changed));
+        reply_headers.extend(
+            destination::restore_headers(&stored_upload.fields)
+                .remove(METADATA)
+                .map(|metadata| (METADATA, metadata)),
+        );
         Ok(reply_headers.into_response())
     };
     respond(status.await)
@@ -240,12 +243,13 @@ pub async fn append(
     body: Body,
 ) -> Response {
     let append = async {
-        if !is_bytes(&headers) {
+        if !has_upload_data(&headers) {
             return Err(Problem::invalid(format!("the request needs the header 'Content-Type: {BYTES}'")));
         }
-        let offset = number(&headers, &OFFSET)
+        let offset = number_header(&headers, &OFFSET)
             .ok_or_else(|| Problem::invalid("Upload-Offset must be the number of bytes already uploaded"))?;
-        let reply_headers = receive(app, visitor, (id.parse()?, offset), headers, Intake::new(body)).await?;
+        let reply_headers =
+            receive(app, visitor, (id.parse()?, offset), headers, UploadBody::new(body)).await?;
         Ok((StatusCode::NO_CONTENT, reply_headers).into_response())
     };
     respond(append.await)
@@ -265,9 +269,9 @@ pub async fn terminate(
     let terminate = async {
         let id: UploadId = id.parse()?;
         let name = id.name(&visitor);
-        let _turn = app.turns.take(&name).await;
-        let kept = app.keeper.find(id.namespace, &name).await?;
-        visitor.space(id.namespace).uploader.abort_upload(&kept).await?;
+        let _guard = app.upload_locks.acquire(&name).await;
+        let stored_upload = app.keeper.find(id.namespace, &name).await?;
+        visitor.space(id.namespace).uploader.abort_upload(&stored_upload).await?;
         Ok(StatusCode::NO_CONTENT.into_response())
     };
     respond(terminate.await)
@@ -306,8 +310,8 @@ pub async fn copy(
 ) -> Result<Json<UploadProgress>> {
     let Copied { offset, version, start, end } = payload;
     let id: UploadId = id.parse()?;
-    let kept = app.keeper.find(id.namespace, &id.name(&visitor)).await?;
-    let target = destination::target(&destination::recall(&kept.fields))?;
+    let stored_upload = app.keeper.find(id.namespace, &id.name(&visitor)).await?;
+    let target = destination::target(&destination::restore_headers(&stored_upload.fields))?;
     let (space, path) = visitor.find(target.ns.as_deref(), Some(&target.path)).await?;
     let opened = open(&visitor, &space, &path, Some(VersionId(version))).await?;
     let size = opened.version.size;
@@ -325,19 +329,19 @@ async fn receive(
     visitor: Visitor,
     (id, offset): (UploadId, u64),
     headers: HeaderMap,
-    intake: Intake,
+    upload_body: UploadBody,
 ) -> Result<HeaderMap> {
     // The request is cancelled with its connection, but the data received must still be persisted.
     let receive = async move {
-        let (incoming_size, bytes) = (length_of(&headers), intake.bytes().boxed());
+        let (incoming_size, bytes) = (length_of(&headers), upload_body.bytes().boxed());
         let added = add(&app, &visitor, (id, offset), incoming_size, bytes).await;
         if added.is_err() {
-            intake.linger().await;
+            upload_body.linger().await;
         }
         added.map(|offset| offset_headers(&app, offset))
     };
     let received = env::task::spawn(receive).await;
-    received.unwrap_or_else(|e| Err(Error::internal(format!("an upload was not taken: {e}")).into()))
+    received.unwrap_or_else(|e| Err(Error::internal(format!("the upload task failed: {e}")).into()))
 }
 
 async fn add(
@@ -348,9 +352,9 @@ async fn add(
     bytes: BoxStream<'static, Result<Bytes, Error>>,
 ) -> Result<u64> {
     let name = id.name(visitor);
-    let turn = app.turns.take(&name).await;
-    let kept = app.keeper.find(id.namespace, &name).await?;
-    let (length, is_done) = (kept.length, kept.is_done());
+    let upload_guard = app.upload_locks.acquire(&name).await;
+    let stored_upload = app.keeper.find(id.namespace, &name).await?;
+    let (length, is_done) = (stored_upload.length, stored_upload.is_done());
     let rest = length.saturating_sub(offset);
     if incoming_size.is_some_and(|incoming_size| incoming_size > rest) {
         return Err(Problem::invalid(format!("the data exceeds the declared length of {length} bytes")));
@@ -358,21 +362,21 @@ async fn add(
     if is_done && offset == length {
         return Ok(length);
     }
-    let elsewhere = |found| {
+    let wrong_offset = |found| {
         Problem::new(
             Reason::Conflict,
             format!("the upload has {found} bytes: resume from that offset, not from {offset}"),
         )
     };
     if is_done {
-        return Err(elsewhere(length));
+        return Err(wrong_offset(length));
     }
     let space = visitor.space(id.namespace);
-    let mut upload = space.uploader.resume(&app.keeper, kept.clone()).await?;
+    let mut upload = space.uploader.resume(&app.keeper, stored_upload.clone()).await?;
     if upload.offset() != offset {
-        return Err(elsewhere(upload.offset()));
+        return Err(wrong_offset(upload.offset()));
     }
-    let bytes = bytes.take_until(turn.is_over()).scan(rest, |rest, bytes| {
+    let bytes = bytes.take_until(upload_guard.superseded()).scan(rest, |rest, bytes| {
         let bytes = bytes.map(|bytes| bytes.slice(..bytes.len().min(*rest as usize)));
         *rest -= bytes.as_ref().map_or(0, |bytes| bytes.len() as u64);
         ready(Some(bytes))
@@ -380,27 +384,32 @@ async fn add(
     match upload.add(bytes.boxed()).await? {
         None => Ok(upload.offset()),
         Some(content) => {
-            commit(visitor, &kept, upload, content).await?;
+            commit(visitor, &stored_upload, upload, content).await?;
             Ok(length)
         }
     }
 }
 
 /// Commits a complete upload as a file.
-async fn commit(visitor: &Visitor, kept: &Kept, upload: Resumed<'_>, content: Content) -> Result<()> {
-    let headers = destination::recall(&kept.fields);
+async fn commit(
+    visitor: &Visitor,
+    stored_upload: &Kept,
+    upload: Resumed<'_>,
+    content: Content,
+) -> Result<()> {
+    let headers = destination::restore_headers(&stored_upload.fields);
     let target = destination::target(&headers)?;
     let (space, path) = visitor.find(target.ns.as_deref(), Some(&target.path)).await?;
-    if space.namespace.id() != kept.namespace {
+    if space.namespace.id() != stored_upload.namespace {
         let text = format!("{path} is now in a different shared folder: start a new upload");
         return Err(Problem::new(Reason::Conflict, text));
     }
-    let there = space.namespace.look_for(&path).await?;
-    check_conditions(&headers, &path, there.as_ref())?;
-    let attributes = attributes(visitor, there.as_ref(), target.modified, &target.media_type);
-    let state = FileState::of(&path, there)?;
+    let existing = space.namespace.look_for(&path).await?;
+    check_conditions(&headers, &path, existing.as_ref())?;
+    let attributes = attributes(visitor, existing.as_ref(), target.modified, &target.media_type);
+    let state = FileState::of(&path, existing)?;
     upload.commit(content, &path, &state, attributes).await?;
-    visitor.note_upload(&path.to_string()).await;
+    visitor.record_upload(&path.to_string()).await;
     Ok(())
 }
 
@@ -419,19 +428,19 @@ fn expiry(changed: Millis) -> HeaderValue {
     HeaderValue::from_str(&time.format(format).unwrap_or_default()).expect("a date is ASCII")
 }
 
-fn number(headers: &HeaderMap, name: &HeaderName) -> Option<u64> {
+fn number_header(headers: &HeaderMap, name: &HeaderName) -> Option<u64> {
     headers.get(name)?.to_str().ok()?.parse().ok()
 }
 
-fn is_bytes(headers: &HeaderMap) -> bool {
+fn has_upload_data(headers: &HeaderMap) -> bool {
     headers.get(header::CONTENT_TYPE).is_some_and(|kind| kind == BYTES)
 }
 
 /// Adds the tus headers to every response, including errors.
-fn respond(answer: Result<Response>) -> Response {
-    let mut answer = answer.into_response();
-    answer.headers_mut().insert(RESUMABLE, VERSION);
-    answer
+fn respond(response: Result<Response>) -> Response {
+    let mut response = response.into_response();
+    response.headers_mut().insert(RESUMABLE, VERSION);
+    response
 }
 
 #[cfg(test)]

@@ -40,11 +40,11 @@ impl FromRequestParts<Arc<App>> for Visitor {
     async fn from_request_parts(head: &mut Parts, app: &Arc<App>) -> Result<Self> {
         let peer = *head.extensions.get::<HttpPeer>().ok_or_else(Problem::sign_in)?;
         let person = match head.extensions.get::<LinkKey>().cloned() {
-            Some(key) => key.holder(app, peer, &head.headers).await?,
+            Some(key) => key.session(app, peer, &head.headers).await?,
             None => {
                 let token =
                     cookie::token_in(&head.headers, &app.cookie_name()).ok_or_else(Problem::sign_in)?;
-                let found = app.people.find(Proof::Token(token), peer.address.ip()).await;
+                let found = app.sessions.find(Proof::Token(token), peer.address.ip()).await;
                 found.map_err(|e| match e.kind() {
                     ErrorKind::Denied | ErrorKind::NotFound => Problem::sign_in(),
                     _ => e.into(),
@@ -61,12 +61,12 @@ impl FromRequestParts<Arc<App>> for Visitor {
 impl Visitor {
     /// The caller's tenant.
     pub fn tenant(&self) -> TenantId {
-        self.app.pass(&self.person).map_or(TenantId::FIRST, |pass| pass.tenant)
+        self.app.session_claims(&self.person).map_or(TenantId::FIRST, |claims| claims.tenant)
     }
 
     /// Whether the caller administers accounts through group membership.
     pub fn is_administrator(&self) -> bool {
-        self.app.pass(&self.person).is_some_and(|pass| pass.is_administrator())
+        self.app.session_claims(&self.person).is_some_and(|claims| claims.is_administrator())
     }
 
     /// Counts a link download that starts at this offset, rejecting it over the limit.
@@ -80,18 +80,18 @@ impl Visitor {
     }
 
     async fn count_download(&self, path: &str, may_continue: bool) -> Result<()> {
-        let reader = (self.device, self.from, path.to_owned());
-        if self.opened.is_none() || (may_continue && self.app.readers.has_started(&reader)) {
+        let download = (self.device, self.from, path.to_owned());
+        if self.link_target.is_none() || (may_continue && self.app.recent_downloads.has_started(&download)) {
             return Ok(());
         }
         self.use_link(LinkAction::Download, path).await?;
-        self.app.readers.note(reader);
+        self.app.recent_downloads.record(download);
         Ok(())
     }
 
     /// Records an upload through a link, best effort.
-    pub async fn note_upload(&self, path: &str) {
-        if self.opened.is_some()
+    pub async fn record_upload(&self, path: &str) {
+        if self.link_target.is_some()
             && let Err(problem) = self.use_link(LinkAction::Upload, path).await
         {
             tracing::warn!(link = %self.device, ?problem, "an upload could not be recorded in the link's log");

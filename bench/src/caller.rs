@@ -21,17 +21,17 @@ pub struct Target {
 
 pub struct Caller {
     target: Target,
-    line: HttpLine,
+    connection: HttpLine,
 }
 
 impl Caller {
     pub async fn connect(target: &Target) -> Result<Self> {
-        Ok(Self { target: target.clone(), line: HttpLine::open(&target.server).await? })
+        Ok(Self { target: target.clone(), connection: HttpLine::open(&target.server).await? })
     }
 
     /// Sends a request and reads the full response, failing on an error status. `query` must be sorted and
     /// encoded.
-    pub async fn ask(
+    pub async fn send(
         &mut self,
         method: &str,
         (key, query): (&str, &str),
@@ -51,10 +51,10 @@ impl Caller {
         let checksum = checksum.as_deref();
         let signed = Signed { method, path: &path, query, host: server, hash: &hash, checksum };
         let authorization = Signer { key: id, secret, region }.authorization(&date, &signed);
-        let joint = if query.is_empty() { "" } else { "?" };
+        let separator = if query.is_empty() { "" } else { "?" };
         let mut request = Request::builder()
             .method(method)
-            .uri(format!("{path}{joint}{query}"))
+            .uri(format!("{path}{separator}{query}"))
             .header("host", server)
             .header("x-amz-date", &date)
             .header("x-amz-content-sha256", &hash)
@@ -63,11 +63,11 @@ impl Caller {
             request = request.header("x-amz-checksum-sha256", checksum);
         }
         let request = request.body(body).map_err(|e| Error::invalid(e.to_string()))?;
-        let answer = self.line.ask(request).await?;
-        match answer.status() {
-            StatusCode::OK | StatusCode::NO_CONTENT => Ok(answer),
+        let response = self.connection.ask(request).await?;
+        match response.status() {
+            StatusCode::OK | StatusCode::NO_CONTENT => Ok(response),
             status => {
-                let excerpt = &answer.body()[..answer.body().len().min(300)];
+                let excerpt = &response.body()[..response.body().len().min(300)];
                 let text = String::from_utf8_lossy(excerpt);
                 Err(Error::unavailable(format!("{method} {path}?{query}: {status}: {text}")))
             }

@@ -17,7 +17,7 @@ pub struct Bench {
 }
 
 /// Prints a progress message.
-pub fn say(text: impl std::fmt::Display) {
+pub fn log_progress(text: impl std::fmt::Display) {
     eprintln!("bench: {text}");
 }
 

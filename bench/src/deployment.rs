@@ -13,7 +13,7 @@ use env::disk::FAULTS_VARIABLE;
 use node::dev::{DevCluster, DevShape};
 use types::{Error, NodeId, Profile, Result};
 
-use crate::context::{Bench, say};
+use crate::context::{Bench, log_progress};
 use crate::session::Session;
 
 /// How long a cluster may take to start or to restart.
@@ -91,7 +91,7 @@ impl Deployment {
         kind: Kind,
         variables: Vec<(&'static str, String)>,
     ) -> Result<Self> {
-        say(format_args!("starting: {}", kind.title()));
+        log_progress(format_args!("starting: {}", kind.title()));
         let program = DevCluster::program_beside(&bench.env)?;
         let dir = bench.scratch.join(match kind {
             Kind::Cluster => "cluster",
@@ -135,18 +135,18 @@ impl Deployment {
         self.pids().into_iter().filter_map(env::process::cpu_seconds_of).sum()
     }
 
-    /// The address that the embedded cluster prints after words such as "S3 on". It is serving by then.
-    pub async fn printed_address(&self, words: &str) -> Result<String> {
-        let (words, deadline) = (format!("{words} http://"), env::time::now() + START_TIMEOUT);
+    /// The address that the embedded cluster prints after a prefix such as "S3 on", once it is serving.
+    pub async fn printed_address(&self, prefix: &str) -> Result<String> {
+        let (prefix, deadline) = (format!("{prefix} http://"), env::time::now() + START_TIMEOUT);
         while env::time::now() < deadline {
             let output = String::from_utf8_lossy(&self.env.disk.read(&self.dir.join(LOG))?).into_owned();
-            let rest = output.split_once(&words).map(|(_, rest)| rest);
+            let rest = output.split_once(&prefix).map(|(_, rest)| rest);
             if let Some(address) = rest.and_then(|rest| rest.split_whitespace().next()) {
                 return Ok(address.trim_end_matches('.').to_owned());
             }
             env::time::sleep(POLL_PERIOD).await;
         }
-        Err(Error::unavailable(format!("`cloudsync up` did not print {words:?}")))
+        Err(Error::unavailable(format!("`cloudsync up` did not print {prefix:?}")))
     }
 
     /// Finds the process that leads the partition of a namespace; not for the embedded kind.
@@ -162,7 +162,7 @@ impl Deployment {
     /// Starts the nodes that are not running and waits until all slots are filled; the cluster kind only.
     pub async fn bring_up(&self) -> Result<()> {
         self.cluster()?
-            .up(self.kind.shape(), &|waiting| say(format_args!("waiting: {waiting}")))
+            .up(self.kind.shape(), &|waiting| log_progress(format_args!("waiting: {waiting}")))
             .await
             .map(|_| ())
     }
@@ -205,11 +205,11 @@ impl Deployment {
         Ok(self.cluster()?.layout()?.nodes.iter().map(|node| node.number).collect())
     }
 
-    /// Ends all processes and removes their data.
+    /// Stops all processes and removes their data.
     pub async fn stop(self) {
         env::process::kill_all(&self.pids());
         if let Err(e) = self.env.disk.remove_dir_all(&self.dir) {
-            say(format_args!("cannot remove {}: {e}", self.dir.display()));
+            log_progress(format_args!("cannot remove {}: {e}", self.dir.display()));
         }
     }
 
@@ -224,10 +224,11 @@ impl Deployment {
         let deadline = env::time::now() + START_TIMEOUT;
         while let Err(e) = Session::open(&self.env, &self.credentials()).await {
             if !self.pids().into_iter().all(env::process::is_running) || env::time::now() >= deadline {
-                let words = self.env.disk.read(&self.dir.join(LOG)).unwrap_or_default();
-                return Err(
-                    e.context(format!("`cloudsync up` printed: {}", String::from_utf8_lossy(&words).trim()))
-                );
+                let output = self.env.disk.read(&self.dir.join(LOG)).unwrap_or_default();
+                return Err(e.context(format!(
+                    "`cloudsync up` printed: {}",
+                    String::from_utf8_lossy(&output).trim()
+                )));
             }
             env::time::sleep(POLL_PERIOD).await;
         }

@@ -6,7 +6,7 @@ mod network;
 
 use types::Result;
 
-use crate::context::{Bench, say};
+use crate::context::{Bench, log_progress};
 use crate::figure::{Figure, Goal};
 
 pub use disk::AMPLIFICATION;
@@ -62,7 +62,7 @@ impl Limits {
 
 /// Measures all limits, `runs` times each.
 pub async fn measure(bench: &Bench) -> Result<Limits> {
-    say("measuring the raw limits: disk, network, arithmetic");
+    log_progress("measuring the raw limits: disk, network, arithmetic");
     let disk = disk::measure(bench).await?;
     let network = network::measure(bench).await?;
     let arithmetic = kernel::measure(bench).await?;

@@ -10,8 +10,8 @@ pub fn describe(env: &Env, target: &Path) -> String {
     let read = |path: &str| read_proc(&*env.disk, path).unwrap_or_default();
     let cores = env::process::core_count();
     let processor =
-        after(&read("/proc/cpuinfo"), "model name").unwrap_or_else(|| "unknown processor".to_owned());
-    let memory_kib: f64 = after(&read("/proc/meminfo"), "MemTotal")
+        value_of(&read("/proc/cpuinfo"), "model name").unwrap_or_else(|| "unknown processor".to_owned());
+    let memory_kib: f64 = value_of(&read("/proc/meminfo"), "MemTotal")
         .and_then(|text| text.split_whitespace().next()?.parse().ok())
         .unwrap_or(0.0);
     let load = read("/proc/loadavg").split_whitespace().next().unwrap_or("unknown").to_owned();
@@ -35,7 +35,7 @@ fn file_system(mounts: &str, target: &Path) -> String {
 }
 
 /// The value of the first `key : value` line.
-fn after(text: &str, key: &str) -> Option<String> {
+fn value_of(text: &str, key: &str) -> Option<String> {
     let line = text.lines().find(|line| line.starts_with(key))?;
     Some(line.split_once(':')?.1.trim().to_owned())
 }
@@ -73,8 +73,8 @@ mod tests {
 
     #[test]
     fn lines_with_a_key() {
-        assert_eq!(after("a : 1\nmodel name\t: X 9\n", "model name").as_deref(), Some("X 9"));
-        assert_eq!(after("a : 1\n", "b"), None);
+        assert_eq!(value_of("a : 1\nmodel name\t: X 9\n", "model name").as_deref(), Some("X 9"));
+        assert_eq!(value_of("a : 1\n", "b"), None);
     }
 
     #[test]

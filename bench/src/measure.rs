@@ -7,7 +7,7 @@ mod transfer;
 
 use types::Result;
 
-use crate::context::{Bench, say};
+use crate::context::{Bench, log_progress};
 use crate::deployment::{Deployment, Kind};
 use crate::figure::Figure;
 use crate::limits::Limits;
@@ -27,19 +27,19 @@ pub struct Results {
 /// Runs all measurements. The disruptive one comes last.
 pub async fn all(bench: &Bench, deployment: &Deployment, limits: Option<&Limits>) -> Result<Results> {
     let title = deployment.kind.title();
-    say(format_args!("{title}: put and get of a large file"));
+    log_progress(format_args!("{title}: put and get of a large file"));
     let transfer =
         transfer::measure(bench, deployment, limits.and_then(|limits| bench.plan.goal(limits.put_goal())))
             .await?;
-    say(format_args!("{title}: small files and listing"));
+    log_progress(format_args!("{title}: small files and listing"));
     let mut figures = vec![transfer.put, transfer.get];
     figures.extend(small::measure(bench, deployment).await?);
     for clients in &bench.plan.commit_clients {
-        say(format_args!("{title}: commits by {clients} clients"));
+        log_progress(format_args!("{title}: commits by {clients} clients"));
         figures.push(commits::measure(bench, deployment, *clients).await?);
     }
     if deployment.kind == Kind::Cluster {
-        say(format_args!("{title}: kill -9 of the leader"));
+        log_progress(format_args!("{title}: kill -9 of the leader"));
         figures.push(failover::measure(bench, deployment).await?);
     }
     Ok(Results { figures, put_cpu: transfer.put_cpu, get_cpu: transfer.get_cpu })

@@ -16,7 +16,7 @@ mod trace;
 
 use types::{Error, Result};
 
-use crate::context::{Bench, say};
+use crate::context::{Bench, log_progress};
 use crate::usage;
 use cloudsync::CloudSync;
 use etcd::Etcd;
@@ -24,7 +24,7 @@ pub use postgres::Postgres;
 use server::wait_until;
 use system::System;
 pub use table::Comparison;
-use table::What;
+use table::Metric;
 pub use trace::trace;
 
 /// Clients that upload directories at the same time.
@@ -57,7 +57,7 @@ async fn start(bench: &Bench) -> Result<Vec<Box<dyn System>>> {
     }
     let mut systems: Vec<Box<dyn System>> = vec![Box::new(CloudSync::start_new(bench).await?)];
     if bench.plan.peers {
-        say("starting: etcd, PostgreSQL");
+        log_progress("starting: etcd, PostgreSQL");
         systems.push(Box::new(Etcd::start_new(bench).await?));
         let programs = programs.ok_or_else(|| missing("PostgreSQL"))?;
         systems.push(Box::new(Postgres::start_new(bench, programs).await?));
@@ -67,7 +67,7 @@ async fn start(bench: &Bench) -> Result<Vec<Box<dyn System>>> {
 
 async fn commits(bench: &Bench, systems: &[Box<dyn System>], results: &mut Comparison) -> Result<()> {
     for clients in bench.plan.commit_clients.iter().copied() {
-        say(format_args!("metadata: commits by {clients} clients"));
+        log_progress(format_args!("metadata: commits by {clients} clients"));
         let mut workers = Vec::new();
         for system in systems {
             workers.push(load::connect(&**system, &format!("single-{clients}"), clients).await?);
@@ -76,10 +76,10 @@ async fn commits(bench: &Bench, systems: &[Box<dyn System>], results: &mut Compa
             for (index, system) in systems.iter().enumerate() {
                 let (disk, time) = (&*bench.env.disk, bench.plan.commit_time);
                 let done = load::commit(disk, &**system, &mut workers[index], 1, time).await?;
-                results.add(What::Rate(clients), index, done.rate);
-                results.add(What::P50(clients), index, done.latency.p50);
-                results.add(What::P99(clients), index, done.latency.p99);
-                results.add(What::Cpu(clients), index, done.cpu);
+                results.add(Metric::Rate(clients), index, done.rate);
+                results.add(Metric::P50(clients), index, done.latency.p50);
+                results.add(Metric::P99(clients), index, done.latency.p99);
+                results.add(Metric::Cpu(clients), index, done.cpu);
             }
         }
     }
@@ -87,7 +87,7 @@ async fn commits(bench: &Bench, systems: &[Box<dyn System>], results: &mut Compa
 }
 
 async fn batches(bench: &Bench, systems: &[Box<dyn System>], results: &mut Comparison) -> Result<()> {
-    say("metadata: commits in batches");
+    log_progress("metadata: commits in batches");
     let mut workers = Vec::new();
     for system in systems {
         workers.push(load::connect(&**system, "batch", BATCHERS).await?);
@@ -96,9 +96,9 @@ async fn batches(bench: &Bench, systems: &[Box<dyn System>], results: &mut Compa
         for (index, system) in systems.iter().enumerate() {
             let (disk, time) = (&*bench.env.disk, bench.plan.commit_time);
             let done = load::commit(disk, &**system, &mut workers[index], system.batch_size(), time).await?;
-            results.add(What::BatchRate, index, done.rate);
-            results.add(What::BatchP99, index, done.latency.p99);
-            results.add(What::BatchCpu, index, done.cpu);
+            results.add(Metric::BatchRate, index, done.rate);
+            results.add(Metric::BatchP99, index, done.latency.p99);
+            results.add(Metric::BatchCpu, index, done.cpu);
         }
     }
     Ok(())
@@ -106,18 +106,18 @@ async fn batches(bench: &Bench, systems: &[Box<dyn System>], results: &mut Compa
 
 async fn fill(bench: &Bench, systems: &[Box<dyn System>], results: &mut Comparison) -> Result<()> {
     for (index, system) in systems.iter().enumerate() {
-        say(format_args!("metadata: {} files for {}", bench.plan.meta_files, system.name()));
+        log_progress(format_args!("metadata: {} files for {}", bench.plan.meta_files, system.name()));
         let (files, per_dir) = (bench.plan.meta_files, bench.plan.meta_dir_count);
-        results.add(What::Fill, index, load::fill(&**system, files, per_dir, BATCHERS).await?);
+        results.add(Metric::Fill, index, load::fill(&**system, files, per_dir, BATCHERS).await?);
         system.settle().await?;
         let memory = usage::memory(&*bench.env.disk, &system.pids());
-        results.add(What::Memory, index, memory as f64 / 1e6);
+        results.add(Metric::Memory, index, memory as f64 / 1e6);
     }
     Ok(())
 }
 
 async fn lists(bench: &Bench, systems: &[Box<dyn System>], results: &mut Comparison) -> Result<()> {
-    say("metadata: listing");
+    log_progress("metadata: listing");
     let want = bench.plan.meta_dir_count.min(bench.plan.meta_files);
     for run in 0..bench.plan.runs {
         for (index, system) in systems.iter().enumerate() {
@@ -129,10 +129,10 @@ async fn lists(bench: &Bench, systems: &[Box<dyn System>], results: &mut Compari
             let full = load::list(&mut *client, &dir, None, want, LIST_COUNT).await?;
             let page =
                 load::list(&mut *client, &dir, Some(PAGE_COUNT), PAGE_COUNT.min(want), PAGE_READS).await?;
-            results.add(What::ListP50, index, full.p50);
-            results.add(What::ListP99, index, full.p99);
-            results.add(What::PageP50, index, page.p50);
-            results.add(What::PageP99, index, page.p99);
+            results.add(Metric::ListP50, index, full.p50);
+            results.add(Metric::ListP99, index, full.p99);
+            results.add(Metric::PageP50, index, page.p50);
+            results.add(Metric::PageP99, index, page.p99);
         }
     }
     Ok(())
@@ -142,18 +142,18 @@ async fn restarts(bench: &Bench, systems: &mut [Box<dyn System>], results: &mut 
     let want = PAGE_COUNT.min(bench.plan.meta_dir_count.min(bench.plan.meta_files));
     for _ in 0..bench.plan.runs {
         for (index, system) in systems.iter_mut().enumerate() {
-            say(format_args!("metadata: restart of {}", system.name()));
+            log_progress(format_args!("metadata: restart of {}", system.name()));
             system.kill().await?;
             let started = env::time::now();
             system.start().await?;
-            wait_until("it answers again", async || {
+            wait_until("the system responds again", async || {
                 let mut client = system.connect().await?;
                 load::list(&mut *client, &load::full_dir(0), Some(PAGE_COUNT), want, 1).await
             })
             .await?;
-            results.add(What::Restart, index, started.elapsed().as_secs_f64());
+            results.add(Metric::Restart, index, started.elapsed().as_secs_f64());
             let memory = usage::memory(&*bench.env.disk, &system.pids());
-            results.add(What::MemoryAfter, index, memory as f64 / 1e6);
+            results.add(Metric::MemoryAfter, index, memory as f64 / 1e6);
         }
     }
     Ok(())

@@ -16,7 +16,7 @@ use proto::shares::{AccessRole, ChangeAccess};
 use types::limits::ACCESS_CHANGE_COUNT_MAX;
 use types::{Error, GroupName, Identity, Login, Millis, NamespaceId, Principal, Result, TenantId};
 
-use crate::context::{Bench, say};
+use crate::context::{Bench, log_progress};
 use crate::deployment::{Deployment, Kind};
 use crate::figure::{Figure, Goal};
 use crate::meta::Postgres;
@@ -26,7 +26,7 @@ use crate::usage;
 
 const PASSWORD: &str = "correct horse battery";
 /// Concurrent sign-ins.
-const AT_ONCE: usize = 64;
+const SIGN_IN_CONCURRENCY: usize = 64;
 /// Number of revocations and permission queries.
 const REVOKES: usize = 100;
 /// Checks per measurement, since each takes only nanoseconds.
@@ -49,7 +49,7 @@ pub async fn measure(bench: &Bench) -> Result<Vec<Figure>> {
     figures.extend(fixture.revokes().await?);
     figures.push(fixture.checks());
     figures.extend(fixture.sign_ins().await?);
-    figures.extend(fixture.questions().await?);
+    figures.extend(fixture.queries().await?);
     fixture.deployment.stop().await;
     Ok(figures)
 }
@@ -61,7 +61,7 @@ fn ms(since: Instant) -> f64 {
 impl<'a> Fixture<'a> {
     async fn create(bench: &'a Bench) -> Result<Self> {
         let count = bench.plan.people_count;
-        say(format_args!("people: {count} accounts"));
+        log_progress(format_args!("people: {count} accounts"));
         let deployment = Deployment::start(bench, Kind::Meta).await?;
         let session = Session::open(&bench.env, &deployment.credentials()).await?;
         let (cluster, namespace) = (session.cluster.clone(), session.namespace.id());
@@ -90,7 +90,7 @@ impl<'a> Fixture<'a> {
     /// One bulk grant, versus as many individual grants in PostgreSQL.
     async fn grants(&self) -> Result<Vec<Figure>> {
         let count = self.people.len();
-        say(format_args!("people: {count} grants"));
+        log_progress(format_args!("people: {count} grants"));
         let mut times = Vec::new();
         for _ in 0..self.bench.plan.runs * 10 {
             let started = now();
@@ -119,7 +119,7 @@ impl<'a> Fixture<'a> {
 
     /// Time from the request until every node enforces the revocation.
     async fn revokes(&self) -> Result<Vec<Figure>> {
-        say("people: revokes");
+        log_progress("people: revokes");
         let mut times = Vec::new();
         for who in self.people.iter().cycle().take(REVOKES) {
             let who = std::slice::from_ref(who);
@@ -161,8 +161,8 @@ impl<'a> Fixture<'a> {
 
     /// Concurrent sign-ins. Password checks are deliberately slow and must not exhaust memory.
     async fn sign_ins(&self) -> Result<Vec<Figure>> {
-        let count = AT_ONCE.min(self.people.len());
-        say(format_args!("people: {count} sign in at once"));
+        let count = SIGN_IN_CONCURRENCY.min(self.people.len());
+        log_progress(format_args!("people: {count} sign in at once"));
         let file = client::CredentialFile::load(&*self.bench.env.disk, &self.deployment.credentials())?;
         let line = file.cluster_line()?;
         let client = Arc::new(Client::anonymous(&self.bench.env, &line.trust()?, ClientConfig::default())?);
@@ -177,21 +177,21 @@ impl<'a> Fixture<'a> {
                 client::sign_in(&*client, &endpoints, Transport::Quic, &proof).await.map(drop)
             });
         }
-        let mut most = before;
+        let mut peak = before;
         while let Some(done) = all.join_next().await {
             done.map_err(|e| Error::internal(e.to_string()))??;
-            most = most.max(usage::memory(&*self.bench.env.disk, &self.deployment.pids()));
+            peak = peak.max(usage::memory(&*self.bench.env.disk, &self.deployment.pids()));
         }
         Ok(vec![
             Figure::new(format!("{count} concurrent password checks"), "ms", vec![ms(started)]),
-            Figure::new("memory used, all nodes", "MB", vec![(most - before) as f64 / 1e6]),
+            Figure::new("memory used, all nodes", "MB", vec![(peak - before) as f64 / 1e6]),
         ])
     }
 
     /// Permission queries on a namespace with the maximum number of grants.
-    async fn questions(&self) -> Result<Vec<Figure>> {
+    async fn queries(&self) -> Result<Vec<Figure>> {
         let count = self.bench.plan.grant_count;
-        say(format_args!("people: queries over {count} grants"));
+        log_progress(format_args!("people: queries over {count} grants"));
         let mut groups = Vec::new();
         for number in self.people.len()..count {
             let group = GroupName::parse(&format!("g{number}"))?;

@@ -12,7 +12,7 @@ pub struct Percentiles {
 impl Percentiles {
     /// Computes the percentiles of a non-empty sample.
     pub fn of(mut values: Vec<f64>) -> Self {
-        assert!(!values.is_empty(), "something was measured");
+        assert!(!values.is_empty(), "percentiles need at least one sample");
         values.sort_by(f64::total_cmp);
         let at = |share: f64| values[((values.len() as f64 * share).ceil() as usize).max(1) - 1];
         Self { p50: at(0.5), p99: at(0.99) }

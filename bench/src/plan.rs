@@ -80,7 +80,7 @@ pub struct Plan {
     /// Block layer parameters.
     pub block: BlockPlan,
     /// Whether the sizes are those that the goals apply to.
-    is_judged: bool,
+    has_goals: bool,
     parts: Vec<Part>,
 }
 
@@ -124,7 +124,7 @@ impl Plan {
             peers: true,
             trace: false,
             block: BlockPlan::full(),
-            is_judged: true,
+            has_goals: true,
             parts: ALL.to_vec(),
         }
     }
@@ -155,7 +155,7 @@ impl Plan {
             peers: false,
             trace: false,
             block: BlockPlan::smoke(),
-            is_judged: false,
+            has_goals: false,
             parts: ALL.to_vec(),
         }
     }
@@ -185,7 +185,7 @@ impl Plan {
 
     /// The goal, if this plan is full-size. A tiny run says nothing about speed.
     pub fn goal(&self, goal: Goal) -> Option<Goal> {
-        self.is_judged.then_some(goal)
+        self.has_goals.then_some(goal)
     }
 
     /// True when a part is wanted.

@@ -124,7 +124,7 @@ impl Report {
             let span = text.find(begin).zip(text.find(end)).filter(|(begin, end)| begin < end);
             let Some((from, to)) = span else {
                 return Err(Error::invalid(format!(
-                    "{} has no lines {begin} and {end}: put them back",
+                    "{} is missing the markers {begin} and {end}: restore them",
                     page.display()
                 )));
             };

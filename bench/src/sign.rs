@@ -47,10 +47,10 @@ impl Signer<'_> {
             ("x-amz-content-sha256", Some(*hash)),
             ("x-amz-date", Some(date)),
         ];
-        let there = headers.iter().filter_map(|(name, value)| Some((*name, (*value)?)));
-        let names: Vec<&str> = there.clone().map(|(name, _)| name).collect();
+        let present = headers.iter().filter_map(|(name, value)| Some((*name, (*value)?)));
+        let names: Vec<&str> = present.clone().map(|(name, _)| name).collect();
         let (names, headers) =
-            (names.join(";"), there.map(|(name, value)| format!("{name}:{value}\n")).collect::<String>());
+            (names.join(";"), present.map(|(name, value)| format!("{name}:{value}\n")).collect::<String>());
         let request = format!("{method}\n{path}\n{query}\n{headers}\n{names}\n{hash}");
         let scope = format!("{}/{}/s3/aws4_request", &date[..8], self.region);
         let text = format!("AWS4-HMAC-SHA256\n{date}\n{scope}\n{}", sha256(request.as_bytes()));

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use client::line::token_line;
+use client::connection::token_line;
 use client::{Cluster, CredentialFile};
 use env::time::{Instant, now};
 use net::{Client, ClientConfig, Transport};
@@ -21,7 +21,7 @@ use types::limits::BATCH_OP_COUNT_MAX;
 use types::{Login, NamespaceId, Principal, Result, TenantId};
 
 use crate::caller::{Caller, Target};
-use crate::context::{Bench, path, say};
+use crate::context::{Bench, log_progress, path};
 use crate::data::noise;
 use crate::deployment::{Deployment, Kind};
 use crate::figure::{Figure, Goal};
@@ -81,7 +81,7 @@ impl<'a> Site<'a> {
     /// A folder of many small files, and a large one.
     async fn fill(&self) -> Result<()> {
         let count = self.bench.plan.folder_count;
-        say(format_args!("web: a folder of {count} files"));
+        log_progress(format_args!("web: a folder of {count} files"));
         self.session.make_dir(FOLDER).await?;
         let names: Vec<String> = (0..count).map(|number| format!("picture {number:06}.jpg")).collect();
         let content = noise("web", SMALL_SIZE);
@@ -98,18 +98,18 @@ impl<'a> Site<'a> {
 
     async fn lists(&self) -> Result<Vec<Figure>> {
         let count = self.bench.plan.folder_count;
-        let mut line = self.browsers[0].connect().await?;
+        let mut connection = self.browsers[0].connect().await?;
         let mut times = Vec::new();
         for _ in 0..PAGES {
             let started = now();
-            line.get(&format!("/entries?limit=500&{}", self.location_query(FOLDER))).await?;
+            connection.get(&format!("/entries?limit=500&{}", self.location_query(FOLDER))).await?;
             times.push(ms(started));
         }
         let page = Percentiles::of(times).p99;
         let (mut full, mut size) = (Vec::new(), 0);
         for _ in 0..self.bench.plan.runs * 5 {
             let started = now();
-            size = line.get(&format!("/entries/all?{}", self.location_query(FOLDER))).await?.len();
+            size = connection.get(&format!("/entries/all?{}", self.location_query(FOLDER))).await?.len();
             full.push(ms(started));
         }
         let goal = |most| self.bench.plan.goal(Goal::AtMost(most));
@@ -124,16 +124,16 @@ impl<'a> Site<'a> {
     /// Connects browsers, then times a change notification to all of them.
     async fn live(&self) -> Result<Vec<Figure>> {
         let count = self.bench.plan.live_count;
-        say(format_args!("web: {count} browsers wait for notifications"));
+        log_progress(format_args!("web: {count} browsers wait for notifications"));
         let memory = || crate::usage::memory(&*self.bench.env.disk, &self.deployment.pids()) as f64;
         let before = memory();
-        let audience = live::Audience::gather(&self.browsers, self.session.namespace.id(), count).await?;
+        let clients = live::LiveClients::connect(&self.browsers, self.session.namespace.id(), count).await?;
         let each = (memory() - before) / count as f64 / 1e3;
         let mut times = Vec::new();
         for number in 0..self.bench.plan.runs * 3 {
             let started = now();
             let seq = self.session.make_dir(&format!("news {number}")).await?;
-            times.extend(audience.hear(seq, started).await?);
+            times.extend(clients.wait_for_update(seq, started).await?);
         }
         let latency = Percentiles::of(times);
         let goal = |goal| self.bench.plan.goal(goal);
@@ -146,7 +146,7 @@ impl<'a> Site<'a> {
         if goal(Goal::AtLeast(100.0)).is_some() {
             let started = now();
             let seq = self.session.make_dir("news that is lost").await?;
-            let late = audience.hear_with_losses(seq, started).await?;
+            let late = clients.wait_for_update_with_losses(seq, started).await?;
             let reached = late.len() as f64 / count as f64 * 100.0;
             let last = late.into_iter().fold(0.0, f64::max) / 1e3;
             figures.push(
@@ -160,17 +160,17 @@ impl<'a> Site<'a> {
 
     /// Downloads the same file through the web API and S3.
     async fn downloads(&self) -> Result<Vec<Figure>> {
-        say("web: downloads, compared with the S3 gateway");
+        log_progress("web: downloads, compared with the S3 gateway");
         let size = self.bench.plan.download_size;
-        let (mut line, mut caller) = (self.browsers[0].connect().await?, self.s3_caller().await?);
+        let (mut connection, mut caller) = (self.browsers[0].connect().await?, self.s3_caller().await?);
         let (mut web, mut s3) = (Vec::new(), Vec::new());
         let rate = |started| size as f64 / 1e3 / ms(started);
         for _ in 0..self.bench.plan.runs * 3 {
             let started = now();
-            line.get(&format!("/content?{}", self.location_query(FILE))).await?;
+            connection.get(&format!("/content?{}", self.location_query(FILE))).await?;
             web.push(rate(started));
             let started = now();
-            caller.ask("GET", (FILE, ""), Bytes::new()).await?;
+            caller.send("GET", (FILE, ""), Bytes::new()).await?;
             s3.push(rate(started));
         }
         let ratio = crate::figure::median(&web) / crate::figure::median(&s3);
@@ -184,14 +184,14 @@ impl<'a> Site<'a> {
     async fn s3_caller(&self) -> Result<Caller> {
         let login = Login::parse("p0")?;
         let new = CreateKey { name: "bench".to_owned(), bounds: DeviceBounds::default(), valid_ms: None };
-        let made = self.sign_in(&login).await?.create_key(&login, new).await?;
+        let created = self.sign_in(&login).await?.create_key(&login, new).await?;
         Caller::connect(&Target {
             env: self.bench.env.clone(),
             server: self.deployment.printed_address("S3 on").await?,
             bucket: "home".to_owned(),
             region: "us-east-1".to_owned(),
-            key: made.key.to_string(),
-            secret: secret_text(&made.secret),
+            key: created.key.to_string(),
+            secret: secret_text(&created.secret),
         })
         .await
     }
@@ -202,13 +202,14 @@ impl Site<'_> {
     async fn sign_in(&self, login: &Login) -> Result<Arc<Cluster>> {
         let env = &self.bench.env;
         let file = CredentialFile::load(&*env.disk, &self.deployment.credentials())?;
-        let line = file.cluster_line()?;
-        let client = Client::anonymous(env, &line.trust()?, ClientConfig::default())?;
+        let cluster_line = file.cluster_line()?;
+        let client = Client::anonymous(env, &cluster_line.trust()?, ClientConfig::default())?;
         let (login, password, device) = (login.clone(), PASSWORD.to_owned(), "bench".to_owned());
         let proof = Proof::Password { login, password, code: None, device };
-        let signed = client::sign_in(&client, &line.endpoints, Transport::Quic, &proof).await?;
+        let signed = client::sign_in(&client, &cluster_line.endpoints, Transport::Quic, &proof).await?;
         let token = signed.token.map(|token| token_line(&token));
-        let file = CredentialFile { endpoints: line.endpoints, identity: line.authority, token };
+        let file =
+            CredentialFile { endpoints: cluster_line.endpoints, identity: cluster_line.authority, token };
         Ok(file.connect(env, ClientConfig::default(), TIMEOUT).await?.cluster)
     }
 }

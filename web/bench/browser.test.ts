@@ -39,7 +39,7 @@ function median(values: number[]): number {
 }
 
 /** Milliseconds from a user action to the resulting paint. */
-async function until(selector: string, act: () => Promise<unknown>): Promise<number> {
+async function timeUntilVisible(selector: string, act: () => Promise<unknown>): Promise<number> {
   await page.evaluate((wanted) => {
     const times = { started: 0, seen: 0 };
     Object.assign(window, { times });
@@ -85,8 +85,8 @@ test('sign-in', { timeout: 600_000 }, async () => {
   });
   await page.evaluate(() => fetch('/api/v1/content?path=/seed.jpg', { method: 'PUT', body: 'x' }));
   for (let start = 0; start < ENTRY_COUNT; start += 500) {
-    const copy = (_: unknown, place: number) => {
-      const name = `photo ${String(start + place).padStart(6, '0')}.jpg`;
+    const copy = (_: unknown, index: number) => {
+      const name = `photo ${String(start + index).padStart(6, '0')}.jpg`;
       return { op: 'copy', path: '/seed.jpg', to: `/many/${name}` };
     };
     await callApi('POST', '/changes', { changes: Array.from({ length: 500 }, copy) });
@@ -97,7 +97,7 @@ test('sign-in', { timeout: 600_000 }, async () => {
     await page.goto('/');
     await page.getByLabel('Name').fill('ann');
     await page.getByLabel('Password').fill('ann likes long words');
-    times.push(await until('.grid-row', () => page.keyboard.press('Enter')));
+    times.push(await timeUntilVisible('.grid-row', () => page.keyboard.press('Enter')));
   }
   report('sign-in to first rows', median(times), 'ms', 300);
 });
@@ -154,7 +154,7 @@ test('a cached folder', { timeout: 600_000 }, async () => {
     await page.getByRole('link', { name: 'My files' }).first().click();
     await page.getByRole('row', { name: 'few' }).waitFor();
     const link = page.getByRole('link', { name: 'few' });
-    times.push(await until('.grid-row a[href="/files/few/inside"]', () => link.click()));
+    times.push(await timeUntilVisible('.grid-row a[href="/files/few/inside"]', () => link.click()));
   }
   report('a folder that was seen before', median(times.slice(1)), 'ms', 50);
 });

@@ -19,9 +19,9 @@ const TYPES: Record<string, string> = {
   '.woff2': 'font/woff2',
 };
 /** File types that are already compressed. */
-const PACKED = ['.bcmap', '.pfb', '.png', '.woff2'];
+const COMPRESSED = ['.bcmap', '.pfb', '.png', '.woff2'];
 
-const QUICK_SIZE_MIN = 200_000;
+const FAST_COMPRESSION_SIZE_MIN = 200_000;
 
 /** Precompresses text assets and writes the list that the `web-assets` crate includes. */
 export function embed(): Plugin {
@@ -53,25 +53,25 @@ const LICENCES = [
 async function addLicences(file: string) {
   const base = join(import.meta.dirname, '../node_modules/pdfjs-dist');
   const texts = await Promise.all(LICENCES.map((name) => readFile(join(base, name), 'utf8')));
-  const parts = LICENCES.map((name, place) => `\n## pdfjs-dist/${name}\n\n${texts[place]?.trim() ?? ''}\n`);
+  const parts = LICENCES.map((name, index) => `\n## pdfjs-dist/${name}\n\n${texts[index]?.trim() ?? ''}\n`);
   await appendFile(file, parts.join(''));
 }
 
 async function describe(directory: string, file: string): Promise<string> {
   const name = file.slice(directory.length + 1);
-  const end = extname(name);
-  const type = TYPES[end];
-  if (type === undefined) throw new Error(`${name}: which media type has a file that ends with '${end}'?`);
+  const extension = extname(name);
+  const type = TYPES[extension];
+  if (type === undefined) throw new Error(`${name}: no media type is known for the extension '${extension}'`);
   const bytes = await readFile(file);
   const tag = createHash('sha256').update(bytes).digest('hex').slice(0, 16);
-  const packed = PACKED.includes(end) ? ['None', 'None'] : await pack(name, file, bytes);
-  const values = `plain: include_bytes!("${name}"), brotli: ${packed[0] ?? ''}, gzip: ${packed[1] ?? ''}`;
+  const compressed = COMPRESSED.includes(extension) ? ['None', 'None'] : await compress(name, file, bytes);
+  const values = `plain: include_bytes!("${name}"), brotli: ${compressed[0] ?? ''}, gzip: ${compressed[1] ?? ''}`;
   return `    File { path: "/${name}", media_type: "${type}", etag: "W/\\"${tag}\\"", ${values} },\n`;
 }
 
-async function pack(name: string, file: string, bytes: Buffer): Promise<string[]> {
+async function compress(name: string, file: string, bytes: Buffer): Promise<string[]> {
   // For large files, the last few per cent of compression take seconds.
-  const quality = bytes.length > QUICK_SIZE_MIN ? 9 : constants.BROTLI_MAX_QUALITY;
+  const quality = bytes.length > FAST_COMPRESSION_SIZE_MIN ? 9 : constants.BROTLI_MAX_QUALITY;
   const params = {
     [constants.BROTLI_PARAM_SIZE_HINT]: bytes.length,
     [constants.BROTLI_PARAM_QUALITY]: quality,

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { complaints, dropPaths, openPage, picture, signIn, startBrowser } from '../tests/browser';
+import { pageErrors, dropPaths, openPage, screenshot, signIn, startBrowser } from '../tests/browser';
 import { Cluster } from '../tests/cluster/cluster';
 import { png } from '../tests/cluster/samples';
 
@@ -44,9 +44,9 @@ afterAll(async () => {
 afterEach(async ({ task }) => {
   if (task.result?.state === 'fail') {
     for (const [name, page] of Object.entries({ ann, bob, guest }))
-      await picture(page, `smoke ${name} ${task.name.slice(0, 20)}`);
+      await screenshot(page, `smoke ${name} ${task.name.slice(0, 20)}`);
   }
-  expect(complaints.splice(0)).toEqual([]);
+  expect(pageErrors.splice(0)).toEqual([]);
 });
 
 const row = (page: Page, name: string | RegExp) => page.getByRole('row', { name });
@@ -132,7 +132,7 @@ test('Bob finds text and a picture that Ann has shared', async () => {
   await expect.poll(found, { timeout: 30_000, interval: 500 }).toEqual(['diary.txt', 'sunset.png']);
   expect(await bob.locator('.hit mark').allTextContents()).toEqual(['sunset']);
   await bob.locator('.hit img[src^="blob:"]').waitFor();
-  await picture(bob, 'smoke search');
+  await screenshot(bob, 'smoke search');
   await bob.getByRole('link', { name: 'Shared by ann' }).first().click();
   await row(bob, 'diary.txt').waitFor();
 });

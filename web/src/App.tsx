@@ -41,7 +41,7 @@ function SignedIn() {
   return (
     <SessionContext value={session}>
       <Shell key={session.login} />
-      {session.hasEnded && <SignInAgain onSignedIn={setTyped} />}
+      {session.isExpired && <SignInAgain onSignedIn={setTyped} />}
     </SessionContext>
   );
 }

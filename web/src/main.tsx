@@ -1,7 +1,7 @@
-import { readWords } from './words/words';
+import { loadTranslations } from './words/words';
 import './ui/theme.css';
 
 // Load the translations first, since all other modules use them.
-await readWords();
+await loadTranslations();
 const { start } = await import('./start');
 start();

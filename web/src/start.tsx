@@ -3,12 +3,12 @@ import { StrictMode } from 'react';
 import { createRoot } from 'react-dom/client';
 import { App } from './App';
 import { createClient } from './state/client';
-import { keepForLater } from './state/offline';
+import { registerServiceWorker } from './state/offline';
 import { saveNotificationTexts } from './state/push';
 import { ErrorBoundary } from './ui/ErrorBoundary';
 
 export function start() {
-  keepForLater();
+  registerServiceWorker();
   // The language may have changed. If storage is unavailable, the previous texts remain in use.
   saveNotificationTexts().catch(() => undefined);
   const root = document.getElementById('root');

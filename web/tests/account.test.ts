@@ -1,13 +1,13 @@
 import { readFile } from 'node:fs/promises';
 import { expect, test } from 'vitest';
-import { expectAccessible, picture, signIn } from './browser';
+import { expectAccessible, screenshot, signIn } from './browser';
 import { devicesOf } from './cluster/account';
 import type { Person } from './cluster/cluster';
-import { cluster, page, setStage } from './stage';
+import { cluster, page, setUpCluster } from './stage';
 
 let ann: Person;
 
-setStage((cluster) => {
+setUpCluster((cluster) => {
   ann = cluster.addPerson('ann', 'Ann Lee', { email: 'ann@example.org' });
 });
 
@@ -22,7 +22,7 @@ const shown = (label: string) => page.getByRole('textbox', { name: label }).text
 
 test('the name and email address can be changed, and other devices are signed out', async () => {
   await open();
-  await picture(page, 'account');
+  await screenshot(page, 'account');
   await expectAccessible(page);
   await page.getByLabel('Full name').fill('Ann ‮ <i>Lee</i>');
   await page.getByLabel('Email').fill('lee@example.org');
@@ -33,7 +33,7 @@ test('the name and email address can be changed, and other devices are signed ou
   await page.getByRole('button', { name: 'Sign out “Safari on iPhone”' }).click();
   await expect.poll(() => devicesOf(ann).length).toBe(1);
   await page.setViewportSize({ width: 390, height: 844 });
-  await picture(page, 'account-phone');
+  await screenshot(page, 'account-phone');
   await expectAccessible(page);
 });
 
@@ -43,16 +43,16 @@ test('an S3 key and an API token are shown once, with commands to paste', async 
   await page.getByLabel('Name', { exact: true }).fill('Backup of the laptop');
   await page.getByLabel('Maximum access').selectOption('Can edit');
   await page.getByLabel('Expires').selectOption('In 90 days');
-  await picture(page, 'new-key');
+  await screenshot(page, 'new-key');
   await expectAccessible(page);
   await page.getByRole('button', { name: 'Create' }).click();
   await page.getByRole('heading', { name: 'Your new key' }).waitFor();
   expect(await shown('aws')).toContain('AWS_SECRET_ACCESS_KEY=kept-by-nobody-else');
-  await picture(page, 'key');
+  await screenshot(page, 'key');
   await expectAccessible(page);
   await page.emulateMedia({ colorScheme: 'dark' });
   await page.setViewportSize({ width: 390, height: 844 });
-  await picture(page, 'key-phone');
+  await screenshot(page, 'key-phone');
   await expectAccessible(page);
   await page.getByRole('radio', { name: 'restic' }).check();
   expect(await shown('restic')).toContain(':7480/backup');
@@ -72,7 +72,7 @@ test('an S3 key and an API token are shown once, with commands to paste', async 
   await page.keyboard.press('Escape');
   await page.getByRole('button', { name: 'Revoke “Nightly”' }).click();
   await expect.poll(() => devicesOf(ann).some(({ name }) => name === 'Nightly')).toBe(false);
-  await picture(page, 'keys');
+  await screenshot(page, 'keys');
 });
 
 test('two-factor authentication can be turned on and off', async () => {
@@ -80,14 +80,14 @@ test('two-factor authentication can be turned on and off', async () => {
   await page.getByRole('button', { name: 'Turn on 2FA' }).click();
   await page.getByRole('img', { name: 'QR image for your authenticator app' }).waitFor();
   await page.getByRole('textbox', { name: 'Code' }).fill('000000');
-  await picture(page, 'new-codes');
+  await screenshot(page, 'new-codes');
   await expectAccessible(page);
   await page.keyboard.press('Enter');
   await page.getByText('wrong code').waitFor();
   await page.getByRole('textbox', { name: 'Code' }).fill('123456');
   await page.keyboard.press('Enter');
   await page.getByText('kite-4711-plum').waitFor();
-  await picture(page, 'recovery-codes');
+  await screenshot(page, 'recovery-codes');
   await expectAccessible(page);
   const download = page.waitForEvent('download');
   await page.getByRole('button', { name: 'Save as a file' }).click();
@@ -105,13 +105,13 @@ test('the page is available in German before sign-in', async () => {
   await page.goto('/account');
   await page.getByLabel('Language').selectOption('Deutsch');
   await page.getByRole('button', { name: 'Anmelden' }).waitFor();
-  await picture(page, 'sign-in-german');
+  await screenshot(page, 'sign-in-german');
   await expectAccessible(page);
   await page.getByLabel('Name').fill('ann');
   await page.getByLabel('Passwort').fill('secret');
   await page.keyboard.press('Enter');
   await page.getByRole('heading', { name: 'Wo du angemeldet bist' }).waitFor();
-  await picture(page, 'account-german');
+  await screenshot(page, 'account-german');
   await page.getByRole('combobox', { name: 'Sprache' }).selectOption('English');
   await page.getByRole('heading', { name: 'Where you are signed in' }).waitFor();
 });
@@ -119,7 +119,7 @@ test('the page is available in German before sign-in', async () => {
 test('a truncated invitation URL is reported', async () => {
   await page.goto('/join');
   await page.getByText('This link is incomplete').waitFor();
-  await picture(page, 'join-cut-off');
+  await screenshot(page, 'join-cut-off');
   await expectAccessible(page);
 });
 
@@ -130,7 +130,7 @@ test('a user signed out while typing signs in again and continues', async () => 
   cluster.sessions.clear();
   await page.keyboard.press('Enter');
   await page.getByText('You were signed out.').waitFor();
-  await picture(page, 'signed-out');
+  await screenshot(page, 'signed-out');
   await page.keyboard.press('Escape');
   await expectAccessible(page);
   await page.keyboard.type('secret');
@@ -156,11 +156,11 @@ test('storage use is totalled on demand, and the trash is one click away', async
   answer();
   await page.getByText('would free up').waitFor();
   expect(await page.locator('.usage dd').allTextContents()).toEqual(['8 MB', '3 MB', '1.5 MB']);
-  await picture(page, 'usage');
+  await screenshot(page, 'usage');
   await expectAccessible(page);
   await page.emulateMedia({ colorScheme: 'dark' });
   await page.setViewportSize({ width: 390, height: 844 });
-  await picture(page, 'usage-phone-dark');
+  await screenshot(page, 'usage-phone-dark');
   await expectAccessible(page);
   await page.getByRole('link', { name: 'View trash' }).click();
   await page.getByRole('row', { name: /draft.txt/ }).waitFor();

@@ -1,12 +1,12 @@
 import { readFile } from 'node:fs/promises';
 import { expect, test } from 'vitest';
-import { expectAccessible, openPage, picture, signIn } from './browser';
-import { administered, newAccount } from './cluster/administration';
-import { browser, cluster, page, setStage } from './stage';
+import { expectAccessible, openPage, screenshot, signIn } from './browser';
+import { adminStateOf, newAccount } from './cluster/administration';
+import { browser, cluster, page, setUpCluster } from './stage';
 
 const DAY = 24 * 60 * 60 * 1000;
 
-setStage((cluster) => {
+setUpCluster((cluster) => {
   cluster.addPerson('ann', 'Ann Lee', { isAdmin: true });
   cluster.addPerson('bob', 'Bob');
   const people: [string, string][] = [
@@ -17,14 +17,14 @@ setStage((cluster) => {
     ['yuki', '雪 <b>bold</b>'],
     ['long', 'Wolfeschlegelsteinhausenbergerdorff '.repeat(6)],
   ];
-  const { accounts } = administered(cluster);
-  people.forEach(([login, name], place) =>
+  const { accounts } = adminStateOf(cluster);
+  people.forEach(([login, name], index) =>
     accounts.push(
       newAccount(login, {
         name,
         email: `${login}@example.org`,
-        quota: place % 2 ? 50e9 : null,
-        signed_in: Date.now() - place * DAY,
+        quota: index % 2 ? 50e9 : null,
+        signed_in: Date.now() - index * DAY,
       }),
     ),
   );
@@ -41,9 +41,9 @@ test('the cluster overview shows problems and pending work', async () => {
   await open('cluster');
   await page.getByRole('heading', { name: 'All systems operational' }).waitFor();
   await page.getByText('MB/s').first().waitFor();
-  await picture(page, 'cluster');
+  await screenshot(page, 'cluster');
   await expectAccessible(page);
-  const { overview } = administered(cluster);
+  const { overview } = adminStateOf(cluster);
   const [node] = overview.nodes;
   Object.assign(node ?? {}, { is_up: false, problem: 'down' });
   Object.assign(overview.nodes[1]?.disks[0] ?? {}, { problem: 'disk 4 is failing' });
@@ -54,19 +54,19 @@ test('the cluster overview shows problems and pending work', async () => {
   overview.notes = ['12 chunks with shards on spare disks: these are being moved back'];
   await page.getByRole('heading', { name: '2 problems' }).waitFor();
   await page.getByText('silent for 12 s').waitFor();
-  await picture(page, 'cluster-problems');
+  await screenshot(page, 'cluster-problems');
   await expectAccessible(page);
   await page.setViewportSize({ width: 390, height: 844 });
-  await picture(page, 'cluster-phone');
+  await screenshot(page, 'cluster-phone');
   const dark = await openPage(browser, cluster.address, { colorScheme: 'dark' });
   await open('cluster', 'ann', dark);
   await dark.getByText('2 problems').waitFor();
-  await picture(dark, 'cluster-dark');
+  await screenshot(dark, 'cluster-dark');
   await expectAccessible(dark);
 });
 
 test('the cluster page groups nodes by region and shows the background jobs', async () => {
-  const { overview, maintenance } = administered(cluster);
+  const { overview, maintenance } = adminStateOf(cluster);
   for (const node of overview.nodes) node.region = node.id === '2' ? 'europe' : 'us-east';
   overview.in_place = 0.999;
   Object.assign(maintenance, { gc: 'stuck', last_backup: null });
@@ -77,18 +77,18 @@ test('the cluster page groups nodes by region and shows the background jobs', as
   for (const text of ['99% of the data is in place', 'cloudsync admin gc status', 'None yet']) {
     await page.getByText(text).waitFor();
   }
-  await picture(page, 'cluster-regions');
+  await screenshot(page, 'cluster-regions');
   await expectAccessible(page);
 });
 
 test('an account is created, given a quota, reset, disabled and enabled again', async () => {
   await open('people');
   await row(/Jörg/).waitFor();
-  await picture(page, 'people');
+  await screenshot(page, 'people');
   await expectAccessible(page);
   await page.getByRole('button', { name: 'New user' }).click();
   await page.getByLabel('Username').fill('bob');
-  await picture(page, 'new-person');
+  await screenshot(page, 'new-person');
   await page.keyboard.press('Enter');
   await page.getByText('bob is taken').waitFor();
   await page.getByLabel('Username').fill('mira');
@@ -99,7 +99,7 @@ test('an account is created, given a quota, reset, disabled and enabled again', 
     .getByRole('textbox', { name: 'Link to set a password' })
     .getByText('/join#mira:plum-kite-4711')
     .waitFor();
-  await picture(page, 'person-created');
+  await screenshot(page, 'person-created');
   await expectAccessible(page);
   await page.getByRole('button', { name: 'Done' }).click();
   await row(/Mira <script>.*2.5 GB/).waitFor();
@@ -111,7 +111,7 @@ test('an account is created, given a quota, reset, disabled and enabled again', 
   };
   await page.emulateMedia({ colorScheme: 'dark' });
   await more('mira', 'Disable');
-  await picture(page, 'disable');
+  await screenshot(page, 'disable');
   await page.getByRole('dialog').getByRole('button', { name: 'Disable' }).click();
   await row(/Mira.*Disabled/).waitFor();
   await more('mira', 'Enable');
@@ -124,11 +124,11 @@ test('an account is created, given a quota, reset, disabled and enabled again', 
   await more('mira', 'Delete');
   await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click();
   await expect.poll(() => row(/Mira/).count()).toBe(0);
-  expect(administered(cluster).accounts.at(-1)?.state).toBe('deleted');
+  expect(adminStateOf(cluster).accounts.at(-1)?.state).toBe('deleted');
 });
 
 test('people are found by any part of their names, and several are changed at once', async () => {
-  const { accounts } = administered(cluster);
+  const { accounts } = adminStateOf(cluster);
   for (let count = 0; count < 100; count++) accounts.push(newAccount(`guest-${count}`));
   await open('people');
   await page.getByText('106 accounts').waitFor();
@@ -136,11 +136,11 @@ test('people are found by any part of their names, and several are changed at on
   await expect.poll(() => page.getByRole('row').count()).toBe(2);
   await page.getByLabel('Search people').fill('nobody like that');
   await page.getByText('No people found').waitFor();
-  await picture(page, 'nobody-found');
+  await screenshot(page, 'nobody-found');
   await page.getByLabel('Search people').fill('guest-1');
   await page.getByText('11 accounts').waitFor();
   await page.getByRole('button', { name: 'Select all' }).click();
-  await picture(page, 'people-chosen');
+  await screenshot(page, 'people-chosen');
   await page.getByRole('toolbar').getByRole('button', { name: 'Disable' }).click();
   // Another administrator deletes one concurrently.
   accounts.splice(
@@ -155,7 +155,7 @@ test('people are found by any part of their names, and several are changed at on
 test('groups have members and managers', async () => {
   await open('groups');
   await page.getByText('No groups found').waitFor();
-  await picture(page, 'no-groups');
+  await screenshot(page, 'no-groups');
   await page.getByRole('button', { name: 'New group' }).click();
   await page.getByLabel('Name').fill('design');
   await page.keyboard.press('Enter');
@@ -167,16 +167,16 @@ test('groups have members and managers', async () => {
   await page.keyboard.press('Enter');
   await page.getByText('3 members.').waitFor();
   await page.getByRole('combobox', { name: 'Role for bob' }).selectOption('Manager');
-  await expect.poll(() => administered(cluster).groups.get('design')?.at(-1)?.is_manager).toBe(true);
+  await expect.poll(() => adminStateOf(cluster).groups.get('design')?.at(-1)?.is_manager).toBe(true);
   await page.getByRole('checkbox', { name: 'jorg' }).check();
   await page.getByRole('checkbox', { name: 'ann' }).check();
-  await picture(page, 'group');
+  await screenshot(page, 'group');
   await expectAccessible(page);
   await page.getByRole('button', { name: 'Remove 2 members' }).click();
   await page.getByText('1 member.').waitFor();
   await page.keyboard.press('Escape');
   await page.getByRole('button', { name: /design/ }).waitFor();
-  await picture(page, 'groups');
+  await screenshot(page, 'groups');
   await expectAccessible(page);
   await page.getByRole('button', { name: /design/ }).click();
   await page.getByRole('button', { name: 'Delete this group' }).click();
@@ -186,7 +186,7 @@ test('groups have members and managers', async () => {
 
 test('the audit log can be searched and exported as CSV', async () => {
   const line = { who: 'ann', from: '10.0.0.9', detail: '', time: Date.now() };
-  administered(cluster).audit.push(
+  adminStateOf(cluster).audit.push(
     { ...line, action: 'account.disable', target: 'mira' },
     {
       ...line,
@@ -198,7 +198,7 @@ test('the audit log can be searched and exported as CSV', async () => {
   );
   await open('audit');
   await row(/Disabled an account mira/).waitFor();
-  await picture(page, 'audit');
+  await screenshot(page, 'audit');
   await expectAccessible(page);
   await page.getByLabel('Search audit log').fill('folder bob');
   await expect.poll(() => page.getByRole('row').count()).toBe(2);
@@ -209,17 +209,17 @@ test('the audit log can be searched and exported as CSV', async () => {
   expect(text.trimEnd().split('\n').length).toBe(2);
   await page.setViewportSize({ width: 390, height: 844 });
   await page.getByLabel('Search audit log').fill('');
-  await picture(page, 'audit-phone');
+  await screenshot(page, 'audit-phone');
   await page.getByRole('link', { name: 'People' }).click();
   await row(/Jörg/).waitFor();
-  await picture(page, 'people-phone');
+  await screenshot(page, 'people-phone');
   await expectAccessible(page);
 });
 
 test('a user who is not an administrator sees a notice', async () => {
   await open('people', 'bob');
   await page.getByText('Administrators only').waitFor();
-  await picture(page, 'no-administrator');
+  await screenshot(page, 'no-administrator');
   expect(await page.getByRole('link', { name: 'Administration' }).count()).toBe(0);
   expect(cluster.requestLog.some((line) => line.includes('/accounts'))).toBe(false);
 });

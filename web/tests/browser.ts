@@ -35,16 +35,16 @@ export async function openPage(
   });
   const page = await context.newPage();
   page.setDefaultTimeout(15_000);
-  page.on('pageerror', (error) => complaints.push(error.message));
+  page.on('pageerror', (error) => pageErrors.push(error.message));
   page.on('console', (message) => {
     // Browsers log expected error responses as errors.
     const isRefusal = /Failed to load resource|WebSocket connection/.test(message.text());
-    if (message.type() === 'error' && !isRefusal) complaints.push(message.text());
+    if (message.type() === 'error' && !isRefusal) pageErrors.push(message.text());
   });
   return page;
 }
 
-export const complaints: string[] = [];
+export const pageErrors: string[] = [];
 
 export async function signIn(page: Page, login: string, password = 'secret') {
   // This selector works in any language.
@@ -57,7 +57,7 @@ export async function signIn(page: Page, login: string, password = 'secret') {
 /** Simulates dragging local files and folders into the window. */
 export async function dropPaths(page: Page, paths: string[], onto = page.getByRole('main')) {
   const box = await onto.boundingBox();
-  if (box === null) throw new Error('there is nothing to drop it on');
+  if (box === null) throw new Error('the drop target is not visible');
   const session = await page.context().newCDPSession(page);
   const [x, y] = [box.x + box.width / 2, box.y + box.height / 2];
   for (const type of ['dragEnter', 'dragOver', 'drop'] as const) {
@@ -101,7 +101,7 @@ export async function expectAccessible(page: Page, rules?: readonly string[]) {
 }
 
 /** Takes a screenshot if PICTURES names a directory. */
-export async function picture(page: Page, name: string) {
+export async function screenshot(page: Page, name: string) {
   const directory = process.env['PICTURES'];
   if (directory === undefined) return;
   mkdirSync(directory, { recursive: true });

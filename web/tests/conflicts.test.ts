@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import type { FileConflict } from '../src/api/types';
-import { expectAccessible, picture, signIn } from './browser';
-import { page, setStage } from './stage';
+import { expectAccessible, screenshot, signIn } from './browser';
+import { page, setUpCluster } from './stage';
 
 const NAME = '<img src=x>.bin';
 
-setStage((cluster) => {
+setUpCluster((cluster) => {
   const { home } = cluster.addPerson('ann', 'Ann Lee');
   home.mkdir(['.cloudsync', 'conflicts'], true);
   home.write(['.cloudsync', 'conflicts', '7-ab'], Buffer.from('mine'), 'ann', 1000);
@@ -42,7 +42,7 @@ async function openConflicts(): Promise<unknown[]> {
 test('each conflict is resolved with the version that was shown', async () => {
   const choices = await openConflicts();
   await expectAccessible(page);
-  await picture(page, 'sync-conflicts');
+  await screenshot(page, 'sync-conflicts');
   for (const [path, name] of [
     [`/${NAME}`, 'Keep mine'],
     ['/b.bin', 'Keep both'],

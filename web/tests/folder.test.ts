@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { expectAccessible, openPage, picture, signIn } from './browser';
+import { expectAccessible, openPage, screenshot, signIn } from './browser';
 import type { Space } from './cluster/space';
-import { browser, cluster, page, setStage } from './stage';
+import { browser, cluster, page, setUpCluster } from './stage';
 
 let home: Space;
 
@@ -17,7 +17,7 @@ const FILES: [string, number, number, string][] = [
   ['Walk along the coast.mp4', 734_000_000, 90, 'video/mp4'],
 ];
 
-setStage((cluster) => {
+setUpCluster((cluster) => {
   home = cluster.addPerson('ann', 'Ann Lee').home;
   for (const name of ['Photos', 'Recipes', 'Plans']) home.mkdir([name], false);
   for (const [name, size, days, type] of FILES) {
@@ -101,16 +101,16 @@ test('the mouse sorts, selects, drags and opens a menu', async () => {
   expect((await names())[3]).toBe('Walk along the coast.mp4');
   await row(/Old site/).click();
   await row(/notes/).click({ modifiers: ['Control'] });
-  await picture(page, 'selected');
+  await screenshot(page, 'selected');
   await expectAccessible(page);
   await row(/notes/).dragTo(row('Plans'));
   await page.getByText('2 items moved to “Plans”.').waitFor();
-  expect([...home.need(['Plans']).below.keys()].sort()).toEqual(['Old site.zip', 'notes.md']);
+  expect([...home.mustFind(['Plans']).children.keys()].sort()).toEqual(['Old site.zip', 'notes.md']);
   await row(/Harbour/).click({ button: 'right' });
-  await picture(page, 'menu');
+  await screenshot(page, 'menu');
   await page.getByRole('menuitem', { name: 'Move' }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Recipes' }).click();
-  await picture(page, 'move');
+  await screenshot(page, 'move');
   await expectAccessible(page);
   await page.getByRole('button', { name: 'Move here' }).click();
   await page.getByText('“Harbour at dawn.jpg” moved to “Recipes”.').waitFor();
@@ -130,7 +130,7 @@ test('search finds entries by partial name, as a list or as tiles', async () => 
   await expect.poll(names).toEqual(['Crème brûlée.png']);
   await page.keyboard.type('x');
   await page.getByText('No matches found.').waitFor();
-  await picture(page, 'filter-nothing');
+  await screenshot(page, 'filter-nothing');
   await page.getByRole('button', { name: 'Clear search' }).last().click();
   await row('Photos').waitFor();
   await page.getByRole('button', { name: 'Grid view' }).click();
@@ -141,18 +141,18 @@ test('search finds entries by partial name, as a list or as tiles', async () => 
   expect(await tile('Plans').getAttribute('aria-selected')).toBe('true');
   await page.keyboard.press('End');
   await page.keyboard.press('Escape');
-  await picture(page, 'tiles');
+  await screenshot(page, 'tiles');
   await expectAccessible(page);
   await page.emulateMedia({ colorScheme: 'dark' });
-  await picture(page, 'tiles-dark');
+  await screenshot(page, 'tiles-dark');
   await page.setViewportSize({ width: 390, height: 844 });
-  await picture(page, 'tiles-phone-dark');
+  await screenshot(page, 'tiles-phone-dark');
   await page.reload();
   await tile('Photos').dblclick();
   await page.getByRole('heading', { name: 'Photos' }).waitFor();
 });
 
-test('favourites, recent files and everything else are two keys away', async () => {
+test('favourites, recent files and everything else are reachable from the command palette', async () => {
   home.mkdir(['Plans', 'House', 'Garden'], true);
   await open();
   await row('Plans').click({ button: 'right' });
@@ -161,7 +161,7 @@ test('favourites, recent files and everything else are two keys away', async () 
   await page.getByRole('link', { name: 'House' }).click();
   await row('Garden').waitFor();
   await page.getByRole('link', { name: 'Favourites' }).click();
-  await picture(page, 'favourites');
+  await screenshot(page, 'favourites');
   await expectAccessible(page);
   await page.getByRole('list', { name: 'Favourites' }).getByRole('link', { name: 'Plans' }).click();
   await row('House').waitFor();
@@ -169,7 +169,7 @@ test('favourites, recent files and everything else are two keys away', async () 
   expect(await page.getByRole('list', { name: 'Recent' }).getByRole('listitem').count()).toBe(2);
   await page.keyboard.press('Control+k');
   await page.keyboard.type('hou');
-  await picture(page, 'palette');
+  await screenshot(page, 'palette');
   await expectAccessible(page);
   await page.keyboard.press('Enter');
   await row('Garden').waitFor();
@@ -177,7 +177,7 @@ test('favourites, recent files and everything else are two keys away', async () 
   await row('Garden').click();
   await page.keyboard.press('Control+k');
   await page.keyboard.type('rename');
-  await picture(page, 'palette-actions');
+  await screenshot(page, 'palette-actions');
   await page.keyboard.press('Enter');
   await page.getByRole('textbox', { name: 'Name' }).fill('Yard');
   await page.keyboard.press('Enter');
@@ -196,7 +196,7 @@ test('files can be copied, including into their own folder', async () => {
   await page.getByRole('button', { name: 'Copy here' }).click();
   await page.getByText('copied.').last().waitFor();
   await expect
-    .poll(() => [...home.need(['Plans']).below.keys()].sort())
+    .poll(() => [...home.mustFind(['Plans']).children.keys()].sort())
     .toEqual(['notes (2).md', 'notes.md']);
 });
 
@@ -209,7 +209,7 @@ test('the app is shown in German to German readers', async () => {
   await german.keyboard.press('Enter');
   await german.getByRole('link', { name: 'Meine Dateien' }).waitFor();
   await german.getByText('3 Ordner · 7 Dateien').waitFor();
-  await picture(german, 'german');
+  await screenshot(german, 'german');
   await german.context().close();
 });
 
@@ -224,12 +224,12 @@ test('a rejected change is explained, and nothing is lost', async () => {
   await row('Letters').waitFor();
   await page.goto('/files/Letters/2027');
   await page.getByText('/Letters/2027 does not exist').waitFor();
-  await picture(page, 'refused');
+  await screenshot(page, 'refused');
   await expectAccessible(page);
   home.mkdir(['Letters', '2027'], false);
   await page.getByRole('button', { name: 'Try again' }).click();
   await page.getByText('This folder is empty').waitFor();
-  await picture(page, 'empty');
+  await screenshot(page, 'empty');
 });
 
 test('changes by others appear automatically, even after a disconnect', async () => {
@@ -239,7 +239,7 @@ test('changes by others appear automatically, even after a disconnect', async ()
   await row(/from Bob/).waitFor();
   await cluster.stop();
   await page.getByText('Not connected.').waitFor();
-  await picture(page, 'lost');
+  await screenshot(page, 'lost');
   home.write(['meanwhile'], Buffer.from('hi'), 'bob');
   cluster.changed(home);
   await cluster.start();
@@ -253,16 +253,16 @@ test('old versions and deleted files can be restored', async () => {
   await row(/notes/).hover();
   await row(/notes/).getByRole('button', { name: 'More' }).click();
   await page.getByRole('menuitem', { name: 'Versions' }).click();
-  await picture(page, 'versions');
+  await screenshot(page, 'versions');
   await expectAccessible(page);
   await page.getByRole('button', { name: 'Restore' }).click();
-  await expect.poll(() => home.need(['notes.md']).versions.length).toBe(3);
+  await expect.poll(() => home.mustFind(['notes.md']).versions.length).toBe(3);
   await page.keyboard.press('Escape');
   await row(/notes/).click();
   await page.keyboard.press('Delete');
   await page.getByRole('link', { name: 'Trash' }).click();
   await row(/notes/).click();
-  await picture(page, 'trash');
+  await screenshot(page, 'trash');
   await expectAccessible(page);
   home.write(['notes.md'], Buffer.from('another'), 'bob');
   await page.getByRole('button', { name: 'Restore', exact: true }).click();
@@ -270,7 +270,7 @@ test('old versions and deleted files can be restored', async () => {
   await page.getByRole('dialog').getByRole('button', { name: 'Plans' }).click();
   await page.getByRole('button', { name: 'Restore here' }).click();
   await page.getByText('“notes.md” restored.').waitFor();
-  expect(home.need(['Plans', 'notes.md']).versions).toHaveLength(3);
+  expect(home.mustFind(['Plans', 'notes.md']).versions).toHaveLength(3);
 });
 
 test('a hundred thousand files load at once, and one key jumps to the last', async () => {
@@ -281,25 +281,25 @@ test('a hundred thousand files load at once, and one key jumps to the last', asy
   await row(/photo 0.jpg/).waitFor();
   const grid = page.getByRole('grid');
   await expect.poll(() => grid.getAttribute('aria-rowcount'), { timeout: 50_000 }).toBe('100001');
-  expect(many.below.size).toBe(100_000);
+  expect(many.children.size).toBe(100_000);
   await grid.focus();
   await page.keyboard.press('End');
   await row(/photo 99999.jpg/).waitFor();
   expect(await page.getByRole('row').count()).toBeLessThan(60);
-  await picture(page, 'many');
+  await screenshot(page, 'many');
 });
 
 test('it looks good in the dark theme and on a phone', async () => {
   await open();
   await page.emulateMedia({ colorScheme: 'dark' });
-  await picture(page, 'files-dark');
+  await screenshot(page, 'files-dark');
   await expectAccessible(page);
   await page.setViewportSize({ width: 390, height: 844 });
-  await picture(page, 'phone-dark');
+  await screenshot(page, 'phone-dark');
   await page.emulateMedia({ colorScheme: 'light' });
-  await picture(page, 'phone');
+  await screenshot(page, 'phone');
   await expectAccessible(page);
   await row(/notes/).locator('[data-check]').click();
-  await picture(page, 'phone-selected');
+  await screenshot(page, 'phone-selected');
   expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(390);
 });

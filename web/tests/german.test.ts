@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { picture, signIn } from './browser';
+import { screenshot, signIn } from './browser';
 import type { Code } from './cluster/refusal';
-import { cluster, page, setStage } from './stage';
+import { cluster, page, setUpCluster } from './stage';
 
 /** Server errors are in English, but German users get the explanation and advice in German. */
 
-setStage(
+setUpCluster(
   (cluster) => {
     const { home } = cluster.addPerson('ann', 'Ann Lee', { isAdmin: true });
     home.mkdir(['Pläne'], false);
@@ -19,13 +19,13 @@ test('errors from sign-in, naming and sharing are shown in German', async () => 
   await page.goto('/');
   await signIn(page, 'ann', 'wrong');
   await alert('Der Name oder das Passwort stimmt nicht.');
-  await picture(page, 'german-wrong-password');
+  await screenshot(page, 'german-wrong-password');
   await signIn(page, 'ann');
   await page.getByRole('button', { name: 'Neuer Ordner' }).click();
   await page.getByRole('textbox', { name: 'Name' }).fill('Pläne');
   await page.keyboard.press('Enter');
   await alert('„Pläne“ gibt es schon. Wähle einen anderen Namen.');
-  await picture(page, 'german-exists');
+  await screenshot(page, 'german-exists');
   await page.keyboard.press('Escape');
   await page.getByRole('row', { name: 'Pläne' }).click({ button: 'right' });
   await page.getByRole('menuitem', { name: 'Teilen' }).click();
@@ -70,5 +70,5 @@ test('a link asks for its password in German, and says when it is wrong', async 
   await page.getByLabel('Passwort').fill('wrong');
   await page.keyboard.press('Enter');
   await alert('Dieses Passwort stimmt nicht.');
-  await picture(page, 'german-link');
+  await screenshot(page, 'german-link');
 });

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { expectAccessible, openPage, picture, signIn } from './browser';
+import { expectAccessible, openPage, screenshot, signIn } from './browser';
 import { recordEvent } from './cluster/history';
 import type { Space } from './cluster/space';
-import { browser, cluster, page, setStage } from './stage';
+import { browser, cluster, page, setUpCluster } from './stage';
 
 let home: Space;
 
@@ -10,7 +10,7 @@ const MINUTE = 60_000;
 const DAY = 24 * 60 * MINUTE;
 const now = Date.now();
 
-setStage((cluster) => {
+setUpCluster((cluster) => {
   home = cluster.addPerson('ann', 'Ann Lee').home;
   home.mkdir(['Garden', 'Beds'], true);
   recordEvent(home, now - 40 * DAY, 'ann', 'created', '/Garden');
@@ -32,7 +32,7 @@ const plan = (last: string) =>
   );
 
 /** A picture with a square in the middle. */
-function drawn(width: number, height: number, colour: number): Buffer {
+function bitmap(width: number, height: number, colour: number): Buffer {
   const bytes = Buffer.alloc(54 + width * height * 3);
   bytes.write('BM');
   bytes.writeUInt32LE(54, 10);
@@ -71,16 +71,16 @@ test('a folder is shown as it was, and lost or changed files are restored', asyn
     .waitFor({ state: 'detached' });
   await page.getByRole('button', { name: 'A week ago' }).click();
   await row(/plan.md.*Changed since/).waitFor();
-  await picture(page, 'past');
+  await screenshot(page, 'past');
   await expectAccessible(page);
   await page.getByRole('link', { name: 'Beds' }).click();
   await row(/north.txt/).waitFor();
   await page.getByRole('navigation', { name: 'Path' }).getByRole('link', { name: 'Garden' }).click();
   await page.getByRole('button', { name: /Select changed items/ }).click();
-  await picture(page, 'past-selected');
+  await screenshot(page, 'past-selected');
   await page.getByRole('toolbar').getByRole('button', { name: 'Restore' }).click();
   await page.getByText('2 items were restored.').waitFor();
-  expect(home.need(['Garden', 'plan.md']).versions[0]?.bytes.toString()).toContain('Beans');
+  expect(home.mustFind(['Garden', 'plan.md']).versions[0]?.bytes.toString()).toContain('Beans');
   await page.getByRole('button', { name: 'Back to today' }).click();
   await row(/seeds.csv/).waitFor();
 });
@@ -91,14 +91,14 @@ test('a failed restore says why, and a time without history offers a next step',
   await row(/seeds.csv/).click();
   await row(/plan.md/).click({ modifiers: ['Control'] });
   await page.getByRole('toolbar').getByRole('button', { name: 'Restore' }).click();
-  await page.getByText('something else is called seeds.csv now').waitFor();
-  await picture(page, 'past-refused');
+  await page.getByText('another entry is named seeds.csv now').waitFor();
+  await screenshot(page, 'past-refused');
   await expectAccessible(page);
   await page.keyboard.press('Escape');
   await page.getByLabel('Date and time').fill('2001-02-03T04:05');
   await page.keyboard.press('Enter');
   await page.getByText('No history for this date').waitFor();
-  await picture(page, 'past-nothing');
+  await screenshot(page, 'past-nothing');
   await expectAccessible(page);
   await page.getByRole('button', { name: 'An hour ago' }).click();
   await row(/seeds.csv/).waitFor();
@@ -111,29 +111,29 @@ test('a version can be pinned, and compared with the current one', async () => {
   await page.getByRole('menuitem', { name: 'Versions' }).click();
   await page.getByRole('button', { name: 'Keep forever' }).last().click();
   await page.getByLabel('Version label').fill('First <b>plan</b>');
-  await picture(page, 'versions-name');
+  await screenshot(page, 'versions-name');
   await page.keyboard.press('Enter');
   await page.getByRole('listitem').getByText('First <b>plan</b>').waitFor();
-  await picture(page, 'versions');
+  await screenshot(page, 'versions');
   await expectAccessible(page);
   await page.getByRole('button', { name: 'Stop keeping forever' }).click();
-  await expect.poll(() => home.need(['Garden', 'plan.md']).versions.at(-1)?.pin).toBe(null);
+  await expect.poll(() => home.mustFind(['Garden', 'plan.md']).versions.at(-1)?.pin).toBe(null);
   await page.getByRole('button', { name: 'Compare' }).nth(1).click();
   await page.getByText('Basil').waitFor();
-  await picture(page, 'compare-split');
+  await screenshot(page, 'compare-split');
   await expectAccessible(page);
   await page.getByText('With previous').click();
   await page.getByText('Beans').waitFor();
   await page.getByText('One column').click();
   await page.getByText('Beans').waitFor();
   await page.emulateMedia({ colorScheme: 'dark' });
-  await picture(page, 'compare-dark');
+  await screenshot(page, 'compare-dark');
   await expectAccessible(page);
   await page.setViewportSize({ width: 390, height: 844 });
-  await picture(page, 'compare-phone');
+  await screenshot(page, 'compare-phone');
   await page.keyboard.press('Escape');
   await page.getByRole('list', { name: 'Versions' }).waitFor();
-  await picture(page, 'versions-phone');
+  await screenshot(page, 'versions-phone');
 });
 
 test('activity is grouped by day, with links to existing entries', async () => {
@@ -149,17 +149,17 @@ test('activity is grouped by day, with links to existing entries', async () => {
   await dialog.getByText('mira added 5 items').click();
   await dialog.getByRole('link', { name: 'photo 3.jpg' }).waitFor();
   expect(await dialog.getByRole('link', { name: 'seeds.csv' }).count()).toBe(0);
-  await picture(page, 'activity');
+  await screenshot(page, 'activity');
   await expectAccessible(page);
   await page.setViewportSize({ width: 390, height: 844 });
-  await picture(page, 'activity-phone');
+  await screenshot(page, 'activity-phone');
   await dialog.getByRole('link', { name: 'plan.md' }).first().click();
   await expect.poll(() => new URL(page.url()).pathname).toBe('/look/files/Garden/Beds/plan.md');
 });
 
 test('pictures are compared with a slider', async () => {
   for (const colour of [0x9a6b3a, 0x5fae8c])
-    home.write(['Garden', 'sun.bmp'], drawn(300, 200, colour), 'ann', now, 'image/bmp');
+    home.write(['Garden', 'sun.bmp'], bitmap(300, 200, colour), 'ann', now, 'image/bmp');
   await open('/files/Garden');
   await row(/sun/).click({ button: 'right' });
   await page.getByRole('menuitem', { name: 'Versions' }).click();
@@ -168,7 +168,7 @@ test('pictures are compared with a slider', async () => {
   await slider.focus();
   await page.keyboard.press('ArrowRight');
   expect(await slider.inputValue()).toBe('50.5');
-  await picture(page, 'compare-pictures');
+  await screenshot(page, 'compare-pictures');
   await expectAccessible(page);
 });
 
@@ -176,12 +176,12 @@ test('folder history looks good in the dark theme and on a phone', async () => {
   await open(`/past/${now - 7 * DAY}/files/Garden`);
   await row(/seeds.csv/).waitFor();
   await page.emulateMedia({ colorScheme: 'dark' });
-  await picture(page, 'past-dark');
+  await screenshot(page, 'past-dark');
   await expectAccessible(page);
   await page.setViewportSize({ width: 390, height: 844 });
-  await picture(page, 'past-phone-dark');
+  await screenshot(page, 'past-phone-dark');
   await page.emulateMedia({ colorScheme: 'light' });
-  await picture(page, 'past-phone');
+  await screenshot(page, 'past-phone');
   await expectAccessible(page);
   expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(390);
 });
@@ -191,11 +191,11 @@ test('everything is shown in German to German readers', async () => {
   await german.goto(`/past/${now - 7 * DAY}/files/Garden`);
   await signIn(german, 'ann');
   await german.getByRole('row', { name: /plan.md.*Seitdem geändert/ }).waitFor();
-  await picture(german, 'past-german');
+  await screenshot(german, 'past-german');
   await german.getByRole('button', { name: 'Aktivität' }).click();
   await german.getByText('ann hat seeds.csv gelöscht').waitFor();
-  await picture(german, 'activity-german');
+  await screenshot(german, 'activity-german');
   await german.goto('/trash');
   await german.getByText('Wähle aus, was du zurückhaben möchtest.').waitFor();
-  await picture(german, 'trash-german');
+  await screenshot(german, 'trash-german');
 });

@@ -1,6 +1,6 @@
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { complaints, openPage, picture, startBrowser } from './browser';
+import { pageErrors, openPage, screenshot, startBrowser } from './browser';
 import { Cluster } from './cluster/cluster';
 
 /** The most common tasks, using only the keyboard. */
@@ -24,8 +24,8 @@ afterAll(async () => {
   await cluster.stop();
 });
 afterEach(async ({ task }) => {
-  if (task.result?.state === 'fail') await picture(page, `failed ${task.name.slice(0, 30)}`);
-  expect(complaints.splice(0)).toEqual([]);
+  if (task.result?.state === 'fail') await screenshot(page, `failed ${task.name.slice(0, 30)}`);
+  expect(pageErrors.splice(0)).toEqual([]);
 });
 
 const press = async (...keys: string[]) => {
@@ -47,7 +47,7 @@ async function tabTo(name: RegExp) {
     seen.push(found);
     await press('Tab');
   }
-  throw new Error(`nothing called ${String(name)} can be reached, only ${[...new Set(seen)].join('; ')}`);
+  throw new Error(`Tab did not reach ${String(name)}; it reached: ${[...new Set(seen)].join('; ')}`);
 }
 
 test('sign in', async () => {

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { expectAccessible, picture, signIn } from './browser';
+import { expectAccessible, screenshot, signIn } from './browser';
 import { pushEndpoints } from './cluster/account';
 import type { Person } from './cluster/cluster';
-import { cluster, page, setStage } from './stage';
+import { cluster, page, setUpCluster } from './stage';
 
 let ann: Person;
-setStage((cluster) => (ann = cluster.addPerson('ann', 'Ann Lee')), {
+setUpCluster((cluster) => (ann = cluster.addPerson('ann', 'Ann Lee')), {
   serviceWorkers: 'allow',
   permissions: ['notifications'],
 });
@@ -64,7 +64,7 @@ test('notifications stay on until they are turned off or the person signs out', 
   await turn('on');
   expect(pushEndpoints.get(ann)).toBe('https://localhost/server-key');
   await expectAccessible(page);
-  await picture(page, 'notifications');
+  await screenshot(page, 'notifications');
   await page.reload();
   await turn('off');
   expect(pushEndpoints.has(ann)).toBe(false);

@@ -1,6 +1,6 @@
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { complaints, openPage, picture, signIn, startBrowser } from './browser';
+import { pageErrors, openPage, screenshot, signIn, startBrowser } from './browser';
 import { Cluster } from './cluster/cluster';
 
 let browser: Browser;
@@ -27,7 +27,7 @@ test('the last view is available offline until sign-out', async () => {
   await page.reload();
   await page.getByRole('row', { name: 'Tickets' }).waitFor();
   await page.getByText('Not connected.').waitFor();
-  await picture(page, 'offline');
+  await screenshot(page, 'offline');
   await page.getByRole('link', { name: 'My files' }).first().click();
   await page.getByRole('row', { name: 'Trip' }).waitFor();
   await cluster.start();
@@ -38,5 +38,5 @@ test('the last view is available offline until sign-out', async () => {
   expect(await left()).toBe(0);
   await page.context().close();
   await cluster.stop();
-  expect(complaints.splice(0).filter((each) => !each.includes('Failed to fetch'))).toEqual([]);
+  expect(pageErrors.splice(0).filter((each) => !each.includes('Failed to fetch'))).toEqual([]);
 });

@@ -1,13 +1,13 @@
 import type { Page } from 'playwright-core';
 import { beforeEach, expect, test } from 'vitest';
-import { expectAccessible, openPage, picture, signIn } from './browser';
+import { expectAccessible, openPage, screenshot, signIn } from './browser';
 import type { Space } from './cluster/space';
-import { browser, cluster, page, setStage } from './stage';
+import { browser, cluster, page, setUpCluster } from './stage';
 
 let home: Space;
 let ann: Page;
 
-setStage((cluster) => {
+setUpCluster((cluster) => {
   home = cluster.addPerson('ann', 'Ann Lee').home;
   cluster.addPerson('bob', '', { password: 'first', isTemporary: true, code: '123456' });
   home.mkdir(['Plans', 'Garden'], true);
@@ -27,14 +27,14 @@ test('sign-in handles a wrong password, a code and an initial password, then sig
   await ann.goto('/files/Plans');
   await signIn(ann, 'bob', 'wrong');
   await ann.getByRole('alert').getByText('wrong name or password').waitFor();
-  await picture(ann, 'wrong-password');
+  await screenshot(ann, 'wrong-password');
   await signIn(ann, 'bob', 'first');
   await ann.getByLabel('Code').fill('123456');
-  await picture(ann, 'code');
+  await screenshot(ann, 'code');
   await expectAccessible(ann);
   await ann.keyboard.press('Enter');
   await ann.getByLabel('New password').fill('a better one');
-  await picture(ann, 'choose-password');
+  await screenshot(ann, 'choose-password');
   await expectAccessible(ann);
   await ann.keyboard.press('Enter');
   // The URL is unchanged, and Bob has no such folder.
@@ -42,7 +42,7 @@ test('sign-in handles a wrong password, a code and an initial password, then sig
   await ann.getByRole('button', { name: 'bob' }).click();
   await ann.getByRole('menuitem', { name: 'Account' }).click();
   await ann.getByText('Safari on iPhone').waitFor();
-  await picture(ann, 'account');
+  await screenshot(ann, 'account');
   await expectAccessible(ann);
   await ann.getByRole('button', { name: 'bob' }).click();
   await ann.getByRole('menuitem', { name: 'Sign out' }).click();
@@ -62,10 +62,10 @@ test('a folder is shared, seen by the recipient, and unshared', async () => {
   await ann.getByRole('dialog').getByRole('button', { name: 'Share' }).click();
   await ann.getByText('there is no nobody').waitFor();
   await ann.getByRole('combobox', { name: 'Access level for bob' }).selectOption('viewer');
-  await picture(ann, 'share');
+  await screenshot(ann, 'share');
   await expectAccessible(ann);
   await bob.getByRole('link', { name: /Plans/ }).waitFor();
-  await picture(bob, 'shared');
+  await screenshot(bob, 'shared');
   await bob.getByRole('link', { name: /Plans/ }).click();
   await bob.getByRole('row', { name: /roof.txt/ }).waitFor();
   expect(await bob.getByRole('button', { name: 'Upload' }).count()).toBe(0);
@@ -84,7 +84,7 @@ test('a thousand names take one request, groups are suggested, and access is exp
   const names = ann.getByLabel('Names');
   await names.fill('des');
   await ann.getByRole('option', { name: 'design' }).waitFor();
-  await picture(ann, 'share-offers');
+  await screenshot(ann, 'share-offers');
   await expectAccessible(ann);
   await ann.keyboard.press('Enter');
   expect(await names.inputValue()).toBe('group/design, ');
@@ -105,10 +105,10 @@ test('a thousand names take one request, groups are suggested, and access is exp
   await ann.getByLabel('Who', { exact: true }).fill('cy');
   await ann.keyboard.press('Enter');
   await ann.getByText('Through the group design, added by ann: can edit').waitFor();
-  await picture(ann, 'share-why');
+  await screenshot(ann, 'share-why');
   await ann.setViewportSize({ width: 390, height: 844 });
   await ann.getByRole('button', { name: /^design/ }).click();
-  await picture(ann, 'share-phone');
+  await screenshot(ann, 'share-phone');
 });
 
 test('typed text is restored after signing in', async () => {
@@ -130,12 +130,12 @@ test('a member leaves a shared folder', async () => {
   await ann.goto('/shared');
   await signIn(ann, 'ann');
   await ann.getByRole('button', { name: 'Leave Plans' }).click();
-  await picture(ann, 'leave');
+  await screenshot(ann, 'leave');
   await expectAccessible(ann);
   await ann.getByRole('button', { name: 'Leave', exact: true }).click();
   await ann.getByText('You have left “Plans <i>2027</i>”.').waitFor();
   await ann.getByText('Nothing yet').waitFor();
-  await picture(ann, 'shared-nothing');
+  await screenshot(ann, 'shared-nothing');
 });
 
 test('a new user is invited, chooses a password, and finds the share', async () => {
@@ -146,12 +146,12 @@ test('a new user is invited, chooses a password, and finds the share', async () 
   await ann.getByText('carol@example.org does not have an account.').waitFor();
   await ann.getByRole('button', { name: 'Invite' }).click();
   const address = await ann.getByLabel('Send this to carol@example.org').inputValue();
-  await picture(ann, 'invited');
+  await screenshot(ann, 'invited');
   await expectAccessible(ann);
   const carol = await openPage(browser, cluster.address);
   await carol.goto(address);
   await carol.getByLabel('New password').waitFor();
-  await picture(carol, 'join');
+  await screenshot(carol, 'join');
   await expectAccessible(carol);
   await carol.getByLabel('New password').fill('carol likes long words');
   await carol.keyboard.press('Enter');
@@ -173,10 +173,10 @@ test('a link with a password opens in a private window, until it is removed', as
   await ann.getByLabel('Password (optional)').fill('open sesame');
   await ann.getByLabel('Expires').selectOption('In a week');
   await ann.getByLabel('Download limit').fill('3');
-  await picture(ann, 'link-form');
+  await screenshot(ann, 'link-form');
   await ann.getByRole('button', { name: 'Create link' }).click();
   const address = await ann.getByLabel('New link').inputValue();
-  await picture(ann, 'link-made');
+  await screenshot(ann, 'link-made');
   await expectAccessible(ann);
 
   const guest = await openPage(browser, cluster.address);
@@ -184,11 +184,11 @@ test('a link with a password opens in a private window, until it is removed', as
   await guest.getByRole('textbox', { name: 'Password' }).fill('wrong');
   await guest.keyboard.press('Enter');
   await guest.getByRole('alert').waitFor();
-  await picture(guest, 'link-password');
+  await screenshot(guest, 'link-password');
   await guest.getByRole('textbox', { name: 'Password' }).fill('open sesame');
   await guest.keyboard.press('Enter');
   await guest.getByRole('row', { name: /roof.txt/ }).waitFor();
-  await picture(guest, 'link');
+  await screenshot(guest, 'link');
   await expectAccessible(guest);
   const download = guest.waitForEvent('download');
   await guest.getByRole('button', { name: 'Download all' }).click();
@@ -196,12 +196,12 @@ test('a link with a password opens in a private window, until it is removed', as
   expect(cluster.links[0]).toMatchObject({ download_limit: 3, download_count: 1 });
   await ann.getByText('Link activity').click();
   await ann.getByText('Downloaded /').waitFor();
-  await picture(ann, 'link-log');
+  await screenshot(ann, 'link-log');
   await guest
     .getByLabel('Files to upload')
     .setInputFiles({ name: 'a', mimeType: '', buffer: Buffer.from('hello') });
   await guest.getByRole('row', { name: /^a / }).waitFor();
-  expect(home.need(['Plans', 'a']).versions[0]?.bytes.toString()).toBe('hello');
+  expect(home.mustFind(['Plans', 'a']).versions[0]?.bytes.toString()).toBe('hello');
 
   await ann.getByRole('button', { name: 'Remove this link' }).click();
   await expect.poll(() => cluster.links.length).toBe(0);

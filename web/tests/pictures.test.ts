@@ -1,10 +1,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { expectAccessible, VISUAL_RULES, picture } from './browser';
+import { expectAccessible, VISUAL_RULES, screenshot } from './browser';
 import { fillHousehold } from './cluster/household';
 import { SCREENS } from './screens';
-import { browser, cluster, files, page, setStage } from './stage';
+import { browser, cluster, files, page, setUpCluster } from './stage';
 
 /**
  * Opens every screen on desktop and phone, in light and dark. With DOCS_PICTURES, also saves screenshots to
@@ -17,7 +17,7 @@ const SIZES = [
   { width: 390, height: 844 },
 ];
 
-setStage(fillHousehold, { viewport: SIZES[0] ?? null, reducedMotion: 'reduce' });
+setUpCluster(fillHousehold, { viewport: SIZES[0] ?? null, reducedMotion: 'reduce' });
 
 test.each(SCREENS)('$name', async ({ name, address, isPublic, near, show }) => {
   if (isPublic === undefined) {
@@ -27,7 +27,7 @@ test.each(SCREENS)('$name', async ({ name, address, isPublic, near, show }) => {
   await page.goto(address);
   await show(page, cluster, files);
   const session = await page.context().newCDPSession(page);
-  const forms: Buffer[] = [];
+  const variants: Buffer[] = [];
   for (const size of SIZES) {
     await page.setViewportSize(size);
     if (size.width < 700) await session.send('Emulation.setTouchEmulationEnabled', { enabled: true });
@@ -36,16 +36,16 @@ test.each(SCREENS)('$name', async ({ name, address, isPublic, near, show }) => {
     for (const colorScheme of ['light', 'dark'] as const) {
       await page.emulateMedia({ colorScheme });
       // Check each size and theme once, since all combinations are slow.
-      const isOther = size.width < 700;
-      if (isOther === (colorScheme === 'dark'))
-        await expectAccessible(page, isOther ? VISUAL_RULES : undefined);
-      forms.push(isWriting ? await page.screenshot() : Buffer.alloc(0));
+      const isPhone = size.width < 700;
+      if (isPhone === (colorScheme === 'dark'))
+        await expectAccessible(page, isPhone ? VISUAL_RULES : undefined);
+      variants.push(isWriting ? await page.screenshot() : Buffer.alloc(0));
     }
   }
   if (!isWriting) return;
-  writeFileSync(join(DOCS, `${name}.webp`), await sheet(name, forms));
+  writeFileSync(join(DOCS, `${name}.webp`), await sheet(name, variants));
   // The project's lead screenshot.
-  if (name === 'list') writeFileSync(join(DOCS, 'files.png'), forms[0] ?? '');
+  if (name === 'list') writeFileSync(join(DOCS, 'files.png'), variants[0] ?? '');
 });
 
 const README = `# Web app screenshots
@@ -60,15 +60,15 @@ test('docs/web shows every screen', () => {
 });
 
 /** Lays out the variants side by side, light above dark. */
-async function sheet(name: string, forms: readonly Buffer[]): Promise<Buffer> {
+async function sheet(name: string, variants: readonly Buffer[]): Promise<Buffer> {
   const [width, height] = [1180 + 24 + 390, 844 * 2 + 24];
   const sheet = await browser.newPage({ viewport: { width, height } });
-  const images = forms.map((form) => `<img src="data:image/png;base64,${form.toString('base64')}">`);
+  const images = variants.map((variant) => `<img src="data:image/png;base64,${variant.toString('base64')}">`);
   await sheet.setContent(`<style>
     body { display: grid; grid: 844px 844px / auto-flow; gap: 24px; margin: 0 }
     img { border-radius: 14px; outline: 1px solid #8886; outline-offset: -1px }
   </style>${images.join('')}`);
-  await picture(sheet, name);
+  await screenshot(sheet, name);
   const session = await sheet.context().newCDPSession(sheet);
   await session.send('Emulation.setDefaultBackgroundColorOverride', { color: { r: 0, g: 0, b: 0, a: 0 } });
   const clip = { x: 0, y: 0, width, height, scale: 1 };

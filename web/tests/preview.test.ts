@@ -1,17 +1,17 @@
 import type { BrowserContextOptions } from 'playwright-core';
 import { expect, test } from 'vitest';
-import { expectAccessible, picture, signIn } from './browser';
+import { expectAccessible, screenshot, signIn } from './browser';
 import { pdf } from './cluster/pdf';
 import { png, wav } from './cluster/samples';
 import type { Space } from './cluster/space';
-import { cluster, page, reopen, setStage } from './stage';
+import { cluster, page, reopen, setUpCluster } from './stage';
 
 let home: Space;
 
 const put = (name: string, bytes: Buffer | string, type: string, ...folder: string[]) =>
   home.write([...folder, name], Buffer.from(bytes), 'ann', Date.now() - 1e8, type);
 
-setStage((cluster) => {
+setUpCluster((cluster) => {
   home = cluster.addPerson('ann', 'Ann Lee').home;
 });
 
@@ -39,7 +39,7 @@ test('the user steps through the pictures in a folder and returns to it', async 
   const shown = (name: string) => page.getByRole('img', { name }).waitFor();
   await shown('a 1.png');
   await view().getByText('1 of 3').waitFor();
-  await picture(page, 'picture');
+  await screenshot(page, 'picture');
   await expectAccessible(page);
   await page.keyboard.press('ArrowLeft');
   await page.keyboard.press('ArrowRight');
@@ -47,7 +47,7 @@ test('the user steps through the pictures in a folder and returns to it', async 
   await titled('b <2>.png');
   await view().getByRole('button', { name: 'Next file' }).click();
   await shown('c.svg');
-  await picture(page, 'drawing');
+  await screenshot(page, 'drawing');
   await page.keyboard.press('ArrowRight');
   await view().getByText('3 of 3').waitFor();
   await page.reload();
@@ -92,7 +92,7 @@ test('audio plays from the chosen position', async () => {
   await expect
     .poll(() => player.evaluate((audio: HTMLAudioElement) => !audio.seeking && audio.currentTime))
     .toBe(500);
-  await picture(page, 'sound');
+  await screenshot(page, 'sound');
   await expectAccessible(page);
 });
 
@@ -112,14 +112,14 @@ test('text is shown correctly in any common encoding', async () => {
   await open('greet.ts');
   await view().getByText('greet').last().waitFor();
   await view().getByText('export').waitFor();
-  await picture(page, 'code');
+  await screenshot(page, 'code');
   await expectAccessible(page);
   await page.keyboard.press('ArrowRight');
   await view().getByText('Grüße, 10 €').waitFor();
   await page.keyboard.press('ArrowRight');
   await titled('unknown');
   await view().getByRole('button', { name: 'Download', exact: true }).waitFor();
-  await picture(page, 'plain');
+  await screenshot(page, 'plain');
   await expectAccessible(page);
   await page.keyboard.press('ArrowRight');
   await view().getByText('Text files over 5 MB cannot be previewed.').waitFor();
@@ -160,7 +160,7 @@ test('Markdown is rendered without active content', async () => {
   await open('walk.md');
   const image = view().getByRole('img', { name: 'The harbour' });
   await expect.poll(() => image.evaluate((shown: HTMLImageElement) => shown.naturalWidth)).toBe(900);
-  await picture(page, 'markdown');
+  await screenshot(page, 'markdown');
   await expectAccessible(page);
   const article = view().locator('article');
   expect(
@@ -183,7 +183,7 @@ test('a document is read page by page', async () => {
   await view().getByText('Page number 1', { exact: true }).waitFor();
   await view().getByText('日本').first().waitFor();
   await expect.poll(() => view().locator('canvas').count()).toBeGreaterThan(0);
-  await picture(page, 'pdf');
+  await screenshot(page, 'pdf');
   await expectAccessible(page);
   expect(await view().locator('canvas').count()).toBeLessThan(6);
   await view().getByRole('textbox', { name: 'Page' }).fill('250');
@@ -196,7 +196,7 @@ test('a document is read page by page', async () => {
   await view().getByLabel('Document password').fill('wrong');
   await page.keyboard.press('Enter');
   await view().getByText('Incorrect password. Try again.').waitFor();
-  await picture(page, 'pdf-password');
+  await screenshot(page, 'pdf-password');
   await expectAccessible(page);
   await view().getByLabel('Document password').fill('sesame');
   await page.keyboard.press('Enter');
@@ -210,7 +210,7 @@ test('a table of any length keeps its header visible', async () => {
   put('boats.csv', `Number;Name;Price\r\n${rows.join('\r\n')}\r\n`, 'text/csv');
   await open('boats.csv');
   await view().getByRole('cell', { name: 'Boat; no. 3', exact: true }).waitFor();
-  await picture(page, 'table');
+  await screenshot(page, 'table');
   await expectAccessible(page);
   await view().getByRole('table').focus();
   await page.keyboard.press('End');
@@ -229,12 +229,12 @@ test('a file removed while open shows a notice', async () => {
   home.remove(['a.txt'], 'bob');
   cluster.changed(home);
   await view().getByText('This file is no longer here').waitFor();
-  await picture(page, 'gone');
+  await screenshot(page, 'gone');
   await expectAccessible(page);
 });
 
 const editor = () => view().getByRole('textbox', { name: /notes/ });
-const textOf = (name: string) => home.need([name]).versions[0]?.bytes.toString('latin1');
+const textOf = (name: string) => home.mustFind([name]).versions[0]?.bytes.toString('latin1');
 
 test('text is edited in place, and the rest of the file is unchanged', async () => {
   put('notes.txt', Buffer.from('Gr\xfc\xdfe\r\nzwei\r\n', 'latin1'), 'text/plain');
@@ -246,7 +246,7 @@ test('text is edited in place, and the rest of the file is unchanged', async () 
   await page.keyboard.press('Control+End');
   await page.keyboard.type('drei für 5 €');
   await view().getByText('Not saved yet').waitFor();
-  await picture(page, 'edit');
+  await screenshot(page, 'edit');
   await expectAccessible(page);
   await page.keyboard.press('Control+s');
   await view().getByText('Saved', { exact: true }).waitFor();
@@ -254,7 +254,7 @@ test('text is edited in place, and the rest of the file is unchanged', async () 
   await page.keyboard.type('!');
   await page.keyboard.press('Escape');
   await page.getByRole('dialog', { name: 'Save your changes to “notes.txt”?' }).waitFor();
-  await picture(page, 'unsaved');
+  await screenshot(page, 'unsaved');
   await expectAccessible(page);
   await page.getByRole('button', { name: 'Save', exact: true }).last().click();
   await page.getByRole('row', { name: /notes/ }).waitFor();
@@ -271,7 +271,7 @@ test('typed text survives a failure, a reload and an expired session', async () 
   cluster.refuse('PUT /content /notes.md', 'no_room');
   await view().getByRole('button', { name: 'Save' }).click();
   await view().getByRole('alert').getByText('refused: no_room').waitFor();
-  await picture(page, 'save-failed');
+  await screenshot(page, 'save-failed');
   await expectAccessible(page);
   await page.keyboard.press('Control+End');
   await editor().focus();
@@ -279,7 +279,7 @@ test('typed text survives a failure, a reload and an expired session', async () 
   await page.reload();
   await view().getByText('Your unsaved draft was recovered.').waitFor();
   await view().getByText('one two').waitFor();
-  await picture(page, 'draft');
+  await screenshot(page, 'draft');
   cluster.sessions.clear();
   await editor().focus();
   await page.keyboard.press('Control+End');
@@ -301,7 +301,7 @@ test('typed text survives a failure, a reload and an expired session', async () 
   home.remove(['notes.md'], 'bob');
   await page.reload();
   await view().getByText('This file is no longer here').waitFor();
-  await picture(page, 'lost-text');
+  await screenshot(page, 'lost-text');
   await expectAccessible(page);
   await view().getByRole('button', { name: 'Save it here again' }).click();
   await view()
@@ -324,11 +324,11 @@ test('two users editing the same file lose nothing', async () => {
   await type('My ');
   const dialog = page.getByRole('dialog', { name: 'Someone else has changed this file' });
   await dialog.waitFor();
-  await picture(page, 'conflict');
+  await screenshot(page, 'conflict');
   await expectAccessible(page);
   await dialog.getByRole('button', { name: 'Review differences' }).click();
   await view().getByRole('button', { name: 'Use theirs' }).last().waitFor();
-  await picture(page, 'difference');
+  await screenshot(page, 'difference');
   await expectAccessible(page);
   await view().getByRole('button', { name: 'Use theirs' }).last().click();
   await view().getByRole('button', { name: 'Save' }).click();
@@ -379,7 +379,7 @@ test('a link visitor can view, and edit if permitted', async () => {
   await page.keyboard.type('Please: ');
   await page.keyboard.press('Control+s');
   await view().getByRole('button', { name: 'Done' }).waitFor();
-  expect(home.need(['Trip', 'notes.txt']).versions[0]?.bytes.toString()).toBe('Please: Bring a hat');
+  expect(home.mustFind(['Trip', 'notes.txt']).versions[0]?.bytes.toString()).toBe('Please: Bring a hat');
   await view().getByRole('button', { name: 'Back to folder' }).click();
   await page.getByRole('row', { name: /harbour/ }).waitFor();
   expect(new URL(page.url()).pathname).toBe('/s/tok');
@@ -404,10 +404,10 @@ test('it looks good in the dark theme and on a phone', async () => {
   const phone = { viewport: { width: 390, height: 844 }, hasTouch: true, colorScheme: 'dark' } as const;
   await open('boats.csv', phone);
   await view().getByText('Mira').waitFor();
-  await picture(page, 'table-phone-dark');
+  await screenshot(page, 'table-phone-dark');
   await page.keyboard.press('ArrowLeft');
   await page.getByRole('img').last().waitFor();
-  await picture(page, 'picture-phone');
+  await screenshot(page, 'picture-phone');
   await expectAccessible(page);
   expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(390);
   await swipe(300, 80);
@@ -415,10 +415,10 @@ test('it looks good in the dark theme and on a phone', async () => {
   await page.goBack();
   await page.goto('/look/files/greet.ts');
   await view().getByText('export').waitFor();
-  await picture(page, 'code-phone-dark');
+  await screenshot(page, 'code-phone-dark');
   await expectAccessible(page);
   await page.goto('/look/files/walk.md');
   await view().getByText('Sandwiches').waitFor();
-  await picture(page, 'markdown-phone-dark');
+  await screenshot(page, 'markdown-phone-dark');
   await expectAccessible(page);
 });

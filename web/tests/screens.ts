@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { dropPaths } from './browser';
-import { administered } from './cluster/administration';
+import { adminStateOf } from './cluster/administration';
 import type { Cluster } from './cluster/cluster';
 
 export interface Screen {
@@ -282,7 +282,7 @@ export const SCREENS: Screen[] = [
     caption: 'Administration: the cluster, with a node that is down',
     address: '/administration/cluster',
     show: async (page, cluster) => {
-      const { overview } = administered(cluster);
+      const { overview } = adminStateOf(cluster);
       Object.assign(overview.nodes[0] ?? {}, { is_up: false, problem: 'down' });
       overview.problems = ['node 1 (attic, 10.0.0.1:7400) is down: silent for 12 s'];
       await text(page, '1 problem');

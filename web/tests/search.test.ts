@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
-import { expectAccessible, picture, signIn } from './browser';
-import { administered } from './cluster/administration';
+import { expectAccessible, screenshot, signIn } from './browser';
+import { adminStateOf } from './cluster/administration';
 import { png } from './cluster/samples';
-import { cluster, page, reopen, setStage } from './stage';
+import { cluster, page, reopen, setUpCluster } from './stage';
 
 const MARKUP = 'Pay <img src=x onerror=alert(1)> the harbour\u202e dues';
 const PHOTO_COUNT = 200;
 
-setStage((cluster) => {
+setUpCluster((cluster) => {
   const { home } = cluster.addPerson('ann', 'Ann Lee', { isAdmin: true });
   const write = (path: string, bytes: Buffer, type: string) => {
     home.mkdir(path.split('/').slice(0, -1), true);
@@ -136,14 +136,14 @@ test('an administrator retries the files that failed', async () => {
   await page.getByText('the picture is truncated').waitFor();
   await page.getByRole('button', { name: 'Retry' }).click();
   await page.getByText('No file has failed.').waitFor();
-  expect(administered(cluster).jobs.nodes.map(({ failed }) => failed)).toEqual([0, 0, 0]);
+  expect(adminStateOf(cluster).jobs.nodes.map(({ failed }) => failed)).toEqual([0, 0, 0]);
 });
 
 test('search fits a phone in German', async () => {
   await reopen({ locale: 'de', viewport: { width: 390, height: 844 } });
   await visit('/search/files/Letters?q=harbour&time=week');
   await page.getByText('2 Ergebnisse').waitFor();
-  await picture(page, 'search-german-phone');
+  await screenshot(page, 'search-german-phone');
   const isCutOff = (element: Element) => element.scrollWidth > element.clientWidth;
   expect(await page.getByRole('navigation', { name: 'Main' }).evaluate(isCutOff)).toBe(false);
   expect(await page.locator('.finder').evaluate(isCutOff)).toBe(false);

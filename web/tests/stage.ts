@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, expect } from 'vitest';
-import { complaints, openPage, picture, startBrowser } from './browser';
+import { pageErrors, openPage, screenshot, startBrowser } from './browser';
 import { Cluster } from './cluster/cluster';
 
 /** One browser for the tests of a file. */
@@ -16,7 +16,7 @@ export let page: Page;
 export let files: string;
 
 /** Gives each test a fresh cluster filled by `prepare`, and fails it on page errors. */
-export function setStage(prepare: (cluster: Cluster) => unknown, options?: BrowserContextOptions) {
+export function setUpCluster(prepare: (cluster: Cluster) => unknown, options?: BrowserContextOptions) {
   beforeAll(async () => {
     browser = await startBrowser();
   });
@@ -30,11 +30,11 @@ export function setStage(prepare: (cluster: Cluster) => unknown, options?: Brows
     page = await openPage(browser, cluster.address, options);
   });
   afterEach(async ({ task }) => {
-    if (task.result?.state === 'fail') await picture(page, `failed ${task.name.slice(0, 30)}`);
+    if (task.result?.state === 'fail') await screenshot(page, `failed ${task.name.slice(0, 30)}`);
     for (const context of browser.contexts()) await context.close();
     await cluster.stop();
     rmSync(files, { recursive: true });
-    expect(complaints.splice(0)).toEqual([]);
+    expect(pageErrors.splice(0)).toEqual([]);
   });
 }
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { signIn } from './browser';
 import type { Space } from './cluster/space';
-import { cluster, files, page, setStage } from './stage';
+import { cluster, files, page, setUpCluster } from './stage';
 
 /** Replacing a large file sends only the changed data. */
 const MB = 1_000_000;
@@ -12,7 +12,7 @@ const OLD = randomBytes(20 * MB);
 
 let home: Space;
 
-setStage((cluster) => {
+setUpCluster((cluster) => {
   home = cluster.addPerson('ann', 'Ann Lee').home;
   home.write(['disk.img'], OLD, 'ann');
 });
@@ -28,7 +28,7 @@ async function replace(bytes: Buffer): Promise<number> {
   await page.getByLabel('Files to upload').setInputFiles(join(files, 'disk.img'));
   await page.getByRole('group').getByRole('button', { name: 'Replace' }).click();
   await page.getByText('1 file uploaded').waitFor();
-  const { versions } = home.need(['disk.img']);
+  const { versions } = home.mustFind(['disk.img']);
   expect(versions).toHaveLength(2);
   expect(versions[0]?.bytes.equals(bytes)).toBe(true);
   return cluster.received;

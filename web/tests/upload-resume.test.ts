@@ -2,14 +2,14 @@ import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
-import { expectAccessible, picture, signIn } from './browser';
+import { expectAccessible, screenshot, signIn } from './browser';
 import type { Space } from './cluster/space';
-import { cluster, files, page, setStage } from './stage';
+import { cluster, files, page, setUpCluster } from './stage';
 
 /** Uploads interrupted by closing the page. */
 let home: Space;
 
-setStage((cluster) => {
+setUpCluster((cluster) => {
   home = cluster.addPerson('ann', 'Ann Lee').home;
   cluster.addPerson('bob', 'Bob');
 });
@@ -26,10 +26,10 @@ function write(name: string, bytes: Buffer): string {
 }
 
 const choose = (...paths: string[]) => page.getByLabel('Files to upload').setInputFiles(paths);
-const bytesOf = (name: string) => home.need([name]).versions[0]?.bytes;
+const bytesOf = (name: string) => home.mustFind([name]).versions[0]?.bytes;
 
 /** Counts the persisted uploads, and those stored with their file. */
-function kept(): Promise<[number, number]> {
+function countSaved(): Promise<[number, number]> {
   return page.evaluate(async () => {
     const done = <T>(request: IDBRequest<T>) =>
       new Promise<T>((done) => (request.onsuccess = () => done(request.result)));
@@ -42,8 +42,8 @@ function kept(): Promise<[number, number]> {
 }
 
 /** An upload is persisted only after it has been pending briefly. */
-async function expectKept(counts: [number, number]) {
-  await expect.poll(kept, { timeout: 15_000 }).toEqual(counts);
+async function expectSaved(counts: [number, number]) {
+  await expect.poll(countSaved, { timeout: 15_000 }).toEqual(counts);
 }
 
 test('an upload resumes automatically where it stopped', async () => {
@@ -51,13 +51,13 @@ test('an upload resumes automatically where it stopped', async () => {
   const stalled = cluster.stall('PATCH /uploads', 8e6);
   await choose(write('film.mp4', bytes));
   await stalled;
-  await expectKept([1, 1]);
+  await expectSaved([1, 1]);
   await page.reload();
   await page.getByText('1 file uploaded').waitFor();
   expect(bytesOf('film.mp4')?.equals(bytes)).toBe(true);
-  expect(home.need(['film.mp4']).versions).toHaveLength(1);
+  expect(home.mustFind(['film.mp4']).versions).toHaveLength(1);
   expect(cluster.received).toBe(bytes.length);
-  await expectKept([0, 0]);
+  await expectSaved([0, 0]);
 });
 
 test('a file too large to persist resumes when it is selected again', async () => {
@@ -66,10 +66,10 @@ test('a file too large to persist resumes when it is selected again', async () =
   const path = write('film.mp4', bytes);
   await choose(path);
   await stalled;
-  await expectKept([1, 0]);
+  await expectSaved([1, 0]);
   await page.reload();
   await page.getByText(/Resumes at 5\d%/).waitFor();
-  await picture(page, 'choose again');
+  await screenshot(page, 'choose again');
   await expectAccessible(page);
   await choose(path);
   await page.getByText('1 file uploaded').waitFor();
@@ -77,28 +77,28 @@ test('a file too large to persist resumes when it is selected again', async () =
   expect(cluster.received).toBe(bytes.length);
 });
 
-test('an upload that succeeded without a response is present', async () => {
+test('an upload whose response was lost is not stored twice', async () => {
   const bytes = randomBytes(300_000);
   const stalled = cluster.stall('PUT /content', 1);
   await choose(write('photo.jpg', bytes));
   await stalled;
   home.write(['photo.jpg'], bytes, 'ann');
-  await expectKept([1, 1]);
+  await expectSaved([1, 1]);
   await page.reload();
   await page.getByText('1 file uploaded').waitFor();
-  expect(home.need(['photo.jpg']).versions).toHaveLength(1);
+  expect(home.mustFind(['photo.jpg']).versions).toHaveLength(1);
 });
 
 test('unfinished uploads are private, and signing out clears them', async () => {
   const stalled = cluster.stall('POST /content/batch', 1);
   await choose(write('a', Buffer.from('a')), write('b', Buffer.from('b')));
   await stalled;
-  await expectKept([2, 2]);
+  await expectSaved([2, 2]);
   const [cookie = ''] = cluster.sessions.keys();
   cluster.sessions.set(cookie, 'bob');
   await page.reload();
   await page.getByText('This folder is empty').waitFor();
-  await expectKept([2, 2]);
+  await expectSaved([2, 2]);
   expect(await page.getByRole('region', { name: 'Uploads' }).count()).toBe(0);
 
   cluster.sessions.set(cookie, 'ann');
@@ -109,5 +109,5 @@ test('unfinished uploads are private, and signing out clears them', async () => 
   await page.keyboard.type('Sign out');
   await page.keyboard.press('Enter');
   await page.getByLabel('Password').waitFor();
-  await expectKept([0, 0]);
+  await expectSaved([0, 0]);
 });

@@ -1,13 +1,13 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
-import { dropPaths, expectAccessible, picture, signIn } from './browser';
+import { dropPaths, expectAccessible, screenshot, signIn } from './browser';
 import type { Space } from './cluster/space';
-import { cluster, files, page, setStage } from './stage';
+import { cluster, files, page, setUpCluster } from './stage';
 
 let home: Space;
 
-setStage((cluster) => {
+setUpCluster((cluster) => {
   home = cluster.addPerson('ann', 'Ann Lee').home;
 });
 beforeEach(async () => {
@@ -23,7 +23,7 @@ function write(...names: string[]): string[] {
   });
 }
 
-const textOf = (...names: string[]) => home.need(names).versions[0]?.bytes.toString();
+const textOf = (...names: string[]) => home.mustFind(names).versions[0]?.bytes.toString();
 const answer = (name: string) => page.getByRole('group').getByRole('button', { name }).click();
 
 test('a tree of 200 files and an empty folder are uploaded intact', async () => {
@@ -36,11 +36,11 @@ test('a tree of 200 files and an empty folder are uploaded intact', async () => 
   }
   await dropPaths(page, [trip]);
   await page.getByText('Uploading').waitFor();
-  await picture(page, 'uploading');
+  await screenshot(page, 'uploading');
   await page.getByText('201 files uploaded').waitFor({ timeout: 50_000 });
   expect(textOf('trip', 'day 2', 'photos', '198.txt')).toBe('198');
   expect(textOf('trip', 'day 3', '199.txt')).toBe('199');
-  expect(home.need(['trip', 'nothing yet']).kind).toBe('dir');
+  expect(home.mustFind(['trip', 'nothing yet']).kind).toBe('dir');
   await page.getByRole('row', { name: 'trip' }).waitFor();
   await expectAccessible(page);
 });
@@ -49,7 +49,7 @@ test('a name conflict prompts the user', async () => {
   for (const name of ['a', 'b', 'c', 'd']) home.write([name], Buffer.from(`old ${name}`), 'ann');
   await dropPaths(page, write('a', 'b', 'c', 'd', 'e'));
   await page.getByText('3 more so far').waitFor();
-  await picture(page, 'taken');
+  await screenshot(page, 'taken');
   await expectAccessible(page);
   await answer('Replace');
   await answer('Keep both');
@@ -64,7 +64,7 @@ test('a name conflict prompts the user', async () => {
     'old d',
     'new e',
   ]);
-  expect(home.need(['a']).versions).toHaveLength(2);
+  expect(home.mustFind(['a']).versions).toHaveLength(2);
 });
 
 test('a failed upload says why and is retried', async () => {
@@ -72,7 +72,7 @@ test('a failed upload says why and is retried', async () => {
   await dropPaths(page, write('a', 'b', 'c'));
   await page.getByText('1 file not uploaded').waitFor();
   await page.getByText('refused: no_room').waitFor();
-  await picture(page, 'failed');
+  await screenshot(page, 'failed');
   await page.getByRole('button', { name: 'Retry 1 file' }).click();
   await page.getByText('3 files uploaded').waitFor();
   expect(textOf('b')).toBe('new b');

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use types::Error;
 use utoipa::ToSchema;
 
-use super::{Intake, UploadMetadata, put_bytes};
+use super::{UploadBody, UploadMetadata, put_bytes};
 use crate::limits::{
     WEB_BATCH_FILE_COUNT_MAX, WEB_BATCH_FILE_SIZE_MAX, WEB_BATCH_IN_FLIGHT_MAX, WEB_JSON_SIZE_MAX,
 };
@@ -42,7 +42,7 @@ pub struct BatchFile {
     replace: bool,
 }
 
-fn yes() -> bool {
+fn default_true() -> bool {
     true
 }
 
@@ -73,10 +73,10 @@ pub struct StoredFiles {
     responses((status = 200, body = StoredFiles), Problem)
 )]
 pub async fn write(visitor: Visitor, body: Body) -> Result<Json<StoredFiles>> {
-    let intake = Intake::new(body);
-    let stored = store_all(&visitor, intake.bytes().boxed()).await;
+    let upload_body = UploadBody::new(body);
+    let stored = store_all(&visitor, upload_body.bytes().boxed()).await;
     if stored.is_err() {
-        intake.linger().await;
+        upload_body.linger().await;
     }
     Ok(Json(StoredFiles { results: stored? }))
 }
@@ -121,20 +121,20 @@ fn check(files: &[BatchFile]) -> Result<()> {
 
 async fn store(visitor: &Visitor, ns: Option<&str>, file: BatchFile, bytes: Bytes) -> Result<StoredFile> {
     let (space, path) = visitor.find(ns, Some(&file.path)).await?;
-    let there = space.namespace.look_for(&path).await?;
+    let existing = space.namespace.look_for(&path).await?;
     let size = bytes.len() as u64;
-    let version = match there {
-        Some(there) if !file.replace => {
+    let version = match existing {
+        Some(existing) if !file.replace => {
             // A retry finds the content that it already stored.
-            if !has_bytes(&there, bytes) {
+            if !has_bytes(&existing, bytes) {
                 return Err(Problem::new(Reason::Exists, format!("{path} exists")));
             }
-            there.version
+            existing.version
         }
-        there => {
+        existing => {
             let declared =
                 UploadMetadata { modified: file.modified, media_type: &file.media_type, size: Some(size) };
-            put_bytes(visitor, (&space, &path), there, declared, stream::iter([Ok(bytes)])).await?.version
+            put_bytes(visitor, (&space, &path), existing, declared, stream::iter([Ok(bytes)])).await?.version
         }
     };
     Ok(StoredFile { ok: true, version: Some(version.0), problem: None })

@@ -13,11 +13,11 @@ pub enum Part {
     /// A byte range.
     Range(Range<u64>),
     /// An unsatisfiable range.
-    Nothing,
+    Unsatisfiable,
 }
 
 /// Parses `Range` and `If-Range`. Malformed or multiple ranges select the whole file.
-pub fn part_of(headers: &HeaderMap, tag: &str, size: u64) -> Part {
+pub fn requested_range(headers: &HeaderMap, tag: &str, size: u64) -> Part {
     let text = |name| headers.get(name).and_then(|value: &http::HeaderValue| value.to_str().ok());
     let is_same = text(header::IF_RANGE).is_none_or(|wanted| wanted == tag);
     let Some(range) = text(header::RANGE).filter(|_| is_same) else { return Part::Whole };
@@ -27,7 +27,7 @@ pub fn part_of(headers: &HeaderMap, tag: &str, size: u64) -> Part {
             [one] => Part::Range(*one.start()..one.end() + 1),
             _ => Part::Whole,
         },
-        Err(http_range_header::RangeUnsatisfiableError::Unsatisfiable) => Part::Nothing,
+        Err(http_range_header::RangeUnsatisfiableError::Unsatisfiable) => Part::Unsatisfiable,
         Err(_) => Part::Whole,
     }
 }
@@ -40,7 +40,7 @@ pub fn is_listed(headers: &HeaderMap, name: header::HeaderName, tag: &str) -> bo
 }
 
 /// The media type for inline display; `None` forces a download, since markup could act as the viewer.
-pub fn shown_as(media_type: &str) -> Option<&str> {
+pub fn inline_media_type(media_type: &str) -> Option<&str> {
     let kind = media_type.split(';').next().unwrap_or_default().trim();
     match kind.split_once('/')? {
         ("image", "svg+xml") => None,
@@ -51,7 +51,7 @@ pub fn shown_as(media_type: &str) -> Option<&str> {
 }
 
 /// Builds the Content-Disposition value (RFC 6266).
-pub fn disposition(name: &str, is_shown: bool) -> String {
+pub fn disposition(name: &str, is_inline: bool) -> String {
     let plain: String = name
         .chars()
         .map(|c| if c.is_ascii_graphic() && !"\"\\%".contains(c) || c == ' ' { c } else { '_' })
@@ -64,8 +64,8 @@ pub fn disposition(name: &str, is_shown: bool) -> String {
             false => drop(write!(encoded, "%{byte:02X}")),
         }
     }
-    let how = if is_shown { "inline" } else { "attachment" };
-    format!("{how}; filename=\"{plain}\"; filename*=UTF-8''{encoded}")
+    let mode = if is_inline { "inline" } else { "attachment" };
+    format!("{mode}; filename=\"{plain}\"; filename*=UTF-8''{encoded}")
 }
 
 #[cfg(test)]
@@ -80,17 +80,17 @@ mod tests {
 
     #[test]
     fn a_partial_response_matches_the_requested_range() {
-        let part = |range, size| part_of(&headers(&[(header::RANGE, range)]), "\"t\"", size);
+        let part = |range, size| requested_range(&headers(&[(header::RANGE, range)]), "\"t\"", size);
         assert_eq!(part("bytes=0-4", 10), Part::Range(0..5));
         assert_eq!(part("bytes=7-", 10), Part::Range(7..10));
         assert_eq!(part("bytes=-3", 10), Part::Range(7..10));
         assert_eq!(part("bytes=5-99", 10), Part::Range(5..10));
-        assert_eq!(part("bytes=10-", 10), Part::Nothing);
-        assert_eq!(part("bytes=0-", 0), Part::Nothing);
+        assert_eq!(part("bytes=10-", 10), Part::Unsatisfiable);
+        assert_eq!(part("bytes=0-", 0), Part::Unsatisfiable);
         assert_eq!(part("bytes=0-1,4-5", 10), Part::Whole);
         assert_eq!(part("pages=1-2", 10), Part::Whole);
         let changed = headers(&[(header::RANGE, "bytes=5-"), (header::IF_RANGE, "\"old\"")]);
-        assert_eq!(part_of(&changed, "\"t\"", 10), Part::Whole);
+        assert_eq!(requested_range(&changed, "\"t\"", 10), Part::Whole);
     }
 
     #[test]
@@ -104,12 +104,12 @@ mod tests {
     #[test]
     fn markup_is_never_shown() {
         for media_type in ["text/html", "text/html; charset=utf-8", "text/javascript", "application/json"] {
-            assert_eq!(shown_as(media_type), Some("text/plain; charset=utf-8"), "{media_type}");
+            assert_eq!(inline_media_type(media_type), Some("text/plain; charset=utf-8"), "{media_type}");
         }
         for media_type in ["image/svg+xml", "application/xhtml+xml", "application/zip", "", "x"] {
-            assert_eq!(shown_as(media_type), None, "{media_type}");
+            assert_eq!(inline_media_type(media_type), None, "{media_type}");
         }
-        assert_eq!(shown_as("image/jpeg"), Some("image/jpeg"));
+        assert_eq!(inline_media_type("image/jpeg"), Some("image/jpeg"));
     }
 
     #[test]

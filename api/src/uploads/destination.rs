@@ -12,7 +12,7 @@ use crate::problem::{Problem, Result};
 /// The header with the metadata of a new upload.
 pub const METADATA: HeaderName = HeaderName::from_static("upload-metadata");
 /// The headers needed at completion.
-const KEPT: [HeaderName; 3] = [METADATA, header::IF_MATCH, header::IF_NONE_MATCH];
+const SAVED_HEADERS: [HeaderName; 3] = [METADATA, header::IF_MATCH, header::IF_NONE_MATCH];
 
 /// An upload's destination and attributes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -28,9 +28,10 @@ pub struct Destination {
 
 /// Stores the headers needed at completion. Clients that cannot set headers can forbid overwriting in the
 /// metadata.
-pub fn keep(headers: &HeaderMap) -> Result<Fields> {
+pub fn save_headers(headers: &HeaderMap) -> Result<Fields> {
     let text = |name: &HeaderName| headers.get(name).and_then(|value| value.to_str().ok());
-    let values = KEPT.into_iter().filter_map(|name| Some((name.to_string(), text(&name)?.to_owned())));
+    let values =
+        SAVED_HEADERS.into_iter().filter_map(|name| Some((name.to_string(), text(&name)?.to_owned())));
     let mut fields: Fields = values.collect();
     if metadata(headers)?.get("replace").is_some_and(|replace| replace == "false") {
         fields.insert(header::IF_NONE_MATCH.to_string(), "*".to_owned());
@@ -39,12 +40,12 @@ pub fn keep(headers: &HeaderMap) -> Result<Fields> {
 }
 
 /// Rebuilds the stored headers.
-pub fn recall(fields: &Fields) -> HeaderMap {
-    let kept = KEPT.into_iter().filter_map(|name| {
+pub fn restore_headers(fields: &Fields) -> HeaderMap {
+    let saved = SAVED_HEADERS.into_iter().filter_map(|name| {
         let value = HeaderValue::from_str(fields.get(name.as_str())?).ok()?;
         Some((name, value))
     });
-    kept.collect()
+    saved.collect()
 }
 
 /// The destination: `path`, or else the file name in the caller's home.
@@ -110,11 +111,11 @@ mod tests {
         let mut values = headers(&[("path", "/a")]);
         values.insert(header::IF_MATCH, HeaderValue::from_static("\"x\""));
         values.insert(header::COOKIE, HeaderValue::from_static("secret"));
-        let kept = keep(&values).unwrap();
-        assert_eq!(kept.keys().collect::<Vec<_>>(), ["if-match", "upload-metadata"]);
+        let saved = save_headers(&values).unwrap();
+        assert_eq!(saved.keys().collect::<Vec<_>>(), ["if-match", "upload-metadata"]);
         values.remove(header::COOKIE);
-        assert_eq!(recall(&kept), values);
-        let kept = keep(&headers(&[("path", "/a"), ("replace", "false")])).unwrap();
-        assert_eq!(recall(&kept)[header::IF_NONE_MATCH], "*");
+        assert_eq!(restore_headers(&saved), values);
+        let saved = save_headers(&headers(&[("path", "/a"), ("replace", "false")])).unwrap();
+        assert_eq!(restore_headers(&saved)[header::IF_NONE_MATCH], "*");
     }
 }

@@ -13,7 +13,7 @@ use types::{Error, Result};
 use super::own_disk::{META, OwnDisk, key};
 use super::recorder::Recorder;
 use super::table::{Row, Section};
-use crate::context::{Bench, say};
+use crate::context::{Bench, log_progress};
 use crate::data::noise;
 use crate::figure::{Goal, median};
 
@@ -30,7 +30,7 @@ const BULK_SIZE_MIN: u64 = 64 * KIB as u64;
 const HEADER_SIZE: u64 = 4096;
 
 /// Append results.
-pub struct Appended {
+pub struct AppendResults {
     /// A row for each size and number of writers.
     pub section: Section,
     /// The disk's peak write rate in MB/s.
@@ -38,7 +38,7 @@ pub struct Appended {
 }
 
 /// The writers' totals.
-struct Appends {
+struct WriterTotals {
     count: usize,
     seconds: f64,
     /// Bytes that each sync made durable.
@@ -46,12 +46,12 @@ struct Appends {
 }
 
 /// Measures all sizes and numbers of writers.
-pub async fn measure(bench: &Bench) -> Result<Appended> {
+pub async fn measure(bench: &Bench) -> Result<AppendResults> {
     let noise = noise("append probe", NOISE_SIZE);
     let (mut rows, mut best) = (Vec::new(), 0.0_f64);
     for size in SIZES {
         for writers in bench.plan.block.append_writers.iter().copied() {
-            say(format_args!("blocks: append {} KiB, {writers} at once", size / KIB));
+            log_progress(format_args!("blocks: append {} KiB, {writers} at once", size / KIB));
             let (row, limit) = compare(bench, &noise, size, writers).await?;
             rows.push(row);
             best = best.max(limit);
@@ -59,7 +59,7 @@ pub async fn measure(bench: &Bench) -> Result<Appended> {
     }
     let title = "Append to one disk, durable on return".to_owned();
     let section = Section { title, baseline: "plain loop, same syncs".to_owned(), rows };
-    Ok(Appended { section, limit: best })
+    Ok(AppendResults { section, limit: best })
 }
 
 /// One row, and the rate of the plain loop.
@@ -70,7 +70,7 @@ async fn compare(bench: &Bench, noise: &Bytes, size: usize, writers: usize) -> R
         let payload = (written.count * size) as f64 / 1e6;
         grouped.push(written.count as f64 / written.syncs.len() as f64);
         ours.push(payload / written.seconds);
-        plain.push(payload / repeat(bench, noise, written.syncs).await?);
+        plain.push(payload / time_baseline(bench, noise, written.syncs).await?);
     }
     let (group, limit) = (median(&grouped), median(&plain));
     let who = if writers == 1 { "1 writer".to_owned() } else { format!("{writers} writers") };
@@ -80,7 +80,7 @@ async fn compare(bench: &Bench, noise: &Bytes, size: usize, writers: usize) -> R
 }
 
 /// Runs writers that put new shards on a fresh disk, one at a time each.
-async fn append(bench: &Bench, noise: &Bytes, size: usize, writers: usize) -> Result<Appends> {
+async fn append(bench: &Bench, noise: &Bytes, size: usize, writers: usize) -> Result<WriterTotals> {
     let recorder = Arc::new(Recorder::new(bench.env.disk.clone()));
     let env = Env { disk: recorder.clone(), ..bench.env.clone() };
     let disk = OwnDisk::at(&env, &bench.scratch.join("append"));
@@ -109,7 +109,7 @@ async fn append(bench: &Bench, noise: &Bytes, size: usize, writers: usize) -> Re
     let syncs = recorder.take();
     drop(store);
     disk.remove()?;
-    Ok(Appends { count: count as usize, seconds, syncs })
+    Ok(WriterTotals { count: count as usize, seconds, syncs })
 }
 
 async fn put(store: &DiskStore, noise: &Bytes, size: usize, number: u64) -> Result<()> {
@@ -118,11 +118,11 @@ async fn put(store: &DiskStore, noise: &Bytes, size: usize, number: u64) -> Resu
 }
 
 /// Seconds that a plain loop takes for the same syncs.
-async fn repeat(bench: &Bench, noise: &Bytes, syncs: Vec<u64>) -> Result<f64> {
+async fn time_baseline(bench: &Bench, noise: &Bytes, syncs: Vec<u64>) -> Result<f64> {
     let (disk, path, noise) = (bench.env.disk.clone(), bench.scratch.join("plain"), noise.clone());
     env::task::blocking(move || {
         let start = env::time::now();
-        append_plainly(&*disk, &path, &noise, &syncs)?;
+        append_baseline(&*disk, &path, &noise, &syncs)?;
         let seconds = start.elapsed().as_secs_f64();
         disk.remove_file(&path)?;
         Ok(seconds)
@@ -130,7 +130,7 @@ async fn repeat(bench: &Bench, noise: &Bytes, syncs: Vec<u64>) -> Result<f64> {
     .await
 }
 
-fn append_plainly(disk: &dyn Disk, path: &Path, noise: &[u8], syncs: &[u64]) -> Result<()> {
+fn append_baseline(disk: &dyn Disk, path: &Path, noise: &[u8], syncs: &[u64]) -> Result<()> {
     let file = disk.open(path, OpenMode::CreateNew)?;
     let (mut end, mut allocated, mut from) = (HEADER_SIZE, 0, 0);
     for size in syncs.iter().copied() {
@@ -160,7 +160,7 @@ mod tests {
     #[test]
     fn the_plain_loop_writes_every_byte() {
         let (disk, path) = (SimDisk::new(0), Path::new("/plain"));
-        append_plainly(&disk, path, b"abcdefgh", &[3, 5, 2]).unwrap();
+        append_baseline(&disk, path, b"abcdefgh", &[3, 5, 2]).unwrap();
         assert_eq!(&disk.read(path).unwrap()[HEADER_SIZE as usize..], b"abcdefghab");
     }
 }

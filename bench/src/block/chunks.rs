@@ -47,7 +47,7 @@ async fn fill(bench: &Bench, local: &LocalPath, size: u64) -> Result<()> {
 
 /// Latency of putting new chunks, in milliseconds. `label` makes them unique.
 pub async fn put(bench: &Bench, deployment: &Deployment, label: &str) -> Result<Percentiles> {
-    let putter = Putter::new(bench, deployment).await?;
+    let putter = PutClient::new(bench, deployment).await?;
     let (count, mut took) = (bench.plan.block.chunk_count, Vec::new());
     let warm_up = WARM_UP.min(count);
     for n in 0..warm_up + count {
@@ -58,7 +58,7 @@ pub async fn put(bench: &Bench, deployment: &Deployment, label: &str) -> Result<
 
 /// Latency of uncached chunk reads, in milliseconds.
 pub async fn get(bench: &Bench, deployment: &Deployment, file: &StoredFile) -> Result<Percentiles> {
-    let getter = Getter::new(bench, deployment, file).await?;
+    let getter = GetClient::new(bench, deployment, file).await?;
     let count = bench.plan.block.chunk_count;
     for n in 0..WARM_UP.min(count) {
         getter.get(n, count).await?;
@@ -75,12 +75,12 @@ pub async fn get(bench: &Bench, deployment: &Deployment, file: &StoredFile) -> R
 }
 
 /// A client that puts chunks.
-pub struct Putter {
+pub struct PutClient {
     session: Session,
     blocks: std::sync::Arc<client::Blocks>,
 }
 
-impl Putter {
+impl PutClient {
     /// Creates a client with its own connections.
     pub async fn new(bench: &Bench, deployment: &Deployment) -> Result<Self> {
         let session = Session::open(&bench.env, &deployment.credentials()).await?;
@@ -99,17 +99,17 @@ impl Putter {
 }
 
 /// A client that gets chunks of a file.
-pub struct Getter {
+pub struct GetClient {
     download: Download,
 }
 
-impl Getter {
+impl GetClient {
     /// Creates a client with its own connections and fresh tickets.
     pub async fn new(bench: &Bench, deployment: &Deployment, file: &StoredFile) -> Result<Self> {
         let session = Session::open(&bench.env, &deployment.credentials()).await?;
         let opened = session.namespace.open_version(&file.at, None).await?;
         let download = Download::open(session.blocks(), opened, 0..u64::MAX).await?;
-        assert_eq!(download.size(), file.size, "it is the file that was stored");
+        assert_eq!(download.size(), file.size, "the download must be as large as the stored file");
         Ok(Self { download })
     }
 

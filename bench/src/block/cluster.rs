@@ -6,11 +6,11 @@ use std::time::Duration;
 use types::{NodeId, Result};
 
 use super::chunks::{self, StoredFile};
-use super::repair::{self, Repaired, Speeds};
-use super::slow::Slowness;
+use super::repair::{self, BusyRepair, Speeds};
+use super::slow::Slowdown;
 use super::table::{Row, Section};
 use super::{have, slow};
-use crate::context::{Bench, say};
+use crate::context::{Bench, log_progress};
 use crate::deployment::{Deployment, Kind};
 use crate::figure::Goal;
 use crate::percentiles::Percentiles;
@@ -41,72 +41,72 @@ struct Rounds {
 /// Measures on a dedicated cluster whose disks can be slowed down.
 pub async fn measure(bench: &Bench, speeds: Speeds) -> Result<Vec<Section>> {
     // Probe first, since concurrent writes would distort the disk's latency.
-    let slowness = slow::probe(bench).await?;
+    let slowdown = slow::probe(bench).await?;
     let rules = bench.scratch.join("rules");
     let deployment = Deployment::start_with_faults(bench, Kind::Cluster, &rules).await?;
     let have = have::measure(bench, &deployment).await?;
-    say("blocks: storing a file");
+    log_progress("blocks: storing a file");
     let file = StoredFile::put(bench, &deployment).await?;
     let mut rounds = Rounds::default();
     for run in 0..bench.plan.runs {
-        whole_and_slow(bench, &deployment, &file, (&rules, slowness), run, &mut rounds).await?;
-        without_disks(bench, &deployment, &file, run, &mut rounds).await?;
+        measure_healthy_and_slow(bench, &deployment, &file, (&rules, slowdown), run, &mut rounds).await?;
+        measure_degraded(bench, &deployment, &file, run, &mut rounds).await?;
         if run + 1 < bench.plan.runs {
             repair::replace_disks(bench, &deployment, &[FIRST, SECOND]).await?;
         }
     }
     deployment.stop().await;
     Ok(vec![
-        chunk_section(bench, &rounds, slowness, have),
+        chunk_section(bench, &rounds, slowdown, have),
         repair::section(bench, speeds, rounds.idle, rounds.busy),
     ])
 }
 
-async fn whole_and_slow(
+async fn measure_healthy_and_slow(
     bench: &Bench,
     deployment: &Deployment,
     file: &StoredFile,
-    (rules, slowness): (&Path, Slowness),
+    (rules, slowdown): (&Path, Slowdown),
     run: usize,
     rounds: &mut Rounds,
 ) -> Result<()> {
-    say("blocks: put and get chunks");
+    log_progress("blocks: put and get chunks");
     rounds.put.push(chunks::put(bench, deployment, &format!("whole {run}")).await?);
     rounds.get.push(chunks::get(bench, deployment, file).await?);
-    say(format_args!("blocks: the same with a slow disk, {}", slowness.what()));
-    bench.env.disk.write_atomic(rules, slowness.rules(&deployment.disk_dir(FIRST)?).as_bytes())?;
+    log_progress(format_args!("blocks: the same with a slow disk, {}", slowdown.describe()));
+    bench.env.disk.write_atomic(rules, slowdown.rules(&deployment.disk_dir(FIRST)?).as_bytes())?;
     env::time::sleep(RULES_TIME).await;
     rounds.put_slow.push(chunks::put(bench, deployment, &format!("slow {run}")).await?);
     rounds.get_slow.push(chunks::get(bench, deployment, file).await?);
     Ok(bench.env.disk.remove_file(rules)?)
 }
 
-async fn without_disks(
+async fn measure_degraded(
     bench: &Bench,
     deployment: &Deployment,
     file: &StoredFile,
     run: usize,
     rounds: &mut Rounds,
 ) -> Result<()> {
-    say("blocks: get chunks without a disk");
+    log_progress("blocks: get chunks without a disk");
     repair::kill_node(bench, deployment, FIRST).await?;
     rounds.get_degraded.push(chunks::get(bench, deployment, file).await?);
-    say("blocks: repair, idle and busy");
+    log_progress("blocks: repair, idle and busy");
     rounds.idle.push(repair::repair(bench, deployment, FIRST).await?);
     repair::kill_node(bench, deployment, SECOND).await?;
-    let Repaired { rate, gets } =
+    let BusyRepair { rate, gets } =
         repair::repair_busy(bench, deployment, file, SECOND, &format!("busy {run}")).await?;
     rounds.busy.push(rate);
     rounds.get_busy.push(gets);
     Ok(())
 }
 
-fn chunk_section(bench: &Bench, rounds: &Rounds, slowness: Slowness, have: Vec<Row>) -> Section {
+fn chunk_section(bench: &Bench, rounds: &Rounds, slowdown: Slowdown, have: Vec<Row>) -> Section {
     let p50 = |all: &[Percentiles]| all.iter().map(|one| one.p50).collect::<Vec<f64>>();
     let p99 = |all: &[Percentiles]| all.iter().map(|one| one.p99).collect::<Vec<f64>>();
     let row = |what: &str, samples| Row::new(what, "ms", samples);
     let (slow, degraded) = (bench.plan.goal(SLOW_GOAL), bench.plan.goal(DEGRADED_GOAL));
-    let slower = slowness.what();
+    let slower = slowdown.describe();
     let mut rows = vec![
         row("put 1 MiB: p50", p50(&rounds.put)),
         row("put 1 MiB: p99", p99(&rounds.put)),

@@ -6,7 +6,7 @@ use types::limits::MIB;
 use types::{Profile, Result};
 
 use super::table::{Row, Section};
-use crate::context::{Bench, say};
+use crate::context::{Bench, log_progress};
 use crate::data::noise;
 use crate::figure::median;
 
@@ -27,7 +27,7 @@ pub struct Coding {
 
 /// Encodes the same bytes in every run.
 pub async fn measure(bench: &Bench) -> Result<Coding> {
-    say("blocks: coding");
+    log_progress("blocks: coding");
     let (runs, size) = (bench.plan.runs, bench.plan.block.code_size);
     env::task::blocking(move || measure_on_this_thread(runs, size)).await
 }
@@ -47,19 +47,20 @@ fn measure_on_this_thread(runs: usize, size: usize) -> Result<Coding> {
     let (mut rows, mut rebuilt) = (Vec::new(), Vec::new());
     for profile in PROFILES {
         let (stripe, library) = (Stripe::new(profile, self_test()?)?, RsCodec::new(profile)?);
-        let whole: Vec<Vec<Bytes>> =
+        let stripes: Vec<Vec<Bytes>> =
             payloads.iter().map(|payload| stripe.encode(payload)).collect::<Result<_>>()?;
-        let ours = rates(&mut || payloads.iter().try_for_each(|payload| stripe.encode(payload).map(keep)))?;
-        let theirs = rates(&mut || whole.iter().try_for_each(|shards| encode(&library, profile, shards)))?;
+        let ours =
+            rates(&mut || payloads.iter().try_for_each(|payload| stripe.encode(payload).map(consume)))?;
+        let theirs = rates(&mut || stripes.iter().try_for_each(|shards| encode(&library, profile, shards)))?;
         rows.push(Row::new(format!("encode {profile}"), "MB/s", ours).baseline(theirs));
 
-        let mut lacking: Vec<Vec<Option<Bytes>>> =
-            whole.iter().map(|shards| shards.iter().cloned().map(Some).collect()).collect();
-        lacking.iter_mut().for_each(|shards| shards[LOST] = None);
+        let mut degraded: Vec<Vec<Option<Bytes>>> =
+            stripes.iter().map(|shards| shards.iter().cloned().map(Some).collect()).collect();
+        degraded.iter_mut().for_each(|shards| shards[LOST] = None);
         let ours =
-            rates(&mut || lacking.iter().try_for_each(|shards| stripe.rebuild(shards, LOST).map(keep)))?;
+            rates(&mut || degraded.iter().try_for_each(|shards| stripe.rebuild(shards, LOST).map(consume)))?;
         let mut owned: Vec<Vec<Option<Vec<u8>>>> =
-            whole.iter().map(|shards| shards.iter().map(|shard| Some(shard.to_vec())).collect()).collect();
+            stripes.iter().map(|shards| shards.iter().map(|shard| Some(shard.to_vec())).collect()).collect();
         let theirs = rates(&mut || {
             owned.iter_mut().try_for_each(|shards| {
                 shards[LOST] = None;
@@ -81,12 +82,12 @@ fn encode(library: &RsCodec, profile: Profile, shards: &[Bytes]) -> Result<()> {
     let data: Vec<&[u8]> = shards[..profile.k.into()].iter().map(|shard| &shard[..]).collect();
     let mut parity = vec![0; shards[0].len() * usize::from(profile.m)];
     library.encode(&data, &mut parity.chunks_exact_mut(shards[0].len()).collect::<Vec<_>>())?;
-    keep(parity);
+    consume(parity);
     Ok(())
 }
 
 /// Prevents the compiler from optimizing away an unused result.
-fn keep<T>(result: T) {
+fn consume<T>(result: T) {
     std::hint::black_box(&result);
 }
 

@@ -4,7 +4,7 @@ use chunk::filter::{BloomFilter, MembershipFilter};
 use types::{ChunkId, Result};
 
 use super::table::Row;
-use crate::context::{Bench, say};
+use crate::context::{Bench, log_progress};
 use crate::figure::Goal;
 
 /// Target nanoseconds per negative lookup.
@@ -15,7 +15,7 @@ const LOOKUP_COUNT: u64 = 1_000_000;
 /// Looks up absent chunks in a full filter.
 pub async fn measure(bench: &Bench) -> Result<Row> {
     let (runs, count) = (bench.plan.runs, bench.plan.block.filter_count);
-    say(format_args!("blocks: a filter of {count} chunks"));
+    log_progress(format_args!("blocks: a filter of {count} chunks"));
     let samples = env::task::blocking(move || misses(runs, count)).await?;
     let what = format!("miss in a filter of {count} chunks");
     Ok(Row::new(what, "ns", samples).with_goal(bench.plan.goal(GOAL)))

@@ -10,7 +10,7 @@ use proto::index::Pin;
 use types::{ChunkId, Error, PartitionId, Possession, Result, Scope};
 
 use super::table::Row;
-use crate::context::{Bench, say};
+use crate::context::{Bench, log_progress};
 use crate::deployment::Deployment;
 use crate::figure::Goal;
 use crate::percentiles::Percentiles;
@@ -19,7 +19,7 @@ use crate::session::Session;
 /// Target milliseconds for the whole batch.
 const GOAL: Goal = Goal::AtMost(5.0);
 /// Number of chunks stored concurrently.
-const STORING: usize = 64;
+const STORE_CONCURRENCY: usize = 64;
 /// Bytes of a stored chunk.
 const CHUNK_SIZE: usize = 1024;
 
@@ -29,7 +29,7 @@ type Wanted = (ChunkId, Possession);
 /// Queries one batch of stored chunks and one of absent chunks.
 pub async fn measure(bench: &Bench, deployment: &Deployment) -> Result<Vec<Row>> {
     let (count, times) = (bench.plan.block.have_count, bench.plan.block.have_times);
-    say(format_args!("blocks: have of {count} chunks"));
+    log_progress(format_args!("blocks: have of {count} chunks"));
     let session = Session::open(&bench.env, &deployment.credentials()).await?;
     let scope = session.namespace.scope().await?;
     store(&session, scope, count).await?;
@@ -40,7 +40,7 @@ pub async fn measure(bench: &Bench, deployment: &Deployment) -> Result<Vec<Row>>
             // Use new absent chunks each time, as real clients would.
             let from =
                 |time: usize| if is_stored { 0 } else { first + ((run * times + time) * count) as u64 };
-            let took = ask_times(&session, scope, count, times, from, is_stored).await?;
+            let took = time_queries(&session, scope, count, times, from, is_stored).await?;
             p50.push(took.p50);
             p99.push(took.p99);
         }
@@ -59,12 +59,12 @@ async fn store(session: &Session, scope: Scope, count: usize) -> Result<()> {
             let chunk = chunk::chunk_id(&bytes).within(scope);
             blocks.put_chunk(chunk, ChunkKind::Data, Vec::new(), bytes)
         })
-        .buffer_unordered(STORING)
+        .buffer_unordered(STORE_CONCURRENCY)
         .try_for_each(|_| async { Ok(()) })
         .await
 }
 
-async fn ask_times(
+async fn time_queries(
     session: &Session,
     scope: Scope,
     count: usize,
@@ -76,7 +76,7 @@ async fn ask_times(
     for time in 0..times {
         let wanted: Vec<Wanted> = (from(time)..from(time) + count as u64).map(wanted).collect();
         let start = env::time::now();
-        let found = ask(session, scope, wanted).await?;
+        let found = count_stored(session, scope, wanted).await?;
         took.push(start.elapsed().as_secs_f64() * 1000.0);
         let want = if is_stored { count } else { 0 };
         if found != want {
@@ -87,18 +87,17 @@ async fn ask_times(
 }
 
 /// Queries the index partitions concurrently and returns how many of the chunks are stored.
-async fn ask(session: &Session, scope: Scope, wanted: Vec<Wanted>) -> Result<usize> {
+async fn count_stored(session: &Session, scope: Scope, wanted: Vec<Wanted>) -> Result<usize> {
     let map = session.cluster.map();
     let mut parts: BTreeMap<PartitionId, Vec<Wanted>> = BTreeMap::new();
     for (id, possession) in wanted {
         parts.entry(map.chunk_partition(&id)).or_default().push((id, possession));
     }
-    let questions: Vec<Pin> =
+    let requests: Vec<Pin> =
         parts.into_iter().map(|(partition, chunks)| Pin { partition, scope, chunks }).collect();
-    let answers =
-        try_join_all(questions.iter().map(|question| session.cluster.ask(question.partition, question)))
-            .await?;
-    Ok(answers.iter().flat_map(|answer| &answer.receipts).filter(|receipt| receipt.is_some()).count())
+    let replies =
+        try_join_all(requests.iter().map(|request| session.cluster.ask(request.partition, request))).await?;
+    Ok(replies.iter().flat_map(|reply| &reply.receipts).filter(|receipt| receipt.is_some()).count())
 }
 
 fn wanted(n: u64) -> Wanted {

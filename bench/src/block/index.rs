@@ -13,7 +13,7 @@ use types::{Error, Result};
 use super::filter;
 use super::own_disk::{META, OwnDisk, key};
 use super::table::{Row, Section};
-use crate::context::{Bench, say};
+use crate::context::{Bench, log_progress};
 use crate::figure::Goal;
 use crate::usage;
 
@@ -40,7 +40,7 @@ pub async fn measure(bench: &Bench) -> Result<Section> {
     let filled = fill(&disk, count as u64).await?;
     let mut rates = Vec::new();
     for _ in 0..bench.plan.runs {
-        say("blocks: rebuild of the index");
+        log_progress("blocks: rebuild of the index");
         disk.remove_index()?;
         let start = env::time::now();
         let store = disk.open().await?;
@@ -70,7 +70,7 @@ fn open(env: &Env, root: &Path) -> OwnDisk {
 
 /// Writes the given number of shards and waits until the segments are sealed. Returns millions per second.
 async fn fill(disk: &OwnDisk, count: u64) -> Result<f64> {
-    say(format_args!("blocks: an index of {count} records"));
+    log_progress(format_args!("blocks: an index of {count} records"));
     let store = disk.open().await?;
     let payload = Bytes::from_static(&[7; PAYLOAD_SIZE]);
     let start = env::time::now();
@@ -88,7 +88,7 @@ async fn fill(disk: &OwnDisk, count: u64) -> Result<f64> {
 fn check(store: &Arc<DiskStore>, count: u64) -> Result<()> {
     let stats = store.stats()?;
     if stats.is_rebuilding || stats.records != count {
-        return Err(Error::internal(format!("the index knows {} of {count} records", stats.records)));
+        return Err(Error::internal(format!("the index has {} of {count} records", stats.records)));
     }
     Ok(())
 }
@@ -118,7 +118,7 @@ pub async fn occupy(env: &Env, root: &Path, count: u64) -> Result<u64> {
     store.settled().await;
     for n in (0..count).step_by((count / LOOKUP_COUNT).max(1) as usize) {
         if !store.has(key(n)).await? {
-            return Err(Error::corrupt(format!("shard {n} is not there")));
+            return Err(Error::corrupt(format!("shard {n} is missing")));
         }
     }
     Ok(memory().saturating_sub(before))

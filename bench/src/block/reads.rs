@@ -13,7 +13,7 @@ use types::limits::{KIB, MIB};
 use super::own_disk::{META, OwnDisk, key};
 use super::segment_files;
 use super::table::{Row, Section};
-use crate::context::{Bench, say};
+use crate::context::{Bench, log_progress};
 use crate::data::noise;
 use crate::figure::median;
 use crate::percentiles::Percentiles;
@@ -39,7 +39,7 @@ const KINDS: [ReadKind; 4] = [
 
 /// The cache state before a read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Pages {
+enum CacheState {
     /// In the page cache.
     Warm,
     /// On the disk only.
@@ -58,17 +58,21 @@ pub struct Read {
 pub async fn measure(bench: &Bench) -> Result<Read> {
     let (mut rows, mut limit) = (Vec::new(), 0.0);
     for kind in KINDS {
-        say(format_args!("blocks: read {}", kind.what()));
+        log_progress(format_args!("blocks: read {}", kind.describe()));
         let disk = OwnDisk::at(&bench.env, &bench.scratch.join("reads"));
         let store = disk.open().await?;
         let count = (bench.plan.block.read_size / kind.shard_size).clamp(2, bench.plan.block.read_count_max);
         fill(&store, kind.shard_size, count).await?;
-        for pages in [Pages::Cold, Pages::Warm] {
-            let (ours, plain) = compare(bench, &disk, &store, kind, count, pages).await?;
-            if kind.wanted == MIB && pages == Pages::Cold {
+        for cache_state in [CacheState::Cold, CacheState::Warm] {
+            let (ours, plain) = compare(bench, &disk, &store, kind, count, cache_state).await?;
+            if kind.wanted == MIB && cache_state == CacheState::Cold {
                 limit = MIB as f64 / median(&plain);
             }
-            let what = format!("{}, {}", kind.what(), if pages == Pages::Warm { "warm" } else { "cold" });
+            let what = format!(
+                "{}, {}",
+                kind.describe(),
+                if cache_state == CacheState::Warm { "warm" } else { "cold" }
+            );
             rows.push(Row::new(what, "µs", ours).baseline(plain));
         }
         drop(store);
@@ -79,7 +83,7 @@ pub async fn measure(bench: &Bench) -> Result<Read> {
 }
 
 impl ReadKind {
-    fn what(self) -> String {
+    fn describe(self) -> String {
         let size = |bytes: usize| match bytes {
             MIB.. => format!("{} MiB", bytes / MIB),
             _ => format!("{} KiB", bytes / KIB),
@@ -107,21 +111,21 @@ async fn compare(
     store: &Arc<DiskStore>,
     kind: ReadKind,
     count: usize,
-    pages: Pages,
+    cache_state: CacheState,
 ) -> Result<(Vec<f64>, Vec<f64>)> {
     let (mut ours, mut plain) = (Vec::new(), Vec::new());
     let segment = disk.segment()?;
     let file = bench.env.disk.open(&segment, OpenMode::Read)?;
     let record = (file.len()? - HEADER_SIZE) / count as u64;
     for _ in 0..bench.plan.runs {
-        prepare(bench, disk.root(), &segment, pages).await?;
+        prepare(bench, disk.root(), &segment, cache_state).await?;
         let mut took = [Vec::new(), Vec::new()];
         for (turn, n) in order(count).enumerate() {
             let micros = match turn % 2 {
                 0 => read(store, kind, n).await?,
                 _ => {
                     let file = file.clone();
-                    env::task::blocking(move || read_plainly(&*file, kind, HEADER_SIZE + n as u64 * record))
+                    env::task::blocking(move || read_baseline(&*file, kind, HEADER_SIZE + n as u64 * record))
                         .await?
                 }
             };
@@ -134,11 +138,11 @@ async fn compare(
     Ok((ours, plain))
 }
 
-async fn prepare(bench: &Bench, root: &Path, segment: &Path, pages: Pages) -> Result<()> {
+async fn prepare(bench: &Bench, root: &Path, segment: &Path, cache_state: CacheState) -> Result<()> {
     let (disk, root, segment) = (bench.env.disk.clone(), root.to_owned(), segment.to_owned());
-    let work = move || match pages {
-        Pages::Cold => segment_files::uncache(&*disk, &root),
-        Pages::Warm => Ok(disk.read(&segment).map(drop)?),
+    let work = move || match cache_state {
+        CacheState::Cold => segment_files::uncache(&*disk, &root),
+        CacheState::Warm => Ok(disk.read(&segment).map(drop)?),
     };
     env::task::blocking(work).await
 }
@@ -154,7 +158,7 @@ async fn read(store: &DiskStore, kind: ReadKind, n: usize) -> Result<f64> {
 }
 
 /// Reads from the record at `offset`.
-fn read_plainly(file: &dyn File, kind: ReadKind, offset: u64) -> Result<f64> {
+fn read_baseline(file: &dyn File, kind: ReadKind, offset: u64) -> Result<f64> {
     let offset = offset + if kind.wanted < kind.shard_size { middle(kind).into() } else { 0 };
     let mut bytes = BytesMut::new();
     let start = env::time::now();
@@ -165,7 +169,7 @@ fn read_plainly(file: &dyn File, kind: ReadKind, offset: u64) -> Result<f64> {
 }
 
 fn check(bytes: &[u8], kind: ReadKind) {
-    assert_eq!(bytes.len(), kind.wanted, "as many bytes as were asked for");
+    assert_eq!(bytes.len(), kind.wanted, "the read must return the requested length");
 }
 
 /// The offset at which a partial read of a shard begins.
@@ -194,7 +198,7 @@ mod tests {
 
     #[test]
     fn kinds_have_names() {
-        let names: Vec<String> = KINDS.map(ReadKind::what).to_vec();
+        let names: Vec<String> = KINDS.map(ReadKind::describe).to_vec();
         assert_eq!(
             names,
             ["a shard of 4 KiB", "a shard of 64 KiB", "a shard of 1 MiB", "4 KiB of a shard of 1 MiB"]

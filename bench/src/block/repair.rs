@@ -10,10 +10,10 @@ use proto::disks::RemoveDisk;
 use proto::map::ClusterMap;
 use types::{DiskId, Error, NodeId, Result};
 
-use super::chunks::{Getter, Putter, StoredFile};
+use super::chunks::{GetClient, PutClient, StoredFile};
 use super::segment_files;
 use super::table::{Row, Section};
-use crate::context::{Bench, say};
+use crate::context::{Bench, log_progress};
 use crate::deployment::Deployment;
 use crate::figure::Goal;
 use crate::percentiles::Percentiles;
@@ -43,7 +43,7 @@ pub struct Speeds {
 }
 
 /// The results of a repair under client load.
-pub struct Repaired {
+pub struct BusyRepair {
     /// MB of lost shards per second.
     pub rate: f64,
     /// Latency of the clients' gets, in milliseconds.
@@ -57,7 +57,7 @@ impl Speeds {
         let disk = 1.0 / (K / self.read + 1.0 / self.append);
         let limits =
             [(self.network / K, "network"), (disk, "disk"), (self.rebuild / K, "one core's arithmetic")];
-        limits.into_iter().min_by(|a, b| a.0.total_cmp(&b.0)).expect("there are three")
+        limits.into_iter().min_by(|a, b| a.0.total_cmp(&b.0)).expect("the list of limits is not empty")
     }
 }
 
@@ -103,15 +103,15 @@ pub async fn repair_busy(
     file: &StoredFile,
     node: NodeId,
     label: &str,
-) -> Result<Repaired> {
-    let is_over = Arc::new(AtomicBool::new(false));
+) -> Result<BusyRepair> {
+    let should_stop = Arc::new(AtomicBool::new(false));
     let mut clients = JoinSet::new();
     for client in 0..CLIENTS {
-        let (putter, is_over) = (Putter::new(bench, deployment).await?, is_over.clone());
+        let (putter, should_stop) = (PutClient::new(bench, deployment).await?, should_stop.clone());
         let label = format!("{label} {client}");
         clients.spawn(async move {
             let mut count = 0;
-            while !is_over.load(Ordering::Relaxed) {
+            while !should_stop.load(Ordering::Relaxed) {
                 putter.put(&format!("{label} {count}")).await?;
                 count += 1;
             }
@@ -119,11 +119,11 @@ pub async fn repair_busy(
         });
     }
     for client in 0..CLIENTS {
-        let (getter, is_over) = (Getter::new(bench, deployment, file).await?, is_over.clone());
+        let (getter, should_stop) = (GetClient::new(bench, deployment, file).await?, should_stop.clone());
         let count = bench.plan.block.chunk_count;
         clients.spawn(async move {
             let (mut took, mut n) = (Vec::new(), client);
-            while !is_over.load(Ordering::Relaxed) || took.is_empty() {
+            while !should_stop.load(Ordering::Relaxed) || took.is_empty() {
                 took.push(getter.get(n, count).await?);
                 n += CLIENTS;
             }
@@ -131,17 +131,17 @@ pub async fn repair_busy(
         });
     }
     let rate = repair(bench, deployment, node).await;
-    is_over.store(true, Ordering::Relaxed);
+    should_stop.store(true, Ordering::Relaxed);
     let mut gets = Vec::new();
     while let Some(done) = clients.join_next().await {
         gets.extend(done.map_err(|e| Error::internal(e.to_string()))??);
     }
-    Ok(Repaired { rate: rate?, gets: Percentiles::of(gets) })
+    Ok(BusyRepair { rate: rate?, gets: Percentiles::of(gets) })
 }
 
 /// Gives new disks to the killed nodes whose disks were removed, and waits until the cluster is healthy.
 pub async fn replace_disks(bench: &Bench, deployment: &Deployment, nodes: &[NodeId]) -> Result<()> {
-    say("blocks: replacing the lost disks");
+    log_progress("blocks: replacing the lost disks");
     for node in nodes.iter().copied() {
         let dir = deployment.disk_dir(node)?;
         bench.env.disk.remove_dir_all(&dir)?;
@@ -169,11 +169,11 @@ fn disk_of(map: &ClusterMap, node: NodeId) -> Result<DiskId> {
 async fn wait_until(
     bench: &Bench,
     deployment: &Deployment,
-    is_so: impl Fn(&ClusterMap) -> bool,
+    condition: impl Fn(&ClusterMap) -> bool,
 ) -> Result<()> {
     let session = Session::open(&bench.env, &deployment.credentials()).await?;
     let deadline = env::time::now() + TIMEOUT;
-    while !is_so(&session.cluster.fetch_status().await?.map) {
+    while !condition(&session.cluster.fetch_status().await?.map) {
         if env::time::now() >= deadline {
             return Err(Error::unavailable("the cluster did not reach the expected state"));
         }

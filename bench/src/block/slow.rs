@@ -11,7 +11,7 @@ use crate::data::noise;
 use crate::percentiles::Percentiles;
 
 /// The slowdown factor.
-const TIMES: f64 = 10.0;
+const FACTOR: f64 = 10.0;
 /// Shard size of a typical chunk.
 const BLOCK_SIZE: usize = 256 * KIB;
 /// Number of operations sampled.
@@ -19,20 +19,20 @@ const COUNT: usize = 50;
 
 /// A disk's added latency, in whole milliseconds because fault rules have no smaller unit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Slowness {
+pub struct Slowdown {
     sync: u64,
     read: u64,
 }
 
-impl Slowness {
+impl Slowdown {
     /// The slowdown for a disk with these latencies in milliseconds.
     fn of(sync: f64, read: f64) -> Self {
-        let delay = |ms: f64| (ms * (TIMES - 1.0)).ceil().max(1.0) as u64;
+        let delay = |ms: f64| (ms * (FACTOR - 1.0)).ceil().max(1.0) as u64;
         Self { sync: delay(sync), read: delay(read) }
     }
 
     /// A human-readable description.
-    pub fn what(self) -> String {
+    pub fn describe(self) -> String {
         format!("{} ms per sync, {} ms per read", self.sync, self.read)
     }
 
@@ -44,18 +44,18 @@ impl Slowness {
 }
 
 /// Measures this disk's sync and read latency for one shard.
-pub async fn probe(bench: &Bench) -> Result<Slowness> {
+pub async fn probe(bench: &Bench) -> Result<Slowdown> {
     let (disk, path) = (bench.env.disk.clone(), bench.scratch.join("slow probe"));
     env::task::blocking(move || {
-        let (sync, read) = operations(&*disk, &path)?;
+        let (sync, read) = measure_latencies(&*disk, &path)?;
         disk.remove_file(&path)?;
-        Ok(Slowness::of(sync, read))
+        Ok(Slowdown::of(sync, read))
     })
     .await
 }
 
 /// Median latencies in milliseconds.
-fn operations(disk: &dyn Disk, path: &Path) -> Result<(f64, f64)> {
+fn measure_latencies(disk: &dyn Disk, path: &Path) -> Result<(f64, f64)> {
     let file = disk.open(path, OpenMode::CreateNew)?;
     let (mut block, size) = (noise("slow probe", BLOCK_SIZE).to_vec(), BLOCK_SIZE as u64);
     let (mut syncs, mut reads) = (Vec::new(), Vec::new());
@@ -80,14 +80,14 @@ mod tests {
 
     #[test]
     fn ten_times_as_long_is_nine_times_longer() {
-        assert_eq!(Slowness::of(2.0, 0.3), Slowness { sync: 18, read: 3 });
-        assert_eq!(Slowness::of(0.01, 0.0), Slowness { sync: 1, read: 1 });
+        assert_eq!(Slowdown::of(2.0, 0.3), Slowdown { sync: 18, read: 3 });
+        assert_eq!(Slowdown::of(0.01, 0.0), Slowdown { sync: 1, read: 1 });
     }
 
     #[test]
     fn rules_apply_to_one_disk() {
-        let slow = Slowness { sync: 18, read: 3 };
+        let slow = Slowdown { sync: 18, read: 3 };
         assert_eq!(slow.rules(Path::new("/a/disk1")), "/a/disk1 sync delay 18\n/a/disk1 read delay 3\n");
-        assert_eq!(slow.what(), "18 ms per sync, 3 ms per read");
+        assert_eq!(slow.describe(), "18 ms per sync, 3 ms per read");
     }
 }

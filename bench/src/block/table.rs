@@ -38,7 +38,7 @@ impl Row {
     /// Adds a baseline measured in the same runs.
     #[must_use]
     pub fn baseline(self, baseline: Vec<f64>) -> Self {
-        assert_eq!(self.ours.len(), baseline.len(), "a run has both numbers");
+        assert_eq!(self.ours.len(), baseline.len(), "every run needs a baseline value");
         Self { baseline, ..self }
     }
 

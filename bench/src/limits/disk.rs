@@ -49,7 +49,7 @@ struct Pattern {
 }
 
 /// The measured rates of a pattern.
-struct Written {
+struct WriteRates {
     bytes_per_second: f64,
     cpu_per_gb: f64,
 }
@@ -66,7 +66,8 @@ pub async fn measure(bench: &Bench) -> Result<DiskLimits> {
     let small = run(bench, small).await?;
     let uncached = run(bench, Pattern { name: "uncached", uncache: true, ..plain }).await?;
     bench.env.disk.remove_dir_all(&bench.scratch.join(DIR))?;
-    let rates = |written: &[Written], unit: f64| written.iter().map(|w| w.bytes_per_second / unit).collect();
+    let rates =
+        |written: &[WriteRates], unit: f64| written.iter().map(|w| w.bytes_per_second / unit).collect();
     Ok(DiskLimits {
         six: Figure::new("disk: append 1 MiB + fdatasync, 6 files at once", "MB/s", rates(&six, 1e6)),
         uncached: Figure::new("disk: the same, dropping cached pages", "MB/s", rates(&uncached, 1e6)),
@@ -76,7 +77,7 @@ pub async fn measure(bench: &Bench) -> Result<DiskLimits> {
     })
 }
 
-async fn run(bench: &Bench, pattern: Pattern) -> Result<Vec<Written>> {
+async fn run(bench: &Bench, pattern: Pattern) -> Result<Vec<WriteRates>> {
     let (disk, runs) = (bench.env.disk.clone(), bench.plan.runs);
     let dir = bench.scratch.join(DIR).join(pattern.name);
     let work = move || {
@@ -86,7 +87,7 @@ async fn run(bench: &Bench, pattern: Pattern) -> Result<Vec<Written>> {
     env::task::blocking(work).await
 }
 
-fn write(disk: &Arc<dyn Disk>, dir: &Path, noise: &Bytes, pattern: Pattern) -> Result<Written> {
+fn write(disk: &Arc<dyn Disk>, dir: &Path, noise: &Bytes, pattern: Pattern) -> Result<WriteRates> {
     disk.create_dir_all(dir)?;
     let size = pattern.size / pattern.files as u64;
     let (user, system) = env::process::cpu_seconds();
@@ -103,7 +104,7 @@ fn write(disk: &Arc<dyn Disk>, dir: &Path, noise: &Bytes, pattern: Pattern) -> R
     }
     let seconds = start.elapsed().as_secs_f64();
     let (user_after, system_after) = env::process::cpu_seconds();
-    Ok(Written {
+    Ok(WriteRates {
         bytes_per_second: bytes as f64 / seconds,
         cpu_per_gb: (user_after - user + system_after - system) / (bytes as f64 / 1e9),
     })

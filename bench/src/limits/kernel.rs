@@ -12,7 +12,7 @@ use crate::context::Bench;
 use crate::data::noise;
 use crate::figure::Figure;
 
-const ANY: ChunkId = ChunkId([0; 32]);
+const FIXED_ID: ChunkId = ChunkId([0; 32]);
 
 /// A step that costs CPU time per byte.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -60,7 +60,7 @@ fn measure_on_this_thread(runs: usize, size: usize) -> Result<CpuLimits> {
     let key = SealKey { tenant: TenantId::FIRST, id: KeyId(1), secret: [7; 32] };
     let sealed: Vec<Bytes> = chunks.iter().map(|chunk| seal(&key, chunk)).collect();
     let stripe = Stripe::new(Profile { k: 4, m: 2 }, self_test()?)?;
-    let encode = |chunk: &Bytes| keep(stripe.encode(chunk));
+    let encode = |chunk: &Bytes| consume(stripe.encode(chunk));
     let seconds_per_gb = |work: &dyn Fn()| -> Vec<f64> {
         let measured = (0..runs).map(|_| {
             let start = env::process::cpu_seconds_of_thread();
@@ -72,7 +72,7 @@ fn measure_on_this_thread(runs: usize, size: usize) -> Result<CpuLimits> {
     let each = |work: &dyn Fn(&Bytes)| seconds_per_gb(&|| chunks.iter().for_each(work));
     let chain = seconds_per_gb(&|| {
         split(&bytes, |chunk| {
-            keep(chunk::chunk_id(&chunk));
+            consume(chunk::chunk_id(&chunk));
             encode(&chunk);
         });
     });
@@ -81,19 +81,19 @@ fn measure_on_this_thread(runs: usize, size: usize) -> Result<CpuLimits> {
     Ok(CpuLimits {
         chain: Figure::new("split + hash + encode, one core", "MB/s", rates),
         steps: vec![
-            step(Kernel::Split, "split", seconds_per_gb(&|| split(&bytes, keep))),
-            step(Kernel::Hash, "hash (BLAKE3)", each(&|chunk| keep(chunk::chunk_id(chunk)))),
-            step(Kernel::Compress, "compress (incompressible)", each(&|chunk| keep(compress(chunk)))),
-            step(Kernel::Seal, "seal (AES-256-GCM)", each(&|chunk| keep(seal(&key, chunk)))),
+            step(Kernel::Split, "split", seconds_per_gb(&|| split(&bytes, consume))),
+            step(Kernel::Hash, "hash (BLAKE3)", each(&|chunk| consume(chunk::chunk_id(chunk)))),
+            step(Kernel::Compress, "compress (incompressible)", each(&|chunk| consume(compress(chunk)))),
+            step(Kernel::Seal, "seal (AES-256-GCM)", each(&|chunk| consume(seal(&key, chunk)))),
             step(
                 Kernel::Open,
                 "open (AES-256-GCM)",
                 seconds_per_gb(&|| {
-                    sealed.iter().for_each(|bytes| keep(chunk::sealed::open(&key, &ANY, bytes)))
+                    sealed.iter().for_each(|bytes| consume(chunk::sealed::open(&key, &FIXED_ID, bytes)))
                 }),
             ),
             step(Kernel::Encode, "encode 4+2", each(&encode)),
-            step(Kernel::Crc, "CRC32", each(&|chunk| keep(crc32fast::hash(chunk)))),
+            step(Kernel::Crc, "CRC32", each(&|chunk| consume(crc32fast::hash(chunk)))),
         ],
     })
 }
@@ -101,11 +101,11 @@ fn measure_on_this_thread(runs: usize, size: usize) -> Result<CpuLimits> {
 /// Uses a fixed chunk id, since hashing is measured separately.
 fn seal(key: &SealKey, chunk: &Bytes) -> Bytes {
     let stored = Stored { bytes: chunk.clone(), compressed: false };
-    chunk::sealed::seal(key, &ANY, &stored)
+    chunk::sealed::seal(key, &FIXED_ID, &stored)
 }
 
 /// Prevents the compiler from optimizing away an unused result.
-fn keep<T>(result: T) {
+fn consume<T>(result: T) {
     std::hint::black_box(&result);
 }
 

@@ -69,7 +69,7 @@ pub async fn measure(bench: &Bench) -> Result<NetworkLimits> {
     let quic_in = loopback.run(bench, Transport::Quic, 0).await?;
     let quic_out = loopback.run(bench, Transport::Quic, SEND_BODY).await?;
     let tcp_in = loopback.run(bench, Transport::Tcp, 0).await?;
-    let cpu = |moved: &[Moved]| moved.iter().map(|m| m.cpu_per_gb).collect();
+    let cpu = |samples: &[Throughput]| samples.iter().map(|m| m.cpu_per_gb).collect();
     Ok(NetworkLimits {
         quic_cpu: Figure::new("QUIC, both ends", "s/GB", cpu(&quic_in)),
         tcp_cpu: Figure::new("TLS on TCP, both ends", "s/GB", cpu(&tcp_in)),
@@ -81,15 +81,15 @@ pub async fn measure(bench: &Bench) -> Result<NetworkLimits> {
 
 /// Measures TLS on TCP only.
 pub async fn measure_tcp(bench: &Bench) -> Result<Figure> {
-    let moved = Loopback::start(bench).await?.run(bench, Transport::Tcp, 0).await?;
-    Ok(Figure::new(TCP_IN, "MB/s", rates(&moved)))
+    let samples = Loopback::start(bench).await?.run(bench, Transport::Tcp, 0).await?;
+    Ok(Figure::new(TCP_IN, "MB/s", rates(&samples)))
 }
 
-fn rates(moved: &[Moved]) -> Vec<f64> {
-    moved.iter().map(|m| m.bytes_per_second / 1e6).collect()
+fn rates(samples: &[Throughput]) -> Vec<f64> {
+    samples.iter().map(|m| m.bytes_per_second / 1e6).collect()
 }
 
-struct Moved {
+struct Throughput {
     bytes_per_second: f64,
     cpu_per_gb: f64,
 }
@@ -108,7 +108,7 @@ impl Loopback {
         Ok(Self { client, address: server.native_address(), body, _server: server })
     }
 
-    async fn run(&self, bench: &Bench, transport: Transport, method: u16) -> Result<Vec<Moved>> {
+    async fn run(&self, bench: &Bench, transport: Transport, method: u16) -> Result<Vec<Throughput>> {
         // The first calls open the connections.
         self.exchange(transport, method, IN_FLIGHT).await?;
         let count = usize::try_from(bench.plan.probe_size).unwrap_or(usize::MAX) / MIB;
@@ -119,7 +119,7 @@ impl Loopback {
             self.exchange(transport, method, count).await?;
             let bytes = (count * MIB) as f64;
             let (user_after, system_after) = env::process::cpu_seconds();
-            results.push(Moved {
+            results.push(Throughput {
                 bytes_per_second: bytes / start.elapsed().as_secs_f64(),
                 cpu_per_gb: (user_after - user + system_after - system) / (bytes / 1e9),
             });

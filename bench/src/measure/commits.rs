@@ -17,7 +17,7 @@ use crate::figure::Figure;
 use crate::session::Session;
 
 /// Clients that connect at the same time: handshakes cost CPU time, and too many at once run into deadlines.
-const CONNECTING: usize = 16;
+const CONNECT_CONCURRENCY: usize = 16;
 
 /// How many files per second `clients` clients commit, each with its own connection and one file at a time.
 pub async fn measure(bench: &Bench, deployment: &Deployment, clients: usize) -> Result<Figure> {
@@ -30,7 +30,7 @@ pub async fn measure(bench: &Bench, deployment: &Deployment, clients: usize) -> 
                 Writer::new(session, &format!("commits-{clients}-{client}"), bench.plan.small_size).await
             }
         })
-        .buffered(CONNECTING)
+        .buffered(CONNECT_CONCURRENCY)
         .try_collect()
         .await?;
     let mut rates = Vec::new();

@@ -54,7 +54,7 @@ pub async fn measure(bench: &Bench, deployment: &Deployment, put_goal: Option<Go
         puts.push(put);
         gets.push(get);
     }
-    let size = size_in_words(bench.plan.file_size);
+    let size = format_size(bench.plan.file_size);
     Ok(Transfer {
         put: rate(format!("put {size}, durable"), &puts).with_goal(put_goal),
         get: rate(format!("get {size}, durable"), &gets),
@@ -67,8 +67,8 @@ async fn run_once(bench: &Bench, deployment: &Deployment, run: usize) -> Result<
     let (source, target) = (bench.scratch.join("large"), bench.scratch.join("large-back"));
     let label = format!("{:?} large {run}", deployment.kind);
     let (disk, size) = (bench.env.disk.clone(), bench.plan.file_size);
-    let (filled_disk, filled) = (disk.clone(), source.clone());
-    env::task::blocking(move || write_noise(&*filled_disk, &filled, &label, size)).await?;
+    let (writer_disk, writer_path) = (disk.clone(), source.clone());
+    env::task::blocking(move || write_noise(&*writer_disk, &writer_path, &label, size)).await?;
     let session = Session::open(&bench.env, &deployment.credentials()).await?;
     let uploader = session.uploader();
     let stored = path(&[&format!("large-{run}")])?;
@@ -123,7 +123,7 @@ fn cost(samples: &[Sample]) -> CpuCost {
 }
 
 /// Formats a size from the plan, which is a whole number of MiB.
-fn size_in_words(size: u64) -> String {
+fn format_size(size: u64) -> String {
     use types::limits::{GIB, MIB};
     if size.is_multiple_of(GIB) {
         format!("{} GiB", size / GIB)
@@ -138,7 +138,7 @@ mod tests {
 
     #[test]
     fn sizes_in_words() {
-        assert_eq!(size_in_words(1 << 30), "1 GiB");
-        assert_eq!(size_in_words(20 << 20), "20 MiB");
+        assert_eq!(format_size(1 << 30), "1 GiB");
+        assert_eq!(format_size(20 << 20), "20 MiB");
     }
 }

@@ -79,7 +79,7 @@ impl Client for CloudSyncClient {
     async fn list(&mut self, dir: &str, limit: Option<usize>) -> Result<usize> {
         let (dir, namespace) = (path(&[dir])?, &self.session.namespace);
         let Some(limit) = limit else { return Ok(namespace.list_whole_dir(&dir).await?.len()) };
-        let limit = u32::try_from(limit).map_err(|_| Error::invalid("a page is small"))?;
+        let limit = u32::try_from(limit).map_err(|_| Error::invalid("the page limit is too large"))?;
         Ok(namespace.list(DirRef::Path(dir), (OrderBy::Name, false), None, limit).await?.entries.len())
     }
 }

@@ -110,7 +110,7 @@ impl System for Etcd {
                 ("initial-advertise-peer-urls", peer),
                 ("initial-cluster", all.join(",")),
                 ("initial-cluster-state", "new".to_owned()),
-                // More than a million files need; the default is 2 GiB.
+                // Enough for a million files; the default is 2 GiB.
                 ("quota-backend-bytes", (8_u64 << 30).to_string()),
                 ("logger", "zap".to_owned()),
                 ("log-level", "error".to_owned()),
@@ -161,7 +161,7 @@ impl Connection {
         stream.set_nodelay(true)?;
         let mut builder = h2::client::Builder::new();
         builder.initial_window_size(WINDOW_SIZE).initial_connection_window_size(WINDOW_SIZE);
-        let (send, connection) = builder.handshake(stream).await.map_err(broken)?;
+        let (send, connection) = builder.handshake(stream).await.map_err(to_error)?;
         // Connection errors surface in the requests.
         drop(env::task::spawn(async move { drop(connection.await) }));
         Ok(Self { authority: address.to_string(), send })
@@ -173,19 +173,19 @@ impl Connection {
             .header("content-type", "application/grpc")
             .header("te", "trailers")
             .body(())
-            .map_err(broken)?;
-        let mut send = self.send.clone().ready().await.map_err(broken)?;
-        let (response, mut body) = send.send_request(request, false).map_err(broken)?;
-        body.send_data(message.framed().into(), true).map_err(broken)?;
-        let response = response.await.map_err(broken)?;
+            .map_err(to_error)?;
+        let mut send = self.send.clone().ready().await.map_err(to_error)?;
+        let (response, mut body) = send.send_request(request, false).map_err(to_error)?;
+        body.send_data(message.framed().into(), true).map_err(to_error)?;
+        let response = response.await.map_err(to_error)?;
         let in_header = status(response.headers());
         let (mut body, mut answer) = (response.into_body(), Vec::new());
         while let Some(piece) = body.data().await {
-            let piece = piece.map_err(broken)?;
+            let piece = piece.map_err(to_error)?;
             answer.extend_from_slice(&piece);
-            body.flow_control().release_capacity(piece.len()).map_err(broken)?;
+            body.flow_control().release_capacity(piece.len()).map_err(to_error)?;
         }
-        let in_trailer = body.trailers().await.map_err(broken)?.as_ref().and_then(status);
+        let in_trailer = body.trailers().await.map_err(to_error)?.as_ref().and_then(status);
         match in_trailer.or(in_header).as_deref() {
             Some("0") => Ok(answer),
             other => Err(Error::unavailable(format!("etcd: {method}: {}", other.unwrap_or("no status")))),
@@ -202,6 +202,6 @@ fn status(headers: &http::HeaderMap) -> Option<String> {
     })
 }
 
-fn broken(error: impl std::fmt::Display) -> Error {
+fn to_error(error: impl std::fmt::Display) -> Error {
     Error::unavailable(format!("etcd: {error}"))
 }

@@ -12,7 +12,7 @@ use crate::percentiles::Percentiles;
 use crate::usage;
 
 /// Clients that connect at the same time.
-const CONNECTING: usize = 16;
+const CONNECT_CONCURRENCY: usize = 16;
 
 /// A client that commits one new file, or batch of them, after another.
 pub struct Worker {
@@ -23,7 +23,7 @@ pub struct Worker {
 
 /// Results of one round of commits.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Done {
+pub struct CommitResults {
     /// Files per second.
     pub rate: f64,
     /// Request latency in milliseconds.
@@ -40,7 +40,7 @@ pub async fn connect(system: &dyn System, what: &str, count: usize) -> Result<Ve
             client.make_dir(&dir).await?;
             Ok(Worker { client, dir, next: 0 })
         })
-        .buffered(CONNECTING)
+        .buffered(CONNECT_CONCURRENCY)
         .try_collect()
         .await
 }
@@ -52,7 +52,7 @@ pub async fn commit(
     workers: &mut Vec<Worker>,
     batch: usize,
     time: Duration,
-) -> Result<Done> {
+) -> Result<CommitResults> {
     let pids = system.pids();
     let cpu = usage::cpu_seconds(disk, &pids);
     let start = env::time::now();
@@ -76,7 +76,11 @@ pub async fn commit(
     }
     let (files, seconds) = ((latencies.len() * batch) as f64, start.elapsed().as_secs_f64());
     let cpu = usage::cpu_seconds(disk, &pids) - cpu;
-    Ok(Done { rate: files / seconds, latency: Percentiles::of(latencies), cpu: cpu * 1000.0 / files })
+    Ok(CommitResults {
+        rate: files / seconds,
+        latency: Percentiles::of(latencies),
+        cpu: cpu * 1000.0 / files,
+    })
 }
 
 impl Worker {
@@ -90,13 +94,13 @@ impl Worker {
 
 /// Fills directories named `full-N` with `per_dir` files each, up to a total of `files`. Returns files per
 /// second.
-pub async fn fill(system: &dyn System, files: usize, per_dir: usize, at_once: usize) -> Result<f64> {
+pub async fn fill(system: &dyn System, files: usize, per_dir: usize, concurrency: usize) -> Result<f64> {
     let start = env::time::now();
     let dirs = files.div_ceil(per_dir);
-    stream::iter(0..at_once)
+    stream::iter(0..concurrency)
         .map(|first| async move {
             let mut client = system.connect().await?;
-            for index in (first..dirs).step_by(at_once) {
+            for index in (first..dirs).step_by(concurrency) {
                 let (dir, count) = (full_dir(index), per_dir.min(files - index * per_dir));
                 client.make_dir(&dir).await?;
                 let names: Vec<String> = (0..count).map(|number| format!("file-{number:06}")).collect();
@@ -106,7 +110,7 @@ pub async fn fill(system: &dyn System, files: usize, per_dir: usize, at_once: us
             }
             Ok::<_, Error>(())
         })
-        .buffer_unordered(at_once)
+        .buffer_unordered(concurrency)
         .try_collect::<Vec<()>>()
         .await?;
     Ok(files as f64 / start.elapsed().as_secs_f64())

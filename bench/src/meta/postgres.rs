@@ -61,7 +61,7 @@ impl Postgres {
         postgres.run_as_user("initdb", &init).await?;
         postgres.start_one(0)?;
         let admin = wait_until("PostgreSQL answers", async || postgres.open().await).await?;
-        admin.batch_execute(SCHEMA).await.map_err(broken)?;
+        admin.batch_execute(SCHEMA).await.map_err(to_error)?;
         let primary = postgres.ports[0].to_string();
         for index in 1..SERVERS {
             let target = postgres.data(index).display().to_string();
@@ -86,12 +86,16 @@ impl Postgres {
         admin
             .batch_execute("alter system set synchronous_standby_names = 'ANY 1 (s1, s2)'")
             .await
-            .map_err(broken)?;
-        admin.batch_execute("select pg_reload_conf()").await.map_err(broken)?;
+            .map_err(to_error)?;
+        admin.batch_execute("select pg_reload_conf()").await.map_err(to_error)?;
         wait_until("both replicas are synchronous", async || {
             let found = "select count(*) from pg_stat_replication where sync_state = 'quorum'";
-            let count: i64 = admin.query_one(found, &[]).await.map_err(broken)?.get(0);
-            if count == 2 { Ok(()) } else { Err(Error::unavailable(format!("{count} are"))) }
+            let count: i64 = admin.query_one(found, &[]).await.map_err(to_error)?.get(0);
+            if count == 2 {
+                Ok(())
+            } else {
+                Err(Error::unavailable(format!("only {count} replicas are synchronous")))
+            }
         })
         .await?;
         Ok(postgres)
@@ -102,11 +106,11 @@ impl Postgres {
         let client = self.open().await?;
         let table =
             "create table grants (namespace bigint, who text, role text, primary key (namespace, who))";
-        client.batch_execute(table).await.map_err(broken)?;
-        let grant = client.prepare("insert into grants values (1, $1, 'viewer')").await.map_err(broken)?;
+        client.batch_execute(table).await.map_err(to_error)?;
+        let grant = client.prepare("insert into grants values (1, $1, 'viewer')").await.map_err(to_error)?;
         let started = env::time::now();
         for number in 0..count {
-            client.execute(&grant, &[&format!("p{number}")]).await.map_err(broken)?;
+            client.execute(&grant, &[&format!("p{number}")]).await.map_err(to_error)?;
         }
         Ok(started.elapsed())
     }
@@ -147,14 +151,18 @@ impl Postgres {
     /// worked.
     async fn run(&self, program: &str, args: &[String]) -> Result<()> {
         let output = env::process::run_detached(Path::new(program), args, &self.dir.join("log")).await?;
-        let is_bad = output.lines().any(|line| line.contains("error:") || line.contains("FATAL"));
-        if is_bad { Err(Error::internal(format!("{program} {}: {output}", args.join(" ")))) } else { Ok(()) }
+        let has_failed = output.lines().any(|line| line.contains("error:") || line.contains("FATAL"));
+        if has_failed {
+            Err(Error::internal(format!("{program} {}: {output}", args.join(" "))))
+        } else {
+            Ok(())
+        }
     }
 
     async fn open(&self) -> Result<tokio_postgres::Client> {
         let mut config = tokio_postgres::Config::new();
         config.host("127.0.0.1").port(self.ports[0]).user(USER).dbname("postgres");
-        let (client, connection) = config.connect(NoTls).await.map_err(broken)?;
+        let (client, connection) = config.connect(NoTls).await.map_err(to_error)?;
         // Connection errors surface in the requests.
         drop(env::task::spawn(async move { drop(connection.await) }));
         Ok(client)
@@ -180,8 +188,8 @@ impl System for Postgres {
 
     async fn connect(&self) -> Result<Box<dyn Client>> {
         let client = self.open().await?;
-        let commit = client.prepare(COMMIT).await.map_err(broken)?;
-        let list = client.prepare(LIST).await.map_err(broken)?;
+        let commit = client.prepare(COMMIT).await.map_err(to_error)?;
+        let list = client.prepare(LIST).await.map_err(to_error)?;
         let content = noise("postgres content", CONTENT_SIZE);
         let manifest = noise("postgres manifest", MANIFEST_SIZE);
         Ok(Box::new(PostgresClient { client, commit, list, content, manifest, dir: None }))
@@ -192,7 +200,7 @@ impl System for Postgres {
     }
 
     async fn settle(&self) -> Result<()> {
-        self.open().await?.batch_execute("vacuum analyze").await.map_err(broken)
+        self.open().await?.batch_execute("vacuum analyze").await.map_err(to_error)
     }
 
     async fn kill(&self) -> Result<()> {
@@ -230,7 +238,7 @@ impl PostgresClient {
         }
         let found =
             self.client.query_one("select id from files where parent = 0 and name = $1", &[&dir]).await;
-        let id = found.map_err(broken)?.get(0);
+        let id = found.map_err(to_error)?.get(0);
         self.dir = Some((dir.to_owned(), id));
         Ok(id)
     }
@@ -240,7 +248,7 @@ impl PostgresClient {
 impl Client for PostgresClient {
     async fn make_dir(&mut self, dir: &str) -> Result<()> {
         let make = "insert into files (parent, name, kind, size, modified_ns, mode, version) values (0, $1, 0, 0, 0, 0, 0)";
-        self.client.execute(make, &[&dir]).await.map_err(broken).map(drop)
+        self.client.execute(make, &[&dir]).await.map_err(to_error).map(drop)
     }
 
     async fn commit(&mut self, dir: &str, names: &[String]) -> Result<()> {
@@ -249,18 +257,18 @@ impl Client for PostgresClient {
         self.client
             .execute(&self.commit, &[&dir, &names, &content, &manifest])
             .await
-            .map_err(broken)
+            .map_err(to_error)
             .map(drop)
     }
 
     async fn list(&mut self, dir: &str, limit: Option<usize>) -> Result<usize> {
         let dir = self.dir(dir).await?;
         let limit = limit.map(|limit| limit as i64);
-        Ok(self.client.query(&self.list, &[&dir, &limit]).await.map_err(broken)?.len())
+        Ok(self.client.query(&self.list, &[&dir, &limit]).await.map_err(to_error)?.len())
     }
 }
 
-fn broken(error: tokio_postgres::Error) -> Error {
+fn to_error(error: tokio_postgres::Error) -> Error {
     let more = error.as_db_error().map(|e| format!(": {}", e.message())).unwrap_or_default();
     Error::unavailable(format!("PostgreSQL: {error}{more}"))
 }

@@ -7,7 +7,7 @@ use crate::figure::{Figure, Goal, cell, median, number};
 
 /// A row of the table, in the table's order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum What {
+pub enum Metric {
     /// Single-file commits per second with this many clients.
     Rate(usize),
     /// Median commit latency in milliseconds.
@@ -41,18 +41,18 @@ pub enum What {
 }
 
 /// The factor by which CloudSync aims to beat each peer.
-const GOALS: [(What, &str, f64); 11] = [
-    (What::Rate(1), "etcd", 1.0),
-    (What::P50(1), "etcd", 1.0 / 1.2),
-    (What::Rate(64), "etcd", 1.2),
-    (What::Rate(256), "etcd", 1.5),
-    (What::P99(256), "etcd", 1.0),
-    (What::BatchRate, "etcd", 2.0),
-    (What::Fill, "PostgreSQL", 1.2),
-    (What::Cpu(1), "etcd", 1.0),
-    (What::Cpu(64), "etcd", 1.0),
-    (What::Cpu(256), "etcd", 1.0),
-    (What::BatchCpu, "etcd", 1.0),
+const GOALS: [(Metric, &str, f64); 11] = [
+    (Metric::Rate(1), "etcd", 1.0),
+    (Metric::P50(1), "etcd", 1.0 / 1.2),
+    (Metric::Rate(64), "etcd", 1.2),
+    (Metric::Rate(256), "etcd", 1.5),
+    (Metric::P99(256), "etcd", 1.0),
+    (Metric::BatchRate, "etcd", 2.0),
+    (Metric::Fill, "PostgreSQL", 1.2),
+    (Metric::Cpu(1), "etcd", 1.0),
+    (Metric::Cpu(64), "etcd", 1.0),
+    (Metric::Cpu(256), "etcd", 1.0),
+    (Metric::BatchCpu, "etcd", 1.0),
 ];
 
 /// Everything that was measured.
@@ -61,7 +61,7 @@ pub struct Comparison {
     systems: Vec<&'static str>,
     /// Files in the store, in a directory, in a page.
     counts: [usize; 3],
-    samples: BTreeMap<What, Vec<Vec<f64>>>,
+    samples: BTreeMap<Metric, Vec<Vec<f64>>>,
 }
 
 impl Comparison {
@@ -72,8 +72,8 @@ impl Comparison {
     }
 
     /// Adds a sample for a system.
-    pub fn add(&mut self, what: What, system: usize, value: f64) {
-        let all = self.samples.entry(what).or_insert_with(|| vec![Vec::new(); self.systems.len()]);
+    pub fn add(&mut self, metric: Metric, system: usize, value: f64) {
+        let all = self.samples.entry(metric).or_insert_with(|| vec![Vec::new(); self.systems.len()]);
         all[system].push(value);
     }
 
@@ -85,12 +85,12 @@ impl Comparison {
         let ratios: Vec<String> = peers.iter().map(|name| format!(" to {name} |")).collect();
         let _ = writeln!(text, "| | unit |{}{}", heads.concat(), ratios.concat());
         let _ = writeln!(text, "|---|---|{}", "---:|".repeat(heads.len() + ratios.len()));
-        for (what, all) in &self.samples {
+        for (metric, all) in &self.samples {
             let cells: Vec<String> = all.iter().map(|samples| format!(" {} |", cell(samples))).collect();
             let ratios: Vec<String> = (1..all.len())
-                .map(|peer| format!(" {} |", self.ratio(*what, peer).map_or(String::new(), times)))
+                .map(|peer| format!(" {} |", self.ratio(*metric, peer).map_or(String::new(), times)))
                 .collect();
-            let (title, unit) = self.title(*what);
+            let (title, unit) = self.title(*metric);
             let _ = writeln!(text, "| {title} | {unit} |{}{}", cells.concat(), ratios.concat());
         }
         text
@@ -99,56 +99,56 @@ impl Comparison {
     /// The goals whose inputs were measured, as ratios of medians.
     pub fn goals(&self) -> Vec<Figure> {
         let [files, in_dir, in_page] = self.counts;
-        let compare = |(what, name, goal): (What, &str, f64)| {
-            let ratio = self.ratio(what, self.systems.iter().position(|system| *system == name)?)?;
-            let title = format!("{}, against {name}", self.title(what).0);
+        let compare = |(metric, name, goal): (Metric, &str, f64)| {
+            let ratio = self.ratio(metric, self.systems.iter().position(|system| *system == name)?)?;
+            let title = format!("{}, against {name}", self.title(metric).0);
             Some(Figure::new(title, "times", vec![ratio]).with_goal(Goal::AtLeast(goal)))
         };
         let mut goals: Vec<Figure> = GOALS.into_iter().filter_map(compare).collect();
-        let mut ours = |text: String, unit, what, goal| {
+        let mut ours = |text: String, unit, metric, goal| {
             if let Some(samples) =
-                self.samples.get(&what).and_then(|all| all.first()).filter(|all| !all.is_empty())
+                self.samples.get(&metric).and_then(|all| all.first()).filter(|all| !all.is_empty())
             {
                 goals.push(Figure::new(text, unit, samples.clone()).with_goal(Goal::AtMost(goal)));
             }
         };
-        ours(format!("list {in_dir} entries, p50"), "ms", What::ListP50, 5.0);
-        ours(format!("first page of {in_page}, p99"), "ms", What::PageP99, 2.0);
-        ours(format!("restart with {files} files until the first answer"), "s", What::Restart, 5.0);
+        ours(format!("list {in_dir} entries, p50"), "ms", Metric::ListP50, 5.0);
+        ours(format!("first page of {in_page}, p99"), "ms", Metric::PageP99, 2.0);
+        ours(format!("restart with {files} files until the first answer"), "s", Metric::Restart, 5.0);
         goals
     }
 
     /// Our advantage over a peer, as a factor. Higher is better for rates, lower for everything else.
-    fn ratio(&self, what: What, peer: usize) -> Option<f64> {
+    fn ratio(&self, metric: Metric, peer: usize) -> Option<f64> {
         let median_of = |system: usize| {
-            let samples = self.samples.get(&what)?.get(system).filter(|samples| !samples.is_empty())?;
+            let samples = self.samples.get(&metric)?.get(system).filter(|samples| !samples.is_empty())?;
             Some(median(samples))
         };
         let (ours_median, theirs_median) = (median_of(0)?, median_of(peer)?);
-        let is_rate = matches!(what, What::Rate(_) | What::BatchRate | What::Fill);
+        let is_rate = matches!(metric, Metric::Rate(_) | Metric::BatchRate | Metric::Fill);
         let ratio = if is_rate { ours_median / theirs_median } else { theirs_median / ours_median };
         ratio.is_finite().then_some(ratio)
     }
 
-    fn title(&self, what: What) -> (String, &'static str) {
+    fn title(&self, metric: Metric) -> (String, &'static str) {
         let [files, in_dir, in_page] = self.counts;
         let clients = |n: usize| format!("{n} client{}", if n == 1 { "" } else { "s" });
-        match what {
-            What::Rate(n) => (format!("commits, {}", clients(n)), "per s"),
-            What::P50(n) => (format!("commit, {}: p50", clients(n)), "ms"),
-            What::P99(n) => (format!("commit, {}: p99", clients(n)), "ms"),
-            What::Cpu(n) => (format!("servers' processor time, {}", clients(n)), "s per 1000"),
-            What::BatchRate => ("commits in batches, 4 clients".to_owned(), "per s"),
-            What::BatchP99 => ("batch: p99".to_owned(), "ms"),
-            What::BatchCpu => ("servers' processor time in batches".to_owned(), "s per 1000"),
-            What::Fill => (format!("filling with {files} files in batches"), "per s"),
-            What::ListP50 => (format!("list {in_dir} entries: p50"), "ms"),
-            What::ListP99 => (format!("list {in_dir} entries: p99"), "ms"),
-            What::PageP50 => (format!("first page of {in_page}: p50"), "ms"),
-            What::PageP99 => (format!("first page of {in_page}: p99"), "ms"),
-            What::Memory => (format!("memory with {files} files"), "MB"),
-            What::Restart => ("restart until the first answer".to_owned(), "s"),
-            What::MemoryAfter => ("memory after that".to_owned(), "MB"),
+        match metric {
+            Metric::Rate(n) => (format!("commits, {}", clients(n)), "per s"),
+            Metric::P50(n) => (format!("commit, {}: p50", clients(n)), "ms"),
+            Metric::P99(n) => (format!("commit, {}: p99", clients(n)), "ms"),
+            Metric::Cpu(n) => (format!("servers' processor time, {}", clients(n)), "s per 1000"),
+            Metric::BatchRate => ("commits in batches, 4 clients".to_owned(), "per s"),
+            Metric::BatchP99 => ("batch: p99".to_owned(), "ms"),
+            Metric::BatchCpu => ("servers' processor time in batches".to_owned(), "s per 1000"),
+            Metric::Fill => (format!("filling with {files} files in batches"), "per s"),
+            Metric::ListP50 => (format!("list {in_dir} entries: p50"), "ms"),
+            Metric::ListP99 => (format!("list {in_dir} entries: p99"), "ms"),
+            Metric::PageP50 => (format!("first page of {in_page}: p50"), "ms"),
+            Metric::PageP99 => (format!("first page of {in_page}: p99"), "ms"),
+            Metric::Memory => (format!("memory with {files} files"), "MB"),
+            Metric::Restart => ("restart until the first answer".to_owned(), "s"),
+            Metric::MemoryAfter => ("memory after that".to_owned(), "MB"),
         }
     }
 }
@@ -166,11 +166,11 @@ mod tests {
         for (system, rate, p99, batch) in
             [(0, 300.0, 8.0, 4000.0), (1, 100.0, 4.0, 1000.0), (2, 200.0, 2.0, 1500.0)]
         {
-            results.add(What::Rate(64), system, rate);
-            results.add(What::P99(256), system, p99);
-            results.add(What::BatchRate, system, batch);
+            results.add(Metric::Rate(64), system, rate);
+            results.add(Metric::P99(256), system, p99);
+            results.add(Metric::BatchRate, system, batch);
         }
-        results.add(What::Restart, 0, 4.0);
+        results.add(Metric::Restart, 0, 4.0);
         results
     }
 
@@ -201,8 +201,8 @@ mod tests {
     #[test]
     fn a_single_system_has_no_comparison() {
         let mut alone = Comparison::new(vec!["CloudSync"], [1, 1, 1]);
-        alone.add(What::Rate(1), 0, 10.0);
-        alone.add(What::Rate(1), 0, 20.0);
+        alone.add(Metric::Rate(1), 0, 10.0);
+        alone.add(Metric::Rate(1), 0, 20.0);
         assert!(alone.render().ends_with("| commits, 1 client | per s | 15.0 (10.0..20.0) |\n"));
         assert!(alone.goals().is_empty());
     }

@@ -76,7 +76,7 @@ impl BlockPlan {
     pub fn space_needed(&self, runs: usize) -> u64 {
         let append = APPEND_SPACE * self.append_time.as_secs().max(1);
         let records = RECORD_SPACE * self.record_count as u64;
-        // Each run puts two rounds of chunks, and repairs or fills a quarter of all twice.
+        // Each run puts two rounds of chunks, and twice repairs or refills a quarter of the data.
         let (chunks, runs) = ((3 * self.chunk_count * MIB) as u64, runs as u64);
         append.max(records).max(3 * self.file_size + runs * (chunks + self.file_size)) + GIB
     }

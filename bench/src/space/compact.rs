@@ -6,7 +6,7 @@ use types::Result;
 use types::limits::{KIB, MIB};
 
 use crate::block::own_disk::{META, OwnDisk, key};
-use crate::context::{Bench, say};
+use crate::context::{Bench, log_progress};
 use crate::data::noise;
 use crate::figure::Figure;
 
@@ -21,7 +21,7 @@ const WRITERS: usize = 64;
 pub async fn measure(bench: &Bench) -> Result<Vec<Figure>> {
     let (mut ours, mut plain) = (Vec::new(), Vec::new());
     for run in 0..bench.plan.runs {
-        say(format_args!("space: compaction, run {}", run + 1));
+        log_progress(format_args!("space: compaction, run {}", run + 1));
         let (copied, seconds) = compact(bench).await?;
         ours.push(copied as f64 / 1e6 / seconds);
         plain.push(copied as f64 / 1e6 / write(bench, copied).await?);

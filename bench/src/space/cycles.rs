@@ -10,7 +10,7 @@ use proto::retention::PurgeItem;
 use types::limits::{GC_POLL_PERIOD, KIB};
 use types::{Error, Result};
 
-use crate::context::{Bench, path, say};
+use crate::context::{Bench, log_progress, path};
 use crate::data::noise;
 use crate::deployment::{Deployment, Kind};
 use crate::figure::{Figure, Goal};
@@ -24,14 +24,14 @@ const PROBE_SIZE: usize = 64 * KIB;
 /// Uploads at once.
 const WRITERS: usize = 64;
 /// Delete immediately, without a grace period.
-const HASTE: GcHaste = GcHaste { without_grace: true, force: true };
+const IMMEDIATE: GcHaste = GcHaste { without_grace: true, force: true };
 
 /// Measures GC throughput, and request latency with and without a running cycle.
 pub async fn measure(bench: &Bench) -> Result<Vec<Figure>> {
     let deployment = Deployment::start(bench, Kind::Embedded).await?;
     let session = Session::open(&bench.env, &deployment.credentials()).await?;
     let count = bench.plan.collect_count;
-    say(format_args!("space: {count} files"));
+    log_progress(format_args!("space: {count} files"));
     store(&session, "kept", count / 2).await?;
     store(&session, "gone", count / 2).await?;
     let mut idle = probe(&session, bench.plan.commit_time, "before").await?;
@@ -42,7 +42,7 @@ pub async fn measure(bench: &Bench) -> Result<Vec<Figure>> {
     for result in session.cluster.purge(session.namespace.id(), &items).await? {
         result?;
     }
-    say("space: GC cycles under user load");
+    log_progress("space: GC cycles under user load");
     let (mut rates, mut busy, mut swept) = (Vec::new(), Vec::new(), 0);
     // A large directory's rows are deleted gradually, and recently stored chunks need a third cycle.
     for cycle in 0.. {
@@ -54,7 +54,9 @@ pub async fn measure(bench: &Bench) -> Result<Vec<Figure>> {
         rates.push((tally.marked + tally.chunks) as f64 / seconds);
         let times = times?;
         let Percentiles { p50, p99 } = Percentiles::of(times.clone());
-        say(format_args!("space: cycle {cycle} took {seconds:.2} s, people {p50:.1} ms, p99 {p99:.0} ms"));
+        log_progress(format_args!(
+            "space: cycle {cycle} took {seconds:.2} s, user p50 {p50:.1} ms, p99 {p99:.0} ms"
+        ));
         busy.extend(times);
         swept += tally.swept.chunks;
         if swept >= count as u64 / 2 {
@@ -67,7 +69,7 @@ pub async fn measure(bench: &Bench) -> Result<Vec<Figure>> {
     // Disks are compacted now.
     let times = probe(&session, bench.plan.commit_time * 2, "after").await?;
     let Percentiles { p50, p99 } = Percentiles::of(times.clone());
-    say(format_args!("space: compaction, people {p50:.1} ms, p99 {p99:.0} ms"));
+    log_progress(format_args!("space: compaction, user p50 {p50:.1} ms, p99 {p99:.0} ms"));
     busy.extend(times);
     idle.extend(probe(&session, bench.plan.commit_time, "idle").await?);
     deployment.stop().await;
@@ -101,7 +103,7 @@ async fn store(session: &Session, dir: &str, count: usize) -> Result<()> {
 /// Runs one cycle and returns it with its end time.
 async fn collect(session: &Session) -> Result<(GcTally, env::time::Instant)> {
     let ask = async |order| -> Result<GcStatus> { session.cluster.ask_root(&ControlGc { order }).await };
-    let cycle = ask(Some(GcOrder::Start(HASTE))).await?.cycle;
+    let cycle = ask(Some(GcOrder::Start(IMMEDIATE))).await?.cycle;
     loop {
         let status = ask(None).await?;
         if let Some(problem) = status.problem {

@@ -6,7 +6,7 @@ use proto::namespace::{Attributes, Expect, Freshness, ListVersions, Mode, NewCon
 use types::limits::BATCH_OP_COUNT_MAX;
 use types::{Result, VersionId};
 
-use crate::context::{Bench, path, say};
+use crate::context::{Bench, log_progress, path};
 use crate::deployment::{Deployment, Kind};
 use crate::figure::{Figure, Goal};
 use crate::percentiles::Percentiles;
@@ -15,12 +15,12 @@ use crate::session::Session;
 /// Versions per page.
 const PAGE_COUNT: u32 = 100;
 /// Number of page requests.
-const ASK_COUNT: u64 = 2000;
+const REQUEST_COUNT: u64 = 2000;
 
 /// Requests pages from all over a history.
 pub async fn measure(bench: &Bench) -> Result<Vec<Figure>> {
     let count = bench.plan.version_count;
-    say(format_args!("space: a history of {count} versions"));
+    log_progress(format_args!("space: a history of {count} versions"));
     let deployment = Deployment::start(bench, Kind::Embedded).await?;
     let session = Session::open(&bench.env, &deployment.credentials()).await?;
     let file = path(&["history"])?;
@@ -40,11 +40,11 @@ pub async fn measure(bench: &Bench) -> Result<Vec<Figure>> {
     let partition = session.cluster.map().namespace_partition(namespace);
     let view = View { namespace, freshness: Freshness::Linearizable };
     let mut times = Vec::new();
-    for n in 0..ASK_COUNT {
+    for n in 0..REQUEST_COUNT {
         let before = VersionId(n * 7919 % count as u64 + 1);
-        let question = ListVersions { view, path: file.clone(), before: Some(before), limit: PAGE_COUNT };
+        let request = ListVersions { view, path: file.clone(), before: Some(before), limit: PAGE_COUNT };
         let started = env::time::now();
-        session.cluster.ask(partition, &question).await?;
+        session.cluster.ask(partition, &request).await?;
         times.push(started.elapsed().as_secs_f64() * 1e3);
     }
     deployment.stop().await;

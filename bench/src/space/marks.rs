@@ -18,13 +18,13 @@ use types::{
     Result, Scope, TenantId,
 };
 
-use crate::context::{Bench, say};
+use crate::context::{Bench, log_progress};
 use crate::figure::{Figure, Goal};
 use crate::usage;
 
 /// The chunk id in the template row, from which all other rows are derived.
-const MODEL: ChunkId = ChunkId([0xab; 32]);
-/// Where the table of versions begins in a slot, and how long its keys are (docs/formats/metadata-rows.md).
+const TEMPLATE_CHUNK: ChunkId = ChunkId([0xab; 32]);
+/// The version table's tag within a slot, and the length of its keys (docs/formats/metadata-rows.md).
 const TABLE: u8 = b'v';
 const KEY_SIZE: usize = 17;
 /// Slots per partition in a cluster with a few partitions.
@@ -34,19 +34,19 @@ const SLOTS: u64 = 1024;
 struct GeneratedRows {
     count: u64,
     /// The template row, and the offset of its chunk id.
-    model: Bytes,
+    template: Bytes,
     at: usize,
 }
 
 /// Marks as many rows as the plan says.
 pub async fn measure(bench: &Bench) -> Result<Vec<Figure>> {
     let count = bench.plan.mark_count;
-    say(format_args!("space: {count} rows are marked"));
-    let (model, at) = model()?;
+    log_progress(format_args!("space: marking {count} rows"));
+    let (template, at) = template()?;
     let disk = bench.env.disk.clone();
     env::task::blocking(move || {
         let memory = || usage::memory(&*disk, &[std::process::id()]);
-        let rows = GeneratedRows { count, model, at };
+        let rows = GeneratedRows { count, template, at };
         let before = memory();
         let started = env::time::now();
         let mut marks = BloomFilter::with_rate(count + count / 8, GC_FALSE_MARK_RATE, &[7; 32])?;
@@ -58,21 +58,21 @@ pub async fn measure(bench: &Bench) -> Result<Vec<Figure>> {
             from = page.next;
         }
         let rate = count as f64 / started.elapsed().as_secs_f64();
-        let taken = memory().saturating_sub(before) as f64 / 1e6;
+        let used_mb = memory().saturating_sub(before) as f64 / 1e6;
         if found != count {
             return Err(Error::internal(format!("{found} references in {count} rows")));
         }
         let millions = count as f64 / 1e6;
         Ok(vec![
             Figure::new(format!("marking {millions} million rows"), "rows/s", vec![rate]),
-            Figure::new("memory used", "MB", vec![taken]).with_goal(Some(Goal::AtMost(512.0))),
+            Figure::new("memory used", "MB", vec![used_mb]).with_goal(Some(Goal::AtMost(512.0))),
         ])
     })
     .await
 }
 
 /// A row as a partition writes it, and the offset of its chunk id.
-fn model() -> Result<(Bytes, usize)> {
+fn template() -> Result<(Bytes, usize)> {
     let (kv, replica) = (MemKv::new(0), Replica::new(PartitionId(1), NamespaceMachine::default()));
     let mut index = 0;
     let mut apply = |command: NamespaceCommand| -> Result<Bytes> {
@@ -89,27 +89,31 @@ fn model() -> Result<(Bytes, usize)> {
         tenant: TenantId::FIRST,
     };
     let namespace: NamespaceId = tree::decode_answer(&apply(create)?)?;
-    let receipt =
-        ClusterSecret::first([0; 32]).receipt(&MODEL.within(Scope::FIRST), Generation(0), GcEpoch(0), 10_000);
-    let content = Content::Chunks(vec![ChunkRef { id: MODEL, size: 10_000 }]);
+    let receipt = ClusterSecret::first([0; 32]).receipt(
+        &TEMPLATE_CHUNK.within(Scope::FIRST),
+        Generation(0),
+        GcEpoch(0),
+        10_000,
+    );
+    let content = Content::Chunks(vec![ChunkRef { id: TEMPLATE_CHUNK, size: 10_000 }]);
     let manifest = Manifest { size: 10_000, content, ..Manifest::inline(Bytes::new()) };
     let content = NewContent::File { manifest, receipts: vec![receipt] };
     let (path, expect, attributes) = (Path::parse("/file")?, Expect::Absent, Attributes::default());
     let ops = vec![Op::CommitVersion { path, expect, content, attributes }];
     let write = WriteNamespace { namespace, request: RequestId([1; 16]), mode: Mode::Atomic, ops };
     apply(NamespaceCommand::Write { author: "user/ann".into(), write })?;
-    let mut model = None;
+    let mut template = None;
     kv.scan(b"", b"", Order::Forward, &mut |key, value| {
-        let at = value.windows(32).position(|window| window == MODEL.0);
+        let at = value.windows(32).position(|window| window == TEMPLATE_CHUNK.0);
         if key.len() == KEY_SIZE
             && key[2] == TABLE
             && let Some(at) = at
         {
-            model = Some((Bytes::copy_from_slice(value), at));
+            template = Some((Bytes::copy_from_slice(value), at));
         }
         ControlFlow::Continue(())
     })?;
-    model.ok_or_else(|| Error::internal("no row of a version names its chunk"))
+    template.ok_or_else(|| Error::internal("no version row contains the chunk id"))
 }
 
 impl GeneratedRows {
@@ -140,11 +144,11 @@ impl GeneratedRows {
 
 impl Read for GeneratedRows {
     fn get(&self, _: &[u8]) -> Result<Option<Bytes>> {
-        Err(Error::internal("the marker reads whole pages"))
+        Err(Error::internal("marking only scans, so point reads are unsupported"))
     }
 
     fn scan(&self, start: &[u8], end: &[u8], _: Order, visit: &mut Visit<'_>) -> Result<()> {
-        let mut value = self.model.to_vec();
+        let mut value = self.template.to_vec();
         for row in self.first(start)..self.count {
             let key = self.key(row);
             if !end.is_empty() && key[..] >= *end {

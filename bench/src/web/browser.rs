@@ -15,9 +15,9 @@ pub struct Browser {
 }
 
 /// One connection of a browser.
-pub struct Line {
+pub struct BrowserConnection {
     browser: Browser,
-    line: HttpLine,
+    connection: HttpLine,
 }
 
 impl Browser {
@@ -30,36 +30,36 @@ impl Browser {
             .header(header::CONTENT_TYPE, "application/json")
             .body(Bytes::from(body))
             .map_err(|e| Error::invalid(e.to_string()))?;
-        let answer = check(HttpLine::open(address).await?.ask(request).await?)?;
-        let cookie = answer.headers().get(header::SET_COOKIE).and_then(|value| value.to_str().ok());
+        let response = check(HttpLine::open(address).await?.ask(request).await?)?;
+        let cookie = response.headers().get(header::SET_COOKIE).and_then(|value| value.to_str().ok());
         let cookie = cookie.and_then(|value| value.split(';').next()).map(str::to_owned);
-        let cookie = cookie.ok_or_else(|| Error::internal("signing in sets a cookie"))?;
+        let cookie = cookie.ok_or_else(|| Error::internal("the sign-in response has no cookie"))?;
         Ok(Self { address: address.to_owned(), cookie })
     }
 
     /// Opens a connection, which stays open.
-    pub async fn connect(&self) -> Result<Line> {
-        Ok(Line { browser: self.clone(), line: HttpLine::open(&self.address).await? })
+    pub async fn connect(&self) -> Result<BrowserConnection> {
+        Ok(BrowserConnection { browser: self.clone(), connection: HttpLine::open(&self.address).await? })
     }
 }
 
-impl Line {
+impl BrowserConnection {
     /// Sends a GET for an API path and reads the whole response.
-    pub async fn get(&mut self, what: &str) -> Result<Bytes> {
+    pub async fn get(&mut self, path: &str) -> Result<Bytes> {
         let request = Request::builder()
             .method(Method::GET)
-            .uri(format!("/api/v1{}", what.replace(' ', "%20")))
+            .uri(format!("/api/v1{}", path.replace(' ', "%20")))
             .header(header::HOST, &self.browser.address)
             .header(header::COOKIE, &self.browser.cookie)
             .body(Bytes::new())
             .map_err(|e| Error::invalid(e.to_string()))?;
-        Ok(check(self.line.ask(request).await?)?.into_body())
+        Ok(check(self.connection.ask(request).await?)?.into_body())
     }
 }
 
-fn check(answer: Response<Bytes>) -> Result<Response<Bytes>> {
-    match answer.status() {
-        StatusCode::OK => Ok(answer),
-        status => Err(Error::unavailable(format!("{status}: {}", String::from_utf8_lossy(answer.body())))),
+fn check(response: Response<Bytes>) -> Result<Response<Bytes>> {
+    match response.status() {
+        StatusCode::OK => Ok(response),
+        status => Err(Error::unavailable(format!("{status}: {}", String::from_utf8_lossy(response.body())))),
     }
 }

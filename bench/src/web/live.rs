@@ -17,34 +17,34 @@ use types::{Error, NamespaceId, Result, Seq};
 use super::browser::Browser;
 
 /// Browsers that connect at the same time.
-const AT_ONCE: usize = 32;
+const CONNECT_CONCURRENCY: usize = 32;
 /// Long enough for a message to arrive even after two are lost.
 const MESSAGE_TIMEOUT: Duration = LIVE_REPEAT_PERIOD.saturating_mul(4);
 
 type Socket = WebSocketStream<TcpStream>;
 
 /// All live connections.
-pub struct Audience(Vec<Mutex<Socket>>);
+pub struct LiveClients(Vec<Mutex<Socket>>);
 
-impl Audience {
+impl LiveClients {
     /// Connects the browsers and waits until each has its initial position.
-    pub async fn gather(browsers: &[Browser], namespace: NamespaceId, count: usize) -> Result<Self> {
+    pub async fn connect(browsers: &[Browser], namespace: NamespaceId, count: usize) -> Result<Self> {
         let sockets =
             stream::iter((0..count).map(|number| open(&browsers[number % browsers.len()], namespace)));
-        Ok(Self(sockets.buffer_unordered(AT_ONCE).try_collect().await?))
+        Ok(Self(sockets.buffer_unordered(CONNECT_CONCURRENCY).try_collect().await?))
     }
 
     /// Milliseconds from `started` until each browser sees a position.
-    pub async fn hear(&self, seq: Seq, started: Instant) -> Result<Vec<f64>> {
-        let heard = self.wait(seq, started, 0).await;
-        if heard.len() < self.0.len() {
-            return Err(Error::unavailable(format!("{} of {} were notified", heard.len(), self.0.len())));
+    pub async fn wait_for_update(&self, seq: Seq, started: Instant) -> Result<Vec<f64>> {
+        let latencies = self.wait(seq, started, 0).await;
+        if latencies.len() < self.0.len() {
+            return Err(Error::unavailable(format!("{} of {} were notified", latencies.len(), self.0.len())));
         }
-        Ok(heard)
+        Ok(latencies)
     }
 
     /// Notification latency when one message in ten is lost.
-    pub async fn hear_with_losses(&self, seq: Seq, started: Instant) -> Result<Vec<f64>> {
+    pub async fn wait_for_update_with_losses(&self, seq: Seq, started: Instant) -> Result<Vec<f64>> {
         Ok(self.wait(seq, started, 10).await)
     }
 
@@ -65,15 +65,15 @@ impl Audience {
 }
 
 async fn open(browser: &Browser, namespace: NamespaceId) -> Result<Mutex<Socket>> {
-    let broken = |e: tokio_tungstenite::tungstenite::Error| Error::unavailable(e.to_string());
+    let to_error = |e: tokio_tungstenite::tungstenite::Error| Error::unavailable(e.to_string());
     let mut request =
-        format!("ws://{}/api/v1/live", browser.address).into_client_request().map_err(broken)?;
+        format!("ws://{}/api/v1/live", browser.address).into_client_request().map_err(to_error)?;
     let cookie = HeaderValue::from_str(&browser.cookie).map_err(|e| Error::invalid(e.to_string()))?;
     request.headers_mut().insert(header::COOKIE, cookie);
     let stream = TcpStream::connect(&browser.address).await?;
-    let (mut socket, _) = tokio_tungstenite::client_async(request, stream).await.map_err(broken)?;
+    let (mut socket, _) = tokio_tungstenite::client_async(request, stream).await.map_err(to_error)?;
     let watch = serde_json::json!({ "watch": [{ "id": "1", "ns": namespace.to_string(), "path": "/" }] });
-    socket.send(Message::text(watch.to_string())).await.map_err(broken)?;
+    socket.send(Message::text(watch.to_string())).await.map_err(to_error)?;
     timeout(MESSAGE_TIMEOUT, read(&mut socket))
         .await
         .map_err(|_| Error::unavailable("no browser was notified"))??;
@@ -83,7 +83,7 @@ async fn open(browser: &Browser, namespace: NamespaceId) -> Result<Mutex<Socket>
 /// The position in the next message.
 async fn read(socket: &mut Socket) -> Result<Seq> {
     loop {
-        let message = socket.next().await.ok_or_else(|| Error::unavailable("the connection has ended"))?;
+        let message = socket.next().await.ok_or_else(|| Error::unavailable("the connection was closed"))?;
         let message = message.map_err(|e| Error::unavailable(e.to_string()))?;
         let Message::Text(text) = message else { continue };
         let update: Value = serde_json::from_str(&text).map_err(|e| Error::internal(e.to_string()))?;

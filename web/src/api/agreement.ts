@@ -8,19 +8,19 @@ type Core<T> = T extends (infer Each)[]
   : T extends object
     ? { [Key in keyof T]-?: Core<NonNullable<T[Key]>> }
     : T;
-type Agrees<Ours, Theirs> = Core<Theirs> extends Core<Ours> ? true : false;
+type IsCompatible<Ours, Theirs> = Core<Theirs> extends Core<Ours> ? true : false;
 
 export const agreement: [
-  Agrees<types.Session, schema.Session>,
-  Agrees<types.Device, schema.Device>,
-  Agrees<types.Entry, schema.Entry>,
-  Agrees<types.Listing, schema.Listing>,
-  Agrees<types.Matches, schema.Matches>,
-  Agrees<types.Details, schema.Details>,
-  Agrees<types.Version, schema.FileVersion>,
-  Agrees<types.Removed, schema.Removed>,
-  Agrees<types.FileConflict, schema.FileConflict>,
-  Agrees<types.SharedFolder, schema.SharedFolder>,
-  Agrees<types.Grant, schema.AccessLine>,
-  Agrees<Omit<types.ShareLink, 'role'>, schema.Link>,
+  IsCompatible<types.Session, schema.Session>,
+  IsCompatible<types.Device, schema.Device>,
+  IsCompatible<types.Entry, schema.Entry>,
+  IsCompatible<types.Listing, schema.Listing>,
+  IsCompatible<types.Matches, schema.Matches>,
+  IsCompatible<types.Details, schema.Details>,
+  IsCompatible<types.Version, schema.FileVersion>,
+  IsCompatible<types.Removed, schema.Removed>,
+  IsCompatible<types.FileConflict, schema.FileConflict>,
+  IsCompatible<types.SharedFolder, schema.SharedFolder>,
+  IsCompatible<types.Grant, schema.AccessLine>,
+  IsCompatible<Omit<types.ShareLink, 'role'>, schema.Link>,
 ] = [true, true, true, true, true, true, true, true, true, true, true, true];

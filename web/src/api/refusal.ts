@@ -26,7 +26,7 @@ const DETAILS: [RegExp, Words][] = [
     'No one with this name was found. Check the spelling.',
   ],
   [/^this link (asks for|has) a password/, 'This link requires a password.'],
-  [/link has ended/, 'This link has expired. Ask the sender for a new one.'],
+  [/link has (ended|expired)/, 'This link has expired. Ask the sender for a new one.'],
   [/reached its download limit/, 'This link has reached its download limit. Contact the sender.'],
   [/^(?<name>.+?) (already )?exists/, '{name} already exists. Choose another name.'],
   [/^(?<name>[^:]+) does not exist/, '{name} does not exist or has been removed.'],

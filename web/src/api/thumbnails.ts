@@ -7,7 +7,7 @@ import type { Entry } from './types';
 /** Formats that the server renders because browsers cannot. Their media types are often missing. */
 export const RENDERED = /\.(heic|heif|hif|tiff?|arw|cr[23]|dng|nef|nrw|orf|pef|raf|rw2|sr[2w])$/i;
 const VISUAL = /^(image|video)\/|^application\/pdf/;
-/** Systems label TypeScript as video. */
+/** Operating systems report TypeScript files as video. */
 const SOURCE = /\.c?ts$/i;
 
 /** Whether it is worth asking for a thumbnail. */

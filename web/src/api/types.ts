@@ -43,7 +43,7 @@ export interface Entry {
   /** Whether this is a shared folder with its own namespace, `ns`. */
   shared: boolean;
   ns?: string;
-  /** Only in listings, once the thumbnail has been made. */
+  /** Only in listings, once the thumbnail has been generated. */
   picture?: { thumbhash: string; width: number; height: number };
 }
 

@@ -7,7 +7,7 @@ export interface WatchUpdate {
 
 interface Watch {
   place: Place;
-  onUpdate: (news: WatchUpdate) => void;
+  onUpdate: (update: WatchUpdate) => void;
   seq?: number | undefined;
 }
 
@@ -21,7 +21,7 @@ const PAUSE_MAX = 10_000;
 /** The live update connection. Reconnects automatically. */
 export class Live {
   /** True while live updates are interrupted. */
-  isLost = false;
+  isDisconnected = false;
 
   readonly #watches = new Map<string, Watch>();
   readonly #listeners = new Set<() => void>();
@@ -51,7 +51,7 @@ export class Live {
   }
 
   /** Subscribes to changes at a location and returns the unsubscribe function. */
-  watch(place: Place, onUpdate: (news: WatchUpdate) => void): () => void {
+  watch(place: Place, onUpdate: (update: WatchUpdate) => void): () => void {
     const id = String(++this.#count);
     this.#watches.set(id, { place, onUpdate });
     this.#sendWatches();
@@ -61,7 +61,7 @@ export class Live {
     };
   }
 
-  /** Calls back whenever `isLost` has changed. */
+  /** Calls back whenever `isDisconnected` has changed. */
   readonly subscribe = (listener: () => void) => {
     this.#listeners.add(listener);
     return () => {
@@ -75,22 +75,22 @@ export class Live {
     this.#socket = socket;
     socket.onopen = () => {
       this.#failures = 0;
-      this.#setLost(false);
+      this.#setDisconnected(false);
       this.#sendWatches();
-      this.#wait(SILENCE_MAX);
+      this.#scheduleReconnect(SILENCE_MAX);
     };
     socket.onmessage = ({ data }) => {
-      this.#wait(SILENCE_MAX);
+      this.#scheduleReconnect(SILENCE_MAX);
       this.#onMessage(JSON.parse(String(data)) as Message);
     };
     socket.onclose = () => {
       this.#failures += 1;
       // Do not report a drop that reconnects immediately.
       if (this.#failures > 1) {
-        this.#setLost(true);
+        this.#setDisconnected(true);
         this.#onSessionSuspect();
       }
-      this.#wait(Math.min(PAUSE_MIN * 2 ** (this.#failures - 1), PAUSE_MAX));
+      this.#scheduleReconnect(Math.min(PAUSE_MIN * 2 ** (this.#failures - 1), PAUSE_MAX));
     };
   };
 
@@ -104,7 +104,7 @@ export class Live {
   }
 
   /** Schedules a reconnect. */
-  #wait(time: number) {
+  #scheduleReconnect(time: number) {
     clearTimeout(this.#timer);
     this.#timer = setTimeout(this.#connect, time);
   }
@@ -138,9 +138,9 @@ export class Live {
     watch.onUpdate({ seq: message.seq });
   }
 
-  #setLost(isLost: boolean) {
-    if (isLost === this.isLost) return;
-    this.isLost = isLost;
+  #setDisconnected(isDisconnected: boolean) {
+    if (isDisconnected === this.isDisconnected) return;
+    this.isDisconnected = isDisconnected;
     for (const listener of this.#listeners) listener();
   }
 }

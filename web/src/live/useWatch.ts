@@ -17,15 +17,15 @@ export function useLiveConnection(apiBase: string, onSessionSuspect: () => void)
 /** The latest update for a location. */
 export function useWatch({ ns, path }: Place): WatchUpdate | undefined {
   const live = use(LiveContext);
-  const [news, setNews] = useState<WatchUpdate>();
+  const [update, setUpdate] = useState<WatchUpdate>();
   useEffect(() => {
-    return live?.watch(ns === undefined ? { path } : { ns, path }, setNews);
+    return live?.watch(ns === undefined ? { path } : { ns, path }, setUpdate);
   }, [live, ns, path]);
-  return news;
+  return update;
 }
 
 /** True while live updates are interrupted. */
-export function useIsLost(): boolean {
+export function useIsDisconnected(): boolean {
   const live = use(LiveContext);
-  return useSyncExternalStore(live?.subscribe ?? (() => () => undefined), () => live?.isLost ?? false);
+  return useSyncExternalStore(live?.subscribe ?? (() => () => undefined), () => live?.isDisconnected ?? false);
 }

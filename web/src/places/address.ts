@@ -1,4 +1,4 @@
-import { at, HOME, isSame, namesOf, type Place } from './place';
+import { withPath, HOME, isSame, namesOf, type Place } from './place';
 import { NO_TERMS, readTerms, writeTerms, type Terms } from './terms';
 
 export const ADMINISTRATION_PAGES = ['cluster', 'jobs', 'people', 'groups', 'audit'] as const;
@@ -68,7 +68,7 @@ export function viewOf(pathname: string, query = ''): View {
   const place = placeOf(names);
   switch (start) {
     case undefined:
-      return { view: 'folder', place: at({ path: '/' }, []) };
+      return { view: 'folder', place: withPath({ path: '/' }, []) };
     case 'look': {
       const file = placeOf(names.slice(1));
       return file === undefined ? { view: 'nothing' } : { view: 'preview', place: file };
@@ -105,10 +105,10 @@ export function viewOf(pathname: string, query = ''): View {
 }
 
 function placeOf([start, first, ...rest]: string[]): Place | undefined {
-  if (start === 'files') return at({ path: '/' }, first === undefined ? [] : [first, ...rest]);
+  if (start === 'files') return withPath({ path: '/' }, first === undefined ? [] : [first, ...rest]);
   if (first === undefined) return undefined;
-  if (start === 'shared') return at({ ns: first, path: '/' }, rest);
-  return start === 's' ? at({ link: first, path: '/' }, rest) : undefined;
+  if (start === 'shared') return withPath({ ns: first, path: '/' }, rest);
+  return start === 's' ? withPath({ link: first, path: '/' }, rest) : undefined;
 }
 
 function join(names: string[]): string {

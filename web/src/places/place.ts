@@ -21,17 +21,17 @@ export function nameOf(place: Place): string {
 }
 
 /** Another path in the same namespace. */
-export function at(place: Place, names: readonly string[]): Place {
+export function withPath(place: Place, names: readonly string[]): Place {
   return { ...place, path: `/${names.join('/')}` };
 }
 
-export function below(place: Place, ...names: string[]): Place {
-  return at(place, [...namesOf(place), ...names]);
+export function childOf(place: Place, ...names: string[]): Place {
+  return withPath(place, [...namesOf(place), ...names]);
 }
 
 /** The parent folder. The root is its own parent. */
-export function above(place: Place): Place {
-  return at(place, namesOf(place).slice(0, -1));
+export function parentOf(place: Place): Place {
+  return withPath(place, namesOf(place).slice(0, -1));
 }
 
 /** True when `place` is `folder` or something in it. */

@@ -3,7 +3,7 @@ import { useMemo } from 'react';
 import { makeChange, makeChanges } from '../api/files';
 import { Problem, toProblem } from '../api/problem';
 import type { Change, Entry, Outcome, Removed } from '../api/types';
-import { below, nameOf, type Place } from '../places/place';
+import { childOf, nameOf, type Place } from '../places/place';
 import { quoted } from '../text/text';
 import { counted, t } from '../words/words';
 import { patchFolder, refreshFolders } from './folder';
@@ -29,13 +29,13 @@ export class Changes {
 
   /** Returns the new folder's id. Throws on failure, like all operations started from a dialog. */
   async createFolder(folder: Place, name: string): Promise<string> {
-    const { id = '' } = await makeChange(folder, { op: 'mkdir', path: below(folder, name).path });
+    const { id = '' } = await makeChange(folder, { op: 'mkdir', path: childOf(folder, name).path });
     await refreshFolders(this.#client);
     return id;
   }
 
   async rename(folder: Place, entry: Entry, name: string) {
-    const [path, to] = [below(folder, entry.name).path, below(folder, name).path];
+    const [path, to] = [childOf(folder, entry.name).path, childOf(folder, name).path];
     await makeChange(folder, { op: 'move', path, to });
     const renamed = (each: Entry) => (each.id === entry.id ? { ...each, name } : each);
     patchFolder(this.#client, folder, (entries) => entries.map(renamed));
@@ -47,7 +47,7 @@ export class Changes {
     const move =
       (from: Place, to: Place) =>
       ({ name }: Entry): Change => {
-        const change = { op: 'move' as const, path: below(from, name).path, to: below(to, name).path };
+        const change = { op: 'move' as const, path: childOf(from, name).path, to: childOf(to, name).path };
         return from.ns === to.ns ? change : { ...change, to_ns: to.ns ?? 'home' };
       };
     const moved = await this.#each(folder, entries, move(folder, target));
@@ -55,7 +55,7 @@ export class Changes {
     const names = moved.map(([entry]) => entry);
     const folderName = nameOf(target) === '' ? t('the top folder') : quoted(nameOf(target));
     const undo = () => this.#undo(this.#each(target, names, move(target, folder)));
-    notify(t('{what} moved to {folder}.', { what: described(names), folder: folderName }), {
+    notify(t('{what} moved to {folder}.', { what: describeEntries(names), folder: folderName }), {
       label: t('Undo'),
       run: undo,
     });
@@ -67,39 +67,39 @@ export class Changes {
     let left = files;
     for (let number = 1; left.length > 0 && number <= COPIES_MAX; number++) {
       const copy = ({ name }: Entry): Change => {
-        const path = below(folder, name).path;
-        const to = below(target, number === 1 ? name : copyName(name, number)).path;
+        const path = childOf(folder, name).path;
+        const to = childOf(target, number === 1 ? name : copyName(name, number)).path;
         return { op: 'copy', path, to, ...(folder.ns !== target.ns && { to_ns }) };
       };
       const outcomes = await makeChanges(folder, left.map(copy));
       const refused = outcomes.find((outcome) => !outcome.ok && outcome.problem.code !== 'exists');
       if (refused && !refused.ok) throw new Problem(refused.problem);
-      left = left.filter((_, place) => !outcomes[place]?.ok);
+      left = left.filter((_, index) => !outcomes[index]?.ok);
     }
-    notify(t('{what} copied.', { what: described(files) }));
+    notify(t('{what} copied.', { what: describeEntries(files) }));
     await refreshFolders(this.#client);
   }
 
   /** Moves entries to the trash. */
   async remove(folder: Place, entries: readonly Entry[]) {
-    const change = ({ name }: Entry): Change => ({ op: 'remove', path: below(folder, name).path });
+    const change = ({ name }: Entry): Change => ({ op: 'remove', path: childOf(folder, name).path });
     const gone = await this.#each(folder, entries, change);
     if (gone.length === 0) return;
-    const back = gone.map(([, { removed = 0 }]): Change => ({ op: 'restore_removed', removed }));
+    const restores = gone.map(([, { removed = 0 }]): Change => ({ op: 'restore_removed', removed }));
     const undo = () =>
       this.#undo(
         findTree(folder)
-          .then((tree) => makeChanges(tree, back))
+          .then((tree) => makeChanges(tree, restores))
           .then(throwFirst),
       );
-    const text = t('{what} moved to the trash.', { what: described(gone.map(([entry]) => entry)) });
+    const text = t('{what} moved to the trash.', { what: describeEntries(gone.map(([entry]) => entry)) });
     notify(text, { label: t('Undo'), run: undo });
   }
 
   /** Restores an entry from the trash, into `folder` if given. */
   async restoreRemoved(tree: Place, removed: Removed, folder?: Place) {
     const name = nameOf({ path: removed.path });
-    const to = folder && below(folder, name).path;
+    const to = folder && childOf(folder, name).path;
     const change: Change = { op: 'restore_removed', removed: removed.removed };
     await makeChange(tree, to === undefined ? change : { ...change, to });
     notify(t('{name} restored.', { name: quoted(name) }));
@@ -148,13 +148,13 @@ function throwFirst(outcomes: Outcome[]) {
   if (refused) throw new Problem(refused.problem);
 }
 
-function described(entries: readonly Entry[]): string {
+function describeEntries(entries: readonly Entry[]): string {
   const [first] = entries;
   return entries.length === 1 && first ? quoted(first.name) : counted(entries.length, 'item');
 }
 
 function summary([entry, problem]: [Entry, Problem], count: number): Problem {
   if (count === 1) return problem;
-  const stayed = t('{what} could not be moved.', { what: counted(count, 'item') });
-  return toProblem(`${stayed} ${quoted(entry.name)}: ${problem.message}`);
+  const failure = t('{what} could not be moved.', { what: counted(count, 'item') });
+  return toProblem(`${failure} ${quoted(entry.name)}: ${problem.message}`);
 }

@@ -11,11 +11,11 @@ export interface Folder {
   /** Total number of entries, loaded or not. */
   count: number;
   entries: readonly Entry[];
-  isWhole: boolean;
+  isComplete: boolean;
 }
 
 /** Larger folders are refetched only on a live update, not on every visit. */
-const REREAD_COUNT_MAX = 5000;
+const REFETCH_COUNT_MAX = 5000;
 
 export function folderKey(place: Place) {
   return ['folder', place.link, place.ns, place.path] as const;
@@ -29,32 +29,32 @@ export function useFolder(place: Place) {
     queryKey,
     queryFn: ({ signal }) =>
       readFolder(place, signal, (part) => {
-        client.setQueryData<Folder>(queryKey, (known) => (known?.isWhole ? known : part));
+        client.setQueryData<Folder>(queryKey, (cached) => (cached?.isComplete ? cached : part));
       }),
-    staleTime: ({ state }) => ((state.data?.count ?? 0) > REREAD_COUNT_MAX ? Infinity : 0),
+    staleTime: ({ state }) => ((state.data?.count ?? 0) > REFETCH_COUNT_MAX ? Infinity : 0),
     refetchOnWindowFocus: false,
     // Diffing a large folder costs more than rendering it.
     structuralSharing: false,
   });
-  useRereading(place, query, client);
+  useRefetchOnUpdate(place, query, client);
   return query;
 }
 
 /** Refetches once for each newer journal position. */
-function useRereading(
+function useRefetchOnUpdate(
   place: Place,
   { data, isFetching, refetch }: { data: Folder | undefined; isFetching: boolean; refetch: () => unknown },
   client: QueryClient,
 ) {
-  const news = useWatch(place);
-  const answered = useRef<typeof news>(undefined);
+  const update = useWatch(place);
+  const handled = useRef<typeof update>(undefined);
   useEffect(() => {
-    if (news === undefined || news === answered.current || isFetching) return;
-    answered.current = news;
-    if (news.seq === undefined || news.seq > (data?.seq ?? 0)) void refetch();
+    if (update === undefined || update === handled.current || isFetching) return;
+    handled.current = update;
+    if (update.seq === undefined || update.seq > (data?.seq ?? 0)) void refetch();
     // Permissions may have changed even if no file has.
     void client.invalidateQueries({ queryKey: ['details'] });
-  }, [news, data, isFetching, refetch, client]);
+  }, [update, data, isFetching, refetch, client]);
 }
 
 /**
@@ -71,10 +71,10 @@ async function readFolder(place: Place, signal: AbortSignal, show: (part: Folder
     next = page.next;
     if (next !== null && entries.length >= 2 * shown) {
       shown = entries.length;
-      show({ seq, count: page.count, entries: [...entries], isWhole: false });
+      show({ seq, count: page.count, entries: [...entries], isComplete: false });
     }
   }
-  return { seq, count: entries.length, entries, isWhole: true };
+  return { seq, count: entries.length, entries, isComplete: true };
 }
 
 /** A folder's details, including the user's role. */

@@ -1,25 +1,25 @@
 import { useEffect } from 'react';
 import type { Action } from '../ui/Menu';
 
-interface Offer {
+interface PaletteActions {
   /** The target of the actions. */
   what: string;
   actions: readonly Action[];
 }
 
-const offers = new Set<Offer>();
+const registered = new Set<PaletteActions>();
 
 /** Exposes a menu's or toolbar's actions in the command palette while it is mounted. */
-export function useOffer(what: string, actions: readonly Action[]) {
+export function usePaletteActions(what: string, actions: readonly Action[]) {
   useEffect(() => {
-    const offer = { what, actions };
-    offers.add(offer);
+    const entry = { what, actions };
+    registered.add(entry);
     return () => {
-      offers.delete(offer);
+      registered.delete(entry);
     };
   });
 }
 
-export function allOffers(): readonly Offer[] {
-  return [...offers];
+export function allPaletteActions(): readonly PaletteActions[] {
+  return [...registered];
 }

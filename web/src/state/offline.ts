@@ -1,14 +1,14 @@
 /** Access to the caches of the service worker (`offline/worker.ts`), which needs localhost or HTTPS. */
 const isSupported = 'serviceWorker' in navigator && 'caches' in window;
 
-export function keepForLater() {
+export function registerServiceWorker() {
   if (!isSupported || import.meta.env.DEV) return;
   // If registration fails, the app still works online.
   navigator.serviceWorker.register('/worker.js').catch(() => undefined);
 }
 
 /** Clears cached responses, so that the next user cannot see them. */
-export async function forgetSeen(): Promise<void> {
+export async function clearCachedResponses(): Promise<void> {
   if (isSupported) await caches.delete('seen');
 }
 
@@ -18,10 +18,10 @@ export async function takeIncoming(): Promise<File[]> {
   const cache = await caches.open('incoming');
   const files = await Promise.all(
     (await cache.keys()).map(async (request) => {
-      const kept = await cache.match(request);
-      if (kept === undefined) return [];
-      const name = decodeURIComponent(kept.headers.get('X-Name') ?? '') || 'file';
-      return [new File([await kept.blob()], name, { type: kept.headers.get('Content-Type') ?? '' })];
+      const cached = await cache.match(request);
+      if (cached === undefined) return [];
+      const name = decodeURIComponent(cached.headers.get('X-Name') ?? '') || 'file';
+      return [new File([await cached.blob()], name, { type: cached.headers.get('Content-Type') ?? '' })];
     }),
   );
   await caches.delete('incoming');

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { all, extend, goTo, keep, NOTHING, only, toggle, type Selection } from './selection';
+import { all, extend, goTo, keep, NO_SELECTION, only, toggle, type Selection } from './selection';
 
 const IDS = ['a', 'b', 'c', 'd', 'e'];
 
@@ -14,7 +14,7 @@ test('one row, several rows or a range can be selected', () => {
   check(toggle(only('b'), 'b'), '', 'b');
   check(extend(only('d'), IDS, 'b'), 'bcd', 'b');
   check(extend(extend(only('c'), IDS, 'a'), IDS, 'd'), 'cd', 'd');
-  check(extend(NOTHING, IDS, 'b'), 'ab', 'b');
+  check(extend(NO_SELECTION, IDS, 'b'), 'ab', 'b');
   check(goTo(only('a'), 'c'), 'a', 'c');
   check(all(only('a'), IDS), 'abcde', 'a');
 });

@@ -7,7 +7,7 @@ export interface Selection {
   readonly anchor: string | undefined;
 }
 
-export const NOTHING: Selection = { chosen: new Set(), active: undefined, anchor: undefined };
+export const NO_SELECTION: Selection = { chosen: new Set(), active: undefined, anchor: undefined };
 
 export function only(id: string): Selection {
   return { chosen: new Set([id]), active: id, anchor: id };
@@ -22,10 +22,10 @@ export function toggle(selection: Selection, id: string): Selection {
 /** Selects exactly the rows from the anchor to this one. */
 export function extend(selection: Selection, ids: readonly string[], id: string): Selection {
   const anchor = selection.anchor ?? selection.active ?? ids[0];
-  const places = [anchor === undefined ? -1 : ids.indexOf(anchor), ids.indexOf(id)].map((place) =>
-    Math.max(place, 0),
+  const indexes = [anchor === undefined ? -1 : ids.indexOf(anchor), ids.indexOf(id)].map((index) =>
+    Math.max(index, 0),
   );
-  const chosen = new Set(ids.slice(Math.min(...places), Math.max(...places) + 1));
+  const chosen = new Set(ids.slice(Math.min(...indexes), Math.max(...indexes) + 1));
   return { chosen, active: id, anchor };
 }
 
@@ -41,10 +41,10 @@ export function goTo(selection: Selection, id: string): Selection {
 /** Drops rows that no longer exist. Returns the same object if none were dropped. */
 export function keep<Row>(selection: Selection, rows: readonly Row[], idOf: (row: Row) => string): Selection {
   if (selection.chosen.size === 0 && selection.active === undefined) return selection;
-  const there = new Set(rows.map(idOf));
-  const chosen = [...selection.chosen].filter((id) => there.has(id));
-  const isActiveThere = selection.active === undefined || there.has(selection.active);
-  if (chosen.length === selection.chosen.size && isActiveThere) return selection;
-  const active = isActiveThere ? selection.active : undefined;
+  const existing = new Set(rows.map(idOf));
+  const chosen = [...selection.chosen].filter((id) => existing.has(id));
+  const isActivePresent = selection.active === undefined || existing.has(selection.active);
+  if (chosen.length === selection.chosen.size && isActivePresent) return selection;
+  const active = isActivePresent ? selection.active : undefined;
   return { chosen: new Set(chosen), active, anchor: active };
 }

@@ -3,27 +3,27 @@ import { createContext, use } from 'react';
 import { fetchSession, signOut } from '../api/account';
 import type { Session } from '../api/types';
 import { notifyProblem } from './notices';
-import { forgetSeen } from './offline';
+import { clearCachedResponses } from './offline';
 import { forgetPush } from './push';
 
 export const SESSION = ['session'];
 
-/** `hasEnded` means that the page is waiting for the user to sign in again. */
-type Known = Session & { hasEnded?: boolean };
+/** `isExpired` means that the page is waiting for the user to sign in again. */
+type CachedSession = Session & { isExpired?: boolean };
 
 /** The session: `null` if signed out, `undefined` while loading. */
 export function useSessionQuery() {
   const client = useQueryClient();
   return useQuery({
     queryKey: SESSION,
-    queryFn: async ({ signal }): Promise<Known | null> => {
+    queryFn: async ({ signal }): Promise<CachedSession | null> => {
       const session = await fetchSession(signal);
-      const known = client.getQueryData<Known | null>(SESSION);
-      return session ?? (known ? { ...known, hasEnded: true } : null);
+      const cached = client.getQueryData<CachedSession | null>(SESSION);
+      return session ?? (cached ? { ...cached, isExpired: true } : null);
     },
     staleTime: 10_000,
     // The user may sign in from another tab.
-    refetchInterval: ({ state }) => (state.data?.hasEnded ? 5000 : false),
+    refetchInterval: ({ state }) => (state.data?.isExpired ? 5000 : false),
   });
 }
 
@@ -47,7 +47,7 @@ export function useSignOut() {
       return;
     }
     void forgetPush();
-    await forgetSeen();
+    await clearCachedResponses();
     client.setQueryData(SESSION, null);
     client.removeQueries({ predicate: ({ queryKey }) => queryKey[0] !== SESSION[0] });
   };

@@ -1,6 +1,6 @@
 import { fetchEntries } from '../api/files';
 import type { Entry } from '../api/types';
-import { at, below, namesOf, type Place } from '../places/place';
+import { withPath, childOf, namesOf, type Place } from '../places/place';
 
 /**
  * Resolves a folder to its namespace, since a shared folder has its own members and trash. Rarely needed, so
@@ -8,10 +8,10 @@ import { at, below, namesOf, type Place } from '../places/place';
  */
 export async function findTree(folder: Place): Promise<Place> {
   if (folder.link !== undefined) return folder;
-  let found = at(folder, []);
+  let found = withPath(folder, []);
   for (const name of namesOf(folder)) {
     const ns = (await findEntry(found, name))?.ns;
-    found = ns === undefined ? below(found, name) : { ns, path: '/' };
+    found = ns === undefined ? childOf(found, name) : { ns, path: '/' };
   }
   return found;
 }

@@ -44,7 +44,7 @@ export function quoted(name: string): string {
 }
 
 /** Normalizes text for search: lower case, without accents. */
-export function plain(text: string): string {
+export function foldForSearch(text: string): string {
   return text.normalize('NFKD').replace(/\p{M}/gu, '').toLowerCase();
 }
 

@@ -25,7 +25,7 @@ export function Field({ label, note, first, ...props }: Props & ComponentProps<'
 
 interface ChoiceProps<T extends string> {
   label: string;
-  isLabelSeen?: boolean;
+  isLabelVisible?: boolean;
   value: T;
   choices: readonly (readonly [T, string])[];
   onChoose: (value: T) => void;
@@ -35,7 +35,7 @@ interface ChoiceProps<T extends string> {
 /** A native select, which works on every phone. */
 export function Choice<T extends string>({
   label,
-  isLabelSeen = true,
+  isLabelVisible = true,
   value,
   choices,
   onChoose,
@@ -44,7 +44,7 @@ export function Choice<T extends string>({
   const id = useId();
   return (
     <div className="field">
-      <label htmlFor={id} className={isLabelSeen ? undefined : 'unseen'}>
+      <label htmlFor={id} className={isLabelVisible ? undefined : 'unseen'}>
         {label}
       </label>
       <select

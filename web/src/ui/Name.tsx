@@ -5,12 +5,12 @@ import './name.css';
 export function Name({ children }: { children: string }) {
   return (
     <bdi className="name">
-      {children.split(BIDI_AND_CONTROLS).map((part, place) => {
+      {children.split(BIDI_AND_CONTROLS).map((part, index) => {
         // Odd parts are the control characters.
-        if (place % 2 === 0) return part;
+        if (index % 2 === 0) return part;
         const code = part.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0');
         return (
-          <span key={place} className="name-control" data-code={`U+${code}`}>
+          <span key={index} className="name-control" data-code={`U+${code}`}>
             {part}
           </span>
         );

@@ -5,7 +5,7 @@ import { IconButton } from './Button';
 import { t } from '../words/words';
 import './notices.css';
 
-const SHOWN_TIME = 8000;
+const DISPLAY_TIME = 8000;
 
 /** The toast area. */
 export function Notices() {
@@ -20,22 +20,22 @@ export function Notices() {
 
 /** A toast that dismisses itself unless the user is reading or using it. */
 function NoticeLine({ notice }: { notice: Notice }) {
-  const [isHeld, setHeld] = useState(false);
+  const [isPaused, setPaused] = useState(false);
   const { id, text, action, isProblem } = notice;
   useEffect(() => {
-    if (isHeld) return undefined;
-    const timer = setTimeout(() => dismiss(id), SHOWN_TIME);
+    if (isPaused) return undefined;
+    const timer = setTimeout(() => dismiss(id), DISPLAY_TIME);
     return () => clearTimeout(timer);
-  }, [id, isHeld]);
-  const hold = () => setHeld(true);
-  const release = () => setHeld(false);
+  }, [id, isPaused]);
+  const pause = () => setPaused(true);
+  const resume = () => setPaused(false);
   return (
     <div
       className={isProblem ? 'notice notice-problem' : 'notice'}
-      onPointerEnter={hold}
-      onPointerLeave={release}
-      onFocus={hold}
-      onBlur={release}
+      onPointerEnter={pause}
+      onPointerLeave={resume}
+      onFocus={pause}
+      onBlur={resume}
     >
       <p>{text}</p>
       {action && (

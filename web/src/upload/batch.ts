@@ -1,7 +1,7 @@
 import { apiBaseOf } from '../api/files';
 import { Problem, toProblem } from '../api/problem';
 import type { ProblemDocument } from '../api/types';
-import { post, reasonOf } from './post';
+import { post, diagnoseFailure } from './post';
 import type { Sending } from './queue';
 
 interface Result {
@@ -22,7 +22,7 @@ export async function sendBatch(
   });
   const line = new TextEncoder().encode(`${JSON.stringify({ ns: first.to.ns, files: manifest })}\n`);
   try {
-    const answer = await post({
+    const response = await post({
       method: 'POST',
       address: `${apiBaseOf(first.to)}/content/batch`,
       headers: { 'Content-Type': 'application/octet-stream' },
@@ -30,11 +30,11 @@ export async function sendBatch(
       onSent: (bytes) => onSent(Math.max(0, bytes - line.length)),
       signal,
     });
-    const { results } = JSON.parse(answer.responseText) as { results: Result[] };
+    const { results } = JSON.parse(response.responseText) as { results: Result[] };
     return results.map(({ problem }) => problem && new Problem(problem));
   } catch (error) {
     // An unreadable file would block the rest of the batch forever.
     if (signal.aborted || toProblem(error).code !== 'offline') throw error;
-    return Promise.all(files.map(({ file }) => reasonOf(file)));
+    return Promise.all(files.map(({ file }) => diagnoseFailure(file)));
   }
 }

@@ -11,10 +11,10 @@ export interface CompareRequest {
 }
 
 self.onmessage = ({ data }: MessageEvent<CompareRequest>) => {
-  tellParts(data).then(() => self.close(), reportError);
+  postParts(data).then(() => self.close(), reportError);
 };
 
-async function tellParts({ file, pieces, start }: CompareRequest) {
+async function postParts({ file, pieces, start }: CompareRequest) {
   const hashOf = async (first: number, last: number) =>
     bytesToHex(blake3(new Uint8Array(await file.slice(first, last).arrayBuffer())));
   for await (const part of compare(pieces, file.size, start, hashOf)) self.postMessage(part);

@@ -15,22 +15,22 @@ async function gather(entries: (FileSystemEntry | File)[]): Promise<Picked> {
   const files = entries.filter((entry) => entry instanceof File);
   const others = entries.filter((entry): entry is FileSystemEntry => !(entry instanceof File));
   const walked = await Promise.all(others.map((entry) => walk(entry, [])));
-  return together([pickChosen(files), ...walked]);
+  return merge([pickChosen(files), ...walked]);
 }
 
 /** Reads a folder's entries in parallel; sequentially, a thousand files take seconds. */
-async function walk(entry: FileSystemEntry, above: string[]): Promise<Picked> {
-  const names = [...above, entry.name];
+async function walk(entry: FileSystemEntry, parents: string[]): Promise<Picked> {
+  const names = [...parents, entry.name];
   if (entry.isFile) {
     const file = await new Promise<File>((done, fail) => (entry as FileSystemFileEntry).file(done, fail));
     return { files: [{ names, file }], folders: [] };
   }
   const entries = await readAll((entry as FileSystemDirectoryEntry).createReader());
   if (entries.length === 0) return { files: [], folders: [names] };
-  return together(await Promise.all(entries.map((below) => walk(below, names))));
+  return merge(await Promise.all(entries.map((child) => walk(child, names))));
 }
 
-function together(picked: Picked[]): Picked {
+function merge(picked: Picked[]): Picked {
   return {
     files: picked.flatMap(({ files }) => files),
     folders: picked.flatMap(({ folders }) => folders),
@@ -41,9 +41,9 @@ function together(picked: Picked[]): Picked {
 async function readAll(reader: FileSystemDirectoryReader): Promise<FileSystemEntry[]> {
   const all: FileSystemEntry[] = [];
   for (;;) {
-    const some = await new Promise<FileSystemEntry[]>((done, fail) => reader.readEntries(done, fail));
-    if (some.length === 0) return all;
-    all.push(...some);
+    const batch = await new Promise<FileSystemEntry[]>((done, fail) => reader.readEntries(done, fail));
+    if (batch.length === 0) return all;
+    all.push(...batch);
   }
 }
 

@@ -22,7 +22,7 @@ export function post({ method, address, headers, body, onSent, signal }: Post): 
       if (request.status < 300) done(request);
       else fail(parseProblem(request.status, request.responseText));
     };
-    request.onerror = () => void reasonOf(body).then(fail);
+    request.onerror = () => void diagnoseFailure(body).then(fail);
     request.onabort = () => fail(offline());
     signal?.addEventListener('abort', () => request.abort());
     request.send(body);
@@ -30,7 +30,7 @@ export function post({ method, address, headers, body, onSent, signal }: Post): 
 }
 
 /** Diagnoses a failed request. A file changed or deleted since it was picked looks like a network error. */
-export async function reasonOf(body?: Blob): Promise<Problem> {
+export async function diagnoseFailure(body?: Blob): Promise<Problem> {
   try {
     await body?.slice(0, 1).arrayBuffer();
     return offline();

@@ -19,9 +19,9 @@ export class PreviousVersion {
   #hasFailed = false;
   #wake: (() => void) | undefined;
 
-  private constructor(wanted: CompareRequest, version: number, signal: AbortSignal) {
+  private constructor(request: CompareRequest, version: number, signal: AbortSignal) {
     this.#version = version;
-    this.#size = wanted.file.size;
+    this.#size = request.file.size;
     this.#signal = signal;
     this.#worker = new Worker(new URL('./compare.worker.ts', import.meta.url), { type: 'module' });
     this.#worker.onmessage = ({ data }: MessageEvent<Part>) => {
@@ -30,7 +30,7 @@ export class PreviousVersion {
     };
     this.#worker.onerror = () => this.end();
     signal.addEventListener('abort', () => this.end());
-    this.#worker.postMessage(wanted);
+    this.#worker.postMessage(request);
   }
 
   /** Starts comparing a file with the existing version from `start`. */

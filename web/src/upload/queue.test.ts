@@ -13,23 +13,23 @@ class Server implements QueueDeps {
   stored = () => undefined;
   changed = () => undefined;
   pause = () => Promise.resolve();
-  discardUpload = (address: string) => void this.givenUp.push(address);
+  discardUpload = (address: string) => void this.discarded.push(address);
   files: string[] = [];
   folders: string[] = [];
   refuses = new Map<string, string[]>();
-  givenUp: string[] = [];
+  discarded: string[] = [];
   /** Number of files in each request. */
   requests: number[] = [];
   sending = 0;
   sendingMax = 0;
-  isHeld = false;
+  isStalled = false;
 
   async send(files: readonly Sending[], onSent: (bytes: number) => void, signal: AbortSignal) {
     this.sendingMax = Math.max(this.sendingMax, ++this.sending);
     this.requests.push(files.length);
     onSent(1);
     await Promise.resolve();
-    if (this.isHeld) await new Promise((done) => signal.addEventListener('abort', done));
+    if (this.isStalled) await new Promise((done) => signal.addEventListener('abort', done));
     this.sending -= 1;
     if (signal.aborted) throw refusal('offline');
     return files.map(({ to: { path }, isNew }) => {
@@ -89,16 +89,16 @@ test('large files are sent separately from other files, five at a time', async (
   await settled();
   expect(server.sendingMax).toBe(5);
   expect(server.requests).toEqual([1, 1, 1, 1, 1, 1]);
-  queue.hold(true);
+  queue.setPaused(true);
   add('a', 'b');
   queue.add({ ns: '7', path: '/' }, { files: [{ names: ['c'], file: new File([], 'c') }], folders: [] });
-  queue.hold(false);
+  queue.setPaused(false);
   await settled();
   expect(server.requests.slice(6)).toEqual([2, 1]);
 });
 
 test('ten thousand files take few requests', async () => {
-  add(...Array.from({ length: 10_000 }, (_, place) => String(place)));
+  add(...Array.from({ length: 10_000 }, (_, index) => String(index)));
   await settled();
   expect(server.requests).toHaveLength(100);
   expect(new Set(server.files).size).toBe(10_000);
@@ -132,7 +132,7 @@ test('a name conflict prompts the user, whose choice can apply to all', async ()
 });
 
 test('a cancelled upload stops at once', async () => {
-  server.isHeld = true;
+  server.isStalled = true;
   addLarge('1', '2', '3', '4', '5', '6');
   await expect.poll(() => server.sending).toBe(5);
   queue.cancelAll();
@@ -144,17 +144,17 @@ test('a cancelled upload stops at once', async () => {
 });
 
 test('cancelling one upload does not cancel others', async () => {
-  server.isHeld = true;
+  server.isStalled = true;
   add('1', '2', '3');
   await expect.poll(() => server.sending).toBe(1);
-  server.isHeld = false;
+  server.isStalled = false;
   const [first, second] = queue.uploads as [Upload, Upload];
   second.begun.address = '/uploads/2';
   queue.cancel([second]);
   await settled();
   expect(states()).toBe('done cancelled done');
   expect(server.files).toEqual(['/in/1', '/in/3']);
-  expect(server.givenUp).toEqual(['/uploads/2']);
+  expect(server.discarded).toEqual(['/uploads/2']);
   expect(first.sent).toBe(1);
 });
 
@@ -171,16 +171,16 @@ test('copies get numbered names', () => {
 
 test('uploads left by a closed page resume, or are matched with the next selection', async () => {
   const common = { folder: FOLDER, isFolder: false, modified: 7, copy: 2, begun: {} };
-  const kept = (name: string, more: Partial<SavedUpload> = {}): SavedUpload => {
+  const saved = (name: string, more: Partial<SavedUpload> = {}): SavedUpload => {
     return { ...common, batch: {}, names: ['a', name], size: 3, ...more };
   };
   const file = (text: string) => new File([text], 'x', { lastModified: 7 });
   const begun = { address: '/uploads/1' };
   queue.restore([
-    kept('kept', { file: file('abc') }),
-    kept('came through', { sent: 3 }),
-    kept('again', { begun, sent: 2 }),
-    kept('changed', { begun }),
+    saved('kept', { file: file('abc') }),
+    saved('came through', { sent: 3 }),
+    saved('again', { begun, sent: 2 }),
+    saved('changed', { begun }),
   ]);
   await settled();
   expect(states()).toBe('done done missing missing');
@@ -197,5 +197,5 @@ test('uploads left by a closed page resume, or are matched with the next selecti
     'a/changed cancelled',
     'changed done',
   ]);
-  expect(server.givenUp).toEqual(['/uploads/1']);
+  expect(server.discarded).toEqual(['/uploads/1']);
 });

@@ -1,5 +1,5 @@
 import { toProblem, type Problem } from '../api/problem';
-import { below, type Place } from '../places/place';
+import { childOf, type Place } from '../places/place';
 import type { SavedUpload } from './saved';
 import type { Picked } from './pick';
 import { copyName } from './names';
@@ -103,25 +103,25 @@ export class UploadQueue {
   readonly #sending = new Set<Group>();
   #waiting: Upload[] = [];
   #count = 0;
-  #isHeld = false;
+  #isPaused = false;
 
   constructor(deps: QueueDeps) {
     this.#deps = deps;
   }
 
   get isBusy(): boolean {
-    return this.uploads.some(isOpen);
+    return this.uploads.some(isUnfinished);
   }
 
   /** Whether the queue is paused. */
-  get isHeld(): boolean {
-    return this.#isHeld;
+  get isPaused(): boolean {
+    return this.#isPaused;
   }
 
   /** Pauses or resumes. Large uploads continue where they stopped; small ones restart. */
-  hold(isHeld: boolean) {
-    this.#isHeld = isHeld;
-    if (isHeld) this.#sending.forEach((group) => this.#stop(group));
+  setPaused(isPaused: boolean) {
+    this.#isPaused = isPaused;
+    if (isPaused) this.#sending.forEach((group) => this.#stop(group));
     this.#pump();
   }
 
@@ -145,9 +145,9 @@ export class UploadQueue {
   }
 
   /** Resumes uploads left by a closed page. */
-  restore(kept: readonly SavedUpload[]): readonly Upload[] {
+  restore(saved: readonly SavedUpload[]): readonly Upload[] {
     const batches = new Map<ConflictResolution | undefined, Batch>();
-    const restored = kept.map((each) => {
+    const restored = saved.map((each) => {
       const batch = batches.get(each.batch.answer) ?? each.batch;
       batches.set(batch.answer, batch);
       return this.#create({ ...each, batch });
@@ -170,9 +170,9 @@ export class UploadQueue {
     const missing = this.uploads.filter(({ state }) => state === 'missing');
     if (missing.length === 0) return found;
     const keyOf = ({ link, ns, path }: Place) => JSON.stringify([link, ns, path]);
-    const chosen = new Map(files.map(({ names, file }) => [keyOf(below(folder, ...names)), file]));
+    const chosen = new Map(files.map(({ names, file }) => [keyOf(childOf(folder, ...names)), file]));
     for (const upload of missing) {
-      const file = chosen.get(keyOf(below(upload.folder, ...upload.names)));
+      const file = chosen.get(keyOf(childOf(upload.folder, ...upload.names)));
       if (file === undefined) continue;
       if (file.size === upload.size && file.lastModified === upload.modified) {
         found.set(file, Object.assign(upload, { file, state: 'waiting' }));
@@ -189,20 +189,20 @@ export class UploadQueue {
     if (isForAll) target.batch.answer = answer;
     const isAffected = (upload: Upload) => upload === target || (isForAll && upload.batch === target.batch);
     for (const upload of this.uploads) {
-      if (upload.state === 'asking' && isAffected(upload)) this.#follow(upload, answer);
+      if (upload.state === 'asking' && isAffected(upload)) this.#applyResolution(upload, answer);
     }
     this.#pump();
   }
 
   cancel(uploads: readonly Upload[]) {
-    const meant = new Set(uploads.filter((upload) => isOpen(upload) || upload.state === 'missing'));
-    for (const upload of meant) {
+    const targets = new Set(uploads.filter((upload) => isUnfinished(upload) || upload.state === 'missing'));
+    for (const upload of targets) {
       upload.state = 'cancelled';
       if (upload.begun.address !== undefined) this.#deps.discardUpload(upload.begun.address);
     }
     // Other files in the same request are sent again.
     for (const group of this.#sending) {
-      if (group.uploads.some((upload) => meant.has(upload))) this.#stop(group);
+      if (group.uploads.some((upload) => targets.has(upload))) this.#stop(group);
     }
     this.#pump();
   }
@@ -223,7 +223,7 @@ export class UploadQueue {
   /** Removes all uploads that will not continue by themselves. */
   clear() {
     this.cancel(this.uploads.filter(({ state }) => state === 'missing'));
-    this.uploads = this.uploads.filter(isOpen);
+    this.uploads = this.uploads.filter(isUnfinished);
     this.#deps.changed();
   }
 
@@ -240,7 +240,7 @@ export class UploadQueue {
   /** Creates the folders first, so that files can be uploaded in any order. */
   async #prepareIn(folder: Place, all: readonly Upload[]) {
     const uploads = all.filter(({ state }) => state === 'waiting');
-    const paths = deepest(uploads.map(folderNames));
+    const paths = leafFolders(uploads.map(folderNames));
     const refused = await this.#createFolders(folder, paths);
     const ready: Upload[] = [];
     for (const upload of uploads.filter(({ state }) => state === 'waiting')) {
@@ -267,14 +267,14 @@ export class UploadQueue {
     const problems = await this.#deps.createFolders(folder, paths).catch((error: unknown) => {
       return paths.map(() => toProblem(error));
     });
-    problems.forEach((problem, place) => {
-      if (problem !== undefined) refused.set(paths[place]?.join('/') ?? '', problem);
+    problems.forEach((problem, index) => {
+      if (problem !== undefined) refused.set(paths[index]?.join('/') ?? '', problem);
     });
     return refused;
   }
 
   #pump() {
-    while (!this.#isHeld && this.#sending.size < CONCURRENCY_MAX) {
+    while (!this.#isPaused && this.#sending.size < CONCURRENCY_MAX) {
       const uploads = this.#next();
       if (uploads.length === 0) break;
       void this.#send({ uploads, control: new AbortController() });
@@ -333,8 +333,8 @@ export class UploadQueue {
   #settle(uploads: readonly Upload[], problems: readonly (Problem | undefined)[]) {
     const later: Upload[] = [];
     let pause = 0;
-    uploads.forEach((upload, place) => {
-      const problem = problems[place];
+    uploads.forEach((upload, index) => {
+      const problem = problems[index];
       if (problem === undefined) {
         Object.assign(upload, { state: 'done', sent: upload.size });
       } else if (problem.isTransient && (upload.tries < TRIES_MAX || problem.code === 'offline')) {
@@ -343,14 +343,14 @@ export class UploadQueue {
         later.push(upload);
         pause = Math.max(pause, problem.retryAfter ?? 500 * 2 ** Math.min(upload.tries++, TRIES_MAX));
       } else {
-        this.#hasFailed(upload, problem);
+        this.#handleFailure(upload, problem);
       }
     });
     if (later.length > 0) void this.#tryLater(later, pause);
     if (uploads.some(({ state }) => state === 'done')) this.#deps.stored();
   }
 
-  #hasFailed(upload: Upload, problem: Problem) {
+  #handleFailure(upload: Upload, problem: Problem) {
     upload.sent = 0;
     const answer = upload.answer ?? upload.batch.answer;
     if (problem.code !== 'exists' || upload.answer === 'replace' || upload.copy >= COPIES_MAX) {
@@ -358,7 +358,7 @@ export class UploadQueue {
     } else if (answer === undefined) {
       upload.state = 'asking';
     } else {
-      this.#follow(upload, answer);
+      this.#applyResolution(upload, answer);
     }
   }
 
@@ -368,7 +368,7 @@ export class UploadQueue {
     this.#pump();
   }
 
-  #follow(upload: Upload, answer: ConflictResolution) {
+  #applyResolution(upload: Upload, answer: ConflictResolution) {
     if (upload.answer === 'keep-both') upload.copy += 1;
     upload.answer = answer;
     upload.begun = {};
@@ -378,7 +378,7 @@ export class UploadQueue {
 }
 
 /** Whether the upload is unfinished. */
-function isOpen({ state }: Upload): boolean {
+function isUnfinished({ state }: Upload): boolean {
   return state === 'waiting' || state === 'sending' || state === 'asking';
 }
 
@@ -400,7 +400,7 @@ function sendingOf(upload: Upload): Sending[] {
 /** A file's destination, with a numbered name for "keep both". */
 export function placeOf({ folder, names, answer, copy }: Upload): Place {
   const name = names.at(-1) ?? '';
-  return below(folder, ...names.slice(0, -1), answer === 'keep-both' ? copyName(name, copy) : name);
+  return childOf(folder, ...names.slice(0, -1), answer === 'keep-both' ? copyName(name, copy) : name);
 }
 
 function folderNames({ names, isFolder }: Upload): readonly string[] {
@@ -408,7 +408,7 @@ function folderNames({ names, isFolder }: Upload): readonly string[] {
 }
 
 /** The leaf folders. Creating them creates all the others. */
-function deepest(paths: readonly (readonly string[])[]): string[][] {
+function leafFolders(paths: readonly (readonly string[])[]): string[][] {
   const all = new Set<string>();
   const inner = new Set<string>();
   for (const path of paths) {

@@ -23,19 +23,19 @@ export async function sendResumable(
   begun: { address?: string | undefined },
 ): Promise<void> {
   let [offset, tries] = [0, 0];
-  let isKnown = begun.address === undefined;
+  let isOffsetKnown = begun.address === undefined;
   for (;;) {
     try {
       begun.address ??= await transport.begin();
-      const known = isKnown ? offset : await transport.fetchOffset(begun.address);
+      const known = isOffsetKnown ? offset : await transport.fetchOffset(begun.address);
       if (known > offset) tries = 0;
       offset = known;
-      isKnown = false;
+      isOffsetKnown = false;
       if (offset < size) {
         offset = await transport.send(begun.address, offset);
         tries = 0;
       }
-      isKnown = true;
+      isOffsetKnown = true;
       if (offset >= size) return;
     } catch (error) {
       if (signal.aborted) throw error;
@@ -44,7 +44,7 @@ export async function sendResumable(
       // A conflict may come from another sender or our previous connection, so recheck the offset.
       const isTransient = problem.isTransient || problem.code === 'conflict' || isGone;
       if (!isTransient || tries >= TRIES_MAX) throw error;
-      if (isGone) [begun.address, offset, isKnown] = [undefined, 0, true];
+      if (isGone) [begun.address, offset, isOffsetKnown] = [undefined, 0, true];
       await transport.pause(problem.retryAfter ?? Math.min(500 * 2 ** tries, PAUSE_MAX));
       tries += 1;
     }

@@ -9,15 +9,15 @@ export type SavedUpload = Pick<
   Partial<Pick<Upload, 'answer' | 'file' | 'sent'>>;
 
 /**
- * Browsers copy the files that they store, so both single and total sizes are capped. Larger files are kept
+ * Browsers copy the files that they store, so both single and total sizes are capped. Larger files are saved
  * by name only.
  */
 const FILE_SIZE_MAX = 64e6;
-const ALL_SIZE_MAX = 1e9;
+const TOTAL_SIZE_MAX = 1e9;
 /** Matches the server's expiry of partial uploads. */
 const TIME_MAX = 7 * 24 * 60 * 60 * 1000;
 /** Uploads that finish sooner are not worth persisting. */
-const PAUSE = 1500;
+const SAVE_DELAY = 1500;
 
 /**
  * Persists uploads in the browser, so that they resume when the page reopens. Without storage, uploads still
@@ -32,7 +32,7 @@ export class UploadStore {
   #isReady = false;
   #isSaving = false;
   #isSaved = true;
-  #freeBytes = ALL_SIZE_MAX;
+  #freeBytes = TOTAL_SIZE_MAX;
 
   /** `owner` is the only user who can see these uploads. */
   constructor(owner: string) {
@@ -40,33 +40,33 @@ export class UploadStore {
   }
 
   /** Takes over the uploads of closed pages. Web Locks need localhost or HTTPS. */
-  async start(resume: (kept: SavedUpload[]) => Promise<readonly Upload[]>) {
+  async start(resume: (saved: SavedUpload[]) => Promise<readonly Upload[]>) {
     if (!('locks' in navigator) || !('indexedDB' in window)) return;
-    await hold(this.#page);
+    await acquireLock(this.#page);
     const all = (await list('facts')).map(([key]) => key);
     const old = all.filter(([, page]) => Date.now() - parseInt(page) > TIME_MAX);
     await change(({ facts, files }) => old.forEach((key) => [facts.delete(key), files.delete(key)]));
     const pages = new Set(all.filter(([owner]) => owner === this.#owner).map(([, page]) => page));
     for (const page of pages) {
-      hold(page)
+      acquireLock(page)
         .then(() => this.#takeOver(page, resume))
         .catch(() => undefined);
     }
     this.#isReady = true;
   }
 
-  async #takeOver(page: string, resume: (kept: SavedUpload[]) => Promise<readonly Upload[]>) {
+  async #takeOver(page: string, resume: (saved: SavedUpload[]) => Promise<readonly Upload[]>) {
     const files = new Map(
       (await list<File>('files', [this.#owner, page])).map(([[, , id], file]) => [id, file]),
     );
     const facts = await list<SavedUpload>('facts', [this.#owner, page]);
-    const kept = facts.map(([[, , id], fact]) => {
+    const saved = facts.map(([[, , id], fact]) => {
       const file = files.get(id);
       return file === undefined ? fact : { ...fact, file };
     });
-    const uploads = await resume(kept);
-    facts.forEach(([key], place) => {
-      const upload = uploads[place];
+    const uploads = await resume(saved);
+    facts.forEach(([key], index) => {
+      const upload = uploads[index];
       if (upload) this.#known.set(upload, { key, snapshot: '', hasFile: files.has(key[2]) });
     });
   }
@@ -82,7 +82,7 @@ export class UploadStore {
     if (this.#isSaving) return;
     this.#isSaving = true;
     while (!this.#isSaved) {
-      await new Promise((done) => setTimeout(done, PAUSE));
+      await new Promise((done) => setTimeout(done, SAVE_DELAY));
       this.#isSaved = true;
       // If storage is full, uploads end with the page.
       if (this.#isReady) await this.#save(uploads()).catch(() => undefined);
@@ -93,10 +93,10 @@ export class UploadStore {
   /** Saves changed, unfinished uploads and deletes finished ones. */
   async #save(uploads: readonly Upload[]) {
     const open = new Set(uploads.filter(({ state }) => !['done', 'skipped', 'cancelled'].includes(state)));
-    const over = [...this.#known].filter(([upload]) => !open.has(upload));
+    const finished = [...this.#known].filter(([upload]) => !open.has(upload));
     const added: Upload[] = [];
     await change(({ facts, files }) => {
-      for (const [upload, { key, hasFile }] of over) {
+      for (const [upload, { key, hasFile }] of finished) {
         facts.delete(key);
         files.delete(key);
         if (hasFile) this.#freeBytes += upload.size;
@@ -108,8 +108,8 @@ export class UploadStore {
         const known = this.#known.get(upload);
         if (known?.snapshot === snapshot) continue;
         const key: Key = known?.key ?? [this.#owner, this.#page, upload.id];
-        const kept: SavedUpload = { batch, folder, names, isFolder, size, modified, copy, begun };
-        facts.put(answer === undefined ? kept : { ...kept, answer }, key);
+        const saved: SavedUpload = { batch, folder, names, isFolder, size, modified, copy, begun };
+        facts.put(answer === undefined ? saved : { ...saved, answer }, key);
         this.#known.set(upload, { key, snapshot, hasFile: known?.hasFile ?? false });
         if (known === undefined) added.push(upload);
       }
@@ -118,14 +118,14 @@ export class UploadStore {
   }
 
   async #saveFiles(uploads: readonly Upload[]) {
-    const kept = uploads.filter(({ file, size }) => {
+    const saved = uploads.filter(({ file, size }) => {
       const fits = file !== undefined && size <= Math.min(FILE_SIZE_MAX, this.#freeBytes);
       if (fits) this.#freeBytes -= size;
       return fits;
     });
-    if (kept.length === 0) return;
-    const known = kept.flatMap((upload) => this.#known.get(upload) ?? []);
-    await change(({ files }) => known.forEach(({ key }, place) => files.put(kept[place]?.file, key)));
+    if (saved.length === 0) return;
+    const known = saved.flatMap((upload) => this.#known.get(upload) ?? []);
+    await change(({ files }) => known.forEach(({ key }, index) => files.put(saved[index]?.file, key)));
     for (const each of known) each.hasFile = true;
   }
 
@@ -138,7 +138,7 @@ export class UploadStore {
 }
 
 /** Acquires a page's lock once it is free, and holds it. */
-function hold(page: string): Promise<void> {
+function acquireLock(page: string): Promise<void> {
   return new Promise((held) => {
     void navigator.locks.request(`cloudsync.uploads.${page}`, () => {
       held();

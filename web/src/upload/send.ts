@@ -1,7 +1,7 @@
 import { fetchEntry, uploadAddress, makeChanges } from '../api/files';
 import { fetchVersion } from '../api/history';
 import { Problem, toProblem } from '../api/problem';
-import { below, type Place } from '../places/place';
+import { childOf, type Place } from '../places/place';
 import { post } from './post';
 import type { Sending } from './queue';
 import { sendResumable } from './resume';
@@ -9,7 +9,7 @@ import { sendBatch } from './batch';
 import { transportOf } from './tus';
 
 /** Larger files use resumable uploads; smaller ones are simply resent. */
-const WHOLE_SIZE_MAX = 8 * 1024 * 1024;
+const SINGLE_REQUEST_SIZE_MAX = 8 * 1024 * 1024;
 
 /** Uploads files, batching several, and returns each one's error, if any. */
 export async function sendFiles(
@@ -27,7 +27,7 @@ export async function sendFiles(
 
 async function sendOne(sending: Sending, onSent: (bytes: number) => void, signal: AbortSignal) {
   const { file, to, isNew, begun } = sending;
-  if (file.size > WHOLE_SIZE_MAX) return sendResumable(transportOf(sending, onSent, signal), file.size, signal, begun);
+  if (file.size > SINGLE_REQUEST_SIZE_MAX) return sendResumable(transportOf(sending, onSent, signal), file.size, signal, begun);
   const headers = {
     'Content-Type': file.type || 'application/octet-stream',
     ...(isNew && { 'If-None-Match': '*' }),
@@ -41,12 +41,12 @@ async function sendOne(sending: Sending, onSent: (bytes: number) => void, signal
  * server detects this.
  */
 async function isAlreadyStored({ file, to }: Sending, signal: AbortSignal): Promise<boolean> {
-  if (file.size > WHOLE_SIZE_MAX) return false;
+  if (file.size > SINGLE_REQUEST_SIZE_MAX) return false;
   try {
     const { size, version } = await fetchEntry(to, signal);
     if (size !== file.size) return false;
-    const there = new Uint8Array(await fetchVersion(to, version, signal));
-    return new Uint8Array(await file.arrayBuffer()).every((byte, place) => byte === there[place]);
+    const stored = new Uint8Array(await fetchVersion(to, version, signal));
+    return new Uint8Array(await file.arrayBuffer()).every((byte, index) => byte === stored[index]);
   } catch {
     return false;
   }
@@ -55,7 +55,7 @@ async function isAlreadyStored({ file, to }: Sending, signal: AbortSignal): Prom
 export async function createFolders(folder: Place, paths: string[][]): Promise<(Problem | undefined)[]> {
   const changes = paths.map((names) => ({
     op: 'mkdir' as const,
-    path: below(folder, ...names).path,
+    path: childOf(folder, ...names).path,
     parents: true,
   }));
   const outcomes = await makeChanges(folder, changes);

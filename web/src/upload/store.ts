@@ -1,7 +1,7 @@
 /** Owner, originating page and upload id. */
 export type Key = [owner: string, page: string, id: number];
 
-type Part = 'facts' | 'files';
+type StoreName = 'facts' | 'files';
 
 let opened: Promise<IDBDatabase> | undefined;
 
@@ -14,32 +14,32 @@ function open(): Promise<IDBDatabase> {
       request.result.createObjectStore('files');
     };
     request.onsuccess = () => done(request.result);
-    request.onerror = () => fail(request.error ?? new Error('nothing can be kept'));
+    request.onerror = () => fail(request.error ?? new Error('cannot open the upload database'));
   });
   return opened;
 }
 
 /** Makes all changes or none. */
-export async function change(make: (parts: Record<Part, IDBObjectStore>) => unknown): Promise<void> {
+export async function change(apply: (parts: Record<StoreName, IDBObjectStore>) => unknown): Promise<void> {
   const transaction = (await open()).transaction(['facts', 'files'], 'readwrite');
   await new Promise<void>((done, fail) => {
     transaction.oncomplete = () => done();
-    transaction.onabort = () => fail(transaction.error ?? new Error('nothing was kept'));
-    make({ facts: transaction.objectStore('facts'), files: transaction.objectStore('files') });
+    transaction.onabort = () => fail(transaction.error ?? new Error('the transaction was aborted'));
+    apply({ facts: transaction.objectStore('facts'), files: transaction.objectStore('files') });
   });
 }
 
 /** All records with this key prefix, in order. */
-export async function list<T>(part: Part, start: readonly string[] = []): Promise<[Key, T][]> {
+export async function list<T>(part: StoreName, start: readonly string[] = []): Promise<[Key, T][]> {
   const store = (await open()).transaction(part).objectStore(part);
   const range = IDBKeyRange.bound(start, [...start, []]);
   const [keys, values] = await Promise.all([result(store.getAllKeys(range)), result(store.getAll(range))]);
-  return keys.map((key, place) => [key as unknown as Key, values[place] as T]);
+  return keys.map((key, index) => [key as unknown as Key, values[index] as T]);
 }
 
 function result<T>(request: IDBRequest<T>): Promise<T> {
   return new Promise((done, fail) => {
     request.onsuccess = () => done(request.result);
-    request.onerror = () => fail(request.error ?? new Error('nothing was read'));
+    request.onerror = () => fail(request.error ?? new Error('cannot read from the upload database'));
   });
 }

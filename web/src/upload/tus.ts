@@ -6,8 +6,8 @@ import type { UploadTransport } from './resume';
 
 const VERSION = { 'Tus-Resumable': '1.0.0' };
 
-function offsetIn(answer: XMLHttpRequest): number {
-  return Number(answer.getResponseHeader('Upload-Offset'));
+function offsetIn(response: XMLHttpRequest): number {
+  return Number(response.getResponseHeader('Upload-Offset'));
 }
 
 /** Returns the upload's current offset. */
@@ -24,7 +24,7 @@ export function discardUpload(address: string) {
 export function transportOf(sending: Sending, onSent: (bytes: number) => void, signal: AbortSignal): UploadTransport {
   const { file, to, isNew } = sending;
   /** Reusable data from the old version. Without it, everything is sent. */
-  let older: Promise<PreviousVersion | undefined> | undefined;
+  let previousPromise: Promise<PreviousVersion | undefined> | undefined;
   return {
     async begin() {
       const metadata = {
@@ -35,19 +35,19 @@ export function transportOf(sending: Sending, onSent: (bytes: number) => void, s
         replace: String(!isNew),
       };
       const headers = { ...VERSION, 'Upload-Length': String(file.size), 'Upload-Metadata': encode(metadata) };
-      const answer = await post({ method: 'POST', address: `${apiBaseOf(to)}/uploads`, headers, signal });
-      return answer.getResponseHeader('Location') ?? '';
+      const response = await post({ method: 'POST', address: `${apiBaseOf(to)}/uploads`, headers, signal });
+      return response.getResponseHeader('Location') ?? '';
     },
     fetchOffset: (address) => fetchOffset(address, signal),
     async send(address, offset) {
-      older ??= isNew
+      previousPromise ??= isNew
         ? Promise.resolve(undefined)
         : PreviousVersion.compareWith(sending, offset, signal).catch(() => undefined);
-      const known = await older;
-      const part = await known?.next(offset);
-      if (known !== undefined && part?.old !== undefined) {
-        const end = await known.copy(address, part).catch(() => {
-          known.end();
+      const previous = await previousPromise;
+      const part = await previous?.next(offset);
+      if (previous !== undefined && part?.old !== undefined) {
+        const end = await previous.copy(address, part).catch(() => {
+          previous.end();
           return fetchOffset(address, signal);
         });
         onSent(end);

@@ -12,7 +12,7 @@ import { discardUpload, fetchOffset } from './tus';
 export interface UploadsView {
   uploads: readonly Upload[];
   isBusy: boolean;
-  isHeld: boolean;
+  isPaused: boolean;
   /** Recent bytes per second. */
   speed: number;
 }
@@ -20,17 +20,17 @@ export interface UploadsView {
 /** The upload queue and its view, updated once per animation frame. */
 export class Uploads {
   readonly queue: UploadQueue;
-  #view: UploadsView = { uploads: [], isBusy: false, isHeld: false, speed: 0 };
-  #isDue = false;
+  #view: UploadsView = { uploads: [], isBusy: false, isPaused: false, speed: 0 };
+  #isUpdateScheduled = false;
   readonly #speed = new Speed();
   #isRefreshing = false;
   readonly #listeners = new Set<() => void>();
   readonly #client: QueryClient;
-  readonly #keeper: UploadStore;
+  readonly #store: UploadStore;
 
   constructor(client: QueryClient, owner: string) {
     this.#client = client;
-    this.#keeper = new UploadStore(owner);
+    this.#store = new UploadStore(owner);
     const pause = (time: number) => new Promise<void>((done) => void setTimeout(done, time));
     const changed = () => this.#changed();
     const stored = () => void this.#refresh();
@@ -48,34 +48,34 @@ export class Uploads {
 
   /** Resumes uploads left by a closed page. */
   async start() {
-    await this.#keeper.start(async (kept) => {
-      const known = await Promise.all(kept.map(withSent));
-      return this.queue.restore(known);
+    await this.#store.start(async (saved) => {
+      const restored = await Promise.all(saved.map(withSent));
+      return this.queue.restore(restored);
     });
   }
 
   /** Stops all uploads; `isPermanent` on sign-out. */
   end(isPermanent: boolean) {
     this.queue.cancelAll();
-    if (isPermanent) this.#keeper.forget().catch(() => undefined);
+    if (isPermanent) this.#store.forget().catch(() => undefined);
   }
 
   /** Whether closing the page would lose an upload. */
-  get needsPage(): boolean {
-    const isOpen = ({ state }: Upload) => ['waiting', 'sending', 'asking'].includes(state);
-    return this.queue.uploads.some((upload) => isOpen(upload) && !this.#keeper.has(upload));
+  get wouldLoseUploads(): boolean {
+    const isUnfinished = ({ state }: Upload) => ['waiting', 'sending', 'asking'].includes(state);
+    return this.queue.uploads.some((upload) => isUnfinished(upload) && !this.#store.has(upload));
   }
 
   #changed() {
-    void this.#keeper.saveSoon(() => this.queue.uploads);
-    if (this.#isDue) return;
-    this.#isDue = true;
+    void this.#store.saveSoon(() => this.queue.uploads);
+    if (this.#isUpdateScheduled) return;
+    this.#isUpdateScheduled = true;
     requestAnimationFrame(() => {
-      this.#isDue = false;
-      const { uploads, isBusy, isHeld } = this.queue;
+      this.#isUpdateScheduled = false;
+      const { uploads, isBusy, isPaused } = this.queue;
       const sent = uploads.reduce((sum, upload) => sum + upload.sent, 0);
       const speed = this.#speed.at(performance.now() / 1000, sent);
-      this.#view = { uploads, isBusy, isHeld, speed };
+      this.#view = { uploads, isBusy, isPaused, speed };
       for (const listener of this.#listeners) listener();
     });
   }
@@ -90,18 +90,18 @@ export class Uploads {
 }
 
 /** Fetches the server's offset for a file that must be picked again. */
-async function withSent(kept: SavedUpload): Promise<SavedUpload> {
-  const { file, begun } = kept;
-  if (file !== undefined || begun.address === undefined) return kept;
-  return { ...kept, sent: await fetchOffset(begun.address).catch(() => 0) };
+async function withSent(saved: SavedUpload): Promise<SavedUpload> {
+  const { file, begun } = saved;
+  if (file !== undefined || begun.address === undefined) return saved;
+  return { ...saved, sent: await fetchOffset(begun.address).catch(() => 0) };
 }
 
 /** The owner id for a guest. Guests have no account, so their uploads belong to their tab. */
-function guest(): string {
+function guestId(): string {
   const KEY = 'cloudsync.guest';
-  const known = sessionStorage.getItem(KEY) ?? `guest ${Math.random()}`;
-  sessionStorage.setItem(KEY, known);
-  return known;
+  const id = sessionStorage.getItem(KEY) ?? `guest ${Math.random()}`;
+  sessionStorage.setItem(KEY, id);
+  return id;
 }
 
 export const UploadsContext = createContext<Uploads | undefined>(undefined);
@@ -110,10 +110,10 @@ export const UploadsContext = createContext<Uploads | undefined>(undefined);
 export function useNewUploads(): Uploads {
   const client = useQueryClient();
   const session = use(SessionContext);
-  const [uploads] = useState(() => new Uploads(client, session?.home ?? guest()));
+  const [uploads] = useState(() => new Uploads(client, session?.home ?? guestId()));
   useEffect(() => {
     const confirmLeave = (event: BeforeUnloadEvent) => {
-      if (uploads.needsPage) event.preventDefault();
+      if (uploads.wouldLoseUploads) event.preventDefault();
     };
     window.addEventListener('beforeunload', confirmLeave);
     uploads.start().catch(() => undefined);
@@ -127,7 +127,7 @@ export function useNewUploads(): Uploads {
 
 export function useUploads(): Uploads {
   const uploads = use(UploadsContext);
-  if (uploads === undefined) throw new Error('there are no uploads outside of a page with files');
+  if (uploads === undefined) throw new Error('useUploads must be used inside an UploadsContext');
   return uploads;
 }
 

@@ -8,19 +8,19 @@ export type Noun = keyof typeof nouns;
 export const LANGUAGES = { en: 'English', de: 'Deutsch' } as const;
 export type Language = keyof typeof LANGUAGES;
 
-interface List {
+interface Translations {
   words: Record<string, string>;
   /** Singular and plural forms. */
   nouns: Record<string, readonly [string, string]>;
 }
 
 const KEY = 'cloudsync.language';
-let list: List | undefined;
-let reader: Language = 'en';
+let translations: Translations | undefined;
+let activeLanguage: Language = 'en';
 
 /** The active UI language. */
 export function language(): Language {
-  return reader;
+  return activeLanguage;
 }
 
 /** The user's choice, or else the browser's preferred language. */
@@ -36,24 +36,24 @@ export function chooseLanguage(wanted: Language) {
 }
 
 /** Loads the translations. Must finish before any module with UI strings loads. */
-export async function readWords(): Promise<void> {
-  reader = wantedLanguage();
-  document.documentElement.lang = reader;
-  if (reader === 'de') {
+export async function loadTranslations(): Promise<void> {
+  activeLanguage = wantedLanguage();
+  document.documentElement.lang = activeLanguage;
+  if (activeLanguage === 'de') {
     const [{ default: words }, { nouns }] = await Promise.all([import('./de'), import('./de/nouns')]);
-    list = { words, nouns };
+    translations = { words, nouns };
   }
 }
 
 /** Translates a string, replacing `{name}` with the value of that name. */
 export function t(words: Words, values: Record<string, string | number> = {}): string {
-  const text = list?.words[words] ?? words;
+  const text = translations?.words[words] ?? words;
   return text.replace(/\{(\w+)\}/g, (whole, name: string) => String(values[name] ?? whole));
 }
 
 /** `1 file`, `2 files`. */
 export function counted(count: number, noun: Noun): string {
-  const one = list?.nouns[noun]?.[0] ?? noun;
-  const many = list?.nouns[noun]?.[1] ?? `${noun}s`;
-  return `${count.toLocaleString(reader)} ${count === 1 ? one : many}`;
+  const one = translations?.nouns[noun]?.[0] ?? noun;
+  const many = translations?.nouns[noun]?.[1] ?? `${noun}s`;
+  return `${count.toLocaleString(activeLanguage)} ${count === 1 ? one : many}`;
 }

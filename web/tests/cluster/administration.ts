@@ -5,7 +5,7 @@ import type { Cluster, Person } from './cluster';
 import { Refusal } from './refusal';
 
 /** Admin-visible state other than users and files. */
-export interface Administered {
+export interface AdminState {
   overview: Overview;
   maintenance: Maintenance;
   jobs: JobReport;
@@ -14,10 +14,10 @@ export interface Administered {
   audit: AuditLine[];
 }
 
-const known = new WeakMap<Cluster, Administered>();
+const known = new WeakMap<Cluster, AdminState>();
 
-export function administered(cluster: Cluster): Administered {
-  const found: Administered = known.get(cluster) ?? {
+export function adminStateOf(cluster: Cluster): AdminState {
+  const found: AdminState = known.get(cluster) ?? {
     overview: newOverview(),
     maintenance: {
       gc: 'idle',
@@ -72,8 +72,8 @@ export function answerAdministration(cluster: Cluster, person: Person, call: Han
   const { what, path, query, json } = call;
   const [, area, name = ''] = path.split('/').map(decodeURIComponent);
   if (!['cluster', 'accounts', 'groups', 'audit'].includes(area ?? '')) return undefined;
-  if (!person.isAdmin) throw new Refusal('denied', 'this is for administrators');
-  const { overview, maintenance, jobs, accounts, groups, audit } = administered(cluster);
+  if (!person.isAdmin) throw new Refusal('denied', 'administrators only');
+  const { overview, maintenance, jobs, accounts, groups, audit } = adminStateOf(cluster);
   const note = (action: string, target: string) =>
     audit.unshift({ time: Date.now(), who: person.login, from: '127.0.0.1', action, target, detail: '' });
   switch (what.replace(name, '')) {
@@ -93,7 +93,7 @@ export function answerAdministration(cluster: Cluster, person: Person, call: Han
     case 'POST /accounts': {
       const params = json() as Pick<Account, 'login' | 'name' | 'email'>;
       if (accounts.some(({ login }) => login === params.login)) {
-        throw new Refusal('exists', `${params.login} is taken: names are given once`);
+        throw new Refusal('exists', `${params.login} is taken: names cannot be reused`);
       }
       accounts.push(newAccount(params.login, params));
       note('account.create', params.login);
@@ -148,7 +148,7 @@ function changeAccount(
 /** Applies all changes or none. */
 function changeGroup(cluster: Cluster, group: string, payload: Record<string, unknown>) {
   const params = payload as { add?: string[]; as_managers?: boolean; remove?: string[] };
-  const { groups, accounts } = administered(cluster);
+  const { groups, accounts } = adminStateOf(cluster);
   const { add = [], as_managers = false, remove = [] } = params;
   const isKnown = (who: string) => accounts.some(({ login }) => login === who) || groups.has(who.slice(6));
   const results = [...add, ...remove].map((who) =>
@@ -172,12 +172,12 @@ export function newAccount(login: string, more: Partial<Account> = {}): Account 
 /** Two zones with three nodes, each with two disks. */
 function newOverview(): Overview {
   const nodes = ['1', '2', '3'].map((id): Node => {
-    const disks = [0, 1].map((place) => ({
-      id: String(Number(id) * 2 + place),
-      path: `/srv/disk${place}`,
+    const disks = [0, 1].map((index) => ({
+      id: String(Number(id) * 2 + index),
+      path: `/srv/disk${index}`,
       problem: null,
-      used: (Number(id) + place) * 0.9e12,
-      free: 4e12 - (Number(id) + place) * 0.9e12,
+      used: (Number(id) + index) * 0.9e12,
+      free: 4e12 - (Number(id) + index) * 0.9e12,
       read_micros: 400,
       sync_micros: 900,
     }));

@@ -53,7 +53,7 @@ export function storeContent(
   const { 'if-match': match, 'if-none-match': noneMatch, 'content-type': type = '' } = request.headers;
   if (node !== undefined && noneMatch === '*') throw new Refusal('exists', 'the name is taken');
   if (match !== undefined && (node === undefined || match !== `"${describe('', node).etag}"`))
-    throw new Refusal('changed', `/${names.join('/')} is not as it was: look at it again`);
+    throw new Refusal('changed', `/${names.join('/')} has changed: reload it`);
   const declaredType = type === 'application/octet-stream' ? '' : type;
   return space.write(names, body, login, Number(query.get('modified')), declaredType);
 }

@@ -33,7 +33,7 @@ export interface Guest {
   login: string;
   role: Role | undefined;
   tree: (ns: string | null | undefined) => Space;
-  below: readonly string[];
+  basePath: readonly string[];
 }
 
 const split = (path: string | null | undefined) => (path ?? '/').split('/').filter((name) => name !== '');
@@ -58,7 +58,7 @@ export function answer(cluster: Cluster, call: ApiRequest, response: ServerRespo
     if (space?.roleOf(person.login) === undefined) throw new Refusal('denied', 'ask its owner for access');
     return space;
   };
-  const guest: Guest = { login: person.login, role: undefined, tree, below: [] };
+  const guest: Guest = { login: person.login, role: undefined, tree, basePath: [] };
   if (answerFiles(cluster, guest, call, call.what, reply, response)) return;
   reply(answerPerson(cluster, person, tree, call, json));
 }
@@ -122,7 +122,7 @@ function answerPerson(
       const payload = json() as { ns?: string; path: string };
       const names = split(payload.path);
       const { folder, name } = tree(payload.ns).folderOf(names);
-      const node = folder.below.get(name);
+      const node = folder.children.get(name);
       if (node === undefined) throw new Refusal('not_found', `${name} does not exist`);
       if (node.space === undefined) {
         node.space = cluster.addSpace(name, login);
@@ -214,7 +214,7 @@ function answerGuest(
   response: ServerResponse,
 ): void {
   const link = cluster.links.find((each) => each.token === token);
-  if (link === undefined) throw new Refusal('not_found', 'this link has ended, or there never was one');
+  if (link === undefined) throw new Refusal('not_found', 'this link has expired or does not exist');
   const method = call.request.method ?? '';
   if (method === 'POST' && verb === undefined) {
     const { password } = JSON.parse(call.body.toString()) as { password: string };
@@ -225,7 +225,7 @@ function answerGuest(
   const isOpen =
     link.password === undefined || call.request.headers.cookie?.includes(`link-${link.id}=open`);
   if (!isOpen) throw new Refusal('wrong_password', 'this link has a password');
-  const node = link.space.need(link.names);
+  const node = link.space.mustFind(link.names);
   if (verb === undefined) {
     return reply({ name: link.names.at(-1) ?? '', kind: node.kind, role: link.role, owner: link.by });
   }
@@ -236,9 +236,9 @@ function answerGuest(
     const path = call.query.get('path') ?? '/';
     link.uses.unshift({ time: Date.now(), action: 'download', path, from: '127.0.0.1' });
   }
-  const guest: Guest = { login: 'a guest', role: link.role, tree: () => link.space, below: link.names };
+  const guest: Guest = { login: 'a guest', role: link.role, tree: () => link.space, basePath: link.names };
   const isKnown = answerFiles(cluster, guest, call, `${method} /${verb}`, reply, response);
-  if (!isKnown) throw new Refusal('not_found', 'there is no such thing');
+  if (!isKnown) throw new Refusal('not_found', 'no such endpoint');
 }
 
 /** Handles file requests from users and guests. Returns false for other requests. */
@@ -251,15 +251,15 @@ function answerFiles(
   response: ServerResponse,
 ): boolean {
   if (answerUploads(cluster, guest, call, what, response)) return true;
-  const { login, role, tree, below } = guest;
+  const { login, role, tree, basePath } = guest;
   const { query, request, body } = call;
-  const names = [...below, ...split(query.get('path'))];
+  const names = [...basePath, ...split(query.get('path'))];
   const space = () => tree(query.get('ns'));
   switch (what) {
     case 'GET /entries': {
       const { node, space: real } = space().find(names);
       if (node === undefined) throw new Refusal('not_found', `/${names.join('/')} does not exist`);
-      const all = [...node.below].sort(([a], [b]) => (a < b ? -1 : 1));
+      const all = [...node.children].sort(([a], [b]) => (a < b ? -1 : 1));
       const start = Number(query.get('after') ?? 0);
       const end = start + Number(query.get('limit') ?? 500);
       const next = end < all.length ? String(end) : null;
@@ -279,7 +279,7 @@ function answerFiles(
     }
     case 'POST /changes': {
       const payload = JSON.parse(body.toString()) as { ns?: string; changes: Change[] };
-      const results = payload.changes.map((each) => change(tree(payload.ns), each, login, below));
+      const results = payload.changes.map((each) => change(tree(payload.ns), each, login, basePath));
       for (const each of cluster.spaces.values()) cluster.changed(each);
       reply({ seq: tree(payload.ns).seq, results });
       return true;
@@ -291,10 +291,10 @@ function answerFiles(
       return true;
     }
     case 'GET /content':
-      serveContent(space().need(names), names.at(-1) ?? '', { request, query }, response);
+      serveContent(space().mustFind(names), names.at(-1) ?? '', { request, query }, response);
       return true;
     case 'GET /thumbnail':
-      serveThumbnail(space().need(names), Number(query.get('size')), response);
+      serveThumbnail(space().mustFind(names), Number(query.get('size')), response);
       return true;
     case 'GET /zip': {
       const name = encodeURIComponent(query.get('name') ?? '');
@@ -304,7 +304,7 @@ function answerFiles(
     }
     case 'GET /versions': {
       const versions = space()
-        .need(names)
+        .mustFind(names)
         .versions.map(({ bytes: _, ...version }) => version);
       reply({ versions, more: false });
       return true;
@@ -319,18 +319,18 @@ function answerFiles(
   }
 }
 
-function change(space: Space, payload: Change, login: string, below: readonly string[]): Outcome {
-  const names = [...below, ...('path' in payload ? split(payload.path) : [])];
+function change(space: Space, payload: Change, login: string, basePath: readonly string[]): Outcome {
+  const names = [...basePath, ...('path' in payload ? split(payload.path) : [])];
   const done = (node: Node): Outcome => ({ ok: true, id: node.id });
   try {
     switch (payload.op) {
       case 'mkdir':
         return done(space.mkdir(names, payload.parents ?? false));
       case 'move':
-        return done(space.move(names, [...below, ...split(payload.to)]));
+        return done(space.move(names, [...basePath, ...split(payload.to)]));
       case 'copy': {
-        const to = [...below, ...split(payload.to)];
-        const { versions, modified, media_type } = space.need(names);
+        const to = [...basePath, ...split(payload.to)];
+        const { versions, modified, media_type } = space.mustFind(names);
         if (space.find(to).node !== undefined) throw new Refusal('exists', `${payload.to} exists`);
         return done(space.write(to, versions[0]?.bytes ?? Buffer.alloc(0), login, modified, media_type));
       }
@@ -339,12 +339,12 @@ function change(space: Space, payload: Change, login: string, below: readonly st
       case 'restore_removed':
         return done(space.restore(payload.removed, payload.to === undefined ? undefined : split(payload.to)));
       case 'restore_version': {
-        const old = space.need(names).versions.find(({ version }) => version === payload.version);
+        const old = space.mustFind(names).versions.find(({ version }) => version === payload.version);
         if (old === undefined) throw new Refusal('not_found', 'there is no such version');
         return done(space.write(names, old.bytes, login, old.modified));
       }
       case 'pin': {
-        const pinned = space.need(names).versions.find(({ version }) => version === payload.version);
+        const pinned = space.mustFind(names).versions.find(({ version }) => version === payload.version);
         if (pinned !== undefined) pinned.pin = payload.name;
         return { ok: true };
       }

@@ -43,8 +43,8 @@ export function recordEvent(
 }
 
 function copy(node: Node): Node {
-  const below = new Map([...node.below].map(([name, each]) => [name, copy(each)]));
-  return { ...node, below, versions: [...node.versions] };
+  const children = new Map([...node.children].map(([name, each]) => [name, copy(each)]));
+  return { ...node, children, versions: [...node.versions] };
 }
 
 const split = (path: string | null) => (path ?? '/').split('/').filter((name) => name !== '');
@@ -55,24 +55,24 @@ export function answerPast(cluster: Cluster, person: Person, call: HandlerReques
   switch (what) {
     case 'GET /past': {
       const { folder, seq } = folderAt(tree(query.get('ns')), query.get('path'), Number(query.get('time')));
-      return { json: { seq, entries: [...folder.below].map(([name, node]) => describe(name, node)) } };
+      return { json: { seq, entries: [...folder.children].map(([name, node]) => describe(name, node)) } };
     }
     case 'POST /past': {
       const payload = json() as { ns?: string; path: string; time: number; names: string[] };
       const space = tree(payload.ns);
       const { folder } = folderAt(space, payload.path, payload.time);
       const results = payload.names.map((name) => {
-        const was = folder.below.get(name);
-        const now = space.find(split(payload.path)).node?.below.get(name);
+        const was = folder.children.get(name);
+        const now = space.find(split(payload.path)).node?.children.get(name);
         if (now !== undefined && now.id !== was?.id) {
           return {
             ok: false,
-            problem: new Refusal('exists', `something else is called ${name} now`).document,
+            problem: new Refusal('exists', `another entry is named ${name} now`).document,
           };
         }
         if (was === undefined) return { ok: false, problem: new Refusal('not_found', 'no').document };
         const [newest] = was.versions;
-        if (now === undefined) space.need(split(payload.path)).below.set(name, copy(was));
+        if (now === undefined) space.mustFind(split(payload.path)).children.set(name, copy(was));
         else if (newest)
           space.write([...split(payload.path), name], newest.bytes, person.login, newest.modified);
         return { ok: true };
@@ -122,9 +122,9 @@ const isIn = (cluster: Cluster, who: string, group: string) =>
 
 function folderAt(space: Space, path: string | null, time: number): { folder: Node; seq: number } {
   const kept = states.get(space)?.findLast((each) => each.time <= time);
-  if (kept === undefined) throw new Refusal('not_found', 'nothing is known of that time any more');
+  if (kept === undefined) throw new Refusal('not_found', 'the history does not go back that far');
   let folder: Node | undefined = kept.root;
-  for (const name of split(path)) folder = folder?.below.get(name);
+  for (const name of split(path)) folder = folder?.children.get(name);
   if (folder === undefined) throw new Refusal('not_found', `there was no folder ${path ?? '/'} then`);
   return { folder, seq: kept.seq };
 }

@@ -1,5 +1,5 @@
 import { devicesOf } from './account';
-import { administered, newAccount } from './administration';
+import { adminStateOf, newAccount } from './administration';
 import type { Cluster, Link } from './cluster';
 import { recordEvent } from './history';
 import { pdf } from './pdf';
@@ -80,7 +80,7 @@ const KEY = { created: Date.now() - 20 * DAY, used: Date.now() - DAY / 3, is_thi
 
 function fillHome(cluster: Cluster) {
   const home = cluster.people.get('ann')?.home;
-  if (home === undefined) throw new Error('Ann has moved out');
+  if (home === undefined) throw new Error('Ann has no account');
   const now = Date.now();
   const put = (path: string, bytes: Buffer | string, type: string, days = 2, who = 'ann') => {
     const node = home.write(path.split('/'), Buffer.from(bytes), who, now - days * DAY, type);
@@ -151,7 +151,7 @@ function shareThings(cluster: Cluster) {
   for (const [name, owner, role] of theirs)
     cluster.addSpace(name, owner).grants.set('ann', { who: 'ann', role, since, until: null });
   const home = cluster.people.get('ann')?.home;
-  const recipes = home?.need(['Recipes']);
+  const recipes = home?.mustFind(['Recipes']);
   if (home === undefined || recipes === undefined) return;
   recipes.space = cluster.addSpace('Recipes', 'ann');
   recipes.space.root = { ...recipes };
@@ -174,7 +174,7 @@ function shareThings(cluster: Cluster) {
 }
 
 function fillAdministration(cluster: Cluster) {
-  const { accounts, groups, audit } = administered(cluster);
+  const { accounts, groups, audit } = adminStateOf(cluster);
   const now = Date.now();
   const people = {
     ann: 'Ann Lee',

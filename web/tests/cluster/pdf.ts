@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 
 /** Builds a PDF with one line per page, optionally password-protected. */
 export function pdf(lines: readonly string[], password?: string): Buffer {
-  const lock = password === undefined ? undefined : lockOf(password);
+  const encryption = password === undefined ? undefined : encryptionOf(password);
   const objects: (string | Buffer)[] = [
     '<</Type/Catalog/Pages 2 0 R/Lang(en)>>',
     `<</Type/Pages/Count ${lines.length}/Kids[${lines.map((_, at) => `${5 + at * 2} 0 R`).join(' ')}]>>`,
@@ -23,41 +23,41 @@ export function pdf(lines: readonly string[], password?: string): Buffer {
       `BT /A 30 Tf 70 740 Td (${line}) Tj ET BT /B 20 Tf 70 690 Td <65E5672C> Tj ET ` +
         `0.52 0.77 0.69 rg 70 420 455 230 re f 0.04 0.42 0.32 rg 70 380 300 8 re f 70 360 380 8 re f 70 340 240 8 re f`,
     );
-    const bytes = lock ? lock.cipher(number, drawn) : drawn;
+    const bytes = encryption ? encryption.cipher(number, drawn) : drawn;
     objects.push(
       Buffer.concat([Buffer.from(`<</Length ${bytes.length}>>stream\n`), bytes, Buffer.from('\nendstream')]),
     );
   });
-  if (lock) objects.push(lock.description);
-  return write(objects, lock && `/Encrypt ${objects.length} 0 R/ID[<00><00>]`);
+  if (encryption) objects.push(encryption.description);
+  return write(objects, encryption && `/Encrypt ${objects.length} 0 R/ID[<00><00>]`);
 }
 
 function write(objects: readonly (string | Buffer)[], more = ''): Buffer {
   let file = Buffer.from('%PDF-1.4\n');
-  const places = objects.map((object, at) => {
-    const place = file.length;
+  const offsets = objects.map((object, at) => {
+    const offset = file.length;
     file = Buffer.concat([
       file,
       Buffer.from(`${at + 1} 0 obj\n`),
       Buffer.from(object),
       Buffer.from('\nendobj\n'),
     ]);
-    return `${String(place).padStart(10, '0')} 00000 n \n`;
+    return `${String(offset).padStart(10, '0')} 00000 n \n`;
   });
   const count = objects.length + 1;
-  const end = `xref\n0 ${count}\n0000000000 65535 f \n${places.join('')}trailer<</Size ${count}/Root 1 0 R${more}>>\n`;
+  const end = `xref\n0 ${count}\n0000000000 65535 f \n${offsets.join('')}trailer<</Size ${count}/Root 1 0 R${more}>>\n`;
   return Buffer.concat([file, Buffer.from(`${end}startxref\n${file.length}\n%%EOF\n`)]);
 }
 
-const FILLING = Buffer.from('28bf4e5e4e758a4164004e56fffa01082e2e00b6d0683e802f0ca9fe6453697a', 'hex');
+const PADDING = Buffer.from('28bf4e5e4e758a4164004e56fffa01082e2e00b6d0683e802f0ca9fe6453697a', 'hex');
 
 /** The oldest PDF encryption scheme, which takes the least code. */
-function lockOf(password: string) {
-  const padded = Buffer.concat([Buffer.from(password), FILLING]).subarray(0, 32);
+function encryptionOf(password: string) {
+  const padded = Buffer.concat([Buffer.from(password), PADDING]).subarray(0, 32);
   const md5 = (...parts: Buffer[]) => createHash('md5').update(Buffer.concat(parts)).digest();
   const owner = rc4(md5(padded).subarray(0, 5), padded);
   const key = md5(padded, owner, Buffer.from([0xfc, 0xff, 0xff, 0xff]), Buffer.from([0])).subarray(0, 5);
-  const user = rc4(key, FILLING).toString('hex');
+  const user = rc4(key, PADDING).toString('hex');
   return {
     description: `<</Filter/Standard/V 1/R 2/P -4/O<${owner.toString('hex')}>/U<${user}>>>`,
     cipher: (object: number, bytes: Buffer) =>

@@ -12,7 +12,7 @@ export function answerSearch(cluster: Cluster, person: Person, { what, query, tr
   const word = (query.get('q') ?? '').toLowerCase();
   const hits: FileMatch[] = [];
   const walk = (folder: Node, path: string, where: Pick<FileMatch, 'ns' | 'owner'>) => {
-    for (const [name, node] of folder.below) {
+    for (const [name, node] of folder.children) {
       const snippet = word === '' ? [] : snippetOf(node, word);
       if (name.toLowerCase().includes(word) || snippet.length > 0)
         hits.push({ ...where, path: `${path}/${name}`, entry: describe(name, node), snippet });
@@ -22,7 +22,7 @@ export function answerSearch(cluster: Cluster, person: Person, { what, query, tr
   const [ns, path] = [query.get('ns'), query.get('path')];
   const names = (path ?? '').split('/').filter((name) => name !== '');
   const start = tree(ns);
-  walk(start.need(names), ['', ...names].join('/'), { owner: start.owner, ...(ns !== null && { ns }) });
+  walk(start.mustFind(names), ['', ...names].join('/'), { owner: start.owner, ...(ns !== null && { ns }) });
   for (const space of path === null ? cluster.spaces.values() : [])
     if (space.grants.has(person.login)) walk(space.root, '', { ns: space.id, owner: space.owner });
   const limit = Number(query.get('limit'));

@@ -12,7 +12,7 @@ export interface Node {
   modified: number;
   media_type: string;
   /** A folder's children. */
-  below: Map<string, Node>;
+  children: Map<string, Node>;
   /** A file's versions, newest first. */
   versions: Content[];
   /** Set if the folder is its own namespace. */
@@ -23,7 +23,7 @@ let count = 0;
 export const nextId = () => String(++count);
 
 function newNode(kind: Kind, modified = Date.now()): Node {
-  return { id: nextId(), kind, modified, media_type: '', below: new Map(), versions: [] };
+  return { id: nextId(), kind, modified, media_type: '', children: new Map(), versions: [] };
 }
 
 /** A namespace in memory. */
@@ -49,14 +49,14 @@ export class Space {
   find(names: readonly string[]): { space: Space; node: Node | undefined; rest: string[] } {
     let [space, node, rest]: [Space, Node | undefined, string[]] = [this, this.root, []];
     for (const name of names) {
-      node = node?.below.get(name);
+      node = node?.children.get(name);
       rest.push(name);
       if (node?.space !== undefined) [space, node, rest] = [node.space, node.space.root, []];
     }
     return { space, node, rest };
   }
 
-  need(names: readonly string[]): Node {
+  mustFind(names: readonly string[]): Node {
     const { node } = this.find(names);
     if (node === undefined) throw new Refusal('not_found', `/${names.join('/')} does not exist`);
     return node;
@@ -64,8 +64,8 @@ export class Space {
 
   /** The parent folder of an existing or new entry. */
   folderOf(names: readonly string[]): { folder: Node; name: string } {
-    const folder = this.need(names.slice(0, -1));
-    if (folder.kind !== 'dir') throw new Refusal('invalid', 'a file has nothing below it');
+    const folder = this.mustFind(names.slice(0, -1));
+    if (folder.kind !== 'dir') throw new Refusal('invalid', 'not a folder');
     return { folder, name: names.at(-1) ?? '' };
   }
 
@@ -74,11 +74,11 @@ export class Space {
       this.mkdir(names.slice(0, -1), true);
     }
     const { folder, name } = this.folderOf(names);
-    const known = folder.below.get(name);
+    const known = folder.children.get(name);
     if (known?.kind === 'dir' && parents) return known;
     if (known !== undefined) throw new Refusal('exists', `${name} exists`);
     const node = newNode('dir');
-    folder.below.set(name, node);
+    folder.children.set(name, node);
     return node;
   }
 
@@ -90,7 +90,7 @@ export class Space {
     mediaType = '',
   ): Node {
     const { folder, name } = this.folderOf(names);
-    const node = folder.below.get(name) ?? newNode('file');
+    const node = folder.children.get(name) ?? newNode('file');
     if (node.kind !== 'file') throw new Refusal('exists', `${name} is a folder`);
     const version = (node.versions[0]?.version ?? 0) + 1;
     node.versions.unshift({
@@ -103,18 +103,18 @@ export class Space {
       bytes,
     });
     Object.assign(node, { modified, media_type: mediaType || node.media_type });
-    folder.below.set(name, node);
+    folder.children.set(name, node);
     return node;
   }
 
   move(names: readonly string[], to: readonly string[]): Node {
-    const node = this.need(names);
+    const node = this.mustFind(names);
     const target = this.folderOf(to);
-    if (target.folder.below.has(target.name)) throw new Refusal('exists', `${target.name} exists there`);
+    if (target.folder.children.has(target.name)) throw new Refusal('exists', `${target.name} exists there`);
     const source = this.folderOf(names);
-    const moved = source.folder.below.get(source.name) ?? node;
-    source.folder.below.delete(source.name);
-    target.folder.below.set(target.name, moved);
+    const moved = source.folder.children.get(source.name) ?? node;
+    source.folder.children.delete(source.name);
+    target.folder.children.set(target.name, moved);
     return moved;
   }
 
@@ -123,9 +123,9 @@ export class Space {
     const { folder, name } = this.folderOf(names);
     const { space, rest } = this.find(names.slice(0, -1));
     if (space !== this) return space.remove([...rest, name], by);
-    const node = folder.below.get(name);
+    const node = folder.children.get(name);
     if (node === undefined) throw new Refusal('not_found', `${name} does not exist`);
-    folder.below.delete(name);
+    folder.children.delete(name);
     const removed = ++this.seq;
     const { size } = describe(name, node);
     this.trash.unshift({
@@ -144,8 +144,8 @@ export class Space {
     const found = this.trash.find((each) => each.removed === removed);
     if (found === undefined) throw new Refusal('not_found', 'it is not in the trash');
     const { folder, name } = this.folderOf(to ?? found.path.split('/').slice(1));
-    if (folder.below.has(name)) throw new Refusal('exists', `${name} exists: restore it elsewhere`);
-    folder.below.set(name, found.node);
+    if (folder.children.has(name)) throw new Refusal('exists', `${name} exists: restore it elsewhere`);
+    folder.children.set(name, found.node);
     this.trash = this.trash.filter((each) => each !== found);
     return found.node;
   }
@@ -169,13 +169,13 @@ export function describe(name: string, node: Node): Entry {
 }
 
 export function totals(node: Node): Pick<Details, 'entries' | 'files' | 'dirs' | 'bytes'> {
-  const sum = { entries: node.below.size, files: 0, dirs: 0, bytes: 0 };
-  const open = [...node.below.values()];
+  const sum = { entries: node.children.size, files: 0, dirs: 0, bytes: 0 };
+  const open = [...node.children.values()];
   for (let next = open.pop(); next !== undefined; next = open.pop()) {
     if (next.kind === 'dir') sum.dirs += 1;
     else sum.files += 1;
     sum.bytes += next.versions[0]?.size ?? 0;
-    open.push(...(next.space?.root ?? next).below.values());
+    open.push(...(next.space?.root ?? next).children.values());
   }
   return sum;
 }

@@ -31,7 +31,7 @@ function store(upload: Omit<Upload, 'length'>, login: string): number {
 /** Handles batch and partial uploads. Returns false for other requests. */
 export function answerUploads(
   cluster: Cluster,
-  { login, tree, below }: Guest,
+  { login, tree, basePath }: Guest,
   { request, path, query, body }: ApiRequest,
   what: string,
   response: ServerResponse,
@@ -52,12 +52,12 @@ export function answerUploads(
       let start = end + 1;
       const results = payload.files.map(({ path, size, modified, type: mediaType, replace }) => {
         const bytes = body.subarray(start, (start += size));
-        const names = [...below, ...split(path)];
+        const names = [...basePath, ...split(path)];
         try {
           cluster.check(`PUT /content ${path}`);
           // An existing file with the same content counts as stored.
-          const [there] = space.find(names).node?.versions ?? [];
-          if (there?.bytes.equals(bytes)) return { ok: true, version: there.version };
+          const [existing] = space.find(names).node?.versions ?? [];
+          if (existing?.bytes.equals(bytes)) return { ok: true, version: existing.version };
           const file = { space, names, bytes, isNew: !replace, modified, mediaType };
           return { ok: true, version: store(file, login) };
         } catch (error) {
@@ -69,10 +69,10 @@ export function answerUploads(
       return reply(200, {}, { results });
     }
     case 'GET /content/pieces': {
-      const [newest] = tree(query.get('ns')).need([...below, ...split(query.get('path') ?? '')]).versions;
+      const [newest] = tree(query.get('ns')).mustFind([...basePath, ...split(query.get('path') ?? '')]).versions;
       if (newest === undefined) throw new Refusal('not_found', 'it is a folder');
-      const pieces = Array.from({ length: Math.ceil(newest.size / PIECE_SIZE) }, (_, place) => {
-        const bytes = newest.bytes.subarray(place * PIECE_SIZE, (place + 1) * PIECE_SIZE);
+      const pieces = Array.from({ length: Math.ceil(newest.size / PIECE_SIZE) }, (_, index) => {
+        const bytes = newest.bytes.subarray(index * PIECE_SIZE, (index + 1) * PIECE_SIZE);
         return { hash: bytesToHex(blake3(bytes)), size: bytes.length };
       });
       return reply(200, {}, { version: newest.version, size: newest.size, start: 0, pieces });
@@ -81,7 +81,7 @@ export function answerUploads(
       const fields = metadata(request.headers['upload-metadata']);
       const upload: Upload = {
         space: tree(fields['ns']),
-        names: [...below, ...split(fields['path'] ?? '')],
+        names: [...basePath, ...split(fields['path'] ?? '')],
         length: Number(request.headers['upload-length']),
         bytes: Buffer.alloc(0),
         isNew: fields['replace'] === 'false',
@@ -108,12 +108,12 @@ export function answerUploads(
   let [offset, bytes] = [Number(request.headers['upload-offset']), body];
   if (isCopy !== undefined) {
     const payload = JSON.parse(body.toString()) as Record<'offset' | 'version' | 'start' | 'end', number>;
-    const { versions } = upload.space.need(upload.names);
+    const { versions } = upload.space.mustFind(upload.names);
     const old = versions.find(({ version }) => version === payload.version);
     if (old === undefined) throw new Refusal('not_found', 'there is no such version');
     [offset, bytes] = [payload.offset, old.bytes.subarray(payload.start, payload.end)];
   }
-  if (offset !== upload.bytes.length) throw new Refusal('conflict', `go on at ${upload.bytes.length}`);
+  if (offset !== upload.bytes.length) throw new Refusal('conflict', `resume at ${upload.bytes.length}`);
   upload.bytes = Buffer.concat([upload.bytes, bytes]);
   if (upload.bytes.length === upload.length) {
     store(upload, login);

@@ -16,7 +16,7 @@ export function answerUsage(_: Cluster, { home }: Person, { what }: HandlerReque
 function sizesOf(node: Node): [number, number] {
   const [newest, ...others] = node.versions.map(({ size }) => size);
   let sizes: [number, number] = [newest ?? 0, others.reduce((sum, size) => sum + size, 0)];
-  for (const each of node.below.values()) {
+  for (const each of node.children.values()) {
     const [more, older] = sizesOf(each);
     sizes = [sizes[0] + more, sizes[1] + older];
   }

@@ -18,7 +18,7 @@ use crate::percentiles::Percentiles;
 
 /// One kind of work.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-#[allow(missing_docs, reason = "each says what it is")]
+#[allow(missing_docs, reason = "the names are self-explanatory")]
 pub enum Case {
     Put4k,
     Get4k,
@@ -68,19 +68,19 @@ pub async fn measure(target: &Target, load: &Load, case: Case) -> Result<String>
         });
     }
     let (started, time) = (now(), load.time);
-    let gap = load.rate.map(|rate| Duration::from_secs(1) * clients as u32 / rate);
+    let interval = load.rate.map(|rate| Duration::from_secs(1) * clients as u32 / rate);
     let mut all = JoinSet::new();
     for (index, mut worker) in workers.into_iter().enumerate() {
         all.spawn(async move {
             let (mut took, mut bytes, mut errors) = (Vec::new(), 0, Vec::new());
             // Stagger the clients' start times.
-            let mut due = started + gap.unwrap_or_default() * index as u32 / clients as u32;
+            let mut due = started + interval.unwrap_or_default() * index as u32 / clients as u32;
             while started.elapsed() < time {
-                if gap.is_some() {
+                if interval.is_some() {
                     sleep_until(due).await;
                 }
-                let sent_at = if gap.is_some() { due } else { now() };
-                match worker.act(case).await {
+                let sent_at = if interval.is_some() { due } else { now() };
+                match worker.run_operation(case).await {
                     Ok(None) => break,
                     Ok(Some(size)) => {
                         took.push(sent_at.elapsed().as_secs_f64() * 1e3);
@@ -88,7 +88,7 @@ pub async fn measure(target: &Target, load: &Load, case: Case) -> Result<String>
                     }
                     Err(e) => errors.push(e),
                 }
-                due += gap.unwrap_or_default();
+                due += interval.unwrap_or_default();
             }
             (took, bytes, errors)
         });
@@ -116,7 +116,7 @@ pub async fn measure(target: &Target, load: &Load, case: Case) -> Result<String>
 
 /// Data prepared before timing starts.
 struct Fixtures {
-    /// Keys that can be read: a prefix, and a number below this.
+    /// Number of readable keys. Each is a prefix followed by its index.
     count: usize,
     /// Bytes of large objects, no two alike.
     large: Vec<Bytes>,
@@ -145,7 +145,7 @@ impl Fixtures {
                 let mut client = Caller::connect(&target).await?;
                 for number in (first..count).step_by(clients) {
                     let bytes = large.get(number).cloned().unwrap_or_else(|| noise(&target, size));
-                    client.ask("PUT", (&format!("{prefix}/{number:07}"), ""), bytes).await?;
+                    client.send("PUT", (&format!("{prefix}/{number:07}"), ""), bytes).await?;
                 }
                 Ok::<_, Error>(())
             });
@@ -177,7 +177,7 @@ struct Requester {
 
 impl Requester {
     /// Runs one operation. Returns the object bytes transferred, or `None` if no work remains.
-    async fn act(&mut self, case: Case) -> Result<Option<u64>> {
+    async fn run_operation(&mut self, case: Case) -> Result<Option<u64>> {
         let done = match case {
             Case::Put4k => self.put(4 * KIB).await,
             Case::Put64k => self.put(64 * KIB).await,
@@ -193,7 +193,7 @@ impl Requester {
                 14..=17 => self.put(4 * KIB).await,
                 18 => self.list("4k").await,
                 _ => match self.latest.take() {
-                    Some(key) => self.client.ask("DELETE", (&key, ""), Bytes::new()).await.map(|_| 0),
+                    Some(key) => self.client.send("DELETE", (&key, ""), Bytes::new()).await.map(|_| 0),
                     None => self.put(4 * KIB).await,
                 },
             },
@@ -207,21 +207,21 @@ impl Requester {
 
     async fn put(&mut self, size: usize) -> Result<u64> {
         let (key, bytes) = (format!("{}-{:x}", self.new_key(), self.random.u64()), noise(&self.target, size));
-        self.client.ask("PUT", (&key, ""), bytes).await?;
+        self.client.send("PUT", (&key, ""), bytes).await?;
         self.latest = Some(key);
         Ok(size as u64)
     }
 
     async fn get(&mut self, prefix: &str) -> Result<u64> {
         let key = format!("{prefix}/{:07}", self.random.below(self.fixtures.count as u64));
-        let answer = self.client.ask("GET", (&key, ""), Bytes::new()).await?;
+        let answer = self.client.send("GET", (&key, ""), Bytes::new()).await?;
         Ok(answer.body().len() as u64)
     }
 
     async fn list(&mut self, prefix: &str) -> Result<u64> {
         let from = self.random.below(self.fixtures.count.saturating_sub(1000).max(1) as u64);
         let query = format!("list-type=2&max-keys=1000&prefix={prefix}%2F&start-after={prefix}%2F{from:07}");
-        self.client.ask("GET", ("", &query), Bytes::new()).await.map(|_| 0)
+        self.client.send("GET", ("", &query), Bytes::new()).await.map(|_| 0)
     }
 
     /// Removes the next thousand objects.
@@ -234,16 +234,16 @@ impl Requester {
         let objects: String =
             (first..end).map(|number| format!("<Object><Key>gone/{number:07}</Key></Object>")).collect();
         let document = format!("<Delete><Quiet>true</Quiet>{objects}</Delete>");
-        self.client.ask("POST", ("", "delete="), document.into()).await.map(|_| Some(0))
+        self.client.send("POST", ("", "delete="), document.into()).await.map(|_| Some(0))
     }
 
     async fn upload(&mut self) -> Result<u64> {
         let key = format!("{}-{:x}", self.new_key(), self.random.u64());
         let bytes = self.fixtures.large[self.random.below(LARGE_COUNT as u64) as usize].clone();
-        let started = self.client.ask("POST", (&key, "uploads="), Bytes::new()).await?;
+        let started = self.client.send("POST", (&key, "uploads="), Bytes::new()).await?;
         let started = String::from_utf8_lossy(started.body()).into_owned();
         let id = started.split_once("<UploadId>").and_then(|(_, rest)| rest.split_once("</UploadId>"));
-        let id = id.ok_or_else(|| Error::unavailable("an upload began without an id"))?.0.to_owned();
+        let id = id.ok_or_else(|| Error::unavailable("the response has no upload id"))?.0.to_owned();
         let mut all = JoinSet::new();
         for number in 1..=LARGE / PART {
             // Make each upload unique, so that deduplication gives no advantage.
@@ -254,7 +254,7 @@ impl Requester {
             all.spawn(async move {
                 let query = format!("partNumber={number}&uploadId={id}");
                 let mut client = Caller::connect(&target).await?;
-                let answer = client.ask("PUT", (&key, &query), part.into()).await?;
+                let answer = client.send("PUT", (&key, &query), part.into()).await?;
                 let tag = answer.headers().get("etag").and_then(|tag| tag.to_str().ok()).unwrap_or_default();
                 Ok::<_, Error>((number, tag.to_owned()))
             });
@@ -269,7 +269,7 @@ impl Requester {
             .map(|(number, tag)| format!("<Part><PartNumber>{number}</PartNumber><ETag>{tag}</ETag></Part>"));
         let document =
             format!("<CompleteMultipartUpload>{}</CompleteMultipartUpload>", parts.collect::<String>());
-        self.client.ask("POST", (&key, &format!("uploadId={id}")), document.into()).await?;
+        self.client.send("POST", (&key, &format!("uploadId={id}")), document.into()).await?;
         Ok(LARGE as u64)
     }
 }

@@ -33,7 +33,7 @@ impl Message {
 
     /// The message with its gRPC prefix.
     pub fn framed(self) -> Vec<u8> {
-        let length = u32::try_from(self.0.len()).expect("a request of this program is small");
+        let length = u32::try_from(self.0.len()).expect("benchmark requests are smaller than 4 GiB");
         let mut framed = vec![0];
         framed.extend_from_slice(&length.to_be_bytes());
         framed.extend(self.0);
@@ -80,9 +80,9 @@ pub enum Value<'a> {
 }
 
 /// Strips the frame from a response.
-pub fn unframed(answer: &[u8]) -> Result<&[u8]> {
-    let broken = || Error::corrupt("etcd sent a broken frame");
-    let (header, message) = answer.split_at_checked(FRAME_HEADER).ok_or_else(broken)?;
+pub fn unframed(response: &[u8]) -> Result<&[u8]> {
+    let broken = || Error::corrupt("etcd sent a malformed frame");
+    let (header, message) = response.split_at_checked(FRAME_HEADER).ok_or_else(broken)?;
     let length = header[1..].iter().fold(0, |length, byte| length << 8 | usize::from(*byte));
     if header[0] == 0 && length == message.len() { Ok(message) } else { Err(broken()) }
 }
@@ -96,7 +96,7 @@ pub fn fields(mut message: &[u8]) -> Result<Vec<(u64, Value<'_>)>> {
             VARINT => Value::Number(take_varint(&mut message)?),
             BYTES => {
                 let length = usize::try_from(take_varint(&mut message)?).unwrap_or(usize::MAX);
-                let (value, rest) = message.split_at_checked(length).ok_or_else(cut_off)?;
+                let (value, rest) = message.split_at_checked(length).ok_or_else(truncated)?;
                 message = rest;
                 Value::Bytes(value)
             }
@@ -139,7 +139,7 @@ pub fn is_leader(response: &[u8]) -> Result<bool> {
 fn take_varint(message: &mut &[u8]) -> Result<u64> {
     let mut value = 0;
     for shift in (0..64).step_by(7) {
-        let (byte, rest) = message.split_first().ok_or_else(cut_off)?;
+        let (byte, rest) = message.split_first().ok_or_else(truncated)?;
         *message = rest;
         value |= u64::from(byte & 0x7f) << shift;
         if byte & 0x80 == 0 {
@@ -149,8 +149,8 @@ fn take_varint(message: &mut &[u8]) -> Result<u64> {
     Err(Error::corrupt("etcd sent an unterminated varint"))
 }
 
-fn cut_off() -> Error {
-    Error::corrupt("etcd sent a message that is cut off")
+fn truncated() -> Error {
+    Error::corrupt("etcd sent a truncated message")
 }
 
 #[cfg(test)]

@@ -1,9 +1,9 @@
 import { useVirtualizer } from '@tanstack/react-virtual';
 import { ArrowDown, ArrowUp, Check } from 'lucide-react';
 import { useId, useMemo, useRef, type HTMLAttributes, type KeyboardEvent, type ReactNode } from 'react';
-import { all, extend, NOTHING, only, toggle, type Selection } from '../../state/selection';
+import { all, extend, NO_SELECTION, only, toggle, type Selection } from '../../state/selection';
 import { ContextMenuArea, type Action } from '../Menu';
-import { stepOf, useTyping } from './keys';
+import { stepOf, useTypeAhead } from './keys';
 import { offsetOf, remember } from './offsets';
 import { isOwnEvent } from './pointing';
 import { GridRow } from './Row';
@@ -14,14 +14,14 @@ import './grid.css';
 const ROW_HEIGHT = 52;
 const HEAD_HEIGHT = 40;
 /** Rows rendered beyond the viewport on each side. */
-const SPARE_COUNT = 4;
+const OVERSCAN_COUNT = 4;
 
 export interface Column<Row> {
   key: string;
   title: string;
   cell: (row: Row) => ReactNode;
   isSortable?: boolean;
-  isTitleUnseen?: boolean;
+  isTitleHidden?: boolean;
 }
 
 export interface GridProps<Row> {
@@ -46,7 +46,7 @@ export interface GridProps<Row> {
   /** Extra props for a row's element, such as drop handlers. */
   rowProps?: (row: Row) => HTMLAttributes<HTMLElement>;
   /** Key under which the scroll position is remembered. */
-  memory?: string;
+  scrollKey?: string;
 }
 
 /**
@@ -54,7 +54,7 @@ export interface GridProps<Row> {
  * row unmounts.
  */
 export function Grid<Row>(props: GridProps<Row>) {
-  const { rows, idOf, selection, onSelect, memory } = props;
+  const { rows, idOf, selection, onSelect, scrollKey } = props;
   const box = useRef<HTMLDivElement>(null);
   const id = useId();
   const ids = useMemo(() => rows.map(idOf), [rows, idOf]);
@@ -63,14 +63,14 @@ export function Grid<Row>(props: GridProps<Row>) {
     count: rows.length,
     getScrollElement: () => box.current,
     estimateSize: () => ROW_HEIGHT,
-    overscan: SPARE_COUNT,
+    overscan: OVERSCAN_COUNT,
     scrollMargin: HEAD_HEIGHT,
     scrollPaddingStart: HEAD_HEIGHT,
-    initialOffset: () => offsetOf(memory),
+    initialOffset: () => offsetOf(scrollKey),
   });
-  const findTyped = useTyping(() => rows.map(props.textOf));
-  const seen = virtual.getVirtualItems();
-  const shift = useShift(seen[0]?.index ?? 0, seen.length);
+  const findTyped = useTypeAhead(() => rows.map(props.textOf));
+  const visible = virtual.getVirtualItems();
+  const shift = useShift(visible[0]?.index ?? 0, visible.length);
 
   const goTo = (index: number, isRange: boolean) => {
     const target = ids[Math.min(Math.max(index, 0), ids.length - 1)];
@@ -90,7 +90,7 @@ export function Grid<Row>(props: GridProps<Row>) {
       onSelect(toggle(selection, selection.active));
     else if (event.key === 'a' && (event.ctrlKey || event.metaKey)) onSelect(all(selection, ids));
     else if (event.key === 'Escape' && selection.chosen.size > 0)
-      onSelect({ ...NOTHING, active: selection.active });
+      onSelect({ ...NO_SELECTION, active: selection.active });
     else {
       const typed = findTyped(event, activeIndex);
       if (typed === undefined) return props.onKey?.(event);
@@ -99,7 +99,7 @@ export function Grid<Row>(props: GridProps<Row>) {
     event.preventDefault();
   };
 
-  const isActiveSeen = seen.some(({ index }) => index === activeIndex);
+  const isActiveVisible = visible.some(({ index }) => index === activeIndex);
   return (
     <ContextMenuArea actions={props.actions}>
       <div
@@ -111,16 +111,16 @@ export function Grid<Row>(props: GridProps<Row>) {
         aria-rowcount={rows.length + 1}
         aria-multiselectable
         data-chosen={selection.chosen.size > 0 || undefined}
-        aria-activedescendant={isActiveSeen ? `${id}-${activeIndex}` : undefined}
+        aria-activedescendant={isActiveVisible ? `${id}-${activeIndex}` : undefined}
         onKeyDown={onKeyDown}
-        onScroll={(event) => remember(memory, event.currentTarget.scrollTop)}
+        onScroll={(event) => remember(scrollKey, event.currentTarget.scrollTop)}
         onClick={(event) => {
-          if (event.target === event.currentTarget) onSelect(NOTHING);
+          if (event.target === event.currentTarget) onSelect(NO_SELECTION);
         }}
       >
         <Head {...props} ids={ids} />
         <div role="rowgroup" className="grid-rows" style={{ height: virtual.getTotalSize() }}>
-          {seen.map(({ index, start }) => {
+          {visible.map(({ index, start }) => {
             const row = rows[index];
             if (row === undefined) return null;
             return (
@@ -159,28 +159,28 @@ function Head<Row>({
           <button
             type="button"
             aria-label={isAll ? t('Clear selection') : t('Select all')}
-            onClick={() => onSelect(isAll ? NOTHING : all(selection, ids))}
+            onClick={() => onSelect(isAll ? NO_SELECTION : all(selection, ids))}
           >
             <Check aria-hidden />
           </button>
         </div>
-        {columns.map(({ key, title, isSortable, isTitleUnseen }) => {
-          const isOrder = order?.by === key;
+        {columns.map(({ key, title, isSortable, isTitleHidden }) => {
+          const isSorted = order?.by === key;
           const sort = order?.isDescending ? 'descending' : 'ascending';
           return (
             <div
               key={key}
               role="columnheader"
               className={`grid-cell grid-${key}`}
-              aria-sort={isOrder ? sort : undefined}
+              aria-sort={isSorted ? sort : undefined}
             >
               {isSortable ? (
                 <button type="button" onClick={() => onOrder?.(key)}>
                   {title}
-                  {isOrder && <Arrow aria-hidden />}
+                  {isSorted && <Arrow aria-hidden />}
                 </button>
               ) : (
-                <span className={isTitleUnseen ? 'unseen' : undefined}>{title}</span>
+                <span className={isTitleHidden ? 'unseen' : undefined}>{title}</span>
               )}
             </div>
           );

@@ -10,10 +10,10 @@ import {
   type KeyboardEvent,
   type ReactNode,
 } from 'react';
-import { all, extend, NOTHING, only, toggle, type Selection } from '../../state/selection';
+import { all, extend, NO_SELECTION, only, toggle, type Selection } from '../../state/selection';
 import { t } from '../../words/words';
 import { ContextMenuArea, type Action } from '../Menu';
-import { useTyping } from './keys';
+import { useTypeAhead } from './keys';
 import { offsetOf, remember } from './offsets';
 import { choose, isOwnEvent } from './pointing';
 import './tiles.css';
@@ -36,12 +36,12 @@ interface Props<Row> {
   onKey: (event: KeyboardEvent) => void;
   actions: readonly Action[];
   rowProps: (row: Row) => HTMLAttributes<HTMLElement>;
-  memory: string;
+  scrollKey: string;
 }
 
 /** A virtualized tile view with as many columns as fit. */
 export function Tiles<Row>(props: Props<Row>) {
-  const { rows, idOf, selection, onSelect, memory } = props;
+  const { rows, idOf, selection, onSelect, scrollKey } = props;
   const box = useRef<HTMLDivElement>(null);
   const id = useId();
   const width = useWidth(box) - 2 * PADDING;
@@ -56,12 +56,12 @@ export function Tiles<Row>(props: Props<Row>) {
     estimateSize: () => height + GAP,
     overscan: 3,
     paddingStart: GAP,
-    initialOffset: () => offsetOf(memory),
+    initialOffset: () => offsetOf(scrollKey),
   });
   useLayoutEffect(() => {
     virtual.measure();
   }, [virtual, height]);
-  const findTyped = useTyping(() => rows.map(props.textOf));
+  const findTyped = useTypeAhead(() => rows.map(props.textOf));
 
   const goTo = (index: number, isRange: boolean) => {
     const at = Math.min(Math.max(index, 0), ids.length - 1);
@@ -81,7 +81,7 @@ export function Tiles<Row>(props: Props<Row>) {
       onSelect(toggle(selection, selection.active));
     else if (event.key === 'a' && (event.ctrlKey || event.metaKey)) onSelect(all(selection, ids));
     else if (event.key === 'Escape' && selection.chosen.size > 0)
-      onSelect({ ...NOTHING, active: selection.active });
+      onSelect({ ...NO_SELECTION, active: selection.active });
     else {
       const typed = findTyped(event, activeIndex);
       if (typed === undefined) {
@@ -94,8 +94,8 @@ export function Tiles<Row>(props: Props<Row>) {
   };
 
   // The column count is known only after the first layout.
-  const seen = side > 0 ? virtual.getVirtualItems() : [];
-  const isSeen = seen.some(({ index }) => index === Math.floor(activeIndex / columns));
+  const visible = side > 0 ? virtual.getVirtualItems() : [];
+  const isActiveVisible = visible.some(({ index }) => index === Math.floor(activeIndex / columns));
   return (
     <ContextMenuArea actions={props.actions}>
       <div
@@ -105,15 +105,15 @@ export function Tiles<Row>(props: Props<Row>) {
         className="tiles"
         aria-label={props.label}
         aria-multiselectable
-        aria-activedescendant={isSeen && activeIndex >= 0 ? `${id}-${activeIndex}` : undefined}
+        aria-activedescendant={isActiveVisible && activeIndex >= 0 ? `${id}-${activeIndex}` : undefined}
         onKeyDown={onKeyDown}
-        onScroll={(event) => remember(memory, event.currentTarget.scrollTop)}
+        onScroll={(event) => remember(scrollKey, event.currentTarget.scrollTop)}
         onClick={(event) => {
-          if (!(event.target as Element).closest('[role=option]')) onSelect(NOTHING);
+          if (!(event.target as Element).closest('[role=option]')) onSelect(NO_SELECTION);
         }}
       >
         <div role="presentation" className="tiles-all" style={{ height: virtual.getTotalSize() }}>
-          {seen.flatMap((line) =>
+          {visible.flatMap((line) =>
             rows.slice(line.index * columns, (line.index + 1) * columns).map((row, column) => {
               const index = line.index * columns + column;
               const left = PADDING + column * (side + GAP);

@@ -29,7 +29,7 @@ export function stepOf(
 const PAUSE = 800;
 
 /** Finds the next row whose text starts with the typed prefix. */
-export function useTyping(textsOf: () => string[]) {
+export function useTypeAhead(textsOf: () => string[]) {
   const typed = useRef({ text: '', time: 0 });
   return (event: KeyboardEvent, active: number): number | undefined => {
     const { key, timeStamp } = event;

@@ -7,7 +7,7 @@ import { NewCodes } from './NewCodes';
 import { Section } from './Section';
 
 /** Suggest new recovery codes when few are left. */
-const FEW = 3;
+const LOW_CODE_COUNT = 3;
 
 /** Two-factor authentication settings. */
 export function Codes() {
@@ -21,7 +21,7 @@ export function Codes() {
       {has_codes ? (
         <>
           <p>{t('2FA is on. {codes} left.', { codes: counted(recovery_count, 'recovery code') })}</p>
-          {recovery_count < FEW && (
+          {recovery_count < LOW_CODE_COUNT && (
             <p className="soft">{t('To get new recovery codes, turn 2FA off and on again.')}</p>
           )}
           <Button onClick={() => openDialog('end')}>{t('Turn off 2FA')}</Button>

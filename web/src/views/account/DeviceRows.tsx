@@ -25,8 +25,8 @@ export function DeviceRows({ devices, label }: { devices: Device[]; label: strin
         {devices.map((device) => {
           const { id, name, kind, is_this } = device;
           const isPhone = kind === 'device' && /iPhone|iPad|Android/.test(name);
-          const [Icon, End] = [isPhone ? Smartphone : ICONS[kind], kind === 'device' ? LogOut : Trash2];
-          const end = kind === 'device' ? t('Sign out {name}', { name: quoted(name) }) : '';
+          const [Icon, RemoveIcon] = [isPhone ? Smartphone : ICONS[kind], kind === 'device' ? LogOut : Trash2];
+          const signOutLabel = kind === 'device' ? t('Sign out {name}', { name: quoted(name) }) : '';
           return (
             <li key={id}>
               <Icon aria-hidden />
@@ -36,11 +36,11 @@ export function DeviceRows({ devices, label }: { devices: Device[]; label: strin
               </span>
               {!is_this && (
                 <IconButton
-                  label={end || t('Revoke {name}', { name: quoted(name) })}
+                  label={signOutLabel || t('Revoke {name}', { name: quoted(name) })}
                   onClick={() => remove.mutate(id)}
                   disabled={remove.isPending}
                 >
-                  <End />
+                  <RemoveIcon />
                 </IconButton>
               )}
             </li>

@@ -12,13 +12,13 @@ export type KeyKind = 'key' | 'token';
 
 const TITLES = { key: t('New S3 key'), token: t('New API token') };
 
-const BOUNDS: [Role | '', string][] = [
+const ROLE_CHOICES: [Role | '', string][] = [
   ['', t('Same as my account')],
   ...(['viewer', 'uploader', 'editor'] as const).map((role): [Role, string] => [role, ROLES[role]]),
 ];
 
 const DAY = 24 * 60 * 60 * 1000;
-const ENDS = [
+const EXPIRY_CHOICES = [
   ['', t('Never')],
   [String(30 * DAY), t('In 30 days')],
   [String(90 * DAY), t('In 90 days')],
@@ -30,7 +30,7 @@ export function KeyDialog({ kind, onClose }: { kind: KeyKind; onClose: () => voi
   const client = useQueryClient();
   const [name, setName] = useState('');
   const [role, setRole] = useState<Role | ''>('');
-  const [end, setEnd] = useState<(typeof ENDS)[number][0]>('');
+  const [expiry, setExpiry] = useState<(typeof EXPIRY_CHOICES)[number][0]>('');
   const onSuccess = () => client.invalidateQueries({ queryKey: ['devices'] });
   const key = useMutation({ mutationFn: createKey, onSuccess });
   const token = useMutation({ mutationFn: createToken, onSuccess });
@@ -38,7 +38,7 @@ export function KeyDialog({ kind, onClose }: { kind: KeyKind; onClose: () => voi
   const submit = () => {
     const params: KeyParameters = { name: name.trim() };
     if (role !== '') params.role = role;
-    if (end !== '') params.valid_ms = Number(end);
+    if (expiry !== '') params.valid_ms = Number(expiry);
     create.mutate(params);
   };
   if (key.data) return <NewKeyDetails created={key.data} onClose={onClose} />;
@@ -61,8 +61,8 @@ export function KeyDialog({ kind, onClose }: { kind: KeyKind; onClose: () => voi
         autoComplete="off"
         required
       />
-      <Choice label={t('Maximum access')} value={role} choices={BOUNDS} onChoose={setRole} />
-      <Choice label={t('Expires')} value={end} choices={ENDS} onChoose={setEnd} />
+      <Choice label={t('Maximum access')} value={role} choices={ROLE_CHOICES} onChoose={setRole} />
+      <Choice label={t('Expires')} value={expiry} choices={EXPIRY_CHOICES} onChoose={setExpiry} />
     </ConfirmDialog>
   );
 }

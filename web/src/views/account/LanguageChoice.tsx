@@ -8,7 +8,7 @@ export function LanguageChoice() {
   return (
     <Choice
       label={t('Language')}
-      isLabelSeen={false}
+      isLabelVisible={false}
       value={language()}
       choices={CHOICES}
       onChoose={chooseLanguage}

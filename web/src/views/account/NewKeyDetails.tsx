@@ -10,22 +10,22 @@ import { curlLines, PROGRAMS, type Program } from './lines';
 export function NewKeyDetails({ created, onClose }: { created: NewKey; onClose: () => void }) {
   const { access_key, secret_key, endpoint } = created;
   return (
-    <Shown title={t('Your new key')} onClose={onClose}>
+    <SecretDialog title={t('Your new key')} onClose={onClose}>
       <Copyable label={t('Access key')} text={access_key} />
       <Copyable label={t('Secret key')} text={secret_key} />
       {endpoint ? (
-        <Lines accessKey={{ ...created, endpoint }} />
+        <SetupCommands accessKey={{ ...created, endpoint }} />
       ) : (
         <p className="soft">
           {t('S3 access is not enabled on this cluster. An administrator can turn it on.')}
         </p>
       )}
-    </Shown>
+    </SecretDialog>
   );
 }
 
 /** Setup commands for each S3 client. */
-function Lines({ accessKey }: { accessKey: NewKey & { endpoint: string } }) {
+function SetupCommands({ accessKey }: { accessKey: NewKey & { endpoint: string } }) {
   const [program, setProgram] = useState<Program>('aws');
   return (
     <>
@@ -46,14 +46,14 @@ function Lines({ accessKey }: { accessKey: NewKey & { endpoint: string } }) {
 /** A new token for scripts. */
 export function NewTokenDetails({ token, onClose }: { token: string; onClose: () => void }) {
   return (
-    <Shown title={t('Your new token')} onClose={onClose}>
+    <SecretDialog title={t('Your new token')} onClose={onClose}>
       <Copyable label={t('Token')} text={token} />
       <Copyable label={t('Try it in your terminal')} text={curlLines(token, location.origin).join('\n')} />
-    </Shown>
+    </SecretDialog>
   );
 }
 
-function Shown({
+function SecretDialog({
   title,
   onClose,
   children,

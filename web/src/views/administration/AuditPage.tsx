@@ -12,7 +12,7 @@ import { QueryResult } from './QueryResult';
 import { csvOf } from './csv';
 import { actionLabel } from './actionLabels';
 import { Search } from './Search';
-import { isFound } from './search';
+import { matchesSearch } from './search';
 import './audit.css';
 
 const TIME = new Intl.DateTimeFormat(undefined, {
@@ -26,9 +26,9 @@ const TIME = new Intl.DateTimeFormat(undefined, {
 export function AuditPage() {
   const audit = useQuery({ queryKey: ['audit'], queryFn: fetchAudit });
   const [search, setSearch] = useState('');
-  const sought = useDeferredValue(search);
+  const searchText = useDeferredValue(search);
   const isShown = ({ who, from, action, target, detail }: AuditLine) =>
-    isFound(sought, [who, from ?? '', actionLabel(action), action, target, detail]);
+    matchesSearch(searchText, [who, from ?? '', actionLabel(action), action, target, detail]);
   const lines = audit.data?.filter(isShown) ?? [];
   return (
     <div className="administration-page">

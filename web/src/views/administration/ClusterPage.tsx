@@ -27,20 +27,20 @@ export function ClusterPage() {
     // Focusable, so that it can be scrolled by keyboard.
     <div className="administration-page" role="region" aria-label={t('Cluster')} tabIndex={0}>
       <QueryResult query={cluster}>
-        {(overview) => <Picture overview={overview} time={cluster.dataUpdatedAt} />}
+        {(overview) => <Dashboard overview={overview} time={cluster.dataUpdatedAt} />}
       </QueryResult>
     </div>
   );
 }
 
-function Picture({ overview, time }: Sample) {
+function Dashboard({ overview, time }: Sample) {
   const [samples, setSamples] = useState<Sample[]>([{ overview, time }]);
   if (samples.at(-1)?.time !== time) setSamples([...samples, { overview, time }].slice(-SAMPLES));
   const traffic = trafficHistory(samples);
   const regions = Map.groupBy(overview.nodes, ({ region }) => region);
   return (
     <>
-      <Condition {...overview} />
+      <Health {...overview} />
       <Totals overview={overview} />
       <Jobs inPlace={overview.in_place} />
       {[...regions].map(([region, nodes]) => (
@@ -77,15 +77,15 @@ function Zones({ nodes: all, traffic }: { nodes: Node[]; traffic: Map<string, Tr
 }
 
 /** Problems and their remedies, as reported by the server. */
-function Condition({ problems, notes }: Pick<Overview, 'problems' | 'notes'>) {
-  const isGood = problems.length === 0;
-  const Icon = isGood ? CircleCheck : CircleAlert;
+function Health({ problems, notes }: Pick<Overview, 'problems' | 'notes'>) {
+  const isHealthy = problems.length === 0;
+  const Icon = isHealthy ? CircleCheck : CircleAlert;
   return (
-    <section className="condition" data-good={isGood || undefined}>
+    <section className="condition" data-good={isHealthy || undefined}>
       <div role="status">
         <h2>
           <Icon aria-hidden />
-          {isGood ? t('All systems operational') : counted(problems.length, 'problem')}
+          {isHealthy ? t('All systems operational') : counted(problems.length, 'problem')}
         </h2>
       </div>
       <ul>
@@ -132,13 +132,13 @@ function Totals({ overview: { nodes, profile, stored } }: { overview: Overview }
       </div>
       <div>
         <dt>{t('Protection')}</dt>
-        <dd title={meaningOf(profile)}>{profile}</dd>
+        <dd title={describeProfile(profile)}>{profile}</dd>
       </div>
     </dl>
   );
 }
 
-function meaningOf(profile: string): string | undefined {
+function describeProfile(profile: string): string | undefined {
   const [data, spare] = profile.split('+').map(Number);
   if (!data || spare === undefined || Number.isNaN(spare)) return undefined;
   return t('Each file can survive losing any {spare} of its {count} shards', { count: data + spare, spare });

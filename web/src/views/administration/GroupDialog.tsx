@@ -39,8 +39,8 @@ export function GroupDialog({ group, onClose }: { group: string; onClose: () => 
         client.invalidateQueries({ queryKey: ['groups'] }),
       ]),
   });
-  const [isEnding, setEnding] = useState(false);
-  if (isEnding) return <EndGroup group={group} onBack={() => setEnding(false)} onClose={onClose} />;
+  const [isDeleting, setDeleting] = useState(false);
+  if (isDeleting) return <DeleteGroup group={group} onBack={() => setDeleting(false)} onClose={onClose} />;
   return (
     <Dialog title={t('Group {name}', { name: quoted(group) })} onClose={onClose} isWide>
       <AddMembers isBusy={change.isPending} onAdd={change.mutateAsync} />
@@ -50,7 +50,7 @@ export function GroupDialog({ group, onClose }: { group: string; onClose: () => 
           <Members members={all} isBusy={change.isPending} onChange={(update) => change.mutate(update)} />
         )}
       </QueryResult>
-      <Button variant="quiet" className="group-end" onClick={() => setEnding(true)}>
+      <Button variant="quiet" className="group-end" onClick={() => setDeleting(true)}>
         <Trash2 aria-hidden />
         {t('Delete this group')}
       </Button>
@@ -58,7 +58,7 @@ export function GroupDialog({ group, onClose }: { group: string; onClose: () => 
   );
 }
 
-function EndGroup({ group, onBack, onClose }: { group: string; onBack: () => void; onClose: () => void }) {
+function DeleteGroup({ group, onBack, onClose }: { group: string; onBack: () => void; onClose: () => void }) {
   const client = useQueryClient();
   const remove = useMutation({
     mutationFn: () => removeGroup(group),

@@ -10,7 +10,7 @@ import { QueryResult } from './QueryResult';
 import { GroupDialog } from './GroupDialog';
 import { NewGroup } from './NewGroup';
 import { Search } from './Search';
-import { isFound } from './search';
+import { matchesSearch } from './search';
 import './groups.css';
 
 /** Members of this group can access these pages. */
@@ -32,7 +32,7 @@ export function GroupsPage() {
         </Button>
       </div>
       <QueryResult query={groups}>
-        {(all) => <Groups groups={all.filter(({ name }) => isFound(search, [name]))} onOpen={open} />}
+        {(all) => <Groups groups={all.filter(({ name }) => matchesSearch(search, [name]))} onOpen={open} />}
       </QueryResult>
       {isCreating && <NewGroup onClose={() => setCreating(false)} onCreated={open} />}
       {opened !== undefined && <GroupDialog group={opened} onClose={() => open(undefined)} />}

@@ -57,7 +57,7 @@ export function Members({ members, isBusy, onChange }: Props) {
               </label>
               <Choice
                 label={t('Role for {who}', { who })}
-                isLabelSeen={false}
+                isLabelVisible={false}
                 value={is_manager ? 'manager' : 'member'}
                 choices={MEMBER_ROLES}
                 disabled={isBusy}

@@ -43,7 +43,7 @@ export function NodeCard({ node, history }: { node: Node; history: Traffic[] }) 
 function Sparkline({ values }: { values: number[] }) {
   const peak = Math.max(1, ...values);
   const shown = values.length === 1 ? [...values, ...values] : values;
-  const points = shown.map((value, place) => `${place / (shown.length - 1)},${1 - value / peak}`).join(' ');
+  const points = shown.map((value, index) => `${index / (shown.length - 1)},${1 - value / peak}`).join(' ');
   return (
     <svg className="sparkline" viewBox="0 0 1 1" preserveAspectRatio="none" aria-hidden>
       <polygon points={`0,1 ${points} 1,1`} />

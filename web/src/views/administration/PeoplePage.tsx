@@ -1,7 +1,7 @@
 import { UserPlus, Users } from 'lucide-react';
 import { useDeferredValue, useMemo, useState } from 'react';
 import type { Account } from '../../api/administration';
-import { NOTHING, type Selection } from '../../state/selection';
+import { NO_SELECTION, type Selection } from '../../state/selection';
 import { Button } from '../../ui/Button';
 import { Choice } from '../../ui/Field';
 import { Grid } from '../../ui/grid/Grid';
@@ -14,8 +14,8 @@ import { QueryResult } from './QueryResult';
 import { NewPerson } from './NewPerson';
 import { sortAccounts, type AccountOrder } from './order';
 import { Search } from './Search';
-import { isFound } from './search';
-import { READ_COUNT, useAccounts } from './useAccounts';
+import { matchesSearch } from './search';
+import { LOAD_COUNT, useAccounts } from './useAccounts';
 import { useAccountActions } from './useAccountActions';
 import './people.css';
 
@@ -25,32 +25,32 @@ const STATES = [
   ['disabled', t('Disabled')],
   ['deleted', t('Deleted')],
 ] as const;
-type Shown = (typeof STATES)[number][0];
+type StateFilter = (typeof STATES)[number][0];
 
 /** The account list page. */
 export function PeoplePage() {
-  const [wanted, setWanted] = useState(READ_COUNT);
-  const { accounts, isReading, isWhole, query } = useAccounts(wanted);
+  const [wanted, setWanted] = useState(LOAD_COUNT);
+  const { accounts, isLoadingMore, isComplete, query } = useAccounts(wanted);
   const [search, setSearch] = useState('');
-  const [shown, setShown] = useState<Shown>('present');
+  const [stateFilter, setStateFilter] = useState<StateFilter>('present');
   const [order, setOrder] = useState<AccountOrder>({ by: 'person', isDescending: false });
-  const [selection, select] = useState<Selection>(NOTHING);
+  const [selection, select] = useState<Selection>(NO_SELECTION);
   const [dialog, openDialog] = useState<AccountDialogRequest>();
   const [isCreating, setCreating] = useState(false);
   const actionsOf = useAccountActions(openDialog);
 
-  const sought = useDeferredValue(search);
+  const searchText = useDeferredValue(search);
   const rows = useMemo(() => {
     const isShown = ({ login, name, email, state }: Account) =>
-      (shown === 'present' ? state !== 'deleted' : state === shown) && isFound(sought, [login, name, email]);
+      (stateFilter === 'present' ? state !== 'deleted' : state === stateFilter) && matchesSearch(searchText, [login, name, email]);
     return sortAccounts((accounts ?? []).filter(isShown), order);
-  }, [accounts, sought, shown, order]);
+  }, [accounts, searchText, stateFilter, order]);
   const chosen = rows.filter(({ login }) => selection.chosen.has(login));
   const orderBy = (by: string) =>
     setOrder((last) => ({ by, isDescending: last.by === by && !last.isDescending }));
 
-  const readMore = (count: number) => {
-    setWanted(count + READ_COUNT);
+  const loadMore = (count: number) => {
+    setWanted(count + LOAD_COUNT);
     // Loading may have stopped after an error.
     void query.fetchNextPage();
   };
@@ -59,7 +59,7 @@ export function PeoplePage() {
     <div className="people">
       <div className="people-tools">
         <Search label={t('Search people')} value={search} onChange={setSearch} />
-        <Choice label={t('Status')} isLabelSeen={false} value={shown} choices={STATES} onChoose={setShown} />
+        <Choice label={t('Status')} isLabelVisible={false} value={stateFilter} choices={STATES} onChoose={setStateFilter} />
         <Button variant="main" onClick={() => setCreating(true)}>
           <UserPlus aria-hidden />
           {t('New user')}
@@ -72,14 +72,14 @@ export function PeoplePage() {
               <SelectionBar
                 count={chosen.length}
                 actions={actionsOf(chosen)}
-                onClear={() => select(NOTHING)}
+                onClear={() => select(NO_SELECTION)}
               />
             ) : (
               <p className="people-count soft" role="status">
                 {counted(rows.length, 'account')}
-                {!isWhole && ` · ${t('{count} loaded so far', { count: all.length })}`}
-                {!isWhole && !isReading && (
-                  <Button variant="quiet" onClick={() => readMore(all.length)}>
+                {!isComplete && ` · ${t('{count} loaded so far', { count: all.length })}`}
+                {!isComplete && !isLoadingMore && (
+                  <Button variant="quiet" onClick={() => loadMore(all.length)}>
                     {t('Load more')}
                   </Button>
                 )}
@@ -87,7 +87,7 @@ export function PeoplePage() {
             )}
             {rows.length === 0 ? (
               <Empty icon={<Users />} title={t('No people found')}>
-                {isWhole ? t('Try a shorter search.') : t('Some accounts have not been loaded yet.')}
+                {isComplete ? t('Try a shorter search.') : t('Some accounts have not been loaded yet.')}
               </Empty>
             ) : (
               <Grid
@@ -103,7 +103,7 @@ export function PeoplePage() {
                 onSelect={select}
                 onOpen={(account) => openDialog({ what: 'describe', account })}
                 actions={actionsOf(chosen)}
-                memory="people"
+                scrollKey="people"
               />
             )}
           </>

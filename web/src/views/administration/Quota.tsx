@@ -4,7 +4,7 @@ import { notify } from '../../state/notices';
 import { t } from '../../words/words';
 import { bytesOf, gigabytesOf, QuotaField } from './QuotaField';
 import { ConfirmDialog } from '../account/ConfirmDialog';
-import { whoOf } from './SetState';
+import { describeAccounts } from './SetState';
 import { useStep } from './useStep';
 
 /** Sets the quota of one or more accounts. */
@@ -17,7 +17,7 @@ export function Quota({ accounts, onClose }: { accounts: Account[]; onClose: () 
   const limit = bytesOf(gigabytes);
   return (
     <ConfirmDialog
-      title={t('Storage limit for {who}', { who: whoOf(accounts) })}
+      title={t('Storage limit for {who}', { who: describeAccounts(accounts) })}
       submit={t('Save')}
       isBusy={change.isPending}
       error={change.error}

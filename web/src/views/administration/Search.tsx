@@ -1,4 +1,4 @@
-import { Search as Glass } from 'lucide-react';
+import { Search as SearchIcon } from 'lucide-react';
 import './search.css';
 
 interface Props {
@@ -10,7 +10,7 @@ interface Props {
 export function Search({ label, value, onChange }: Props) {
   return (
     <label className="search">
-      <Glass aria-hidden />
+      <SearchIcon aria-hidden />
       <input
         type="search"
         aria-label={label}

@@ -54,7 +54,7 @@ export function SetState({
   onClose: () => void;
 }) {
   const { state, title, what, submit, done } = STEPS[step];
-  const who = whoOf(accounts);
+  const who = describeAccounts(accounts);
   const change = useStep(accounts, () => {
     notify(t(done, { who }));
     onClose();
@@ -74,7 +74,7 @@ export function SetState({
   );
 }
 
-export function whoOf(accounts: readonly Account[]): string {
+export function describeAccounts(accounts: readonly Account[]): string {
   const [first] = accounts;
   return accounts.length === 1 && first ? quoted(first.login) : counted(accounts.length, 'account');
 }

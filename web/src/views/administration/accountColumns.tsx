@@ -38,7 +38,7 @@ export function accountColumns(actionsOf: (accounts: Account[]) => Action[]): Co
     {
       key: 'more',
       title: t('Actions'),
-      isTitleUnseen: true,
+      isTitleHidden: true,
       cell: (account) => (
         <Menu actions={actionsOf([account])}>
           <IconButton label={t('More options for {login}', { login: account.login })} tabIndex={-1}>

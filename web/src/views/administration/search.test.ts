@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { isFound } from './search';
+import { matchesSearch } from './search';
 
 test('a search finds parts of words in any order, ignoring case and accents', () => {
   const texts = ['jmueller', 'Jörg Müller', 'joerg@example.org'];
   for (const search of ['', 'jorg', 'MÜLLER jö', 'muller @example', ' jm ']) {
-    expect(isFound(search, texts), search).toBe(true);
+    expect(matchesSearch(search, texts), search).toBe(true);
   }
-  expect(isFound('jörg meier', texts)).toBe(false);
-  expect(isFound('はし', ['はし'])).toBe(true);
+  expect(matchesSearch('jörg meier', texts)).toBe(false);
+  expect(matchesSearch('はし', ['はし'])).toBe(true);
 });

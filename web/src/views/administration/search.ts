@@ -1,9 +1,9 @@
-import { plain } from '../../text/text';
+import { foldForSearch } from '../../text/text';
 
 /** Whether every search word occurs in the texts, ignoring case and accents. */
-export function isFound(search: string, texts: readonly string[]): boolean {
-  const text = plain(texts.join('\n'));
-  return plain(search)
+export function matchesSearch(search: string, texts: readonly string[]): boolean {
+  const text = foldForSearch(texts.join('\n'));
+  return foldForSearch(search)
     .split(/\s+/)
     .every((word) => text.includes(word));
 }

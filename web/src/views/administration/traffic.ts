@@ -31,8 +31,8 @@ export function trafficBetween(before: Sample, now: Sample): Map<string, Traffic
 /** Each node's traffic over consecutive samples, oldest first. */
 export function trafficHistory(samples: Sample[]): Map<string, Traffic[]> {
   const history = new Map<string, Traffic[]>();
-  samples.forEach((now, place) => {
-    const before = samples[place - 1];
+  samples.forEach((now, index) => {
+    const before = samples[index - 1];
     for (const [id, traffic] of before ? trafficBetween(before, now) : []) {
       history.set(id, [...(history.get(id) ?? []), traffic]);
     }

@@ -4,7 +4,7 @@ import { fetchAccounts, type Account } from '../../api/administration';
 
 const ACCOUNTS = ['accounts'];
 /** More accounts are loaded on request. */
-export const READ_COUNT = 5000;
+export const LOAD_COUNT = 5000;
 
 type Pages = InfiniteData<{ accounts: Account[] }>;
 
@@ -19,11 +19,11 @@ export function useAccounts(wanted: number) {
   });
   const { data, error, isFetching, hasNextPage, fetchNextPage } = query;
   const accounts = useMemo(() => data?.pages.flatMap((page) => page.accounts), [data]);
-  const isReading = hasNextPage && !error && (accounts?.length ?? 0) < wanted;
+  const isLoadingMore = hasNextPage && !error && (accounts?.length ?? 0) < wanted;
   useEffect(() => {
-    if (isReading && !isFetching) void fetchNextPage();
-  }, [isReading, isFetching, fetchNextPage]);
-  return { accounts, isReading, isWhole: data !== undefined && !hasNextPage, query };
+    if (isLoadingMore && !isFetching) void fetchNextPage();
+  }, [isLoadingMore, isFetching, fetchNextPage]);
+  return { accounts, isLoadingMore, isComplete: data !== undefined && !hasNextPage, query };
 }
 
 /** Patches cached accounts without refetching. */

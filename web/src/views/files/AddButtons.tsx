@@ -1,7 +1,7 @@
 import { ChevronDown, FileUp, FolderPlus, FolderUp, Upload } from 'lucide-react';
 import { useRef, type ChangeEvent, type RefObject } from 'react';
 import type { Place } from '../../places/place';
-import { useOffer } from '../../state/offers';
+import { usePaletteActions } from '../../state/offers';
 import { Button } from '../../ui/Button';
 import { Menu } from '../../ui/Menu';
 import { pickChosen } from '../../upload/pick';
@@ -35,8 +35,8 @@ export function AddButtons({ add, canCreate }: { add: Add; canCreate: boolean })
     { label: t('A folder'), icon: FolderUp, run: () => folder.current?.click() },
   ];
   const create = { label: t('New folder'), icon: FolderPlus, run: createFolder };
-  useOffer(t('Upload'), actions);
-  useOffer('', canCreate ? [create] : []);
+  usePaletteActions(t('Upload'), actions);
+  usePaletteActions('', canCreate ? [create] : []);
   return (
     <>
       {canCreate && (

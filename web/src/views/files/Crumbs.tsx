@@ -1,7 +1,7 @@
 import { ChevronRight } from 'lucide-react';
 import { Fragment, useEffect, type HTMLAttributes } from 'react';
 import type { View } from '../../places/address';
-import { at, namesOf, type Place } from '../../places/place';
+import { withPath, namesOf, type Place } from '../../places/place';
 import { ViewLink } from '../../places/router';
 import { Name } from '../../ui/Name';
 import { t } from '../../words/words';
@@ -23,10 +23,10 @@ interface Props {
 /** Breadcrumbs to a folder. The last one is the page title. */
 export function Crumbs({ place, start, linkProps }: Props) {
   const names = namesOf(place);
-  const way = names.map((name, depth): Crumb => {
-    return { name, to: { view: 'folder', place: at(place, names.slice(0, depth + 1)) } };
+  const trail = names.map((name, depth): Crumb => {
+    return { name, to: { view: 'folder', place: withPath(place, names.slice(0, depth + 1)) } };
   });
-  const all = [...start, ...way];
+  const all = [...start, ...trail];
   const last = all.at(-1)?.name ?? '';
   useEffect(() => {
     document.title = `${last} – CloudSync`;

@@ -1,6 +1,6 @@
 import { ChevronRight } from 'lucide-react';
 import { useState } from 'react';
-import { at, below, isSame, namesOf, type Place } from '../../places/place';
+import { withPath, childOf, isSame, namesOf, type Place } from '../../places/place';
 import { useFolder } from '../../state/folder';
 import { sorted } from '../../state/sorting';
 import { Button } from '../../ui/Button';
@@ -52,7 +52,7 @@ export function FolderChooser({
         {canLeave && start.ns !== undefined && (
           <Choice
             label={t('Where')}
-            isLabelSeen={false}
+            isLabelVisible={false}
             value={place.ns === undefined ? 'home' : 'here'}
             choices={TREES}
             onChoose={(tree) => setPlace(tree === 'home' ? { path: '/' } : start)}
@@ -64,7 +64,7 @@ export function FolderChooser({
             <button
               type="button"
               aria-current={depth === names.length ? 'location' : undefined}
-              onClick={() => setPlace(at(place, names.slice(0, depth)))}
+              onClick={() => setPlace(withPath(place, names.slice(0, depth)))}
             >
               <Name>{name}</Name>
             </button>
@@ -79,7 +79,7 @@ export function FolderChooser({
         )}
         {folders.map((entry) => (
           <li key={entry.id}>
-            <button type="button" onClick={() => setPlace(below(place, entry.name))}>
+            <button type="button" onClick={() => setPlace(childOf(place, entry.name))}>
               <EntryIcon {...entry} />
               <Name>{entry.name}</Name>
               <ChevronRight aria-hidden />

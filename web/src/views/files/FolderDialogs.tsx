@@ -1,5 +1,5 @@
 import type { Entry } from '../../api/types';
-import { below, type Place } from '../../places/place';
+import { childOf, type Place } from '../../places/place';
 import { useChanges } from '../../state/changes';
 import { quoted } from '../../text/text';
 import { ActivityDialog } from '../history/ActivityDialog';
@@ -83,7 +83,7 @@ export function FolderDialogs({ folder, dialog, onClose, onCreated }: Props) {
     case 'activity':
       return <ActivityDialog place={dialog.place} onClose={onClose} />;
     case 'versions':
-      return <VersionsDialog file={below(folder, dialog.entry.name)} onClose={onClose} />;
+      return <VersionsDialog file={childOf(folder, dialog.entry.name)} onClose={onClose} />;
     case 'share':
       return <ShareDialog place={dialog.place} entry={dialog.entry} onClose={onClose} />;
   }

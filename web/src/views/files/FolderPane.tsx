@@ -2,15 +2,15 @@ import { FolderOpen, LayoutGrid, List, SearchX } from 'lucide-react';
 import { useMemo, useState, type KeyboardEvent, type ReactNode } from 'react';
 import { Problem } from '../../api/problem';
 import type { Entry, Role } from '../../api/types';
-import { below, type Place } from '../../places/place';
+import { childOf, type Place } from '../../places/place';
 import { rightsOf } from '../../places/rights';
 import { goTo } from '../../places/router';
 import { NO_TERMS } from '../../places/terms';
 import { useChanges } from '../../state/changes';
 import { useFolder } from '../../state/folder';
 import { notifyProblem } from '../../state/notices';
-import { useOffer } from '../../state/offers';
-import { keep, NOTHING, only } from '../../state/selection';
+import { usePaletteActions } from '../../state/offers';
+import { keep, NO_SELECTION, only } from '../../state/selection';
 import { sorted } from '../../state/sorting';
 import { Button, IconButton } from '../../ui/Button';
 import { Grid } from '../../ui/grid/Grid';
@@ -52,18 +52,18 @@ export function FolderPane({ place, role, start, tools, note }: Props) {
   const changes = useChanges();
   const { queue } = useUploads();
   const [order, orderBy] = useOrder();
-  const [picked, select] = useState(NOTHING);
+  const [picked, select] = useState(NO_SELECTION);
   const [dialog, openDialog] = useState<FolderDialogRequest>();
 
-  const isOpen = !isInaccessible(folder.error);
-  const known = isOpen ? folder.data?.entries : undefined;
+  const isAccessible = !isInaccessible(folder.error);
+  const known = isAccessible ? folder.data?.entries : undefined;
   const entries = useMemo(() => sorted(known ?? [], order), [known, order]);
   const { text, setText, shown } = useFilter(entries);
   const selection = useMemo(() => keep(picked, shown, idOf), [picked, shown]);
   const chosen = useMemo(() => shown.filter(({ id }) => selection.chosen.has(id)), [shown, selection]);
   const [layout, setLayout] = useLayout();
   const actionsOf = useFolderActions(place, rights, openDialog);
-  useOffer(chosen.length === 1 ? (chosen[0]?.name ?? '') : counted(chosen.length, 'item'), actionsOf(chosen));
+  usePaletteActions(chosen.length === 1 ? (chosen[0]?.name ?? '') : counted(chosen.length, 'item'), actionsOf(chosen));
   const add = useAddActions(place, () => openDialog({ what: 'create' }));
   const dropProps = useDrop({
     canAdd: rights.canAdd,
@@ -74,7 +74,7 @@ export function FolderPane({ place, role, start, tools, note }: Props) {
   });
 
   const open = (entry: Entry) => {
-    const target = below(place, entry.name);
+    const target = childOf(place, entry.name);
     if (entry.kind !== 'link') goTo({ view: entry.kind === 'dir' ? 'folder' : 'preview', place: target });
   };
   const searchBelow = () =>
@@ -89,7 +89,7 @@ export function FolderPane({ place, role, start, tools, note }: Props) {
     const isChosen = selection.chosen.has(entry.id);
     return {
       ...(rights.canChange && dragProps(place, () => (isChosen ? chosen : [entry]))),
-      ...(entry.kind === 'dir' && dropProps(below(place, entry.name))),
+      ...(entry.kind === 'dir' && dropProps(childOf(place, entry.name))),
     };
   };
 
@@ -104,14 +104,14 @@ export function FolderPane({ place, role, start, tools, note }: Props) {
     onKey,
     actions: actionsOf(chosen),
     rowProps,
-    memory: `${place.link ?? ''}:${place.ns ?? ''}:${place.path}`,
+    scrollKey: `${place.link ?? ''}:${place.ns ?? ''}:${place.path}`,
   };
 
   return (
     <section className="pane" {...dropProps(place)}>
       <header className="pane-head">
         <Crumbs place={place} start={start} linkProps={dropProps} />
-        {(isOpen || !rights.canSee) && (
+        {(isAccessible || !rights.canSee) && (
           <div className="pane-tools">
             {tools}
             {rights.canAdd && <AddButtons add={add} canCreate={rights.canChange} />}
@@ -127,7 +127,7 @@ export function FolderPane({ place, role, start, tools, note }: Props) {
       ) : (
         <>
           {chosen.length > 0 ? (
-            <SelectionBar count={chosen.length} actions={actionsOf(chosen)} onClear={() => select(NOTHING)} />
+            <SelectionBar count={chosen.length} actions={actionsOf(chosen)} onClear={() => select(NO_SELECTION)} />
           ) : (
             <div className="pane-bar">
               <Summary place={place} folder={folder.data} note={note} />
@@ -174,13 +174,13 @@ export function FolderPane({ place, role, start, tools, note }: Props) {
 }
 
 function LayoutButtons({ layout, onChoose }: { layout: Layout; onChoose: (layout: Layout) => void }) {
-  const shapes = [
+  const layouts = [
     ['list', t('List view'), List],
     ['tiles', t('Grid view'), LayoutGrid],
   ] as const;
   return (
     <div className="shapes" role="group" aria-label={t('View')}>
-      {shapes.map(([each, label, Icon]) => (
+      {layouts.map(([each, label, Icon]) => (
         <IconButton key={each} label={label} aria-pressed={layout === each} onClick={() => onChoose(each)}>
           <Icon />
         </IconButton>

@@ -2,12 +2,12 @@ import { useQuery } from '@tanstack/react-query';
 import { CalendarClock, EllipsisVertical, ScrollText, Share2 } from 'lucide-react';
 import { useState } from 'react';
 import { fetchShared } from '../../api/sharing';
-import { at, nameOf, type Place } from '../../places/place';
+import { withPath, nameOf, type Place } from '../../places/place';
 import { rightsOf } from '../../places/rights';
 import { goTo, ViewLink } from '../../places/router';
 import { useDetails } from '../../state/folder';
 import { notifyProblem } from '../../state/notices';
-import { useOffer } from '../../state/offers';
+import { usePaletteActions } from '../../state/offers';
 import { findTree } from '../../state/tree';
 import { Button, IconButton } from '../../ui/Button';
 import { Menu } from '../../ui/Menu';
@@ -43,7 +43,7 @@ export function FolderView({ place }: { place: Place }) {
     run: () => void findTree(place).then(share, notifyProblem),
   };
   const name = isTop ? (top?.name ?? '') : nameOf(place);
-  useOffer(name || t('My files'), canShare ? [shareIt, ...more] : more);
+  usePaletteActions(name || t('My files'), canShare ? [shareIt, ...more] : more);
   const ns = details.data?.ns ?? (isTop ? place.ns : undefined);
   return (
     <>
@@ -87,7 +87,7 @@ export function FolderView({ place }: { place: Place }) {
 }
 
 function crumbsTo(place: Place, sharedName: string): Crumb[] {
-  const root = { view: 'folder', place: at(place, []) } as const;
+  const root = { view: 'folder', place: withPath(place, []) } as const;
   if (place.ns === undefined) return [{ name: t('My files'), to: root }];
   return [
     { name: t('Shared with me'), to: { view: 'shared' } },

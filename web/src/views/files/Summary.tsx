@@ -5,7 +5,7 @@ import { formatSize } from '../../text/text';
 import { counted, t } from '../../words/words';
 
 /** Folders up to this size load too quickly for a progress count. */
-const QUICK_COUNT_MAX = 3000;
+const PROGRESS_THRESHOLD = 3000;
 
 /** A one-line summary of a folder. */
 export function Summary({
@@ -19,7 +19,7 @@ export function Summary({
 }) {
   const { data } = useDetails(place);
   const parts: string[] = [];
-  if (folder && !folder.isWhole && folder.count > QUICK_COUNT_MAX) {
+  if (folder && !folder.isComplete && folder.count > PROGRESS_THRESHOLD) {
     parts.push(
       t('Loading: {part} of {all}', { part: folder.entries.length, all: counted(folder.count, 'item') }),
     );

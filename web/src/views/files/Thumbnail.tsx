@@ -9,14 +9,14 @@ import { TaskLimiter } from '../../state/limiter';
 import { EntryIcon } from '../../ui/Icons';
 import './thumbnail.css';
 
-/** Browsers open six connections to a server. Thumbnails that are still being made must not hold them all. */
+/** Browsers open six connections to a server. Slow thumbnail requests must not occupy them all. */
 const limiter = new TaskLimiter(4);
 
 /** Pictures that can stand in for their own thumbnail if the server generates none. */
 const ORIGINALS = /^image\/(jpeg|png|gif|webp|avif)$/;
 const ORIGINAL_SIZE_MAX = 4_000_000;
 
-/** A tile is requested again after a transient error, such as a node's restart, with growing pauses. */
+/** Requests are retried with backoff after a transient error, such as a node restart. */
 const ATTEMPT_COUNT = 4;
 const RETRY_PAUSE_MS = 3000;
 
@@ -77,7 +77,7 @@ function useImageInView(address: string, original: string | undefined) {
     let image: string | undefined;
     const load = async (signal: AbortSignal, attempt = 1): Promise<void> => {
       const result = await limiter
-        .take(() => fetchEither(address, original, signal), signal)
+        .take(() => fetchWithFallback(address, original, signal), signal)
         .catch((error: unknown) => error);
       if (signal.aborted) return;
       if (result instanceof Problem && result.isTransient && attempt < ATTEMPT_COUNT) {
@@ -106,7 +106,7 @@ function useImageInView(address: string, original: string | undefined) {
   return { frame, loaded, isFailed, fail: () => setFailed(true) };
 }
 
-async function fetchEither(
+async function fetchWithFallback(
   address: string,
   original: string | undefined,
   signal: AbortSignal,

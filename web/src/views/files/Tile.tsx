@@ -1,5 +1,5 @@
 import type { Entry } from '../../api/types';
-import { below, type Place } from '../../places/place';
+import { childOf, type Place } from '../../places/place';
 import { formatSize, formatTime } from '../../text/text';
 import { Name } from '../../ui/Name';
 import { Thumbnail } from './Thumbnail';
@@ -10,7 +10,7 @@ export function Tile({ folder, entry }: { folder: Place; entry: Entry }) {
   return (
     <>
       <span className="tile-picture">
-        <Thumbnail place={below(folder, name)} entry={entry} isLarge />
+        <Thumbnail place={childOf(folder, name)} entry={entry} isLarge />
       </span>
       <span className="tile-text">
         <Name>{name}</Name>

@@ -57,12 +57,12 @@ export function VersionsDialog({ file, onClose }: { file: Place; onClose: () => 
       {versions.error && <Failed error={versions.error} onRetry={versions.refetch} />}
       <ProblemLine error={restore.error ?? pin.error} />
       <ul className="rows versions" aria-label={t('Versions')}>
-        {all.map((version, place) => (
+        {all.map((version, index) => (
           <VersionRow
             key={version.version}
             file={file}
             version={version}
-            isNewest={place === 0}
+            isNewest={index === 0}
             canChange={canChange}
             isBusy={restore.isPending || pin.isPending}
             onRestore={() => restore.mutate(version.version)}

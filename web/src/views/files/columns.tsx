@@ -1,6 +1,6 @@
 import type { MouseEvent } from 'react';
 import type { Entry } from '../../api/types';
-import { below, type Place } from '../../places/place';
+import { childOf, type Place } from '../../places/place';
 import { isPlainClick, ViewLink } from '../../places/router';
 import { formatFullTime, formatSize, formatTime } from '../../text/text';
 import type { Column } from '../../ui/grid/Grid';
@@ -33,7 +33,7 @@ export function columnsOf(folder: Place): Column<Entry>[] {
     {
       key: 'more',
       title: t('Actions'),
-      isTitleUnseen: true,
+      isTitleHidden: true,
       cell: () => <MoreButton />,
     },
   ];
@@ -41,19 +41,19 @@ export function columnsOf(folder: Place): Column<Entry>[] {
 
 function NameCell({ folder, entry }: { folder: Place; entry: Entry }) {
   const { name, kind, size, modified } = entry;
-  const place = below(folder, name);
+  const place = childOf(folder, name);
   const more = kind === 'file' ? `${formatSize(size)} · ${formatTime(modified)}` : formatTime(modified);
   return (
     <span className="entry-name">
       <Thumbnail place={place} entry={entry} />
       <span className="entry-text">
         {kind === 'dir' && (
-          <ViewLink to={{ view: 'folder', place }} draggable={false} tabIndex={-1} onClick={onlyPlain}>
+          <ViewLink to={{ view: 'folder', place }} draggable={false} tabIndex={-1} onClick={ignoreModifiedClick}>
             <Name>{name}</Name>
           </ViewLink>
         )}
         {kind === 'file' && (
-          <ViewLink to={{ view: 'preview', place }} draggable={false} tabIndex={-1} onClick={onlyPlain}>
+          <ViewLink to={{ view: 'preview', place }} draggable={false} tabIndex={-1} onClick={ignoreModifiedClick}>
             <Name>{name}</Name>
           </ViewLink>
         )}
@@ -65,6 +65,6 @@ function NameCell({ folder, entry }: { folder: Place; entry: Entry }) {
 }
 
 /** With a modifier key, a click on the name selects the row. */
-function onlyPlain(event: MouseEvent) {
+function ignoreModifiedClick(event: MouseEvent) {
   if (!isPlainClick(event)) event.preventDefault();
 }

@@ -1,6 +1,6 @@
 import { useState, type DragEvent, type HTMLAttributes } from 'react';
 import type { Entry } from '../../api/types';
-import { below, isSame, isWithin, type Place } from '../../places/place';
+import { childOf, isSame, isWithin, type Place } from '../../places/place';
 
 interface Dragged {
   folder: Place;
@@ -71,6 +71,6 @@ export function canMove({ folder, entries }: Dragged, target: Place): boolean {
   return (
     isSameTree &&
     !isSame(folder, target) &&
-    !entries.some(({ name }) => isWithin(target, below(folder, name)))
+    !entries.some(({ name }) => isWithin(target, childOf(folder, name)))
   );
 }

@@ -13,7 +13,7 @@ import {
 } from 'lucide-react';
 import { contentAddress, zipAddress } from '../../api/files';
 import type { Entry } from '../../api/types';
-import { below, nameOf, type Place } from '../../places/place';
+import { childOf, nameOf, type Place } from '../../places/place';
 import type { Rights } from '../../places/rights';
 import { goTo } from '../../places/router';
 import { notifyProblem } from '../../state/notices';
@@ -32,7 +32,7 @@ export function useFolderActions(folder: Place, rights: Rights, openDialog: (dia
     if (entry === undefined) return [];
     const isOne = entries.length === 1;
     const isGuest = folder.link !== undefined;
-    const place = below(folder, entry.name);
+    const place = childOf(folder, entry.name);
     const isFavourite = isOne && !isGuest && marks.has(place);
     const action = (isOffered: boolean, offered: Action) => (isOffered ? [offered] : []);
     return [
@@ -44,7 +44,7 @@ export function useFolderActions(folder: Place, rights: Rights, openDialog: (dia
       ...action(isOne && rights.canShare && !isGuest, {
         label: t('Share'),
         icon: Share2,
-        run: () => openDialog({ what: 'share', place: below(folder, entry.name), entry }),
+        run: () => openDialog({ what: 'share', place: childOf(folder, entry.name), entry }),
       }),
       ...action(isOne && rights.canChange, {
         label: t('Rename'),
@@ -97,11 +97,11 @@ export function useFolderActions(folder: Place, rights: Rights, openDialog: (dia
 export function download(folder: Place, entries: readonly Entry[]) {
   const [entry] = entries;
   if (entries.length === 1 && entry?.kind === 'file') {
-    save(contentAddress(below(folder, entry.name), true));
+    save(contentAddress(childOf(folder, entry.name), true));
     return;
   }
   const name = entries.length === 1 && entry ? entry.name : nameOf(folder) || 'files';
-  const paths = entries.map((each) => below(folder, each.name).path);
+  const paths = entries.map((each) => childOf(folder, each.name).path);
   try {
     save(zipAddress(folder, paths, name));
   } catch (error) {

@@ -2,14 +2,14 @@ import { useInfiniteQuery } from '@tanstack/react-query';
 import { Activity as ActivityIcon } from 'lucide-react';
 import { useMemo } from 'react';
 import { fetchActivity } from '../../api/history';
-import { at, nameOf, namesOf, type Place } from '../../places/place';
+import { withPath, nameOf, namesOf, type Place } from '../../places/place';
 import { findTree } from '../../state/tree';
 import { quoted } from '../../text/text';
 import { Button } from '../../ui/Button';
 import { Dialog } from '../../ui/Dialog';
 import { Empty, Failed, Loading } from '../../ui/States';
 import { t } from '../../words/words';
-import { byDays } from './activity';
+import { groupByDay } from './activity';
 import { ActivityLine } from './ActivityLine';
 import { formatDay } from './moment';
 import './activity.css';
@@ -28,7 +28,7 @@ export function ActivityDialog({ place, onClose }: { place: Place; onClose: () =
   });
   const { pages } = activity.data ?? {};
   const all = useMemo(() => pages?.flatMap((page) => page.activities) ?? [], [pages]);
-  const days = useMemo(() => byDays(all), [all]);
+  const days = useMemo(() => groupByDay(all), [all]);
   const tree = pages?.[0]?.tree ?? place;
   const name = nameOf(place);
   return (
@@ -68,6 +68,6 @@ export function ActivityDialog({ place, onClose }: { place: Place; onClose: () =
 /** Translates a path in the underlying namespace to the path by which the current view reaches it. */
 function placeOf(place: Place, tree: Place, path: string): Place {
   const names = namesOf(place);
-  const above = names.slice(0, names.length - namesOf(tree).length);
-  return at(place, [...above, ...namesOf({ path })]);
+  const prefix = names.slice(0, names.length - namesOf(tree).length);
+  return withPath(place, [...prefix, ...namesOf({ path })]);
 }

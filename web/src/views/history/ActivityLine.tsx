@@ -3,17 +3,17 @@ import { ChevronRight } from 'lucide-react';
 import { useState, type MouseEvent } from 'react';
 import { fetchEntry } from '../../api/files';
 import type { Activity, ActivityKind } from '../../api/history';
-import { above, isSame, nameOf, type Place } from '../../places/place';
+import { parentOf, isSame, nameOf, type Place } from '../../places/place';
 import { goTo, isPlainClick, ViewLink } from '../../places/router';
 import { initialOf } from '../../text/text';
 import { Name } from '../../ui/Name';
 import { ProblemLine } from '../../ui/States';
 import { counted, t, type Words } from '../../words/words';
-import { whereNow, type ActivityItem } from './activity';
+import { currentPathOf, type ActivityItem } from './activity';
 import { formatClock } from './moment';
 import { Sentence } from './Sentence';
 
-const DONE: Record<ActivityKind, Words> = {
+const SENTENCES: Record<ActivityKind, Words> = {
   created: '{who} added {name}',
   changed: '{who} changed {name}',
   moved: '{who} moved {name}',
@@ -50,7 +50,7 @@ export function ActivityLine(props: Props) {
         <summary className="event">
           <Avatar who={who} />
           <span className="event-text">
-            <Sentence words={DONE[what]} parts={{ who: <b>{who}</b>, name: counted(names.size, 'item') }} />
+            <Sentence words={SENTENCES[what]} parts={{ who: <b>{who}</b>, name: counted(names.size, 'item') }} />
             <ChevronRight aria-hidden />
           </span>
           <time className="event-time">{formatClock(last.time)}</time>
@@ -63,7 +63,7 @@ export function ActivityLine(props: Props) {
                   <ItemLink {...props} activity={activity} />
                   <PreviousLocation activity={activity} />
                 </span>
-                <Clock {...props} activity={activity} />
+                <TimeLink {...props} activity={activity} />
               </li>
             ))}
           </ul>
@@ -81,10 +81,10 @@ function Line(props: LineProps) {
     <div className="event">
       <Avatar who={who} />
       <span className="event-text">
-        <Sentence words={DONE[what]} parts={{ who: <b>{who}</b>, name: <ItemLink {...props} /> }} />
+        <Sentence words={SENTENCES[what]} parts={{ who: <b>{who}</b>, name: <ItemLink {...props} /> }} />
         <PreviousLocation activity={props.activity} />
       </span>
-      <Clock {...props} />
+      <TimeLink {...props} />
     </div>
   );
 }
@@ -99,7 +99,7 @@ function Avatar({ who }: { who: string }) {
 
 /** The affected item, linked if it still exists. A click looks up its current state and opens it. */
 function ItemLink({ activity, all, placeOf, onLeave }: LineProps) {
-  const now = whereNow(activity, all);
+  const now = currentPathOf(activity, all);
   const place = placeOf(now ?? activity.path);
   const open = useMutation({
     mutationFn: () => fetchEntry(place),
@@ -117,7 +117,7 @@ function ItemLink({ activity, all, placeOf, onLeave }: LineProps) {
   };
   return (
     <>
-      <ViewLink to={{ view: 'folder', place: above(place) }} onClick={follow}>
+      <ViewLink to={{ view: 'folder', place: parentOf(place) }} onClick={follow}>
         <Name>{name}</Name>
       </ViewLink>
       <ProblemLine error={open.error} />
@@ -128,23 +128,23 @@ function ItemLink({ activity, all, placeOf, onLeave }: LineProps) {
 /** The item's previous location or name. */
 function PreviousLocation({ activity: { path, from } }: { activity: Activity }) {
   if (from === undefined) return null;
-  const isRenamed = isSame(above({ path }), above({ path: from }));
+  const isRenamed = isSame(parentOf({ path }), parentOf({ path: from }));
   return (
     <span className="soft event-from">
       <Sentence
         words={isRenamed ? 'renamed from {name}' : 'moved from {name}'}
-        parts={{ name: <Name>{isRenamed ? nameOf({ path: from }) : above({ path: from }).path}</Name> }}
+        parts={{ name: <Name>{isRenamed ? nameOf({ path: from }) : parentOf({ path: from }).path}</Name> }}
       />
     </span>
   );
 }
 
 /** A timestamp that links to the folder as of that time. */
-function Clock({ activity: { path, time }, placeOf, onLeave }: LineProps) {
+function TimeLink({ activity: { path, time }, placeOf, onLeave }: LineProps) {
   return (
     <ViewLink
       className="event-time"
-      to={{ view: 'past', place: above(placeOf(path)), time }}
+      to={{ view: 'past', place: parentOf(placeOf(path)), time }}
       onClick={(event) => isPlainClick(event) && onLeave()}
       title={t('View the folder at this point')}
     >

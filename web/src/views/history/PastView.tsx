@@ -6,11 +6,11 @@ import type { PastFolder } from '../../api/history';
 import { Problem } from '../../api/problem';
 import { fetchShared } from '../../api/sharing';
 import type { Entry } from '../../api/types';
-import { at, below, namesOf, type Place } from '../../places/place';
+import { withPath, childOf, namesOf, type Place } from '../../places/place';
 import { rightsOf } from '../../places/rights';
 import { goTo } from '../../places/router';
 import { useDetails, useFolder } from '../../state/folder';
-import { keep, NOTHING } from '../../state/selection';
+import { keep, NO_SELECTION } from '../../state/selection';
 import { sorted } from '../../state/sorting';
 import { Button } from '../../ui/Button';
 import { Grid } from '../../ui/grid/Grid';
@@ -39,7 +39,7 @@ function PastPane({ place, time }: { place: Place; time: number }) {
   const canChange = useCanChange(place);
   const since = useSince(place, folder.data);
   const [order, orderBy] = useOrder();
-  const [picked, select] = useState(NOTHING);
+  const [picked, select] = useState(NO_SELECTION);
   const [restored, setRestored] = useState<Restored>();
   const [isActivityOpen, setActivityOpen] = useState(false);
   const restoreEntries = useRestoreEntries(place, time, setRestored);
@@ -49,7 +49,7 @@ function PastPane({ place, time }: { place: Place; time: number }) {
   const chosen = entries.filter(({ id }) => selection.chosen.has(id));
   const different = entries.filter(({ id }) => (since.get(id) ?? 'same') !== 'same');
   const sinceOf = ({ id }: Entry) => since.get(id);
-  const goThere = (there: number) => goTo({ view: 'past', place, time: there });
+  const goToTime = (newTime: number) => goTo({ view: 'past', place, time: newTime });
   const actions = [
     ...(canChange ? [{ label: t('Restore'), icon: RotateCcw, run: () => restoreEntries.mutate(chosen) }] : []),
     ...downloadOf(place, chosen, sinceOf),
@@ -57,7 +57,7 @@ function PastPane({ place, time }: { place: Place; time: number }) {
   return (
     <section className="pane past" aria-busy={folder.isPlaceholderData || restoreEntries.isPending}>
       <header className="pane-head">
-        <Crumbs place={at(place, [])} start={useCrumbs(place, time)} linkProps={() => ({})} />
+        <Crumbs place={withPath(place, [])} start={useCrumbs(place, time)} linkProps={() => ({})} />
         <div className="pane-tools">
           <Button onClick={() => setActivityOpen(true)} aria-label={t('Activity')}>
             <ScrollText aria-hidden />
@@ -69,9 +69,9 @@ function PastPane({ place, time }: { place: Place; time: number }) {
           </Button>
         </div>
       </header>
-      <MomentBar time={time} steps={steps} onChoose={goThere} />
+      <MomentBar time={time} steps={steps} onChoose={goToTime} />
       {chosen.length > 0 ? (
-        <SelectionBar count={chosen.length} actions={actions} onClear={() => select(NOTHING)} />
+        <SelectionBar count={chosen.length} actions={actions} onClear={() => select(NO_SELECTION)} />
       ) : (
         <div className="pane-bar soft">
           {folder.data && !folder.error && <span>{counted(entries.length, 'item')}</span>}
@@ -79,7 +79,7 @@ function PastPane({ place, time }: { place: Place; time: number }) {
             <Button
               variant="quiet"
               className="past-different"
-              onClick={() => select({ ...NOTHING, chosen: new Set(different.map(idOf)) })}
+              onClick={() => select({ ...NO_SELECTION, chosen: new Set(different.map(idOf)) })}
             >
               {t('Select changed items ({count})', { count: different.length })}
             </Button>
@@ -103,7 +103,7 @@ function PastPane({ place, time }: { place: Place; time: number }) {
             selection={selection}
             onSelect={select}
             onOpen={(entry) => {
-              if (entry.kind === 'dir') goTo({ view: 'past', place: below(place, entry.name), time });
+              if (entry.kind === 'dir') goTo({ view: 'past', place: childOf(place, entry.name), time });
             }}
             actions={chosen.length > 0 ? actions : []}
           />
@@ -149,7 +149,7 @@ function downloadOf(
   const [entry] = chosen;
   if (chosen.length !== 1 || entry?.kind !== 'file') return [];
   if (!['same', 'changed'].includes(sinceOf(entry) ?? '')) return [];
-  const run = () => save(contentAddress(below(folder, entry.name), true, entry.version));
+  const run = () => save(contentAddress(childOf(folder, entry.name), true, entry.version));
   return [{ label: t('Download'), icon: Download, run }];
 }
 
@@ -157,18 +157,18 @@ function downloadOf(
 function useCrumbs(place: Place, time: number): Crumb[] {
   const shared = useQuery({ queryKey: ['shared'], queryFn: fetchShared, enabled: place.ns !== undefined });
   const names = namesOf(place);
-  const way = names.map((name, depth): Crumb => {
-    return { name, to: { view: 'past', place: at(place, names.slice(0, depth + 1)), time } };
+  const trail = names.map((name, depth): Crumb => {
+    return { name, to: { view: 'past', place: withPath(place, names.slice(0, depth + 1)), time } };
   });
-  const root = { view: 'past', place: at(place, []), time } as const;
-  if (place.ns === undefined) return [{ name: t('My files'), to: root }, ...way];
+  const root = { view: 'past', place: withPath(place, []), time } as const;
+  if (place.ns === undefined) return [{ name: t('My files'), to: root }, ...trail];
   const name = shared.data?.find(({ ns }) => ns === place.ns)?.name ?? '…';
-  return [{ name: t('Shared with me'), to: { view: 'shared' } }, { name, to: root }, ...way];
+  return [{ name: t('Shared with me'), to: { view: 'shared' } }, { name, to: root }, ...trail];
 }
 
 /** A deleted folder takes its permissions from the enclosing folder. */
 function useCanChange(place: Place): boolean {
-  const [here, top] = [useDetails(place), useDetails(at(place, []))];
+  const [here, top] = [useDetails(place), useDetails(withPath(place, []))];
   const role = here.data?.role ?? top.data?.role ?? (place.ns === undefined ? 'owner' : 'viewer');
   return rightsOf(role).canChange;
 }
@@ -177,7 +177,7 @@ function useCanChange(place: Place): boolean {
 function useSince(place: Place, then: PastFolder | undefined): Map<string, Since> {
   const now = useFolder(place);
   const isGone = now.error instanceof Problem && now.error.code === 'not_found';
-  const entries = now.data?.isWhole ? now.data.entries : undefined;
+  const entries = now.data?.isComplete ? now.data.entries : undefined;
   return useMemo(() => {
     const known = isGone ? [] : entries;
     return then && known ? sinceThen(then.entries, known) : new Map<string, Since>();

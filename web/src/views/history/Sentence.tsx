@@ -5,5 +5,5 @@ import { t, type Words } from '../../words/words';
 export function Sentence({ words, parts }: { words: Words; parts: Record<string, ReactNode> }) {
   return t(words)
     .split(/\{(\w+)\}/)
-    .map((part, place) => <Fragment key={place}>{place % 2 === 0 ? part : parts[part]}</Fragment>);
+    .map((part, index) => <Fragment key={index}>{index % 2 === 0 ? part : parts[part]}</Fragment>);
 }

@@ -14,7 +14,7 @@ export interface Day {
 }
 
 /** Groups activity by day and merges similar actions. */
-export function byDays(activities: readonly Activity[]): Day[] {
+export function groupByDay(activities: readonly Activity[]): Day[] {
   const days: Day[] = [];
   for (const activity of activities) {
     const time = startOfDay(activity.time);
@@ -28,14 +28,14 @@ export function byDays(activities: readonly Activity[]): Day[] {
 }
 
 /** The current path of an activity's item; `undefined` if it was deleted. `activities` are newest first. */
-export function whereNow(activity: Activity, activities: readonly Activity[]): string | undefined {
+export function currentPathOf(activity: Activity, activities: readonly Activity[]): string | undefined {
   let { path } = activity;
   let isGone = activity.what === 'removed';
   const later = activities.filter(({ seq }) => seq > activity.seq).reverse();
-  for (const { what, path: there, from } of later) {
-    if (what === 'moved' && from !== undefined && isAt(path, from)) path = there + path.slice(from.length);
-    else if (what === 'removed' && isAt(path, there)) isGone = true;
-    else if (what === 'restored' && isAt(path, there)) isGone = false;
+  for (const { what, path: eventPath, from } of later) {
+    if (what === 'moved' && from !== undefined && isUnder(path, from)) path = eventPath + path.slice(from.length);
+    else if (what === 'removed' && isUnder(path, eventPath)) isGone = true;
+    else if (what === 'restored' && isUnder(path, eventPath)) isGone = false;
   }
   return isGone ? undefined : path;
 }
@@ -44,6 +44,6 @@ export function startOfDay(time: number): number {
   return new Date(time).setHours(0, 0, 0, 0);
 }
 
-function isAt(path: string, folder: string): boolean {
+function isUnder(path: string, folder: string): boolean {
   return `${path}/`.startsWith(`${folder}/`);
 }

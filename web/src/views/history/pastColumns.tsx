@@ -1,6 +1,6 @@
 import { contentAddress } from '../../api/files';
 import type { Entry } from '../../api/types';
-import { below, type Place } from '../../places/place';
+import { childOf, type Place } from '../../places/place';
 import { ViewLink } from '../../places/router';
 import { formatFullTime, formatSize, formatTime } from '../../text/text';
 import type { Column } from '../../ui/grid/Grid';
@@ -62,7 +62,7 @@ interface PastNameProps {
 
 /** Links to the folder or file as of that time. A file is only found if it still has the same name. */
 function PastName({ folder, time, entry: { name, kind, version }, since }: PastNameProps) {
-  const place = below(folder, name);
+  const place = childOf(folder, name);
   if (kind === 'dir') {
     return (
       <ViewLink to={{ view: 'past', place, time }} draggable={false} tabIndex={-1}>

@@ -3,7 +3,7 @@ import type { Activities, Activity } from '../../api/history';
 import { earlierOf, findLater } from './steps';
 
 const MINUTE = 60_000;
-const did = (seq: number, who: string, time = seq * MINUTE): Activity => {
+const makeActivity = (seq: number, who: string, time = seq * MINUTE): Activity => {
   return { seq, time, who, what: 'changed', path: '/a' };
 };
 
@@ -16,7 +16,7 @@ const fakePages = (all: Activity[]) => (before: number | undefined) => {
 };
 
 test('changes made together are one step', async () => {
-  const all = [did(1, 'ann'), did(2, 'bob', 2 * MINUTE), did(3, 'bob', 2 * MINUTE + 5), did(4, 'ann')];
+  const all = [makeActivity(1, 'ann'), makeActivity(2, 'bob', 2 * MINUTE), makeActivity(3, 'bob', 2 * MINUTE + 5), makeActivity(4, 'ann')];
   expect(earlierOf({ activities: [...all].reverse(), next: null })?.seq).toBe(3);
   expect(earlierOf({ activities: all.slice(1, 3).reverse(), next: null })).toBeUndefined();
   expect((await findLater(1, fakePages(all)))?.seq).toBe(3);
@@ -26,9 +26,9 @@ test('changes made together are one step', async () => {
 
 test('the next change is found however far away it is', async () => {
   for (const distance of [2, 100, 101, 5_000, 2_000_000]) {
-    const all = [did(1, 'ann'), did(1 + distance, 'bob'), did(2 + distance, 'ann')];
+    const all = [makeActivity(1, 'ann'), makeActivity(1 + distance, 'bob'), makeActivity(2 + distance, 'ann')];
     expect((await findLater(1, fakePages(all)))?.seq).toBe(1 + distance);
   }
-  const busy = Array.from({ length: 900 }, (_, index) => did(1000 + index, 'ann'));
+  const busy = Array.from({ length: 900 }, (_, index) => makeActivity(1000 + index, 'ann'));
   expect((await findLater(1, fakePages(busy)))?.seq).toBe(1000);
 });

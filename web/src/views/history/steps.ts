@@ -2,7 +2,7 @@ import { fetchActivity, type Activities, type Activity } from '../../api/history
 import type { Place } from '../../places/place';
 
 /** Changes this close together count as one step. */
-const PAUSE = 10_000;
+const STEP_GAP = 10_000;
 /** The server's page size for changes. */
 const PAGE_COUNT = 100;
 
@@ -57,6 +57,6 @@ export async function findLater(
 function isSameStep(one: Activity | undefined, other: Activity): boolean {
   return (
     one === undefined ||
-    (one.who === other.who && one.what === other.what && Math.abs(one.time - other.time) < PAUSE)
+    (one.who === other.who && one.what === other.what && Math.abs(one.time - other.time) < STEP_GAP)
   );
 }

@@ -6,7 +6,7 @@ import { Problem } from '../../api/problem';
 import { fetchLinkTarget, openLink } from '../../api/sharing';
 import type { LinkTarget } from '../../api/types';
 import { LiveContext, useLiveConnection } from '../../live/useWatch';
-import { above, at, type Place } from '../../places/place';
+import { parentOf, withPath, type Place } from '../../places/place';
 import { rightsOf } from '../../places/rights';
 import { useDetails } from '../../state/folder';
 import { formatSize } from '../../text/text';
@@ -35,7 +35,7 @@ export function LinkPage({ token, place, isOpen }: { token: string; place: Place
     document.title = `${target.data?.name ?? t('Shared')} – CloudSync`;
   }, [target.data]);
   if (target.error instanceof Problem && target.error.code === 'wrong_password')
-    return <Password token={token} why={target.error.message} />;
+    return <Password token={token} reason={target.error.message} />;
   if (target.error instanceof Problem && target.error.code === 'not_found') {
     return (
       <ClosedGate title={t('Link unavailable')}>
@@ -47,17 +47,17 @@ export function LinkPage({ token, place, isOpen }: { token: string; place: Place
   if (target.data === undefined) return <Loading />;
   return target.data.kind === 'dir' ? (
     <SharedFolder
-      place={isOpen ? above(place) : place}
+      place={isOpen ? parentOf(place) : place}
       target={target.data}
       file={isOpen ? place : undefined}
     />
   ) : (
-    <SharedFile place={at(place, [])} target={target.data} />
+    <SharedFile place={withPath(place, [])} target={target.data} />
   );
 }
 
-/** `why` explains why the link did not open, which may also be that it expired. */
-function Password({ token, why }: { token: string; why: string }) {
+/** `reason` explains why the link did not open, which may also be that it expired. */
+function Password({ token, reason }: { token: string; reason: string }) {
   const client = useQueryClient();
   const [password, setPassword] = useState('');
   const open = useMutation({
@@ -67,7 +67,7 @@ function Password({ token, why }: { token: string; why: string }) {
   return (
     <Gate
       title={t('Someone shared this with you')}
-      note={`${why[0]?.toUpperCase() ?? ''}${why.slice(1).replace(/\.$/, '')}.`}
+      note={`${reason[0]?.toUpperCase() ?? ''}${reason.slice(1).replace(/\.$/, '')}.`}
       submit={t('Open')}
       error={open.error}
       isBusy={open.isPending}
@@ -93,7 +93,7 @@ function SharedFolder({
     apiBaseOf(place),
     () => void client.invalidateQueries({ queryKey: ['link', place.link] }),
   );
-  const start = [{ name: target.name, to: { view: 'folder', place: at(place, []) } as const }];
+  const start = [{ name: target.name, to: { view: 'folder', place: withPath(place, []) } as const }];
   const downloadAll = () => save(zipAddress(place, [place.path], target.name));
   return (
     <LiveContext value={live}>

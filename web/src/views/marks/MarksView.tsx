@@ -1,6 +1,6 @@
 import { Clock, Star, X } from 'lucide-react';
 import { useEffect } from 'react';
-import { above, namesOf, type Place } from '../../places/place';
+import { parentOf, namesOf, type Place } from '../../places/place';
 import { ViewLink } from '../../places/router';
 import { useMarks, type Mark, type MarkKind } from '../../state/marks';
 import { formatFullTime, formatTime } from '../../text/text';
@@ -79,5 +79,5 @@ function Line({
 /** The item's parent folders. */
 function parentPathOf(place: Place): string {
   const start = place.ns === undefined ? t('My files') : t('Shared with me');
-  return [start, ...namesOf(above(place))].join(' / ');
+  return [start, ...namesOf(parentOf(place))].join(' / ');
 }

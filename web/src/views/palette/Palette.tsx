@@ -12,19 +12,19 @@ import {
   type LucideIcon,
 } from 'lucide-react';
 import { useEffect, useId, useMemo, useState, type KeyboardEvent, type ReactNode } from 'react';
-import { below, HOME, namesOf, above, type Place } from '../../places/place';
+import { childOf, HOME, namesOf, parentOf, type Place } from '../../places/place';
 import { goTo, useView } from '../../places/router';
 import { searchFrom, type View } from '../../places/address';
 import { NO_TERMS } from '../../places/terms';
-import { folderKey, type Folder as Known } from '../../state/folder';
+import { folderKey, type Folder as FolderListing } from '../../state/folder';
 import { useMarks } from '../../state/marks';
 import { useSignOut } from '../../state/session';
-import { allOffers } from '../../state/offers';
+import { allPaletteActions } from '../../state/offers';
 import { Dialog } from '../../ui/Dialog';
 import { EntryIcon } from '../../ui/Icons';
 import { Name } from '../../ui/Name';
 import { t } from '../../words/words';
-import { plain, quoted } from '../../text/text';
+import { foldForSearch, quoted } from '../../text/text';
 import './palette.css';
 
 const SHOWN_COUNT_MAX = 40;
@@ -110,16 +110,16 @@ function Palette({ onClose }: { onClose: () => void }) {
         />
       </div>
       <ul id={id} role="listbox" className="palette-items" aria-label={t('Quick actions')}>
-        {shown.map((item, place) => (
+        {shown.map((item, index) => (
           <li
             key={item.key}
-            id={`${id}-${place}`}
+            id={`${id}-${index}`}
             role="option"
-            aria-selected={place === active}
+            aria-selected={index === active}
             ref={(element) => {
-              if (place === active) element?.scrollIntoView({ block: 'nearest' });
+              if (index === active) element?.scrollIntoView({ block: 'nearest' });
             }}
-            onPointerMove={() => setActive(place)}
+            onPointerMove={() => setActive(index)}
             onClick={() => run(item)}
           >
             {item.icon}
@@ -139,12 +139,12 @@ function useItems(): Item[] {
   const recent = useMarks('recent').all;
   const signOut = useSignOut();
   return useMemo(() => {
-    const folder = view.view === 'folder' ? view.place : view.view === 'preview' ? above(view.place) : undefined;
-    const known = folder && client.getQueryData<Known>(folderKey(folder));
-    const place = (to: Place, name: string, kind: string, media_type: string): Item => ({
+    const folder = view.view === 'folder' ? view.place : view.view === 'preview' ? parentOf(view.place) : undefined;
+    const listing = folder && client.getQueryData<FolderListing>(folderKey(folder));
+    const entryItem = (to: Place, name: string, kind: string, media_type: string): Item => ({
       key: JSON.stringify(to),
       text: name,
-      hint: namesOf(above(to)).join(' / '),
+      hint: namesOf(parentOf(to)).join(' / '),
       icon: <EntryIcon kind={kind === 'dir' ? 'dir' : 'file'} media_type={media_type} />,
       run: () => goTo({ view: kind === 'dir' ? 'folder' : 'preview', place: to }),
     });
@@ -152,14 +152,14 @@ function useItems(): Item[] {
       ...PAGES.map(([text, Icon, to]): Item => {
         return { key: `to ${text}`, text, icon: <Icon aria-hidden />, run: () => goTo(to) };
       }),
-      ...allOffers().flatMap(({ what, actions }) =>
+      ...allPaletteActions().flatMap(({ what, actions }) =>
         actions.map(({ label, icon: Icon, run }): Item => {
           return { key: `do ${label} ${what}`, text: label, hint: what, icon: <Icon aria-hidden />, run };
         }),
       ),
-      ...[...favourites, ...recent].map((mark) => place(mark.place, mark.name, mark.kind, mark.media_type)),
-      ...(folder && known
-        ? known.entries.map((each) => place(below(folder, each.name), each.name, each.kind, each.media_type))
+      ...[...favourites, ...recent].map((mark) => entryItem(mark.place, mark.name, mark.kind, mark.media_type)),
+      ...(folder && listing
+        ? listing.entries.map((each) => entryItem(childOf(folder, each.name), each.name, each.kind, each.media_type))
         : []),
       { key: 'sign out', text: t('Sign out'), icon: <LogOut aria-hidden />, run: signOut },
     ];
@@ -178,10 +178,10 @@ function searchFor(q: string, view: View): Item[] {
 
 /** Prefix matches rank above substring matches. */
 function matching(items: readonly Item[], text: string): Item[] {
-  const wanted = plain(text.trim());
+  const wanted = foldForSearch(text.trim());
   const [first, second]: [Item[], Item[]] = [[], []];
   for (const item of items) {
-    const name = plain(item.text);
+    const name = foldForSearch(item.text);
     if (name.startsWith(wanted)) first.push(item);
     else if (name.includes(wanted)) second.push(item);
     if (first.length >= SHOWN_COUNT_MAX) break;

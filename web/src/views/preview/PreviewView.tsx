@@ -3,7 +3,7 @@ import { useEffect, useState, type ReactNode } from 'react';
 import { Problem } from '../../api/problem';
 import type { Entry, Role } from '../../api/types';
 import type { View } from '../../places/address';
-import { above, below, nameOf, type Place } from '../../places/place';
+import { parentOf, childOf, nameOf, type Place } from '../../places/place';
 import { rightsOf } from '../../places/rights';
 import { goTo } from '../../places/router';
 import { useDetails } from '../../state/folder';
@@ -22,7 +22,7 @@ import { useSwipe } from './useSwipe';
 
 /** A file preview, overlaid on its folder. */
 export default function PreviewView({ place, role }: { place: Place; role?: Role }) {
-  const folder = above(place);
+  const folder = parentOf(place);
   const siblings = useSiblings(place);
   const details = useDetails(place);
   const [slot, setSlot] = useState<HTMLElement | null>(null);
@@ -30,14 +30,14 @@ export default function PreviewView({ place, role }: { place: Place; role?: Role
   const viewer = entry && viewerOf(entry);
   const rights = rightsOf(role ?? details.data?.role ?? 'viewer');
 
-  const [keeper, setKeeper] = useState<LeaveGuard>();
+  const [guard, setGuard] = useState<LeaveGuard>();
   const go = (view: View) => {
-    if (keeper === undefined) goTo(view);
-    else keeper(() => goTo(view));
+    if (guard === undefined) goTo(view);
+    else guard(() => goTo(view));
   };
   const leave = () => go({ view: 'folder', place: folder });
   const show = (file: Entry | undefined) => {
-    if (file !== undefined) go({ view: 'preview', place: below(folder, file.name) });
+    if (file !== undefined) go({ view: 'preview', place: childOf(folder, file.name) });
   };
   useKeys({ ArrowLeft: () => show(siblings.previous), ArrowRight: () => show(siblings.next) });
   const swipeProps = useSwipe((step) => show(step < 0 ? siblings.previous : siblings.next));
@@ -47,9 +47,9 @@ export default function PreviewView({ place, role }: { place: Place; role?: Role
     <Frame label={nameOf(place)} isDark={viewer === 'picture' || viewer === 'video'} onLeave={leave}>
       <PreviewBar place={place} entry={entry} siblings={siblings} onShow={show} onLeave={leave} ref={setSlot} />
       <div className="preview-stage" {...swipeProps}>
-        <LeaveGuardContext value={setKeeper}>
+        <LeaveGuardContext value={setGuard}>
           <ToolsSlot value={slot}>
-            <Content place={place} error={keeper ? undefined : details.error} onRetry={details.refetch}>
+            <Content place={place} error={guard ? undefined : details.error} onRetry={details.refetch}>
               {entry && <Viewer key={place.path} place={place} entry={entry} canChange={rights.canChange} />}
             </Content>
           </ToolsSlot>

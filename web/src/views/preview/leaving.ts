@@ -8,10 +8,10 @@ export const LeaveGuardContext = createContext<Dispatch<SetStateAction<LeaveGuar
 );
 
 /** Installs a navigation guard. While one is installed, the file stays on screen whatever happens to it. */
-export function useLeaveGuard(keeper: LeaveGuard) {
-  const setKeeper = use(LeaveGuardContext);
+export function useLeaveGuard(guard: LeaveGuard) {
+  const setGuard = use(LeaveGuardContext);
   useEffect(() => {
-    setKeeper(() => keeper);
-    return () => setKeeper(undefined);
-  }, [keeper, setKeeper]);
+    setGuard(() => guard);
+    return () => setGuard(undefined);
+  }, [guard, setGuard]);
 }

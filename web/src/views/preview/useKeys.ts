@@ -5,7 +5,7 @@ export function useKeys(keys: Record<string, () => void>) {
   const onKey = useEffectEvent((event: KeyboardEvent) => {
     const run = keys[event.key];
     const isPlain = !event.ctrlKey && !event.metaKey && !event.altKey;
-    if (run === undefined || !isPlain || event.defaultPrevented || isTaken(event)) return;
+    if (run === undefined || !isPlain || event.defaultPrevented || isHandledByTarget(event)) return;
     event.preventDefault();
     run();
   });
@@ -16,7 +16,7 @@ export function useKeys(keys: Record<string, () => void>) {
 }
 
 /** True if the focus is in an input, a player or a prompt. */
-function isTaken(event: KeyboardEvent): boolean {
+function isHandledByTarget(event: KeyboardEvent): boolean {
   const [target] = event.composedPath();
   if (!(target instanceof HTMLElement)) return false;
   const isTyping = target.isContentEditable || target.matches('input, select, textarea, video, audio');

@@ -1,7 +1,7 @@
 import { useEffect, useMemo } from 'react';
 import { pictureAddress } from '../../api/thumbnails';
 import type { Entry } from '../../api/types';
-import { above, below, nameOf, type Place } from '../../places/place';
+import { parentOf, childOf, nameOf, type Place } from '../../places/place';
 import { useFolder } from '../../state/folder';
 import { sorted } from '../../state/sorting';
 import { useOrder } from '../files/useOrder';
@@ -18,7 +18,7 @@ export interface Siblings {
 
 /** A file's neighbours in its folder. */
 export function useSiblings(place: Place): Siblings {
-  const folder = above(place);
+  const folder = parentOf(place);
   const { data } = useFolder(folder);
   const [order] = useOrder();
   const files = useMemo(
@@ -28,15 +28,15 @@ export function useSiblings(place: Place): Siblings {
   const name = nameOf(place);
   const index = useMemo(() => files.findIndex((file) => file.name === name), [files, name]);
   const [previous, next] = index < 0 ? [] : [files[index - 1], files[index + 1]];
-  usePictureAhead(folder, next);
-  usePictureAhead(folder, previous);
+  usePreloadPicture(folder, next);
+  usePreloadPicture(folder, previous);
   return { entry: files[index], index, count: files.length, previous, next };
 }
 
 /** Preloads an image, except through a share link, where every download is counted. */
-function usePictureAhead(folder: Place, file: Entry | undefined) {
+function usePreloadPicture(folder: Place, file: Entry | undefined) {
   const isWanted = folder.link === undefined && file !== undefined && viewerOf(file) === 'picture';
-  const address = isWanted ? pictureAddress(below(folder, file.name), file) : undefined;
+  const address = isWanted ? pictureAddress(childOf(folder, file.name), file) : undefined;
   useEffect(() => {
     if (address !== undefined) new Image().src = address;
   }, [address]);

@@ -64,7 +64,7 @@ export function Filters({ terms, folder, onChange }: Props) {
     <div data-set={terms[name] !== '' || undefined}>
       <Choice
         label={label}
-        isLabelSeen={false}
+        isLabelVisible={false}
         value={terms[name]}
         choices={choices}
         onChoose={(value) => onChange({ [name]: value })}

@@ -1,5 +1,5 @@
 import type { FileMatch } from '../../api/types';
-import { above, namesOf, type Place } from '../../places/place';
+import { parentOf, namesOf, type Place } from '../../places/place';
 import { ViewLink } from '../../places/router';
 import { formatFullTime, formatSize, formatTime, BIDI_AND_CONTROLS } from '../../text/text';
 import { Name } from '../../ui/Name';
@@ -9,7 +9,7 @@ import { Thumbnail } from '../files/Thumbnail';
 /** A search result: its name, its folder and the passage that matches. */
 export function Hit({ hit: { ns, path, entry, owner, snippet } }: { hit: FileMatch }) {
   const place: Place = ns === undefined ? { path } : { ns, path };
-  const folder = { view: 'folder', place: above(place) } as const;
+  const folder = { view: 'folder', place: parentOf(place) } as const;
   const start = ns === undefined ? t('My files') : t('Shared by {who}', { who: owner });
   const view = entry.kind === 'dir' ? 'folder' : 'preview';
   return (

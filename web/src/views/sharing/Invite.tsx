@@ -4,9 +4,9 @@ import { ROLES } from '../../places/rights';
 import { Button } from '../../ui/Button';
 import { Choice } from '../../ui/Field';
 import { t } from '../../words/words';
-import { GIVEN, MEANINGS } from './roles';
+import { GRANTABLE_ROLES, ROLE_DESCRIPTIONS } from './roles';
 import { useDraft } from './useDraft';
-import { useKnown } from './useKnown';
+import { useKnownRecipients } from './useKnown';
 import { parseRecipients } from './recipients';
 import { RecipientField } from './RecipientField';
 
@@ -22,7 +22,7 @@ interface Props {
 export function Invite({ what, isBusy, onInvite }: Props) {
   const [names, setNames] = useDraft(what);
   const [role, setRole] = useState<Role>('editor');
-  const known = useKnown();
+  const known = useKnownRecipients();
   const send = async (event: SubmitEvent) => {
     event.preventDefault();
     const people = parseRecipients(names);
@@ -39,13 +39,13 @@ export function Invite({ what, isBusy, onInvite }: Props) {
       <Choice
         label={t('Permission')}
         value={role}
-        choices={GIVEN.map((each) => [each, ROLES[each]] as const)}
+        choices={GRANTABLE_ROLES.map((each) => [each, ROLES[each]] as const)}
         onChoose={setRole}
       />
       <Button type="submit" variant="main" disabled={isBusy}>
         {t('Share')}
       </Button>
-      <p className="soft invite-meaning">{MEANINGS[role]}</p>
+      <p className="soft invite-meaning">{ROLE_DESCRIPTIONS[role]}</p>
     </form>
   );
 }

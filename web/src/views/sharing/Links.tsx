@@ -12,11 +12,11 @@ import { Button, IconButton } from '../../ui/Button';
 import { Choice, Field } from '../../ui/Field';
 import { ProblemLine } from '../../ui/States';
 import { LinkLog } from './LinkLog';
-import { MEANINGS, roleWithin } from './roles';
+import { ROLE_DESCRIPTIONS, roleInSentence } from './roles';
 import { NewAddress } from './NewAddress';
 
 const DAY = 24 * 60 * 60 * 1000;
-const ENDS = [
+const EXPIRY_CHOICES = [
   ['', t('Never')],
   [String(DAY), t('In a day')],
   [String(7 * DAY), t('In a week')],
@@ -33,23 +33,23 @@ export function Links({ place, isFolder }: { place: Place; isFolder: boolean }) 
   const refresh = () => Promise.all([client.invalidateQueries({ queryKey }), refreshFolders(client)]);
   const remove = useMutation({ mutationFn: removeLink, onSuccess: refresh });
   const create = useMutation({ mutationFn: (link: NewLink) => createLink(place, link), onSuccess: refresh });
-  const [isAsking, setAsking] = useState(false);
+  const [isFormOpen, setFormOpen] = useState(false);
   return (
     <section className="sharing" aria-labelledby="links-title">
       <h3 id="links-title">{t('Links')}</h3>
       {create.data && (
         <NewAddress label={t('New link')} address={new URL(create.data.url, location.href).href} />
       )}
-      {isAsking ? (
+      {isFormOpen ? (
         <NewLinkForm
           isFolder={isFolder}
           error={create.error}
           isBusy={create.isPending}
-          onCancel={() => setAsking(false)}
-          onCreate={(link) => create.mutate(link, { onSuccess: () => setAsking(false) })}
+          onCancel={() => setFormOpen(false)}
+          onCreate={(link) => create.mutate(link, { onSuccess: () => setFormOpen(false) })}
         />
       ) : (
-        <Button onClick={() => setAsking(true)}>
+        <Button onClick={() => setFormOpen(true)}>
           <Link2 aria-hidden />
           {t('Create a link')}
         </Button>
@@ -84,7 +84,7 @@ function LinkDetails({ link }: { link: ShareLink }) {
   ];
   return (
     <div className="rows-text">
-      <span>{t('Anyone with the link {may}', { may: roleWithin(role) })}</span>
+      <span>{t('Anyone with the link {may}', { may: roleInSentence(role) })}</span>
       <span className="soft">{more.join(' · ')}</span>
       <LinkLog link={link} />
     </div>
@@ -101,7 +101,7 @@ interface FormProps {
 
 function NewLinkForm({ isFolder, error, isBusy, onCancel, onCreate }: FormProps) {
   const [role, setRole] = useState<LinkRole>('viewer');
-  const [end, setEnd] = useState<(typeof ENDS)[number][0]>('');
+  const [expiry, setExpiry] = useState<(typeof EXPIRY_CHOICES)[number][0]>('');
   const [password, setPassword] = useState('');
   const [limit, setLimit] = useState('');
   const roles: LinkRole[] = isFolder ? ['viewer', 'uploader', 'editor'] : ['viewer'];
@@ -110,7 +110,7 @@ function NewLinkForm({ isFolder, error, isBusy, onCancel, onCreate }: FormProps)
     onCreate({
       role,
       ...(password !== '' && { password }),
-      ...(end !== '' && { valid_ms: Number(end) }),
+      ...(expiry !== '' && { valid_ms: Number(expiry) }),
       ...(limit !== '' && { download_limit: Number(limit) }),
     });
   };
@@ -122,8 +122,8 @@ function NewLinkForm({ isFolder, error, isBusy, onCancel, onCreate }: FormProps)
         choices={roles.map((each) => [each, ROLES[each]] as const)}
         onChoose={setRole}
       />
-      <Choice label={t('Expires')} value={end} choices={ENDS} onChoose={setEnd} />
-      <p className="soft link-meaning">{MEANINGS[role]}</p>
+      <Choice label={t('Expires')} value={expiry} choices={EXPIRY_CHOICES} onChoose={setExpiry} />
+      <p className="soft link-meaning">{ROLE_DESCRIPTIONS[role]}</p>
       <Field
         label={t('Password (optional)')}
         type="password"

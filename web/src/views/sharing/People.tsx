@@ -12,36 +12,36 @@ import { Invitee } from './Invitee';
 import { usePeople, type Refused, type RoleChange } from './usePeople';
 
 /** A folder's members and their roles. */
-export function People({ folder, known }: { folder: Place; known: string | undefined }) {
+export function People({ folder, initialNs }: { folder: Place; initialNs: string | undefined }) {
   const { login } = useSession();
-  const { ns, access, change, close } = usePeople(folder, known);
+  const { ns, access, change, close } = usePeople(folder, initialNs);
   const [refused, setRefused] = useState<Refused[]>([]);
-  const make = async (changes: RoleChange[], keeps: (refused: Refused) => boolean = () => true) => {
+  const applyChanges = async (changes: RoleChange[], shouldKeep: (refused: Refused) => boolean = () => true) => {
     const done = await change.mutateAsync(changes);
     const requested = new Set(changes.map(({ who }) => who));
     setRefused((before) => [
-      ...before.filter((each) => keeps(each) && !requested.has(each.who)),
+      ...before.filter((each) => shouldKeep(each) && !requested.has(each.who)),
       ...done.refused,
     ]);
     return done;
   };
-  const letIn = async (who: string, role: Role | null) => {
+  const grantAccess = async (who: string, role: Role | null) => {
     const [first] = (await change.mutateAsync([{ who, role }])).refused;
     if (first !== undefined) throw new Error(first.reason);
   };
   const invite = async (changes: RoleChange[]) => {
     // Invalid names have been corrected in the field. Unknown email addresses stay until they are invited.
-    const done = await make(changes, ({ isInvitable }) => isInvitable);
+    const done = await applyChanges(changes, ({ isInvitable }) => isInvitable);
     return done.refused.filter(({ isInvitable }) => !isInvitable).map(({ who }) => who);
   };
   const setRole = async (who: string, role: Role | null) => {
-    const { sessions, refused } = await make([{ who, role }]);
+    const { sessions, refused } = await applyChanges([{ who, role }]);
     if (role !== null || refused.length > 0) return;
-    const ended =
+    const closedNote =
       sessions > 0
         ? ` ${t('{connections} closed.', { connections: counted(sessions, 'open connection') })}`
         : '';
-    notify(t('{who} no longer has access.', { who }) + ended);
+    notify(t('{who} no longer has access.', { who }) + closedNote);
   };
   return (
     <section className="sharing" aria-labelledby="people-title">
@@ -57,7 +57,7 @@ export function People({ folder, known }: { folder: Place; known: string | undef
           {refused.map(({ who, role, reason, isInvitable }) => (
             <li key={who}>
               {isInvitable ? (
-                <Invitee email={who} onInvited={(login) => letIn(login, role)} />
+                <Invitee email={who} onInvited={(login) => grantAccess(login, role)} />
               ) : (
                 <>
                   <b>{who}</b> <span className="soft">{reason}</span>

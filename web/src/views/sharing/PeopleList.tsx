@@ -20,9 +20,9 @@ interface Props {
 
 /** Lists everyone with access, and their roles. */
 export function PeopleList({ owner, ns, access, isBusy, onRole }: Props) {
-  const [sought, seek] = useState('');
+  const [searchText, setSearchText] = useState('');
   const grants = access?.grants ?? [];
-  const found = grants.filter(({ who }) => who.toLowerCase().includes(sought.trim().toLowerCase()));
+  const found = grants.filter(({ who }) => who.toLowerCase().includes(searchText.trim().toLowerCase()));
   const shown = found.slice(0, SHOWN_COUNT_MAX);
   return (
     <>
@@ -30,8 +30,8 @@ export function PeopleList({ owner, ns, access, isBusy, onRole }: Props) {
         <Field
           label={t('Find someone with access')}
           type="search"
-          value={sought}
-          onChange={(event) => seek(event.target.value)}
+          value={searchText}
+          onChange={(event) => setSearchText(event.target.value)}
         />
       )}
       <ul className="rows" aria-label={t('People with access')}>

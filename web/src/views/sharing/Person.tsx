@@ -8,7 +8,7 @@ import { Choice } from '../../ui/Field';
 import { t } from '../../words/words';
 import { Avatar, GROUP } from './Avatar';
 import { Reasons } from './Reasons';
-import { GIVEN } from './roles';
+import { GRANTABLE_ROLES } from './roles';
 
 interface Props {
   ns: string;
@@ -21,7 +21,7 @@ interface Props {
 /** One member and their role, with the reason for their access on demand. */
 export function Person({ ns, grant: { who, role, until }, isBusy, onRole }: Props) {
   const [isOpen, setOpen] = useState(false);
-  const roles = GIVEN.includes(role) ? GIVEN : [...GIVEN, role];
+  const roles = GRANTABLE_ROLES.includes(role) ? GRANTABLE_ROLES : [...GRANTABLE_ROLES, role];
   const more = [
     ...(GROUP.test(who) ? [t('Group')] : []),
     ...(until === null ? [] : [t('Until {time}', { time: formatTime(until) })]),
@@ -45,7 +45,7 @@ export function Person({ ns, grant: { who, role, until }, isBusy, onRole }: Prop
       <span className="person-actions">
         <Choice
           label={t('Access level for {who}', { who })}
-          isLabelSeen={false}
+          isLabelVisible={false}
           value={role}
           choices={roles.map((each) => [each, ROLES[each]] as const)}
           onChoose={onRole}

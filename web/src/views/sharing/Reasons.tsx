@@ -7,7 +7,7 @@ import { Field } from '../../ui/Field';
 import { Loading, ProblemLine } from '../../ui/States';
 import { t } from '../../words/words';
 import { GROUP } from './Avatar';
-import { roleWithin } from './roles';
+import { roleInSentence } from './roles';
 
 /** Explains a user's access: who granted it, or through which groups. */
 export function Reasons({ ns, who }: { ns: string; who: string }) {
@@ -27,7 +27,7 @@ export function Reasons({ ns, who }: { ns: string; who: string }) {
 }
 
 function describeReason({ who, role, through, by, until }: AccessReason, subject: string): string {
-  const may = roleWithin(role);
+  const may = roleInSentence(role);
   const groups = [...through, ...(GROUP.test(who) && who !== subject ? [who] : [])].map((group) =>
     group.replace(GROUP, ''),
   );

@@ -1,7 +1,7 @@
 import { useId, useState, type ClipboardEvent, type KeyboardEvent } from 'react';
 import { counted, t } from '../../words/words';
 import { Avatar, GROUP } from './Avatar';
-import { complete, offersFor, parseRecipients } from './recipients';
+import { complete, suggestionsFor, parseRecipients } from './recipients';
 import './recipients.css';
 
 interface Props {
@@ -15,7 +15,7 @@ export function RecipientField({ text, known, onType }: Props) {
   const id = useId();
   const [isOpen, setOpen] = useState(false);
   const [active, setActive] = useState(0);
-  const offers = isOpen ? offersFor(text, known) : [];
+  const suggestions = isOpen ? suggestionsFor(text, known) : [];
   const count = parseRecipients(text).length;
   const type = (typed: string) => {
     onType(typed);
@@ -27,10 +27,10 @@ export function RecipientField({ text, known, onType }: Props) {
     setOpen(false);
   };
   const onKeyDown = (event: KeyboardEvent) => {
-    const chosen = offers[active];
+    const chosen = suggestions[active];
     if (chosen === undefined) return;
-    if (event.key === 'ArrowDown') setActive((active + 1) % offers.length);
-    else if (event.key === 'ArrowUp') setActive((active + offers.length - 1) % offers.length);
+    if (event.key === 'ArrowDown') setActive((active + 1) % suggestions.length);
+    else if (event.key === 'ArrowUp') setActive((active + suggestions.length - 1) % suggestions.length);
     else if (event.key === 'Escape') setOpen(false);
     // Do not autocomplete a name that is already complete.
     else if (event.key === 'Enter' && !known.some((who) => text.endsWith(who))) choose(chosen);
@@ -52,10 +52,10 @@ export function RecipientField({ text, known, onType }: Props) {
       <input
         id={id}
         role="combobox"
-        aria-expanded={offers.length > 0}
+        aria-expanded={suggestions.length > 0}
         aria-controls={`${id}-offers`}
         aria-autocomplete="list"
-        aria-activedescendant={offers.length > 0 ? `${id}-${active}` : undefined}
+        aria-activedescendant={suggestions.length > 0 ? `${id}-${active}` : undefined}
         placeholder={t('Name, group or email')}
         value={text}
         onChange={(event) => type(event.target.value)}
@@ -68,13 +68,13 @@ export function RecipientField({ text, known, onType }: Props) {
         data-first
         required
       />
-      <ul id={`${id}-offers`} role="listbox" aria-label={t('Suggestions')} hidden={offers.length === 0}>
-        {offers.map((who, place) => (
+      <ul id={`${id}-offers`} role="listbox" aria-label={t('Suggestions')} hidden={suggestions.length === 0}>
+        {suggestions.map((who, index) => (
           <li
             key={who}
-            id={`${id}-${place}`}
+            id={`${id}-${index}`}
             role="option"
-            aria-selected={place === active}
+            aria-selected={index === active}
             // The field keeps the focus.
             onMouseDown={(event) => event.preventDefault()}
             onClick={() => choose(who)}

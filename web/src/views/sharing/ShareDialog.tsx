@@ -18,7 +18,7 @@ export function ShareDialog({ place, entry, onClose }: Props) {
   const isFolder = entry.kind === 'dir';
   return (
     <Dialog title={t('Share {name}', { name: quoted(entry.name) })} onClose={onClose} isWide>
-      {isFolder && <People folder={place} known={entry.ns} />}
+      {isFolder && <People folder={place} initialNs={entry.ns} />}
       <Links place={place} isFolder={isFolder} />
       {!isFolder && (
         <p className="soft">

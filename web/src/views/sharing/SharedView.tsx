@@ -10,7 +10,7 @@ import { Name } from '../../ui/Name';
 import { Empty, Failed, Loading } from '../../ui/States';
 import { t } from '../../words/words';
 import { LeaveDialog } from './LeaveDialog';
-import { roleWithin } from './roles';
+import { roleInSentence } from './roles';
 import './shared.css';
 
 /** Poll, because the live connection only covers open folders, not newly shared ones. */
@@ -19,7 +19,7 @@ const PERIOD = 5000;
 /** Folders shared with the user. */
 export function SharedView() {
   const shared = useQuery({ queryKey: ['shared'], queryFn: fetchShared, refetchInterval: PERIOD });
-  const [left, leave] = useState<SharedFolder>();
+  const [leaving, setLeaving] = useState<SharedFolder>();
   useEffect(() => {
     document.title = `${t('Shared with me')} – CloudSync`;
   }, []);
@@ -41,17 +41,17 @@ export function SharedView() {
               <span className="rows-text">
                 <Name>{folder.name}</Name>
                 <span className="soft">
-                  {folder.owner} · {roleWithin(folder.role)}
+                  {folder.owner} · {roleInSentence(folder.role)}
                 </span>
               </span>
             </ViewLink>
-            <IconButton label={t('Leave {name}', { name: folder.name })} onClick={() => leave(folder)}>
+            <IconButton label={t('Leave {name}', { name: folder.name })} onClick={() => setLeaving(folder)}>
               <LogOut />
             </IconButton>
           </li>
         ))}
       </ul>
-      {left && <LeaveDialog folder={left} onClose={() => leave(undefined)} />}
+      {leaving && <LeaveDialog folder={leaving} onClose={() => setLeaving(undefined)} />}
     </div>
   );
 }

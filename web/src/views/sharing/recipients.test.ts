@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { complete, offersFor, parseRecipients } from './recipients';
+import { complete, suggestionsFor, parseRecipients } from './recipients';
 
 test('pasted lists of names are parsed', () => {
   expect(parseRecipients('bob, ann@example.org;group/design\n bob')).toEqual([
@@ -18,8 +18,8 @@ test('pasted lists of names are parsed', () => {
 
 test('groups and known people are suggested for the last word typed', () => {
   const known = ['rob', 'bob', 'group/boat', 'ann'];
-  expect(offersFor('ann, bo', known)).toEqual(['bob', 'group/boat']);
-  expect(offersFor('bob, ob', known)).toEqual(['rob']);
-  expect(offersFor('ann, ', known)).toEqual([]);
+  expect(suggestionsFor('ann, bo', known)).toEqual(['bob', 'group/boat']);
+  expect(suggestionsFor('bob, ob', known)).toEqual(['rob']);
+  expect(suggestionsFor('ann, ', known)).toEqual([]);
   expect(complete('ann, bo', 'bob')).toBe('ann, bob, ');
 });

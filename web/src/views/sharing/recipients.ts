@@ -19,25 +19,25 @@ function splitLast(text: string): [string, string] {
   return [text.slice(0, start), text.slice(start)];
 }
 
-const OFFERED_COUNT_MAX = 6;
+const SUGGESTION_COUNT_MAX = 6;
 
 /** Completions for the last name in the input. */
-export function offersFor(text: string, known: readonly string[]): string[] {
+export function suggestionsFor(text: string, known: readonly string[]): string[] {
   const [before, typed] = splitLast(text);
-  const sought = typed.toLowerCase();
-  if (sought === '') return [];
+  const searchText = typed.toLowerCase();
+  if (searchText === '') return [];
   const named = new Set(parseRecipients(before).map((who) => who.toLowerCase()));
   const rank = (who: string) =>
     who
       .replace(/^group\//, '')
       .toLowerCase()
-      .startsWith(sought)
+      .startsWith(searchText)
       ? 0
       : 1;
   return known
-    .filter((who) => who.toLowerCase().includes(sought) && !named.has(who.toLowerCase()))
+    .filter((who) => who.toLowerCase().includes(searchText) && !named.has(who.toLowerCase()))
     .sort((a, b) => rank(a) - rank(b) || a.localeCompare(b))
-    .slice(0, OFFERED_COUNT_MAX);
+    .slice(0, SUGGESTION_COUNT_MAX);
 }
 
 /** Replaces the last name with a completion, ready for the next name. */

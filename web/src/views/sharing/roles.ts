@@ -3,10 +3,10 @@ import { ROLES } from '../../places/rights';
 import { t } from '../../words/words';
 
 /** The grantable roles, from least to most privileged. */
-export const GIVEN: readonly Role[] = ['viewer', 'uploader', 'editor', 'manager'];
+export const GRANTABLE_ROLES: readonly Role[] = ['viewer', 'uploader', 'editor', 'manager'];
 
 /** A short description of each role. */
-export const MEANINGS: Record<Role, string> = {
+export const ROLE_DESCRIPTIONS: Record<Role, string> = {
   viewer: t('Can open and download files, but not change them.'),
   uploader: t('Can upload files, but not see what is in the folder.'),
   commenter: t('Can open files and add comments.'),
@@ -16,7 +16,7 @@ export const MEANINGS: Record<Role, string> = {
 };
 
 /** A role within a sentence: `can view`. */
-export function roleWithin(role: Role): string {
+export function roleInSentence(role: Role): string {
   const name = ROLES[role];
   return name.charAt(0).toLowerCase() + name.slice(1);
 }

@@ -3,7 +3,7 @@ import { fetchGroups, type Access } from '../../api/sharing';
 import type { SharedFolder } from '../../api/types';
 
 /** Groups, plus the users seen in any access list so far. */
-export function useKnown(): string[] {
+export function useKnownRecipients(): string[] {
   const client = useQueryClient();
   const groups = useQuery({ queryKey: ['groups', 'names'], queryFn: fetchGroups, staleTime: 60_000 });
   const access = client.getQueriesData<Access>({ queryKey: ['access'] });

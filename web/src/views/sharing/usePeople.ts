@@ -19,9 +19,9 @@ export interface Refused extends RoleChange {
 }
 
 /** A folder's members. The first grant turns it into a shared folder. */
-export function usePeople(folder: Place, known: string | undefined) {
+export function usePeople(folder: Place, initialNs: string | undefined) {
   const client = useQueryClient();
-  const [ns, setNs] = useState(known);
+  const [ns, setNs] = useState(initialNs);
   const access = useQuery({
     queryKey: ['access', ns],
     queryFn: () => fetchAccess(ns ?? ''),

@@ -2,7 +2,7 @@ import { useQueryClient } from '@tanstack/react-query';
 import { lazy, Suspense, useEffect } from 'react';
 import { API } from '../../api/request';
 import { LiveContext, useLiveConnection } from '../../live/useWatch';
-import { above } from '../../places/place';
+import { parentOf } from '../../places/place';
 import { useView } from '../../places/router';
 import type { View } from '../../places/address';
 import { SESSION } from '../../state/session';
@@ -47,7 +47,7 @@ export function Shell() {
           <main className="shell-main">
             <OfflineBanner />
             <Suspense fallback={<Loading />}>
-              <Shown view={view} />
+              <CurrentView view={view} />
             </Suspense>
           </main>
           {view.view === 'preview' && <PreviewView place={view.place} />}
@@ -61,12 +61,12 @@ export function Shell() {
   );
 }
 
-function Shown({ view }: { view: View }) {
+function CurrentView({ view }: { view: View }) {
   switch (view.view) {
     case 'folder':
       return <FolderView place={view.place} />;
     case 'preview': // The folder stays mounted beneath the preview.
-      return <FolderView place={above(view.place)} />;
+      return <FolderView place={parentOf(view.place)} />;
     case 'past':
       return <PastView place={view.place} time={view.time} />;
     case 'administration':

@@ -25,7 +25,7 @@ interface Link {
   to: View;
   label: string;
   icon: LucideIcon;
-  isHere: (view: View) => boolean;
+  isCurrent: (view: View) => boolean;
 }
 
 const isIn = (view: View, isOwn: boolean) =>
@@ -37,31 +37,31 @@ const LINKS: Link[] = [
     to: { view: 'folder', place: HOME },
     label: t('My files'),
     icon: Folder,
-    isHere: (view) => isIn(view, true),
+    isCurrent: (view) => isIn(view, true),
   },
   {
     to: { view: 'shared' },
     label: t('Shared'),
     icon: Users,
-    isHere: (view) => view.view === 'shared' || isIn(view, false),
+    isCurrent: (view) => view.view === 'shared' || isIn(view, false),
   },
   {
     to: { view: 'recent' },
     label: t('Recent'),
     icon: Clock,
-    isHere: (view) => view.view === 'recent',
+    isCurrent: (view) => view.view === 'recent',
   },
   {
     to: { view: 'favourites' },
     label: t('Favourites'),
     icon: Star,
-    isHere: (view) => view.view === 'favourites',
+    isCurrent: (view) => view.view === 'favourites',
   },
   {
     to: { view: 'trash', place: HOME },
     label: t('Trash'),
     icon: Trash2,
-    isHere: (view) => view.view === 'trash',
+    isCurrent: (view) => view.view === 'trash',
   },
 ];
 
@@ -69,14 +69,14 @@ const CONFLICTS: Link = {
   to: { view: 'conflicts' },
   label: t('Conflicts'),
   icon: GitMerge,
-  isHere: (view) => view.view === 'conflicts',
+  isCurrent: (view) => view.view === 'conflicts',
 };
 
 const ADMINISTRATION: Link = {
   to: { view: 'administration', page: 'cluster' },
   label: t('Administration'),
   icon: ShieldCheck,
-  isHere: (view) => view.view === 'administration',
+  isCurrent: (view) => view.view === 'administration',
 };
 
 export function Sidebar({ view }: { view: View }) {
@@ -85,7 +85,7 @@ export function Sidebar({ view }: { view: View }) {
     to: searchFrom(view),
     label: t('Search'),
     icon: Search,
-    isHere: (view) => view.view === 'search',
+    isCurrent: (view) => view.view === 'search',
   };
   const links = [search, ...LINKS, CONFLICTS, ...(is_admin ? [ADMINISTRATION] : [])];
   return (
@@ -95,12 +95,12 @@ export function Sidebar({ view }: { view: View }) {
         CloudSync
       </ViewLink>
       <nav aria-label="Main">
-        {links.map(({ to, label, icon: Icon, isHere }) => (
+        {links.map(({ to, label, icon: Icon, isCurrent }) => (
           <ViewLink
             key={label}
             className="sidebar-link"
             to={to}
-            aria-current={isHere(view) ? 'page' : undefined}
+            aria-current={isCurrent(view) ? 'page' : undefined}
           >
             <Icon aria-hidden />
             {label}
@@ -108,7 +108,7 @@ export function Sidebar({ view }: { view: View }) {
         ))}
       </nav>
       <Quota />
-      <Me />
+      <UserMenu />
     </aside>
   );
 }
@@ -131,7 +131,7 @@ function Quota() {
   );
 }
 
-function Me() {
+function UserMenu() {
   const { name, login, is_admin } = useSession();
   const signOut = useSignOut();
   const { to, ...administration } = ADMINISTRATION;

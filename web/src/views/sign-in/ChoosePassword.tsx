@@ -9,10 +9,10 @@ import { Gate } from './Gate';
 /** Replaces the initial password after the first sign-in. */
 export function ChoosePassword({ old }: { old: string }) {
   const client = useQueryClient();
-  const [first, setFirst] = useState(old);
+  const [initialPassword, setInitialPassword] = useState(old);
   const [chosen, setChosen] = useState('');
   const change = useMutation({
-    mutationFn: () => changePassword(first, chosen),
+    mutationFn: () => changePassword(initialPassword, chosen),
     onSuccess: () => client.invalidateQueries({ queryKey: SESSION }),
   });
   return (
@@ -24,7 +24,7 @@ export function ChoosePassword({ old }: { old: string }) {
       error={change.error}
       onSubmit={() => change.mutate()}
     >
-      {old === '' && <PasswordField label={t('Temporary password')} value={first} onChange={setFirst} />}
+      {old === '' && <PasswordField label={t('Temporary password')} value={initialPassword} onChange={setInitialPassword} />}
       <PasswordField
         label={t('New password')}
         value={chosen}

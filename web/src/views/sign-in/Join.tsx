@@ -9,20 +9,20 @@ import { t } from '../../words/words';
 import { ClosedGate, Gate } from './Gate';
 
 /** Reads the login and initial password from the URL fragment (after `#`), which is never sent to servers. */
-function readInvitation(hash: string): { login: string; first: string } {
+function readInvitation(hash: string): { login: string; initialPassword: string } {
   const at = hash.lastIndexOf(':');
-  return { login: hash.slice(1, at), first: hash.slice(at + 1) };
+  return { login: hash.slice(1, at), initialPassword: hash.slice(at + 1) };
 }
 
 /** The invitation page: the invitee chooses a password and is signed in. */
 export function Join() {
   const client = useQueryClient();
-  const [{ login, first }] = useState(() => readInvitation(location.hash));
+  const [{ login, initialPassword }] = useState(() => readInvitation(location.hash));
   const [chosen, setChosen] = useState('');
   const join = useMutation({
     mutationFn: async () => {
-      await signIn({ login, password: first });
-      await changePassword(first, chosen);
+      await signIn({ login, password: initialPassword });
+      await changePassword(initialPassword, chosen);
     },
     onSuccess: async () => {
       client.clear();
@@ -30,7 +30,7 @@ export function Join() {
       goTo({ view: 'shared' });
     },
   });
-  if (login === '' || first === '') {
+  if (login === '' || initialPassword === '') {
     return (
       <ClosedGate title={t('This link is incomplete')}>
         <p>{t('Open the full invitation link, including everything after the #.')}</p>

@@ -20,37 +20,37 @@ export function SignIn({ expected = '', note, onSignedIn }: Props) {
   const [login, setLogin] = useState(expected);
   const [password, setPassword] = useState('');
   const [code, setCode] = useState('');
-  const ways = useQuery({ queryKey: ['ways-in'], queryFn: fetchSignInMethods, retry: false });
-  const entry = useMutation({
+  const methods = useQuery({ queryKey: ['ways-in'], queryFn: fetchSignInMethods, retry: false });
+  const signInMutation = useMutation({
     mutationFn: signIn,
     // A cluster that has just started may not be ready yet.
     retry: (count, error) => error instanceof Problem && error.isTransient && count < 3,
     onSuccess: (session) => {
       onSignedIn(password);
       // Drop the previous user's cached data.
-      if (session.login !== expected) client.removeQueries({ predicate: isOfPerson });
+      if (session.login !== expected) client.removeQueries({ predicate: isUserQuery });
       client.setQueryData(SESSION, session);
-      void client.invalidateQueries({ predicate: isOfPerson });
+      void client.invalidateQueries({ predicate: isUserQuery });
     },
   });
   // Once the server has asked for a code, every attempt needs one.
   const [isCodeNeeded, setCodeNeeded] = useState(false);
-  const isAsked = entry.error instanceof Problem && entry.error.code === 'code_needed';
-  if (isAsked && !isCodeNeeded) setCodeNeeded(true);
+  const isCodeRequested = signInMutation.error instanceof Problem && signInMutation.error.code === 'code_needed';
+  if (isCodeRequested && !isCodeNeeded) setCodeNeeded(true);
   const submit = () => {
     const credentials = { login: login.trim(), password };
-    entry.mutate(isCodeNeeded ? { ...credentials, code: code.trim() } : credentials);
+    signInMutation.mutate(isCodeNeeded ? { ...credentials, code: code.trim() } : credentials);
   };
   return (
     <Gate
       title={t('Sign in')}
       note={note}
-      submit={entry.isPending ? t('Signing in…') : t('Sign in')}
-      isBusy={entry.isPending}
-      error={isAsked && code === '' ? null : entry.error}
+      submit={signInMutation.isPending ? t('Signing in…') : t('Sign in')}
+      isBusy={signInMutation.isPending}
+      error={isCodeRequested && code === '' ? null : signInMutation.error}
       onSubmit={submit}
       after={
-        ways.data?.provider && (
+        methods.data?.provider && (
           <a
             className="button button-plain"
             href={providerAddress(location.pathname)}
@@ -88,6 +88,6 @@ export function SignIn({ expected = '', note, onSignedIn }: Props) {
   );
 }
 
-function isOfPerson({ queryKey }: Query): boolean {
+function isUserQuery({ queryKey }: Query): boolean {
   return queryKey[0] !== SESSION[0];
 }

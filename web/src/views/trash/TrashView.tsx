@@ -5,10 +5,10 @@ import { fetchTrash } from '../../api/files';
 import { Problem } from '../../api/problem';
 import type { Removed } from '../../api/types';
 import { useWatch } from '../../live/useWatch';
-import { above, nameOf, type Place } from '../../places/place';
+import { parentOf, nameOf, type Place } from '../../places/place';
 import { useChanges } from '../../state/changes';
 import { notifyProblem } from '../../state/notices';
-import { keep, NOTHING } from '../../state/selection';
+import { keep, NO_SELECTION } from '../../state/selection';
 import { formatFullTime, formatSize, formatTime, quoted } from '../../text/text';
 import { Button } from '../../ui/Button';
 import { Grid, type Column } from '../../ui/grid/Grid';
@@ -34,7 +34,7 @@ const COLUMNS: Column<Removed>[] = [
 /** Deleted entries, newest first. They are restored to their original path, or elsewhere if it is taken. */
 export function TrashView({ tree }: { tree: Place }) {
   const changes = useChanges();
-  const [picked, select] = useState(NOTHING);
+  const [picked, select] = useState(NO_SELECTION);
   const [displaced, setDisplaced] = useState<Removed>();
   const trash = useInfiniteQuery({
     queryKey: ['trash', tree.ns],
@@ -59,8 +59,8 @@ export function TrashView({ tree }: { tree: Place }) {
       try {
         await changes.restoreRemoved(tree, removed);
       } catch (error) {
-        const hasNoPlace = error instanceof Problem && ['exists', 'not_found'].includes(error.code);
-        if (hasNoPlace && some.length === 1) setDisplaced(removed);
+        const needsDestination = error instanceof Problem && ['exists', 'not_found'].includes(error.code);
+        if (needsDestination && some.length === 1) setDisplaced(removed);
         else notifyProblem(error);
       }
     }
@@ -77,7 +77,7 @@ export function TrashView({ tree }: { tree: Place }) {
         <h1>{tree.ns === undefined ? t('Trash') : t('Shared folder trash')}</h1>
       </header>
       {chosen.length > 0 ? (
-        <SelectionBar count={chosen.length} actions={actions} onClear={() => select(NOTHING)} />
+        <SelectionBar count={chosen.length} actions={actions} onClear={() => select(NO_SELECTION)} />
       ) : (
         <p className="pane-bar soft">{all.length > 0 && t('Select items to restore.')}</p>
       )}
@@ -127,7 +127,7 @@ function idOf({ removed, path }: Removed): string {
 
 function NameCell({ removed }: { removed: Removed }) {
   const { path, kind } = removed;
-  const folder = above({ path }).path;
+  const folder = parentOf({ path }).path;
   return (
     <span className="entry-name">
       <EntryIcon kind={kind} />

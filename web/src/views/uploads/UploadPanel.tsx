@@ -1,7 +1,7 @@
 import { useVirtualizer } from '@tanstack/react-virtual';
 import { ChevronDown, ChevronUp, CircleCheck, Pause, Play, X } from 'lucide-react';
 import { useRef, useState } from 'react';
-import { below } from '../../places/place';
+import { childOf } from '../../places/place';
 import { formatDuration, formatSize, quoted } from '../../text/text';
 import { counted, t } from '../../words/words';
 import { Button, IconButton } from '../../ui/Button';
@@ -19,7 +19,7 @@ const ROW_HEIGHT = 48;
 /** Upload progress, shown in the corner of every page. */
 export function UploadPanel() {
   const { queue } = useUploads();
-  const { uploads, isBusy, isHeld, speed } = useUploadsView();
+  const { uploads, isBusy, isPaused, speed } = useUploadsView();
   const [isOpen, setOpen] = useState(true);
   if (uploads.length === 0) return null;
   const asking = uploads.filter(({ state }) => state === 'asking');
@@ -30,7 +30,7 @@ export function UploadPanel() {
     <section className="uploads" aria-label={t('Uploads')}>
       <header>
         <div role="status">
-          <h2>{isHeld ? t('Paused') : headline(uploads, isBusy, failed, missing)}</h2>
+          <h2>{isPaused ? t('Paused') : headline(uploads, isBusy, failed, missing)}</h2>
         </div>
         <IconButton label={isOpen ? t('Hide list') : t('Show list')} onClick={() => setOpen(!isOpen)}>
           {isOpen ? <ChevronDown /> : <ChevronUp />}
@@ -47,9 +47,9 @@ export function UploadPanel() {
       {(isBusy || failed > 0) && (
         <footer>
           {isBusy && (
-            <Button onClick={() => queue.hold(!isHeld)}>
-              {isHeld ? <Play aria-hidden /> : <Pause aria-hidden />}
-              {isHeld ? t('Resume') : t('Pause')}
+            <Button onClick={() => queue.setPaused(!isPaused)}>
+              {isPaused ? <Play aria-hidden /> : <Pause aria-hidden />}
+              {isPaused ? t('Resume') : t('Pause')}
             </Button>
           )}
           {isBusy && <Button onClick={() => queue.cancelAll()}>{t('Cancel all')}</Button>}
@@ -74,15 +74,15 @@ function headline(uploads: readonly Upload[], isBusy: boolean, failed: number, m
 }
 
 function Total({ uploads, speed }: { uploads: readonly Upload[]; speed: number }) {
-  const meant = uploads.filter(({ state }) => !['cancelled', 'skipped', 'missing'].includes(state));
-  const size = meant.reduce((sum, { size }) => sum + size, 0);
-  const sent = meant.reduce((sum, upload) => sum + upload.sent, 0);
-  const done = meant.filter(({ state }) => state === 'done').length;
+  const included = uploads.filter(({ state }) => !['cancelled', 'skipped', 'missing'].includes(state));
+  const size = included.reduce((sum, { size }) => sum + size, 0);
+  const sent = included.reduce((sum, upload) => sum + upload.sent, 0);
+  const done = included.filter(({ state }) => state === 'done').length;
   return (
     <div className="uploads-total">
       <progress aria-label={t('All uploads')} max={Math.max(size, 1)} value={sent} />
       <span>
-        {t('{part} of {all}', { part: done, all: meant.length })} ·{' '}
+        {t('{part} of {all}', { part: done, all: included.length })} ·{' '}
         {t('{part} of {all}', { part: formatSize(sent), all: formatSize(size) })}
         {speed > 0 && ` · ${formatSize(speed)}/s`}
         {speed > 0 && sent < size && ` · ${formatDuration((size - sent) / speed)}`}
@@ -92,7 +92,7 @@ function Total({ uploads, speed }: { uploads: readonly Upload[]; speed: number }
 }
 
 /** Active uploads sort first, so that they stay visible in a long queue. */
-const PLACES = {
+const STATE_ORDER = {
   missing: 0,
   sending: 1,
   asking: 2,
@@ -105,7 +105,7 @@ const PLACES = {
 
 function List({ uploads, onCancel }: { uploads: readonly Upload[]; onCancel: (upload: Upload) => void }) {
   const box = useRef<HTMLUListElement>(null);
-  const shown = uploads.toSorted((a, b) => PLACES[a.state] - PLACES[b.state]);
+  const shown = uploads.toSorted((a, b) => STATE_ORDER[a.state] - STATE_ORDER[b.state]);
   const virtual = useVirtualizer({
     count: shown.length,
     getScrollElement: () => box.current,
@@ -163,7 +163,7 @@ function ChooseAgain({ upload: { folder, names } }: { upload: Upload }) {
         type="file"
         hidden
         onChange={({ target }) =>
-          queue.add(below(folder, ...names.slice(0, -1)), pickChosen(target.files ?? []))
+          queue.add(childOf(folder, ...names.slice(0, -1)), pickChosen(target.files ?? []))
         }
       />
     </>

@@ -20,8 +20,8 @@ interface Props {
 
 /** One page: a canvas under a text layer for selection and screen readers. */
 export function PdfPage({ document, number, scale, size, onSize }: Props) {
-  const picture = useRef<HTMLDivElement>(null);
-  const letters = useRef<HTMLDivElement>(null);
+  const canvasHost = useRef<HTMLDivElement>(null);
+  const textLayer = useRef<HTMLDivElement>(null);
   const [page, setPage] = useState<PDFPageProxy>();
   const show = useEffectEvent((found: PDFPageProxy) => {
     const { width, height } = found.getViewport({ scale: 1 });
@@ -29,15 +29,15 @@ export function PdfPage({ document, number, scale, size, onSize }: Props) {
     setPage(found);
   });
   useEffect(() => {
-    let isWanted = true;
+    let isCurrent = true;
     document.getPage(number).then(
       (found) => {
-        if (isWanted) show(found);
+        if (isCurrent) show(found);
       },
       () => undefined, // The page stays blank.
     );
     return () => {
-      isWanted = false;
+      isCurrent = false;
     };
   }, [document, number]);
 
@@ -51,14 +51,14 @@ export function PdfPage({ document, number, scale, size, onSize }: Props) {
     const task = page.render({ canvas, viewport });
     // Keep the previous rendering until this one is ready.
     task.promise.then(
-      () => picture.current?.replaceChildren(canvas),
+      () => canvasHost.current?.replaceChildren(canvas),
       () => undefined,
     );
     return () => task.cancel();
   }, [page, scale]);
 
   useEffect(() => {
-    const container = letters.current;
+    const container = textLayer.current;
     if (page === undefined || container === null) return undefined;
     const layer = new TextLayer({
       textContentSource: page.streamTextContent(),
@@ -79,8 +79,8 @@ export function PdfPage({ document, number, scale, size, onSize }: Props) {
   };
   return (
     <div className="pdf-page" style={style}>
-      <div ref={picture} />
-      <div ref={letters} className="pdf-text-layer" />
+      <div ref={canvasHost} />
+      <div ref={textLayer} className="pdf-text-layer" />
     </div>
   );
 }

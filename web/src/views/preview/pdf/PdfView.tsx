@@ -62,10 +62,10 @@ function Pages({ name, document, size }: PagesProps) {
     return () => observer.disconnect();
   }, []);
   // Preserve the scroll position when zooming.
-  const drawn = useRef(scale);
+  const renderedScale = useRef(scale);
   useLayoutEffect(() => {
-    const ratio = scale / drawn.current;
-    drawn.current = scale;
+    const ratio = scale / renderedScale.current;
+    renderedScale.current = scale;
     pages.measure();
     if (box.current === null || list.current === null || !(ratio > 0 && Number.isFinite(ratio))) return;
     list.current.style.height = `${pages.getTotalSize()}px`;

@@ -5,7 +5,7 @@ import pictures from 'pdfjs-dist/wasm/openjpeg_nowasm_fallback.js?url';
 GlobalWorkerOptions.workerSrc = worker;
 
 /** Resources that PDFs use without embedding them: character maps (mostly East Asian) and symbol fonts. */
-const PARTS: Record<string, string> = {
+const RESOURCES: Record<string, string> = {
   ...import.meta.glob<string>('/node_modules/pdfjs-dist/cmaps/*.bcmap', {
     query: '?url',
     import: 'default',
@@ -19,10 +19,10 @@ const PARTS: Record<string, string> = {
 };
 
 /** Maps resource names to their bundled asset names. */
-class Parts {
+class ResourceLoader {
   async fetch({ filename }: { filename: string }): Promise<Uint8Array> {
-    const [, address] = Object.entries(PARTS).find(([path]) => path.endsWith(`/${filename}`)) ?? [];
-    if (address === undefined) throw new Error(`there is no ${filename}`);
+    const [, address] = Object.entries(RESOURCES).find(([path]) => path.endsWith(`/${filename}`)) ?? [];
+    if (address === undefined) throw new Error(`unknown PDF resource: ${filename}`);
     const response = await fetch(address);
     return new Uint8Array(await response.arrayBuffer());
   }
@@ -32,7 +32,7 @@ class Parts {
 export function openDocument(address: string): PDFDocumentLoadingTask {
   return getDocument({
     url: address,
-    BinaryDataFactory: Parts,
+    BinaryDataFactory: ResourceLoader,
     // The Content-Security-Policy allows neither.
     isEvalSupported: false,
     useWasm: false,

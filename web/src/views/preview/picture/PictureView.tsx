@@ -22,7 +22,7 @@ interface Props {
 export function PictureView({ place, entry, onUnreadable }: Props) {
   const address = usePictureAddress(place, entry, onUnreadable);
   const [ratio, setRatio] = useState<number>();
-  const { viewport, picture, zoom, isHeld, enlarge, reduce, fit, handlers } = useZoom();
+  const { viewport, picture, zoom, isDragging, enlarge, reduce, fit, handlers } = useZoom();
   useKeys({ '+': enlarge, '=': enlarge, '-': reduce, '0': fit });
   const style: CSSProperties & { '--ratio'?: number | undefined } = {
     transform: `translate(${zoom.x}px, ${zoom.y}px) scale(${zoom.scale})`,
@@ -33,7 +33,7 @@ export function PictureView({ place, entry, onUnreadable }: Props) {
       ref={viewport}
       className="picture"
       data-moves={zoom.scale > 1 || undefined}
-      data-held={isHeld || undefined}
+      data-held={isDragging || undefined}
       {...handlers}
     >
       {ratio === undefined && <Loading />}

@@ -9,20 +9,20 @@ import type { Place } from '../../../places/place';
  * type is set here, where it is only used as an image.
  */
 export function usePictureAddress(place: Place, entry: Entry, onFail: () => void): string | undefined {
-  const isDrawn = entry.media_type === 'image/svg+xml';
+  const isSvg = entry.media_type === 'image/svg+xml';
   const { link, ns, path } = place;
   const { version } = entry;
-  const [drawn, setDrawn] = useState<string>();
+  const [svgUrl, setSvgUrl] = useState<string>();
   const fail = useEffectEvent(onFail);
   useEffect(() => {
-    if (!isDrawn) return undefined;
+    if (!isSvg) return undefined;
     const stop = new AbortController();
     let address: string | undefined;
     const file = { path, ...(link !== undefined && { link }), ...(ns !== undefined && { ns }) };
     fetchBytes(file, version, stop.signal).then(
       (bytes) => {
         address = URL.createObjectURL(new Blob([bytes], { type: 'image/svg+xml' }));
-        setDrawn(address);
+        setSvgUrl(address);
       },
       () => {
         if (!stop.signal.aborted) fail();
@@ -32,6 +32,6 @@ export function usePictureAddress(place: Place, entry: Entry, onFail: () => void
       stop.abort();
       if (address !== undefined) URL.revokeObjectURL(address);
     };
-  }, [isDrawn, link, ns, path, version]);
-  return isDrawn ? drawn : pictureAddress(place, entry);
+  }, [isSvg, link, ns, path, version]);
+  return isSvg ? svgUrl : pictureAddress(place, entry);
 }

@@ -12,17 +12,17 @@ interface Point {
 export function useZoom() {
   const viewport = useRef<HTMLDivElement>(null);
   const picture = useRef<HTMLImageElement>(null);
-  const fingers = useRef(new Map<number, Point>());
+  const pointers = useRef(new Map<number, Point>());
   const [zoom, setZoom] = useState(FITTED);
-  const [isHeld, setHeld] = useState(false);
+  const [isDragging, setDragging] = useState(false);
 
   const boundsOf = (): ZoomBounds => {
     const [box, image] = [viewport.current, picture.current];
     const size = { width: image?.offsetWidth ?? 0, height: image?.offsetHeight ?? 0 };
     // Allow up to two screen pixels per image pixel.
     const scaleMax = Math.max(8, (2 * (image?.naturalWidth ?? 0)) / (size.width || 1));
-    const around = { width: box?.clientWidth ?? 0, height: box?.clientHeight ?? 0 };
-    return { picture: size, viewport: around, scaleMax };
+    const viewportSize = { width: box?.clientWidth ?? 0, height: box?.clientHeight ?? 0 };
+    return { picture: size, viewport: viewportSize, scaleMax };
   };
   const pointOf = ({ clientX, clientY }: { clientX: number; clientY: number }): Point => {
     const box = viewport.current?.getBoundingClientRect() ?? new DOMRect();
@@ -46,14 +46,14 @@ export function useZoom() {
   }, []);
 
   const release = ({ pointerId }: PointerEvent) => {
-    fingers.current.delete(pointerId);
-    setHeld(fingers.current.size > 0);
+    pointers.current.delete(pointerId);
+    setDragging(pointers.current.size > 0);
   };
   return {
     viewport,
     picture,
     zoom,
-    isHeld,
+    isDragging,
     enlarge: () => zoomBy(STEP),
     reduce: () => zoomBy(1 / STEP),
     fit: () => setZoom(FITTED),
@@ -65,14 +65,14 @@ export function useZoom() {
       },
       onPointerDown: (event: PointerEvent) => {
         event.currentTarget.setPointerCapture(event.pointerId);
-        fingers.current.set(event.pointerId, pointOf(event));
-        setHeld(true);
+        pointers.current.set(event.pointerId, pointOf(event));
+        setDragging(true);
       },
       onPointerMove: (event: PointerEvent) => {
-        if (!fingers.current.has(event.pointerId)) return;
-        const before = gripOf(fingers.current);
-        fingers.current.set(event.pointerId, pointOf(event));
-        const after = gripOf(fingers.current);
+        if (!pointers.current.has(event.pointerId)) return;
+        const before = gestureOf(pointers.current);
+        pointers.current.set(event.pointerId, pointOf(event));
+        const after = gestureOf(pointers.current);
         const bounds = boundsOf();
         setZoom((known) => {
           const moved = move(known, after.x - before.x, after.y - before.y, bounds);
@@ -86,8 +86,8 @@ export function useZoom() {
 }
 
 /** The centre and spread of the touch points. */
-function gripOf(fingers: ReadonlyMap<number, Point>): Point & { spread: number } {
-  const [one = { x: 0, y: 0 }, other = one] = [...fingers.values()];
+function gestureOf(pointers: ReadonlyMap<number, Point>): Point & { spread: number } {
+  const [one = { x: 0, y: 0 }, other = one] = [...pointers.values()];
   const spread = Math.hypot(one.x - other.x, one.y - other.y) || 1;
   return { x: (one.x + other.x) / 2, y: (one.y + other.y) / 2, spread };
 }

@@ -24,15 +24,15 @@ export function zoomAt(zoom: Zoom, factor: number, point: { x: number; y: number
   const scale = Math.min(Math.max(zoom.scale * factor, 1), bounds.scaleMax);
   const ratio = scale / zoom.scale;
   const [x, y] = [point.x - (point.x - zoom.x) * ratio, point.y - (point.y - zoom.y) * ratio];
-  return keepIn({ scale, x, y }, bounds);
+  return clampOffset({ scale, x, y }, bounds);
 }
 
 export function move(zoom: Zoom, x: number, y: number, bounds: ZoomBounds): Zoom {
-  return keepIn({ ...zoom, x: zoom.x + x, y: zoom.y + y }, bounds);
+  return clampOffset({ ...zoom, x: zoom.x + x, y: zoom.y + y }, bounds);
 }
 
 /** Clamps the offset so that the image covers as much of the viewport as possible. */
-function keepIn({ scale, x, y }: Zoom, { picture, viewport }: ZoomBounds): Zoom {
+function clampOffset({ scale, x, y }: Zoom, { picture, viewport }: ZoomBounds): Zoom {
   const limit = (value: number, size: number, available: number) => {
     const most = Math.max(0, (size * scale - available) / 2);
     return Math.min(Math.max(value, -most), most);

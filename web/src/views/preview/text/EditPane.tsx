@@ -3,7 +3,7 @@ import { useCallback, useEffect, useEffectEvent, useRef, useState } from 'react'
 import { Problem } from '../../../api/problem';
 import { fetchBytes, storeBytes, type Condition } from '../../../api/text';
 import type { Entry } from '../../../api/types';
-import { above, type Place } from '../../../places/place';
+import { parentOf, type Place } from '../../../places/place';
 import { goTo } from '../../../places/router';
 import { fetchEntry } from '../../../api/files';
 import { patchFolder, refreshFolders } from '../../../state/folder';
@@ -39,26 +39,26 @@ export function EditPane({ place, entry, original, draftKey, draft, onEnd }: Pro
   const host = useRef<HTMLDivElement>(null);
   const editSession = useRef<EditSession>(undefined);
   const [isChanged, setChanged] = useState(draft !== undefined);
-  const [isOld, setOld] = useState(draft !== undefined);
+  const [isRecovered, setRecovered] = useState(draft !== undefined);
   /** The navigation that is waiting on the unsaved-changes prompt. */
   const [leave, setLeave] = useState<() => void>();
 
   const open = useEffectEvent((box: HTMLElement) => {
-    const begin = { name: entry.name, key: draftKey, original, etag: entry.etag, draft };
-    return new EditSession(box, begin, setChanged);
+    const init = { name: entry.name, key: draftKey, original, etag: entry.etag, draft };
+    return new EditSession(box, init, setChanged);
   });
   useEffect(() => {
     if (host.current === null) return undefined;
     const opened = open(host.current);
     editSession.current = opened;
-    const keep = (event: Event) => {
-      if (!opened.keep()) event.preventDefault();
+    const saveDraft = (event: Event) => {
+      if (!opened.saveDraft()) event.preventDefault();
     };
-    window.addEventListener('pagehide', keep);
-    window.addEventListener('beforeunload', keep);
+    window.addEventListener('pagehide', saveDraft);
+    window.addEventListener('beforeunload', saveDraft);
     return () => {
-      window.removeEventListener('pagehide', keep);
-      window.removeEventListener('beforeunload', keep);
+      window.removeEventListener('pagehide', saveDraft);
+      window.removeEventListener('beforeunload', saveDraft);
       opened.close();
     };
   }, []);
@@ -75,10 +75,10 @@ export function EditPane({ place, entry, original, draftKey, draft, onEnd }: Pro
         condition ?? { is: { etag: text.etag } },
       );
       client.setQueryData(textKey(place, stored.version), decoded);
-      text.noteSaved(doc, decoded, stored.etag);
-      setOld(false);
+      text.markSaved(doc, decoded, stored.etag);
+      setRecovered(false);
       const renew = (each: Entry) => (each.name === entry.name ? { ...each, ...stored } : each);
-      patchFolder(client, above(place), (entries) => entries.map(renew));
+      patchFolder(client, parentOf(place), (entries) => entries.map(renew));
       void refreshFolders(client);
       if (isConverted)
         notify(
@@ -113,7 +113,7 @@ export function EditPane({ place, entry, original, draftKey, draft, onEnd }: Pro
   };
   const discard = () => {
     editSession.current?.discard();
-    setOld(false);
+    setRecovered(false);
   };
 
   useSaveKey(() => {
@@ -141,7 +141,7 @@ export function EditPane({ place, entry, original, draftKey, draft, onEnd }: Pro
           <Button onClick={onEnd}>{t('Done')}</Button>
         )}
       </Tools>
-      {isOld && isChanged && (
+      {isRecovered && isChanged && (
         <p className="edit-note" role="status">
           <span>{t('Your unsaved draft was recovered.')}</span>
           <Button variant="quiet" onClick={discard}>

@@ -2,13 +2,13 @@ import { unifiedMergeView } from '@codemirror/merge';
 import { Compartment, type Text } from '@codemirror/state';
 import { EditorView } from '@codemirror/view';
 import { t } from '../../../words/words';
-import { dropDraft, keepDraft, type Draft } from './drafts';
+import { dropDraft, storeDraft, type Draft } from './drafts';
 import { openEditor } from './editor';
 import { encode, type Decoded } from './encoding';
 import { joinLike, linesOf } from './lines';
 
 /** Idle time before the draft is stored. */
-const PAUSE = 300;
+const DRAFT_DELAY = 300;
 
 export interface EditSessionInit {
   name: string;
@@ -34,20 +34,20 @@ export class EditSession {
   #saved: Text;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(host: HTMLElement, begin: EditSessionInit, onChange: (isChanged: boolean) => void) {
-    const { name, key, original, draft } = begin;
+  constructor(host: HTMLElement, init: EditSessionInit, onChange: (isChanged: boolean) => void) {
+    const { name, key, original, draft } = init;
     const listener = EditorView.updateListener.of((update) => {
       if (!update.docChanged) return;
       this.#onChange(this.isChanged);
-      this.#timer ??= setTimeout(() => this.keep(), PAUSE);
+      this.#timer ??= setTimeout(() => this.saveDraft(), DRAFT_DELAY);
     });
     const extensions = [listener, this.#difference.of([])];
     this.#view = openEditor(host, { name, text: original.text, isReadOnly: false, extensions });
     this.#key = key;
     this.#onChange = onChange;
     this.#original = original;
-    this.#originalEtag = begin.etag;
-    this.#etag = draft?.etag ?? begin.etag;
+    this.#originalEtag = init.etag;
+    this.#etag = draft?.etag ?? init.etag;
     this.#saved = this.#view.state.doc;
     if (draft !== undefined) this.#write(draft.text);
     this.#view.focus();
@@ -64,24 +64,24 @@ export class EditSession {
   /** Encodes the text in the file's original format, or as UTF-8 if that cannot represent it. */
   read(): { doc: Text; decoded: Decoded; bytes: Uint8Array<ArrayBuffer>; isConverted: boolean } {
     const { doc } = this.#view.state;
-    const { text: before, form } = this.#original;
+    const { text: before, format } = this.#original;
     const text = joinLike(before, linesOf(doc.toString()));
-    const bytes = encode(text, form);
-    if (bytes !== undefined) return { doc, decoded: { text, form }, bytes, isConverted: false };
-    const wide = { encoding: 'utf-8', hasMark: false } as const;
-    return { doc, decoded: { text, form: wide }, bytes: new TextEncoder().encode(text), isConverted: true };
+    const bytes = encode(text, format);
+    if (bytes !== undefined) return { doc, decoded: { text, format }, bytes, isConverted: false };
+    const utf8 = { encoding: 'utf-8', hasBom: false } as const;
+    return { doc, decoded: { text, format: utf8 }, bytes: new TextEncoder().encode(text), isConverted: true };
   }
 
   /** Records a successful save. The user may have typed more since. */
-  noteSaved(doc: Text, original: Decoded, etag: string) {
-    this.#follow(doc, original, etag);
+  markSaved(doc: Text, original: Decoded, etag: string) {
+    this.#setBase(doc, original, etag);
     this.#view.dispatch({ effects: this.#difference.reconfigure([]) });
   }
 
   /** Shows a diff against another version, which becomes the base for the next save. */
   compare(other: Decoded, etag: string) {
     const original = this.#view.state.toText(other.text);
-    this.#follow(original, other, etag);
+    this.#setBase(original, other, etag);
     const mergeControls = (type: 'accept' | 'reject', action: (event: MouseEvent) => void) => {
       const button = document.createElement('button');
       button.className = 'cm-button';
@@ -96,12 +96,12 @@ export class EditSession {
   }
 
   /** Returns false if browser storage is full. */
-  keep(): boolean {
+  saveDraft(): boolean {
     clearTimeout(this.#timer);
     this.#timer = undefined;
     if (this.isChanged) {
       const text = this.#view.state.doc.toString();
-      return keepDraft(this.#key, { text, etag: this.#etag, time: Date.now() });
+      return storeDraft(this.#key, { text, etag: this.#etag, time: Date.now() });
     }
     dropDraft(this.#key);
     return true;
@@ -110,17 +110,17 @@ export class EditSession {
   discard() {
     this.#etag = this.#originalEtag;
     this.#write(this.#saved.toString());
-    this.keep();
+    this.saveDraft();
   }
 
   close() {
-    this.keep();
+    this.saveDraft();
     this.#view.destroy();
   }
 
-  #follow(saved: Text, original: Decoded, etag: string) {
+  #setBase(saved: Text, original: Decoded, etag: string) {
     [this.#saved, this.#original, this.#originalEtag, this.#etag] = [saved, original, etag, etag];
-    this.keep();
+    this.saveDraft();
     this.#onChange(this.isChanged);
   }
 

@@ -1,5 +1,5 @@
 import { useLayoutEffect, useRef } from 'react';
-import { above, type Place } from '../../../places/place';
+import { parentOf, type Place } from '../../../places/place';
 import { render } from './markdown';
 import './markdown.css';
 
@@ -9,7 +9,7 @@ export function MarkdownPane({ place, text }: { place: Place; text: string }) {
   const { link, ns, path } = place;
   useLayoutEffect(() => {
     const file = { path, ...(link !== undefined && { link }), ...(ns !== undefined && { ns }) };
-    page.current?.replaceChildren(render(text, above(file)));
+    page.current?.replaceChildren(render(text, parentOf(file)));
   }, [text, link, ns, path]);
   return (
     <div className="markdown" tabIndex={0}>

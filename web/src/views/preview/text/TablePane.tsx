@@ -19,14 +19,14 @@ export function TablePane({ name, text }: { name: string; text: string }) {
   const box = useRef<HTMLDivElement>(null);
   const [head = [], ...rows] = useMemo(() => readTable(text), [text]);
   const columns = useMemo(() => columnsOf(head, rows.slice(0, SAMPLE_COUNT)), [head, rows]);
-  const down = useVirtualizer({
+  const rowVirtualizer = useVirtualizer({
     count: rows.length,
     getScrollElement: () => box.current,
     estimateSize: () => ROW_HEIGHT,
     scrollMargin: ROW_HEIGHT,
     overscan: 12,
   });
-  const across = useVirtualizer({
+  const columnVirtualizer = useVirtualizer({
     horizontal: true,
     count: columns.length,
     getScrollElement: () => box.current,
@@ -34,9 +34,9 @@ export function TablePane({ name, text }: { name: string; text: string }) {
     overscan: 2,
   });
   if (head.length === 0) return <Empty icon={<Table />} title={t('This table is empty')} />;
-  const width = across.getTotalSize();
+  const width = columnVirtualizer.getTotalSize();
   const cells = (row: readonly string[], role: 'cell' | 'columnheader') =>
-    across.getVirtualItems().map(({ index, start, size }) => (
+    columnVirtualizer.getVirtualItems().map(({ index, start, size }) => (
       <div
         key={index}
         role={role}
@@ -64,8 +64,8 @@ export function TablePane({ name, text }: { name: string; text: string }) {
           {cells(head, 'columnheader')}
         </div>
       </div>
-      <div role="rowgroup" style={{ width, height: down.getTotalSize() }}>
-        {down.getVirtualItems().map(({ index, start }) => (
+      <div role="rowgroup" style={{ width, height: rowVirtualizer.getTotalSize() }}>
+        {rowVirtualizer.getVirtualItems().map(({ index, start }) => (
           <div
             key={index}
             role="row"

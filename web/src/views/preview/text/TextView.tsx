@@ -64,12 +64,12 @@ export default function TextView({ place, entry, viewer, canChange }: Props) {
           </IconButton>
         </Tools>
       )}
-      <Reading place={place} name={entry.name} text={data.text} viewer={viewer} />
+      <ReadOnlyPane place={place} name={entry.name} text={data.text} viewer={viewer} />
     </>
   );
 }
 
-function Reading({ place, name, text, viewer }: { place: Place; name: string; text: string; viewer: ViewerKind }) {
+function ReadOnlyPane({ place, name, text, viewer }: { place: Place; name: string; text: string; viewer: ViewerKind }) {
   if (viewer === 'markdown' && text.length <= MARKDOWN_SIZE_MAX)
     return <MarkdownPane place={place} text={text} />;
   if (viewer === 'table') return <TablePane name={name} text={text} />;

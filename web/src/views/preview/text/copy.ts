@@ -1,6 +1,6 @@
 import { Problem } from '../../../api/problem';
 import { storeBytes } from '../../../api/text';
-import { above, below, nameOf, type Place } from '../../../places/place';
+import { parentOf, childOf, nameOf, type Place } from '../../../places/place';
 import { t } from '../../../words/words';
 
 const TRIES_MAX = 50;
@@ -13,7 +13,7 @@ export async function storeCopy(
 ): Promise<{ name: string; place: Place }> {
   for (let number = 1; ; number++) {
     const name = copyName(nameOf(file), number);
-    const place = below(above(file), name);
+    const place = childOf(parentOf(file), name);
     try {
       await storeBytes(place, bytes, mediaType, 'new');
       return { name, place };

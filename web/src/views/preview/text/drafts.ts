@@ -10,7 +10,7 @@ export interface Draft {
   time: number;
 }
 
-const START = 'cloudsync.draft:';
+const KEY_PREFIX = 'cloudsync.draft:';
 
 /** The storage key of a file's draft, scoped per user because browsers can be shared. */
 export function useDraftKey({ link, ns, path }: Place): string {
@@ -19,9 +19,9 @@ export function useDraftKey({ link, ns, path }: Place): string {
 }
 
 /** Returns false if browser storage is full. */
-export function keepDraft(key: string, draft: Draft): boolean {
+export function storeDraft(key: string, draft: Draft): boolean {
   try {
-    localStorage.setItem(START + key, JSON.stringify(draft));
+    localStorage.setItem(KEY_PREFIX + key, JSON.stringify(draft));
     return true;
   } catch {
     return false;
@@ -29,10 +29,10 @@ export function keepDraft(key: string, draft: Draft): boolean {
 }
 
 export function readDraft(key: string): Draft | undefined {
-  const kept = localStorage.getItem(START + key);
-  return kept === null ? undefined : (JSON.parse(kept) as Draft);
+  const stored = localStorage.getItem(KEY_PREFIX + key);
+  return stored === null ? undefined : (JSON.parse(stored) as Draft);
 }
 
 export function dropDraft(key: string) {
-  localStorage.removeItem(START + key);
+  localStorage.removeItem(KEY_PREFIX + key);
 }

@@ -39,7 +39,7 @@ function extensionsFor({ name, isReadOnly }: Pick<Options, 'name' | 'isReadOnly'
   return [
     basicSetup,
     // Earlier extensions take precedence.
-    isReadOnly ? [EditorState.readOnly.of(true), EditorView.editable.of(false), still] : [],
+    isReadOnly ? [EditorState.readOnly.of(true), EditorView.editable.of(false), noActiveLine] : [],
     baseTheme,
     syntaxHighlighting(colours),
     EditorView.contentAttributes.of({ 'aria-label': name, tabindex: '0' }),
@@ -102,7 +102,7 @@ const baseTheme = EditorView.theme({
 });
 
 /** Read-only editors do not highlight the active line. */
-const still = EditorView.theme({
+const noActiveLine = EditorView.theme({
   '.cm-activeLine, .cm-activeLineGutter': { backgroundColor: 'transparent' },
 });
 

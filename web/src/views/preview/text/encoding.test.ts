@@ -7,18 +7,18 @@ const TEXTS = ['', 'plain', 'Grüße, 10 €', 'שלום 👩‍👩‍👧', 'a
 test('text round-trips in its original encoding', () => {
   for (const text of TEXTS) {
     for (const encoding of ['utf-8', 'utf-16le', 'utf-16be'] as const) {
-      const form = { encoding, hasMark: true };
-      expect(decode(encode(text, form) ?? new Uint8Array())).toEqual({ text, form });
+      const format = { encoding, hasBom: true };
+      expect(decode(encode(text, format) ?? new Uint8Array())).toEqual({ text, format });
     }
-    const form = { encoding: 'utf-8', hasMark: false } as const;
-    expect(decode(encode(text, form) ?? new Uint8Array())).toEqual({ text, form });
+    const format = { encoding: 'utf-8', hasBom: false } as const;
+    expect(decode(encode(text, format) ?? new Uint8Array())).toEqual({ text, format });
   }
-  const old = { encoding: 'windows-1252', hasMark: false } as const;
-  expect(decode(Uint8Array.of(0x47, 0x72, 0xfc, 0xdf, 0x65))).toEqual({ text: 'Grüße', form: old });
+  const old = { encoding: 'windows-1252', hasBom: false } as const;
+  expect(decode(Uint8Array.of(0x47, 0x72, 0xfc, 0xdf, 0x65))).toEqual({ text: 'Grüße', format: old });
   expect(encode('Grüße', old)).toEqual(Uint8Array.of(0x47, 0x72, 0xfc, 0xdf, 0x65));
   expect(encode('→', old)).toBeUndefined();
-  const wide = { encoding: 'utf-16le', hasMark: false } as const;
-  expect(decode(encode('without a mark', wide) ?? new Uint8Array())?.form).toEqual(wide);
+  const wide = { encoding: 'utf-16le', hasBom: false } as const;
+  expect(decode(encode('without a mark', wide) ?? new Uint8Array())?.format).toEqual(wide);
 });
 
 test('binary data is not shown as text', () => {

@@ -1,15 +1,15 @@
 /** A file's text encoding, remembered so that saving preserves it. */
-export interface Form {
+export interface TextFormat {
   encoding: 'utf-8' | 'utf-16le' | 'utf-16be' | 'windows-1252';
-  hasMark: boolean;
+  hasBom: boolean;
 }
 
 export interface Decoded {
   text: string;
-  form: Form;
+  format: TextFormat;
 }
 
-const MARKS: [Form['encoding'], number[]][] = [
+const BOMS: [TextFormat['encoding'], number[]][] = [
   ['utf-8', [0xef, 0xbb, 0xbf]],
   ['utf-16le', [0xff, 0xfe]],
   ['utf-16be', [0xfe, 0xff]],
@@ -19,34 +19,34 @@ const SAMPLE_SIZE = 4096;
 
 /** Decodes text in the common encodings; `undefined` for binary data. */
 export function decode(bytes: Uint8Array): Decoded | undefined {
-  const marked = MARKS.find(([, mark]) => mark.every((byte, at) => bytes[at] === byte));
-  if (marked !== undefined) return read(bytes, { encoding: marked[0], hasMark: true });
+  const marked = BOMS.find(([, mark]) => mark.every((byte, at) => bytes[at] === byte));
+  if (marked !== undefined) return read(bytes, { encoding: marked[0], hasBom: true });
   const zeros = [0, 0];
   bytes.subarray(0, SAMPLE_SIZE).forEach((byte, at) => {
     if (byte === 0) zeros[at % 2] = (zeros[at % 2] ?? 0) + 1;
   });
   const [even = 0, odd = 0] = zeros;
   if (even + odd === 0) {
-    const form = { encoding: 'utf-8', hasMark: false } as const;
-    return read(bytes, form) ?? read(bytes, { ...form, encoding: 'windows-1252' });
+    const format = { encoding: 'utf-8', hasBom: false } as const;
+    return read(bytes, format) ?? read(bytes, { ...format, encoding: 'windows-1252' });
   }
   // In UTF-16, most characters of most languages have a zero byte, always in the same position.
-  const isWide = Math.max(even, odd) > Math.min(bytes.length, SAMPLE_SIZE) / 4 && Math.min(even, odd) === 0;
-  return isWide ? read(bytes, { encoding: odd > 0 ? 'utf-16le' : 'utf-16be', hasMark: false }) : undefined;
+  const isUtf16 = Math.max(even, odd) > Math.min(bytes.length, SAMPLE_SIZE) / 4 && Math.min(even, odd) === 0;
+  return isUtf16 ? read(bytes, { encoding: odd > 0 ? 'utf-16le' : 'utf-16be', hasBom: false }) : undefined;
 }
 
-function read(bytes: Uint8Array, form: Form): Decoded | undefined {
+function read(bytes: Uint8Array, format: TextFormat): Decoded | undefined {
   try {
-    return { text: new TextDecoder(form.encoding, { fatal: true }).decode(bytes), form };
+    return { text: new TextDecoder(format.encoding, { fatal: true }).decode(bytes), format };
   } catch {
     return undefined;
   }
 }
 
 /** Encodes text; `undefined` if the encoding cannot represent a character. */
-export function encode(text: string, { encoding, hasMark }: Form): Uint8Array<ArrayBuffer> | undefined {
+export function encode(text: string, { encoding, hasBom }: TextFormat): Uint8Array<ArrayBuffer> | undefined {
   const body = encodeBody(text, encoding);
-  const mark = (hasMark && MARKS.find(([marked]) => marked === encoding)?.[1]) || [];
+  const mark = (hasBom && BOMS.find(([marked]) => marked === encoding)?.[1]) || [];
   if (body === undefined || mark.length === 0) return body;
   const bytes = new Uint8Array(mark.length + body.length);
   bytes.set(mark);
@@ -54,7 +54,7 @@ export function encode(text: string, { encoding, hasMark }: Form): Uint8Array<Ar
   return bytes;
 }
 
-function encodeBody(text: string, encoding: Form['encoding']): Uint8Array<ArrayBuffer> | undefined {
+function encodeBody(text: string, encoding: TextFormat['encoding']): Uint8Array<ArrayBuffer> | undefined {
   if (encoding === 'utf-8') return new TextEncoder().encode(text);
   if (encoding === 'windows-1252') return encodeLatin(text);
   const bytes = new Uint8Array(text.length * 2);

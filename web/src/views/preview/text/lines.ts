@@ -11,24 +11,24 @@ export function linesOf(text: string): string[] {
  */
 export function joinLike(original: string, lines: readonly string[]): string {
   const ends = original.match(new RegExp(ENDS, 'g')) ?? [];
-  const usual = mostOf(ends);
+  const usual = mostCommon(ends);
   if (ends.every((end) => end === usual)) return lines.join(usual);
   const before = linesOf(original);
-  let [same, sameEnd] = [0, 0];
+  let [prefixCount, suffixCount] = [0, 0];
   const shorter = Math.min(before.length, lines.length);
-  while (same < shorter && before[same] === lines[same]) same += 1;
-  while (sameEnd < shorter - same && before.at(-1 - sameEnd) === lines.at(-1 - sameEnd)) sameEnd += 1;
+  while (prefixCount < shorter && before[prefixCount] === lines[prefixCount]) prefixCount += 1;
+  while (suffixCount < shorter - prefixCount && before.at(-1 - suffixCount) === lines.at(-1 - suffixCount)) suffixCount += 1;
   return lines
     .map((line, at) => {
       const left = lines.length - 1 - at;
       if (left === 0) return line;
-      const end = at < same ? ends[at] : left < sameEnd ? ends[ends.length - left] : usual;
+      const end = at < prefixCount ? ends[at] : left < suffixCount ? ends[ends.length - left] : usual;
       return line + (end ?? usual);
     })
     .join('');
 }
 
-function mostOf(ends: readonly string[]): string {
+function mostCommon(ends: readonly string[]): string {
   const count = (end: string) => ends.filter((each) => each === end).length;
   const [usual = '\n'] = ['\n', '\r\n', '\r'].sort((a, b) => count(b) - count(a));
   return usual;

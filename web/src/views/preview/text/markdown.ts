@@ -2,7 +2,7 @@ import DOMPurify from 'dompurify';
 import { marked } from 'marked';
 import { contentAddress } from '../../../api/files';
 import { addressOf } from '../../../places/address';
-import { at, namesOf, type Place } from '../../../places/place';
+import { withPath, namesOf, type Place } from '../../../places/place';
 
 /** Sanitizer rules: no active content, no imitation of the app's UI, no external resources. */
 const RULES = {
@@ -25,21 +25,21 @@ const RULES = {
 
 /** Renders Markdown to DOM nodes. Images resolve to stored files, and links open in a new tab. */
 export function render(text: string, folder: Place): DocumentFragment {
-  const made =
+  const fragment =
     DOMPurify.sanitize(withoutActiveContent(marked.parse(text, { async: false, gfm: true })), {
       ...RULES,
       RETURN_DOM_FRAGMENT: true,
     }) ?? new DocumentFragment();
-  for (const box of made.querySelectorAll('input')) {
+  for (const box of fragment.querySelectorAll('input')) {
     if (box.type === 'checkbox') box.ariaLabel = box.closest('li')?.textContent.trim() ?? '';
     else box.remove();
   }
-  for (const image of made.querySelectorAll('img')) {
+  for (const image of fragment.querySelectorAll('img')) {
     const place = resolve(folder, image.getAttribute('src') ?? '');
     if (place === undefined) image.replaceWith(image.alt);
     else image.src = contentAddress(place, false);
   }
-  for (const link of made.querySelectorAll<HTMLAnchorElement>('a[href]')) {
+  for (const link of fragment.querySelectorAll<HTMLAnchorElement>('a[href]')) {
     const href = link.getAttribute('href') ?? '';
     const place = resolve(folder, href);
     if (href.startsWith('#')) link.removeAttribute('href');
@@ -47,7 +47,7 @@ export function render(text: string, folder: Place): DocumentFragment {
     link.target = '_blank';
     link.rel = 'noopener noreferrer';
   }
-  return made;
+  return fragment;
 }
 
 /** Strips markup that browsers warn about while parsing, even though it never reaches the page. */
@@ -62,7 +62,7 @@ export function resolve(folder: Place, address: string): Place | undefined {
     const { host, pathname } = new URL(address, here);
     const names = pathname.split('/').map(decodeURIComponent);
     return host === 'here'
-      ? at(
+      ? withPath(
           folder,
           names.filter((name) => name !== ''),
         )

@@ -8,7 +8,7 @@ use tokio::sync::{Mutex as AsyncMutex, OwnedMutexGuard, watch};
 
 /// Active uploads by name.
 #[derive(Debug, Default)]
-pub struct Turns(Mutex<BTreeMap<String, Weak<WriterQueue>>>);
+pub struct UploadLocks(Mutex<BTreeMap<String, Weak<WriterQueue>>>);
 
 /// The writers queued for one upload.
 #[derive(Debug, Default)]
@@ -19,40 +19,40 @@ struct WriterQueue {
 
 /// Exclusive access to an upload on this node, until dropped.
 #[derive(Debug)]
-pub struct Turn {
+pub struct UploadGuard {
     number: u64,
-    line: Arc<WriterQueue>,
+    queue: Arc<WriterQueue>,
     _guard: OwnedMutexGuard<()>,
 }
 
-impl Turns {
+impl UploadLocks {
     /// Asks the current writer to finish, and waits for access.
-    pub async fn take(&self, name: &str) -> Turn {
-        let (line, mut number) = (self.line(name), 0);
-        line.newest.send_modify(|newest| {
+    pub async fn acquire(&self, name: &str) -> UploadGuard {
+        let (queue, mut number) = (self.queue(name), 0);
+        queue.newest.send_modify(|newest| {
             *newest += 1;
             number = *newest;
         });
-        let guard = line.mutex.clone().lock_owned().await;
-        Turn { number, line, _guard: guard }
+        let guard = queue.mutex.clone().lock_owned().await;
+        UploadGuard { number, queue, _guard: guard }
     }
 
-    fn line(&self, name: &str) -> Arc<WriterQueue> {
-        let mut lines = self.0.lock().expect("lock poisoned");
-        lines.retain(|_, line| line.strong_count() > 0);
-        if let Some(line) = lines.get(name).and_then(Weak::upgrade) {
-            return line;
+    fn queue(&self, name: &str) -> Arc<WriterQueue> {
+        let mut queues = self.0.lock().expect("lock poisoned");
+        queues.retain(|_, queue| queue.strong_count() > 0);
+        if let Some(queue) = queues.get(name).and_then(Weak::upgrade) {
+            return queue;
         }
-        let line = Arc::<WriterQueue>::default();
-        lines.insert(name.to_owned(), Arc::downgrade(&line));
-        line
+        let queue = Arc::<WriterQueue>::default();
+        queues.insert(name.to_owned(), Arc::downgrade(&queue));
+        queue
     }
 }
 
-impl Turn {
+impl UploadGuard {
     /// Resolves when another writer is waiting.
-    pub fn is_over(&self) -> impl Future<Output = ()> + Send + 'static {
-        let (mut newest, number) = (self.line.newest.subscribe(), self.number);
+    pub fn superseded(&self) -> impl Future<Output = ()> + Send + 'static {
+        let (mut newest, number) = (self.queue.newest.subscribe(), self.number);
         async move {
             // No writer can arrive once the queue is gone.
             let _ = newest.wait_for(|newest| *newest > number).await;
@@ -68,25 +68,25 @@ mod tests {
 
     #[tokio::test]
     async fn the_newest_writer_takes_over() {
-        let (turns, done) = (Arc::new(Turns::default()), Arc::new(AtomicUsize::new(0)));
+        let (locks, done) = (Arc::new(UploadLocks::default()), Arc::new(AtomicUsize::new(0)));
         let mut tasks = Vec::new();
         for _ in 0..2 {
-            let (turns, done) = (turns.clone(), done.clone());
+            let (locks, done) = (locks.clone(), done.clone());
             tasks.push(env::task::spawn(async move {
-                let turn = turns.take("a").await;
-                turn.is_over().await;
+                let upload_guard = locks.acquire("a").await;
+                upload_guard.superseded().await;
                 done.fetch_add(1, Ordering::Relaxed);
             }));
             tokio::task::yield_now().await;
         }
-        let last = turns.take("a").await;
+        let last = locks.acquire("a").await;
         for task in tasks {
             task.await.unwrap();
         }
         assert_eq!(done.load(Ordering::Relaxed), 2);
-        let other = turns.take("b").await;
+        let other = locks.acquire("b").await;
         drop((last, other));
-        turns.line("c");
-        assert_eq!(turns.0.lock().unwrap().len(), 1, "finished uploads must be forgotten");
+        locks.queue("c");
+        assert_eq!(locks.0.lock().unwrap().len(), 1, "finished uploads must be forgotten");
     }
 }
