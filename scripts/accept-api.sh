@@ -31,4 +31,4 @@ conforms() {
 }
 check "every response matches the OpenAPI document" conforms
 grep -A1 'Test cases:' "$work/schemathesis.out"
-sum_up
+print_totals

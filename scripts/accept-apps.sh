@@ -149,4 +149,4 @@ for mode in "$@"; do
         if [ "$mode" = mount ]; then end_mount "$device" TERM 0; else quits "$device"; fi || failed=$((failed + 1))
     done
 done
-sum_up
+print_totals

@@ -124,4 +124,4 @@ export CLOUDSYNC_CREDENTIALS=$(data 1)/admin.cred
 check "the cluster heals and serves its files" \
     eval 'dev up && heals 300 && cloudsync get /base/12 "$work/12" && cmp "$work/base/12" "$work/12"'
 check "no node panicked" no_panic
-sum_up
+print_totals

@@ -26,10 +26,10 @@ finish() {
 }
 trap finish EXIT
 
-# in_root COMMAND… runs in the new root, and as_user COMMAND… runs there as the package's user. After `alone`, both use
-# a private network where the default ports are free.
+# in_root COMMAND… runs in the new root, and as_user COMMAND… runs there as the package's user. After
+# `isolate_network`, both use a private network where the default ports are free.
 network=/proc/self/ns/net
-alone() {
+isolate_network() {
     unshare --net sleep infinity &
     until [ "$(readlink "/proc/$!/ns/net")" != "$(readlink /proc/self/ns/net)" ]; do sleep 0.05; done
     network=/proc/$!/ns/net
@@ -68,7 +68,7 @@ check "the binary lists its licences" says "librocksdb-sys" in_root cloudsync ve
 sed "s|^ExecStart=|&$root|" "$root/usr/lib/systemd/system/cloudsync.service" >"$work/cloudsync.service"
 check "the systemd unit is valid" systemd-analyze verify "$work/cloudsync.service"
 
-check "a private network is created" alone
+check "a private network is created" isolate_network
 echo 127.0.0.1 localhost >"$root/etc/hosts"
 check "the first node is prepared" as_user cloudsync init --config /etc/cloudsync/node.toml
 read -ra start <<<"$(unit ExecStart)"
@@ -132,4 +132,4 @@ node=
 check "apt purges the package" in_root apt-get purge -y cloudsync
 check "the program is gone" test ! -e "$root/usr/bin/cloudsync"
 check "the data is kept" test -e "$root/var/lib/cloudsync/keys/cluster.key"
-sum_up
+print_totals

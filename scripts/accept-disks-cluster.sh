@@ -14,7 +14,7 @@ disk_json() { cloudsync --timeout 5 admin disk list -o json >"$work/disks.json" 
 until_disks() {
     local deadline=$((SECONDS + $1))
     until disk_json; [ "$(value "$work/disks.json" "$2" 2>/dev/null)" = True ]; do
-        [ "$SECONDS" -lt "$deadline" ] || { echo "not so: $2"; cloudsync --timeout 5 admin disk list; return 1; }
+        [ "$SECONDS" -lt "$deadline" ] || { echo "condition not met: $2"; cloudsync --timeout 5 admin disk list; return 1; }
         sleep 0.3
     done
 }
@@ -46,7 +46,7 @@ before, after = (json.load(open(f"{work}/{name}.json"))["disks"] for name in ("b
 of = lambda disks: {d["disk"]: d["bytes"] for d in disks if d["node"] != node}
 others = sum(of(after).values()) - sum(of(before).values())
 own = sum(d["bytes"] for d in after if d["node"] == node)
-print(f"      node {node} was given back {own} bytes; the others made {others} bytes", file=open(f"{work}/restarts", "a"))
+print(f"      node {node} repaired {own} bytes; the other nodes rebuilt {others} bytes", file=open(f"{work}/restarts", "a"))
 PYTHON
 }
 
@@ -74,7 +74,7 @@ read -r b_count b_failed <"$work/done.b"
 echo "      $((a_count + b_count)) files were stored and read meanwhile"
 check "no request failed" test $((a_failed + b_failed)) -eq 0 -a $((a_count + b_count)) -gt 20
 check "no disk was marked out and no slot moved" until_status 5 "v['slots']['syncing'] == 0"
-check "the files are intact" files_there
+check "the files are intact" files_intact
 
 echo "-- two nodes are down for a moment"
 for node in 6 7; do dev kill "$node" >/dev/null; done
@@ -90,7 +90,7 @@ echo "-- a disk vanishes and comes back"
 mv "$(disk_of 5)" "$work/five"
 check "the disk is reported missing" until_disks 30 "any(d['node'] == 5 and d['state'] == 'missing' for d in v)"
 check "the cluster waits for the disk" problem "waiting"
-check "the files are intact" files_there
+check "the files are intact" files_intact
 check "a put works" puts a
 check "the disk is marked out" until_disks 60 "any(d['node'] == 5 and d['out'] for d in v)"
 check "its slots are rebuilt on other disks" \
@@ -109,7 +109,7 @@ check "node 8 is down" until_status 30 "v['nodes_up'] == 7"
 check "node 7 adopts the disk" cloudsync --timeout 20 admin disk adopt "$work/moved/disk" --node 7
 check "the disk is healthy on node 7" \
     until_disks 60 "any(d['node'] == 7 and d['path'].endswith('moved/disk') and d['state'] == 'healthy' for d in v)"
-check "the files are intact" files_there
+check "the files are intact" files_intact
 check "node 7 starts again" dev restart 7
 check "node 7 still has the disk" \
     until_disks 60 "any(d['node'] == 7 and d['path'].endswith('moved/disk') and d['state'] == 'healthy' for d in v)"
@@ -119,7 +119,7 @@ mkdir -p "$(disk_of 8)"
 check "node 8 adopts a new disk" cloudsync --timeout 20 admin disk adopt "$(disk_of 8)" --node 8
 check "the cluster is healthy" heals 240
 
-echo "-- more go at once than failures explain"
+echo "-- a mass outage"
 for node in 2 3 4; do mv "$(disk_of $node)" "$work/gone$node"; done
 check "the status reports a mass outage" until_status 30 "v['storm']"
 check "repair waits, and says so" problem "repair waits: 3 disks in 3 nodes are unavailable at once"
@@ -127,12 +127,12 @@ sleep $((DOWN_OUT + 4))
 check "no disk was marked out" until_disks 10 "not any(d['out'] for d in v)"
 for node in 2 3 4; do mv "$work/gone$node" "$(disk_of $node)"; done
 check "the disks return and the cluster is healthy" heals 180
-check "the files are intact" files_there
+check "the files are intact" files_intact
 
 echo "-- two disks are wiped at once"
 for node in 5 6; do rm -rf "$(disk_of $node)"; mkdir "$(disk_of $node)"; done
 check "two disks are missing" until_disks 30 "len([d for d in v if d['state'] == 'missing']) == 2"
-check "the files are intact" files_there
+check "the files are intact" files_intact
 check "both disks are marked out" until_disks 60 "len([d for d in v if d['out']]) == 2"
 check "both disks are replaced" \
     bash -c "for node in 5 6; do '$bin' --timeout 20 admin disk adopt '$cluster/node'\$node/disk1 --node \$node || exit; done"
@@ -143,6 +143,6 @@ for disk in $(value "$work/disks.json" "' '.join(str(d['id']) for d in v if d['s
 done
 check "the cluster is healthy" heals 240
 check "nothing is lost" says "nothing is lost" cloudsync admin lost list
-check "the files are intact" files_there
+check "the files are intact" files_intact
 check "no node panicked" no_panic
-sum_up
+print_totals

@@ -21,7 +21,7 @@ at_start() {
     check "$name: eleven disks are healthy" until_disks 20 "len([d for d in v if d['state'] == 'healthy']) == 11"
     check "$name: disk list exits with code 3" exits 3 cloudsync admin disk list
     check "$name: cluster status exits with code 3" exits 3 cloudsync admin cluster status
-    check "$name: all files are intact" files_there
+    check "$name: all files are intact" files_intact
     check "$name: a put works" puts "-$name"
     "$repair" "$disk"
     check "$name: the cluster heals without a restart" until_healthy 120
@@ -82,7 +82,7 @@ fault_exchanged() {
     swap "$(dir 3)" "$(dir 12)"
     check "exchanged: it starts" start
     check "exchanged: the cluster is healthy" until_healthy 60
-    check "exchanged: all files are intact" files_there
+    check "exchanged: all files are intact" files_intact
 }
 
 # index NAME DAMAGE: damages a disk index while the node is stopped and checks that it is rebuilt.
@@ -92,7 +92,7 @@ index() {
     check "$name: the index is damaged" "$2" "$(dir 3)/index"
     check "$name: it starts" start
     check "$name: the cluster is healthy" until_healthy 120
-    check "$name: all files are intact" files_there
+    check "$name: all files are intact" files_intact
 }
 index_gone() { rm -r "$1"; }
 current_gone() { rm "$1/CURRENT"; }
@@ -115,10 +115,10 @@ while_running() {
     local name=$1 disk=$2 state=$3 text=$4
     shift 4
     fault "$@"
-    check "$name: all files are intact" files_there
+    check "$name: all files are intact" files_intact
     check "$name: a put works" puts "-$name"
     [ -z "$state" ] || check "$name: the disk is $state: $text" disk_is "$disk" "$state" "$text"
-    check "$name: all files are intact" files_there
+    check "$name: all files are intact" files_intact
     fault
     check "$name: healthy again" until_healthy 180
 }
@@ -135,7 +135,7 @@ fault_hang_stop() {
     fault
     check "hang_stop: it starts" start
     check "hang_stop: healthy again" until_healthy 120
-    check "hang_stop: all files are intact" files_there
+    check "hang_stop: all files are intact" files_intact
 }
 fault_slow() { while_running slow 2 "" "" "2 read delay 300" "2 sync delay 300"; }
 fault_full() { while_running full 3 full "" "3 any full"; }
@@ -145,7 +145,7 @@ fault_descriptors() { while_running descriptors 6 "" "" "6/seg open EMFILE"; }
 fault_vanishes() {
     mv "$(dir 7)" "$work/away"
     check "vanishes: the disk is reported missing" disk_is 7 missing "is not there"
-    check "vanishes: all files are intact" files_there
+    check "vanishes: all files are intact" files_intact
     check "vanishes: a put works" puts -vanishes
     mv "$work/away" "$(dir 7)"
     check "vanishes: healthy again" until_healthy 120
@@ -159,15 +159,15 @@ fault_eio_writes() {
     fault
     check "eio_writes: its slots move to other disks" \
         until_disks 180 "all(d['slots'] == 0 for d in v if d['path'] == '$(dir 8)')"
-    check "eio_writes: all files are intact" files_there
-    filled() {
+    check "eio_writes: all files are intact" files_intact
+    wait_for_backfill() {
         local deadline=$((SECONDS + 180))
         until cloudsync admin cluster status -o json >"$work/status.json" 2>/dev/null; [ "$(value "$work/status.json" 'v["slots"]["syncing"]')" = 0 ]; do
             [ "$SECONDS" -lt "$deadline" ] || { cloudsync admin cluster status; return 1; }
             sleep 1
         done
     }
-    check "eio_writes: the moved slots are filled" filled
+    check "eio_writes: the moved slots are backfilled" wait_for_backfill
     disks
     local lost
     lost=$(id 8)
@@ -191,7 +191,7 @@ fault_wiped() {
     local lost=() id file named=0 wrong=0
     wiped 9 10
     check "wiped: two disks are missing" until_disks 30 "len([d for d in v if d['state'] == 'missing']) == 2"
-    check "wiped: all files are intact" files_there
+    check "wiped: all files are intact" files_intact
     wiped 11
     check "wiped: a third disk is missing" until_disks 30 "len([d for d in v if d['state'] == 'missing']) == 3"
     check "wiped: repair waits, and says so" problem "repair waits: 3 disks in 1 node are unavailable at once"
@@ -216,13 +216,13 @@ fault_wiped() {
             wrong=$((wrong + 1))
         fi
     done
-    echo "      $named of 20 files are named, $(value "$work/lost.json" "len(v['chunks'])") chunks"
+    echo "      $named of 20 files are reported lost, $(value "$work/lost.json" "len(v['chunks'])") chunks"
     check "wiped: files not reported lost are intact" test "$wrong" -eq 0
     check "wiped: some files are reported lost" test "$named" -gt 0
     check "wiped: the same files are uploaded again" cloudsync --timeout 30 put "$work/base" /base
     check "wiped: none of them is reported lost any more" \
         bash -c "'$bin' admin lost list -o json | python3 -c 'import json, sys; sys.exit(any(f[\"path\"].startswith(\"/base\") for f in json.load(sys.stdin)[\"files\"]))'"
-    check "wiped: all files are intact" files_there
+    check "wiped: all files are intact" files_intact
     for file in 9 10 11; do check "wiped: new disk $file is adopted" cloudsync admin disk adopt "$(dir "$file")"; done
 }
 
@@ -230,7 +230,7 @@ FAULTS="missing emptied cloned foreign other_cluster superblocks read_only unrea
     index_bit hang hang_stop slow full lies eio_reads descriptors vanishes eio_writes wiped"
 check "a node starts with twelve disks" start --disks 12
 check "the cluster is healthy at once" until_healthy 30
-check "files are stored" fill_up
+check "files are stored" store_reference_files
 for fault in ${*:-$FAULTS}; do
     echo "-- $fault"
     started=$(now)
@@ -239,4 +239,4 @@ for fault in ${*:-$FAULTS}; do
     echo "      $(($(now) - started)) s"
 done
 check "SIGTERM stops it, exit code 0" stop TERM 0
-sum_up
+print_totals

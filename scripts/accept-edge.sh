@@ -18,6 +18,6 @@ cloudsync admin cert issue edge/far --out "$work/far.cred" >/dev/null || exit 1
 python3 scripts/delay.py 0 "$work/native.sock=$port" "$work/web.sock=$web" >"$work/relay.out" &
 relay=$!
 trap 'kill "$relay"; rm -f "$check_output"; finish' EXIT
-server=$relay comes ready "$work/relay.out" || exit 1
+server=$relay wait_for_output ready "$work/relay.out" || exit 1
 unshare --map-root-user --net -- bash -c 'ip link set lo up && exec "$@"' far \
     python3 scripts/edge_load.py measure "$work" "$bin" "$port" "$web" "${ZIPF:-1.0}"

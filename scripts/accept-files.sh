@@ -126,7 +126,7 @@ if mkdir "$work/small" && mount -t tmpfs -o size=20m tmpfs "$work/small" 2>/dev/
     check "no partial file is left" no_leftovers "$work/small"
     check "files that fit are downloaded" test -e "$work/small/tree/many/0001"
 else
-    echo "      no tmpfs can be mounted here: not tried on a full disk"
+    echo "      no tmpfs can be mounted here: skipping the full-disk checks"
 fi
 check "get works with 96 file descriptors" bash -c "ulimit -n 96; '$bin' get -X -H /tree '$work/few'"
 check "that download equals the source" equal "$work/tree" "$work/few"
@@ -160,4 +160,4 @@ check "10,000 small files are uploaded" json small.json put "$work/ten-thousand"
 check "the small files are downloaded" json small-back.json get /ten-thousand "$work/ten-thousand-back"
 echo "      hole: put $(value "$work/put.json" 'v["seconds"]') s, get $(value "$work/get.json" 'v["seconds"]') s;" \
     "10,000 files: put $(value "$work/small.json" 'v["seconds"]') s, get $(value "$work/small-back.json" 'v["seconds"]') s"
-sum_up
+print_totals

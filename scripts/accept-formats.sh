@@ -23,8 +23,8 @@ changes() {
 }
 head_of_journal() { changes 0 head.json && value "$work/head.json" 'v[-1]["cursor"] if v else 0'; }
 up() { start >"$work/start.out" 2>&1; }
-# again SIGNAL CODE: stops the server with SIGNAL and restarts it.
-again() { stop "$1" "$2" && up; }
+# restart_with SIGNAL CODE: stops the server with SIGNAL and restarts it.
+restart_with() { stop "$1" "$2" && up; }
 
 # same_attributes FILE DIR TOP: succeeds if the listing matches `stat` for every file under DIR.
 same_attributes() {
@@ -61,13 +61,13 @@ recount() {
     python3 - "$1" "$work/du.lines" <<'PYTHON'
 import json, sys
 entries = json.load(open(sys.argv[1]))
-decoder, text, said = json.JSONDecoder(), open(sys.argv[2]).read(), []
+decoder, text, du_results = json.JSONDecoder(), open(sys.argv[2]).read(), []
 while text.strip():
     found, end = decoder.raw_decode(text.strip())
-    said.append(found)
+    du_results.append(found)
     text = text.strip()[end:]
 wrong = 0
-for one in said:
+for one in du_results:
     top = one["path"].rstrip("/") + "/"
     below = [e for e in entries if e["path"].startswith(top)]
     dirs = sum(e["kind"] == "dir" for e in below)
@@ -76,8 +76,8 @@ for one in said:
     if (one["files"], one["dirs"], one["bytes"]) != want:
         wrong += 1
         print(f"{one['path']}: says {one['files'], one['dirs'], one['bytes']}, has {want}")
-print(f"{len(said)} directories counted again")
-sys.exit(1 if wrong or len(said) < 2 else 0)
+print(f"{len(du_results)} directories recounted")
+sys.exit(1 if wrong or len(du_results) < 2 else 0)
 PYTHON
 }
 
@@ -140,10 +140,10 @@ check "it keeps its attributes" holds "$work/second.json" \
 check "a file is removed and stays in the trash" cloudsync rm /a/deep/2
 everything() { { cloudsync -o json ls -R / && cloudsync -o json trash list && cloudsync -o json history /f; } >"$work/$1"; }
 everything before
-check "the server stops" again INT 0
+check "the server stops" restart_with INT 0
 everything after
 check "the state is unchanged after a restart" cmp "$work/before" "$work/after"
-check "the server is killed" again KILL 137
+check "the server is killed" restart_with KILL 137
 everything after
 check "the state is unchanged after the kill" cmp "$work/before" "$work/after"
 
@@ -189,7 +189,7 @@ follow() {
 follow $((cursor + 3)) &
 watch=$!
 for ((i = 0; i < 300; i++)); do [ "$(wc -l <"$work/live.out")" -ge 3 ] && break; sleep 0.1; done
-check "the server stops" again TERM 0
+check "the server stops" restart_with TERM 0
 changes "$cursor" second.json
 check "after a restart the journal is the same" cmp "$work/first.json" "$work/second.json"
 {
@@ -197,7 +197,7 @@ check "after a restart the journal is the same" cmp "$work/first.json" "$work/se
     cloudsync rm /j/g && expect_change 'removed /j/g file'
     cloudsync restore /j/g && expect_change 'restored /j/g file'
 } >>"$work/acts" 2>&1
-check "the server is killed" again KILL 137
+check "the server is killed" restart_with KILL 137
 {
     cloudsync put "$work/f" /j/last && expect_change 'created /j/last file'
 } >>"$work/acts" 2>&1
@@ -211,7 +211,7 @@ changes "$cursor" below.json /j/l
 check "a watch on a path reports only changes to that path" \
     holds "$work/below.json" '[r["path"] for r in v] == ["/j", "/j/l"]'
 
-echo "-- sums"
+echo "-- directory totals"
 mkdir "$work/sums"
 for i in {0..40}; do
     dir="$work/sums/$((i % 3))/$((i % 5))/$((i % 2))"
@@ -226,7 +226,7 @@ check "the tree is changed in many places" test $? -eq 0
 json all.json ls -R /
 check "directory totals match a recursive listing" recount "$work/all.json"
 check "all replicas have equal digests" cloudsync admin meta compare
-check "the server is killed" again KILL 137
+check "the server is killed" restart_with KILL 137
 check "the totals still match" recount "$work/all.json"
 python3 - "$work/all.json" "$work/wrong.json" <<'PYTHON'
 import json, sys
@@ -236,7 +236,7 @@ json.dump(entries, open(sys.argv[2], "w"))
 PYTHON
 check "the recount detects a missing file" exits 1 recount "$work/wrong.json"
 
-echo "-- sealing"
+echo "-- encryption"
 head -c 2000000 /dev/urandom >"$work/chunked"
 head -c 3000 /dev/urandom >"$work/inline"
 check "a chunked file is stored" cloudsync put "$work/chunked" /chunked
@@ -254,7 +254,7 @@ reads() {
     for name in "$@"; do cloudsync cat "/$name" | cmp - "$work/$name" || return; done
 }
 check "files under both keys are readable" reads chunked inline chunked2 inline2
-check "the server restarts" again INT 0
+check "the server restarts" restart_with INT 0
 check "files under both keys are still readable" reads chunked inline chunked2 inline2
 plain() { scripts/plain.py "$@" "$work/chunked" "$work/inline" "$work/chunked2" "$work/inline2"; }
 check "the data directory holds no 16 bytes of plaintext" plain "$work/data"
@@ -285,8 +285,8 @@ check "names and attributes are still there" cloudsync stat /inline
 check "the server stops" stop INT 0
 
 if [ "$SEEDS" -gt 0 ]; then
-    echo "-- the box"
-    box=$(env -u CLOUDSYNC_BIN scripts/binary.sh sim) || exit 1
-    check "$SEEDS seeds keep all invariants, with followers starting at random times" "$box" batch --seeds "$SEEDS"
+    echo "-- the simulator"
+    sim_bin=$(env -u CLOUDSYNC_BIN scripts/binary.sh sim) || exit 1
+    check "$SEEDS seeds keep all invariants, with followers starting at random times" "$sim_bin" batch --seeds "$SEEDS"
 fi
-sum_up
+print_totals

@@ -69,7 +69,7 @@ lose_leaders() {
         votes 30 >/dev/null || echo "      not healthy after the leader's return: $leader"
     done
     scripts/history.py gaps "$work/history.$name" "${times[@]}" >"$work/gaps.json"
-    value "$work/gaps.json" '"      %(times)d times: writes waited %(largest_ms)d ms at most, %(median_ms)d ms in half of the cases; 99 %% of %(writes)d writes within %(p99_of_writes_ms)d ms of the one before" % v'
+    value "$work/gaps.json" '"      %(times)d times: writes waited %(largest_ms)d ms at most, median %(median_ms)d ms; 99 %% of %(writes)d writes within %(p99_of_writes_ms)d ms of the one before" % v'
     check "$name: writes never waited longer than $gap_ms_max ms" holds "$work/gaps.json" "v['largest_ms'] <= $gap_ms_max"
     check "$name: three voters are up to date" votes
     end
@@ -224,12 +224,12 @@ PYTHON
     kill "${history[read]}"
     wait "${history[read]}" 2>/dev/null
     check "moved: earlier writes survive" scripts/history.py judge "$work/history.moved" "$work/history.moved.after"
-    check "moved: the files are intact" files_there
+    check "moved: the files are intact" files_intact
     check "moved: cluster id and epoch are preserved" same_cluster
 }
 
-# elsewhere NODE: waits until a down node's slots have been rebuilt on other disks.
-elsewhere() {
+# wait_for_rebuild NODE: waits until a down node's slots have been rebuilt on other disks.
+wait_for_rebuild() {
     local deadline=$((SECONDS + 90))
     until says "add --yes" cloudsync admin node remove "$1" >"$work/elsewhere"; do
         [ "$SECONDS" -lt "$deadline" ] || { cat "$work/elsewhere"; return 1; }
@@ -280,7 +280,7 @@ fault_half_joined() {
     node=$(cloudsync admin node list -o json >"$work/nodes.json"; value "$work/nodes.json" 'max(n["id"] for n in v)')
     check "half_joined: it is down" until_status 20 "v['nodes_up'] == v['nodes'] - 1"
     # Its disk may have been registered and assigned slots once the voters returned.
-    check "half_joined: its slots are rebuilt elsewhere" elsewhere "$node"
+    check "half_joined: its slots are rebuilt elsewhere" wait_for_rebuild "$node"
     check "half_joined: it is removed by hand" cloudsync admin node remove "$node" --yes
     check "half_joined: three voters are up to date" votes
     end
@@ -306,7 +306,7 @@ fault_node_removed() {
         says "is up: stop it first" cloudsync admin node remove 6 --yes
     check "node_removed: it stops" stop 6
     check "node_removed: it is down" until_status 20 "v['nodes_up'] == v['nodes'] - 1"
-    check "node_removed: its data is elsewhere" elsewhere 6
+    check "node_removed: its data is elsewhere" wait_for_rebuild 6
     check "node_removed: without --yes only the plan is shown: exit code 4" exits 4 cloudsync admin node remove 6
     check "node_removed: the plan asks for --yes" says "add --yes" cloudsync admin node remove 6
     check "node_removed: --yes removes the node" cloudsync admin node remove 6 --yes
@@ -357,12 +357,12 @@ fault_majority_lost() {
     check "majority_lost: all acknowledged writes survive" scripts/history.py judge "$work/history.majority_lost" "$work/history.alone"
     start "${lost[0]}" >/dev/null
     check "majority_lost: voter ${lost[0]} comes back and is refused" logged "${lost[0]}" "this store takes no part any more"
-    check "majority_lost: it discards its old store" logged "${lost[0]}" "$GIVEN_UP"
+    check "majority_lost: it discards its old store" logged "${lost[0]}" "$ABANDONED"
     start "${lost[1]}" >/dev/null
-    check "majority_lost: voter ${lost[1]} discards its old store" logged "${lost[1]}" "$GIVEN_UP"
+    check "majority_lost: voter ${lost[1]} discards its old store" logged "${lost[1]}" "$ABANDONED"
     check "majority_lost: three voters are up to date" votes
     # Checked only now: the files tolerate one lost node, and two were down.
-    check "majority_lost: the files are intact" files_there
+    check "majority_lost: the files are intact" files_intact
     check "majority_lost: cluster id and epoch are preserved" same_cluster
     check "majority_lost: no node panicked" no_panic
 }
@@ -381,4 +381,4 @@ for name in "${faults[@]}"; do
     echo "      $((SECONDS - started)) s"
 done
 check "all nodes stop when asked" dev down
-sum_up
+print_totals

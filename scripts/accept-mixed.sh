@@ -97,7 +97,7 @@ check "nothing acknowledged is missing for clients of the next build" scripts/hi
 scripts/history.py judge "$work/history.mixed-next" | tail -1 | sed 's/^/      /'
 check "no request failed" scripts/history.py no-failures "$work/history.mixed" "$work/history.mixed-next"
 scripts/history.py gaps "$work/history.mixed" "${times[@]}" >"$work/gaps.json"
-value "$work/gaps.json" '"      %(times)d restarts: writes waited %(largest_ms)d ms at most, %(median_ms)d ms in half of the cases; 99 %% of %(writes)d writes within %(p99_of_writes_ms)d ms of the one before" % v'
-check "a write is two commands, the second of the new level" test "$(commands_of_a_write /two)" -eq 2
+value "$work/gaps.json" '"      %(times)d restarts: writes waited %(largest_ms)d ms at most, median %(median_ms)d ms; 99 %% of %(writes)d writes within %(p99_of_writes_ms)d ms of the one before" % v'
+check "a write is two commands, the second at the new level" test "$(commands_of_a_write /two)" -eq 2
 check "all nodes stop when asked" dev down
-sum_up
+print_totals

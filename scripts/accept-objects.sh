@@ -70,5 +70,5 @@ background_load 20 expired
 for _ in $(seq $((60 + count / 1000))); do [ "$(left)" -ne 0 ] || break; sleep 1; done
 check "the bucket is empty" test "$(left)" -eq 0
 echo "      in $SECONDS s"
-echo "      p99 of others: $(p99 idle) ms at rest, $(p99 listed) ms while it is listed, $(p99 deleted) ms while it is deleted, $(p99 expired) ms while it expires"
-sum_up
+echo "      p99 on the other bucket: $(p99 idle) ms when idle, $(p99 listed) ms during listing, $(p99 deleted) ms during deletion, $(p99 expired) ms during expiry"
+print_totals

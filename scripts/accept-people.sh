@@ -3,7 +3,7 @@
 # revocations while nodes are paused and killed.
 #
 #   scripts/accept-people.sh                   in about six minutes
-#   REVOKES=20 scripts/accept-people.sh        with fewer revokes
+#   REVOKES=20 scripts/accept-people.sh        with fewer revocations
 set -uo pipefail
 cd "$(dirname "$0")/.."
 bin=$(scripts/binary.sh) || exit 1
@@ -57,7 +57,7 @@ try() {
 allowed() {
     local ability got=
     for ability in see read add edit manage own; do ! try "$ability" || got+="$ability "; done
-    [ "$got" = "$1" ] || { echo "may $got, not $1"; return 1; }
+    [ "$got" = "$1" ] || { echo "allowed: $got; expected: $1"; return 1; }
 }
 check "a user without a grant can do nothing" allowed ""
 while read -r role abilities; do
@@ -94,7 +94,7 @@ for ((n = 0; n < 32; n++)); do
 done
 stored=0
 for writer in "${writers[@]}"; do ! wait "$writer" || stored=$((stored + 1)); done
-echo "      $stored of 32 writers got in"
+echo "      $stored of 32 writers succeeded"
 check "12 of 32 writers succeed" test "$stored" -eq 12
 as dora -o json du / >"$work/du.json"
 check "usage stays within the quota" holds "$work/du.json" 'v["bytes"] <= 3_000_000'
@@ -110,7 +110,7 @@ PYTHON
 }
 check "a tampered token is refused" exits 1 guess
 
-echo "-- revokes while nodes are paused and killed"
+echo "-- revocations while nodes are paused and killed"
 "$chaos" revoke --owner "$work/ann.cred" --reader "$work/bob.cred" --rounds "${REVOKES:-200}" >"$work/revokes" 2>"$work/revokes.err" &
 revoking=$!
 background+=($revoking)
@@ -130,4 +130,4 @@ check "bob is denied" says "ask its owner" as bob --namespace "$home" ls /
 check "no node panicked" no_panic
 changes=$(cloudsync -o json admin audit | python3 -c 'import json, sys; print(sum(d["action"] == "access.change" for d in json.load(sys.stdin)))')
 check "the audit log records all $changes changes" test "$changes" -ge $((2 * ${REVOKES:-200}))
-sum_up
+print_totals

@@ -50,4 +50,4 @@ chunks() { cloudsync -o json du -q / | python3 -c 'import json, sys; print(json.
 nothing_left() { for _ in $(seq 120); do [ "$(chunks)" -eq 0 ] && return; sleep 1; done; echo "$(chunks) chunks are left"; cloudsync admin gc status; false; }
 check "no garbage remains" nothing_left
 check "no node panicked" no_panic
-sum_up
+print_totals

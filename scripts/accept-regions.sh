@@ -28,7 +28,7 @@ echo "== the loss of a region"
 lose_europe 20 5000
 
 echo "== policies"
-check "the namespace is led in europe again" eventually at europe admin region move home europe
+check "the namespace's leader is in europe again" eventually at europe admin region move home europe
 eventually leads_home europe
 for policy in one-region home-first region-safe; do
     at europe admin region policy home "$policy" >/dev/null
@@ -76,4 +76,4 @@ check "the region is removed" eventually at us-east admin region remove europe -
 check "the cluster is healthy" eventually at us-east admin cluster status
 compare_in us-east
 check "its one-region file has moved" cmp "$work/only" <(at us-west --namespace local cat /only)
-sum_up
+print_totals

@@ -55,4 +55,4 @@ total=$(($(received) - before))
 echo "      received $total of $size bytes: $(awk "BEGIN { printf \"%.3f\", $total / $size }") times the file"
 check "the nodes received at most 1.05 times the file" test "$total" -le $((size / 100 * 105))
 check "the file is equal" bash -c "'$bin' cat /large | cmp - '$work/large'"
-sum_up
+print_totals

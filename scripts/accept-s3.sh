@@ -50,4 +50,4 @@ touch "$work/healthy"
 check "nothing acknowledged is lost or wrong, one retry was enough" wait "$storm"
 tail -3 "$work/storm"
 check "no node panicked" no_panic
-sum_up
+print_totals

@@ -64,4 +64,4 @@ check "kill -9" stop KILL 137
 check "the files are intact after a restart" eval 'serve "[gc]" "grace = 0" && same'
 check "nothing is missing on any disk" "$bin" admin heal status
 stop TERM 0
-sum_up
+print_totals

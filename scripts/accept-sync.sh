@@ -25,4 +25,4 @@ for seed in ${SEEDS:-1 2 3}; do
 done
 check "no daemon panicked" eval '! grep panicked "$work"/*.log'
 check "no node panicked" no_panic
-sum_up
+print_totals

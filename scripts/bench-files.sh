@@ -52,7 +52,7 @@ def fill(top, count, size, per_dir=1000):
             file.write(os.urandom(size))
 
 def compare(what, goal, prepare):
-    """Runs the three in turns, after `prepare` has said what is stored and where."""
+    """Runs the three tools in turn. `prepare` returns the source and target of each run."""
     times, sent = {"cloudsync": [], "rsync": [], "restic": []}, []
     for run in range(RUNS):
         source, target = prepare(run)
@@ -62,9 +62,9 @@ def compare(what, goal, prepare):
         sent.append(json.loads(said)["bytes_sent"])
         times["rsync"].append(seconds(["rsync", "-a", "--fsync", "--sparse", source + "/", f"{work}/rsync{target}"])[0])
         times["restic"].append(seconds(["restic", "backup", "--quiet", source])[0])
-    middle = {name: statistics.median(took) for name, took in times.items()}
-    print(f"{what:<34} " + "  ".join(f"{name} {middle[name]:6.2f} s" for name in times)
-          + f"  sent {statistics.median(sent):>11,.0f} bytes  {goal(middle, max(sent))}", flush=True)
+    medians = {name: statistics.median(took) for name, took in times.items()}
+    print(f"{what:<34} " + "  ".join(f"{name} {medians[name]:6.2f} s" for name in times)
+          + f"  sent {statistics.median(sent):>11,.0f} bytes  {goal(medians, max(sent))}", flush=True)
 
 def verdict(is_met, text):
     return f"goal: {text}: {'met' if is_met else 'MISSED'}"

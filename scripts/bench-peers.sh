@@ -22,7 +22,7 @@ if ! command -v apt-get >/dev/null; then
     exit 1
 fi
 if [ "$(id -u)" -ne 0 ]; then
-    say "missing: ${missing[*]}. PostgreSQL is started as another user than the one who measures: run this as root"
+    say "missing: ${missing[*]}. PostgreSQL must run as a separate user: run this as root"
     exit 1
 fi
 say "installing ${missing[*]}"

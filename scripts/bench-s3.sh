@@ -76,7 +76,7 @@ load, runs, seconds, only, *systems = sys.argv[1:]
 systems = [system.split() for system in systems]
 CASES = "put4k get4k put64k get64k put1m parts64m get64m list delete mixed".split()
 
-def ask(system, *args, **more):
+def run_load(system, *args, **more):
     _, _, server, key, secret = system
     env = {**os.environ, "AWS_ACCESS_KEY_ID": key, "AWS_SECRET_ACCESS_KEY": secret}
     return subprocess.run([load, "--server", server, "--bucket", "bench", *args], env=env, capture_output=True, text=True, **more)
@@ -87,7 +87,7 @@ def memory(pid, name):
 idle = {system[0]: memory(system[1], "VmRSS") for system in systems}
 for system in systems:
     for _ in range(100):
-        done = ask(system, "--seconds", "1", "--objects", "1", "put4k")
+        done = run_load(system, "--seconds", "1", "--objects", "1", "put4k")
         if done.returncode == 0:
             break
         time.sleep(0.2)
@@ -98,7 +98,7 @@ for case in only.split() or CASES:
     for _ in range(int(runs)):
         for system in systems:
             objects = {"list": "5000", "delete": "5000"}.get(case, "2000")
-            done = ask(system, "--seconds", seconds, "--objects", objects, case)
+            done = run_load(system, "--seconds", seconds, "--objects", objects, case)
             if done.returncode:
                 print(f"{system[0]}: {case}: {done.stderr.strip()[:300]}", file=sys.stderr)
                 continue
@@ -108,7 +108,7 @@ for case in only.split() or CASES:
                 print(f"{system[0]}: {case}: {line['errors']} errors, such as {line['error'][:200]}", file=sys.stderr)
 
 print(f"| | {' | '.join(system[0].replace('-', ' ') for system in systems)} |\n|---|{'---|' * len(systems)}")
-middle = lambda lines, name: statistics.median(line[name] for line in lines)
+median_of = lambda lines, name: statistics.median(line[name] for line in lines)
 for case in only.split() or CASES:
     cells = []
     for system in systems:
@@ -117,8 +117,8 @@ for case in only.split() or CASES:
             cells.append("—")
             continue
         is_large = case in ["put1m", "parts64m", "get64m"]
-        rate = f"{middle(lines, 'mb_per_second'):,.0f} MB/s" if is_large else f"{middle(lines, 'per_second'):,.0f}/s"
-        cells.append(f"{rate}, p50 {middle(lines, 'p50_ms'):.1f} ms, p99 {middle(lines, 'p99_ms'):.1f} ms")
+        rate = f"{median_of(lines, 'mb_per_second'):,.0f} MB/s" if is_large else f"{median_of(lines, 'per_second'):,.0f}/s"
+        cells.append(f"{rate}, p50 {median_of(lines, 'p50_ms'):.1f} ms, p99 {median_of(lines, 'p99_ms'):.1f} ms")
     print(f"| {case} | {' | '.join(cells)} |")
 peaks = [f"{idle[system[0]]:.0f} MB at first, {memory(system[1], 'VmHWM'):.0f} MB at most" for system in systems]
 print(f"| memory | {' | '.join(peaks)} |")

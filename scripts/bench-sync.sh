@@ -36,17 +36,17 @@ fi
 bin=$(realpath "$(scripts/binary.sh)")
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-apart() { unshare --net -- bash -c 'ip link set lo up && exec "$@"' apart scripts/sync_bench.py "$@"; }
+isolated() { unshare --net -- bash -c 'ip link set lo up && exec "$@"' isolated scripts/sync_bench.py "$@"; }
 echo "load before: $(cut -d' ' -f1 /proc/loadavg); $(nproc) cores"
 
 if [ "${part:-}" = scale ]; then
-    apart scale "$bin" "$work"
+    isolated scale "$bin" "$work"
     exit
 fi
 for ((run = 0; run < ${SYNC_RUNS:-3}; run++)); do
     for peer in "${peers[@]}"; do
         mkdir "$work/run"
-        apart "$peer" "$bin" "$work/run" >>"$work/results"
+        isolated "$peer" "$bin" "$work/run" >>"$work/results"
         rm -rf "$work/run"
     done
 done

@@ -48,7 +48,7 @@ class Api:
         self.connection = http.client.HTTPConnection("127.0.0.1", 7490, timeout=TIMEOUT_SECONDS)
         self.headers = {"authorization": f"Bearer {token}"}
 
-    def ask(self, method: str, endpoint: str, body: bytes | None = None, **query: str | int) -> bytes:
+    def request(self, method: str, endpoint: str, body: bytes | None = None, **query: str | int) -> bytes:
         """Sends a request that must succeed."""
         self.connection.request(method, f"/api/v1/{endpoint}?{urllib.parse.urlencode(query)}", body, self.headers)
         response = self.connection.getresponse()

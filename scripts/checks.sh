@@ -33,7 +33,7 @@ says() {
     local want=$1 output
     shift
     output=$("$@" 2>&1) || true
-    grep -qF -- "$want" <<<"$output" || { printf 'does not say "%s" but:\n%s\n' "$want" "$output"; return 1; }
+    grep -qF -- "$want" <<<"$output" || { printf 'expected "%s" in the output:\n%s\n' "$want" "$output"; return 1; }
 }
 
 # value FILE EXPRESSION: a value from a JSON file, as a Python expression: value put.json 'v["files"]'.
@@ -43,11 +43,11 @@ value() {
 
 # holds FILE EXPRESSION: true when the expression is true for a JSON file.
 holds() {
-    [ "$(value "$1" "$2")" = True ] || { echo "not so: $2"; cat "$1"; return 1; }
+    [ "$(value "$1" "$2")" = True ] || { echo "condition not met: $2"; cat "$1"; return 1; }
 }
 
 # Prints the totals, and fails if any check failed.
-sum_up() {
+print_totals() {
     rm -f "$check_output"
     echo "$passed passed, $failed failed"
     [ "$failed" -eq 0 ]

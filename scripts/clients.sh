@@ -164,4 +164,4 @@ for scheme in http https; do
     done
     check "$scheme: it stops" stop TERM 0
 done
-sum_up
+print_totals

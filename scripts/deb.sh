@@ -42,7 +42,7 @@ cargo xtask licences --texts | gzip -9n >"$doc/licences.gz"
 gzip -9n >"$doc/changelog.gz" <<CHANGES
 cloudsync ($version) unstable; urgency=medium
 
-  * This version; what is new is in the history of the source.
+  * See the source repository's history for changes.
 
  -- The CloudSync authors <cloudsync@localhost>  $(date -uRd "@$SOURCE_DATE_EPOCH")
 CHANGES

@@ -43,7 +43,7 @@ is_running() { kill -0 "$1" 2>/dev/null && [ "$(cut -d' ' -f3 "/proc/$1/stat" 2>
 is_gone() {
     local deadline=$((SECONDS + $2))
     while is_running "$1"; do
-        [ "$SECONDS" -lt "$deadline" ] || { echo "process $1 still runs after $2 s"; return 1; }
+        [ "$SECONDS" -lt "$deadline" ] || { echo "process $1 is still running after $2 s"; return 1; }
         sleep 0.05
     done
 }
@@ -84,13 +84,13 @@ import os, sys
 with open(sys.argv[1], "r+b") as f:
     size, offset = os.path.getsize(sys.argv[1]), int(sys.argv[2])
     if size == 0:
-        sys.exit("nothing to turn around")
+        sys.exit("the file is empty: no bit to flip")
     at = min(offset, size - 1) if offset >= 0 else size // 2
     f.seek(at)
     byte = f.read(1)
     f.seek(at)
     f.write(bytes([byte[0] ^ 0x10]))
-    print(f"bit of byte {at} of {size}")
+    print(f"flipped a bit in byte {at} of {size}")
 PYTHON
 }
 
@@ -113,7 +113,7 @@ watch_logs() {
 }
 new_lines() { tail -c "+$((${seen[$1]:-0} + 1))" "$1"; }
 
-# logged NODE TEXT [SECONDS]: waits until a node has logged a text.
+# logged NODE TEXT [SECONDS]: waits until a node has logged TEXT.
 logged() {
     local log=$cluster/node$1/log deadline=$((SECONDS + ${3:-20}))
     until new_lines "$log" | grep -qF -- "$2"; do
@@ -129,15 +129,15 @@ status() { cloudsync --timeout 5 admin cluster status -o json >"$work/status.jso
 until_status() {
     local deadline=$((SECONDS + $1))
     until status; [ "$(value "$work/status.json" "$2" 2>/dev/null)" = True ]; do
-        [ "$SECONDS" -lt "$deadline" ] || { echo "not so: $2"; cat "$work/status.err"; cloudsync --timeout 5 admin cluster status; return 1; }
+        [ "$SECONDS" -lt "$deadline" ] || { echo "condition not met: $2"; cat "$work/status.err"; cloudsync --timeout 5 admin cluster status; return 1; }
         sleep 0.3
     done
 }
 
 # Every partition has a leader and three participating, up-to-date voters.
-WHOLE='all(len(p["voters"]) == 3 and p["leader"] and len([r for r in p["replicas"] if r["votes"] and not r["problem"] and r["lag"] <= 50]) == 3 for p in v["partitions"])'
-votes() { until_status "${1:-60}" "$WHOLE"; }
-heals() { until_status "${1:-90}" "v['state'] == 'healthy' and $WHOLE"; }
+ALL_VOTERS_HEALTHY='all(len(p["voters"]) == 3 and p["leader"] and len([r for r in p["replicas"] if r["votes"] and not r["problem"] and r["lag"] <= 50]) == 3 for p in v["partitions"])'
+votes() { until_status "${1:-60}" "$ALL_VOTERS_HEALTHY"; }
+heals() { until_status "${1:-90}" "v['state'] == 'healthy' and $ALL_VOTERS_HEALTHY"; }
 
 # --- background load
 
@@ -171,7 +171,7 @@ same_cluster() {
     holds "$work/status.json" "v['cluster'] == '$cluster_id' and v['epoch'] >= ${epoch:-0}" || return
     epoch=$(value "$work/status.json" 'v["epoch"]')
 }
-files_there() {
+files_intact() {
     rm -rf "$work/out"
     cloudsync get /base "$work/out" && diff -r "$work/base" "$work/out"
 }
@@ -183,7 +183,7 @@ end() {
     check "$fault: no acknowledged write is missing, and stale reads are marked" \
         scripts/history.py judge "$work/history.$fault"
     scripts/history.py judge "$work/history.$fault" | tail -1 | sed 's/^/      /'
-    check "$fault: the files are intact" files_there
+    check "$fault: the files are intact" files_intact
     check "$fault: cluster id and epoch are preserved" same_cluster
     check "$fault: no node panicked" no_panic
 }

@@ -17,7 +17,7 @@ id() { value "$work/disks.json" "[d['id'] for d in v if d['path'] == '$(dir "$1"
 until_disks() {
     local deadline=$((SECONDS + $1))
     until disks; [ "$(value "$work/disks.json" "$2" 2>/dev/null)" = True ]; do
-        [ "$SECONDS" -lt "$deadline" ] || { echo "not so: $2"; cat "$work/disks.err"; cloudsync admin disk list; tail -5 "$home/up.log"; return 1; }
+        [ "$SECONDS" -lt "$deadline" ] || { echo "condition not met: $2"; cat "$work/disks.err"; cloudsync admin disk list; tail -5 "$home/up.log"; return 1; }
         sleep 0.2
     done
 }
@@ -48,14 +48,14 @@ fault() {
     mv "$rules.new" "$rules"
 }
 
-# fill_up: stores reference files.
-fill_up() {
+# store_reference_files: stores reference files.
+store_reference_files() {
     local i
     mkdir "$work/base"
     for ((i = 0; i < 20; i++)); do head -c $((i * i * 12000)) /dev/urandom >"$work/base/$i"; done
     cloudsync put "$work/base" /base
 }
-files_there() {
+files_intact() {
     rm -rf "$work/out"
     cloudsync --timeout 20 get /base "$work/out" && diff -r "$work/base" "$work/out"
 }

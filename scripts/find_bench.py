@@ -2,7 +2,7 @@
 """The search measurements of bench-find.sh: `find_bench.py BINARY WORK INPUT`.
 
 Both systems get the same names, documents, queries and writes, from the same client code, and return the best 20 hits,
-with snippets for text. CloudSync is asked through its web API as a signed-in user, so its times include access checks
+with snippets for text. CloudSync is queried through its web API as a signed-in user, so its times include access checks
 and paths. PostgreSQL has neither, and builds its indexes in bulk after loading.
 
 Words are made up and follow Zipf's law. Queries leave out the 100 commonest, as a list of stop words would.
@@ -59,15 +59,15 @@ class Corpus:
     """Names, documents and queries, the same in every run."""
 
     def __init__(self) -> None:
-        chance = random.Random(1)
+        rng = random.Random(1)
         syllables = [a + b + c for a in "bdfghklmnprstvw" for b in "aeiou" for c in ("", "", "n", "r", "l")]
         words: dict[str, None] = {}
         while len(words) < VOCABULARY:
-            words["".join(chance.choices(syllables, k=chance.randint(2, 4)))] = None
+            words["".join(rng.choices(syllables, k=rng.randint(2, 4)))] = None
         self.stop_words = set(itertools.islice(words, STOP_WORDS))
         # Drawing from this table is several times faster than drawing with weights.
         self.table = [word for rank, word in enumerate(words, 1) for _ in range(2 * VOCABULARY // rank)]
-        self.names = [chance.choices(self.table, k=2) for _ in range(NAMES)]
+        self.names = [rng.choices(self.table, k=2) for _ in range(NAMES)]
 
     def file_names(self) -> Iterator[str]:
         """Names in three common styles, of types that have neither text nor a thumbnail."""
@@ -80,9 +80,9 @@ class Corpus:
 
     def name_queries(self) -> list[Query]:
         """Equal shares of prefixes, middles, typos and word pairs, all taken from existing names."""
-        chance, queries = random.Random(2), list[Query]()
+        rng, queries = random.Random(2), list[Query]()
         while len(queries) < QUERIES:
-            one, two = chance.choice(self.names)
+            one, two = rng.choice(self.names)
             if len(one) >= 6 and not self.stop_words & {one, two}:
                 queries += [Query((one[:4],), False), Query((one[1:6],), False), Query((one, two), False)]
                 queries.append(Query((f"{one[:-2]}x{one[-1]}",), False, has_typo=True))
@@ -90,10 +90,10 @@ class Corpus:
 
     def text_queries(self) -> list[Query]:
         """One or two words of an existing document."""
-        chance, queries = random.Random(3), list[Query]()
+        rng, queries = random.Random(3), list[Query]()
         while len(queries) < QUERIES:
-            words = [word for word in self.document(chance.randrange(DOCUMENTS)).split() if word not in self.stop_words]
-            queries += [Query(tuple(chance.sample(words, count)), True) for count in (1, 2) * 5]
+            words = [word for word in self.document(rng.randrange(DOCUMENTS)).split() if word not in self.stop_words]
+            queries += [Query(tuple(rng.sample(words, count)), True) for count in (1, 2) * 5]
         return queries
 
 
@@ -115,11 +115,11 @@ class CloudSync:
 
     def search(self, query: Query) -> list[str]:
         fields = "text" if query.is_text else "names"
-        found = json.loads(self.api.ask("GET", "search", q=" ".join(query.words), fields=fields, limit=20))
+        found = json.loads(self.api.request("GET", "search", q=" ".join(query.words), fields=fields, limit=20))
         return [hit["entry"]["name"] for hit in found["hits"]]
 
     def write(self, name: str, text: str) -> None:
-        self.api.ask("PUT", "content", text.encode(), path=f"/documents/{name}")
+        self.api.request("PUT", "content", text.encode(), path=f"/documents/{name}")
 
 
 class Postgres:
@@ -161,40 +161,40 @@ class Postgres:
         self.sql(f"insert into names values ('{name}'); insert into documents values ('{name}', '{text}')")
 
 
-def ask(connect: Callable[[], Client], queries: list[Query]) -> list[tuple[float, bool]]:
+def search_loop(connect: Callable[[], Client], queries: list[Query]) -> list[tuple[float, bool]]:
     """Searches for the length of a phase. Returns each query's time and whether it found anything."""
     client, samples, end = connect(), [], time.monotonic() + SECONDS
     for query in itertools.cycle(queries):
-        begun = time.monotonic()
-        if begun > end:
+        started = time.monotonic()
+        if started > end:
             break
         is_found = bool(client.search(query))
-        samples.append((time.monotonic() - begun, is_found))
+        samples.append((time.monotonic() - started, is_found))
         time.sleep(PAUSE)
     return samples
 
 
 def write(connect: Callable[[], Client], prefix: str, texts: list[str]) -> float:
     """Stores documents at a steady rate for the length of a phase. Returns the rate reached."""
-    client, begun, count = connect(), time.monotonic(), 0
-    while count < len(texts) and time.monotonic() < begun + SECONDS:
+    client, started, count = connect(), time.monotonic(), 0
+    while count < len(texts) and time.monotonic() < started + SECONDS:
         client.write(f"{prefix}{count}.txt", texts[count])
         count += 1
-        time.sleep(max(0, begun + count / WRITES - time.monotonic()))
-    return count / (time.monotonic() - begun)
+        time.sleep(max(0, started + count / WRITES - time.monotonic()))
+    return count / (time.monotonic() - started)
 
 
 def probe(connect: Callable[[], Client], is_text: bool) -> list[float]:
     """Stores documents with a new word, and returns the times from each acknowledgement until it is found."""
     client, delays, end = connect(), [], time.monotonic() + SECONDS
-    chance = random.Random(is_text)
+    rng = random.Random(is_text)
     while time.monotonic() < end:
-        word = "".join(chance.choices("cjqxyz", k=14))
+        word = "".join(rng.choices("cjqxyz", k=14))
         name = f"probe{len(delays)}.txt" if is_text else f"{word}.txt"
         client.write(name, word if is_text else "probe")
         delays.append(timed(lambda: until(lambda: name in client.search(Query((word,), is_text)), f"{name} is found")))
         # Without a random pause, every probe would start just after an index commit.
-        time.sleep(chance.uniform(0, 0.5))
+        time.sleep(rng.uniform(0, 0.5))
     return delays
 
 
@@ -205,7 +205,7 @@ def measure_queries(connect: Callable[[], Client], corpus: Corpus) -> Figures:
         texts = [corpus.document(DOCUMENTS + len(figures) * QUERIES + n) for n in range(int(WRITES * SECONDS))]
         share = len(queries) // ASKERS
         with ProcessPoolExecutor(ASKERS + 2, multiprocessing.get_context("fork")) as pool:
-            askers = [pool.submit(ask, connect, queries[n * share : (n + 1) * share]) for n in range(ASKERS)]
+            askers = [pool.submit(search_loop, connect, queries[n * share : (n + 1) * share]) for n in range(ASKERS)]
             writer, prober = pool.submit(write, connect, kind, texts), pool.submit(probe, connect, kind == "text")
             samples = [sample for asker in askers for sample in asker.result()]
         times, delays = sorted(seconds * 1000 for seconds, _ in samples), prober.result()
@@ -257,11 +257,11 @@ def measure_cloudsync(binary: str, work: Path, source: Path, corpus: Corpus) -> 
         count, seconds, sizes = 0, [], []
         for part in ("names", "documents"):
             count += write_tree(source / part, rows(source / f"{part}.tsv"))
-            begun = time.monotonic()
+            started = time.monotonic()
             node.user("put", source / part, f"/{part}")
-            stored = time.monotonic() - begun
+            stored = time.monotonic() - started
             jobs = node.settle(count)
-            seconds.append(time.monotonic() - begun)
+            seconds.append(time.monotonic() - started)
             sizes.append(jobs["index_bytes"])
             print(f"{part}: stored after {stored:.1f} s, indexed after {seconds[-1]:.1f} s", file=sys.stderr)
             shutil.rmtree(source / part)

@@ -14,7 +14,7 @@ name=$2
 [[ "$name" =~ ^[A-Za-z0-9._-]+$ ]] || usage
 mkdir -p "${3:-frozen}"
 target=$(realpath "${3:-frozen}")/$name
-[ ! -e "$target.tar.xz" ] || { echo "$target.tar.xz is there: what was frozen stays as it is" >&2; exit 1; }
+[ ! -e "$target.tar.xz" ] || { echo "$target.tar.xz already exists, and fixtures are immutable" >&2; exit 1; }
 
 here=$PWD
 source scripts/checks.sh
@@ -23,7 +23,7 @@ listen=127.$((RANDOM % 200 + 50)).$((RANDOM % 250 + 1)).$((RANDOM % 250 + 1)):74
 work=$(mktemp -d)
 trap 'end_server; rm -rf "$work"' EXIT
 cd "$work"
-quietly() { "$@" >>said 2>&1 || { cat said >&2; return 1; }; }
+quietly() { "$@" >>output.log 2>&1 || { cat output.log >&2; return 1; }; }
 
 # put PATH SIZE [TIME]: stores a new file and records its content.
 declare -A next=()

@@ -1,4 +1,4 @@
-# Sourced after `server.sh` to run `cloudsync mount`. Ends the mounts on exit.
+# Sourced after `server.sh` to run `cloudsync mount`. Unmounts everything on exit.
 # shellcheck shell=bash
 
 declare -A mounts=()

@@ -55,7 +55,7 @@ start_regions() {
     network=$(value "$work/up.json" 'v["network"]')
     echo "      kept apart by $network"
     check "the namespace moves to europe" eventually at europe admin region move home europe
-    check "the namespace is led in europe" eventually leads_home europe
+    check "the namespace's leader is in europe" eventually leads_home europe
 }
 
 # lose_europe FILES LIMIT_MS: kills the region that leads the namespace while all regions write, and brings it back.
@@ -76,7 +76,7 @@ lose_europe() {
     check "no write failed or took longer than $2 ms" result "v['failed'] == [] and v['max'] <= $2"
     check "the region shows as down" eventually shows '[r["state"] for r in v] == ["up", "up", "down"]' admin region list
     compare_in us-west
-    check "the file that only europe had is named" shows '[f["path"] for f in v] == ["/only"]' admin region stranded
+    check "the file that only europe had is listed as stranded" shows '[f["path"] for f in v] == ["/only"]' admin region stranded
     # shellcheck disable=SC2086 # several nodes
     check "europe starts again" start ${nodes_of[europe]}
     check "the cluster heals" eventually at europe admin cluster status

@@ -38,7 +38,7 @@ serve() {
     } >"$work/node.toml"
     "$bin" node --config "$work/node.toml" 2>"$work/up.log" &
     server=$!
-    comes "node is up" "$work/up.log"
+    wait_for_output "node is up" "$work/up.log"
 }
 
 # Writes a test CA (ca.pem) and a certificate for localhost (web.pem, web.key) to `work`.

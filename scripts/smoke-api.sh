@@ -41,4 +41,4 @@ check "the server is killed meanwhile" stop KILL 137
 check "the server starts again" start --web "${url#http://}"
 check "the upload resumes by itself" wait "$client"
 check "the second file is intact" is_intact /film-2
-sum_up
+print_totals

@@ -7,4 +7,4 @@ source scripts/checks.sh
 bench=$(scripts/binary.sh bench) || exit 1
 check "bench measures everything once" "$bench" --smoke
 check "bench traces a commit through all its steps" says "leader: apply" "$bench" --smoke --only meta --trace
-sum_up
+print_totals

@@ -56,7 +56,7 @@ stored() { find "$work"/cluster/node*/disk1 -type f -printf '%s\n' 2>/dev/null |
 reached() {
     local target=$((stored_before + tree_bytes / 100 * $1))
     until [ "$(stored)" -ge "$target" ]; do
-        kill -0 "$put" 2>/dev/null || { echo "the put had already ended"; return 1; }
+        kill -0 "$put" 2>/dev/null || { echo "the put had already finished"; return 1; }
         sleep 0.02
     done
 }
@@ -221,4 +221,4 @@ dev restart 8
 check "the node is up again" wait_until 60 node_8_is up
 
 check "all nodes stop when asked" dev down
-sum_up
+print_totals

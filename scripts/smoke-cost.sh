@@ -37,4 +37,4 @@ compare() {
 startup=$(instructions 0 1) || exit 1
 compare "single commits" 500 1 "$SINGLE"
 compare "batches" 10 512 "$BATCHED"
-sum_up
+print_totals

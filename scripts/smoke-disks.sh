@@ -8,10 +8,10 @@ source scripts/server.sh
 source scripts/disk-faults.sh
 
 check "the cluster starts with eight disks" start --disks 8
-check "it is healthy at once: all disks were named together" until_healthy 20
-check "files are stored" fill_up
+check "it is healthy at once: all disks were registered together" until_healthy 20
+check "files are stored" store_reference_files
 check "the node stops" stop TERM 0
-check "fewer disks than it has are refused" says "this cluster has 8 disks" cloudsync up --data "$home/data" --listen "$listen" --disks 6
+check "starting with fewer disks is refused" says "this cluster has 8 disks" cloudsync up --data "$home/data" --listen "$listen" --disks 6
 check "the node starts without --disks" start
 check "all eight disks are healthy" until_disks 20 "len(v) == 8 and all(d['state'] == 'healthy' for d in v)"
 check "disk list exits with 0" exits 0 cloudsync admin disk list
@@ -28,7 +28,7 @@ check "the other six serve" until_disks 20 "len([d for d in v if d['state'] == '
 check "disk list exits with 3" exits 3 cloudsync admin disk list
 check "cluster status exits with 3" exits 3 cloudsync admin cluster status
 check "the status names the missing disk" problem "disk3 is missing"
-check "all files are there" files_there
+check "all files are there" files_intact
 check "a put works" puts a
 check "nothing was formatted in the empty directory" is_empty "$(dir 6)"
 mv "$work/three" "$(dir 3)"
@@ -39,7 +39,7 @@ check "the cluster is healthy" until_healthy 60
 
 mv "$(dir 2)" "$work/two"
 check "a disk vanishes while it runs: it is missing" disk_is 2 missing
-check "all files are there" files_there
+check "all files are there" files_intact
 lost=$(id 2)
 check "removing it is refused while data depends on it" exits 4 cloudsync admin disk remove-lost "$lost" --yes
 check "with --force the plan is shown first" exits 4 cloudsync admin disk remove-lost "$lost" --force
@@ -66,17 +66,17 @@ check "the node starts again" start
 check "all nine disks are healthy" until_disks 20 "len(v) == 9 and all(d['state'] == 'healthy' for d in v)"
 
 fault "1 any hang"
-check "a disk hangs: the others serve" files_there
+check "a disk hangs: the others serve" files_intact
 check "a put works" puts b
 check "the disk is reported as failed" disk_is 1 failed "does not answer"
 fault
 check "it answers again: it serves again" disk_is 1 healthy
 fault "7/seg read EIO" "8/seg read flip"
-check "one disk is unreadable and another corrupts reads: all files are there" files_there
+check "one disk is unreadable and another corrupts reads: all files are there" files_intact
 fault
 check "lost shards are rebuilt" until_healthy 120
 check "nothing is lost" says "nothing is lost" cloudsync admin lost list
 check "lost list exits with 0" exits 0 cloudsync admin lost list
 check "no node panicked" no_panic
 check "SIGTERM stops it, exit code 0" stop TERM 0
-sum_up
+print_totals

@@ -25,7 +25,7 @@ start_edge() {
         --web 127.0.0.1:0 --web-origin "https://localhost:$((port + 3))" --origin-ca "$work/ca.pem" \
         --certificate-file "$work/web.pem" --key-file "$work/web.key" >"$work/edge.json" 2>"$work/edge.log" &
     edge=$!
-    server=$edge comes '}' "$work/edge.json" || { cat "$work/edge.log"; edge=; return 1; }
+    server=$edge wait_for_output '}' "$work/edge.json" || { cat "$work/edge.log"; edge=; return 1; }
     native=$(value "$work/edge.json" 'v["native"]')
     pages=http://$(value "$work/edge.json" 'v["metrics"]')
     web=https://localhost:$(value "$work/edge.json" 'v["web"].split(":")[1]')
@@ -83,7 +83,7 @@ check "an edge does not start with other credentials" \
 check "it starts" start_edge 200MB
 check "a second edge cannot use the same cache" says "another edge" as paris edge "${options[@]}" --listen 127.0.0.1:0
 
-crowd() {
+concurrent_readers() {
     local readers=() pid
     for version in --http1.1 --http2; do
         same clip content ann /media/clip $version &
@@ -93,7 +93,7 @@ crowd() {
     done
     for pid in "${readers[@]}"; do wait "$pid" || return; done
 }
-check "concurrent readers fetch each chunk once" grows origin_bytes_total -eq 2000000 crowd
+check "concurrent readers fetch each chunk once" grows origin_bytes_total -eq 2000000 concurrent_readers
 check "a native client reads from the cache" grows served_bytes_total -gt 0 same clip as ann --edge "$native" cat /media/clip
 check "a range fetches only its chunks" grows origin_bytes_total -lt 3000000 same scene content ann /media/film -r 1234567-1934566
 for name in film sparse note empty; do check "web: $name" same $name content ann /media/$name; done
@@ -149,4 +149,4 @@ check "the revoked edge refuses HTTP" says 503 content ann /media/late
 check "native clients bypass the revoked edge" \
     grows served_bytes_total -eq 0 same late as ann --edge "$native" cat /media/late
 check "the revoked edge cannot start again" eval 'stop_edge TERM 0 && says revoked start_edge 3MB'
-sum_up
+print_totals

@@ -40,4 +40,4 @@ done
 check "a decompression bomb stops at the memory limit" says "bomb.svgz: damaged" "$bin" extract --thumbnail 256 bomb.svgz
 check "and the next file is not affected" says "640 x 360" "$bin" extract --thumbnail 256 bomb.svgz photo.jpg
 check "a failure sets the exit code" exits 1 "$bin" extract film.mp4
-sum_up
+print_totals

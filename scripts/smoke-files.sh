@@ -37,7 +37,7 @@ for path in sorted(want.keys() | found.keys()):
 ' "$1" "$2"
 }
 
-# Runs `put` and its arguments as an unprivileged user.
+# Runs cloudsync with the given arguments as an unprivileged user.
 as_nobody() {
     if [ "$(id -u)" -ne 0 ]; then cloudsync "$@"; return; fi
     [ -e "$work/nobody/cloudsync" ] || {
@@ -228,4 +228,4 @@ cloudsync get /tree/many/0001 "$work/way/tree/many" >/dev/null
 check "a file that is replaced keeps its permissions" test "$(stat -c %a "$work/way/tree/many/0001")" = 600
 check "no temporary file is left" test -z "$(find "$work" -regextype egrep -regex '.*/[.]cloudsync-[0-9a-f]{32}[.]part' -print -quit)"
 
-sum_up
+print_totals

@@ -54,21 +54,21 @@ head -c 60 "$tree/photos/IMG_2024-07.png" >"$tree/photos/broken.png"
 check "ann stores her files" as ann put "$tree" /
 check "a new name is found" soon finds ann /office/minutes.txt minutes
 check "new text is found" soon finds ann /team/itinerary.txt zeppelin
-check "indexing ends" soon says '"indexing_percent":null' as ann -o json find
+check "indexing finishes" soon says '"indexing_percent":null' as ann -o json find
 
-check "a name is found by its start" finds ann /team/itinerary.txt --names itin
-check "a name is found by its middle" finds ann /team/itinerary.txt --names nerar
+check "a name is found by a prefix" finds ann /team/itinerary.txt --names itin
+check "a name is found by a substring" finds ann /team/itinerary.txt --names nerar
 check "a name is found despite a typo" finds ann /team/itinerary.txt --names itinarary
 check "a word inside camelCase is found" finds ann /office/AnnualReport.md --names report
 check "the parts of IMG_2024-07 are found" finds ann /photos/IMG_2024-07.png img 07
-check "so is the whole" finds ann /photos/IMG_2024-07.png IMG_2024-07
+check "so is the whole name" finds ann /photos/IMG_2024-07.png IMG_2024-07
 check "a folder is found" finds ann /languages/ languages
 check "--names ignores text" finds ann "" --names lighthouse
 check "--text ignores names" finds ann "" --text minutes
 
 check "all words must match" finds ann /office/minutes.txt lighthouse insurance
 check "a phrase must be adjacent" finds ann /office/AnnualReport.md '"lighthouse repairs"'
-check "the match is marked in its passage" says "quarterly «budget» covers" as ann find budget
+check "the match is marked in its snippet" says "quarterly «budget» covers" as ann find budget
 check "German is found in any case" finds ann /languages/de.txt HÄUSER
 check "French is found without accents" finds ann /languages/fr.txt cafe hotel
 check "Russian is found" finds ann /languages/ru.txt библиотека
@@ -82,7 +82,7 @@ check "filter by kind" finds ann "/office/backup.zip /photos/IMG_2024-07.png /ph
 check "filter by size" finds ann /office/backup.zip --larger 200kB --smaller 400kB
 check "filter by day" finds ann /office/backup.zip --after 2019-05-05 --before 2019-05-06
 check "filter by age" finds ann "" backup --after 7d
-check "a limit says that there is more" says "there may be more" as ann find lighthouse --limit 1
+check "a truncated result says that there may be more" says "there may be more" as ann find lighthouse --limit 1
 check "a missing folder is reported" says "there is no folder /nowhere" as ann find x --in /nowhere
 check "a bad date is a usage error" exits 2 as ann find --after yesterday
 
@@ -93,7 +93,7 @@ check "she deletes it" as ann rm -r /bureau
 check "its files are gone at once" finds ann "" insurance
 check "she restores it" as ann restore /bureau
 check "its files are found again" soon finds ann /bureau/minutes.txt insurance
-check "she replaces a text" as ann put - /bureau/minutes.txt <<<"The harbour needs dredging."
+check "she replaces a file's text" as ann put - /bureau/minutes.txt <<<"The harbour needs dredging."
 check "the new text is found" soon finds ann /bureau/minutes.txt dredging
 check "the old text is not" finds ann "" insurance
 
@@ -107,8 +107,8 @@ check "filter by owner" finds bob /itinerary.txt zeppelin --owner ann
 check "bob does not own it" finds bob "" zeppelin --owner bob
 check "he finds it through the API too" says '"path":"/itinerary.txt"' request bob "search?q=zeppelin"
 check "ann revokes his access" as ann unshare /team bob
-check "he finds no text at once" finds bob "" zeppelin
-check "and no name" finds bob "" itinerary
+check "he immediately stops finding the text" finds bob "" zeppelin
+check "and the name" finds bob "" itinerary
 
 photo="thumbnail?path=/photos/IMG_2024-07.png"
 check "the API serves a thumbnail" says 256x192 measure request ann "$photo"
@@ -143,4 +143,4 @@ start --web "$web" --no-search || exit 1
 check "with search off, find says so" says search.enabled as ann find postcard
 check "and pictures are still listed" says IMG_2024-07.png request ann "entries?path=/photos"
 stop TERM 0
-sum_up
+print_totals

@@ -78,4 +78,4 @@ for archive in "${archives[@]}"; do
     check_fixture "$archive"
     cd "$here" || exit 1
 done
-sum_up
+print_totals

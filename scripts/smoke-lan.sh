@@ -6,7 +6,7 @@ source scripts/private-network.sh
 source scripts/checks.sh
 if [ -z "${PRIVATE_NETWORK:-}" ] || [ ! -w /dev/fuse ] || ! ip link add switch type bridge; then
     echo "skipped: needs network namespaces, a bridge and FUSE"
-    sum_up
+    print_totals
     exit
 fi
 source scripts/server.sh
@@ -75,4 +75,4 @@ check "a peer stops cleanly" end_mount a TERM 0
 check "without it the cluster serves" from cluster reads b three
 size=$((3 * size))
 check "a synced folder fetches from a given peer" from peer syncs d 10.77.0.3:7420
-sum_up
+print_totals

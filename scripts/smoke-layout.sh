@@ -33,4 +33,4 @@ check "and removed without force" eventually cloudsync admin node remove 4 --yes
 check "one more node is killed" dev kill 3
 check "the files are downloaded" cloudsync get /tree "$work/read"
 check "the files are equal" diff -r "$work/tree" "$work/read"
-sum_up
+print_totals

@@ -48,4 +48,4 @@ check "the event has its type and journal position" \
 as ann -o json webhook list >"$work/hooks.json"
 check "the webhook reports no problem" holds "$work/hooks.json" 'v[0]["problem"] == ""'
 check "the webhook is removed" as ann webhook remove "$(value "$work/hooks.json" 'v[0]["webhook"]')"
-sum_up
+print_totals

@@ -26,7 +26,7 @@ store /pinned/small small
 if ! mount_at a --cache-size 32MB --pin /pinned >"$work/first"; then
     grep -q "FUSE is unavailable" "$work/first" || { cat "$work/first"; exit 1; }
     echo "skipped: FUSE is unavailable here"
-    sum_up
+    print_totals
     exit
 fi
 mount_at b
@@ -145,4 +145,4 @@ if unshare --mount true 2>/dev/null; then
     check "and finishes once there is space" soon grep "available offline" "$work/e.log"
     end_mount e TERM 0
 fi
-sum_up
+print_totals

@@ -80,4 +80,4 @@ check "accounts are imported" says "created 2 accounts" cloudsync admin user imp
 check "accounts are exported" says 'dora,"Dora, D.",,1,500,active' cloudsync admin user export
 printf 'login,name,email,tenant,quota,state\ne e,,,1,,\nfay,,,x,,\n' >"$work/people.csv"
 check "import reports a bad line by number" says "line 3: tenant" cloudsync admin user import "$work/people.csv"
-sum_up
+print_totals

@@ -67,4 +67,4 @@ check "the operator turns notifications off" restart ""
 check "which the API reports" says '"server_key":null' api ann GET push
 kill $service
 check "nothing else was sent" receives ""
-sum_up
+print_totals

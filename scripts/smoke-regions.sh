@@ -8,4 +8,4 @@ source scripts/regions.sh
 
 start_regions "$@"
 lose_europe 3 60000
-sum_up
+print_totals

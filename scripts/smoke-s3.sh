@@ -73,10 +73,10 @@ quinn_s3api() {
 }
 # start_upload BUCKET starts a multipart upload of `key`, part NUMBER SIZE sends a part, and `complete_upload` finishes the upload
 # with the last part sent.
-start_upload() { place=$1 upload=$(quinn_s3api create-multipart-upload --bucket "$1" --key key --query UploadId --output text); }
-part() { puts "$2" "$place/key?partNumber=$1&uploadId=$upload"; }
+start_upload() { upload_bucket=$1 upload=$(quinn_s3api create-multipart-upload --bucket "$1" --key key --query UploadId --output text); }
+part() { puts "$2" "$upload_bucket/key?partNumber=$1&uploadId=$upload"; }
 complete_upload() {
-    quinn_s3api complete-multipart-upload --bucket "$place" --key key --upload-id "$upload" \
+    quinn_s3api complete-multipart-upload --bucket "$upload_bucket" --key key --upload-id "$upload" \
         --multipart-upload "Parts=[{PartNumber=1,ETag=$(md5sum <"$work/body" | cut -c 1-32)}]"
 }
 check "a multipart upload starts" start_upload small
@@ -117,4 +117,4 @@ id=$(as ann -o json key list | "$python" -c 'import json, sys; print([k["device"
 check "a key is listed" says s3 as ann key list
 check "an expired key is denied" eval 'as ann key expire "$id" && says "AccessDenied" "$aws" s3 ls s3://tree'
 check "SIGTERM stops the node" stop TERM 0
-sum_up
+print_totals

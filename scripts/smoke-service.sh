@@ -7,9 +7,9 @@ source scripts/checks.sh
 source scripts/server.sh
 
 mounted=
-told=
+notify_listener=
 clean_up() {
-    [ -z "$told" ] || kill "$told" 2>/dev/null
+    [ -z "$notify_listener" ] || kill "$notify_listener" 2>/dev/null
     end_server
     [ -z "$mounted" ] || umount -l "$mounted"
     rm -rf "$work"
@@ -32,10 +32,10 @@ run() {
     home=$work
     ln -sf "$name.err" "$work/up.log"
 }
-# until_there TEXT FILE: waits for a text in a file, while the node runs.
-until_there() {
+# wait_for_text TEXT FILE: waits for TEXT to appear in FILE, while the node runs.
+wait_for_text() {
     until grep -qsF -- "$1" "$2"; do
-        kill -0 "$server" 2>/dev/null || { echo "it has ended"; cat "$work/up.log"; return 1; }
+        kill -0 "$server" 2>/dev/null || { echo "the node has exited"; cat "$work/up.log"; return 1; }
         sleep 0.05
     done
 }
@@ -55,24 +55,24 @@ done
 check "up: [::] needs an advertised address" says "--advertise" cloudsync up --data "$work/data" --listen "[::]:$port"
 check "port 0 is refused" says "specify a port" cloudsync up --data "$work/data" --listen 127.0.0.1:0
 check "nothing was created" test ! -e "$work/data"
-check "a node that was never prepared says what to do" says "mount the disk that it is on" cloudsync node --config "$work/one.toml"
+check "a node that was never initialised says what to do" says "mount the disk that it is on" cloudsync node --config "$work/one.toml"
 CLOUDSYNC_ZNOE=a check "a variable with a typo is named" says "did you mean \`zone\`" cloudsync init --config "$work/one.toml"
 check "Kubernetes service variables are ignored" cloudsync init --config "$work/one.toml"
 
-python3 - "cloudsync-$$" >"$work/told" <<'PYTHON' &
+python3 - "cloudsync-$$" >"$work/notify_listener" <<'PYTHON' &
 import socket, sys
-with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as told:
-    told.bind("\0" + sys.argv[1])
+with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as notify_listener:
+    notify_listener.bind("\0" + sys.argv[1])
     print("listening", flush=True)
     while True:
-        print(told.recv(100).decode(), flush=True)
+        print(notify_listener.recv(100).decode(), flush=True)
 PYTHON
-told=$!
-server=$told
-check "a fake systemd socket listens" until_there listening "$work/told"
+notify_listener=$!
+server=$notify_listener
+check "a fake systemd socket listens" wait_for_text listening "$work/notify_listener"
 NOTIFY_SOCKET=@cloudsync-$$ WATCHDOG_USEC=500000 run one --log-format json --log-file "$work/one.log"
-check "systemd is notified of readiness" until_there READY=1 "$work/told"
-check "systemd receives watchdog pings" until_there WATCHDOG=1 "$work/told"
+check "systemd is notified of readiness" wait_for_text READY=1 "$work/notify_listener"
+check "systemd receives watchdog pings" wait_for_text WATCHDOG=1 "$work/notify_listener"
 check "the log has a JSON object per line" python3 - "$work/one.log" <<'PYTHON'
 import json, sys
 lines = [json.loads(line) for line in open(sys.argv[1])]
@@ -83,10 +83,10 @@ check "a client connects over IPv6" cloudsync put README.md /
 token=$(cloudsync admin token create --role meta)
 check "an IPv4 node joins over IPv6" cloudsync join --config "$work/two.toml" --token "$token"
 check "SIGTERM: exit code 0" stop TERM 0
-check "systemd is notified of the shutdown" grep -q STOPPING=1 "$work/told"
+check "systemd is notified of the shutdown" grep -q STOPPING=1 "$work/notify_listener"
 
 run two
-check "a node waits while its peers are down" until_there "" "$work/two.err"
+check "a node waits while its peers are down" wait_for_text "" "$work/two.err"
 check "SIGTERM still stops it: exit code 0" stop TERM 0
 
 home=$work
@@ -99,7 +99,7 @@ check "it starts at another address" start
 check "the credentials and the node use the new address" cloudsync ls /
 echo "$work/data any hang" >"$work/rules"
 kill -TERM "$server"
-check "shutdown begins while all disks hang" until_there stopping "$work/up.log"
+check "shutdown begins while all disks hang" wait_for_text stopping "$work/up.log"
 check "a second signal ends it at once" stop TERM 143
 rm "$work/rules"
 check "it starts after that" start
@@ -126,4 +126,4 @@ if mount -t tmpfs -o size=250m tmpfs "$home/data" 2>"$work/mount.err"; then
 else
     echo "skip  a small disk: $(cat "$work/mount.err")"
 fi
-sum_up
+print_totals

@@ -89,4 +89,4 @@ check "bob is denied at once" exits 1 as bob ls "/from ann"
 check "bob is denied its subfolders too" exits 1 as bob ls "/from ann/2024"
 check "carl keeps his access" \
     says one as carl --namespace "id:$(as carl -o json shared | python3 -c 'import json, sys; print(json.load(sys.stdin)[0]["namespace"])')" ls /
-sum_up
+print_totals

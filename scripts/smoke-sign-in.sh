@@ -117,4 +117,4 @@ check "a forged code is refused" says "does not know this code" sign_in_by_paste
 kill "$provider"
 check "an unreachable provider is reported" says "cannot be reached" sign_in_by_paste carl guess
 check "existing sessions keep working" as ann ls /
-sum_up
+print_totals

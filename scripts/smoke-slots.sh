@@ -60,7 +60,7 @@ mover=$!
 until slots 'v["move"] is not None' >/dev/null || ! is_running "$mover"; do :; done
 kill -9 "$(pid "$coordinator")"
 wait "$mover"
-check "the move ends without its coordinator" eventually slots 'v["move"] is None'
+check "the move finishes without its coordinator" eventually slots 'v["move"] is None'
 web=127.0.0.1:$(free_ports 1)
 check "the node returns" eval 'CLOUDSYNC_WEB__LISTEN=$web start "$coordinator" && votes'
 end
@@ -87,4 +87,4 @@ check "slot numbers are checked" exits 2 cloudsync admin slot show slot:16384
 check "a region must exist" says "no region" cloudsync admin region move home europe
 check "cancelling nothing is harmless" says "no slot is moving" cloudsync admin slot cancel
 check "the balancer can be turned off" says "the balancer is off" cloudsync admin slot balance off
-sum_up
+print_totals

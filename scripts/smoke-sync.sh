@@ -235,4 +235,4 @@ for device in x y z; do joins $device ann; done
 check "three devices converge after random work and faults, and lose nothing" \
     scripts/sync_storm.py "$bin" "$work" x y z --seed 1 --steps 150
 check "no daemon panicked" eval '! grep panicked "$work"/?.log'
-sum_up
+print_totals

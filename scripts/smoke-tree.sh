@@ -113,4 +113,4 @@ cloudsync --namespace "id:$id" -o json ls -R / >>"$work/after.json"
 check "everything is as it was, attributes included" cmp "$work/before.json" "$work/after.json"
 
 check "a cursor ahead of the journal is reported" says "is ahead of" cloudsync watch --after 99999999 --once
-sum_up
+print_totals

@@ -73,8 +73,8 @@ check "/readyz reports ready" page /readyz 200 '^ready$'
 check "/metrics serves metrics" page /metrics 200 '^cloudsync_partition_leading.partition="0". 1$'
 check "other paths return 404" page /else 404 '^404'
 check "a healthy cluster: exit code 0" exits 0 cloudsync admin cluster status
-check "top ends with q" top_ends q 0
-check "and with SIGTERM" top_ends TERM -15
+check "top exits on q" top_ends q 0
+check "and on SIGTERM" top_ends TERM -15
 
 head -c 3000000 /dev/urandom >"$work/file"
 check "a file is stored" cloudsync put "$work/file" /kept
@@ -86,7 +86,7 @@ check "cat reads a range" \
 mkdir -p "$work/mixed"
 cp "$work/file" "$work/mixed/good"
 mkfifo "$work/mixed/pipe"
-check "a pipe is not stored silently" says "a named pipe" cloudsync put "$work/mixed/pipe" /pipe
+check "put reports a named pipe" says "a named pipe" cloudsync put "$work/mixed/pipe" /pipe
 check "a tree with a pipe: exit code 1" exits 1 cloudsync put "$work/mixed" /mixed
 check "the error names the pipe" says "mixed/pipe" cloudsync put "$work/mixed" /mixed
 check "the rest of the tree is stored" bash -c "'$bin' cat /mixed/good | cmp - '$work/file'"
@@ -124,4 +124,4 @@ mv "$work/data/disk3" "$work/disk3"
 check "without one of its disks it starts" start
 names_disk3() { local i; for ((i = 0; i < 20; i++)); do "$bin" admin disk list >"$work/disks"; [ $? -eq 3 ] && grep missing "$work/disks" | grep -q disk3 && return; sleep 1; done; cat "$work/disks"; return 1; }
 check "and names it: exit code 3" names_disk3
-sum_up
+print_totals

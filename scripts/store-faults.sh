@@ -1,7 +1,7 @@
 # Sourced by accept-meta.sh: faults in one node's metadata store, and clones of it.
 # shellcheck shell=bash
 
-# while_down NAME NODE DAMAGE TEXT…: stops, damages and restarts a node, then waits for the log texts and recovery.
+# while_down NAME NODE DAMAGE TEXT…: stops, damages and restarts a node, then waits for the log messages and recovery.
 while_down() {
     local name=$1 node=$2 damage=$3 text
     shift 3
@@ -14,7 +14,7 @@ while_down() {
     end
 }
 
-GIVEN_UP="was abandoned; peers are filling store"
+ABANDONED="was abandoned; peers are filling store"
 OPEN="the metadata store is open"
 
 remove_meta() { rm -r "$(data "$1")/meta"; }
@@ -29,19 +29,19 @@ damage_table() {
     flip "$table" 60
 }
 
-fault_removed() { while_down removed 2 remove_meta "is gone" "$GIVEN_UP"; }
-fault_first_removed() { while_down first_removed 1 remove_meta "is gone" "$GIVEN_UP"; }
-fault_emptied() { while_down emptied 3 empty_meta "is gone" "$GIVEN_UP"; }
+fault_removed() { while_down removed 2 remove_meta "is gone" "$ABANDONED"; }
+fault_first_removed() { while_down first_removed 1 remove_meta "is gone" "$ABANDONED"; }
+fault_emptied() { while_down emptied 3 empty_meta "is gone" "$ABANDONED"; }
 fault_current() { while_down current 2 damage_current "is rebuilding its state"; }
 fault_table_bit() { while_down table_bit 3 damage_table "is rebuilding its state"; }
-fault_log_bit() { while_down log_bit 3 damage_log "$GIVEN_UP"; }
-fault_label_bit() { while_down label_bit 2 damage_label "$GIVEN_UP"; }
+fault_log_bit() { while_down log_bit 3 damage_log "$ABANDONED"; }
+fault_label_bit() { while_down label_bit 2 damage_label "$ABANDONED"; }
 
 fault_two_apart() {
-    while_down two_apart_a 2 remove_meta "$GIVEN_UP"
-    while_down two_apart_b 3 remove_meta "$GIVEN_UP"
+    while_down two_apart_a 2 remove_meta "$ABANDONED"
+    while_down two_apart_b 3 remove_meta "$ABANDONED"
     check "two_apart: the only node that was never damaged is killed" dev kill 1
-    check "two_apart: the files are intact" files_there
+    check "two_apart: the files are intact" files_intact
     check "two_apart: writes made meanwhile survive" says "/h/two_apart_b/1" cloudsync ls /h/two_apart_b -o json
     start 1 >/dev/null
     check "two_apart: three voters are up to date" votes
@@ -76,7 +76,7 @@ put_back() {
     watch_logs
     start "$node" >/dev/null
     check "$name: it says: $text" logged "$node" "$text"
-    check "$name: the node discards the store" logged "$node" "$GIVEN_UP"
+    check "$name: the node discards the store" logged "$node" "$ABANDONED"
     check "$name: the node opens a new store" logged "$node" "$OPEN"
     check "$name: three voters are up to date" votes
     end
@@ -93,7 +93,7 @@ fault_exchanged() {
     rm -r "$(data 3)/meta"
     cp -a "$(data 4)/meta" "$(data 3)/meta"
     start 3 4 >/dev/null
-    check "exchanged: node 3 discards the foreign store" logged 3 "$GIVEN_UP"
+    check "exchanged: node 3 discards the foreign store" logged 3 "$ABANDONED"
     check "exchanged: node 4 keeps its own" logged 4 "$OPEN"
     check "exchanged: three voters are up to date" votes
     end

@@ -2,8 +2,9 @@
 """The measurements of bench-sync.sh: `sync_bench.py PEER|scale BINARY WORK`, and `sync_bench.py report <RESULTS`.
 
 A change is made in folder a. The clock stops when it is visible in folder b and `sync` has returned, so that every peer
-is durable on both ends. Bytes are all packets until a second later. CloudSync's cover both hops, but not the server's
-traffic with itself: its daemons reach it over a virtual link, which is counted instead of loopback.
+is durable on both ends. Byte counts include all packets until a second later. For CloudSync they cover both hops,
+but not the server's internal traffic: its daemons reach it over a virtual link, which is counted instead of
+loopback.
 """
 
 from __future__ import annotations
@@ -85,7 +86,7 @@ class Peer:
         return process
 
     def run(self, *command: str | Path, text: str = "") -> str:
-        """Runs a command to its end."""
+        """Runs a command to completion."""
         done = subprocess.run(command, input=text, capture_output=True, text=True, env=self.environment, check=False)
         if done.returncode:
             sys.exit(f"{command}: {done.stdout[-500:]}{done.stderr[-500:]}")
@@ -192,11 +193,11 @@ class Rsync(Peer):
 
 def fill(top: Path, count: int, size: int, per_dir: int) -> list[str]:
     """Writes the same random files for every peer, and returns their relative paths."""
-    chance, names = random.Random(1), [f"{number // per_dir}/{number}.bin" for number in range(count)]
+    rng, names = random.Random(1), [f"{number // per_dir}/{number}.bin" for number in range(count)]
     for number, name in enumerate(names):
         if number % per_dir == 0:
             (top / name).parent.mkdir(parents=True)
-        (top / name).write_bytes(chance.randbytes(size))
+        (top / name).write_bytes(rng.randbytes(size))
     return names
 
 
@@ -244,9 +245,9 @@ def compare(name: str, peer: Peer) -> None:
     names = fill(stage, FILES, 4096, 100)
     measure(SMALL, lambda: stage.rename(a / "small"), all_exist(b / "small", names))
 
-    chance, size = random.Random(2), LARGE_MIB * MIB
+    rng, size = random.Random(2), LARGE_MIB * MIB
     with stage.open("wb") as file:
-        file.writelines(chance.randbytes(MIB) for _ in range(LARGE_MIB))
+        file.writelines(rng.randbytes(MIB) for _ in range(LARGE_MIB))
     measure(LARGE, lambda: stage.rename(a / "large"), (b / "large").exists)
 
     flipped = bytes([byte_at(a / "large", size // 2)[0] ^ 1])
@@ -276,7 +277,7 @@ def compare(name: str, peer: Peer) -> None:
         text = f"edit {number}"
         began = arrival(lambda: (a / "note").write_text(text), lambda: (b / "note").read_text() == text)
         latencies.append(time.monotonic() - began)
-        time.sleep(chance.uniform(0.1, 0.3))
+        time.sleep(rng.uniform(0.1, 0.3))
     for row, share in ((P50, 0.5), (P99, 0.99)):
         print(json.dumps([row, name, sorted(latencies)[math.ceil(share * EDITS) - 1], None]))
 

@@ -108,7 +108,7 @@ class Device:
             self.daemon.wait()
 
     def close(self) -> None:
-        """Ends all processes of the device."""
+        """Kills all of the device's processes."""
         for process in (self.daemon, self.namespace):
             if process:
                 process.kill()

@@ -57,7 +57,7 @@ def fetch(node: Node, photos: list[Path]) -> None:
     def fetch_share(start: int) -> None:
         api = Api(node.token)
         for photo in photos[start::CONNECTIONS]:
-            image = api.ask("GET", "thumbnail", path=f"/photos/{photo.name}")
+            image = api.request("GET", "thumbnail", path=f"/photos/{photo.name}")
             assert image.startswith(b"\xff\xd8"), f"the thumbnail of {photo.name} is not a JPEG"
 
     with ThreadPoolExecutor(CONNECTIONS) as pool:
@@ -71,7 +71,7 @@ def wait_for_placeholders(node: Node) -> None:
         query = {"path": "/photos", "limit": str(PAGE)} | ({"after": page["next"]} if page["next"] else {})
 
         def is_complete(query: dict[str, str] = query) -> bool:
-            listing = json.loads(api.ask("GET", "entries", None, **query))
+            listing = json.loads(api.request("GET", "entries", None, **query))
             page["next"] = listing["next"]
             return all("picture" in entry for entry in listing["entries"])
 
@@ -98,11 +98,11 @@ def main() -> None:
         node.stop()
         os.sync()
         node.start(has_search=True)
-        begun = time.monotonic()
+        started = time.monotonic()
         first = timed(lambda: fetch(node, screen))
         node.settle(PHOTOS)
         wait_for_placeholders(node)
-        whole = time.monotonic() - begun
+        whole = time.monotonic() - started
         again = timed(lambda: fetch(node, screen))
     vips_whole = timed(lambda: run_vips(photos, work / "all"))
     vips_first = timed(lambda: run_vips(screen, work / "screen"))

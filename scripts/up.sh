@@ -13,11 +13,11 @@ start() {
     : >"$home/up.out"
     "$bin" up --data "$home/data" --listen "$listen" "$@" >"$home/up.out" 2>"$home/up.log" &
     server=$!
-    comes "CloudSync is up" "$home/up.out"
+    wait_for_output "CloudSync is up" "$home/up.out"
 }
 
-# comes TEXT FILE: waits until the server writes TEXT to FILE.
-comes() {
+# wait_for_output TEXT FILE: waits until the server writes TEXT to FILE.
+wait_for_output() {
     until grep -q "$1" "$2"; do
         kill -0 "$server" 2>/dev/null || { cat "$home/up.log"; return 1; }
         sleep 0.05

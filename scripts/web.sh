@@ -37,7 +37,7 @@ finds_node() {
 installs() {
     local installed=node_modules/.package-lock.json
     [ "$installed" -nt package-lock.json ] && [ "$installed" -nt package.json ] && return
-    say "installing what it is built with"
+    say "installing build dependencies"
     npm ci --ignore-scripts --no-audit --no-fund --loglevel=error >&2
     touch "$installed"
 }
@@ -77,7 +77,7 @@ checks() {
     rm -f "$output"
     passed=$((passed + $(cut -d' ' -f1 <<<"$counts")))
     failed=$((failed + $(cut -d' ' -f3 <<<"$counts")))
-    sum_up
+    print_totals
 }
 
 finds_node
