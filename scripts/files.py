@@ -130,7 +130,6 @@ def change(root, seed):
     builder.file("many", "new")
     os.remove(os.path.join(root, "links", "relative"))
     builder.link("../sizes/0", "links", "relative")
-    builder.times = builder.times[:]
     for path, time in builder.times:
         os.utime(path, ns=(time, time), follow_symlinks=False)
 

@@ -18,15 +18,15 @@ use types::{Error, Identity, InodeId, Login, NodeId, Principal, Result, Scope, T
 
 pub use acl::{Acl, Grantee, Permission};
 pub use explain::explain;
-pub use policy::{Facts, Policy, PolicyDecision, PolicyQuestion, Requester};
-pub use roles::{Ability, NamespaceFacts};
+pub use policy::{Facts, Policy, PolicyDecision, PolicyRequest, Requester};
+pub use roles::{NamespaceFacts, Privilege};
 pub use subject::AuthSubject;
 
 /// An action to authorize.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Action<'a> {
     /// Acts on a namespace.
-    UseNamespace(Ability, NamespaceFacts<'a>),
+    UseNamespace(Privilege, NamespaceFacts<'a>),
     /// Asks which chunks exist in a scope, or stores one.
     StoreChunks(Scope),
     /// Reads a chunk without a ticket for it.
@@ -67,7 +67,7 @@ pub fn authorize<'a>(who: impl Into<AuthSubject<'a>>, action: Action<'_>) -> Res
             Action::AdministerCluster
             | Action::ActForAccount(_)
             | Action::CreateBucket
-            | Action::UseNamespace(Ability::Own, _),
+            | Action::UseNamespace(Privilege::Own, _),
         ) => false,
         (Identity::Node(_), _) => true,
         (_, Action::UseNamespace(privilege, facts)) => roles::may(who, privilege, &facts),

@@ -10,5 +10,5 @@ mod pattern;
 #[cfg(test)]
 mod tests;
 
-pub use decide::{Policy, PolicyDecision, PolicyQuestion, Requester};
+pub use decide::{Policy, PolicyDecision, PolicyRequest, Requester};
 pub use pattern::Facts;

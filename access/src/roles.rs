@@ -7,7 +7,7 @@ use crate::subject::AuthSubject;
 
 /// A permission on a namespace.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Ability {
+pub enum Privilege {
     /// Sees names, sizes and changes.
     See,
     /// Reads content.
@@ -22,7 +22,7 @@ pub enum Ability {
     Own,
 }
 
-impl Ability {
+impl Privilege {
     /// All privileges.
     pub const ALL: [Self; 6] = [Self::See, Self::Read, Self::Add, Self::Edit, Self::Manage, Self::Own];
 
@@ -56,18 +56,18 @@ pub struct NamespaceFacts<'a> {
 }
 
 /// Whether a role includes a permission. Multiple roles are additive.
-fn allows(role: AccessRole, privilege: Ability) -> bool {
+fn allows(role: AccessRole, privilege: Privilege) -> bool {
     match role {
-        AccessRole::Viewer | AccessRole::Commenter => matches!(privilege, Ability::See | Ability::Read),
-        AccessRole::Uploader => privilege == Ability::Add,
-        AccessRole::Editor => !matches!(privilege, Ability::Manage | Ability::Own),
-        AccessRole::Manager => privilege != Ability::Own,
+        AccessRole::Viewer | AccessRole::Commenter => matches!(privilege, Privilege::See | Privilege::Read),
+        AccessRole::Uploader => privilege == Privilege::Add,
+        AccessRole::Editor => !matches!(privilege, Privilege::Manage | Privilege::Own),
+        AccessRole::Manager => privilege != Privilege::Own,
         AccessRole::Owner => true,
     }
 }
 
 /// Whether the caller has a permission on a namespace. Not used for nodes.
-pub fn may(who: AuthSubject<'_>, privilege: Ability, facts: &NamespaceFacts<'_>) -> bool {
+pub fn may(who: AuthSubject<'_>, privilege: Privilege, facts: &NamespaceFacts<'_>) -> bool {
     let NamespaceFacts { namespace, owner, grants, above, now, .. } = *facts;
     let bounds = who.pass.map(|pass| &pass.bounds);
     let is_within_bounds = bounds.is_none_or(|bounds| {
@@ -82,13 +82,13 @@ pub fn may(who: AuthSubject<'_>, privilege: Ability, facts: &NamespaceFacts<'_>)
         owner == who.identity.to_string() || grants.iter().any(is_granted)
     };
     // A link works only while its creator can still manage access.
-    let is_link_valid = bounds.is_none_or(|bounds| bounds.opened.is_none() || has(Ability::Manage));
+    let is_link_valid = bounds.is_none_or(|bounds| bounds.opened.is_none() || has(Privilege::Manage));
     // Administrators can see sizes but cannot read files.
-    let sees_all = matches!(who.identity, Identity::Admin(_)) && privilege == Ability::See;
+    let sees_all = matches!(who.identity, Identity::Admin(_)) && privilege == Privilege::See;
     sees_all || (is_within_bounds && is_link_valid && has(privilege))
 }
 
 /// False for a read-only token.
 pub fn may_store(who: AuthSubject<'_>) -> bool {
-    who.pass.and_then(|pass| pass.bounds.role).is_none_or(|role| allows(role, Ability::Add))
+    who.pass.and_then(|pass| pass.bounds.role).is_none_or(|role| allows(role, Privilege::Add))
 }

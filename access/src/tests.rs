@@ -61,11 +61,11 @@ fn line(name: &str, who: &(Identity, Option<SessionToken>)) -> String {
 }
 
 fn privileges(who: (&Identity, Option<&SessionToken>), facts: NamespaceFacts<'_>) -> String {
-    let letter = |privilege: Ability| {
+    let letter = |privilege: Privilege| {
         let is_allowed = authorize(who, Action::UseNamespace(privilege, facts)).is_ok();
         if is_allowed { format!("{privilege:?}").chars().next().unwrap() } else { '.' }
     };
-    Ability::ALL.map(letter).iter().collect()
+    Privilege::ALL.map(letter).iter().collect()
 }
 
 /// I-AUTH, I-ACL: the full authorization matrix.
@@ -174,7 +174,7 @@ fn an_administrator_named_like_a_user_is_another_identity() {
     let owner = Identity::User("ann".into()).to_string();
     assert_ne!(owner, Identity::Admin("ann".into()).to_string());
     let eve = Identity::User("user/ann".into());
-    assert!(authorize(&eve, Action::UseNamespace(Ability::See, facts(&owner, &[]))).is_err());
+    assert!(authorize(&eve, Action::UseNamespace(Privilege::See, facts(&owner, &[]))).is_err());
     assert_eq!(principals(&eve), []);
 }
 
@@ -222,7 +222,7 @@ fn a_refusal_names_the_caller_the_action_and_the_remedy() {
     let text = [
         denial(Identity::Anonymous, Action::ViewCluster),
         denial(Identity::Node(NodeId(2)), Action::ActFor(NodeId(1))),
-        denial(Identity::User("ann".into()), Action::UseNamespace(Ability::Edit, facts("user/eve", &[]))),
+        denial(Identity::User("ann".into()), Action::UseNamespace(Privilege::Edit, facts("user/eve", &[]))),
     ];
     expect![[r#"
         anonymous may not view the cluster: sign in, or present a cluster certificate

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use env::Env;
 use http::{Request, Response, StatusCode};
-use net::HttpLine;
+use net::HttpConnection;
 use types::{Error, Result};
 
 use crate::sign::{Signed, Signer, date, sha256};
@@ -21,12 +21,12 @@ pub struct Target {
 
 pub struct Caller {
     target: Target,
-    connection: HttpLine,
+    connection: HttpConnection,
 }
 
 impl Caller {
     pub async fn connect(target: &Target) -> Result<Self> {
-        Ok(Self { target: target.clone(), connection: HttpLine::open(&target.server).await? })
+        Ok(Self { target: target.clone(), connection: HttpConnection::open(&target.server).await? })
     }
 
     /// Sends a request and reads the full response, failing on an error status. `query` must be sorted and

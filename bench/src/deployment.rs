@@ -92,7 +92,7 @@ impl Deployment {
         variables: Vec<(&'static str, String)>,
     ) -> Result<Self> {
         log_progress(format_args!("starting: {}", kind.title()));
-        let program = DevCluster::program_beside(&bench.env)?;
+        let program = DevCluster::sibling_program(&bench.env)?;
         let dir = bench.scratch.join(match kind {
             Kind::Cluster => "cluster",
             Kind::Embedded => "embedded",

@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use access::{Ability, Action, NamespaceFacts, authorize};
+use access::{Action, NamespaceFacts, Privilege, authorize};
 use client::Cluster;
 use env::task::JoinSet;
 use env::time::{Instant, now};
@@ -150,7 +150,7 @@ impl<'a> Fixture<'a> {
                     above: &[],
                     now: Millis(1),
                 };
-                let allowed = authorize(&identity, Action::UseNamespace(Ability::Read, facts));
+                let allowed = authorize(&identity, Action::UseNamespace(Privilege::Read, facts));
                 assert!(std::hint::black_box(allowed).is_ok(), "owners may read their own namespaces");
             }
             (env::process::cpu_seconds_of_thread() - started) * 1e9 / f64::from(CHECKS)

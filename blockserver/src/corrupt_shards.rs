@@ -15,7 +15,7 @@ use types::limits::SHARD_READ_TIMEOUT;
 use types::{ChunkId, DiskId, Error, Profile, Result};
 
 use crate::fetch::Sealed;
-use crate::gather::is_like;
+use crate::gather::is_interchangeable;
 use crate::server::Blockserver;
 
 /// A shard and the disk that returned it.
@@ -37,8 +37,8 @@ impl Blockserver {
                     let (chunk, slot) = (key.chunk, Some(slot));
                     let wanted = GetShard { disk, chunk, slot, generation: None, range: None };
                     let (read_key, other_meta, bytes) = self.get_shard_from(map, wanted).await.ok()?;
-                    let is_like = is_like((*key, *meta), (read_key, other_meta));
-                    is_like.then_some(ReturnedShard { disk, key: read_key, bytes })
+                    let is_interchangeable = is_interchangeable((*key, *meta), (read_key, other_meta));
+                    is_interchangeable.then_some(ReturnedShard { disk, key: read_key, bytes })
                 });
             }
         }

@@ -47,7 +47,7 @@ impl Disks {
 
     /// Marks the disk last seen at `path` as missing or failed because of `why`. Returns its store if it was
     /// open.
-    pub fn set_away(
+    pub fn set_unavailable(
         &self,
         id: DiskId,
         state: DiskState,

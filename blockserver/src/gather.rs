@@ -172,7 +172,9 @@ impl Blockserver {
                 let (chunk, slot) = (key.chunk, Some(key.slot));
                 let wanted = GetShard { disk, chunk, slot, generation, range: None };
                 match self.get_shard_from(map, wanted).await {
-                    Ok((found, other_meta, bytes)) if is_like((key, meta), (found, other_meta)) => {
+                    Ok((found, other_meta, bytes))
+                        if is_interchangeable((key, meta), (found, other_meta)) =>
+                    {
                         return Ok(bytes);
                     }
                     Ok(part) => other = Some(part),
@@ -233,7 +235,7 @@ impl Blockserver {
         let mut error = Error::not_found(format!("no replica of chunk {} is left", key.chunk));
         for generation in [Some(key.generation), None] {
             match self.find_any(map, sources, key.chunk, generation).await {
-                Ok((found, other_meta, bytes)) if is_like((key, meta), (found, other_meta)) => {
+                Ok((found, other_meta, bytes)) if is_interchangeable((key, meta), (found, other_meta)) => {
                     return Ok(bytes);
                 }
                 Ok(_) => {}
@@ -302,11 +304,11 @@ pub(crate) fn is_gone(error: &Error) -> bool {
 }
 
 /// Whether two shards have the same stored bytes and coding, so that they fit one stripe.
-pub(crate) fn is_like(
+pub(crate) fn is_interchangeable(
     (key, meta): (ShardKey, ShardMeta),
     (other, other_meta): (ShardKey, ShardMeta),
 ) -> bool {
-    key.generation.is_like(other.generation) && meta == other_meta
+    key.generation.is_interchangeable(other.generation) && meta == other_meta
 }
 
 /// Shards by slot, with `None` for those that were not found.

@@ -33,14 +33,14 @@ mod sources;
 mod strays;
 mod stripes;
 mod task;
+mod throttle;
 mod transfer;
-mod yielding;
 
 pub use disks::{Disks, report_of};
 pub use heal::run_repair;
 pub use links::ClusterLinks;
 pub use orphans::run_compaction;
-pub use server::{Blockserver, Config, keep_verifying};
+pub use server::{Blockserver, Config, run_scrub};
 
 #[cfg(test)]
 mod tests;

@@ -14,7 +14,7 @@ use types::{DiskId, Error, NodeId, Result};
 use crate::disks::Disks;
 use crate::limits::{SCRUB_PASS_TIME, SCRUB_PERIOD, SCRUB_STEP_MIN, SCRUB_STEP_SIZE};
 use crate::scrubs::Scrubs;
-use crate::yielding::RepairThrottle;
+use crate::throttle::RepairThrottle;
 
 /// Verifies local disks in the background, yielding to user traffic.
 pub(crate) struct Scrubber {

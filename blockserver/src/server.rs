@@ -30,7 +30,7 @@ use crate::scrub::Scrubber;
 use crate::shared_reads::{RecentChunks, SharedReads};
 use crate::single_flight::{Outcome, SingleFlight};
 use crate::stripes::StripeCache;
-use crate::yielding::RepairThrottle;
+use crate::throttle::RepairThrottle;
 
 /// Maximum number of entries in one [`ShardList`].
 const LIST_COUNT: usize = 1024;
@@ -80,7 +80,7 @@ pub struct Blockserver {
 }
 
 /// Scrubs the disks of a server until the server is dropped.
-pub fn keep_verifying(server: &Arc<Blockserver>) {
+pub fn run_scrub(server: &Arc<Blockserver>) {
     crate::scrub::spawn(&server.scrubber);
 }
 
@@ -94,7 +94,7 @@ impl std::fmt::Debug for Blockserver {
 }
 
 impl Blockserver {
-    /// Self-tests the erasure codec on this machine, then starts serving. `run_repair` and `keep_verifying`
+    /// Self-tests the erasure codec on this machine, then starts serving. `run_repair` and `run_scrub`
     /// maintain its disks.
     pub fn start(
         env: Env,

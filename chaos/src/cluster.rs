@@ -25,7 +25,7 @@ impl Deref for TestCluster {
 impl TestCluster {
     /// Starts a cluster in `dir` and waits until it can store files.
     pub async fn start(env: &Env, dir: &Path, node_count: u16) -> Result<Self> {
-        let cluster = DevCluster::at(env, &dir.join("cluster"), DevCluster::program_beside(env)?)?;
+        let cluster = DevCluster::at(env, &dir.join("cluster"), DevCluster::sibling_program(env)?)?;
         if env.disk.exists(cluster.dir()) {
             let error =
                 format!("{} holds a cluster from an earlier run: choose another directory", dir.display());

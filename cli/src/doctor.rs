@@ -16,7 +16,7 @@ use node::config::NodeConfig;
 use proto::cluster::ClusterStatus;
 use proto::command::LEVEL_NEWEST;
 use serde_json::{Value, json};
-use types::limits::CLOCK_APART_MS_MAX;
+use types::limits::CLOCK_SKEW_WARNING_MS;
 use types::{Error, Millis, counted};
 
 use crate::admin;
@@ -138,7 +138,7 @@ fn clock(now: Millis, status: Option<&ClusterStatus>) -> Finding {
         "set the clock, preferably with NTP: a wrong clock causes certificates and tickets to be rejected";
     match walls.get(walls.len() / 2) {
         _ if now < PLAUSIBLE_TIME => Finding::bad("clock", format!("it is {} here", time(now)), remedy),
-        Some(theirs) if now.0.abs_diff(theirs.0) > CLOCK_APART_MS_MAX.unsigned_abs() => {
+        Some(theirs) if now.0.abs_diff(theirs.0) > CLOCK_SKEW_WARNING_MS.unsigned_abs() => {
             let found = format!("it is {} here and {} in the cluster", time(now), time(*theirs));
             Finding::bad("clock", found, remedy)
         }
@@ -225,7 +225,7 @@ pub fn report(findings: &[Finding]) -> Outcome {
     let mut text = String::new();
     for Finding { subject, found, remedy } in findings {
         let mark = if remedy.is_some() { '!' } else { ' ' };
-        text.push_str(&format!("{mark} {subject:<width$}  {}\n", types::defused(found)));
+        text.push_str(&format!("{mark} {subject:<width$}  {}\n", types::escape_control_chars(found)));
         remedy.iter().for_each(|remedy| text.push_str(&format!("  {:<width$}  -> {remedy}\n", "")));
     }
     let wrong = findings.iter().filter(|finding| finding.remedy.is_some()).count();

@@ -2,7 +2,7 @@
 
 use env::process::Signal;
 use serde_json::json;
-use types::{Error, ErrorKind, defused};
+use types::{Error, ErrorKind, escape_control_chars};
 
 /// Process exit codes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -76,12 +76,12 @@ impl From<Error> for Failure {
 
 /// Formats an error for people: `cloudsync: what: why and what to do`.
 pub fn as_line(error: &Error) -> String {
-    format!("cloudsync: {}", defused(error.message()))
+    format!("cloudsync: {}", escape_control_chars(error.message()))
 }
 
 /// Prefixes trusted multi-line text with the program name, unless it is help output.
 pub fn as_lines(text: &str) -> String {
-    let lines: Vec<String> = text.lines().map(defused).collect();
+    let lines: Vec<String> = text.lines().map(escape_control_chars).collect();
     let name = if lines.iter().any(|line| line == "Commands:") { "" } else { "cloudsync: " };
     format!("{name}{}", lines.join("\n"))
 }

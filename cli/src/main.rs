@@ -41,7 +41,7 @@ use client::TransferOptions;
 use env::Env;
 use serde_json::{Value, json};
 use types::limits::BLOCKING_THREAD_COUNT_MAX;
-use types::{Error, Seq, defused};
+use types::{Error, Seq, escape_control_chars};
 
 use crate::limits::{CLIENT_BLOCKING_THREAD_COUNT_MAX, CREDENTIALS_WARN_BEFORE};
 
@@ -84,7 +84,7 @@ fn main() -> ExitCode {
         Err(failure) => {
             print_error(format, &namespace.named(failure.error));
             if let Some(signal) = failure.exit.signal() {
-                env::process::end_by(signal);
+                env::process::exit_by_signal(signal);
             }
             ExitCode::from(failure.exit as u8)
         }
@@ -245,7 +245,7 @@ fn explain_usage(error: clap::Error) -> ExitCode {
 
 /// Renders a parser error. It echoes arguments, so they are escaped first to prevent forged lines.
 fn usage_text(error: clap::Error, args: &[OsString]) -> String {
-    let escape = |arg: &OsString| OsString::from(defused(&arg.to_string_lossy()));
+    let escape = |arg: &OsString| OsString::from(escape_control_chars(&arg.to_string_lossy()));
     let escaped: Vec<OsString> = args.iter().map(escape).collect();
     let render = |error: clap::Error| {
         let text = error.render().to_string();
@@ -256,7 +256,7 @@ fn usage_text(error: clap::Error, args: &[OsString]) -> String {
     }
     match Cli::try_parse_from(escaped) {
         Err(same) if same.kind() == error.kind() => render(same),
-        _ => defused(&render(error)),
+        _ => escape_control_chars(&render(error)),
     }
 }
 

@@ -5,7 +5,7 @@ use std::io::{self, Write};
 use serde_json::Value;
 use time::macros::format_description;
 use time::{OffsetDateTime, UtcOffset};
-use types::{Error, Millis, Nanos, Result, defused, printable};
+use types::{Error, Millis, Nanos, Result, escape_control_chars, printable};
 
 use crate::exit::Exit;
 
@@ -60,14 +60,16 @@ impl Outcome {
         let text = match format {
             Format::Json if self.json.is_null() => String::new(),
             Format::Json => format!("{}\n", self.json),
-            Format::Table => self.text.lines().map(|line| format!("{}\n", defused(line))).collect(),
+            Format::Table => {
+                self.text.lines().map(|line| format!("{}\n", escape_control_chars(line))).collect()
+            }
         };
         write_out(text.as_bytes())?;
         // JSON output already includes the errors.
         if format == Format::Table {
             for complaint in &self.warnings {
                 // There is nowhere to report a closed standard error.
-                let _ = writeln!(io::stderr(), "cloudsync: {}", defused(complaint));
+                let _ = writeln!(io::stderr(), "cloudsync: {}", escape_control_chars(complaint));
             }
         }
         Ok(())

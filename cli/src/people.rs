@@ -23,7 +23,7 @@ use env::Env;
 use net::{Client, ClientConfig, Transport};
 use proto::accounts::{AccountChange, Proof, SignedIn};
 use serde_json::json;
-use types::{Error, ErrorCode, Login, Result, hex, saved_text};
+use types::{Error, ErrorCode, Login, Result, decode_text_file, hex};
 
 use ask::{ask, prompt_hidden, read_password};
 
@@ -106,7 +106,7 @@ fn read_connection_string(env: &Env, given: &str) -> Result<String> {
         return Ok(given.to_owned());
     }
     let bytes = env.disk.read(path).map_err(Error::from);
-    bytes.and_then(|bytes| saved_text(&bytes)).map_err(|e| e.context(path.display()))
+    bytes.and_then(|bytes| decode_text_file(&bytes)).map_err(|e| e.context(path.display()))
 }
 
 async fn with_password(

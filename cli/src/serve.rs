@@ -197,7 +197,7 @@ async fn start(env: &Env, platform: RealPlatform, config: NodeConfig, mut stop: 
         node = Node::start(env.clone(), Arc::new(platform), config) => node,
         () = stop.requested() => {
             info!("stopped by a signal during startup");
-            env::process::end_now(0)
+            env::process::exit_now(0)
         }
     }
 }

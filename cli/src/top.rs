@@ -14,7 +14,7 @@ use proto::cluster::{ClusterStatus, DiskReport};
 use proto::disks::DiskHealing;
 use proto::map::Role;
 use serde_json::{Value, json};
-use types::{NodeId, Result, defused};
+use types::{NodeId, Result, escape_control_chars};
 
 use crate::output::{Format, Outcome, Table, size, write_out};
 use crate::session::Session;
@@ -135,7 +135,10 @@ fn render_frame(before: &Sample, now: &Sample) -> String {
         ]);
     }
     text.push_str(&table.render());
-    health.problems.iter().for_each(|problem| text.push_str(&format!("! {}\n", defused(problem))));
+    health
+        .problems
+        .iter()
+        .for_each(|problem| text.push_str(&format!("! {}\n", escape_control_chars(problem))));
     text
 }
 

@@ -12,7 +12,7 @@ use env::{Disk, Env};
 use net::{Client, ClientConfig, ClientIdentity, Counters, Credentials, Dial, Transport, Trust};
 use proto::accounts::SignedIn;
 use serde::Deserialize;
-use types::{Error, ErrorKind, Result, saved_text};
+use types::{Error, ErrorKind, Result, decode_text_file};
 
 use crate::cluster::{Cluster, Endpoints};
 use crate::line::{self, ClusterLine};
@@ -122,7 +122,7 @@ impl CredentialFile {
     fn parse(bytes: &[u8]) -> Result<Self> {
         let bad =
             |why: &str| Error::invalid(format!("{why}; copy the whole file again from where it was created"));
-        let text = saved_text(bytes).map_err(|_| bad("it is not text"))?;
+        let text = decode_text_file(bytes).map_err(|_| bad("it is not text"))?;
         let file: Self = toml::from_str(&text).map_err(|e| bad(e.message()))?;
         if file.endpoints.is_empty() {
             return Err(bad("it names no endpoints"));

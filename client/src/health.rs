@@ -11,7 +11,7 @@ use placement::SlotState;
 use proto::cluster::ClusterStatus;
 use proto::index::IndexStats;
 use proto::map::ClusterMap;
-use types::limits::CLOCK_APART_MS_MAX;
+use types::limits::CLOCK_SKEW_WARNING_MS;
 use types::{DiskId, NodeId, counted};
 
 pub use disks::{disk_problem, disk_report, disk_trouble, node_disk_problems, storm};
@@ -220,7 +220,7 @@ fn clock_problems(status: &ClusterStatus) -> Vec<String> {
             "the clock of node {id} is {seconds} s {which} the others: set it, or its requests may be rejected"
         )
     };
-    offsets.filter(|(ms, _)| ms.unsigned_abs() > CLOCK_APART_MS_MAX.unsigned_abs()).map(problem).collect()
+    offsets.filter(|(ms, _)| ms.unsigned_abs() > CLOCK_SKEW_WARNING_MS.unsigned_abs()).map(problem).collect()
 }
 
 /// Metadata problems that a node reports about itself.

@@ -68,7 +68,7 @@ pub(crate) async fn ask_in_turn<Q: Call>(
                 Ok(reply) => return reply.answer::<Q>(),
                 Err(e) if e.kind() == ErrorKind::StaleEpoch => (last_error, is_in_transit) = (e, true),
                 // We present no certificate, so a certificate rejection concerns that node, not us.
-                Err(e) if e.is_transient() || net::is_turned_away(&e) => last_error = e,
+                Err(e) if e.is_transient() || net::is_certificate_rejection(&e) => last_error = e,
                 Err(e) => return Err(e),
             }
         }

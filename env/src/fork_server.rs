@@ -99,7 +99,7 @@ pub fn serve(idle_max: Duration, job: impl Fn(&mut UnixStream) -> io::Result<()>
         let Some(child) = process::fork()? else {
             drop((control, death_reader));
             let done = catch_unwind(AssertUnwindSafe(|| detach(server).and_then(|()| job(&mut socket))));
-            process::end_now(i32::from(!matches!(done, Ok(Ok(())))));
+            process::exit_now(i32::from(!matches!(done, Ok(Ok(())))));
         };
         drop((socket, death_writer));
         let mut either = [PollFd::new(&death_reader, PollFlags::IN), PollFd::new(&control, PollFlags::IN)];

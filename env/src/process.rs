@@ -148,7 +148,7 @@ pub(crate) fn open_tun(namespace: std::fs::File, device: &'static str) -> io::Re
 }
 
 /// Exits with code 3 and the message `why` if the process is still running after `time` of real time.
-pub fn end_after(time: std::time::Duration, why: &'static str) {
+pub fn exit_after(time: std::time::Duration, why: &'static str) {
     std::thread::spawn(move || {
         std::thread::sleep(time);
         eprintln!("not done after {} s: {why}", time.as_secs());
@@ -157,7 +157,7 @@ pub fn end_after(time: std::time::Duration, why: &'static str) {
 }
 
 /// Exits immediately, without joining threads or cleaning up.
-pub fn end_now(code: i32) -> ! {
+pub fn exit_now(code: i32) -> ! {
     // SAFETY: _exit does not return, and runs no code of this process.
     unsafe { libc::_exit(code) }
 }
@@ -277,7 +277,7 @@ pub fn descriptor_limits() -> io::Result<(u64, u64)> {
 
 /// Dies from `signal` with its default action, so that the parent sees the cause. Shells need that to abort a
 /// loop.
-pub fn end_by(signal: Signal) -> ! {
+pub fn exit_by_signal(signal: Signal) -> ! {
     stop_handling(signal);
     // SAFETY: raise has no memory effects, and does not return for signals that end a process.
     unsafe { libc::raise(signal.number()) };

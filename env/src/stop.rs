@@ -6,7 +6,7 @@ use std::time::Duration;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::watch;
 
-use crate::process::{self, Signal, end_now};
+use crate::process::{self, Signal, exit_now};
 
 /// Exit code for an incomplete shutdown.
 const CODE_UNFINISHED: i32 = 3;
@@ -36,10 +36,10 @@ impl Stop {
             requested.send_replace(true);
             match tokio::time::timeout(grace, next()).await {
                 // The shell's convention for death by signal.
-                Ok(signal) => end_now(128 + signal.as_raw_value()),
+                Ok(signal) => exit_now(128 + signal.as_raw_value()),
                 Err(_) => {
                     eprintln!("not done after {} s: {why}", grace.as_secs());
-                    end_now(CODE_UNFINISHED)
+                    exit_now(CODE_UNFINISHED)
                 }
             }
         };

@@ -3,7 +3,6 @@
 //! Writes become commands and go through the log; reads use the applied state. Followers reject leader-only
 //! requests with `StaleEpoch`, and the caller tries the next voter.
 
-mod ability;
 mod accounts;
 mod backup;
 mod catalog;
@@ -27,6 +26,7 @@ mod level;
 mod mover;
 mod namespace;
 mod objects;
+mod privilege;
 mod provider;
 mod push;
 mod quotas;

@@ -9,7 +9,7 @@ use rustls::pki_types::UnixTime;
 use types::{Error, ErrorCode, Result};
 
 /// Whether a peer rejected this process's certificate, which implies nothing about the user it acts for.
-pub fn is_turned_away(error: &Error) -> bool {
+pub fn is_certificate_rejection(error: &Error) -> bool {
     error.code() == Some(ErrorCode::CertificateRefused)
 }
 

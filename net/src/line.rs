@@ -10,13 +10,13 @@ use types::{Error, Result};
 
 /// An open connection.
 #[derive(Debug)]
-pub struct HttpLine(SendRequest<Full<Bytes>>);
+pub struct HttpConnection(SendRequest<Full<Bytes>>);
 
 fn broken(error: impl std::fmt::Display) -> Error {
     Error::unavailable(format!("the connection broke: {error}"))
 }
 
-impl HttpLine {
+impl HttpConnection {
     /// Connects to a host and port.
     pub async fn open(address: &str) -> Result<Self> {
         let socket = TcpStream::connect(address).await?;

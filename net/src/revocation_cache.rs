@@ -164,11 +164,11 @@ impl RevocationCache {
     pub fn check(&self, pass: &SessionToken) -> Result<()> {
         let login = &pass.login;
         if self.0.clock.agreed() > pass.expires {
-            return Err(Error::denied(format!("the pass of {login} has run out: {SIGN_IN_AGAIN}"))
+            return Err(Error::denied(format!("the session of {login} has expired: {SIGN_IN_AGAIN}"))
                 .with_code(ErrorCode::SignInAgain));
         }
         if self.lock().revocations.is_stale(pass) {
-            return Err(Error::denied(format!("something about {login} has changed: {SIGN_IN_AGAIN}"))
+            return Err(Error::denied(format!("the permissions of {login} have changed: {SIGN_IN_AGAIN}"))
                 .with_code(ErrorCode::SignInAgain));
         }
         Ok(())

@@ -69,7 +69,7 @@ impl DevCluster {
     }
 
     /// The `cloudsync` binary next to the running program; `NotFound` when there is none.
-    pub fn program_beside(env: &Env) -> Result<PathBuf> {
+    pub fn sibling_program(env: &Env) -> Result<PathBuf> {
         let program = env::process::current_exe()?.with_file_name("cloudsync");
         if !env.disk.exists(&program) {
             let error = format!("{} is missing: build it with `make build`", program.display());

@@ -102,7 +102,7 @@ impl raft::Network for RaftLinks {
 /// Rewrites a peer's rejection of this node, so that the caller does not mistake it for a rejection of
 /// itself.
 fn mask_node_rejection(e: Error) -> Error {
-    match net::is_turned_away(&e) {
+    match net::is_certificate_rejection(&e) {
         true => {
             Error::unavailable(format!("this node is rejected by its peers, ask another ({})", e.message()))
         }

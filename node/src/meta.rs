@@ -21,8 +21,8 @@ use raft::recover;
 use raft::{Host, HostConfig, LogTail, OpenError, StoreFailure};
 use tokio::sync::watch;
 use tracing::{error, info, warn};
-use tree::root::{self, is_one_history};
-use types::limits::{LEADER_ATTEMPT_TIMEOUT, LEADER_STAY};
+use tree::root::{self, is_same_history};
+use types::limits::{LEADER_ATTEMPT_TIMEOUT, LEADER_TENURE_MIN};
 use types::{Epoch, Error, ErrorKind, Result, StoreUuid};
 
 use crate::backups::OwnBackups;
@@ -348,7 +348,7 @@ impl MetaKeeper {
             known_time: TimeNote::load(&self.home),
             gc_period: self.config.gc_period,
             gc_grace: self.config.gc_grace,
-            leader_stay: LEADER_STAY,
+            leader_stay: LEADER_TENURE_MIN,
             level: LEVEL_NEWEST,
             revocation_cache: self.service.revocation_cache.clone(),
             links: Arc::new(MetaLinks::new(self.cluster.clone())),
@@ -365,7 +365,7 @@ impl MetaKeeper {
         let question = RegisterStore { node: self.membership.node, store: new.uuid };
         let answer = self.cluster.ask_root(&question).await;
         let answer = answer.map_err(|e| e.context("registering a new metadata store"))?;
-        if is_one_history(answer.map.epoch, self.cluster.map().epoch) {
+        if is_same_history(answer.map.epoch, self.cluster.map().epoch) {
             self.cluster.offer_map(answer.map);
         } else {
             // Replace the map unconditionally: ours may come from the abandoned store and have a higher

@@ -15,7 +15,7 @@ use proto::cluster::{FetchMap, FetchStatus};
 use proto::map::{ClusterMap, ROOT};
 use tokio::sync::watch;
 use tracing::warn;
-use tree::root::is_one_history;
+use tree::root::is_same_history;
 use types::limits::NODE_REQUEST_DEADLINE;
 use types::{Epoch, Error, NodeId, Result, StoreUuid};
 
@@ -26,7 +26,7 @@ use crate::store::StoreRecord;
 
 /// Whether this sole voter may have been restored concurrently with another node.
 pub fn may_have_rival(map: &ClusterMap, node: NodeId) -> bool {
-    !is_one_history(map.epoch, Epoch(0)) && others(map, node).next().is_some()
+    !is_same_history(map.epoch, Epoch(0)) && others(map, node).next().is_some()
 }
 
 fn others(map: &ClusterMap, node: NodeId) -> impl Iterator<Item = NodeId> + '_ {
@@ -72,7 +72,7 @@ async fn served_map(cluster: &Cluster, node: NodeId) -> Option<ClusterMap> {
         Some(answer.answer::<FetchStatus>().ok()?.map)
     });
     let maps = join_all(requests).await.into_iter().flatten();
-    maps.filter(|map| !is_one_history(map.epoch, own.epoch)).max_by_key(|map| map.epoch)
+    maps.filter(|map| !is_same_history(map.epoch, own.epoch)).max_by_key(|map| map.epoch)
 }
 
 /// Why this node, as the root's only actual voter, must yield to another restore of the same cluster,
@@ -94,7 +94,7 @@ pub async fn rival(cluster: &Cluster, node: NodeId, history: Epoch) -> Option<Er
 }
 
 fn is_rival(own: Epoch, other: Epoch) -> bool {
-    other > own && !is_one_history(other, own)
+    other > own && !is_same_history(other, own)
 }
 
 #[cfg(test)]

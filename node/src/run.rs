@@ -247,7 +247,7 @@ impl Node {
             let links = Arc::new(BlockLinks::new(self.cluster.clone()));
             let block = Blockserver::start(env.clone(), block, map.subscribe(), links)?;
             blockserver::run_repair(&block);
-            blockserver::keep_verifying(&block);
+            blockserver::run_scrub(&block);
             blockserver::run_compaction(&block);
             let _ = self.service.block.set(block);
         }

@@ -168,7 +168,7 @@ impl NodeService {
         tokio::select! {
             answer = answer => answer,
             () = guest.dismissed() => {
-                let message = format!("something about you has changed: {SIGN_IN_AGAIN}");
+                let message = format!("your permissions have changed: {SIGN_IN_AGAIN}");
                 Err(Error::denied(message).with_code(ErrorCode::SignInAgain))
             }
         }

@@ -15,7 +15,7 @@ use proto::map::Role;
 use proto::seal::ClusterSecret;
 use serde::{Deserialize, Serialize};
 use tracing::{info, warn};
-use tree::root::{Secrets, found_ring};
+use tree::root::{Secrets, initial_key_ring};
 use types::limits::{CLOCK_MIN, NODE_CERTIFICATE_VALIDITY, PERSON_CERTIFICATE_VALIDITY};
 use types::{ClusterId, Error, Identity, NodeId, Result, Serial, StoreUuid};
 
@@ -71,7 +71,7 @@ pub fn init(env: &Env, platform: &dyn Platform, config: &NodeConfig) -> Result<(
         tree_partitions: config.cluster.tree_partitions,
         index_partitions: config.cluster.index_partitions,
         secrets: Secrets { authority, secret: secret.clone() }.seal(&key),
-        keys: found_ring(&key, &mut || env.random.bytes(), env.clock.wall()),
+        keys: initial_key_ring(&key, &mut || env.random.bytes(), env.clock.wall()),
         node: new_node(config, Some(&store)),
         certificates: certificates.into(),
     };

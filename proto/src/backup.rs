@@ -21,7 +21,7 @@ pub struct BackUp {
 /// The steps of a backup, in order. Each completes in all partitions before the next begins.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum BackupStep {
-    /// Pauses commands for at most `COMMANDS_HELD_MAX`.
+    /// Pauses commands for at most `COMMAND_PAUSE_MAX`.
     Hold,
     /// Takes a snapshot and resumes commands. `Conflict` if they have already resumed.
     Capture,

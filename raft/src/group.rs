@@ -306,7 +306,7 @@ impl Group {
         self.check_damage(self.store.snapshot().and_then(|(state, meta)| read(&state, meta.commands)))
     }
 
-    /// Pauses commands until the guard is dropped, for at most `COMMANDS_HELD_MAX`. Fails like
+    /// Pauses commands until the guard is dropped, for at most `COMMAND_PAUSE_MAX`. Fails like
     /// [`Group::linearize`].
     #[boxed]
     pub async fn hold(&self) -> Result<HeldGroup> {

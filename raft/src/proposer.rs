@@ -12,7 +12,7 @@ use futures::StreamExt;
 use futures::future::OptionFuture;
 use futures::stream::FuturesUnordered;
 use tokio::sync::{mpsc, oneshot};
-use types::limits::{BATCH_OP_COUNT_MAX, COMMAND_SIZE_MAX, COMMANDS_HELD_MAX};
+use types::limits::{BATCH_OP_COUNT_MAX, COMMAND_PAUSE_MAX, COMMAND_SIZE_MAX};
 use types::{Error, PartitionId, Result};
 
 use crate::engine::Commands;
@@ -39,7 +39,7 @@ struct Hold {
     end: oneshot::Receiver<()>,
 }
 
-/// Pauses a group's commands until dropped, for at most [`COMMANDS_HELD_MAX`].
+/// Pauses a group's commands until dropped, for at most [`COMMAND_PAUSE_MAX`].
 #[derive(Debug)]
 pub struct Release(oneshot::Sender<()>);
 
@@ -151,7 +151,7 @@ async fn run(group: PartitionId, raft: Raft, span: GroupSpan, mut queue: mpsc::R
                     while in_flight.next().await.is_some() {}
                     if started.send(()).is_ok() {
                         // A caller that holds the pause for longer finds that it has expired.
-                        let _ = env::time::timeout(COMMANDS_HELD_MAX, end).await;
+                        let _ = env::time::timeout(COMMAND_PAUSE_MAX, end).await;
                     }
                 }
             },

@@ -9,7 +9,7 @@ use env::disk::{DiskFault, DiskFaults, FaultRule, When};
 use env::time::{self, Duration};
 use kv::KvFaults;
 use net::testing::{Jitter, LinkFaults};
-use types::limits::{SIM_BEHIND, SIM_LATE_BY, SIM_WAKE_TIME};
+use types::limits::{SIM_REORDER_DELAY, SIM_VOTER_LAG, SIM_WAKE_TIME};
 use types::{NodeId, PartitionId, Result};
 
 use crate::plan::{Fault, MetadataDamage, TargetPartition};
@@ -51,7 +51,7 @@ pub async fn begin(
         }
         Fault::Reorder(chance) => world.network.set_default(LinkFaults {
             late_per_million: *chance,
-            late_by: SIM_LATE_BY,
+            late_by: SIM_REORDER_DELAY,
             duplicate_per_million: *chance / 4,
             ..healthy_links()
         }),
@@ -191,7 +191,7 @@ async fn leave_behind(
 ) -> Result<()> {
     world.snapshot_data(node);
     world.network.isolate(world.address(behind));
-    time::sleep(SIM_BEHIND).await;
+    time::sleep(SIM_VOTER_LAG).await;
     world.crash(node);
     world.damage_metadata(node, damage);
     let map = client.map();

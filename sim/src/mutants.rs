@@ -78,7 +78,7 @@ const SCENARIOS: [(Mutant, [&str; 4]); 45] = [
         Mutant::LeaseOverPromise,
         ["raft", "--test=replicas", "--", "a_lease_ends_before_the_next_election_at_any_latency"],
     ),
-    (Mutant::PromiseUnchecked, ["raft", "--test=replicas", "--", "a_wide_leader_counts_only_wide_followers"]),
+    (Mutant::PromiseUnchecked, ["raft", "--test=replicas", "--", "a_wan_leader_counts_only_wan_followers"]),
     (
         Mutant::AckOverstated,
         ["raft", "--lib", "--", "an_acknowledgement_does_not_vouch_for_a_much_later_request"],

@@ -11,7 +11,7 @@ use oracle::{CheckResult, Invariant};
 use proto::Call;
 use proto::block::{GetShard, Layout, ListShards, ShardKey, ShardMeta};
 use proto::map::ClusterMap;
-use types::limits::{SHARD_LIST_TIMEOUT, SIM_HEAL_PERIOD, SIM_PARTS_TIMEOUT};
+use types::limits::{SHARD_LIST_TIMEOUT, SIM_DEGRADED_TIMEOUT, SIM_HEAL_PERIOD};
 use types::{
     ChunkId, ChunkKey, DiskId, Error, ErrorKind, GcEpoch, Generation, Identity, KeyId, PgId, Profile,
     RegionId, Result,
@@ -43,7 +43,7 @@ pub async fn judge(
 ) -> [CheckResult; 2] {
     let mut complete = CheckResult::new(Invariant::Heal, "every acknowledged chunk has all its shards");
     let mut one = CheckResult::new(Invariant::Bound, "retrying a chunk write leaves no duplicate");
-    let deadline = time::now() + SIM_PARTS_TIMEOUT;
+    let deadline = time::now() + SIM_DEGRADED_TIMEOUT;
     let mut incomplete: BTreeMap<ChunkId, String> =
         chunks.iter().map(|chunk| (*chunk, String::new())).collect();
     while !incomplete.is_empty() && time::now() < deadline {

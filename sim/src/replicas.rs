@@ -7,14 +7,14 @@ use env::time;
 use oracle::{CheckResult, Invariant};
 use proto::cluster::PartitionDigest;
 use proto::map::Partition;
-use types::limits::{SIM_HEAL_PERIOD, SIM_PARTS_TIMEOUT};
+use types::limits::{SIM_DEGRADED_TIMEOUT, SIM_HEAL_PERIOD};
 use types::{NodeId, PartitionId};
 
 /// Compares voters' digests until each partition has been seen at one position everywhere, or time runs out.
 /// Other checkers report lagging voters.
 pub async fn judge(harness: &Cluster) -> CheckResult {
     let mut verdict = CheckResult::new(Invariant::Det, "voters have the same rows in every partition");
-    let deadline = time::now() + SIM_PARTS_TIMEOUT;
+    let deadline = time::now() + SIM_DEGRADED_TIMEOUT;
     harness.refresh_map(harness.map().epoch).await; // The voters may have changed.
     let map = harness.map();
     for Partition { id, voters, .. } in &map.partitions {

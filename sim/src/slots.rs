@@ -12,7 +12,7 @@ use proto::groups::group_slot;
 use proto::map::PartitionKind;
 use proto::slot_moves::ControlSlots;
 use tokio::sync::watch;
-use types::limits::{SIM_GC_PERIOD, SIM_HEAL_PERIOD, SIM_PARTS_TIMEOUT};
+use types::limits::{SIM_DEGRADED_TIMEOUT, SIM_GC_PERIOD, SIM_HEAL_PERIOD};
 use types::{Error, Result, Slot, TenantId};
 
 /// Random stream of the moves.
@@ -57,7 +57,7 @@ impl Mover {
     /// Waits for the last move to end, and refreshes the map of `admin`. The verdict counts the moves that were committed.
     pub async fn judge(self, admin: &Cluster) -> Option<CheckResult> {
         let task = self.0?;
-        let settled = time::timeout(SIM_PARTS_TIMEOUT, async {
+        let settled = time::timeout(SIM_DEGRADED_TIMEOUT, async {
             let moved = task.await.map_err(|e| Error::internal(e.to_string()));
             while !admin
                 .ask_root(&ControlSlots::Show)

@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 use client::IgnoreFiles;
 use env::volume::{FileStatus, Watcher};
 use proto::namespace::Kind;
-use types::{Error, Nanos, Result, saved_text};
+use types::{Error, Nanos, Result, decode_text_file};
 
 use crate::ignore::{IGNORE_FILE, default_rules};
 use crate::item::{Fingerprint, Item, ItemId, Location, ROOT, Side, local_kind};
@@ -249,7 +249,7 @@ fn read_ignore_file(folder: &LocalFolder, dir: &Path) -> Result<Option<String>> 
         Ok(status) if status.size > IGNORE_FILE_SIZE_MAX => {
             Err(Error::invalid("it is too large for a list of patterns"))
         }
-        Ok(_) => saved_text(&folder.volume.read(&path)?).map(Some),
+        Ok(_) => decode_text_file(&folder.volume.read(&path)?).map(Some),
         Err(_) => Ok(None),
     }
 }

@@ -225,7 +225,7 @@ fn amend(state: &mut Draft<'_>, amendment: &Amendment) -> Result<bool, Halt> {
 }
 
 /// Looks up the index entries of chunks.
-pub fn look_up_known(state: &dyn Read, chunks: &[ChunkKey]) -> Result<Vec<Option<KnownChunk>>> {
+pub fn look_up_entries(state: &dyn Read, chunks: &[ChunkKey]) -> Result<Vec<Option<KnownChunk>>> {
     let look_up_one = |chunk: &ChunkKey| {
         let row = load::<ChunkRow>(state, &row::chunk_key(chunk)).map_err(Halt::into_error)?;
         Ok(row.map(|row| row.known(*chunk)))

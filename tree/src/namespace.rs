@@ -41,7 +41,7 @@ pub use listing::{list_dir, list_removed};
 pub use machine::NamespaceMachine;
 pub use manifests::{FoundManifest, list_manifests};
 pub use objects::{
-    ExpiryAction, Passed, fate, fetch_bucket, list_objects, list_parts, list_uploads, next_expiring,
+    ExpiryAction, KeySweepState, fate, fetch_bucket, list_objects, list_parts, list_uploads, next_expiring,
     open_object,
 };
 pub use people::{
@@ -59,9 +59,10 @@ pub use references::{References, list_references};
 pub use released::released;
 pub use replication::{content_policy, lag, list_lag};
 pub use retention::{
-    ExpiredVersions, RetentionTerms, list_pins, next_doomed, old_removed, old_versions, overdue, retention,
+    ExpiredVersions, RetentionScanParams, expired_trash, list_pins, next_slot_to_erase, old_versions,
+    overdue, retention,
 };
 pub use served::ServedSlots;
 pub use sharing::{
-    direct_mounts, folder_name, is_shared, list_mounts, list_shared, namespaces_above, users_above,
+    direct_mounts, folder_name, inherited_principals, is_shared, list_mounts, list_shared, namespaces_above,
 };

@@ -51,7 +51,7 @@ impl<M: Machine> Replica<M> {
 
     /// Creates a replica that emulates a build supporting only levels up to `newest`.
     #[must_use]
-    pub fn of_build(mut self, newest: FeatureLevel) -> Self {
+    pub fn with_max_level(mut self, newest: FeatureLevel) -> Self {
         self.newest = newest;
         self
     }

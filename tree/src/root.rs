@@ -48,11 +48,12 @@ use change::Registry;
 pub use change::{check_disk_removal, check_removal};
 pub use gc::gc_ledger;
 pub use keys::{
-    Draw, Secrets, add_tenant, destroy_keys, doomed_keys, found_ring, list_keys, open_ring, rotate_ring,
+    Draw, Secrets, add_tenant, destroy_keys, initial_key_ring, keys_to_destroy, list_keys, open_ring,
+    rotate_ring,
 };
 pub use layout::plan_layout;
 pub use regions::{change_regions, check_region};
-pub use restore::{Restorer, is_one_history, restore_row, restored_epoch, restored_map};
+pub use restore::{Restorer, is_same_history, restore_row, restored_epoch, restored_map};
 pub use revocations::revocations_after;
 use row::{SealedSecrets, TokenRow};
 pub use slots::slot_ledger;

@@ -239,7 +239,7 @@ fn at_level(kv: &MemKv) -> FeatureLevel {
 
 fn check_levels<M: Machine>(kind: &Kind<M>) {
     let newest = FeatureLevel(7);
-    let (new, old) = (kind.replica().of_build(newest), kind.replica().of_build(FeatureLevel(4)));
+    let (new, old) = (kind.replica().with_max_level(newest), kind.replica().with_max_level(FeatureLevel(4)));
     let (kv, behind) = (MemKv::new(0), MemKv::new(0));
     let mut log = (kind.log)();
     log.insert(1, Logged::set_level(FeatureLevel(4)));
@@ -274,7 +274,7 @@ fn a_command_above_the_level_is_refused_by_every_build() {
     let future = [&[1, 1, 6, 0, 0, 0], &b"a command of level 6"[..]].concat();
     let kv = MemKv::new(0);
     for newest in [1, 6, 9].map(FeatureLevel) {
-        let replica = NAMESPACES.replica().of_build(newest);
+        let replica = NAMESPACES.replica().with_max_level(newest);
         let error = decode_answer::<()>(&step(&replica, &kv, 1, &future).unwrap()).unwrap_err();
         assert!(error.message().contains("needs feature level 6, partition 3 is at 1"), "{error}");
         assert!(rows(&kv).is_empty());
@@ -355,7 +355,9 @@ mod next {
             assert_eq!(version(), 1);
         }
         let refused = decode_answer::<()>(&step(&replica, &kv, 50, &mark()).unwrap());
-        assert!(refused.is_err_and(|e| e.message().contains("needs feature level 4")));
+        assert!(refused.is_err_and(|e| {
+            e.message().contains(&format!("needs feature level {}", proto::command::LEVEL_NEXT.0))
+        }));
         step(&replica, &kv, 51, &Logged::set_level(proto::command::LEVEL_NEXT)).unwrap();
         let before = digest(&NAMESPACES, &kv);
         assert_eq!(version(), 1, "read in either version");

@@ -260,7 +260,7 @@ impl Generation {
     }
 
     /// Whether both have the same stored bytes, which makes their shards interchangeable.
-    pub fn is_like(self, other: Self) -> bool {
+    pub fn is_interchangeable(self, other: Self) -> bool {
         self.0 & FINGERPRINT_MASK == other.0 & FINGERPRINT_MASK
     }
 
@@ -304,8 +304,8 @@ mod tests {
     fn a_generation_encodes_its_epoch() {
         let generation = Generation::new(GcEpoch(7), u64::MAX);
         assert_eq!(generation.epoch(), GcEpoch(7));
-        assert!(generation.is_like(Generation::new(GcEpoch(8), u64::MAX)));
-        assert!(!generation.is_like(Generation::new(GcEpoch(7), u64::MAX - 1)));
+        assert!(generation.is_interchangeable(Generation::new(GcEpoch(8), u64::MAX)));
+        assert!(!generation.is_interchangeable(Generation::new(GcEpoch(7), u64::MAX - 1)));
     }
 
     #[test]

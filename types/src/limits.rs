@@ -98,7 +98,7 @@ pub const NODE_HEARTBEAT_PERIOD: Duration = Duration::from_millis(300);
 pub const NODE_SILENCE_MS_MAX: u64 = 1_500;
 /// Minimum tenure before a leader transfers leadership to the preferred leader. A stopping node is marked
 /// down within this time, so it does not get leadership back.
-pub const LEADER_STAY: Duration = Duration::from_secs(10);
+pub const LEADER_TENURE_MIN: Duration = Duration::from_secs(10);
 /// Time a stopping node spends transferring leadership: at most the duration of an election.
 pub const HAND_OVER_TIMEOUT: Duration = Duration::from_secs(2);
 /// Deadline for a node's metadata requests. The caller decides whether to retry.
@@ -127,7 +127,7 @@ pub const EXPIRY_DAY_DEFAULT: Duration = Duration::from_secs(86_400);
 /// network.
 pub const SIM_LATENCY: Duration = Duration::from_millis(1);
 /// How long the simulator delays a message to reorder it: several round trips.
-pub const SIM_LATE_BY: Duration = Duration::from_millis(80);
+pub const SIM_REORDER_DELAY: Duration = Duration::from_millis(80);
 /// GC period and grace period in the simulator: short enough for several cycles per run.
 pub const SIM_GC_PERIOD: Duration = Duration::from_secs(8);
 /// How long a simulated voter may be down before it is replaced: longer than any transient fault.
@@ -137,14 +137,14 @@ pub const SIM_META_DOWN_OUT: Duration = Duration::from_secs(20);
 pub const SIM_LOG_TAIL_COUNT: u64 = 200;
 /// How long a simulated voter is partitioned before another voter loses the writes it acknowledged meanwhile.
 /// Exceeds the interval at which a node records its store's progress.
-pub const SIM_BEHIND: Duration = Duration::from_secs(3);
+pub const SIM_VOTER_LAG: Duration = Duration::from_secs(3);
 /// How long a resumed simulated machine can reach only its clients: longer than a lease.
 pub const SIM_WAKE_TIME: Duration = Duration::from_millis(500);
 /// Time a simulated cluster gets to recover after the last fault: several times what failure detection,
 /// elections and backfilling a disk need.
 pub const SIM_HEAL_TIMEOUT: Duration = Duration::from_secs(180);
 /// How long acknowledged chunks may stay degraded after the cluster recovers: several repair rounds.
-pub const SIM_PARTS_TIMEOUT: Duration = Duration::from_secs(60);
+pub const SIM_DEGRADED_TIMEOUT: Duration = Duration::from_secs(60);
 /// How often the simulator checks whether the cluster has recovered.
 pub const SIM_HEAL_PERIOD: Duration = Duration::from_millis(500);
 /// Sampling interval for an idle simulated cluster, chosen not to align with any periodic task.
@@ -173,14 +173,14 @@ const fn ms(time: Duration) -> u64 {
 /// Five heartbeats may be lost before a node counts as down.
 const _: () = assert!(NODE_SILENCE_MS_MAX >= 5 * ms(NODE_HEARTBEAT_PERIOD));
 /// A stopping node does not get back the leadership it has transferred.
-const _: () = assert!(ms(LEADER_STAY) > ms(HAND_OVER_TIMEOUT) + NODE_SILENCE_MS_MAX);
+const _: () = assert!(ms(LEADER_TENURE_MIN) > ms(HAND_OVER_TIMEOUT) + NODE_SILENCE_MS_MAX);
 const _: () = assert!(ms(DISK_READ_TIMEOUT) < ms(SHARD_READ_TIMEOUT));
 /// Several attempts fit into the wait for a leader, and that wait fits into a deadline.
 const _: () = assert!(ms(LEADER_WAIT_TIMEOUT) >= 3 * ms(LEADER_ATTEMPT_TIMEOUT));
 const _: () = assert!(ms(NODE_REQUEST_DEADLINE) > ms(LEADER_WAIT_TIMEOUT));
 const _: () = assert!(TICKET_MS_MAX.is_multiple_of(TICKET_STEP_MS));
 /// Tickets are renewed before they expire, even with clock skew.
-const _: () = assert!(TICKET_MS_MAX - TICKET_STEP_MS > ms(TICKET_RENEW_AFTER) + CLOCK_APART_MS_MAX as u64);
+const _: () = assert!(TICKET_MS_MAX - TICKET_STEP_MS > ms(TICKET_RENEW_AFTER) + CLOCK_SKEW_WARNING_MS as u64);
 /// A request that waits out a partitioned node's lease still gets its response.
 const _: () = assert!(ms(REVOCATION_LEASE) + ms(REVOCATION_LEASE_MARGIN) < ms(LEADER_ATTEMPT_TIMEOUT));
 const _: () =

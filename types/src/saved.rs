@@ -9,7 +9,7 @@ const ADVICE: &str = "save it as UTF-8";
 
 /// Decodes a text file. A byte order mark selects UTF-8 or UTF-16 and is stripped; the default is UTF-8.
 /// Classic Mac line endings become `\n`. Returns `Invalid` with the line number for malformed input.
-pub fn saved_text(bytes: &[u8]) -> Result<String> {
+pub fn decode_text_file(bytes: &[u8]) -> Result<String> {
     let text = match bytes {
         [0xef, 0xbb, 0xbf, text @ ..] => from_utf8(text)?,
         [0xff, 0xfe, text @ ..] => from_utf16(text, u16::from_le_bytes)?,
@@ -66,10 +66,10 @@ mod tests {
             utf16(&format!("\u{feff}{text}"), u16::to_be_bytes),
             text.replace('\n', "\r").into_bytes(),
         ] {
-            assert_eq!(saved_text(&bytes).as_deref(), Ok(text), "{bytes:?}");
+            assert_eq!(decode_text_file(&bytes).as_deref(), Ok(text), "{bytes:?}");
         }
-        assert_eq!(saved_text(b"a\r\nb\r\n").as_deref(), Ok("a\r\nb\r\n"), "lines() handles CRLF");
-        assert_eq!(saved_text(b"").as_deref(), Ok(""));
+        assert_eq!(decode_text_file(b"a\r\nb\r\n").as_deref(), Ok("a\r\nb\r\n"), "lines() handles CRLF");
+        assert_eq!(decode_text_file(b"").as_deref(), Ok(""));
     }
 
     #[test]
@@ -81,7 +81,7 @@ mod tests {
             (b"\xff\xfe\0\xd8", "starts like UTF-16"),
             (b"\xff\xfe\0\0a\0\0\0", "has a NUL byte"),
         ] {
-            let error = saved_text(bytes).unwrap_err();
+            let error = decode_text_file(bytes).unwrap_err();
             assert!(error.message().contains(want) && error.message().ends_with(ADVICE), "{error}");
         }
     }

@@ -33,7 +33,7 @@ pub fn printable(text: impl AsRef<OsStr>) -> String {
 }
 
 /// Escapes only terminal control characters. For assembled lines whose names are already escaped.
-pub fn defused(line: &str) -> String {
+pub fn escape_control_chars(line: &str) -> String {
     let is_harmless = |c: char| c == '\\' || !printable(c.to_string()).starts_with('\\');
     line.chars().map(|c| if is_harmless(c) { c.to_string() } else { printable(c.to_string()) }).collect()
 }
@@ -56,9 +56,9 @@ mod tests {
             (br"\xfe", r"\\xfe"),
         ] {
             assert_eq!(printable(OsStr::from_bytes(name)), want);
-            assert_eq!(defused(want), want);
+            assert_eq!(escape_control_chars(want), want);
         }
-        assert_eq!(defused("a\u{1b}\nremoved C:\\x"), r"a\u{1b}\nremoved C:\x");
+        assert_eq!(escape_control_chars("a\u{1b}\nremoved C:\\x"), r"a\u{1b}\nremoved C:\x");
     }
 
     #[test]

@@ -61,7 +61,7 @@ pub(super) struct Matcher {
 
 /// A request to evaluate.
 #[derive(Clone, Copy, Debug)]
-pub struct PolicyQuestion<'a> {
+pub struct PolicyRequest<'a> {
     /// The calling principal.
     pub who: Requester<'a>,
     /// Such as `s3:GetObject`.
@@ -85,7 +85,7 @@ pub enum PolicyDecision {
 
 impl Policy {
     /// Evaluates the policy. Any deny overrides all allows.
-    pub fn decide(&self, request: &PolicyQuestion<'_>) -> PolicyDecision {
+    pub fn decide(&self, request: &PolicyRequest<'_>) -> PolicyDecision {
         let mut verdict = PolicyDecision::Silent;
         for statement in self.statements.iter().filter(|statement| statement.applies_to(request)) {
             if !statement.allows {
@@ -111,13 +111,13 @@ impl Policy {
     }
 
     /// Whether it uses a condition key with this prefix.
-    pub fn asks_for(&self, fact: &str) -> bool {
+    pub fn uses_condition_key(&self, fact: &str) -> bool {
         self.facts().any(|key| key.starts_with(fact))
     }
 }
 
 impl Statement {
-    fn applies_to(&self, request: &PolicyQuestion<'_>) -> bool {
+    fn applies_to(&self, request: &PolicyRequest<'_>) -> bool {
         let is_one_of = |named: &[Named]| {
             named.iter().any(|one| match (one, request.who) {
                 (Named::Person(login), Requester::Person(who)) => login == who,

@@ -19,7 +19,7 @@ fn ask(
     let text = |values: &[&str]| values.iter().map(|value| (*value).to_owned()).collect();
     let facts: Facts = facts.iter().map(|(name, values)| ((*name).to_owned(), text(values))).collect();
     let who = (!who.is_empty()).then(|| Login::parse(who).unwrap());
-    policy.decide(&PolicyQuestion { who: who.as_ref().into(), action, resource, facts: &facts })
+    policy.decide(&PolicyRequest { who: who.as_ref().into(), action, resource, facts: &facts })
 }
 
 #[test]
@@ -114,7 +114,7 @@ fn a_service_has_only_the_rights_granted_to_it_by_name() {
         let rest = r#""Action": "s3:PutObject", "Resource": "*""#;
         let policy = policy(&format!(r#"{{"Effect": "{effect}", "Principal": {who}, {rest}}}"#));
         let (who, facts) = (Requester::Service(service), Facts::new());
-        policy.decide(&PolicyQuestion { who, action: "s3:PutObject", resource: "b/k", facts: &facts })
+        policy.decide(&PolicyRequest { who, action: "s3:PutObject", resource: "b/k", facts: &facts })
     };
     let named = r#"{"Service": "logging.s3.amazonaws.com"}"#;
     assert_eq!(ask("Allow", named, "logging.s3.amazonaws.com"), PolicyDecision::Allowed);

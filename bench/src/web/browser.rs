@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use http::{Method, Request, Response, StatusCode, header};
-use net::HttpLine;
+use net::HttpConnection;
 use types::{Error, Login, Result};
 
 /// A session cookie and its server.
@@ -17,7 +17,7 @@ pub struct Browser {
 /// One connection of a browser.
 pub struct BrowserConnection {
     browser: Browser,
-    connection: HttpLine,
+    connection: HttpConnection,
 }
 
 impl Browser {
@@ -30,7 +30,7 @@ impl Browser {
             .header(header::CONTENT_TYPE, "application/json")
             .body(Bytes::from(body))
             .map_err(|e| Error::invalid(e.to_string()))?;
-        let response = check(HttpLine::open(address).await?.ask(request).await?)?;
+        let response = check(HttpConnection::open(address).await?.ask(request).await?)?;
         let cookie = response.headers().get(header::SET_COOKIE).and_then(|value| value.to_str().ok());
         let cookie = cookie.and_then(|value| value.split(';').next()).map(str::to_owned);
         let cookie = cookie.ok_or_else(|| Error::internal("the sign-in response has no cookie"))?;
@@ -39,7 +39,10 @@ impl Browser {
 
     /// Opens a connection, which stays open.
     pub async fn connect(&self) -> Result<BrowserConnection> {
-        Ok(BrowserConnection { browser: self.clone(), connection: HttpLine::open(&self.address).await? })
+        Ok(BrowserConnection {
+            browser: self.clone(),
+            connection: HttpConnection::open(&self.address).await?,
+        })
     }
 }
 

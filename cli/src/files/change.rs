@@ -8,7 +8,7 @@ use proto::namespace::{Attributes, Done, Expect, Kind, Mode, NewContent, Op};
 use proto::retention::RetentionFound;
 use serde_json::{Value, json};
 use types::limits::BATCH_OP_COUNT_MAX;
-use types::{Error, Millis, Name, Nanos, Path, VersionId, defused, printable};
+use types::{Error, Millis, Name, Nanos, Path, VersionId, escape_control_chars, printable};
 
 use super::{follow, follow_to_entry, rebase, resolve_target};
 use crate::args::{PathList, Remote};
@@ -285,7 +285,7 @@ fn quoted(path: &Path) -> String {
     let plain = |c: char| c.is_alphanumeric() || "/._-+,:@".contains(c);
     if text.chars().all(plain) {
         text
-    } else if defused(&text) == text {
+    } else if escape_control_chars(&text) == text {
         format!("'{}'", text.replace('\'', r"'\''"))
     } else {
         // Escape unprintable bytes in bash and zsh syntax.

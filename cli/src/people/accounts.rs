@@ -9,7 +9,7 @@ use proto::audit::{AuditEvent, BreakGlass};
 use proto::keys::{CreateTenant, ListKeys};
 use proto::provider::{FindSubject, Subject};
 use serde_json::json;
-use types::{Error, Login, Principal, Result, TenantId, counted, saved_text};
+use types::{Error, Login, Principal, Result, TenantId, counted, decode_text_file};
 
 use super::ask::read_password;
 use super::report::{account_json, account_text, audit_event_json, enforcement_json, quota_text, state_word};
@@ -192,7 +192,7 @@ async fn import(session: &Session, file: &Path) -> exit::Result<Outcome> {
     } else {
         session.env.disk.read(file).map_err(|e| Error::from(e).context(file.display()))?
     };
-    let accounts = saved_text(&bytes).and_then(|text| from_csv(&text));
+    let accounts = decode_text_file(&bytes).and_then(|text| from_csv(&text));
     let accounts = accounts.map_err(|e| Failure::usage(e.context(file.display())))?;
     let (mut created, mut warnings) = (Vec::new(), Vec::new());
     for new in accounts {

@@ -7,7 +7,7 @@ use std::io::{IsTerminal, Write};
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use env::process::{Signal, end_by, is_running, start_detached};
+use env::process::{Signal, exit_by_signal, is_running, start_detached};
 use tokio::signal::unix::{SignalKind, signal};
 use types::{Error, Result};
 
@@ -49,7 +49,7 @@ impl Screen {
             _ = hangup.recv() => Signal::Hangup,
         };
         drop(self);
-        end_by(received)
+        exit_by_signal(received)
     }
 }
 

@@ -111,7 +111,7 @@ fn degraded_chunks() {
 #[test]
 fn skewed_clocks() {
     let mut status = status(4);
-    status.nodes.get_mut(&NodeId(2)).unwrap().ahead_ms = CLOCK_APART_MS_MAX;
+    status.nodes.get_mut(&NodeId(2)).unwrap().ahead_ms = CLOCK_SKEW_WARNING_MS;
     check(&status, &[]);
     status.nodes.get_mut(&NodeId(2)).unwrap().ahead_ms = -10_800_000;
     let of = |id, how| {

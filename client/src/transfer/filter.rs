@@ -11,7 +11,7 @@ use std::path::Path as LocalPath;
 use std::sync::Arc;
 
 use env::Disk;
-use types::{Error, Result, saved_text};
+use types::{Error, Result, decode_text_file};
 
 use super::pattern::Pattern;
 use crate::limits::IGNORE_FILE_SIZE_MAX;
@@ -88,7 +88,7 @@ impl IgnoreFiles {
 
     /// Adds an ignore file from its raw bytes.
     pub(crate) fn with_saved(&self, dir: &str, bytes: &[u8]) -> Result<Self> {
-        saved_text(bytes).and_then(|text| self.with(dir, &text)).map_err(|e| e.context(IGNORE_FILE))
+        decode_text_file(bytes).and_then(|text| self.with(dir, &text)).map_err(|e| e.context(IGNORE_FILE))
     }
 
     /// Adds the ignore file of the local directory `local_path`, which must have one.

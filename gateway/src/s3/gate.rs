@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use access::{Acl, Facts, Permission, PolicyDecision, PolicyQuestion};
+use access::{Acl, Facts, Permission, PolicyDecision, PolicyRequest};
 use http::{HeaderMap, Uri};
 use net::HttpPeer;
 use proto::buckets::Span;
@@ -185,7 +185,7 @@ impl AppState {
     ) -> S3Result<PolicyDecision> {
         let Some(policy) = &rules.policy else { return Ok(PolicyDecision::Silent) };
         let mut facts = self.facts(auth, access);
-        if let Some(key) = access.key.filter(|_| policy.asks_for("s3:existingobjecttag")) {
+        if let Some(key) = access.key.filter(|_| policy.uses_condition_key("s3:existingobjecttag")) {
             let version = access.version.map(str::to_owned);
             let found =
                 open_with(self.sessions.gateway(), (access.bucket, key, version.as_ref()), Span::Nothing)
@@ -198,7 +198,7 @@ impl AppState {
         }
         let resource = access.key.map_or(access.bucket.to_owned(), |key| format!("{}/{key}", access.bucket));
         let action = versioned(access);
-        Ok(policy.decide(&PolicyQuestion {
+        Ok(policy.decide(&PolicyRequest {
             who: auth.login().into(),
             action: &action,
             resource: &resource,
@@ -292,7 +292,7 @@ impl AppState {
         let Some(policy) = &rules.policy else { return Ok(false) };
         let mut facts = self.facts(auth, access);
         facts.insert("s3:prefix".to_owned(), access.key.iter().map(|key| (*key).to_owned()).collect());
-        let question = PolicyQuestion {
+        let question = PolicyRequest {
             who: auth.login().into(),
             action: "s3:ListBucket",
             resource: access.bucket,

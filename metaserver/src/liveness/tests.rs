@@ -32,7 +32,7 @@ pub(super) fn map() -> ClusterMap {
         tree_partitions: 1,
         index_partitions: 1,
         secrets: Default::default(),
-        keys: tree::root::found_ring(&UnlockKey([0; 32]), &mut || [0; 32], Millis(0)),
+        keys: tree::root::initial_key_ring(&UnlockKey([0; 32]), &mut || [0; 32], Millis(0)),
         node,
         certificates: Vec::new(),
     });

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use access::{Ability, Action, NamespaceFacts, authorize};
+use access::{Action, NamespaceFacts, Privilege, authorize};
 use kv::Read;
 use proto::namespace::Change;
 use proto::shares::{AccessGrant, AccessList, AccessRole};
@@ -71,7 +71,7 @@ impl Audience {
     ) -> Option<Value> {
         let identity = Identity::User(login.to_string());
         let recipient = identity.to_string();
-        let allows = |grant: &AccessGrant, ability| {
+        let allows = |grant: &AccessGrant, privilege| {
             let grants = std::slice::from_ref(grant);
             let facts = NamespaceFacts {
                 namespace: self.folder,
@@ -81,7 +81,7 @@ impl Audience {
                 above: &[],
                 now,
             };
-            authorize(&identity, Action::UseNamespace(ability, facts)).is_ok()
+            authorize(&identity, Action::UseNamespace(privilege, facts)).is_ok()
         };
         let held = self.grants.iter().filter(|grant| match &grant.who {
             Principal::User(user) => user == login,
@@ -91,11 +91,14 @@ impl Audience {
         let (kind, author) = match event {
             FolderEvent::Shared(grantees) => {
                 let mut new = held.filter(|grant| grantees.contains(&grant.who) && grant.by != recipient);
-                ("shared", &new.find(|grant| allows(grant, Ability::See) || allows(grant, Ability::Add))?.by)
+                (
+                    "shared",
+                    &new.find(|grant| allows(grant, Privilege::See) || allows(grant, Privilege::Add))?.by,
+                )
             }
             FolderEvent::Changed(changes) => {
                 let since =
-                    held.filter(|grant| allows(grant, Ability::See)).map(|grant| grant.since).min()?;
+                    held.filter(|grant| allows(grant, Privilege::See)).map(|grant| grant.since).min()?;
                 ("changed", &changes.iter().rfind(|(author, time)| *author != recipient && *time >= since)?.0)
             }
         };

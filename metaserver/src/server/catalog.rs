@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use access::{Ability, Action, authorize};
+use access::{Action, Privilege, authorize};
 use net::Caller;
 use proto::catalog::{
     CreateNamespace, DeleteNamespace, FindNamespace, ListNamespaces, NamespaceFound, NamespacePage, SetOwner,
@@ -80,7 +80,7 @@ impl Metaserver {
             .read_snapshot(|state, _| namespace::fetch_namespace(&served(state), namespace))?
             .totals
             .bytes;
-        let former_users = move |state: &State| namespace::users_above(state, namespace);
+        let former_users = move |state: &State| namespace::inherited_principals(state, namespace);
         let mut former_users = self.read_newest(&self.group(partition)?, former_users).await?;
         former_users.extend(before);
         let command = NamespaceCommand::SetOwner { namespace, owner: owner.clone() };
@@ -99,11 +99,11 @@ impl Metaserver {
     }
 
     async fn authorize_owner(&self, caller: &Caller, namespace: NamespaceId) -> Result<Head> {
-        let ability = match authorize(caller.who(), Action::AdministerCluster) {
-            Ok(()) => Ability::See,
-            Err(_) => Ability::Own,
+        let privilege = match authorize(caller.who(), Action::AdministerCluster) {
+            Ok(()) => Privilege::See,
+            Err(_) => Privilege::Own,
         };
-        self.authorize_newest(caller, namespace, ability).await
+        self.authorize_newest(caller, namespace, privilege).await
     }
 
     /// Revokes the former owner's access and any inherited access on all nodes.

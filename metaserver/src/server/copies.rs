@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use access::{Ability, acting_node};
+use access::{Privilege, acting_node};
 use bytes::Bytes;
 use chunk::manifest::Manifest;
 use env::mutant::Mutant;
@@ -113,7 +113,7 @@ impl Metaserver {
     ) -> Result<ContentPolicy> {
         // The result is only a hint, since the leader checks each commit.
         let view = View { namespace: id, freshness: Freshness::Stale };
-        self.ask_namespace(caller, Ability::Add, view, move |state, _| namespace::content_policy(state, id))
+        self.ask_namespace(caller, Privilege::Add, view, move |state, _| namespace::content_policy(state, id))
             .await
     }
 

@@ -12,7 +12,7 @@ use proto::namespace::{Freshness, Mode, Op, View, WriteNamespace, Written};
 use proto::objects::{Condition, ObjectOp};
 use raft::{Group, State};
 use tracing::warn;
-use tree::namespace::{self, ExpiryAction, Passed, fate};
+use tree::namespace::{self, ExpiryAction, KeySweepState, fate};
 use types::limits::OBJECT_PAGE_COUNT_MAX;
 use types::{Identity, Millis, NamespaceId, RequestId, Result, Seq};
 
@@ -74,7 +74,7 @@ impl ObjectExpiry {
         id: NamespaceId,
         rules: Arc<Vec<ExpiryRule>>,
     ) -> Result<()> {
-        let (mut mark, mut passed) = (None, Passed::default());
+        let (mut mark, mut passed) = (None, KeySweepState::default());
         loop {
             let (rules, time) = (rules.clone(), self.expiry_time());
             let sweep = move |state: &State| {
@@ -146,7 +146,7 @@ fn sweep(
     id: NamespaceId,
     (rules, time): (&[ExpiryRule], (Millis, u64)),
     after: Option<ObjectMark>,
-    passed: &mut Passed,
+    passed: &mut KeySweepState,
 ) -> Result<Swept<ObjectMark>> {
     let view = View { namespace: id, freshness: Freshness::Stale };
     let (prefix, delimiter, limit) = (shared_prefix(rules), String::new(), OBJECT_PAGE_COUNT_MAX as u32);

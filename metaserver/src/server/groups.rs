@@ -81,7 +81,7 @@ impl Metaserver {
     }
 
     fn replica<M: Machine>(&self, partition: PartitionId, machine: M) -> Arc<Replica<M>> {
-        Arc::new(Replica::new(partition, machine).of_build(self.level))
+        Arc::new(Replica::new(partition, machine).with_max_level(self.level))
     }
 
     /// Opens replicas as the map changes.

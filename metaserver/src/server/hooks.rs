@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use access::Ability;
+use access::Privilege;
 use net::{Caller, Web};
 use proto::hooks::{CreateHook, HookChange, HookCreated, HookInfo, HookList, ListHooks, RemoveHook};
 use proto::people::PeopleChange;
@@ -32,7 +32,7 @@ impl Webhooks {
 
     pub(super) async fn create_hook(&self, caller: &Caller, request: CreateHook) -> Result<HookCreated> {
         let CreateHook { namespace, url } = request;
-        self.server.authorize_newest(caller, namespace, Ability::Manage).await?;
+        self.server.authorize_newest(caller, namespace, Privilege::Manage).await?;
         if !url.starts_with("https://") || url.len() > HOOK_URL_SIZE_MAX || url.parse::<http::Uri>().is_err()
         {
             return Err(Error::invalid(format!(
@@ -46,13 +46,13 @@ impl Webhooks {
 
     pub(super) async fn remove_hook(&self, caller: &Caller, request: RemoveHook) -> Result<()> {
         let RemoveHook { namespace, id } = request;
-        self.server.authorize_newest(caller, namespace, Ability::Manage).await?;
+        self.server.authorize_newest(caller, namespace, Privilege::Manage).await?;
         self.change_hooks(caller, namespace, HookChange::Remove(id)).await.map(drop)
     }
 
     pub(super) async fn list_hooks(&self, caller: &Caller, request: ListHooks) -> Result<HookList> {
         let namespace = request.namespace;
-        self.server.authorize_newest(caller, namespace, Ability::Manage).await?;
+        self.server.authorize_newest(caller, namespace, Privilege::Manage).await?;
         let group = self.server.group(self.server.partition_of(namespace))?;
         let hooks = self
             .server

@@ -109,7 +109,7 @@ impl Metaserver {
         check_count(chunks.len(), BATCH_OP_COUNT_MAX)?;
         let group = self.group(partition)?;
         self.index(partition)?;
-        let look_up = move |state: &State| index::look_up_known(state, &chunks);
+        let look_up = move |state: &State| index::look_up_entries(state, &chunks);
         Ok(LookedUp { chunks: self.read_newest(&group, look_up).await? })
     }
 

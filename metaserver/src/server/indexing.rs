@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
-use access::{Ability, Action, acting_node, authorize};
+use access::{Action, Privilege, acting_node, authorize};
 use env::time::Instant;
 use net::Caller;
 use proto::indexing::{
@@ -114,10 +114,11 @@ impl Check {
     /// The namespace's head and whether its content may be read; `None` if it may not be seen.
     fn access(&self, state: &State, id: NamespaceId) -> Result<Option<(Head, bool)>> {
         let Some(head) = found(namespace::head(state, id))? else { return Ok(None) };
-        let may =
-            |ability| permit(state, &self.caller, id, &head, ability, self.now).map(|p| p.allowed.is_ok());
-        let may_read = may(Ability::Read)?;
-        Ok((may_read || may(Ability::See)?).then_some((head, may_read)))
+        let may = |privilege| {
+            permit(state, &self.caller, id, &head, privilege, self.now).map(|p| p.allowed.is_ok())
+        };
+        let may_read = may(Privilege::Read)?;
+        Ok((may_read || may(Privilege::See)?).then_some((head, may_read)))
     }
 
     fn namespaces(&self, state: &State, ids: &[NamespaceId]) -> Result<Vec<Option<VisibleNamespace>>> {

@@ -133,7 +133,7 @@ impl Metaserver {
         authorize(&caller.identity, Action::AdministerCluster)?;
         let DestroyKeys { tenant, dry_run } = request;
         let ring = self.newest_ring().await?;
-        let keys = root::doomed_keys(&ring, tenant)?;
+        let keys = root::keys_to_destroy(&ring, tenant)?;
         if !dry_run {
             self.change_keys(root::destroy_keys(&ring, tenant, self.env.clock.wall())?).await?;
             info!(%tenant, ?keys, "the keys of a tenant were destroyed");

@@ -3,7 +3,7 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use access::{Ability, Action, authorize};
+use access::{Action, Privilege, authorize};
 use bytes::Bytes;
 use chunk::manifest::{Content, Manifest};
 use env::mutant::Mutant;
@@ -23,7 +23,7 @@ use types::limits::{JOURNAL_WAIT_MS_MAX, TICKET_RENEW_COUNT_MAX};
 use types::{ChunkId, ChunkKey, Error, ErrorKind, NamespaceId, RequestId, Result, Scope, Seq};
 
 use super::Metaserver;
-use super::ability::needed;
+use super::privilege::needed;
 use super::served::served;
 use super::sharing::author;
 use super::view::permit;
@@ -69,11 +69,11 @@ impl Metaserver {
 
     /// Authorizes a write and returns the namespace's head.
     async fn permit_write(&self, caller: &Caller, group: &Group, write: &WriteNamespace) -> Result<Head> {
-        let (namespace, ability, now) = (write.namespace, needed(&write.ops), self.env.clock.agreed());
+        let (namespace, privilege, now) = (write.namespace, needed(&write.ops), self.env.clock.agreed());
         let query = |state: &State| {
             let state = &served(state);
             let head = namespace::head(state, namespace)?;
-            let permit = permit(state, caller, namespace, &head, ability, now)?;
+            let permit = permit(state, caller, namespace, &head, privilege, now)?;
             permit.allowed.map(|()| (head, permit.is_shared))
         };
         // For an owner, any applied state that includes their latest permission change will do.
@@ -141,7 +141,7 @@ impl Metaserver {
 
     pub(super) async fn stat(&self, caller: &Caller, request: Stat) -> Result<Found> {
         let Stat { view, path } = request;
-        self.ask_namespace(caller, Ability::See, view, move |state, seq| {
+        self.ask_namespace(caller, Privilege::See, view, move |state, seq| {
             let (entry, contents) = namespace::stat(state, view.namespace, &path)?;
             Ok(Found { seq, entry, contents })
         })
@@ -151,12 +151,12 @@ impl Metaserver {
     pub(super) async fn list_dir(&self, caller: &Caller, request: ListDir) -> Result<Listing> {
         let view = request.view;
         let list = move |state: &State, _| namespace::list_dir(state, &request);
-        self.ask_namespace(caller, Ability::See, view, list).await
+        self.ask_namespace(caller, Privilege::See, view, list).await
     }
 
     pub(super) async fn list_trash(&self, caller: &Caller, request: ListTrash) -> Result<TrashPage> {
         let ListTrash { view, under, before, limit } = request;
-        self.ask_namespace(caller, Ability::See, view, move |state, _| {
+        self.ask_namespace(caller, Privilege::See, view, move |state, _| {
             namespace::list_trash(state, view.namespace, &under, before, limit)
         })
         .await
@@ -165,13 +165,13 @@ impl Metaserver {
     pub(super) async fn list_removed(&self, caller: &Caller, request: ListRemoved) -> Result<Listing> {
         let view = request.view;
         let list = move |state: &State, _| namespace::list_removed(state, &request);
-        self.ask_namespace(caller, Ability::See, view, list).await
+        self.ask_namespace(caller, Privilege::See, view, list).await
     }
 
     pub(super) async fn open_version(&self, caller: &Caller, request: OpenVersion) -> Result<Opened> {
         let OpenVersion { view, path, version } = request;
         let request = OpenFile { view, file: FileRef::Path(path), version };
-        let opened = self.look_up_version(caller, Ability::Read, request, &caller.reader()).await?;
+        let opened = self.look_up_version(caller, Privilege::Read, request, &caller.reader()).await?;
         Ok(Opened { manifest: self.open_content(opened.manifest)?, ..opened })
     }
 
@@ -181,7 +181,7 @@ impl Metaserver {
         let InspectVersion { view, path, version } = request;
         let request = OpenFile { view, file: FileRef::Path(path), version };
         let mut opened =
-            self.look_up_version(caller, Ability::See, request, &inspector(&caller.reader())).await?;
+            self.look_up_version(caller, Privilege::See, request, &inspector(&caller.reader())).await?;
         if matches!(opened.manifest.content, Content::Inline(_) | Content::Sealed { .. }) {
             opened.manifest.content = Content::Inline(Bytes::new());
         }
@@ -191,7 +191,7 @@ impl Metaserver {
     pub(super) async fn look_up_version(
         &self,
         caller: &Caller,
-        ability: Ability,
+        privilege: Privilege,
         request: OpenFile,
         reader: &str,
     ) -> Result<Opened> {
@@ -207,7 +207,7 @@ impl Metaserver {
             }
             Ok((seq, scope, found, manifest))
         };
-        let (seq, scope, version, manifest) = self.ask_namespace(caller, ability, view, open).await?;
+        let (seq, scope, version, manifest) = self.ask_namespace(caller, privilege, view, open).await?;
         let tickets = self.tickets_for(reader, view.namespace, scope, &manifest);
         Ok(Opened { seq, version, manifest, tickets })
     }
@@ -239,7 +239,7 @@ impl Metaserver {
             )));
         }
         let query = move |state: &State, _| namespace::head(state, view.namespace).map(drop);
-        self.ask_namespace(caller, Ability::Read, view, query).await?;
+        self.ask_namespace(caller, Privilege::Read, view, query).await?;
         let now = self.env.clock.agreed();
         // Tickets issued before a permission change still prove that they belong to this user.
         let readers = match &caller.pass {
@@ -261,7 +261,7 @@ impl Metaserver {
 
     pub(super) async fn list_versions(&self, caller: &Caller, request: ListVersions) -> Result<Versions> {
         let ListVersions { view, path, before, limit } = request;
-        self.ask_namespace(caller, Ability::See, view, move |state, _| {
+        self.ask_namespace(caller, Privilege::See, view, move |state, _| {
             namespace::list_versions(state, view.namespace, &path, before, limit)
         })
         .await
@@ -274,10 +274,10 @@ impl Metaserver {
     ) -> Result<NamespaceStats> {
         let view = request.view;
         let fetch = move |state: &State, _| namespace::fetch_namespace(state, view.namespace);
-        match self.ask_namespace(caller, Ability::See, view, fetch).await {
+        match self.ask_namespace(caller, Privilege::See, view, fetch).await {
             // An upload-only caller needs the scope and may see nothing else.
             Err(e) if e.kind() == ErrorKind::Denied => {
-                let found = self.ask_namespace(caller, Ability::Add, view, fetch).await.map_err(|_| e)?;
+                let found = self.ask_namespace(caller, Privilege::Add, view, fetch).await.map_err(|_| e)?;
                 Ok(NamespaceStats { seq: Seq(0), floor: Seq(0), totals: Totals::default(), ..found })
             }
             answer => answer,
@@ -294,7 +294,7 @@ impl Metaserver {
         let mut poll = None;
         loop {
             let pull = move |state: &State, _| namespace::pull_journal(state, namespace, after, limit);
-            let mut journal = self.ask_namespace(caller, Ability::See, view, pull).await?;
+            let mut journal = self.ask_namespace(caller, Privilege::See, view, pull).await?;
             if Mutant::JournalGap.is_planted() && journal.records.len() > 2 {
                 journal.records.remove(1);
             }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use access::{Ability, Action, authorize};
+use access::{Action, Privilege, authorize};
 use net::Caller;
 use proto::buckets::{
     BucketInfo, ChangeBucket, CreateBucket, FetchBucket, ListObjects, ListParts, ListUploads, ObjectOpened,
@@ -53,10 +53,10 @@ impl Metaserver {
         };
         let view = View { namespace: id, freshness: Freshness::Linearizable };
         let fetch = move |state: &State, _| namespace::fetch_bucket(state, &name);
-        match self.ask_namespace(caller, Ability::See, view, fetch.clone()).await {
+        match self.ask_namespace(caller, Privilege::See, view, fetch.clone()).await {
             // An upload-only caller needs the bucket's id and scope.
             Err(e) if e.kind() == ErrorKind::Denied => {
-                self.ask_namespace(caller, Ability::Add, view, fetch).await.map_err(|_| e)
+                self.ask_namespace(caller, Privilege::Add, view, fetch).await.map_err(|_| e)
             }
             answer => answer,
         }
@@ -64,7 +64,7 @@ impl Metaserver {
 
     pub(super) async fn change_bucket(&self, caller: &Caller, request: ChangeBucket) -> Result<()> {
         let ChangeBucket { namespace, changes } = request;
-        self.authorize_newest(caller, namespace, Ability::Manage).await?;
+        self.authorize_newest(caller, namespace, Privilege::Manage).await?;
         let command = NamespaceCommand::ChangeBucket { namespace, changes };
         let () = self.propose(self.partition_of(namespace), command).await?;
         self.note(caller, "bucket.change", &format!("id:{namespace}"));
@@ -77,7 +77,7 @@ impl Metaserver {
             let scope = Scope::of(namespace::head(state, view.namespace)?.tenant);
             Ok((scope, namespace::open_object(state, &request, seq)?))
         };
-        let (scope, mut opened) = self.ask_namespace(caller, Ability::Read, view, open).await?;
+        let (scope, mut opened) = self.ask_namespace(caller, Privilege::Read, view, open).await?;
         let (reader, now) = (caller.reader(), self.env.clock.agreed());
         for piece in &mut opened.pieces {
             let chunks = listed_chunks(&piece.manifest).into_iter();
@@ -91,19 +91,19 @@ impl Metaserver {
     pub(super) async fn list_objects(&self, caller: &Caller, request: ListObjects) -> Result<ObjectPage> {
         let view = request.view;
         let list = move |state: &State, seq| namespace::list_objects(state, &request, seq);
-        self.ask_namespace(caller, Ability::See, view, list).await
+        self.ask_namespace(caller, Privilege::See, view, list).await
     }
 
     pub(super) async fn list_uploads(&self, caller: &Caller, request: ListUploads) -> Result<UploadPage> {
         let view = request.view;
         let list = move |state: &State, seq| namespace::list_uploads(state, &request, seq);
-        self.ask_namespace(caller, Ability::See, view, list).await
+        self.ask_namespace(caller, Privilege::See, view, list).await
     }
 
     pub(super) async fn list_parts(&self, caller: &Caller, request: ListParts) -> Result<PartPage> {
         let view = request.view;
         let list = move |state: &State, seq| namespace::list_parts(state, &request, seq);
-        self.ask_namespace(caller, Ability::See, view, list).await
+        self.ask_namespace(caller, Privilege::See, view, list).await
     }
 
     /// Issues receipts for chunks that the caller can read. A ticket is as good as a proof of possession.

@@ -1,7 +1,7 @@
 //! Account quotas. A slot that exhausts its lease gets more from the unleased quota and from other slots'
 //! unused leases (decision 0029).
 
-use access::{Ability, Action, authorize};
+use access::{Action, Privilege, authorize};
 use net::Caller;
 use proto::accounts::login_slot;
 use proto::audit::Actor;
@@ -57,7 +57,7 @@ impl Metaserver {
         let query = move |state: &State, _| {
             Ok((namespace::head(state, namespace)?.owner, namespace::remaining_quota(state, namespace)?))
         };
-        let (owner, own) = self.ask_namespace(caller, Ability::Add, view, query).await?;
+        let (owner, own) = self.ask_namespace(caller, Privilege::Add, view, query).await?;
         let owner_quota = match Principal::parse(&owner) {
             Ok(Principal::User(login)) => self.free_quota_of(&login, namespace.slot(), wanted).await?,
             _ => None,

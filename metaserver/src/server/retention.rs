@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use access::{Ability, Action, authorize};
+use access::{Action, Privilege, authorize};
 use net::Caller;
 use proto::command::{LEVEL_OF_SPACE, NamespaceCommand, RootCommand};
 use proto::map::ROOT;
@@ -15,7 +15,7 @@ use proto::retention::{
 };
 use raft::{Group, State};
 use tracing::{debug, info, warn};
-use tree::namespace::{self, RetentionTerms};
+use tree::namespace::{self, RetentionScanParams};
 use tree::root;
 use types::limits::PURGE_COUNT_MAX;
 use types::{NamespaceId, Result, Seq};
@@ -88,7 +88,7 @@ impl Pruner {
 
     /// Erases purged rows in small batches.
     async fn erase_in(&self, group: &Arc<Group>) -> Result<()> {
-        while let Some(slot) = self.server.read(group, |state| namespace::next_doomed(state)).await? {
+        while let Some(slot) = self.server.read(group, |state| namespace::next_slot_to_erase(state)).await? {
             let command = RetentionCommand::Erase { slot, count: ERASE_ROW_COUNT };
             let _: Purged = self.server.propose(group.id(), NamespaceCommand::Retention(command)).await?;
             env::time::sleep(EXPIRY_PAUSE).await;
@@ -97,13 +97,13 @@ impl Pruner {
     }
 
     /// The parameters of a retention scan.
-    async fn terms(&self) -> Result<RetentionTerms> {
+    async fn terms(&self) -> Result<RetentionScanParams> {
         let cluster = self.server.ask_partition(ROOT, &FetchClusterRetention {}).await?;
         let (now, day_ms) = (self.server.env.clock.agreed(), self.expiry_day.as_millis() as u64);
-        Ok(RetentionTerms { cluster, only: None, instead: None, now, day_ms })
+        Ok(RetentionScanParams { cluster, only: None, instead: None, now, day_ms })
     }
 
-    async fn thin_versions(&self, group: &Arc<Group>, terms: RetentionTerms) -> Result<()> {
+    async fn thin_versions(&self, group: &Arc<Group>, terms: RetentionScanParams) -> Result<()> {
         let mut after = None;
         loop {
             let aged =
@@ -123,7 +123,7 @@ impl Pruner {
     }
 
     /// Expires trash entries, journal records and deleted namespaces.
-    async fn clear_namespaces(&self, group: &Arc<Group>, terms: RetentionTerms) -> Result<()> {
+    async fn clear_namespaces(&self, group: &Arc<Group>, terms: RetentionScanParams) -> Result<()> {
         let (mut after, mut before) = (None, Vec::new());
         loop {
             let (commands, next) =
@@ -161,7 +161,7 @@ impl Pruner {
         request: FetchRetention,
     ) -> Result<RetentionFound> {
         let namespace = request.namespace;
-        self.server.authorize_newest(caller, namespace, Ability::See).await?;
+        self.server.authorize_newest(caller, namespace, Privilege::See).await?;
         let group = self.server.group(self.server.partition_of(namespace))?;
         let read = move |state: &State| namespace::retention(state, namespace);
         let (own, is_held) = self.server.read_newest(&group, read).await?;
@@ -189,7 +189,7 @@ impl Pruner {
         command: RetentionCommand,
         action: &str,
     ) -> Result<Purged> {
-        self.server.authorize_newest(caller, namespace, Ability::Manage).await?;
+        self.server.authorize_newest(caller, namespace, Privilege::Manage).await?;
         let partition = self.server.partition_of(namespace);
         let purged = self.server.propose(partition, NamespaceCommand::Retention(command)).await?;
         self.server.note(caller, action, &format!("id:{namespace}"));
@@ -223,23 +223,23 @@ impl Pruner {
         request: PreviewRetention,
     ) -> Result<RetentionPreview> {
         let PreviewRetention { namespace, retention, after } = request;
-        self.server.authorize_newest(caller, namespace, Ability::Manage).await?;
+        self.server.authorize_newest(caller, namespace, Privilege::Manage).await?;
         retention.map_or(Ok(()), |retention| retention.check())?;
         let group = self.server.group(self.server.partition_of(namespace))?;
-        let terms = RetentionTerms { only: Some(namespace), instead: retention, ..self.terms().await? };
+        let terms = RetentionScanParams { only: Some(namespace), instead: retention, ..self.terms().await? };
         self.server.read(&group, move |state| preview(state, &terms, namespace, after)).await
     }
 
     pub(super) async fn list_pins(&self, caller: &Caller, request: ListPins) -> Result<PinList> {
         let ListPins { view, path } = request;
         let list = move |state: &State, _| namespace::list_pins(state, view.namespace, &path);
-        self.server.ask_namespace(caller, Ability::See, view, list).await
+        self.server.ask_namespace(caller, Privilege::See, view, list).await
     }
 }
 
 fn preview(
     state: &State,
-    terms: &RetentionTerms,
+    terms: &RetentionScanParams,
     namespace: NamespaceId,
     after: Option<PreviewMark>,
 ) -> Result<RetentionPreview> {
@@ -257,11 +257,11 @@ fn preview(
 
 fn preview_trash(
     state: &State,
-    terms: &RetentionTerms,
+    terms: &RetentionScanParams,
     namespace: NamespaceId,
     after: Option<Seq>,
 ) -> Result<RetentionPreview> {
-    let old = namespace::old_removed(state, terms, namespace, after)?;
+    let old = namespace::expired_trash(state, terms, namespace, after)?;
     let next = old.last().map(|seq| PreviewMark::Trash(*seq));
     Ok(RetentionPreview { removed: old.len() as u64, next, ..RetentionPreview::default() })
 }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use access::{Ability, Action, authorize, explain, principals};
+use access::{Action, Privilege, authorize, explain, principals};
 use bytes::Bytes;
 use env::mutant::Mutant;
 use net::{Caller, Request};
@@ -62,7 +62,7 @@ impl Shares {
                     .await?
                     .tenant
             }
-            _ => self.server.authorize_newest(caller, namespace, Ability::Manage).await?.tenant,
+            _ => self.server.authorize_newest(caller, namespace, Privilege::Manage).await?.tenant,
         };
         if changes.iter().any(|(who, _)| matches!(who, Principal::Admin(_))) {
             return Err(Error::invalid("an administrator gets access with `cloudsync admin break-glass`"));
@@ -102,7 +102,7 @@ impl Shares {
     pub(super) async fn list_access(&self, caller: &Caller, request: ListAccess) -> Result<AccessList> {
         let namespace = request.namespace;
         if authorize(caller.who(), Action::AdministerCluster).is_err() {
-            self.server.authorize_newest(caller, namespace, Ability::Manage).await?;
+            self.server.authorize_newest(caller, namespace, Privilege::Manage).await?;
         }
         let group = self.server.group(self.server.partition_of(namespace))?;
         self.server.read_newest(&group, move |state: &State| namespace::list_access(state, namespace)).await
@@ -111,8 +111,8 @@ impl Shares {
     /// When closing a folder, returns only once inherited access is revoked.
     pub(super) async fn close_folder(&self, caller: &Caller, request: CloseFolder) -> Result<Told> {
         let (namespace, partition) = (request.namespace, self.server.partition_of(request.namespace));
-        let head = self.server.authorize_newest(caller, namespace, Ability::Own).await?;
-        let former_users = move |state: &State| namespace::users_above(state, namespace);
+        let head = self.server.authorize_newest(caller, namespace, Privilege::Own).await?;
+        let former_users = move |state: &State| namespace::inherited_principals(state, namespace);
         let former_users = self.server.read_newest(&self.server.group(partition)?, former_users).await?;
         self.server.change_people(partition, actor(caller), PeopleChange::CloseFolder(request)).await?;
         // Reopening needs no revocation: the next request simply succeeds.
@@ -128,7 +128,7 @@ impl Shares {
         let ExplainAccess { namespace, who } = request;
         let is_own = principals(caller.who()).contains(&who);
         if !is_own && authorize(caller.who(), Action::AdministerCluster).is_err() {
-            self.server.authorize_newest(caller, namespace, Ability::Manage).await?;
+            self.server.authorize_newest(caller, namespace, Privilege::Manage).await?;
         }
         let group = self.server.group(self.server.partition_of(namespace))?;
         let read = move |state: &State| {
@@ -333,13 +333,13 @@ impl Metaserver {
         &self,
         caller: &Caller,
         namespace: NamespaceId,
-        ability: Ability,
+        privilege: Privilege,
     ) -> Result<Head> {
         let group = self.group(self.partition_of(namespace))?;
         let (who, now) = (caller.clone(), self.env.clock.agreed());
         let read = move |state: &State| {
             let head = namespace::head(state, namespace)?;
-            permit(state, &who, namespace, &head, ability, now)?.allowed.map(|()| head)
+            permit(state, &who, namespace, &head, privilege, now)?.allowed.map(|()| head)
         };
         self.read_newest(&group, read).await
     }

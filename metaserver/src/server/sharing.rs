@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use access::{Ability, Action, authorize, principals};
+use access::{Action, Privilege, authorize, principals};
 use env::mutant::Mutant;
 use net::Caller;
 use proto::accounts::DeviceToken;
@@ -31,7 +31,7 @@ impl Metaserver {
     pub(super) async fn stat_file(&self, caller: &Caller, request: StatFile) -> Result<Found> {
         let StatFile { view, file } = request;
         authorize_file(caller, &file)?;
-        self.ask_namespace(caller, Ability::See, view, move |state, seq| {
+        self.ask_namespace(caller, Privilege::See, view, move |state, seq| {
             let (entry, contents) = namespace::stat_file(state, view.namespace, &file)?;
             Ok(Found { seq, entry, contents })
         })
@@ -40,7 +40,7 @@ impl Metaserver {
 
     pub(super) async fn open_file(&self, caller: &Caller, request: OpenFile) -> Result<Opened> {
         authorize_file(caller, &request.file)?;
-        let opened = self.look_up_version(caller, Ability::Read, request, &caller.reader()).await?;
+        let opened = self.look_up_version(caller, Privilege::Read, request, &caller.reader()).await?;
         Ok(Opened { manifest: self.open_content(opened.manifest)?, ..opened })
     }
 
@@ -65,7 +65,7 @@ impl Metaserver {
             };
             Ok((seq, scope, files.iter().map(open).collect::<Result<Vec<_>>>()?))
         };
-        let (seq, scope, found) = self.ask_namespace(caller, Ability::Read, view, open_all).await?;
+        let (seq, scope, found) = self.ask_namespace(caller, Privilege::Read, view, open_all).await?;
         let reader = caller.reader();
         let opened = |(version, manifest)| {
             let tickets = self.tickets_for(&reader, view.namespace, scope, &manifest);
@@ -80,7 +80,7 @@ impl Metaserver {
         request: ListFileVersions,
     ) -> Result<Versions> {
         let ListFileVersions { view, file, before, limit } = request;
-        self.ask_namespace(caller, Ability::See, view, move |state, _| {
+        self.ask_namespace(caller, Privilege::See, view, move |state, _| {
             namespace::list_file_versions(state, view.namespace, &file, before, limit)
         })
         .await
@@ -88,10 +88,10 @@ impl Metaserver {
 
     pub(super) async fn list_mounts(&self, caller: &Caller, request: ListMounts) -> Result<MountList> {
         let (view, viewer, now) = (request.view, caller.clone(), self.env.clock.agreed());
-        self.ask_namespace(caller, Ability::See, view, move |state, _| {
+        self.ask_namespace(caller, Privilege::See, view, move |state, _| {
             let may_see = |id| {
                 let head = namespace::head(state, id)?;
-                Ok(permit(state, &viewer, id, &head, Ability::See, now)?.allowed.is_ok())
+                Ok(permit(state, &viewer, id, &head, Privilege::See, now)?.allowed.is_ok())
             };
             Ok(MountList { mounts: namespace::list_mounts(state, view.namespace, may_see)? })
         })
@@ -195,7 +195,11 @@ impl SignIns {
         let link = match link {
             Ok(link) if is_good(&link) => link,
             Err(e) if e.kind() != ErrorKind::NotFound => return Err(e),
-            _ => return Err(Error::denied("this link has ended: ask the sender for a new one")),
+            _ => {
+                return Err(Error::denied(
+                    "this link has expired or was revoked: ask the sender for a new one",
+                ));
+            }
         };
         if link.download_limit.is_some() && !is_counted {
             return Err(Error::denied("downloads of this link are counted: open it in a browser"));

@@ -1,6 +1,6 @@
 //! Lists manifests for usage accounting.
 
-use access::Ability;
+use access::Privilege;
 use chunk::manifest::Content;
 use net::Caller;
 use proto::usage::{ListManifests, ListedManifest, ManifestPage};
@@ -22,7 +22,7 @@ impl Metaserver {
             let scope = Scope::of(namespace::head(state, view.namespace)?.tenant);
             Ok((scope, namespace::list_manifests(state, &request)?))
         };
-        let (scope, (found, next)) = self.ask_namespace(caller, Ability::Read, view, list).await?;
+        let (scope, (found, next)) = self.ask_namespace(caller, Privilege::Read, view, list).await?;
         let (reader, now) = (caller.reader(), self.env.clock.agreed());
         let listed = |(version, is_newest, manifest): FoundManifest| {
             let ticket = match manifest.content {

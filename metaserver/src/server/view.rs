@@ -5,7 +5,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use access::{Ability, Action, NamespaceFacts, authorize, principals};
+use access::{Action, NamespaceFacts, Privilege, authorize, principals};
 use env::mutant::Mutant;
 use env::time::Instant;
 use net::Caller;
@@ -34,7 +34,7 @@ impl Metaserver {
     pub(super) async fn ask_namespace<T: Send + 'static>(
         &self,
         caller: &Caller,
-        ability: Ability,
+        privilege: Privilege,
         view: View,
         question: impl Fn(&State, Seq) -> Result<T> + Send + Sync + 'static,
     ) -> Result<T> {
@@ -57,7 +57,7 @@ impl Metaserver {
             let request = ReadRequest {
                 caller: caller.clone(),
                 namespace: view.namespace,
-                ability,
+                privilege,
                 wanted,
                 is_newest: confirmed,
                 now: self.env.clock.agreed(),
@@ -150,7 +150,7 @@ async fn confirm(group: &Group) -> Result<()> {
 struct ReadRequest {
     caller: Caller,
     namespace: NamespaceId,
-    ability: Ability,
+    privilege: Privilege,
     wanted: Seq,
     /// The state includes everything acknowledged before the request arrived.
     is_newest: bool,
@@ -162,7 +162,7 @@ fn try_read<T>(
     request: &ReadRequest,
     question: &dyn Fn(&State, Seq) -> Result<T>,
 ) -> Result<ReadAttempt<T>> {
-    let ReadRequest { caller, namespace, ability, wanted, is_newest, now } = request;
+    let ReadRequest { caller, namespace, privilege, wanted, is_newest, now } = request;
     let head = match answer(namespace::head(state, *namespace))? {
         Ok(found) => found,
         // Catching up does not bring back a slot that has left.
@@ -170,7 +170,7 @@ fn try_read<T>(
         Err(e) => return Ok(ReadAttempt::Missing(e)),
     };
     // Authorize before revealing anything about the namespace, even its position (I-AUTH).
-    let permit = permit(state, caller, *namespace, &head, *ability, *now)?;
+    let permit = permit(state, caller, *namespace, &head, *privilege, *now)?;
     if permit.is_shared && caller.pass.is_none() && !is_newest {
         // Revocations do not cover callers who authenticate by certificate.
         return Ok(ReadAttempt::Missing(Error::stale_epoch(
@@ -203,12 +203,12 @@ pub(super) fn permit(
     caller: &Caller,
     namespace: NamespaceId,
     head: &Head,
-    ability: Ability,
+    privilege: Privilege,
     now: Millis,
 ) -> Result<Permit> {
     let decide = |owner: &str, grants: &[AccessGrant], above: &[NamespaceId]| {
         let facts = NamespaceFacts { namespace, owner, tenant: head.tenant, grants, above, now };
-        authorize(caller.who(), Action::UseNamespace(ability, facts))
+        authorize(caller.who(), Action::UseNamespace(privilege, facts))
     };
     let own = decide(&head.owner, &[], &[]);
     if own.is_ok() {

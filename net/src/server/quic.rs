@@ -105,7 +105,7 @@ async fn connection(connection: Connection, caller: Caller, dispatcher: Arc<Disp
     loop {
         let stream = tokio::select! {
             () = stop.wait() => break,
-            () = peer.dismissed() => return connection.close(REJECTED, b"something about you has changed"),
+            () = peer.dismissed() => return connection.close(REJECTED, b"your permissions have changed"),
             stream = connection.accept_bi() => stream,
         };
         let Ok((send, receive)) = stream else { break };

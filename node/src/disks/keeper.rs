@@ -257,7 +257,7 @@ impl DiskKeeper {
     fn publish(&self, reported: &mut State, judgement: &Judgement) {
         let Judgement { away, problems, .. } = judgement;
         for (id, Away { state, why, path }) in away {
-            drop_later(self.disks.set_away(*id, *state, why.clone(), path.display().to_string()));
+            drop_later(self.disks.set_unavailable(*id, *state, why.clone(), path.display().to_string()));
         }
         for (id, Away { state, why, path }) in
             away.iter().filter(|(id, away)| reported.away.get(id) != Some(away))
@@ -291,7 +291,7 @@ impl DiskKeeper {
         if let Some(Stage::Open(store, id)) = stage {
             warn!(disk = %id, path = %path.display(), "closed: it is not there any more");
             let (why, path) = ("is not there any more".to_owned(), path.display().to_string());
-            drop_later(self.disks.set_away(id, DiskState::Missing, why, path));
+            drop_later(self.disks.set_unavailable(id, DiskState::Missing, why, path));
             drop_later(Some(store));
         }
     }

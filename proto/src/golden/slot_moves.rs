@@ -4,7 +4,7 @@ use super::*;
 use crate::slot_moves::{SlotChange, SlotCommand, SlotPage, SlotSeal, SlotStep};
 
 #[test]
-fn commands_of_slot_moves_are_frozen() {
+fn slot_move_commands_are_frozen() {
     let slot = types::Slot::new(300).unwrap();
     let root = |name, change| command(name, RootCommand::Slots(change));
     let tree = |name, step| command(name, NamespaceCommand::Transfer(SlotCommand { id: 7, slot, step }));

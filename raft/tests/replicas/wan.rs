@@ -40,7 +40,7 @@ async fn a_lease_ends_before_the_next_election_at_any_latency() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_wide_leader_counts_only_wide_followers() {
+async fn a_wan_leader_counts_only_wan_followers() {
     let cluster = with_wan_timing(2).await;
     let leader = cluster.leader_except(A, replica(3)).await;
     let other = if leader.leader() == Some(replica(1)) { replica(2) } else { replica(1) };

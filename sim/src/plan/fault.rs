@@ -1,6 +1,6 @@
 //! The faults that a run can inject.
 
-use types::limits::SIM_BEHIND;
+use types::limits::SIM_VOTER_LAG;
 use types::{NodeId, RegionId};
 
 /// A fault and its target.
@@ -61,7 +61,7 @@ pub enum Fault {
     LostIndex(NodeId),
     /// Damages these nodes' metadata while they are down. With several nodes, only their states are damaged.
     Metadata(Vec<NodeId>, MetadataDamage),
-    /// Both nodes are voters. The second is partitioned for [`SIM_BEHIND`]; then the first is damaged, and
+    /// Both nodes are voters. The second is partitioned for [`SIM_VOTER_LAG`]; then the first is damaged, and
     /// the two are cut off from the third, which alone holds the writes acknowledged meanwhile.
     MetadataBehind(NodeId, NodeId, MetadataDamage),
     /// These nodes are permanently lost.
@@ -199,7 +199,7 @@ impl Fault {
     /// The fault's lead time in milliseconds.
     pub fn lead_ms(&self) -> u64 {
         match self {
-            Fault::MetadataBehind(..) => SIM_BEHIND.as_millis() as u64,
+            Fault::MetadataBehind(..) => SIM_VOTER_LAG.as_millis() as u64,
             _ => 0,
         }
     }

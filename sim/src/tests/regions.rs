@@ -4,7 +4,7 @@
 use futures::future::join_all;
 use proto::map::{ClusterMap, PartitionKind};
 use proto::regions::{ChangeRegions, RegionChange};
-use types::limits::{LEADER_STAY, SIM_META_DOWN_OUT};
+use types::limits::{LEADER_TENURE_MIN, SIM_META_DOWN_OUT};
 use types::{PartitionId, RegionId, Result, Seq};
 
 use super::*;
@@ -16,7 +16,7 @@ pub(super) fn in_three_regions(scenario: impl AsyncFnOnce(World, [Session; 3])) 
         let mut world = World::regional(1, 3, &Trace::new(false));
         world.bootstrap().await.unwrap();
         let settling = timed(world.settle()).await;
-        assert!(settling < LEADER_STAY * 3, "{settling:?}");
+        assert!(settling < LEADER_TENURE_MIN * 3, "{settling:?}");
         let open = async |region| session(&world.client(region).await.unwrap()).await;
         let sessions = [open(0).await, open(1).await, open(2).await];
         assert_eq!(sessions.each_ref().map(|session| session.cluster.region().0), [0, 1, 2]);
@@ -192,7 +192,7 @@ fn a_home_follows_its_writers_and_leaves_an_evacuated_region() {
 
         let change = RegionChange::SetEvacuating(region, true);
         home.cluster.ask_root(&ChangeRegions { change, dry_run: false }).await.unwrap();
-        assert!(write_for(far, LEADER_STAY + ms(5_000)).await.pop() < Some(ms(1_500)));
+        assert!(write_for(far, LEADER_TENURE_MIN + ms(5_000)).await.pop() < Some(ms(1_500)));
         let map = newest_map(home).await;
         check_no_votes(&map, region);
         assert!(map.regions.homes.values().all(|home| *home != region));

@@ -44,7 +44,7 @@ fn rows() -> Vec<GoldenRow> {
 }
 
 #[test]
-fn rows_of_the_index_are_frozen() {
+fn index_rows_are_frozen() {
     golden::check::<IndexMachine>(
         &rows(),
         expect![[r#"

@@ -335,7 +335,7 @@ fn known_chunks_come_in_pages_within_bounds() {
     assert_eq!(list(all[3].id, all[5].id, None, false), (all[3..=5].to_vec(), false));
     assert_eq!(list(all[3].id, all[5].id, Some(all[4]), false), (vec![all[5]], false));
     assert_eq!(list(first, last, None, true).0.len(), all.len() / 2);
-    let known = look_up_known(&bench.kv, &[all[2], chunk(1_000_000)]).unwrap();
+    let known = look_up_entries(&bench.kv, &[all[2], chunk(1_000_000)]).unwrap();
     assert_eq!(known[0].as_ref().map(|known| known.stored.chunk), Some(all[2]));
     assert_eq!(known[1], None);
 }

@@ -16,6 +16,6 @@ pub mod row;
 mod tests;
 
 pub use bucket::{bucket_of, change_bucket, create_bucket, fetch_bucket};
-pub use expiry::{ExpiryAction, Passed, fate, next_expiring};
+pub use expiry::{ExpiryAction, KeySweepState, fate, next_expiring};
 pub use list::{list_objects, list_parts, list_uploads};
 pub use read::{open_object, upload_row};

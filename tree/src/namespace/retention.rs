@@ -28,7 +28,9 @@ use crate::limits::{JOURNAL_CUT_COUNT, VERSION_PIN_COUNT_MAX};
 use crate::row::{decode, first_key, load, scan_page};
 use erase::{erase, queue_erase};
 pub use row::{PinRow, RetentionRow};
-pub use scan::{ExpiredVersions, RetentionTerms, next_doomed, old_removed, old_versions, overdue};
+pub use scan::{
+    ExpiredVersions, RetentionScanParams, expired_trash, next_slot_to_erase, old_versions, overdue,
+};
 
 /// Applies a command. Each validates before changing anything.
 pub fn carry_out(draft: &mut Draft<'_>, command: RetentionCommand) -> Result<Purged, Failure> {

@@ -62,7 +62,7 @@ pub fn is_shared(state: &dyn Read, namespace: NamespaceId) -> Result<bool> {
 }
 
 /// All principals with inherited access to a namespace.
-pub fn users_above(state: &dyn Read, namespace: NamespaceId) -> Result<BTreeSet<Principal>> {
+pub fn inherited_principals(state: &dyn Read, namespace: NamespaceId) -> Result<BTreeSet<Principal>> {
     let mut users = BTreeSet::new();
     for above in namespaces_above(state, namespace)? {
         let AccessList { owner, grants, .. } = list_access(state, above)?;

@@ -162,7 +162,7 @@ fn rows() -> Vec<GoldenRow> {
 }
 
 #[test]
-fn rows_of_the_root_are_frozen() {
+fn root_rows_are_frozen() {
     golden::check::<RootMachine>(
         &rows(),
         expect![[r#"

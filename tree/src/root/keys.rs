@@ -39,7 +39,7 @@ impl Secrets {
 }
 
 /// The ring that a cluster begins with: a ring key and a key of the first tenant.
-pub fn found_ring(unlock: &UnlockKey, draw: Draw<'_>, now: Millis) -> KeyRing {
+pub fn initial_key_ring(unlock: &UnlockKey, draw: Draw<'_>, now: Millis) -> KeyRing {
     let ring_key = new_ring_key(KeyId(1), draw);
     let first = SealKey { tenant: TenantId::FIRST, id: KeyId(2), secret: draw() };
     KeyRing {
@@ -109,7 +109,7 @@ pub fn add_tenant(
 }
 
 /// The keys that [`destroy_keys`] would destroy; `NotFound` when there are none.
-pub fn doomed_keys(ring: &KeyRing, tenant: TenantId) -> Result<Vec<KeyId>> {
+pub fn keys_to_destroy(ring: &KeyRing, tenant: TenantId) -> Result<Vec<KeyId>> {
     let is_destroyable =
         |key: &&TenantKey| key.tenant == tenant && matches!(key.matter, KeyMatter::Sealed(_));
     let ids: Vec<KeyId> = ring.tenant_keys.iter().filter(is_destroyable).map(|key| key.id).collect();
@@ -121,7 +121,7 @@ pub fn doomed_keys(ring: &KeyRing, tenant: TenantId) -> Result<Vec<KeyId>> {
 
 /// Returns the next ring, without a tenant's key material. The key ids remain.
 pub fn destroy_keys(ring: &KeyRing, tenant: TenantId, now: Millis) -> Result<KeyRing> {
-    let ids = doomed_keys(ring, tenant)?;
+    let ids = keys_to_destroy(ring, tenant)?;
     let mut next = KeyRing { version: ring.version + 1, ..ring.clone() };
     for key in next.tenant_keys.iter_mut().filter(|key| ids.contains(&key.id)) {
         key.matter = KeyMatter::Destroyed(now);
@@ -255,7 +255,7 @@ mod tests {
     }
 
     fn initial() -> KeyRing {
-        found_ring(&UNLOCK, &mut draw(10), Millis(1))
+        initial_key_ring(&UNLOCK, &mut draw(10), Millis(1))
     }
 
     fn rotated(ring: &KeyRing) -> KeyRing {

@@ -39,7 +39,7 @@ pub fn restored_epoch(newest: Epoch, now: Millis, random: u64) -> Epoch {
 }
 
 /// Whether one map evolved into the other without a restore in between.
-pub fn is_one_history(one: Epoch, other: Epoch) -> bool {
+pub fn is_same_history(one: Epoch, other: Epoch) -> bool {
     one.0 / RESTORE_EPOCH_STEP == other.0 / RESTORE_EPOCH_STEP
 }
 
@@ -115,14 +115,14 @@ mod tests {
     fn each_restore_starts_a_new_history() {
         let (old, now) = (Epoch(7), CLOCK_MIN.plus(1_000_000_000));
         let first = restored_epoch(old, now, 5);
-        assert!(is_one_history(first, Epoch(first.0 + RESTORE_EPOCH_STEP - 1)));
+        assert!(is_same_history(first, Epoch(first.0 + RESTORE_EPOCH_STEP - 1)));
         // A second restore from the same backup, and one from a later backup with a wrong clock.
         for later in [
             restored_epoch(old, now, 6),
             restored_epoch(old, now.plus(1000), 0),
             restored_epoch(Epoch(first.0 + 9), Millis(0), 0),
         ] {
-            assert!(later > first && !is_one_history(first, later), "{later:?}");
+            assert!(later > first && !is_same_history(first, later), "{later:?}");
         }
         assert!(restored_epoch(old, Millis(0), 0).0 > old.0 + RESTORE_VERSION_GAP);
     }

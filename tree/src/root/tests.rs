@@ -151,7 +151,7 @@ pub fn bootstrap() -> Bootstrap {
         tree_partitions: 2,
         index_partitions: 2,
         secrets: Bytes::from_static(b"sealed"),
-        keys: found_ring(&UNLOCK, &mut || [2; 32], Millis(1)),
+        keys: initial_key_ring(&UNLOCK, &mut || [2; 32], Millis(1)),
         node: new_node(1),
         certificates: [Identity::Node(NodeId(1)), Identity::Admin("admin".into())].map(first).into(),
     }
@@ -318,7 +318,7 @@ fn builds_that_are_too_old_do_not_join() {
         terms: terms(2),
         level: FeatureLevel(level),
     };
-    let replica = Replica::new(ROOT, RootMachine).of_build(FeatureLevel(3));
+    let replica = Replica::new(ROOT, RootMachine).with_max_level(FeatureLevel(3));
     let mut overlay = Overlay::new(&bench.0);
     replica.apply(&mut overlay, 9, &Logged::set_level(FeatureLevel(3))).unwrap();
     for (level, is_admitted) in [(1, false), (2, false), (3, true), (4, true)] {

@@ -21,7 +21,7 @@ pub const JOURNAL_PAGE_COUNT_MAX: usize = 2000;
 /// Versions per history page.
 pub const HISTORY_PAGE_COUNT_MAX: usize = 1000;
 /// Maximum time a backup may pause a partition's commands. It needs two round trips to every partition.
-pub const COMMANDS_HELD_MAX: Duration = Duration::from_secs(2);
+pub const COMMAND_PAUSE_MAX: Duration = Duration::from_secs(2);
 /// Namespaces per page.
 pub const NAMESPACE_PAGE_COUNT_MAX: usize = 1000;
 /// Removed entries per page.

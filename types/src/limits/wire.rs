@@ -37,7 +37,7 @@ const DAY_SECONDS: u64 = 24 * 3600;
 /// Allowance for clock skew: a new certificate is valid from this long before it was issued.
 pub const CLOCK_SKEW_MAX: Duration = Duration::from_secs(3600);
 /// Clock skew that triggers a warning, because tickets expire early or late.
-pub const CLOCK_APART_MS_MAX: i64 = 10_000;
+pub const CLOCK_SKEW_WARNING_MS: i64 = 10_000;
 /// Maximum lifetime of a read ticket, counted from the start of the step in which it is issued.
 pub const TICKET_MS_MAX: u64 = 60 * 1000;
 /// Tickets issued in the same step are equal, so that they can be cached.

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use access::{Facts, PolicyDecision, PolicyQuestion, Requester};
+use access::{Facts, PolicyDecision, PolicyRequest, Requester};
 use s3s::dto::*;
 use s3s::{S3Request, S3Response, S3Result, s3_error};
 
@@ -84,7 +84,7 @@ pub fn check_allowed((source, from): (&str, &Rules), (target, prefix): (&Rules, 
     ]
     .into();
     let resource = format!("{}/{prefix}", target.name);
-    let question = PolicyQuestion {
+    let question = PolicyRequest {
         who: Requester::Service(SERVICE),
         action: "s3:PutObject",
         resource: &resource,

@@ -528,7 +528,7 @@ fn check_data_permissions(table: &str) {
 }
 
 #[tokio::test(start_paused = true)]
-async fn each_verb_admits_the_expected_callers() {
+async fn each_method_admits_the_expected_callers() {
     let table = permission_table().await;
     let (cluster, data) = table.split_at(table.find("CreateBucket").unwrap());
     check_cluster_permissions(cluster);

@@ -9,7 +9,7 @@ use proto::cluster::FetchDigest;
 use proto::namespace::Stat;
 use raft::decode_rows;
 use tree::Digest;
-use types::limits::COMMANDS_HELD_MAX;
+use types::limits::COMMAND_PAUSE_MAX;
 use types::{Error, ErrorKind, Identity, PartitionId, Result};
 
 use super::fixtures::{ANNS, admin, ann, mkdir, newest, node, p, refused};
@@ -101,7 +101,7 @@ async fn a_stalled_backup_blocks_no_requests() {
     step(&world, partition, 1, BackupStep::Hold).await.unwrap();
     let started = env::time::now();
     world.write(vec![mkdir("/a")]).await;
-    assert!(started.elapsed() >= COMMANDS_HELD_MAX / 2 && started.elapsed() <= COMMANDS_HELD_MAX * 2);
+    assert!(started.elapsed() >= COMMAND_PAUSE_MAX / 2 && started.elapsed() <= COMMAND_PAUSE_MAX * 2);
     refused(step(&world, partition, 1, BackupStep::Capture).await, ErrorKind::Conflict, "changed meanwhile");
     for backup in 1..=CONCURRENT_BACKUP_COUNT_MAX as u64 {
         step(&world, partition, backup, BackupStep::Hold).await.unwrap();

@@ -21,7 +21,7 @@ async fn find(world: &World, name: &str) -> Result<NamespaceFound> {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_name_is_one_namespace() {
+async fn namespace_names_are_unique() {
     let world = World::one().await;
     assert_eq!(find(&world, "home").await, Ok(NamespaceFound { namespace: HOME }));
     refused(find(&world, "team").await, ErrorKind::NotFound, "create it first");

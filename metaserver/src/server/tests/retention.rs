@@ -80,7 +80,7 @@ async fn the_trash_is_emptied_unless_it_is_held() {
     eventually("an empty trash", async || (removed(&world).await == 0).then_some(())).await;
     let partition = world.map(1).namespace_partition(ANNS);
     let is_erased =
-        || world.group(1, partition).read(|state| tree::namespace::next_doomed(state)) == Ok(None);
+        || world.group(1, partition).read(|state| tree::namespace::next_slot_to_erase(state)) == Ok(None);
     world.until("nothing is left of it", is_erased).await;
 }
 

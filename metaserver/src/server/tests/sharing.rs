@@ -124,7 +124,7 @@ async fn a_link_admits_a_visitor_without_an_account() {
     refused(
         cluster.open_link(wrong, Some("open sesame")).await.map(drop),
         ErrorKind::Denied,
-        "this link has ended",
+        "this link has expired or was revoked",
     );
     let guest = cluster.open_link(token, Some("open sesame")).await.unwrap();
     assert_eq!((guest.signed.link, guest.signed.home), (Some(target), home));
@@ -148,7 +148,7 @@ async fn a_link_admits_a_visitor_without_an_account() {
     refused(
         cluster.open_link(token, Some("open sesame")).await.map(drop),
         ErrorKind::Denied,
-        "this link has ended",
+        "this link has expired or was revoked",
     );
 }
 

@@ -101,7 +101,7 @@ impl World {
                 secret: SECRET,
             }
             .seal(&UNLOCK),
-            keys: root::found_ring(&UNLOCK, &mut || env.random.bytes(), Millis(1)),
+            keys: root::initial_key_ring(&UNLOCK, &mut || env.random.bytes(), Millis(1)),
             node: new_node(1, &[Role::Meta, Role::Block]),
             certificates: [node(1), admin()].map(|identity| first(identity, &env)).into(),
         };

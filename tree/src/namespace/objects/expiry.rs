@@ -39,7 +39,7 @@ pub fn next_expiring(
 
 /// Per-key state of a sweep, which visits versions newest first.
 #[derive(Clone, Debug, Default)]
-pub struct Passed {
+pub struct KeySweepState {
     key: String,
     /// Noncurrent versions seen so far.
     older: u32,
@@ -62,13 +62,13 @@ pub enum ExpiryAction {
 /// means that the key has no older version.
 pub fn fate(
     rules: &[ExpiryRule],
-    sweep: &mut Passed,
+    sweep: &mut KeySweepState,
     (entry, is_last): (&ObjectEntry, bool),
     tags: impl Fn() -> Vec<(String, String)>,
     (now, day_ms): (Millis, u64),
 ) -> ExpiryAction {
     if sweep.key != entry.key.as_str() {
-        *sweep = Passed { key: entry.key.to_string(), ..Passed::default() };
+        *sweep = KeySweepState { key: entry.key.to_string(), ..KeySweepState::default() };
     }
     let (older, since) = (sweep.older, sweep.since);
     sweep.since = entry.modified;
@@ -135,7 +135,7 @@ mod tests {
             .collect();
         let mut text = String::new();
         for now in days {
-            let mut sweep = Passed::default();
+            let mut sweep = KeySweepState::default();
             for (at, entry) in entries.iter().enumerate() {
                 let is_last = entries.get(at + 1).is_none_or(|next| next.key != entry.key);
                 let tags = || vec![("a".to_owned(), "b".to_owned())];

@@ -49,7 +49,7 @@ fn rows() -> Vec<GoldenRow> {
 }
 
 #[test]
-fn rows_of_buckets_are_frozen() {
+fn bucket_rows_are_frozen() {
     golden::check::<NamespaceMachine>(
         &rows(),
         expect![[r#"

@@ -363,7 +363,7 @@ fn rows() -> Vec<GoldenRow> {
 }
 
 #[test]
-fn rows_of_people_are_frozen() {
+fn account_rows_are_frozen() {
     golden::check::<NamespaceMachine>(
         &rows(),
         expect![[r#"

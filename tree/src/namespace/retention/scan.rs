@@ -22,7 +22,7 @@ use crate::row::{decode, load, scan_page};
 
 /// Parameters of a retention scan.
 #[derive(Clone, Copy, Debug)]
-pub struct RetentionTerms {
+pub struct RetentionScanParams {
     /// The cluster's default policy.
     pub cluster: Retention,
     /// Restricts the scan to this namespace.
@@ -48,7 +48,7 @@ pub struct ExpiredVersions {
     pub next: Option<InodeId>,
 }
 
-impl RetentionTerms {
+impl RetentionScanParams {
     /// A namespace's effective policy; `None` if nothing may be purged.
     fn policy(&self, state: &dyn Read, id: NamespaceId) -> Result<Option<Retention>, Halt> {
         let RetentionRow { own, is_held } = row_of(state, id)?;
@@ -69,7 +69,7 @@ impl RetentionTerms {
 /// Scans a page of versions in one slot, starting after a given file.
 pub fn old_versions(
     state: &dyn Read,
-    terms: &RetentionTerms,
+    terms: &RetentionScanParams,
     after: Option<InodeId>,
 ) -> Result<ExpiredVersions> {
     client_read(|| {
@@ -103,7 +103,7 @@ pub fn old_versions(
 /// The policies of a slot's namespaces by root inode, since versions do not record their namespace.
 fn policies(
     state: &dyn Read,
-    terms: &RetentionTerms,
+    terms: &RetentionScanParams,
     slot: Slot,
 ) -> Result<BTreeMap<InodeId, (NamespaceId, Retention)>, Halt> {
     let (start, end) = key::table_range(slot, table::NAMESPACE);
@@ -141,7 +141,7 @@ impl ExpiredVersions {
     fn add(
         &mut self,
         state: &dyn Read,
-        terms: &RetentionTerms,
+        terms: &RetentionScanParams,
         (id, policy): (NamespaceId, &Retention),
         file: InodeId,
     ) -> Result<(), Halt> {
@@ -166,9 +166,9 @@ impl ExpiredVersions {
 }
 
 /// Positions of expired trash entries after a given one, oldest first.
-pub fn old_removed(
+pub fn expired_trash(
     state: &dyn Read,
-    terms: &RetentionTerms,
+    terms: &RetentionScanParams,
     id: NamespaceId,
     after: Option<Seq>,
 ) -> Result<Vec<Seq>> {
@@ -182,7 +182,7 @@ pub fn old_removed(
 
 fn removed(
     state: &dyn Read,
-    terms: &RetentionTerms,
+    terms: &RetentionScanParams,
     (id, policy): (NamespaceId, &Retention),
     after: Option<Seq>,
 ) -> Result<Vec<Seq>, Halt> {
@@ -201,7 +201,7 @@ fn removed(
 /// Scans a page of namespaces for other expired data. Returns the purge commands and a cursor.
 pub fn overdue(
     state: &dyn Read,
-    terms: &RetentionTerms,
+    terms: &RetentionScanParams,
     after: Option<NamespaceId>,
 ) -> Result<(Vec<RetentionCommand>, Option<NamespaceId>)> {
     client_read(|| {
@@ -232,7 +232,7 @@ pub fn overdue(
 
 fn old_records(
     state: &dyn Read,
-    terms: &RetentionTerms,
+    terms: &RetentionScanParams,
     namespace: NamespaceId,
     row: &NamespaceRow,
 ) -> Result<Option<RetentionCommand>, Halt> {
@@ -247,7 +247,7 @@ fn old_records(
 }
 
 /// A slot that has purged rows left to erase.
-pub fn next_doomed(state: &dyn Read) -> Result<Option<Slot>> {
+pub fn next_slot_to_erase(state: &dyn Read) -> Result<Option<Slot>> {
     client_read(|| {
         let found = first_in_table(state, key::start_of(Slot::default(), table::DOOMED), table::DOOMED)?;
         Ok(found.and_then(|key| Some(key::split(&key)?.0)))

@@ -58,7 +58,7 @@ fn rows() -> Vec<GoldenRow> {
 }
 
 #[test]
-fn rows_of_shared_folders_are_frozen() {
+fn shared_folder_rows_are_frozen() {
     golden::check::<NamespaceMachine>(
         &rows(),
         expect![[r#"

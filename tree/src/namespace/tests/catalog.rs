@@ -16,7 +16,7 @@ fn list(bench: &Bench, owner: Option<&str>, limit: u32) -> Vec<String> {
 }
 
 #[test]
-fn a_name_is_one_namespace() {
+fn namespace_names_are_unique() {
     let mut bench = Bench::new();
     assert_eq!(bench.create("ns", "user/ann"), Ok(NS), "creation is idempotent");
     let error = bench.create("ns", "user/bob").unwrap_err();

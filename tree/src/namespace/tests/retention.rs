@@ -36,15 +36,15 @@ fn versions(bench: &Bench, path: &str) -> Vec<u64> {
     list_versions(&bench.kv, NS, &p(path), None, 100).unwrap().versions.iter().map(|v| v.id.0).collect()
 }
 
-fn terms(days: u64) -> RetentionTerms {
+fn terms(days: u64) -> RetentionScanParams {
     let cluster = Retention { newest_count: 2, ..Retention::default() };
-    RetentionTerms { cluster, only: None, instead: None, now: Millis(days * DAY), day_ms: DAY }
+    RetentionScanParams { cluster, only: None, instead: None, now: Millis(days * DAY), day_ms: DAY }
 }
 
 /// Erases everything queued for purging, a few rows at a time.
 fn erase(bench: &mut Bench, count: u32) -> usize {
     let mut commands = 0;
-    while let Some(slot) = next_doomed(&bench.kv).unwrap() {
+    while let Some(slot) = next_slot_to_erase(&bench.kv).unwrap() {
         bench.retain(RetentionCommand::Erase { slot, count }).unwrap();
         commands += 1;
         assert!(commands < 1000, "erasing terminates");
@@ -110,13 +110,13 @@ fn purged_entries_are_unrecoverable_and_removed_incrementally() {
     for count in 0..30 {
         bench.refused(Op::Undelete { path: p("/d") }, "the trash has no entry removed");
         bench.refused(Op::RestoreRemoved { removed: seq, target: None }, "the trash has no entry removed");
-        let Some(slot) = next_doomed(&bench.kv).unwrap() else {
+        let Some(slot) = next_slot_to_erase(&bench.kv).unwrap() else {
             assert!(count > 9, "{count} commands with a few rows each");
             break;
         };
         bench.retain(RetentionCommand::Erase { slot, count: 3 }).unwrap();
     }
-    assert_eq!((next_doomed(&bench.kv), released(&bench.kv)), (Ok(None), Ok(9 * 4 + 5)));
+    assert_eq!((next_slot_to_erase(&bench.kv), released(&bench.kv)), (Ok(None), Ok(9 * 4 + 5)));
     assert_eq!(bench.digest(), before);
     // Its directory is gone, so it is restored to its original path.
     bench.ok(Op::RestoreRemoved { removed: old, target: None });
@@ -137,7 +137,7 @@ fn directory_contents_are_removed_in_order() {
         PurgeItem::Removed(bench.digest().seq)
     });
     bench.retain(purge(removed.to_vec())).unwrap();
-    let slot = next_doomed(&bench.kv).unwrap().unwrap();
+    let slot = next_slot_to_erase(&bench.kv).unwrap().unwrap();
     // Three rows: the entry in `/outer`, `/outer` itself, and the inode that the entry named.
     bench.retain(RetentionCommand::Erase { slot, count: 3 }).unwrap();
     let exists = |inode| load::<row::InodeRow>(&bench.kv, &key::of_inode(inode)).unwrap().is_some();
@@ -218,7 +218,7 @@ fn a_scan_finds_versions_that_the_policy_expires() {
         bench.write_at(request, Mode::Atomic, vec![op], hour * DAY / 24).unwrap().results.remove(0).unwrap();
     }
     bench.ok(pin("/b", 2, Some("")));
-    let scan = |bench: &Bench, terms: &RetentionTerms| {
+    let scan = |bench: &Bench, terms: &RetentionScanParams| {
         let (mut found, mut after) = (ExpiredVersions::default(), None);
         loop {
             let page = old_versions(&bench.kv, terms, after).unwrap();
@@ -233,9 +233,12 @@ fn a_scan_finds_versions_that_the_policy_expires() {
     };
     assert_eq!(scan(&bench, &terms(2)), (0, 0, 0), "one per hour");
     assert_eq!(scan(&bench, &terms(20)), (7, 2, 28), "one per day, at least two, and the pinned ones");
-    assert_eq!(scan(&bench, &RetentionTerms { only: Some(NamespaceId(NS.0 + 7)), ..terms(20) }), (0, 0, 0));
+    assert_eq!(
+        scan(&bench, &RetentionScanParams { only: Some(NamespaceId(NS.0 + 7)), ..terms(20) }),
+        (0, 0, 0)
+    );
     let instead = Some(Retention { newest_count: 5, ..Retention::default() });
-    assert_eq!(scan(&bench, &RetentionTerms { only: Some(NS), instead, ..terms(20) }), (2, 2, 8));
+    assert_eq!(scan(&bench, &RetentionScanParams { only: Some(NS), instead, ..terms(20) }), (2, 2, 8));
     let change = RetentionChange::Policy(instead);
     bench.retain(RetentionCommand::Set { namespace: NS, change }).unwrap();
     assert_eq!(scan(&bench, &terms(20)), (2, 2, 8), "by its own policy");
@@ -254,7 +257,7 @@ fn the_trash_is_emptied_from_its_oldest_end() {
         let ops = vec![save("/f", Expect::Absent, "1"), rm("/f", false)];
         bench.write_at(RequestId([day as u8 + 100; 16]), Mode::Atomic, ops, day * DAY).unwrap();
     }
-    let old = |days, after| old_removed(&bench.kv, &terms(days), NS, after).unwrap();
+    let old = |days, after| expired_trash(&bench.kv, &terms(days), NS, after).unwrap();
     assert_eq!((old(29, None), old(31, None)), (vec![], vec![Seq(2), Seq(4)]));
     assert_eq!(old(99, Some(Seq(4))), [Seq(6), Seq(8)]);
     let items = [2, 4].map(|seq| PurgeItem::Removed(Seq(seq)));
@@ -262,8 +265,10 @@ fn the_trash_is_emptied_from_its_oldest_end() {
     assert_eq!(overdue(&bench.kv, &terms(31), None), Ok((vec![command.clone()], None)));
     assert_eq!(bench.retain(command), Ok(vec![Ok(()); 2]));
     assert_eq!(overdue(&bench.kv, &terms(31), None), Ok((vec![], None)));
-    let forever =
-        RetentionTerms { instead: Some(Retention { trash_ms: None, ..Retention::default() }), ..terms(9999) };
+    let forever = RetentionScanParams {
+        instead: Some(Retention { trash_ms: None, ..Retention::default() }),
+        ..terms(9999)
+    };
     assert_eq!(overdue(&bench.kv, &forever, None), Ok((vec![], None)));
 }
 
@@ -334,7 +339,7 @@ pub fn log() -> Vec<Bytes> {
 fn the_test_log_leaves_rows_of_every_kind() {
     let mut bench = Bench::new();
     log().iter().for_each(|command| drop(bench.apply_bytes(command).unwrap()));
-    assert!(next_doomed(&bench.kv).unwrap().is_some());
+    assert!(next_slot_to_erase(&bench.kv).unwrap().is_some());
     let there = [of_retention(NS), of_pin(InodeId::new(NS.slot(), 2), VersionId(2))];
     assert!(there.iter().all(|key| kv::Read::get(&bench.kv, key).unwrap().is_some()));
 }

@@ -288,7 +288,7 @@ fn writers_that_outrun_the_copy_are_slowed_until_it_ends() {
 }
 
 #[test]
-fn rows_of_slot_moves_are_frozen() {
+fn slot_move_rows_are_frozen() {
     let key = |table| key_of(table, Slot::new(0x0102).unwrap());
     let progress = ProgressRow { pages: 3, cursor: b"a".into(), digest: [0xaa; 32], debt: 300 };
     let rows = [

@@ -83,7 +83,7 @@ fn rows() -> Vec<GoldenRow> {
 }
 
 #[test]
-fn rows_of_providers_are_frozen() {
+fn provider_rows_are_frozen() {
     golden::check::<NamespaceMachine>(
         &rows(),
         expect![[r#"

@@ -1,19 +1,19 @@
 //! The permissions that namespace operations require.
 
-use access::Ability;
+use access::Privilege;
 use proto::namespace::{Expect, Op};
 use proto::objects::{Condition, ObjectOp};
 
 /// The permission that a whole batch requires. Only adding files or objects needs no read access.
-pub(super) fn needed(ops: &[Op]) -> Ability {
-    let is_needed = |ability| ops.iter().any(|op| ability_for(op) == ability);
-    let order = [Ability::Own, Ability::Manage, Ability::Edit];
-    order.into_iter().find(|ability| is_needed(*ability)).unwrap_or(Ability::Add)
+pub(super) fn needed(ops: &[Op]) -> Privilege {
+    let is_needed = |privilege| ops.iter().any(|op| ability_for(op) == privilege);
+    let order = [Privilege::Own, Privilege::Manage, Privilege::Edit];
+    order.into_iter().find(|privilege| is_needed(*privilege)).unwrap_or(Privilege::Add)
 }
 
-fn ability_for(op: &Op) -> Ability {
+fn ability_for(op: &Op) -> Privilege {
     match op {
-        Op::Mkdir { .. } | Op::CommitVersion { expect: Expect::Absent, .. } => Ability::Add,
+        Op::Mkdir { .. } | Op::CommitVersion { expect: Expect::Absent, .. } => Privilege::Add,
         Op::CommitVersion { .. }
         | Op::SetAttributes { .. }
         | Op::Rename { .. }
@@ -21,24 +21,24 @@ fn ability_for(op: &Op) -> Ability {
         | Op::Remove { .. }
         | Op::RestoreVersion { .. }
         | Op::Undelete { .. }
-        | Op::RestoreRemoved { .. } => Ability::Edit,
-        Op::PinVersion { .. } | Op::Share { .. } => Ability::Manage,
-        Op::Split { .. } => Ability::Own,
+        | Op::RestoreRemoved { .. } => Privilege::Edit,
+        Op::PinVersion { .. } | Op::Share { .. } => Privilege::Manage,
+        Op::Split { .. } => Privilege::Own,
         Op::Object(op) => object_ability(op),
     }
 }
 
-fn object_ability(op: &ObjectOp) -> Ability {
+fn object_ability(op: &ObjectOp) -> Privilege {
     let is_new = |condition: &Condition| condition.none_matches.as_deref() == Some("*");
     match op {
         ObjectOp::Put { condition, .. } | ObjectOp::CompleteUpload { condition, .. } if is_new(condition) => {
-            Ability::Add
+            Privilege::Add
         }
         // A caller who can replace an upload's parts may also abort it.
         ObjectOp::BeginUpload { .. } | ObjectOp::PutPart { .. } | ObjectOp::AbortUpload { .. } => {
-            Ability::Add
+            Privilege::Add
         }
-        ObjectOp::Delete { bypass: true, .. } | ObjectOp::Describe { bypass: true, .. } => Ability::Manage,
-        _ => Ability::Edit,
+        ObjectOp::Delete { bypass: true, .. } | ObjectOp::Describe { bypass: true, .. } => Privilege::Manage,
+        _ => Privilege::Edit,
     }
 }
