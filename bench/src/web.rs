@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use client::connection::token_line;
+use client::line::token_line;
 use client::{Cluster, CredentialFile};
 use env::time::{Instant, now};
 use net::{Client, ClientConfig, Transport};

@@ -250,7 +250,7 @@ pub enum Command {
         transfer: TransferArgs,
         /// Freshness options.
         #[command(flatten)]
-        read_args: ReadArgs,
+        read: ReadArgs,
     },
     /// List a directory
     #[command(after_help = LS_HELP)]
@@ -278,7 +278,7 @@ pub enum Command {
         path: Remote,
         /// Freshness options.
         #[command(flatten)]
-        read_args: ReadArgs,
+        read: ReadArgs,
     },
     /// Search for files by name and text
     #[command(after_help = FIND_HELP)]
@@ -290,7 +290,7 @@ pub enum Command {
         path: Remote,
         /// Freshness options.
         #[command(flatten)]
-        read_args: ReadArgs,
+        read: ReadArgs,
     },
     /// Print the content of a file
     #[command(after_help = CAT_HELP)]
@@ -306,7 +306,7 @@ pub enum Command {
         path: Remote,
         /// Freshness options.
         #[command(flatten)]
-        read_args: ReadArgs,
+        read: ReadArgs,
     },
     /// Create a directory
     Mkdir {
@@ -345,7 +345,7 @@ pub enum Command {
         path: Remote,
         /// Freshness options.
         #[command(flatten)]
-        read_args: ReadArgs,
+        read: ReadArgs,
     },
     /// Restore a deleted entry or an earlier version
     #[command(after_help = RESTORE_HELP)]
@@ -419,7 +419,7 @@ pub enum Command {
         path: Remote,
         /// Freshness options.
         #[command(flatten)]
-        read_args: ReadArgs,
+        read: ReadArgs,
     },
     /// Show a live view of nodes, disks, throughput and repair; press `q` to quit
     Top {

@@ -105,9 +105,9 @@ async fn run(cli: Cli) -> exit::Result<Outcome> {
         Ok::<Session, Error>(session)
     };
     let stale = Arc::new(AtomicBool::new(false));
-    let reader = async |read_args: ReadArgs| {
+    let reader = async |read: ReadArgs| {
         let session = session().await?;
-        Ok::<Session, Error>(if read_args.stale_ok { session.accept_stale(&stale) } else { session })
+        Ok::<Session, Error>(if read.stale_ok { session.accept_stale(&stale) } else { session })
     };
     let mut outcome = match cli.command {
         Command::Up { data, disks, listen, advertise, s3, web, sign_in, no_search, new, .. } => {
@@ -127,26 +127,26 @@ async fn run(cli: Cli) -> exit::Result<Outcome> {
             let options = TransferOptions { one_file_system, follow_links, allow_growing, ..options };
             files::put(&session().await?, &paths, &options).await?
         }
-        Command::Get { path, dest, version, allow_empty, system_xattrs, transfer, read_args } => {
+        Command::Get { path, dest, version, allow_empty, system_xattrs, transfer, read } => {
             let options = transfer.options().map_err(Failure::usage)?;
             let options = TransferOptions { system_xattrs, ..options };
-            refuse_stale_delete(&options, read_args)?;
+            refuse_stale_delete(&options, read)?;
             let fetch = files::Fetch { path: path.path, version, allow_empty, options };
-            until_stopped(async { files::get(&reader(read_args).await?, fetch, &dest).await }).await?
+            until_stopped(async { files::get(&reader(read).await?, fetch, &dest).await }).await?
         }
-        Command::Ls { long, recursive, null, sort, reverse, ago, path, read_args } => {
+        Command::Ls { long, recursive, null, sort, reverse, ago, path, read } => {
             let list_options = files::ListOptions { long, recursive, null, sort, reverse, ago };
-            files::ls(&reader(read_args).await?, &path.path, list_options).await?
+            files::ls(&reader(read).await?, &path.path, list_options).await?
         }
         Command::Find(args) => files::find(&session().await?, *args).await?,
-        Command::Stat { path, read_args } => files::stat(&reader(read_args).await?, &path.path).await?,
-        Command::Cat { version, range, path, read_args } => {
-            files::cat(&reader(read_args).await?, &path.path, version, range).await?
+        Command::Stat { path, read } => files::stat(&reader(read).await?, &path.path).await?,
+        Command::Cat { version, range, path, read } => {
+            files::cat(&reader(read).await?, &path.path, version, range).await?
         }
         Command::Mkdir { parents, path } => files::mkdir(&session().await?, &path.path, parents).await?,
         Command::Mv { force, paths } => files::mv(&session().await?, &paths, force).await?,
         Command::Rm { recursive, paths } => files::rm(&session().await?, &paths, recursive).await?,
-        Command::History { path, read_args } => files::history(&reader(read_args).await?, &path.path).await?,
+        Command::History { path, read } => files::history(&reader(read).await?, &path.path).await?,
         Command::Restore { version, ago: None, path } => {
             files::restore(&session().await?, &path.path, version).await?
         }
@@ -162,9 +162,7 @@ async fn run(cli: Cli) -> exit::Result<Outcome> {
             let watch = files::Watch { path: path.path, after: after.map(Seq), once };
             files::watch(&session().await?, watch, global.format).await?
         }
-        Command::Du { quick, path, read_args } => {
-            files::du(&reader(read_args).await?, &path.path, quick).await?
-        }
+        Command::Du { quick, path, read } => files::du(&reader(read).await?, &path.path, quick).await?,
         Command::Doctor { config } => doctor::doctor(&env, &global, config.as_deref()).await,
         Command::Extract(args) => preview::run(&env, &args).await,
         Command::Support(Support::Bundle(request)) => support::bundle(&env, &global, &request).await?,
@@ -194,8 +192,8 @@ async fn run(cli: Cli) -> exit::Result<Outcome> {
     Ok(outcome)
 }
 
-fn refuse_stale_delete(options: &TransferOptions, read_args: ReadArgs) -> exit::Result<()> {
-    if options.delete && read_args.stale_ok {
+fn refuse_stale_delete(options: &TransferOptions, read: ReadArgs) -> exit::Result<()> {
+    if options.delete && read.stale_ok {
         return Err(Failure::usage(Error::invalid("--delete needs a current listing: leave out --stale-ok")));
     }
     Ok(())

@@ -33,7 +33,7 @@ pub struct Running<J> {
 
 /// The jobs of a bulk upload that is still going on.
 #[derive(Debug)]
-struct Hold<J> {
+struct HeldBatch<J> {
     jobs: Vec<Running<J>>,
     since: Instant,
     due: Instant,
@@ -46,7 +46,7 @@ pub struct JobQueue<J> {
     ready: BTreeMap<(JobLane, u64, u64), Running<J>>,
     /// By the end of their pause.
     paused: BTreeMap<(Instant, u64), Running<J>>,
-    held: BTreeMap<NamespaceId, Hold<J>>,
+    held: BTreeMap<NamespaceId, HeldBatch<J>>,
     /// When each unfinished job arrived.
     arrivals: BTreeMap<u64, Instant>,
     /// The round that each lane is serving.
@@ -72,7 +72,7 @@ impl<J> JobQueue<J> {
     /// Queues a batch of a bulk upload. Its jobs start when the upload has finished, so that they do not slow it down.
     pub fn hold(&mut self, source: NamespaceId, jobs: Vec<J>, lane: JobLane, now: Instant) {
         let jobs = self.admit(jobs, lane, now);
-        let hold = self.held.entry(source).or_insert(Hold { jobs: Vec::new(), since: now, due: now });
+        let hold = self.held.entry(source).or_insert(HeldBatch { jobs: Vec::new(), since: now, due: now });
         hold.jobs.extend(jobs);
         hold.due = (now + HOLD_QUIET_TIME).min(hold.since + HOLD_TIME_MAX);
     }

@@ -2,9 +2,9 @@
 //!
 //! Owns: the table "placement group -> ordered sticky slots" and its three changes: build, substitute,
 //! rebalance. Two slots of a group never share a disk. As far as the disks allow, they do not share a node
-//! either, and at most `m` share a rack or zone (I-PLACE). Knows nothing of: connections, which bytes are on
-//! a disk, why a disk is down. Pure integer arithmetic over ordered collections: it runs inside the
-//! replicated state machine and gives the same result on every node.
+//! either, and at most `m` share a rack or zone (I-PLACE).
+//! Knows nothing of: connections, which bytes are on a disk, why a disk is down. Pure integer arithmetic over
+//! ordered collections: it runs inside the replicated state machine and gives the same result on every node.
 
 mod build;
 mod check;

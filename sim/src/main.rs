@@ -1,6 +1,7 @@
 //! `make sim`: runs seeds, replays and shrinks those that fail.
 //!
-//! Owns: the command line, and running one process per seed on all cores. Knows nothing of: library use.
+//! Owns: the command line, and running one process per seed on all cores.
+//! Knows nothing of: library use.
 
 mod args;
 mod batch;

@@ -38,7 +38,7 @@ pub struct BatchFile {
     #[serde(default, rename = "type")]
     media_type: String,
     /// Whether an existing file gets a new version. If `false`, it is kept and this file fails.
-    #[serde(default = "yes")]
+    #[serde(default = "default_true")]
     replace: bool,
 }
 

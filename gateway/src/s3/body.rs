@@ -174,7 +174,7 @@ impl Incoming {
     }
 
     /// Converts a storage error, preferring any error in the body itself.
-    fn to_s3_error(&mut self, error: Error) -> S3Error {
+    fn take_error(&mut self, error: Error) -> S3Error {
         self.refusal.take().unwrap_or_else(|| to_s3_error(error))
     }
 }
@@ -191,7 +191,7 @@ pub async fn checked(headers: &HeaderMap, trailers: Option<&Trailers>, body: Bod
     let mut incoming = Incoming::of(headers, trailers, body.into(), declared, None)?;
     let mut document = Vec::new();
     while let Some(bytes) = incoming.next().await {
-        document.extend_from_slice(&bytes.map_err(|e| incoming.to_s3_error(e))?);
+        document.extend_from_slice(&bytes.map_err(|e| incoming.take_error(e))?);
         if document.len() > XML_SIZE_MAX {
             return Err(s3_error!(MaxMessageLengthExceeded));
         }
@@ -244,12 +244,12 @@ pub async fn store(
     let size = body.content_length.unwrap_or(0);
     let Some(cipher) = cipher else {
         let content = bucket.store(size, &mut body).await;
-        return Ok((content.map_err(|e| body.to_s3_error(e))?, body.finish()?));
+        return Ok((content.map_err(|e| body.take_error(e))?, body.finish()?));
     };
     let nonce = types::hex(app.sessions.config().env.random.bytes::<16>());
     let mut encrypt = cipher.stream(&nonce, 0);
     let content = bucket.store(size, (&mut body).map(move |bytes| bytes.map(&mut encrypt))).await;
-    let content = content.map_err(|e| body.to_s3_error(e))?;
+    let content = content.map_err(|e| body.take_error(e))?;
     let received = body.finish()?;
     Ok((content, Received { etag: cipher.tag(&received.etag), nonce: Some(nonce), ..received }))
 }
@@ -393,6 +393,6 @@ mod tests {
         let lost = stream::iter([Err::<Bytes, _>(Error::unavailable("no disk"))]);
         let mut copy = Incoming::internal(1, Some(StreamingBlob::wrap(lost)), None).unwrap();
         let error = copy.next().await.unwrap().unwrap_err();
-        assert_eq!(copy.to_s3_error(error).code().as_str(), "ServiceUnavailable");
+        assert_eq!(copy.take_error(error).code().as_str(), "ServiceUnavailable");
     }
 }

@@ -101,7 +101,7 @@ impl Rights {
     pub fn after(mut self, change: RightsChange) -> Self {
         match change {
             RightsChange::SetRole(folder, holder, Some(role)) => {
-                drop(self.grants.insert((folder, holder), role))
+                _ = self.grants.insert((folder, holder), role)
             }
             RightsChange::SetRole(folder, holder, None) => drop(self.grants.remove(&(folder, holder))),
             RightsChange::Join(member, true) => drop(self.group.insert(member)),
