@@ -42,7 +42,10 @@ export async function makeChanges(place: Place, changes: readonly Change[]): Pro
   for (let start = 0; start < changes.length; start += CHANGE_COUNT_MAX) {
     const json = { ns: place.ns, mode: 'each', changes: changes.slice(start, start + CHANGE_COUNT_MAX) };
     const headers = { 'Idempotency-Key': randomKey() };
-    const done = await callApi<{ results: Outcome[] }>('POST', `${apiBaseOf(place)}/changes`, { json, headers });
+    const done = await callApi<{ results: Outcome[] }>('POST', `${apiBaseOf(place)}/changes`, {
+      json,
+      headers,
+    });
     results.push(...done.results);
   }
   return results;
@@ -85,7 +88,10 @@ export function fetchVersions(
   place: Place,
   before?: number,
 ): Promise<{ versions: Version[]; more: boolean }> {
-  return callApi('GET', withQuery(`${apiBaseOf(place)}/versions`, { ns: place.ns, path: place.path, before }));
+  return callApi(
+    'GET',
+    withQuery(`${apiBaseOf(place)}/versions`, { ns: place.ns, path: place.path, before }),
+  );
 }
 
 export function fetchTrash(place: Place, before?: number): Promise<{ removed: Removed[]; more: boolean }> {

@@ -58,7 +58,9 @@ export async function fetchActivity(
   signal: AbortSignal,
 ): Promise<Activities> {
   for (;;) {
-    const page = await callApi<Activities>('GET', withQuery(`${API}/activity`, { ns, path, before }), { signal });
+    const page = await callApi<Activities>('GET', withQuery(`${API}/activity`, { ns, path, before }), {
+      signal,
+    });
     if (page.activities.length > 0 || page.next === null) return page;
     before = page.next;
   }

@@ -22,7 +22,9 @@ export function fetchMatches(
   limit: number,
   signal: AbortSignal,
 ): Promise<Matches> {
-  return callApi('GET', withQuery(`${API}/search`, { ...queryOf(terms, folder, Date.now()), limit }), { signal });
+  return callApi('GET', withQuery(`${API}/search`, { ...queryOf(terms, folder, Date.now()), limit }), {
+    signal,
+  });
 }
 
 export function queryOf(

@@ -17,8 +17,9 @@ export async function fetchShared(): Promise<SharedFolder[]> {
 
 /** Converts a folder into a shared folder and returns its namespace. */
 export async function makeShareable(place: Place): Promise<string> {
-  return (await callApi<{ ns: string }>('POST', `${API}/shares`, { json: { ns: place.ns, path: place.path } }))
-    .ns;
+  return (
+    await callApi<{ ns: string }>('POST', `${API}/shares`, { json: { ns: place.ns, path: place.path } })
+  ).ns;
 }
 
 export interface Access {

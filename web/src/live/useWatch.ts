@@ -27,5 +27,8 @@ export function useWatch({ ns, path }: Place): WatchUpdate | undefined {
 /** True while live updates are interrupted. */
 export function useIsDisconnected(): boolean {
   const live = use(LiveContext);
-  return useSyncExternalStore(live?.subscribe ?? (() => () => undefined), () => live?.isDisconnected ?? false);
+  return useSyncExternalStore(
+    live?.subscribe ?? (() => () => undefined),
+    () => live?.isDisconnected ?? false,
+  );
 }

@@ -30,7 +30,8 @@ worker.addEventListener('fetch', (event) => {
   const { request } = event;
   const url = new URL(request.url);
   if (url.origin !== worker.location.origin) return;
-  if (request.method === 'POST' && url.pathname === '/incoming') event.respondWith(receiveSharedFiles(request));
+  if (request.method === 'POST' && url.pathname === '/incoming')
+    event.respondWith(receiveSharedFiles(request));
   if (request.method !== 'GET') return;
   if (url.pathname.startsWith('/assets/')) event.respondWith(serveAsset(request));
   else if (request.mode === 'navigate') event.respondWith(serveAppShell(request));

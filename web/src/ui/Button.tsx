@@ -6,7 +6,11 @@ interface VariantProps {
   variant?: 'main' | 'plain' | 'quiet' | 'danger';
 }
 
-export function Button({ variant = 'plain', className = '', ...props }: VariantProps & ComponentProps<'button'>) {
+export function Button({
+  variant = 'plain',
+  className = '',
+  ...props
+}: VariantProps & ComponentProps<'button'>) {
   return <button type="button" {...props} className={`button button-${variant} ${className}`} />;
 }
 

@@ -24,7 +24,11 @@ export function Menu({ actions, children }: { actions: readonly Action[]; childr
       <DropdownMenu.Portal>
         <DropdownMenu.Content className="menu" align="end" sideOffset={6} collisionPadding={8}>
           {actions.map((action) => (
-            <DropdownMenu.Item key={action.label} className={classOf(action)} onSelect={() => void action.run()}>
+            <DropdownMenu.Item
+              key={action.label}
+              className={classOf(action)}
+              onSelect={() => void action.run()}
+            >
               <ActionText {...action} />
             </DropdownMenu.Item>
           ))}
@@ -42,7 +46,11 @@ export function ContextMenuArea({ actions, children }: { actions: readonly Actio
       <ContextMenu.Portal>
         <ContextMenu.Content className="menu" collisionPadding={8} hidden={actions.length === 0}>
           {actions.map((action) => (
-            <ContextMenu.Item key={action.label} className={classOf(action)} onSelect={() => void action.run()}>
+            <ContextMenu.Item
+              key={action.label}
+              className={classOf(action)}
+              onSelect={() => void action.run()}
+            >
               <ActionText {...action} />
             </ContextMenu.Item>
           ))}

@@ -34,7 +34,11 @@ export class PreviousVersion {
   }
 
   /** Starts comparing a file with the existing version from `start`. */
-  static async compareWith({ file, to }: Sending, start: number, signal: AbortSignal): Promise<PreviousVersion> {
+  static async compareWith(
+    { file, to }: Sending,
+    start: number,
+    signal: AbortSignal,
+  ): Promise<PreviousVersion> {
     const pieces: Piece[] = [];
     for (let next: number | null | undefined = 0; ;) {
       const query = { ns: to.ns, path: to.path, start: next };
@@ -65,7 +69,8 @@ export class PreviousVersion {
         const part: Part = { start: offset, end, ...(old !== undefined && { old: old + offset - start }) };
         for (const other of others) {
           const size = part.end - part.start;
-          const isContiguous = part.old === undefined ? other.old === undefined : other.old === part.old + size;
+          const isContiguous =
+            part.old === undefined ? other.old === undefined : other.old === part.old + size;
           if (!isContiguous || (part.old !== undefined && size >= COPY_SIZE_MAX)) break;
           part.end = other.end;
         }

@@ -27,7 +27,8 @@ export async function sendFiles(
 
 async function sendOne(sending: Sending, onSent: (bytes: number) => void, signal: AbortSignal) {
   const { file, to, isNew, begun } = sending;
-  if (file.size > SINGLE_REQUEST_SIZE_MAX) return sendResumable(transportOf(sending, onSent, signal), file.size, signal, begun);
+  if (file.size > SINGLE_REQUEST_SIZE_MAX)
+    return sendResumable(transportOf(sending, onSent, signal), file.size, signal, begun);
   const headers = {
     'Content-Type': file.type || 'application/octet-stream',
     ...(isNew && { 'If-None-Match': '*' }),

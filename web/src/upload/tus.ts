@@ -21,7 +21,11 @@ export function discardUpload(address: string) {
 }
 
 /** A tus 1.0.0 client for one file. */
-export function transportOf(sending: Sending, onSent: (bytes: number) => void, signal: AbortSignal): UploadTransport {
+export function transportOf(
+  sending: Sending,
+  onSent: (bytes: number) => void,
+  signal: AbortSignal,
+): UploadTransport {
   const { file, to, isNew } = sending;
   /** Reusable data from the old version. Without it, everything is sent. */
   let previousPromise: Promise<PreviousVersion | undefined> | undefined;

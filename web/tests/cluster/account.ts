@@ -21,7 +21,11 @@ export function devicesOf(person: Person): Device[] {
 }
 
 /** Handles requests about a user's keys, tokens and codes. */
-export function answerAccount(cluster: Cluster, person: Person, { what, path, json }: HandlerRequest): HandlerResult {
+export function answerAccount(
+  cluster: Cluster,
+  person: Person,
+  { what, path, json }: HandlerRequest,
+): HandlerResult {
   const done = { json: undefined };
   switch (what) {
     case 'GET /devices':
@@ -57,11 +61,13 @@ export function answerAccount(cluster: Cluster, person: Person, { what, path, js
       return { json: { secret: 'JBSW Y3DP EHPK 3PXP', uri, sealed: 'c2VhbGVk' } };
     }
     case 'POST /codes':
-      if (json()['code'] !== '123456') throw new Refusal('denied', 'wrong code: check the time on your device');
+      if (json()['code'] !== '123456')
+        throw new Refusal('denied', 'wrong code: check the time on your device');
       Object.assign(person, { code: '123456', recovery: ['kite-4711-plum', 'oak-0815-reed'] });
       return { json: { codes: person.recovery } };
     case 'POST /codes/end':
-      if (json()['code'] !== person.code) throw new Refusal('denied', 'wrong code: check the time on your device');
+      if (json()['code'] !== person.code)
+        throw new Refusal('denied', 'wrong code: check the time on your device');
       Object.assign(person, { code: undefined, recovery: undefined });
       return done;
     default: {

@@ -222,8 +222,7 @@ function answerGuest(
       throw new Refusal('wrong_password', 'that is not the password of this link');
     return reply(undefined, { 'Set-Cookie': `link-${link.id}=open; Path=/; HttpOnly` });
   }
-  const isOpen =
-    link.password === undefined || call.request.headers.cookie?.includes(`link-${link.id}=open`);
+  const isOpen = link.password === undefined || call.request.headers.cookie?.includes(`link-${link.id}=open`);
   if (!isOpen) throw new Refusal('wrong_password', 'this link has a password');
   const node = link.space.mustFind(link.names);
   if (verb === undefined) {

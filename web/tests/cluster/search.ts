@@ -7,7 +7,11 @@ import { png } from './samples';
 import { describe, type Node } from './space';
 
 /** Finds one word in names and plain text. Of the filters, only the folder is applied. */
-export function answerSearch(cluster: Cluster, person: Person, { what, query, tree }: HandlerRequest): HandlerResult {
+export function answerSearch(
+  cluster: Cluster,
+  person: Person,
+  { what, query, tree }: HandlerRequest,
+): HandlerResult {
   if (what !== 'GET /search') return undefined;
   const word = (query.get('q') ?? '').toLowerCase();
   const hits: FileMatch[] = [];

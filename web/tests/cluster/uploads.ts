@@ -69,7 +69,10 @@ export function answerUploads(
       return reply(200, {}, { results });
     }
     case 'GET /content/pieces': {
-      const [newest] = tree(query.get('ns')).mustFind([...basePath, ...split(query.get('path') ?? '')]).versions;
+      const [newest] = tree(query.get('ns')).mustFind([
+        ...basePath,
+        ...split(query.get('path') ?? ''),
+      ]).versions;
       if (newest === undefined) throw new Refusal('not_found', 'it is a folder');
       const pieces = Array.from({ length: Math.ceil(newest.size / PIECE_SIZE) }, (_, index) => {
         const bytes = newest.bytes.subarray(index * PIECE_SIZE, (index + 1) * PIECE_SIZE);

@@ -25,7 +25,10 @@ export function DeviceRows({ devices, label }: { devices: Device[]; label: strin
         {devices.map((device) => {
           const { id, name, kind, is_this } = device;
           const isPhone = kind === 'device' && /iPhone|iPad|Android/.test(name);
-          const [Icon, RemoveIcon] = [isPhone ? Smartphone : ICONS[kind], kind === 'device' ? LogOut : Trash2];
+          const [Icon, RemoveIcon] = [
+            isPhone ? Smartphone : ICONS[kind],
+            kind === 'device' ? LogOut : Trash2,
+          ];
           const signOutLabel = kind === 'device' ? t('Sign out {name}', { name: quoted(name) }) : '';
           return (
             <li key={id}>

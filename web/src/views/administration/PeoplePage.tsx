@@ -42,7 +42,8 @@ export function PeoplePage() {
   const searchText = useDeferredValue(search);
   const rows = useMemo(() => {
     const isShown = ({ login, name, email, state }: Account) =>
-      (stateFilter === 'present' ? state !== 'deleted' : state === stateFilter) && matchesSearch(searchText, [login, name, email]);
+      (stateFilter === 'present' ? state !== 'deleted' : state === stateFilter) &&
+      matchesSearch(searchText, [login, name, email]);
     return sortAccounts((accounts ?? []).filter(isShown), order);
   }, [accounts, searchText, stateFilter, order]);
   const chosen = rows.filter(({ login }) => selection.chosen.has(login));
@@ -59,7 +60,13 @@ export function PeoplePage() {
     <div className="people">
       <div className="people-tools">
         <Search label={t('Search people')} value={search} onChange={setSearch} />
-        <Choice label={t('Status')} isLabelVisible={false} value={stateFilter} choices={STATES} onChoose={setStateFilter} />
+        <Choice
+          label={t('Status')}
+          isLabelVisible={false}
+          value={stateFilter}
+          choices={STATES}
+          onChoose={setStateFilter}
+        />
         <Button variant="main" onClick={() => setCreating(true)}>
           <UserPlus aria-hidden />
           {t('New user')}

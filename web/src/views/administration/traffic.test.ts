@@ -19,7 +19,9 @@ test('traffic is measured since the last poll, for nodes that have not restarted
 });
 
 test('the history skips the sample in which a node restarted', () => {
-  const samples = [0, 10, 5, 25].map((sent, second) => sample(second * 1000, [{ id: '1', received: 0, sent }]));
+  const samples = [0, 10, 5, 25].map((sent, second) =>
+    sample(second * 1000, [{ id: '1', received: 0, sent }]),
+  );
   const history = trafficHistory(samples).get('1');
   expect(history?.map(({ sent }) => sent)).toEqual([10, 20]);
 });

@@ -6,7 +6,9 @@ import { t } from '../../words/words';
 import type { AccountDialogRequest } from './AccountDialog';
 
 /** The actions available for accounts. Administrators cannot lock themselves out. */
-export function useAccountActions(openDialog: (dialog: AccountDialogRequest) => void): (accounts: Account[]) => Action[] {
+export function useAccountActions(
+  openDialog: (dialog: AccountDialogRequest) => void,
+): (accounts: Account[]) => Action[] {
   const { login } = useSession();
   return (accounts) => {
     const [account] = accounts;
@@ -33,13 +35,15 @@ export function useAccountActions(openDialog: (dialog: AccountDialogRequest) => 
       others.some(({ state }) => state === 'active') && {
         label: t('Disable'),
         icon: UserX,
-        run: () => openDialog({ what: 'disable', accounts: others.filter(({ state }) => state === 'active') }),
+        run: () =>
+          openDialog({ what: 'disable', accounts: others.filter(({ state }) => state === 'active') }),
       },
       others.some(({ state }) => state !== 'deleted') && {
         label: t('Delete'),
         icon: Trash2,
         isDangerous: true,
-        run: () => openDialog({ what: 'delete', accounts: others.filter(({ state }) => state !== 'deleted') }),
+        run: () =>
+          openDialog({ what: 'delete', accounts: others.filter(({ state }) => state !== 'deleted') }),
       },
     ];
     return actions.filter((action) => action !== false);

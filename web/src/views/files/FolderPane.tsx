@@ -63,7 +63,10 @@ export function FolderPane({ place, role, start, tools, note }: Props) {
   const chosen = useMemo(() => shown.filter(({ id }) => selection.chosen.has(id)), [shown, selection]);
   const [layout, setLayout] = useLayout();
   const actionsOf = useFolderActions(place, rights, openDialog);
-  usePaletteActions(chosen.length === 1 ? (chosen[0]?.name ?? '') : counted(chosen.length, 'item'), actionsOf(chosen));
+  usePaletteActions(
+    chosen.length === 1 ? (chosen[0]?.name ?? '') : counted(chosen.length, 'item'),
+    actionsOf(chosen),
+  );
   const add = useAddActions(place, () => openDialog({ what: 'create' }));
   const dropProps = useDrop({
     canAdd: rights.canAdd,
@@ -127,7 +130,11 @@ export function FolderPane({ place, role, start, tools, note }: Props) {
       ) : (
         <>
           {chosen.length > 0 ? (
-            <SelectionBar count={chosen.length} actions={actionsOf(chosen)} onClear={() => select(NO_SELECTION)} />
+            <SelectionBar
+              count={chosen.length}
+              actions={actionsOf(chosen)}
+              onClear={() => select(NO_SELECTION)}
+            />
           ) : (
             <div className="pane-bar">
               <Summary place={place} folder={folder.data} note={note} />
@@ -209,7 +216,8 @@ interface ContentProps {
 /** The list, or a loading, empty or error state. */
 function Content({ data, error, refetch, canAdd, list }: ContentProps) {
   // Hide cached contents once access is lost.
-  if (error && (isInaccessible(error) || data === undefined)) return <Failed error={error} onRetry={refetch} />;
+  if (error && (isInaccessible(error) || data === undefined))
+    return <Failed error={error} onRetry={refetch} />;
   if (data === undefined) return <Loading />;
   if (data.entries.length > 0) return list;
   return (

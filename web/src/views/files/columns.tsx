@@ -48,12 +48,22 @@ function NameCell({ folder, entry }: { folder: Place; entry: Entry }) {
       <Thumbnail place={place} entry={entry} />
       <span className="entry-text">
         {kind === 'dir' && (
-          <ViewLink to={{ view: 'folder', place }} draggable={false} tabIndex={-1} onClick={ignoreModifiedClick}>
+          <ViewLink
+            to={{ view: 'folder', place }}
+            draggable={false}
+            tabIndex={-1}
+            onClick={ignoreModifiedClick}
+          >
             <Name>{name}</Name>
           </ViewLink>
         )}
         {kind === 'file' && (
-          <ViewLink to={{ view: 'preview', place }} draggable={false} tabIndex={-1} onClick={ignoreModifiedClick}>
+          <ViewLink
+            to={{ view: 'preview', place }}
+            draggable={false}
+            tabIndex={-1}
+            onClick={ignoreModifiedClick}
+          >
             <Name>{name}</Name>
           </ViewLink>
         )}

@@ -24,7 +24,11 @@ import type { FolderDialogRequest } from './FolderDialogs';
 import { t } from '../../words/words';
 
 /** The actions for a folder's entries, shared by the toolbar, menus and shortcuts. */
-export function useFolderActions(folder: Place, rights: Rights, openDialog: (dialog: FolderDialogRequest) => void) {
+export function useFolderActions(
+  folder: Place,
+  rights: Rights,
+  openDialog: (dialog: FolderDialogRequest) => void,
+) {
   const changes = useChanges();
   const { marks } = useMarks('favourites');
   return (entries: readonly Entry[]): Action[] => {

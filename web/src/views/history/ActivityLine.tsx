@@ -50,7 +50,10 @@ export function ActivityLine(props: Props) {
         <summary className="event">
           <Avatar who={who} />
           <span className="event-text">
-            <Sentence words={SENTENCES[what]} parts={{ who: <b>{who}</b>, name: counted(names.size, 'item') }} />
+            <Sentence
+              words={SENTENCES[what]}
+              parts={{ who: <b>{who}</b>, name: counted(names.size, 'item') }}
+            />
             <ChevronRight aria-hidden />
           </span>
           <time className="event-time">{formatClock(last.time)}</time>

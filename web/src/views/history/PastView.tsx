@@ -51,7 +51,9 @@ function PastPane({ place, time }: { place: Place; time: number }) {
   const sinceOf = ({ id }: Entry) => since.get(id);
   const goToTime = (newTime: number) => goTo({ view: 'past', place, time: newTime });
   const actions = [
-    ...(canChange ? [{ label: t('Restore'), icon: RotateCcw, run: () => restoreEntries.mutate(chosen) }] : []),
+    ...(canChange
+      ? [{ label: t('Restore'), icon: RotateCcw, run: () => restoreEntries.mutate(chosen) }]
+      : []),
     ...downloadOf(place, chosen, sinceOf),
   ];
   return (

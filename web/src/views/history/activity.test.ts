@@ -4,7 +4,13 @@ import { groupByDay, currentPathOf } from './activity';
 
 const NOON = new Date('2026-05-04T12:00').getTime();
 const DAY = 24 * 60 * 60 * 1000;
-const makeActivity = (seq: number, who: string, what: ActivityKind, path: string, from?: string): Activity => {
+const makeActivity = (
+  seq: number,
+  who: string,
+  what: ActivityKind,
+  path: string,
+  from?: string,
+): Activity => {
   return { seq, time: NOON + seq * 1000, who, what, path, ...(from !== undefined && { from }) };
 };
 

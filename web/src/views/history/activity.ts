@@ -33,7 +33,8 @@ export function currentPathOf(activity: Activity, activities: readonly Activity[
   let isGone = activity.what === 'removed';
   const later = activities.filter(({ seq }) => seq > activity.seq).reverse();
   for (const { what, path: eventPath, from } of later) {
-    if (what === 'moved' && from !== undefined && isUnder(path, from)) path = eventPath + path.slice(from.length);
+    if (what === 'moved' && from !== undefined && isUnder(path, from))
+      path = eventPath + path.slice(from.length);
     else if (what === 'removed' && isUnder(path, eventPath)) isGone = true;
     else if (what === 'restored' && isUnder(path, eventPath)) isGone = false;
   }

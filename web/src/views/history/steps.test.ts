@@ -16,7 +16,12 @@ const fakePages = (all: Activity[]) => (before: number | undefined) => {
 };
 
 test('changes made together are one step', async () => {
-  const all = [makeActivity(1, 'ann'), makeActivity(2, 'bob', 2 * MINUTE), makeActivity(3, 'bob', 2 * MINUTE + 5), makeActivity(4, 'ann')];
+  const all = [
+    makeActivity(1, 'ann'),
+    makeActivity(2, 'bob', 2 * MINUTE),
+    makeActivity(3, 'bob', 2 * MINUTE + 5),
+    makeActivity(4, 'ann'),
+  ];
   expect(earlierOf({ activities: [...all].reverse(), next: null })?.seq).toBe(3);
   expect(earlierOf({ activities: all.slice(1, 3).reverse(), next: null })).toBeUndefined();
   expect((await findLater(1, fakePages(all)))?.seq).toBe(3);
@@ -26,7 +31,11 @@ test('changes made together are one step', async () => {
 
 test('the next change is found however far away it is', async () => {
   for (const distance of [2, 100, 101, 5_000, 2_000_000]) {
-    const all = [makeActivity(1, 'ann'), makeActivity(1 + distance, 'bob'), makeActivity(2 + distance, 'ann')];
+    const all = [
+      makeActivity(1, 'ann'),
+      makeActivity(1 + distance, 'bob'),
+      makeActivity(2 + distance, 'ann'),
+    ];
     expect((await findLater(1, fakePages(all)))?.seq).toBe(1 + distance);
   }
   const busy = Array.from({ length: 900 }, (_, index) => makeActivity(1000 + index, 'ann'));

@@ -139,7 +139,8 @@ function useItems(): Item[] {
   const recent = useMarks('recent').all;
   const signOut = useSignOut();
   return useMemo(() => {
-    const folder = view.view === 'folder' ? view.place : view.view === 'preview' ? parentOf(view.place) : undefined;
+    const folder =
+      view.view === 'folder' ? view.place : view.view === 'preview' ? parentOf(view.place) : undefined;
     const listing = folder && client.getQueryData<FolderListing>(folderKey(folder));
     const entryItem = (to: Place, name: string, kind: string, media_type: string): Item => ({
       key: JSON.stringify(to),
@@ -157,9 +158,13 @@ function useItems(): Item[] {
           return { key: `do ${label} ${what}`, text: label, hint: what, icon: <Icon aria-hidden />, run };
         }),
       ),
-      ...[...favourites, ...recent].map((mark) => entryItem(mark.place, mark.name, mark.kind, mark.media_type)),
+      ...[...favourites, ...recent].map((mark) =>
+        entryItem(mark.place, mark.name, mark.kind, mark.media_type),
+      ),
       ...(folder && listing
-        ? listing.entries.map((each) => entryItem(childOf(folder, each.name), each.name, each.kind, each.media_type))
+        ? listing.entries.map((each) =>
+            entryItem(childOf(folder, each.name), each.name, each.kind, each.media_type),
+          )
         : []),
       { key: 'sign out', text: t('Sign out'), icon: <LogOut aria-hidden />, run: signOut },
     ];

@@ -45,7 +45,14 @@ export default function PreviewView({ place, role }: { place: Place; role?: Role
 
   return (
     <Frame label={nameOf(place)} isDark={viewer === 'picture' || viewer === 'video'} onLeave={leave}>
-      <PreviewBar place={place} entry={entry} siblings={siblings} onShow={show} onLeave={leave} ref={setSlot} />
+      <PreviewBar
+        place={place}
+        entry={entry}
+        siblings={siblings}
+        onShow={show}
+        onLeave={leave}
+        ref={setSlot}
+      />
       <div className="preview-stage" {...swipeProps}>
         <LeaveGuardContext value={setGuard}>
           <ToolsSlot value={slot}>

@@ -31,7 +31,9 @@ export function Viewer({ place, entry, canChange }: Props) {
       return <PictureView place={place} entry={entry} onUnreadable={onUnreadable} />;
     case 'video':
     case 'audio':
-      return <MediaView place={place} entry={entry} isVideo={viewer === 'video'} onUnreadable={onUnreadable} />;
+      return (
+        <MediaView place={place} entry={entry} isVideo={viewer === 'video'} onUnreadable={onUnreadable} />
+      );
     case 'markdown':
     case 'table':
     case 'text':

@@ -28,7 +28,11 @@ const BINARY =
 /** A file of unknown type may be text. Only files up to this size are fetched to find out. */
 const GUESS_SIZE_MAX = 1_000_000;
 
-export function viewerOf({ name, media_type, size }: Pick<Entry, 'name' | 'media_type' | 'size'>): ViewerKind {
+export function viewerOf({
+  name,
+  media_type,
+  size,
+}: Pick<Entry, 'name' | 'media_type' | 'size'>): ViewerKind {
   const known =
     EXTENSIONS.find(([extension]) => extension.test(name)) ??
     MEDIA_TYPES.find(([pattern]) => pattern.test(media_type));

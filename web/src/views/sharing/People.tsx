@@ -16,7 +16,10 @@ export function People({ folder, initialNs }: { folder: Place; initialNs: string
   const { login } = useSession();
   const { ns, access, change, close } = usePeople(folder, initialNs);
   const [refused, setRefused] = useState<Refused[]>([]);
-  const applyChanges = async (changes: RoleChange[], shouldKeep: (refused: Refused) => boolean = () => true) => {
+  const applyChanges = async (
+    changes: RoleChange[],
+    shouldKeep: (refused: Refused) => boolean = () => true,
+  ) => {
     const done = await change.mutateAsync(changes);
     const requested = new Set(changes.map(({ who }) => who));
     setRefused((before) => [

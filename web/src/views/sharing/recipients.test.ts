@@ -7,11 +7,9 @@ test('pasted lists of names are parsed', () => {
     'ann@example.org',
     'group/design',
   ]);
-  expect(parseRecipients('"Lee, Ann" <ann@example.org>, Bob Low <bob@example.org>;mailto:cy@example.org')).toEqual([
-    'ann@example.org',
-    'bob@example.org',
-    'cy@example.org',
-  ]);
+  expect(
+    parseRecipients('"Lee, Ann" <ann@example.org>, Bob Low <bob@example.org>;mailto:cy@example.org'),
+  ).toEqual(['ann@example.org', 'bob@example.org', 'cy@example.org']);
   expect(parseRecipients(' ,; \n')).toEqual([]);
   expect(parseRecipients('Ünal 山田')).toEqual(['Ünal', '山田']);
 });

@@ -24,7 +24,13 @@ export function ChoosePassword({ old }: { old: string }) {
       error={change.error}
       onSubmit={() => change.mutate()}
     >
-      {old === '' && <PasswordField label={t('Temporary password')} value={initialPassword} onChange={setInitialPassword} />}
+      {old === '' && (
+        <PasswordField
+          label={t('Temporary password')}
+          value={initialPassword}
+          onChange={setInitialPassword}
+        />
+      )}
       <PasswordField
         label={t('New password')}
         value={chosen}

@@ -35,7 +35,8 @@ export function SignIn({ expected = '', note, onSignedIn }: Props) {
   });
   // Once the server has asked for a code, every attempt needs one.
   const [isCodeNeeded, setCodeNeeded] = useState(false);
-  const isCodeRequested = signInMutation.error instanceof Problem && signInMutation.error.code === 'code_needed';
+  const isCodeRequested =
+    signInMutation.error instanceof Problem && signInMutation.error.code === 'code_needed';
   if (isCodeRequested && !isCodeNeeded) setCodeNeeded(true);
   const submit = () => {
     const credentials = { login: login.trim(), password };

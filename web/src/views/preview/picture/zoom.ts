@@ -20,7 +20,12 @@ export interface ZoomBounds {
 export const FITTED: Zoom = { scale: 1, x: 0, y: 0 };
 
 /** Zooms around a fixed point, measured from the centre of the viewport. */
-export function zoomAt(zoom: Zoom, factor: number, point: { x: number; y: number }, bounds: ZoomBounds): Zoom {
+export function zoomAt(
+  zoom: Zoom,
+  factor: number,
+  point: { x: number; y: number },
+  bounds: ZoomBounds,
+): Zoom {
   const scale = Math.min(Math.max(zoom.scale * factor, 1), bounds.scaleMax);
   const ratio = scale / zoom.scale;
   const [x, y] = [point.x - (point.x - zoom.x) * ratio, point.y - (point.y - zoom.y) * ratio];

@@ -69,7 +69,17 @@ export default function TextView({ place, entry, viewer, canChange }: Props) {
   );
 }
 
-function ReadOnlyPane({ place, name, text, viewer }: { place: Place; name: string; text: string; viewer: ViewerKind }) {
+function ReadOnlyPane({
+  place,
+  name,
+  text,
+  viewer,
+}: {
+  place: Place;
+  name: string;
+  text: string;
+  viewer: ViewerKind;
+}) {
   if (viewer === 'markdown' && text.length <= MARKDOWN_SIZE_MAX)
     return <MarkdownPane place={place} text={text} />;
   if (viewer === 'table') return <TablePane name={name} text={text} />;

@@ -17,7 +17,8 @@ export function joinLike(original: string, lines: readonly string[]): string {
   let [prefixCount, suffixCount] = [0, 0];
   const shorter = Math.min(before.length, lines.length);
   while (prefixCount < shorter && before[prefixCount] === lines[prefixCount]) prefixCount += 1;
-  while (suffixCount < shorter - prefixCount && before.at(-1 - suffixCount) === lines.at(-1 - suffixCount)) suffixCount += 1;
+  while (suffixCount < shorter - prefixCount && before.at(-1 - suffixCount) === lines.at(-1 - suffixCount))
+    suffixCount += 1;
   return lines
     .map((line, at) => {
       const left = lines.length - 1 - at;
