@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use types::limits::{CHUNK_SIZE_MAX, FILE_SIZE_MAX, INLINE_SIZE_MAX, MANIFEST_INLINE_COUNT_MAX};
 use types::{ChunkId, Error, Result};
 
-pub use content::{ChunkRef, Content, SealedForm};
+pub use content::{ChunkRef, Content, SealedContent};
 pub use node::{Entry, ManifestNode, TREE_HEIGHT_MAX, node_id, parse_node};
 pub use tree::TreeBuilder;
 
@@ -54,7 +54,7 @@ impl Manifest {
                 false => compress(bytes),
             };
             let bytes = seal(key, &root, &stored);
-            let form = SealedForm { key: key.id, compressed: stored.compressed, bytes };
+            let form = SealedContent { key: key.id, compressed: stored.compressed, bytes };
             self.content = Content::Sealed { root, form };
         }
         self

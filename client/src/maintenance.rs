@@ -4,7 +4,7 @@ use bytes::Bytes;
 use futures::future::join_all;
 use net::Request;
 use proto::backup::{BackupList, ListBackups};
-use proto::gc::{ControlGc, GcOrder, GcStatus};
+use proto::gc::{ControlGc, GcCommand, GcStatus};
 use types::limits::BACKUP_STEP_TIMEOUT;
 use types::{NodeId, Result};
 
@@ -12,7 +12,7 @@ use crate::Cluster;
 
 impl Cluster {
     /// Returns the state of garbage collection, after executing the command, if any.
-    pub async fn control_gc(&self, order: Option<GcOrder>) -> Result<GcStatus> {
+    pub async fn control_gc(&self, order: Option<GcCommand>) -> Result<GcStatus> {
         self.ask_root(&ControlGc { order }).await
     }
 

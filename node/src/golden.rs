@@ -13,7 +13,7 @@ use proptest::prelude::*;
 use proptest::sample::Index;
 use proto::certificates::Revoked;
 use proto::command::{Bootstrap, FirstCertificate, NewNode};
-use proto::keys::{Derivation, KeyMatter, KeyRing, RingKey, TenantKey, Unlock};
+use proto::keys::{Derivation, KeyMaterial, KeyRing, RingKey, TenantKey, Unlock};
 use proto::map::{ClusterMap, Role};
 use proto::seal::ClusterSecret;
 use serde::Serialize;
@@ -83,7 +83,7 @@ fn use_disks(record: Record) -> Result<Vec<u8>> {
 fn bootstrap() -> Bootstrap {
     let sealed = Bytes::from_static(b"sealed");
     let (created, tenant) = (Millis(300), TenantId(1));
-    let matter = KeyMatter::Sealed(sealed.clone());
+    let material = KeyMaterial::Sealed(sealed.clone());
     let certificate =
         FirstCertificate { identity: Identity::Node(NodeId(1)), issued: Millis(1), expires: created };
     Bootstrap {
@@ -97,7 +97,7 @@ fn bootstrap() -> Bootstrap {
             version: 1,
             key_count: 2,
             ring_key: RingKey { id: KeyId(1), created, sealed },
-            tenant_keys: vec![TenantKey { id: KeyId(2), tenant, created, matter }],
+            tenant_keys: vec![TenantKey { id: KeyId(2), tenant, created, material }],
         },
         node: NewNode {
             zone: "z".into(),

@@ -24,8 +24,8 @@ use crate::index::{Amendment, Exception, StoredChunk};
 use crate::keys::KeyRing;
 use crate::layout::LayoutChange;
 pub use crate::level::{
-    LEVEL_NEWEST, LEVEL_NEXT, LEVEL_OF_BUCKETS, LEVEL_OF_CODES, LEVEL_OF_PEOPLE, LEVEL_OF_PROVIDERS,
-    LEVEL_OF_PUSH, LEVEL_OF_REGIONS, LEVEL_OF_SHARING, LEVEL_OF_SPACE,
+    LEVEL_BUCKETS, LEVEL_ERROR_CODES, LEVEL_GC, LEVEL_NEWEST, LEVEL_NEXT, LEVEL_PEOPLE, LEVEL_PROVIDERS,
+    LEVEL_PUSH, LEVEL_REGIONS, LEVEL_SHARING,
 };
 use crate::map::{DiskState, Role};
 use crate::namespace::{Op, WriteNamespace};
@@ -440,22 +440,22 @@ pub enum IndexCommand {
 impl Command for RootCommand {
     fn level(&self) -> FeatureLevel {
         match self {
-            Self::Announce(_) => LEVEL_OF_PEOPLE,
+            Self::Announce(_) => LEVEL_PEOPLE,
             Self::ChangeRegionalMap(..) | Self::AddToken { grant: Grant::JoinRegion(..), .. } => {
-                LEVEL_OF_REGIONS
+                LEVEL_REGIONS
             }
             Self::ChangeMap(change)
                 if matches!(change.change, MapChange::Regions(_) | MapChange::Layout(..)) =>
             {
-                LEVEL_OF_REGIONS
+                LEVEL_REGIONS
             }
-            Self::Slots(_) => LEVEL_OF_REGIONS,
-            Self::Collect(_) | Self::SetRetention(_) => LEVEL_OF_SPACE,
+            Self::Slots(_) => LEVEL_REGIONS,
+            Self::Collect(_) | Self::SetRetention(_) => LEVEL_GC,
             Self::IssueCertificate { identity, .. }
             | Self::RevokeCertificates { which: Which::Of(identity), .. }
                 if identity.is_edge() =>
             {
-                LEVEL_OF_REGIONS
+                LEVEL_REGIONS
             }
             _ => FeatureLevel::FIRST,
         }
@@ -467,11 +467,11 @@ impl Command for NamespaceCommand {
         match self {
             Self::Write { write, .. } => write.ops.iter().map(Op::level).max().unwrap_or(FeatureLevel::FIRST),
             Self::Create { .. } | Self::SetOwner { .. } | Self::Delete { .. } => FeatureLevel::FIRST,
-            Self::CreateBucket { .. } | Self::ChangeBucket { .. } => LEVEL_OF_BUCKETS,
-            Self::Fence(_) => LEVEL_OF_SPACE,
+            Self::CreateBucket { .. } | Self::ChangeBucket { .. } => LEVEL_BUCKETS,
+            Self::Fence(_) => LEVEL_GC,
             Self::People(command) => command.change.level(),
-            Self::Retention(_) => LEVEL_OF_SPACE,
-            Self::Replication(..) | Self::Transfer(_) => LEVEL_OF_REGIONS,
+            Self::Retention(_) => LEVEL_GC,
+            Self::Replication(..) | Self::Transfer(_) => LEVEL_REGIONS,
             #[cfg(feature = "next-level")]
             Self::Mark { .. } => LEVEL_NEXT,
         }
@@ -481,7 +481,7 @@ impl Command for NamespaceCommand {
 impl Command for IndexCommand {
     fn level(&self) -> FeatureLevel {
         match self {
-            Self::Advance(_) | Self::Judge { .. } => LEVEL_OF_SPACE,
+            Self::Advance(_) | Self::Judge { .. } => LEVEL_GC,
             Self::Register { .. } | Self::Pin(_) | Self::Fence(_) | Self::Amend(_) => FeatureLevel::FIRST,
         }
     }

@@ -157,12 +157,12 @@ pub enum Fate {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ControlGc {
     /// The command; `None` to only query.
-    pub order: Option<GcOrder>,
+    pub order: Option<GcCommand>,
 }
 
 /// An operator command for garbage collection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum GcOrder {
+pub enum GcCommand {
     /// Run a cycle now.
     Start(GcHaste),
     /// Run a dry-run cycle now.

@@ -16,7 +16,7 @@ mod transfer;
 use std::fmt::Write;
 
 use bytes::Bytes;
-use chunk::manifest::{ChunkRef, Content, Manifest, SealedForm};
+use chunk::manifest::{ChunkRef, Content, Manifest, SealedContent};
 use chunk::sealed::SealKey;
 use expect_test::expect;
 use proptest::prelude::*;
@@ -35,7 +35,7 @@ use crate::command::{
     RootCommand, Stamped,
 };
 use crate::index::{Amendment, ChunkEvent, Exception, Holder, Locator, Sizes, StoredChunk};
-use crate::keys::{FetchKeys, KeyMatter, KeyRing, Keys, RingKey, TenantKey};
+use crate::keys::{FetchKeys, KeyMaterial, KeyRing, Keys, RingKey, TenantKey};
 use crate::map::Role;
 use crate::namespace::{
     Attributes, Change, DirRef, Entry, Expect, Freshness, Kind, ListDir, Mode, NewContent, Op, OrderBy,
@@ -136,7 +136,7 @@ fn write() -> WriteNamespace {
 
 /// A small file as it appears in a log.
 fn sealed_write() -> WriteNamespace {
-    let form = SealedForm { key: KeyId(4), compressed: true, bytes: Bytes::from_static(b"s") };
+    let form = SealedContent { key: KeyId(4), compressed: true, bytes: Bytes::from_static(b"s") };
     let op = Op::CommitVersion {
         path: Path::parse("/a").unwrap(),
         expect: Expect::Absent,
@@ -211,12 +211,12 @@ fn messages_are_frozen() {
     let finish_sync = ChangeMap { base: Epoch(4), change: MapChange::FinishSync { slots }, placed: None };
     let seal_key = SealKey { tenant: TenantId(1), id: KeyId(4), secret: [0xaa; 32] };
     let ring_key = RingKey { id: KeyId(3), created: Millis(2), sealed: Bytes::from_static(b"r") };
-    let materials = [KeyMatter::Destroyed(Millis(5)), KeyMatter::Sealed(Bytes::from_static(b"t"))];
-    let tenant_keys = (4..).zip(materials).map(|(id, matter)| TenantKey {
+    let materials = [KeyMaterial::Destroyed(Millis(5)), KeyMaterial::Sealed(Bytes::from_static(b"t"))];
+    let tenant_keys = (4..).zip(materials).map(|(id, material)| TenantKey {
         id: KeyId(id),
         tenant: TenantId(1),
         created: Millis(2),
-        matter,
+        material,
     });
     let ring = KeyRing { version: 3, key_count: 5, ring_key, tenant_keys: tenant_keys.collect() };
     let lines = [

@@ -76,12 +76,12 @@ pub struct TenantKey {
     /// Creation time.
     pub created: Millis,
     /// The key material, unless destroyed.
-    pub matter: KeyMatter,
+    pub material: KeyMaterial,
 }
 
 /// Key material or its tombstone.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum KeyMatter {
+pub enum KeyMaterial {
     /// Its 32 bytes, encrypted with the ring key.
     Sealed(Bytes),
     /// Destroyed at this time; data encrypted with it is unreadable.

@@ -3,23 +3,22 @@
 use types::FeatureLevel;
 
 /// The level that adds user accounts.
-pub const LEVEL_OF_PEOPLE: FeatureLevel = FeatureLevel(2);
+pub const LEVEL_PEOPLE: FeatureLevel = FeatureLevel(2);
 /// The level that adds identity providers and account-wide quotas.
-pub const LEVEL_OF_PROVIDERS: FeatureLevel = FeatureLevel(3);
+pub const LEVEL_PROVIDERS: FeatureLevel = FeatureLevel(3);
 /// The level that adds buckets.
-pub const LEVEL_OF_BUCKETS: FeatureLevel = FeatureLevel(4);
+pub const LEVEL_BUCKETS: FeatureLevel = FeatureLevel(4);
 /// The level that adds garbage collection and retention.
-pub const LEVEL_OF_SPACE: FeatureLevel = FeatureLevel(5);
+pub const LEVEL_GC: FeatureLevel = FeatureLevel(5);
 /// The level that adds shared folders and links.
-pub const LEVEL_OF_SHARING: FeatureLevel = FeatureLevel(6);
+pub const LEVEL_SHARING: FeatureLevel = FeatureLevel(6);
 /// The level from which partitions store error codes.
-pub const LEVEL_OF_CODES: FeatureLevel = LEVEL_OF_SHARING;
+pub const LEVEL_ERROR_CODES: FeatureLevel = LEVEL_SHARING;
 /// The feature level that introduced Web Push subscriptions.
-pub const LEVEL_OF_PUSH: FeatureLevel = FeatureLevel(7);
+pub const LEVEL_PUSH: FeatureLevel = FeatureLevel(7);
 /// The level that adds regions, edges, layout changes and slot moves.
-pub const LEVEL_OF_REGIONS: FeatureLevel = FeatureLevel(8);
+pub const LEVEL_REGIONS: FeatureLevel = FeatureLevel(8);
 /// A future level, for testing mixed-version clusters.
 pub const LEVEL_NEXT: FeatureLevel = FeatureLevel(9);
 /// The newest feature level that this build supports.
-pub const LEVEL_NEWEST: FeatureLevel =
-    if cfg!(feature = "next-level") { LEVEL_NEXT } else { LEVEL_OF_REGIONS };
+pub const LEVEL_NEWEST: FeatureLevel = if cfg!(feature = "next-level") { LEVEL_NEXT } else { LEVEL_REGIONS };

@@ -8,7 +8,7 @@ use types::{
 
 pub use crate::entry::{Attributes, Contents, Entry, Kind, Place, Totals, check_link};
 pub use crate::journal::{Change, JournalPage, ObjectAction, PullJournal, Record};
-use crate::level::{LEVEL_OF_BUCKETS, LEVEL_OF_SHARING, LEVEL_OF_SPACE};
+use crate::level::{LEVEL_BUCKETS, LEVEL_GC, LEVEL_SHARING};
 pub use crate::mount::{mount_target, mounted};
 use crate::objects::ObjectOp;
 use crate::seal::{Receipt, Ticket};
@@ -160,9 +160,9 @@ impl Op {
     /// The feature level that this requires.
     pub fn level(&self) -> FeatureLevel {
         match self {
-            Self::Object(_) => LEVEL_OF_BUCKETS,
-            Self::PinVersion { .. } => LEVEL_OF_SPACE,
-            Self::Share { .. } => LEVEL_OF_SHARING,
+            Self::Object(_) => LEVEL_BUCKETS,
+            Self::PinVersion { .. } => LEVEL_GC,
+            Self::Share { .. } => LEVEL_SHARING,
             _ => FeatureLevel::FIRST,
         }
     }

@@ -11,7 +11,7 @@ use crate::accounts::{AccountState, DeviceKind};
 use crate::audit::Actor;
 use crate::groups::GroupChange;
 use crate::hooks::HookChange;
-use crate::level::{LEVEL_OF_BUCKETS, LEVEL_OF_PEOPLE, LEVEL_OF_PROVIDERS, LEVEL_OF_PUSH, LEVEL_OF_SHARING};
+use crate::level::{LEVEL_BUCKETS, LEVEL_PEOPLE, LEVEL_PROVIDERS, LEVEL_PUSH, LEVEL_SHARING};
 use crate::links::UseLink;
 use crate::provider::ProviderChange;
 use crate::push::ChangePush;
@@ -143,14 +143,14 @@ impl PeopleChange {
     /// The feature level that this requires.
     pub fn level(&self) -> FeatureLevel {
         match self {
-            Self::Allot { .. } | Self::Provider(_) => LEVEL_OF_PROVIDERS,
-            Self::ChangePush(_) => LEVEL_OF_PUSH,
-            Self::ExpireDevice { .. } => LEVEL_OF_BUCKETS,
+            Self::Allot { .. } | Self::Provider(_) => LEVEL_PROVIDERS,
+            Self::ChangePush(_) => LEVEL_PUSH,
+            Self::ExpireDevice { .. } => LEVEL_BUCKETS,
             Self::AddLink { .. } | Self::UseLink(_) | Self::ChangeHooks { .. } | Self::CloseFolder(_) => {
-                LEVEL_OF_SHARING
+                LEVEL_SHARING
             }
-            Self::AddDevice { device, .. } if device.kind == DeviceKind::Key => LEVEL_OF_BUCKETS,
-            _ => LEVEL_OF_PEOPLE,
+            Self::AddDevice { device, .. } if device.kind == DeviceKind::Key => LEVEL_BUCKETS,
+            _ => LEVEL_PEOPLE,
         }
     }
 }

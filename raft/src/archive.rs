@@ -30,7 +30,7 @@ pub async fn run(host: Weak<Shared>, archive: Arc<dyn Archive>) {
 async fn deliver(archive: &Arc<dyn Archive>, event: ArchiveEvent) -> Result<()> {
     let archive = archive.clone();
     env::task::blocking(move || match event {
-        ArchiveEvent::Lost(numbers) => archive.lose_segments(numbers),
+        ArchiveEvent::Lost(numbers) => archive.report_lost_segments(numbers),
         ArchiveEvent::Sealed(number, path) => archive.take_segment(number, &path),
     })
     .await

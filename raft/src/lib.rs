@@ -126,7 +126,7 @@ pub trait Archive: Send + Sync + Debug + 'static {
     fn take_segment(&self, number: u64, path: &Path) -> Result<()>;
 
     /// Reports segments that were deleted before being archived.
-    fn lose_segments(&self, numbers: Range<u64>) -> Result<()>;
+    fn report_lost_segments(&self, numbers: Range<u64>) -> Result<()>;
 }
 
 /// The result of a command.

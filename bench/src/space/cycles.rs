@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use env::time::now;
-use proto::gc::{ControlGc, GcHaste, GcOrder, GcStatus, GcTally};
+use proto::gc::{ControlGc, GcCommand, GcHaste, GcStatus, GcTally};
 use proto::namespace::{Attributes, Expect, Op};
 use proto::retention::PurgeItem;
 use types::limits::{GC_POLL_PERIOD, KIB};
@@ -103,7 +103,7 @@ async fn store(session: &Session, dir: &str, count: usize) -> Result<()> {
 /// Runs one cycle and returns it with its end time.
 async fn collect(session: &Session) -> Result<(GcTally, env::time::Instant)> {
     let ask = async |order| -> Result<GcStatus> { session.cluster.ask_root(&ControlGc { order }).await };
-    let cycle = ask(Some(GcOrder::Start(IMMEDIATE))).await?.cycle;
+    let cycle = ask(Some(GcCommand::Start(IMMEDIATE))).await?.cycle;
     loop {
         let status = ask(None).await?;
         if let Some(problem) = status.problem {

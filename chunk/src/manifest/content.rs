@@ -34,13 +34,13 @@ pub enum Content {
         /// BLAKE3-256 of the plain bytes.
         root: ChunkId,
         /// The ciphertext. The same plaintext can have many forms.
-        form: SealedForm,
+        form: SealedContent,
     },
 }
 
 /// File content, compressed if worthwhile, and encrypted.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SealedForm {
+pub struct SealedContent {
     /// The encryption key.
     pub key: KeyId,
     /// The plaintext is a zstd frame.

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt::Write;
 
 use client::lost::lost_versions;
-use proto::gc::{ExplainChunk, GcCycle, GcHaste, GcOrder, GcStatus, GcTally};
+use proto::gc::{ExplainChunk, GcCommand, GcCycle, GcHaste, GcStatus, GcTally};
 use proto::index::{ChunkState, KnownChunk};
 use serde_json::{Value, json};
 use types::limits::GC_POLL_PERIOD;
@@ -24,18 +24,18 @@ pub async fn run(session: &Session, command: AdminGc) -> exit::Result<Outcome> {
             let haste = GcHaste { without_grace: now, force };
             start(session, haste, wait).await
         }
-        AdminGc::Pause => Ok(describe(&ask(session, Some(GcOrder::Pause)).await?)),
-        AdminGc::Resume => Ok(describe(&ask(session, Some(GcOrder::Resume)).await?)),
+        AdminGc::Pause => Ok(describe(&ask(session, Some(GcCommand::Pause)).await?)),
+        AdminGc::Resume => Ok(describe(&ask(session, Some(GcCommand::Resume)).await?)),
         AdminGc::Explain { chunk } => explain(session, chunk).await,
     }
 }
 
-async fn ask(session: &Session, order: Option<GcOrder>) -> exit::Result<GcStatus> {
+async fn ask(session: &Session, order: Option<GcCommand>) -> exit::Result<GcStatus> {
     Ok(session.cluster.control_gc(order).await?)
 }
 
 async fn start(session: &Session, haste: GcHaste, wait: bool) -> exit::Result<Outcome> {
-    let mut status = ask(session, Some(GcOrder::Start(haste))).await?;
+    let mut status = ask(session, Some(GcCommand::Start(haste))).await?;
     let cycle = status.cycle;
     while wait && status.cycle == cycle && status.problem.is_none() && status.ledger.excess == 0 {
         env::time::sleep(GC_POLL_PERIOD).await;
@@ -46,7 +46,7 @@ async fn start(session: &Session, haste: GcHaste, wait: bool) -> exit::Result<Ou
 
 /// Waits for a dry-run cycle.
 async fn run_dry_cycle(session: &Session) -> exit::Result<Outcome> {
-    let mut status = ask(session, Some(GcOrder::Try)).await?;
+    let mut status = ask(session, Some(GcCommand::Try)).await?;
     while status.trial.is_none() && status.problem.is_none() {
         env::time::sleep(GC_POLL_PERIOD).await;
         status = ask(session, None).await?;

@@ -77,7 +77,8 @@ impl Download {
             ReadStep::Fetch(part) => {
                 if let Some(lan) = self.blocks.lan.as_ref().filter(|_| part.excerpt().is_none()) {
                     let access = access_to(&self.blocks, part.chunk, part.ticket);
-                    return part.take(Box::pin(lan.read(access, self.read_beyond_lan(&part))).await?);
+                    return part
+                        .take(Box::pin(lan.read(access, self.read_from_edge_or_cluster(&part))).await?);
                 }
                 if let Some(edge) = &self.blocks.edge
                     && let Some(bytes) = Box::pin(self.read_at_edge(edge, &part)).await
@@ -98,7 +99,7 @@ impl Download {
     }
 
     /// A whole chunk that no LAN peer has.
-    async fn read_beyond_lan(&self, part: &PartRead) -> Result<Bytes> {
+    async fn read_from_edge_or_cluster(&self, part: &PartRead) -> Result<Bytes> {
         if let Some(edge) = &self.blocks.edge
             && let Some(bytes) = self.read_at_edge(edge, part).await
         {

@@ -26,7 +26,7 @@ use super::{address, conflict, convert, object};
 use crate::session_cache::{Session, with_bucket};
 
 /// Largest upload that can be re-read within a few seconds, so that it needs no keep-alives.
-const SILENT_SIZE_MAX: u64 = 256 << 20;
+const KEEPALIVE_THRESHOLD: u64 = 256 << 20;
 
 /// The multipart ETag: a hash of the concatenated part ETags, plus the part count.
 pub fn multipart_etag<'a>(tags: impl ExactSizeIterator<Item = &'a str>) -> S3Result<String> {
@@ -212,7 +212,7 @@ pub async fn complete(
             publish(&app, &rules, &request, (size, &etag, done));
             Ok(respond(&app, &request, &etag, done, (&initial, &fields)))
         };
-        return if size > SILENT_SIZE_MAX {
+        return if size > KEEPALIVE_THRESHOLD {
             Ok(respond_with_keepalives(store))
         } else {
             Box::pin(store).await

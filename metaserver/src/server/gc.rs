@@ -15,10 +15,10 @@ use bytes::Bytes;
 use env::mutant::Mutant;
 use futures::stream::{self, StreamExt, TryStreamExt};
 use net::{Caller, Request};
-use proto::command::{LEVEL_OF_SPACE, RootCommand};
+use proto::command::{LEVEL_GC, RootCommand};
 use proto::gc::{
-    ChunkExplained, Collect, ControlGc, ExplainChunk, GcChange, GcCycle, GcLedger, GcOrder, GcStatus, GcStep,
-    GcStepDone, GcTally, Judgement, MarksId,
+    ChunkExplained, Collect, ControlGc, ExplainChunk, GcChange, GcCommand, GcCycle, GcLedger, GcStatus,
+    GcStep, GcStepDone, GcTally, Judgement, MarksId,
 };
 use proto::map::{PartitionKind, ROOT};
 use proto::store::ChunkStore;
@@ -83,7 +83,7 @@ impl Collector {
 
     /// Runs a cycle if one is due.
     async fn collect_once(&self) -> Result<()> {
-        if !self.server.has_reached(LEVEL_OF_SPACE) {
+        if !self.server.has_reached(LEVEL_GC) {
             return Ok(());
         }
         let ledger = self.server.root()?.read(|state| root::gc_ledger(state))?;
@@ -235,10 +235,10 @@ impl Collector {
         self.server.require_root_leader()?;
         let change = match request.order {
             None => None,
-            Some(GcOrder::Start(haste)) => Some(("gc.start", GcChange::Want(haste))),
-            Some(GcOrder::Pause) => Some(("gc.pause", GcChange::Pause(true))),
-            Some(GcOrder::Resume) => Some(("gc.resume", GcChange::Pause(false))),
-            Some(GcOrder::Try) => {
+            Some(GcCommand::Start(haste)) => Some(("gc.start", GcChange::Want(haste))),
+            Some(GcCommand::Pause) => Some(("gc.pause", GcChange::Pause(true))),
+            Some(GcCommand::Resume) => Some(("gc.resume", GcChange::Pause(false))),
+            Some(GcCommand::Try) => {
                 let mut progress = self.gc.progress();
                 (progress.is_dry_run_wanted, progress.trial) = (true, None);
                 None

@@ -2,7 +2,7 @@
 
 use std::sync::MutexGuard;
 
-use proto::command::{LEVEL_OF_PEOPLE, Logged};
+use proto::command::{LEVEL_PEOPLE, Logged};
 use proto::map::ROOT;
 use raft::Group;
 use tracing::info;
@@ -37,7 +37,7 @@ impl Metaserver {
 
     /// Whether the cluster's level supports user sign-in.
     pub(super) fn has_people(&self) -> bool {
-        self.has_reached(LEVEL_OF_PEOPLE)
+        self.has_reached(LEVEL_PEOPLE)
     }
 
     /// Whether the whole cluster supports a level.

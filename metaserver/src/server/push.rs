@@ -7,7 +7,7 @@ use access::{Action, authorize};
 use futures::{StreamExt, stream};
 use net::Caller;
 use proto::accounts::login_slot;
-use proto::command::LEVEL_OF_PUSH;
+use proto::command::LEVEL_PUSH;
 use proto::groups::{ListMembers, group_slot};
 use proto::people::PeopleChange;
 use proto::push::{
@@ -85,7 +85,7 @@ impl Notifier {
         while !self.server.is_retired() {
             env::time::sleep(PUSH_PERIOD).await;
             let grants = self.backlog.take_grants();
-            if !self.sender.is_enabled() || !self.server.has_reached(LEVEL_OF_PUSH) {
+            if !self.sender.is_enabled() || !self.server.has_reached(LEVEL_PUSH) {
                 continue;
             }
             for (folder, grantees) in grants {

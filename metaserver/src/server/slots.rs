@@ -6,7 +6,7 @@ use access::{Action, acting_node, authorize};
 use bytes::Bytes;
 use futures::future::try_join_all;
 use net::{Caller, Request};
-use proto::command::{LEVEL_OF_REGIONS, MapChange};
+use proto::command::{LEVEL_REGIONS, MapChange};
 use proto::map::{ClusterMap, Role};
 use proto::regions::RegionChange;
 use proto::slot_moves::{ControlSlots, FetchSlotEpoch, FetchSlotLoad, SlotChange, SlotLoad, SlotStatus};
@@ -96,8 +96,7 @@ impl Metaserver {
             last_check = env::time::now();
             let (map, ledger) = (self.map.borrow().clone(), self.ledger_if_leader());
             let above = ledger.as_ref().and_then(|ledger| ledger.balance_above);
-            let Some(above) = above.filter(|_| self.has_reached(LEVEL_OF_REGIONS) && can_balance(&map))
-            else {
+            let Some(above) = above.filter(|_| self.has_reached(LEVEL_REGIONS) && can_balance(&map)) else {
                 history = LoadHistory::default();
                 continue;
             };

@@ -33,7 +33,7 @@ impl Archive for Memory {
         Ok(())
     }
 
-    fn lose_segments(&self, numbers: Range<u64>) -> Result<()> {
+    fn report_lost_segments(&self, numbers: Range<u64>) -> Result<()> {
         panic!("{numbers:?} were lost although there was space");
     }
 }

@@ -8,7 +8,7 @@ use std::ops::ControlFlow;
 use kv::{Durability, Kv, MemKv, Overlay};
 use proptest::prelude::*;
 use proto::block::{ChunkKind, Layout};
-use proto::command::{LEVEL_OF_SPACE, Logged, Stamped};
+use proto::command::{LEVEL_GC, Logged, Stamped};
 use proto::index::{Holder, Locator, Sizes};
 use types::{DiskId, Generation, Millis, PartitionId, Scope};
 

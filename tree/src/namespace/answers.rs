@@ -3,8 +3,8 @@
 //! Eviction is first in, first out by log order, independent of clocks. One row tracks both ends of the
 //! queue, so no scan is needed.
 
-use chunk::manifest::{Content, SealedForm};
-use proto::command::LEVEL_OF_CODES;
+use chunk::manifest::{Content, SealedContent};
+use proto::command::LEVEL_ERROR_CODES;
 use proto::namespace::{Op, WriteNamespace, Written};
 use proto::seal::Receipt;
 use types::{Error, FeatureLevel, Result};
@@ -46,7 +46,7 @@ impl CacheKey {
     /// inline content, since a retry may use a newer key.
     pub fn new(author: &str, write: &mut WriteNamespace) -> Self {
         let proofs: Vec<Vec<Receipt>> = receipts(write).map(std::mem::take).collect();
-        let taken: Vec<SealedForm> = sealed_forms(write).map(std::mem::take).collect();
+        let taken: Vec<SealedContent> = sealed_forms(write).map(std::mem::take).collect();
         let hash = blake3::hash(&proto::encode_plain(write));
         receipts(write).zip(proofs).for_each(|(receipts, taken)| *receipts = taken);
         sealed_forms(write).zip(taken).for_each(|(form, taken)| *form = taken);
@@ -109,7 +109,7 @@ fn receipts(write: &mut WriteNamespace) -> impl Iterator<Item = &mut Vec<Receipt
 }
 
 /// The encrypted forms of a write's inline content.
-fn sealed_forms(write: &mut WriteNamespace) -> impl Iterator<Item = &mut SealedForm> {
+fn sealed_forms(write: &mut WriteNamespace) -> impl Iterator<Item = &mut SealedContent> {
     let contents = write.ops.iter_mut().filter_map(Op::content_mut);
     contents.filter_map(|(manifest, _)| match &mut manifest.content {
         Content::Sealed { form, .. } => Some(form),
@@ -143,7 +143,7 @@ fn cached_form(answer: &Result<Written>, level: FeatureLevel) -> Result<Written>
 
 /// Truncates an error's message, and drops its code if older builds may be present.
 fn truncated(error: Error, level: FeatureLevel) -> Error {
-    let code = error.code().filter(|_| level >= LEVEL_OF_CODES);
+    let code = error.code().filter(|_| level >= LEVEL_ERROR_CODES);
     let error = error.with_code(code);
     let message = error.message();
     if message.len() <= ANSWER_MESSAGE_SIZE_MAX {

@@ -2,7 +2,7 @@
 //! examined (I-GC).
 
 use kv::Read;
-use proto::command::LEVEL_OF_CODES;
+use proto::command::LEVEL_ERROR_CODES;
 use proto::gc::RECEIPT_IS_OLD;
 use proto::seal::Receipt;
 use types::limits::GC_RETRY_MS;
@@ -35,7 +35,7 @@ pub fn check(draft: &Draft<'_>, receipts: &[Receipt]) -> Result<(), Failure> {
     if oldest >= load_fence(draft)? {
         return Ok(());
     }
-    let old = match draft.at.level >= LEVEL_OF_CODES {
+    let old = match draft.at.level >= LEVEL_ERROR_CODES {
         true => Error::stale_epoch(RECEIPT_IS_OLD),
         // Recognized by its message: the retry delay occupies the field for the code.
         false => Error::busy(RECEIPT_IS_OLD, GC_RETRY_MS),

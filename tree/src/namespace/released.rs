@@ -12,7 +12,7 @@ use crate::row::load;
 
 /// Counts the bytes of a permanently deleted version, object or part.
 pub fn release(draft: &mut Draft<'_>, bytes: u64) -> Result<(), Halt> {
-    if bytes > 0 && draft.at.level >= proto::command::LEVEL_OF_SPACE {
+    if bytes > 0 && draft.at.level >= proto::command::LEVEL_GC {
         let before: u64 = load(draft, &key::of_released())?.unwrap_or(0);
         draft.put(key::of_released(), &before.saturating_add(bytes));
     }

@@ -5,7 +5,7 @@ use bytes::Bytes;
 use chunk::manifest::Manifest;
 use kv::{Durability, Kv, MemKv, Overlay};
 use proptest::prelude::*;
-use proto::command::{LEVEL_OF_SHARING, Logged, NamespaceCommand, Stamped};
+use proto::command::{LEVEL_SHARING, Logged, NamespaceCommand, Stamped};
 use proto::namespace::{
     Attributes, Change, Contents, DirRef, Expect, Freshness, Kind, ListDir, Mode, NewContent, Op, OrderBy,
     View, WriteNamespace, Written,
@@ -75,7 +75,7 @@ impl Bench {
 
     /// Raises the feature level to enable all commands.
     fn raise(&mut self) {
-        self.apply_bytes(&Logged::set_level(LEVEL_OF_SHARING)).unwrap();
+        self.apply_bytes(&Logged::set_level(LEVEL_SHARING)).unwrap();
     }
 
     /// Applies a retention or purge command.

@@ -10,7 +10,7 @@ use placement::{PgSlot, SlotState, Table};
 use proptest::prelude::*;
 use proto::certificates::Grant;
 use proto::gc::{GcCycle, GcHaste, GcLedger, GcTally};
-use proto::keys::{KeyMatter, KeyRing, RingKey, TenantKey};
+use proto::keys::{KeyMaterial, KeyRing, RingKey, TenantKey};
 use proto::layout::{ClusterLayout, Exclusions};
 use proto::map::{ClusterMap, DiskInfo, DiskState, NodeInfo, Partition, PartitionKind, Role, StoreInfo};
 use proto::regions::RegionChange;
@@ -103,14 +103,14 @@ fn layout() -> ClusterLayout {
 }
 
 fn ring() -> KeyRing {
-    let key = |id, matter| TenantKey { id: KeyId(id), tenant: TenantId(7), created: Millis(8), matter };
+    let key = |id, material| TenantKey { id: KeyId(id), tenant: TenantId(7), created: Millis(8), material };
     KeyRing {
         version: 300,
         key_count: 3,
         ring_key: RingKey { id: KeyId(1), created: Millis(9), sealed: Bytes::from_static(b"ring") },
         tenant_keys: vec![
-            key(2, KeyMatter::Destroyed(Millis(10))),
-            key(3, KeyMatter::Sealed(Bytes::from_static(b"key"))),
+            key(2, KeyMaterial::Destroyed(Millis(10))),
+            key(3, KeyMaterial::Sealed(Bytes::from_static(b"key"))),
         ],
     }
 }

@@ -4,7 +4,7 @@
 
 use bytes::Bytes;
 use chunk::sealed::{SealKey, open_secret, seal_secret};
-use proto::keys::{KeyInfo, KeyList, KeyMatter, KeyRing, KeyState, Keys, RingKey, TenantKey, UnlockKey};
+use proto::keys::{KeyInfo, KeyList, KeyMaterial, KeyRing, KeyState, Keys, RingKey, TenantKey, UnlockKey};
 use proto::seal::ClusterSecret;
 use serde::{Deserialize, Serialize};
 use types::{Error, KeyId, Millis, Result, TenantId};
@@ -55,9 +55,9 @@ pub fn open_ring(ring: &KeyRing, unlock: &UnlockKey) -> Result<Keys> {
     let ring_key = open_ring_key(ring, unlock)?;
     let mut keys = Keys { version: ring.version, ..Keys::default() };
     for key in &ring.tenant_keys {
-        match &key.matter {
-            KeyMatter::Destroyed(_) => keys.destroyed.push((key.id, key.tenant)),
-            KeyMatter::Sealed(sealed) => {
+        match &key.material {
+            KeyMaterial::Destroyed(_) => keys.destroyed.push((key.id, key.tenant)),
+            KeyMaterial::Sealed(sealed) => {
                 let secret = open_32(&ring_key, &tenant_purpose(key.id), sealed)?;
                 keys.keys.push(SealKey { tenant: key.tenant, id: key.id, secret });
             }
@@ -80,7 +80,7 @@ pub fn rotate_ring(ring: &KeyRing, unlock: &UnlockKey, draw: Draw<'_>, now: Mill
     let ring_key = new_ring_key(next(), draw);
     let mut sealed_again = keys.keys.iter();
     let mut tenant_keys = ring.tenant_keys.clone();
-    for key in tenant_keys.iter_mut().filter(|key| matches!(key.matter, KeyMatter::Sealed(_))) {
+    for key in tenant_keys.iter_mut().filter(|key| matches!(key.material, KeyMaterial::Sealed(_))) {
         let open = sealed_again.next().expect("every sealed key was opened, in this order");
         *key = seal_tenant_key(open, &ring_key, key.created);
     }
@@ -111,7 +111,7 @@ pub fn add_tenant(
 /// The keys that [`destroy_keys`] would destroy; `NotFound` when there are none.
 pub fn keys_to_destroy(ring: &KeyRing, tenant: TenantId) -> Result<Vec<KeyId>> {
     let is_destroyable =
-        |key: &&TenantKey| key.tenant == tenant && matches!(key.matter, KeyMatter::Sealed(_));
+        |key: &&TenantKey| key.tenant == tenant && matches!(key.material, KeyMaterial::Sealed(_));
     let ids: Vec<KeyId> = ring.tenant_keys.iter().filter(is_destroyable).map(|key| key.id).collect();
     match ids.is_empty() {
         true => Err(Error::not_found(format!("tenant {tenant} has no key to destroy"))),
@@ -124,7 +124,7 @@ pub fn destroy_keys(ring: &KeyRing, tenant: TenantId, now: Millis) -> Result<Key
     let ids = keys_to_destroy(ring, tenant)?;
     let mut next = KeyRing { version: ring.version + 1, ..ring.clone() };
     for key in next.tenant_keys.iter_mut().filter(|key| ids.contains(&key.id)) {
-        key.matter = KeyMatter::Destroyed(now);
+        key.material = KeyMaterial::Destroyed(now);
     }
     Ok(next)
 }
@@ -136,10 +136,10 @@ pub fn list_keys(ring: &KeyRing) -> KeyList {
     let info = |key: &TenantKey| {
         let is_last =
             |tenant| ring.tenant_keys.iter().rev().find(|other| other.tenant == tenant) == Some(key);
-        let state = match key.matter {
-            KeyMatter::Destroyed(when) => KeyState::Destroyed(when),
-            KeyMatter::Sealed(_) if is_last(key.tenant) => KeyState::Current,
-            KeyMatter::Sealed(_) => KeyState::Old,
+        let state = match key.material {
+            KeyMaterial::Destroyed(when) => KeyState::Destroyed(when),
+            KeyMaterial::Sealed(_) if is_last(key.tenant) => KeyState::Current,
+            KeyMaterial::Sealed(_) => KeyState::Old,
         };
         KeyInfo { id: key.id, tenant: key.tenant, created: key.created, state }
     };
@@ -165,9 +165,9 @@ pub(super) fn check_next(ring: &KeyRing, next: &KeyRing) -> Result<()> {
     }
     let (kept, new) = next.tenant_keys.split_at(ring.tenant_keys.len().min(next.tenant_keys.len()));
     let is_kept = |(old, now): (&TenantKey, &TenantKey)| {
-        let is_destroyed = matches!(old.matter, KeyMatter::Destroyed(_));
+        let is_destroyed = matches!(old.material, KeyMaterial::Destroyed(_));
         (old.id, old.tenant, old.created) == (now.id, now.tenant, now.created)
-            && (!is_destroyed || old.matter == now.matter)
+            && (!is_destroyed || old.material == now.material)
     };
     if kept.len() < ring.tenant_keys.len() || !ring.tenant_keys.iter().zip(kept).all(is_kept) {
         return invalid("it does not keep the existing keys");
@@ -205,7 +205,7 @@ fn open_ring_key(ring: &KeyRing, unlock: &UnlockKey) -> Result<SealKey> {
 
 fn seal_tenant_key(key: &SealKey, ring_key: &SealKey, created: Millis) -> TenantKey {
     let sealed = seal_secret(ring_key, &tenant_purpose(key.id), &key.secret);
-    TenantKey { id: key.id, tenant: key.tenant, created, matter: KeyMatter::Sealed(sealed) }
+    TenantKey { id: key.id, tenant: key.tenant, created, material: KeyMaterial::Sealed(sealed) }
 }
 
 fn open_32(key: &SealKey, purpose: &str, sealed: &[u8]) -> Result<[u8; 32]> {
@@ -268,7 +268,7 @@ mod tests {
         let (old, new) = (open_ring(&first, &UNLOCK).unwrap(), open_ring(&second, &UNLOCK).unwrap());
         assert_eq!(old.keys, new.keys[..1]);
         assert_eq!(new.current(TenantId::FIRST).unwrap().id, KeyId(4));
-        assert_ne!(first.tenant_keys[0].matter, second.tenant_keys[0].matter, "sealed by another key");
+        assert_ne!(first.tenant_keys[0].material, second.tenant_keys[0].material, "sealed by another key");
         assert_eq!(check_next(&first, &second), Ok(()));
         let states: Vec<_> =
             list_keys(&second).keys.iter().map(|key| (key.id.0, key.tenant.0, key.state)).collect();
@@ -314,7 +314,7 @@ mod tests {
         check(&ring, &|next| next.ring_key.id = KeyId(2), ErrorKind::Invalid);
         check(&ring, &|next| next.ring_key.id = KeyId(6), ErrorKind::Invalid);
         check(&ring, &|next| next.key_count = KEY_COUNT_MAX as u32 + 1, ErrorKind::Invalid);
-        let back = |next: &mut KeyRing| next.tenant_keys[0].matter = ring.tenant_keys[0].matter.clone();
+        let back = |next: &mut KeyRing| next.tenant_keys[0].material = ring.tenant_keys[0].material.clone();
         check(&gone, &back, ErrorKind::Invalid);
     }
 

@@ -94,7 +94,7 @@ fn begin(
 #[cfg(test)]
 mod tests {
     use expect_test::expect;
-    use proto::command::{Bootstrap, LEVEL_OF_REGIONS};
+    use proto::command::{Bootstrap, LEVEL_REGIONS};
     use types::{Epoch, ErrorKind, Millis, RevocationId};
 
     use super::*;
@@ -104,7 +104,7 @@ mod tests {
     #[test]
     fn a_move_is_decided_once() {
         let kv = kv::MemKv::new(0);
-        let mut draft = Draft::new(&kv, At { index: 1, time: Millis(1), level: LEVEL_OF_REGIONS });
+        let mut draft = Draft::new(&kv, At { index: 1, time: Millis(1), level: LEVEL_REGIONS });
         draft.put(row::MAP, &bootstrap_map(&Bootstrap { tree_partitions: 3, ..bootstrap() }));
         let slot = Slot::new(5).unwrap();
         let begin = |target| SlotChange::Begin(slot, PartitionId(target));

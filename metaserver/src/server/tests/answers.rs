@@ -7,7 +7,7 @@ use proto::index::{FetchIndexStats, Register};
 use proto::namespace::{Expect, FetchNamespace, ListVersions, Mode, Op, OpenVersion, PullJournal, Stat};
 use types::{ChunkId, GcEpoch, Generation, PartitionId, Seq};
 
-use super::fixtures::{ANNS, ann, at_least, list, mkdir, mv, newest, node, p, pin, registration, save};
+use super::fixtures::{ANN_HOME, ann, at_least, list, mkdir, mv, newest, node, p, pin, registration, save};
 use super::world::World;
 
 /// More reads than any of these requests needs.
@@ -71,7 +71,7 @@ async fn a_namespace_is_seen_before_a_batch_or_after_it() {
         check(&world, &ListVersions { view, path: p("/a/f"), before: None, limit: 99 }, commit).await;
         check(&world, &FetchNamespace { view }, commit).await;
     }
-    let pull = PullJournal { namespace: ANNS, after: Seq(1), limit: 1000, wait_ms: 0 };
+    let pull = PullJournal { namespace: ANN_HOME, after: Seq(1), limit: 1000, wait_ms: 0 };
     check(&world, &pull, commit).await;
 }
 

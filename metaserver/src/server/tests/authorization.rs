@@ -69,7 +69,7 @@ use types::{
 
 use super::super::service::routes;
 use super::fixtures::{
-    ANNS, admin, ann, at_least, bob, caller, heartbeat, join_with, list, mkdir, newest, node, p, refused,
+    ANN_HOME, admin, ann, at_least, bob, caller, heartbeat, join_with, list, mkdir, newest, node, p, refused,
     store, token_for,
 };
 use super::world::World;
@@ -110,13 +110,13 @@ pub async fn sample_requests(world: &World) -> Vec<Request> {
         of(list(view, "/a", None, 1)),
         of(OpenVersion { view, path: path.clone(), version: None }),
         of(ListVersions { view, path, before: None, limit: 1 }),
-        of(PullJournal { namespace: ANNS, after: Seq(0), limit: 1, wait_ms: 0 }),
+        of(PullJournal { namespace: ANN_HOME, after: Seq(0), limit: 1, wait_ms: 0 }),
         of(RenewTickets { view, tickets: vec![] }),
         of(FetchNamespace { view }),
         of(ListTrash { view, under: p("/"), before: None, limit: 1 }),
         of(ListRemoved { view, removed: Seq(1), path: p("/"), after: None, limit: 1 }),
-        of(SetOwner { namespace: ANNS, owner: "user/ann".into() }),
-        of(DeleteNamespace { namespace: ANNS, force: false }),
+        of(SetOwner { namespace: ANN_HOME, owner: "user/ann".into() }),
+        of(DeleteNamespace { namespace: ANN_HOME, force: false }),
         of(ListNamespaces { partition: PartitionId(1), after: None, limit: 1 }),
         of(Pin { partition, scope: Scope::FIRST, chunks: vec![] }),
         of(Register { partition, chunks: vec![] }),
@@ -156,7 +156,7 @@ fn bucket_requests() -> Vec<Request> {
     vec![
         of(CreateBucket { name: name.clone(), changes: vec![] }),
         of(FetchBucket { name }),
-        of(ChangeBucket { namespace: ANNS, changes: vec![] }),
+        of(ChangeBucket { namespace: ANN_HOME, changes: vec![] }),
         of(OpenObject { view, key: key.clone(), version: None, span: Span::Nothing }),
         of(ListObjects { view, prefix: prefix.clone(), delimiter, after: None, versions: false, limit: 1 }),
         of(ListUploads { view, prefix, after: None, limit: 1 }),
@@ -165,7 +165,7 @@ fn bucket_requests() -> Vec<Request> {
         of(CreateKey { name: "k".into(), bounds: DeviceBounds::default(), valid_ms: None }),
         of(ExpireDevice { device: DeviceId(1), valid_ms: 1 }),
         of(ControlSlots::Show),
-        of(TransferSlot(PartitionId(3), SlotCommand { id: 1, slot: ANNS.slot(), step: SlotStep::Open })),
+        of(TransferSlot(PartitionId(3), SlotCommand { id: 1, slot: ANN_HOME.slot(), step: SlotStep::Open })),
         of(FetchSlotLoad {}),
         of(FetchSlotEpoch {}),
         of(ControlGc { order: None }),
@@ -181,7 +181,8 @@ fn sharing_requests() -> Vec<Request> {
         Request::of(&question, Bytes::new())
     }
     let (view, file) = (newest(), FileRef::Path(p("/a")));
-    let target = LinkTarget { namespace: ANNS, inode: InodeId(1), is_file: true, role: AccessRole::Viewer };
+    let target =
+        LinkTarget { namespace: ANN_HOME, inode: InodeId(1), is_file: true, role: AccessRole::Viewer };
     vec![
         of(StatFile { view, file: file.clone() }),
         of(OpenFile { view, file: file.clone(), version: None }),
@@ -199,10 +200,10 @@ fn sharing_requests() -> Vec<Request> {
         }),
         of(ListLinkUses { login: Login::parse("ann").unwrap(), link: DeviceId(1) }),
         of(FollowPartition { partition: PartitionId(3), after: 0, wait_ms: 0 }),
-        of(CreateHook { namespace: ANNS, url: "https://a".into() }),
-        of(ListHooks { namespace: ANNS }),
-        of(RemoveHook { namespace: ANNS, id: 1 }),
-        of(CloseFolder { namespace: ANNS, is_closed: true }),
+        of(CreateHook { namespace: ANN_HOME, url: "https://a".into() }),
+        of(ListHooks { namespace: ANN_HOME }),
+        of(RemoveHook { namespace: ANN_HOME, id: 1 }),
+        of(CloseFolder { namespace: ANN_HOME, is_closed: true }),
         of(Invite { login: Login::parse("eve").unwrap(), by: Login::parse("ann").unwrap() }),
         of(FetchPush(Subscriber { login: Login::parse("ann").unwrap(), device: DeviceId(1) })),
         of(ChangePush {
@@ -214,10 +215,10 @@ fn sharing_requests() -> Vec<Request> {
         of(ControlLayout(None)),
         of(PinLocal(Pin { partition: PartitionId(3), scope: Scope::FIRST, chunks: Vec::new() })),
         of(LocateChunks { partition: PartitionId(3), chunks: Vec::new() }),
-        of(SetContentPolicy(ANNS, ContentPolicy::RegionSafe)),
-        of(FetchContentPolicy(ANNS)),
+        of(SetContentPolicy(ANN_HOME, ContentPolicy::RegionSafe)),
+        of(FetchContentPolicy(ANN_HOME)),
         of(ListLag { partition: PartitionId(1), after: None }),
-        of(ListStranded(ANNS, None)),
+        of(ListStranded(ANN_HOME, None)),
         of(AuditCopies { epoch: Epoch(0), from: Default::default(), last: Default::default() }),
         of(RenewWorkerLease { is_worker: false, known: Vec::new() }),
         of(ListHeads { partition: PartitionId(1), after: None }),
@@ -225,7 +226,7 @@ fn sharing_requests() -> Vec<Request> {
         of(CheckNamespaces {
             partition: PartitionId(1),
             requestor: Requestor::new((&ann(), None)),
-            namespaces: vec![ANNS],
+            namespaces: vec![ANN_HOME],
         }),
         of(CheckFiles {
             partition: PartitionId(1),
@@ -241,12 +242,12 @@ fn retention_requests() -> Vec<Request> {
         Request::of(&question, Bytes::new())
     }
     vec![
-        of(FetchRetention { namespace: ANNS }),
-        of(SetRetention { namespace: ANNS, change: RetentionChange::Hold(false) }),
+        of(FetchRetention { namespace: ANN_HOME }),
+        of(SetRetention { namespace: ANN_HOME, change: RetentionChange::Hold(false) }),
         of(FetchClusterRetention {}),
         of(SetClusterRetention { retention: Retention::default() }),
-        of(PreviewRetention { namespace: ANNS, retention: None, after: None }),
-        of(Purge { namespace: ANNS, items: vec![] }),
+        of(PreviewRetention { namespace: ANN_HOME, retention: None, after: None }),
+        of(Purge { namespace: ANN_HOME, items: vec![] }),
         of(ListPins { view: newest(), path: p("/f") }),
         of(ListManifests { view: newest(), top: Top::Path(p("/")), from: None }),
         of(FetchFilter { partition: PartitionId(3) }),
@@ -260,7 +261,7 @@ fn account_requests() -> Vec<Request> {
     fn of<Q: Call>(question: Q) -> Request {
         Request::of(&question, Bytes::new())
     }
-    let (login, tenant, namespace) = (Login::parse("ann").unwrap(), TenantId::FIRST, ANNS);
+    let (login, tenant, namespace) = (Login::parse("ann").unwrap(), TenantId::FIRST, ANN_HOME);
     let (group, who) = (GroupName::parse("design").unwrap(), Principal::User(login.clone()));
     let partition = PartitionId(1);
     // Authorized callers get an invalid-name error.
@@ -595,7 +596,7 @@ async fn a_stranger_learns_nothing_about_a_namespace() {
     for who in [bob(), Identity::Anonymous] {
         let stat = world.ask(1, &who, &Stat { view: at_least(Seq(9)), path: p("/") }).await;
         refused(stat, ErrorKind::Denied, "may not look into");
-        let pull = PullJournal { namespace: ANNS, after: Seq(9), limit: 1, wait_ms: 0 };
+        let pull = PullJournal { namespace: ANN_HOME, after: Seq(9), limit: 1, wait_ms: 0 };
         refused(world.ask(1, &who, &pull).await, ErrorKind::Denied, "may not look into");
     }
 }

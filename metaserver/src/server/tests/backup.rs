@@ -12,7 +12,7 @@ use tree::Digest;
 use types::limits::COMMAND_PAUSE_MAX;
 use types::{Error, ErrorKind, Identity, PartitionId, Result};
 
-use super::fixtures::{ANNS, admin, ann, mkdir, newest, node, p, refused};
+use super::fixtures::{ANN_HOME, admin, ann, mkdir, newest, node, p, refused};
 use super::world::World;
 use crate::limits::{CONCURRENT_BACKUP_COUNT_MAX, GC_IDLE_MAX};
 
@@ -97,7 +97,7 @@ async fn all_partitions_are_captured_at_one_moment() {
 #[tokio::test(start_paused = true)]
 async fn a_stalled_backup_blocks_no_requests() {
     let world = World::one().await;
-    let partition = world.map(1).namespace_partition(ANNS);
+    let partition = world.map(1).namespace_partition(ANN_HOME);
     step(&world, partition, 1, BackupStep::Hold).await.unwrap();
     let started = env::time::now();
     world.write(vec![mkdir("/a")]).await;

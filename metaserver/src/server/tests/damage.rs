@@ -17,7 +17,7 @@ use raft::StoreFailure;
 use types::{ChunkId, ErrorKind, GcEpoch, Generation, Identity, NamespaceName, PartitionId, Result, Seq};
 
 use super::fixtures::{
-    ANNS, admin, ann, at_least, list, mkdir, newest, node, p, pin, refused, registration, save,
+    ANN_HOME, admin, ann, at_least, list, mkdir, newest, node, p, pin, refused, registration, save,
 };
 use super::world::World;
 
@@ -44,7 +44,7 @@ fn sample_requests(world: &World) -> Vec<(&'static str, PendingRequest<'_>)> {
     let (view, path) = (newest(), p("/d/a"));
     let stale = View { freshness: Freshness::Stale, ..view };
     let list = list(view, "/d", None, 9);
-    let pull = PullJournal { namespace: ANNS, after: Seq(0), limit: 9, wait_ms: 0 };
+    let pull = PullJournal { namespace: ANN_HOME, after: Seq(0), limit: 9, wait_ms: 0 };
     let write = world.batch(Mode::Atomic, vec![mkdir("/e")]);
     let pin = pin(INDEX, vec![stored().stored.chunk.id]);
     vec![

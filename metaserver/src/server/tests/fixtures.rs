@@ -51,7 +51,7 @@ pub const CLUSTER: ClusterId = ClusterId([1; 16]);
 /// The namespace that every cluster begins with; an administrator's.
 pub const HOME: NamespaceId = NamespaceId(0x04c4_0000_0000_0001);
 /// The namespace `ann`, which Ann owns, in another partition.
-pub const ANNS: NamespaceId = NamespaceId(0x3a3f_0000_0000_0001);
+pub const ANN_HOME: NamespaceId = NamespaceId(0x3a3f_0000_0000_0001);
 /// Token lifetime in these tests.
 pub const TOKEN_MS: u64 = 60_000;
 
@@ -158,12 +158,12 @@ pub fn with_roles(heartbeat: Heartbeat, roles: &[Role]) -> Heartbeat {
 
 /// The newest state of Ann's namespace.
 pub fn newest() -> View {
-    View { namespace: ANNS, freshness: Freshness::Linearizable }
+    View { namespace: ANN_HOME, freshness: Freshness::Linearizable }
 }
 
 /// A state of Ann's namespace that holds `seq`.
 pub fn at_least(seq: Seq) -> View {
-    View { namespace: ANNS, freshness: Freshness::AtLeast(seq) }
+    View { namespace: ANN_HOME, freshness: Freshness::AtLeast(seq) }
 }
 
 pub fn p(path: &str) -> Path {

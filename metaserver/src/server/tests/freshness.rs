@@ -13,7 +13,7 @@ use types::{ErrorKind, NamespaceId, NamespaceName, PartitionId, Result, Seq};
 
 use super::authorization::sample_requests;
 use super::fixtures::{
-    ANNS, admin, ann, at_least, eventually, mkdir, newest, node, p, refused, save, sleep_ms,
+    ANN_HOME, admin, ann, at_least, eventually, mkdir, newest, node, p, refused, save, sleep_ms,
 };
 use super::world::World;
 
@@ -27,7 +27,7 @@ async fn stat(world: &World, id: u64, view: View, path: &str) -> Result<Seq> {
 
 /// Position of Ann's namespace in the state that a node has applied.
 fn applied(world: &World, id: u64) -> Seq {
-    world.group(id, PARTITION).read(|state| tree::namespace::head(state, ANNS)).unwrap().seq
+    world.group(id, PARTITION).read(|state| tree::namespace::head(state, ANN_HOME)).unwrap().seq
 }
 
 /// One line per method: a node's response to a peer.
@@ -250,7 +250,7 @@ async fn a_follower_does_not_deny_unseen_positions() {
     for view in [ahead, unknown] {
         refused(stat(&world, 3, view, "/").await, ErrorKind::StaleEpoch, "ask another voter");
     }
-    let pull = PullJournal { namespace: ANNS, after: Seq(9), limit: 9, wait_ms: 0 };
+    let pull = PullJournal { namespace: ANN_HOME, after: Seq(9), limit: 9, wait_ms: 0 };
     refused(world.ask(1, &ann(), &pull).await, ErrorKind::Invalid, "position 9 is ahead");
     refused(world.ask(3, &ann(), &pull).await, ErrorKind::StaleEpoch, "ask another voter");
     let find = FindNamespace { name: NamespaceName::parse("team").unwrap() };
@@ -315,7 +315,7 @@ async fn a_journal_can_be_followed_on_every_replica() {
     world.write(vec![mkdir("/a")]).await;
     let pull = |id, wait_ms| {
         let world = &world;
-        let question = PullJournal { namespace: ANNS, after: Seq(1), limit: 9, wait_ms };
+        let question = PullJournal { namespace: ANN_HOME, after: Seq(1), limit: 9, wait_ms };
         async move { world.ask(id, &ann(), &question).await }
     };
     sleep_ms(1000).await;
@@ -344,7 +344,7 @@ async fn a_namespace_is_made_by_one_leader() {
     for id in [1, 3] {
         refused(world.ask(id, &admin(), &create).await, ErrorKind::StaleEpoch, "does not lead partition");
     }
-    assert_eq!(world.ask(2, &admin(), &create).await, Ok(NamespaceFound { namespace: ANNS }));
+    assert_eq!(world.ask(2, &admin(), &create).await, Ok(NamespaceFound { namespace: ANN_HOME }));
     let find = FindNamespace { name };
-    assert_eq!(world.ask(3, &ann(), &find).await, Ok(NamespaceFound { namespace: ANNS }));
+    assert_eq!(world.ask(3, &ann(), &find).await, Ok(NamespaceFound { namespace: ANN_HOME }));
 }

@@ -5,8 +5,8 @@ use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
 use chunk::manifest::{ChunkRef, Content, Manifest, TreeBuilder};
-use proto::command::LEVEL_OF_SPACE;
-use proto::gc::{ControlGc, ExplainChunk, GcHaste, GcOrder, GcStatus, GcTally, RECEIPT_IS_OLD};
+use proto::command::LEVEL_GC;
+use proto::gc::{ControlGc, ExplainChunk, GcCommand, GcHaste, GcStatus, GcTally, RECEIPT_IS_OLD};
 use proto::index::{ChunkState, Register};
 use proto::namespace::{Expect, Mode, NewContent, Op, Written};
 use proto::seal::Receipt;
@@ -17,7 +17,7 @@ use super::world::{EXPIRY_DAY, World};
 use crate::limits::GC_RETRY_PERIOD;
 
 async fn world() -> World {
-    let world = World::one().await.at_level(LEVEL_OF_SPACE).await;
+    let world = World::one().await.at_level(LEVEL_GC).await;
     world.add_disks().await;
     world
 }
@@ -44,13 +44,13 @@ pub fn small(path: &str, id: ChunkId, receipt: Receipt) -> Op {
     file(path, Manifest { size: 10, content, ..Manifest::inline(Bytes::new()) }, vec![receipt])
 }
 
-pub async fn control(world: &World, order: Option<GcOrder>) -> GcStatus {
+pub async fn control(world: &World, order: Option<GcCommand>) -> GcStatus {
     world.ask(1, &admin(), &ControlGc { order }).await.unwrap()
 }
 
 /// Runs a cycle to completion.
 pub async fn cycle(world: &World, haste: GcHaste) -> GcTally {
-    let cycle = control(world, Some(GcOrder::Start(haste))).await.cycle;
+    let cycle = control(world, Some(GcCommand::Start(haste))).await.cycle;
     let status = eventually("the end of a cycle", async || {
         Some(control(world, None).await).filter(|status| status.cycle > cycle)
     })
@@ -98,7 +98,7 @@ async fn nothing_is_swept_without_a_backup() {
     assert_eq!(world.backups.made.load(Ordering::Relaxed), 0, "nothing could be swept yet");
     world.backups.capacity.store(0, Ordering::Relaxed);
     let now = GcHaste { without_grace: true, force: false };
-    control(&world, Some(GcOrder::Start(now))).await;
+    control(&world, Some(GcCommand::Start(now))).await;
     let problem = eventually("a problem", async || control(&world, None).await.problem).await;
     assert!(problem.contains("nothing is deleted without a backup"), "{problem}");
     assert!(state(&world, id(1)).await.is_some());
@@ -151,7 +151,7 @@ async fn long_files_are_marked_through_their_manifests() {
     let Receipt { generation, epoch, .. } = root.unwrap();
     let root = SECRET.receipt(&nodes.last().unwrap().0.within(Scope::FIRST), generation, epoch, 1000);
     world.write(vec![file("/long", manifest, vec![root])]).await;
-    let first = control(&world, Some(GcOrder::Start(NO_HASTE))).await.cycle;
+    let first = control(&world, Some(GcCommand::Start(NO_HASTE))).await.cycle;
     let problem = eventually("a problem", async || control(&world, None).await.problem).await;
     assert!(problem.contains("a file needs chunk") && problem.contains("no disk has it"), "{problem}");
     env::time::sleep(GC_RETRY_PERIOD * 2).await;
@@ -167,11 +167,11 @@ async fn a_dry_run_changes_nothing_and_a_pause_stops_cycles() {
     let world = world().await;
     store(&world, id(1)).await;
     cycle(&world, NO_HASTE).await;
-    control(&world, Some(GcOrder::Try)).await;
+    control(&world, Some(GcCommand::Try)).await;
     let trial = eventually("a trial", async || control(&world, None).await.trial).await;
     assert_eq!(trial.condemned.chunks, 1);
     assert_eq!(state(&world, id(1)).await, Some(ChunkState::Live));
-    assert!(control(&world, Some(GcOrder::Pause)).await.next_s.is_none());
-    assert!(control(&world, Some(GcOrder::Resume)).await.next_s.is_some());
+    assert!(control(&world, Some(GcCommand::Pause)).await.next_s.is_none());
+    assert!(control(&world, Some(GcCommand::Resume)).await.next_s.is_some());
     refused(world.ask(1, &ann(), &ControlGc { order: None }).await, ErrorKind::Denied, "administer");
 }

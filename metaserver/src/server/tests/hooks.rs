@@ -8,7 +8,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use http::{Request, Response};
 use net::Web;
-use proto::command::LEVEL_OF_SHARING;
+use proto::command::LEVEL_SHARING;
 use proto::feed::FollowPartition;
 use proto::hooks::{CreateHook, ListHooks, RemoveHook};
 use ring::hmac;
@@ -46,7 +46,7 @@ impl WebhookReceiver {
 
 #[tokio::test(start_paused = true)]
 async fn a_web_server_is_notified_of_changes() {
-    let cluster = UserCluster(World::one().await.at_level(LEVEL_OF_SHARING).await);
+    let cluster = UserCluster(World::one().await.at_level(LEVEL_SHARING).await);
     let home = cluster.create("ann").await;
     cluster.create("bob").await;
     let (ann, bob) = (cluster.sign_in("ann").await, cluster.sign_in("bob").await);
@@ -91,7 +91,7 @@ async fn a_web_server_is_notified_of_changes() {
 /// One request covers all namespaces of a partition.
 #[tokio::test(start_paused = true)]
 async fn a_node_follows_a_whole_partition() {
-    let cluster = UserCluster(World::one().await.at_level(LEVEL_OF_SHARING).await);
+    let cluster = UserCluster(World::one().await.at_level(LEVEL_SHARING).await);
     let home = cluster.create("ann").await;
     let ann = cluster.sign_in("ann").await;
     let partition = cluster.0.map(1).namespace_partition(home);

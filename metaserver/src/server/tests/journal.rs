@@ -7,11 +7,11 @@ use futures::future::join;
 use proto::namespace::{Change, Expect, JournalPage, Mode, Op, PullJournal};
 use types::{ErrorKind, Identity, NamespaceId, Result, Seq};
 
-use super::fixtures::{ANNS, ann, bob, mkdir, mv, p, refused, rm, save, sleep_ms};
+use super::fixtures::{ANN_HOME, ann, bob, mkdir, mv, p, refused, rm, save, sleep_ms};
 use super::world::World;
 
 async fn pull(world: &World, who: &Identity, after: u64, limit: u32, wait_ms: u32) -> Result<JournalPage> {
-    world.ask(1, who, &PullJournal { namespace: ANNS, after: Seq(after), limit, wait_ms }).await
+    world.ask(1, who, &PullJournal { namespace: ANN_HOME, after: Seq(after), limit, wait_ms }).await
 }
 
 /// Positions of the records of a page.
@@ -83,7 +83,7 @@ async fn a_waiting_reader_gets_the_next_record() {
 async fn a_reader_waits_for_its_own_namespace() {
     let world = World::one().await;
     let neighbour = world.create_namespace("bob", &bob()).await;
-    assert_eq!(world.map(1).namespace_partition(neighbour), world.map(1).namespace_partition(ANNS));
+    assert_eq!(world.map(1).namespace_partition(neighbour), world.map(1).namespace_partition(ANN_HOME));
     let changes = async {
         for n in 0..5 {
             sleep_ms(50).await;

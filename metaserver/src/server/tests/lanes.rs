@@ -11,7 +11,7 @@ use proto::namespace::{JournalPage, Mode, PullJournal, Stat, WriteNamespace};
 use proto::{Call, Method};
 use types::{ErrorKind, Identity, NamespaceId, Result, Seq};
 
-use super::fixtures::{ANNS, ann, bob, heartbeat, mkdir, newest, node, p, sleep_ms};
+use super::fixtures::{ANN_HOME, ann, bob, heartbeat, mkdir, newest, node, p, sleep_ms};
 use super::world::World;
 
 const LONG: Duration = Duration::from_secs(60);
@@ -52,7 +52,7 @@ async fn follow(world: &World, client: &Arc<Client>, count: usize) -> JoinSet<Re
     while waiting.len() < count {
         for _ in 0..(count - waiting.len()).min(CLIENT_COUNT_MAX / 4) {
             let client = client.clone();
-            waiting.spawn(async move { client.ask(&pull(ANNS)).await });
+            waiting.spawn(async move { client.ask(&pull(ANN_HOME)).await });
         }
         world.until("all to wait", || world.server(1).polls.count() == before + waiting.len()).await;
     }
@@ -72,7 +72,8 @@ async fn clients_cannot_starve_nodes() {
     let mut writes = Vec::new();
     for n in 0..CLIENT_COUNT_MAX {
         let batch = world.batch(Mode::Atomic, vec![mkdir(&format!("/{n}"))]);
-        let (client, namespace) = if n % 2 == 0 { (anns.clone(), ANNS) } else { (bobs.clone(), neighbour) };
+        let (client, namespace) =
+            if n % 2 == 0 { (anns.clone(), ANN_HOME) } else { (bobs.clone(), neighbour) };
         let batch = WriteNamespace { namespace, ..batch };
         writes.push(spawn(async move { client.ask(&batch).await }));
     }
@@ -96,7 +97,7 @@ async fn clients_cannot_starve_nodes() {
             Err(e) => assert_eq!(e.kind(), ErrorKind::Busy, "{e}"),
         }
     }
-    assert_eq!(anns.ask(&pull(ANNS)).await.unwrap().records[0].seq, Seq(1));
+    assert_eq!(anns.ask(&pull(ANN_HOME)).await.unwrap().records[0].seq, Seq(1));
     assert_eq!(world.server(1).polls.count(), 0);
 }
 
@@ -106,7 +107,7 @@ async fn a_change_wakes_the_readers_of_its_namespace() {
     const COUNT: usize = 20;
     let world = World::one().await;
     let neighbour = world.create_namespace("bob", &bob()).await;
-    assert_eq!(world.map(1).namespace_partition(neighbour), world.map(1).namespace_partition(ANNS));
+    assert_eq!(world.map(1).namespace_partition(neighbour), world.map(1).namespace_partition(ANN_HOME));
     let [anns, bobs] = clients(&world, [ann(), bob()]);
     let mut waiting = follow(&world, &anns, COUNT).await;
     let woken = || world.server(1).polls.woken();

@@ -10,7 +10,7 @@ use proto::map::Role;
 use serde::{Deserialize, Serialize};
 use types::{ErrorKind, FeatureLevel, Identity, PartitionId};
 
-use super::fixtures::{ANNS, admin, heartbeat, join_with, node, refused, sleep_ms, token_for};
+use super::fixtures::{ANN_HOME, admin, heartbeat, join_with, node, refused, sleep_ms, token_for};
 use super::world::World;
 
 const NEXT: FeatureLevel = FeatureLevel(FeatureLevel::FIRST.0 + 1);
@@ -80,7 +80,7 @@ impl Command for Late {
 #[tokio::test(start_paused = true)]
 async fn commands_above_the_level_are_not_proposed() {
     let world = World::one().await;
-    let partition = world.map(1).namespace_partition(ANNS);
+    let partition = world.map(1).namespace_partition(ANN_HOME);
     let before = world.group(1, partition).applied();
     let answer = world.server(1).propose::<_, ()>(partition, Late).await;
     refused(answer, ErrorKind::Invalid, "needs feature level 2");
@@ -93,8 +93,8 @@ async fn next_level_commands_are_proposed_once_it_is_reached() {
     use proto::command::NamespaceCommand;
 
     let mut world = World::one().await;
-    let partition = world.map(1).namespace_partition(ANNS);
-    let mark = || NamespaceCommand::Mark { namespace: ANNS };
+    let partition = world.map(1).namespace_partition(ANN_HOME);
+    let mark = || NamespaceCommand::Mark { namespace: ANN_HOME };
     let answer = world.server(1).propose::<_, ()>(partition, mark()).await;
     refused(answer, ErrorKind::Invalid, "needs feature level 3");
     world.update(1, LEVEL_NEWEST).await;
@@ -108,7 +108,7 @@ async fn a_write_is_marked_once_the_level_allows_it() {
     use super::fixtures::mkdir;
 
     let mut world = World::one().await;
-    let partition = world.map(1).namespace_partition(ANNS);
+    let partition = world.map(1).namespace_partition(ANN_HOME);
     let commands = async |world: &World, path| {
         let before = world.group(1, partition).applied();
         world.write(vec![mkdir(path)]).await;

@@ -12,7 +12,7 @@ use proto::accounts::{
 };
 use proto::audit::ListAuditEvents;
 use proto::catalog::{CreateNamespace, SetOwner};
-use proto::command::LEVEL_OF_PROVIDERS;
+use proto::command::LEVEL_PROVIDERS;
 use proto::groups::{ChangeGroup, GroupChange};
 use proto::map::{PartitionKind, ROOT};
 use proto::namespace::{Expect, Freshness, Mode, Op, Stat, View, WriteNamespace};
@@ -70,11 +70,11 @@ pub struct UserCluster(pub World);
 
 impl UserCluster {
     pub async fn one() -> Self {
-        Self(World::one().await.at_level(LEVEL_OF_PROVIDERS).await)
+        Self(World::one().await.at_level(LEVEL_PROVIDERS).await)
     }
 
     pub async fn three() -> Self {
-        Self(World::three().await.at_level(LEVEL_OF_PROVIDERS).await)
+        Self(World::three().await.at_level(LEVEL_PROVIDERS).await)
     }
 
     /// Sends a request to the responsible partition's leader, as an administrator.

@@ -12,7 +12,7 @@ use types::limits::{
 };
 use types::{ChunkId, ErrorKind, GcEpoch, Generation, Identity, Result, Scope, Seq, VersionId};
 
-use super::fixtures::{ANNS, SECRET, admin, ann, bob, list, mkdir, mv, newest, p, refused, save};
+use super::fixtures::{ANN_HOME, SECRET, admin, ann, bob, list, mkdir, mv, newest, p, refused, save};
 use super::world::World;
 
 /// `/d` holds files a to e, `/f` has three versions.
@@ -207,7 +207,7 @@ async fn no_page_is_longer_than_its_limit() {
     let history = ListVersions { view, path: p("/f"), before: None, limit };
     let history = world.ask(1, &ann(), &history).await.unwrap();
     assert_eq!((history.versions.len(), history.more), (HISTORY_PAGE_COUNT_MAX, true));
-    let journal = PullJournal { namespace: ANNS, after: Seq(0), limit, wait_ms: 0 };
+    let journal = PullJournal { namespace: ANN_HOME, after: Seq(0), limit, wait_ms: 0 };
     let journal = world.ask(1, &ann(), &journal).await.unwrap();
     assert_eq!((journal.records.len(), journal.head), (JOURNAL_PAGE_COUNT_MAX, Seq(2 * count as u64 + 1)));
 }

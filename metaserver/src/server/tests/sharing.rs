@@ -1,7 +1,7 @@
 //! Granting and revoking access to shared folders and links (I-ACL, I-AUTH).
 
 use proto::accounts::{DeviceToken, Proof, RemoveDevice};
-use proto::command::LEVEL_OF_SHARING;
+use proto::command::LEVEL_SHARING;
 use proto::files::{FileRef, OpenFile, StatFile};
 use proto::links::{CreateLink, LinkTarget, ListLinks};
 use proto::namespace::{DirRef, Done, Expect, Freshness, ListDir, Mode, Op, OrderBy, View, WriteNamespace};
@@ -14,7 +14,7 @@ use super::world::World;
 use crate::limits::PASSWORD_FAILURE_COUNT_FREE;
 
 async fn cluster() -> UserCluster {
-    UserCluster(World::one().await.at_level(LEVEL_OF_SHARING).await)
+    UserCluster(World::one().await.at_level(LEVEL_SHARING).await)
 }
 
 fn write(namespace: NamespaceId, request: u8, op: Op) -> WriteNamespace {

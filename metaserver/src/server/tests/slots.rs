@@ -2,22 +2,22 @@
 
 use net::Request;
 use proto::Method;
-use proto::command::LEVEL_OF_REGIONS;
+use proto::command::LEVEL_REGIONS;
 use proto::feed::FollowPartition;
-use proto::gc::{Collect, GcOrder, GcStep};
+use proto::gc::{Collect, GcCommand, GcStep};
 use proto::namespace::{Mode, PullJournal, Stat};
 use proto::slot_moves::{ControlSlots, SlotLedger, SlotStep, TransferSlot};
 use types::{ErrorKind, PartitionId, Seq};
 
-use super::fixtures::{ANNS, admin, ann, eventually, mkdir, newest, node, p, refused};
+use super::fixtures::{ANN_HOME, admin, ann, eventually, mkdir, newest, node, p, refused};
 use super::gc::{NO_HASTE, control, cycle, id, small, store};
 use super::world::World;
 use crate::limits::GC_STEP_TIME;
 
 /// A world, the partition of Ann's namespace, and the other one.
 async fn world() -> (World, PartitionId, PartitionId) {
-    let world = World::one().await.at_level(LEVEL_OF_REGIONS).await;
-    let source = world.map(1).namespace_partition(ANNS);
+    let world = World::one().await.at_level(LEVEL_REGIONS).await;
+    let source = world.map(1).namespace_partition(ANN_HOME);
     (world, source, PartitionId(3 - source.0))
 }
 
@@ -39,7 +39,7 @@ async fn a_frozen_slot_is_closed_until_its_move_is_aborted() {
     let (world, source, target) = world().await;
     world.net.stall(|_, request| is_import(request));
     for (next, reason) in [(ControlSlots::Show, "did not take over"), (ControlSlots::Cancel, "cancelled")] {
-        world.ask(1, &admin(), &ControlSlots::Move(ANNS.slot(), target)).await.unwrap();
+        world.ask(1, &admin(), &ControlSlots::Move(ANN_HOME.slot(), target)).await.unwrap();
         env::time::sleep(GC_STEP_TIME).await;
         let write = world.batch(Mode::Atomic, vec![mkdir(&format!("/{reason}"))]);
         refused(world.ask(1, &ann(), &write).await, ErrorKind::StaleEpoch, "is moving");
@@ -48,7 +48,7 @@ async fn a_frozen_slot_is_closed_until_its_move_is_aborted() {
         let follow =
             FollowPartition { partition: source, after: world.group(1, source).applied(), wait_ms: 0 };
         assert!(order(&world, next).await.failure.unwrap().contains(reason));
-        assert_eq!(world.map(1).namespace_partition(ANNS), source);
+        assert_eq!(world.map(1).namespace_partition(ANN_HOME), source);
         assert!(world.ask(1, &node(1), &follow).await.unwrap().has_gap);
         assert!(world.ask(1, &ann(), &write).await.unwrap().results[0].is_ok());
     }
@@ -59,8 +59,8 @@ async fn a_retry_after_a_move_gets_the_original_response() {
     let (world, _, target) = world().await;
     let write = world.batch(Mode::Atomic, vec![mkdir("/a")]);
     let first = world.ask(1, &ann(), &write).await.unwrap();
-    assert_eq!(order(&world, ControlSlots::Move(ANNS.slot(), target)).await.failure, None);
-    assert_eq!(world.map(1).namespace_partition(ANNS), target);
+    assert_eq!(order(&world, ControlSlots::Move(ANN_HOME.slot(), target)).await.failure, None);
+    assert_eq!(world.map(1).namespace_partition(ANN_HOME), target);
     assert_eq!(world.ask(1, &ann(), &write).await, Ok(first));
 }
 
@@ -68,8 +68,8 @@ async fn a_retry_after_a_move_gets_the_original_response() {
 async fn a_long_poll_is_released_when_its_slot_freezes() {
     let (world, _, target) = world().await;
     world.net.stall(|_, request| is_import(request));
-    world.ask(1, &admin(), &ControlSlots::Move(ANNS.slot(), target)).await.unwrap();
-    let pull = PullJournal { namespace: ANNS, after: Seq(0), limit: 1, wait_ms: 20_000 };
+    world.ask(1, &admin(), &ControlSlots::Move(ANN_HOME.slot(), target)).await.unwrap();
+    let pull = PullJournal { namespace: ANN_HOME, after: Seq(0), limit: 1, wait_ms: 20_000 };
     refused(world.ask(1, &ann(), &pull).await, ErrorKind::StaleEpoch, "is moving");
 }
 
@@ -85,9 +85,9 @@ async fn a_slot_that_moves_during_marking_keeps_its_chunks() {
             && request.method == Method::Collect as u16
             && matches!(proto::decode::<Collect>(&request.header).unwrap().step, GcStep::Mark(_))
     });
-    control(&world, Some(GcOrder::Start(NO_HASTE))).await;
+    control(&world, Some(GcCommand::Start(NO_HASTE))).await;
     env::time::sleep(GC_STEP_TIME).await;
-    order(&world, ControlSlots::Move(ANNS.slot(), target)).await;
+    order(&world, ControlSlots::Move(ANN_HOME.slot(), target)).await;
     world.net.stall(|_, _| false);
     env::time::sleep(GC_STEP_TIME).await;
     let status = control(&world, None).await;

@@ -8,7 +8,7 @@ use proto::map::{ROOT, Role};
 use proto::namespace::Mode;
 use types::{Epoch, FeatureLevel, NodeId, PartitionId};
 
-use super::fixtures::{ANNS, ann, eventually, heartbeat, mkdir, replica, sleep_ms};
+use super::fixtures::{ANN_HOME, ann, eventually, heartbeat, mkdir, replica, sleep_ms};
 use super::world::World;
 use crate::limits::VOTERS_CHECK_PERIOD;
 
@@ -71,7 +71,7 @@ async fn a_new_node_takes_a_share_and_donors_keep_no_copy() {
         assert_eq!(*world.map(id), before, "nodes without a root replica follow the map too");
     }
     assert_eq!(before.voters(ROOT), [1, 2, 3].map(NodeId));
-    let partition = before.namespace_partition(ANNS);
+    let partition = before.namespace_partition(ANN_HOME);
     let leader = world.leader(partition).await;
     let batch = world.batch(Mode::Atomic, vec![mkdir("/a")]);
     world.ask(leader, &ann(), &batch).await.unwrap();
@@ -102,7 +102,7 @@ async fn a_node_that_is_lost_is_replaced_in_each_of_its_partitions() {
     world.net.set_heartbeat(heartbeat(lost));
     world.until("a share for each of five", || is_settled(&world, &[1, 2, 3, 4, 5])).await;
     let batch = world.batch(Mode::Atomic, vec![mkdir("/a")]);
-    let leader = world.leader(world.committed_map().namespace_partition(ANNS)).await;
+    let leader = world.leader(world.committed_map().namespace_partition(ANN_HOME)).await;
     world.ask(leader, &ann(), &batch).await.unwrap();
 }
 

@@ -28,7 +28,7 @@ use types::{
 
 use super::backup::CountedBackups;
 use super::fixtures::{
-    ANNS, CLUSTER, SECRET, UNLOCK, admin, ann, caller, eventually, heartbeat, join_with, new_node, node,
+    ANN_HOME, CLUSTER, SECRET, UNLOCK, admin, ann, caller, eventually, heartbeat, join_with, new_node, node,
     replica, start, token_for, with_roles,
 };
 use super::hooks::WebhookReceiver;
@@ -122,7 +122,7 @@ impl World {
             push_service,
         };
         world.add(1, map).await;
-        assert_eq!(world.create_namespace("ann", &ann()).await, ANNS);
+        assert_eq!(world.create_namespace("ann", &ann()).await, ANN_HOME);
         world
     }
 
@@ -319,7 +319,7 @@ impl World {
 
     /// A batch for Ann's namespace, under a request id of its own.
     pub fn batch(&self, mode: Mode, ops: Vec<Op>) -> WriteNamespace {
-        WriteNamespace { namespace: ANNS, request: RequestId(self.env.random.bytes()), mode, ops }
+        WriteNamespace { namespace: ANN_HOME, request: RequestId(self.env.random.bytes()), mode, ops }
     }
 
     /// Has Ann make changes that must all succeed, through the first node.

@@ -7,7 +7,7 @@ use super::*;
 impl Bench {
     fn at_level() -> Self {
         let bench = Self::new();
-        bench.apply_bytes(&Logged::set_level(LEVEL_OF_SPACE)).unwrap();
+        bench.apply_bytes(&Logged::set_level(LEVEL_GC)).unwrap();
         bench
     }
 

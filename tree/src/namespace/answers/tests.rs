@@ -7,7 +7,7 @@ use bytes::Bytes;
 use chunk::manifest::Manifest;
 use chunk::sealed::SealKey;
 use kv::{Durability, Kv, MemKv, Order, Overlay, Read, Visit};
-use proto::command::{LEVEL_OF_SPACE, NamespaceCommand, Stamped};
+use proto::command::{LEVEL_GC, NamespaceCommand, Stamped};
 use proto::namespace::{Attributes, Expect, Mode, NewContent, Op};
 use types::{
     ErrorCode, ErrorKind, KeyId, Millis, NamespaceId, NamespaceName, PartitionId, Path, RequestId, Seq,
@@ -141,7 +141,7 @@ fn long_messages_are_cached_truncated() {
 #[test]
 fn codes_are_remembered_from_their_level_on() {
     let refusal = Error::not_found("gone").with_code(ErrorCode::NoObject);
-    for (level, want) in [(LEVEL_OF_SPACE, 0), (LEVEL_OF_CODES, 1)] {
+    for (level, want) in [(LEVEL_GC, 0), (LEVEL_ERROR_CODES, 1)] {
         let kv = MemKv::new(0);
         let mut draft = Draft::new(&kv, At { index: 1, time: Millis(0), level });
         let key = key::of_request(NS, RequestId([1; 16]), "user/ann");

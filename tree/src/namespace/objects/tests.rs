@@ -10,7 +10,7 @@ use bytes::Bytes;
 use chunk::manifest::Manifest;
 use kv::{Durability, Kv, MemKv, Overlay};
 use proto::buckets::*;
-use proto::command::{LEVEL_OF_SPACE, NamespaceCommand, Stamped};
+use proto::command::{LEVEL_GC, NamespaceCommand, Stamped};
 use proto::namespace::{Done, Freshness, Mode, Op, View, WriteNamespace, Written};
 use proto::objects::*;
 use proto::retention::{Purged, RetentionChange, RetentionCommand};
@@ -39,7 +39,7 @@ impl Bench {
     fn new(changes: Vec<BucketChange>) -> Self {
         let kv = MemKv::new(0);
         let mut level = Overlay::new(&kv);
-        level.put(Bytes::from_static(LEVEL), encode(&LEVEL_OF_SPACE, LEVEL_OF_SPACE));
+        level.put(Bytes::from_static(LEVEL), encode(&LEVEL_GC, LEVEL_GC));
         let level = level.into_batch();
         kv.write(level, Durability::Buffered).unwrap();
         let replica = Replica::new(PartitionId(1), NamespaceMachine::default());

@@ -1,7 +1,7 @@
 //! Namespace grants and quotas.
 
 use kv::{Order, Read};
-use proto::command::LEVEL_OF_PEOPLE;
+use proto::command::LEVEL_PEOPLE;
 use proto::people::PeopleChanged;
 use proto::revocations::About;
 use proto::shares::{AccessGrant, AccessList, AccessRole, ReachPage, ReachedNamespace};
@@ -174,14 +174,14 @@ fn grant(
 
 /// Adds a namespace to a principal's index of accessible namespaces.
 pub(in crate::namespace) fn add_reach(draft: &mut Draft<'_>, who: &str, namespace: NamespaceId) {
-    if draft.at.level >= LEVEL_OF_PEOPLE {
+    if draft.at.level >= LEVEL_PEOPLE {
         draft.put(key::of_reach(who, namespace), &Pointer);
     }
 }
 
 /// Moves the index entry from the old owner to the new one.
 pub(in crate::namespace) fn move_reach(draft: &mut Draft<'_>, from: &str, to: &str, namespace: NamespaceId) {
-    if draft.at.level >= LEVEL_OF_PEOPLE {
+    if draft.at.level >= LEVEL_PEOPLE {
         draft.delete(key::of_reach(from, namespace));
         add_reach(draft, to, namespace);
     }

@@ -2,7 +2,7 @@
 
 use kv::{Order, Read};
 use proto::accounts::{AccountInfo, AccountPage, AccountState, login_slot};
-use proto::command::LEVEL_OF_PROVIDERS;
+use proto::command::LEVEL_PROVIDERS;
 use proto::people::{AccountEdit, NewAccount, PeopleChanged};
 use proto::revocations::About;
 use types::{Error, Login, Millis, NamespaceId, Result, TenantId};
@@ -135,7 +135,7 @@ fn set_quota(
     home: NamespaceId,
     limit: Option<u64>,
 ) -> Result<(), Failure> {
-    if draft.at.level < LEVEL_OF_PROVIDERS {
+    if draft.at.level < LEVEL_PROVIDERS {
         return super::access::set_quota(draft, home, limit);
     }
     super::access::set_quota(draft, home, None)?;

@@ -1,7 +1,7 @@
 //! Webhooks and their delivery positions.
 
 use kv::{Order, Read};
-use proto::command::LEVEL_OF_REGIONS;
+use proto::command::LEVEL_REGIONS;
 use proto::hooks::{HookChange, HookInfo};
 use serde::{Deserialize, Serialize};
 use types::{Error, Millis, NamespaceId, Result, Seq};
@@ -101,7 +101,7 @@ fn ids(state: &dyn Read, namespace: NamespaceId) -> Result<Vec<u64>, Halt> {
 /// The id for a new webhook: the command's index, unless the slot arrived with higher ids from another
 /// partition.
 pub(super) fn next_id(draft: &Draft<'_>, namespace: NamespaceId) -> Result<u64, Halt> {
-    let last = ids(draft, namespace)?.pop().filter(|_| draft.at.level >= LEVEL_OF_REGIONS);
+    let last = ids(draft, namespace)?.pop().filter(|_| draft.at.level >= LEVEL_REGIONS);
     Ok(last.map_or(0, |last| last + 1).max(draft.at.index))
 }
 

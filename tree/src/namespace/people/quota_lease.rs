@@ -8,7 +8,7 @@ mod tests;
 
 use kv::{Order, Read};
 use proto::accounts::login_slot;
-use proto::command::LEVEL_OF_PROVIDERS;
+use proto::command::LEVEL_PROVIDERS;
 use proto::quotas::{ALLOTMENT_IS_SHORT, QuotaLease, QuotaLeaseStep};
 use types::{Error, ErrorCode, Login, NamespaceId, Principal, Result, Slot};
 
@@ -90,7 +90,7 @@ pub(in crate::namespace) fn charge(
     owner: &str,
     bytes: u64,
 ) -> Result<(), Failure> {
-    let Some(login) = account_of(owner).filter(|_| draft.at.level >= LEVEL_OF_PROVIDERS) else {
+    let Some(login) = account_of(owner).filter(|_| draft.at.level >= LEVEL_PROVIDERS) else {
         return Ok(());
     };
     match of_owner(draft, slot, owner)? {

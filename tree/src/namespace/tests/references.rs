@@ -2,7 +2,7 @@
 
 use chunk::manifest::{ChunkRef, Content};
 use kv::{Order, Read};
-use proto::command::{LEVEL_OF_CODES, LEVEL_OF_SPACE, Logged};
+use proto::command::{LEVEL_ERROR_CODES, LEVEL_GC, Logged};
 use proto::gc::RECEIPT_IS_OLD;
 use proto::seal::{ClusterSecret, Receipt};
 use std::collections::BTreeSet;
@@ -78,10 +78,10 @@ fn all_restorable_content_is_referenced() {
 
 /// A chunk stored before a completed cycle may be gone, so it cannot gain new references.
 #[test]
-fn old_receipts_are_refused_from_the_fence_on() {
+fn receipts_older_than_the_fence_are_refused() {
     let mut bench = Bench::new();
     bench.ok(chunked("/a", [1, 2], 0));
-    bench.apply_bytes(&Logged::set_level(LEVEL_OF_SPACE)).unwrap();
+    bench.apply_bytes(&Logged::set_level(LEVEL_GC)).unwrap();
     for (epoch, want) in [(2, 2), (1, 2)] {
         assert_eq!(
             bench.ask(NamespaceCommand::Fence(GcEpoch(epoch))),
@@ -93,7 +93,7 @@ fn old_receipts_are_refused_from_the_fence_on() {
     bench.ok(chunked("/b", [1, 2], 2));
     // A retry gets the same error, however the partition caches it.
     for (id, level, kind) in
-        [(201, LEVEL_OF_SPACE, ErrorKind::Busy), (202, LEVEL_OF_CODES, ErrorKind::StaleEpoch)]
+        [(201, LEVEL_GC, ErrorKind::Busy), (202, LEVEL_ERROR_CODES, ErrorKind::StaleEpoch)]
     {
         bench.apply_bytes(&Logged::set_level(level)).unwrap();
         for _ in 0..2 {

@@ -1,6 +1,6 @@
 //! The content that is left to copy to a second region.
 
-use proto::command::{LEVEL_OF_REGIONS, Logged};
+use proto::command::{LEVEL_REGIONS, Logged};
 use proto::replication::{ContentCursor, ContentPolicy, Copies, ReplicationChange};
 
 use super::references::chunked;
@@ -8,7 +8,7 @@ use super::*;
 
 fn with_policy(policy: ContentPolicy) -> (Bench, NamespaceId) {
     let mut bench = Bench::new();
-    bench.apply_bytes(&Logged::set_level(LEVEL_OF_REGIONS)).unwrap();
+    bench.apply_bytes(&Logged::set_level(LEVEL_REGIONS)).unwrap();
     bench.ok(chunked("/old", [1, 2], 0));
     let id = question("/").view.namespace;
     change(&mut bench, id, ReplicationChange::SetPolicy(policy));

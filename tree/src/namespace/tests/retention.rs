@@ -288,8 +288,8 @@ fn long_journals_lose_their_oldest_records() {
         let mut batch = kv::Batch::new();
         let floor = Seq(JOURNAL_CUT_COUNT.min(extra));
         let long = row::NamespaceRow { seq: Seq(JOURNAL_KEPT_COUNT + extra), ..row.clone() };
-        batch.put(&key::of_namespace(NS), &crate::row::encode(&long, LEVEL_OF_SHARING));
-        batch.put(&key::of_record(NS, floor), &crate::row::encode(&record(floor), LEVEL_OF_SHARING));
+        batch.put(&key::of_namespace(NS), &crate::row::encode(&long, LEVEL_SHARING));
+        batch.put(&key::of_record(NS, floor), &crate::row::encode(&record(floor), LEVEL_SHARING));
         bench.kv.write(batch, Durability::Buffered).unwrap();
         let cut = RetentionCommand::CutJournal { namespace: NS, floor };
         let found = overdue(&bench.kv, &terms(days), None).unwrap().0;
@@ -332,7 +332,7 @@ pub fn log() -> Vec<Bytes> {
     let commands = writes.into_iter().chain(retained.map(NamespaceCommand::Retention));
     let commands = std::iter::once(create).chain(commands);
     let encode = |command| Stamped { time: Millis(1000), command }.encode();
-    std::iter::once(Logged::set_level(LEVEL_OF_SHARING)).chain(commands.map(encode)).collect()
+    std::iter::once(Logged::set_level(LEVEL_SHARING)).chain(commands.map(encode)).collect()
 }
 
 #[test]

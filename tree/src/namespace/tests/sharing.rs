@@ -17,7 +17,7 @@ fn home() -> Bench {
     let mut row = crate::namespace::read::namespace_row(&bench.kv, NS).unwrap();
     row.name = HOME.into();
     let mut batch = kv::Batch::new();
-    batch.put(&key::of_namespace(NS), &crate::row::encode(&row, LEVEL_OF_SHARING));
+    batch.put(&key::of_namespace(NS), &crate::row::encode(&row, LEVEL_SHARING));
     bench.kv.write(batch, Durability::Buffered).unwrap();
     bench.ok(mkdirs("/a/b"));
     bench.ok(save("/a/b/f", Expect::Absent, "123"));

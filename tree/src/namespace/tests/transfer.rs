@@ -7,7 +7,7 @@ use expect_test::expect;
 use kv::{Order, Read};
 use proto::accounts::login_slot;
 use proto::audit::Actor;
-use proto::command::LEVEL_OF_REGIONS;
+use proto::command::LEVEL_REGIONS;
 use proto::hooks::HookChange;
 use proto::people::{NewAccount, PeopleChange, PeopleChanged, PeopleCommand};
 use proto::slot_moves::{SlotCommand, SlotPage, SlotStep, SlotStepDone};
@@ -46,7 +46,7 @@ impl Side {
     fn new(logins: &[&str], limits: AnswerLimits) -> Self {
         let replica = Replica::new(PartitionId(1), NamespaceMachine::default().with_limits(limits));
         let mut side = Self { kv: MemKv::new(0), replica, index: 0 };
-        side.apply(&Logged::set_level(LEVEL_OF_REGIONS));
+        side.apply(&Logged::set_level(LEVEL_REGIONS));
         for login in logins {
             let (login, (name, email, password)) = (Login::parse(login).unwrap(), Default::default());
             let new = NewAccount { login, tenant: TenantId::FIRST, name, email, password, quota: None };

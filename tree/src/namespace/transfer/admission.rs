@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use proto::accounts::login_slot;
 use proto::catalog::name_slot;
-use proto::command::{LEVEL_OF_REGIONS, NamespaceCommand};
+use proto::command::{LEVEL_REGIONS, NamespaceCommand};
 use proto::groups::group_slot;
 use proto::people::PeopleChange;
 use proto::provider::ProviderChange;
@@ -23,7 +23,7 @@ pub fn admit(
     command: NamespaceCommand,
     apply: impl FnOnce(&mut Draft<'_>, NamespaceCommand) -> Result<Bytes, Halt>,
 ) -> Result<Bytes, Halt> {
-    let Some(slot) = slot_of(&command).filter(|_| draft.at.level >= LEVEL_OF_REGIONS) else {
+    let Some(slot) = slot_of(&command).filter(|_| draft.at.level >= LEVEL_REGIONS) else {
         return apply(draft, command);
     };
     let outcome = match custody_of(draft, slot)?.custody {

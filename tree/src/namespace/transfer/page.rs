@@ -4,7 +4,7 @@ use std::ops::ControlFlow;
 
 use bytes::Bytes;
 use kv::{Order, Read};
-use proto::command::LEVEL_OF_REGIONS;
+use proto::command::LEVEL_REGIONS;
 use types::Slot;
 
 use crate::digest::Digest;
@@ -26,7 +26,7 @@ pub fn measure(key: &[u8], value: Option<&[u8]>) -> Result<(Digest, usize), Halt
         Some(value) if table_of(key) == Some(table::REQUEST) => answers::stored_size(key, value)? as usize,
         Some(value) => {
             // The level is fixed, since a partition's may rise during a move.
-            let plain = canonical(key, value, LEVEL_OF_REGIONS)?;
+            let plain = canonical(key, value, LEVEL_REGIONS)?;
             digest.add(key, &plain);
             key.len() + plain.len()
         }

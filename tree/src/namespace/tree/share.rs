@@ -1,6 +1,6 @@
 //! Converts folders into namespaces in place.
 
-use proto::command::LEVEL_OF_SHARING;
+use proto::command::LEVEL_SHARING;
 use proto::namespace::{
     Attributes, Change, DirRef, Done, Expect, Kind, NewContent, Op, Place, Record, mount_target, mounted,
 };
@@ -127,7 +127,7 @@ impl Tree<'_, '_> {
     }
 
     fn put_root_row(&mut self, root: InodeId, row: RootRow) {
-        if self.state.at.level >= LEVEL_OF_SHARING {
+        if self.state.at.level >= LEVEL_SHARING {
             self.state.put(of_root(root), &row);
         }
     }
@@ -138,7 +138,7 @@ impl Tree<'_, '_> {
         let Op::CommitVersion { content: NewContent::Symlink { target }, path, .. } = op else {
             return Ok(());
         };
-        let Some(id) = mounted(target).filter(|_| self.state.at.level >= LEVEL_OF_SHARING) else {
+        let Some(id) = mounted(target).filter(|_| self.state.at.level >= LEVEL_SHARING) else {
             return Ok(());
         };
         if !self.is_home() || id == self.namespace {
@@ -152,7 +152,7 @@ impl Tree<'_, '_> {
     /// Indexes a mount by its target.
     pub(super) fn index_mount(&mut self, row: &DirentRow) {
         let target = mounted(&row.target).filter(|_| row.kind == Kind::Symlink);
-        if let Some(target) = target.filter(|_| self.state.at.level >= LEVEL_OF_SHARING) {
+        if let Some(target) = target.filter(|_| self.state.at.level >= LEVEL_SHARING) {
             self.state.put(of_mount(self.namespace, target, row.inode), &Pointer);
         }
     }

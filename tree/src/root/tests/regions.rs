@@ -1,6 +1,6 @@
 //! Regions and layout changes in the root partition.
 
-use proto::command::LEVEL_OF_REGIONS;
+use proto::command::LEVEL_REGIONS;
 use proto::layout::{Exclusions, LayoutChange};
 use proto::regions::{CopyAudit, RegionChange};
 
@@ -11,13 +11,13 @@ const EUROPE: RegionId = RegionId(1);
 impl Bench {
     fn current(nodes: u64) -> Self {
         let bench = Self::new(nodes);
-        bench.apply_bytes(&Logged::set_level(LEVEL_OF_REGIONS)).unwrap();
+        bench.apply_bytes(&Logged::set_level(LEVEL_REGIONS)).unwrap();
         bench
     }
 
     fn join_in(&self, region: &str, id: u64, token_hash: [u8; 32]) -> Result<MapChanged> {
         let node = NewNode { zone: format!("{region}/z{}", id % 3), ..new_node(id) };
-        self.try_change(MapChange::AddNode { node, token_hash, terms: terms(id), level: LEVEL_OF_REGIONS }, 1)
+        self.try_change(MapChange::AddNode { node, token_hash, terms: terms(id), level: LEVEL_REGIONS }, 1)
     }
 
     fn add_disk(&self, node: u64, uuid: u8) {

@@ -1,7 +1,7 @@
 //! Chunk references held and released by objects and uploads.
 
 use chunk::manifest::{ChunkRef, Content as ManifestContent};
-use proto::command::{LEVEL_OF_SPACE, Logged};
+use proto::command::{LEVEL_GC, Logged};
 use types::ChunkId;
 
 use super::*;
@@ -46,7 +46,7 @@ impl Bench {
 #[test]
 fn objects_parts_and_pending_deletions_are_referenced() {
     let mut bench = Bench::new(Vec::new());
-    bench.log::<types::FeatureLevel>(&Logged::set_level(LEVEL_OF_SPACE)).unwrap();
+    bench.log::<types::FeatureLevel>(&Logged::set_level(LEVEL_GC)).unwrap();
     bench.store("whole", 1);
     bench.store("appended", 2);
     let (offset, content) = (10, ten_bytes(3));
