@@ -1,7 +1,7 @@
 //! Chunk compression, used only where it saves enough space.
 //!
 //! Owns: the decision, and the bound on what a compressed payload may expand to.
-//! Knows nothing of: whose bytes they are; the caller records `compressed` and the plain size.
+//! Knows nothing of: data ownership; the caller records `compressed` and the plaintext size.
 
 use std::cell::RefCell;
 
@@ -14,9 +14,9 @@ use zstd::bulk::{Compressor, Decompressor};
 const LEVEL: i32 = 1;
 /// A chunk of this size or more is judged by samples first.
 const SAMPLED_SIZE_MIN: usize = 64 * KIB;
-/// Bytes of one sample.
+/// Size of one sample in bytes.
 const SAMPLE_SIZE: usize = 4 * KIB;
-/// Samples of a chunk, spread evenly.
+/// Number of samples per chunk, spread evenly.
 const SAMPLE_COUNT: usize = 4;
 
 /// A payload in its stored form.

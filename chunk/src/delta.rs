@@ -2,7 +2,7 @@
 //!
 //! Owns: the signature and patch formats, and bounded work on untrusted ones. A patch is not proof of anything: the
 //! receiver checks the result against its chunk id.
-//! Knows nothing of: which chunks are similar, who holds them.
+//! Knows nothing of: chunk similarity, chunk locations.
 
 use bytes::Bytes;
 use types::limits::CHUNK_SIZE_MAX;

@@ -2,7 +2,7 @@
 //!
 //! Owns: the code (field, polynomial, matrix) and its name in records, the kernels that compute it, the
 //! start-up test.
-//! Knows nothing of: where shards are kept, generations, checksums. A wrong shard yields a wrong payload, so
+//! Knows nothing of: shard locations, generations, checksums. A wrong shard yields a wrong payload, so
 //! callers verify the shards before decoding and the chunk's BLAKE3 afterwards.
 
 mod code;

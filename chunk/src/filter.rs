@@ -2,7 +2,7 @@
 //! lookup, never data.
 //!
 //! Owns: the filter and its persisted form (docs/formats/bloom-filter.md).
-//! Knows nothing of: the chunk index behind it, when it is rebuilt.
+//! Knows nothing of: the chunk index behind it, rebuild scheduling.
 
 use std::hash::{Hash, Hasher};
 
@@ -15,7 +15,7 @@ pub trait MembershipFilter {
     fn insert(&mut self, id: &ChunkId);
     /// False means definitely absent; true means probably present.
     fn may_contain(&self, id: &ChunkId) -> bool;
-    /// Chunks added since the filter was created; one that was added twice may count twice.
+    /// Number of chunks added since the filter was created; one that was added twice may count twice.
     fn len(&self) -> u64;
     /// True when nothing was added.
     fn is_empty(&self) -> bool {
@@ -79,7 +79,7 @@ impl BloomFilter {
         Self::new(self.len.max(self.capacity).saturating_mul(2), seed)
     }
 
-    /// Chunks this filter is sized for.
+    /// Capacity in chunks.
     pub fn capacity(&self) -> u64 {
         self.capacity
     }

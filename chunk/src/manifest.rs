@@ -2,7 +2,7 @@
 //!
 //! Owns: the content forms (inline plaintext or ciphertext, a short list, a tree of nodes in the block
 //! store), the tree node format (docs/formats/manifest-node.md) and the content hash.
-//! Knows nothing of: names, versions, where chunks and nodes are stored.
+//! Knows nothing of: names, versions, chunk and node storage.
 
 mod content;
 mod node;
@@ -110,7 +110,7 @@ impl Manifest {
     }
 }
 
-/// Bytes of all chunks; `None` when one has an impossible size.
+/// Total size of the chunks; `None` when one has an impossible size.
 fn check_chunks(chunks: &[ChunkRef]) -> Option<u64> {
     let possible = |chunk: &ChunkRef| (1..=CHUNK_SIZE_MAX as u64).contains(&u64::from(chunk.size));
     chunks.iter().all(possible).then(|| chunks.iter().map(|chunk| u64::from(chunk.size)).sum())

@@ -53,7 +53,7 @@ pub fn open_range(key: &SealKey, id: &ChunkId, sealed: &[u8], offset: usize, cou
 /// A range read that fetches only the frames covering the range.
 #[derive(Debug)]
 pub struct Excerpt {
-    /// Bytes of the chunk.
+    /// The chunk's size in bytes.
     size: usize,
     range: Range<usize>,
 }

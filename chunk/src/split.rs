@@ -2,7 +2,7 @@
 //!
 //! Owns: the splitting rules. They are part of the format: changing a constant would break deduplication
 //! against all stored files, so a new rule gets a new id and the old ones stay.
-//! Knows nothing of: where the bytes come from, how chunks are named or stored.
+//! Knows nothing of: input sources, chunk naming, chunk storage.
 
 mod rule;
 mod scan;

@@ -67,7 +67,7 @@ impl Batch {
         self.ops.is_empty()
     }
 
-    /// Bytes of all keys and values.
+    /// Total size of all keys and values.
     pub fn size(&self) -> usize {
         self.bytes.len()
     }

@@ -2,7 +2,7 @@
 //!
 //! Owns: RocksDB (named in `rocks.rs` only), an in-memory equivalent that loses unsynced writes, and views
 //! over both: a key prefix ([`Keyspace`]) and pending changes ([`Overlay`]).
-//! Knows nothing of: Raft, files, what the keys mean. There is one flat key space per store; prefixes are the
+//! Knows nothing of: Raft, files, key semantics. There is one flat key space per store; prefixes are the
 //! caller's, so that every batch and every flush is atomic over all of them.
 //!
 //! All calls block: call them from a task only where they are known to be short.

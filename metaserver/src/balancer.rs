@@ -2,7 +2,7 @@
 //!
 //! Owns: the model of a node's work, and the hysteresis. Each move lowers the sum of the squares of the nodes' work, so
 //! under a steady load the moves come to an end.
-//! Knows nothing of: how load is measured, how slots move.
+//! Knows nothing of: load measurement, the mechanics of slot moves.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, VecDeque};

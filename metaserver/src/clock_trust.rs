@@ -1,7 +1,7 @@
 //! Decides whether the wall clock can be trusted for time-based deletion.
 //!
 //! Owns: how long to distrust the clock after a jump, including a suspected one before startup.
-//! Knows nothing of: what is deleted. Pure.
+//! Knows nothing of: the data being deleted. Pure.
 
 use std::time::Duration;
 

@@ -1,7 +1,7 @@
 //! Copies content until enough writable regions hold it (I-REGION).
 //!
 //! Owns: finding a chunk's regions, and choosing where to copy it. The bytes travel between blockservers.
-//! Knows nothing of: policies, namespaces, when to copy.
+//! Knows nothing of: policies, namespaces, copy scheduling.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};

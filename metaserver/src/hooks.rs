@@ -1,7 +1,7 @@
 //! Webhook payloads and retry state.
 //!
 //! Owns: the payload format, which follows Standard Webhooks so that existing libraries can verify it.
-//! Knows nothing of: which webhooks exist, their delivery positions.
+//! Knows nothing of: webhook registrations, delivery positions.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard};

@@ -198,15 +198,15 @@ const fn ms(time: Duration) -> u64 {
     time.as_millis() as u64
 }
 
-/// Chunks of one batch that are copied between regions at once: 16 MiB in flight at the average chunk size.
+/// Number of chunks per batch that are copied between regions at once: 16 MiB in flight at the average chunk size.
 pub const COPIES_IN_FLIGHT: usize = 64;
-/// Namespaces whose content a node copies at once.
+/// Maximum number of namespaces whose content a node copies at once.
 pub const COPY_NAMESPACE_COUNT_MAX: usize = 32;
 /// How often a leader looks for home-first content to copy.
 pub const COPY_PERIOD: Duration = Duration::from_millis(100);
 /// Pause after copying between regions has failed.
 pub const COPY_RETRY_PAUSE: Duration = Duration::from_millis(500);
-/// Copy jobs that requests on one node can wait for.
+/// Maximum number of copy jobs that requests on one node can wait for.
 pub const COPY_JOB_COUNT_MAX: usize = 4096;
 /// How long a finished copy job stays available for its caller's retry, which tries the other voters first.
 pub const COPY_RESULT_KEEP: Duration = Duration::from_secs(2);

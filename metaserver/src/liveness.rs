@@ -1,4 +1,4 @@
-//! The failure detector of the root leader: decides from heartbeats which nodes are up. Pure.
+//! The root leader's failure detector: decides from heartbeats which nodes are up. Pure.
 
 mod out;
 

@@ -64,7 +64,7 @@ impl Polls {
         }
     }
 
-    /// Wakes the waiters on the namespaces of a slot.
+    /// Wakes the waiters on a slot's namespaces.
     pub fn wake_slot(&self, slot: Slot) {
         let namespaces =
             Vec::from_iter(self.lock().namespaces.keys().copied().filter(|id| id.slot() == slot));

@@ -1,7 +1,7 @@
 //! Web Push notifications about shared folders (`docs/notifications.md`).
 //!
 //! Owns: who is notified of what, how changes are coalesced, and the protocol spoken to push services.
-//! Knows nothing of: partitions, or where subscriptions are stored.
+//! Knows nothing of: partitions, subscription storage.
 
 mod backlog;
 mod crypto;

@@ -127,7 +127,7 @@ pub struct Config {
 
 type Sign = dyn Fn(&str, &str, &Terms) -> Result<String> + Send + Sync;
 
-/// Signs a certificate (PEM), given the authority (PEM), the request (PEM) and the details to certify.
+/// Signs a certificate (PEM), given the CA (PEM), the request (PEM) and the details to certify.
 #[derive(Clone)]
 pub struct Signer(pub Arc<Sign>);
 
@@ -194,7 +194,7 @@ impl Metaserver {
         self.host.is_short_of_space()
     }
 
-    /// The stamp of this node's metadata store.
+    /// This node's metadata store stamp.
     pub fn stamp(&self) -> Stamp {
         self.host.stamp()
     }

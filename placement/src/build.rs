@@ -1,4 +1,4 @@
-//! The table of a new cluster.
+//! Builds a new cluster's placement table.
 
 use types::limits::PG_COUNT_MAX;
 use types::{Error, Profile, Result};
@@ -10,7 +10,7 @@ use crate::{Candidate, PgSlot, Table};
 /// Exchanges tried per slot; more make no visible difference.
 const EXCHANGES_PER_SLOT: usize = 4;
 
-/// Builds the table of a new cluster: exactly balanced, keeping every rule the disks allow. `Invalid` if
+/// Builds a new cluster's table: exactly balanced, keeping every rule the disks allow. `Invalid` if
 /// there are too few disks.
 pub fn build(profile: Profile, pg_count: u16, disks: &[Candidate]) -> Result<Table> {
     if !pg_count.is_power_of_two() || pg_count > PG_COUNT_MAX {

@@ -3,7 +3,7 @@
 //! Owns: the table "placement group -> ordered sticky slots" and its three changes: build, substitute,
 //! rebalance. Two slots of a group never share a disk. As far as the disks allow, they do not share a node
 //! either, and at most `m` share a rack or zone (I-PLACE).
-//! Knows nothing of: connections, which bytes are on a disk, why a disk is down. Pure integer arithmetic over
+//! Knows nothing of: connections, disk contents, the causes of disk outages. Pure integer arithmetic over
 //! ordered collections: it runs inside the replicated state machine and gives the same result on every node.
 
 mod build;
@@ -56,7 +56,7 @@ pub enum SlotState {
     Offline,
 }
 
-/// One position in a group: shard `i` of every stripe of the group is on the disk of slot `i`.
+/// One position in a group: shard `i` of every stripe in the group is on the disk of slot `i`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PgSlot {
     /// The disk that holds it.

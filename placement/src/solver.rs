@@ -71,7 +71,7 @@ impl<'a> Solver<'a> {
         counts.flat_map(|(pg, count)| (0..count).map(move |index| (pg, index))).collect()
     }
 
-    /// Slots a disk holds.
+    /// Number of slots that a disk holds.
     pub(crate) fn held(&self, disk: CandidateIndex) -> usize {
         self.slots_of[disk].len()
     }

@@ -11,7 +11,7 @@ pub(crate) type CandidateIndex = usize;
 /// The disks of each node in a rack.
 type Rack = Vec<Vec<CandidateIndex>>;
 
-/// Slots of one group that may share a node, a rack or a zone.
+/// Maximum number of a group's slots that may share a node, a rack or a zone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Limits {
     pub(crate) node: usize,
@@ -141,7 +141,7 @@ impl<'a> Topology<'a> {
     }
 }
 
-/// Slots of one group that a zone can take.
+/// Maximum number of a group's slots that a zone can take.
 fn zone_capacity(racks: &[Rack], limits: Limits) -> usize {
     racks.iter().map(|nodes| rack_capacity(nodes, limits)).sum::<usize>().min(limits.zone)
 }

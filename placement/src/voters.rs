@@ -1,8 +1,8 @@
 //! Chooses the voters and preferred leader of each metadata partition.
 //!
-//! Owns: the rules. Voters span as many zones as possible, each node gets a fair share of votes and
-//! leaderships, and a live voter moves only if another node has two fewer votes.
-//! Knows nothing of: how a replica is filled, when a change is done.
+//! Owns: the rules. Voters span as many zones as possible, each node gets a fair share of voter and leader roles, and a
+//! live voter moves only if another node has two fewer voter roles.
+//! Knows nothing of: replica catch-up, the progress of changes.
 
 pub mod regional;
 
@@ -20,7 +20,7 @@ pub struct VoterCandidate {
     pub id: NodeId,
     /// Failure domain that the voters of a partition should not share.
     pub zone: String,
-    /// Determines whether it can gain votes and whether it keeps its current ones.
+    /// Determines whether it can become a voter, and whether it remains one.
     pub presence: Availability,
 }
 
@@ -29,7 +29,7 @@ pub struct VoterCandidate {
 pub enum Availability {
     /// The node is participating.
     Up,
-    /// Keeps its votes, since it may return with data that a majority needs, but gets no new ones.
+    /// Remains a voter, since it may return with data that a majority needs, but joins no new voter sets.
     Down,
     /// The node has been down long enough to be replaced.
     Away,
@@ -65,7 +65,7 @@ pub fn change_voters(
 struct VoterAssignment<'a> {
     partitions: Vec<VoterSet>,
     nodes: BTreeMap<NodeId, &'a VoterCandidate>,
-    /// Votes of each node.
+    /// Number of partitions in which each node is a voter.
     votes: BTreeMap<NodeId, usize>,
     /// Number of changes still allowed.
     change_count: usize,
@@ -117,7 +117,7 @@ impl<'a> VoterAssignment<'a> {
         }
     }
 
-    /// The best addition to `voters`: from an unused zone, with few votes.
+    /// The best addition to `voters`: from an unused zone, and in few voter sets.
     fn candidate(&self, voters: &[NodeId]) -> Option<NodeId> {
         let zones = self.zones(voters);
         let can_vote =
@@ -127,7 +127,7 @@ impl<'a> VoterAssignment<'a> {
         self.nodes.values().filter(can_vote).min_by_key(key).map(|node| node.id)
     }
 
-    /// Moves votes to zones in which a partition has no voter yet.
+    /// Moves voters to zones in which a partition has no voter yet.
     fn spread(&mut self) {
         let zone_count = self.zones(self.nodes.keys()).len();
         for at in 0..self.partitions.len() {
@@ -145,7 +145,7 @@ impl<'a> VoterAssignment<'a> {
         }
     }
 
-    /// Moves votes to nodes with at least two fewer, without reducing zone spread.
+    /// Moves voter roles to nodes with at least two fewer, without reducing zone spread.
     fn balance_votes(&mut self) {
         while self.change_count > 0 {
             let mut best: Option<(i64, usize, Vec<NodeId>)> = None;
@@ -168,7 +168,7 @@ impl<'a> VoterAssignment<'a> {
         }
     }
 
-    /// A vote moves only if all voters are up. Moving a sole voter gains nothing.
+    /// A voter moves only if all voters are up. Moving a sole voter gains nothing.
     fn is_movable(&self, at: usize) -> bool {
         let partition = &self.partitions[at];
         let is_full_size = partition.voters.len() >= VOTER_COUNT;
@@ -189,7 +189,7 @@ impl<'a> VoterAssignment<'a> {
         })
     }
 
-    /// Moves leaderships to live nodes with at least two fewer.
+    /// Moves leadership to live nodes that lead at least two fewer partitions.
     fn balance_leaders(&mut self) {
         let mut leads: BTreeMap<NodeId, i64> = BTreeMap::new();
         for leader in self.partitions.iter().filter_map(|partition| partition.voters.first()) {

@@ -48,7 +48,7 @@ pub struct BackupStepDone {
     pub is_done: bool,
 }
 
-/// A partition's state at the moment of a backup.
+/// A partition's state at backup time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Captured {
     /// Commands it has applied.
@@ -79,7 +79,7 @@ pub struct BackupInfo {
     pub name: String,
     /// Snapshot time, by the creator's clock.
     pub made: Millis,
-    /// Rows of all partitions; 0 when it is damaged.
+    /// Total row count across partitions; 0 when it is damaged.
     pub row_count: u64,
     /// Size in bytes.
     pub size: u64,

@@ -17,7 +17,7 @@ pub enum ChunkKind {
     ManifestNode,
 }
 
-/// Stores a chunk; the body is its plain bytes. Any blockserver can coordinate, but using the holder of
+/// Stores a chunk; the body is its plaintext. Any blockserver can coordinate, but using the holder of
 /// the first live slot saves a hop.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PutChunk {
@@ -38,7 +38,7 @@ pub struct ChunkStored {
     pub receipt: Receipt,
 }
 
-/// Reads a chunk; the reply's body is its plain bytes, cut to the requested range. `NotFound` when no disk
+/// Reads a chunk; the reply's body is its plaintext, cut to the requested range. `NotFound` when no disk
 /// has it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GetChunk {

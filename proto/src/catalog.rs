@@ -72,11 +72,11 @@ pub struct NamespaceInfo {
     pub owner: String,
     /// Creation time.
     pub created: Millis,
-    /// Files and links in it.
+    /// Number of files and links in it.
     pub files: u64,
-    /// Directories in it, without its root.
+    /// Number of directories in it, excluding its root.
     pub dirs: u64,
-    /// Bytes of its files.
+    /// Total size of its files in bytes.
     pub bytes: u64,
 }
 

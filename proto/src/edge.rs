@@ -116,7 +116,7 @@ impl PlanStep {
 /// The body that an edge receives in place of a download's content.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReadPlan {
-    /// Bytes in the real body.
+    /// Length of the real body in bytes.
     pub length: u64,
     /// The first page.
     pub steps: Vec<PlanStep>,

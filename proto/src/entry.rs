@@ -43,7 +43,7 @@ pub struct Entry {
     pub inode: InodeId,
     /// The entry's kind.
     pub kind: Kind,
-    /// Bytes; 0 for a directory.
+    /// Size in bytes; 0 for a directory.
     pub size: u64,
     /// Modification time, by the leader's clock.
     pub changed: Millis,
@@ -62,11 +62,11 @@ pub struct Entry {
 /// Recursive totals of a directory.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Totals {
-    /// Files and links.
+    /// Number of files and links.
     pub files: u64,
-    /// Directories, not counting itself.
+    /// Number of directories, not counting itself.
     pub dirs: u64,
-    /// Bytes of the files.
+    /// Total size of the files in bytes.
     pub bytes: u64,
     /// Sum of the hashes of all entries, modulo 2^128: the same entries give the same value in any order.
     #[serde(with = "serde_bytes")]

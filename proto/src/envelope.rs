@@ -16,7 +16,7 @@ use types::{Error, Result};
 const VERSION: u8 = 1;
 /// Uncompressed payload.
 const PLAIN: u8 = 0;
-/// Payload is a zstd frame, preceded by its plain size (u32, little-endian).
+/// Payload is a zstd frame, preceded by its plaintext size (u32, little-endian).
 const ZSTD: u8 = 1;
 /// Smaller messages are not worth a call to the compressor.
 const COMPRESS_SIZE_MIN: usize = 512;

@@ -253,9 +253,9 @@ pub struct FetchIndexStats {
 pub struct IndexStats {
     /// Live chunks.
     pub chunks: u64,
-    /// Their bytes, each chunk counted once.
+    /// Their total plaintext size, each chunk counted once.
     pub plain_bytes: u64,
-    /// Bytes on disks for them, redundancy included.
+    /// Their total size on disk, including redundancy.
     pub disk_bytes: u64,
     /// The current GC cycle.
     pub epoch: GcEpoch,

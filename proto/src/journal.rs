@@ -1,4 +1,4 @@
-//! The journal: the ordered changes of a namespace, for followers.
+//! The journal: the ordered changes of a namespace, for clients to follow.
 
 use serde::{Deserialize, Serialize};
 use types::{InodeId, Millis, NamespaceId, Seq, VersionId};
@@ -30,7 +30,7 @@ pub struct JournalPage {
     pub floor: Seq,
 }
 
-/// A change, in enough detail for a follower that knows the preceding state. A follower lists any directory
+/// A change, in enough detail for a client that knows the preceding state. A client lists any directory
 /// that it does not know.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Change {

@@ -10,7 +10,7 @@ use types::{DiskId, NodeId};
 pub struct Exclusions {
     /// Disks that get no slots.
     pub disks: BTreeSet<DiskId>,
-    /// Nodes that get no slots and no votes.
+    /// Nodes that get no slots and are not chosen as voters.
     pub nodes: BTreeSet<NodeId>,
     /// New disks start excluded.
     pub holds_new_disks: bool,

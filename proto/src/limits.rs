@@ -50,9 +50,9 @@ const DAY: u64 = 24 * 3600;
 
 const DAY_SECONDS: u64 = 24 * 3600;
 
-/// Regions that a cluster can ever have: a receipt has one bit for each.
+/// Maximum number of regions over a cluster's lifetime: a receipt has one bit for each.
 pub const REGION_COUNT_MAX: u8 = 15;
-/// Length of a region, zone or rack name, which appears in every listing of nodes.
+/// Maximum length of a region, zone or rack name, which appears in every listing of nodes.
 pub const DOMAIN_NAME_SIZE_MAX: usize = 63;
 
 /// Assumed round trip between two regions until it is measured: across an ocean and a continent.
@@ -75,7 +75,7 @@ pub const SEARCH_TEXT_SIZE_MAX: usize = 1024;
 /// Maximum number of hits per search. Each is checked against the metadata before it is returned.
 pub const SEARCH_HIT_COUNT_MAX: u32 = 1000;
 
-/// Namespaces that one search covers: a home and its shared folders.
+/// Maximum number of namespaces that one search covers: a home and its shared folders.
 pub const SEARCH_NAMESPACE_COUNT_MAX: usize = 5000;
 
 /// Maximum number of files per placeholder request: a page of a listing.

@@ -55,7 +55,7 @@ impl NodeInfo {
     }
 }
 
-/// The metadata store of a node.
+/// A node's metadata store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StoreInfo {
     /// The store's UUID.
@@ -343,7 +343,7 @@ impl ClusterMap {
         self.stores().next().expect("check() refuses a map without an index").index.partition(slot)
     }
 
-    /// The partition that holds the index row of a chunk, in the first region.
+    /// The partition that holds a chunk's index row, in the first region.
     pub fn chunk_partition(&self, chunk: &ChunkId) -> PartitionId {
         self.index_partition(chunk.slot())
     }
@@ -371,7 +371,7 @@ impl ClusterMap {
         self.partitions.iter().filter(move |p| p.kind == kind).map(|p| p.id)
     }
 
-    /// The placement group of a chunk.
+    /// A chunk's placement group.
     pub fn pg(&self, chunk: &ChunkId) -> PgId {
         chunk.pg(self.pg_count)
     }

@@ -23,7 +23,7 @@ pub fn mounted(target: &str) -> Option<NamespaceId> {
 }
 
 impl Entry {
-    /// The namespace behind an entry that is a mount.
+    /// The namespace that this entry mounts, if any.
     pub fn mount(&self) -> Option<NamespaceId> {
         (self.kind == Kind::Symlink).then(|| mounted(&self.target)).flatten()
     }

@@ -135,7 +135,7 @@ pub enum PeopleChange {
         /// The change to apply.
         change: HookChange,
     },
-    /// Changes the Web Push subscription of a device. Level 7.
+    /// Changes a device's Web Push subscription. Level 7.
     ChangePush(ChangePush),
 }
 

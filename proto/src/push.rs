@@ -27,7 +27,7 @@ pub struct Subscriber {
     pub device: DeviceId,
 }
 
-/// Reads the subscription of a device. Allowed for that device and for nodes.
+/// Reads a device's subscription. Allowed for that device and for nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FetchPush(pub Subscriber);
 
@@ -40,7 +40,7 @@ pub struct PushStatus {
     pub subscription: Option<PushSubscription>,
 }
 
-/// Changes the subscription of a device. Allowed for that device and for nodes. Also persisted as a command.
+/// Changes a device's subscription. Allowed for that device and for nodes. Also persisted as a command.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChangePush {
     /// Must still be signed in to subscribe, otherwise the result is `NotFound`.

@@ -11,7 +11,7 @@ pub const ALLOTMENT_IS_SHORT: &str = "this slot has used up its part of the acco
 /// A quota lease: the portion of an account's quota held by one slot.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct QuotaLease {
-    /// Bytes that the account's namespaces there may hold together.
+    /// Maximum total size of the account's namespaces in that slot.
     pub limit: u64,
     /// Sequence number from the account's slot. A delayed older update is ignored.
     pub stamp: u64,

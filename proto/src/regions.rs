@@ -43,7 +43,7 @@ pub struct CopyAudit {
 pub struct Region {
     /// The name in its nodes' configuration.
     pub name: String,
-    /// An evacuating region gets no new content or votes, and its copies do not count.
+    /// An evacuating region gets no new content or voters, and its copies do not count.
     pub is_evacuating: bool,
     /// Measured round-trip times to other regions.
     pub round_trips_ms: BTreeMap<RegionId, u32>,
@@ -85,7 +85,7 @@ pub enum RegionChange {
         /// A name for the existing nodes' region, if they have none.
         first: Option<String>,
     },
-    /// Creates the chunk index of a region on one of its meta nodes.
+    /// Creates a region's chunk index on one of its meta nodes.
     CreateIndex(RegionId, ReplicaId),
     /// Starts or cancels an evacuation.
     SetEvacuating(RegionId, bool),

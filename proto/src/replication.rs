@@ -46,7 +46,7 @@ pub struct PinLocal(pub Pin);
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PutLocal(pub PutChunk);
 
-/// Node to node: reads a chunk from the node's region only. The reply's body is its plain bytes.
+/// Node to node: reads a chunk from the node's region only. The reply's body is its plaintext.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GetLocal(pub ChunkKey);
 

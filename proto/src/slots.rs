@@ -1,7 +1,7 @@
 //! Assigns the slots of one kind to partitions.
 //!
 //! Owns: the structure and invariants of that assignment.
-//! Knows nothing of: which nodes host a partition, how slots move.
+//! Knows nothing of: partition hosting, slot moves.
 
 use serde::{Deserialize, Serialize};
 use types::{Error, PartitionId, Result, Slot};

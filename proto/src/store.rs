@@ -114,7 +114,7 @@ impl ClusterMap {
         )
     }
 
-    /// The chunk store of a region; `Unavailable` until it has an index.
+    /// A region's chunk store; `Unavailable` until it has an index.
     pub fn store(&self, region: RegionId) -> Result<ChunkStore<'_>> {
         self.stores().find(|store| store.region == region).ok_or_else(|| {
             Error::unavailable(format!(

@@ -169,7 +169,7 @@ impl Host {
         self.shared.link.failure()
     }
 
-    /// Bytes of the log on disk, all groups together.
+    /// Total size of the log on disk, across all groups.
     pub fn log_size(&self) -> u64 {
         self.shared.log.size()
     }

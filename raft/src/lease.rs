@@ -13,7 +13,7 @@ use env::time::{Instant, now};
 use crate::limits::{CLOCK_JUMP_MS_MAX, WAN_LEASE_MAX};
 use crate::span::GroupSpan;
 
-/// The lease of a group's leader.
+/// The group leader's lease.
 #[derive(Debug)]
 pub struct Lease {
     /// The duration at a single site.

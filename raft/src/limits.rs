@@ -110,10 +110,10 @@ pub const WAN_HEARTBEAT_TIMEOUT: Duration = Duration::from_millis(600);
 pub const WAN_VOTE_TIMEOUT: Duration = Duration::from_millis(800);
 /// How much later than its own request a pipelined acknowledgement may be dated (`pipeline.rs`).
 pub const ACK_SLACK: Duration = Duration::from_millis(300);
-/// Entries that a proposer starts per round trip between regions. A command waits for at most one round trip
+/// Number of entries that a proposer starts per round trip between regions. A command waits for at most one round trip
 /// divided by this number.
 pub const WAN_ENTRY_COUNT: u32 = 16;
-/// Appends in flight to one follower: the entries and commit notices of a few round trips.
+/// Maximum number of appends in flight to one follower: the entries and commit notices of a few round trips.
 pub const PIPELINE_COUNT_MAX: usize = 128;
 /// No further append starts while this many bytes are in flight to a follower: 30 MB/s at 140 ms.
 pub const PIPELINE_SIZE_MAX: usize = 4 * MIB;

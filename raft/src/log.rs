@@ -1,9 +1,9 @@
-//! The shared log of a node: the entries and votes of all its groups in one stream of segment files.
+//! A node's shared log: the entries and votes of all its groups in one stream of segment files.
 //!
 //! Owns: the file format (`docs/formats/raft-log.md`), group commit (one write and one fdatasync for
 //! everything queued, across groups), recovery, and space reclamation: deleting dead segments and relocating
 //! the live entries of old ones.
-//! Knows nothing of: what an entry means, elections, openraft.
+//! Knows nothing of: entry contents, elections, openraft.
 //!
 //! Votes, entries, truncations and purges form one ordered stream, so a crash leaves a prefix that ends at a
 //! commit. A failed write or fdatasync is fatal, since the disk's contents are then unknown: all pending and
@@ -50,7 +50,7 @@ const SIZES: Sizes =
 /// Completion callback, called once the write is durable or with the log's fatal error.
 pub type Done = Box<dyn FnOnce(io::Result<()>) + Send>;
 
-/// The log of a node, open for all its groups.
+/// A node's log, shared by all its groups.
 pub struct Log {
     shared: Arc<LogShared>,
     /// Where commits run; `None` once the log is closed.
@@ -129,13 +129,13 @@ struct Archived {
 struct Segment {
     /// `None` until its first commit.
     file: Option<Arc<dyn File>>,
-    /// Bytes in it; for the current one, before its last commit.
+    /// Its size in bytes; for the current one, before its last commit.
     size: u64,
     /// Where the zeros after its last commit end.
     padded: u64,
-    /// Entries in it that are still part of their group's log.
+    /// Number of its entries that are still part of their group's log.
     live: u64,
-    /// Bytes of these entries.
+    /// Total size of these entries.
     live_size: u64,
     /// An entry in it cannot be read, so it cannot be cleaned.
     damaged: bool,
@@ -275,17 +275,17 @@ impl Log {
         found.into_iter().map(|(id, _, body)| Some(LogEntry { id, body: body? })).collect()
     }
 
-    /// Number and bytes of the entries of `group` up to `index`.
+    /// Count and total size of the entries of `group` up to `index`.
     pub fn usage_upto(&self, group: PartitionId, index: u64) -> (u64, u64) {
         self.lock().groups.get(&group).map(|group| group.usage_upto(index)).unwrap_or_default()
     }
 
-    /// Bytes of the entries of each group.
+    /// Total size of each group's entries.
     pub fn usages(&self) -> Vec<u64> {
         self.lock().groups.values().map(GroupLog::size).collect()
     }
 
-    /// Bytes of all segments.
+    /// Total size of all segments.
     pub fn size(&self) -> u64 {
         self.lock().size()
     }

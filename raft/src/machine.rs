@@ -22,7 +22,7 @@ use crate::snapshot::SnapshotData;
 use crate::state::{Meta, State, StateStore};
 use crate::{StateMachine, blocking, error};
 
-/// Bytes of commands that are applied as one batch.
+/// Maximum total size of the commands applied as one batch.
 const BATCH_SIZE_MAX: usize = 4 * MIB;
 /// Batches up to this size are applied on the calling thread.
 const APPLY_IN_PLACE_SIZE_MAX: usize = 64 * KIB;

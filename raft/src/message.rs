@@ -97,7 +97,7 @@ pub struct FetchProgress {
     pub snapshot: LogId,
     /// Number of consecutive blocks received.
     pub count: u64,
-    /// Rows in them.
+    /// Number of rows in them.
     pub row_count: u64,
     /// Key of the last row.
     pub last: Option<Bytes>,
@@ -205,7 +205,7 @@ impl Append {
         self.prev.as_ref()
     }
 
-    /// Bytes of its entries.
+    /// Total size of its entries.
     pub fn size(&self) -> usize {
         self.entries.iter().map(|(.., body)| body.len()).sum()
     }

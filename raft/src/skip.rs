@@ -46,7 +46,7 @@ pub fn skip(kv: &dyn Kv, group: PartitionId, index: u64, reason: &str) -> Result
     kv.write(batch, Durability::Synced)
 }
 
-/// The commands of a group that are skipped on this node, and why.
+/// The group's commands that are skipped on this node, and why.
 pub fn load(read: &dyn Read, group: PartitionId) -> Result<BTreeMap<u64, String>> {
     let prefix = prefix(group);
     let mut skipped = BTreeMap::new();

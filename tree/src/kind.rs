@@ -13,7 +13,7 @@ use crate::replica::Machine;
 use crate::root::RootMachine;
 use crate::row;
 
-/// The digest of the state of a partition.
+/// The digest of a partition's state.
 pub fn digest_of(kind: PartitionKind, state: &dyn Read) -> Result<Digest, Halt> {
     let level = level::level(state)?;
     digest::of_state(state, |key, value| canonical(kind, key, value, level))

@@ -1,4 +1,4 @@
-//! The feature level of a partition: a row that every kind has, outside of its own tables.
+//! A partition's feature level: a row that every kind has, outside of its own tables.
 
 use kv::Read;
 use types::{Error, FeatureLevel, Result};

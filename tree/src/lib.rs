@@ -1,4 +1,4 @@
-//! The state machines of the metadata: namespaces, the chunk index and the cluster's root.
+//! The metadata state machines: namespaces, the chunk index and the cluster's root.
 //!
 //! Owns: the tree, its versions and its journal (I-TREE, I-JRN, I-CAS), the set of existing chunks, the
 //! cluster map and its change rules, and each partition's feature level. Pure: state and command in, changes

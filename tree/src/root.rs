@@ -70,7 +70,7 @@ pub fn map(state: &dyn Read) -> Result<Option<ClusterMap>> {
     load(state, row::MAP).map_err(Halt::into_error)
 }
 
-/// The cluster's encrypted authority and secret ([`Secrets`]); `Unavailable` before bootstrap.
+/// The cluster's encrypted CA and secret ([`Secrets`]); `Unavailable` before bootstrap.
 pub fn secrets(state: &dyn Read) -> Result<Bytes> {
     load(state, row::SECRETS)
         .map_err(Halt::into_error)?
@@ -151,7 +151,7 @@ fn registry(state: &dyn Read) -> Result<Registry, Failure> {
     Ok(Registry { map, layout, node_count: count(row::NODE_COUNT)?, disk_count: count(row::DISK_COUNT)? })
 }
 
-/// The map of a cluster that consists of its first node.
+/// The initial map, which contains only the cluster's first node.
 pub fn bootstrap_map(bootstrap: &Bootstrap) -> ClusterMap {
     let kinds = std::iter::once(PartitionKind::Root)
         .chain((0..bootstrap.tree_partitions).map(|_| PartitionKind::Tree))

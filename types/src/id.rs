@@ -154,7 +154,7 @@ impl ChunkId {
 /// group is a contiguous range.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct ChunkKey {
-    /// The hash of its plain bytes.
+    /// The hash of its plaintext.
     pub id: ChunkId,
     /// The deduplication scope.
     pub scope: Scope,

@@ -68,12 +68,12 @@ impl KernelCodec {
         Ok(Self { kernel, profile, parity: Matrix::new(kernel, parity_rows(profile)?) })
     }
 
-    /// Data shards of a stripe.
+    /// Number of data shards per stripe.
     pub(super) fn k(&self) -> usize {
         self.profile.k.into()
     }
 
-    /// Shards of the stripes it codes.
+    /// The shard counts of its stripes.
     pub fn profile(&self) -> Profile {
         self.profile
     }

@@ -2,7 +2,7 @@
 //!
 //! Owns: the choice of instructions at run time. All kernels produce identical bytes (property test in
 //! `tests.rs`).
-//! Knows nothing of: what the rows mean.
+//! Knows nothing of: the meaning of the rows.
 
 use reed_solomon_erasure::galois_8;
 use types::limits::KIB;

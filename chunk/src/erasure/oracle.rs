@@ -10,7 +10,7 @@ use super::codec::Codec;
 pub struct RsCodec(ReedSolomon);
 
 impl RsCodec {
-    /// The codec of a profile.
+    /// Creates the codec for a profile.
     pub fn new(profile: Profile) -> Result<Self> {
         ReedSolomon::new(profile.k.into(), profile.m.into()).map(Self).map_err(|e| refused(profile, e))
     }

@@ -7,9 +7,9 @@ use types::{ChunkId, KeyId};
 /// One chunk of a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct ChunkRef {
-    /// BLAKE3-256 of its plain bytes.
+    /// BLAKE3-256 of its plaintext.
     pub id: ChunkId,
-    /// Plain bytes.
+    /// Plaintext size in bytes.
     pub size: u32,
 }
 
@@ -20,18 +20,18 @@ pub enum Content {
     Inline(Bytes),
     /// The chunks in order, at most `MANIFEST_INLINE_COUNT_MAX`.
     Chunks(Vec<ChunkRef>),
-    /// More chunks: a tree whose nodes are chunks themselves.
+    /// For larger files: a tree whose nodes are stored as chunks.
     Tree {
         /// Chunk that holds the root node.
         root: ChunkId,
-        /// Levels of nodes; the root of a tree of height 1 is a leaf.
+        /// Number of node levels; the root of a tree of height 1 is a leaf.
         height: u8,
-        /// Chunks of the file.
+        /// Number of chunks in the file.
         count: u64,
     },
     /// Encrypted inline content. Metaservers convert to and from [`Content::Inline`].
     Sealed {
-        /// BLAKE3-256 of the plain bytes.
+        /// BLAKE3-256 of the plaintext.
         root: ChunkId,
         /// The ciphertext. The same plaintext can have many forms.
         form: SealedContent,

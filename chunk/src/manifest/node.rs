@@ -6,7 +6,7 @@ use types::{ChunkId, Error, Result};
 
 use crate::limits::MANIFEST_NODE_COUNT_MAX;
 
-/// Levels a tree can have: 64^6 chunks of the smallest size are more than `FILE_SIZE_MAX`.
+/// Maximum tree height: 64^6 chunks of the smallest size are more than `FILE_SIZE_MAX`.
 pub const TREE_HEIGHT_MAX: u8 = 6;
 
 /// A node's child: a data chunk at level 0, otherwise a node one level below.
@@ -14,9 +14,9 @@ pub const TREE_HEIGHT_MAX: u8 = 6;
 pub struct Entry {
     /// The chunk that holds it.
     pub id: ChunkId,
-    /// Bytes of the file below it.
+    /// Number of file bytes below it.
     pub size: u64,
-    /// Chunks of the file below it.
+    /// Number of file chunks below it.
     pub count: u64,
 }
 
@@ -42,12 +42,12 @@ const INNER_ENTRY_SIZE: usize = 48;
 const _: () = assert!(HEADER_SIZE + MANIFEST_NODE_COUNT_MAX * INNER_ENTRY_SIZE <= CHUNK_SIZE_MAX);
 
 impl ManifestNode {
-    /// Bytes of the file below this node.
+    /// Number of file bytes below this node.
     pub fn size(&self) -> u64 {
         self.entries.iter().map(|entry| entry.size).sum()
     }
 
-    /// Chunks of the file below this node.
+    /// Number of file chunks below this node.
     pub fn count(&self) -> u64 {
         self.entries.iter().map(|entry| entry.count).sum()
     }

@@ -1,4 +1,4 @@
-//! Builds the tree of a long file.
+//! Builds the manifest tree for a large file.
 
 use std::collections::VecDeque;
 

@@ -96,9 +96,9 @@ impl<'a> Frames<'a> {
 
 /// The frames that cover a byte range.
 pub(super) struct Span {
-    /// Bytes of the whole payload.
+    /// The whole payload's size in bytes.
     size: usize,
-    /// Frames that the payload has.
+    /// Number of frames in the payload.
     count: usize,
     frames: Range<usize>,
     /// The plaintext range.

@@ -1,7 +1,7 @@
 //! The FastCDC 2020 boundary search, run in four parallel lanes.
 //!
 //! Owns: finding the same boundary as the library's `cut`, faster and incrementally. A test compares the two.
-//! Knows nothing of: where the bytes come from.
+//! Knows nothing of: input sources.
 //!
 //! The hash is a dependency chain: each byte waits for the previous one, at three cycles per two bytes,
 //! although the processor could do four times as much. But the hash shifts by one bit per byte, so it depends
@@ -20,7 +20,7 @@ pub(super) const NORMALIZATION: Normalization = Normalization::Level2;
 
 /// The hash depends on this many preceding bytes: one per bit.
 const WINDOW_SIZE: usize = u64::BITS as usize;
-/// Chains side by side. With more, their hashes do not fit in registers.
+/// Number of parallel chains. With more, their hashes do not fit in registers.
 const LANES: usize = 4;
 /// Bytes per lane: much larger than [`WINDOW_SIZE`], but cheap to search again when a lane contains a cut.
 const LANE_SIZE: usize = 4 * KIB;

@@ -70,7 +70,7 @@ impl Rows {
         Ok(())
     }
 
-    /// Bytes of the keys and values in a range.
+    /// Total size of the keys and values in a range.
     pub(super) fn size(&self, start: &[u8], end: &[u8]) -> u64 {
         let row = |(key, value): (&Bytes, &Option<Bytes>)| key.len() + value.as_ref().map_or(0, Bytes::len);
         self.range(start, end).map(row).sum::<usize>() as u64

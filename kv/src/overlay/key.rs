@@ -3,7 +3,7 @@
 use std::cmp::Ordering;
 use std::ops::Deref;
 
-/// Bytes of the longest key that needs no allocation.
+/// Maximum length of a key that needs no allocation.
 const INLINE_SIZE: usize = 32;
 
 /// A byte string, ordered like one.

@@ -1,4 +1,4 @@
-//! The client of the browsers' push services (RFC 8030).
+//! The client for browser push services (RFC 8030).
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -193,7 +193,7 @@ impl Enrollment {
         Ok((identity, issued, certificate))
     }
 
-    /// Decrypts the cluster's authority and secret.
+    /// Decrypts the cluster's CA and secret.
     async fn secrets(&self) -> Result<root::Secrets> {
         let sealed =
             self.server.read_newest(&self.server.root()?, |state: &State| root::secrets(state)).await?;

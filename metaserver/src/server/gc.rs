@@ -214,7 +214,7 @@ impl Collector {
             .await
     }
 
-    /// A step of a cycle in a partition that this node leads.
+    /// Runs one step of a cycle in a partition that this node leads.
     pub(super) async fn collect(&self, caller: &Caller, request: Collect) -> Result<GcStepDone> {
         self.server.require_meta_node(acting_node(&caller.identity)?)?;
         let Collect { partition, cycle, step } = request;

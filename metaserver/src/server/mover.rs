@@ -1,7 +1,7 @@
 //! Coordinates slot moves on the root leader (I-SLOT, decision 0044).
 //!
 //! Owns: the order of steps. It keeps no state, so a new leader continues from the ledger.
-//! Knows nothing of: rows, why a slot moves.
+//! Knows nothing of: rows, the reasons for a move.
 
 use std::sync::Arc;
 
@@ -113,7 +113,7 @@ impl Metaserver {
         self.ask_partition(partition, &TransferSlot(partition, command)).await
     }
 
-    /// A step of a move in a partition that this node leads.
+    /// Runs one step of a move in a partition that this node leads.
     pub(super) async fn transfer_slot(&self, caller: &Caller, request: TransferSlot) -> Result<SlotStepDone> {
         self.require_meta_node(acting_node(&caller.identity)?)?;
         let TransferSlot(partition, command) = request;

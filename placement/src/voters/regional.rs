@@ -9,7 +9,7 @@ use types::{NodeId, RegionId};
 
 use super::{Availability, VOTER_COUNT, VoterCandidate, VoterSet};
 
-/// Voters of a partition that spans three regions or more: enough to lose any one region.
+/// Number of voters for a partition that spans three regions or more: enough to lose any one region.
 const WIDE_VOTER_COUNT: usize = 5;
 /// The maximum number of those voters in one region.
 const REGION_VOTER_COUNT: usize = 2;

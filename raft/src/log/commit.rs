@@ -173,7 +173,7 @@ impl LogState {
         padding
     }
 
-    /// Bytes of all segments.
+    /// Total size of all segments.
     pub(super) fn size(&self) -> u64 {
         self.segments.values().map(|segment| segment.size).sum()
     }

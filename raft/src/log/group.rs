@@ -31,7 +31,7 @@ pub struct GroupLog {
     /// Log index of `places[0]`.
     start: u64,
     places: VecDeque<EntryPlace>,
-    /// Bytes of all records in `places`.
+    /// Total size of all records in `places`.
     size: u64,
     /// Bodies of the last entries.
     cache: VecDeque<Bytes>,
@@ -64,12 +64,12 @@ impl GroupLog {
         self.start + self.places.len() as u64
     }
 
-    /// Bytes of the entries.
+    /// Total size of the entries.
     pub fn size(&self) -> u64 {
         self.size
     }
 
-    /// Number and bytes of the entries up to `index`.
+    /// Count and total size of the entries up to `index`.
     pub fn usage_upto(&self, index: u64) -> (u64, u64) {
         let count = index.saturating_add(1).saturating_sub(self.start).min(self.places.len() as u64);
         let places = self.places.iter().take(usize::try_from(count).expect("at most the length of a queue"));

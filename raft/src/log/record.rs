@@ -8,7 +8,7 @@ use super::entry::{EntryId, GroupState, SavedVote};
 
 /// Starts every record, so that a scan can find intact records after corrupt bytes.
 pub const MAGIC: u32 = u32::from_le_bytes(*b"RRC1");
-/// Bytes before the body.
+/// Size of the header that precedes the body.
 pub const HEADER_SIZE: usize = 44;
 /// Maximum body size: the largest entry plus encoding overhead.
 const BODY_SIZE_MAX: usize = types::limits::FRAME_SIZE_MAX;
@@ -126,7 +126,7 @@ pub fn decode_entry(bytes: Bytes, group: PartitionId, id: EntryId) -> Result<Byt
     }
 }
 
-/// Bytes of an entry's record with a body of `size`.
+/// Size in bytes of an entry record whose body is `size` bytes long.
 pub fn entry_size(size: usize) -> usize {
     HEADER_SIZE + size
 }

@@ -6,7 +6,7 @@ use types::limits::COUNTER_MAX;
 
 const MAGIC: [u8; 8] = *b"CSRAFTLG";
 const VERSION: u32 = 2;
-/// Bytes before the first record.
+/// Size of the header that precedes the first record.
 pub const HEADER_SIZE: usize = 32;
 const SUFFIX: &str = ".raftlog";
 

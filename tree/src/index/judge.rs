@@ -29,7 +29,7 @@ pub struct GcCandidate {
     pub state: ChunkState,
     /// File bytes; 0 for a manifest node.
     pub content: u64,
-    /// Bytes on disks.
+    /// Size on disk in bytes.
     pub disk: u64,
 }
 

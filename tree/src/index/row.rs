@@ -200,30 +200,30 @@ pub fn chunk_of_flag(key: &[u8]) -> Option<ChunkKey> {
     Some(ChunkKey::from_bytes(chunk.try_into().ok()?))
 }
 
-/// Range of the keys of [`FlagRow`]s between two chunks, both included.
+/// Key range of the [`FlagRow`]s between two chunks, inclusive.
 pub fn flag_range(first: &ChunkId, last: &ChunkId) -> (Vec<u8>, Vec<u8>) {
     let key = |id: &ChunkId| [&PARTITION[..], &[FLAG], &id.0].concat();
     (key(first), kv::prefix_end(&key(last)))
 }
 
-/// Range of the keys of the chunks between two ids, both included.
+/// Key range of the chunks between two ids, inclusive.
 pub fn chunk_range_of(first: &ChunkId, last: &ChunkId) -> (Vec<u8>, Vec<u8>) {
     let key = |id: &ChunkId| [&id.slot().to_bytes()[..], &[CHUNK], &id.0].concat();
     (key(first), kv::prefix_end(&key(last)))
 }
 
-/// Range of the keys of all chunks, or of those after one.
+/// Key range of all chunks, or of those after a given one.
 pub fn chunk_range(after: Option<ChunkKey>) -> (Vec<u8>, Vec<u8>) {
     let start = after.map_or_else(Vec::new, |after| [&chunk_key(&after)[..], &[0]].concat());
     (start, PARTITION.to_vec())
 }
 
-/// Key of the [`TotalsRow`] of a slot.
+/// Key of a slot's [`TotalsRow`].
 pub fn totals_key(slot: Slot) -> Vec<u8> {
     [&PARTITION[..], &[TOTALS], &slot.to_bytes()].concat()
 }
 
-/// Range of the keys of the totals of all slots.
+/// Key range of all slots' totals.
 pub fn totals_range() -> (Vec<u8>, Vec<u8>) {
     ([&PARTITION[..], &[TOTALS]].concat(), [&PARTITION[..], &[TOTALS + 1]].concat())
 }

@@ -16,7 +16,7 @@ use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
 use crate::row::load;
 
-/// The id of a namespace; `NotFound` when there is none of that name.
+/// A namespace's id; `NotFound` when there is none of that name.
 pub fn find_namespace(state: &dyn Read, name: &NamespaceName) -> Result<NamespaceId> {
     client_read(|| match load(state, &key::of_name(name_slot(name), name))? {
         Some(id) => Ok(id),

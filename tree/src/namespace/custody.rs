@@ -73,7 +73,7 @@ rows! {
     "exported keys" = SentRow;
 }
 
-/// Key or key prefix of a slot in one of the tables of moves.
+/// A slot's key or key prefix in one of the slot-move tables.
 pub fn key_of(table: u8, slot: Slot) -> [u8; 5] {
     let [high, low] = slot.to_bytes();
     [PARTITION[0], PARTITION[1], table, high, low]

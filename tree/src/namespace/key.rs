@@ -157,7 +157,7 @@ pub fn shared_of(key: &[u8]) -> Option<NamespaceId> {
     Some(NamespaceId::new(slot, count))
 }
 
-/// Key of the id of a namespace.
+/// Key of the row that maps a name to its namespace id.
 pub fn of_name(slot: Slot, name: &NamespaceName) -> Vec<u8> {
     key(slot, table::NAME, &[name.as_str().as_bytes()])
 }
@@ -172,7 +172,7 @@ pub fn dirent_name(key: &[u8]) -> Option<&str> {
     std::str::from_utf8(key.get(HEAD + ID..)?).ok()
 }
 
-/// Key range of the entries of a directory after the name `after`.
+/// Key range of a directory's entries after the name `after`.
 pub fn dirents(dir: InodeId, after: Option<&Name>) -> (Vec<u8>, Vec<u8>) {
     // The smallest key after a name is the name and a zero byte, which no name contains.
     let start = match after {
@@ -182,7 +182,7 @@ pub fn dirents(dir: InodeId, after: Option<&Name>) -> (Vec<u8>, Vec<u8>) {
     (start, kv::prefix_end(&of_dirent(dir, "")))
 }
 
-/// Key range of the entries of a directory before the name `before`.
+/// Key range of a directory's entries before the name `before`.
 pub fn dirents_before(dir: InodeId, before: &Name) -> (Vec<u8>, Vec<u8>) {
     (of_dirent(dir, ""), of_dirent(dir, before.as_str()))
 }
@@ -209,7 +209,7 @@ pub fn version_of(key: &[u8]) -> Option<VersionId> {
     descending(key.get(HEAD + ID..)?).map(VersionId)
 }
 
-/// Key range of the versions of a file older than `before`.
+/// Key range of a file's versions older than `before`.
 pub fn versions(id: InodeId, before: Option<VersionId>) -> (Vec<u8>, Vec<u8>) {
     let start = match before {
         Some(version) => of_version(id, VersionId(version.0.saturating_sub(1))),

@@ -231,7 +231,7 @@ pub fn pull_journal(state: &dyn Read, namespace: NamespaceId, after: Seq, limit:
     })
 }
 
-/// The halt for a journal gap, which must never be hidden from followers (I-JRN).
+/// The halt for a journal gap, which must never be hidden from clients (I-JRN).
 fn gap(namespace: NamespaceId, last: Seq) -> Halt {
     Halt::new(Error::corrupt(format!(
         "the journal of namespace {namespace} has a gap after {last}: ask another replica, this one is \
@@ -331,7 +331,7 @@ pub(super) fn resolve_file(
     Ok(found)
 }
 
-/// The row of a namespace, if it exists.
+/// A namespace's row, if it exists.
 pub fn namespace_row(state: &dyn Read, namespace: NamespaceId) -> Result<NamespaceRow, Failure> {
     let row: Option<NamespaceRow> = load(state, &key::of_namespace(namespace))?;
     match row {

@@ -2,7 +2,7 @@
 //!
 //! Owns: never purging pinned, held or current versions, and hiding purged data at once while its rows are
 //! erased gradually. Purges affect neither directory totals nor journals, so the visible tree is unchanged.
-//! Knows nothing of: when retention scans run.
+//! Knows nothing of: scan scheduling.
 
 mod erase;
 mod golden;
@@ -183,7 +183,7 @@ fn purge_deleted(draft: &mut Draft<'_>, namespace: NamespaceId) -> Result<(), Fa
     Ok(())
 }
 
-/// Trims a journal. Followers behind the new floor must list the tree again (I-JRN).
+/// Trims a journal. Clients behind the new floor must list the tree again (I-JRN).
 fn cut_journal(draft: &mut Draft<'_>, namespace: NamespaceId, floor: Seq) -> Result<(), Failure> {
     let row = namespace_row(draft, namespace)?;
     must_not_be_held(draft, namespace)?;

@@ -66,7 +66,7 @@ pub struct DirentRow {
     pub inode: InodeId,
     /// The entry's kind.
     pub kind: Kind,
-    /// Bytes of the newest version; 0 for a directory.
+    /// The newest version's size in bytes; 0 for a directory.
     pub size: u64,
     /// Modification time, by the leader's clock.
     pub changed: Millis,
@@ -133,7 +133,7 @@ pub struct Below {
 pub struct Reach {
     /// Maximum number of components.
     pub depth: u32,
-    /// Bytes, separators included.
+    /// Maximum length in bytes, including separators.
     pub size: u32,
 }
 

@@ -1,6 +1,6 @@
 //! Shared folders: namespaces mounted inside another namespace.
 //!
-//! Owns: where a shared folder is mounted, and its ancestors. Access is inherited from them, so sharing a
+//! Owns: a shared folder's mount point and ancestors. Access is inherited from them, so sharing a
 //! nested folder copies no grants and revoking above takes effect below at once (I-ACL).
 //! Knows nothing of: grants (`people`), mounts in other partitions.
 
@@ -109,7 +109,7 @@ fn name_of(state: &dyn Read, row: &RootRow) -> Result<String, Halt> {
     Ok(mount.map_or_else(|| row.name.clone(), |mount| mount.name))
 }
 
-/// A page of the namespaces of this partition that any of these principals shares or has been granted.
+/// A page of this partition's namespaces that any of these principals shares or has been granted.
 pub fn list_shared(state: &dyn Read, who: &[Principal], after: Option<NamespaceId>) -> Result<SharedPage> {
     let ReachPage { namespaces, next } = list_reach(state, who, after)?;
     let mut folders = Vec::new();

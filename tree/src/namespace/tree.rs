@@ -42,7 +42,7 @@ pub struct Tree<'a, 'b> {
     last_dir: Option<(Path, InodeId)>,
     /// Pending updates to directory totals.
     sums: Sums,
-    /// Bytes that the namespace may hold.
+    /// The namespace's quota in bytes.
     quota: Option<u64>,
     /// The owner's quota lease in this slot.
     lease: Option<BatchLease>,

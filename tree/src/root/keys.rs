@@ -11,13 +11,13 @@ use types::{Error, KeyId, Millis, Result, TenantId};
 
 use crate::limits::KEY_COUNT_MAX;
 
-/// 32 random bytes for a new key.
+/// Generates 32 random bytes for a new key.
 pub type Draw<'a> = &'a mut dyn FnMut() -> [u8; 32];
 
 /// The secrets that a meta node needs to admit other nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Secrets {
-    /// Certificate and key of the cluster's authority, PEM.
+    /// The cluster CA's certificate and key, as PEM.
     pub authority: String,
     /// The secret all nodes share.
     pub secret: ClusterSecret,
@@ -38,7 +38,7 @@ impl Secrets {
     }
 }
 
-/// The ring that a cluster begins with: a ring key and a key of the first tenant.
+/// A new cluster's key ring: a ring key and the first tenant's key.
 pub fn initial_key_ring(unlock: &UnlockKey, draw: Draw<'_>, now: Millis) -> KeyRing {
     let ring_key = new_ring_key(KeyId(1), draw);
     let first = SealKey { tenant: TenantId::FIRST, id: KeyId(2), secret: draw() };

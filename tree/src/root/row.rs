@@ -29,7 +29,7 @@ pub const NODE_COUNT: &[u8] = b"cn";
 /// Key of the disk id counter.
 pub const DISK_COUNT: &[u8] = b"cd";
 
-/// Key of the number of certificates that were issued.
+/// Key of the issued certificate counter.
 pub const CERTIFICATE_COUNT: &[u8] = b"ci";
 /// Key of the certificate revocation list.
 pub const REVOKED: &[u8] = b"r";
@@ -156,7 +156,7 @@ pub fn token_key(hash: &[u8; 32]) -> Vec<u8> {
     [TOKENS, hash].concat()
 }
 
-/// The hash in the key of a token.
+/// The hash in a token's key.
 pub fn hash_of(key: &[u8]) -> [u8; 32] {
     let mut hash = [0; 32];
     key.iter().skip(TOKENS.len()).zip(&mut hash).for_each(|(from, to)| *to = *from);
@@ -181,7 +181,7 @@ pub fn certificate_key(serial: Serial) -> Vec<u8> {
     [CERTIFICATES, &serial.0.to_be_bytes()].concat()
 }
 
-/// The serial in the key of a certificate.
+/// The serial in a certificate's key.
 pub fn serial_of(key: &[u8]) -> Result<Serial, Halt> {
     match key.strip_prefix(CERTIFICATES).and_then(|serial| serial.try_into().ok()) {
         Some(serial) => Ok(Serial(u64::from_be_bytes(serial))),

@@ -1,4 +1,4 @@
-//! A stopping node transfers its leaderships before its absence is noticed.
+//! A stopping node hands over the partitions it leads before its absence is noticed.
 
 use types::limits::HAND_OVER_TIMEOUT;
 

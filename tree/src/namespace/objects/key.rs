@@ -48,7 +48,7 @@ pub fn object_of(key: &[u8]) -> Option<(&str, VersionId)> {
     Some((std::str::from_utf8(object).ok()?, VersionId(descending(version)?)))
 }
 
-/// Key range of the versions of an object.
+/// Key range of an object's versions.
 pub fn versions_of(id: NamespaceId, object: &str) -> (Vec<u8>, Vec<u8>) {
     let at = |end| namespace(id, table::OBJECT, &[object.as_bytes(), end]);
     (at(END), at(AFTER))

@@ -103,7 +103,7 @@ pub struct UploadRow {
     pub author: String,
     /// Object metadata.
     pub about: Details,
-    /// Bytes of its parts.
+    /// Total size of its parts in bytes.
     pub bytes: u64,
 }
 

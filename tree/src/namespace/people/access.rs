@@ -49,7 +49,7 @@ fn all(state: &dyn Read, namespace: NamespaceId) -> Result<Vec<AccessGrant>, Hal
     Ok(grants)
 }
 
-/// A page of the namespaces of this partition that any of these principals may use.
+/// A page of this partition's namespaces that any of these principals may use.
 pub fn list_reach(state: &dyn Read, who: &[Principal], after: Option<NamespaceId>) -> Result<ReachPage> {
     client_read(|| {
         let mut found = std::collections::BTreeSet::new();

@@ -77,7 +77,7 @@ pub fn is_manager(state: &dyn Read, tenant: TenantId, group: &GroupName, who: &P
     })
 }
 
-/// A page of the groups of a tenant.
+/// A page of a tenant's groups.
 pub fn list_groups(state: &dyn Read, tenant: TenantId, after: Option<&GroupName>) -> Result<GroupPage> {
     client_read(|| {
         let (start, end) = key::groups(tenant, after);

@@ -51,24 +51,24 @@ pub fn of_device_count(slot: Slot) -> Vec<u8> {
     key(slot, table::DEVICE_COUNT, &[])
 }
 
-/// Index key for a device of an account.
+/// Index key for an account's device.
 pub fn of_device_of(login: &Login, id: DeviceId) -> Vec<u8> {
     [&devices_of(login).0[..], &id.0.to_be_bytes()].concat()
 }
 
-/// Index key range for the devices of an account.
+/// Index key range for an account's devices.
 pub fn devices_of(login: &Login) -> (Vec<u8>, Vec<u8>) {
     let start = key(login_slot(login), table::DEVICE_OF, &[login.as_str().as_bytes(), END]);
     let end = kv::prefix_end(&start);
     (start, end)
 }
 
-/// Key of the push subscription of a device.
+/// Key of a device's push subscription.
 pub fn of_subscription(login: &Login, id: DeviceId) -> Vec<u8> {
     [&subscriptions_of(login).0[..], &id.0.to_be_bytes()].concat()
 }
 
-/// Key range of the push subscriptions of an account.
+/// Key range of an account's push subscriptions.
 pub fn subscriptions_of(login: &Login) -> (Vec<u8>, Vec<u8>) {
     let start = key(login_slot(login), table::SUBSCRIPTION, &[login.as_str().as_bytes(), END]);
     let end = kv::prefix_end(&start);
@@ -90,12 +90,12 @@ pub fn of_link_uses(id: DeviceId) -> Vec<u8> {
     key(id.slot(), table::LINK_USES, &[&id.0.to_be_bytes()[2..]])
 }
 
-/// Index key for a link of an account.
+/// Index key for an account's link.
 pub fn of_shared_link_of(login: &Login, id: DeviceId) -> Vec<u8> {
     [&shared_links_of(login).0[..], &id.0.to_be_bytes()].concat()
 }
 
-/// Index key range for the links of an account.
+/// Index key range for an account's links.
 pub fn shared_links_of(login: &Login) -> (Vec<u8>, Vec<u8>) {
     let start = key(login_slot(login), table::SHARED_LINK_OF, &[login.as_str().as_bytes(), END]);
     let end = kv::prefix_end(&start);
@@ -209,7 +209,7 @@ pub fn of_hook(namespace: NamespaceId, id: u64) -> Vec<u8> {
     [&hooks(namespace).0[..], &id.to_be_bytes()].concat()
 }
 
-/// Key range of all hooks of a namespace.
+/// Key range of a namespace's hooks.
 pub fn hooks(namespace: NamespaceId) -> (Vec<u8>, Vec<u8>) {
     rows_of(namespace, table::HOOK)
 }

@@ -16,7 +16,7 @@ use crate::row::{load, rows, scan_page};
 
 rows! { "push subscriptions" = PushSubscription; }
 
-/// Returns the subscription of a device, unless the device has expired or its account is disabled.
+/// Returns a device's subscription, unless the device has expired or its account is disabled.
 pub fn push_subscription(
     state: &dyn Read,
     subscriber: &Subscriber,

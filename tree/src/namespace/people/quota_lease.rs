@@ -1,7 +1,7 @@
 //! Account-wide quotas, leased across slots (decision 0029).
 //!
 //! Owns: keeping the sum of all leases within the quota despite lost or duplicated messages.
-//! Knows nothing of: how lease requests are routed.
+//! Knows nothing of: lease request routing.
 
 #[cfg(test)]
 mod tests;

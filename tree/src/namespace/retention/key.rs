@@ -4,12 +4,12 @@ use types::{InodeId, NamespaceId, VersionId};
 
 use crate::namespace::key::{inode, key, namespace, number, split, table, without_slot};
 
-/// Key of the pin of a version; newer versions come first.
+/// Key of a version's pin; newer versions come first.
 pub fn of_pin(id: InodeId, version: VersionId) -> Vec<u8> {
     inode(id, table::PIN, &[&(!version.0).to_be_bytes()])
 }
 
-/// Key range of the pins of a file.
+/// Key range of a file's pins.
 pub fn pins(id: InodeId) -> (Vec<u8>, Vec<u8>) {
     let start = inode(id, table::PIN, &[]);
     let end = kv::prefix_end(&start);

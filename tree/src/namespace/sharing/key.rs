@@ -14,7 +14,7 @@ pub fn of_mount(id: NamespaceId, target: NamespaceId, mount: InodeId) -> Vec<u8>
     namespace(id, table::MOUNT, &[&target.0.to_be_bytes(), &mount.0.to_be_bytes()])
 }
 
-/// Index key range for the mounts of a namespace.
+/// Index key range for a namespace's mounts.
 pub fn mounts(id: NamespaceId) -> (Vec<u8>, Vec<u8>) {
     rows_of(id, table::MOUNT)
 }
