@@ -13,7 +13,7 @@ use types::{Error, Identity, Result, printable};
 
 use crate::args::Global;
 
-/// Administrator credentials of a cluster started in this directory.
+/// Administrator credentials for a cluster started in this directory.
 const LOCAL: &str = "./cloudsync-data/admin.cred";
 
 /// The data directory used by the Debian package.

@@ -40,7 +40,7 @@ use crate::exit::{Exit, kind_name};
 use crate::output::{self, Outcome};
 use crate::session::Session;
 
-/// Failures listed per reason in text output. JSON output lists all of them.
+/// Maximum number of failures listed per reason in text output. JSON output lists all of them.
 const FAILURES_PER_REASON: usize = 20;
 
 /// Resolves a path, following shared folders.

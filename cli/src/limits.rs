@@ -22,9 +22,9 @@ pub const BROWSER_SIGN_IN_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// Size at which a log file is rotated.
 pub const LOG_FILE_SIZE_MAX: u64 = 16 * MIB as u64;
-/// Log files kept per process, including the current one: several days for a typical node.
+/// Number of log files kept per process, including the current one: several days for a typical node.
 pub const LOG_FILE_COUNT_MAX: usize = 5;
-/// File descriptors for connections and metadata of a busy node.
+/// Number of file descriptors that a busy node needs for connections and metadata.
 pub const DESCRIPTOR_COUNT_MIN: u64 = 1024;
 /// Additional file descriptors per disk: half for segments, half for the index.
 pub const DESCRIPTOR_COUNT_PER_DISK: u64 = 2 * SEGMENT_OPEN_COUNT_MAX as u64;
@@ -40,7 +40,7 @@ pub const FREE_SIZE_WARN: u64 = 256 * MIB as u64;
 pub const SUPPORT_LOG_SIZE_MAX: u64 = MIB as u64;
 
 const DAY_SECONDS: u64 = 24 * 3600;
-/// Busy slots that `admin slot list` names per partition: as many as fit on a line.
+/// Number of busy slots that `admin slot list` names per partition: as many as fit on a line.
 pub const BUSY_SLOT_COUNT: usize = 3;
 
 /// Maximum number of synced folders per identity. Each has its own database and watcher.

@@ -152,7 +152,7 @@ impl Table {
     }
 }
 
-/// Name and value, one per line; the values may be any text.
+/// Formats name and value pairs, one per line; the values may be any text.
 pub fn describe(lines: &[(&str, String)]) -> String {
     let width = lines.iter().map(|(name, _)| name.len()).max().unwrap_or(0);
     lines.iter().map(|(name, value)| format!("{name:<width$}  {}\n", printable(value))).collect()

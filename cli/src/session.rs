@@ -21,7 +21,7 @@ const HOME: &str = "home";
 /// A cluster connection and the command's namespace.
 #[derive(Debug)]
 pub struct Session {
-    /// Clock, files and randomness of this machine.
+    /// This machine's clock, file system and random source.
     pub env: Env,
     /// Routes requests by the map and current leaders.
     pub cluster: Arc<Cluster>,

@@ -1,7 +1,7 @@
 //! The `cloudsync sync` commands (docs/sync.md).
 //!
 //! Owns: turning each command into a change of the settings file, a request to the daemon, or both.
-//! Knows nothing of: how a folder is synced (the crate `sync`).
+//! Knows nothing of: the sync engine (the `sync` crate).
 
 mod conflicts;
 mod control;

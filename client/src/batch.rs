@@ -7,12 +7,12 @@ use std::sync::Arc;
 use tokio::sync::{Semaphore, mpsc, oneshot};
 use types::{Error, Result};
 
-/// How much goes into one batch.
+/// Limits on batching.
 #[derive(Clone, Copy, Debug)]
 pub struct BatchLimits {
-    /// Items of one batch.
+    /// Maximum number of items per batch.
     pub count_max: usize,
-    /// Bytes of one batch, by the caller's measure.
+    /// Maximum batch size in bytes, as measured by the caller.
     pub size_max: usize,
     /// Maximum number of batches in flight.
     pub in_flight_max: usize,
@@ -35,7 +35,7 @@ pub struct Batcher<T, R> {
 }
 
 impl<T: Send + 'static, R: Send + 'static> Batcher<T, R> {
-    /// Starts the queue. `send` gets the items of a batch and returns a result each, in order; if it fails, all fail.
+    /// Starts the queue. `send` receives a batch and returns one result per item, in order; if it fails, all fail.
     pub fn start<F, Fut>(limits: BatchLimits, send: F) -> Self
     where
         F: Fn(Vec<T>) -> Fut + Send + Sync + 'static,

@@ -64,7 +64,7 @@ pub struct Blocks {
 }
 
 impl Blocks {
-    /// Access through a view of the cluster.
+    /// Creates a chunk client that uses this cluster view.
     pub fn new(cluster: Arc<Cluster>) -> Self {
         let limits = BatchLimits { count_max: TICKET_RENEW_COUNT_MAX, ..PIN_LIMITS };
         let batched = |partition| {
@@ -122,7 +122,7 @@ impl Blocks {
         self.pin_copies(chunk, possession, Copies::Two).await
     }
 
-    /// Like [`Blocks::pin`], for this many regions if the cluster has them.
+    /// Like [`Blocks::pin`], but for this many regions if the cluster has them.
     pub async fn pin_copies(
         &self,
         chunk: ChunkKey,
@@ -152,7 +152,7 @@ impl Blocks {
         self.put_copies(chunk, kind, receipts, bytes, Copies::Two).await
     }
 
-    /// Like [`Blocks::put_chunk`], in this many regions if the cluster has them.
+    /// Like [`Blocks::put_chunk`], but in this many regions if the cluster has them.
     pub async fn put_copies(
         &self,
         chunk: ChunkKey,

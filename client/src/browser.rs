@@ -1,7 +1,7 @@
 //! Browser sign-in through the cluster's identity provider.
 //!
 //! Owns: matching a callback to its authorization request.
-//! Knows nothing of: the provider, which only the cluster speaks to; how a browser is reached.
+//! Knows nothing of: the provider (only the cluster talks to it), launching a browser.
 
 use std::net::SocketAddr;
 

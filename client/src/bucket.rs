@@ -145,7 +145,7 @@ impl Bucket {
         self.cluster.ask(view.namespace.slot(), &question(view)).await
     }
 
-    /// Opens a version, the newest unless named.
+    /// Opens a version, by default the newest.
     pub async fn open(
         &self,
         key: &ObjectKey,

@@ -39,7 +39,7 @@ pub struct Endpoints {
 
 /// A view of the cluster that follows its changes.
 pub struct Cluster {
-    /// Clock, files and randomness of this machine.
+    /// This machine's clock, file system and random source.
     pub env: Env,
     pub(crate) dial: Arc<dyn Dial>,
     endpoints: Endpoints,

@@ -2,7 +2,7 @@
 //!
 //! Owns: the rule that the losing side of a conflict is stored in the cluster, where every device sees it. It
 //! is an ordinary file in a hidden directory, so servers know nothing of conflicts (docs/formats/conflict.md).
-//! Knows nothing of: how conflicts are detected, local files.
+//! Knows nothing of: conflict detection, local files.
 
 mod list;
 mod record;

@@ -39,7 +39,7 @@ impl EdgeLink {
         })
     }
 
-    /// Bytes that the edge has sent, including framing.
+    /// Number of bytes that the edge has sent, including framing.
     pub fn received_bytes(&self) -> u64 {
         self.client.counters().total().received
     }

@@ -161,11 +161,11 @@ impl Slots {
 /// The expected size of a complete cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Complement {
-    /// Nodes that are up.
+    /// Number of nodes that are up.
     pub nodes: usize,
-    /// Disks that take writes.
+    /// Number of disks that accept writes.
     pub disks: usize,
-    /// Voters of every partition. With regions, the count follows from their meta nodes instead.
+    /// Number of voters per partition. With regions, the count follows from their meta nodes instead.
     pub voters: usize,
 }
 

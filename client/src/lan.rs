@@ -3,7 +3,7 @@
 //!
 //! Owns: the sockets and the order of sources. `wire` is the protocol, `roster` knows the peers, and `cache`
 //! holds the chunks on offer.
-//! Knows nothing of: files, manifests, how the cluster is reached.
+//! Knows nothing of: files, manifests, cluster connections.
 
 mod cache;
 mod roster;
@@ -88,7 +88,7 @@ impl LanPeers {
         self.address
     }
 
-    /// Bytes of content that came from peers.
+    /// Number of content bytes received from peers.
     pub fn received_bytes(&self) -> u64 {
         self.shared.received.load(Ordering::Relaxed)
     }

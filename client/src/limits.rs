@@ -25,13 +25,14 @@ pub const DOWNLOAD_DESCRIPTOR_SHARE: usize = 6;
 pub const HOLE_SIZE_MIN: usize = 32 * KIB;
 /// Free disk space is checked before downloading a file of at least this size.
 pub const SPACE_CHECK_SIZE_MIN: u64 = MIB as u64;
-/// Consecutive entries that may fail on an unavailable cluster before the download aborts. Equals the
+/// Number of consecutive entries that may fail on an unavailable cluster before the download aborts. Equals the
 /// download concurrency.
 pub const DOWNLOAD_ERROR_COUNT_MAX: usize = DOWNLOAD_FILE_COUNT_MAX;
 
 /// Interval between checks whether a slot move has ended.
 pub const SLOT_POLL_PERIOD: Duration = Duration::from_millis(100);
-/// Attempts at a listing of all partitions while slots move. The balancer's moves are at least ten seconds apart.
+/// Maximum number of attempts to list all partitions while slots move. The balancer's moves are at least ten seconds
+/// apart.
 pub const LISTING_TRY_COUNT_MAX: usize = 8;
 /// Timeout for a partition digest, which reads every row at a few million per second.
 pub const DIGEST_TIMEOUT: Duration = Duration::from_secs(60);
@@ -54,7 +55,8 @@ pub const PING_TIMEOUT: Duration = Duration::from_millis(300);
 pub const PAST_RECORD_COUNT_MAX: u64 = 100_000;
 /// Maximum number of files and folders in one point-in-time restore.
 pub const PAST_ENTRY_COUNT_MAX: usize = 5_000;
-/// Concurrent lookups of past file versions. Each takes a millisecond, and a folder may need thousands.
+/// Maximum number of concurrent lookups of past file versions. Each takes a millisecond, and a folder may need
+/// thousands.
 pub const PAST_LOOKUP_COUNT_MAX: usize = 16;
 
 /// The CLI discards a cached session token this close to expiry, since the command may outlast it.
@@ -71,15 +73,15 @@ pub const UPLOAD_TRY_COUNT_MAX: usize = 3;
 pub const UPLOAD_ATTEMPT_COUNT_MAX: usize = 4;
 /// Checkpoint interval of a resumable upload, which bounds the data resent after a node failure.
 pub const UPLOAD_KEEP_PERIOD: Duration = Duration::from_secs(5);
-/// Existing uploads checked for expiry when a new one starts. Cleanup need not be prompt.
+/// Number of existing uploads checked for expiry when a new one starts. Cleanup need not be prompt.
 pub const RESUMABLE_CHECK_COUNT: u32 = 100;
 /// Maximum number of open source files: enough to hide disk latency, yet safe with only 96 file descriptors.
 pub const SOURCE_FILE_COUNT_MAX: usize = 32;
-/// Directories scanned concurrently at the source and the target; each costs a round trip.
+/// Number of directories scanned concurrently at the source and the target; each costs a round trip.
 pub const SOURCE_DIR_COUNT_MAX: usize = 32;
 /// Maximum length of a symlink chain, as in Linux.
 pub const LINK_FOLLOW_COUNT_MAX: usize = 40;
-/// Source entries scanned per step and queued for upload. This, not the directory size, bounds a transfer's
+/// Number of source entries scanned per step and queued for upload. This, not the directory size, bounds a transfer's
 /// memory.
 pub const SOURCE_PAGE_COUNT: usize = 500;
 /// Maximum number of source entries in flight. Small files wait on group commits rather than CPU, and this
@@ -93,53 +95,54 @@ pub const IGNORE_FILE_SIZE_MAX: u64 = MIB as u64;
 pub const TRANSFER_FAILURE_COUNT_MAX: usize = 10_000;
 /// Maximum number of conflicts in one listing. Each costs a few requests.
 pub const CONFLICT_LIST_COUNT_MAX: usize = 1000;
-/// Concurrent requests while listing conflicts.
+/// Maximum number of concurrent requests while listing conflicts.
 pub const CONFLICT_READ_COUNT_MAX: usize = 16;
-/// Entries searched for a conflicted file that has moved: a few seconds of listing.
+/// Maximum number of entries searched for a conflicted file that has moved: a few seconds of listing.
 pub const CONFLICT_SEARCH_COUNT_MAX: usize = 200_000;
-/// Names tried for a conflicted copy.
+/// Maximum number of names tried for a conflicted copy.
 pub const CONFLICT_COPY_COUNT_MAX: usize = 100;
-/// Index partitions queried concurrently for statistics.
+/// Maximum number of index partitions queried concurrently for statistics.
 pub const INDEX_QUERY_COUNT_MAX: usize = 16;
 
 /// Maximum number of renewals after a ticket is rejected.
 pub const TICKET_ATTEMPT_COUNT: usize = 4;
 
-/// Coordinators tried for a chunk before turning to the next region.
+/// Number of coordinators tried for a chunk before turning to the next region.
 pub const REGION_HOLDER_COUNT: usize = 3;
 /// How long a namespace's content policy is cached. An outdated one costs time, never safety.
 pub const CONTENT_POLICY_KEEP: Duration = Duration::from_secs(30);
 
-/// Steps in a page of a read plan: several times the read-ahead, and few enough for one ticket exchange.
+/// Maximum number of steps per page of a read plan: several times the read-ahead, and few enough for one ticket
+/// exchange.
 pub const PLAN_STEP_COUNT_MAX: usize = 128;
-/// Attempts to read a chunk at an edge with a ticket that arrives in time.
+/// Maximum number of attempts to read a chunk at an edge with a ticket that arrives in time.
 pub const EDGE_ATTEMPT_COUNT: usize = 4;
 /// How long reads go to the cluster after an edge has failed.
 pub const EDGE_BYPASS_TIME: Duration = Duration::from_secs(30);
 
-/// LAN peers that are asked for each chunk.
+/// Maximum number of LAN peers asked for each chunk.
 pub const LAN_PEER_COUNT_MAX: usize = 8;
-/// Requests of LAN peers served at once. Each holds a chunk in memory.
+/// Maximum number of LAN peer requests served at once. Each holds a chunk in memory.
 pub const LAN_SERVE_COUNT_MAX: usize = 32;
 /// How long a LAN peer may take to say whether it has a chunk.
 pub const LAN_OFFER_TIMEOUT: Duration = Duration::from_millis(500);
-/// How long a chunk may take between LAN peers, including two requests to the cluster.
+/// How long a chunk transfer may take between LAN peers, including two requests to the cluster.
 pub const LAN_TRANSFER_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a LAN peer is skipped after a failure.
 pub const LAN_BYPASS_TIME: Duration = Duration::from_secs(30);
 /// How often a beacon is broadcast.
 pub const LAN_BEACON_PERIOD: Duration = Duration::from_secs(30);
-/// Disk space for the chunks offered to LAN peers.
+/// Maximum disk space for the chunks offered to LAN peers.
 pub const LAN_CACHE_SIZE_MAX: u64 = 2_000_000_000;
-/// Chunks offered to LAN peers, which bounds the index in memory.
+/// Maximum number of chunks offered to LAN peers, which bounds the index in memory.
 pub const LAN_CACHE_COUNT_MAX: usize = 50_000;
 
 /// Maximum number of large files that `FileTransfers` chunks at once. Each holds a read buffer of up to 8 MiB.
 pub const SCAN_LARGE_COUNT_MAX: usize = 4;
-/// Chunks of one file that are read and hashed concurrently: enough for several cores, and little is wasted after a
-/// mismatch.
+/// Maximum number of chunks per file that are read and hashed concurrently: enough for several cores, and little is
+/// wasted after a mismatch.
 pub const VERIFY_CHUNK_COUNT_MAX: usize = 6;
-/// Manifest nodes of one file that are stored concurrently.
+/// Maximum number of manifest nodes per file that are stored concurrently.
 pub const NODE_PUT_COUNT_MAX: usize = 4;
 /// A basis without an outline is searched up to this far beyond the size of the download.
 pub const BASIS_EXCESS_SIZE_MAX: u64 = 64 * MIB as u64;
@@ -147,13 +150,13 @@ pub const BASIS_EXCESS_SIZE_MAX: u64 = 64 * MIB as u64;
 pub const PATCH_SIZE_MIN: u64 = 8 * KIB as u64;
 /// The same for a manifest node that is downloaded, which costs no extra round trip.
 pub const NODE_PATCH_SIZE_MIN: usize = KIB;
-/// Patches of one file that are attempted concurrently. After twice as many failures in a row, attempts become rare.
+/// Maximum number of concurrent patch attempts per file. After twice as many failures in a row, attempts become rare.
 pub const PATCH_ATTEMPT_COUNT_MAX: usize = 4;
 /// Once attempts are rare, one chunk in this many is attempted.
 pub const PATCH_RETRY_CHUNK_COUNT: usize = 32;
-/// Tickets fetched at once for the entries of a manifest node: twice the read-ahead, and under 1 KB.
+/// Number of tickets fetched at once for a manifest node's entries: twice the read-ahead, and under 1 KB.
 pub const TICKET_PAGE_COUNT: u32 = 32;
-/// Batches of opens in flight per namespace.
+/// Maximum number of batched open requests in flight per namespace.
 pub const OPEN_BATCH_COUNT_MAX: usize = 2;
 /// Files up to this size are downloaded without asking for a start time.
 pub const PACE_SIZE_MIN: u64 = 256 * KIB as u64;
@@ -174,5 +177,5 @@ pub const SEARCH_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long one node may take to deliver a thumbnail, which it may have to make first.
 pub const THUMBNAIL_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Nodes that a search or thumbnail request tries before it fails.
+/// Maximum number of nodes that a search or thumbnail request tries before it fails.
 pub const SEARCH_NODE_COUNT_MAX: usize = 3;

@@ -11,7 +11,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use types::{Error, Result};
 
-/// Bytes of the checksum: enough to notice a line that was cut off or mistyped.
+/// Checksum size in bytes: enough to detect a line that was cut off or mistyped.
 const SUM_SIZE: usize = 4;
 /// Prefix of every device token.
 const TOKEN: &str = "cloudsync-token-1-";
@@ -57,7 +57,7 @@ pub fn token_of(text: &str) -> Result<DeviceToken> {
 pub struct ClusterLine {
     /// Some of its nodes.
     pub endpoints: Vec<SocketAddr>,
-    /// The certificate of its authority, PEM.
+    /// The cluster CA's certificate, as PEM.
     pub authority: String,
 }
 

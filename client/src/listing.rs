@@ -9,7 +9,7 @@ use types::{ErrorKind, Name, NamespaceId, Path, Result};
 use crate::mounts::mount_of;
 use crate::namespace::Namespace;
 
-/// Directories listed at a time.
+/// Number of directories listed concurrently.
 const DIRS_IN_FLIGHT: usize = 32;
 
 /// All entries below a path, the path itself included; empty when it does not exist.

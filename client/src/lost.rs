@@ -16,14 +16,14 @@ use crate::blocks::{Blocks, Wanted};
 use crate::cluster::Cluster;
 use crate::namespace::Namespace;
 
-/// A version of a file that cannot be read as a whole.
+/// A file version that cannot be read in full.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LostVersion {
     /// The file's namespace.
     pub namespace: String,
     /// The file's path at the time of the scan.
     pub path: Path,
-    /// Counted from 1.
+    /// The version number, starting at 1.
     pub version: VersionId,
     /// Whether this is the current version.
     pub is_newest: bool,

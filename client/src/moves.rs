@@ -17,7 +17,7 @@ use crate::listing::list_tree;
 use crate::mounts::mount_of;
 use crate::namespace::Namespace;
 
-/// Files copied at a time.
+/// Number of files copied concurrently.
 const FILES_IN_FLIGHT: usize = 16;
 /// Name prefix of an incomplete copy.
 const MOVING: &str = ".moving-";

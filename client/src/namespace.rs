@@ -1,4 +1,4 @@
-//! One namespace: changes (batched), listings, versions, the journal.
+//! Operations on one namespace: batched changes, listings, versions and the journal.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -24,7 +24,7 @@ use crate::batch::{BatchLimits, Batcher};
 use crate::cluster::Cluster;
 use crate::mirror::Mirror;
 
-/// Bytes of changes in one batch: a batch of inline files stays well below the limit of a command.
+/// Maximum size of a batch of changes, in bytes. Keeps a batch of inline files well below the command size limit.
 const BATCH_SIZE_MAX: usize = MIB;
 
 /// A handle to a namespace. The first read is linearizable; later reads see at least everything written or
@@ -84,7 +84,7 @@ impl Namespace {
         &self.cluster
     }
 
-    /// Clock and randomness of this machine.
+    /// This machine's clock and random source.
     pub(crate) fn env(&self) -> &env::Env {
         &self.cluster.env
     }
@@ -100,7 +100,7 @@ impl Namespace {
         self.scope.get_or_try_init(ask).await.copied()
     }
 
-    /// Applies one change; concurrent ones share requests. `size` is roughly its bytes.
+    /// Applies one change; concurrent ones share requests. `size` is its approximate size in bytes.
     pub async fn apply(&self, op: Op, size: usize) -> Result<Done> {
         self.writes.call(op, size).await
     }
@@ -215,7 +215,7 @@ impl Namespace {
         Ok(listing)
     }
 
-    /// Opens a version of a file, the newest unless named: its manifest, and tickets to read its chunks.
+    /// Opens a file version, by default the newest. Returns its manifest and tickets to read its chunks.
     pub async fn open_version(&self, path: &Path, version: Option<VersionId>) -> Result<Opened> {
         let question = |view| OpenVersion { view, path: path.clone(), version };
         let opened = self.read(question).await?;
@@ -265,7 +265,7 @@ impl Namespace {
         Ok(self.read(|view| ListPins { view, path: path.clone() }).await?.pins)
     }
 
-    /// Newest position and digest of the namespace.
+    /// Fetches the namespace's latest position and digest.
     pub async fn fetch_namespace(&self) -> Result<NamespaceStats> {
         let view = View { namespace: self.id, freshness: Freshness::Linearizable };
         let stats = self.cluster.ask(self.id.slot(), &FetchNamespace { view }).await?;

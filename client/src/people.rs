@@ -80,7 +80,7 @@ impl Cluster {
         Ok(unknown)
     }
 
-    /// A page of the accounts of a partition. Administrators only.
+    /// A page of a partition's accounts. Administrators only.
     pub async fn list_accounts_of(
         &self,
         partition: PartitionId,

@@ -31,7 +31,7 @@ impl PlanSource {
         Self { range: opened.range.0..opened.range.1, part: None, object: Some((bucket, opened)) }
     }
 
-    /// Bytes in the range.
+    /// Length of the range in bytes.
     pub fn length(&self) -> u64 {
         self.range.end - self.range.start
     }

@@ -17,7 +17,7 @@ use types::{ChunkId, Error, PartitionId, Result};
 
 use crate::blocks::{Blocks, Wanted};
 
-/// Manifest nodes read concurrently per level.
+/// Number of manifest nodes read concurrently per level.
 const NODES_IN_FLIGHT: usize = 8;
 
 /// A chunk and its read ticket.

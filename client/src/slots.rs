@@ -14,12 +14,12 @@ use crate::cluster::Cluster;
 use crate::limits::{LISTING_TRY_COUNT_MAX, SLOT_POLL_PERIOD};
 
 impl Cluster {
-    /// Moves a tree slot and waits for the end; `Unavailable` if the move is aborted. Administrators only.
+    /// Moves a tree slot and waits for the move to finish; `Unavailable` if the move is aborted. Administrators only.
     pub async fn move_slot(&self, slot: Slot, target: PartitionId) -> Result<()> {
         self.await_move(self.ask_root(&ControlSlots::Move(slot, target)).await?).await.map(drop)
     }
 
-    /// Waits for the end of the move in `status`, if any; `Unavailable` if it is aborted. Administrators only.
+    /// Waits for the move in `status`, if any, to finish; `Unavailable` if it is aborted. Administrators only.
     pub async fn await_move(&self, mut status: SlotStatus) -> Result<SlotStatus> {
         let Some(started) = status.ledger.current else { return Ok(status) };
         while status.ledger.failure.is_none()

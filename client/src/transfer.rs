@@ -87,17 +87,17 @@ pub struct Item {
 /// The result of a transfer.
 #[derive(Debug, Default)]
 pub struct TreeReport {
-    /// Files stored or fetched, or found unchanged.
+    /// Number of files stored or fetched, or found unchanged.
     pub files: u64,
     /// Number of those files that were unchanged.
     pub unchanged: u64,
-    /// Directories, created or found.
+    /// Number of directories created or found.
     pub dirs: u64,
-    /// Symbolic links, created or found.
+    /// Number of symbolic links created or found.
     pub links: u64,
-    /// Entries of the target that were removed.
+    /// Number of entries removed from the target.
     pub removed: u64,
-    /// Bytes of the files.
+    /// Total size of the files in bytes.
     pub bytes: u64,
     /// The changes found by a dry run; otherwise empty.
     pub items: Vec<Item>,
@@ -105,7 +105,7 @@ pub struct TreeReport {
     pub skipped: Vec<(PathBuf, &'static str)>,
     /// Failed entries by local path, with their errors; see [`TreeReport::fail`].
     pub failures: Vec<(PathBuf, Error)>,
-    /// Failures beyond those that are listed.
+    /// Number of failures beyond those that are listed.
     pub more_failures: u64,
 }
 

@@ -64,7 +64,7 @@ pub struct Progress {
     pub files_found: AtomicU64,
 }
 
-/// Uploads files of one namespace, sharing one window of memory and one stream of batches.
+/// Uploads files to one namespace. The uploads share a memory window and a batch queue.
 #[derive(Debug)]
 pub struct Uploader {
     cluster: Arc<Cluster>,

@@ -2,7 +2,7 @@
 //! each user's session token.
 //!
 //! Owns: front-end sign-in, and replacing expired or stale session tokens.
-//! Knows nothing of: the front end's protocol, how users authenticate.
+//! Knows nothing of: the front end's protocol, user authentication.
 
 use std::net::{IpAddr, SocketAddr};
 use std::sync::atomic::{AtomicBool, Ordering};

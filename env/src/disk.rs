@@ -166,7 +166,7 @@ pub trait Disk: Send + Sync + Debug {
 pub trait File: Send + Sync + Debug {
     /// Reads up to `bytes.len()` bytes; 0 at the end of the file.
     fn read_at(&self, bytes: &mut [u8], offset: u64) -> io::Result<usize>;
-    /// Writes all parts one after the other, starting at `offset`.
+    /// Writes all parts consecutively, starting at `offset`.
     fn write_at(&self, parts: &[&[u8]], offset: u64) -> io::Result<()>;
     /// Makes all written bytes and the length durable.
     fn sync_data(&self) -> io::Result<()>;
@@ -240,7 +240,7 @@ pub trait File: Send + Sync + Debug {
         Ok(())
     }
 
-    /// True for a file without bytes.
+    /// Whether the file is empty.
     fn is_empty(&self) -> io::Result<bool> {
         Ok(self.len()? == 0)
     }

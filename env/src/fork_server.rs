@@ -1,7 +1,7 @@
 //! A copy of this program that forks one process per job, which is much cheaper than starting the program.
 //!
-//! Owns: the life of these processes. A job's process group dies when the job ends or its caller goes away.
-//! Knows nothing of: what jobs do, or how they are confined.
+//! Owns: the lifecycle of these processes. A job's process group dies when the job ends or its caller goes away.
+//! Knows nothing of: job contents, job confinement.
 //!
 //! The caller sends one end of a new socket pair for each job, and gets the job's wait status back. Requests and replies
 //! use that pair, so no job finds another's data in its memory or on its socket.

@@ -16,5 +16,6 @@ pub const SIM_HUNG_DISK_PERIOD: Duration = Duration::from_millis(10);
 /// Maximum number of jobs queued for a disk's thread. Each job handles all work since the previous one.
 pub const DISK_JOB_COUNT_MAX: usize = 1024;
 
-/// Bytes kept from a converter's standard error: enough for the last few lines, which give its reason.
+/// Maximum number of bytes kept from a converter's standard error: enough for the last few lines, which give its
+/// reason.
 pub const STDERR_SIZE_MAX: u64 = 2048;

@@ -18,7 +18,7 @@ use crate::limits::{
     NODE_REQUEST_BYTES_MAX, REQUEST_RETRY_MS,
 };
 
-/// Requests in progress, and their bytes.
+/// A number of in-flight requests and their total size.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Allowance {
     /// Number of requests.
@@ -30,7 +30,7 @@ pub struct Allowance {
 /// The limits beyond which a server responds with `Busy`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Load {
-    /// Requests in progress on one connection. Consensus is not counted: a node has many groups.
+    /// Maximum number of in-flight requests per connection. Consensus is not counted: a node has many groups.
     pub connection_requests: usize,
     /// Maximum number of client connections. Listeners reserve further slots for nodes.
     pub client_connections: usize,

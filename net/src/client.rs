@@ -1,4 +1,4 @@
-//! The calling side of a process.
+//! The client side of a process.
 //!
 //! Owns: connections to servers, opened when needed, shared by all calls, replaced when they break.
 //! Knows nothing of: request contents, routing, retries.

@@ -56,7 +56,7 @@ pub struct LaneTraffic {
     pub requests: u64,
     /// Requests that failed.
     pub errors: u64,
-    /// Bytes of requests admitted.
+    /// Total size of admitted requests in bytes.
     pub received: u64,
     /// Response bytes.
     pub sent: u64,

@@ -12,14 +12,14 @@ use types::{ClusterId, Error, ErrorKind, Result};
 
 use crate::{Reply, Request};
 
-/// Bytes in front of every frame's header.
+/// Size in bytes of the prefix that precedes every frame's header.
 pub(crate) const PREFIX_SIZE: usize = 24;
-/// Bytes of the prefix that follow its length field and count as part of the length.
+/// Number of prefix bytes that follow the length field and count as part of the length.
 const PREFIX_REST: usize = PREFIX_SIZE - 4;
 /// First bytes of every hello, in all versions.
 const HELLO_MAGIC: [u8; 4] = *b"CLSY";
 const HELLO_SIZE: usize = 24;
-/// Kind and detail in front of an error's message.
+/// Size of the kind and detail fields that precede an error's message.
 const ERROR_FIXED_SIZE: usize = 5;
 /// Error messages are for humans and are truncated to this length.
 const ERROR_MESSAGE_SIZE_MAX: usize = 4096;

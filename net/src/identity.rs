@@ -17,7 +17,7 @@ pub(crate) fn parse_identity_uri(uri: &str) -> Result<(ClusterId, Identity)> {
     Ok((ClusterId::parse(cluster)?, Identity::parse(identity)?))
 }
 
-/// The URI that names a cluster in its authority's certificate.
+/// The URI that names a cluster in its CA's certificate.
 pub(crate) fn cluster_uri(cluster: ClusterId) -> String {
     format!("{SCHEME}{cluster}")
 }

@@ -54,7 +54,8 @@ pub const PEER_SILENCE_MS_MAX: u64 = 2_500;
 /// A client closes a QUIC connection that has carried no request for this long, or at most twice as long, which ends its
 /// heartbeats. By then they have cost about as many bytes as a new handshake.
 pub const QUIC_UNUSED_TIMEOUT: Duration = Duration::from_secs(15);
-/// Requests that share a QUIC connection before the next is used, so that a long poll and a few calls need only one.
+/// Number of requests that share a QUIC connection before the next is used, so that a long poll and a few calls need
+/// only one.
 pub const QUIC_SHARED_REQUEST_COUNT: usize = 4;
 /// Retry delay after load shedding. By then some requests have finished, unless the node is overloaded.
 pub const REQUEST_RETRY_MS: u32 = 50;

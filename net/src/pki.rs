@@ -3,7 +3,7 @@
 //! Owns: creating, signing, reading and writing certificates and keys as text.
 //! Knows nothing of: credential file locations, who may request a certificate.
 //!
-//! Each cluster has its own authority. Keys come from the system's secure random source, never from `Env::random`: a
+//! Each cluster has its own CA. Keys come from the system's secure random source, never from `Env::random`: a
 //! simulation's seed must not be able to make a key. The wall clock does come from `Env`.
 
 mod certificate;
@@ -63,7 +63,7 @@ pub struct Authority {
 }
 
 impl Authority {
-    /// Creates the authority of a new cluster.
+    /// Creates a new cluster's CA.
     pub fn create(env: &Env, cluster: ClusterId) -> Result<Self> {
         let key = rcgen::KeyPair::generate().map_err(internal)?;
         let expires = env.clock.wall().plus(AUTHORITY_VALIDITY.as_millis() as u64);
@@ -82,7 +82,7 @@ impl Authority {
         Ok(Self { trust, key })
     }
 
-    /// Certificate and private key as text.
+    /// The certificate and private key, as PEM.
     pub fn to_pem(&self) -> String {
         self.trust.to_pem() + &self.key.serialize_pem()
     }

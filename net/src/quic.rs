@@ -40,11 +40,11 @@ pub(crate) const GONE: VarInt = VarInt::from_u32(4);
 /// A connection that its client no longer needs.
 pub(crate) const UNUSED: VarInt = VarInt::from_u32(5);
 
-/// Stream buffers read per call.
+/// Maximum number of stream buffers read per call.
 const PIECE_COUNT: usize = 64;
 
-/// Largest packet. quinn sends ten per system call; if they were larger, ten would not fit into one UDP send, and quinn
-/// would fall back to the smallest size.
+/// Maximum packet size. quinn sends ten per system call; if they were larger, ten would not fit into one UDP send, and
+/// quinn would fall back to the smallest size.
 const PACKET_SIZE_MAX: u16 = 6500;
 /// Kernel buffer for packets that arrive while the process is busy. The default of 208 KiB drops a few
 /// percent of them at full speed.

@@ -64,7 +64,7 @@ async fn another_node_at_the_address() {
 #[tokio::test]
 async fn wrong_callers() {
     let (ours, theirs) = (authority(1), authority(2));
-    // An authority that signs for a cluster that is not its own, as a mistake or an attack would.
+    // A CA that signs for a cluster that is not its own, as a mistake or an attack would.
     let server = serve(&node(&ours, 1)).await;
     let impostor = authority(1);
     for transport in Transport::ALL {
@@ -89,7 +89,7 @@ async fn wrong_callers() {
     }
 }
 
-/// The caller accepts the server, but its own certificate is from another authority.
+/// The caller accepts the server, but its own certificate is from another CA.
 #[tokio::test]
 async fn callers_with_a_foreign_certificate() {
     let (ours, impostor) = (authority(1), authority(1));

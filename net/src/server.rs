@@ -1,7 +1,7 @@
-//! The serving side of a process.
+//! The server side of a process.
 //!
-//! Owns: listening, connections of callers, orderly shutdown.
-//! Knows nothing of: what the service does.
+//! Owns: listening, client connections, orderly shutdown.
+//! Knows nothing of: the service's behaviour.
 
 mod acceptor;
 mod grpc;

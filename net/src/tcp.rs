@@ -1,7 +1,7 @@
 //! Framing over one TLS/TCP stream, for both sides. On the hot path of every shard transfer and Raft append.
 //!
 //! Owns: reading frames with one copy, writing queued frames together, heartbeats.
-//! Knows nothing of: what the frames mean.
+//! Knows nothing of: frame semantics.
 //!
 //! Theoretical cost, per small frame: no system call of its own (64 in flight share one read and one write),
 //! two allocations (payload, task). Per large body: one copy out of TLS into the buffer the service gets.
@@ -21,7 +21,7 @@ use crate::frame::{Frame, Kind, PREFIX_SIZE, Prefix};
 use crate::limits::{HEARTBEAT_MS, PEER_STALL_MAX};
 use crate::{Counters, Transport};
 
-/// Frames queued for one connection's writer. Beyond this, senders wait.
+/// Maximum number of frames queued for one connection's writer. Beyond this, senders wait.
 pub(crate) const QUEUE_COUNT_MAX: usize = 256;
 /// Size of one read, and of the buffer in which small frames are batched for writing.
 const BATCH_SIZE: usize = 64 * 1024;

@@ -35,7 +35,7 @@ pub(crate) const ALPN_CONTROL: &[u8] = b"h2";
 /// A socket below TLS. rustls asks for 4 KiB at a time: the buffer saves a system call for each read.
 pub(crate) type Socket = BufReader<TcpStream>;
 
-/// Bytes that one system call reads.
+/// Maximum number of bytes read per system call.
 const SOCKET_BUFFER_SIZE: usize = 64 * KIB;
 
 /// Prepares a connected socket for TLS.
@@ -90,7 +90,7 @@ pub(crate) fn peer_of(certificates: Option<&[CertificateDer<'_>]>) -> Result<(Id
     }
 }
 
-/// AES-128 first: as safe for our purpose, and the fastest where there is AES hardware.
+/// AES-128 first: it is just as safe for our purposes, and the fastest with hardware AES.
 fn provider() -> Arc<CryptoProvider> {
     let cipher_suites = vec![
         cipher_suite::TLS13_AES_128_GCM_SHA256,

@@ -1,7 +1,7 @@
 //! HTTPS client for external servers, with one connection per request.
 //!
-//! Owns: allowed addresses, trusted authorities and response limits. Redirects are not followed, so only the
-//! server that the caller names is trusted.
+//! Owns: allowed addresses, trusted CAs and response limits. Redirects are not followed, so only the server that the
+//! caller names is trusted.
 //! Knows nothing of: request contents.
 
 use std::fmt;

@@ -1,4 +1,4 @@
-//! The HTTPS certificate of a front end, reloaded whenever its files change.
+//! A front end's HTTPS certificate, reloaded whenever its files change.
 
 use std::path::PathBuf;
 

@@ -1,7 +1,7 @@
 //! Clusters of real processes on this machine's loopback: for development, demonstrations, tests and measurements.
 //!
 //! Owns: the directory of such a cluster, its processes, and when it counts as started.
-//! Knows nothing of: what a node does; how any of this is printed.
+//! Knows nothing of: node internals, output formatting.
 
 mod layout;
 mod network;

@@ -1,7 +1,7 @@
 //! Discovers, identifies, opens, closes and registers a node's disks at runtime.
 //!
 //! Owns: managing a node's disk directories. `judge` decides, `keeper` executes and `record` persists.
-//! Knows nothing of: the on-disk format, how the cluster handles a missing disk.
+//! Knows nothing of: the on-disk format, the cluster's handling of missing disks.
 
 mod adopt;
 mod dir_state;

@@ -29,7 +29,7 @@ pub struct Membership {
     pub node: NodeId,
     /// The secret that the cluster's nodes share.
     pub secret: ClusterSecret,
-    /// Its certificate and key, PEM.
+    /// Its certificate and key, as PEM.
     pub credentials: String,
     /// Bootstrap parameters; only on the first node.
     pub bootstrap: Option<Bootstrap>,

@@ -35,15 +35,15 @@ pub const META_DOWN_OUT_RANGE: std::ops::RangeInclusive<u32> = 5..=86_400;
 pub const EXPIRY_DAY_RANGE: std::ops::RangeInclusive<u32> = 1..=86_400;
 /// Timeout for one request to a development cluster; retried during startup.
 pub const DEV_REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
-/// How long a starting development cluster may make no progress: eight nodes on two busy cores need a tenth of it.
+/// How long a starting development cluster may make no progress. Eight nodes on two busy cores need a tenth of this.
 pub const DEV_START_TIMEOUT: Duration = Duration::from_secs(120);
 /// Polling interval while a development cluster starts.
 pub const DEV_START_PERIOD: Duration = Duration::from_millis(200);
 /// How long a command that kills nodes waits until the cluster has noticed.
 pub const DEV_NOTICE_TIMEOUT: Duration = Duration::from_secs(6);
-/// How long a node of a development cluster may take to stop on its own.
+/// How long a development cluster node may take to stop on its own.
 pub const DEV_STOP_TIMEOUT: Duration = Duration::from_secs(10);
-/// How long the join token of a development cluster is valid: all nodes join within seconds.
+/// How long a development cluster's join token is valid: all nodes join within seconds.
 pub const DEV_TOKEN_VALIDITY: Duration = Duration::from_secs(600);
 
 /// Default number of backups that garbage collection keeps. More than one, in case the newest captured bad
@@ -120,7 +120,8 @@ const fn ms(time: Duration) -> u64 {
     time.as_millis() as u64
 }
 
-/// Regions of a development cluster; each runs several processes.
+/// Maximum number of regions in a development cluster; each runs several processes.
 pub const DEV_REGION_COUNT_MAX: usize = 5;
-/// Packets on one link between development regions: 24 MB, more than a gigabit at 150 ms. Further ones are dropped.
+/// Maximum number of packets in flight on one link between development regions: 24 MB, more than a gigabit at 150 ms.
+/// Further ones are dropped.
 pub const DEV_LINK_PACKET_COUNT_MAX: usize = 16_384;

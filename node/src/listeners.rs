@@ -22,7 +22,7 @@ use crate::config::{NodeConfig, S3Config};
 pub struct View {
     /// A cluster view with the node's own permissions.
     pub cluster: Arc<Cluster>,
-    /// Answers the downloads of edges with read plans.
+    /// Answers edges' download requests with read plans.
     pub edges: Arc<edge::EdgeOrigin>,
     /// The cluster map, kept current by the node.
     pub map: watch::Sender<Arc<ClusterMap>>,

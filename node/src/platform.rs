@@ -53,19 +53,19 @@ pub trait Platform: Send + Sync + Debug + 'static {
         None
     }
 
-    /// An anonymous client that trusts the nodes certified by `authority`.
+    /// An anonymous client that trusts the nodes certified by the CA `authority`.
     fn dial_anonymously(&self, config: &NodeConfig, authority: &str) -> Result<Arc<dyn Dial>>;
 
-    /// A new authority for a cluster: its certificate and key.
+    /// Creates a cluster CA and returns its certificate and key.
     fn create_authority(&self, cluster: ClusterId) -> Result<String>;
 
-    /// A new key and the certificate for it, signed by `authority`.
+    /// Generates a key and its certificate, signed by `authority`.
     fn issue(&self, authority: &str, terms: &Terms) -> Result<String>;
 
     /// Signs a request made with [`Platform::request`].
     fn sign(&self, authority: &str, request: &str, terms: &Terms) -> Result<String>;
 
-    /// A new key, and the request for its certificate.
+    /// Generates a key and its certificate signing request.
     fn request(&self) -> Result<(String, String)>;
 
     /// Combines a key and its certificate into credentials.

@@ -47,11 +47,11 @@ pub struct Node {
     keeper: Option<Arc<MetaKeeper>>,
     /// The running HTTP front ends.
     listeners: Option<Listeners>,
-    /// Response counters of the HTTP front ends.
+    /// Response counters for the HTTP front ends.
     responses: ResponseCounters,
 }
 
-/// Response counters of the HTTP front ends.
+/// Response counters for the HTTP front ends.
 #[derive(Clone, Default)]
 struct ResponseCounters {
     s3: Arc<HttpCounters>,

@@ -33,9 +33,9 @@ const TOKEN_CONTEXT: &str = "presenting the token to the cluster";
 /// Name of the first administrator.
 pub const ADMIN: &str = "admin";
 
-/// Creates the first node of a new cluster: its id, its authority, its secret, its first keys and how they are unlocked,
-/// and credentials for an administrator.
-/// Nothing listens until [`crate::Node::start`]. `Exists` when the data directory holds a node or is in use.
+/// Creates the first node of a new cluster: its id, its CA, its secret, its first keys and how they are unlocked, and
+/// credentials for an administrator. Nothing listens until [`crate::Node::start`]. `Exists` when the data directory
+/// holds a node or is in use.
 pub fn init(env: &Env, platform: &dyn Platform, config: &NodeConfig) -> Result<()> {
     if env.clock.wall() < CLOCK_MIN {
         return Err(Error::invalid(

@@ -68,12 +68,12 @@ impl StoreRecord {
         Last { count: self.starts, mark: self.mark }
     }
 
-    /// Directory of the log, below the data directory.
+    /// The log directory, below the data directory.
     pub fn log_dir(&self, home: &Home) -> PathBuf {
         home.join(format!("meta/{}/log", self.uuid))
     }
 
-    /// Directory of the states, below the data directory.
+    /// The state directory, below the data directory.
     pub fn state_dir(&self, home: &Home) -> PathBuf {
         home.join(format!("meta/{}/state{}", self.uuid, self.states))
     }

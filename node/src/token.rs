@@ -3,7 +3,7 @@
 //!
 //! Owns: the token's text format. It holds a temporary secret, the endpoints and the trust anchor, so that
 //! the node reveals the secret only to the right cluster.
-//! Knows nothing of: how joining is done.
+//! Knows nothing of: the join procedure.
 
 use std::net::SocketAddr;
 
@@ -23,7 +23,7 @@ pub struct JoinToken {
     pub secret: [u8; 32],
     /// Control addresses of nodes that can admit others.
     pub control: Vec<SocketAddr>,
-    /// The certificate of the cluster's authority, PEM.
+    /// The cluster CA's certificate, as PEM.
     pub authority: String,
 }
 

@@ -1,4 +1,4 @@
-//! The unlock key of a meta node: in a file, or derived from a passphrase. Format: `docs/formats/keys.md`.
+//! A meta node's unlock key: stored in a file or derived from a passphrase. Format: `docs/formats/keys.md`.
 //!
 //! Nothing in the cluster can be read without this key, so operators must keep a copy.
 
@@ -53,8 +53,7 @@ pub fn save(env: &Env, home: &Home, how: &Unlock) -> Result<()> {
     }
 }
 
-/// The key of a node that was prepared. `NotFound` when its file is missing, `Invalid` when it does not hold
-/// a key.
+/// Loads a prepared node's key. `NotFound` when its file is missing, `Invalid` when it does not hold a key.
 pub fn load(env: &Env, home: &Home, config: &NodeConfig) -> Result<Unlocking> {
     if home.has(DERIVATION) {
         let derivation: Derivation = home.load(DERIVATION)?;
@@ -78,7 +77,8 @@ pub fn load(env: &Env, home: &Home, config: &NodeConfig) -> Result<Unlocking> {
     Ok(Unlocking { how: Unlock::File(key.clone()), key })
 }
 
-/// The key of a node whose data directory is lost: from a copy of its file, or from the passphrase. `Invalid` without either.
+/// Recovers the key for a node whose data directory is lost, from a copy of its file, or from the passphrase. `Invalid`
+/// without either.
 pub fn find(
     env: &Env,
     home: &Home,

@@ -1,4 +1,4 @@
-//! The embedded default: a cluster of one process, created the first time it is started.
+//! The embedded default: a single-process cluster, created the first time it is started.
 
 use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};

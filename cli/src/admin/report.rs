@@ -101,7 +101,7 @@ fn kind_word(kind: PartitionKind) -> &'static str {
     }
 }
 
-/// Slot ranges shown per partition.
+/// Maximum number of slot ranges shown per partition.
 const SHOWN_RANGE_COUNT_MAX: usize = 3; // Affects display only.
 
 /// One line per partition: slots, leader, term and voter lag.

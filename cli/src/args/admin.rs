@@ -1,4 +1,4 @@
-//! The command line of `cloudsync admin`.
+//! Arguments for `cloudsync admin`.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;

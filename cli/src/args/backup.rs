@@ -1,4 +1,4 @@
-//! The command line of `cloudsync admin backup`.
+//! Arguments for `cloudsync admin backup`.
 
 use std::path::PathBuf;
 

@@ -1,4 +1,4 @@
-//! The command line of `cloudsync dev`.
+//! Arguments for `cloudsync dev`.
 
 use std::ffi::OsString;
 use std::path::PathBuf;

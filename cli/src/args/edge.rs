@@ -1,4 +1,4 @@
-//! Arguments of `cloudsync edge`.
+//! Arguments for `cloudsync edge`.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;

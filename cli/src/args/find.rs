@@ -1,4 +1,4 @@
-//! The command line of `cloudsync find`.
+//! Arguments for `cloudsync find`.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Arguments of `cloudsync mount`.
+//! Arguments for `cloudsync mount`.
 
 use std::path::PathBuf;
 

@@ -1,4 +1,4 @@
-//! Arguments of `cloudsync extract`.
+//! Arguments for `cloudsync extract`.
 
 use std::path::PathBuf;
 

@@ -1,4 +1,4 @@
-//! The command lines of `admin region` and `admin layout`.
+//! Arguments for `admin region` and `admin layout`.
 
 use clap::Subcommand;
 use proto::replication::ContentPolicy;

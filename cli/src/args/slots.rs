@@ -1,4 +1,4 @@
-//! The command line of `admin slot`.
+//! Arguments for `admin slot`.
 
 use clap::Subcommand;
 use proto::slot_moves::BALANCE_RATE_DEFAULT;

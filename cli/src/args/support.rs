@@ -1,4 +1,4 @@
-//! The command line of `cloudsync support`.
+//! Arguments for `cloudsync support`.
 
 use std::path::PathBuf;
 

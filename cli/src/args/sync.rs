@@ -1,4 +1,4 @@
-//! Arguments of `cloudsync sync`.
+//! Arguments for `cloudsync sync`.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;

@@ -16,7 +16,7 @@ use crate::exit::{Exit, Failure, Result};
 use crate::output::{Outcome, size, time};
 use crate::session::Session;
 
-/// Concurrent file copies between namespaces.
+/// Maximum number of concurrent file copies between namespaces.
 const FILES_IN_FLIGHT: usize = 16;
 
 /// Creates a directory.

@@ -12,7 +12,7 @@ use super::{follow, follow_to_entry};
 use crate::output::{Outcome, Table, size, time};
 use crate::session::Session;
 
-/// Characters of a content id, enough for a person to compare.
+/// Number of content id characters shown: enough to compare by eye.
 const CONTENT_WIDTH: usize = 12;
 
 /// Lists all versions of a file, newest first.

@@ -1,4 +1,4 @@
-//! `watch`: the changes of a namespace as they happen, one line each.
+//! `watch`: prints a namespace's changes as they happen, one line each.
 
 use std::time::Duration;
 

@@ -12,7 +12,7 @@ use crate::exit;
 use crate::output::{Outcome, Table};
 use crate::session::Session;
 
-/// Revoked users who are individually checked for remaining access.
+/// Maximum number of revoked users who are individually checked for remaining access.
 const ACCESS_CHECK_COUNT_MAX: usize = 20;
 
 /// Shares a folder in place.

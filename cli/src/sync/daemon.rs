@@ -1,7 +1,7 @@
-//! The running folders of one identity.
+//! Runs one identity's synced folders.
 //!
 //! Owns: connecting to the cluster, and starting and stopping folders so that they match the settings file.
-//! Knows nothing of: sockets, signals, how status is displayed.
+//! Knows nothing of: sockets, signals, status display.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};

@@ -1,7 +1,7 @@
 //! The files that sync keeps beside a credential file: settings, locks and the daemon's socket.
 //!
 //! Owns: their names and permissions, and serialising concurrent edits of the settings.
-//! Knows nothing of: what the settings mean, the socket protocol.
+//! Knows nothing of: the meaning of the settings, the socket protocol.
 
 use std::io;
 use std::os::fd::AsRawFd;

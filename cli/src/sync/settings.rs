@@ -1,7 +1,7 @@
 //! The list of synced folders and the transfer limits, kept in a TOML file.
 //!
 //! Owns: the file's format, and the rule that no two folders overlap.
-//! Knows nothing of: where the file is, running folders. Pure.
+//! Knows nothing of: the file's location, running folders. Pure.
 
 use std::path::{Path as LocalPath, PathBuf};
 

@@ -13,9 +13,9 @@ pub const HIDDEN_DIR: &str = ".cloudsync";
 
 const PATH_ATTRIBUTE: &str = "cloudsync.conflict.path";
 const DEVICE_ATTRIBUTE: &str = "cloudsync.conflict.device";
-/// Hexadecimal digits of the content root in a record's name.
+/// Number of hexadecimal digits from the content root in a record's name.
 const ROOT_DIGIT_COUNT: usize = 16;
-/// Bytes of a device's name that are kept.
+/// Maximum length of a device name, in bytes; the rest is cut off.
 const DEVICE_SIZE_MAX: usize = 64;
 /// A longer suffix is part of the name, not an extension.
 const EXTENSION_SIZE_MAX: usize = 16;

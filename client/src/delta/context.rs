@@ -27,11 +27,11 @@ pub(super) struct TransferContext {
     pub download_throttle: Throttle,
     /// Whether this device is in active use.
     pub is_in_use: AtomicBool,
-    /// Bytes that are read and not yet stored.
+    /// Budget for bytes that have been read but not yet stored.
     pub upload_window: MemoryWindow,
-    /// Bytes that are requested and not yet written.
+    /// Budget for bytes that have been requested but not yet written.
     pub download_window: MemoryWindow,
-    /// Bytes that are read for hashing. Never held while waiting for the network.
+    /// Budget for bytes read for hashing. Never held while waiting for the network.
     pub local_window: MemoryWindow,
     small_scans: Arc<Semaphore>,
     large_scans: Arc<Semaphore>,
@@ -41,7 +41,7 @@ pub(super) struct TransferContext {
 /// State shared by the transfers of one namespace.
 #[derive(Debug)]
 pub(super) struct NamespaceState {
-    /// Keeps the quota account.
+    /// Tracks the namespace's quota.
     pub uploader: Uploader,
     opens: OpenQueue,
 }

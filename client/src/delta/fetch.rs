@@ -164,12 +164,12 @@ fn set_len(file: &dyn File, size: u64) -> io::Result<()> {
     if file.len()? == size { Ok(()) } else { file.set_len(size) }
 }
 
-/// One download of chunked content.
+/// A download of chunked content.
 struct FileFetch<'a> {
     context: &'a TransferContext,
     remote: RemoteContent,
     basis: Option<Arc<dyn File>>,
-    /// The chunks of the basis.
+    /// The basis file's chunks.
     old: ChunkMap,
     target: Arc<dyn File>,
     /// The target's length at the start. Bytes before this offset are arbitrary.

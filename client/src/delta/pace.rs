@@ -15,13 +15,13 @@ use super::context::TransferContext;
 use super::remote::RemoteContent;
 use crate::limits::{PACE_SIZE_MIN, PACE_WAIT_MAX};
 
-/// The grants of one download; `None` if it is exempt.
+/// A download's grants; `None` if it is exempt.
 pub(super) struct Pace(Option<Mutex<Granted>>);
 
 struct Granted {
-    /// Bytes that may be read without asking.
+    /// Number of bytes that may be read without asking.
     size_left: u64,
-    /// Bytes that the download is expected to ask for.
+    /// Number of bytes that the download is expected to ask for.
     size_ahead: u64,
 }
 

@@ -25,7 +25,7 @@ use crate::limits::{NODE_PATCH_SIZE_MIN, TICKET_ATTEMPT_COUNT, TICKET_PAGE_COUNT
 #[derive(Debug)]
 pub(super) struct RemoteContent {
     blocks: Arc<Blocks>,
-    /// The id of its split rule.
+    /// The id of the version's split rule.
     pub rule: u8,
     /// Empty for inline content.
     pub map: ChunkMap,

@@ -7,7 +7,7 @@ use tokio::sync::{Mutex, watch};
 
 use crate::limits::{THROTTLE_BURST_TIME, THROTTLE_SLICE_SIZE};
 
-/// The bandwidth limit of one direction.
+/// The bandwidth limit for one direction.
 #[derive(Debug)]
 pub(super) struct Throttle {
     /// Bytes per second. Zero stops all transfers.

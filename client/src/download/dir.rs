@@ -2,7 +2,7 @@
 //!
 //! Owns: making it writable regardless of its permissions, never writing through a symlink in its place, its
 //! ignore rules, and its final attributes.
-//! Knows nothing of: servers, how files are written.
+//! Knows nothing of: servers, file writing.
 
 #[cfg(test)]
 mod tests;

@@ -1,7 +1,7 @@
-//! Performs the reads of a download. Decides nothing.
+//! Executes the reads that the download plan specifies.
 //!
 //! Owns: read concurrency and timely ticket renewal.
-//! Knows nothing of: how a manifest is read, which bytes belong where, files.
+//! Knows nothing of: manifest traversal, byte layout, file I/O.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -23,8 +23,8 @@ use crate::blocks::{Blocks, Wanted};
 use crate::limits::TICKET_ATTEMPT_COUNT;
 
 impl Download {
-    /// Prepares to read a range of a version: for long files this reads the nodes of its manifest tree that the range
-    /// needs, one level after the other.
+    /// Prepares to read a range of a version. For large files, this reads the manifest tree nodes that cover the range,
+    /// level by level.
     ///
     /// `Corrupt` when the manifest contradicts itself, `Internal` when it came without the tickets it needs.
     pub async fn open(blocks: Arc<Blocks>, opened: Opened, range: Range<u64>) -> Result<Self> {
@@ -60,16 +60,16 @@ impl Download {
         }
     }
 
-    /// Streams the bytes of `range` in order, clamped to the file and to the opened range. An empty range
-    /// yields no items. A chunk that is mostly needed is read whole and verified against its id; otherwise
-    /// only the needed bytes are read.
+    /// Streams the bytes of `range` in order, clamped to the file and to the opened range. An empty range yields no
+    /// items. If most of a chunk is needed, it is read whole and verified against its id; otherwise only the needed
+    /// bytes are read.
     pub fn read(&self, range: Range<u64>) -> impl futures::Stream<Item = Result<Bytes>> + '_ {
         let range = range.start.max(self.range.start)..range.end.min(self.range.end);
         let steps = stream::iter(self.layout.read(range));
         steps.map(|step| self.perform(step)).buffered(DOWNLOAD_CHUNK_COUNT_MAX)
     }
 
-    /// The bytes of one step.
+    /// Reads the bytes for one step.
     pub(super) async fn perform(&self, step: ReadStep) -> Result<Bytes> {
         match step {
             ReadStep::Take { bytes, .. } => Ok(bytes),

@@ -1,7 +1,7 @@
 //! Maps byte ranges of a file to chunks.
 //!
 //! Owns: the ordered extents of a file, range slicing, and checking sizes against the manifest.
-//! Knows nothing of: how manifests are read, connections, files. Pure.
+//! Knows nothing of: manifest traversal, connections, file I/O. Pure.
 
 #[cfg(test)]
 mod tests;

@@ -16,7 +16,7 @@ use types::ChunkId;
 
 const PREFIX: &str = ".cloudsync-";
 const SUFFIX: &str = ".part";
-/// Hexadecimal digits in each of the name's two fields: content id and random suffix.
+/// Number of hexadecimal digits in each of the name's two fields: content id and random suffix.
 const DIGIT_COUNT: usize = 16;
 
 /// Whether the name belongs to a temporary download file, active or abandoned, rather than a user's file.
@@ -31,7 +31,7 @@ fn name_prefix(content: &ChunkId) -> String {
     format!("{PREFIX}{}", &content.to_string()[..DIGIT_COUNT])
 }
 
-/// A new name.
+/// Generates a new temporary file name.
 pub(super) fn partial_name(content: &ChunkId, random: &Random) -> String {
     format!("{}{:0DIGIT_COUNT$x}{SUFFIX}", name_prefix(content), random.u64())
 }

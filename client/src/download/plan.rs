@@ -46,7 +46,7 @@ enum DownloadState {
     Finished,
 }
 
-/// The download of one version, up to the layout of its bytes.
+/// Plans the download of one version, up to the point where its byte layout is known.
 pub(super) struct DownloadPlan(DownloadState);
 
 impl DownloadPlan {
@@ -135,15 +135,15 @@ struct WantedNode {
     offset: u64,
 }
 
-/// A walk through a tree, level by level from the root: tickets flow down.
+/// A level-by-level walk from the root of a tree. Each node supplies its children's tickets.
 struct TreeWalk {
     /// Level of the nodes being read; 0 for leaves, which list chunks.
     level: u8,
     /// Outstanding nodes of this level, in file order.
     wanted: VecDeque<WantedNode>,
-    /// Nodes of the level below, so far.
+    /// The nodes found so far on the next level down.
     below: VecDeque<WantedNode>,
-    /// Chunks so far.
+    /// The chunks found so far.
     layout: FileLayout,
     /// File size in bytes.
     size: u64,

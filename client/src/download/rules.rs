@@ -1,7 +1,7 @@
 //! Ignore rules for `--delete`. An ignored entry was never meant to be in the source, so it is kept.
 //!
 //! Owns: honouring both local and stored ignore files, and deleting nothing where one is unreadable.
-//! Knows nothing of: the source's contents, how entries are removed.
+//! Knows nothing of: the source's contents, entry removal.
 
 use std::path::Path as LocalPath;
 

@@ -1,7 +1,7 @@
 //! Downloads a file, a link or a whole directory tree.
 //!
 //! Owns: isolating per-entry failures, and deciding when to abort.
-//! Knows nothing of: how files are written, how existing entries are handled.
+//! Knows nothing of: file writing, the handling of existing entries.
 
 #[cfg(test)]
 mod tests;
@@ -35,7 +35,7 @@ use crate::namespace::Namespace;
 use crate::transfer::{Change, IGNORE_FILE, TransferOptions, TreeReport};
 use crate::upload::Progress;
 
-/// Fetches entries of one namespace.
+/// Fetches entries from one namespace.
 #[derive(Debug)]
 pub struct Downloader(Arc<DownloadContext>);
 
@@ -140,7 +140,7 @@ impl Downloader {
     }
 }
 
-/// The download of a directory.
+/// A directory download in progress.
 struct TreeDownload {
     context: Arc<DownloadContext>,
     top: PathBuf,

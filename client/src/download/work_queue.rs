@@ -1,4 +1,4 @@
-//! The work queue of a tree download.
+//! The work queue for a tree download.
 //!
 //! Owns: the limits on running and queued work, so that memory does not grow with the tree.
 //! Knows nothing of: the work itself. Pure: no clock, no tasks.

@@ -23,9 +23,9 @@ pub fn leader(status: &ClusterStatus, partition: PartitionId) -> Option<NodeId> 
 pub struct ReplicaStatus {
     /// The hosting node.
     pub node: NodeId,
-    /// Commands applied to it.
+    /// Number of commands it has applied.
     pub applied: u64,
-    /// Commands behind the leader, as of the last heartbeats.
+    /// Number of commands it is behind the leader, as of the last heartbeats.
     pub lag: u64,
     /// Its Raft term.
     pub term: u64,
@@ -33,7 +33,7 @@ pub struct ReplicaStatus {
     pub votes: bool,
     /// The feature level that it has reached.
     pub level: FeatureLevel,
-    /// Restarts since its process started.
+    /// Number of restarts since its process started.
     pub restarts: u64,
     /// Why it does not serve, or empty.
     pub problem: String,

@@ -46,7 +46,7 @@ impl ChunkAccess {
         blake3::derive_key("cloudsync 1 lan tag", &[&self.id.0[..], &self.namespace.0.to_le_bytes()].concat())
     }
 
-    /// The reader's proof and the key of the payload.
+    /// The reader's proof and the payload key.
     pub(super) async fn secrets(&self, nonce: Nonce) -> Result<([u8; 32], SealKey)> {
         // Hashed, so that a peer cannot choose the key of a real edge.
         let salt = *blake3::derive_key("cloudsync 1 lan salt", &nonce).first_chunk().expect("16 of 32 bytes");

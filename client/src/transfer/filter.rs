@@ -27,7 +27,7 @@ pub struct Filter {
     rules: Vec<(Pattern, bool)>,
 }
 
-/// The rules of the ignore files from the top of a tree down to one of its directories.
+/// The rules from all ignore files from the top of a tree down to one of its directories.
 #[derive(Clone, Debug, Default)]
 pub struct IgnoreFiles(Option<Arc<IgnoreFile>>);
 

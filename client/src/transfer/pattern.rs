@@ -1,8 +1,7 @@
-//! One pattern of an ignore file, as gitignore(5) describes them.
+//! One ignore file pattern, as described in gitignore(5).
 //!
 //! Owns: pattern matching. Braces are literal, as in git.
-//! Knows nothing of: which of several patterns decides.
-//! Pure.
+//! Knows nothing of: precedence among patterns. Pure.
 
 use types::{Error, Result};
 

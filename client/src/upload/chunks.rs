@@ -59,7 +59,7 @@ impl ChunkList {
         self.ended && self.receipts.len() == self.chunks.len()
     }
 
-    /// Bytes of all chunks.
+    /// Total size of all chunks in bytes.
     pub(super) fn size(&self) -> u64 {
         self.chunks.iter().map(|chunk| u64::from(chunk.size)).sum()
     }

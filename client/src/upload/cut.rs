@@ -36,7 +36,7 @@ pub(super) struct Piece {
 /// Parameters for chunking a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct CutParams {
-    /// The sizes of chunks.
+    /// The rule that determines chunk sizes.
     pub rule: SplitRule,
     /// The reported file size. Only a hint: it may have changed, and some files misreport it.
     pub size: u64,

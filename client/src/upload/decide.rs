@@ -17,7 +17,7 @@ use types::{Error, Result};
 
 use crate::transfer::{HARD_LINK_ATTRIBUTE, TransferOptions, is_same_mtime, looks_equal};
 
-/// An entry of the source: a file, a directory or a symbolic link.
+/// A source entry: a file, a directory or a symbolic link.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct SourceEntry {
     /// File system metadata.

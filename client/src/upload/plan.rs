@@ -67,7 +67,7 @@ pub(super) enum UploadStep {
     Recheck,
     /// Wait for an operation in flight.
     Wait,
-    /// Make the version, or its new attributes, visible; `weight` is roughly the bytes of `op`.
+    /// Make the version, or its new attributes, visible; `weight` is the approximate size of `op` in bytes.
     Commit { op: Box<Op>, weight: usize },
     /// The upload is complete. `inline_size` bytes were stored inline rather than in chunks.
     Done { uploaded: Uploaded, inline_size: u64 },

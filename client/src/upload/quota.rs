@@ -1,7 +1,7 @@
 //! Client-side quota accounting, so that an upload over quota fails before its data is sent.
 //!
 //! Owns: keeping concurrent uploads from counting on the same quota, with few requests.
-//! Knows nothing of: what a quota covers. The cluster makes the final decision at commit time.
+//! Knows nothing of: quota scope. The cluster makes the final decision at commit time.
 
 use tokio::sync::{Mutex, watch};
 

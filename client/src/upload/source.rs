@@ -1,4 +1,4 @@
-//! Opens and reads a file of the source. Blocking.
+//! Opens and reads a source file. Blocking.
 //!
 //! Owns: reading only regular files, even if the path has been replaced, and classifying local errors.
 //! Knows nothing of: chunks, the target.

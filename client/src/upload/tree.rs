@@ -1,7 +1,7 @@
 //! Uploads a tree: scans its directories and processes their entries concurrently.
 //!
 //! Owns: bounding queued and in-flight work regardless of tree size; the report.
-//! Knows nothing of: why an entry is stored or left out, how a file becomes a version.
+//! Knows nothing of: per-entry decisions, single-file uploads.
 
 mod again;
 mod mirror;
@@ -93,7 +93,7 @@ struct Shared {
 struct Transfer<'a> {
     uploader: &'a Uploader,
     options: Arc<TransferOptions>,
-    /// The file system of the source.
+    /// The source's file system.
     device: u64,
     /// Directories to visit. Depth-first order keeps the stack small.
     visits: Vec<Visit>,

@@ -1,4 +1,4 @@
-//! Decides in which order the nodes of a long manifest are stored, and which receipts each carries.
+//! Decides the order in which a large manifest's nodes are stored, and which receipts each carries.
 
 use std::collections::VecDeque;
 

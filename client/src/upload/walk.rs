@@ -44,7 +44,7 @@ pub(super) struct SourceDir {
     pub path: PathBuf,
     /// Path relative to the top, separated and terminated by `/`; empty for the top.
     pub relative_path: String,
-    /// The rules of the directories above, and its own once it was read.
+    /// The ancestors' ignore rules, plus this directory's own once it has been read.
     pub ignored: IgnoreFiles,
     /// This directory and its ancestors, for detecting symlink cycles.
     ancestry: Option<Arc<Ancestor>>,

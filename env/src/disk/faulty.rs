@@ -38,7 +38,7 @@ enum Operation {
 /// An injected fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Fault {
-    /// Fails with this error of the operating system.
+    /// Fails with this operating system error.
     Error(i32),
     /// Adds this latency.
     Delay(Duration),

@@ -148,7 +148,7 @@ impl File for RealFile {
     }
 
     fn write_at(&self, parts: &[&[u8]], mut offset: u64) -> io::Result<()> {
-        /// Buffers per system call; Linux accepts 1024.
+        /// Maximum number of buffers per system call; Linux accepts 1024.
         const PART_COUNT_MAX: usize = 512;
         let mut slices: Vec<libc::iovec> = parts
             .iter()

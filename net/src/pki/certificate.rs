@@ -54,7 +54,7 @@ fn serial(certificate: &X509Certificate<'_>) -> Result<Serial> {
     Ok(Serial(digits.iter().fold(0, |number, byte| number << 8 | u64::from(*byte))))
 }
 
-/// The cluster whose authority this certificate belongs to, if it is an authority's.
+/// The cluster that this certificate belongs to, if it is a CA certificate.
 pub(super) fn authority_cluster(der: &CertificateDer<'_>) -> Option<ClusterId> {
     let certificate = parse(der).ok()?;
     if !certificate.is_ca() {

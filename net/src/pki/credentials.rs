@@ -1,4 +1,4 @@
-//! A cluster member's credentials: its certificate, its private key and the authority's certificate.
+//! A cluster member's credentials: its certificate, its private key and the CA's certificate.
 
 use std::fmt;
 use std::sync::Arc;
@@ -31,8 +31,7 @@ impl KeyPair {
         self.0.serialize_pem()
     }
 
-    /// A certificate signing request for [`super::Authority::sign`]. It names no identity; the authority
-    /// assigns one.
+    /// A certificate signing request for [`super::Authority::sign`]. It names no identity; the CA assigns one.
     pub fn request(&self) -> Result<String> {
         let mut params = rcgen::CertificateParams::default();
         params.distinguished_name = rcgen::DistinguishedName::new();
@@ -80,7 +79,7 @@ impl Credentials {
         Ok(Self { trust, claims, certified, key_pem: key.to_pem() })
     }
 
-    /// Certificate, authority's certificate and private key as one text.
+    /// The certificate, the CA's certificate and the private key, as PEM.
     pub fn to_pem(&self) -> String {
         certificate::pem_block("CERTIFICATE", &self.certified.cert[0]) + &self.trust.to_pem() + &self.key_pem
     }

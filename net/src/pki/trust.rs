@@ -5,7 +5,7 @@ use types::{ClusterId, Error, Result};
 
 use super::certificate;
 
-/// The certificate that a cluster's peers are checked against. Public.
+/// The certificate that a cluster's peers are checked against. Not secret.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Trust {
     pub(super) cluster: ClusterId,
@@ -13,7 +13,7 @@ pub struct Trust {
 }
 
 impl Trust {
-    /// Reads the authority's certificate; `Invalid` when there is none. Other parts of the text are ignored.
+    /// Reads the CA's certificate; `Invalid` when there is none. Other parts of the text are ignored.
     pub fn from_pem(text: &str) -> Result<Self> {
         let certificates = certificate::all_in(text)?;
         let found = certificates.into_iter().find_map(|c| Some((certificate::authority_cluster(&c)?, c)));
@@ -28,7 +28,7 @@ impl Trust {
         certificate::pem_block("CERTIFICATE", &self.certificate)
     }
 
-    /// The authority's cluster.
+    /// The CA's cluster.
     pub fn cluster(&self) -> ClusterId {
         self.cluster
     }

@@ -25,7 +25,7 @@ use crate::grpc::{FirstFailure, FrameCodec, MESSAGE_SIZE_MAX, SERVICE, WINDOW, W
 use crate::limits::{CONNECTION_REQUEST_COUNT_MAX, HEARTBEAT_MS, PEER_SILENCE_MS_MAX};
 use crate::tls::Socket;
 
-/// Connections waiting to be handed to the HTTP/2 server.
+/// Maximum number of connections waiting to be handed to the HTTP/2 server.
 const HANDOVER_COUNT_MAX: usize = 64;
 
 pub(super) async fn serve(acceptor: Acceptor, dispatcher: Arc<Dispatcher>) {

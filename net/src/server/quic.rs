@@ -23,7 +23,8 @@ use crate::quic::{
 };
 use crate::{Caller, ClientIdentity, Counters, Transport, explain, quic};
 
-/// Streams that a new connection may open. quinn keeps state for each allowed stream, and most clients use few.
+/// Number of streams that a new connection may open. quinn keeps state for each allowed stream, and most clients use
+/// few.
 const INITIAL_STREAM_COUNT: u32 = 64;
 
 /// Listens on a UDP port.

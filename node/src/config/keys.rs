@@ -1,4 +1,4 @@
-//! The keys of a node's configuration: their names, allowed values, parsing and formatting.
+//! Node configuration keys: their names, allowed values, parsing and formatting.
 
 use std::fmt;
 use std::net::{IpAddr, SocketAddr};

@@ -1,4 +1,4 @@
-//! The settings of a node and of a new cluster, with their defaults.
+//! Settings for a node and for a new cluster, with their defaults.
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::num::NonZeroU64;
@@ -23,7 +23,7 @@ pub const NATIVE_PORT: u16 = 7400;
 /// One node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeConfig {
-    /// Directory of its identity, metadata and Raft log.
+    /// Directory for its identity, metadata and Raft log.
     pub data: PathBuf,
     /// Failure domain that it shares with other nodes.
     pub zone: String,
@@ -41,19 +41,19 @@ pub struct NodeConfig {
     pub advertise: Option<IpAddr>,
     /// Listen address of the unauthenticated health and metrics endpoint; off by default.
     pub admin: Option<SocketAddr>,
-    /// Directories of its disks, usually one mount point each.
+    /// Its disk directories, usually one mount point each.
     pub disks: Vec<PathBuf>,
     /// Settings for `init`. Joining nodes use only the passphrase.
     pub cluster: ClusterConfig,
     /// The identity provider; must match on all meta nodes.
     pub sign_in: SignInConfig,
-    /// Settings of the S3 endpoint.
+    /// Settings for the S3 endpoint.
     pub s3: S3Config,
-    /// Settings of the web application and its API.
+    /// Settings for the web application and its API.
     pub web: WebConfig,
-    /// Settings of the outgoing mail server.
+    /// Settings for the outgoing mail server.
     pub mail: MailConfig,
-    /// Settings of search and thumbnails.
+    /// Settings for search and thumbnails.
     pub search: SearchConfig,
     /// How long a voter may be down before it is replaced.
     pub meta_down_out: Duration,
@@ -112,7 +112,7 @@ pub struct SignInConfig {
     pub ca_file: Option<PathBuf>,
 }
 
-/// Settings of the S3 endpoint.
+/// Settings for the S3 endpoint.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct S3Config {
     /// The listen address; `None` disables the endpoint.
@@ -125,7 +125,7 @@ pub struct S3Config {
     pub web_domain: String,
     /// URL that receives event notifications; empty for none.
     pub webhook: String,
-    /// Flush interval of bucket access logs.
+    /// Flush interval for bucket access logs.
     pub log_period: Duration,
     /// Trusted reverse proxies, whose forwarded client addresses are accepted.
     pub proxies: Vec<IpAddr>,
@@ -135,7 +135,7 @@ pub struct S3Config {
     pub key_file: Option<PathBuf>,
 }
 
-/// Settings of the web application and its API.
+/// Settings for the web application and its API.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WebConfig {
     /// The listen address; `None` disables the endpoint.
@@ -156,7 +156,7 @@ pub struct WebConfig {
     pub proxies: Vec<IpAddr>,
 }
 
-/// Settings of search and thumbnails.
+/// Settings for search and thumbnails.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SearchConfig {
     /// Whether this node takes a share of the indexing, if it stores data.
@@ -176,7 +176,7 @@ impl Default for SearchConfig {
     }
 }
 
-/// Settings of the outgoing mail server.
+/// Settings for the outgoing mail server.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MailConfig {
     /// Its address; empty for none.

@@ -117,8 +117,9 @@ impl DevCluster {
     }
 }
 
-/// Threads of a node's runtime. All nodes share the machine's cores: with a thread per core in each, threads wake and
-/// wait for each other instead of working (8 nodes on 2 cores: a get of 1 GiB took a tenth longer).
+/// Number of runtime threads per node. All nodes share the machine's cores, so with one thread per core in each node,
+/// threads would spend their time waking and waiting for each other (with 8 nodes on 2 cores, a 1 GiB get took 10%
+/// longer).
 fn thread_count(cores: usize, nodes: usize) -> usize {
     (cores / nodes).max(1)
 }

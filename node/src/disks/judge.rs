@@ -2,7 +2,7 @@
 //!
 //! Owns: mapping directories to disks, what may be formatted, what counts as missing, and the messages
 //! (I-DISK).
-//! Knows nothing of: probing directories, opening disks. Pure and deterministic.
+//! Knows nothing of: directory probing, disk opening. Pure and deterministic.
 
 #[cfg(test)]
 mod tests;
@@ -26,7 +26,7 @@ pub enum Finding {
     Absent,
     /// The directory is empty.
     Empty,
-    /// A disk, by its superblocks.
+    /// A disk, identified by its superblocks.
     Disk(DiskIdentity),
     /// Unusable, for this reason.
     Unusable(String),

@@ -32,7 +32,7 @@ use crate::platform::Platform;
 pub struct KeeperContext {
     /// Files and randomness.
     pub env: Env,
-    /// Opens the indexes of disks.
+    /// Opens disk indexes.
     pub platform: Arc<dyn Platform>,
     /// The data directory, which holds the disk record.
     pub home: Arc<Home>,
@@ -40,7 +40,7 @@ pub struct KeeperContext {
     pub membership: Membership,
     /// Assigns disk ids and reports removals.
     pub cluster: Arc<Cluster>,
-    /// The directories of the configuration.
+    /// The configured disk directories.
     pub configured: Vec<PathBuf>,
 }
 

@@ -119,7 +119,7 @@ impl Keeper {
         })
     }
 
-    /// The chunks of parts, each with a new receipt.
+    /// The chunks in these parts, each with a new receipt.
     pub(super) async fn chunks(&self, parts: &[Piece]) -> Result<Vec<Stored>> {
         let manifests: Vec<_> = parts.iter().map(|part| (&part.manifest, &part.tickets[..])).collect();
         let receipts = self.blocks.refer(&manifests).await?;

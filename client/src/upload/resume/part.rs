@@ -33,7 +33,7 @@ impl OpenPart {
         Self { number: self.number + 1, chunks: Vec::new() }
     }
 
-    /// Bytes of its chunks.
+    /// Total size of its chunks in bytes.
     pub(super) fn size(&self) -> u64 {
         self.chunks.iter().map(|(chunk, _)| u64::from(chunk.size)).sum()
     }

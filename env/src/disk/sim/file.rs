@@ -1,4 +1,4 @@
-//! An open file of a simulated disk: the operations, each with the faults that can hit it.
+//! An open file on a simulated disk: the operations, each with the faults that can hit it.
 
 use std::io;
 use std::ops::Range;

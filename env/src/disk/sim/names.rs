@@ -20,7 +20,7 @@ pub struct InodeNumber(pub u64);
 /// The directory at `/`.
 pub const ROOT: InodeNumber = InodeNumber(0);
 
-/// All names of a disk.
+/// All directory entries on a disk.
 #[derive(Clone, Debug, Default)]
 pub struct Links {
     current: Names,

@@ -23,7 +23,7 @@ pub struct Tree {
     dirs: BTreeSet<InodeNumber>,
     /// Inode attributes, which survive crashes.
     attributes: BTreeMap<InodeNumber, InodeAttributes>,
-    /// Bytes of all files that have a name or are open.
+    /// Total size of all files that have a name or are open.
     used: u64,
     inode_next: u64,
 }
@@ -58,7 +58,7 @@ impl Tree {
         Self { links: Links::default(), files, dirs, attributes, used: 0, inode_next: ROOT.0 + 1 }
     }
 
-    /// Bytes of all files that have a name or are open.
+    /// Total size of all files that have a name or are open.
     pub fn used(&self) -> u64 {
         self.used
     }
