@@ -8,7 +8,7 @@ use proto::map::DiskState;
 use segments::DiskStore;
 use types::DiskId;
 
-/// The disks of a node.
+/// A node's disks.
 #[derive(Debug, Default)]
 pub struct Disks(RwLock<BTreeMap<DiskId, DiskEntry>>);
 

@@ -24,13 +24,13 @@ use crate::reconcile::Reconciled;
 use crate::server::Blockserver;
 use crate::task::Task;
 
-/// Concurrent backfills, in total and per disk, so that a slow disk does not delay the others.
+/// Maximum number of concurrent backfills, in total and per disk, so that a slow disk does not delay the others.
 const SLOTS_IN_FLIGHT: usize = 16;
 /// See [`SLOTS_IN_FLIGHT`].
 const SLOTS_PER_DISK: usize = 2;
-/// Damaged shards listed per batch.
+/// Number of damaged shards listed per batch.
 const PART_COUNT: usize = 256;
-/// Concurrent index lookups for those shards.
+/// Maximum number of concurrent index lookups for those shards.
 const LOOKUPS_IN_FLIGHT: usize = 16;
 
 /// Repairs a server's disks until the server is dropped.

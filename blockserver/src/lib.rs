@@ -2,8 +2,8 @@
 //!
 //! Owns: distributing and acknowledging writes (I-ACK), degraded reads and corrupt shard detection (I-READ),
 //! reconciling disks with the index (I-HEAL), and encrypting everything on disk.
-//! Knows nothing of: the namespace; which chunks belong to which file; how a disk stores shards (`segments`);
-//! how other nodes are reached and where the keys are stored ([`ClusterLinks`]).
+//! Knows nothing of: the namespace, chunk-to-file mapping, on-disk shard storage (`segments`), node connections and key
+//! storage ([`ClusterLinks`]).
 
 mod corrupt_shards;
 mod detours;

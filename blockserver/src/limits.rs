@@ -13,10 +13,10 @@ pub const SHARD_HEDGE_MIN: Duration = Duration::from_millis(20);
 /// Maximum delay before a shard read is hedged.
 pub const SHARD_HEDGE_AFTER: Duration = Duration::from_millis(150);
 
-/// Bytes that compaction writes between checks for foreground load.
+/// Number of bytes that compaction writes between checks for foreground load.
 pub const COMPACT_STEP_SIZE: u64 = 4 * MIB as u64;
 
-/// Shards checked against the index per request.
+/// Number of shards checked against the index per request.
 pub const GC_PART_COUNT: usize = 512;
 /// Cost of one such batch (a lookup and a tombstone per shard), in equivalent bytes of repair traffic.
 pub const GC_PART_COST: u64 = (GC_PART_COUNT * 4 * KIB) as u64;
@@ -70,12 +70,13 @@ const fn ms(time: Duration) -> u64 {
 
 /// Timeout for moving one chunk between regions. Leaves time to try another region within the client's attempt.
 pub const REGION_CALL_TIMEOUT: Duration = Duration::from_secs(6);
-/// Coordinators tried in each other region.
+/// Number of coordinators tried in each other region.
 pub const REGION_ATTEMPT_COUNT: usize = 2;
 /// How long a region is tried last after a call to it failed.
 pub const REGION_SUSPECT_TIME: Duration = Duration::from_secs(10);
 
-/// Maximum bytes of recently read chunks that a node keeps in memory: the grants of a few files at once.
+/// Maximum total size of recently read chunks that a node keeps in memory: enough for a few files' download grants at
+/// once.
 pub const CHUNK_CACHE_SIZE_MAX: usize = 64 * MIB;
 /// How long such a chunk stays after its last use. Longer than a device waits in the download queue.
 pub const CHUNK_CACHE_TIME: Duration = Duration::from_secs(30);

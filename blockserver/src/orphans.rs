@@ -16,7 +16,7 @@ use types::{ChunkId, ChunkKey, DiskId, GcEpoch, Result};
 use crate::limits::{COMPACT_STEP_SIZE, GC_PART_COST, GC_PART_COUNT, HEAL_PERIOD};
 use crate::server::Blockserver;
 
-/// Concurrent deletions per disk.
+/// Maximum number of concurrent deletions per disk.
 const DELETIONS_IN_FLIGHT: usize = 64;
 const EVERYTHING: (ChunkId, ChunkId) = (ChunkId([0; 32]), ChunkId([0xff; 32]));
 

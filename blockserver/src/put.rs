@@ -29,7 +29,7 @@ use crate::server::Blockserver;
 pub(crate) struct Incoming {
     pub(crate) chunk: ChunkKey,
     pub(crate) kind: ChunkKind,
-    /// File bytes that it covers.
+    /// Number of file bytes that it covers.
     pub(crate) content_size: u64,
     pub(crate) body: Bytes,
 }
@@ -38,7 +38,7 @@ pub(crate) struct Incoming {
 struct VerifiedContent {
     /// For a manifest node, the coverage and GC epoch of each child's receipt.
     children: Vec<(Coverage, GcEpoch)>,
-    /// File bytes that it covers.
+    /// Number of file bytes that it covers.
     content_size: u64,
 }
 

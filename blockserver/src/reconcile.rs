@@ -24,7 +24,7 @@ use crate::server::Blockserver;
 use crate::sources::Sources;
 use crate::task::Task;
 
-/// Concurrent shard repairs per slot.
+/// Maximum number of concurrent shard repairs per slot.
 const PARTS_IN_FLIGHT: usize = 8;
 
 /// The result of a reconciliation.
@@ -34,7 +34,7 @@ pub(crate) struct Reconciled {
     pub(crate) restored: u64,
     /// Shards that cannot be restored now.
     pub(crate) failed: u64,
-    /// Chunks found to be lost.
+    /// Number of chunks found to be lost.
     pub(crate) lost: u64,
 }
 

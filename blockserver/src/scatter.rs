@@ -24,7 +24,7 @@ use crate::detours::Detours;
 use crate::limits::{DISK_SUSPECT_TIME, SHARD_STRAGGLER_TIMEOUT, SHARD_WRITE_HEDGE_MIN, SHARD_WRITE_TIMEOUT};
 use crate::server::Blockserver;
 
-/// One shard or replica, and the disk of its slot.
+/// One shard or replica, and its slot's disk.
 pub(crate) struct Part {
     pub(crate) home: DiskId,
     pub(crate) key: ShardKey,

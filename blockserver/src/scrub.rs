@@ -48,7 +48,7 @@ pub(crate) fn spawn(scrubber: &Arc<Scrubber>) {
     });
 }
 
-/// Bytes to scrub per period, so that a disk with this usage completes a pass on time.
+/// Number of bytes to scrub per period, so that a disk with this usage completes a pass on time.
 fn bytes_per_period(used_bytes: u64) -> u64 {
     let periods = (SCRUB_PASS_TIME.as_secs() / SCRUB_PERIOD.as_secs()).max(1);
     if used_bytes == 0 { 0 } else { (used_bytes / periods).max(SCRUB_STEP_MIN) }

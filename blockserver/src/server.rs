@@ -79,7 +79,7 @@ pub struct Blockserver {
     pub(crate) audited: Mutex<Option<crate::task::Task>>,
 }
 
-/// Scrubs the disks of a server until the server is dropped.
+/// Scrubs a server's disks until the server is dropped.
 pub fn run_scrub(server: &Arc<Blockserver>) {
     crate::scrub::spawn(&server.scrubber);
 }

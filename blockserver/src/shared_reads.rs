@@ -2,7 +2,7 @@
 //!
 //! Owns: joining concurrent reads, and a small cache of the chunks that syncing devices asked for. Chunks are immutable,
 //! so nothing is ever invalidated.
-//! Knows nothing of: permissions, how a chunk is read.
+//! Knows nothing of: permissions, chunk reading.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};

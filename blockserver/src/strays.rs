@@ -18,7 +18,7 @@ use types::{DiskId, PgId, Result};
 use crate::limits::{GC_PART_COST, GC_PART_COUNT, HEAL_PERIOD};
 use crate::server::Blockserver;
 
-/// Shards confirmed and deleted concurrently.
+/// Maximum number of shards confirmed and deleted concurrently.
 const STRAYS_IN_FLIGHT: usize = 16;
 
 /// Frees the sources of moved slots until the server is dropped. Each group is checked at startup and after it changes.

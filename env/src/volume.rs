@@ -86,7 +86,7 @@ pub struct FileStatus {
     pub mode: u16,
 }
 
-/// The file system of this machine.
+/// This machine's file system.
 pub fn real() -> Arc<dyn Volume> {
     Arc::new(crate::disk::RealDisk)
 }

@@ -25,7 +25,7 @@ pub const EVENT_PAUSE: Duration = Duration::from_secs(2);
 pub const GATEWAY_USER_REQUEST_COUNT_MAX: usize = GATEWAY_REQUEST_COUNT_MAX / 2;
 /// Maximum number of concurrent requests per access key. Clients open tens of connections, not hundreds.
 pub const GATEWAY_KEY_REQUEST_COUNT_MAX: usize = GATEWAY_REQUEST_COUNT_MAX / 4;
-/// Maximum bytes of buffered access log lines.
+/// Maximum total size of buffered access log lines.
 pub const ACCESS_LOG_SIZE_MAX: usize = 64 * MIB;
 /// Buffer size that triggers an immediate access log flush.
 pub const ACCESS_LOG_OBJECT_SIZE: usize = 4 * MIB;

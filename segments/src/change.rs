@@ -76,7 +76,7 @@ impl Change {
         )
     }
 
-    /// Bytes it may append.
+    /// Maximum number of bytes it may append.
     pub(crate) fn size_max(&self) -> u64 {
         match self {
             Change::Put { payload, .. } | Change::Move { payload, .. } => record::record_size(payload.len()),
@@ -88,7 +88,7 @@ impl Change {
         }
     }
 
-    /// Bytes it holds in memory while it waits.
+    /// Number of bytes it holds in memory while it waits.
     pub(crate) fn weight(&self) -> usize {
         match self {
             Change::Put { payload, .. } | Change::Move { payload, .. } => payload.len().max(KIB),

@@ -21,7 +21,7 @@ use crate::limits::{DISK_QUEUE_RETRY_MS, GROUP_COMMIT_SIZE_MAX};
 /// Maximum queued bytes: one batch being written and three waiting.
 const QUEUE_SIZE_MAX: usize = 4 * GROUP_COMMIT_SIZE_MAX;
 
-/// The only writer of a disk. Dropping it waits until all queued changes are durable.
+/// A disk's only writer. Dropping it waits until all queued changes are durable.
 #[derive(Debug)]
 pub(crate) struct Committer {
     shared: Arc<CommitState>,

@@ -50,7 +50,7 @@ pub(crate) enum Next {
 #[derive(Debug, Default)]
 pub(crate) struct CompactionBatch {
     pub(crate) changes: Vec<Change>,
-    /// Bytes that they write.
+    /// Number of bytes that they write.
     pub(crate) size: u64,
     /// The progress once they are durable.
     pub(crate) progress_after: Option<CompactionJob>,

@@ -1,6 +1,6 @@
-//! The writing side of a disk: one batch of changes at a time, with one fdatasync for all of them.
+//! A disk's write path: applies one batch of changes at a time, with one fdatasync for all of them.
 //!
-//! Owns: the active segment and the order append, sync, index. Called by one thread only.
+//! Owns: the active segment and the order of steps (append, sync, index). Called by one thread only.
 //! Knows nothing of: waiters.
 
 use std::io;
@@ -25,7 +25,7 @@ use crate::space::{self, Purpose};
 
 /// A batch of at least this size does not stay in the system's page cache (decision 0010).
 const BULK_SIZE_MIN: u64 = 64 * KIB as u64;
-/// The system caches files in pages of this size, or of a multiple.
+/// The system caches files in pages of this size, or a multiple of it.
 const PAGE_SIZE: u64 = 4 * KIB as u64;
 
 #[derive(Debug)]

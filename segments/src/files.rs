@@ -23,9 +23,9 @@ pub(crate) struct SegmentFiles {
 #[derive(Debug, Default)]
 struct Open {
     files: BTreeMap<u32, Used>,
-    /// Grows with every use.
+    /// Incremented on every use.
     clock: u64,
-    /// Grows with every file that is replaced or removed.
+    /// Incremented whenever a file is replaced or removed.
     closed: u64,
     active: Option<u32>,
 }

@@ -36,7 +36,7 @@ pub(crate) enum Mode {
     Rebuilding { before: u32 },
 }
 
-/// The index of a disk, which may be replaced while the disk is used.
+/// A disk's index, which may be replaced while the disk is in use.
 pub(crate) struct ShardIndex {
     open: OpenKv,
     current: RwLock<Current>,

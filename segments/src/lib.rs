@@ -1,6 +1,6 @@
-//! The storage engine of one disk: writes shards durably and verifies them on read.
+//! The storage engine for one disk: writes shards durably and verifies them on read.
 //!
-//! Owns: superblocks, segments, the index of a disk directory, group commit, recovery after a crash.
+//! Owns: superblocks, segments, the disk's index, group commit, recovery after a crash.
 //! Knows nothing of: chunks as a whole, other disks, the network.
 //!
 //! A put is acknowledged after three steps, in this order: append to the segment, fdatasync, and write the

@@ -6,7 +6,7 @@ use types::limits::{DISK_QUEUE_COUNT_MAX, DISK_READ_TIMEOUT, GIB, KIB, MIB};
 
 /// A segment file is sealed at this size.
 pub const SEGMENT_SIZE_MAX: u64 = GIB;
-/// Bytes covered by one CRC of a record.
+/// Number of record bytes covered by each CRC.
 pub const RECORD_BLOCK_SIZE: usize = 64 * KIB;
 /// A group commit accepts no more writes once it has this many bytes.
 pub const GROUP_COMMIT_SIZE_MAX: usize = 16 * MIB;
@@ -17,9 +17,9 @@ pub const SEGMENT_MISSING_COUNT_MAX: usize = 64 * KIB;
 pub const SEGMENT_HEADERS_SIZE_MAX: usize = 8 * MIB;
 /// Maximum number of segments waiting to be sealed, with their headers in memory.
 pub const SEGMENT_UNSEALED_COUNT_MAX: usize = 2;
-/// Records per in-memory sort run of an index rebuild: about 100 MB.
+/// Number of records per in-memory sort run of an index rebuild: about 100 MB.
 pub const REBUILD_RUN_COUNT: usize = 512 * 1024;
-/// Concurrent reads per disk: enough for a hard disk to reorder them and to keep an SSD busy.
+/// Number of concurrent reads per disk: enough for a hard disk to reorder them and to keep an SSD busy.
 pub const DISK_READ_THREAD_COUNT: usize = 8;
 /// Maximum number of queued reads before a disk returns `Busy`.
 pub const DISK_READ_QUEUE_COUNT_MAX: usize = 256;
@@ -31,7 +31,7 @@ pub const DISK_SLOW_MICROS_MIN: u64 = 50_000;
 pub const DISK_PEER_COUNT_MIN: usize = 2;
 /// The newest sample has weight 1/N in the moving average.
 pub const DISK_AVERAGE_DIVISOR: u64 = 8;
-/// Bytes that scrub evicts from the page cache at a time, ahead of verifying them.
+/// Number of bytes that scrub evicts from the page cache at a time, ahead of verifying them.
 pub const SCRUB_WINDOW_SIZE: u64 = 4 * MIB as u64;
 /// Maximum number of lost shards one scrub step reports; the next step resumes there.
 pub const SCRUB_FOUND_COUNT_MAX: usize = 1024;
@@ -47,7 +47,7 @@ pub const DISK_FULL_HOLD: Duration = Duration::from_secs(30);
 pub const DISK_REPAIR_FULL_PERCENT: u64 = 98;
 /// Compaction leaves 1/N of a disk free, because the index must be written before a segment can be deleted.
 pub const DISK_INDEX_RESERVE_DIVISOR: u64 = 256;
-/// Bytes that compaction queues at a time: a fraction of a group commit, to leave capacity for other writers.
+/// Number of bytes that compaction queues at a time: a fraction of a group commit, to leave capacity for other writers.
 pub const COMPACT_BATCH_SIZE: u64 = 4 * MIB as u64;
 /// Maximum number of changes that compaction queues at a time.
 pub const COMPACT_BATCH_COUNT: usize = 1024;

@@ -218,5 +218,5 @@ impl Engine {
     }
 }
 
-/// Rows that are moved at once from one table to another.
+/// Number of rows moved from one table to another at a time.
 const REBUILD_PAGE_COUNT: usize = 4096;

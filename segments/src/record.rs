@@ -13,7 +13,7 @@ use crate::limits::{RECORD_BLOCK_SIZE, SEGMENT_SIZE_MAX};
 
 pub(crate) const HEADER_SIZE: usize = 104;
 const TRAILER_SIZE: usize = 16;
-/// Records begin at multiples of this, so that a search for the next one need not look at every byte.
+/// Records begin at multiples of this, so that a search for the next record need not look at every byte.
 pub(crate) const ALIGNMENT: usize = 8;
 
 const MAGIC: [u8; 4] = *b"CSRC";
@@ -259,7 +259,7 @@ impl Header {
     }
 }
 
-/// Bytes of a record with a payload of this size: header, payload, one CRC per block, trailer, padding.
+/// The size in bytes of a record with a payload of this size: header, payload, one CRC per block, trailer, padding.
 pub(crate) fn record_size(payload_size: usize) -> u64 {
     (HEADER_SIZE + payload_size + tail_size(payload_size)) as u64
 }
@@ -310,7 +310,7 @@ pub(crate) fn check_payload(header: &Header, payload_and_tail: &[u8]) -> Result<
     if found != want.bytes { Err("the checksum table is damaged") } else { Ok(()) }
 }
 
-/// Blocks of a payload that a range touches: their bytes in the payload, and their CRCs in the table.
+/// The payload blocks that a range touches: their bytes in the payload, and their CRCs in the table.
 pub(crate) struct Blocks {
     pub(crate) start: usize,
     pub(crate) end: usize,

@@ -1,7 +1,7 @@
 //! Recovery on open: catches the index up with the segments and finds the write position.
 //!
 //! Owns: whether the index can be caught up, and which segment to continue.
-//! Knows nothing of: superblocks' meaning, queues.
+//! Knows nothing of: superblock semantics, queues.
 
 use env::OpenMode;
 use env::disk::Cause;

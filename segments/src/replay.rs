@@ -20,7 +20,7 @@ use crate::segment;
 use crate::segment::walk::{Bad, Step};
 use crate::shared::Shared;
 
-/// Index changes that are written together; bounds the memory of a replay.
+/// Maximum number of index changes written together; bounds the memory of a replay.
 const BATCH_COUNT_MAX: usize = 4096;
 
 /// A segment that can be continued: its number, and where its last good record ends.

@@ -1,7 +1,7 @@
 //! Segment files: naming, headers and creation.
 //!
 //! Owns: the header, which also records where the previous segment's records end.
-//! Knows nothing of: records, the index, what is live.
+//! Knows nothing of: records, the index, record liveness.
 
 pub(crate) mod footer;
 pub(crate) mod walk;
@@ -30,7 +30,7 @@ pub(crate) fn path(root: &Path, number: u32) -> PathBuf {
     directory(root).join(format!("{number:08}.seg"))
 }
 
-/// Numbers of the segments of a disk, ascending.
+/// A disk's segment numbers, in ascending order.
 pub(crate) fn list(disk: &dyn Disk, root: &Path) -> io::Result<Vec<u32>> {
     let names = disk.read_dir(&directory(root))?;
     let number = |name: &std::ffi::OsString| name.to_str()?.strip_suffix(".seg")?.parse().ok();

@@ -83,7 +83,7 @@ impl Shared {
         SegmentId { disk, segment }
     }
 
-    /// Starts a change of the index.
+    /// Starts an index change.
     pub(crate) fn change(&self) -> IndexChange {
         let (tables, mode) = self.index.view();
         let status = self.status();

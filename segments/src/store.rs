@@ -34,19 +34,19 @@ use crate::state::DiskCondition;
 pub struct DiskStats {
     /// Operational state.
     pub state: DiskCondition,
-    /// Live shards and replicas.
+    /// Number of live shards and replicas.
     pub records: u64,
-    /// Bytes of their payloads.
+    /// Total payload size in bytes.
     pub bytes: u64,
-    /// Bytes of records in segments that no live shard needs: see [`DiskStore::compact_step`].
+    /// Total size of the records that no live shard needs: see [`DiskStore::compact_step`].
     pub garbage: u64,
     /// Free bytes in the file system.
     pub free: u64,
-    /// Bytes of the file system.
+    /// Total size of the file system in bytes.
     pub total: u64,
     /// Number of damaged extents that were found and taken out of use.
     pub quarantined: u64,
-    /// Shards lost with those extents that have not been rewritten: see [`DiskStore::lost`].
+    /// Number of shards lost with those extents that have not been rewritten: see [`DiskStore::lost`].
     pub lost: u64,
     /// The index is being rebuilt, so the counts above are incomplete.
     pub is_rebuilding: bool,
@@ -65,7 +65,7 @@ pub struct ShardFound {
     pub key: ShardKey,
     /// How its chunk was coded.
     pub meta: ShardMeta,
-    /// Bytes of the whole shard.
+    /// Size of the whole shard in bytes.
     pub size: u32,
     /// The requested bytes.
     pub bytes: Bytes,

@@ -17,7 +17,7 @@ const SIZE: usize = 80;
 const CRC_AT: usize = 76;
 const NAMES: [&str; 2] = ["SUPER.a", "SUPER.b"];
 
-/// Identity of a disk.
+/// A disk's identity.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Superblock {
     pub(crate) cluster: ClusterId,
@@ -158,7 +158,7 @@ pub(crate) fn newest(disk: &dyn Disk, root: &Path) -> Result<Option<Superblock>>
     }
 }
 
-/// Opens the lock file of a disk and locks it.
+/// Opens and locks a disk's lock file.
 pub(crate) fn lock(disk: &dyn Disk, root: &Path) -> Result<Arc<dyn File>> {
     let file = disk.open(&root.join("LOCK"), env::OpenMode::Create)?;
     if !file.try_lock()? {

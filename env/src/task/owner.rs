@@ -139,7 +139,7 @@ impl Owner {
         held.into_iter().flatten().for_each(Waker::wake);
     }
 
-    /// How much time the machine of the running task has spent suspended.
+    /// How much time the running task's machine has spent suspended.
     pub(crate) fn time_suspended() -> Duration {
         CURRENT.with_borrow(|owner| owner.as_ref().map_or(Duration::ZERO, |owner| owner.lock().suspended_for))
     }
@@ -187,7 +187,7 @@ impl Owner {
     }
 }
 
-/// A task of an owner.
+/// A task that belongs to an owner.
 pub(super) struct Owned<F> {
     id: u64,
     owner: Owner,

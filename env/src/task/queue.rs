@@ -23,7 +23,7 @@ enum Inner {
 }
 
 impl DiskQueue {
-    /// Starts the queue of `disk`.
+    /// Starts the queue for `disk`.
     pub fn start(name: &str, disk: &Arc<dyn Disk>) -> Self {
         if let Some(owner) = Owner::current() {
             let (jobs, queued) = mpsc::channel(DISK_JOB_COUNT_MAX);

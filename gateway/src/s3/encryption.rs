@@ -177,7 +177,7 @@ pub fn is_same(one: &Fields, other: &Fields) -> bool {
     sse_fields(one) == sse_fields(other)
 }
 
-/// The encryption values of a response.
+/// A response's encryption values.
 pub struct SseValues {
     pub kind: Option<ServerSideEncryption>,
     pub kms_key_id: Option<String>,
@@ -185,7 +185,7 @@ pub struct SseValues {
     pub md5: Option<String>,
 }
 
-/// The encryption values of a response.
+/// A response's encryption values.
 pub fn response_values(fields: &Fields) -> SseValues {
     let field = |name: &str| fields.get(name).cloned();
     let algorithm = field(&format!("{CUSTOMER}algorithm"));

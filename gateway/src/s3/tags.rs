@@ -1,4 +1,4 @@
-//! Tags of objects and buckets.
+//! Object and bucket tags.
 
 use std::collections::{BTreeMap, BTreeSet};
 

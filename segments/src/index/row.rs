@@ -77,13 +77,13 @@ impl ShardState {
     }
 }
 
-/// Live records of a disk.
+/// Totals for a disk's live records.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Totals {
     pub(crate) records: u64,
-    /// Bytes of their payloads.
+    /// Total payload size in bytes.
     pub(crate) bytes: u64,
-    /// Bytes of dead records, including tombstones.
+    /// Total size of dead records, including tombstones.
     pub(crate) garbage: u64,
 }
 
@@ -101,7 +101,7 @@ impl Usage {
     pub(crate) const EMPTY: Usage = Usage { end: SEGMENT_HEADER_SIZE as u32, records: 0, bytes: 0 };
     pub(crate) const RETIRED: Usage = Usage { end: 0, ..Usage::EMPTY };
 
-    /// Bytes of all its records.
+    /// Total size of its records in bytes.
     pub(crate) fn size(&self) -> u64 {
         u64::from(self.end).saturating_sub(SEGMENT_HEADER_SIZE)
     }

@@ -23,7 +23,7 @@ pub(crate) struct Footer {
     pub(crate) headers: Vec<Header>,
 }
 
-/// Bytes of the footer with these headers.
+/// The size in bytes of a footer holding these headers.
 pub(crate) fn size(headers: &[u8]) -> u64 {
     (headers.len() + TAIL_SIZE) as u64
 }

@@ -1,7 +1,7 @@
 //! Scans and verifies a segment's records.
 //!
 //! Owns: distinguishing torn tails, corruption and unreadable regions.
-//! Knows nothing of: the index, what is live, how damage is handled.
+//! Knows nothing of: the index, record liveness, damage handling.
 
 use std::io;
 use std::ops::Range;
@@ -13,7 +13,7 @@ use types::limits::KIB;
 use super::{ReadOutcome, read_twice};
 use crate::record::{self, ALIGNMENT, Flaw, HEADER_SIZE, Header, SegmentId};
 
-/// Bytes read at once when searching for the next record.
+/// Number of bytes read at once when searching for the next record.
 const SEARCH_SIZE: usize = 4 * KIB;
 /// The smallest sector size. An unreadable window is retried sector by sector.
 const SECTOR_SIZE: u64 = 512;

@@ -27,7 +27,7 @@ struct Shared {
 #[derive(Debug, Default)]
 struct LogBuffer {
     lines: BTreeMap<BatchKey, String>,
-    /// Bytes of all lines.
+    /// Total size of all lines in bytes.
     size: usize,
 }
 
