@@ -35,7 +35,7 @@ pub fn append(content: &mut BytesMut, rows: &Bytes) {
     content.put_slice(&page);
 }
 
-/// The rows in the content of a file: page by page, each a key and a value.
+/// Parses a file's content into pages of key-value rows.
 pub fn pages(mut content: Bytes) -> Result<Vec<Vec<(Bytes, Bytes)>>> {
     let bad = || Error::corrupt("ends in the middle of its rows");
     let mut pages = Vec::new();

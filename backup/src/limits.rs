@@ -8,7 +8,7 @@ use types::limits::MIB;
 pub const BACKUP_FILE_SIZE_TARGET: usize = 16 * MIB;
 /// Largest backup file accepted on read. The last rows may overshoot the target by one message.
 pub const BACKUP_FILE_SIZE_MAX: usize = 2 * BACKUP_FILE_SIZE_TARGET;
-/// Partitions read at a time.
+/// Number of partitions read concurrently.
 pub const BACKUP_PARTITIONS_IN_FLIGHT: usize = 4;
 /// Maximum number of attempts to pause all partitions; a leader change forces a new attempt.
 pub const BACKUP_TRY_COUNT_MAX: usize = 10;

@@ -11,7 +11,7 @@ use crate::record::is_backup_name;
 pub trait BackupLocation: Send + Sync + std::fmt::Debug {
     /// Writes a backup file atomically and durably.
     async fn put(&self, backup: &str, file: &str, bytes: Bytes) -> Result<()>;
-    /// Reads a file of a backup.
+    /// Reads a file from a backup.
     async fn get(&self, backup: &str, file: &str) -> Result<Bytes>;
     /// Sorted names of all backups, including incomplete ones.
     async fn names(&self) -> Result<Vec<String>>;

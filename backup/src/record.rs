@@ -53,12 +53,12 @@ impl BackupRecord {
         (self.epoch, self.partitions.iter().map(|partition| partition.commands).sum())
     }
 
-    /// Rows of all partitions.
+    /// Total number of rows in all partitions.
     pub fn row_count(&self) -> u64 {
         self.partitions.iter().map(|partition| partition.row_count).sum()
     }
 
-    /// Bytes of all files.
+    /// Total size of all files in bytes.
     pub fn size(&self) -> u64 {
         self.partitions.iter().flat_map(|partition| &partition.files).sum()
     }

@@ -14,7 +14,7 @@ use crate::record::{self, BackupRecord, CopiedPartition};
 /// Rows in key order, each with its value.
 pub type Rows = Vec<(Bytes, Bytes)>;
 
-/// The backup of this name, or the newest one that is not damaged. `NotFound` when there is none.
+/// The backup with this name, or the newest one that is not damaged. `NotFound` when there is none.
 pub async fn find(location: &dyn BackupLocation, name: Option<&str>) -> Result<(String, BackupRecord)> {
     if let Some(name) = name {
         check_name(name)?;

@@ -1,4 +1,4 @@
-//! The part of a node that serves edges: leases, ticket exchange, and the read plans of downloads in progress.
+//! The part of a node that serves edges: leases, ticket exchange, and read plans for downloads in progress.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};

@@ -27,7 +27,7 @@ pub struct EdgeConfig {
     pub credentials: CredentialFile,
     /// Created if missing.
     pub cache_dir: PathBuf,
-    /// Bytes that cached chunks may use.
+    /// Maximum total size of cached chunks, in bytes.
     pub cache_size: u64,
     /// Where native clients connect.
     pub native: Option<SocketAddr>,

@@ -18,7 +18,7 @@ use types::{Error, Result};
 use crate::cache::Cache;
 use crate::limits::{LEASE_PERIOD, LEASE_VALIDITY};
 
-/// Shared by all listeners of an edge.
+/// Shared by all of an edge's listeners.
 pub struct Uplink {
     pub cluster: Arc<Cluster>,
     pub cache: Arc<Cache>,
@@ -27,7 +27,7 @@ pub struct Uplink {
 }
 
 impl Uplink {
-    /// `Denied` unless `cluster` uses the valid credentials of an edge.
+    /// `Denied` unless `cluster` uses valid edge credentials.
     pub async fn open(cluster: Arc<Cluster>, cache: Arc<Cache>) -> Result<Arc<Self>> {
         let lease = watch::Sender::new(Ok(renew(&cluster).await?));
         Ok(Arc::new(Self { blocks: Arc::new(Blocks::new(cluster.clone())), cluster, cache, lease }))

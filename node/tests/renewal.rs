@@ -23,7 +23,7 @@ use types::{Error, ErrorKind, Identity, NodeId, Result, Serial};
 const TIMEOUT: Duration = Duration::from_secs(20);
 const DAY_MS: i64 = 24 * 3600 * 1000;
 
-/// A cluster of one node, which can be started and stopped, on a clock of its own.
+/// A single-node cluster, which can be started and stopped, on a clock of its own.
 struct Bench {
     env: Env,
     dir: TempDir,

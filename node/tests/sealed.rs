@@ -28,7 +28,7 @@ const SMALL: usize = 1000;
 const RUN: usize = 16;
 const TIMEOUT: Duration = Duration::from_secs(20);
 
-/// A cluster of one node with six disks, and its administrator.
+/// A single-node cluster with six disks, and its administrator.
 struct Bench {
     env: Env,
     dir: TempDir,

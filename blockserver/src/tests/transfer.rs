@@ -61,7 +61,7 @@ async fn bad_patches_are_refused_and_a_good_one_is_stored() {
     assert!(bench.get(3, id).await.unwrap() == new);
 }
 
-/// I-AUTH: the cache answers only to tickets.
+/// I-AUTH: even a cached read requires a ticket.
 #[tokio::test]
 async fn every_read_needs_a_ticket() {
     let (bench, bytes, kind) = (Bench::new(), noise(1, 5000), ChunkKind::Data);

@@ -26,7 +26,7 @@ fn key_of(chunk: &ChunkKey) -> SealKey {
     SealKey { tenant: TenantId(0), id: KeyId(1), secret }
 }
 
-/// The content of a chunk's file.
+/// Encrypts a chunk into the content of its cache file.
 pub fn encrypt(chunk: &ChunkKey, bytes: Bytes) -> Bytes {
     sealed::seal(&key_of(chunk), &chunk.id, &Stored { bytes, compressed: false })
 }

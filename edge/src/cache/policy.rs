@@ -48,7 +48,7 @@ impl<K: Copy + Ord> Queue<K> {
     }
 }
 
-/// The index of a cache. Its owner evicts before it inserts.
+/// A cache's index. Its owner evicts before it inserts.
 #[derive(Debug, Default)]
 pub struct S3Fifo<K> {
     small: Queue<K>,

@@ -1,4 +1,4 @@
-//! The serving side: one incarnation of a service at an address.
+//! The server side: one incarnation of a service at an address.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;

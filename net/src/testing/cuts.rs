@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, SocketAddr};
 
-/// The cuts of a network. A machine can always reach itself.
+/// A network's severed links. A machine can always reach itself.
 #[derive(Debug, Default)]
 pub(super) struct Cuts {
     /// From, to.

@@ -20,9 +20,9 @@ pub struct Packet {
     pub to: SocketAddr,
     /// The request's method, also set on its response; see [`Method::from_number`].
     pub method: u16,
-    /// Bytes of the encoded message.
+    /// Size of the encoded message in bytes.
     pub header_size: usize,
-    /// Bytes of the raw payload.
+    /// Size of the raw payload in bytes.
     pub body_size: usize,
     /// True for a response.
     pub is_answer: bool,
@@ -132,7 +132,7 @@ impl Packet {
         Self { from: self.to, to: self.from, header_size: 0, body_size: 0, is_answer: true, ..*self }
     }
 
-    /// Bytes on the wire.
+    /// Size on the wire in bytes.
     pub(super) fn size(&self) -> usize {
         PREFIX_SIZE + self.header_size + self.body_size
     }

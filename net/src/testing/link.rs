@@ -13,7 +13,7 @@ use crate::limits::PEER_STALL_MAX;
 const MILLION: u64 = 1_000_000;
 const NANOS_PER_SECOND: u64 = 1_000_000_000;
 
-/// Faults of one direction of a link, drawn independently per message. The default is a perfect link.
+/// Faults for one direction of a link, drawn independently per message. The default is a perfect link.
 ///
 /// Partitions are set with [`super::Switchboard::cut_one_way`]. Arrival times are rounded up to the
 /// simulator's millisecond tick.

@@ -1,4 +1,4 @@
-//! The calling side: one identity at one address.
+//! The client side: one identity at one address.
 
 use std::net::SocketAddr;
 use std::sync::Arc;

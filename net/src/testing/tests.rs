@@ -1,6 +1,5 @@
-//! Goal: the switchboard's faults are those of a network, on a simulated clock.
-//! Method: two addresses, one service; tests check each call's result and duration, and how often the service
-//! ran.
+//! Goal: the switchboard fails like a real network, on a simulated clock. Method: two addresses, one service; tests
+//! check each call's result and duration, and how often the service ran.
 
 mod lanes;
 mod links;

@@ -11,7 +11,7 @@ use super::*;
 use crate::limits::{DISK_HANG_MAX, DISK_READ_QUEUE_COUNT_MAX, DISK_READ_THREAD_COUNT};
 use crate::{DiskCondition, DiskStore};
 
-/// Runs a test as a node of a simulation.
+/// Runs a test as a simulated node.
 pub async fn simulate(test: impl Future<Output = ()> + Send + 'static) {
     Owner::new("node", env::Random::seeded(1)).spawn(test).await.unwrap();
 }

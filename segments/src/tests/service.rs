@@ -227,7 +227,8 @@ async fn a_disk_that_ran_out_of_space_recovers_without_a_write() {
 
 #[tokio::test]
 async fn a_write_without_space_leaves_nothing_behind() {
-    // A put that does not fit in the segment writes the next segment's header and itself; one that does fit only itself.
+    // A put that does not fit in the segment writes the next segment's header and itself; one that fits writes only
+    // itself.
     for (n, write) in [(2, 1), (17, 1), (17, 2)] {
         let (disk, kv, store) = new_store();
         put(&store, 1).await.unwrap();

@@ -13,7 +13,7 @@ use crate::without_permit;
 /// Number of journal long polls: more than the request limit.
 const POLL_COUNT: usize = 5_000;
 
-/// Responds to nodes immediately. Reads wait holding a request slot; journal polls wait without one.
+/// Responds to nodes immediately. A read holds a request slot while it waits; a journal poll does not.
 struct Gated {
     reads: Semaphore,
     changes: Semaphore,

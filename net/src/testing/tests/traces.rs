@@ -211,7 +211,7 @@ mod seeded {
             let mut seen: BTreeMap<LinkEventKind, u64> = BTreeMap::new();
             events.iter().for_each(|event| *seen.entry(event.kind).or_default() += 1);
             let rows = counts.rows();
-            // The first ten rows are those of the events.
+            // The first ten rows are the event counts.
             let kinds = [
                 Sent, Duplicated, Delivered, Lost, Answered, AnswerLost, Returned, Refused, Closed, TimedOut,
             ];
@@ -226,7 +226,7 @@ mod seeded {
             all += events.len();
         }
         assert!(all > 10_000, "{all}");
-        // The queue of a link at this speed never gets ten seconds long.
+        // At this speed, a link's queue never grows to ten seconds.
         assert_eq!(unseen, BTreeSet::from(["crowded"]));
     }
 

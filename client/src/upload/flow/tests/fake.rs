@@ -88,12 +88,12 @@ impl FakeCluster {
         download_file(self.disk.clone(), self.blocks.clone(), opened, target, &self.progress).await
     }
 
-    /// Chunks and nodes that the cluster received.
+    /// Number of chunks and nodes that the cluster received.
     pub fn sent(&self) -> usize {
         self.server.state.lock().unwrap().put_count
     }
 
-    /// Chunks and nodes that were read.
+    /// Number of chunks and nodes that were read.
     pub fn fetched(&self) -> usize {
         self.server.state.lock().unwrap().get_count
     }
