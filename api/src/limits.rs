@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use types::limits::{GIB, KIB, MANIFEST_INLINE_COUNT_MAX, MIB, PART_COUNT_MAX};
 
-/// The path in a recorded link access is truncated to this length.
+/// Maximum path length in a link's access log. Longer paths are truncated.
 pub const LINK_USE_PATH_SIZE_MAX: usize = 256;
 
 /// Maximum size of a resumable upload. Its parts are inline chunk lists, and most large chunks are at least 1
@@ -26,15 +26,15 @@ pub const WEB_CHANGE_COUNT_MAX: usize = 500;
 pub const WEB_BATCH_FILE_COUNT_MAX: usize = 500;
 /// Maximum size of a file in a batch. Larger files gain nothing from batching.
 pub const WEB_BATCH_FILE_SIZE_MAX: usize = 256 * KIB;
-/// Files of a batch that are stored concurrently, and thus held in memory.
+/// Maximum number of files in a batch that are stored concurrently, and thus held in memory.
 pub const WEB_BATCH_IN_FLIGHT_MAX: usize = 64;
-/// Entries per page of a folder.
+/// Maximum number of entries per folder page.
 pub const WEB_ENTRY_COUNT_MAX: u32 = 1000;
 /// Default page size.
 pub const WEB_ENTRY_COUNT_DEFAULT: u32 = 500;
 /// Default number of search hits: one screen.
 pub const WEB_HIT_COUNT_DEFAULT: u32 = 20;
-/// How long a listing waits for the placeholders of its pictures before omitting them.
+/// How long a listing waits for its image placeholders before omitting them.
 pub const WEB_PLACEHOLDER_TIMEOUT: Duration = Duration::from_millis(30);
 /// Maximum number of entries in an unpaginated folder listing. At 40 bytes each, any browser can handle it.
 pub const WEB_WHOLE_FOLDER_COUNT_MAX: u64 = 200_000;
@@ -59,7 +59,7 @@ pub const INVITATION_PERIOD: Duration = Duration::from_secs(24 * 3600);
 pub const MAIL_TIMEOUT: Duration = Duration::from_secs(20);
 /// Window in which further reads through a shared link count as the same download.
 pub const LINK_READER_TIME: Duration = Duration::from_secs(1800);
-/// A node tracks at least this many such downloads.
+/// Minimum number of recent link downloads that a node tracks.
 pub const LINK_READER_COUNT_MAX: usize = 10_000;
 /// Maximum size of a message from a live client.
 pub const LIVE_MESSAGE_SIZE_MAX: usize = 64 * KIB;
@@ -75,7 +75,7 @@ pub const LIVE_RETRY_PAUSE: Duration = Duration::from_secs(1);
 pub const ARCHIVE_ENTRY_COUNT_MAX: usize = 200_000;
 /// Maximum number of archive buffers queued for the client.
 pub const ARCHIVE_QUEUE_COUNT_MAX: usize = 4;
-/// Activity events per page.
+/// Number of activity events per page.
 pub const ACTIVITY_PAGE_COUNT: usize = 100;
 /// Maximum number of journal pages scanned per activity page.
 pub const ACTIVITY_SCAN_COUNT_MAX: usize = 5;

@@ -1,7 +1,7 @@
 //! Resumable uploads using tus 1.0.0 (tus.io).
 //!
 //! Owns: translating tus to cluster requests, and keeping each upload private to its sender.
-//! Knows nothing of: how received data is stored.
+//! Knows nothing of: upload storage.
 
 mod destination;
 mod locks;

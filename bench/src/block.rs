@@ -1,7 +1,7 @@
 //! Block layer benchmarks, each against its raw limit: erasure coding, a single disk, and cluster chunk I/O.
 //!
 //! Owns: what is measured and in which order.
-//! Knows nothing of: how disks and clusters work internally.
+//! Knows nothing of: disk and cluster internals.
 
 mod append;
 mod chunks;

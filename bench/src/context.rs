@@ -6,7 +6,7 @@ use types::{Name, Path, Result};
 use crate::data::Scratch;
 use crate::plan::Plan;
 
-/// The context of every measurement.
+/// The context shared by all measurements.
 pub struct Bench {
     /// The machine's environment.
     pub env: Env,

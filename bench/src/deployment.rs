@@ -1,7 +1,7 @@
 //! The system under test: real `cloudsync` processes on loopback.
 //!
 //! Owns: starting and stopping them, their CPU time, finding and killing the leader.
-//! Knows nothing of: what is measured on them.
+//! Knows nothing of: the measurements.
 
 use std::net::{Ipv4Addr, TcpListener, UdpSocket};
 use std::path::{Path, PathBuf};
@@ -124,7 +124,7 @@ impl Deployment {
         self.dir.join(DATA).join(ADMIN_FILE)
     }
 
-    /// The log of each node; not for the embedded kind.
+    /// Each node's log. Not available for an embedded cluster.
     pub fn logs(&self) -> Result<Vec<String>> {
         let cluster = self.cluster()?;
         Ok(cluster.layout()?.nodes.iter().map(|node| cluster.log(node)).collect())
@@ -149,7 +149,7 @@ impl Deployment {
         Err(Error::unavailable(format!("`cloudsync up` did not print {prefix:?}")))
     }
 
-    /// Finds the process that leads the partition of a namespace; not for the embedded kind.
+    /// Finds the process that leads a namespace's partition. Not available for an embedded cluster.
     pub async fn leader(&self, session: &Session) -> Result<u32> {
         let cluster = self.cluster()?;
         let partition = session.cluster.map().namespace_partition(session.namespace.id());
@@ -159,7 +159,7 @@ impl Deployment {
             .ok_or_else(|| Error::internal(format!("node {number} leads but has no process")))
     }
 
-    /// Starts the nodes that are not running and waits until all slots are filled; the cluster kind only.
+    /// Starts the nodes that are not running and waits until all slots are filled. Only for the eight-node cluster.
     pub async fn bring_up(&self) -> Result<()> {
         self.cluster()?
             .up(self.kind.shape(), &|waiting| log_progress(format_args!("waiting: {waiting}")))
@@ -167,17 +167,17 @@ impl Deployment {
             .map(|_| ())
     }
 
-    /// `kill -9` for one node; not for the embedded kind.
+    /// Kills one node with SIGKILL. Not available for an embedded cluster.
     pub async fn kill(&self, node: NodeId) -> Result<()> {
         self.cluster()?.kill(&[node.0]).await.map(drop)
     }
 
-    /// Starts one node again and does not wait for it; not for the embedded kind.
+    /// Restarts one node without waiting for it. Not available for an embedded cluster.
     pub async fn restart(&self, node: NodeId) -> Result<()> {
         self.cluster()?.restart(&[node.0]).await
     }
 
-    /// The directory of a node's only disk; not for the embedded kind.
+    /// The directory of a node's only disk. Not available for an embedded cluster.
     pub fn disk_dir(&self, node: NodeId) -> Result<PathBuf> {
         let layout = self.cluster()?.layout()?;
         let plan = layout.nodes.iter().find(|plan| plan.number == node.0);
@@ -186,17 +186,17 @@ impl Deployment {
         disks.pop().ok_or_else(|| Error::internal(format!("node {node} has no disk")))
     }
 
-    /// The directories of all disks; not for the embedded kind.
+    /// The directories of all disks. Not available for an embedded cluster.
     pub fn disk_dirs(&self) -> Result<Vec<PathBuf>> {
         self.numbers()?.into_iter().map(|number| self.disk_dir(NodeId(number))).collect()
     }
 
-    /// `kill -9` for all nodes at once; not for the embedded kind.
+    /// Kills all nodes at once with SIGKILL. Not available for an embedded cluster.
     pub async fn kill_nodes(&self) -> Result<()> {
         self.cluster()?.kill(&self.numbers()?).await.map(drop)
     }
 
-    /// Starts all nodes again and does not wait for them; not for the embedded kind.
+    /// Restarts all nodes without waiting for them. Not available for an embedded cluster.
     pub async fn restart_nodes(&self) -> Result<()> {
         self.cluster()?.restart(&self.numbers()?).await
     }

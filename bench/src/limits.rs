@@ -15,24 +15,24 @@ pub use kernel::Kernel;
 /// What fraction of the slowest limit a put should reach.
 const PUT_SHARE: f64 = 0.5;
 
-/// All raw limits of a run.
+/// The raw limits measured in one run.
 pub struct Limits {
-    /// Six files, 1 MiB and an fdatasync at a time, MB/s.
+    /// Write throughput to six files, with an fdatasync after every 1 MiB, in MB/s.
     pub disk: Figure,
     /// Six files written with page cache eviction, MB/s. Not used as a limit, so that our own optimization
     /// does not raise its goal.
     pub disk_uncached: Figure,
-    /// One file, as `disk`.
+    /// Like `disk`, but with a single file.
     pub disk_single: Figure,
-    /// 4 KiB and an fdatasync at a time, per second.
+    /// Number of 4 KiB appends per second, with an fdatasync after each.
     pub disk_syncs: Figure,
-    /// Requests with 1 MiB, MB/s.
+    /// QUIC throughput with 1 MiB requests, in MB/s.
     pub quic_in: Figure,
-    /// Replies with 1 MiB, MB/s.
+    /// QUIC throughput with 1 MiB responses, in MB/s.
     pub quic_out: Figure,
-    /// TLS on TCP, as used between nodes, MB/s.
+    /// Throughput of TLS over TCP, as used between nodes, in MB/s.
     pub tcp_in: Figure,
-    /// Splitting, hashing and encoding one after the other on one core, MB/s.
+    /// Throughput of chunking, hashing and encoding in sequence on one core, in MB/s.
     pub cpu: Figure,
     /// CPU seconds per GB, by step.
     pub kernels: Vec<(Kernel, Figure)>,

@@ -3,7 +3,7 @@
 //! Owns: what is measured and how it is reported: medians with their spread, next to the raw limits of the
 //! same run and to goals. Clusters are real processes of the `cloudsync` binary, clients are the `client`
 //! library in this process.
-//! Knows nothing of: why something is slow. No crate depends on it.
+//! Knows nothing of: the causes of slow results. No crate depends on it.
 
 mod block;
 mod caller;

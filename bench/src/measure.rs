@@ -18,9 +18,9 @@ pub use transfer::CpuCost;
 pub struct Results {
     /// The figures, in the order of the table.
     pub figures: Vec<Figure>,
-    /// CPU time of the put of the large file.
+    /// CPU time spent uploading the large file.
     pub put_cpu: CpuCost,
-    /// CPU time of its get.
+    /// CPU time spent downloading it.
     pub get_cpu: CpuCost,
 }
 

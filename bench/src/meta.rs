@@ -2,7 +2,7 @@
 //! disk, in turn.
 //!
 //! Owns: what is measured and in which order.
-//! Knows nothing of: how each system implements an operation.
+//! Knows nothing of: each system's implementation.
 
 mod cloudsync;
 mod etcd;
@@ -27,11 +27,11 @@ pub use table::Comparison;
 use table::Metric;
 pub use trace::trace;
 
-/// Clients that upload directories at the same time.
+/// Number of clients that upload directories concurrently.
 const BATCHERS: usize = 4;
-/// Entries per first page.
+/// Number of entries in a first page.
 const PAGE_COUNT: usize = 500;
-/// Repetitions of a full listing, and of a first-page read.
+/// Number of times that the full listing and the first-page read are each repeated.
 const LIST_COUNT: usize = 20;
 const PAGE_READS: usize = 300;
 

@@ -1,7 +1,7 @@
 //! Benchmarks grants, revocations, permission checks and sign-in, against PostgreSQL where comparable.
 //!
 //! Owns: what is measured and in which order.
-//! Knows nothing of: how permissions are stored.
+//! Knows nothing of: permission storage.
 
 use std::sync::Arc;
 
@@ -25,7 +25,7 @@ use crate::session::Session;
 use crate::usage;
 
 const PASSWORD: &str = "correct horse battery";
-/// Concurrent sign-ins.
+/// Number of concurrent sign-ins.
 const SIGN_IN_CONCURRENCY: usize = 64;
 /// Number of revocations and permission queries.
 const REVOKES: usize = 100;

@@ -35,17 +35,17 @@ pub enum Part {
 pub struct Plan {
     /// Number of runs.
     pub runs: usize,
-    /// Bytes transferred by a network probe.
+    /// Number of bytes that a network probe transfers.
     pub probe_size: u64,
     /// Input size of the CPU measurements.
     pub kernel_size: usize,
-    /// Bytes of the large file.
+    /// Size of the large file in bytes.
     pub file_size: u64,
     /// Number of small files.
     pub small_count: usize,
-    /// Bytes of a small file.
+    /// Size of each small file in bytes.
     pub small_size: usize,
-    /// Clients that commit at the same time, one measurement each.
+    /// Concurrent client counts for the commit benchmark, one measurement each.
     pub commit_clients: Vec<usize>,
     /// How long they commit.
     pub commit_time: Duration,
@@ -53,25 +53,25 @@ pub struct Plan {
     pub failover_time: (Duration, Duration),
     /// Number of files stored for the metadata listing, memory and restart measurements.
     pub meta_files: usize,
-    /// Files in each of its directories.
+    /// Number of those files in each directory.
     pub meta_dir_count: usize,
     /// Number of users in one bulk grant.
     pub people_count: usize,
-    /// Grants on the namespace used for permission queries.
+    /// Number of grants on the namespace used for permission queries.
     pub grant_count: usize,
-    /// Entries of the folder that browsers list.
+    /// Number of entries in the folder that browsers list.
     pub folder_count: usize,
-    /// Browsers with a live connection.
+    /// Number of browsers with a live connection.
     pub live_count: usize,
-    /// Bytes of the file that browsers download.
+    /// Size in bytes of the file that browsers download.
     pub download_size: usize,
-    /// Rows that are marked.
+    /// Number of rows to mark.
     pub mark_count: u64,
     /// Number of chunks in the garbage collection benchmark.
     pub collect_count: usize,
-    /// Bytes on a disk that is compacted.
+    /// Number of bytes on the disk to be compacted.
     pub compact_size: usize,
-    /// Versions of a long history.
+    /// Number of versions in the long history.
     pub version_count: usize,
     /// Whether etcd and PostgreSQL are measured, too.
     pub peers: bool,
@@ -188,7 +188,7 @@ impl Plan {
         self.has_goals.then_some(goal)
     }
 
-    /// True when a part is wanted.
+    /// Whether this part is selected.
     pub fn has(&self, part: Part) -> bool {
         self.parts.contains(&part)
     }

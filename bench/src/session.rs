@@ -87,7 +87,7 @@ impl Session {
         Ok(())
     }
 
-    /// All bytes of a file.
+    /// Reads a whole file.
     pub async fn read(&self, blocks: &Arc<Blocks>, at: &Path) -> Result<Bytes> {
         let opened = self.namespace.open_version(at, None).await?;
         let download = Download::open(blocks.clone(), opened, 0..u64::MAX).await?;

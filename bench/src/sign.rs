@@ -13,7 +13,7 @@ pub struct Signed<'a> {
     pub host: &'a str,
     /// The body's hash, or `UNSIGNED-PAYLOAD`.
     pub hash: &'a str,
-    /// The header `x-amz-checksum-sha256`, if it has one.
+    /// The `x-amz-checksum-sha256` header, if any.
     pub checksum: Option<&'a str>,
 }
 
@@ -24,7 +24,7 @@ pub struct Signer<'a> {
     pub region: &'a str,
 }
 
-/// Hexadecimal digits of SHA-256.
+/// The SHA-256 hash in hexadecimal.
 pub fn sha256(bytes: &[u8]) -> String {
     types::hex(digest::digest(&digest::SHA256, bytes))
 }
@@ -38,7 +38,7 @@ pub fn date(now: Millis) -> String {
 }
 
 impl Signer<'_> {
-    /// The header `authorization` of a request that has `host`, `x-amz-content-sha256` and `x-amz-date`.
+    /// The `authorization` header for a request with `host`, `x-amz-content-sha256` and `x-amz-date` headers.
     pub fn authorization(&self, date: &str, request: &Signed<'_>) -> String {
         let Signed { method, path, query, host, hash, checksum } = request;
         let headers = [

@@ -1,7 +1,7 @@
 //! Benchmarks space reclamation: marking, GC cycles, compaction, and their effect on user latency.
 //!
 //! Owns: what is measured and in which order.
-//! Knows nothing of: how garbage is identified.
+//! Knows nothing of: garbage detection.
 
 mod compact;
 mod cycles;

@@ -46,7 +46,7 @@ fn ticks(stat: &str) -> Option<f64> {
     fields.get(11..15)?.iter().map(|text| text.parse::<f64>().ok()).sum()
 }
 
-/// The line `Pss` of `smaps_rollup`.
+/// Parses the `Pss` line of `smaps_rollup`.
 fn proportional_kib(rollup: &str) -> Option<u64> {
     rollup.lines().find_map(|line| line.strip_prefix("Pss:"))?.split_whitespace().next()?.parse().ok()
 }

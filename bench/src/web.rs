@@ -31,7 +31,7 @@ use browser::Browser;
 
 const TIMEOUT: Duration = Duration::from_secs(30);
 const PASSWORD: &str = "correct horse battery";
-/// Users with live connections.
+/// Number of users with live connections.
 const PEOPLE: usize = 30;
 /// Number of folder page requests.
 const PAGES: usize = 200;
@@ -78,7 +78,7 @@ impl<'a> Site<'a> {
         Ok(site)
     }
 
-    /// A folder of many small files, and a large one.
+    /// Creates a folder of many small files, and one large file.
     async fn fill(&self) -> Result<()> {
         let count = self.bench.plan.folder_count;
         log_progress(format_args!("web: a folder of {count} files"));

@@ -1,7 +1,6 @@
 //! The cluster under test: real processes, managed as by `cloudsync dev cluster`.
 //!
-//! Owns: its directory, and stopping it when the run ends. Knows nothing of: which faults are injected, and
-//! why.
+//! Owns: its directory, and stopping it when the run ends. Knows nothing of: fault selection.
 
 use std::ops::Deref;
 use std::path::Path;

@@ -43,7 +43,7 @@ impl fmt::Display for Fault {
     }
 }
 
-/// A fault and its times.
+/// A fault and its timing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Planned {
     /// Fault-free time before it.
@@ -72,7 +72,7 @@ pub fn draw(random: &Random) -> Planned {
     Planned { idle_ms: 500 + random.below(4_000), fault, outage_ms }
 }
 
-/// The schedule of the smoke test: one fault of each kind, except the killing of a single node.
+/// The smoke test's schedule: one fault of each kind except `KillOne`.
 pub const SMOKE: [Planned; 4] = [
     Planned { idle_ms: 4_000, fault: Fault::KillTwo, outage_ms: 4_000 },
     Planned { idle_ms: 3_000, fault: Fault::KillLeader, outage_ms: 3_000 },

@@ -33,7 +33,7 @@ pub struct Injection {
     pub heal_ms: u64,
 }
 
-/// Performs the faults of one run.
+/// Injects the faults for one run.
 pub struct Injector<'a> {
     /// The cluster under test.
     pub cluster: &'a TestCluster,

@@ -103,7 +103,7 @@ fn end(injection: &Injection) -> u64 {
     injection.at_ms + injection.outage_ms + injection.heal_ms
 }
 
-/// The longest time without an acknowledged write from `start_ms` to `end_ms`. `times_ms` are in order.
+/// The longest time without an acknowledged write from `start_ms` to `end_ms`. `times_ms` must be sorted.
 fn longest_gap(times_ms: &[u64], start_ms: u64, end_ms: u64) -> u64 {
     let within = times_ms.iter().copied().filter(|time| (start_ms..end_ms).contains(time));
     let mut last = start_ms;

@@ -29,7 +29,7 @@ const SHORT_TIMEOUT: Duration = Duration::from_millis(1_500);
 const GRACE: Duration = Duration::from_secs(10);
 /// A fault-free period at the end, whose writes must survive too.
 const FINAL_IDLE: Duration = Duration::from_secs(2);
-/// Bytes of chunks requested from all nodes at the end.
+/// Maximum total size in bytes of the chunks requested from all nodes at the end.
 const SERVED_BYTES_MAX: u64 = 256 << 20;
 
 /// What to run.

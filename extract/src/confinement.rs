@@ -68,7 +68,7 @@ pub(crate) struct Confinement {
 
 impl Confinement {
     pub(crate) fn new() -> Result<Self> {
-        // Older kernels enforce the part that they know.
+        // Older kernels enforce only the rules that they support.
         let files = Ruleset::default()
             .handle_access(AccessFs::from_all(ABI::V6))?
             .scope(Scope::from_all(ABI::V6))?
@@ -115,7 +115,7 @@ fn compile_calls() -> Result<BpfProgram> {
     let namespaces = libc::CLONE_NEWUSER | libc::CLONE_NEWNS | libc::CLONE_NEWNET | libc::CLONE_NEWPID;
     let conditional = [
         (libc::SYS_clone, 0, MaskedEq((namespaces | libc::CLONE_PARENT) as u64), vec![0]),
-        // Only its own limits, not the node's.
+        // A job may change only its own limits, not the node's.
         (libc::SYS_prlimit64, 0, Eq, vec![0]),
         (libc::SYS_prctl, 0, Eq, vec![libc::PR_SET_PDEATHSIG, libc::PR_SET_NAME, libc::PR_CAPBSET_READ]),
         // The standard library starts programs with such a pair. Unlike a datagram socket, it reaches only its peer.

@@ -10,7 +10,7 @@ use crate::limits::{
     VIDEO_SIZE_PER_INDEX_BYTE, VIDEO_TAIL_SIZE_MAX, VIDEO_TAIL_SIZE_MIN,
 };
 
-/// What a name says about a file.
+/// The file type that a name implies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Family {
     Plain,

@@ -1,4 +1,4 @@
-//! What is asked of an extractor, and what it answers.
+//! An extractor's inputs and results.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -47,7 +47,7 @@ impl Input {
 /// The result of a [`Task`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Extracted {
-    /// At most 4 MiB, without control characters other than line feeds and tabs. Empty for a scan.
+    /// At most 4 MiB, without control characters other than line feeds and tabs. Empty for a scanned document.
     Text(String),
     /// No larger than the task asked for.
     Thumbnail(Thumbnail),

@@ -1,7 +1,7 @@
 //! Turns a file's bytes into text or a thumbnail, in sandboxed processes.
 //!
 //! Owns: the supported formats, their decoders and their limits.
-//! Knows nothing of: the cluster, permissions, or where results are stored.
+//! Knows nothing of: the cluster, permissions, result storage.
 
 mod confinement;
 mod decode;

@@ -6,17 +6,17 @@ const MIB: u64 = 1 << 20;
 
 /// Maximum text kept from one file: about 1,500 pages.
 pub const TEXT_SIZE_MAX: usize = 4 << 20;
-/// Largest document or picture. The caller and the worker each hold all of it in memory.
+/// Maximum size of a document or picture. The caller and the worker each hold all of it in memory.
 pub const FILE_SIZE_MAX: u64 = 128 * MIB;
-/// Bytes read from a larger HTML, XML or RTF file, most of which is not text.
+/// Maximum number of bytes read from an HTML, XML or RTF file, most of which is not text.
 pub const MARKUP_SIZE_MAX: u64 = 16 * MIB;
-/// Bytes read from the start of a large video: the first keyframes at 400 Mbit/s, or an index and a keyframe.
+/// Number of bytes read from the start of a large video: the first keyframes at 400 Mbit/s, or an index and a keyframe.
 pub const VIDEO_HEAD_SIZE: u64 = 24 * MIB;
 /// Minimum bytes read from the end of a large video, where cameras put the index.
 pub const VIDEO_TAIL_SIZE_MIN: u64 = 8 * MIB;
 /// Maximum bytes read from the end of a large video: the index of about ten hours.
 pub const VIDEO_TAIL_SIZE_MAX: u64 = 64 * MIB;
-/// An index grows with the video. It is at most this fraction of it, except at very low bit rates.
+/// A video's index grows with it. Except at very low bit rates, there are at least this many bytes per index byte.
 pub const VIDEO_SIZE_PER_INDEX_BYTE: u64 = 100;
 
 const _: () = assert!(VIDEO_HEAD_SIZE + VIDEO_TAIL_SIZE_MAX <= FILE_SIZE_MAX);
@@ -27,43 +27,44 @@ pub const INFLATED_SIZE_MAX: u64 = 256 * MIB;
 pub const MAIL_DEPTH_MAX: usize = 8;
 /// How deeply RTF groups may nest. Word's own files stay below 30.
 pub const RTF_DEPTH_MAX: usize = 1024;
-/// Pages of a PDF that are read. At 2 KiB a page they fill [`TEXT_SIZE_MAX`].
+/// Maximum number of PDF pages read. At 2 KiB a page, they fill [`TEXT_SIZE_MAX`].
 pub const PDF_PAGE_COUNT_MAX: u32 = 2000;
-/// How much of a text decides its encoding, counted from its first byte outside ASCII.
+/// Number of bytes sampled to detect a text's encoding, starting at the first non-ASCII byte.
 pub const ENCODING_SAMPLE_SIZE: usize = 64 << 10;
 /// How far into a file a signature may be, where a format allows a preamble.
 pub const PREAMBLE_SIZE_MAX: usize = 4096;
 
-/// Largest thumbnail.
+/// Maximum length of a thumbnail's side, in pixels.
 pub const SIDE_MAX: u32 = 2048;
-/// Largest picture that is decoded at full size, which takes up to 8 bytes a pixel.
+/// Maximum pixel count for a picture decoded at full size, which takes up to 8 bytes a pixel.
 pub const PIXEL_COUNT_MAX: u64 = 100_000_000;
-/// Largest JPEG, which is decoded at an eighth of its size. Phones take pictures of 200 megapixels.
+/// Maximum pixel count for a JPEG, which is decoded at an eighth of its size. Phones take pictures of 200 megapixels.
 pub const JPEG_PIXEL_COUNT_MAX: u64 = 256_000_000;
 /// Maximum memory for one decoded picture, or for a converter's output.
 pub const DECODED_SIZE_MAX: u64 = 4 * PIXEL_COUNT_MAX;
-/// Largest video frame: 8K, with room for padding.
+/// Maximum pixel count for a video frame: 8K, with room for padding.
 pub const FRAME_PIXEL_COUNT_MAX: u64 = 36_000_000;
-/// Largest SVG source. Its tree takes about thirty times as much.
+/// Maximum size of an SVG file. Its parsed tree takes about thirty times as much memory.
 pub const SVG_SIZE_MAX: usize = 16 << 20;
 
-/// Private memory of a job, and of each program that it starts.
+/// Private memory limit for a job, and for each program that it starts.
 pub const MEMORY_SIZE_MAX: u64 = 1024 * MIB;
-/// Address space of a job or program. It also covers libraries, reservations and shared mappings.
+/// Address space limit for a job or program. It also covers libraries, reservations and shared mappings.
 pub const ADDRESS_SPACE_SIZE_MAX: u64 = 4 * MEMORY_SIZE_MAX;
-/// CPU time of a job or program. 2,000 pages of PDF take about ten seconds.
+/// CPU time limit for a job or program. 2,000 pages of PDF take about ten seconds.
 pub const CPU_TIME_MAX: Duration = Duration::from_secs(30);
-/// Elapsed time of a job. It is generous because jobs yield to all other work, and only has to catch one that hangs.
+/// Wall-clock time limit for a job. It is generous because jobs yield to all other work, and only has to catch one that
+/// hangs.
 pub const WALL_TIME_MAX: Duration = Duration::from_secs(300);
-/// Open files of a job.
+/// Maximum number of files that a job may have open.
 pub const DESCRIPTOR_COUNT_MAX: u64 = 64;
-/// Largest reply of a job: an incompressible PNG of the largest size.
+/// Maximum size of a job's reply: an incompressible PNG at the largest thumbnail size.
 pub const REPLY_SIZE_MAX: u64 = 20 * MIB;
-/// Longest reason or placeholder in a reply.
+/// Maximum length of a reason or placeholder in a reply.
 pub const REASON_SIZE_MAX: usize = 300;
 /// A worker exits after this time without a job.
 pub const WORKER_IDLE_MAX: Duration = Duration::from_secs(60);
-/// Largest UTF-8 text that the caller handles itself. It needs no decoder, and takes less time than a fork.
+/// Maximum size of a UTF-8 text that the caller handles itself. It needs no decoder, and takes less time than a fork.
 pub const INLINE_TEXT_SIZE_MAX: u64 = 128 << 10;
 
 const _: () = assert!(2 * DECODED_SIZE_MAX + FILE_SIZE_MAX < MEMORY_SIZE_MAX);

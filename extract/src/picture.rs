@@ -1,4 +1,4 @@
-//! Chooses how to get the pixels of a file, by its signature.
+//! Chooses an image decoder by the file's signature.
 
 mod bitmap;
 mod converted;
@@ -40,7 +40,7 @@ fn decode(input: &Input, side: u32) -> Result<Bitmap, ExtractError> {
             converted::heif(input, bytes, side)
         }
         _ if family == Some(Family::Raw) => raw::decode(bytes, side),
-        // ffmpeg knows the signatures of videos.
+        // ffmpeg recognizes video signatures itself.
         _ if family == Some(Family::Video) || !brands(bytes).is_empty() => converted::poster(input),
         _ if svg::is_svg(bytes) => svg::render(bytes, side),
         _ if bytes.starts_with(b"II+\0") || bytes.starts_with(b"MM\0+") => {

@@ -27,7 +27,7 @@ fn text(name: &str, file: impl AsRef<[u8]>) -> String {
     }
 }
 
-/// The thumbnail of 256 pixels, and its pixels.
+/// Returns the 256-pixel thumbnail and its decoded pixels.
 #[track_caller]
 fn thumbnail(name: &str, file: impl AsRef<[u8]>) -> (Thumbnail, RgbaImage) {
     let thumbnail = match run(Task::Thumbnail(256), name, file.as_ref()) {

@@ -1,4 +1,4 @@
-//! Chooses how to get the text of a file.
+//! Chooses a text extractor for a file.
 
 mod charset;
 mod html;
@@ -18,7 +18,7 @@ use crate::limits::{INLINE_TEXT_SIZE_MAX, PDF_PAGE_COUNT_MAX, TEXT_SIZE_MAX};
 use crate::tools::{self, PDFTOTEXT};
 use sink::Sink;
 
-/// The container of old Office files, and of encrypted new ones.
+/// The container format for legacy Office files and encrypted modern ones.
 const COMPOUND_FILE: &[u8] = b"\xD0\xCF\x11\xE0\xA1\xB1\x1A\xE1";
 const RTF: &[u8] = b"{\\rtf";
 

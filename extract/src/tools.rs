@@ -32,7 +32,7 @@ pub(crate) const HEIF_CONVERT: ExternalTool = ExternalTool {
 pub(crate) const FFMPEG: ExternalTool =
     ExternalTool { program: "ffmpeg", package: "ffmpeg", purpose: "video thumbnails" };
 
-/// All of them.
+/// All external tools.
 pub const EXTERNAL_TOOLS: [ExternalTool; 4] = [PDFTOTEXT, PDFTOPPM, HEIF_CONVERT, FFMPEG];
 
 impl ExternalTool {
@@ -66,7 +66,7 @@ impl ExternalTool {
     }
 }
 
-/// The refusal of a file in `format` by a program that produced nothing.
+/// The error for a file in `format` when the program produced no output.
 pub(crate) fn refusal(format: &str, converted: &Converted) -> ExtractError {
     let last =
         converted.complaints.lines().rfind(|line| !line.trim().is_empty()).unwrap_or("it has no content");

@@ -1,4 +1,4 @@
-//! A node's view of who holds a lease, and the renewal of its own.
+//! Tracks which nodes hold a lease, and renews this node's own lease.
 
 use std::sync::{Arc, Mutex};
 
@@ -40,7 +40,7 @@ impl Workers {
         }
     }
 
-    /// The ownership, fetched anew unless it is recent.
+    /// The current ownership, refetched unless it is recent.
     pub async fn current(&self) -> Result<Ownership> {
         let fetched = *self.fetched.lock().expect("lock poisoned");
         if fetched.is_none_or(|at| env::time::now() > at + LEASE_RENEW_PERIOD * 2) {

@@ -2,7 +2,7 @@
 //!
 //! Owns: which node follows which namespaces, noticing changes, resuming from a cursor, and the order and retries of
 //! jobs.
-//! Knows nothing of: what is derived, or where it is stored.
+//! Knows nothing of: the derived data, its storage.
 //!
 //! A follower stores its cursor together with its result. After a crash, or on another node, it sees some updates and
 //! runs some jobs a second time, so both must be idempotent.

@@ -1,8 +1,9 @@
-//! Limits of followers.
+//! Limits for journal followers.
 
 use std::time::Duration;
 
-/// Groups of slots that are owned as one. Stored indexes are named after them, so changing this rebuilds all.
+/// Number of buckets (groups of slots with one owner). Stored indexes are named after them, so changing this rebuilds
+/// every index.
 pub const BUCKET_COUNT: u16 = 256;
 
 /// Pause between lease renewals; a fifth of a lease.
@@ -17,7 +18,7 @@ pub const FEED_PAUSE: Duration = Duration::from_millis(50);
 /// Pause after a failed poll.
 pub const FEED_RETRY_PAUSE: Duration = Duration::from_secs(1);
 
-/// Directories listed at a time.
+/// Number of directories listed concurrently.
 pub const LIST_CONCURRENCY: usize = 8;
 
 /// Pause before a job's first retry. It grows fourfold each time.

@@ -4,7 +4,7 @@ use types::{NamespaceId, NodeId};
 
 use crate::limits::BUCKET_COUNT;
 
-/// The bucket of a namespace. A shared folder has the slot of its parent, so a home's files are mostly in one bucket.
+/// A namespace's bucket. A shared folder has its parent's slot, so a home's files are mostly in one bucket.
 pub fn bucket_of(namespace: NamespaceId) -> u16 {
     namespace.slot().number() % BUCKET_COUNT
 }

@@ -31,7 +31,7 @@ pub struct Running<J> {
     number: u64,
 }
 
-/// The jobs of a bulk upload that is still going on.
+/// The jobs for a bulk upload that is still in progress.
 #[derive(Debug)]
 struct HeldBatch<J> {
     jobs: Vec<Running<J>>,

@@ -58,7 +58,7 @@ impl Tail {
         }
     }
 
-    /// What to store with the updates so far. `None` in the middle of a listing, which cannot be resumed.
+    /// The cursor to store with the updates so far. `None` in the middle of a listing, which cannot be resumed.
     pub fn cursor(&self) -> Option<Seq> {
         self.cursor.filter(|_| self.unlisted.is_empty())
     }

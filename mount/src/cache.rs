@@ -53,7 +53,7 @@ impl DiskCache {
         self.index().files.contains_key(&id)
     }
 
-    /// The file's bytes if `is_valid` accepts them. Otherwise the file is dropped.
+    /// Returns the file's bytes if `is_valid` accepts them. Otherwise the file is dropped.
     pub fn get(&self, id: ChunkId, is_valid: impl FnOnce(&[u8]) -> bool) -> Option<Bytes> {
         self.index().touch(id)?;
         let bytes = self.disk.read(&self.path(id)).ok().filter(|bytes| is_valid(bytes));

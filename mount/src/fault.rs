@@ -1,4 +1,4 @@
-//! The errors of file system calls.
+//! Errors returned by file system calls.
 
 use std::io;
 

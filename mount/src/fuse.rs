@@ -29,7 +29,7 @@ use crate::limits::KERNEL_CACHE_TIME;
 /// An open file's handle says only whether it can write.
 const WRITER: FileHandle = FileHandle(1);
 const BLOCK_SIZE: u32 = 4096;
-/// The size of reads and writes that programs should prefer.
+/// The preferred I/O size reported to programs.
 const IO_SIZE: u32 = 128 * 1024;
 
 type DirEntries = Arc<Vec<(Ino, Kind, String)>>;
@@ -157,7 +157,7 @@ impl Filesystem for FuseShell {
             stat => reply.attr(&KERNEL_CACHE_TIME, &shell.attr(stat, user)));
     }
 
-    /// Ownership is not stored, so a change of it is ignored.
+    /// Ownership is not stored, so changes to it are ignored.
     fn setattr(
         &self, request: &Request, ino: INodeNo, mode: Option<u32>, _: Option<u32>, _: Option<u32>, size: Option<u64>,
         _: Option<TimeOrNow>, modified: Option<TimeOrNow>, _: Option<SystemTime>, _: Option<FileHandle>,

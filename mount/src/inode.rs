@@ -12,14 +12,14 @@ use types::{ChunkId, InodeId, NamespaceId, Nanos, Seq, VersionId};
 
 use crate::names::stays_local;
 
-/// The local number of an entry. Never reused.
+/// An entry's local inode number. Never reused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct Ino(pub u64);
 
 /// The root of the namespace that the mount starts in. The kernel reserves 1 for the mounted directory.
 pub(crate) const TOP: Ino = Ino(2);
 
-/// The number of a file in the spool. Never reused.
+/// A spool file's id. Never reused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct SpoolId(pub u64);
 
@@ -58,7 +58,7 @@ pub(crate) struct Upstream {
     pub entry: Entry,
 }
 
-/// The expected outcome of a change that was sent, by which its journal record is recognised even after a crash.
+/// The expected outcome of a sent change. It identifies the change's journal record, even after a crash.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Intent {
     pub volume: Ino,
@@ -95,19 +95,19 @@ pub(crate) struct Prepared {
 /// State that is kept only in memory.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Live {
-    /// References that the kernel holds.
+    /// Number of references that the kernel holds.
     pub lookups: u64,
     pub opens: u32,
     pub writers: u32,
     /// The length of the spooled content.
     pub size: u64,
-    /// Counts changes of the content.
+    /// Incremented on every content change.
     pub stamp: u64,
     /// The value of `stamp` up to which the spooled content is durable.
     pub synced: u64,
     /// The value of `stamp` when a writer last closed the file.
     pub closed: Option<u64>,
-    /// Writes that have begun and not yet advanced `stamp`.
+    /// Number of writes that have begun but not yet advanced `stamp`.
     pub writing: u32,
     pub prepared: Option<Prepared>,
     /// A transfer is running for it.

@@ -1,4 +1,4 @@
-//! The bounds of a mount.
+//! Limits for a mount.
 
 use std::time::Duration;
 
@@ -27,36 +27,37 @@ pub const DRAIN_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long the kernel may keep names and attributes. Changes invalidate them sooner, and expiry causes no request.
 pub const KERNEL_CACHE_TIME: Duration = Duration::from_secs(600);
 
-/// Changes in one round. Each may carry an inline file.
+/// Maximum number of changes per round. Each may carry an inline file.
 pub const ROUND_OP_COUNT_MAX: usize = 200;
 /// Maximum number of concurrent uploads.
 pub const STORE_COUNT_MAX: usize = 32;
 /// Maximum number of journal pages that a listing reads to catch up.
 pub const LISTING_ATTEMPT_COUNT_MAX: usize = 1000;
-/// Pages of the trash that are searched for the source of a rename.
+/// Maximum number of trash pages searched for a rename's source.
 pub const TRASH_SEARCH_PAGE_COUNT_MAX: usize = 100;
-/// Entries in memory above which unused directories are dropped.
+/// Unused directories are dropped once memory holds more entries than this.
 pub const INODE_COUNT_MAX: usize = 200_000;
 /// The state log is rewritten once it exceeds twice its live size plus this.
 pub const LOG_SLACK_SIZE: u64 = 4 * MIB as u64;
-/// Entries per frame when the state log is rewritten.
+/// Number of entries per frame when the state log is rewritten.
 pub const LOG_FRAME_ROW_COUNT: usize = 10_000;
 
-/// The part of a file that one cached chunk list covers.
+/// Size of the file range that one cached chunk list covers.
 pub const PAGE_SIZE: u64 = 64 * MIB as u64;
-/// Chunks requested at once for a page: all of them, unless they are smaller than any splitting rule makes them.
+/// Number of chunks requested at once. It covers a whole page, unless the chunks are smaller than any chunking rule
+/// allows.
 pub const PAGE_CHUNK_COUNT: usize = PAGE_SIZE as usize / (64 * KIB) + 2;
-/// Open versions whose tickets are kept.
+/// Maximum number of open versions whose tickets are kept.
 pub const DOWNLOAD_COUNT_MAX: usize = 32;
-/// Chunks kept in memory, since the kernel reads each in many small requests.
+/// Maximum number of chunks kept in memory, since the kernel reads each in many small requests.
 pub const RECENT_CHUNK_COUNT_MAX: usize = 24;
-/// Chunks fetched ahead of a sequential reader.
+/// Number of chunks fetched ahead of a sequential reader.
 pub const READ_AHEAD_COUNT: usize = 6;
 /// A read that starts this close to the end of the last one is sequential. The kernel reorders its own read-ahead.
 pub const SEQUENTIAL_GAP_MAX: u64 = MIB as u64;
-/// The smallest cache: it must hold what is read ahead.
+/// Minimum cache size. The cache must hold the read-ahead data.
 pub const CACHE_SIZE_MIN: u64 = 32_000_000;
-/// The disk space that the smallest cached file takes.
+/// The minimum disk space that a cached file takes.
 pub const CACHE_BLOCK_SIZE: u64 = 4 * KIB as u64;
 
 const _: () = assert!(ROUND_OP_COUNT_MAX <= BATCH_OP_COUNT_MAX);

@@ -97,7 +97,7 @@ impl MountOrigin {
         Ok(known.entry(id).or_insert_with(|| Arc::new(Namespace::of(cluster.clone(), id))).clone())
     }
 
-    /// Forgets how far a namespace has been read, since a restored cluster is behind that.
+    /// Forgets a namespace's read position, since a restored cluster is behind it.
     pub fn reset(&self, id: NamespaceId) {
         self.namespaces.lock().expect("lock poisoned").remove(&id);
     }
@@ -108,7 +108,7 @@ impl MountOrigin {
         self.connection().await?.0.blocks.list_pieces(&opened, offset, PAGE_CHUNK_COUNT).await
     }
 
-    /// The bytes of one chunk.
+    /// Reads one chunk.
     pub async fn read(&self, version: StoredVersion, chunk: Range<u64>) -> Result<Bytes> {
         let page = chunk.start / PAGE_SIZE;
         let open = Box::pin(async {

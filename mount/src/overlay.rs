@@ -264,7 +264,7 @@ impl Overlay {
         }
     }
 
-    /// Frees a name for an entry from the cluster. A local entry that has it gets a numbered name.
+    /// Frees a name for an entry from the cluster. Any local entry with that name is renamed with a number.
     fn free_name(&mut self, at: &Dentry) {
         self.revive(at.dir);
         let Some(ino) = self.find(at) else { return };
@@ -333,7 +333,7 @@ impl Overlay {
                 _ => {}
             }
         } else if inode.at.is_none() && inode.is_outdated() {
-            // A delete never beats an edit.
+            // An edit always takes precedence over a deletion.
             self.discard(ino);
         }
         let inode = &self.inodes[&ino];
@@ -343,8 +343,8 @@ impl Overlay {
         }
     }
 
-    /// Makes the file that programs see at a name continue the file that the cluster has there, if that one was
-    /// removed, or was renamed and a new file took its name. This turns an atomic save into a version.
+    /// Binds the local file at a name to the cluster's file there, if the original was removed, or was renamed and a
+    /// new file took its name. This turns an atomic save into a version.
     fn inherit(&mut self, at: &Dentry) {
         let created = self.sent.get(at).filter(|ino| self.remote(**ino).is_none());
         let (Some(heir), Some(&owner)) = (self.find(at), self.stored.get(at).or(created)) else { return };

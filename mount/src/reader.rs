@@ -197,7 +197,7 @@ impl ChunkReader {
 
     /// The chunks that overlap a page.
     async fn page(&self, version: StoredVersion, index: u64) -> Result<Arc<Vec<PlacedChunk>>> {
-        // The root of a single chunk is its id.
+        // A single-chunk file's content root is that chunk's id.
         if version.size <= CHUNK_SIZE_MAX as u64 && self.cache.contains(version.root) {
             return Ok(Arc::new(vec![(0, ChunkRef { id: version.root, size: version.size as u32 })]));
         }
@@ -249,7 +249,7 @@ fn span((offset, chunk): &PlacedChunk) -> Range<u64> {
     *offset..offset + u64::from(chunk.size)
 }
 
-/// False for the page of a single chunk, which follows from the content root.
+/// False for a single-chunk file's page, which can be derived from the content root.
 fn needs_file(key: ChunkId, page: &[PlacedChunk]) -> bool {
     !matches!(page, [(0, only)] if page_key(only.id, 0) == key)
 }

@@ -31,9 +31,9 @@ pub struct MountConfig {
     pub remote: Path,
     /// Holds the cache and the changes that are not uploaded yet. An absolute path outside `dir`.
     pub state_dir: PathBuf,
-    /// The cluster's certificate authority, so that one cluster's changes are never sent to another.
+    /// Identifies the cluster's CA, so that one cluster's changes are never sent to another.
     pub authority: String,
-    /// Bytes of cached content.
+    /// Cache capacity in bytes.
     pub cache_size: u64,
     /// Files and folders to keep in the cache, relative to `remote`.
     pub pins: Vec<Path>,

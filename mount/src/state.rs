@@ -41,7 +41,7 @@ impl StateDir {
     /// `Conflict` if another process uses the directory.
     pub fn open(disk: Arc<dyn Disk>, dir: &Path, cluster: ChunkId) -> Result<Self> {
         disk.create_dir_durably(&dir.join("spool"))?;
-        // It holds file content in the clear.
+        // It holds file content as plaintext.
         disk.set_attributes(dir, Some(0o700), None)?;
         let lock = disk.open(&dir.join("lock"), OpenMode::Create)?;
         if !lock.try_lock()? {

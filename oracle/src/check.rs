@@ -1,7 +1,7 @@
 //! The checkers: client history and final survey in, verdicts out. Pure.
 //!
 //! Owns: the definition of an invariant violation.
-//! Knows nothing of: how the history came about.
+//! Knows nothing of: history generation.
 
 mod answers;
 mod blobs;

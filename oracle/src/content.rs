@@ -76,7 +76,7 @@ impl KnownContent {
 /// The parameters from which a file's bytes are generated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Recipe {
-    /// Equal for all contents of one run.
+    /// The same for all contents in a run.
     pub seed: u64,
     /// The writing client.
     pub client: usize,
@@ -165,7 +165,7 @@ impl ContentGenerator {
         Self { seed, client, number: 0 }
     }
 
-    /// The recipe of a new, unique content.
+    /// Draws a recipe for new, unique content.
     pub fn draw(&mut self, sizes: &SizeWeights, random: &Random) -> Recipe {
         let between = |range: Range<usize>| range.start as u64 + random.below(range.len() as u64);
         let size = match sizes.draw(random) {

@@ -14,7 +14,7 @@ use crate::worker::{Shared, unanswered};
 const WAIT: Duration = Duration::from_millis(700);
 /// Pause after an error and between immediately available pages.
 const PAUSE: Duration = Duration::from_millis(50);
-/// Failed pulls tolerated after the writers have stopped.
+/// Number of failed pulls tolerated after the writers have stopped.
 const LAST_TRY_COUNT: usize = 10;
 
 /// A cursor and the records received so far.

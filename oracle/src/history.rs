@@ -78,7 +78,7 @@ pub enum ClientRequest {
     Pull(Seq),
 }
 
-/// One change of the tree, which leaves one record in the journal.
+/// One change to the tree, which leaves one record in the journal.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Step {
     /// Creates a directory.

@@ -3,7 +3,7 @@
 //!
 //! Owns: client workloads and their recording, the reference model of a namespace, the final survey, and the
 //! definition of a violation.
-//! Knows nothing of: faults, how a cluster is started, how it is reached; real or simulated time, disks and networks.
+//! Knows nothing of: faults, cluster startup, cluster connections, real or simulated time, disks and networks.
 //!
 //! A test is three calls. [`run`] drives the workload until stopped, while the caller injects faults.
 //! [`survey`] inspects the cluster once it has recovered and is idle. [`check`] evaluates both. The caller

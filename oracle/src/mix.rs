@@ -52,7 +52,7 @@ pub struct Mix {
     pub ask_leader: u32,
     /// Percentage of operations in the shared directories.
     pub shared_percent: u64,
-    /// Sizes of new contents.
+    /// Size distribution for new content.
     pub sizes: SizeWeights,
     /// Once the clients have written this many bytes in total, they write only small files.
     pub written_bytes_max: u64,
@@ -62,7 +62,7 @@ pub struct Mix {
     pub pause_ms: Range<u64>,
 }
 
-/// Weights of the sizes of new contents. All zero is inline.
+/// Weights for each size class of new content. If all are zero, content is inline.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SizeWeights {
     /// Stored inline, in the version row.

@@ -1,7 +1,7 @@
 //! The reference model of writes and reads, derived from the specification rather than the servers. Pure.
 //!
 //! Owns: which changes are refused, with which kind of error, and which record each of the others leaves.
-//! Knows nothing of: positions that were skipped, clients, times.
+//! Knows nothing of: skipped positions, clients, timing.
 
 use proto::namespace::{Entry, Kind, Record, Version};
 use types::{ErrorKind, InodeId, Name, Path, VersionId};
@@ -121,7 +121,7 @@ pub fn found<'a>(tree: &'a Tree, path: &Path) -> Result<(InodeId, &'a Inode), Er
     tree.find(path)?.ok_or(ErrorKind::NotFound)
 }
 
-/// The file at a path: `Invalid` when it is a directory.
+/// The file at a path; `Invalid` if it is a directory.
 pub fn file<'a>(tree: &'a Tree, path: &Path) -> Result<&'a Inode, ErrorKind> {
     let (_, inode) = found(tree, path)?;
     if inode.kind == Kind::Dir { Err(ErrorKind::Invalid) } else { Ok(inode) }

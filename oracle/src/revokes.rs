@@ -2,7 +2,7 @@
 //! (I-ACL).
 //!
 //! Owns: granting and revoking, the time from which access must fail, and the attempts made after it.
-//! Knows nothing of: checking (`check`), faults, how nodes are reached.
+//! Knows nothing of: checking (`check`), faults, node connections.
 
 mod attempt;
 mod context;

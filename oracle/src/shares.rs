@@ -2,7 +2,7 @@
 //! while every user tries every action (I-ACL).
 //!
 //! Owns: the permission changes and the access attempts.
-//! Knows nothing of: checking (`check`), faults, how nodes are reached.
+//! Knows nothing of: checking (`check`), faults, node connections.
 
 mod context;
 mod guest;
@@ -38,7 +38,7 @@ pub use tried::{AccessRoute, ShareAttempt};
 const OWNER: &str = "ann";
 const GROUP: &str = "crew";
 const PASSWORD: &str = "correct horse";
-/// Members with accounts, and homes of their own.
+/// Number of members, each with an account and a home.
 const MEMBER_COUNT: usize = 2;
 /// Delay before retrying an unanswered request.
 const PAUSE: Duration = Duration::from_millis(50);

@@ -123,7 +123,7 @@ async fn read_all(
     Ok((kept, sources.concat()))
 }
 
-/// The state of every voter, each once it has applied `seq`.
+/// Fetches every voter's state, once that voter has applied `seq`.
 async fn ask_voters(session: &Session, seq: Seq) -> Vec<ReplicaDigest> {
     let mut digests = Vec::new();
     for node in session.voters() {

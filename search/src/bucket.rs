@@ -12,7 +12,8 @@ use types::{InodeId, NamespaceId, Seq, TenantId, VersionId};
 use crate::names::Position;
 use crate::shard::Shard;
 
-/// One tenant's namespaces in one of [`follow::bucket_of`]'s buckets. Tenants share no index, as they share no key.
+/// One tenant's namespaces in one of [`follow::bucket_of`]'s buckets. Each tenant has its own key, and so its own
+/// index.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct BucketId {
     pub tenant: TenantId,
@@ -110,7 +111,7 @@ impl IndexBucket {
 }
 
 impl BucketState {
-    /// Removes a content from `unread`.
+    /// Removes a content id from `unread`.
     pub fn mark_read(&mut self, namespace: NamespaceId, key: u64) {
         if let Some(keys) = self.unread.get_mut(&namespace) {
             keys.remove(&key);

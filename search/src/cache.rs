@@ -78,7 +78,7 @@ impl DerivedCache {
         Ok(())
     }
 
-    /// Forgets a content's failures, so that it is tried again.
+    /// Forgets the cached failures for this content, so that it is tried again.
     pub fn forget_failures(&self, tenant: TenantId, content: ContentId) {
         for task in proto::search::THUMBNAIL_SIZES.map(Task::Thumbnail).into_iter().chain([Task::Text]) {
             if matches!(self.get(tenant, content, task), Some(Derived::Failed(_))) {

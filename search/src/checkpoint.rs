@@ -22,7 +22,7 @@ use crate::directory::SealedDirectory;
 use crate::limits::FILE_READ_SIZE;
 use crate::shard::{Shard, ShardSnapshot};
 
-/// Old versions and deleted files of an index are of no use.
+/// An index needs neither old versions nor deleted files.
 const KEEP_NOTHING: Retention =
     Retention { every_ms: 0, hourly_ms: 0, daily_ms: 0, weekly_ms: 0, newest_count: 1, trash_ms: Some(0) };
 
@@ -112,7 +112,7 @@ impl Checkpoints {
         Ok(true)
     }
 
-    /// Whether this is the namespace of the checkpoints.
+    /// Whether this namespace holds the checkpoints.
     pub async fn is_own_namespace(&self, namespace: NamespaceId) -> Result<bool> {
         Ok(namespace.slot() == slot()? && self.open(false).await?.is_some_and(|own| own.id() == namespace))
     }

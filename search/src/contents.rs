@@ -1,4 +1,4 @@
-//! The index of contents: one document per content and namespace, however many files have it.
+//! The content index: one document per distinct content in a namespace, however many files share it.
 //!
 //! A document also records that its content has been read, so the missing ones are the work that is left.
 
@@ -52,7 +52,7 @@ pub static CONTENTS: LazyLock<ContentFields> = LazyLock::new(|| {
     }
 });
 
-/// What the index stores of a content.
+/// The index's stored record for one content id.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ContentRecord {
     pub namespace: NamespaceId,
@@ -153,7 +153,7 @@ impl TextTerm {
     }
 }
 
-/// The query for texts that have all terms. The exact word counts for more than its other forms.
+/// Builds the query for texts that contain all terms. An exact match scores higher than other forms of the word.
 pub fn text_query(searcher: &Searcher, terms: &[TextTerm]) -> Result<Box<dyn Query>> {
     let mut languages = Vec::new();
     for language in StemLanguage::all() {

@@ -1,5 +1,4 @@
-//! The two halves of a search that concern access: which namespaces it covers, and which matches are
-//! returned.
+//! Access control for a search: which namespaces it covers, and which matches are returned.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -30,7 +30,7 @@ pub struct Storage {
     /// Each open index writer holds a clone.
     pub writers: Arc<()>,
     path: PathBuf,
-    /// Decrypted bytes in memory.
+    /// Number of decrypted bytes in memory.
     resident: AtomicUsize,
 }
 
@@ -83,7 +83,7 @@ impl SealedDirectory {
         Self { storage, tenant, path, open: Arc::default(), locks: Arc::default() }
     }
 
-    /// Bytes of its files.
+    /// Total size of its files in bytes.
     pub fn size(&self) -> u64 {
         let disk = &self.storage.disk;
         let names = disk.read_dir(&self.path).unwrap_or_default();
@@ -237,7 +237,7 @@ struct SealedFile {
     storage: Arc<Storage>,
     source: Source,
     len: usize,
-    /// Large reads, which every query repeats: dictionaries and columns.
+    /// Cached results of large reads (dictionaries and columns), which every query repeats.
     kept: Mutex<BTreeMap<(usize, usize), OwnedBytes>>,
     /// The offset and bytes of the last small read.
     ahead: Mutex<(usize, OwnedBytes)>,

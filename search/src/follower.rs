@@ -30,7 +30,7 @@ use crate::names::{NAMES, Position};
 use crate::shard::{Shard, with_term};
 use crate::source::SourceFile;
 
-/// What all of a node's followers share.
+/// State shared by all of a node's followers.
 #[derive(Clone)]
 pub struct FollowerContext {
     pub cluster: Arc<Cluster>,
@@ -62,11 +62,11 @@ pub struct BucketFollower {
     tails: BTreeMap<NamespaceId, Tail>,
     /// Namespaces that could not be read, and when to try again.
     deferred: BTreeMap<NamespaceId, Instant>,
-    /// Failed downloads of a checkpoint.
+    /// Number of failed checkpoint downloads.
     restore_failures: u32,
     /// The last namespace that got a turn.
     turn: NamespaceId,
-    /// Content that a file has stopped referring to since the last commit of contents.
+    /// Content that a file has stopped referring to since the last content index commit.
     released: BTreeSet<u64>,
     contents_due: Instant,
 }
@@ -137,7 +137,7 @@ impl BucketFollower {
         blocking(move || shards.names.close_writer().and(shards.contents.close_writer())).await
     }
 
-    /// The open indexes. Those under suspicion are checked, and stay searchable meanwhile.
+    /// Returns the open indexes. Any that may be damaged are checked, and stay searchable meanwhile.
     async fn open(&mut self) -> Result<Shards> {
         let (open, is_suspect) = {
             let state = self.bucket.state();
@@ -279,7 +279,7 @@ impl BucketFollower {
         taken
     }
 
-    /// Publishes a commit of names, and queues its new content.
+    /// Publishes a name index commit, and queues its new content.
     fn note(&mut self, changes: NameChanges, taken: &BTreeSet<NamespaceId>, started: Instant) {
         let NameChanges { positions, added, released, has_cleared } = changes;
         let was_followed = |file: &SourceFile| {

@@ -32,11 +32,11 @@ pub struct IndexerConfig {
     pub path: PathBuf,
     /// Runs the decoders.
     pub extractor: Arc<dyn Extractor>,
-    /// Files that are read at a time, plus one for thumbnails that a user is waiting for.
+    /// Number of files read concurrently. One extra job serves thumbnails that a user is waiting for.
     pub job_count: usize,
-    /// Bytes of thumbnails and extracted text to keep.
+    /// Capacity in bytes of the cache for thumbnails and extracted text.
     pub cache_size: u64,
-    /// A smaller bucket gets no checkpoint.
+    /// Buckets smaller than this get no checkpoint.
     pub checkpoint_size_min: u64,
     /// Derived data is collected at least as often as content.
     pub gc_period: env::time::Duration,
@@ -56,7 +56,7 @@ pub struct Indexer {
     context: FollowerContext,
     owned: Mutex<Owned>,
     has_unplaced: tokio::sync::Notify,
-    /// A lock per bucket that its follower holds, so that the next one waits for the files.
+    /// A lock per bucket, held by its follower, so that the next follower waits until the files are released.
     files: Mutex<BTreeMap<BucketId, Arc<tokio::sync::Mutex<()>>>>,
     followers: Mutex<JoinSet<()>>,
     /// A permit per query in progress.

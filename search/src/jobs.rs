@@ -168,7 +168,7 @@ impl Jobs {
         }
     }
 
-    /// Makes a thumbnail and hands it to its viewers, unless all have scrolled on.
+    /// Makes a thumbnail and hands it to its viewers, unless they have all stopped waiting.
     async fn render_for_viewers(
         &self,
         file: &SourceFile,

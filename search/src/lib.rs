@@ -2,7 +2,7 @@
 //!
 //! Owns: the index of names and text, the cache of thumbnails, the jobs that fill both, and checking every answer
 //! against the caller's current access (I-ACL).
-//! Knows nothing of: file formats (`extract`), the rules of access (`access`), uploads.
+//! Knows nothing of: file formats (`extract`), access rules (`access`), uploads.
 
 mod bucket;
 mod cache;

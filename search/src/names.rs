@@ -1,4 +1,4 @@
-//! The index of names: one document per file or folder, and one per namespace with its cursor.
+//! The name index: one document per file or folder, and one per namespace with its cursor.
 //!
 //! Documents name their parent by id, so moving a folder changes one document.
 
@@ -102,7 +102,7 @@ pub struct NameRecord {
     pub category: FileCategory,
     pub size: u64,
     pub modified: u64,
-    /// Only if text or a thumbnail is derived from it.
+    /// Set only if text or a thumbnail is derived from it.
     pub content: Option<(VersionId, ChunkId)>,
 }
 

@@ -161,7 +161,7 @@ pub fn search(views: &[BucketView], query: &SearchQuery, cache: &DerivedCache) -
     let (mut found, limit) = (Found::new(), query.limit as usize);
     let has_names = query.fields != SearchFields::Text || query.text.trim().is_empty();
     for tier in [Tier::Whole, Tier::Words, Tier::Prefix, Tier::Inside, Tier::Similar] {
-        // Typing errors are assumed only if nothing else explains the query.
+        // Allow for typos only if nothing else matches.
         if has_names && found.len() < limit && (tier != Tier::Similar || found.is_empty()) {
             add_names(&mut found, views, query, tier)?;
         }

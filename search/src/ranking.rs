@@ -6,7 +6,7 @@ use std::collections::BinaryHeap;
 /// How a file matched, weakest first. A better tier always wins.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Tier {
-    /// The name, with typing errors.
+    /// The name matches if typos are allowed.
     Similar,
     /// Each word occurs in the text.
     Text,

@@ -95,7 +95,7 @@ impl SearchService {
             || matches!(method, QueryIndex | RenderThumbnail | ReadPlaceholders | ReportJobs)
     }
 
-    /// This node's progress, without the figures that need the disk; `None` if it does not index.
+    /// This node's progress, without the statistics that need disk access; `None` if it does not index.
     pub fn figures(&self) -> Option<NodeJobs> {
         let ownership = self.workers.watch().borrow().clone();
         self.indexer.as_ref().map(|(indexer, _)| indexer.figures(&ownership))

@@ -74,7 +74,7 @@ impl Shard {
         self.reader.searcher()
     }
 
-    /// Commits since it was opened.
+    /// Number of commits since it was opened.
     pub fn commit_count(&self) -> u64 {
         self.commits.load(Ordering::Relaxed)
     }
@@ -150,7 +150,7 @@ pub fn term_query(term: Term) -> Box<dyn Query> {
     Box::new(TermQuery::new(term, IndexRecordOption::WithFreqs))
 }
 
-/// Prepares a query whose matches need no score. The result works for every index of the schema.
+/// Prepares a query whose matches need no score. The result works for every index with this schema.
 pub fn unscored(query: &dyn Query, schema: &Schema) -> Result<Box<dyn Weight>> {
     query.weight(EnableScoring::disabled_from_schema(schema)).map_err(failed)
 }

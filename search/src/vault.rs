@@ -13,10 +13,10 @@ use env::Random;
 use proto::keys::Keys;
 use types::{KeyId, TenantId};
 
-/// Starts every file. A new layout of the index or cache gets new bytes, so that old files are rebuilt.
+/// The first bytes of every file. They change with the index or cache layout, so that old files are rebuilt.
 const MAGIC: [u8; 4] = *b"CSD1";
 
-/// Bytes before the ciphertext: the magic, the key id and a nonce.
+/// Size of the header that precedes the ciphertext: the magic, the key id and a nonce.
 pub const HEADER_SIZE: usize = 24;
 
 /// The node's copy of the keys.
@@ -52,7 +52,7 @@ impl Vault {
         !self.has_key(tenant) && self.keys().destroyed.iter().any(|(_, of)| *of == tenant)
     }
 
-    /// The header and cipher of a new file.
+    /// Creates the header and cipher for a new file.
     pub fn create(&self, tenant: TenantId) -> io::Result<(Vec<u8>, FileCipher)> {
         let keys = self.keys();
         let key = keys.current(tenant).map_err(io::Error::other)?;
@@ -61,7 +61,7 @@ impl Vault {
         Ok(([&MAGIC[..], &key.id.0.to_le_bytes(), nonce].concat(), FileCipher::new(key, nonce)))
     }
 
-    /// The cipher of the file that starts with `header`.
+    /// The cipher for the file that starts with `header`.
     pub fn open(&self, tenant: TenantId, header: &[u8]) -> io::Result<FileCipher> {
         let invalid = |why| io::Error::new(io::ErrorKind::InvalidData, why);
         let rest = header.get(..HEADER_SIZE).and_then(|header| header.strip_prefix(&MAGIC));
@@ -79,7 +79,7 @@ impl Vault {
         Ok(file)
     }
 
-    /// The plaintext of a whole file.
+    /// Decrypts a whole file.
     pub fn decrypt(&self, tenant: TenantId, mut file: Vec<u8>) -> io::Result<Vec<u8>> {
         let cipher = self.open(tenant, &file)?;
         Ok(cipher.apply(file.split_off(HEADER_SIZE), 0))

@@ -13,7 +13,8 @@ enum Class {
     Lower,
     Upper,
     Digit,
-    /// From a script that has no spaces or attaches particles. Each is a word, and a run is searched as a phrase.
+    /// A character from a script that has no spaces or attaches particles. Each counts as a word, and a run is searched
+    /// as a phrase.
     Syllable,
     Mark,
 }
@@ -44,7 +45,7 @@ fn class(c: char) -> Class {
     }
 }
 
-/// The byte ranges of the words of a text.
+/// The byte range of each word in a text.
 pub fn spans(text: &str) -> impl Iterator<Item = Range<usize>> {
     split(text, |_, _, _| false)
 }

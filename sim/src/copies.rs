@@ -73,7 +73,7 @@ pub async fn registered(
 mod tests {
     use super::*;
 
-    /// The checker of I-REGION finds a planted violation.
+    /// The I-REGION checker finds a planted violation.
     #[test]
     fn fewer_than_two_regions_are_a_violation() {
         let id = |count| ChunkId([count; 32]);

@@ -1,4 +1,4 @@
-//! Limits of the simulated parts.
+//! Limits for the simulated components.
 
 use std::time::Duration;
 

@@ -17,7 +17,7 @@ use crate::world::Shape;
 use budget::{Budget, duration};
 pub use fault::{Fault, FaultKind, MetadataDamage, RegionFault, TargetPartition};
 
-/// A fault and its times, in milliseconds since the workload began.
+/// A fault and its timing, in milliseconds since the workload began.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ScheduledFault {
     /// When it begins.
@@ -157,7 +157,7 @@ impl Plan {
     }
 }
 
-/// Draws the faults of a run with regions.
+/// Draws the faults for a multi-region run.
 fn regional_faults(options: &PlanOptions, random: &Random) -> Vec<ScheduledFault> {
     let kinds = Vec::from_iter(regions::KINDS.into_iter().filter(|kind| options.kinds.contains(kind)));
     let (mut schedule, mut at_ms) = (Vec::new(), 1_000 + random.below(2_000));

@@ -23,7 +23,7 @@ const CERTIFICATE: &str = "simulated ";
 /// Images of a node's stores, by path.
 pub type StoreImages = BTreeMap<PathBuf, KvImage>;
 
-/// The platform of one node. Its stores outlive the node's processes.
+/// One node's platform. Its stores outlive the node's processes.
 #[derive(Clone)]
 pub struct SimPlatform {
     network: Switchboard,
@@ -41,7 +41,7 @@ impl std::fmt::Debug for SimPlatform {
 }
 
 impl SimPlatform {
-    /// A platform on `network` without stores, whose wall clock is that of the node.
+    /// A platform on `network` that has no stores yet and uses the node's wall clock.
     pub fn new(network: Switchboard, random: Random, clock: Clock) -> Self {
         Self { network, random, clock, stores: Arc::default(), decoders: Arc::default() }
     }

@@ -46,7 +46,7 @@ async fn fetch_digests(
     found
 }
 
-/// Equal positions, equal digests.
+/// Equal positions must have equal digests.
 fn compare(verdict: &mut CheckResult, partition: PartitionId, found: &[(NodeId, PartitionDigest)]) {
     let mut first: BTreeMap<u64, (NodeId, [u8; 32])> = BTreeMap::new();
     for (node, PartitionDigest { applied, digest }) in found {

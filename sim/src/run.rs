@@ -22,28 +22,28 @@ use crate::world::World;
 
 /// Gives the main workload its own random stream.
 const WORKLOAD_SEED: u64 = 0x0dd5;
-/// Random stream of the revocation workload.
+/// Seed for the revocation workload's random stream.
 const REVOKES_SEED: u64 = 0xac1;
-/// Random stream of the object workload.
+/// Seed for the object workload's random stream.
 const OBJECTS_SEED: u64 = 0x0b7;
-/// Random stream of the sharing workload.
+/// Seed for the sharing workload's random stream.
 const SHARES_SEED: u64 = 0x54a2e;
 /// Number of object workload clients.
 const OBJECT_CLIENT_COUNT: u64 = 2;
 /// The clients' namespace.
 const NAMESPACE: &str = "home";
-/// Consecutive checks that must find the cluster complete, since a rebalance triggers another backfill.
+/// Number of consecutive checks that must find the cluster complete, since a rebalance triggers another backfill.
 const HEALTHY_COUNT: usize = 4;
-/// Voters of every partition.
+/// Number of voters per partition.
 const VOTER_COUNT: usize = 3;
 /// One additional client only makes leader reads.
 const LEADER_READER_COUNT: u64 = 1;
-/// Samples taken of an idle cluster's resources.
+/// Number of samples taken of an idle cluster's resource use.
 const IDLE_SAMPLE_COUNT: usize = 100;
 /// Maximum number of samples at the end. Background scans run almost constantly, and a node keeps polling for
 /// revocations for a minute after its last user.
 const LAST_SAMPLE_COUNT: usize = 2000;
-/// Bytes of chunks that a survey asks every node for.
+/// Maximum total size in bytes of the chunks that a survey requests from every node.
 const SERVED_BYTES_MAX: u64 = 64 << 20;
 
 /// The result of a run.

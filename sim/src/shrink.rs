@@ -7,7 +7,7 @@ use crate::args::RunArgs;
 use crate::progress::{print, progress};
 use crate::seeds::{each, replay};
 
-/// The smallest cluster that holds a profile of 4+2.
+/// The smallest cluster that supports a 4+2 profile.
 const NODE_COUNT_MIN: u64 = 6;
 
 /// Removes faults, clients, time and nodes while the run still breaks its first invariant, and prints the

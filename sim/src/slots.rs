@@ -15,7 +15,7 @@ use tokio::sync::watch;
 use types::limits::{SIM_DEGRADED_TIMEOUT, SIM_GC_PERIOD, SIM_HEAL_PERIOD};
 use types::{Error, Result, Slot, TenantId};
 
-/// Random stream of the moves.
+/// Seed for the random stream that picks the moves.
 const MOVES_SEED: u64 = 0x5107;
 /// Slots move in the runs whose seed is a multiple of this.
 const SEED_STEP: u64 = 2;

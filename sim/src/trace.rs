@@ -21,7 +21,7 @@ struct Lines {
 /// One line.
 #[derive(Clone, Debug)]
 pub struct Line {
-    /// Since the world began.
+    /// Time since the simulation began.
     pub at: Duration,
     /// A trace event.
     pub event: Event,

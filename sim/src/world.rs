@@ -1,4 +1,4 @@
-//! The world of a run: nodes with their disks, stores, clocks and processes, clients, and the network between them.
+//! The simulated world: nodes with their disks, stores, clocks and processes, clients, and the network between them.
 
 pub mod regions;
 
@@ -31,7 +31,7 @@ const OBSERVER: ([u8; 4], u16) = ([10, 2, 0, 1], 1);
 /// The simulated cluster's configuration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Shape {
-    /// Nodes, each with one disk, over three zones.
+    /// Number of nodes, each with one disk, spread over three zones.
     pub nodes: u64,
     /// Number of nodes that hold metadata; these come first.
     pub meta: u64,
@@ -179,17 +179,17 @@ impl World {
         self.get(id).config.native
     }
 
-    /// The disk of a node.
+    /// A node's disk.
     pub fn disk(&self, id: NodeId) -> &SimDisk {
         &self.get(id).disk
     }
 
-    /// The stores of a node.
+    /// A node's stores.
     pub fn platform(&self, id: NodeId) -> &SimPlatform {
         &self.get(id).platform
     }
 
-    /// Starts the process of a node; returns once it is serving.
+    /// Starts a node's process and returns once it is serving.
     pub async fn start(&mut self, id: NodeId) -> Result<()> {
         self.trace.note(format_args!("node {id} starts"));
         self.network.rejoin(self.address(id));

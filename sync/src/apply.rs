@@ -83,7 +83,7 @@ impl Applier<'_> {
         let (volume, (path, old)) = (&self.folder.volume, self.unchanged(id, item)?);
         let (staged, new) = self.stage(id, item, remote, Some(old.mode))?;
         let trashed = self.trash.place(self.folder, &path, old.size, self.now)?;
-        // Swapping with a path in the trash leaves no moment at which either content has no name.
+        // Swap with a path in the trash, so that both versions have a name at every moment.
         volume.rename_new(&staged, &trashed)?;
         let swap = || match volume.exchange(&trashed, &path) {
             Err(e) if e.kind() == io::ErrorKind::Unsupported => {
@@ -138,7 +138,7 @@ impl Applier<'_> {
         })?)
     }
 
-    /// Deletes the item. A directory goes only if it holds nothing, or only ignored entries.
+    /// Deletes the item. A directory is deleted only if it is empty or holds only ignored entries.
     pub fn delete(
         &mut self,
         id: ItemId,
@@ -192,7 +192,7 @@ impl Applier<'_> {
         Ok(self.folder.path_at(self.store, at)?)
     }
 
-    /// Gives the staged file its attributes, or stages a link. `mode` is that of the file that it replaces.
+    /// Gives the staged file its attributes, or stages a link. `mode` is the replaced file's mode.
     fn stage(
         &self,
         id: ItemId,

@@ -16,7 +16,7 @@ pub enum BatchPurpose {
     Changes,
     /// One file's local version and the merge, atomically.
     Merge,
-    /// The record of one file's local content, which has lost a conflict.
+    /// A conflict record for one file's local content, which lost the conflict.
     Conflict(Data),
 }
 

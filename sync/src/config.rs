@@ -1,4 +1,4 @@
-//! The settings of one synced folder.
+//! Settings for one synced folder.
 
 use std::path::PathBuf;
 

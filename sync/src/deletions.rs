@@ -14,14 +14,14 @@ pub struct Deletions {
     pub approved: BTreeSet<ItemId>,
     /// The user has been asked.
     pub is_guarded: bool,
-    /// Held items that were not counted when the guard was raised, such as directories.
+    /// Number of held items that were not counted when the guard was raised, such as directories.
     pub uncounted: usize,
     /// When the first and the latest of the held items vanished.
     times: (Option<Instant>, Instant),
 }
 
 impl Deletions {
-    /// Counts the start as a deletion, since the first scan may find some.
+    /// Treats startup as a deletion, since the first scan may find some.
     pub fn new(now: Instant) -> Self {
         Self { approved: BTreeSet::new(), is_guarded: false, uncounted: 0, times: (None, now) }
     }

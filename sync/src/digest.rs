@@ -9,8 +9,8 @@ use env::File;
 use types::ChunkId;
 use types::limits::{MANIFEST_INLINE_COUNT_MAX, MIB};
 
-/// The root that the first `size` bytes would get as a new file. A version that was chunked differently has
-/// another root, so only equality proves anything.
+/// The root that the first `size` bytes would get as a new file. A version that was chunked differently has another
+/// root, so different roots do not prove different content.
 pub fn digest(file: &dyn File, size: u64) -> io::Result<ChunkId> {
     let rule = SplitRule::for_size(size);
     let (mut splitter, mut chunks, mut offset) = (Splitter::new(rule), Vec::new(), 0);

@@ -111,7 +111,7 @@ pub struct Engine {
     prepared: BTreeMap<ItemId, Prepared>,
     /// Small downloads that are not durable yet.
     staged: Vec<ItemId>,
-    /// How often in a row a writer has got in the way of reading a file.
+    /// Number of consecutive reads of each file that a concurrent writer has torn.
     torn_reads: BTreeMap<ItemId, u32>,
     small_reads: SmallReads,
     holds_large: bool,

@@ -1,7 +1,7 @@
 //! The handle to a synced folder, and the task that runs its engine.
 //!
 //! Owns: pausing, restarting after errors, and the loop that feeds events to the engine.
-//! Knows nothing of: what the engine decides.
+//! Knows nothing of: the engine's decisions.
 
 use std::sync::Arc;
 

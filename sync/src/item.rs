@@ -107,7 +107,7 @@ pub struct RemoteEntry {
     pub inode: InodeId,
     /// The newest version.
     pub version: VersionId,
-    /// Bytes of that version.
+    /// Size of that version in bytes.
     pub size: u64,
     /// Kept in full, because the cluster replaces them all at once.
     pub attributes: Attributes,
@@ -133,7 +133,7 @@ pub struct Fingerprint {
     pub size: u64,
     /// The modification time, which programs can set back.
     pub modified: Nanos,
-    /// The change time, which they cannot.
+    /// The change time, which programs cannot set.
     pub changed: Nanos,
 }
 
@@ -182,13 +182,14 @@ pub struct Item {
     pub local: Option<TreeNode>,
     /// Its node in the cluster.
     pub remote: Option<TreeNode>,
-    /// Outlives `remote`, so that an entry that returns is recognised.
+    /// Outlives `remote`, so that an entry is recognised if it comes back.
     pub entry: Option<RemoteEntry>,
     /// Outlives `local`, for the same reason.
     pub fingerprint: Option<Fingerprint>,
     /// See [`Sent`].
     pub sent: Option<Sent>,
-    /// The item that has taken over its local node in another namespace. It is deleted only once that exists.
+    /// The item that has taken over its local node in another namespace. This item is deleted only once its successor
+    /// exists.
     pub successor: Option<ItemId>,
     /// This directory is left out on this device.
     pub is_excluded: bool,
@@ -258,7 +259,7 @@ impl Item {
         self.base.is_none() && self.is_synced()
     }
 
-    /// Where it belongs once both sides agree. If both have moved it, the cluster's order decides.
+    /// Where it belongs once both sides agree. If both have moved it, the cluster's location wins.
     pub fn destination(&self) -> Option<&Location> {
         match (&self.local, &self.remote, &self.base) {
             (Some(local), Some(remote), Some(base)) if remote.at == base.at => Some(&local.at),
@@ -267,7 +268,7 @@ impl Item {
         }
     }
 
-    /// The base after taking over every attribute on which the sides agree.
+    /// The base after adopting every attribute on which the sides agree.
     pub fn agreed_base(&self) -> Option<TreeNode> {
         let (Some(local), Some(remote)) = (&self.local, &self.remote) else {
             return self.base.clone().filter(|_| self.local.is_some() || self.remote.is_some());

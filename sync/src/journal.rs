@@ -40,7 +40,7 @@ pub enum Reply {
     Pulled(JournalPage),
 }
 
-/// The followers of one folder, by the item at their top.
+/// One synced folder's followers, keyed by their top item.
 #[derive(Debug)]
 pub struct Journal {
     followers: BTreeMap<ItemId, Follower>,
@@ -98,7 +98,7 @@ impl Journal {
         };
         let mut replay = Replay { followers: &mut self.followers, creating: &mut self.creating, store, top };
         let reply = match reply {
-            // A shared folder that is gone is a problem of its own, which stops nothing else.
+            // A missing shared folder is reported separately and does not block anything else.
             Ok(Reply::Opened(None)) if top != ROOT => {
                 Err(Error::not_found("the shared folder no longer exists"))
             }

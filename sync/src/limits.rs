@@ -1,4 +1,4 @@
-//! The bounds and delays of sync.
+//! Limits and delays for sync.
 
 use std::time::Duration;
 
@@ -39,7 +39,7 @@ pub const MAJORITY_DELETION_COUNT: usize = 50;
 
 /// First delay before a failed step is retried. It doubles with each failure.
 pub const RETRY_DELAY_MIN: Duration = Duration::from_millis(50);
-/// Longest delay for one entry.
+/// Maximum retry delay for one entry.
 pub const RETRY_DELAY_MAX: Duration = Duration::from_secs(300);
 /// Longest delay between attempts to reach the cluster.
 pub const RECONNECT_DELAY_MAX: Duration = Duration::from_secs(10);
@@ -54,29 +54,29 @@ const _: () = assert!(JOURNAL_WAIT.as_millis() < JOURNAL_WAIT_MS_MAX as u128);
 /// A device counts as in use for this long after a local change, and the servers start its downloads first.
 pub const IN_USE_TIME: Duration = Duration::from_secs(600);
 
-/// Entries planned between two checks for new events.
+/// Maximum number of entries planned between two checks for new events.
 pub const STEP_ITEM_COUNT_MAX: usize = 2000;
 /// A change of at most this many entries is probably a user's save, and overtakes bulk work.
 pub const URGENT_COUNT_MAX: usize = 64;
-/// Directory listings in flight per namespace.
+/// Maximum number of directory listings in flight per namespace.
 pub const LISTING_COUNT_MAX: usize = 16;
-/// Commit requests in flight.
+/// Maximum number of commit requests in flight.
 pub const COMMIT_COUNT_MAX: usize = 4;
-/// Operations per commit request.
+/// Maximum number of operations per commit request.
 pub const COMMIT_OP_COUNT_MAX: usize = BATCH_OP_COUNT_MAX;
-/// Bytes after which a commit request is closed.
+/// A commit request is closed once it reaches this size in bytes.
 pub const COMMIT_SIZE_MAX: usize = MIB;
 /// Larger files have their own transfer slots, so that they never delay small ones.
 pub const SMALL_FILE_SIZE_MAX: u64 = MIB as u64;
-/// Small transfers in flight. Each holds up to two file descriptors.
+/// Maximum number of small transfers in flight. Each holds up to two file descriptors.
 pub const SMALL_TRANSFER_COUNT_MAX: usize = 256;
 /// Reading an inline file takes a fraction of this if it is cached, and longer on the fastest disks if it is not.
 pub const SLOW_READ_TIME: Duration = Duration::from_micros(80);
 /// This many slow reads in a row mean a cold disk. A single one may have been preempted.
 pub const SLOW_READ_COUNT_MIN: u32 = 4;
-/// Inline files that are read in the background after a disk is found cold, before the disk is timed again.
+/// Number of inline files read in the background after a disk is found cold, before it is timed again.
 pub const BACKGROUND_READ_COUNT: u32 = 1000;
-/// Large transfers in flight.
+/// Maximum number of large transfers in flight.
 pub const LARGE_TRANSFER_COUNT_MAX: usize = 4;
 /// Up to this many files or directories are synced one by one; for more, one `syncfs` is cheaper.
 pub const SINGLE_SYNC_COUNT_MAX: usize = 16;
@@ -91,15 +91,15 @@ pub const MERGE_LINE_COUNT_MAX: usize = 50_000;
 /// An ignore file is a list of patterns; anything larger is a mistake.
 pub const IGNORE_FILE_SIZE_MAX: u64 = MIB as u64;
 
-/// No local path has more components. Bounds every walk to the root.
+/// Maximum number of components in a local path. Bounds every walk to the root.
 pub const DEPTH_MAX: usize = PATH_SIZE_MAX / 2;
 /// A longer chain of entries that wait for each other's names is treated as a cycle.
 pub const WAIT_CHAIN_COUNT_MAX: usize = 64;
-/// Rows cached in memory.
+/// Maximum number of rows cached in memory.
 pub const CACHED_ITEM_COUNT_MAX: usize = 20_000;
-/// Problems listed in the status.
+/// Maximum number of problems listed in the status.
 pub const PROBLEM_COUNT_MAX: usize = 100;
-/// Transfers listed in the status.
+/// Maximum number of transfers listed in the status.
 pub const SHOWN_TRANSFER_COUNT_MAX: usize = 8;
 
 /// How long replaced and deleted files stay in the local trash.

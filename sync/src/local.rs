@@ -41,7 +41,7 @@ pub struct LocalFolder {
     pub has_modes: bool,
     /// Two writes within this time can leave the same timestamp.
     pub tick: Duration,
-    /// The state directory's fingerprint. A copy of the folder has another.
+    /// The state directory's fingerprint. A copy of the folder has a different one.
     pub identity: Fingerprint,
     device: u64,
 }

@@ -37,8 +37,8 @@ impl NameRules {
         a == b || self.key(a) == self.key(b)
     }
 
-    /// Whether a directory that lists `listed` still holds the entry created as `name`. Some file systems
-    /// return another normal form than they were given.
+    /// Whether a directory that lists `listed` still holds the entry created as `name`. Some file systems return a
+    /// different normal form from the one they were given.
     pub fn is_spelling_of(self, listed: &str, name: &str) -> bool {
         Self { ignores_case: false, ..self }.collide(listed, name)
     }

@@ -148,7 +148,7 @@ impl<T: Trees> Planner<'_, T> {
     fn only_remote(&self, id: ItemId, item: &Item, remote: &TreeNode) -> Result<Draft> {
         let is_deleted = |item: &Item| item.local.is_none() && item.base.is_some();
         let above = self.trees.lineage(Side::Remote, remote.at.parent)?;
-        // Deleting a shared folder leaves it; the files stay for its other members.
+        // Deleting a shared folder only leaves the share. Its other members keep the files.
         if let Some((mount, _)) = above.iter().find(|(_, dir)| dir.mount().is_some() && is_deleted(dir)) {
             return Ok(Plan::Wait(*mount).into());
         }
@@ -166,7 +166,7 @@ impl<T: Trees> Planner<'_, T> {
         Ok(plan.into())
     }
 
-    /// The item is left only on `side`. A deletion never beats an edit or a move.
+    /// The item exists only on `side`. An edit or a move always takes precedence over a deletion.
     fn deleted(&self, id: ItemId, item: &Item, side: Side, [node, base]: [&TreeNode; 2]) -> Result<Plan> {
         if node.at != base.at {
             return Ok(rewrite(id, Rewrite::ReviveTree(side)));
@@ -296,7 +296,7 @@ impl<T: Trees> Planner<'_, T> {
         if is_deleted || !occupant.destination().is_some_and(is_there) {
             return Ok(Draft::Occupied(id, side));
         }
-        // Two different items want one name. The cluster's keeps it. If both are in the cluster, only this
+        // Two different items want one name. The one in the cluster keeps it. If both are in the cluster, only this
         // file system confuses their names, and the one that is not here yet gives way.
         match side == Side::Local && occupant.remote.as_ref().is_some_and(|node| is_there(&node.at)) {
             true => self.rename(own.0, Side::Remote, true),

@@ -1,4 +1,4 @@
-//! The cluster, as far as sync needs it.
+//! The cluster operations that sync needs.
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -75,7 +75,7 @@ pub trait Remote: Send + Sync + Debug {
     async fn compare(&self, version: VersionRef, file: Arc<dyn File>) -> Result<Option<Outline>>;
 }
 
-/// A real cluster. One serves all folders of a process.
+/// A real cluster. One instance serves all folders in a process.
 #[derive(Debug)]
 pub struct ClusterRemote {
     cluster: Arc<Cluster>,

@@ -160,7 +160,7 @@ impl Scan<'_> {
             self.scanner.trees.insert(dir);
         }
         let (mut known, mut found, path) = (Vec::new(), Vec::new(), self.folder.path(self.store, dir)?);
-        // Where names are compared loosely, only a listing tells their spelling.
+        // Where names are compared loosely, only a listing reveals their exact spelling.
         let mut needs_listing = self.folder.rules != NameRules::default();
         for name in &names {
             known.extend(self.known(dir, name)?);

@@ -10,9 +10,9 @@ use crate::limits::{BACKGROUND_READ_COUNT, SLOW_READ_COUNT_MIN, SLOW_READ_TIME};
 /// What recent reads have shown about the disk. At first it is presumed cold.
 #[derive(Debug, Default)]
 pub struct SmallReads {
-    /// Reads in the background since the disk was last found slow.
+    /// Number of background reads since the disk was last found slow.
     background_count: u32,
-    /// Consecutive slow reads in the step.
+    /// Number of consecutive slow reads in the step.
     slow_count: u32,
 }
 

@@ -9,17 +9,18 @@ use serde::{Deserialize, Serialize};
 pub struct FolderStatus {
     /// Never `Synced` while anything is pending or has a problem.
     pub state: FolderState,
-    /// Entries that differ from the cluster, including those in transfer.
+    /// Number of entries that differ from the cluster, including those in transfer.
     pub pending: u64,
     /// The largest running transfers.
     pub transfers: Vec<ActiveTransfer>,
-    /// Large transfers that wait for [`crate::SyncedFolder::hold_large_transfers`] to be lifted, or for their turn.
+    /// Number of large transfers waiting for [`crate::SyncedFolder::hold_large_transfers`] to be lifted, or for their
+    /// turn.
     pub held: u64,
-    /// Conflicts that this device has recorded since it started.
+    /// Number of conflicts that this device has recorded since it started.
     pub conflicts: u64,
-    /// Text files that this device has merged since it started.
+    /// Number of text files that this device has merged since it started.
     pub merged: u64,
-    /// The first of the entries that cannot be synced.
+    /// The first few entries that cannot be synced.
     pub problems: Vec<SyncProblem>,
     /// The number of all such entries.
     pub problem_count: u64,
@@ -55,7 +56,7 @@ pub enum FolderState {
 pub struct ActiveTransfer {
     /// Relative to the folder.
     pub path: String,
-    /// Bytes of the whole file; fewer may be sent.
+    /// The file's size in bytes. Fewer bytes may be sent.
     pub size: u64,
     /// False for a download.
     pub is_upload: bool,

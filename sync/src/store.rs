@@ -1,7 +1,7 @@
 //! The three trees in SQLite (docs/formats/sync-state.md).
 //!
 //! Owns: the schema, and one transaction per engine step. Memory does not grow with the number of files.
-//! Knows nothing of: what the trees mean. Blocking.
+//! Knows nothing of: the trees' semantics. Blocking.
 
 mod row;
 
@@ -96,7 +96,7 @@ impl Store {
         std::mem::take(&mut self.changed)
     }
 
-    /// Counts items as changed, because something around them has.
+    /// Marks items as changed because a related item has changed.
     pub fn touch(&mut self, ids: Vec<ItemId>) {
         self.changed.extend(ids);
     }

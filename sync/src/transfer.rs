@@ -83,7 +83,7 @@ pub enum Verdict {
     Equal(Outline),
     /// The local content is an older version, so nothing is lost by replacing it.
     Outdated,
-    /// The local content and the merge of both, uploaded.
+    /// The local content and the merged content, both uploaded.
     Merged(StoredFile, StoredFile),
     /// The local content, uploaded.
     Conflict(StoredFile),
@@ -145,7 +145,7 @@ pub struct DownloadSpec {
     pub version: VersionRef,
     /// Its content root.
     pub content: ChunkId,
-    /// In bytes.
+    /// Size in bytes.
     pub size: u64,
 }
 

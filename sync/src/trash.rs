@@ -15,7 +15,7 @@ use crate::local::LocalFolder;
 pub struct LocalTrash {
     /// The number of the directory in use.
     batch: u64,
-    /// Bytes added since the last purge.
+    /// Number of bytes added since the last purge.
     pub growth: u64,
 }
 

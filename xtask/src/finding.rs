@@ -5,9 +5,9 @@ use std::fmt;
 /// One place that breaks a rule, and what to do about it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Finding {
-    /// Path from the root of the workspace.
+    /// Path relative to the workspace root.
     pub file: String,
-    /// Counted from 1.
+    /// Line number, starting at 1.
     pub line: usize,
     /// Name of the rule.
     pub rule: &'static str,

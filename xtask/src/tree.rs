@@ -1,11 +1,11 @@
-//! The files of the workspace.
+//! The workspace's files.
 
 use std::ops::Range;
 use std::path::Path;
 
 use crate::rust::{self, TestCode};
 
-/// One file. Paths are written with `/` from the root of the workspace.
+/// One file. Paths use `/` and are relative to the workspace root.
 #[derive(Clone, Debug)]
 pub struct SourceFile {
     /// For example `kv/src/lib.rs`.

@@ -9,7 +9,7 @@ use proto::objects::Fields;
 
 use crate::problem::{Problem, Result};
 
-/// The header with the metadata of a new upload.
+/// The header that carries a new upload's metadata.
 pub const METADATA: HeaderName = HeaderName::from_static("upload-metadata");
 /// The headers needed at completion.
 const SAVED_HEADERS: [HeaderName; 3] = [METADATA, header::IF_MATCH, header::IF_NONE_MATCH];

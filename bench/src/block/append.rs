@@ -21,7 +21,7 @@ use crate::figure::{Goal, median};
 const SIZES: [usize; 2] = [4 * KIB, 128 * KIB];
 /// Target ratio to the plain loop.
 const GOAL: Goal = Goal::AtLeast(0.85);
-/// Length of the repeating input, chosen to exceed the CPU cache.
+/// Size of the repeating input, chosen to exceed the CPU cache.
 const NOISE_SIZE: usize = 64 * MIB;
 /// The plain loop preallocates and evicts pages with the same thresholds as the engine.
 const ALLOCATION_STEP: u64 = 16 * MIB as u64;
@@ -41,7 +41,7 @@ pub struct AppendResults {
 struct WriterTotals {
     count: usize,
     seconds: f64,
-    /// Bytes that each sync made durable.
+    /// Number of bytes that each sync made durable.
     syncs: Vec<u64>,
 }
 
@@ -62,7 +62,7 @@ pub async fn measure(bench: &Bench) -> Result<AppendResults> {
     Ok(AppendResults { section, limit: best })
 }
 
-/// One row, and the rate of the plain loop.
+/// Returns one table row and the plain loop's write rate.
 async fn compare(bench: &Bench, noise: &Bytes, size: usize, writers: usize) -> Result<(Row, f64)> {
     let (mut ours, mut plain, mut grouped) = (Vec::new(), Vec::new(), Vec::new());
     for _ in 0..bench.plan.runs {
@@ -79,7 +79,7 @@ async fn compare(bench: &Bench, noise: &Bytes, size: usize, writers: usize) -> R
     Ok((row, limit))
 }
 
-/// Runs writers that put new shards on a fresh disk, one at a time each.
+/// Runs writers against a fresh disk. Each writer puts one new shard at a time.
 async fn append(bench: &Bench, noise: &Bytes, size: usize, writers: usize) -> Result<WriterTotals> {
     let recorder = Arc::new(Recorder::new(bench.env.disk.clone()));
     let env = Env { disk: recorder.clone(), ..bench.env.clone() };

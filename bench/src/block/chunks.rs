@@ -113,8 +113,7 @@ impl GetClient {
         Ok(Self { download })
     }
 
-    /// Milliseconds to read one MiB from the chunks at the start of the `n`-th of `count` equal parts of the
-    /// file.
+    /// Milliseconds to read 1 MiB, starting at the `n`-th of the file's `count` equal parts.
     pub async fn get(&self, n: usize, count: usize) -> Result<f64> {
         let offset = self.download.size() / count as u64 * (n % count) as u64;
         let start = env::time::now();

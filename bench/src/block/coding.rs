@@ -14,7 +14,7 @@ use crate::figure::median;
 const PAYLOAD_SIZE: usize = MIB;
 /// The shard that is lost.
 const LOST: usize = 0;
-/// The profile of the benchmark clusters, and a wide one.
+/// The benchmark clusters' profile, and a wide profile.
 const PROFILES: [Profile; 2] = [Profile { k: 4, m: 2 }, Profile { k: 10, m: 4 }];
 
 /// Erasure coding results.

@@ -20,7 +20,7 @@ use crate::session::Session;
 const GOAL: Goal = Goal::AtMost(5.0);
 /// Number of chunks stored concurrently.
 const STORE_CONCURRENCY: usize = 64;
-/// Bytes of a stored chunk.
+/// Size in bytes of each stored chunk.
 const CHUNK_SIZE: usize = 1024;
 
 /// A chunk id and its proof of possession.

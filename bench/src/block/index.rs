@@ -17,7 +17,7 @@ use crate::context::{Bench, log_progress};
 use crate::figure::Goal;
 use crate::usage;
 
-/// Millions of records per second.
+/// Target rebuild rate, in millions of records per second.
 const REBUILD_GOAL: Goal = Goal::AtLeast(1.0);
 /// Target memory in MB for this shard count.
 const MEMORY_GOAL: Goal = Goal::AtMost(400.0);

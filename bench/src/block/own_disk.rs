@@ -72,7 +72,7 @@ impl OwnDisk {
         Ok(self.env.disk.remove_dir_all(self.root())?)
     }
 
-    /// Its only segment.
+    /// The path of the disk's only segment.
     pub fn segment(&self) -> Result<PathBuf> {
         let mut all = segment_files::list(&*self.env.disk, self.root())?;
         assert_eq!(all.len(), 1, "the data read fits in one segment");

@@ -50,7 +50,7 @@ enum CacheState {
 pub struct Read {
     /// A row for each read pattern and cache state.
     pub section: Section,
-    /// MB/s of pread of 1 MiB from the disk.
+    /// Throughput of uncached 1 MiB preads, in MB/s.
     pub limit: f64,
 }
 

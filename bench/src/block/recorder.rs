@@ -22,7 +22,7 @@ pub struct Recorder {
 #[derive(Debug)]
 struct RecordedFile {
     file: Arc<dyn File>,
-    /// Written since the last sync.
+    /// Number of bytes written since the last sync.
     pending: AtomicU64,
     syncs: Arc<Mutex<Vec<u64>>>,
 }
@@ -33,7 +33,7 @@ impl Recorder {
         Self { disk, syncs: Arc::default() }
     }
 
-    /// Bytes of each sync since the last call, in order.
+    /// Returns the size in bytes of each sync since the last call, in order.
     pub fn take(&self) -> Vec<u64> {
         std::mem::take(&mut *self.syncs.lock().expect("lock poisoned"))
     }

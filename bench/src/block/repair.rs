@@ -21,9 +21,9 @@ use crate::session::Session;
 
 /// Target fraction of the machine's limit, without user load.
 const GOAL: Goal = Goal::AtLeast(0.7);
-/// Data shards of the profile: the number read to rebuild one.
+/// The profile's data shard count, which is how many shards are read to rebuild one.
 const K: f64 = 4.0;
-/// Number of writing clients, and of reading clients, during a repair.
+/// Number of writers during a repair. There are as many readers.
 const CLIENTS: usize = 2;
 /// Polling interval and timeout.
 const POLL_PERIOD: Duration = Duration::from_millis(20);
@@ -32,7 +32,7 @@ const TIMEOUT: Duration = Duration::from_secs(600);
 /// The machine's individual limits, in MB/s.
 #[derive(Clone, Copy, Debug)]
 pub struct Speeds {
-    /// Between nodes, both ends on this machine.
+    /// Node-to-node throughput, with both ends on this machine.
     pub network: f64,
     /// Durable appends to the disk.
     pub append: f64,
@@ -44,15 +44,15 @@ pub struct Speeds {
 
 /// The results of a repair under client load.
 pub struct BusyRepair {
-    /// MB of lost shards per second.
+    /// Rate at which lost shards are rebuilt, in MB/s.
     pub rate: f64,
     /// Latency of the clients' gets, in milliseconds.
     pub gets: Percentiles,
 }
 
 impl Speeds {
-    /// The best possible repair rate in MB/s, and its bottleneck. Each shard requires reading, sending and
-    /// decoding `k`.
+    /// The best possible repair rate in MB/s, and its bottleneck. Rebuilding a shard requires reading, sending and
+    /// decoding `k` others.
     fn limit(self) -> (f64, &'static str) {
         let disk = 1.0 / (K / self.read + 1.0 / self.append);
         let limits =

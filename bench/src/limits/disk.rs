@@ -1,4 +1,4 @@
-//! The disk: appending and fdatasync, the way segments and logs are written.
+//! Measures the disk with appends and fdatasync, the way segments and logs are written.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -25,11 +25,11 @@ const SMALL_SHARE: u64 = 256;
 
 /// The disk's raw limits.
 pub struct DiskLimits {
-    /// Six files, MB/s.
+    /// Write throughput to six files, in MB/s.
     pub six: Figure,
     /// Six files written with page cache eviction, like our segments (decision 0010), MB/s.
     pub uncached: Figure,
-    /// One file, MB/s.
+    /// Write throughput to one file, in MB/s.
     pub single: Figure,
     /// Small synchronous appends, per second.
     pub syncs: Figure,

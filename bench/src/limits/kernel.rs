@@ -19,17 +19,17 @@ const FIXED_ID: ChunkId = ChunkId([0; 32]);
 pub enum Kernel {
     /// Finding chunk boundaries.
     Split,
-    /// BLAKE3 of a chunk.
+    /// Hashing a chunk with BLAKE3.
     Hash,
     /// Detecting that a chunk is incompressible.
     Compress,
-    /// AES-256-GCM of a chunk, and its key.
+    /// Encrypting a chunk with AES-256-GCM, including key derivation.
     Seal,
     /// Decrypting a chunk.
     Open,
     /// Reed-Solomon.
     Encode,
-    /// The checksum of shards.
+    /// Checksumming shards.
     Crc,
     /// Writing to the file system.
     Disk,
@@ -41,9 +41,9 @@ pub enum Kernel {
 
 /// Single-core throughput.
 pub struct CpuLimits {
-    /// Split, hash and encode one after the other, MB/s.
+    /// Throughput of chunking, hashing and encoding in sequence, in MB/s.
     pub chain: Figure,
-    /// Seconds per GB of single steps.
+    /// CPU seconds per GB for each step.
     pub steps: Vec<(Kernel, Figure)>,
 }
 

@@ -1,4 +1,4 @@
-//! The network: our own client and server on loopback with a service that does nothing.
+//! Measures the network with our own client and server on loopback, using a no-op service.
 
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
@@ -19,7 +19,7 @@ use crate::context::Bench;
 use crate::data::noise;
 use crate::figure::Figure;
 
-/// Requests in flight: as many as the chunks that a download fetches concurrently.
+/// Number of requests in flight, which matches a download's chunk concurrency.
 const IN_FLIGHT: usize = 16;
 /// A request that takes longer means that something is broken.
 const TIMEOUT: Duration = Duration::from_secs(30);
@@ -29,11 +29,11 @@ const TCP_IN: &str = "TLS/TCP loopback, requests of 1 MiB";
 
 /// The network's raw limits.
 pub struct NetworkLimits {
-    /// Requests with 1 MiB over QUIC, MB/s.
+    /// QUIC throughput with 1 MiB requests, in MB/s.
     pub quic_in: Figure,
-    /// Replies with 1 MiB over QUIC, MB/s.
+    /// QUIC throughput with 1 MiB responses, in MB/s.
     pub quic_out: Figure,
-    /// Requests with 1 MiB over TLS on TCP, MB/s.
+    /// TLS over TCP throughput with 1 MiB requests, in MB/s.
     pub tcp_in: Figure,
     /// CPU seconds per GB over QUIC, both ends.
     pub quic_cpu: Figure,

@@ -16,7 +16,7 @@ use crate::deployment::Deployment;
 use crate::figure::Figure;
 use crate::session::Session;
 
-/// Clients that connect at the same time: handshakes cost CPU time, and too many at once run into deadlines.
+/// Number of clients that connect concurrently. Handshakes cost CPU time, and too many at once run into deadlines.
 const CONNECT_CONCURRENCY: usize = 16;
 
 /// How many files per second `clients` clients commit, each with its own connection and one file at a time.

@@ -13,9 +13,9 @@ use crate::deployment::Deployment;
 use crate::figure::{Figure, Goal};
 use crate::session::Session;
 
-/// Clients that write one file after another. The one that waits longest counts.
+/// Number of clients, each writing one file at a time. The longest wait among them is reported.
 const WRITERS: usize = 4;
-/// Seconds without an acknowledged write.
+/// Target for the longest gap between acknowledged writes, in seconds.
 const GAP_GOAL: Goal = Goal::AtMost(2.5);
 
 /// Kills the leader of the namespace's partition in every run, and starts it again afterwards.
@@ -65,7 +65,7 @@ async fn write_until(writer: &mut Writer, start: Instant, end: Instant) -> Resul
     Ok(acks)
 }
 
-/// The longest time between two consecutive acknowledgements of which the second came after `killed`.
+/// The longest gap between consecutive acknowledgements that ends after `killed`.
 fn gap_around(killed: Instant, acks: &[Instant]) -> Duration {
     let pairs = acks.windows(2).filter(|pair| pair[1] >= killed);
     pairs.map(|pair| pair[1] - pair[0]).max().unwrap_or_default()

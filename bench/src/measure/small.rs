@@ -13,9 +13,9 @@ use crate::figure::{Figure, Goal};
 use crate::plan::Plan;
 use crate::session::Session;
 
-/// Seconds for all small files, durable.
+/// Target time to store all small files durably, in seconds.
 const PUT_GOAL: Goal = Goal::AtMost(4.0);
-/// Milliseconds for all entries of their directory.
+/// Target time to list their directory, in milliseconds.
 const LIST_GOAL: Goal = Goal::AtMost(50.0);
 
 /// Stores a new directory in every run, as `cloudsync put DIR` does, and lists it as another client.

@@ -12,7 +12,7 @@ use crate::deployment::Deployment;
 use crate::figure::{Figure, Goal};
 use crate::session::Session;
 
-/// CPU seconds per GB of a transfer.
+/// A transfer's CPU cost, in seconds per GB.
 pub struct CpuCost {
     /// Used by the client.
     pub client: Figure,
@@ -22,13 +22,13 @@ pub struct CpuCost {
 
 /// Large-file results.
 pub struct Transfer {
-    /// Rate of the put.
+    /// Upload throughput.
     pub put: Figure,
-    /// Rate of the get.
+    /// Download throughput.
     pub get: Figure,
-    /// Cost of the put.
+    /// CPU cost of the upload.
     pub put_cpu: CpuCost,
-    /// Cost of the get.
+    /// CPU cost of the download.
     pub get_cpu: CpuCost,
 }
 
@@ -39,7 +39,7 @@ struct Meters {
     servers: f64,
 }
 
-/// The difference, for `size` bytes.
+/// The change in the counters over a transfer of `size` bytes.
 struct Sample {
     rate: f64,
     client: f64,

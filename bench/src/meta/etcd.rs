@@ -2,7 +2,7 @@
 //!
 //! Owns: starting the members, finding the leader, hand-written HTTP/2 requests, so that no client library's
 //! overhead counts against etcd.
-//! Knows nothing of: what is measured.
+//! Knows nothing of: the measurements.
 
 mod wire;
 
@@ -25,7 +25,7 @@ use wire::Message;
 /// Debian's `etcd-server`.
 const PROGRAM: &str = "/usr/bin/etcd";
 const MEMBERS: usize = 3;
-/// A file's metadata.
+/// Size in bytes of one file's metadata.
 const VALUE_SIZE: usize = 300;
 /// etcd's default limit on operations per transaction.
 const TXN_OP_COUNT_MAX: usize = 128;

@@ -11,7 +11,7 @@ use super::system::{Client, System};
 use crate::percentiles::Percentiles;
 use crate::usage;
 
-/// Clients that connect at the same time.
+/// Number of clients that connect concurrently.
 const CONNECT_CONCURRENCY: usize = 16;
 
 /// A client that commits one new file, or batch of them, after another.

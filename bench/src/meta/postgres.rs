@@ -1,7 +1,7 @@
-//! PostgreSQL: a primary that waits for one of two synchronous replicas, the scenario's tables, one transaction per file.
+//! PostgreSQL: a primary that waits for one of two synchronous replicas, with one transaction per file.
 //!
 //! Owns: creating the three servers, their settings, the statements.
-//! Knows nothing of: what is measured.
+//! Knows nothing of: the measurements.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;

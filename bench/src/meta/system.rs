@@ -15,7 +15,7 @@ pub trait System: Send + Sync {
     /// Creates a client with its own connection.
     async fn connect(&self) -> Result<Box<dyn Client>>;
 
-    /// Files that one request commits when a directory is uploaded.
+    /// Number of files committed per request during a directory upload.
     fn batch_size(&self) -> usize;
 
     /// Runs the system's periodic maintenance, if it has any, before reads are measured.

@@ -59,7 +59,7 @@ const GOALS: [(Metric, &str, f64); 11] = [
 pub struct Comparison {
     /// The systems; ours is the first.
     systems: Vec<&'static str>,
-    /// Files in the store, in a directory, in a page.
+    /// Number of files in the store, in a directory and in a page.
     counts: [usize; 3],
     samples: BTreeMap<Metric, Vec<Vec<f64>>>,
 }

@@ -20,9 +20,9 @@ use crate::session::Session;
 
 /// Maximum number of traced commits; more would rotate the nodes' logs.
 const COMMIT_COUNT_MAX: usize = 2000;
-/// Samples of each component of the latency floor.
+/// Number of samples for each component of the latency floor.
 const PROBE_COUNT: usize = 200;
-/// Bytes of a commit on the wire and in the log, roughly.
+/// Approximate size in bytes of a commit, on the wire and in the log.
 const COMMIT_SIZE: usize = 400;
 
 /// The node that logs a step's event.
@@ -51,7 +51,7 @@ const STEPS: [(Side, &str, &str, Option<f64>); 11] = [
 /// Title and budget of the step that ends at the client.
 const LAST_STEP: (&str, Option<f64>) = ("leader to client", Some(150.0));
 
-/// The events of one node in time order: µs since 1970, and name.
+/// One node's events in time order, as (µs since 1970, name).
 type Events = Vec<(i64, String)>;
 
 /// Traces commits on three nodes; returns a figure for each step, the total and the floor.

@@ -1,4 +1,4 @@
-//! Sizes and counts of the block layer benchmarks. Pure.
+//! Sizes and counts for the block layer benchmarks. Pure.
 
 use std::time::Duration;
 
@@ -7,7 +7,7 @@ use types::limits::{GIB, MIB};
 /// Sizes and counts.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BlockPlan {
-    /// Bytes to erasure-code.
+    /// Number of bytes to erasure-code.
     pub code_size: usize,
     /// Concurrent writer counts, one measurement each.
     pub append_writers: Vec<usize>,
@@ -17,17 +17,17 @@ pub struct BlockPlan {
     pub read_size: usize,
     /// Maximum number of shards read.
     pub read_count_max: usize,
-    /// Records in the rebuilt index. Writing ten million takes minutes, so that is opt-in.
+    /// Number of records in the rebuilt index. Writing ten million takes minutes, so that is opt-in.
     pub record_count: usize,
-    /// Chunks in a filter.
+    /// Number of chunks in the Bloom filter.
     pub filter_count: u64,
-    /// Chunks per existence check.
+    /// Number of chunks per existence check.
     pub have_count: usize,
     /// Number of existence checks.
     pub have_times: usize,
-    /// Bytes of the file whose chunks are read and repaired.
+    /// Size in bytes of the file whose chunks are read and repaired.
     pub file_size: u64,
-    /// Chunks written, and chunks read, per round.
+    /// Number of chunks written per round. As many are read.
     pub chunk_count: usize,
 }
 

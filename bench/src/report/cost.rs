@@ -23,9 +23,9 @@ enum Direction {
     Get,
 }
 
-/// Part of a 4+2 stripe that leaves its coordinator when every node has one disk: all shards but its own.
+/// Fraction of a 4+2 stripe that the coordinator sends to other nodes when each has one disk: every shard but its own.
 const PUT_REMOTE: f64 = 5.0 / 4.0;
-/// The same for the shards that a read needs: three of four.
+/// The same fraction for a read: three of the four shards needed.
 const GET_REMOTE: f64 = 3.0 / 4.0;
 
 /// How often a step touches each byte of the file.

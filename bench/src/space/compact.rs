@@ -14,7 +14,7 @@ use crate::figure::Figure;
 const SHARD_SIZE: usize = 64 * KIB;
 /// Bytes rewritten per step, as on an idle node.
 const BUDGET: u64 = 64 * MIB as u64;
-/// Shards that are written at once.
+/// Number of shards written concurrently.
 const WRITERS: usize = 64;
 
 /// Measures once per run.

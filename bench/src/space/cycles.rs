@@ -21,7 +21,7 @@ use crate::session::Session;
 const FILE_SIZE: usize = 8 * KIB;
 /// Size of the files that clients store and read meanwhile.
 const PROBE_SIZE: usize = 64 * KIB;
-/// Uploads at once.
+/// Number of concurrent uploads.
 const WRITERS: usize = 64;
 /// Delete immediately, without a grace period.
 const IMMEDIATE: GcHaste = GcHaste { without_grace: true, force: true };

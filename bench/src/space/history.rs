@@ -17,7 +17,7 @@ const PAGE_COUNT: u32 = 100;
 /// Number of page requests.
 const REQUEST_COUNT: u64 = 2000;
 
-/// Requests pages from all over a history.
+/// Requests pages from throughout a version history.
 pub async fn measure(bench: &Bench) -> Result<Vec<Figure>> {
     let count = bench.plan.version_count;
     log_progress(format_args!("space: a history of {count} versions"));

@@ -16,7 +16,7 @@ use types::{Error, NamespaceId, Result, Seq};
 
 use super::browser::Browser;
 
-/// Browsers that connect at the same time.
+/// Number of browsers that connect concurrently.
 const CONNECT_CONCURRENCY: usize = 32;
 /// Long enough for a message to arrive even after two are lost.
 const MESSAGE_TIMEOUT: Duration = LIVE_REPEAT_PERIOD.saturating_mul(4);

@@ -26,7 +26,7 @@ pub(super) struct Bitmap {
     pub profile: Option<Vec<u8>>,
 }
 
-/// Refuses a picture by the size that its header claims.
+/// Rejects a picture whose header declares too large a size.
 pub(super) fn check_size((width, height): (u32, u32), pixel_count_max: u64) -> Result<(), ExtractError> {
     match u64::from(width) * u64::from(height) {
         0 => Err(ExtractError::refused("the picture has no pixels")),
@@ -38,7 +38,7 @@ pub(super) fn check_size((width, height): (u32, u32), pixel_count_max: u64) -> R
     }
 }
 
-/// Converts pixels of four channels to sRGB. `None` if the profile is damaged or describes another colour space.
+/// Converts four-channel pixels to sRGB. `None` if the profile is damaged or describes another colour space.
 pub(super) fn to_srgb(pixels: &[u8], profile: &[u8], space: DataColorSpace) -> Option<Vec<u8>> {
     let profile =
         ColorProfile::new_from_slice(profile).ok().filter(|profile| profile.color_space == space)?;

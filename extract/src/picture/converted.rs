@@ -17,7 +17,7 @@ use crate::tools::{FFMPEG, HEIF_CONVERT, PDFTOPPM, refusal};
 
 /// Containers that hold all their data. Playlists and scripts, which name other files, are left out.
 const CONTAINERS: &str = "mov,matroska,avi,mpeg,mpegts,mpegvideo,asf,flv,ogg";
-/// Where else to look, in seconds, if a video starts with a blank frame.
+/// Later positions to try, in seconds, if a video starts with a blank frame.
 const LATER_POSITIONS: [&str; 2] = ["3", "12"];
 /// Small type is illegible if a page is drawn smaller than this.
 const PAGE_SIDE_MIN: u32 = 512;
@@ -27,7 +27,7 @@ const LINK_NAMES: [&str; 4] = ["picture.jpg", "picture-1.jpg", "picture.png", "p
 /// This worker's output symlinks. A confined job cannot make its own.
 static LINKS: OnceLock<PathBuf> = OnceLock::new();
 
-/// Makes the links that later jobs of this process use, for as long as the result lives.
+/// Creates the symlinks that this process's later jobs use. They last until the result is dropped.
 pub(crate) fn prepare_output_links() -> Option<OutputLinks> {
     let links = OutputLinks::new(&LINK_NAMES).ok()?;
     LINKS.set(links.path().to_owned()).ok().map(|()| links)
@@ -74,7 +74,7 @@ pub(super) fn heif(input: &Input, bytes: &[u8], side: u32) -> Result<Bitmap, Ext
     Ok(Bitmap { orientation: orientation.unwrap_or(Orientation::NoTransforms), profile, ..bitmap })
 }
 
-/// The rotation of a file that states it only in EXIF. libheif has applied any that the boxes state.
+/// The rotation, if the file specifies it only in EXIF. libheif has already applied any rotation given in the boxes.
 fn exif_orientation(file: &[u8], boxes: &[u8]) -> Option<Orientation> {
     if contains(boxes, b"irot") || contains(boxes, b"imir") {
         return None;
@@ -83,7 +83,7 @@ fn exif_orientation(file: &[u8], boxes: &[u8]) -> Option<Orientation> {
     Orientation::from_exif_chunk(&file[at + 6..])
 }
 
-/// A profile for a wide gamut that the file names only by its code in ITU-T H.273.
+/// The wide-gamut profile, if the file identifies one only by its ITU-T H.273 code.
 fn profile_of_primaries(boxes: &[u8]) -> Option<Vec<u8>> {
     let code = position(boxes, b"colrnclx").and_then(|at| boxes.get(at + 8..at + 10))?;
     match code {

@@ -1,4 +1,4 @@
-//! Camera RAW files, by the largest JPEG preview inside them. Searching for it works for every maker's container.
+//! Decodes the largest JPEG preview in a camera RAW file. Searching for it works with every maker's container.
 
 use image::metadata::Orientation;
 

@@ -1,4 +1,4 @@
-//! Finds the encoding of a text, and tells text from binary data.
+//! Detects a text's encoding, and distinguishes text from binary data.
 
 use std::borrow::Cow;
 
@@ -25,7 +25,7 @@ pub(super) fn decode<'a>(
         None if is_binary(head) => return Err(ExtractError::refused("the file holds binary data, not text")),
         None if head.is_ascii() && contains(head, b"\x1B$B") => ISO_2022_JP,
         None => {
-            // Some ASCII is kept before the first other byte, because the detector scores pairs of letters.
+            // Some ASCII is kept before the first non-ASCII byte, because the detector scores pairs of letters.
             let rest = &bytes[Encoding::ascii_valid_up_to(bytes).saturating_sub(16)..];
             let sample = &rest[..rest.len().min(ENCODING_SAMPLE_SIZE)];
             if is_mostly_utf8(sample) { UTF_8 } else { declared.unwrap_or_else(|| guess(sample)) }

@@ -13,7 +13,7 @@ use crate::formats::contains;
 use crate::job::ExtractError;
 use crate::limits::{INFLATED_SIZE_MAX, MARKUP_SIZE_MAX};
 
-/// How the names of the parts with text begin, in reading order.
+/// Name prefixes of the parts that hold text, in reading order.
 const OFFICE_PARTS: &str = "word/document ppt/slides/ ppt/notesSlides/ word/footnotes word/endnotes word/header \
                             word/footer word/comments word/diagrams/data ppt/diagrams/data";
 

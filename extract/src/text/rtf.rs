@@ -1,4 +1,4 @@
-//! The text of an RTF document, in the code pages of its fonts.
+//! Extracts the text of an RTF document, decoding it with each font's code page.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use crate::limits::RTF_DEPTH_MAX;
 /// Groups without visible text. The others start with `\*`.
 const HIDDEN: &str = "fonttbl colortbl stylesheet info pict objdata fldinst listtable revtbl deleted";
 
-/// What a group passes on to the groups inside it.
+/// The state that nested groups inherit.
 #[derive(Clone, Copy)]
 struct Group {
     is_hidden: bool,

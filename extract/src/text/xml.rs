@@ -10,7 +10,7 @@ use super::sink::Sink;
 
 /// The elements that matter in a format, by local name.
 pub(super) struct Dialect {
-    /// Only what is inside these is text.
+    /// Only the content of these elements counts as text.
     text: &'static [&'static [u8]],
     /// Deleted text, duplicates for older programs, and embedded files.
     hidden: &'static [&'static [u8]],

@@ -178,7 +178,7 @@ impl Drive {
         Ok(self.save(true).await?)
     }
 
-    /// The space of the disk that holds the spool, which limits what can be written at once.
+    /// The size and free space of the spool's disk, which limit how much can be written at once.
     pub async fn space(self: &Arc<Self>) -> CallResult<Space> {
         Ok(self.on_disk(|drive| drive.state.space()).await?)
     }

@@ -71,7 +71,7 @@ impl Drive {
         }
     }
 
-    /// Waits until one of the files has other content or is gone.
+    /// Waits until one of the files changes or is gone.
     async fn until_any_settles(&self, files: &[(Ino, InodeBody)]) {
         if files.is_empty() {
             return std::future::pending().await;
@@ -116,7 +116,7 @@ impl Drive {
                 }
                 _ => Ok(()),
             };
-            // A lost connection or a full disk matters most: only they are worth a retry.
+            // Report a lost connection or a full disk first, since only those are worth retrying.
             if let Some(error) =
                 result.err().filter(|_| !pass.error.as_ref().is_some_and(Error::is_transient))
             {

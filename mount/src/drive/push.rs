@@ -1,4 +1,4 @@
-//! Executes the overlay's plan: uploads, changes of the tree, and conflict records.
+//! Executes the overlay's plan: uploads, tree changes, and conflict records.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -130,7 +130,7 @@ impl Drive {
     fn finished(&self, ino: Ino, result: Result<()>) {
         self.with(|overlay| {
             let Err(error) = result else { return overlay.update_live(ino, |live| live.failures = 0) };
-            // A lost race is resolved by the journal, so it is worth a message only if it persists.
+            // A lost race is resolved by the journal, so it is logged only if it persists.
             let is_race =
                 matches!(error.kind(), ErrorKind::Conflict | ErrorKind::Exists | ErrorKind::NotFound);
             if overlay.failed(ino) == if is_race { 3 } else { 0 } {
@@ -139,7 +139,7 @@ impl Drive {
         });
     }
 
-    /// Uploads a file's content to a namespace, or without one, copies it to the spool.
+    /// Uploads a file's content to a namespace or, if none is given, copies it to the spool.
     async fn transfer(self: Arc<Self>, ino: Ino, namespace: Option<NamespaceId>) {
         let result = match namespace {
             Some(namespace) => self.store(ino, namespace).await,
@@ -156,8 +156,8 @@ impl Drive {
         self.change(|overlay| overlay.update_live(ino, |live| live.is_busy = false));
     }
 
-    /// Takes the source of a rename out of the trash for as long as it takes to copy it. If it is not there, the
-    /// rename is abandoned.
+    /// Restores a rename's source from the trash just long enough to copy it. If it is not there, the rename is
+    /// abandoned.
     async fn restore_source(&self, ino: Ino) -> Result<()> {
         let lost = self.with(|overlay| overlay.lost_source(ino));
         let (volume, source) =
@@ -226,7 +226,7 @@ impl Drive {
         Ok(Prepared { root, content: Some((stored.manifest, stored.receipts)) })
     }
 
-    /// Whether the content is still that of `stamp`.
+    /// Whether the content is unchanged since `stamp`.
     fn is_untouched(&self, ino: Ino, stamp: u64) -> bool {
         self.with(|overlay| {
             overlay.get(ino).is_some_and(|inode| inode.live.stamp == stamp && inode.live.writing == 0)
@@ -249,7 +249,7 @@ impl Drive {
     }
 }
 
-/// The position of a file's removal, unless it went with its directory.
+/// The journal position at which a file was removed, unless it was removed with its directory.
 async fn find_in_trash(namespace: &Namespace, inode: InodeId) -> Result<Option<Seq>> {
     let mut before = None;
     for _ in 0..TRASH_SEARCH_PAGE_COUNT_MAX {

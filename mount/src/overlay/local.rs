@@ -89,7 +89,7 @@ impl Overlay {
         }
     }
 
-    /// Switches a file to a writable copy of `source`. Returns false if its content is no longer that.
+    /// Switches a file to a writable copy of `source`. Returns false if its content is no longer `source`.
     pub fn spool(&mut self, ino: Ino, source: StoredVersion, copy: SpoolId, size: u64) -> bool {
         let is_current = self.get(ino).is_some_and(|inode| inode.root() == Some(source.root));
         if !is_current || !matches!(self.inodes[&ino].body, InodeBody::Stored(_)) {
@@ -100,7 +100,7 @@ impl Overlay {
         true
     }
 
-    /// Records a change of spooled content. `size` maps the old length to the new one.
+    /// Records a change to spooled content. `size` maps the old length to the new one.
     pub fn wrote(&mut self, ino: Ino, size: impl FnOnce(u64) -> u64) {
         let Some(inode) = self.inodes.get_mut(&ino) else { return };
         inode.attributes.modified = self.wall;
@@ -135,7 +135,7 @@ impl Overlay {
         Ok(())
     }
 
-    /// `EXDEV` between namespaces, which makes `mv` copy.
+    /// Returns `EXDEV` across namespaces, which makes `mv` copy instead.
     pub fn rename(&mut self, source: &Dentry, target: Dentry, replaces: bool) -> CallResult<()> {
         let ino = self.find(source).ok_or(CallError(ENOENT))?;
         self.check_name(&target)?;
@@ -181,7 +181,7 @@ impl Overlay {
         }
     }
 
-    /// Refuses now what the cluster would refuse later.
+    /// Rejects a name early if the cluster would reject it later.
     fn check_name(&self, at: &Dentry) -> CallResult<()> {
         let dir = self.inode(at.dir)?;
         if at.dir != TOP && dir.at.is_none() {

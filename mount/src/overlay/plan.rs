@@ -127,14 +127,14 @@ impl Overlay {
     /// Schedules a retry, and returns the number of earlier failures.
     pub fn failed(&mut self, ino: Ino) -> u32 {
         let (now, failures) = (self.now, self.get(ino).map_or(0, |inode| inode.live.failures));
-        // The receipts may be the reason.
+        // The receipts may have caused the failure.
         self.update_live(ino, |live| {
             (live.retry, live.failures, live.prepared) = (now + retry_time(failures), failures + 1, None);
         });
         failures
     }
 
-    /// Reverts a removal, rename or change of attributes. Content is never reverted.
+    /// Reverts a removal, rename or attribute change. Content is never reverted.
     pub fn undo(&mut self, ino: Ino) {
         let Some(remote) = self.remote(ino).cloned() else { return };
         self.edit(ino, |inode| inode.attributes = remote.entry.attributes);

@@ -34,7 +34,7 @@ impl DirSnapshot {
     }
 }
 
-/// The directory and state that a record leaves its entry in; `None` if it left the tree.
+/// An entry's directory and state after a record; `None` if it left the tree.
 fn placed(record: &Record) -> Option<(InodeId, &Entry)> {
     match &record.change {
         Change::Created { dir, entry }
@@ -57,7 +57,7 @@ impl Overlay {
         self.remote_ancestors(dir).filter(is_unlisted).last()
     }
 
-    /// The volume of a directory's entries, and its id there once that is known.
+    /// The volume that holds a directory's entries, and the directory's id in it, if known.
     pub fn address(&self, dir: Ino) -> Option<(Ino, Option<InodeId>)> {
         match self.volume(dir) {
             Some(volume) => Some((dir, volume.position.map(|(root, _)| root))),
@@ -65,7 +65,8 @@ impl Overlay {
         }
     }
 
-    /// Starts to follow a volume at `seq`, with nothing listed. Also for a journal that no longer reaches the cursor.
+    /// Starts to follow a volume at `seq`, with nothing listed. Also used when the journal no longer reaches the
+    /// cursor.
     pub fn enter(&mut self, ino: Ino, root: InodeId, seq: Seq) {
         let Some(volume) = self.volume(ino) else { return };
         self.edit(ino, |inode| inode.volume = Some(MountVolume { position: Some((root, seq)), ..volume }));

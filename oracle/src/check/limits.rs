@@ -8,11 +8,11 @@ use crate::verdict::{CheckResult, Invariant};
 /// Resources that must be released, as counted by the harness.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Inventory {
-    /// Permits held on semaphores and budgets.
+    /// Number of permits held on semaphores and budgets.
     pub permits: u64,
-    /// Running tasks.
+    /// Number of running tasks.
     pub tasks: u64,
-    /// Requests in flight.
+    /// Number of requests in flight.
     pub requests: u64,
 }
 

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::objects::ObjectHistory;
 use crate::verdict::{CheckResult, Invariant};
 
-/// I-ACK, I-LIN and I-CAS of objects.
+/// I-ACK, I-LIN and I-CAS for objects.
 pub fn objects(object_history: &ObjectHistory) -> [CheckResult; 3] {
     let mut kept = CheckResult::new(Invariant::Ack, "every object matches its acknowledged writes");
     let mut read = CheckResult::new(

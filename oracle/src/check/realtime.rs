@@ -5,7 +5,7 @@ use types::Seq;
 
 use crate::history::{Operation, Outcome};
 
-/// Bounds for the positions of operations, from the positions of others.
+/// Bounds on each operation's position, derived from the other operations' positions.
 #[derive(Debug)]
 pub struct RealTime {
     /// Response times in order, each with the highest position reported so far.

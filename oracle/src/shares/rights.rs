@@ -16,7 +16,7 @@ pub enum Folder {
 }
 
 impl Folder {
-    /// All of them.
+    /// All folders.
     pub const ALL: [Self; 3] = [Self::Work, Self::Plans, Self::Photos];
 }
 
@@ -52,7 +52,7 @@ pub enum ShareAction {
 }
 
 impl ShareAction {
-    /// All of them.
+    /// All actions.
     pub const ALL: [Self; 4] = [Self::Look, Self::Read, Self::Add, Self::Change];
 
     fn is_allowed_to(self, role: AccessRole) -> bool {

@@ -31,7 +31,7 @@ pub struct ShareAttempt {
     pub folder: Folder,
     /// The attempted action.
     pub action: ShareAction,
-    /// The route of an attempt.
+    /// The route that the attempt took.
     pub route: AccessRoute,
     /// Whether the model allows it.
     pub is_allowed: bool,

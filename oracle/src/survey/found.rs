@@ -18,7 +18,7 @@ pub struct Survey {
     pub journal: Vec<Record>,
     /// Every entry of a recursive listing after the restore.
     pub tree: Vec<(Path, Entry)>,
-    /// Every version of every file of that tree.
+    /// Every version of every file in that tree.
     pub kept: Vec<FoundVersion>,
     /// Chunks of these versions, as served by individual nodes.
     pub served: Vec<Served>,

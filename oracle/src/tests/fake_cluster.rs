@@ -36,7 +36,7 @@ const NAMESPACE: NamespaceId = NamespaceId(0x3a3f_0000_0000_0001);
 const NODE_COUNT: u16 = 3;
 /// The leader's port; the other nodes use the following ones.
 const FIRST_PORT: u16 = 7001;
-/// Other nodes are this far behind.
+/// How far the other nodes lag behind the leader.
 const LAG: Duration = Duration::from_millis(40);
 
 /// Percentage of responses lost.
@@ -66,7 +66,7 @@ pub enum Bug {
     LosesChunks,
     /// Opens a version with the bytes of another.
     SwapsContents,
-    /// Leaves records out of pages of the journal.
+    /// Omits records from journal pages.
     SkipsRecords,
     /// One node applies commands differently.
     Diverges,

@@ -71,7 +71,7 @@ impl StemLanguage {
         found.filter(|stem| !stem.is_empty())
     }
 
-    /// Starts each stem in the index: one language's stem must not match another's.
+    /// The prefix for this language's stems in the index, so that they do not match another language's.
     pub fn tag(self) -> char {
         char::from(b'A' + self.0)
     }

@@ -1,4 +1,4 @@
-//! Keeps the index of contents in step with the index of names.
+//! Keeps the content index in step with the name index.
 
 use std::collections::BTreeSet;
 

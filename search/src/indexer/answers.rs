@@ -95,7 +95,7 @@ impl Indexer {
         .await
     }
 
-    /// The figures that need no disk access.
+    /// The statistics that need no disk access.
     pub fn figures(&self, ownership: &Ownership) -> NodeJobs {
         let mut report = NodeJobs { buckets: ownership.count(self.node) as u32, ..NodeJobs::default() };
         report.namespaces_behind = self.owned().unplaced.len() as u64;
@@ -113,7 +113,7 @@ impl Indexer {
             report.problem = std::mem::take(&mut report.problem).max(state.problem.clone());
         }
         self.context.jobs.report(&mut report);
-        // A job is in progress until its result can be found.
+        // A job counts as in progress until its result is searchable.
         report.running = report.running.max(uncommitted.saturating_sub(report.waiting.iter().sum()) as u32);
         report.cache_bytes = self.context.jobs.deriver.cache.size();
         report

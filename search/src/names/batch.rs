@@ -1,4 +1,4 @@
-//! Collects updates of the name index until they are committed together with their cursors.
+//! Collects name index updates until they are committed together with their cursors.
 
 use std::collections::{BTreeMap, BTreeSet};
 

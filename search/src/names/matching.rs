@@ -1,4 +1,4 @@
-//! Turns the words of a query into queries of the name index, one per tier.
+//! Turns a query's words into name index queries, one per tier.
 
 use tantivy::Term;
 use tantivy::query::{AllQuery, BooleanQuery, FuzzyTermQuery, PhraseQuery, Query};

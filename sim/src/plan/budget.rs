@@ -9,7 +9,7 @@ use types::limits::{CLOCK_SKEW_MAX, PARTITION_COUNT_MAX};
 use super::fault::{Fault, FaultKind, MetadataDamage, TargetPartition};
 use crate::world::Shape;
 
-/// The first meta nodes, which vote unless one is down for long.
+/// Number of voters. The first meta nodes are the voters, unless one is down for long.
 const VOTER_COUNT: u64 = 3;
 
 /// Limits concurrent faults. With 4+2 over eight nodes, any two may be down or damaged. With two of three

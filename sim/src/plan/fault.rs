@@ -6,11 +6,11 @@ use types::{NodeId, RegionId};
 /// A fault and its target.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Fault {
-    /// Power loss of these nodes at once: unsynced bytes and names are gone.
+    /// These nodes lose power at once, along with any unsynced data and directory entries.
     Crash(Vec<NodeId>),
-    /// Power loss of all nodes at once.
+    /// All nodes lose power at once.
     CrashAll,
-    /// Power loss of the node that leads this partition when the fault begins.
+    /// The node that leads this partition when the fault begins loses power.
     CrashLeader(TargetPartition),
     /// Pauses a node while time continues.
     Pause(NodeId),
@@ -37,11 +37,11 @@ pub enum Fault {
     ClockJump(NodeId, i64),
     /// The node's disk fails reads with EIO with this probability, in millionths.
     ReadErrors(NodeId, u32),
-    /// The next write of a shard on the node fails with EIO: its disk is read-only from then on.
+    /// The node's next shard write fails with EIO, and its disk is read-only from then on.
     WriteError(NodeId),
-    /// The next write of a shard on the node ends early.
+    /// The node's next shard write is cut short.
     ShortWrite(NodeId),
-    /// Bits of the node's segments flip.
+    /// Flips bits in the node's segments.
     BitRot(NodeId, u64),
     /// Shard writes on the node land at the wrong offset with this probability, in millionths.
     Misdirect(NodeId, u32),
@@ -49,7 +49,7 @@ pub enum Fault {
     LostSegments(NodeId, bool),
     /// The node loses power. On restart, its disk fails reads with EIO with this probability, in millionths.
     UnreadableStart(NodeId, u32),
-    /// The disk of the node is full.
+    /// The node's disk is full.
     Full(NodeId),
     /// All of the node's disk operations hang.
     Hang(NodeId),
@@ -57,7 +57,7 @@ pub enum Fault {
     Slow(NodeId, u64),
     /// The node's stores fail reads with this probability, in millionths.
     StoreErrors(NodeId, u32),
-    /// The index of the node's disk is lost while the node is down.
+    /// The node's disk index is lost while the node is down.
     LostIndex(NodeId),
     /// Damages these nodes' metadata while they are down. With several nodes, only their states are damaged.
     Metadata(Vec<NodeId>, MetadataDamage),
@@ -111,11 +111,11 @@ pub enum TargetPartition {
 /// Damage to a node's metadata.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MetadataDamage {
-    /// The log and the states are gone.
+    /// The log and the state stores are gone.
     Lost,
     /// The log is gone.
     LogLost,
-    /// The states are gone.
+    /// The state stores are gone.
     StatesLost,
     /// The log and state are rolled back to the start of the fault.
     RolledBack,

@@ -1,4 +1,4 @@
-//! The faults of a run with regions. None destroys data, so each may follow any other.
+//! Faults for multi-region runs. None destroys data, so each may follow any other.
 
 use env::Random;
 use types::limits::CLOCK_SKEW_MAX;

@@ -44,7 +44,7 @@ async fn mkdir(session: &Session) -> Result<Seq> {
     written.results.remove(0).map(|_| written.seq)
 }
 
-/// Writes without a pause and without a failure, and returns the sorted latencies.
+/// Writes continuously, allowing no failure, and returns the sorted latencies.
 async fn write_for(session: &Session, time: Duration) -> Vec<Duration> {
     let (started, mut times) = (time::now(), Vec::new());
     while started.elapsed() < time {

@@ -91,7 +91,7 @@ impl Repeated {
         })
     }
 
-    /// The number of rounds, and the longest.
+    /// The number of rounds, and the duration of the longest.
     async fn stop(self) -> (u64, Duration) {
         self.0.send_replace(true);
         self.1.await.unwrap()

@@ -18,7 +18,7 @@ use crate::trace::Trace;
 
 /// The regions' names, by id.
 pub const REGION_NAMES: [&str; 4] = ["us-east", "us-west", "europe", "asia"];
-/// Nodes per region, each in a zone of its own.
+/// Number of nodes per region, each in a zone of its own.
 const NODE_COUNT: u64 = 3;
 /// Number of client addresses that are assigned to regions.
 const CLIENT_COUNT: u64 = 36;
@@ -152,7 +152,7 @@ impl World {
         }
     }
 
-    /// Every pair of a machine in the region and one outside it, with the latter's region.
+    /// Every pair of machines with one inside the region and one outside, along with the outside machine's region.
     fn links_of(&self, region: RegionId) -> Vec<(SocketAddr, SocketAddr, RegionId)> {
         let mut links = Vec::new();
         for other in self.regions().filter(|other| *other != region) {

@@ -1,4 +1,4 @@
-//! Starts transfers, and takes their results.
+//! Starts transfers and handles their results.
 
 use std::path::PathBuf;
 
@@ -36,7 +36,8 @@ impl Engine {
         self.start(id, Side::Local, source.fingerprint.size, transfer::read(source).boxed())
     }
 
-    /// Reads an inline file, unless that is better left to a background job. A single save never is.
+    /// Reads an inline file, unless that is better left to a background job. A single saved file is always read at
+    /// once.
     fn read_in_step<T>(&mut self, read: impl FnOnce() -> StepResult<T>) -> StepResult<Option<T>> {
         if self.schedule.has_work(true) && self.small_reads.take_background_turn() {
             return Ok(None);
@@ -173,7 +174,7 @@ impl Engine {
         )
     }
 
-    /// A local copy of the content, or else the version that it replaces.
+    /// A local copy of the content, or else the version being replaced.
     fn similar_file(&self, id: ItemId, item: &Item, content: &ChunkId) -> Result<Option<(PathBuf, Outline)>> {
         let (id, content) =
             match (self.store.with_content(content)?, item.local.as_ref().map(|node| &node.data)) {

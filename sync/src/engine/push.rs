@@ -67,7 +67,7 @@ impl Engine {
         self.push(namespace, id, (!is_edit).then_some(Sent::Move(to)), op)
     }
 
-    /// Never recursive, so that it cannot take along an edit that this device has not seen.
+    /// Never recursive, so that it cannot delete an edit that this device has not seen.
     pub(super) fn push_deletion(&mut self, id: ItemId, item: &Item) -> StepResult {
         if !self.deletions.approved.contains(&id) {
             return Err(StepFailure::Held(WaitReason::Deletion));
@@ -101,7 +101,7 @@ impl Engine {
         let (at, attributes) = (&item.node(Side::Remote)?.at, self.attributes(id, item)?);
         let (namespace, path) = self.locate(at)?;
         let ops = if self.config.conflict_copies {
-            // The file's own time gives a retry the same name.
+            // Use the file's own timestamp, so that a retry gets the same name.
             let name = conflicts::copy_name(&at.name, &self.config.device, attributes.modified.millis());
             vec![commit(self.locate(&Location { parent: at.parent, name })?.1, Expect::Any, mine, attributes)]
         } else {

@@ -145,7 +145,7 @@ impl Engine {
         Ok(Explanation::not_synced(reason))
     }
 
-    /// Explains an entry that is in no tree.
+    /// Explains an entry that is not in any tree.
     fn explain_unknown(&self, at: Location) -> Result<Explanation> {
         let directory = Location { parent: at.parent, name: String::new() };
         if let Some(message) = self.scanner.skipped.get(&at).or(self.scanner.skipped.get(&directory)) {

@@ -22,7 +22,7 @@ pub struct Position {
     pub inode: Option<InodeId>,
     /// The last record that was applied.
     pub cursor: Seq,
-    /// That record's time, by which a restored cluster's other history is noticed.
+    /// That record's time, used to detect that a restored cluster has a different history.
     pub time: Option<Millis>,
     /// False while a listing is incomplete. A restart then lists everything again.
     pub is_listed: bool,
@@ -56,7 +56,7 @@ pub enum Query {
 pub(super) enum Purpose {
     Open,
     List(ItemId),
-    /// With the number of the refresh that it answers; a long poll answers none.
+    /// Carries the number of the refresh that it answers. A long poll answers none.
     Pull {
         refresh: Option<u64>,
     },
@@ -123,7 +123,7 @@ impl Follower {
         self.refresh();
     }
 
-    /// Starts over with a listing of everything.
+    /// Starts over with a full listing.
     pub(super) fn reopen(&mut self) {
         *self = Self::new(Position { is_listed: false, ..self.position.clone() });
     }

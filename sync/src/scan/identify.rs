@@ -169,7 +169,7 @@ impl Scan<'_> {
         self.observe(id, item, at, path, &status)
     }
 
-    /// Records an item's place and status. `path` is that of its directory.
+    /// Records an item's place and status. `path` is its directory's path.
     fn observe(
         &mut self,
         id: ItemId,

@@ -27,7 +27,7 @@ struct Row<'a> {
 
 /// The indexed columns of an item.
 pub(super) struct Keys {
-    /// Parent, name key and inode on disk.
+    /// The parent, name key and inode on disk.
     pub local: [Option<i64>; 3],
     /// The same in the cluster.
     pub remote: [Option<i64>; 3],

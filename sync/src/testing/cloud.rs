@@ -23,7 +23,7 @@ use crate::{Remote, RemoteRoot, VersionRef};
 const TOP: InodeId = InodeId(0);
 /// The namespace of a shared folder. The model keeps it in the directory `/shared` of the same tree.
 pub(super) const SHARED: NamespaceId = NamespaceId(2);
-/// Entries and records per page: few, so that other changes come between pages.
+/// Number of entries or records per page. It is small, so that other changes happen between pages.
 const PAGE_COUNT: usize = 5; // Local to the model.
 
 #[derive(Clone, Debug, Default)]
@@ -53,7 +53,7 @@ pub(super) struct Link {
     pub is_down: AtomicBool,
     /// One response in this many is lost; 0 for none.
     pub loss: AtomicU64,
-    /// Downloads and uploads of content.
+    /// Number of content downloads and uploads.
     pub transfer_count: AtomicU64,
 }
 

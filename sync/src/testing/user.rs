@@ -20,7 +20,7 @@ pub(super) const FOLDER: &str = "/folder";
 /// Few names, so that users collide, and some that file systems disagree on.
 const NAMES: [&str; 8] = ["a", "b", "c", "d.txt", "e.txt", "A", "caf\u{e9}", "what?"];
 
-/// Lines in a text file. Users edit the even ones, so that edits of different lines merge.
+/// Number of lines in a text file. Users edit the even ones, so that edits of different lines merge.
 const LINE_COUNT: u64 = 7; // Four lines to edit make both merges and overlaps common.
 
 /// What the users of all devices have written.

@@ -21,7 +21,7 @@ pub(super) type Intruder = Box<dyn FnMut(&mut Files) + Send>;
 pub(super) struct Machine {
     pub files: Files,
     pub intruder: Option<Intruder>,
-    /// The calls that still succeed; after that, all fail.
+    /// Number of calls that will still succeed. All later calls fail.
     pub calls_left: Option<u64>,
     pub call_count: u64,
     /// The user's entries that the engine has created, renamed or removed.

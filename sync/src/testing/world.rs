@@ -1,4 +1,4 @@
-//! Several devices with users and faults, and the checkers of I-SYNC.
+//! Several devices with users and faults, and the I-SYNC checkers.
 
 use std::collections::BTreeSet;
 use std::path::Path as LocalPath;

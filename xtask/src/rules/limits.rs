@@ -9,7 +9,7 @@ pub const RULE: &str = "limits";
 
 /// The file that holds the limits of a crate, relative to the crate.
 pub const LIMITS_FILE: &str = "src/limits.rs";
-/// The shared limits are spread over the files of this directory.
+/// The directory whose files hold the shared limits.
 const SHARED_LIMITS_DIR: &str = "types/src/limits/";
 
 /// Numeric types.

@@ -25,7 +25,7 @@ struct Definition<'a> {
     line: usize,
 }
 
-/// Compares the types of the product with the glossary and with each other.
+/// Compares the product's types with the glossary and with each other.
 pub fn check(files: &[SourceFile]) -> Vec<Finding> {
     let Some(page) = files.iter().find(|file| file.path == GLOSSARY) else {
         return vec![Finding::new(RULE, GLOSSARY, 1, "is missing; it says what the words mean")];

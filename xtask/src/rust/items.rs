@@ -11,7 +11,7 @@ pub struct Function {
     pub name: String,
     /// Line of `fn`, from 1.
     pub line: usize,
-    /// Lines from `fn` to the closing brace.
+    /// Number of lines from `fn` to the closing brace.
     pub line_count: usize,
     /// True for a test.
     pub is_test: bool,

@@ -118,7 +118,7 @@ pub async fn measure(target: &Target, load: &Load, case: Case) -> Result<String>
 struct Fixtures {
     /// Number of readable keys. Each is a prefix followed by its index.
     count: usize,
-    /// Bytes of large objects, no two alike.
+    /// The contents of the large objects, all distinct.
     large: Vec<Bytes>,
     next: AtomicU64,
 }

@@ -70,7 +70,7 @@ fn nothing_is_found_or_shown_without_access() {
         let entry = seen.stat(&p("/party.jpg")).await.unwrap().unwrap();
         assert!(admin.fetch_placeholders(team, &[&entry]).await.is_err());
 
-        // A link to one file shows that file and nothing else of its creator.
+        // A link to one file shows that file and none of its creator's other files.
         let (role, name) = (AccessRole::Viewer, String::new());
         let new = NewLink {
             namespace: team,
@@ -134,7 +134,7 @@ fn the_list_of_mounts_reveals_no_name_inside_a_closed_folder() {
     });
 }
 
-/// Ann grants, revokes, closes and reopens while Bob searches without a pause. A request that began after a change was
+/// Ann grants, revokes, closes and reopens while Bob searches continuously. A request that began after a change was
 /// acknowledged, and ended before the next began, must agree with it.
 #[test]
 fn a_search_agrees_with_every_acknowledged_change_of_access() {

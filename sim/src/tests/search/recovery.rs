@@ -4,7 +4,7 @@ use env::Disk;
 
 use super::*;
 
-/// The node that has Ann's files, which are the only ones.
+/// The node that indexes Ann's files, which are the only files in the cluster.
 async fn owner(admin: &Cluster) -> NodeId {
     settle(admin).await.into_iter().max_by_key(|(_, jobs)| jobs.names).unwrap().0
 }

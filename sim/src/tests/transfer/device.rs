@@ -21,7 +21,7 @@ pub type Hook = Box<dyn Fn(Method) -> Result<()> + Send + Sync>;
 
 pub struct Meter {
     dial: Arc<dyn Dial>,
-    /// Requests, and bytes in both directions.
+    /// Number of requests, and of bytes in both directions.
     counts: Mutex<BTreeMap<Method, (usize, usize)>>,
     hook: Mutex<Hook>,
 }

@@ -42,7 +42,7 @@ async fn follow(device: Device, after: Seq, is_in_use: bool, want: Bytes) -> Arr
     Arrival { is_in_use, at_head, downloaded: time::now() }
 }
 
-/// Shard reads that nodes have started so far while they were serving a chunk. Their audits read shards too.
+/// Number of shard reads that nodes have started so far to serve chunks. Their audits read shards too.
 fn shard_reads(trace: &Trace) -> usize {
     let (mut serving, mut count) = (BTreeMap::new(), 0);
     for line in trace.lines() {
