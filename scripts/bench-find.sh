@@ -6,7 +6,7 @@
 #
 # Variables, with their defaults: FIND_PARTS="cloudsync postgres uploads", FIND_NAMES=1000000, FIND_DOCUMENTS=100000,
 # FIND_ASKERS=8, FIND_SECONDS=15 for each kind of query, FIND_PAUSE_MS=0 between a client's queries, FIND_WRITES=20 a
-# second, FIND_UPLOAD_FILES=10000, FIND_UPLOAD_RUNS=3, PHOTOS=1000. The input files are kept in /dev/shm.
+# second, FIND_UPLOAD_FILES=50000, FIND_UPLOAD_RUNS=3, PHOTOS=1000. The input files are kept in /dev/shm.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 

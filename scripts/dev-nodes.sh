@@ -59,7 +59,7 @@ start() { dev restart "$@"; }
 # A node's active store directory: the most recently written one.
 store() { find "$(data "$1")/meta" -type f -printf '%T@ %P\n' | sort -n | tail -1 | sed "s|^[^ ]* \([^/]*\)/.*|$(data "$1")/meta/\1|"; }
 
-# Prints free loopback ports.
+# Prints free loopback ports. The two after each are free too, because `up` uses them.
 free_ports() {
     python3 - "$1" <<'PYTHON'
 import random, socket, sys
@@ -67,10 +67,10 @@ held = []
 while len(held) < int(sys.argv[1]):
     try:
         port = random.randrange(10_000, 32_768)
-        pair = socket.socket(), socket.socket(type=socket.SOCK_DGRAM)
-        for one in pair:
-            one.bind(("127.0.0.1", port))
-        held.append((port, pair))
+        sockets = [socket.socket(type=kind) for _ in range(3) for kind in (socket.SOCK_STREAM, socket.SOCK_DGRAM)]
+        for index, one in enumerate(sockets):
+            one.bind(("127.0.0.1", port + index // 2))
+        held.append((port, sockets))
     except OSError:
         pass
 print(*(port for port, _ in held))

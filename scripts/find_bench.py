@@ -39,7 +39,7 @@ ASKERS = int(os.environ.get("FIND_ASKERS", 8))
 SECONDS = float(os.environ.get("FIND_SECONDS", 15))
 PAUSE = float(os.environ.get("FIND_PAUSE_MS", 0)) / 1000
 WRITES = float(os.environ.get("FIND_WRITES", 20))
-UPLOAD_FILES = int(os.environ.get("FIND_UPLOAD_FILES", 10_000))
+UPLOAD_FILES = int(os.environ.get("FIND_UPLOAD_FILES", 50_000))
 UPLOAD_RUNS = int(os.environ.get("FIND_UPLOAD_RUNS", 3))
 VOCABULARY, STOP_WORDS, DOCUMENT_WORDS, FOLDER_FILES, QUERIES = 100_000, 100, 300, 1000, 20_000
 
