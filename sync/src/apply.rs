@@ -24,6 +24,17 @@ use crate::trees::Trees;
 pub struct Unsynced(BTreeSet<ItemId>);
 
 impl Unsynced {
+    /// The directories that an interrupted run may have changed for its `dirty` items. The next scan sees such a change
+    /// even if it is only in the page cache.
+    pub fn after_interruption(store: &Store, dirty: &[ItemId]) -> Result<Self> {
+        let mut dirs = BTreeSet::new();
+        for id in dirty {
+            let item = store.item(*id)?;
+            dirs.extend([&item.local, &item.remote].into_iter().flatten().map(|node| node.at.parent));
+        }
+        Ok(Self(dirs))
+    }
+
     /// Makes them durable. This must precede the state's commit: after a power failure, a file that the state
     /// lists and the disk has lost would look like the user's deletion.
     pub fn sync(&mut self, folder: &LocalFolder, store: &Store) -> Result<()> {

@@ -1,10 +1,11 @@
 //! Gathers changes into commit requests, and tracks them until they appear in the journal. Pure.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Bound::{Excluded, Unbounded};
 
 use proto::namespace::{Mode, Op};
 use types::limits::KIB;
-use types::{NamespaceId, Seq};
+use types::{NamespaceId, Path, Seq};
 
 use crate::item::{Data, ItemId};
 use crate::limits::{COMMIT_COUNT_MAX, COMMIT_OP_COUNT_MAX, COMMIT_SIZE_MAX};
@@ -33,6 +34,8 @@ pub struct Batch {
     pub seq: Option<Seq>,
     /// Empty once it has been sent.
     ops: Vec<Op>,
+    /// The paths that its operations name.
+    paths: BTreeSet<Path>,
     size: usize,
 }
 
@@ -60,15 +63,28 @@ impl Commits {
         self.batches.len() < COMMIT_COUNT_MAX || self.batches.values().any(|batch| batch.takes(namespace))
     }
 
+    /// Whether an unanswered request names a path below `dir`. Requests can overtake each other, so it would land in
+    /// any other directory that got this name now.
+    pub fn is_using(&self, namespace: NamespaceId, dir: &Path) -> bool {
+        let is_below = |batch: &Batch| {
+            batch.paths.range((Excluded(dir), Unbounded)).next().is_some_and(|path| path.is_within(dir))
+        };
+        self.batches
+            .values()
+            .any(|batch| batch.namespace == namespace && batch.seq.is_none() && is_below(batch))
+    }
+
     /// Adds an item's operations.
     pub fn add(&mut self, namespace: NamespaceId, id: ItemId, purpose: BatchPurpose, ops: Vec<Op>) {
         let open =
             self.batches.iter().find(|(_, batch)| purpose == BatchPurpose::Changes && batch.takes(namespace));
         let number = open.map_or(self.count + 1, |(number, _)| *number);
         self.count = self.count.max(number);
-        let new = Batch { namespace, purpose, items: Vec::new(), seq: None, ops: Vec::new(), size: 0 };
+        let (items, paths) = Default::default();
+        let new = Batch { namespace, purpose, items, seq: None, ops: Vec::new(), paths, size: 0 };
         let batch = self.batches.entry(number).or_insert(new);
         batch.size += ops.iter().map(size_of_op).sum::<usize>();
+        batch.paths.extend(ops.iter().flat_map(paths_of).cloned());
         batch.ops.extend(ops);
         batch.items.push(id);
         self.busy.insert(id);
@@ -107,6 +123,17 @@ impl Batch {
     fn takes(&self, namespace: NamespaceId) -> bool {
         let has_capacity = (1..COMMIT_OP_COUNT_MAX).contains(&self.ops.len()) && self.size < COMMIT_SIZE_MAX;
         has_capacity && self.namespace == namespace && self.purpose == BatchPurpose::Changes
+    }
+}
+
+fn paths_of(op: &Op) -> Vec<&Path> {
+    match op {
+        Op::Rename { source, target, .. } => vec![source, target],
+        Op::Mkdir { path, .. }
+        | Op::CommitVersion { path, .. }
+        | Op::SetAttributes { path, .. }
+        | Op::Remove { path, .. } => vec![path],
+        _ => Vec::new(),
     }
 }
 

@@ -144,6 +144,7 @@ impl Engine {
         schedule.wake(&dirty);
         Ok(Self {
             journal: Journal::load(&store, &dirty, config.namespace, &config.path)?,
+            unsynced: Unsynced::after_interruption(&store, &dirty)?,
             scanner: Scanner::new(folder.volume.watcher(sink)),
             env,
             remote,
@@ -155,7 +156,6 @@ impl Engine {
             commits: Commits::default(),
             deletions: Deletions::new(now),
             trash: LocalTrash::default(),
-            unsynced: Unsynced::default(),
             transfers: BTreeMap::new(),
             prepared: BTreeMap::new(),
             staged: Vec::new(),

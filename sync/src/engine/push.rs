@@ -114,6 +114,11 @@ impl Engine {
     }
 
     fn push(&mut self, namespace: NamespaceId, id: ItemId, sent: Option<Sent>, op: Op) -> StepResult {
+        if let Op::Mkdir { path, .. } | Op::Rename { target: path, .. } = &op
+            && self.commits.is_using(namespace, path)
+        {
+            return Err(StepFailure::Held(WaitReason::Commit));
+        }
         self.set_sent(id, sent)?;
         self.commits.add(namespace, id, BatchPurpose::Changes, vec![op]);
         Ok(())

@@ -46,12 +46,14 @@ pub(super) struct Files {
     pub watched: BTreeSet<u64>,
     /// Events are dropped, as by a full queue.
     pub drops_events: bool,
+    /// The inodes whose modification time was ahead of the clock after a jump.
+    pub postdated: BTreeSet<u64>,
     clock: Clock,
 }
 
 impl Files {
     pub(super) fn new(personality: Personality, clock: Clock) -> Self {
-        let (inodes, entries, watched) = Default::default();
+        let (inodes, entries, watched, postdated) = Default::default();
         let mut files = Self {
             personality,
             inodes,
@@ -60,6 +62,7 @@ impl Files {
             sink: None,
             watched,
             drops_events: false,
+            postdated,
             clock,
         };
         files.allocate(FileKind::Dir, Vec::new());
@@ -77,6 +80,21 @@ impl Files {
     fn now(&self) -> Nanos {
         let now = Nanos::from(self.clock.wall()).0;
         self.round(Nanos(now - now % 4_000_000))
+    }
+
+    /// Call it after the clock has jumped.
+    pub(super) fn note_postdated(&mut self) {
+        let now = self.now();
+        let is_ahead = |(_, inode): &(&u64, &SimInode)| inode.status.modified >= now;
+        self.postdated.extend(self.inodes.iter().filter(is_ahead).map(|(number, _)| *number));
+    }
+
+    /// Whether a write would get the file's old timestamp only because the clock was set back. On FAT, nothing but an
+    /// event reveals such a write.
+    pub(super) fn would_repeat_time(&self, inode: u64) -> bool {
+        self.personality == Personality::Fat
+            && self.postdated.contains(&inode)
+            && self.inodes[&inode].status.modified == self.now()
     }
 
     fn allocate(&mut self, kind: FileKind, bytes: Vec<u8>) -> u64 {

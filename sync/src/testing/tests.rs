@@ -65,6 +65,12 @@ fn concurrent_writers_converge_and_lose_nothing() {
     run_seeds(Writers::All);
 }
 
+/// In this run, a swap of two directories can overtake the upload of a file into one of them.
+#[test]
+fn an_upload_lands_in_its_directory_while_directories_are_swapped() {
+    assert_eq!(run(700, Writers::One).0, [""; 0]);
+}
+
 #[test]
 fn a_seed_replays_exactly() {
     (0..5).for_each(|seed| assert_eq!(run(seed, Writers::All), run(seed, Writers::All)));

@@ -74,7 +74,10 @@ impl SyncWorld {
             2 => _ = volume.machine().calls_left.get_or_insert(random.below(60)),
             3 => device.owner().into_iter().for_each(|owner| owner.suspend()),
             4 => volume.machine().files.drops_events = true,
-            5 => device.env.clock.jump(random.below(200_000) as i64 - 100_000),
+            5 => {
+                device.env.clock.jump(random.below(200_000) as i64 - 100_000);
+                volume.machine().files.note_postdated();
+            }
             6 | 7 if self.writers == Writers::All => {
                 let (user, mut calls_left) =
                     (User { is_racing: true, ..self.user.clone() }, Some(random.below(40)));

@@ -131,6 +131,11 @@ fn coarse_timestamps_and_clock_jumps_hide_no_edit() {
         pair.b.env.clock.jump(-86_400_000);
         pair.b.write("f", "4");
         pair.expect("f:4").await;
+        // The clock returns to the time of the last write, so the next one changes neither size nor timestamp.
+        let written = pair.b.user(|files| Ok(files.inodes[&files.lookup(&path("f"))?].status.modified));
+        pair.b.env.clock.jump(written.millis().0 as i64 - pair.b.env.clock.wall().0 as i64);
+        pair.b.write("f", "5");
+        pair.expect("f:5").await;
     });
 }
 
@@ -256,6 +261,33 @@ fn large_transfers_wait_while_they_are_held() {
         pair.b.folder().hold_large_transfers(false).await;
         assert_eq!((pair.b.folder().flush().await.state, pair.b.snapshot().len()), (FolderState::Synced, 2));
     });
+}
+
+#[test]
+fn a_power_failure_after_a_restart_deletes_and_resurrects_nothing() {
+    for calls in 0..80 {
+        with_pair(Ext4, async |pair| {
+            pair.a.write("removed", "1");
+            settle().await;
+            pair.b.kill().await;
+            pair.a.remove("removed");
+            pair.a.write("new", "2");
+            settle().await;
+            pair.b.volume.machine().calls_left = Some(calls);
+            pair.b.start().await;
+            settle().await;
+            pair.b.kill().await;
+            // Offline, the restarted engine changes nothing, and so has no reason of its own to sync the disk.
+            pair.links[1].is_down.store(true, Ordering::Relaxed);
+            pair.b.start().await;
+            settle().await;
+            pair.b.kill().await;
+            pair.b.volume.machine().files.lose_power();
+            pair.links[1].is_down.store(false, Ordering::Relaxed);
+            pair.b.start().await;
+            pair.expect("new:2").await;
+        });
+    }
 }
 
 #[test]
