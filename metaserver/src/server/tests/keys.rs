@@ -198,5 +198,5 @@ async fn sealed_content_from_a_client_is_refused() {
     let content = NewContent::File { manifest: manifest.sealed(&key), receipts };
     let op = Op::CommitVersion { path, expect, content, attributes };
     let write = world.batch(Mode::Atomic, vec![op]);
-    refused(world.ask(1, &ann(), &write).await, ErrorKind::Invalid, "send them as they are");
+    refused(world.ask(1, &ann(), &write).await, ErrorKind::Invalid, "send it unencrypted");
 }
