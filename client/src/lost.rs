@@ -10,7 +10,7 @@ use chunk::manifest::{Content, parse_node};
 use proto::disks::ListLost;
 use proto::namespace::{Kind, Opened, Version};
 use proto::seal::Ticket;
-use types::{ChunkId, ChunkKey, Name, Path, Result, VersionId};
+use types::{ChunkId, ChunkKey, ErrorKind, Name, Path, Result, VersionId};
 
 use crate::blocks::{Blocks, Wanted};
 use crate::cluster::Cluster;
@@ -52,7 +52,7 @@ pub async fn lost_chunks(cluster: &Cluster) -> Result<BTreeSet<ChunkKey>> {
     Ok(lost)
 }
 
-/// Finds the versions in all namespaces that reference these chunks. Skips the trash.
+/// Finds the versions in all namespaces that reference these chunks. Skips the trash and object buckets.
 pub async fn lost_versions(cluster: &Arc<Cluster>, lost: &BTreeSet<ChunkKey>) -> Result<Vec<LostVersion>> {
     let (blocks, mut found) = (Blocks::new(cluster.clone()), Vec::new());
     for info in cluster.list_namespaces().await? {
@@ -80,7 +80,11 @@ impl Walk<'_> {
     async fn run(&self, found: &mut Vec<LostVersion>) -> Result<()> {
         let mut dirs = vec![Path::root()];
         while let Some(dir) = dirs.pop() {
-            for entry in self.namespace.list_whole_dir(&dir).await? {
+            let entries = match self.namespace.list_whole_dir(&dir).await {
+                Err(e) if dir.is_root() && e.kind() == ErrorKind::Invalid => return Ok(()),
+                entries => entries?,
+            };
+            for entry in entries {
                 let path = dir.join(Name::parse(&entry.name)?)?;
                 match entry.kind {
                     Kind::Dir => dirs.push(path),

@@ -29,7 +29,9 @@ impl Namespace {
         query.check()?;
         let (namespace, rest) = self.follow(folder).await?;
         let inode = match rest.is_root() {
-            true => None,
+            true if everywhere => None,
+            // An object bucket refuses this, where its search would find nothing.
+            true => namespace.look_for(&rest).await.map(|_| None)?,
             false => match namespace.stat(&rest).await? {
                 Some(entry) if entry.is_dir() => Some(entry.inode),
                 _ => return Err(Error::not_found(format!("there is no folder {folder}"))),

@@ -130,7 +130,11 @@ async fn open_drive(env: &Env, config: &MountConfig, connect: MountConnector) ->
                 "it holds changes for another user or namespace: mount that one, or choose another --state";
             return Err(in_state(Error::conflict(text)));
         }
-        (Ok(id), _) => Overlay::new(id, env.clock.wall().into()),
+        (Ok(id), _) => {
+            // An object bucket refuses this now, rather than every listing later.
+            origin.namespace(id).await?.look_for(&Path::root()).await?;
+            Overlay::new(id, env.clock.wall().into())
+        }
         (Err(error), Some(saved)) if error.is_transient() => {
             tracing::warn!("starting offline: {error}");
             saved

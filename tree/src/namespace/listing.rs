@@ -9,7 +9,7 @@ use types::limits::LIST_PAGE_COUNT_MAX;
 use types::{Error, InodeId, Name, Result};
 
 use super::key;
-use super::read::{below, client_read, namespace_row, page, resolve, resolve_below, root_above};
+use super::read::{below, client_read, page, resolve, resolve_below, root_above, tree_row};
 use super::row::{DirentRow, InodeRow, NamespaceRow, RemovedRow, bad_key};
 use crate::failure::{Failure, Halt, refuse};
 use crate::limits::SORT_ENTRY_COUNT_MAX;
@@ -19,7 +19,7 @@ use crate::row::{damaged, decode, load, scan_page};
 /// page in memory.
 pub fn list_dir(state: &dyn Read, request: &ListDir) -> Result<Listing> {
     client_read(|| {
-        let NamespaceRow { seq, root, .. } = namespace_row(state, request.view.namespace)?;
+        let NamespaceRow { seq, root, .. } = tree_row(state, request.view.namespace)?;
         let dir = match &request.dir {
             DirRef::Path(path) => {
                 let found = resolve(state, request.view.namespace, path)?;
@@ -59,7 +59,7 @@ pub fn list_dir(state: &dyn Read, request: &ListDir) -> Result<Listing> {
 pub fn list_removed(state: &dyn Read, request: &ListRemoved) -> Result<Listing> {
     let ListRemoved { view, removed, path, after, limit } = request;
     client_read(|| {
-        let seq = namespace_row(state, view.namespace)?.seq;
+        let seq = tree_row(state, view.namespace)?.seq;
         let row: Option<RemovedRow> = load(state, &key::of_removed(view.namespace, *removed))?;
         let top = row.map(|row| row.dirent).ok_or_else(|| {
             Failure::Refused(Error::not_found(format!("{removed} is not in the trash any more")))

@@ -10,7 +10,7 @@ use proto::usage::{ListManifests, ManifestPlace, Top};
 use types::{Error, InodeId, Name, Path, Result, VersionId};
 
 use super::key;
-use super::read::{client_read, namespace_row, resolve};
+use super::read::{client_read, resolve, tree_row};
 use super::row::{DirentRow, RemovedRow, VersionContent, VersionRow, bad_key};
 use crate::failure::{Failure, Halt};
 use crate::limits::{MANIFEST_ENTRY_COUNT_MAX, MANIFEST_PAGE_COUNT_MAX};
@@ -41,7 +41,7 @@ pub(super) fn list(
         let top = match &request.top {
             Top::Path(path) => resolve(state, namespace, path)?,
             Top::Removed(seq) => {
-                namespace_row(state, namespace)?;
+                tree_row(state, namespace)?;
                 let row: Option<RemovedRow> = load(state, &key::of_removed(namespace, *seq))?;
                 let gone = || Error::not_found(format!("{seq} is not in the trash any more"));
                 row.ok_or_else(|| Failure::Refused(gone()))?.dirent

@@ -10,6 +10,7 @@ use types::limits::{HISTORY_PAGE_COUNT_MAX, JOURNAL_PAGE_COUNT_MAX, TRASH_PAGE_C
 use types::{Error, InodeId, Millis, Name, NamespaceId, Path, Result, Scope, Seq, Slot, TenantId, VersionId};
 
 use super::key;
+use super::objects::bucket_of;
 use super::row::{Below, DirentRow, InodeRow, NamespaceRow, RemovedRow, VersionContent, VersionRow, bad_key};
 use crate::failure::{Failure, Halt, refuse};
 use crate::row::{damaged, decode, first_key, load, scan_page};
@@ -114,7 +115,7 @@ fn entry_of(
     namespace: NamespaceId,
     inode: InodeId,
 ) -> Result<(DirentRow, String), Failure> {
-    let root = namespace_row(state, namespace)?.root;
+    let root = tree_row(state, namespace)?.root;
     if inode == root {
         return Ok((entry_of_root(root), String::new()));
     }
@@ -181,7 +182,7 @@ pub fn list_file_versions(
     limit: u32,
 ) -> Result<Versions> {
     client_read(|| {
-        let seq = namespace_row(state, namespace)?.seq;
+        let seq = tree_row(state, namespace)?.seq;
         let (file, _) = file_at(state, namespace, file)?;
         let limit = page(limit, HISTORY_PAGE_COUNT_MAX);
         let (start, end) = key::versions(file.inode, before);
@@ -248,7 +249,7 @@ pub fn list_trash(
     limit: u32,
 ) -> Result<TrashPage> {
     client_read(|| {
-        let seq = namespace_row(state, namespace)?.seq;
+        let seq = tree_row(state, namespace)?.seq;
         let (start, end) = key::removed_before(namespace, before);
         let mut removed = Vec::new();
         let mut last = None;
@@ -299,7 +300,7 @@ pub fn resolve_below(state: &dyn Read, top: DirentRow, path: &Path) -> Result<Op
 }
 
 pub(super) fn resolve(state: &dyn Read, namespace: NamespaceId, path: &Path) -> Result<DirentRow, Failure> {
-    let root = namespace_row(state, namespace)?.root;
+    let root = tree_row(state, namespace)?.root;
     resolve_below(state, entry_of_root(root), path)?
         .ok_or_else(|| Failure::Refused(Error::not_found(format!("{path} does not exist"))))
 }
@@ -339,6 +340,18 @@ pub fn namespace_row(state: &dyn Read, namespace: NamespaceId) -> Result<Namespa
         Some(_) => refuse(Error::not_found(format!("namespace {namespace} was deleted"))),
         None => refuse(Error::not_found(format!("namespace {namespace} does not exist"))),
     }
+}
+
+/// The row of a namespace of files. Every read of entries starts here: an object bucket's root directory is
+/// always empty, and a client that mirrored it would delete its own copies of the objects.
+pub(super) fn tree_row(state: &dyn Read, namespace: NamespaceId) -> Result<NamespaceRow, Failure> {
+    let row = namespace_row(state, namespace)?;
+    if bucket_of(state, namespace)?.is_some() {
+        return refuse(Error::invalid(format!(
+            "namespace {namespace} is a bucket of objects: it has keys, not files and directories; use an S3 client"
+        )));
+    }
+    Ok(row)
 }
 
 /// A directory's recursive aggregates.

@@ -11,18 +11,22 @@ use chunk::manifest::Manifest;
 use kv::{Durability, Kv, MemKv, Overlay};
 use proto::buckets::*;
 use proto::command::{LEVEL_GC, NamespaceCommand, Stamped};
-use proto::namespace::{Done, Freshness, Mode, Op, View, WriteNamespace, Written};
+use proto::files::FileRef;
+use proto::namespace::{
+    DirRef, Done, Freshness, ListDir, ListRemoved, Mode, Op, OrderBy, View, WriteNamespace, Written,
+};
 use proto::objects::*;
 use proto::retention::{Purged, RetentionChange, RetentionCommand};
+use proto::usage::{ListManifests, Top};
 use types::{
-    ErrorCode, ErrorKind, Millis, NamespaceId, NamespaceName, ObjectKey, ObjectVersion, PartitionId,
+    ErrorCode, ErrorKind, Millis, NamespaceId, NamespaceName, ObjectKey, ObjectVersion, PartitionId, Path,
     RequestId, Result, Seq, TenantId, VersionId,
 };
 
 use super::*;
 use crate::level::LEVEL;
 use crate::limits::BUCKET_SETTING_COUNT_MAX;
-use crate::namespace::{NamespaceMachine, fetch_namespace};
+use crate::namespace::{self, NamespaceMachine, fetch_namespace};
 use crate::row::encode;
 use crate::{Replica, answer};
 
@@ -344,4 +348,34 @@ fn files_and_objects_do_not_mix() {
     };
     let written: Written = bench.ask(NamespaceCommand::Write { author: "user/ann".into(), write }).unwrap();
     assert!(written.results[0].as_ref().unwrap_err().message().contains("bucket of objects"));
+}
+
+#[test]
+fn no_reader_of_files_takes_a_bucket_for_an_empty_folder() {
+    let mut bench = Bench::new(Vec::new());
+    bench.apply(put("dir/o.txt", "text")).unwrap();
+    let (kv, id, view, root) = (&bench.kv, bench.id, bench.view(), bench.stats().root);
+    let (top, file) = (Path::root(), Path::parse("/dir/o.txt").unwrap());
+    let list = |dir| ListDir { view, dir, order: OrderBy::Name, descending: false, after: None, limit: 9 };
+    let removed = ListRemoved { view, removed: Seq(1), path: top.clone(), after: None, limit: 9 };
+    let manifests = ListManifests { view, top: Top::Path(top.clone()), from: None };
+    let errors = [
+        namespace::stat(kv, id, &top).err(),
+        namespace::stat(kv, id, &file).err(),
+        namespace::stat_file(kv, id, &FileRef::Inode(root)).err(),
+        namespace::locate(kv, id, root).err(),
+        namespace::list_dir(kv, &list(DirRef::Path(top.clone()))).err(),
+        namespace::list_dir(kv, &list(DirRef::Inode(root))).err(),
+        namespace::open_version(kv, id, &file, None).err(),
+        namespace::list_versions(kv, id, &file, None, 9).err(),
+        namespace::list_pins(kv, id, &file).err(),
+        namespace::list_trash(kv, id, &top, None, 9).err(),
+        namespace::list_removed(kv, &removed).err(),
+        namespace::list_manifests(kv, &manifests).err(),
+    ];
+    for (reader, error) in errors.into_iter().enumerate() {
+        let is_clear =
+            |e: &types::Error| e.kind() == ErrorKind::Invalid && e.message().contains("bucket of objects");
+        assert!(error.as_ref().is_some_and(is_clear), "reader {reader}: {error:?}");
+    }
 }
