@@ -321,6 +321,14 @@ def checksums():
         put = s3.put_object(Bucket=name, Key=kind, Body=b"hello", ChecksumAlgorithm=kind)
         got = s3.get_object(Bucket=name, Key=kind, ChecksumMode="ENABLED")
         assert got[f"Checksum{kind}"] == put[f"Checksum{kind}"] and body(got) == b"hello"
+    upload = s3.create_multipart_upload(Bucket=name, Key="parts", ChecksumAlgorithm="SHA1")["UploadId"]
+    part = s3.upload_part(Bucket=name, Key="parts", UploadId=upload, PartNumber=1, Body=b"x", ChecksumAlgorithm="SHA1")
+    parts = {"Parts": [{"PartNumber": 1, "ETag": part["ETag"], "ChecksumSHA1": part["ChecksumSHA1"]}]}
+    s3.complete_multipart_upload(Bucket=name, Key="parts", UploadId=upload, MultipartUpload=parts)
+    for call, field in [(s3.list_objects, "Contents"), (s3.list_objects_v2, "Contents"), (s3.list_object_versions, "Versions")]:
+        found = {line["Key"]: (line["ChecksumAlgorithm"], line["ChecksumType"]) for line in call(Bucket=name)[field]}
+        assert found.pop("parts") == (["SHA1"], "COMPOSITE")
+        assert len(found) == 5 and all(sums == ([kind], "FULL_OBJECT") for kind, sums in found.items()), found
     assert_error("BadDigest", s3.put_object, Bucket=name, Key="bad", Body=b"hello", ChecksumCRC32="AAAAAA==")
     assert_error("BadDigest", s3.put_object, Bucket=name, Key="bad", Body=b"hello", ContentMD5="AAAAAAAAAAAAAAAAAAAAAA==")
     assert_error("404", s3.head_object, Bucket=name, Key="bad")
@@ -381,6 +389,17 @@ def settings():
     name = bucket()
     assert s3.get_bucket_request_payment(Bucket=name)["Payer"] == "BucketOwner"
     assert "LoggingEnabled" not in s3.get_bucket_logging(Bucket=name)
+
+    target = config["LoggingEnabled"]["TargetBucket"] = bucket(ACL="log-delivery-write")
+    grants = s3.get_bucket_acl(Bucket=target)["Grants"]
+    group = "http://acs.amazonaws.com/groups/s3/LogDelivery"
+    assert {grant["Permission"] for grant in grants if grant["Grantee"].get("URI") == group} == {"WRITE", "READ_ACP"}
+    assert_error("AccessDenied", other().put_object, Bucket=target, Key="k", Body=b"")
+    other().create_bucket(Bucket=f"{name}-other")
+    assert_error("AccessDenied", other().put_bucket_logging, Bucket=f"{name}-other", BucketLoggingStatus=config)
+    s3.put_bucket_logging(Bucket=name, BucketLoggingStatus=config)
+    while not keys(s3.list_objects_v2(Bucket=target, Prefix="log/")):
+        s3.head_bucket(Bucket=name)
     assert_error("NoSuchWebsiteConfiguration", s3.get_bucket_website, Bucket=name)
     assert_error("ReplicationConfigurationNotFoundError", s3.get_bucket_replication, Bucket=name)
     assert_error("NoSuchBucket", s3.get_bucket_cors, Bucket=name + "-none")
@@ -499,6 +518,7 @@ def odd_headers():
         ({"range": "bytes=10-"}, (416, None)),
         ({"if-none-match": f'"x", {tag}'}, (304, b"")),
         ({"if-modified-since": "yesterday"}, (200, b"0123456789")),
+        ({"if-modified-since": "Fri, 01 Jan 2100 00:00:00 GMT"}, (200, b"0123456789")),
     ]:
         status, received, text = raw_request("GET", path, headers)
         assert (status, text if want[1] is not None else None) == want, headers
@@ -629,6 +649,10 @@ def folders(name):
     put = s3.put_object(Bucket=name, Key="new/deep/k", Body=b"by S3", ContentType="a/b", Metadata={"x": "1"})
     got = s3.get_object(Bucket=name, Key="new/deep/k")
     assert (body(got), got["ContentType"], got["Metadata"], got["ETag"]) == (b"by S3", "a/b", {"x": "1"}, put["ETag"])
+    s3.put_object(Bucket=name, Key="sum", Body=b"x", ChecksumAlgorithm="SHA1")
+    listed = {line["Key"]: line.get("ChecksumAlgorithm") for line in s3.list_objects_v2(Bucket=name)["Contents"]}
+    assert (listed["sum"], listed["note.txt"]) == (["SHA1"], None), listed
+    s3.delete_object(Bucket=name, Key="sum")
     for key in ["a//b", "../b", "/a"]:
         assert_error("InvalidArgument", s3.put_object, Bucket=name, Key=key, Body=b"x")
     assert_error("409", s3.put_object, Bucket=name, Key="new", Body=b"x")
@@ -828,7 +852,7 @@ READS = re.compile("(get|head|list)_")
 
 
 def logs():
-    """Access logs are delivered to a bucket whose policy allows it."""
+    """Access logs are delivered to a bucket whose policy or ACL allows it."""
     name, target = bucket(), bucket()
     config = {"LoggingEnabled": {"TargetBucket": target, "TargetPrefix": "log/"}}
     assert_error("AccessDenied", s3.put_bucket_logging, Bucket=name, BucketLoggingStatus=config)

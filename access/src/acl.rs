@@ -48,11 +48,13 @@ pub enum Grantee {
     Anyone,
     /// Any authenticated user.
     SignedIn,
+    /// The service that delivers access logs. It is no caller, and not public.
+    LogDelivery,
     /// A single user.
     Person(Login),
 }
 
-/// Grants in addition to the bucket owner's rights. Stored in text form: `ann;READ *;WRITE @;READ_ACP bob`.
+/// Grants in addition to the bucket owner's rights. Stored in text form: `ann;READ *;WRITE @;READ_ACP bob;WRITE #`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Acl {
     /// The owner; `None` for an anonymous upload.
@@ -70,25 +72,40 @@ impl Acl {
 
     /// Whether a user, or an anonymous caller (`None`), has a permission.
     pub fn allows(&self, who: Option<&Login>, wanted: Permission) -> bool {
-        self.grants.iter().any(|(grantee, permission)| {
-            let applies = match grantee {
-                Grantee::Anyone => true,
-                Grantee::SignedIn => who.is_some(),
-                Grantee::Person(person) => who == Some(person),
-            };
-            applies && (*permission == wanted || *permission == Permission::FullControl)
+        self.grants_to(wanted, |grantee| match grantee {
+            Grantee::Anyone => true,
+            Grantee::SignedIn => who.is_some(),
+            Grantee::LogDelivery => false,
+            Grantee::Person(person) => who == Some(person),
         })
+    }
+
+    /// Whether access logs may be delivered to the bucket.
+    pub fn allows_log_delivery(&self) -> bool {
+        let has = |wanted| self.grants_to(wanted, |grantee| *grantee == Grantee::LogDelivery);
+        has(Permission::Write) && has(Permission::ReadAcl)
+    }
+
+    fn grants_to(&self, wanted: Permission, applies: impl Fn(&Grantee) -> bool) -> bool {
+        let covers = |permission| permission == wanted || permission == Permission::FullControl;
+        self.grants.iter().any(|(grantee, permission)| applies(grantee) && covers(*permission))
     }
 
     /// Whether any grant is to all or all authenticated users.
     pub fn is_public(&self) -> bool {
-        self.grants.iter().any(|(grantee, _)| !matches!(grantee, Grantee::Person(_)))
+        self.grants.iter().any(|(grantee, _)| grantee.is_public())
     }
 
     /// Removes the public grants.
     pub fn without_public(mut self) -> Self {
-        self.grants.retain(|(grantee, _)| matches!(grantee, Grantee::Person(_)));
+        self.grants.retain(|(grantee, _)| !grantee.is_public());
         self
+    }
+}
+
+impl Grantee {
+    fn is_public(&self) -> bool {
+        matches!(self, Self::Anyone | Self::SignedIn)
     }
 }
 
@@ -99,6 +116,7 @@ impl fmt::Display for Acl {
             let grantee = match grantee {
                 Grantee::Anyone => "*",
                 Grantee::SignedIn => "@",
+                Grantee::LogDelivery => "#",
                 Grantee::Person(person) => person.as_str(),
             };
             write!(f, ";{} {grantee}", permission.name())?;
@@ -121,6 +139,7 @@ impl FromStr for Acl {
             let grantee = match grantee {
                 "*" => Grantee::Anyone,
                 "@" => Grantee::SignedIn,
+                "#" => Grantee::LogDelivery,
                 person => Grantee::Person(Login::parse(person).ok()?),
             };
             Some((grantee, Permission::parse(permission)?))
@@ -137,6 +156,18 @@ mod tests {
 
     fn login(name: &str) -> Login {
         Login::parse(name).unwrap()
+    }
+
+    #[test]
+    fn the_log_delivery_group_admits_logs_and_no_caller() {
+        let text = "ann;WRITE #;READ_ACP #";
+        let acl: Acl = text.parse().unwrap();
+        assert!(acl.allows_log_delivery() && !acl.is_public());
+        assert!(!acl.allows(None, Permission::Write) && !acl.allows(Some(&login("bob")), Permission::Write));
+        assert_eq!(acl.without_public().to_string(), text);
+        for text in ["ann;WRITE #", "ann;FULL_CONTROL *"] {
+            assert!(!text.parse::<Acl>().unwrap().allows_log_delivery(), "{text}");
+        }
     }
 
     #[test]

@@ -11,8 +11,9 @@ use chunk::manifest::{Content as ManifestContent, Manifest};
 use futures::stream::{self, BoxStream, Stream, StreamExt};
 use proto::Call;
 use proto::buckets::{
-    BucketInfo, ChangeBucket, CreateBucket, FetchBucket, ListObjects, ListParts, ListUploads, ObjectEntry,
-    ObjectMark, ObjectOpened, ObjectPage, OpenObject, PartPage, Piece, Span, UploadPage,
+    BucketInfo, ChangeBucket, ChecksumPage, CreateBucket, FetchBucket, ListChecksums, ListObjects, ListParts,
+    ListUploads, ObjectEntry, ObjectMark, ObjectOpened, ObjectPage, OpenObject, PartPage, Piece, Span,
+    UploadPage,
 };
 use proto::catalog::name_slot;
 use proto::namespace::{Done, Freshness, Mode, Op, View};
@@ -164,6 +165,27 @@ impl Bucket {
     ) -> Result<ObjectPage> {
         let (prefix, delimiter) = (prefix.to_owned(), delimiter.to_owned());
         self.ask(|view| ListObjects { view, prefix, delimiter, after, versions, limit }).await
+    }
+
+    /// Like [`Bucket::list`], with the kind of each object's checksum.
+    pub async fn list_checksums(
+        &self,
+        (prefix, delimiter): (&str, &str),
+        after: Option<ObjectMark>,
+        (versions, limit): (bool, u32),
+    ) -> Result<ChecksumPage> {
+        let question = |view| {
+            let (prefix, delimiter, after) = (prefix.to_owned(), delimiter.to_owned(), after.clone());
+            ListChecksums(ListObjects { view, prefix, delimiter, after, versions, limit })
+        };
+        match self.ask(question).await {
+            // An older server.
+            Err(e) if e.kind() == ErrorKind::Invalid => {
+                let page = self.list((prefix, delimiter), after, (versions, limit)).await?;
+                Ok(ChecksumPage { checksums: vec![None; page.lines.len()], page })
+            }
+            answer => answer,
+        }
     }
 
     /// Lists a page of incomplete multipart uploads.

@@ -143,6 +143,38 @@ pub struct ObjectPage {
     pub next: Option<ObjectMark>,
 }
 
+/// Like [`ListObjects`], at the price of reading each object's metadata.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ListChecksums(pub ListObjects);
+
+/// Response to [`ListChecksums`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ChecksumPage {
+    /// The listing.
+    pub page: ObjectPage,
+    /// One for each of its lines.
+    pub checksums: Vec<Option<ChecksumKind>>,
+}
+
+/// How an object's checksum was computed. The value is left out, since it reveals content.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ChecksumKind {
+    /// S3's name for the algorithm, such as `CRC32`.
+    pub algorithm: String,
+    /// It is a checksum of the parts' checksums.
+    pub is_composite: bool,
+}
+
+impl ChecksumKind {
+    /// Finds the checksum in an object's metadata.
+    pub fn of(fields: &Fields) -> Option<Self> {
+        let mut names = fields.keys().filter_map(|name| name.strip_prefix("x-amz-checksum-"));
+        let algorithm = names.find(|name| !["algorithm", "type"].contains(name))?.to_uppercase();
+        let is_composite = fields.get("x-amz-checksum-type").is_some_and(|kind| kind == "COMPOSITE");
+        Some(Self { algorithm, is_composite })
+    }
+}
+
 /// The requested byte range.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Span {

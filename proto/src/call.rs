@@ -110,6 +110,7 @@ calls! {
     RotateKeys = 62, META => keys::RotateKeys => keys::KeyList;
     DestroyKeys = 63, META => keys::DestroyKeys => keys::KeysDestroyed;
     CreateTenant = 64, META => keys::CreateTenant => keys::TenantCreated;
+    ListChecksums = 69, META => buckets::ListChecksums => buckets::ChecksumPage;
     PutChunk = 70, BLOCK => block::PutChunk => block::ChunkStored;
     GetChunk = 71, BLOCK => block::GetChunk => block::ChunkRead;
     PutShard = 72, BLOCK => block::PutShard => ();

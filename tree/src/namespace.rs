@@ -41,8 +41,8 @@ pub use listing::{list_dir, list_removed};
 pub use machine::NamespaceMachine;
 pub use manifests::{FoundManifest, list_manifests};
 pub use objects::{
-    ExpiryAction, KeySweepState, fate, fetch_bucket, list_objects, list_parts, list_uploads, next_expiring,
-    open_object,
+    ExpiryAction, KeySweepState, fate, fetch_bucket, list_checksums, list_objects, list_parts, list_uploads,
+    next_expiring, open_object,
 };
 pub use people::{
     Account, Device, DueHook, HookId, LinkRow, QuotaLeaseRow, SharedLinkRow, account, allotted, are_members,

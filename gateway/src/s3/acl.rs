@@ -19,6 +19,7 @@ use super::settings::{self, name};
 
 const ALL_USERS: &str = "http://acs.amazonaws.com/groups/global/AllUsers";
 const AUTHENTICATED_USERS: &str = "http://acs.amazonaws.com/groups/global/AuthenticatedUsers";
+const LOG_DELIVERY: &str = "http://acs.amazonaws.com/groups/s3/LogDelivery";
 
 /// The ACL given in the headers, if any.
 pub fn from_headers(
@@ -52,6 +53,9 @@ fn canned_acl(name: &str, owner: Option<&Login>, bucket_owner: Option<&Login>) -
             vec![(Grantee::Anyone, Permission::Read), (Grantee::Anyone, Permission::Write)]
         }
         "authenticated-read" => vec![(Grantee::SignedIn, Permission::Read)],
+        "log-delivery-write" => {
+            vec![(Grantee::LogDelivery, Permission::Write), (Grantee::LogDelivery, Permission::ReadAcl)]
+        }
         "bucket-owner-read" | "bucket-owner-full-control" => {
             let permission = if name.ends_with("read") { Permission::Read } else { Permission::FullControl };
             let is_another = |bucket_owner: &&Login| Some(*bucket_owner) != owner;
@@ -100,6 +104,7 @@ fn group_grantee(uri: &str) -> S3Result<Grantee> {
     match uri {
         ALL_USERS => Ok(Grantee::Anyone),
         AUTHENTICATED_USERS => Ok(Grantee::SignedIn),
+        LOG_DELIVERY => Ok(Grantee::LogDelivery),
         _ => Err(s3_error!(InvalidArgument, "Invalid group uri")),
     }
 }
@@ -132,6 +137,7 @@ fn grants(acl: &Acl) -> Option<Vec<Grant>> {
         let (type_, id, uri) = match principal {
             Grantee::Anyone => (Type::GROUP, None, Some(ALL_USERS.to_owned())),
             Grantee::SignedIn => (Type::GROUP, None, Some(AUTHENTICATED_USERS.to_owned())),
+            Grantee::LogDelivery => (Type::GROUP, None, Some(LOG_DELIVERY.to_owned())),
             Grantee::Person(login) => (Type::CANONICAL_USER, Some(login.to_string()), None),
         };
         let type_ = Type::from_static(type_);

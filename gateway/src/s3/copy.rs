@@ -59,8 +59,9 @@ impl Source {
 }
 
 /// Checks the source's preconditions.
-fn check_source<T>(request: &S3Request<T>, opened: &ObjectOpened) -> S3Result<()> {
-    request.extensions.get::<ReadConditions>().map_or(Ok(()), |wanted| wanted.check_source(opened))
+fn check_source<T>(app: &AppState, request: &S3Request<T>, opened: &ObjectOpened) -> S3Result<()> {
+    let now = app.sessions.config().env.clock.wall();
+    request.extensions.get::<ReadConditions>().map_or(Ok(()), |wanted| wanted.check_source(opened, now))
 }
 
 /// Whether the object has this full-object checksum.
@@ -135,7 +136,7 @@ pub async fn object(
     let (name, key, source) =
         (bucket_name(&input.bucket)?, convert::key(&input.key)?, Source::new(&input.copy_source)?);
     let (found, opened, source_cipher) = source.open(app, &request, Span::Range(0, u64::MAX)).await?;
-    check_source(&request, &opened)?;
+    check_source(app, &request, &opened)?;
     let declared: Details = details_of!(request);
     let replaces = |directive: Option<&str>| directive == Some("REPLACE");
     let replaces_all = replaces(input.metadata_directive.as_ref().map(MetadataDirective::as_str));
@@ -251,7 +252,7 @@ pub async fn part(
     let existing = with_bucket!(session, &name, bucket => bucket.list_parts(&key, upload, number - 1, 1));
     let existing = existing.map_err(to_s3_error)?;
     let cipher = encryption::for_upload(app, &request.headers, &existing.upload.fields)?;
-    check_source(&request, &opened)?;
+    check_source(app, &request, &opened)?;
     if wanted.is_some_and(|(_, last)| last >= opened.entry.size) {
         return Err(s3_error!(InvalidRange, "the source has {} bytes", opened.entry.size));
     }

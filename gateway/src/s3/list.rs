@@ -1,6 +1,6 @@
 //! The three S3 bucket listing operations.
 
-use proto::buckets::{Listed, ObjectEntry, ObjectMark, ObjectPage};
+use proto::buckets::{ChecksumKind, ChecksumPage, Listed, ObjectEntry, ObjectMark, ObjectPage};
 use s3s::dto::*;
 use s3s::{S3Request, S3Response, S3Result, s3_error};
 use types::NamespaceName;
@@ -11,6 +11,9 @@ use super::convert;
 use super::error::to_s3_error;
 use super::key_encoding::KeyEncoding;
 use crate::session_cache::{Session, with_bucket};
+
+/// A line of a listing, with its checksum if it is an object that has one.
+type Line = (Listed, Option<ChecksumKind>);
 
 /// Their common parameters.
 struct ListParameters<'a> {
@@ -49,7 +52,7 @@ impl<'a> ListParameters<'a> {
         session: &Session,
         after: Option<ObjectMark>,
         versions: bool,
-    ) -> S3Result<(Vec<Listed>, Option<ObjectMark>)> {
+    ) -> S3Result<(Vec<Line>, Option<ObjectMark>)> {
         let (mut lines, mut after) = (Vec::new(), after);
         loop {
             let left = self.limit as u32 - lines.len() as u32;
@@ -59,12 +62,13 @@ impl<'a> ListParameters<'a> {
             // A zero-length page is never truncated, but the bucket must exist.
             let count = left.max(1);
             let prefix_and_delimiter = (self.prefix, self.delimiter);
-            let page = with_bucket!(session, &self.name, bucket => bucket.list(prefix_and_delimiter, after.clone(), (versions, count)));
-            let ObjectPage { lines: more, next, .. } = page.map_err(to_s3_error)?;
+            let page = with_bucket!(session, &self.name, bucket => bucket.list_checksums(prefix_and_delimiter, after.clone(), (versions, count)));
+            let ChecksumPage { page: ObjectPage { lines: more, next, .. }, checksums } =
+                page.map_err(to_s3_error)?;
             if self.limit == 0 {
                 return Ok((Vec::new(), None));
             }
-            lines.extend(more);
+            lines.extend(more.into_iter().zip(checksums));
             after = next;
             if after.is_none() {
                 return Ok((lines, None));
@@ -80,16 +84,18 @@ impl<'a> ListParameters<'a> {
         (!self.delimiter.is_empty()).then(|| self.text(self.delimiter))
     }
 
-    fn prefixes(&self, lines: &[Listed]) -> Option<Vec<CommonPrefix>> {
-        let prefixes = lines.iter().filter_map(|line| match line {
+    fn prefixes(&self, lines: &[Line]) -> Option<Vec<CommonPrefix>> {
+        let prefixes = lines.iter().filter_map(|(line, _)| match line {
             Listed::Prefix(prefix) => Some(CommonPrefix { prefix: Some(self.text(prefix)) }),
             Listed::Object(_) => None,
         });
         Some(prefixes.collect())
     }
 
-    fn objects(&self, lines: &[Listed], owner: Option<&Owner>) -> Option<Vec<Object>> {
-        let object = |entry: &ObjectEntry| Object {
+    fn objects(&self, lines: &[Line], owner: Option<&Owner>) -> Option<Vec<Object>> {
+        let object = |(entry, checksum): (&ObjectEntry, Option<&ChecksumKind>)| Object {
+            checksum_algorithm: checksum.map(algorithms),
+            checksum_type: checksum.map(checksum_type),
             key: Some(self.text(entry.key.as_str())),
             e_tag: convert::tag(&entry.etag),
             last_modified: Some(convert::seconds(entry.modified)),
@@ -102,10 +108,22 @@ impl<'a> ListParameters<'a> {
     }
 }
 
-fn entries(lines: &[Listed]) -> impl Iterator<Item = &ObjectEntry> {
-    lines.iter().filter_map(|line| match line {
-        Listed::Object(entry) => Some(entry),
+fn entries(lines: &[Line]) -> impl Iterator<Item = (&ObjectEntry, Option<&ChecksumKind>)> {
+    lines.iter().filter_map(|(line, checksum)| match line {
+        Listed::Object(entry) => Some((entry, checksum.as_ref())),
         Listed::Prefix(_) => None,
+    })
+}
+
+fn algorithms(checksum: &ChecksumKind) -> Vec<ChecksumAlgorithm> {
+    vec![checksum.algorithm.clone().into()]
+}
+
+fn checksum_type(checksum: &ChecksumKind) -> ChecksumType {
+    ChecksumType::from_static(if checksum.is_composite {
+        ChecksumType::COMPOSITE
+    } else {
+        ChecksumType::FULL_OBJECT
     })
 }
 
@@ -240,7 +258,9 @@ pub async fn versions(
     let (lines, next) = params.page(&session, after, true).await?;
     let owner = owner_of(&session, &params.name).await?;
     let id = |entry: &ObjectEntry| Some(convert::version(entry.version, entry.is_null));
-    let version = |entry: &ObjectEntry| ObjectVersion {
+    let version = |(entry, checksum): (&ObjectEntry, Option<&ChecksumKind>)| ObjectVersion {
+        checksum_algorithm: checksum.map(algorithms),
+        checksum_type: checksum.map(checksum_type),
         key: Some(params.text(entry.key.as_str())),
         version_id: id(entry),
         is_latest: Some(entry.is_newest),
@@ -251,7 +271,7 @@ pub async fn versions(
         owner: owner.clone(),
         ..ObjectVersion::default()
     };
-    let marker = |entry: &ObjectEntry| DeleteMarkerEntry {
+    let marker = |(entry, _): (&ObjectEntry, _)| DeleteMarkerEntry {
         key: Some(params.text(entry.key.as_str())),
         version_id: id(entry),
         is_latest: Some(entry.is_newest),
@@ -271,8 +291,8 @@ pub async fn versions(
         next_version_id_marker: next
             .and_then(|next| next.version)
             .map(|version| convert::version(version, false)),
-        versions: Some(entries(&lines).filter(|entry| !entry.is_marker).map(version).collect()),
-        delete_markers: Some(entries(&lines).filter(|entry| entry.is_marker).map(marker).collect()),
+        versions: Some(entries(&lines).filter(|(entry, _)| !entry.is_marker).map(version).collect()),
+        delete_markers: Some(entries(&lines).filter(|(entry, _)| entry.is_marker).map(marker).collect()),
         common_prefixes: params.prefixes(&lines),
         encoding_type: params.key_encoding.encoding(),
         ..ListObjectVersionsOutput::default()

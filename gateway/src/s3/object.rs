@@ -201,7 +201,7 @@ pub async fn get(
         (found, opened) = open(app, &request, what, ALL).await?;
     }
     let cipher = encryption::for_existing_object(app, &request.headers, &opened.fields, CUSTOMER)?;
-    wanted.check(&opened)?;
+    wanted.check(&opened, app.sessions.config().env.clock.wall())?;
     let range = part_of(span, &opened)?;
     let wants_sums = checksum_mode.is_some();
     let rules = app.rules_of(bucket).await?;
@@ -247,7 +247,7 @@ pub async fn head(
     if wanted.range.is_some() && !wanted.if_range_matches(&opened.entry) {
         span = None;
     }
-    wanted.check(&opened)?;
+    wanted.check(&opened, app.sessions.config().env.clock.wall())?;
     let range = part_of(span, &opened)?;
     let wants_sums = checksum_mode.is_some();
     let rules = app.rules_of(bucket).await?;

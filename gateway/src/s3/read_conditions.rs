@@ -64,8 +64,9 @@ impl ReadConditions {
         }
     }
 
-    /// Evaluates the conditions, ETags before dates, per RFC 9110.
-    pub fn check(&self, opened: &ObjectOpened) -> S3Result<()> {
+    /// Evaluates the conditions, ETags before dates, per RFC 9110. Like AWS, it ignores an If-Modified-Since
+    /// in the future.
+    pub fn check(&self, opened: &ObjectOpened, now: Millis) -> S3Result<()> {
         let (tag, seconds) = (&opened.entry.etag, opened.entry.modified.0 / 1000);
         let precondition_fails = match (&self.matches, self.unmodified_since) {
             (Some(tags), _) => !tags.contains_tag(tag),
@@ -77,7 +78,8 @@ impl ReadConditions {
         }
         let is_not_modified = match (&self.none_matches, self.modified_since) {
             (Some(tags), _) => tags.contains_tag(tag),
-            (None, Some(time)) => seconds <= time.0 / 1000,
+            // The object was dated by another node, whose clock may be ahead.
+            (None, Some(time)) => (seconds..=seconds.max(now.0 / 1000)).contains(&(time.0 / 1000)),
             (None, None) => false,
         };
         if !is_not_modified {
@@ -91,8 +93,8 @@ impl ReadConditions {
     }
 
     /// Evaluates the conditions on a copy source, where 304 does not apply.
-    pub fn check_source(&self, opened: &ObjectOpened) -> S3Result<()> {
-        self.check(opened).map_err(|_| s3_error!(PreconditionFailed))
+    pub fn check_source(&self, opened: &ObjectOpened, now: Millis) -> S3Result<()> {
+        self.check(opened, now).map_err(|_| s3_error!(PreconditionFailed))
     }
 }
 
@@ -161,6 +163,8 @@ mod tests {
 
     /// Monday, 1 January 2001, 01:01:01.
     const MODIFIED: Millis = Millis(978_310_861_500);
+    /// A minute later.
+    const NOW: Millis = Millis(MODIFIED.0 + 60_000);
 
     fn wanted(headers: &[(&str, &str)]) -> ReadConditions {
         let header = |(name, value): &(&str, &str)| {
@@ -254,13 +258,15 @@ mod tests {
             ("if-match", "\"x\"", "PreconditionFailed"),
             ("if-modified-since", "Mon, 1 Jan 2001 01:01:01 GMT", "NotModified"),
             ("if-modified-since", "Mon, 01 Jan 2001 01:01:00 GMT", ""),
+            ("if-modified-since", "Mon, 01 Jan 2001 01:02:01 GMT", "NotModified"),
+            ("if-modified-since", "Mon, 01 Jan 2001 01:02:02 GMT", ""),
             ("if-modified-since", "yesterday", ""),
             ("if-modified-since", "0", ""),
             ("if-unmodified-since", "Mon, 01 Jan 2001 01:01:00 GMT", "PreconditionFailed"),
             ("if-unmodified-since", "Mon, 1 Jan 2001 01:01:01 +0000", ""),
             ("if-unmodified-since", "-1", ""),
         ] {
-            let found = wanted(&[(name, text)]).check(&opened());
+            let found = wanted(&[(name, text)]).check(&opened(), NOW);
             assert_eq!(
                 found.err().map_or(String::new(), |e| e.code().as_str().to_owned()),
                 want,
@@ -279,7 +285,7 @@ mod tests {
             .into_iter()
             .collect();
         let wanted = ReadConditions::take(&Method::PUT, &mut headers);
-        assert_eq!(wanted.check_source(&opened()).unwrap_err().code().as_str(), "PreconditionFailed");
+        assert_eq!(wanted.check_source(&opened(), NOW).unwrap_err().code().as_str(), "PreconditionFailed");
         assert_eq!((wanted.range, headers.len()), (None, 2));
     }
 }

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use access::{Action, Privilege, authorize};
 use net::Caller;
 use proto::buckets::{
-    BucketInfo, ChangeBucket, CreateBucket, FetchBucket, ListObjects, ListParts, ListUploads, ObjectOpened,
-    ObjectPage, OpenObject, PartPage, Refer, UploadPage,
+    BucketInfo, ChangeBucket, ChecksumPage, CreateBucket, FetchBucket, ListChecksums, ListObjects, ListParts,
+    ListUploads, ObjectOpened, ObjectPage, OpenObject, PartPage, Refer, UploadPage,
 };
 use proto::catalog::{NamespaceFound, name_slot};
 use proto::command::NamespaceCommand;
@@ -91,6 +91,16 @@ impl Metaserver {
     pub(super) async fn list_objects(&self, caller: &Caller, request: ListObjects) -> Result<ObjectPage> {
         let view = request.view;
         let list = move |state: &State, seq| namespace::list_objects(state, &request, seq);
+        self.ask_namespace(caller, Privilege::See, view, list).await
+    }
+
+    pub(super) async fn list_checksums(
+        &self,
+        caller: &Caller,
+        request: ListChecksums,
+    ) -> Result<ChecksumPage> {
+        let view = request.0.view;
+        let list = move |state: &State, seq| namespace::list_checksums(state, &request.0, seq);
         self.ask_namespace(caller, Privilege::See, view, list).await
     }
 

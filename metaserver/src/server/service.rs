@@ -251,6 +251,7 @@ pub(super) fn routes() -> Routes<MetaService> {
         .on(|s, caller, request| s.server.change_bucket(caller, request).boxed())
         .on(|s, caller, request| s.server.open_object(caller, request).boxed())
         .on(|s, caller, request| s.server.list_objects(caller, request).boxed())
+        .on(|s, caller, request| s.server.list_checksums(caller, request).boxed())
         .on(|s, caller, request| s.server.list_uploads(caller, request).boxed())
         .on(|s, caller, request| s.server.list_parts(caller, request).boxed())
         .on(|s, caller, request| s.server.refer(caller, request).boxed())

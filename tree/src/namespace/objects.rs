@@ -17,5 +17,5 @@ mod tests;
 
 pub use bucket::{bucket_of, change_bucket, create_bucket, fetch_bucket};
 pub use expiry::{ExpiryAction, KeySweepState, fate, next_expiring};
-pub use list::{list_objects, list_parts, list_uploads};
+pub use list::{list_checksums, list_objects, list_parts, list_uploads};
 pub use read::{open_object, upload_row};

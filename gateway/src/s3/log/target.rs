@@ -1,4 +1,4 @@
-//! The access log target: a bucket whose policy admits the logging service.
+//! The access log target: a bucket whose policy or ACL admits the logging service.
 
 use std::sync::Arc;
 
@@ -75,7 +75,7 @@ async fn check(app: &AppState, source: &str, mut logging: LoggingEnabled) -> S3R
     Ok(logging)
 }
 
-/// Rejects a target bucket whose policy does not allow these logs.
+/// Rejects a target bucket unless its policy or ACL allows these logs. A denial in the policy overrides the ACL.
 pub fn check_allowed((source, from): (&str, &Rules), (target, prefix): (&Rules, &str)) -> S3Result<()> {
     let owner = from.owner.iter().map(ToString::to_string).collect();
     let facts: Facts = [
@@ -90,8 +90,15 @@ pub fn check_allowed((source, from): (&str, &Rules), (target, prefix): (&Rules, 
         resource: &resource,
         facts: &facts,
     };
+    // Unlike a policy, an ACL cannot name the sources, so it admits only the same owner's.
+    let is_own = from.owner == target.owner;
     match target.policy.as_ref().map(|policy| policy.decide(&question)) {
         Some(PolicyDecision::Allowed) => Ok(()),
+        None | Some(PolicyDecision::Silent)
+            if target.has_acls && is_own && target.acl.allows_log_delivery() =>
+        {
+            Ok(())
+        }
         _ => Err(s3_error!(
             AccessDenied,
             "the policy of {} does not let {SERVICE} put objects at {resource}",

@@ -14,7 +14,8 @@ use proto::accounts::{
 use proto::audit::{Actor, BreakGlass, ListAuditEvents, Remember};
 use proto::backup::{BackUp, BackupStep, ListBackups};
 use proto::buckets::{
-    ChangeBucket, CreateBucket, FetchBucket, ListObjects, ListParts, ListUploads, OpenObject, Refer, Span,
+    ChangeBucket, CreateBucket, FetchBucket, ListChecksums, ListObjects, ListParts, ListUploads, OpenObject,
+    Refer, Span,
 };
 use proto::catalog::{CreateNamespace, DeleteNamespace, FindNamespace, ListNamespaces, SetOwner};
 use proto::certificates::{
@@ -153,12 +154,15 @@ fn bucket_requests() -> Vec<Request> {
     let (view, key) = (newest(), ObjectKey::parse("k").unwrap());
     let (name, upload) = (NamespaceName::parse("home").unwrap(), VersionId(1));
     let (prefix, delimiter) = (String::new(), String::new());
+    let list =
+        ListObjects { view, prefix: prefix.clone(), delimiter, after: None, versions: false, limit: 1 };
     vec![
         of(CreateBucket { name: name.clone(), changes: vec![] }),
         of(FetchBucket { name }),
         of(ChangeBucket { namespace: ANN_HOME, changes: vec![] }),
         of(OpenObject { view, key: key.clone(), version: None, span: Span::Nothing }),
-        of(ListObjects { view, prefix: prefix.clone(), delimiter, after: None, versions: false, limit: 1 }),
+        of(list.clone()),
+        of(ListChecksums(list)),
         of(ListUploads { view, prefix, after: None, limit: 1 }),
         of(ListParts { view, key, upload, after: 0, limit: 1 }),
         of(Refer { partition: PartitionId(3), chunks: vec![] }),
@@ -467,6 +471,7 @@ fn check_data_permissions(table: &str) {
         ChangeBucket 12.o.s....
         OpenObject 12.o.sr...
         ListObjects 12Ao.sr...
+        ListChecksums 12Ao.sr...
         ListUploads 12Ao.sr...
         ListParts 12Ao.sr...
         Refer 12Aousrvt.

@@ -133,6 +133,7 @@ fn check_data_responses(table: &str) {
         ChangeBucket StaleEpoch
         OpenObject StaleEpoch
         ListObjects StaleEpoch
+        ListChecksums StaleEpoch
         ListUploads StaleEpoch
         ListParts StaleEpoch
         Refer ok

@@ -5,14 +5,14 @@ use std::ops::ControlFlow;
 
 use kv::{Order, Read};
 use proto::buckets::{
-    ListObjects, ListParts, ListUploads, Listed, ObjectEntry, ObjectMark, ObjectPage, Part, PartPage, Upload,
-    UploadPage,
+    ChecksumKind, ChecksumPage, ListObjects, ListParts, ListUploads, Listed, ObjectEntry, ObjectMark,
+    ObjectPage, OpenObject, Part, PartPage, Span, Upload, UploadPage,
 };
 use types::limits::OBJECT_PAGE_COUNT_MAX;
 use types::{ObjectKey, Result, Seq, VersionId};
 
-use super::files::list_files;
-use super::read::{newest, upload_row};
+use super::files::{list_files, open_file};
+use super::read::{body, newest, upload_row};
 use super::row::{ObjectRow, PartRow, UploadRow};
 use super::{bucket_of, key};
 use crate::failure::Halt;
@@ -85,6 +85,28 @@ pub fn list_objects(state: &dyn Read, request: &ListObjects, seq: Seq) -> Result
             }
         }
     })
+}
+
+/// Like [`list_objects`], with the kind of each object's checksum.
+pub fn list_checksums(state: &dyn Read, request: &ListObjects, seq: Seq) -> Result<ChecksumPage> {
+    let (page, view) = (list_objects(state, request, seq)?, request.view);
+    let is_bucket = client_read(|| Ok(bucket_of(state, view.namespace)?))?.is_some();
+    let checksum = |line: &Listed| {
+        let fields = match line {
+            Listed::Object(entry) if entry.is_marker => return Ok(None),
+            Listed::Object(entry) if is_bucket => {
+                client_read(|| Ok(body(state, view.namespace, &entry.key, entry.version)?.fields))?
+            }
+            Listed::Object(entry) => {
+                let (key, version) = (entry.key.clone(), Some(entry.which()));
+                open_file(state, &OpenObject { view, key, version, span: Span::Nothing }, seq)?.fields
+            }
+            Listed::Prefix(_) => return Ok(None),
+        };
+        Ok(ChecksumKind::of(&fields))
+    };
+    let checksums = page.lines.iter().map(checksum).collect::<Result<_>>()?;
+    Ok(ChecksumPage { page, checksums })
 }
 
 impl Lister<'_> {
