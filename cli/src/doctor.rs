@@ -84,7 +84,7 @@ pub async fn run_checks(env: &Env, global: &Global, config: Option<&Path>) -> Ve
             "check that --credentials names the right file and that a node is running and reachable",
         )),
     }
-    findings.extend(previews(|tool| tool.find().is_ok(), extract::can_confine_files()));
+    findings.extend(previews(|tool| tool.find().is_ok(), extract::landlock_abi()));
     if let Some(path) = config {
         match serve::load(env, path) {
             Ok(config) => findings.extend(node(env, &config)),
@@ -110,7 +110,7 @@ fn descriptors(limits: Option<(u64, u64)>) -> Finding {
 
 /// Reports the extraction and sandboxing features that this machine lacks. A node works without them, so this
 /// check never fails.
-fn previews(is_installed: impl Fn(&ExternalTool) -> bool, can_confine_files: bool) -> Vec<Finding> {
+fn previews(is_installed: impl Fn(&ExternalTool) -> bool, landlock_abi: Option<i32>) -> Vec<Finding> {
     let missing = EXTERNAL_TOOLS.iter().filter(|tool| !is_installed(tool));
     let mut found: Vec<String> = missing
         .map(|ExternalTool { program, package, purpose }| {
@@ -120,9 +120,13 @@ fn previews(is_installed: impl Fn(&ExternalTool) -> bool, can_confine_files: boo
     if found.is_empty() {
         found.push(format!("{} are installed", EXTERNAL_TOOLS.map(|tool| tool.program).join(", ")));
     }
-    let sandbox = match can_confine_files {
-        true => "decoders have no access to the network or to a node's files",
-        false => "Landlock is not available: a subverted decoder could read and change a node's files",
+    let sandbox = match landlock_abi {
+        Some(abi) => {
+            format!("decoders have no access to the network or to a node's files (Landlock ABI {abi})")
+        }
+        None => {
+            "Landlock is not available: a subverted decoder could read and change a node's files".to_owned()
+        }
     };
     let previews = found.into_iter().map(|found| Finding::good("previews", found));
     previews.chain([Finding::good("sandbox", sandbox)]).collect()

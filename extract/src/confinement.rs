@@ -7,8 +7,8 @@ use std::error::Error;
 
 use env::converter::PROGRAM_DIRECTORIES;
 use landlock::{
-    ABI, Access, AccessFs, CompatLevel, Compatible, Ruleset, RulesetAttr, RulesetCreated, RulesetCreatedAttr,
-    Scope, path_beneath_rules,
+    ABI, Access, AccessFs, CompatLevel, Compatible, LandlockStatus, Ruleset, RulesetAttr, RulesetCreated,
+    RulesetCreatedAttr, Scope, path_beneath_rules,
 };
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use seccompiler::{
@@ -25,14 +25,14 @@ type Result<T> = std::result::Result<T, Box<dyn Error>>;
 const READABLE: &str = "/lib /lib64 /usr/lib /usr/lib64 /usr/share /usr/local/lib /usr/local/lib64 \
                         /usr/local/share/fonts /etc/ld.so.cache /etc/fonts /var/cache/fontconfig /dev/urandom";
 
-/// Calls that are allowed with any arguments. None opens a socket, sends a signal, leaves the process group, or removes
-/// or renames a file.
+/// Calls that are allowed with any arguments. None opens a socket, sends a signal, leaves the process group, or opens,
+/// removes or renames a file, or truncates one by name.
 #[rustfmt::skip]
 const CALLS: &[libc::c_long] = {
     use libc::*;
     &[
         SYS_read, SYS_readv, SYS_pread64, SYS_write, SYS_writev, SYS_pwrite64, SYS_recvfrom, SYS_sendto, SYS_lseek,
-        SYS_openat, SYS_close, SYS_dup, SYS_dup3, SYS_pipe2, SYS_ppoll, SYS_memfd_create, SYS_ftruncate,
+        SYS_close, SYS_dup, SYS_dup3, SYS_pipe2, SYS_ppoll, SYS_memfd_create, SYS_ftruncate,
         SYS_fstat, SYS_newfstatat, SYS_statx, SYS_fstatfs, SYS_faccessat, SYS_faccessat2, SYS_readlinkat,
         SYS_getdents64, SYS_getcwd,
         SYS_brk, SYS_mmap, SYS_mremap, SYS_munmap, SYS_mprotect, SYS_madvise,
@@ -49,10 +49,27 @@ const CALLS: &[libc::c_long] = {
 #[cfg(target_arch = "x86_64")]
 const LEGACY_CALLS: &[libc::c_long] = {
     use libc::*;
-    &[SYS_open, SYS_stat, SYS_lstat, SYS_access, SYS_readlink, SYS_dup2, SYS_poll, SYS_time, SYS_arch_prctl]
+    &[SYS_stat, SYS_lstat, SYS_access, SYS_readlink, SYS_dup2, SYS_poll, SYS_time, SYS_arch_prctl]
 };
 #[cfg(not(target_arch = "x86_64"))]
 const LEGACY_CALLS: &[libc::c_long] = &[];
+
+/// The calls that open a file, each with the position of its flags. `openat2` keeps them where seccomp cannot see.
+const OPEN_CALLS: &[(libc::c_long, u8)] = &[
+    (libc::SYS_openat, 2),
+    #[cfg(target_arch = "x86_64")]
+    (libc::SYS_open, 1),
+];
+
+/// The version of this kernel's Landlock interface; `None` if it has none.
+pub fn landlock_abi() -> Option<i32> {
+    // The library tells the version only to a thread that confines itself.
+    let probe = || Ruleset::default().handle_access(AccessFs::Execute)?.create()?.restrict_self();
+    match env::task::thread("landlock", probe).join().ok()?.ok()?.landlock {
+        LandlockStatus::Available { effective_abi, kernel_abi } => kernel_abi.or(Some(effective_abi as i32)),
+        _ => None,
+    }
+}
 
 /// Whether this kernel has Landlock. Without it, a job can open every file that the node's user can.
 pub fn can_confine_files() -> bool {
@@ -124,9 +141,22 @@ fn compile_calls() -> Result<BpfProgram> {
         (libc::SYS_fcntl, 1, Eq, vec![libc::F_GETFD, libc::F_SETFD, libc::F_GETFL, libc::F_SETFL]),
         (libc::SYS_fcntl, 1, Eq, vec![libc::F_DUPFD, libc::F_DUPFD_CLOEXEC]),
     ];
+    // Before ABI 3 (Linux 6.2), Landlock ignores O_TRUNC. It is safe only with the two modes that Landlock checks as
+    // writes: Linux also truncates with O_RDONLY and with mode 3.
+    let opens = OPEN_CALLS.iter().flat_map(|&(call, flags)| {
+        [
+            (call, flags, MaskedEq(libc::O_TRUNC as u64), vec![0]),
+            (
+                call,
+                flags,
+                MaskedEq((libc::O_WRONLY | libc::O_RDWR) as u64),
+                vec![libc::O_WRONLY, libc::O_RDWR],
+            ),
+        ]
+    });
     let mut rules: BTreeMap<i64, Vec<SeccompRule>> =
         CALLS.iter().chain(LEGACY_CALLS).map(|call| (*call, Vec::new())).collect();
-    for (call, argument, comparison, values) in conditional {
+    for (call, argument, comparison, values) in conditional.into_iter().chain(opens) {
         for value in values {
             let is =
                 SeccompCondition::new(argument, SeccompCmpArgLen::Dword, comparison.clone(), value as u64)?;

@@ -16,7 +16,7 @@ mod text;
 mod tools;
 mod worker;
 
-pub use confinement::can_confine_files;
+pub use confinement::{can_confine_files, landlock_abi};
 pub use decode::extract_in_process;
 pub use formats::{has_text, has_thumbnail, is_slow, ranges};
 pub use job::{ExtractError, Extracted, Extractor, Input, Task, Thumbnail};

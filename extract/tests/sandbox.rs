@@ -11,6 +11,8 @@ use env::{Env, OpenMode};
 use extract::{ExtractError, Extracted, Extractor, Input, Sandbox, Task, Thumbnail};
 use futures::FutureExt;
 use futures::future::{LocalBoxFuture, join_all};
+use rustix::fs::{CWD, Mode, OFlags, ResolveFlags, open, openat, openat2};
+use rustix::io::Errno;
 
 type Test = fn(&Sandbox) -> LocalBoxFuture<'_, ()>;
 
@@ -24,6 +26,7 @@ const TESTS: &[(&str, Test)] = tests![
     a_cancelled_job_dies_with_its_programs,
     a_job_that_needs_too_much_memory_dies_alone,
     a_job_reaches_no_socket_file_or_process,
+    a_job_cannot_truncate_a_file_whatever_landlock_checks,
     a_job_inherits_nothing,
     a_forged_media_type_is_rejected,
     an_external_program_works_inside
@@ -78,6 +81,7 @@ fn decode(task: Task, input: &Input) -> Result<Extracted, ExtractError> {
         "read" => disk.read(Path::new(argument)).is_ok(),
         "write" => disk.open(Path::new(argument), OpenMode::Create).is_ok(),
         "remove" => disk.remove_file(Path::new(argument)).is_ok(),
+        "truncate" => return Ok(Extracted::Text(format!("{:?}", truncate(argument)))),
         "holds" => (0..64).any(|fd| {
             disk.read_link(Path::new(&format!("/proc/self/fd/{fd}")))
                 .is_ok_and(|to| to == Path::new(argument))
@@ -85,6 +89,19 @@ fn decode(task: Task, input: &Input) -> Result<Extracted, ExtractError> {
         _ => return extract::extract_in_process(task, input),
     };
     Ok(Extracted::Text(succeeded.to_string()))
+}
+
+/// The errors of each way to truncate a file without opening it for writing.
+fn truncate(path: &str) -> Vec<Option<Errno>> {
+    let ways = |access_mode| {
+        let (flags, mode) = (OFlags::from_bits_retain(access_mode) | OFlags::TRUNC, Mode::empty());
+        [
+            open(path, flags, mode),
+            openat(CWD, path, flags, mode),
+            openat2(CWD, path, flags, mode, ResolveFlags::empty()),
+        ]
+    };
+    [0, 3].into_iter().flat_map(ways).map(Result::err).collect()
 }
 
 fn parent() -> u32 {
@@ -211,10 +228,21 @@ async fn a_job_reaches_no_socket_file_or_process(sandbox: &Sandbox) {
     );
 }
 
+/// The error shows who refused: seccomp, on every kernel, and not this kernel's Landlock.
+async fn a_job_cannot_truncate_a_file_whatever_landlock_checks(sandbox: &Sandbox) {
+    let (directory, disk) = (env::testing::temp_dir(), Env::real().disk);
+    let path = directory.join("segment");
+    disk.write_atomic(&path, b"data").expect("it is writable");
+    let errors = ask(sandbox, "truncate", &path.to_string_lossy()).await;
+    assert_eq!(errors, Ok(format!("{:?}", [Some(Errno::NOSYS); 6])));
+    assert_eq!(disk.read(&path).expect("it exists"), b"data");
+    assert_eq!(extract::landlock_abi().is_some(), extract::can_confine_files());
+}
+
 async fn a_job_inherits_nothing(sandbox: &Sandbox) {
     let directory = env::testing::temp_dir();
     let path = directory.join("open");
-    let inheritable = rustix::fs::open(&path, rustix::fs::OFlags::CREATE, rustix::fs::Mode::RUSR);
+    let inheritable = open(&path, OFlags::CREATE, Mode::RUSR);
     assert!(inheritable.is_ok() && !can(sandbox, "holds", &path.to_string_lossy()).await);
     assert!(can(sandbox, "holds", "/dev/null").await);
     let worker = rustix::process::Pid::from_raw(pids(sandbox).await.0 as i32);

@@ -41,7 +41,7 @@ fn ports() {
 
 #[test]
 fn a_missing_program_is_reported_without_failing() {
-    let outcome = report(&previews(|tool| tool.program != "ffmpeg", false));
+    let outcome = report(&previews(|tool| tool.program != "ffmpeg", None));
     assert_eq!(outcome.exit, Exit::Ok);
     assert!(
         outcome.text.contains("ffmpeg is missing: a node needs it for video thumbnails"),
@@ -49,4 +49,5 @@ fn a_missing_program_is_reported_without_failing() {
         outcome.text
     );
     assert!(outcome.text.contains("Landlock is not available") && !outcome.text.contains("pdftotext"));
+    assert!(report(&previews(|_| true, Some(2))).text.contains("Landlock ABI 2"));
 }
