@@ -14,6 +14,32 @@ const COLUMNS: [&str; 6] = ["login", "name", "email", "tenant", "quota", "state"
 /// Spreadsheets choose the delimiter by locale.
 const DELIMITERS: [u8; 3] = [b',', b';', b'\t'];
 
+/// What spreadsheets and their users call a row of sums, normalised like a heading.
+const TOTAL_LABELS: [&str; 22] = [
+    "total",
+    "totals",
+    "subtotal",
+    "grandtotal",
+    "sum",
+    "count",
+    "average",
+    "result",
+    "summe",
+    "gesamt",
+    "gesamtsumme",
+    "gesamtergebnis",
+    "ergebnis",
+    "anzahl",
+    "somme",
+    "totale",
+    "totaal",
+    "totalt",
+    "suma",
+    "summa",
+    "soma",
+    "razem",
+];
+
 /// Formats all accounts with a header row.
 pub fn to_csv(accounts: &[AccountInfo]) -> Result<String> {
     let failed = |e: csv::Error| Error::internal(format!("writing CSV: {e}"));
@@ -62,11 +88,27 @@ fn records(text: &str) -> impl Iterator<Item = csv::Result<StringRecord>> + use<
     let mut reader = ReaderBuilder::new();
     reader.has_headers(false).flexible(true).delimiter(delimiter);
     // Normalise line endings so that line numbers are correct.
-    reader.from_reader(std::io::Cursor::new(text.replace("\r\n", "\n"))).into_records()
+    let text = without_indents(&text.replace("\r\n", "\n"), delimiter.into());
+    reader.from_reader(std::io::Cursor::new(text)).into_records()
+}
+
+/// Drops the spaces at the start of each cell. The parser would take a quote after them for text.
+fn without_indents(text: &str, delimiter: char) -> String {
+    let (mut is_start, mut is_quoted, mut is_open) = (true, false, false);
+    let keep = |c: &char| {
+        if is_start && *c == ' ' {
+            return false;
+        }
+        is_quoted = if is_start { *c == '"' } else { is_quoted };
+        is_open ^= is_quoted && *c == '"';
+        is_start = !is_open && [delimiter, '\n', '\r'].contains(c);
+        true
+    };
+    text.chars().filter(keep).collect()
 }
 
 fn is_header(line: &str) -> bool {
-    line.split([',', ';', '\t']).any(|cell| column_name(cell.trim_matches('"')) == COLUMNS[0])
+    line.split([',', ';', '\t']).any(|cell| column_name(cell.trim().trim_matches('"')) == COLUMNS[0])
 }
 
 /// Normalises a heading, so that `E-Mail` matches `email`.
@@ -102,17 +144,22 @@ impl Header {
     /// Missing trailing cells count as empty, because some spreadsheets omit them.
     fn account(&self, record: &StringRecord) -> Result<Option<CreateAccount>> {
         let mut cells = [""; COLUMNS.len()];
-        for (index, cell) in record.iter().enumerate() {
+        for (index, cell) in record.iter().map(str::trim).enumerate() {
             match self.0.get(index).copied().flatten() {
                 Some(column) => cells[column] = cell,
-                None if cell.trim().is_empty() => {}
+                None if cell.is_empty() => {}
                 None => return Err(Error::invalid(format!("{cell:?} is in a column without a name"))),
             }
         }
         let [login, name, email, tenant, quota, state] = cells;
-        let [tenant, quota] = [tenant, quota].map(str::trim);
+        if is_total(login) && !email.contains('@') && state.is_empty() {
+            return Err(Error::invalid(format!(
+                "{login:?} looks like a total row: remove it, or, if it is a person, give it an email address or the \
+                 state active"
+            )));
+        }
         let account = CreateAccount {
-            login: Login::parse(login.trim())?,
+            login: Login::parse(login)?,
             tenant: match tenant {
                 "" => TenantId::FIRST,
                 text => TenantId(
@@ -129,12 +176,16 @@ impl Header {
                 ),
             },
         };
-        match state.trim().to_lowercase().as_str() {
+        match state.to_lowercase().as_str() {
             "active" | "" => Ok(Some(account)),
             "disabled" | "deleted" => Ok(None),
             other => Err(Error::invalid(format!("state {other:?} must be active, disabled or deleted"))),
         }
     }
+}
+
+fn is_total(login: &str) -> bool {
+    TOTAL_LABELS.contains(&column_name(login.trim_end_matches([':', '.'])).as_str())
 }
 
 /// Whether the text looks like a formula, ignoring leading apostrophes.
@@ -174,12 +225,27 @@ mod tests {
             "login;name;email;tenant;quota;state\r\nann;Lee;a@x.org;1;500;active\r\nbob;;;2;;\r\n",
             "login\tname\temail\ttenant\tquota\tstate\nann\tLee\ta@x.org\t1\t500\tactive\nbob\t\t\t2\t\t\n",
             "\"login\",\"name\",\"email\",\"tenant\",\"quota\",\"state\"\n\"ann\",\"Lee\",\"a@x.org\",\"1\",\"500\",\"active\"\n\"bob\",\"\",\"\",\"2\",\"\",\"\"",
+            "login, name, email, tenant, quota, state\n ann , Lee\u{a0}, a@x.org , 1, 500, active\nbob, , , 2, , \n",
+            "\"name\"; \"login\"; email; tenant; quota\n\"Lee\" ; \"ann\"; \" a@x.org\"; 1; 500\n; bob; ; 2\n",
             "State,Quota,Tenant,E-Mail,Name,Login\nActive,500,,a@x.org,Lee,ann\n,,2,,,bob\n",
             "sep=;\nlogin;name;email;tenant;quota;state\nann;Lee;a@x.org;1;500 B;active\nbob;;;2\n",
             "People of May,,,,,\n,,,,,\nlogin,name,email,tenant,quota,state\nann,Lee,a@x.org,1,500,active\n,,,,,\nbob,,,2,,\neve,,,1,,disabled\n",
         ] {
             assert_eq!(read(text), want, "{text}");
         }
+    }
+
+    #[test]
+    fn a_total_row_is_not_an_account() {
+        for row in ["Total,,,500", "TOTAL:,1,1,500", "Summe,,,", "Grand total,,,500"] {
+            let error =
+                from_csv(&format!("login,name,email,quota\nann,Lee,a@x.org,500\n{row}\n")).unwrap_err();
+            assert!(
+                error.message().starts_with("line 3: ") && error.message().contains("total row"),
+                "{error}"
+            );
+        }
+        assert_eq!(read("login,email,state\nsum,sum@x.org,\ntotal,,active").len(), 2);
     }
 
     #[test]
@@ -195,7 +261,7 @@ mod tests {
     }
 
     #[test]
-    fn every_name_round_trips() {
+    fn every_name_round_trips_without_its_outer_spaces() {
         let names = [
             "Lee, \"Ann\"",
             "a\u{a0}b",
@@ -209,6 +275,7 @@ mod tests {
             "a;b",
             "two\nlines",
             " x ",
+            "a, \" b\", c",
         ];
         let account = |name: &&str| AccountInfo {
             login: Login::parse("ann").unwrap(),
@@ -227,6 +294,6 @@ mod tests {
         let cells: Vec<&str> = text.lines().filter_map(|line| line.split(',').nth(1)).collect();
         assert!(cells.iter().all(|cell| !cell.starts_with(['=', '+', '-', '@'])), "{text}");
         let back: Vec<String> = read(&text).into_iter().map(|(_, name, ..)| name).collect();
-        assert_eq!(back, names);
+        assert_eq!(back, names.map(str::trim));
     }
 }
