@@ -29,6 +29,12 @@ Json = dict[str, Any]
 PATCH_HEADERS = {"tus_resumable": "1.0.0", "content_type": "application/offset+octet-stream"}
 
 
+def exact_in_javascript(digits: str) -> int:
+    """Parses an integer. One that a browser would round must be sent as a string."""
+    assert abs(int(digits)) <= 2**53, digits
+    return int(digits)
+
+
 class Response:
     """A buffered HTTP response."""
 
@@ -39,7 +45,7 @@ class Response:
 
     def json(self) -> Json:
         """The body as JSON."""
-        parsed: Json = json.loads(self.body)
+        parsed: Json = json.loads(self.body, parse_int=exact_in_javascript)
         return parsed
 
 

@@ -21,6 +21,7 @@ import sys
 import tarfile
 import tempfile
 import urllib.request
+from typing import Any
 
 
 # Programs parse these commands' JSON output, so its fields must stay.
@@ -31,6 +32,21 @@ admin user show ann | access list | du / | group list | group members family | h
 policy show | stat /dir/chunked | trash list | version
 """
 USER_JSON_COMMANDS = "access reach | device list | key list | token list | whoami"
+
+
+def with_twins(fields: dict[str, object]) -> dict[str, object]:
+    """Exits if a number that a double would round has no string beside it."""
+    for name, value in fields.items():
+        numbers = value if isinstance(value, list) else [value]
+        if any(isinstance(number, int) and abs(number) > 2**53 for number in numbers):
+            want = [str(number) for number in numbers] if isinstance(value, list) else str(value)
+            if fields.get(f"{name}_str") != want:
+                sys.exit(f"{name} exceeds 2^53 and has no {name}_str: {fields}")
+    return fields
+
+
+def parse(text: str | bytes) -> Any:
+    return json.loads(text, object_hook=with_twins)
 
 
 class Cluster:
@@ -61,14 +77,14 @@ class Cluster:
         return result.stdout
 
     def json(self, *args):
-        return json.loads(self.run("-o", "json", *args))
+        return parse(self.run("-o", "json", *args))
 
     def printed(self, *args):
         """A command's JSON output. Some commands report degraded health in their exit code."""
         result = subprocess.run([self.binary, "-o", "json", *args], capture_output=True)
         if result.returncode not in (0, 3):
             sys.exit(f"{' '.join(args)}: {result.stderr.decode(errors='replace')}")
-        return json.loads(result.stdout)
+        return parse(result.stdout)
 
     def digest(self, namespace, path):
         return hashlib.sha256(self.run("--namespace", namespace, "cat", path)).hexdigest()
@@ -86,7 +102,7 @@ def describe_namespace(cluster, name):
         "history": {path: {str(item["version"]): item for item in query("history", path)} for path in files},
         "contents": {path: cluster.digest(name, path) for path in files},
         "trash": {str(item["id"]): item for item in query("trash", "list")},
-        "journal": {str(item["cursor"]): item for item in map(json.loads, journal)},
+        "journal": {str(item["cursor"]): item for item in map(parse, journal)},
     }
 
 

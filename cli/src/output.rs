@@ -1,11 +1,15 @@
 //! Command output: tables and JSON built from the same values.
 
+mod json;
+
 use std::io::{self, Write};
 
 use serde_json::Value;
 use time::macros::format_description;
 use time::{OffsetDateTime, UtcOffset};
 use types::{Error, Millis, Nanos, Result, escape_control_chars, printable};
+
+pub use json::with_strings;
 
 use crate::exit::Exit;
 
@@ -59,7 +63,7 @@ impl Outcome {
     pub fn print(&self, format: Format) -> Result<()> {
         let text = match format {
             Format::Json if self.json.is_null() => String::new(),
-            Format::Json => format!("{}\n", self.json),
+            Format::Json => json_line(self.json.clone()),
             Format::Table => {
                 self.text.lines().map(|line| format!("{}\n", escape_control_chars(line))).collect()
             }
@@ -74,6 +78,11 @@ impl Outcome {
         }
         Ok(())
     }
+}
+
+/// One value of `-o json`, with its newline.
+pub fn json_line(value: Value) -> String {
+    format!("{}\n", with_strings(value))
 }
 
 /// Writes to standard output. A closed pipe, as with `head`, is not an error.

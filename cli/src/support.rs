@@ -15,7 +15,7 @@ use crate::admin;
 use crate::args::{BundleRequest, Global};
 use crate::doctor;
 use crate::limits::SUPPORT_LOG_SIZE_MAX;
-use crate::output::{Outcome, size, time};
+use crate::output::{Outcome, size, time, with_strings};
 use crate::session::Session;
 
 /// Fields that contain user names, hosts or paths.
@@ -40,7 +40,8 @@ pub async fn bundle(env: &Env, global: &Global, request: &BundleRequest) -> Resu
     if !request.names {
         bundle = Redactor::of(&bundle).redact(bundle);
     }
-    let text = serde_json::to_vec_pretty(&bundle).map_err(|e| Error::internal(e.to_string()))?;
+    let text =
+        serde_json::to_vec_pretty(&with_strings(bundle)).map_err(|e| Error::internal(e.to_string()))?;
     let out = request.out.display();
     env.disk.write_atomic(&request.out, &text).map_err(|e| Error::from(e).context(&out))?;
     let hidden = if request.names { "names are not redacted" } else { "without names" };

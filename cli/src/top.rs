@@ -16,7 +16,7 @@ use proto::map::Role;
 use serde_json::{Value, json};
 use types::{NodeId, Result, escape_control_chars};
 
-use crate::output::{Format, Outcome, Table, size, write_out};
+use crate::output::{Format, Outcome, Table, json_line, size, write_out};
 use crate::session::Session;
 use screen::Screen;
 
@@ -48,7 +48,7 @@ pub async fn top(session: &Session, refresh: Refresh, format: Format) -> Result<
         return Ok(Outcome::default());
     }
     let draw = |before: &Sample, now: &Sample| match format {
-        Format::Json => format!("{}\n", json(before, now)),
+        Format::Json => json_line(json(before, now)),
         Format::Table => render_frame(before, now),
     };
     watch(session, period, count.unwrap_or(1), draw).await?;

@@ -9,7 +9,7 @@ use types::{Path, Result, Seq, printable};
 
 use super::{follow, kind_word, rebase};
 use crate::limits::JOURNAL_CATCH_UP;
-use crate::output::{Format, Outcome, time, write_out};
+use crate::output::{Format, Outcome, json_line, time, write_out};
 use crate::session::Session;
 
 /// What to watch.
@@ -84,7 +84,7 @@ fn concerns(record: &Record, watched: &Path) -> bool {
 
 fn reset(head: Seq, format: Format) -> String {
     match format {
-        Format::Json => format!("{}\n", json!({ "cursor": head.0, "action": "reset" })),
+        Format::Json => json_line(json!({ "cursor": head.0, "action": "reset" })),
         Format::Table => format!("{head}  earlier changes are no longer available: list the tree again\n"),
     }
 }
@@ -119,7 +119,7 @@ fn object_action(action: ObjectAction) -> &'static str {
 fn line(record: &Record, format: Format) -> String {
     let (word, entry) = action(&record.change);
     match format {
-        Format::Json => format!("{}\n", record_json(record, word, entry)),
+        Format::Json => json_line(record_json(record, word, entry)),
         Format::Table => {
             let from = match &record.change {
                 Change::Moved { source_path, .. } => format!("{source_path} -> "),
@@ -196,7 +196,7 @@ mod tests {
         "#]]
         .assert_eq(&line(&moved("/a", "/b\n"), Format::Table));
         expect![[r#"
-            {"action":"moved","author":"user/ann","cursor":7,"from":"/a","inode":5,"kind":"dir","path":"/b","replaced":null,"time_ms":1767225600000}
+            {"action":"moved","author":"user/ann","cursor":7,"from":"/a","inode":5,"inode_str":"5","kind":"dir","path":"/b","replaced":null,"replaced_str":null,"time_ms":1767225600000}
         "#]]
         .assert_eq(&line(&moved("/a", "/b"), Format::Json));
     }

@@ -15,7 +15,7 @@ use super::link::link_json;
 use super::report::{account_json, audit_event_json, device_json, reached_json};
 use crate::exit;
 use crate::files::download_outcome;
-use crate::output::Outcome;
+use crate::output::{Outcome, with_strings};
 use crate::session::Session;
 
 /// Writes a user's account data as JSON and downloads their files.
@@ -54,7 +54,9 @@ pub async fn export(session: &Session, dir: &LocalPath, user: Option<Login>) -> 
     let with_dir = |e: std::io::Error| Error::from(e).context(dir.display());
     disk.create_dir_all(dir).map_err(with_dir)?;
     for (name, value) in &documents {
-        let text = serde_json::to_string_pretty(value).map_err(|e| Error::internal(e.to_string()))? + "\n";
+        let text = serde_json::to_string_pretty(&with_strings(value.clone()))
+            .map_err(|e| Error::internal(e.to_string()))?
+            + "\n";
         disk.write_atomic(&dir.join(name), text.as_bytes()).map_err(with_dir)?;
     }
     let mut report = TreeReport::default();
