@@ -28,7 +28,8 @@ check "ann still reads them at the same path" same "$work/photos/large" as ann c
 check "the share is listed as a folder" says "photos/" as ann ls /my
 check "a recursive listing includes its contents" says "photos/2024/one" as ann ls -R /my
 check "bob finds them" says "photos" as bob shared
-folder=$(as bob -o json shared | python3 -c 'import json, sys; print(json.load(sys.stdin)[0]["namespace"])')
+folder=$(as bob -o json shared | python3 -c 'import json, sys; print(json.load(sys.stdin)[0]["namespace_str"])')
+check "an id that no namespace has is refused" says "namespace $((folder + 999)) does not exist" as bob shared add "id:$((folder + 999))" /x
 check "bob mounts the share in his home" as bob shared add "id:$folder" "/from ann"
 check "his list of shares shows the mount" says "/from ann" as bob shared
 check "bob can read" same "$work/photos/large" as bob cat "/from ann/large"

@@ -146,8 +146,14 @@ async fn remove_node(session: &Session, node: NodeId, force: bool, yes: bool) ->
         "groups": removed.group_count,
         "voter": removed.is_voter,
     });
+    let warning = entry::sole_administrator(session).await;
     match yes {
-        true => Ok(Outcome::ok(format!("removed {text}"), json)),
-        false => Err(Failure::refused(format!("this would remove {text}: add --yes to do it"))),
+        true => {
+            Ok(Outcome { warnings: Vec::from_iter(warning), ..Outcome::ok(format!("removed {text}"), json) })
+        }
+        false => {
+            let warning = warning.map(|warning| format!("; {warning}")).unwrap_or_default();
+            Err(Failure::refused(format!("this would remove {text}: add --yes to do it{warning}")))
+        }
     }
 }

@@ -21,9 +21,10 @@ mod sync;
 #[cfg(test)]
 mod tests;
 mod transfer;
+mod up;
 mod values;
 
-use std::net::{IpAddr, SocketAddr};
+use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -63,8 +64,9 @@ use examples::{
 };
 use people::login;
 pub use transfer::TransferArgs;
+pub use up::UpArgs;
 pub use values::{ListenAddress, NamespaceRef, Remote};
-use values::{duration, listen_address, namespace_ref, remote, version};
+use values::{duration, namespace_ref, remote, version};
 
 /// Scripts rely on these; see [`crate::exit::Exit`].
 const EXIT_CODES: &str = "\
@@ -111,6 +113,9 @@ pub struct Global {
     /// The LAN peers, once a command has joined them.
     #[arg(skip)]
     pub peers: Option<std::sync::Arc<client::LanPeers>>,
+    /// The id of `namespace`, once a command has looked it up.
+    #[arg(skip)]
+    pub resolved: std::sync::Arc<std::sync::OnceLock<types::NamespaceId>>,
 }
 
 /// Freshness options for read-only commands.
@@ -128,33 +133,9 @@ pub enum Command {
     ///
     /// Shuts down in the same way as `cloudsync node`.
     Up {
-        /// Data directory
-        #[arg(long, value_name = "DIR", default_value = "./cloudsync-data")]
-        data: PathBuf,
-        /// Number of disks; defaults to 6 for a new cluster, otherwise to the existing disks
-        #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(2..=128))]
-        disks: Option<u16>,
-        /// Listen address; administration uses the next port
-        #[arg(long, value_name = "ADDR", default_value = "127.0.0.1:7400")]
-        listen: SocketAddr,
-        /// Address that clients and nodes connect to, when listening on 0.0.0.0 or [::]
-        #[arg(long, value_name = "IP")]
-        advertise: Option<IpAddr>,
-        /// S3 listen address, or `off`; defaults to port 7480 alongside 7400, if free
-        #[arg(long, value_name = "ADDR", value_parser = listen_address)]
-        s3: Option<ListenAddress>,
-        /// Web app listen address, or `off`; defaults to port 7490 alongside 7400, if free
-        #[arg(long, value_name = "ADDR", value_parser = listen_address)]
-        web: Option<ListenAddress>,
-        /// TOML file with a `[sign_in]` table that configures the provider for `cloudsync login --sso`
-        #[arg(long, value_name = "FILE")]
-        sign_in: Option<PathBuf>,
-        /// Do not index files or make thumbnails
-        #[arg(long)]
-        no_search: bool,
-        /// Allow creating the cluster in an existing directory
-        #[arg(long)]
-        new: bool,
+        /// The data directory and the listeners.
+        #[command(flatten)]
+        args: Box<UpArgs>,
         /// Logging options.
         #[command(flatten)]
         logging: Logging,

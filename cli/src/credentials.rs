@@ -1,11 +1,10 @@
 //! Locates and issues credentials. Private keys are generated locally and certified by the cluster.
 
 use std::io;
-use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use client::{ADMIN_FILE, Cluster, CredentialFile};
+use client::{ADMIN_FILE, Cluster, KnownNodes, StoredCredentials};
 use env::Env;
 use net::{Credentials, KeyPair};
 use proto::certificates::IssueCertificate;
@@ -35,12 +34,24 @@ pub fn path(env: &Env, global: &Global, is_admin_command: bool) -> PathBuf {
 }
 
 /// Loads the credential file. If none was specified, `NotFound` explains how to get one.
-pub fn load(env: &Env, global: &Global, path: &Path) -> Result<CredentialFile> {
+pub fn load(env: &Env, global: &Global, path: &Path) -> Result<StoredCredentials> {
     let is_missing = env.disk.metadata(path).is_err_and(|e| e.kind() == io::ErrorKind::NotFound);
     if global.credentials.is_none() && is_missing {
         return Err(Error::not_found(missing_hint(env.disk.metadata(Path::new(INSTALLED)).is_ok())));
     }
-    CredentialFile::load(&*env.disk, path)
+    StoredCredentials::load(&*env.disk, path)
+}
+
+/// The nodes last seen with the credentials at `path`.
+pub fn known_nodes(env: &Env, stored: &StoredCredentials, path: &Path) -> KnownNodes {
+    KnownNodes::new(env, stored, path, state_dir().map(|dir| dir.join("nodes")).as_deref())
+}
+
+/// Where this user's commands keep state; `None` without a home directory.
+pub fn state_dir() -> Option<PathBuf> {
+    let variable = |name| std::env::var_os(name).map(PathBuf::from).filter(|dir| dir.is_absolute());
+    let home = variable("XDG_STATE_HOME").or_else(|| Some(variable("HOME")?.join(".local/state")));
+    Some(home?.join("cloudsync"))
 }
 
 fn missing_hint(is_installed: bool) -> String {
@@ -60,22 +71,21 @@ pub fn with_credential_hint(error: Error, path: &Path) -> Error {
     if !error.is_transient() {
         return error;
     }
-    let text = format!("{}; the address is from the credential file {}", error.message(), printable(path));
+    let text = format!(
+        "{}; if the cluster has moved, put the address or host name of one of its nodes in `endpoints` of the \
+         credential file {}",
+        error.message(),
+        printable(path)
+    );
     error.reworded(text)
 }
 
-/// Generates a key and has the cluster certify it.
-pub async fn issue(
-    cluster: &Cluster,
-    endpoints: Vec<SocketAddr>,
-    identity: Identity,
-    life: Duration,
-) -> Result<CredentialFile> {
+/// Generates a key and has the cluster certify it. Returns both as PEM.
+pub async fn issue(cluster: &Cluster, identity: Identity, life: Duration) -> Result<String> {
     let key = KeyPair::create()?;
     let question = IssueCertificate { identity, request: key.request()?, valid_ms: life.as_millis() as u64 };
     let answer = cluster.ask_root(&question).await?;
-    let identity = Credentials::from_parts(&answer.certificate, &key)?.to_pem();
-    Ok(CredentialFile { endpoints, identity, token: None })
+    Ok(Credentials::from_parts(&answer.certificate, &key)?.to_pem())
 }
 
 #[cfg(test)]
@@ -95,7 +105,7 @@ mod tests {
     #[test]
     fn the_file_is_named_when_no_node_answers() {
         let refused = with_credential_hint(Error::unavailable("connection refused"), Path::new("/a/b.cred"));
-        assert!(refused.message().ends_with("from the credential file /a/b.cred"), "{refused}");
+        assert!(refused.message().ends_with("of the credential file /a/b.cred"), "{refused}");
         let denied = Error::denied("it was revoked");
         assert_eq!(with_credential_hint(denied.clone(), Path::new("/a")), denied);
     }

@@ -24,7 +24,7 @@ pub async fn join(env: &Env, global: &Global, args: &LanArgs) -> Result<Global> 
     let config = LanConfig {
         listen,
         peers: args.lan_peer.clone(),
-        authority: credentials.cluster_line()?.authority,
+        authority: credentials.file.cluster_line()?.authority,
         // Only one process can listen on this address, so no other process uses this directory.
         dir: caches.join(format!("cloudsync/lan-{listen}")),
     };

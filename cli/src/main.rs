@@ -63,6 +63,7 @@ fn main() -> ExitCode {
         Err(e) => return explain_usage(e),
     };
     let (format, namespace) = (cli.global.format, cli.global.namespace.clone());
+    let resolved = cli.global.resolved.clone();
     let (started, blocking_count) = match &cli.command {
         Command::Up { logging, .. } | Command::Node { logging, .. } | Command::Edge { logging, .. } => {
             (log::serve(logging), BLOCKING_THREAD_COUNT_MAX)
@@ -82,7 +83,7 @@ fn main() -> ExitCode {
     match outcome {
         Ok(outcome) => ExitCode::from(outcome.exit as u8),
         Err(failure) => {
-            print_error(format, &namespace.named(failure.error));
+            print_error(format, &namespace.named(resolved.get().copied(), failure.error));
             if let Some(signal) = failure.exit.signal() {
                 env::process::exit_by_signal(signal);
             }
@@ -110,10 +111,7 @@ async fn run(cli: Cli) -> exit::Result<Outcome> {
         Ok::<Session, Error>(if read.stale_ok { session.accept_stale(&stale) } else { session })
     };
     let mut outcome = match cli.command {
-        Command::Up { data, disks, listen, advertise, s3, web, sign_in, no_search, new, .. } => {
-            let up = serve::Up { data, disks, listen, advertise, s3, web, sign_in, no_search, new };
-            serve::up(env.clone(), up).await?
-        }
+        Command::Up { args, .. } => serve::up(env.clone(), *args).await?,
         Command::Node { config, .. } => serve::run(env.clone(), &config).await?,
         Command::Edge { args, .. } => serve_edge::run(&env, &global, *args).await?,
         Command::Mount { args, .. } => Box::pin(mount::run(&env, &global, args)).await?,

@@ -60,14 +60,15 @@ fn configure(env: &Env, global: &Global, args: MountArgs) -> Result<MountConfig>
         pins.push(Path::try_from(inside.to_vec())?);
     }
     let credentials = credentials::load(env, global, &credentials::path(env, global, false))?;
-    let authority = credentials.cluster_line()?.authority;
+    let authority = credentials.file.cluster_line()?.authority;
     // Resolving links would fail on the mount point of a killed process.
     let dir: PathBuf = absolute(&args.dir).map_err(Error::from)?.components().collect();
     let state_dir = match args.state {
         Some(dir) => absolute(dir).map_err(Error::from)?,
         None => {
-            let home = state_home().ok_or_else(|| usage("HOME is not set: pass --state".into()))?;
-            home.join("cloudsync/mounts").join(state_name(&authority, &global.namespace.to_string(), &dir))
+            let home =
+                credentials::state_dir().ok_or_else(|| usage("HOME is not set: pass --state".into()))?;
+            home.join("mounts").join(state_name(&authority, &global.namespace.to_string(), &dir))
         }
     };
     Ok(MountConfig {
@@ -79,11 +80,6 @@ fn configure(env: &Env, global: &Global, args: MountArgs) -> Result<MountConfig>
         pins,
         is_read_only: args.read_only,
     })
-}
-
-fn state_home() -> Option<PathBuf> {
-    let variable = |name| std::env::var_os(name).map(PathBuf::from).filter(|dir| dir.is_absolute());
-    variable("XDG_STATE_HOME").or_else(|| Some(variable("HOME")?.join(".local/state")))
 }
 
 fn connector(env: &Env, global: &Global) -> MountConnector {

@@ -17,12 +17,18 @@ mod share;
 mod table;
 mod webhook;
 
+use std::net::SocketAddr;
+use std::sync::Arc;
+
 use client::line::token_line;
-use client::{ClusterLine, CredentialFile, SessionTokenFile};
+use client::{
+    Cluster, ClusterLine, CredentialFile, Endpoints, Host, SessionTokenFile, StoredCredentials, entry_points,
+};
 use env::Env;
-use net::{Client, ClientConfig, Transport};
+use net::{Client, ClientConfig, ClientIdentity, Transport};
 use proto::accounts::{AccountChange, Proof, SignedIn};
 use serde_json::json;
+use types::limits::LEADER_ATTEMPT_TIMEOUT;
 use types::{Error, ErrorCode, Login, Result, decode_text_file, hex};
 
 use ask::{ask, prompt_hidden, read_password};
@@ -59,13 +65,11 @@ pub async fn run(session: &Session, command: Command) -> exit::Result<Outcome> {
 
 /// Signs in and saves the credentials for later commands.
 pub async fn login(env: &Env, global: &Global, request: LoginRequest) -> exit::Result<Outcome> {
-    let line = match &request.cluster {
-        Some(line) => ClusterLine::parse(&read_connection_string(env, line)?)?,
-        None => CredentialFile::load(&*env.disk, &credentials::path(env, global, true))
-            .and_then(|file| file.cluster_line())
-            .map_err(|e| {
-                e.context("no cluster is known: add --cluster with the connection string you were given")
-            })?,
+    let (hosts, line) = match &request.cluster {
+        Some(text) => cluster_of_string(env, text).await?,
+        None => cluster_of_file(env, &credentials::path(env, global, true)).await.map_err(|e| {
+            e.context("no cluster is known: add --cluster with the connection string you were given")
+        })?,
     };
     let device = request.device.clone().unwrap_or_else(env::process::host_name);
     let client = Client::anonymous(env, &line.trust()?, ClientConfig::default())?;
@@ -73,6 +77,8 @@ pub async fn login(env: &Env, global: &Global, request: LoginRequest) -> exit::R
         Some(login) => with_password(&client, &line, login, &device, &request).await?,
         None => browser::sign_in(env, &client, &line, &device, request.paste).await?,
     };
+    // The connection string may be old, and the next command far off.
+    let endpoints = current_nodes(env, &line, &signed).await.unwrap_or(line.endpoints);
     let token = signed.token.ok_or_else(|| Error::internal("the cluster did not register a device"))?;
     let path = match (global.credentials.clone(), credentials::login_path()) {
         (Some(path), _) | (None, Some(path)) => path,
@@ -83,7 +89,8 @@ pub async fn login(env: &Env, global: &Global, request: LoginRequest) -> exit::R
         }
     };
     let token = Some(token_line(&token));
-    let file = CredentialFile { endpoints: line.endpoints, identity: line.authority, token };
+    let file =
+        StoredCredentials { hosts, file: CredentialFile { endpoints, identity: line.authority, token } };
     if let Some(parent) = path.parent() {
         env.disk.create_dir_all(parent).map_err(|e| Error::from(e).context(parent.display()))?;
     }
@@ -97,6 +104,31 @@ pub async fn login(env: &Env, global: &Global, request: LoginRequest) -> exit::R
         outcome.warnings.push("this is an initial password: change it with `cloudsync passwd`".to_owned());
     }
     Ok(outcome)
+}
+
+/// The host names in a connection string, and the cluster with their addresses.
+async fn cluster_of_string(env: &Env, given: &str) -> Result<(Vec<Host>, ClusterLine)> {
+    let (ClusterLine { endpoints, authority }, hosts) =
+        ClusterLine::parse_with_hosts(&read_connection_string(env, given)?)?;
+    let stored =
+        StoredCredentials { hosts, file: CredentialFile { endpoints, identity: authority, token: None } };
+    let CredentialFile { endpoints, identity: authority, .. } = stored.resolve(None).await?;
+    Ok((stored.hosts, ClusterLine { endpoints, authority }))
+}
+
+/// The same for a credential file, with the nodes remembered for it.
+async fn cluster_of_file(env: &Env, path: &std::path::Path) -> Result<(Vec<Host>, ClusterLine)> {
+    let stored = StoredCredentials::load(&*env.disk, path)?;
+    let line = stored.resolve(Some(&credentials::known_nodes(env, &stored, path))).await?.cluster_line()?;
+    Ok((stored.hosts, line))
+}
+
+async fn current_nodes(env: &Env, line: &ClusterLine, signed: &SignedIn) -> Result<Vec<SocketAddr>> {
+    let identity = ClientIdentity::anonymous(&line.trust()?);
+    identity.show_pass(signed.pass.clone());
+    let dial = Arc::new(Client::new(env, &identity, ClientConfig::default())?);
+    let endpoints = Endpoints { addresses: line.endpoints.clone(), transport: Transport::Quic };
+    Ok(entry_points(&Cluster::connect(env.clone(), dial, endpoints, LEADER_ATTEMPT_TIMEOUT).await?.map()))
 }
 
 /// Returns the connection string, given directly or in a file.
@@ -142,6 +174,7 @@ async fn logout(session: &Session) -> exit::Result<Outcome> {
     let path = session.path.clone();
     session.env.disk.remove_file(&path).map_err(|e| Error::from(e).context(path.display()))?;
     device.iter().for_each(|device| SessionTokenFile::for_credentials(&session.env, &path, *device).forget());
+    session.known_nodes.forget();
     Ok(Outcome::ok(format!("signed out {login}"), json!({ "login": login.as_str() })))
 }
 

@@ -1,14 +1,14 @@
 //! Commands that initialise or run a node. They load the configuration and delegate to `node`.
 
-use std::net::{IpAddr, SocketAddr};
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use client::{ADMIN_FILE, Cluster, CredentialFile};
+use client::{ADMIN_FILE, Cluster, CredentialFile, StoredCredentials};
 use env::supervisor::{self, SupervisorEvent};
 use env::{Env, Stop};
 use net::ClientConfig;
-use node::config::{NodeConfig, overriding_variables, variables};
+use node::config::{NodeConfig, UpFlags, overriding_variables, variables};
 use node::{Embedded, JoinToken, Node, RealPlatform};
 use proto::accounts::CreateAccount;
 use proto::groups::{ADMINISTRATORS, GroupChange};
@@ -18,7 +18,7 @@ use tracing::{info, warn};
 use types::limits::{NODE_REQUEST_DEADLINE, PERSON_CERTIFICATE_VALIDITY, STOP_TIMEOUT};
 use types::{Error, ErrorKind, GroupName, Login, NamespaceName, Principal, Result, TenantId};
 
-use crate::args::ListenAddress;
+use crate::args::{ListenAddress, UpArgs};
 use crate::credentials::issue;
 use crate::exit::{self, Failure};
 use crate::limits::{DESCRIPTOR_COUNT_MIN, DESCRIPTOR_COUNT_PER_DISK};
@@ -29,28 +29,14 @@ const FIRST_LOGIN: &str = "me";
 /// Where the command line stores files in a new cluster.
 const ADMIN_NAMESPACE: &str = "home";
 
-/// Options for `up`.
-pub struct Up {
-    pub data: PathBuf,
-    pub disks: Option<u16>,
-    pub listen: SocketAddr,
-    pub advertise: Option<IpAddr>,
-    /// The S3 listener; `None` for the default.
-    pub s3: Option<ListenAddress>,
-    /// The web listener; `None` for the default.
-    pub web: Option<ListenAddress>,
-    /// The single sign-on configuration file.
-    pub sign_in: Option<PathBuf>,
-    /// Run without search and thumbnails.
-    pub no_search: bool,
-    /// Allow creating the cluster in an existing directory.
-    pub new: bool,
-}
-
 /// Prints next steps and runs a single-process cluster until stopped.
-pub async fn up(env: Env, up: Up) -> exit::Result<Outcome> {
+pub async fn up(env: Env, args: UpArgs) -> exit::Result<Outcome> {
     let (stop, platform) = (stop_signal()?, RealPlatform(env.clone()));
-    let Up { data, disks, listen, advertise, s3, web, sign_in, no_search, new } = up;
+    let UpArgs { config, data, disks, listen, advertise, s3, web, sign_in, no_search, new } = args;
+    let [s3, web] = [s3, web].map(|flag| flag.map(|ListenAddress(address)| address));
+    let flags = UpFlags { config, data, listen, advertise, s3, web, sign_in, no_search };
+    let config = flags.load(&*env.disk, &variables(), node::is_free)?;
+    let data = config.data.clone();
     if !new && node::is_foreign(&env, &data) {
         return Err(Failure::refused(format!(
             "{} exists, but there is no cluster in it: if there was one, mount the disk that it is on; --new creates one",
@@ -68,15 +54,9 @@ pub async fn up(env: Env, up: Up) -> exit::Result<Outcome> {
         )));
     }
     let is_parent_empty = !env.disk.exists(&data) && has_empty_parent(&env, &data);
-    let disks = disks.map(usize::from);
-    let sign_in = sign_in.map(|path| NodeConfig::load_sign_in(&*env.disk, &path)).transpose()?;
     let Embedded { config, created } =
-        node::prepare_embedded(&env, &platform, &data, disks, listen, advertise)?;
-    let mut config = NodeConfig { sign_in: sign_in.unwrap_or_default(), ..config };
-    config.search.enabled = !no_search;
-    config.s3.listen = choose(s3, config.s3.listen, "S3 is disabled; --s3");
-    config.web.listen = choose(web, config.web.listen, "the web app is disabled; --web");
-    let node = start(&env, platform, config, stop.clone()).await?;
+        node::prepare_configured(&env, &platform, config, disks.map(usize::from))?;
+    let node = start(&env, platform, config.clone(), stop.clone()).await?;
     renew_offline_credentials(&env, &data).await;
     if created && is_parent_empty {
         warn!(
@@ -85,25 +65,9 @@ pub async fn up(env: Env, up: Up) -> exit::Result<Outcome> {
         );
     }
     let first = if created && node.web_address().is_some() { first_account(&env, &data).await } else { None };
-    write_out(startup_banner(&node, &data, created, first).as_bytes())?;
+    write_out(startup_banner(&node, &config, &data, created, first).as_bytes())?;
     serve(node, stop).await?;
     Ok(Outcome::default())
-}
-
-/// Uses the explicit listen address, or the default if it is free.
-fn choose(
-    explicit: Option<ListenAddress>,
-    default_address: Option<SocketAddr>,
-    option: &str,
-) -> Option<SocketAddr> {
-    match (explicit, default_address) {
-        (Some(ListenAddress(address)), _) => address,
-        (None, Some(address)) if !node::is_free(address) => {
-            warn!("{address} is in use: {option} sets another address");
-            None
-        }
-        (None, default_address) => default_address,
-    }
 }
 
 /// Creates the first web account, shares the CLI's files with it, and returns its login and password.
@@ -162,14 +126,14 @@ fn has_empty_parent(env: &Env, data: &Path) -> bool {
 async fn renew_offline_credentials(env: &Env, data: &Path) {
     let path = data.join(ADMIN_FILE);
     let renew = async {
-        let file = CredentialFile::load(&*env.disk, &path)?;
-        let own = file.credentials()?;
+        let mut stored = StoredCredentials::load(&*env.disk, &path)?;
+        let own = stored.file.credentials()?;
         if own.serial().is_counted() {
             return Ok(());
         }
-        let cluster = file.connect(env, ClientConfig::default(), NODE_REQUEST_DEADLINE).await?.cluster;
-        let (identity, life) = (own.identity().clone(), PERSON_CERTIFICATE_VALIDITY);
-        issue(&cluster, file.endpoints, identity, life).await?.save(&*env.disk, &path)
+        let cluster = stored.file.connect(env, ClientConfig::default(), NODE_REQUEST_DEADLINE).await?.cluster;
+        stored.file.identity = issue(&cluster, own.identity().clone(), PERSON_CERTIFICATE_VALIDITY).await?;
+        stored.save(&*env.disk, &path)
     };
     match renew.await {
         // The operator has moved the file elsewhere.
@@ -218,23 +182,40 @@ pub fn notify(event: SupervisorEvent) {
     }
 }
 
-fn startup_banner(node: &Node, data: &Path, created: bool, first: Option<(Login, String)>) -> String {
+fn startup_banner(
+    node: &Node,
+    config: &NodeConfig,
+    data: &Path,
+    created: bool,
+    first: Option<(Login, String)>,
+) -> String {
     let map = node.cluster().map();
+    let nodes =
+        if map.nodes.len() == 1 { "one node".to_owned() } else { format!("{} nodes", map.nodes.len()) };
     let state = if created { "Created a new, empty" } else { "Found" };
     let program =
         env::process::current_exe().map_or_else(|_| "cloudsync".into(), |path| path.display().to_string());
-    let s3 = node.s3_address().map_or_else(String::new, |address| format!("; S3 on http://{address}"));
-    let web = match (node.web_address(), first) {
+    let url = |address: SocketAddr, certificate: &Option<PathBuf>| {
+        format!("{}://{address}", if certificate.is_some() { "https" } else { "http" })
+    };
+    let s3 =
+        node.s3_address().map(|address| format!("; S3 on {}", url(address, &config.s3.certificate_file)));
+    let s3 = s3.unwrap_or_default();
+    let web = node.web_address().map(|address| match &config.web.address[..] {
+        "" => url(address, &config.web.certificate_file),
+        public => public.to_owned(),
+    });
+    let web = match (web, first) {
         (None, _) => String::new(),
-        (Some(address), None) => format!("In a browser: http://{address}\n\n"),
-        (Some(address), Some((login, password))) => {
-            format!("In a browser: http://{address}\n  sign in as {login} with the password {password}\n\n")
+        (Some(url), None) => format!("In a browser: {url}\n\n"),
+        (Some(url), Some((login, password))) => {
+            format!("In a browser: {url}\n  sign in as {login} with the password {password}\n\n")
         }
     };
     let credentials = data.join(ADMIN_FILE);
     let credentials = std::path::absolute(&credentials).unwrap_or(credentials);
     format!(
-        "CloudSync is up: one node, {} disks, profile {}, listening on {} (QUIC and TLS){s3}.\n\
+        "CloudSync is up: {nodes}, {} disks, profile {}, listening on {} (QUIC and TLS){s3}.\n\
          {state} cluster {} in {}.\n\n\
          {web}On the command line, in another shell:\n\n  \
          export CLOUDSYNC_CREDENTIALS={}\n  \

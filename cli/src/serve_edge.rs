@@ -17,7 +17,7 @@ use crate::serve::{notify, stop_signal};
 /// Prints the listen addresses once the edge is ready.
 pub async fn run(env: &Env, global: &Global, args: EdgeArgs) -> Result<Outcome> {
     let certificate = Certificate::read(env, args.certificate_file.as_ref(), args.key_file.as_ref())?;
-    let config = configure(env, global, args)?;
+    let config = configure(env, global, args).await?;
     let _ = env::process::raise_descriptor_limit(); // A low limit only means fewer connections.
     let edge = Edge::start(env, config, certificate.as_ref().map(Certificate::shown)).await?;
     let (mut stop, _reloading) = (stop_signal()?, certificate.map(Certificate::keep));
@@ -33,7 +33,7 @@ pub async fn run(env: &Env, global: &Global, args: EdgeArgs) -> Result<Outcome> 
     Ok(Outcome::default())
 }
 
-fn configure(env: &Env, global: &Global, args: EdgeArgs) -> Result<EdgeConfig> {
+async fn configure(env: &Env, global: &Global, args: EdgeArgs) -> Result<EdgeConfig> {
     let authorities =
         args.origin_ca.map(|path| env.disk.read(&path).map_err(|e| Error::from(e).context(path.display())));
     let authorities = authorities.transpose()?.map(|pem| String::from_utf8_lossy(&pem).into_owned());
@@ -49,8 +49,12 @@ fn configure(env: &Env, global: &Global, args: EdgeArgs) -> Result<EdgeConfig> {
         }
         proxies.push((name, address, Upstream::new(env, &url, authorities.as_deref())?));
     }
+    let path = credentials::path(env, global, false);
+    let stored = credentials::load(env, global, &path)?;
+    let known_nodes = credentials::known_nodes(env, &stored, &path);
     Ok(EdgeConfig {
-        credentials: credentials::load(env, global, &credentials::path(env, global, false))?,
+        credentials: stored.resolve(Some(&known_nodes)).await?,
+        known_nodes,
         cache_dir: args.cache,
         cache_size: args.cache_size,
         native: args.listen,

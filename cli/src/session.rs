@@ -1,15 +1,18 @@
 //! A command's connection to the cluster.
 
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use client::{Blocks, Cluster, Connection, CredentialFile, EdgeLink, LanPeers, Namespace, line};
+use client::{
+    Blocks, Cluster, ClusterLine, Connection, CredentialFile, EdgeLink, Host, KnownNodes, LanPeers,
+    Namespace, StoredCredentials, entry_points, line,
+};
 use env::Env;
 use net::{ClientConfig, Counters, Trust};
 use proto::accounts::SignedIn;
-use types::{DeviceId, Error, Login, NamespaceId, Principal, Result};
+use types::{DeviceId, Error, ErrorKind, Login, NamespaceId, Principal, Result};
 
 use crate::args::{Global, NamespaceRef};
 use crate::credentials;
@@ -27,11 +30,17 @@ pub struct Session {
     pub cluster: Arc<Cluster>,
     /// The identity and endpoints from the credential file.
     pub credentials: CredentialFile,
+    /// The nodes remembered for the next command.
+    pub known_nodes: KnownNodes,
     /// Path of the credential file.
     pub path: PathBuf,
     /// How results are printed.
     pub format: Format,
+    /// The host names in the credential file.
+    hosts: Vec<Host>,
     name: NamespaceRef,
+    /// The id that `name` turned out to have.
+    resolved: Arc<OnceLock<NamespaceId>>,
     /// The signed-in user, if any.
     signed: Option<SignedIn>,
     counters: Arc<Counters>,
@@ -45,17 +54,48 @@ impl Session {
     /// Connects with the explicit or default credential file and the command's request timeout.
     pub async fn open(env: &Env, global: &Global, is_admin_command: bool) -> Result<Self> {
         let (path, format) = (credentials::path(env, global, is_admin_command), global.format);
-        let credentials = credentials::load(env, global, &path)?;
+        let stored = credentials::load(env, global, &path)?;
+        let known_nodes = credentials::known_nodes(env, &stored, &path);
+        let with_hint = |e| credentials::with_credential_hint(e, &path);
+        let credentials = stored.resolve(Some(&known_nodes)).await.map_err(with_hint)?;
         let timeout = Duration::from_secs(global.timeout);
         let connected = credentials.connect_from(env, ClientConfig::default(), timeout, Some(&path)).await;
-        let Connection { cluster, counters, signed } =
-            connected.map_err(|e| credentials::with_credential_hint(e, &path))?;
+        let Connection { cluster, counters, signed } = connected.map_err(with_hint)?;
+        known_nodes.clone().follow(&cluster);
         let (env, name) = (env.clone(), global.namespace.clone());
         let link =
             |address| EdgeLink::new(&env, &Trust::from_pem(&credentials.cluster_line()?.authority)?, address);
         let edge = global.edge.map(link).transpose()?.map(Arc::new);
-        let lan = global.peers.clone();
-        Ok(Self { env, cluster, credentials, path, format, name, signed, counters, edge, lan, stale: None })
+        let (lan, resolved, hosts) = (global.peers.clone(), global.resolved.clone(), stored.hosts);
+        Ok(Self {
+            env,
+            cluster,
+            credentials,
+            known_nodes,
+            path,
+            format,
+            hosts,
+            name,
+            resolved,
+            signed,
+            counters,
+            edge,
+            lan,
+            stale: None,
+        })
+    }
+
+    /// A credential file for another holder. It names the cluster's current nodes and this session's host names.
+    pub fn credentials_for(&self, identity: String, token: Option<String>) -> StoredCredentials {
+        let file = CredentialFile { endpoints: entry_points(&self.cluster.map()), identity, token };
+        StoredCredentials { hosts: self.hosts.clone(), file }
+    }
+
+    /// The argument of `login --cluster`, with the same endpoints.
+    pub fn connection_string(&self) -> Result<String> {
+        let line =
+            ClusterLine { endpoints: entry_points(&self.cluster.map()), ..self.credentials.cluster_line()? };
+        Ok(line.to_text_with(&self.hosts))
     }
 
     /// Lets a read-only command fall back to stale reads, setting `was_stale` if it does.
@@ -115,7 +155,19 @@ impl Session {
 
     /// The id of the command's namespace.
     pub async fn namespace_id(&self) -> Result<NamespaceId> {
-        self.find(&self.name).await
+        let id = self.find(&self.name).await?;
+        self.resolved.get_or_init(|| id);
+        Ok(id)
+    }
+
+    /// Like [`Session::find`], for an id that will be stored: `NotFound` if no namespace has it.
+    pub async fn find_existing(&self, name: &NamespaceRef) -> Result<NamespaceId> {
+        let id = self.find(name).await?;
+        match Namespace::of(self.cluster.clone(), id).fetch_namespace().await {
+            // Access may be granted later.
+            Err(e) if e.kind() != ErrorKind::Denied => Err(name.named(Some(id), e)),
+            _ => Ok(id),
+        }
     }
 
     /// Resolves a namespace id. For a signed-in user, `home` is their own.

@@ -9,12 +9,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use env::{Disk, Env};
-use net::{Client, ClientConfig, ClientIdentity, Counters, Credentials, Dial, Transport, Trust};
+use futures::future::join_all;
+use net::{Client, ClientConfig, ClientIdentity, Counters, Credentials, Transport, Trust};
 use proto::accounts::SignedIn;
 use serde::Deserialize;
 use types::{Error, ErrorKind, Result, decode_text_file};
 
 use crate::cluster::{Cluster, Endpoints};
+use crate::host::Host;
+use crate::known_nodes::KnownNodes;
+use crate::limits::RESOLVE_TIMEOUT;
 use crate::line::{self, ClusterLine};
 use crate::session_token_file::SessionTokenFile;
 use crate::sign_in::SignedDial;
@@ -35,6 +39,15 @@ pub struct CredentialFile {
     pub token: Option<String>,
 }
 
+/// A credential file as it is stored, with its host names unresolved.
+#[derive(Clone, Debug)]
+pub struct StoredCredentials {
+    /// The endpoints that are host names.
+    pub hosts: Vec<Host>,
+    /// The endpoints that are addresses, which may be none, and the identity.
+    pub file: CredentialFile,
+}
+
 /// A client's own connections to a cluster.
 #[derive(Debug)]
 pub struct Connection {
@@ -47,23 +60,17 @@ pub struct Connection {
 }
 
 impl CredentialFile {
-    /// Reads a credential file. The `NotFound` error explains how to get one; `Invalid` describes the defect.
+    /// Reads a credential file and resolves its host names, which blocks. The `NotFound` error explains how to get
+    /// one; `Invalid` describes the defect. To edit the file, use [`StoredCredentials`], which keeps the names.
     pub fn load(disk: &dyn Disk, path: &Path) -> Result<Self> {
-        let bytes = disk.read(path).map_err(|e| match Error::from(e) {
-            e if e.kind() == ErrorKind::NotFound => Error::not_found(format!(
-                "there is no credential file {}: run `cloudsync up` here, or set CLOUDSYNC_CREDENTIALS",
-                path.display()
-            )),
-            e => e.context(format!("credential file {}", path.display())),
-        })?;
-        Self::parse(&bytes).map_err(|e| e.context(format!("credential file {}", path.display())))
+        let StoredCredentials { hosts, file } = StoredCredentials::load(disk, path)?;
+        let endpoints = addresses(hosts.iter().map(Host::resolve), &file.endpoints, None)?;
+        Ok(Self { endpoints, ..file })
     }
 
     /// Writes a file, replacing an existing one.
     pub fn save(&self, disk: &dyn Disk, path: &Path) -> Result<()> {
-        assert!(!self.endpoints.is_empty(), "a file without endpoints is refused when it is read");
-        disk.write_atomic(path, self.to_text().as_bytes())
-            .map_err(|e| Error::from(e).context(format!("credential file {}", path.display())))
+        StoredCredentials::from(self.clone()).save(disk, path)
     }
 
     /// The cluster that the file is for.
@@ -94,53 +101,135 @@ impl CredentialFile {
         timeout: Duration,
         path: Option<&Path>,
     ) -> Result<Connection> {
-        let addresses = self.endpoints.clone();
-        let (dial, counters, signed): (Arc<dyn Dial>, _, _) = match &self.token {
-            Some(token) => {
-                let client_identity = ClientIdentity::anonymous(&Trust::from_pem(&self.identity)?);
-                let client = Client::new(env, &client_identity, config)?;
-                let (counters, token) = (client.counters(), line::token_of(token)?);
-                let endpoints = Endpoints { addresses: addresses.clone(), transport: Transport::Quic };
-                let kept = path.map(|path| SessionTokenFile::for_credentials(env, path, token.id));
-                let opened =
-                    SignedDial::open_keeping(env, client, client_identity, endpoints, token.into(), kept)
-                        .await;
-                let (dial, signed) = opened?;
-                (dial, counters, Some(signed))
-            }
-            None => {
-                let client = Client::new(env, &self.credentials()?, config)?;
-                let counters = client.counters();
-                (Arc::new(client), counters, None)
+        let endpoints = Endpoints { addresses: self.endpoints.clone(), transport: Transport::Quic };
+        let Some(token) = &self.token else {
+            let client = Client::new(env, &self.credentials()?, config)?;
+            let counters = client.counters();
+            let cluster = Cluster::connect(env.clone(), Arc::new(client), endpoints, timeout).await?;
+            return Ok(Connection { cluster, counters, signed: None });
+        };
+        let client_identity = ClientIdentity::anonymous(&Trust::from_pem(&self.identity)?);
+        let client = Client::new(env, &client_identity, config)?;
+        let (counters, token) = (client.counters(), line::token_of(token)?);
+        let kept = path.map(|path| SessionTokenFile::for_credentials(env, path, token.id));
+        let (dial, signed) =
+            SignedDial::open_keeping(env, client, client_identity, endpoints.clone(), token.into(), kept)
+                .await?;
+        let cluster = Cluster::connect(env.clone(), dial.clone(), endpoints, timeout).await?;
+        dial.follow(&cluster);
+        Ok(Connection { cluster, counters, signed: Some(signed) })
+    }
+}
+
+impl From<CredentialFile> for StoredCredentials {
+    fn from(file: CredentialFile) -> Self {
+        Self { hosts: Vec::new(), file }
+    }
+}
+
+impl StoredCredentials {
+    /// Reads a credential file. The `NotFound` error explains how to get one; `Invalid` describes the defect.
+    pub fn load(disk: &dyn Disk, path: &Path) -> Result<Self> {
+        let bytes = disk.read(path).map_err(|e| match Error::from(e) {
+            e if e.kind() == ErrorKind::NotFound => Error::not_found(format!(
+                "there is no credential file {}: run `cloudsync up` here, or set CLOUDSYNC_CREDENTIALS",
+                path.display()
+            )),
+            e => e.context(format!("credential file {}", path.display())),
+        })?;
+        Self::parse(&bytes).map_err(|e| e.context(format!("credential file {}", path.display())))
+    }
+
+    /// Writes a file, replacing an existing one.
+    pub fn save(&self, disk: &dyn Disk, path: &Path) -> Result<()> {
+        assert!(!self.endpoints().is_empty(), "a file without endpoints is refused when it is read");
+        disk.write_atomic(path, self.to_text().as_bytes())
+            .map_err(|e| Error::from(e).context(format!("credential file {}", path.display())))
+    }
+
+    /// The credentials to connect with: the host names as they resolve now, the addresses, and the `known` nodes.
+    /// A name that does not resolve is an error only if that leaves none.
+    pub async fn resolve(&self, known: Option<&KnownNodes>) -> Result<CredentialFile> {
+        let has_others = addresses([], &self.file.endpoints, known).is_ok();
+        let resolve = async |host: Host| {
+            let found = env::task::blocking(move || host.resolve());
+            match has_others {
+                true => env::time::timeout(RESOLVE_TIMEOUT, found).await.unwrap_or(Ok(Vec::new())),
+                false => found.await,
             }
         };
-        let endpoints = Endpoints { addresses, transport: Transport::Quic };
-        let cluster = Cluster::connect(env.clone(), dial, endpoints, timeout).await?;
-        Ok(Connection { cluster, counters, signed })
+        let lookups = join_all(self.hosts.iter().cloned().map(resolve)).await;
+        Ok(CredentialFile {
+            endpoints: addresses(lookups, &self.file.endpoints, known)?,
+            ..self.file.clone()
+        })
+    }
+
+    /// The host names, then the addresses.
+    pub(crate) fn endpoints(&self) -> Vec<String> {
+        self.hosts
+            .iter()
+            .map(Host::to_string)
+            .chain(self.file.endpoints.iter().map(SocketAddr::to_string))
+            .collect()
     }
 
     fn parse(bytes: &[u8]) -> Result<Self> {
+        #[derive(Deserialize)]
+        #[serde(deny_unknown_fields)]
+        struct Fields {
+            endpoints: Vec<String>,
+            identity: String,
+            token: Option<String>,
+        }
         let bad =
             |why: &str| Error::invalid(format!("{why}; copy the whole file again from where it was created"));
         let text = decode_text_file(bytes).map_err(|_| bad("it is not text"))?;
-        let file: Self = toml::from_str(&text).map_err(|e| bad(e.message()))?;
-        if file.endpoints.is_empty() {
+        let Fields { endpoints, identity, token } = toml::from_str(&text).map_err(|e| bad(e.message()))?;
+        if endpoints.is_empty() {
             return Err(bad("it names no endpoints"));
         }
-        Ok(file)
+        let mut stored = Self::from(CredentialFile { endpoints: Vec::new(), identity, token });
+        for endpoint in endpoints {
+            match endpoint.parse() {
+                Ok(address) => stored.file.endpoints.push(address),
+                Err(_) => stored.hosts.push(endpoint.parse()?),
+            }
+        }
+        Ok(stored)
     }
 
     fn to_text(&self) -> String {
-        let endpoints: Vec<String> = self.endpoints.iter().map(|address| format!("\"{address}\"")).collect();
-        let token = self.token.iter().map(|token| format!("token = \"{token}\"\n"));
+        let endpoints = Vec::from_iter(self.endpoints().iter().map(|endpoint| format!("\"{endpoint}\"")));
+        let token = self.file.token.iter().map(|token| format!("token = \"{token}\"\n"));
         format!(
             "# Whoever has this file can do in the cluster whatever its owner may. Keep it private.\n\
              endpoints = [{}]\n{}identity = \"\"\"\n{}\"\"\"\n",
             endpoints.join(", "),
             token.collect::<String>(),
-            self.identity
+            self.file.identity
         )
     }
+}
+
+/// Joins the addresses from all sources. If there are none, the error is that of a lookup.
+fn addresses(
+    lookups: impl IntoIterator<Item = Result<Vec<SocketAddr>>>,
+    written: &[SocketAddr],
+    known: Option<&KnownNodes>,
+) -> Result<Vec<SocketAddr>> {
+    let (mut all, mut error) = (Vec::new(), Error::unavailable("no address of the cluster is known"));
+    for lookup in lookups {
+        match lookup {
+            Ok(found) => all.extend(found),
+            Err(e) => error = e,
+        }
+    }
+    all.extend(written);
+    if let Some(known) = known {
+        all = known.seeds(&all);
+    }
+    if all.is_empty() { Err(error) } else { Ok(all) }
 }
 
 #[cfg(test)]
@@ -172,6 +261,25 @@ mod tests {
     }
 
     #[test]
+    fn host_names_are_kept_in_the_file_and_resolved_for_use() {
+        let (disk, path) = (SimDisk::new(0), Path::new(PATH));
+        let hosts = vec!["localhost:7410".parse().unwrap()];
+        let stored = StoredCredentials { hosts, file: CredentialFile { endpoints: Vec::new(), ..file() } };
+        stored.save(&disk, path).unwrap();
+        assert_eq!(StoredCredentials::load(&disk, path).unwrap().endpoints(), ["localhost:7410"]);
+        let resolved = env::task::run(stored.resolve(None)).unwrap().endpoints;
+        assert!(resolved.iter().all(|address| address.ip().is_loopback() && address.port() == 7410));
+        assert_eq!(CredentialFile::load(&disk, path).unwrap().endpoints, resolved);
+    }
+
+    #[test]
+    fn a_name_that_does_not_resolve_matters_only_if_it_is_the_last_hope() {
+        let unknown = Error::unavailable("files.example.org:7400 cannot be resolved");
+        assert_eq!(addresses([Err(unknown.clone())], &file().endpoints, None), Ok(file().endpoints));
+        assert_eq!(addresses([Err(unknown.clone())], &[], None), Err(unknown));
+    }
+
+    #[test]
     fn the_text_is_frozen() {
         expect![[r##"
             # Whoever has this file can do in the cluster whatever its owner may. Keep it private.
@@ -182,7 +290,7 @@ mod tests {
             -----END CERTIFICATE-----
             """
         "##]]
-        .assert_eq(&file().to_text());
+        .assert_eq(&StoredCredentials::from(file()).to_text());
     }
 
     proptest! {
@@ -190,15 +298,15 @@ mod tests {
         /// validated, or only changes the endpoints.
         #[test]
         fn corruption_is_handled_safely(at: Index, garbage in vec(any::<u8>(), 0..60), text in "[ -~\\n]{0,20}") {
-            let good = file().to_text();
+            let good = StoredCredentials::from(file()).to_text();
             let (before, after) = good.as_bytes().split_at(at.index(good.len()));
             for bytes in [&garbage[..], text.as_bytes()] {
                 let over = after.get(bytes.len()..).unwrap_or_default();
                 for bad in [bytes, &[before, bytes].concat(), &[before, bytes, over].concat(), &[before, bytes, after].concat()] {
-                    match CredentialFile::parse(bad) {
+                    match StoredCredentials::parse(bad) {
                         Ok(found) => {
-                            prop_assert!(!found.endpoints.is_empty());
-                            prop_assert_eq!(found.credentials().unwrap_err().kind(), ErrorKind::Invalid);
+                            prop_assert!(!found.endpoints().is_empty());
+                            prop_assert_eq!(found.file.credentials().unwrap_err().kind(), ErrorKind::Invalid);
                         }
                         Err(e) => prop_assert_eq!(e.kind(), ErrorKind::Invalid),
                     }
@@ -221,7 +329,7 @@ mod tests {
         check(b"", "missing field `endpoints`");
         check(b"\xff", "not text");
         check(b"endpoints = []\nidentity = \"x\"", "names no endpoints");
-        check(b"endpoints = [\"localhost\"]\nidentity = \"x\"", "invalid socket address");
+        check(b"endpoints = [\"localhost\"]\nidentity = \"x\"", "or a host name with a port");
         check(b"endpoints = [\"127.0.0.1:1\"]", "missing field `identity`");
         check(b"endpoints = [\"127.0.0.1:1\"]\nidentity = \"x\"\nrole = 1", "unknown field `role`");
         check(b"endpoints = [", "copy the whole file again");

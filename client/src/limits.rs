@@ -42,6 +42,14 @@ pub const LOG_FULL_TIMEOUT: Duration = Duration::from_secs(3);
 pub const CLIENT_BACKOFF_MS: [u64; 5] = [10, 30, 60, 100, 150];
 /// Head start of each seed address over the next, so that dead ones cost little.
 pub const SEED_HEAD_START: Duration = Duration::from_millis(250);
+/// Nodes that a client remembers, or takes from one host name. More than any partition has voters.
+pub const KNOWN_NODE_COUNT_MAX: usize = 16;
+/// How often a long-running client asks for a newer map. Far less than it takes to replace a machine.
+pub const MAP_POLL_PERIOD: Duration = Duration::from_secs(30);
+/// The longest DNS name (RFC 1035).
+pub const HOST_NAME_SIZE_MAX: usize = 254;
+/// How long to wait for a host name if other addresses are known.
+pub const RESOLVE_TIMEOUT: Duration = Duration::from_secs(2);
 /// A failure that takes this long indicates an unresponsive node, not a refusal. Just below the connect
 /// timeout.
 pub const SILENCE_MIN: Duration = Duration::from_millis(900);

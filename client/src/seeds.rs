@@ -16,6 +16,18 @@ pub(crate) fn ping() -> Request {
     Request::of(&FetchMap { have: Epoch(u64::MAX) }, Bytes::new())
 }
 
+/// The `given` addresses and the cluster's `current` ones, each once. Those that have left the cluster come last.
+pub(crate) fn merge(given: &[SocketAddr], current: &[SocketAddr]) -> Vec<SocketAddr> {
+    let mut seeds = Vec::new();
+    for address in given.iter().chain(current) {
+        if !seeds.contains(address) {
+            seeds.push(*address);
+        }
+    }
+    seeds.sort_by_key(|address| !current.contains(address));
+    seeds
+}
+
 /// Returns the first success, or else the last error. Each address is tried once the previous one has failed
 /// or had its head start.
 pub(crate) async fn race<T, F: Future<Output = Result<T>>>(

@@ -5,8 +5,8 @@
 //! Knows nothing of: session token contents, device token storage.
 
 use std::net::SocketAddr;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::sync::{Arc, OnceLock};
 
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -15,12 +15,15 @@ use env::time::{Duration, Instant, now};
 use net::{Client, ClientConfig, ClientIdentity, Dial, Reply, Request, Target, Transport};
 use proto::Call;
 use proto::accounts::{Proof, SignIn, SignedIn};
+use proto::map::ClusterMap;
+use tokio::sync::watch;
 use types::limits::{EXCHANGE_TIMEOUT, LEADER_ATTEMPT_TIMEOUT};
 use types::{Error, ErrorCode, ErrorKind, Millis, Result};
 
-use crate::cluster::Endpoints;
+use crate::cluster::{Cluster, Endpoints};
+use crate::known_nodes::entry_points;
 use crate::limits::{SESSION_TOKEN_ATTEMPT_COUNT, SILENCE_MIN, SLOT_POLL_PERIOD};
-use crate::seeds::prefer_live;
+use crate::seeds::{merge, prefer_live};
 use crate::session_token_file::SessionTokenFile;
 
 /// Tries to sign in at each of `endpoints` in turn. Returns the last error if all fail.
@@ -88,6 +91,8 @@ pub struct SignedDial {
     anonymous: Client,
     client_identity: ClientIdentity,
     endpoints: Endpoints,
+    /// The map, once there is one: the endpoints may leave the cluster while the session lasts.
+    map: OnceLock<watch::Receiver<Arc<ClusterMap>>>,
     /// The credential for renewals: a device token or a link.
     proof: Proof,
     cache: Option<SessionTokenFile>,
@@ -139,6 +144,7 @@ impl SignedDial {
                 anonymous,
                 client_identity,
                 endpoints,
+                map: OnceLock::new(),
                 proof,
                 cache,
                 expires,
@@ -146,6 +152,11 @@ impl SignedDial {
             }),
             signed,
         ))
+    }
+
+    /// Renews at the cluster's current nodes from now on.
+    pub fn follow(&self, cluster: &Cluster) {
+        self.map.get_or_init(|| cluster.watch_map());
     }
 
     /// Renews the session token, unless another task has done so since `requested_at`.
@@ -156,7 +167,8 @@ impl SignedDial {
         }
         let started = now();
         let Endpoints { addresses, transport } = &self.endpoints;
-        let signed = sign_in(&self.anonymous, addresses, *transport, &self.proof).await?;
+        let current = self.map.get().map(|map| entry_points(&map.borrow())).unwrap_or_default();
+        let signed = sign_in(&self.anonymous, &merge(addresses, &current), *transport, &self.proof).await?;
         self.cache.iter().for_each(|cache| cache.save(&signed));
         self.client_identity.show_pass(signed.pass);
         self.expires.store(signed.expires.0, Relaxed);

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use client::{Cluster, CredentialFile, Endpoints};
+use client::{Cluster, CredentialFile, Endpoints, KnownNodes};
 use env::Env;
 use env::task::{self, JoinSet};
 use futures::future::join_all;
@@ -25,6 +25,8 @@ use crate::uplink::Uplink;
 pub struct EdgeConfig {
     /// Issued to `edge/NAME`.
     pub credentials: CredentialFile,
+    /// Where the nodes are remembered for the next start.
+    pub known_nodes: KnownNodes,
     /// Created if missing.
     pub cache_dir: PathBuf,
     /// Maximum total size of cached chunks, in bytes.
@@ -57,6 +59,7 @@ impl Edge {
         let dial = Arc::new(Client::new(env, &own, ClientConfig::default())?);
         let endpoints = Endpoints { addresses: config.credentials.endpoints, transport: Transport::Tcp };
         let cluster = Cluster::connect(env.clone(), dial, endpoints, GATEWAY_DEADLINE).await?;
+        config.known_nodes.follow(&cluster);
         let uplink = Uplink::open(cluster, cache).await?;
 
         let mut edge = Self::default();

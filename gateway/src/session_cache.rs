@@ -136,7 +136,8 @@ impl SessionCache {
         let client = Client::new(env, &client_identity, ClientConfig::default())?;
         let token = secret.key_token(key);
         let (dial, signed) = SignedDial::open(env, client, client_identity, endpoints.clone(), token).await?;
-        let cluster = Cluster::new(env.clone(), dial, endpoints, map.clone(), GATEWAY_DEADLINE);
+        let cluster = Cluster::new(env.clone(), dial.clone(), endpoints, map.clone(), GATEWAY_DEADLINE);
+        dial.follow(&cluster);
         let cluster = Arc::new(cluster.with_region(self.config.cluster.region()));
         let is_unrestricted = secret.open_session_token(&signed.pass)?.bounds == DeviceBounds::default();
         Ok(Arc::new(Session::new(Some(signed.login), is_unrestricted, cluster)))

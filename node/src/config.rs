@@ -4,6 +4,7 @@
 //! consistent.
 //! Knows nothing of: how a node uses it.
 
+mod embedded;
 mod keys;
 mod mail;
 mod s3;
@@ -23,6 +24,7 @@ use proto::map::Role;
 use types::limits::NODE_DISK_COUNT_MAX;
 use types::{Error, Result};
 
+pub use embedded::UpFlags;
 pub use keys::role_name;
 use keys::{KEYS, Key, RawValue};
 use mail::MAIL_KEYS;
@@ -37,7 +39,7 @@ use web::WEB_KEYS;
 /// Variables that override a key begin with this.
 const VARIABLE_PREFIX: &str = "CLOUDSYNC_";
 /// Variables with that prefix that are not keys: they belong to commands, logging, and the build.
-const OTHER_VARIABLES: [&str; 10] = [
+const OTHER_VARIABLES: [&str; 12] = [
     "CLOUDSYNC_EDGE",
     "CLOUDSYNC_MACHINE_ID",
     "CLOUDSYNC_CREDENTIALS",
@@ -46,26 +48,30 @@ const OTHER_VARIABLES: [&str; 10] = [
     "CLOUDSYNC_LOG_FILE",
     "CLOUDSYNC_CACHE",
     "CLOUDSYNC_BIN",
+    "CLOUDSYNC_BROWSER",
+    "CLOUDSYNC_WEB_URL",
     env::disk::FAULTS_VARIABLE,
     net::DELAYS_VARIABLE,
 ];
 /// The default disk directory, below `data`.
 const DISK_DEFAULT: &str = "disk1";
 
+/// The names of the keys that a source has set.
+type GivenKeys = BTreeSet<&'static str>;
+
 impl NodeConfig {
     /// Reads a file, then the variables. Relative paths in the file are resolved against its directory, so
     /// that it does not matter where the node is started. `Invalid` names the key or variable, `NotFound` the
     /// file.
     pub fn load(disk: &dyn Disk, path: &Path, variables: &[(String, String)]) -> Result<Self> {
-        let context = |e: Error| e.context(format!("configuration {}", path.display()));
-        let bytes = disk.read(path).map_err(|e| context(e.into()))?;
-        let text =
-            std::str::from_utf8(&bytes).map_err(|_| context(Error::invalid("it is not UTF-8 text")))?;
         let mut config = Self::default();
-        config.read_file(text).map_err(context)?;
-        config.resolve_paths(path.parent().unwrap_or(Path::new("")));
+        config.read_path(disk, path)?;
         config.read_variables(variables)?;
-        config.complete().map_err(context)
+        if config.roles.contains(&Role::Block) && config.disks.is_empty() {
+            config.disks = vec![config.data.join(DISK_DEFAULT)];
+        }
+        config.check().map_err(|e| e.context(format!("configuration {}", path.display())))?;
+        Ok(config)
     }
 
     /// Reads only the table `[sign_in]`, for a node that has no file of its own.
@@ -98,37 +104,52 @@ impl NodeConfig {
         text
     }
 
-    fn read_file(&mut self, text: &str) -> Result<()> {
+    fn read_path(&mut self, disk: &dyn Disk, path: &Path) -> Result<GivenKeys> {
+        let context = |e: Error| e.context(format!("configuration {}", path.display()));
+        let bytes = disk.read(path).map_err(|e| context(e.into()))?;
+        let text =
+            std::str::from_utf8(&bytes).map_err(|_| context(Error::invalid("it is not UTF-8 text")))?;
+        let given = self.read_file(text).map_err(context)?;
+        self.resolve_paths(path.parent().unwrap_or(Path::new("")));
+        Ok(given)
+    }
+
+    fn read_file(&mut self, text: &str) -> Result<GivenKeys> {
         let file: toml::Table = toml::from_str(text).map_err(|e| {
             let line = text[..e.span().map_or(0, |span| span.start)].matches('\n').count() + 1;
             Error::invalid(format!("line {line}: {}", e.message()))
         })?;
+        let mut given = GivenKeys::new();
         for (name, value) in &file {
             match value {
                 toml::Value::Table(inner) => {
                     for (inner_name, value) in inner {
-                        self.set(&format!("{name}.{inner_name}"), &RawValue::Value(value))?;
+                        given.insert(self.set(&format!("{name}.{inner_name}"), &RawValue::Value(value))?);
                     }
                 }
-                value => self.set(name, &RawValue::Value(value))?,
+                value => {
+                    given.insert(self.set(name, &RawValue::Value(value))?);
+                }
             }
         }
-        Ok(())
+        Ok(given)
     }
 
     /// `CLOUDSYNC_ZONE` is `zone`, `CLOUDSYNC_CLUSTER__PROFILE` is `cluster.profile`.
-    fn read_variables(&mut self, variables: &[(String, String)]) -> Result<()> {
+    fn read_variables(&mut self, variables: &[(String, String)]) -> Result<GivenKeys> {
+        let mut given = GivenKeys::new();
         for (name, text) in variables {
             let Some(key) = key_of(name, text) else { continue };
             let key = key.to_lowercase().replace("__", ".");
-            self.set(&key, &RawValue::Text(text)).map_err(|e| e.context(format!("variable {name}")))?;
+            let set = self.set(&key, &RawValue::Text(text));
+            given.insert(set.map_err(|e| e.context(format!("variable {name}")))?);
         }
-        Ok(())
+        Ok(given)
     }
 
-    fn set(&mut self, name: &str, raw: &RawValue<'_>) -> Result<()> {
+    fn set(&mut self, name: &str, raw: &RawValue<'_>) -> Result<&'static str> {
         let key = Key::find(name, keys())?;
-        (key.set)(self, raw).ok_or_else(|| {
+        (key.set)(self, raw).map(|()| key.name).ok_or_else(|| {
             Error::invalid(format!("key `{name}` cannot be {raw}: it must be {}", key.allowed))
         })
     }
@@ -145,13 +166,9 @@ impl NodeConfig {
         }
     }
 
-    /// Fills in derived values and rejects inconsistent settings.
-    fn complete(mut self) -> Result<Self> {
-        let is_block = self.roles.contains(&Role::Block);
-        if is_block && self.disks.is_empty() {
-            self.disks = vec![self.data.join(DISK_DEFAULT)];
-        }
-        if !is_block && !self.disks.is_empty() {
+    /// Rejects inconsistent settings.
+    fn check(&self) -> Result<()> {
+        if !self.roles.contains(&Role::Block) && !self.disks.is_empty() {
             return Err(Error::invalid(
                 "key `disks` names disks, but key `roles` has no \"block\": add it, or drop the disks",
             ));
@@ -184,7 +201,7 @@ impl NodeConfig {
                 "key `admin` is {admin}, which another key uses: give it a port of its own"
             )));
         }
-        Ok(self)
+        Ok(())
     }
 }
 

@@ -41,4 +41,4 @@ pub use platform::{CredentialStatus, Listener, Platform, Presence, RealPlatform}
 pub use run::Node;
 pub use setup::{init, join, renew};
 pub use token::JoinToken;
-pub use up::{Embedded, is_foreign, is_free, prepare_embedded, unmounted};
+pub use up::{Embedded, is_foreign, is_free, prepare_configured, prepare_embedded, unmounted};

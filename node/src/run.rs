@@ -200,7 +200,7 @@ impl Node {
 
     async fn start_services(&mut self, start: Start) -> Result<()> {
         let Start { env, platform, config, membership, map, presence, .. } = &start;
-        let spans = maps::keep(self.home.clone(), map.subscribe());
+        let spans = maps::keep(env.clone(), self.home.clone(), map.subscribe());
         if config.roles.contains(&Role::Meta) {
             let keeper = Arc::new(self.keeper(&start, spans).await?);
             self.keeper = Some(keeper.clone());

@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 
-use client::{ADMIN_FILE, CredentialFile};
+use client::{ADMIN_FILE, CredentialFile, StoredCredentials};
 use env::Env;
 use env::task::boxed;
 use metaserver::Unlocking;
@@ -203,16 +203,40 @@ async fn ask<Q: Call>(client: &dyn Dial, token: &JoinToken, question: &Q) -> Res
     }
 }
 
-/// Updates the node's address in the first administrator's credential file, if that is still in the data
-/// directory.
+/// Updates the node's address in the first administrator's credential file.
 pub(crate) fn update_admin_address(env: &Env, home: &Home, before: SocketAddr, now: SocketAddr) {
+    edit_admin_endpoints(env, home, |endpoints| {
+        let Some(at) = endpoints.iter().position(|endpoint| *endpoint == before) else { return };
+        if endpoints.contains(&now) {
+            endpoints.remove(at);
+        } else {
+            endpoints[at] = now;
+        }
+    });
+}
+
+/// Adds the nodes that joined to the first administrator's credential file and drops those that left, so that
+/// a copy of it works without this node.
+pub(crate) fn update_admin_nodes(env: &Env, home: &Home, before: &[SocketAddr], now: &[SocketAddr]) {
+    edit_admin_endpoints(env, home, |endpoints| {
+        endpoints.retain(|endpoint| now.contains(endpoint) || !before.contains(endpoint));
+        let new = Vec::from_iter(now.iter().copied().filter(|node| !endpoints.contains(node)));
+        endpoints.extend(new);
+    });
+}
+
+/// Edits the addresses in the first administrator's credential file, if that is still in the data directory.
+fn edit_admin_endpoints(env: &Env, home: &Home, edit: impl FnOnce(&mut Vec<SocketAddr>)) {
     let path = home.join(ADMIN_FILE);
-    let Ok(mut file) = CredentialFile::load(&*env.disk, &path) else { return };
-    let Some(known) = file.endpoints.iter_mut().find(|endpoint| **endpoint == before) else { return };
-    *known = now;
-    match file.save(&*env.disk, &path) {
-        Ok(()) => info!("updated {} with this node's address {now}", path.display()),
-        Err(e) => warn!("{} still has this node's old address {before}: {e}", path.display()),
+    let Ok(mut stored) = StoredCredentials::load(&*env.disk, &path) else { return };
+    let before = stored.file.endpoints.clone();
+    edit(&mut stored.file.endpoints);
+    if stored.file.endpoints == before || stored.file.endpoints.is_empty() {
+        return;
+    }
+    match stored.save(&*env.disk, &path) {
+        Ok(()) => info!("updated the addresses in {}", path.display()),
+        Err(e) => warn!("{} has outdated addresses: {e}", path.display()),
     }
 }
 
@@ -248,6 +272,20 @@ mod tests {
             let file = CredentialFile::load(&*env.disk, &home.join(ADMIN_FILE)).unwrap();
             assert_eq!(file.endpoints, [other, now]);
         }
+    }
+
+    #[test]
+    fn the_administrators_credentials_follow_the_cluster_and_keep_host_names() {
+        let env = Env::simulated(1);
+        let home = Home::lock(&env, std::path::Path::new("/data")).unwrap();
+        let [one, two, three] = [1, 2, 3].map(|number| SocketAddr::from(([10, 0, 0, number], 7400)));
+        let hosts = vec!["files.example.org:7400".parse().unwrap()];
+        let file = CredentialFile { endpoints: vec![one], identity: "PEM".into(), token: None };
+        StoredCredentials { hosts: hosts.clone(), file }.save(&*env.disk, &home.join(ADMIN_FILE)).unwrap();
+        update_admin_nodes(&env, &home, &[one], &[one, two]);
+        update_admin_nodes(&env, &home, &[one, two], &[two, three]);
+        let stored = StoredCredentials::load(&*env.disk, &home.join(ADMIN_FILE)).unwrap();
+        assert_eq!((stored.hosts, stored.file.endpoints), (hosts, vec![two, three]));
     }
 
     #[test]

@@ -1,15 +1,15 @@
 //! The embedded default: a single-process cluster, created the first time it is started.
 
 use std::collections::BTreeSet;
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 
-use client::{ADMIN_FILE, CredentialFile};
+use client::{ADMIN_FILE, StoredCredentials};
 use env::Env;
 use types::limits::NODE_DISK_COUNT_MAX;
 use types::{Error, Identity, Result};
 
-use crate::config::{NodeConfig, S3Config, WebConfig};
+use crate::config::{NodeConfig, UpFlags};
 use crate::disks::Record;
 use crate::home::Home;
 use crate::platform::Platform;
@@ -19,11 +19,6 @@ use crate::setup::{ADMIN, init};
 
 /// Default number of disks: enough for the default profile.
 const DISK_COUNT_DEFAULT: usize = 6;
-
-/// Offset of the S3 port from the native port: 7480 for 7400.
-const S3_PORT_OFFSET: u16 = 80;
-/// Offset of the web port: 7490 for 7400.
-const WEB_PORT_OFFSET: u16 = 90;
 
 /// A single-node cluster that is ready to start.
 #[derive(Debug)]
@@ -65,9 +60,7 @@ fn unmounted_of(wanted: &str, mounted: &str, data: &Path) -> Option<PathBuf> {
         .filter(|_| !mounted.is_empty())
 }
 
-/// Prepares the cluster in `data`, creating it if needed. It listens on `listen` and the next port, serves
-/// health on loopback at the port after that, and announces `advertise` if given. `Exists` if another process
-/// uses the directory; `Invalid` if `disk_count` is lower than before.
+/// Like [`prepare_configured`], with the defaults of `up` for everything else.
 pub fn prepare_embedded(
     env: &Env,
     platform: &dyn Platform,
@@ -76,37 +69,33 @@ pub fn prepare_embedded(
     listen: SocketAddr,
     advertise: Option<IpAddr>,
 ) -> Result<Embedded> {
+    let flags =
+        UpFlags { data: Some(data.to_owned()), listen: Some(listen), advertise, ..UpFlags::default() };
+    prepare_configured(env, platform, flags.load(&*env.disk, &[], |_| true)?, disk_count)
+}
+
+/// Prepares the cluster, creating it if needed. Unless the configuration names disks, they are `disk_count`
+/// directories in the data directory. `Exists` if another process uses the directory; `Invalid` if `disk_count`
+/// is lower than before.
+pub fn prepare_configured(
+    env: &Env,
+    platform: &dyn Platform,
+    mut config: NodeConfig,
+    disk_count: Option<usize>,
+) -> Result<Embedded> {
+    if disk_count.is_some() && !config.disks.is_empty() {
+        return Err(Error::invalid("key `disks` names the disks: leave --disks out"));
+    }
     // Record absolute disk paths, since the next start may use another working directory.
-    let data = std::path::absolute(data).map_err(|e| Error::from(e).context(data.display()))?;
-    let mut config = NodeConfig {
-        native: listen,
-        control: offset_port(listen, 1),
-        advertise,
-        admin: Some(SocketAddr::new(loopback(listen), offset_port(listen, 2).port())),
-        s3: S3Config { listen: Some(offset_port(listen, S3_PORT_OFFSET)), ..S3Config::default() },
-        web: WebConfig {
-            listen: Some(offset_port(listen, WEB_PORT_OFFSET)),
-            invite: true,
-            ..WebConfig::default()
-        },
-        ..NodeConfig::default()
-    };
-    config.check_announced()?;
-    config.data.clone_from(&data);
+    for path in config.disks.iter_mut().chain([&mut config.data]) {
+        *path = std::path::absolute(&*path).map_err(|e| Error::from(e).context(path.display()))?;
+    }
     // The lock is released in between; a second `up` that slips in finds the node prepared and the other running.
-    let home = Home::lock(env, &data)?;
+    let home = Home::lock(env, &config.data)?;
     let created = !home.is_prepared();
-    let count = match (disk_count, known_disk_count(env, &home)?) {
-        (None, 0) => DISK_COUNT_DEFAULT,
-        (given, known) if given.is_none_or(|given| given >= known) => given.unwrap_or(known),
-        (_, known) => {
-            return Err(Error::invalid(format!(
-                "this cluster has {known} disks: leave --disks out; remove a permanently lost disk with `cloudsync \
-                 admin disk remove-lost`"
-            )));
-        }
-    };
-    config.disks = (1..=count).map(|number| disk_path(&data, number)).collect();
+    if config.disks.is_empty() {
+        config.disks = default_disks(env, &home, &config.data, disk_count)?;
+    }
     if created {
         // Record the disks now, so that an interruption cannot change their number.
         let directories = config.disks.iter().cloned().collect();
@@ -123,6 +112,23 @@ pub fn prepare_embedded(
 /// Whether the address is unused.
 pub fn is_free(address: SocketAddr) -> bool {
     std::net::TcpListener::bind(address).is_ok()
+}
+
+fn default_disks(env: &Env, home: &Home, data: &Path, disk_count: Option<usize>) -> Result<Vec<PathBuf>> {
+    let recorded = Record::load(home)?.directories(&[]);
+    let count = match (disk_count, known_disk_count(env, home)?) {
+        // An earlier start had the key `disks`.
+        (None, 0) if home.is_prepared() && !recorded.is_empty() => return Ok(Vec::from_iter(recorded)),
+        (None, 0) => DISK_COUNT_DEFAULT,
+        (given, known) if given.is_none_or(|given| given >= known) => given.unwrap_or(known),
+        (_, known) => {
+            return Err(Error::invalid(format!(
+                "this cluster has {known} disks: leave --disks out; remove a permanently lost disk with `cloudsync \
+                 admin disk remove-lost`"
+            )));
+        }
+    };
+    Ok((1..=count).map(|number| disk_path(data, number)).collect())
 }
 
 fn disk_path(data: &Path, number: usize) -> PathBuf {
@@ -156,31 +162,18 @@ fn refresh_credentials(env: &Env, platform: &dyn Platform, config: &NodeConfig) 
     if !env.disk.exists(&path) {
         return Ok(()); // The administrator has moved the file somewhere safe.
     }
-    let file = CredentialFile::load(&*env.disk, &path)?;
+    let mut stored = StoredCredentials::load(&*env.disk, &path)?;
     let address = config.announced(config.native);
-    let (has_moved, is_expired) = (!file.endpoints.contains(&address), is_bad(&file.identity)?);
-    if has_moved || is_expired {
-        let endpoints = if has_moved { vec![address] } else { file.endpoints };
-        let identity = if is_expired {
-            let admin = Identity::Admin(ADMIN.to_owned());
-            StoppedMeta::open(env, platform, config)?.issue(platform, config, &admin)?
-        } else {
-            file.identity
-        };
-        CredentialFile { endpoints, identity, token: None }.save(&*env.disk, &path)?;
+    let (has_moved, is_expired) = (!stored.file.endpoints.contains(&address), is_bad(&stored.file.identity)?);
+    if has_moved {
+        // The node drops its old address when it starts.
+        stored.file.endpoints.insert(0, address);
     }
-    Ok(())
-}
-
-/// The loopback address in the family of `address`.
-fn loopback(address: SocketAddr) -> IpAddr {
-    if address.is_ipv4() { Ipv4Addr::LOCALHOST.into() } else { Ipv6Addr::LOCALHOST.into() }
-}
-
-/// The address a few ports above `address`, or below it near the end of the port range.
-fn offset_port(address: SocketAddr, offset: u16) -> SocketAddr {
-    let port = address.port();
-    SocketAddr::new(address.ip(), port.checked_add(offset).unwrap_or_else(|| port - offset))
+    if is_expired {
+        let admin = Identity::Admin(ADMIN.to_owned());
+        stored.file.identity = StoppedMeta::open(env, platform, config)?.issue(platform, config, &admin)?;
+    }
+    if has_moved || is_expired { stored.save(&*env.disk, &path) } else { Ok(()) }
 }
 
 #[cfg(test)]

@@ -14,7 +14,7 @@ use proto::certificates::{
 };
 use proto::map::Role;
 use serde_json::{Value, json};
-use types::{Error, ErrorKind, Identity, Millis, NodeId, Result, counted};
+use types::{Error, ErrorKind, Identity, Millis, NodeId, Result, counted, printable};
 
 use crate::args::{AdminCert, AdminToken, TokenRole};
 use crate::credentials::issue;
@@ -70,10 +70,9 @@ pub async fn cert(session: &Session, command: AdminCert) -> exit::Result<Outcome
             let out = out.unwrap_or_else(|| default_file_name(&name));
             ensure_absent(&session.env, &out)?;
             let life = Duration::from_secs(u64::from(days) * 24 * 3600);
-            let endpoints = session.credentials.endpoints.clone();
-            let file = issue(&session.cluster, endpoints, name, life).await?;
-            file.save(&*session.env.disk, &out)?;
-            Ok(saved_outcome(&file, &out)?)
+            let stored = session.credentials_for(issue(&session.cluster, name, life).await?, None);
+            stored.save(&*session.env.disk, &out)?;
+            Ok(saved_outcome(&stored.file, &out)?)
         }
         AdminCert::Revoke { which, force } => revoke(session, which, force).await,
         AdminCert::Recover { .. } => unreachable!("offline commands run without a session"),
@@ -189,6 +188,26 @@ fn show_certificates(certificates: &[CertificateInfo]) -> Outcome {
     Outcome::ok(table.render(), certificates.iter().map(describe).collect::<Vec<Value>>().into())
 }
 
+/// A warning for whoever retires a machine while the cluster has one administrator, whose credential file is
+/// often still in the first node's data directory. The cluster does not know where the file is.
+pub async fn sole_administrator(session: &Session) -> Option<String> {
+    // Advice must not fail the command that it accompanies.
+    let list = session.cluster.ask_root(&ListCertificates {}).await.ok()?;
+    let holder = sole_holder(&list.certificates, session.env.clock.wall())?;
+    Some(format!(
+        "only {holder} can administer this cluster: if {} is on a machine that you are retiring, first copy it to \
+         another, or run `cloudsync admin cert issue NAME` and keep that file elsewhere",
+        printable(&session.path)
+    ))
+}
+
+fn sole_holder(certificates: &[CertificateInfo], now: Millis) -> Option<&Identity> {
+    let valid = certificates.iter().filter(|certificate| !certificate.revoked && certificate.expires > now);
+    let mut holders = valid.map(|certificate| &certificate.identity).filter(|holder| holder.is_admin());
+    let first = holders.next()?;
+    holders.all(|holder| holder == first).then_some(first)
+}
+
 /// A warning for credentials that expire soon.
 pub fn warning(own: &Credentials, now: Millis, early: Duration) -> Option<String> {
     let left = own.expires().since(now);
@@ -210,6 +229,27 @@ mod tests {
 
     use super::*;
     use crate::limits::CREDENTIALS_WARN_BEFORE;
+
+    #[test]
+    fn only_valid_credentials_of_another_administrator_are_a_spare() {
+        let certificate = |holder: &str, expires, revoked| CertificateInfo {
+            serial: Serial(1),
+            identity: Identity::parse(holder).unwrap(),
+            issued: Millis(0),
+            expires: Millis(expires),
+            revoked,
+        };
+        for (other, is_sole) in [
+            (certificate("node/1", 9, false), true),
+            (certificate("admin/admin", 9, false), true),
+            (certificate("admin/ann", 9, true), true),
+            (certificate("admin/ann", 1, false), true),
+            (certificate("admin/ann", 9, false), false),
+        ] {
+            let all = [certificate("admin/admin", 9, false), other];
+            assert_eq!(sole_holder(&all, Millis(5)).is_some(), is_sole, "{all:?}");
+        }
+    }
 
     #[test]
     fn tokens_are_listed_with_their_users() {

@@ -19,20 +19,25 @@ pub async fn run(session: &Session, status: &ClusterStatus, command: AdminLayout
     };
     let current = ask(None).await?;
     let version = current.layout.version;
-    Ok(match command {
-        AdminLayout::Show => show(status, &current),
-        AdminLayout::Plan => preview(status, &current),
+    let (plan, print): (_, fn(&ClusterStatus, &LayoutPlan) -> Outcome) = match command {
+        AdminLayout::Show => (current, show),
+        AdminLayout::Plan => (current, preview),
         AdminLayout::Stage(change) => {
             let staged = stage(&status.map, current.layout.staged, change)?;
-            preview(status, &ask(Some((version, LayoutChange::Stage(staged)))).await?)
+            (ask(Some((version, LayoutChange::Stage(staged)))).await?, preview)
         }
         AdminLayout::Apply { layout_version, force } => {
-            show(status, &ask(Some((layout_version, LayoutChange::Apply { force }))).await?)
+            (ask(Some((layout_version, LayoutChange::Apply { force }))).await?, show)
         }
         AdminLayout::Revert => {
-            show(status, &ask(Some((version, LayoutChange::Stage(current.layout.applied)))).await?)
+            (ask(Some((version, LayoutChange::Stage(current.layout.applied)))).await?, show)
         }
-    })
+    };
+    let mut outcome = print(status, &plan);
+    if plan.layout.staged.nodes.iter().any(|node| status.map.nodes.contains_key(node)) {
+        outcome.warnings.extend(super::entry::sole_administrator(session).await);
+    }
+    Ok(outcome)
 }
 
 fn stage(map: &ClusterMap, mut staged: Exclusions, change: LayoutStage) -> Result<Exclusions> {

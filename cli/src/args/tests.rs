@@ -132,6 +132,7 @@ fn up_has_its_options() {
         "up --data d --disks 9 --listen 127.0.0.1:1",
         "up --listen [::]:7400 --advertise fd00::5 --new --log-format json",
         "up --sign-in f --no-search",
+        "up --config f --data d",
     ] {
         assert!(parse(line).is_ok(), "{line}: {}", parse(line).unwrap_err());
     }
@@ -253,12 +254,17 @@ fn help_is_readable() {
 fn errors_name_a_namespace_as_the_user_did() {
     let named = |name: &str, text: &str| {
         let error = types::Error::denied(text);
-        super::values::namespace_ref(name).unwrap().named(error).message().to_owned()
+        super::values::namespace_ref(name)
+            .unwrap()
+            .named(Some(types::NamespaceId(3518)), error)
+            .message()
+            .to_owned()
     };
     let text = "bob may not read files of namespace 3518: ask its owner";
     assert_eq!(named("~ann", text), "bob may not read files of the home of ann: ask its owner");
     assert_eq!(named("team", text), "bob may not read files of namespace team: ask its owner");
     assert_eq!(named("id:3518", text), text);
+    assert_eq!(named("home", "namespace 77 does not exist"), "namespace 77 does not exist");
     assert_eq!(named("team", "no namespace of that name"), "no namespace of that name");
 }
 

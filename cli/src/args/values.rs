@@ -86,16 +86,17 @@ pub enum NamespaceRef {
 }
 
 impl NamespaceRef {
-    /// Replaces the namespace id in a server error with the name that the user typed.
-    pub fn named(&self, error: Error) -> Error {
-        let number = |text: &str| text.len() - text.trim_start_matches(|c: char| c.is_ascii_digit()).len();
-        match error.message().split_once("namespace ") {
-            Some((before, after)) if number(after) > 0 && !matches!(self, Self::Id(_)) => {
-                let text = format!("{before}{self}{}", &after[number(after)..]);
-                error.reworded(text)
-            }
-            _ => error,
+    /// Replaces this namespace's id in a server error with the name that the user typed. Any other id, such as
+    /// that of a shared folder on the way, stays.
+    pub fn named(&self, id: Option<NamespaceId>, error: Error) -> Error {
+        let Some((before, after)) = error.message().split_once("namespace ") else { return error };
+        let rest = after.trim_start_matches(|c: char| c.is_ascii_digit());
+        let found = after[..after.len() - rest.len()].parse().ok().map(NamespaceId);
+        if found.is_none() || found != id || matches!(self, Self::Id(_)) {
+            return error;
         }
+        let text = format!("{before}{self}{rest}");
+        error.reworded(text)
     }
 }
 

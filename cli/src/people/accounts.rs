@@ -151,12 +151,12 @@ pub async fn used(session: &Session) -> BTreeMap<Login, u64> {
 
 /// The command that single sign-on users run.
 fn invitation(session: &Session) -> Result<String> {
-    Ok(format!("cloudsync login --sso --cluster {}", session.credentials.cluster_line()?.to_text()))
+    Ok(format!("cloudsync login --sso --cluster {}", session.connection_string()?))
 }
 
 async fn create(session: &Session, new: CreateAccount, out: Option<PathBuf>) -> exit::Result<Outcome> {
     let login = new.login.clone();
-    let line = session.credentials.cluster_line()?.to_text();
+    let line = session.connection_string()?;
     let mut shown = line.clone();
     if let Some(out) = out {
         // Write the file first, because account creation cannot be repeated.

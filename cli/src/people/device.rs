@@ -1,6 +1,5 @@
 //! Signed-in devices and script tokens.
 
-use client::CredentialFile;
 use client::line::token_line;
 use proto::accounts::{CreateDevice, DeviceInfo, DeviceKind};
 use proto::session_token::DeviceBounds;
@@ -41,7 +40,7 @@ pub async fn token(session: &Session, command: TokenCommand) -> exit::Result<Out
     };
     let mut ids = Vec::new();
     for namespace in &namespaces {
-        ids.push(session.find(namespace).await?);
+        ids.push(session.find_existing(namespace).await?);
     }
     let bounds = DeviceBounds { role: role.map(Into::into), namespaces: ids, opened: None };
     let valid_ms = valid.map(|valid| valid.as_millis() as u64);
@@ -50,7 +49,7 @@ pub async fn token(session: &Session, command: TokenCommand) -> exit::Result<Out
     let Some(out) = out else {
         return Ok(Outcome::ok(token.clone(), json!({ "token": token, "device": id.0 })));
     };
-    let file = CredentialFile { token: Some(token), ..session.credentials.clone() };
+    let file = session.credentials_for(session.credentials.identity.clone(), Some(token));
     file.save(&*session.env.disk, &out)?;
     let shown = out.display().to_string();
     Ok(Outcome::ok(format!("wrote {shown}"), json!({ "credentials": shown, "device": id.0 })))

@@ -21,7 +21,7 @@ pub async fn key(session: &Session, command: KeyCommand) -> exit::Result<Outcome
         KeyCommand::Create { name, role, buckets, valid } => {
             let mut namespaces = Vec::new();
             for bucket in &buckets {
-                namespaces.push(session.find(bucket).await?);
+                namespaces.push(session.find_existing(bucket).await?);
             }
             let bounds = DeviceBounds { role: role.map(Into::into), namespaces, opened: None };
             let valid_ms = valid.map(|valid| valid.as_millis() as u64);

@@ -1,7 +1,7 @@
 //! `link`: public links.
 
+use client::NewLink;
 use client::line::token_line;
-use client::{CredentialFile, NewLink};
 use proto::links::{LinkAction, LinkInfo, LinkUse};
 use serde_json::{Value, json};
 use types::{DeviceId, Error};
@@ -48,7 +48,7 @@ pub async fn link(session: &Session, command: LinkCommand) -> exit::Result<Outco
     let Some(out) = out else {
         return Ok(Outcome::ok(token.clone(), json!({ "token": token, "link": id.0 })));
     };
-    let file = CredentialFile { token: Some(token), ..session.credentials.clone() };
+    let file = session.credentials_for(session.credentials.identity.clone(), Some(token));
     file.save(&*session.env.disk, &out)?;
     let shown = out.display().to_string();
     Ok(Outcome::ok(format!("wrote {shown}"), json!({ "credentials": shown, "link": id.0 })))

@@ -81,10 +81,10 @@ pub async fn shared(session: &Session, command: Option<SharedCommand>) -> exit::
             return Ok(listing(&principal, &found));
         }
     };
-    let namespace = session.find(&folder).await?;
+    let namespace = session.find_existing(&folder).await?;
     // Check access now rather than on first use.
-    session.cluster.resolve(namespace, &Path::root()).await?;
-    client::Namespace::of(session.cluster.clone(), namespace).stat(&Path::root()).await?;
+    let top = client::Namespace::of(session.cluster.clone(), namespace).stat(&Path::root()).await;
+    top.map_err(|e| folder.named(Some(namespace), e))?;
     let (home, at) = session.namespace().await?.follow_to_entry(&path.path).await?;
     let content = NewContent::Symlink { target: mount_target(namespace) };
     let attributes = Attributes::at(Nanos::from(session.env.clock.wall()));
