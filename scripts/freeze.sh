@@ -5,7 +5,8 @@
 #
 # It contains inline, chunked, versioned and pre-1970 files; directories, links and copies; trash entries; namespaces,
 # one of them split off; rotated keys; a content policy; a moved slot; and an account with a group, a retention policy, a
-# pinned version and an S3 object. NAME.json lists what must be read back.
+# pinned version and an S3 object; a shared folder, links, a conflict, a search index, a synced folder and a mount.
+# NAME.json lists what must be read back. CLOUDSYNC_BIN selects the program that writes it. Needs FUSE.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 usage() { sed -n '2,/^set/{/^set/!s/^# \{0,1\}//p}' "$0" >&2; exit 2; }
@@ -21,7 +22,7 @@ source scripts/checks.sh
 source scripts/frozen.sh
 listen=127.$((RANDOM % 200 + 50)).$((RANDOM % 250 + 1)).$((RANDOM % 250 + 1)):7400
 work=$(mktemp -d)
-trap 'end_server; rm -rf "$work"' EXIT
+trap 'end_mount; end_server; rm -rf "$work"' EXIT
 cd "$work"
 quietly() { "$@" >>output.log 2>&1 || { cat output.log >&2; return 1; }; }
 
@@ -78,8 +79,47 @@ quietly "$here/scripts/frozen.py" sign-in "$bin" "$line" .
 echo "an object" >object
 s3_object -X PUT "${listen%:*}:7480/frozen" && s3_object -T object "${listen%:*}:7480/frozen/deep/key"
 
+# Bob's laptop syncs /box, shares a folder with Carl, and mounts /drive. His desktop wins a conflict.
+mkdir -p devices/box/docs desktop
+joins() { quietly as "$1" login "$2" --device "$1" --cluster "$line" --password-stdin < <(value "$2.json" 'v["password"]'); }
+for user in bob carl; do cloudsync -o json admin user create $user >$user.json; done
+joins laptop bob && joins desktop bob && joins carl carl
+writes=0
+# write FILE TEXT: tar keeps only whole seconds exactly.
+write() { content "$2" >"$1" && touch -d "@$((1767225600 + ++writes))" "$1"; }
+for file in docs/kept edited deleted conflict; do write "devices/box/$file" "$file"; done
+quietly as laptop sync --once "$work/devices/box" /box
+quietly as desktop sync --once "$work/desktop" /box
+write desktop/conflict theirs && write devices/box/conflict mine
+quietly as desktop sync --once "$work/desktop" /box
+quietly as laptop sync --once "$work/devices/box" /box
+write devices/box/edited "edited offline" && rm devices/box/deleted
+content "from the desktop" | quietly as desktop put - /box/arrived
+
+for dir in /photos /drive; do quietly as laptop mkdir $dir; done
+content photo | quietly as laptop put - /photos/one
+echo "The budget covers the lighthouse." | quietly as laptop put - /photos/AnnualReport.md
+quietly as laptop share /photos carl --role editor
+quietly as carl shared add "id:$(as carl -o json shared | value /dev/stdin 'v[0]["namespace"]')" /from-bob
+quietly as laptop link create /photos --out devices/viewer.cred
+quietly as laptop link create /photos --role uploader --out devices/uploader.cred
+for file in read changed renamed removed; do content $file | quietly as laptop put - /drive/$file; done
+quietly mount_drive
+cat drive/* >/dev/null
+quietly soon says /from-bob/AnnualReport.md as carl find lighthouse
+quietly soon is_indexed
+
 "$here/scripts/frozen.py" describe "$bin" "$listen" "$line" >described
 quietly stop INT 0
+
+# Changes that the mount cannot send before it is killed.
+mkdir drive/new && content "written offline" >drive/new/file
+content "changed offline" >drive/changed
+mv drive/renamed drive/new/moved && rm drive/removed
+sync drive/new/file drive/changed drive
+end_mount
+rm -rf devices/desktop.* devices/*.sync
+sed -i "s|$work|WORK|" devices/laptop.sync.toml
 
 # Versions of the files that are still at their original paths.
 python3 - described versions "$name" "$listen" "$("$bin" --version)" "$line" >"$target.json.new" <<'PYTHON'
@@ -95,7 +135,7 @@ for stored in open(versions):
 manifest["versions"]["home"].pop("/dir/below/replaced", None)
 print(json.dumps(manifest, indent=1, sort_keys=True))
 PYTHON
-"$here/scripts/frozen.py" pack data "$target.tar.xz.new"
+"$here/scripts/frozen.py" pack "$target.tar.xz.new" data devices
 mv "$target.json.new" "$target.json"
 mv "$target.tar.xz.new" "$target.tar.xz"
 echo "$target.tar.xz: $(stat -c %s "$target.tar.xz") bytes; $target.json: $(stat -c %s "$target.json") bytes"

@@ -7,15 +7,18 @@
   scripts/frozen.py same WANT NOW ASPECT         exit code 0 if NOW contains that aspect of WANT; NOW may have more
   scripts/frozen.py contents BIN MANIFEST DIR    exit code 0 if every version of every file reads back unchanged; old
                                                  versions are copied to DIR
-  scripts/frozen.py pack DIR ARCHIVE
+  scripts/frozen.py pack ARCHIVE DIR…
   scripts/frozen.py unpack ARCHIVE DIR
+  scripts/frozen.py adopt DIR                    makes an unpacked synced folder count as the original, not as a copy
 
 Aspects: entries, totals, history, contents, trash, journal, keys, namespaces, people, fields, metrics.
 """
 
+import contextlib
 import hashlib
 import json
 import os
+import sqlite3
 import subprocess
 import sys
 import tarfile
@@ -215,7 +218,7 @@ def contents(binary, manifest, target):
     return not wrong and count > 0
 
 
-def pack(directory, archive):
+def pack(archive, *directories):
     def strip_owner(info):
         info.uid = info.gid = 0
         info.uname = info.gname = ""
@@ -223,7 +226,8 @@ def pack(directory, archive):
 
     # Preallocated space is beyond the end of a file, so it does not enlarge the archive.
     with tarfile.open(archive, "w:xz", preset=9) as tar:
-        tar.add(directory, arcname="data", filter=strip_owner)
+        for directory in directories:
+            tar.add(directory, filter=strip_owner)
     return True
 
 
@@ -231,6 +235,12 @@ def unpack(archive, directory):
     with tarfile.open(archive) as tar:
         tar.extractall(directory)
     return True
+
+
+def adopt(folder: str) -> bool:
+    """Removes only the inode and the machine that the state was bound to."""
+    with contextlib.closing(sqlite3.connect(os.path.join(folder, ".cloudsync", "state.db"))) as state, state:
+        return state.execute("DELETE FROM settings WHERE name = 'owner'").rowcount == 1
 
 
 def load(path):
@@ -246,7 +256,7 @@ def main(command, *args):
         return same(load(args[0]), load(args[1]), args[2])
     if command == "contents":
         return contents(args[0], load(args[1]), args[2])
-    return {"pack": pack, "unpack": unpack, "sign-in": sign_in}[command](*args)
+    return {"pack": pack, "unpack": unpack, "sign-in": sign_in, "adopt": adopt}[command](*args)
 
 
 if __name__ == "__main__":
