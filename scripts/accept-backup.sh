@@ -57,6 +57,10 @@ check "a backup is written to the bucket" cloudsync admin backup create s3://bac
 check "the backup in the bucket verifies" says "is intact" cloudsync admin backup verify s3://backups/here
 check "access without an S3 key names the missing variable" \
     says "AWS_SECRET_ACCESS_KEY" env -u AWS_SECRET_ACCESS_KEY "$bin" admin backup list s3://backups/here
+check "and is listed as whole" cloudsync admin backup list s3://backups/here
+cp -r "$backups" "$work/partial" && rm "$work/partial/$name"/partition-1-*
+check "a backup that lacks a file is listed as damaged" exits 3 cloudsync admin backup list "$work/partial"
+check "the cluster has backed itself up" eventually says " old" eval 'cloudsync doctor | grep backup'
 cp -r "$backups" "$work/damaged"
 check "a bit is flipped in a copy of the backup" \
     eval 'flip "$work/damaged/$name/$(ls "$work/damaged/$name" | grep partition-1 | head -1)" -1'

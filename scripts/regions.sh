@@ -77,6 +77,9 @@ lose_europe() {
     check "the region shows as down" eventually shows '[r["state"] for r in v] == ["up", "up", "down"]' admin region list
     compare_in us-west
     check "the file that only europe had is listed as stranded" shows '[f["path"] for f in v] == ["/only"]' admin region stranded
+    check "the lag report does not call it safe" says "region europe is down" at us-east admin region lag
+    check "a plain put repairs it" at us-east --namespace local put "$work/only" /only
+    check "so that it is readable" eval 'at us-west --namespace local cat /only | cmp - "$work/only"'
     # shellcheck disable=SC2086 # several nodes
     check "europe starts again" start ${nodes_of[europe]}
     check "the cluster heals" eventually at europe admin cluster status

@@ -30,6 +30,7 @@ check "it is applied" layout apply "$(version)"
 check "the replaced node ends up empty" eventually is_empty 4
 check "it is stopped" dev kill 4
 check "and removed without force" eventually cloudsync admin node remove 4 --yes
+check "the new layout is backed up" until_status 60 'v["backup"]["age_ms"] is not None and not v["backup"]["outdated"]'
 check "one more node is killed" dev kill 3
 check "the files are downloaded" cloudsync get /tree "$work/read"
 check "the files are equal" diff -r "$work/tree" "$work/read"

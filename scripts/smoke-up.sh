@@ -72,6 +72,7 @@ check "/healthz reports ok" page /healthz 200 '^ok$'
 check "/readyz reports ready" page /readyz 200 '^ready$'
 check "/metrics serves metrics" page /metrics 200 '^cloudsync_partition_leading.partition="0". 1$'
 check "other paths return 404" page /else 404 '^404'
+check "among them the time left for the node's certificate" page /metrics 200 '^cloudsync_certificate_expiry_seconds.certificate="node". [1-9]'
 check "a healthy cluster: exit code 0" exits 0 cloudsync admin cluster status
 check "top exits on q" top_ends q 0
 check "and on SIGTERM" top_ends TERM -15

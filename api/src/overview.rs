@@ -84,6 +84,9 @@ pub async fn show(State(app): State<Arc<App>>, visitor: Visitor) -> Result<Json<
     let chunks = visitor.blocks().stats().await?;
     let mut health = Health::of(&status);
     health.judge_chunks(&chunks);
+    if let Ok(backups) = app.config.cluster.fetch_backup_status().await {
+        health.judge_backups(&backups);
+    }
     let map = &status.map;
     let Slots { serving, syncing, offline } = Slots::of(map);
     Ok(Json(Overview {

@@ -1,5 +1,6 @@
 //! Stores each backup in a subdirectory.
 
+use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -64,6 +65,19 @@ impl BackupLocation for Directory {
             }
             Err(e) if e.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
             Err(e) => Err(Error::from(e).context(path.display())),
+        };
+        self.env.disk.submit(read).await
+    }
+
+    async fn sizes(&self, backup: &str) -> Result<BTreeMap<String, Option<u64>>> {
+        let dir = self.path_of(backup)?;
+        let read = move |disk: &dyn env::Disk| {
+            let names = disk.read_dir(&dir).map_err(|e| Error::from(e).context(dir.display()))?;
+            let size = |name: String| match disk.metadata(&dir.join(&name)) {
+                Ok(found) => Ok((name, Some(found.size))),
+                Err(e) => Err(Error::from(e).context(dir.join(name).display())),
+            };
+            names.into_iter().filter_map(|name| name.into_string().ok()).map(size).collect()
         };
         self.env.disk.submit(read).await
     }

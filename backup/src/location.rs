@@ -1,5 +1,7 @@
 //! Backup storage. Each backup is a named set of files.
 
+use std::collections::BTreeMap;
+
 use async_trait::async_trait;
 use bytes::Bytes;
 use types::{Error, Result};
@@ -15,6 +17,8 @@ pub trait BackupLocation: Send + Sync + std::fmt::Debug {
     async fn get(&self, backup: &str, file: &str) -> Result<Bytes>;
     /// Sorted names of all backups, including incomplete ones.
     async fn names(&self) -> Result<Vec<String>>;
+    /// The size of each of a backup's files, by name; `None` if the store does not say.
+    async fn sizes(&self, backup: &str) -> Result<BTreeMap<String, Option<u64>>>;
     /// Removes a backup, its record first, so that a partial one never looks complete.
     async fn remove(&self, backup: &str) -> Result<()>;
 }

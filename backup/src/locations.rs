@@ -7,7 +7,7 @@ use std::sync::Arc;
 use env::Env;
 use proto::backup::BackupInfo;
 use tracing::warn;
-use types::{ClusterId, Error, ErrorKind, Result};
+use types::{ClusterId, Error, ErrorKind, Millis, Result};
 
 use crate::dir::Directory;
 use crate::file;
@@ -63,6 +63,23 @@ impl Contents {
         Ok(found)
     }
 
+    /// Like [`Contents::of`], but a backup is also damaged if one of its files is missing or has the wrong size.
+    pub async fn checked(location: &dyn BackupLocation) -> Result<Self> {
+        let mut found = Self::of(location).await?;
+        for (name, record) in std::mem::take(&mut found.complete) {
+            match location.sizes(&name).await.and_then(|sizes| record.check_files(&sizes)) {
+                Ok(()) => found.complete.push((name, record)),
+                Err(e) => found.damaged.push((name, e)),
+            }
+        }
+        Ok(found)
+    }
+
+    /// A cluster's newest backup that is not known to be damaged.
+    pub fn newest(&self, cluster: ClusterId) -> Option<&(String, BackupRecord)> {
+        self.complete.iter().rfind(|(_, record)| record.cluster == cluster)
+    }
+
     /// Summaries, oldest first. Only a damaged backup has zero rows; its time comes from its name.
     pub fn infos(&self) -> Vec<BackupInfo> {
         let damaged = self.damaged.iter().map(|(name, _)| BackupInfo {
@@ -74,22 +91,36 @@ impl Contents {
         damaged.chain(self.complete.iter().map(|(name, record)| info(name.clone(), record))).collect()
     }
 
-    /// The backups to prune: each cluster's oldest beyond the count kept, and unusable ones older than all
-    /// those kept. Never `newest`, which was just made.
-    fn prunable(&self, kept: usize, newest: Option<&str>) -> Vec<&str> {
-        let mut counts: BTreeMap<ClusterId, usize> = BTreeMap::new();
-        let (mut retained, mut pruned) = (Vec::new(), Vec::new());
-        for (name, record) in self.complete.iter().rev() {
-            let count = counts.entry(record.cluster).or_default();
-            *count += 1;
-            let is_retained = *count <= kept.max(1) || newest == Some(name);
-            if is_retained { retained.push(&name[..]) } else { pruned.push(&name[..]) }
+    /// The backups to prune: the cluster's surplus ones, and unusable ones older than all those kept. Never
+    /// `newest`, which was just made.
+    fn prunable(&self, retention: Retention, newest: Option<&str>) -> Vec<&str> {
+        let (mut own, others): (Vec<_>, Vec<_>) =
+            self.complete.iter().partition(|(_, record)| record.cluster == retention.cluster);
+        own.sort_by_key(|(name, _)| newest == Some(name));
+        let mut pruned = Vec::new();
+        while own.len() > retention.count.max(1) {
+            // A burst of backups replaces its own members, not the backups of earlier days.
+            let is_close =
+                |at: &usize| own[*at].1.made.0.abs_diff(own[at - 1].1.made.0) < retention.spacing_ms;
+            let surplus = (1..own.len() - 1).find(is_close).unwrap_or(0);
+            pruned.push(&own.remove(surplus).0[..]);
         }
-        let Some(first) = retained.iter().min() else { return Vec::new() };
-        let rest = self.damaged.iter().map(|(name, _)| name).chain(&self.incomplete).map(|name| &name[..]);
-        pruned.extend(rest.filter(|name| name < first));
+        let Some(first) = own.into_iter().chain(others).map(|(name, _)| name).min() else { return pruned };
+        let damaged = self.damaged.iter().filter(|(_, e)| !e.is_transient()).map(|(name, _)| name);
+        pruned.extend(damaged.chain(&self.incomplete).filter(|name| *name < first).map(|name| &name[..]));
         pruned
     }
+}
+
+/// Which backups to keep.
+#[derive(Clone, Copy, Debug)]
+pub struct Retention {
+    /// The cluster whose backups are pruned; others may share the location.
+    pub cluster: ClusterId,
+    /// How many to keep; at least one always is.
+    pub count: usize,
+    /// A backup made less than this after its predecessor is pruned first.
+    pub spacing_ms: u64,
 }
 
 /// Sorts backups by monotonic counters rather than clocks. Groups them by cluster, with the most recently
@@ -114,8 +145,12 @@ pub fn info(name: String, record: &BackupRecord) -> BackupInfo {
 
 /// Prunes old, incomplete and damaged backups, always keeping `newest`. A failed removal is reported but does
 /// not block new backups.
-pub async fn remove_old(location: &dyn BackupLocation, kept: usize, newest: Option<&str>) -> Result<()> {
-    for name in Contents::of(location).await?.prunable(kept, newest) {
+pub async fn remove_old(
+    location: &dyn BackupLocation,
+    retention: Retention,
+    newest: Option<&str>,
+) -> Result<()> {
+    for name in Contents::checked(location).await?.prunable(retention, newest) {
         if let Err(e) = location.remove(name).await {
             warn!(name, "an old backup cannot be removed: {e}");
         }
@@ -123,11 +158,22 @@ pub async fn remove_old(location: &dyn BackupLocation, kept: usize, newest: Opti
     Ok(())
 }
 
+/// Prunes what a backup made `now` would displace, since the disk may be nearly full. In a burst that would be
+/// the newest backup, which stays until its successor exists.
+pub async fn make_room(location: &dyn BackupLocation, retention: Retention, now: Millis) -> Result<()> {
+    let found = Contents::checked(location).await?;
+    let newest = found.newest(retention.cluster);
+    if newest.is_none_or(|(_, record)| now.0.abs_diff(record.made.0) < retention.spacing_ms) {
+        return Ok(());
+    }
+    remove_old(location, Retention { count: retention.count.saturating_sub(1), ..retention }, None).await
+}
+
 #[cfg(test)]
 mod tests {
     use bytes::Bytes;
     use proto::map::PartitionKind;
-    use types::{Epoch, FeatureLevel, GcEpoch, Millis, PartitionId};
+    use types::{Epoch, FeatureLevel, GcEpoch, PartitionId};
 
     use super::*;
     use crate::file;
@@ -138,6 +184,16 @@ mod tests {
 
     /// Creates a backup with the given cluster, day, map `epoch` and command count.
     async fn put(location: &dyn BackupLocation, cluster: u8, day: u64, epoch: u64, commands: u64) -> String {
+        put_at(location, cluster, Millis(day * DAY_MS), epoch, commands).await
+    }
+
+    async fn put_at(
+        location: &dyn BackupLocation,
+        cluster: u8,
+        made: Millis,
+        epoch: u64,
+        commands: u64,
+    ) -> String {
         let partition = CopiedPartition {
             id: PartitionId(0),
             kind: PartitionKind::Root,
@@ -145,19 +201,27 @@ mod tests {
             commands,
             row_count: 1,
             digest: [0; 32],
-            files: Vec::new(),
+            files: vec![4],
         };
         let record = BackupRecord {
             cluster: ClusterId([cluster; 16]),
-            made: Millis(day * DAY_MS),
+            made,
             epoch: Epoch(epoch),
             gc_epoch: GcEpoch(0),
             derivation: None,
             partitions: vec![partition],
         };
         let name = name_at(record.made);
+        location
+            .put(&name, &record::rows_file(PartitionId(0), 0), Bytes::from_static(b"rows"))
+            .await
+            .unwrap();
         location.put(&name, record::FILE, file::wrap(&proto::encode(&record))).await.unwrap();
         name
+    }
+
+    fn keep(count: usize) -> Retention {
+        Retention { cluster: ClusterId([1; 16]), count, spacing_ms: DAY_MS }
     }
 
     fn location() -> Directory {
@@ -177,9 +241,9 @@ mod tests {
         assert_eq!(names(&location).await, [&first[..], &ahead, &now]);
         assert_eq!(find(&location, None).await.unwrap().0, now);
         // The backup just made is kept, along with the newest of the others.
-        remove_old(&location, 2, Some(&now)).await.unwrap();
+        remove_old(&location, keep(2), Some(&now)).await.unwrap();
         assert_eq!(names(&location).await, [&ahead[..], &now]);
-        remove_old(&location, 1, Some(&now)).await.unwrap();
+        remove_old(&location, keep(1), Some(&now)).await.unwrap();
         assert_eq!(names(&location).await, [&now[..]]);
         // A cluster restored from a backup has a later map and fewer commands.
         let restored = put(&location, 1, 99, 6, 3).await;
@@ -202,9 +266,9 @@ mod tests {
             assert_eq!((&damaged[0].name, damaged[0].made), (&bad, Millis(2 * DAY_MS)));
             assert!(find(&location, Some(&bad)).await.is_err(), "a damaged backup cannot be restored");
         }
-        remove_old(&location, 2, None).await.unwrap();
+        remove_old(&location, keep(2), None).await.unwrap();
         assert_eq!(location.names().await.unwrap().len(), 3, "it is newer than a backup that is kept");
-        remove_old(&location, 1, None).await.unwrap();
+        remove_old(&location, keep(1), None).await.unwrap();
         assert_eq!(location.names().await.unwrap(), [name_at(Millis(3 * DAY_MS))]);
         // If the newest is damaged, the previous one is used.
         let newest = name_at(Millis(4 * DAY_MS));
@@ -213,12 +277,56 @@ mod tests {
     }
 
     #[tokio::test]
+    async fn a_burst_of_backups_keeps_those_of_earlier_days() {
+        let location = location();
+        for (hour, want) in [
+            (0, &[0][..]),
+            (24, &[0, 24]),
+            (48, &[0, 24, 48]),
+            (72, &[24, 48, 72]),
+            (73, &[48, 72, 73]),
+            (74, &[48, 72, 74]),
+            (75, &[48, 72, 75]),
+            (99, &[72, 75, 99]),
+            (123, &[72, 99, 123]),
+            (147, &[99, 123, 147]),
+        ] {
+            let at = |hour: &u64| Millis(hour * 3_600_000);
+            make_room(&location, keep(3), at(&hour)).await.unwrap();
+            let name = put_at(&location, 1, at(&hour), 1, hour).await;
+            remove_old(&location, keep(3), Some(&name)).await.unwrap();
+            assert_eq!(names(&location).await, Vec::from_iter(want.iter().map(at).map(name_at)), "{hour}");
+        }
+    }
+
+    #[tokio::test]
+    async fn a_backup_with_a_missing_or_short_file_is_damaged_and_displaces_no_other() {
+        let env = Env::simulated(1);
+        let location = Directory::new(&env, Path::new("/backups"));
+        let mut all = Vec::new();
+        for day in [1, 2, 3] {
+            all.push(put(&location, 1, day, day, day).await);
+        }
+        let rows = record::rows_file(PartitionId(0), 0);
+        env.disk.remove_file(&Path::new("/backups").join(&all[1]).join(&rows)).unwrap();
+        location.put(&all[2], &rows, Bytes::from_static(b"ro")).await.unwrap();
+        remove_old(&location, keep(1), None).await.unwrap();
+        let found = Contents::checked(&location).await.unwrap();
+        assert_eq!(found.newest(ClusterId([1; 16])).unwrap().0, all[0]);
+        let problems = Vec::from_iter(found.damaged.iter().map(|(_, e)| e.message()));
+        assert_eq!(
+            problems,
+            ["partition-0-000000 is missing", "partition-0-000000 has 2 bytes instead of 4"]
+        );
+    }
+
+    #[tokio::test]
     async fn clusters_sharing_a_location_keep_each_others_backups() {
         let location = location();
-        let others = put(&location, 2, 50, 1000, 1000).await;
+        let others = [put(&location, 2, 49, 999, 999).await, put(&location, 2, 50, 1000, 1000).await];
         let [old, new] = [put(&location, 1, 40, 1, 1).await, put(&location, 1, 60, 1, 2).await];
-        assert_eq!(names(&location).await, [&others[..], &old, &new]);
-        remove_old(&location, 1, None).await.unwrap();
-        assert_eq!(names(&location).await, [&others[..], &new]);
+        assert_eq!(names(&location).await, [&others[0][..], &others[1], &old, &new]);
+        remove_old(&location, keep(1), None).await.unwrap();
+        assert_eq!(names(&location).await, [&others[0][..], &others[1], &new]);
     }
 }

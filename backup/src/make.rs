@@ -32,7 +32,7 @@ pub async fn make(cluster: &Cluster, location: &dyn BackupLocation) -> Result<Ba
     let mut attempt = 1;
     loop {
         cluster.refresh_map(cluster.map().epoch).await;
-        check_regions(&cluster.map())?;
+        check_quorums(&cluster.map())?;
         let job = BackupJob { cluster, location, backup: cluster.env.random.u64() };
         let made = job.run().await;
         // The partitions cannot know that the backup is over.
@@ -61,13 +61,20 @@ pub async fn make(cluster: &Cluster, location: &dyn BackupLocation) -> Result<Ba
     }
 }
 
-/// Fails while a region is down, since the live partitions would hold all writes until the others time out.
-fn check_regions(map: &ClusterMap) -> Result<()> {
-    let Some(store) = map.stores().find(|store| map.has_regions() && !store.has_quorum()) else {
-        return Ok(());
-    };
-    let region = map.regions.name(store.region);
-    Err(Error::unavailable(format!("region {region} is down: bring it back, or evacuate and remove it")))
+/// Fails while a partition is down, since the live ones would hold all writes until it times out.
+fn check_quorums(map: &ClusterMap) -> Result<()> {
+    if let Some(store) = map.stores().find(|store| map.has_regions() && !store.has_quorum()) {
+        let region = map.regions.name(store.region);
+        return Err(Error::unavailable(format!(
+            "region {region} is down: bring it back, or evacuate and remove it"
+        )));
+    }
+    match map.partitions.iter().find(|partition| !map.has_quorum(partition.id)) {
+        Some(Partition { id, .. }) => {
+            Err(Error::unavailable(format!("partition {id} has no quorum: bring its voters back")))
+        }
+        None => Ok(()),
+    }
 }
 
 struct BackupJob<'a> {
@@ -89,11 +96,15 @@ impl BackupJob<'_> {
         let captured: Vec<Captured> = captured.into_iter().map(|done| done.captured).collect();
         let name = record::name_at(made);
         let copy = self.copy_all(&name, &map, &captured);
-        let partitions = tokio::select! {
-            copied = copy => copied?,
+        let copied = tokio::select! {
+            copied = copy => copied,
             never = self.keep_snapshots_alive(&ids) => match never {},
         };
-        let record = self.record(made, &map, &captured, partitions);
+        if copied.is_err() {
+            // Repeated attempts must not fill the destination. What remains is pruned later.
+            let _ = self.location.remove(&name).await;
+        }
+        let record = self.record(made, &map, &captured, copied?);
         self.location.put(&name, record::FILE, file::wrap(&proto::encode(&record))).await?;
         Ok((name, record))
     }

@@ -1,11 +1,13 @@
 //! A backup's record. It is written last, so a backup without one is incomplete.
 
+use std::collections::BTreeMap;
+
 use proto::keys::Derivation;
 use proto::map::PartitionKind;
 use serde::{Deserialize, Serialize};
 use time::macros::format_description;
 use time::{OffsetDateTime, PrimitiveDateTime};
-use types::{ClusterId, Epoch, FeatureLevel, GcEpoch, Millis, PartitionId};
+use types::{ClusterId, Epoch, Error, FeatureLevel, GcEpoch, Millis, PartitionId, Result};
 
 /// The name of the record's file.
 pub const FILE: &str = "record";
@@ -51,6 +53,20 @@ impl BackupRecord {
     /// A clock-independent sort key for one cluster's backups: map epoch, then command count.
     pub fn growth(&self) -> (Epoch, u64) {
         (self.epoch, self.partitions.iter().map(|partition| partition.commands).sum())
+    }
+
+    /// `Corrupt` unless every file of the backup is among these, with its recorded size.
+    pub(crate) fn check_files(&self, sizes: &BTreeMap<String, Option<u64>>) -> Result<()> {
+        for partition in &self.partitions {
+            for (number, want) in partition.files.iter().enumerate() {
+                let file = rows_file(partition.id, number);
+                let size = sizes.get(&file).ok_or_else(|| Error::corrupt(format!("{file} is missing")))?;
+                if let Some(size) = size.filter(|size| size != want) {
+                    return Err(Error::corrupt(format!("{file} has {size} bytes instead of {want}")));
+                }
+            }
+        }
+        Ok(())
     }
 
     /// Total number of rows in all partitions.

@@ -1,5 +1,7 @@
 //! Stores backups in any S3-compatible service, including another CloudSync cluster.
 
+use std::collections::BTreeMap;
+
 use async_trait::async_trait;
 use bytes::Bytes;
 use env::Env;
@@ -107,9 +109,9 @@ impl S3Location {
         }
     }
 
-    /// Lists the keys that begin with `start`, relative to the prefix.
-    async fn keys(&self, start: &str) -> Result<Vec<String>> {
-        let (mut keys, mut next) = (Vec::new(), None::<String>);
+    /// Lists the keys that begin with `start`, relative to the prefix, with their objects' sizes.
+    async fn keys(&self, start: &str) -> Result<BTreeMap<String, Option<u64>>> {
+        let (mut keys, mut next) = (BTreeMap::new(), None::<String>);
         loop {
             let mut action = self.bucket.list_objects_v2(Some(&self.credentials));
             action.with_prefix(format!("{}{start}", self.prefix));
@@ -122,7 +124,9 @@ impl S3Location {
             let page =
                 page.map_err(|e| Error::unavailable(format!("cannot read the bucket listing: {e}")))?;
             let relative_key = |key: &str| key.strip_prefix(&self.prefix).map(str::to_owned);
-            keys.extend(page.contents.iter().filter_map(|object| relative_key(&object.key)));
+            keys.extend(
+                page.contents.iter().filter_map(|object| Some((relative_key(&object.key)?, object.size))),
+            );
             next = page.next_continuation_token;
             if next.is_none() {
                 return Ok(keys);
@@ -152,7 +156,7 @@ impl BackupLocation for S3Location {
     async fn names(&self) -> Result<Vec<String>> {
         let keys = self.keys("").await?;
         let mut names: Vec<String> = keys
-            .iter()
+            .keys()
             .filter_map(|key| key.split('/').next())
             .filter(|name| is_backup_name(name))
             .map(str::to_owned)
@@ -161,10 +165,17 @@ impl BackupLocation for S3Location {
         Ok(names)
     }
 
+    async fn sizes(&self, backup: &str) -> Result<BTreeMap<String, Option<u64>>> {
+        check_name(backup)?;
+        let start = format!("{backup}/");
+        let keys = self.keys(&start).await?.into_iter();
+        Ok(keys.filter_map(|(key, size)| Some((key.strip_prefix(&start)?.to_owned(), size))).collect())
+    }
+
     async fn remove(&self, backup: &str) -> Result<()> {
         check_name(backup)?;
         let record = format!("{backup}/{}", record::FILE);
-        let rows = self.keys(&format!("{backup}/")).await?.into_iter().filter(|key| *key != record);
+        let rows = self.keys(&format!("{backup}/")).await?.into_keys().filter(|key| *key != record);
         for file in std::iter::once(record.clone()).chain(rows) {
             let key = format!("{}{file}", self.prefix);
             let action = self.bucket.delete_object(Some(&self.credentials), &key);

@@ -3,6 +3,7 @@
 use std::ops::ControlFlow;
 
 use bytes::Bytes;
+use proto::map::{ClusterMap, ROOT};
 use tree::Digest;
 use types::{Error, Result};
 
@@ -39,6 +40,23 @@ pub async fn verify(location: &dyn BackupLocation, name: &str, record: &BackupRe
         partition.read(location, name, |_| Ok(ControlFlow::Continue(()))).await?;
     }
     Ok(())
+}
+
+/// The cluster map in a backup.
+pub async fn read_map(
+    location: &dyn BackupLocation,
+    name: &str,
+    record: &BackupRecord,
+) -> Result<ClusterMap> {
+    let mut map = None;
+    if let Some(root) = record.partitions.iter().find(|partition| partition.id == ROOT) {
+        let look = |rows: Rows| {
+            map = tree::root::map_among(&rows)?;
+            Ok(if map.is_some() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) })
+        };
+        root.read(location, name, look).await?;
+    }
+    map.ok_or_else(|| Error::corrupt(format!("backup {name} has no cluster map")))
 }
 
 impl CopiedPartition {

@@ -29,7 +29,7 @@ use types::{DiskId, NodeId};
 pub use backup::run as backup;
 pub use entry::warning;
 pub use heal::status as heal;
-pub use report::{cluster, disks, nodes};
+pub use report::{backup_age, cluster, disks, nodes};
 
 use crate::args::{
     Admin, AdminBloom, AdminCert, AdminCluster, AdminDisk, AdminHeal, AdminKey, AdminLost, AdminMeta,
@@ -74,7 +74,8 @@ pub async fn run(session: &Session, command: Admin) -> exit::Result<Outcome> {
             let status = health(session).await?;
             // An unresponsive index partition is reported as a health problem.
             let chunks = session.blocks().stats().await.ok();
-            Ok(cluster(&status, chunks.as_ref()))
+            let backups = session.cluster.fetch_backup_status().await.ok();
+            Ok(cluster(&status, chunks.as_ref(), backups.as_ref()))
         }
         Admin::Node(AdminNode::List) => Ok(nodes(&health(session).await?)),
         Admin::Node(AdminNode::Remove { node, force, yes }) => {

@@ -9,10 +9,11 @@ mod tests;
 use std::net::{SocketAddr, TcpListener};
 use std::path::Path;
 
-use client::health::Health;
+use client::health::{Health, backup_problem};
 use env::Env;
 use extract::{EXTERNAL_TOOLS, ExternalTool};
 use node::config::NodeConfig;
+use proto::backup::BackupStatus;
 use proto::cluster::ClusterStatus;
 use proto::command::LEVEL_NEWEST;
 use serde_json::{Value, json};
@@ -83,6 +84,9 @@ pub async fn run_checks(env: &Env, global: &Global, config: Option<&Path>) -> Ve
             e,
             "check that --credentials names the right file and that a node is running and reachable",
         )),
+    }
+    if let (Ok(session), Ok(_)) = (&session, &status) {
+        findings.extend(session.cluster.fetch_backup_status().await.ok().as_ref().map(backup));
     }
     findings.extend(previews(|tool| tool.find().is_ok(), extract::landlock_abi()));
     if let Some(path) = config {
@@ -186,6 +190,18 @@ fn cluster(status: &ClusterStatus) -> Finding {
                 "see `cloudsync admin cluster status` for details",
             )
         }
+    }
+}
+
+fn backup(status: &BackupStatus) -> Finding {
+    let age = admin::backup_age(status);
+    match backup_problem(status) {
+        None => Finding::good("backup", age),
+        Some(problem) => Finding::bad(
+            "backup",
+            format!("{age}; {problem}"),
+            "remove the cause, and meanwhile run `cloudsync admin backup create DIRECTORY`",
+        ),
     }
 }
 

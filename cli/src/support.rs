@@ -53,9 +53,10 @@ async fn cluster(env: &Env, global: &Global) -> Result<[(&'static str, Value); 4
     let session = Session::open(env, global, true).await?;
     let status = session.cluster.fetch_status().await?;
     let chunks = session.blocks().stats().await.ok();
+    let backups = session.cluster.fetch_backup_status().await.ok();
     let healing = admin::heal(&session, &status).await;
     Ok([
-        ("status", admin::cluster(&status, chunks.as_ref()).json),
+        ("status", admin::cluster(&status, chunks.as_ref(), backups.as_ref()).json),
         ("nodes", admin::nodes(&status).json),
         ("disks", admin::disks(&status).json),
         ("healing", healing.map_or_else(|e| e.error.message().into(), |outcome| outcome.json)),

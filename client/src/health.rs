@@ -6,13 +6,17 @@
 
 mod disks;
 mod groups;
+mod spread;
 
 use placement::SlotState;
+use proto::backup::BackupStatus;
 use proto::cluster::ClusterStatus;
 use proto::index::IndexStats;
 use proto::map::ClusterMap;
 use types::limits::CLOCK_SKEW_WARNING_MS;
 use types::{DiskId, NodeId, counted};
+
+use crate::limits::{BACKUP_FAILURE_COUNT_MAX, BACKUP_OVERDUE_MS_MAX};
 
 pub use disks::{disk_problem, disk_report, disk_trouble, node_disk_problems, storm};
 pub use groups::{ReplicaStatus, leader, replicas};
@@ -74,6 +78,11 @@ impl Health {
         }
     }
 
+    /// Adds findings from the state of the automatic backups.
+    pub fn judge_backups(&mut self, backups: &BackupStatus) {
+        self.problems.extend(backup_problem(backups));
+    }
+
     /// Whether no operator action is needed.
     pub fn is_good(&self) -> bool {
         self.problems.is_empty()
@@ -95,6 +104,14 @@ impl Health {
         }
         if !map.is_audited() {
             self.notes.push("the regions have changed: existing content is being copied, and may be in only one until then".to_owned());
+        }
+        self.problems.extend(missing_chunks(map));
+        match map.writable_regions().len() {
+            1 => self.notes.push("only one region takes content, so nothing gets a second copy".to_owned()),
+            2 => self
+                .notes
+                .push("only two regions are in use: losing either stops writes; add a third".to_owned()),
+            _ => {}
         }
     }
 
@@ -120,21 +137,32 @@ impl Health {
                 counted(slots.offline, "slot")
             ));
         }
-        if map.relaxed_count == 0 {
-            return;
-        }
-        if map.nodes.len() == 1 {
-            self.notes.push(format!(
-                "one node holds all data: any {} of its disks may fail, but not the node",
-                map.profile.m
-            ));
-        } else {
-            self.problems.push(format!(
-                "{} of {} placement groups have too many shards on one node or in one zone: add nodes or zones",
-                map.relaxed_count, map.pg_count
-            ));
-        }
+        spread::judge(self, map);
     }
+}
+
+/// Why the automatic backups need attention, if they do.
+pub fn backup_problem(backups: &BackupStatus) -> Option<String> {
+    match &backups.problem {
+        Some(problem) if backups.failure_count > BACKUP_FAILURE_COUNT_MAX => {
+            Some(format!("automatic backups are failing: {problem}"))
+        }
+        _ => (backups.overdue_ms > BACKUP_OVERDUE_MS_MAX).then(|| {
+            let hours = backups.overdue_ms / 3_600_000;
+            format!("the automatic backup has not finished in {hours} h: check its destination, `gc.backups`")
+        }),
+    }
+}
+
+/// Reports the chunks that the last audit of the regions could not find.
+pub fn missing_chunks(map: &ClusterMap) -> Option<String> {
+    (map.regions.audit.missing > 0).then(|| {
+        format!(
+            "{} could not be found in any reachable region: `cloudsync admin region stranded` lists the files; upload \
+             them again to repair them",
+            counted(map.regions.audit.missing, "chunk")
+        )
+    })
 }
 
 impl Slots {

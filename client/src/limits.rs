@@ -187,3 +187,10 @@ pub const THUMBNAIL_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Maximum number of nodes that a search or thumbnail request tries before it fails.
 pub const SEARCH_NODE_COUNT_MAX: usize = 3;
+
+/// Backups that may fail in a row before the cluster counts as degraded. An election can spoil one or two.
+pub const BACKUP_FAILURE_COUNT_MAX: u32 = 2;
+/// How long a backup may be due before the cluster counts as degraded: far longer than a large one takes.
+pub const BACKUP_OVERDUE_MS_MAX: u64 = 6 * 3_600_000;
+/// How long an upload waits for the indexes of all regions. The map shows a failed region only seconds later.
+pub const LOSS_CHECK_TIMEOUT: Duration = Duration::from_secs(2);

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use futures::future::join_all;
 use net::Request;
-use proto::backup::{BackupList, ListBackups};
+use proto::backup::{BackupList, BackupStatus, FetchBackupStatus, ListBackups};
 use proto::gc::{ControlGc, GcCommand, GcStatus};
 use types::limits::BACKUP_STEP_TIMEOUT;
 use types::{NodeId, Result};
@@ -14,6 +14,11 @@ impl Cluster {
     /// Returns the state of garbage collection, after executing the command, if any.
     pub async fn control_gc(&self, order: Option<GcCommand>) -> Result<GcStatus> {
         self.ask_root(&ControlGc { order }).await
+    }
+
+    /// The state of the automatic backups; `Invalid` if the root leader's release does not report it.
+    pub async fn fetch_backup_status(&self) -> Result<BackupStatus> {
+        self.ask_root(&FetchBackupStatus {}).await
     }
 
     /// Lists the automatic backups of every meta node, since any of them may have been the leader.

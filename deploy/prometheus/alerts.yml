@@ -98,3 +98,82 @@ groups:
           severity: ticket
         annotations:
           summary: "Partition {{ $labels.partition }} has stopped at {{ $labels.instance }}"
+      - alert: CloudSyncBackupFailing
+        expr: max(cloudsync_backup_failures) > 0
+        for: 30m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "Automatic backups are failing"
+          description: "`cloudsync admin cluster status` shows the cause."
+      - alert: CloudSyncBackupOld
+        expr: max(cloudsync_backup_age_seconds) > 2 * 86400 or max(cloudsync_backup_overdue_seconds) > 6 * 3600
+        for: 30m
+        labels:
+          severity: page
+        annotations:
+          summary: "The metadata has no current backup"
+          description: "See `cloudsync admin cluster status`. Meanwhile, run `cloudsync admin backup create`."
+      - alert: CloudSyncGcStopped
+        expr: max(cloudsync_gc_excess_bytes) > 0
+        labels:
+          severity: ticket
+        annotations:
+          summary: "Garbage collection found more garbage than expected and has stopped"
+          description: "See `cloudsync admin gc status`."
+      - alert: CloudSyncGcOverdue
+        expr: max(cloudsync_gc_overdue_seconds) > 86400 or max(cloudsync_gc_failing) == 1
+        for: 1h
+        labels:
+          severity: ticket
+        annotations:
+          summary: "Garbage collection is paused or cannot finish"
+          description: "Deleted files keep their space. See `cloudsync admin gc status`."
+      - alert: CloudSyncRegionDown
+        expr: min by (region) (cloudsync_region_up) == 0
+        for: 2m
+        labels:
+          severity: page
+        annotations:
+          summary: "Region {{ $labels.region }} is down"
+          description: "`cloudsync admin region stranded` lists the files that need it. Backups and garbage collection wait."
+      - alert: CloudSyncTooFewRegions
+        expr: max(cloudsync_regions_writable) == 2
+        for: 1d
+        labels:
+          severity: ticket
+        annotations:
+          summary: "Only two regions are in use"
+          description: "Losing either stops writes. Add a third."
+      - alert: CloudSyncStrandedChunks
+        expr: max(cloudsync_region_missing_chunks) > 0
+        for: 15m
+        labels:
+          severity: page
+        annotations:
+          summary: "{{ $value }} chunks are in no reachable region"
+          description: "`cloudsync admin region stranded` lists the files. Bring the region back, or upload them again."
+      - alert: CloudSyncRegionCopyPending
+        expr: max(cloudsync_region_audit_pending) == 1
+        for: 1d
+        labels:
+          severity: ticket
+        annotations:
+          summary: "Content is still being copied a day after the regions changed"
+          description: "See `cloudsync admin region list`."
+      - alert: CloudSyncCopyLag
+        expr: max(cloudsync_copy_lag_seconds) > 900
+        for: 5m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "Content has waited {{ $value | humanizeDuration }} for its second region"
+          description: "`cloudsync admin region lag` shows the namespaces."
+      - alert: CloudSyncCertificateExpiring
+        expr: cloudsync_certificate_expiry_seconds < 7 * 86400
+        for: 1h
+        labels:
+          severity: ticket
+        annotations:
+          summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
+          description: "A node renews its own certificate, and its log says why that fails. Replace the files of a web or S3 certificate."

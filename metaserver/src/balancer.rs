@@ -110,4 +110,4 @@ fn is_up(map: &ClusterMap, partition: PartitionId) -> bool {
 }
 
 #[cfg(test)]
-mod tests;
+pub mod tests;

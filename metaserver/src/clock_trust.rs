@@ -6,9 +6,16 @@
 use std::time::Duration;
 
 use types::Millis;
+use types::limits::CLOCK_SKEW_WARNING_MS;
 
 /// Simultaneous readings of the boot-time clock, which runs during suspend, and the cluster's wall clock.
 pub type Clocks = (Duration, Millis);
+
+/// The time since a stored date; `None` if it is further in the future than clocks differ. A wrong clock
+/// wrote such a date, so nothing may wait for it.
+pub fn age_ms(date: Millis, now: Millis) -> Option<u64> {
+    (date.since(now) <= CLOCK_SKEW_WARNING_MS.unsigned_abs()).then(|| now.since(date))
+}
 
 /// Observations of the clock so far.
 #[derive(Clone, Copy, Debug)]

@@ -14,13 +14,16 @@ use futures::stream::{self, StreamExt, TryStreamExt};
 use net::Request;
 use proto::block::ChunkKind;
 use proto::map::ClusterMap;
-use proto::replication::{Copies, ImportChunk, LocateChunks};
+use proto::replication::{ChunksLocated, Copies, ImportChunk, LocateChunks, PinCopies};
 use proto::seal::ClusterSecret;
 use proto::store::ChunkStore;
 use tokio::sync::watch;
 use tree::namespace::References;
 use types::limits::{CHUNK_ATTEMPT_TIMEOUT, LEADER_ATTEMPT_TIMEOUT, PIN_COUNT_MAX};
-use types::{ChunkId, ChunkKey, Error, Identity, NamespaceId, NodeId, PartitionId, RegionId, Result};
+use types::{
+    ChunkId, ChunkKey, Error, ErrorKind, GcEpoch, Identity, NamespaceId, NodeId, PartitionId, RegionId,
+    Result,
+};
 
 use crate::limits::{COPIES_IN_FLIGHT, COPY_JOB_COUNT_MAX, COPY_RESULT_KEEP, GC_NODES_IN_FLIGHT};
 use crate::links::Links;
@@ -28,8 +31,9 @@ use crate::links::Links;
 /// The regions that hold each chunk.
 type Locations = BTreeMap<ChunkKey, BTreeSet<RegionId>>;
 
-/// The chunks and nodes to copy, their number of copies, and the revision of the regions.
-type CopyKey = (Vec<ChunkId>, Vec<ChunkId>, Copies, u64);
+/// The chunks and nodes to copy, their number of copies, the revision of the regions, and the GC epoch, since
+/// a job's pins are too old for the receipts of a later one.
+type CopyKey = (Vec<ChunkId>, Vec<ChunkId>, Copies, u64, GcEpoch);
 type CopyJob = Shared<BoxFuture<'static, Result<u64>>>;
 
 /// Copies that requests wait for. They outlive a caller's attempt, and its retry joins them.
@@ -55,7 +59,8 @@ pub struct Copier {
 
 impl Copier {
     /// Copies the chunks, including those that manifest nodes refer to, into at most as many regions as the
-    /// cluster has. Without `copies`, only locates them. Returns the number of chunks that no reachable
+    /// cluster has, and pins the copies that exist. Without `copies`, only locates them.
+    /// Returns the number of chunks that no reachable
     /// region has.
     pub async fn ensure(&self, content: References, copies: Option<Copies>) -> Result<u64> {
         let References { mut chunks, mut nodes, .. } = content;
@@ -68,7 +73,7 @@ impl Copier {
             };
             let ids = BTreeSet::from_iter(list.split_off(list.len().saturating_sub(count)));
             let map = self.map.borrow().clone();
-            let found = self.locate(&map, &ids).await?;
+            let found = self.locate(&map, &ids, copies.is_some()).await?;
             let readable = BTreeMap::from_iter(found.keys().map(|chunk| (chunk.id, *chunk)));
             missing += (ids.len() - readable.len()) as u64;
             if let Some(copies) = copies {
@@ -92,7 +97,8 @@ impl Copier {
 
     /// Starts or joins the copying of content. The job returns the number of chunks that no reachable region has.
     pub fn job(&self, content: References, copies: Copies) -> Result<CopyJob> {
-        let key = (content.chunks.clone(), content.nodes.clone(), copies, self.map.borrow().regions.revision);
+        let map = self.map.borrow().clone();
+        let key = (content.chunks.clone(), content.nodes.clone(), copies, map.regions.revision, map.gc_epoch);
         let mut jobs = self.jobs.0.lock().expect("lock poisoned");
         if let Some(job) = jobs.get(&key) {
             return Ok(job.clone());
@@ -123,7 +129,7 @@ impl Copier {
         self.links.read_node(node.id, ticket).await
     }
 
-    async fn locate(&self, map: &ClusterMap, ids: &BTreeSet<ChunkId>) -> Result<Locations> {
+    async fn locate(&self, map: &ClusterMap, ids: &BTreeSet<ChunkId>, should_pin: bool) -> Result<Locations> {
         let mut batches: BTreeMap<(RegionId, PartitionId), Vec<ChunkId>> = BTreeMap::new();
         for store in map.stores().filter(ChunkStore::is_up) {
             ids.iter()
@@ -131,11 +137,8 @@ impl Copier {
         }
         let pending = batches.into_iter().map(|((region, partition), chunks)| async move {
             let request = LocateChunks { partition, chunks };
-            let reply = self
-                .links
-                .ask(partition, Request::of(&request, Bytes::new()), LEADER_ATTEMPT_TIMEOUT)
-                .await?;
-            Ok::<_, Error>((region, request.chunks, reply.answer::<LocateChunks>()?.0))
+            let located = self.ask_index(&request, should_pin).await?;
+            Ok::<_, Error>((region, request.chunks, located.0))
         });
         let mut found = Locations::new();
         for (region, ids, scopes) in try_join_all(pending).await? {
@@ -146,6 +149,18 @@ impl Copier {
             }
         }
         Ok(found)
+    }
+
+    async fn ask_index(&self, request: &LocateChunks, should_pin: bool) -> Result<ChunksLocated> {
+        let ask = |question| self.links.ask(request.partition, question, LEADER_ATTEMPT_TIMEOUT);
+        if should_pin {
+            match ask(Request::of(&PinCopies(request.clone()), Bytes::new())).await {
+                // During a rolling upgrade, the leader may lack this method.
+                Err(e) if e.kind() == ErrorKind::Invalid => {}
+                reply => return reply?.answer::<PinCopies>(),
+            }
+        }
+        ask(Request::of(request, Bytes::new())).await?.answer::<LocateChunks>()
     }
 
     /// Adds copies of a chunk in the regions nearest to one that holds it.

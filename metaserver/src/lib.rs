@@ -5,6 +5,7 @@
 //! acknowledging it (I-ACL).
 //! Knows nothing of: sockets, openraft types, the effects of commands, on-disk shard layout.
 
+mod backup_schedule;
 mod balancer;
 mod captures;
 mod clock_trust;
@@ -33,4 +34,4 @@ pub use links::{Backups, Links};
 pub use liveness::Liveness;
 pub use provider::ProviderConfig;
 pub use push::PushConfig;
-pub use server::{Config, MetaService, Metaserver, Signer};
+pub use server::{Config, GcFigures, MetaService, Metaserver, Protection, RegionFigures, Signer};

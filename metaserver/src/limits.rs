@@ -49,6 +49,15 @@ pub const EXPIRY_PAUSE: Duration = Duration::from_millis(20);
 
 /// Maximum number of concurrent backups. Each keeps deleted rows on the metadata disks.
 pub const CONCURRENT_BACKUP_COUNT_MAX: usize = 4;
+/// A backup waits until the layout has been unchanged for this long, since changes come in bursts.
+pub const BACKUP_SETTLE_TIME: Duration = Duration::from_secs(5);
+/// How long a layout that keeps changing can delay a backup.
+pub const BACKUP_DELAY_MAX: Duration = Duration::from_secs(300);
+/// Minimum and maximum backoff after a failed backup. Each attempt pauses writers briefly.
+pub const BACKUP_RETRY_RANGE: std::ops::RangeInclusive<Duration> =
+    Duration::from_secs(2)..=Duration::from_secs(30);
+/// How often the root leader checks that its newest backup is still there.
+pub const BACKUP_CHECK_PERIOD: Duration = Duration::from_secs(3600);
 
 /// Bytes by which once-referenced garbage may exceed the recorded deletions before an operator must confirm.
 pub const GC_EXCESS_SIZE_MAX: u64 = GIB;
@@ -215,6 +224,8 @@ pub const COPY_RESULT_KEEP: Duration = Duration::from_secs(2);
 pub const REMOTE_PIN_TIMEOUT: Duration = Duration::from_secs(1);
 /// Time for a map or policy to reach every leader and for commits authorized under its predecessor to be applied or time out.
 pub const AUDIT_SETTLE_TIME: Duration = Duration::from_secs(15);
+/// While chunks are missing, the pause between audits as a multiple of their duration, which bounds their load.
+pub const AUDIT_PAUSE_FACTOR: u32 = 10;
 
 /// How long a node keeps its share of indexing without renewing. A killed node's buckets move after this.
 pub const WORKER_LEASE: Duration = Duration::from_secs(5);

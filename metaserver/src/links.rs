@@ -6,8 +6,9 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use net::{Reply, Request};
 use proto::backup::BackupList;
+use proto::map::ClusterMap;
 use proto::seal::Ticket;
-use types::{ChunkId, NodeId, PartitionId, Result, Slot};
+use types::{ChunkId, Millis, NodeId, PartitionId, Result, Slot};
 
 /// Access to other metaservers. Accounts, groups and grants live in different slots (by login, tenant and
 /// namespace), so serving one request may require another.
@@ -28,8 +29,14 @@ pub trait Links: Send + Sync + std::fmt::Debug + 'static {
 /// The root leader's destination for metadata backups.
 #[async_trait]
 pub trait Backups: Send + Sync + std::fmt::Debug + 'static {
+    /// The interval between backups.
+    fn period(&self) -> Duration;
+
     /// Creates and verifies a backup, then prunes old ones.
     async fn make(&self) -> Result<()>;
+
+    /// The time and the map of this cluster's newest backup.
+    async fn newest(&self) -> Result<Option<(Millis, ClusterMap)>>;
 
     /// Lists the existing backups.
     async fn list(&self) -> Result<BackupList>;

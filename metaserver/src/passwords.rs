@@ -16,6 +16,7 @@ use tokio::sync::Semaphore;
 use types::{Error, Millis, Result};
 use unicode_normalization::UnicodeNormalization;
 
+use crate::clock_trust::age_ms;
 use crate::limits::{
     GUESS_COUNT_MAX, GUESS_PERIOD, PASSWORD_CHECK_COUNT_MAX, PASSWORD_FAILURE_COUNT_FREE, PASSWORD_HASH_KIB,
     PASSWORD_HASH_PASSES, PASSWORD_QUEUE_COUNT_MAX, PASSWORD_RETRY_MS, PASSWORD_SIZE_MAX, PASSWORD_SIZE_MIN,
@@ -49,7 +50,7 @@ impl Failures {
     pub fn check(self, now: Millis) -> Result<()> {
         let Some(doublings) = self.count.checked_sub(PASSWORD_FAILURE_COUNT_FREE) else { return Ok(()) };
         let wait = 1000_u64.saturating_mul(1 << doublings.min(20)).min(PASSWORD_WAIT_MS_MAX);
-        let left = wait.saturating_sub(now.since(self.last));
+        let left = age_ms(self.last, now).map_or(0, |age| wait.saturating_sub(age));
         if left == 0 {
             return Ok(());
         }
@@ -260,6 +261,13 @@ mod tests {
             }
         }
         assert_eq!(forms("plain".into()), ["plain"], "one hash is enough");
+    }
+
+    #[test]
+    fn a_lockout_from_a_wrong_clock_ends_with_it() {
+        let failures = |last| Failures { count: PASSWORD_FAILURE_COUNT_FREE, last: Millis(last) };
+        assert_eq!(failures(5_000).check(Millis(5_000)).unwrap_err().kind(), ErrorKind::Busy);
+        failures(1100 * types::limits::DAY_MS).check(Millis(5_000)).unwrap();
     }
 
     /// RFC 6238, appendix B: the last six digits for this secret at 59 s.

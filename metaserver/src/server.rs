@@ -5,6 +5,7 @@
 
 mod accounts;
 mod backup;
+mod backup_scheduler;
 mod catalog;
 mod change;
 mod cluster;
@@ -83,6 +84,7 @@ use crate::push::PushConfig;
 use crate::readers::Readers;
 
 pub use service::MetaService;
+pub use status::{GcFigures, Protection, RegionFigures};
 
 /// A metaserver's configuration and dependencies.
 #[derive(Debug)]
@@ -115,7 +117,7 @@ pub struct Config {
     pub revocation_cache: RevocationCache,
     /// Access to other metaservers.
     pub links: Arc<dyn Links>,
-    /// Destination of the backups made before permanent deletion.
+    /// Destination of the automatic backups.
     pub backups: Arc<dyn Backups>,
     /// The identity provider and its HTTP client.
     pub provider: Option<(ProviderConfig, Arc<dyn Web>)>,

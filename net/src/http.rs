@@ -106,6 +106,7 @@ pub trait HttpService: Send + Sync + 'static {
 }
 
 /// A reloadable server certificate.
+#[derive(Clone, Debug)]
 pub struct HttpCertificate {
     env: Env,
     held: Arc<CurrentKey>,
@@ -136,6 +137,11 @@ impl HttpCertificate {
         let key = certified(chain, key)?;
         *self.held.0.write().expect("lock poisoned") = key;
         Ok(())
+    }
+
+    /// When the certificate in use expires; `None` if its dates cannot be read.
+    pub fn expires(&self) -> Option<types::Millis> {
+        crate::pki::expiry_of(self.held.0.read().expect("lock poisoned").cert.first()?).ok()
     }
 
     fn acceptor(&self) -> Result<TlsAcceptor> {

@@ -24,7 +24,7 @@ use time::OffsetDateTime;
 use types::limits::{AUTHORITY_VALIDITY, CLOCK_SKEW_MAX};
 use types::{ClusterId, Error, Identity, Millis, Result, Serial};
 
-pub(crate) use certificate::CertificateClaims;
+pub(crate) use certificate::{CertificateClaims, expiry_of};
 pub use credentials::{Credentials, KeyPair};
 pub use trust::Trust;
 

@@ -1,14 +1,17 @@
-//! Automatic backups, made by the root leader before garbage collection deletes anything.
+//! The destination and retention of the root leader's automatic backups.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use async_trait::async_trait;
-use backup::BackupLocation;
+use backup::{BackupLocation, Contents, Retention};
 use client::Cluster;
 use proto::backup::BackupList;
-use types::Result;
+use proto::map::ClusterMap;
+use types::{Millis, Result};
 
 use crate::config::{NodeConfig, variables};
+use crate::limits::BACKUP_PERIOD_MAX;
 
 /// The backup location and retention count.
 #[derive(Debug)]
@@ -16,12 +19,14 @@ pub struct OwnBackups {
     cluster: Arc<Cluster>,
     place: String,
     kept: usize,
+    period: Duration,
 }
 
 impl OwnBackups {
     /// Reads the settings from the configuration.
     pub fn new(cluster: Arc<Cluster>, config: &NodeConfig) -> Self {
-        Self { cluster, place: config.backups(), kept: config.gc_backups_kept as usize }
+        let period = config.gc_period.min(BACKUP_PERIOD_MAX);
+        Self { cluster, place: config.backups(), kept: config.gc_backups_kept as usize, period }
     }
 
     fn open(&self) -> Result<Arc<dyn BackupLocation>> {
@@ -31,19 +36,33 @@ impl OwnBackups {
 
 #[async_trait]
 impl metaserver::Backups for OwnBackups {
+    fn period(&self) -> Duration {
+        self.period
+    }
+
     async fn make(&self) -> Result<()> {
+        let (cluster, spacing_ms) = (self.cluster.map().cluster, self.period.as_millis() as u64);
+        let retention = Retention { cluster, count: self.kept, spacing_ms };
+        let make = async {
+            let place = self.open()?;
+            backup::make_room(&*place, retention, self.cluster.env.clock.agreed()).await?;
+            let made = backup::make(&self.cluster, &*place).await?;
+            backup::remove_old(&*place, retention, Some(&made.name)).await
+        };
+        make.await.map_err(|e| e.context(format!("a backup in {}", self.place)))
+    }
+
+    async fn newest(&self) -> Result<Option<(Millis, ClusterMap)>> {
         let place = self.open()?;
-        // Prune first, since the disk may be nearly full. The newest backup is always kept.
-        backup::remove_old(&*place, self.kept.saturating_sub(1), None).await?;
-        let made = backup::make(&self.cluster, &*place).await;
-        let made = made.map_err(|e| e.context(format!("a backup in {}", self.place)))?;
-        backup::remove_old(&*place, self.kept, Some(&made.name)).await
+        let found = Contents::checked(&*place).await?;
+        let Some((name, record)) = found.newest(self.cluster.map().cluster) else { return Ok(None) };
+        Ok(Some((record.made, backup::read_map(&*place, name, record).await?)))
     }
 
     async fn list(&self) -> Result<BackupList> {
         Ok(BackupList {
             place: self.place.clone(),
-            backups: backup::Contents::of(&*self.open()?).await?.infos(),
+            backups: Contents::checked(&*self.open()?).await?.infos(),
         })
     }
 }

@@ -1,14 +1,34 @@
 //! A front end's HTTPS certificate, reloaded whenever its files change.
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
+use std::sync::{Arc, Mutex};
 
 use env::Env;
 use env::task::JoinHandle;
 use net::HttpCertificate;
 use tracing::{info, warn};
-use types::{Error, Result};
+use types::{Error, Millis, Result};
 
 use crate::limits::WEB_CERTIFICATE_CHECK_PERIOD;
+
+/// The certificates of a node's front ends, by front end. Clones share state.
+#[derive(Clone, Debug, Default)]
+pub struct Certificates(Arc<Mutex<BTreeMap<&'static str, HttpCertificate>>>);
+
+impl Certificates {
+    /// Records a front end's certificate, if it has one.
+    pub(crate) fn add(&self, front_end: &'static str, certificate: Option<&Certificate>) {
+        let shown = certificate.map(|certificate| (front_end, certificate.shown.clone()));
+        self.0.lock().expect("lock poisoned").extend(shown);
+    }
+
+    /// When each expires.
+    pub(crate) fn expiries(&self) -> Vec<(&'static str, Millis)> {
+        let all = self.0.lock().expect("lock poisoned");
+        all.iter().filter_map(|(front_end, shown)| Some((*front_end, shown.expires()?))).collect()
+    }
+}
 
 /// A front end's certificate.
 pub struct Certificate {

@@ -4,12 +4,14 @@
 //! Knows nothing of: HTTP.
 
 mod disks;
+mod protection;
 mod text;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use metaserver::Protection;
 use net::{BusyReason, Counters, HttpCounters, Lane, Page, Transport};
 use proto::cluster::DiskReport;
 use proto::disks::{DiskHealing, ScrubStatus};
@@ -46,6 +48,10 @@ pub struct Health {
     pub polls: usize,
     /// Total number of long poll wake-ups.
     pub polls_woken: u64,
+    /// The state of backups, garbage collection and regions, as far as it leads them.
+    pub protection: Protection,
+    /// Time until each of its certificates expires.
+    pub certificates: BTreeMap<&'static str, Duration>,
     /// Progress of search and thumbnails, if the node indexes.
     pub jobs: Option<NodeJobs>,
     /// S3 response counters.
@@ -110,6 +116,8 @@ impl Health {
         disks::add_healing(&mut text, &self.healing);
         disks::add_scrubs(&mut text, &self.scrubs);
         disks::add_chunks(&mut text, &self.indexes);
+        protection::add(&mut text, &self.protection);
+        protection::add_certificates(&mut text, &self.certificates);
         self.jobs.iter().for_each(|jobs| add_jobs(&mut text, jobs));
         add_traffic(&mut text, counters);
         add_responses(&mut text, ("s3", "S3"), &self.s3_responses);
@@ -205,6 +213,8 @@ fn add_traffic(text: &mut Metrics, counters: &Counters) {
 mod tests {
     use std::collections::BTreeSet;
 
+    use metaserver::{GcFigures, RegionFigures};
+    use proto::backup::BackupStatus;
     use proto::map::DiskState;
     use types::{NodeId, ReplicaId};
 
@@ -251,6 +261,15 @@ mod tests {
         }
     }
 
+    fn protection() -> Protection {
+        let backups = BackupStatus { age_ms: Some(61_000), failure_count: 2, ..BackupStatus::default() };
+        let gc = GcFigures { is_paused: true, overdue_ms: 5_000, ..GcFigures::default() };
+        let regions =
+            RegionFigures { are_up: [("west".into(), false)].into(), missing: 2, ..Default::default() };
+        let (backups, gc, regions) = (Some(backups), Some(gc), Some(regions));
+        Protection { backups, gc, regions, copy_lags: vec![Duration::from_secs(3), Duration::from_secs(7)] }
+    }
+
     fn healthy() -> Health {
         let mode = proto::disks::ScrubMode::Scheduled;
         let scrub = ScrubStatus { mode, checked: 8, found: 9, passes: 10, last_pass: None };
@@ -266,6 +285,8 @@ mod tests {
             indexes: [(PartitionId(2), IndexStats { lost: 3, ..IndexStats::default() })].into(),
             polls: 4,
             polls_woken: 9,
+            protection: protection(),
+            certificates: [("web", Duration::from_secs(86_400))].into(),
             jobs: None,
             s3_responses: Arc::default(),
             web_responses: Arc::default(),
@@ -323,6 +344,15 @@ mod tests {
             "cloudsync_scrub_found_total{disk=\"7\"} 9",
             "cloudsync_scrub_passes_total{disk=\"7\"} 10",
             "cloudsync_chunks_flagged{partition=\"2\",flag=\"lost\"} 3",
+            "cloudsync_backup_age_seconds 61",
+            "cloudsync_backup_failures 2",
+            "cloudsync_gc_paused 1",
+            "cloudsync_gc_overdue_seconds 5",
+            "cloudsync_region_up{region=\"west\"} 0",
+            "cloudsync_region_missing_chunks 2",
+            "cloudsync_copy_lag_namespaces 2",
+            "cloudsync_copy_lag_seconds 7",
+            "cloudsync_certificate_expiry_seconds{certificate=\"web\"} 86400",
             "cloudsync_requests_total{transport=\"quic\"} 0",
             "cloudsync_lane_bytes_total{lane=\"consensus\",direction=\"sent\"} 0",
             "cloudsync_refused_total{lane=\"clients\",reason=\"share\"} 0",

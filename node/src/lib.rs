@@ -36,7 +36,7 @@ mod token;
 mod unlock;
 mod up;
 
-pub use certificate::Certificate;
+pub use certificate::{Certificate, Certificates};
 pub use platform::{CredentialStatus, Listener, Platform, Presence, RealPlatform};
 pub use run::Node;
 pub use setup::{init, join, renew};

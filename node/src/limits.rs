@@ -51,6 +51,8 @@ pub const DEV_TOKEN_VALIDITY: Duration = Duration::from_secs(600);
 pub const BACKUP_KEPT_COUNT_DEFAULT: u32 = 3;
 /// Allowed range for the number of backups kept.
 pub const BACKUP_KEPT_COUNT_RANGE: std::ops::RangeInclusive<u32> = 1..=1000;
+/// Longest interval between automatic backups, however rarely garbage is collected: what a restore can cost.
+pub const BACKUP_PERIOD_MAX: Duration = Duration::from_secs(24 * 3600);
 /// How long a restored node checks for competing restores before serving. It keeps checking afterwards.
 pub const RIVAL_CHECK_TIME: Duration = Duration::from_secs(1);
 

@@ -14,7 +14,7 @@ use proto::seal::ClusterSecret;
 use tokio::sync::watch;
 use types::Result;
 
-use crate::certificate::Certificate;
+use crate::certificate::{Certificate, Certificates};
 use crate::config::{NodeConfig, S3Config};
 
 /// The node resources that the front ends use.
@@ -32,6 +32,8 @@ pub struct View {
     pub s3: Arc<HttpCounters>,
     /// Web response counters.
     pub web: Arc<HttpCounters>,
+    /// Where the front ends record their certificates.
+    pub certificates: Certificates,
 }
 
 /// The running HTTP front ends.
@@ -95,6 +97,7 @@ impl Listeners {
             edges: view.edges.clone(),
         };
         let certificate = Certificate::read(env, config.certificate_file.as_ref(), config.key_file.as_ref())?;
+        view.certificates.add("web", certificate.as_ref());
         self.web =
             Some(WebListener::start(settings, listen, certificate.as_ref().map(Certificate::shown)).await?);
         self.renewals.extend(certificate.map(Certificate::keep));
@@ -127,6 +130,7 @@ impl Listeners {
             domain: some(&config.domain),
         };
         let certificate = Certificate::read(env, config.certificate_file.as_ref(), config.key_file.as_ref())?;
+        view.certificates.add("s3", certificate.as_ref());
         self.s3 = Some(Gateway::start(settings, listen, certificate.as_ref().map(Certificate::shown)).await?);
         self.renewals.extend(certificate.map(Certificate::keep));
         Ok(())

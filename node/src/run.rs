@@ -17,6 +17,7 @@ use tracing::{info, warn};
 use types::limits::{NODE_HEARTBEAT_PERIOD, NODE_REQUEST_DEADLINE};
 use types::{ErrorKind, NodeId, Result};
 
+use crate::certificate::Certificates;
 use crate::config::NodeConfig;
 use crate::disks::{DiskKeeper, KeeperContext};
 use crate::health::Health;
@@ -49,6 +50,7 @@ pub struct Node {
     listeners: Option<Listeners>,
     /// Response counters for the HTTP front ends.
     responses: ResponseCounters,
+    certificates: Certificates,
 }
 
 /// Response counters for the HTTP front ends.
@@ -127,6 +129,7 @@ impl Node {
             keeper: None,
             listeners: None,
             responses: ResponseCounters::default(),
+            certificates: Certificates::default(),
         };
         node.pages = node.show(&start).await?;
         // A node must not serve with only some of its services; dropping it closes its listeners.
@@ -137,7 +140,8 @@ impl Node {
         node.start_services(start).await?;
         let (revocation_cache, ResponseCounters { s3, web }) =
             (node.service.revocation_cache.clone(), node.responses.clone());
-        let view = View { cluster, edges, map, revocation_cache, s3, web };
+        let certificates = node.certificates.clone();
+        let view = View { cluster, edges, map, revocation_cache, s3, web, certificates };
         node.listeners = platform.open_listeners(&config, &credentials, secret, view).await?;
         info!(node = %node.id, %native, "node is up");
         Ok(node)
@@ -172,8 +176,12 @@ impl Node {
         let (service, cluster, last_heartbeat) =
             (self.service.clone(), self.cluster.clone(), self.last_heartbeat.clone());
         let (counters, roles) = (self.listener.counters(), start.config.roles.clone());
-        let responses = self.responses.clone();
+        let (responses, certificates) = (self.responses.clone(), self.certificates.clone());
+        let presence = start.presence.clone();
         let health = move || {
+            let expiries =
+                [("node", presence.credential_status().expires)].into_iter().chain(certificates.expiries());
+            let now = cluster.env.clock.wall();
             let (meta, block) = (service.meta(), service.block.get());
             let services =
                 [(Role::Meta, "metaserver", meta.is_some()), (Role::Block, "blockserver", block.is_some())];
@@ -190,6 +198,10 @@ impl Node {
                 indexes: meta.as_ref().map(|meta| meta.index_stats()).unwrap_or_default(),
                 polls: meta.as_ref().map_or(0, |meta| meta.poll_count()),
                 polls_woken: meta.as_ref().map_or(0, |meta| meta.poll_woken_count()),
+                protection: meta.as_ref().map(|meta| meta.protection()).unwrap_or_default(),
+                certificates: expiries
+                    .map(|(name, end)| (name, Duration::from_millis(end.since(now))))
+                    .collect(),
                 jobs: service.search.get().and_then(SearchService::figures),
                 s3_responses: responses.s3.clone(),
                 web_responses: responses.web.clone(),

@@ -84,3 +84,22 @@ pub struct BackupInfo {
     /// Size in bytes.
     pub size: u64,
 }
+
+/// Asks the root leader about its automatic backups.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FetchBackupStatus {}
+
+/// Response to [`FetchBackupStatus`].
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BackupStatus {
+    /// Age of the newest backup at the leader's destination; `None` if it knows of none.
+    pub age_ms: Option<u64>,
+    /// The layout has changed since that backup.
+    pub is_outdated: bool,
+    /// How long the next backup has been due; 0 if it is not.
+    pub overdue_ms: u64,
+    /// Attempts that have failed since the last success.
+    pub failure_count: u32,
+    /// Why the last of them failed.
+    pub problem: Option<String>,
+}

@@ -165,6 +165,7 @@ calls! {
     ListPins = 166, META => retention::ListPins => retention::PinList;
     BackUp = 170, META => backup::BackUp => backup::BackupStepDone;
     ListBackups = 171, META => backup::ListBackups => backup::BackupList;
+    FetchBackupStatus = 172, META => backup::FetchBackupStatus => backup::BackupStatus;
     StatFile = 180, META => files::StatFile => namespace::Found;
     OpenFile = 181, META => files::OpenFile => namespace::Opened;
     ListFileVersions = 182, META => files::ListFileVersions => namespace::Versions;
@@ -198,6 +199,7 @@ calls! {
     PutLocal = 219, BLOCK => replication::PutLocal => block::ChunkStored;
     GetLocal = 220, BLOCK => replication::GetLocal => ();
     ImportChunk = 221, BLOCK => replication::ImportChunk => ();
+    PinCopies = 222, META => replication::PinCopies => replication::ChunksLocated;
 
     ReportTraffic = 230, META => distance::ReportTraffic => ();
 

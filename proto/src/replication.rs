@@ -63,6 +63,10 @@ pub struct LocateChunks {
     pub chunks: Vec<ChunkId>,
 }
 
+/// Like [`LocateChunks`], but also pins the chunks, so that a running garbage collection cycle keeps them.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PinCopies(pub LocateChunks);
+
 /// Response to [`LocateChunks`]: the scopes of each chunk, in request order.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChunksLocated(pub Vec<Vec<Scope>>);

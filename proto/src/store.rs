@@ -76,9 +76,7 @@ impl<'a> ChunkStore<'a> {
 
     /// Whether every partition of its index has a quorum.
     pub fn has_quorum(&self) -> bool {
-        let is_up = |id: &&NodeId| self.map.nodes.get(id).is_some_and(|node| node.up);
-        let mut voters = self.index.ranges.iter().map(|range| self.map.voters(range.partition));
-        voters.all(|voters| voters.iter().filter(is_up).count() * 2 > voters.len())
+        self.index.ranges.iter().all(|range| self.map.has_quorum(range.partition))
     }
 }
 
@@ -86,6 +84,13 @@ impl ClusterMap {
     /// Whether a region was ever added.
     pub fn has_regions(&self) -> bool {
         !self.regions.all.is_empty()
+    }
+
+    /// Whether most voters of a partition are up.
+    pub fn has_quorum(&self, partition: PartitionId) -> bool {
+        let is_up = |id: &&NodeId| self.nodes.get(id).is_some_and(|node| node.up);
+        let voters = self.voters(partition);
+        voters.iter().filter(is_up).count() * 2 > voters.len()
     }
 
     /// A node's location; empty for an unknown one.

@@ -54,7 +54,9 @@ impl DerivedCache {
         }
         let derived = proto::decode(&zstd::decode_all(body).ok()?).ok()?;
         if matches!(derived, Derived::Failed(_)) {
-            let age = self.clock.wall().since(self.storage.disk.metadata(&path).ok()?.modified.millis());
+            // A date far in the future comes from a wrong clock, and counts as old.
+            let age =
+                self.clock.wall().0.abs_diff(self.storage.disk.metadata(&path).ok()?.modified.millis().0);
             return (u128::from(age) < FAILURE_LIFETIME.as_millis()).then_some(derived);
         }
         self.touch(&path);
@@ -102,7 +104,7 @@ impl DerivedCache {
             let is_needed = needed.is_none_or(|needed| short.is_some_and(|short| needed.contains(&short)));
             let Ok(Metadata { modified, size, .. }) = disk.metadata(&path) else { continue };
             // Its job may not have been committed yet.
-            let is_recent = u128::from(now.since(modified.millis())) < CACHE_GRACE.as_millis();
+            let is_recent = u128::from(now.0.abs_diff(modified.millis().0)) < CACHE_GRACE.as_millis();
             if is_needed || is_recent || disk.remove_file(&path).is_err() {
                 files.push((modified, size.max(CACHE_FILE_SIZE_MIN), path));
             }

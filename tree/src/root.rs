@@ -70,6 +70,12 @@ pub fn map(state: &dyn Read) -> Result<Option<ClusterMap>> {
     load(state, row::MAP).map_err(Halt::into_error)
 }
 
+/// The map, if it is among these rows of the root partition.
+pub fn map_among(rows: &[(Bytes, Bytes)]) -> Result<Option<ClusterMap>> {
+    let found = rows.iter().find(|(key, _)| key == row::MAP);
+    found.map(|(_, value)| crate::row::decode(value).map_err(Halt::into_error)).transpose()
+}
+
 /// The cluster's encrypted CA and secret ([`Secrets`]); `Unavailable` before bootstrap.
 pub fn secrets(state: &dyn Read) -> Result<Bytes> {
     load(state, row::SECRETS)

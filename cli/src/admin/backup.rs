@@ -31,18 +31,23 @@ pub async fn run(
             Ok(Outcome::ok(text, as_json(&place, &made)))
         }
         AdminBackup::List { place: Some(place) } => {
-            let found = backup::Contents::of(&*open(env, &place)?).await?;
+            let found = backup::Contents::checked(&*open(env, &place)?).await?;
             Ok(listing(found.infos().into_iter().map(|info| (place.clone(), info)).collect()))
         }
         AdminBackup::List { place: None } => list_automatic(&session().await?).await,
         AdminBackup::Verify { place, name } => {
             let at = open(env, &place)?;
+            let skipped = if name.is_none() { backup::Contents::of(&*at).await?.damaged } else { Vec::new() };
             let (name, record) = backup::find(&*at, name.as_deref()).await?;
             backup::verify(&*at, &name, &record).await?;
             let text = format!("{place}/{name} is intact: {}", counted(record.row_count(), "row"));
             let json =
                 json!({ "place": place, "name": name, "rows": record.row_count(), "size": record.size() });
-            Ok(Outcome::ok(text, json))
+            let newer = skipped.into_iter().filter(|(other, _)| *other > name);
+            let warnings =
+                Vec::from_iter(newer.map(|(_, e)| format!("a newer backup is damaged: {}", e.message())));
+            let exit = if warnings.is_empty() { Exit::Ok } else { Exit::Degraded };
+            Ok(Outcome { text, json, warnings, exit })
         }
         AdminBackup::Restore(request) => run_restore(env, request).await,
     }

@@ -4,6 +4,7 @@ use client::health::{
     Health, Slots, disk_report, disk_trouble, leader, node_disk_problems, node_problem, replicas,
 };
 use node::config::role_name;
+use proto::backup::BackupStatus;
 use proto::cluster::{ClusterStatus, Heartbeat};
 use proto::index::IndexStats;
 use proto::map::{DiskState, Partition, PartitionKind};
@@ -11,18 +12,23 @@ use serde_json::{Value, json};
 use types::{DiskId, PartitionId};
 
 use crate::exit::Exit;
-use crate::output::{Outcome, Table, describe, size};
+use crate::output::{Outcome, Table, describe, size, span};
 
-/// The cluster overview. `chunks` holds the index totals, if available.
-pub fn cluster(status: &ClusterStatus, chunks: Option<&IndexStats>) -> Outcome {
+/// The cluster overview. `chunks` holds the index totals; they and `backups` may be unavailable.
+pub fn cluster(
+    status: &ClusterStatus,
+    chunks: Option<&IndexStats>,
+    backups: Option<&BackupStatus>,
+) -> Outcome {
     let map = &status.map;
     let mut health = Health::of(status);
     chunks.into_iter().for_each(|chunks| health.judge_chunks(chunks));
+    backups.into_iter().for_each(|backups| health.judge_backups(backups));
     let (state, exit) = if health.is_good() { ("healthy", Exit::Ok) } else { ("degraded", Exit::Degraded) };
     let up = map.nodes.values().filter(|node| node.up).count();
     let writable = map.disks.keys().filter(|id| map.is_live(**id)).count();
     let slots = Slots::of(map);
-    let mut text = describe(&[
+    let mut facts = vec![
         ("cluster", map.cluster.to_string()),
         ("state", state.to_owned()),
         ("epoch", map.epoch.to_string()),
@@ -33,7 +39,9 @@ pub fn cluster(status: &ClusterStatus, chunks: Option<&IndexStats>) -> Outcome {
             "slots",
             format!("{} serving, {} being filled, {} offline", slots.serving, slots.syncing, slots.offline),
         ),
-    ]);
+    ];
+    facts.extend(backups.map(|backups| ("backup", backup_age(backups))));
+    let mut text = describe(&facts);
     text.push_str(&format!("\n{}", partitions(status)));
     health.problems.iter().for_each(|problem| text.push_str(&format!("! {problem}\n")));
     health.notes.iter().for_each(|note| text.push_str(&format!("- {note}\n")));
@@ -53,6 +61,12 @@ pub fn cluster(status: &ClusterStatus, chunks: Option<&IndexStats>) -> Outcome {
             "thin": chunks.thin,
             "lost": chunks.lost,
         })),
+        "backup": backups.map(|backups| json!({
+            "age_ms": backups.age_ms,
+            "outdated": backups.is_outdated,
+            "failures": backups.failure_count,
+            "problem": backups.problem,
+        })),
         "storm": map.is_storm(),
         "has_table": map.has_tables(),
         "relaxed": map.stores().map(|store| map.within(store.region).relaxed_count).sum::<u32>(),
@@ -61,6 +75,17 @@ pub fn cluster(status: &ClusterStatus, chunks: Option<&IndexStats>) -> Outcome {
         "notes": health.notes,
     });
     Outcome { text, json, warnings: Vec::new(), exit }
+}
+
+/// The age of the newest automatic backup, in words.
+pub fn backup_age(backups: &BackupStatus) -> String {
+    match backups.age_ms.map(|ms| span(ms / 1000)) {
+        None => "none known yet: one is due".to_owned(),
+        Some(age) if backups.is_outdated => {
+            format!("{age} old, from before the layout changed: another is due")
+        }
+        Some(age) => format!("{age} old"),
+    }
 }
 
 fn partition_json(status: &ClusterStatus, partition: &Partition) -> Value {

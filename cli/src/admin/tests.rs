@@ -16,7 +16,7 @@ fn with_node_2_down() -> ClusterStatus {
 
 #[test]
 fn a_healthy_cluster() {
-    let outcome = cluster(&status(2), None);
+    let outcome = cluster(&status(2), None, None);
     expect![[r#"
         cluster  01010101010101010101010101010101
         state    healthy
@@ -48,7 +48,7 @@ fn a_partition_without_a_leader() {
     let mut status = status(1);
     let last = status.nodes.get_mut(&NodeId(1)).unwrap().last.as_mut().unwrap();
     last.partitions[1].leading = false;
-    let outcome = cluster(&status, None);
+    let outcome = cluster(&status, None, None);
     assert_eq!(outcome.exit, Exit::Degraded);
     assert!(outcome.text.contains("\n1          tree   0-16383  none       3  1:0\n"), "{}", outcome.text);
     let partition = &outcome.json["partitions"][1];
@@ -56,8 +56,21 @@ fn a_partition_without_a_leader() {
 }
 
 #[test]
+fn the_status_shows_the_age_of_the_backup_and_its_failures() {
+    let mut backups = proto::backup::BackupStatus { age_ms: Some(7_200_000), ..Default::default() };
+    let outcome = cluster(&status(2), None, Some(&backups));
+    assert!(outcome.text.contains("\nbackup   2 h old\n"), "{}", outcome.text);
+    assert_eq!((outcome.exit, &outcome.json["backup"]["age_ms"]), (Exit::Ok, &json!(7_200_000)));
+    (backups.is_outdated, backups.failure_count, backups.problem) = (true, 3, Some("no room".into()));
+    let outcome = cluster(&status(2), None, Some(&backups));
+    assert!(outcome.text.contains("2 h old, from before the layout changed"), "{}", outcome.text);
+    assert_eq!(outcome.json["problems"], json!(["automatic backups are failing: no room"]));
+    assert_eq!(outcome.exit, Exit::Degraded);
+}
+
+#[test]
 fn a_degraded_cluster() {
-    let outcome = cluster(&with_node_2_down(), None);
+    let outcome = cluster(&with_node_2_down(), None, None);
     assert_eq!(outcome.exit, Exit::Degraded);
     assert!(outcome.text.contains("state    degraded\n"), "{}", outcome.text);
     assert!(

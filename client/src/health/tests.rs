@@ -229,17 +229,76 @@ fn too_few_disks() {
     );
 }
 
+/// A `4+2` cluster of nodes with these zones and numbers of shards of every chunk.
+fn spread(nodes: &[(&str, u32)]) -> Health {
+    let mut status = status(nodes.len() as u8);
+    let (map, mut slots) = (&mut status.map, Vec::new());
+    for (node, (zone, count)) in (1..).map(NodeId).zip(nodes) {
+        map.nodes.get_mut(&node).unwrap().zone = (*zone).to_owned();
+        for disk in (0..*count).map(|number| DiskId(node.0 as u32 + 10 * number)) {
+            map.disks.insert(disk, proto::map::DiskInfo { node, ..Default::default() });
+            slots.push(placement::PgSlot::serving(disk));
+        }
+    }
+    (map.profile, map.relaxed_count) = (types::Profile { k: 4, m: 2 }, 2);
+    map.table = Some(placement::Table { pgs: vec![slots; 2] });
+    let mut health = Health::default();
+    health.judge_placement(map);
+    health
+}
+
 #[test]
-fn relaxed_placement_is_a_problem_of_clusters_only() {
-    let mut many = status(2);
-    many.map.relaxed_count = 1;
-    let want = "1 of 2 placement groups have too many shards on one node or in one zone: add nodes or zones";
-    check(&many, &[want]);
-    let mut one = status(1);
-    one.map.relaxed_count = 2;
-    check(&one, &[]);
-    let note = "one node holds all data: any 1 of its disks may fail, but not the node";
-    assert_eq!(Health::of(&one).notes, [note]);
+fn placement_is_a_problem_only_if_one_of_several_nodes_or_zones_must_not_fail() {
+    let notes = |notes: &[&str]| Health {
+        notes: notes.iter().map(|&note| note.into()).collect(),
+        ..Health::default()
+    };
+    let one_node = "one node holds all data: any 2 of its disks may fail, but not the node";
+    let one_zone = "one zone holds all data: it is unreachable while that zone is down";
+    let shared = "a node holds up to 2 shards of a chunk: any 1 of the nodes may fail";
+    assert_eq!(spread(&[("a", 6)]), notes(&[one_node]));
+    assert_eq!(spread(&[("a", 2); 3]), notes(&[shared, one_zone]));
+    assert_eq!(spread(&[("a", 2), ("a", 2), ("a", 1), ("a", 1)]), notes(&[shared, one_zone]));
+    assert_eq!(spread(&[("a", 2), ("b", 2), ("c", 2)]), notes(&[shared]));
+    assert_eq!(spread(&[("a", 1); 6]), notes(&[one_zone]));
+    let want = "2 of 2 placement groups have too many shards on one node or in one zone: add nodes or zones";
+    for nodes in [&[("a", 3); 2][..], &[("a", 4), ("a", 1), ("a", 1)], &[("a", 2), ("a", 2), ("b", 2)]] {
+        assert_eq!(spread(nodes).problems, [want], "{nodes:?}");
+    }
+}
+
+#[test]
+fn backups_are_a_problem_once_they_keep_failing_or_never_end() {
+    let judge = |failure_count, hours: u64| {
+        let problem = (failure_count > 0).then(|| "no room".to_owned());
+        backup_problem(&BackupStatus {
+            failure_count,
+            problem,
+            overdue_ms: hours * 3_600_000,
+            ..Default::default()
+        })
+    };
+    assert_eq!((judge(0, 1), judge(2, 0)), (None, None));
+    assert_eq!(judge(3, 0).unwrap(), "automatic backups are failing: no room");
+    assert!(judge(0, 7).unwrap().contains("has not finished in 7 h"));
+}
+
+#[test]
+fn too_few_regions_are_noted_and_missing_chunks_are_a_problem() {
+    let judge = |count, missing| {
+        let mut map = status(3).map;
+        let (table, index) = (map.table.take(), std::mem::take(&mut map.index));
+        let region = proto::regions::Region { table, index, ..Default::default() };
+        map.regions.all = (0..count).map(|id| (types::RegionId(id), region.clone())).collect();
+        map.regions.audit = proto::regions::CopyAudit { regions: map.writable_regions(), missing };
+        let mut health = Health::default();
+        health.judge_regions(&map);
+        health
+    };
+    assert_eq!(judge(3, 0), Health::default());
+    assert_eq!(judge(2, 0).notes, ["only two regions are in use: losing either stops writes; add a third"]);
+    assert_eq!(judge(1, 0).notes, ["only one region takes content, so nothing gets a second copy"]);
+    assert!(judge(3, 2).problems[0].starts_with("2 chunks could not be found in any reachable region"));
 }
 
 #[test]

@@ -25,7 +25,7 @@ use super::plan::FileOptions;
 use super::target_listing::TargetListing;
 use super::walk::{Found, SourceDir, examine_top};
 use super::{FileState, Uploader};
-use crate::limits::{SOURCE_DIR_COUNT_MAX, SOURCE_ENTRY_COUNT_MAX, SOURCE_PAGE_COUNT};
+use crate::limits::{LOSS_CHECK_TIMEOUT, SOURCE_DIR_COUNT_MAX, SOURCE_ENTRY_COUNT_MAX, SOURCE_PAGE_COUNT};
 use crate::transfer::{Change, Item, TransferOptions, TreeReport};
 
 /// A source directory and its target.
@@ -146,10 +146,18 @@ impl Uploader {
         Ok(report)
     }
 
-    /// Whether the cluster has lost chunks. If so, the size-and-time check is skipped, so that uploading a
-    /// file again repairs it.
+    /// Whether some content may be lost, or stranded in a region. If so, the size-and-time check is skipped, so
+    /// that uploading a file again repairs it.
     async fn is_anything_lost(&self) -> Result<bool> {
-        Ok(self.blocks.stats().await?.lost > 0)
+        let map = self.cluster.map();
+        if !map.has_regions() {
+            return Ok(self.blocks.stats().await?.lost > 0);
+        }
+        if map.regions.audit.missing > 0 || map.stores().any(|store| !store.is_up()) {
+            return Ok(true);
+        }
+        let stats = env::time::timeout(LOSS_CHECK_TIMEOUT, self.blocks.stats()).await;
+        Ok(!matches!(stats, Ok(Ok(stats)) if stats.lost == 0))
     }
 
     /// Scans the next page of a directory in the source and the target.

@@ -11,7 +11,7 @@ use types::{ClusterId, Epoch, GcEpoch, Profile};
 use super::*;
 
 /// A root, tree partitions with these voters, and four index partitions, on nine nodes in three zones.
-fn map_of(trees: &[[u64; 3]]) -> ClusterMap {
+pub fn map_of(trees: &[[u64; 3]]) -> ClusterMap {
     let kinds = [(PartitionKind::Root, [1, 2, 3])].into_iter();
     let kinds = kinds.chain(trees.iter().map(|voters| (PartitionKind::Tree, *voters)));
     let kinds = kinds.chain([(PartitionKind::Index, [1, 2, 3]); 4]).zip((0..).map(PartitionId));

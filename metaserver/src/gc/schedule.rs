@@ -3,6 +3,7 @@
 use proto::gc::{GcCycle, GcLedger, GcTally};
 use types::{GcEpoch, Millis};
 
+use crate::clock_trust::age_ms;
 use crate::limits::{GC_EXCESS_SIZE_MAX, GC_FULL_PERIOD};
 
 /// Timing inputs of the schedule.
@@ -61,8 +62,17 @@ pub fn next_s(ledger: &GcLedger, now: Millis, times: &Times) -> Option<u64> {
     if ledger.is_paused || ledger.excess > 0 {
         return None;
     }
-    let last = ledger.cycles.last().map_or(times.since, |done| done.ended);
-    Some(last.plus(times.pause_ms()).since(now).div_ceil(1000))
+    Some(due(ledger, now, times).since(now).div_ceil(1000))
+}
+
+/// When the next cycle is due, unless collection is paused or stopped.
+pub fn due(ledger: &GcLedger, now: Millis, times: &Times) -> Millis {
+    match ledger.cycles.last() {
+        // There is no telling how long ago a cycle with a date in the future ended.
+        Some(done) if age_ms(done.ended, now).is_none() => times.since,
+        Some(done) => done.ended.plus(times.pause_ms()),
+        None => times.since.plus(times.pause_ms()),
+    }
 }
 
 /// Bytes that became unreferenced without having been released; 0 within the tolerance. Catches a table
@@ -100,6 +110,16 @@ mod tests {
         let ends = [11_000, 21_000, 31_000];
         assert_eq!((at(&ends, 40_999), at(&ends, 41_000)), (None, Some(1)));
         assert_eq!(at(&ends, 46_000), Some(2));
+    }
+
+    #[test]
+    fn a_date_from_a_wrong_clock_delays_neither_cycles_nor_sweeps() {
+        let wrong = 1100 * types::limits::DAY_MS;
+        assert_eq!(next_s(&ledger(&[wrong]), Millis(2_000), &TIMES), Some(0));
+        assert_eq!(next_s(&ledger(&[3_000]), Millis(2_000), &TIMES), Some(11), "clocks differ a little");
+        let later = ledger(&[wrong, 2_000]);
+        assert_eq!(next_s(&later, Millis(2_000), &TIMES), Some(10));
+        assert_eq!(plan(&later, GcEpoch(2), Millis(17_000), &TIMES).unwrap().condemned_by, GcEpoch(1));
     }
 
     #[test]

@@ -12,17 +12,18 @@ use chunk::manifest::Manifest;
 use env::mutant::Mutant;
 use futures::stream::{FuturesUnordered, StreamExt};
 use net::{Caller, Request};
+use proto::command::IndexCommand;
 use proto::index::{ChunkState, Pin, Pinned};
 use proto::namespace::{Freshness, View};
 use proto::replication::{
-    ChunksLocated, ContentPolicy, Copies, Coverage, FetchContentPolicy, LocateChunks, PinLocal,
+    ChunksLocated, ContentPolicy, Copies, Coverage, FetchContentPolicy, LocateChunks, PinCopies, PinLocal,
 };
 use proto::seal::Receipt;
 use raft::{Group, State};
-use tree::index;
+use tree::index::{self, Pinning, Touched};
 use tree::namespace::{self, References};
 use types::limits::PIN_COUNT_MAX;
-use types::{Error, NamespaceId, PartitionId, RegionId, Result};
+use types::{ChunkKey, Error, NamespaceId, PartitionId, RegionId, Result};
 
 use super::Metaserver;
 use super::index::check_count;
@@ -115,6 +116,35 @@ impl Metaserver {
         let view = View { namespace: id, freshness: Freshness::Stale };
         self.ask_namespace(caller, Privilege::Add, view, move |state, _| namespace::content_policy(state, id))
             .await
+    }
+
+    /// Pins the chunks in every scope, then locates them. Without a receipt from this region, nothing else keeps
+    /// a cycle that missed their new reference from condemning the copies that the caller counts (I-GC).
+    pub(super) async fn pin_copies(
+        &self,
+        caller: &Caller,
+        PinCopies(request): PinCopies,
+    ) -> Result<ChunksLocated> {
+        self.require_meta_node(acting_node(&caller.identity)?)?;
+        check_count(request.chunks.len(), PIN_COUNT_MAX)?;
+        let (partition, ids) = (request.partition, request.chunks.clone());
+        let (group, rows) = (self.group(partition)?, self.index(partition)?);
+        let find_stale = move |state: &State| {
+            let mut keys: Vec<ChunkKey> = Vec::new();
+            for id in ids {
+                keys.extend(index::explain(state, id)?.into_iter().map(|(known, _)| known.stored.chunk));
+            }
+            let proofs = rows.machine().possessions(state, &keys)?;
+            let held =
+                Vec::from_iter(keys.into_iter().zip(proofs).filter_map(|(key, proof)| Some((key, proof?))));
+            let found = rows.machine().look_up(state, &held)?;
+            let stale = held.into_iter().zip(found).filter(|(_, pinning)| *pinning == Pinning::Stale);
+            Ok(Vec::from_iter(stale.map(|(chunk, _)| chunk)))
+        };
+        for stale in self.read_newest(&group, find_stale).await?.chunks(PIN_COUNT_MAX) {
+            let _: Vec<Touched> = self.propose(partition, IndexCommand::Pin(stale.to_vec())).await?;
+        }
+        self.locate_chunks(caller, request).await
     }
 
     pub(super) async fn locate_chunks(

@@ -27,19 +27,20 @@ use tracing::{info, warn};
 use tree::{index, root};
 use types::{Error, GcEpoch, PartitionId, Result};
 
-use super::Metaserver;
+use super::backup_scheduler::BackupScheduler;
+use super::{GcFigures, Metaserver};
 use crate::captures::Captures;
+use crate::clock_trust::age_ms;
 use crate::gc::schedule::{self, Plan, Times, excess, may_sweep, plan};
 use crate::gc::{Gc, Progress};
 use crate::limits::{GC_PARTITIONS_IN_FLIGHT, GC_RETRY_PERIOD, GC_STEP_TIMEOUT, NODE_WATCH_PERIOD};
-use crate::links::Backups;
 
 /// Drives garbage collection cycles and runs their steps in the partitions this node leads.
 #[derive(Debug)]
 pub(super) struct Collector {
     server: Arc<Metaserver>,
     gc: Gc,
-    backups: Arc<dyn Backups>,
+    backups: Arc<BackupScheduler>,
     captures: Arc<Captures>,
 }
 
@@ -47,7 +48,7 @@ impl Collector {
     pub(super) fn new(
         server: Arc<Metaserver>,
         gc: Gc,
-        backups: Arc<dyn Backups>,
+        backups: Arc<BackupScheduler>,
         captures: Arc<Captures>,
     ) -> Self {
         Self { server, gc, backups, captures }
@@ -79,6 +80,20 @@ impl Collector {
     /// Whether this node is driving a cycle.
     pub(super) fn is_running(&self) -> bool {
         !self.gc.progress().step.is_empty()
+    }
+
+    /// The state for monitoring; `StaleEpoch` unless this node leads the root partition.
+    pub(super) fn figures(&self) -> Result<GcFigures> {
+        self.server.require_root_leader()?;
+        let ledger = self.server.root()?.read(|state| root::gc_ledger(state))?;
+        let (now, times) = (self.server.env.clock.agreed(), self.gc_times());
+        Ok(GcFigures {
+            age_ms: ledger.cycles.last().and_then(|done| age_ms(done.ended, now)),
+            overdue_ms: now.since(schedule::due(&ledger, now, &times)),
+            is_paused: ledger.is_paused,
+            is_failing: self.gc.progress().problem.is_some(),
+            excess: ledger.excess,
+        })
     }
 
     /// Runs a cycle if one is due.

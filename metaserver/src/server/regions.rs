@@ -18,7 +18,8 @@ use types::{Error, Result, Slot};
 
 use super::Metaserver;
 use crate::limits::{
-    AUDIT_SETTLE_TIME, COPY_RETRY_PAUSE, GC_PARTITIONS_IN_FLIGHT, GC_STEP_TIMEOUT, NODE_WATCH_PERIOD,
+    AUDIT_PAUSE_FACTOR, AUDIT_SETTLE_TIME, COPY_RETRY_PAUSE, GC_PARTITIONS_IN_FLIGHT, GC_STEP_TIMEOUT,
+    NODE_WATCH_PERIOD,
 };
 
 impl Metaserver {
@@ -38,6 +39,11 @@ impl Metaserver {
         if !dry_run {
             self.change_map(MapChange::Regions(change.clone())).await?;
             self.note(caller, event, name);
+            // A removal resets the count, but the abandoned chunks are missing until they are uploaded again.
+            if matches!(change, RegionChange::Remove { .. }) && map.regions.audit.missing > 0 {
+                let audit = RegionChange::FinishAudit(map.regions.revision, map.regions.audit.clone());
+                self.change_map(MapChange::Regions(audit)).await?;
+            }
         }
         Ok(())
     }
@@ -61,19 +67,22 @@ impl Metaserver {
 
     /// Runs audits while this node leads the root partition.
     pub(super) async fn keep_copies(self: Arc<Self>) {
-        let mut were_all_up = true;
+        let (mut were_all_up, mut recount_at) = (true, env::time::now());
         while !self.is_retired() {
             env::time::sleep(NODE_WATCH_PERIOD).await;
             let map = self.map.borrow().clone();
-            // A region that returns may bring the chunks that were missing.
+            // A region that returns may bring the chunks that were missing, and so may an upload at any time.
             let are_all_up = map.stores().all(|store| store.is_up());
             let has_returned = !std::mem::replace(&mut were_all_up, are_all_up) && are_all_up;
-            let is_due = !map.is_audited() || has_returned && map.regions.audit.missing > 0;
-            if is_due
-                && self.check_audit(&map).is_ok()
-                && let Err(e) = self.audit(&map).await
-            {
-                info!("the audit of regional copies will start again: {e}");
+            let started = env::time::now();
+            let is_due =
+                !map.is_audited() || map.regions.audit.missing > 0 && (has_returned || recount_at <= started);
+            if !is_due || self.check_audit(&map).is_err() {
+                continue;
+            }
+            match self.audit(&map).await {
+                Ok(()) => recount_at = env::time::now() + started.elapsed() * AUDIT_PAUSE_FACTOR,
+                Err(e) => info!("the audit of regional copies will start again: {e}"),
             }
         }
     }
@@ -87,6 +96,9 @@ impl Metaserver {
             env::time::sleep(NODE_WATCH_PERIOD).await;
         }
         let audit = CopyAudit { regions: map.writable_regions(), missing: self.audit_pass(map).await? };
+        if audit == map.regions.audit {
+            return Ok(());
+        }
         info!(missing = audit.missing, "the audit of regional copies has finished");
         self.change_map(MapChange::Regions(RegionChange::FinishAudit(map.regions.revision, audit)))
             .await

@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::Duration;
 
 use access::{Action, authorize};
 use env::mutant::Mutant;
@@ -20,7 +21,7 @@ use proto::replication::{
 use raft::{Group, State};
 use tracing::debug;
 use tree::namespace::{self, ContentPage, References};
-use types::{Error, NamespaceId, PartitionId, Result};
+use types::{Error, Millis, NamespaceId, PartitionId, Result};
 
 use super::Metaserver;
 use crate::limits::{
@@ -45,6 +46,8 @@ struct Backlog {
     ahead: BTreeMap<NamespaceId, ContentCursor>,
     /// Namespaces that became region-safe, and the time after which no write under their previous policy can commit.
     settling: BTreeMap<NamespaceId, Instant>,
+    /// Namespaces with content to copy, and since when it has waited.
+    behind: BTreeMap<NamespaceId, Millis>,
 }
 
 impl Backlog {
@@ -57,6 +60,17 @@ impl Backlog {
         self.running.insert(id);
         self.turn = id;
         Some(id)
+    }
+
+    /// Records whether a namespace has content to copy.
+    fn note_lag(&mut self, id: NamespaceId, lag: Option<&Lag>, now: Millis) {
+        let is_behind = |lag: &&Lag| {
+            lag.replication.policy != ContentPolicy::OneRegion && lag.replication.cursor != Some(lag.head)
+        };
+        let known = self.behind.remove(&id);
+        // A date in the future comes from a wrong clock.
+        let since = |lag: &Lag| lag.since.filter(|since| *since <= now).or(known).unwrap_or(now);
+        self.behind.extend(lag.filter(is_behind).map(|lag| (id, since(lag))));
     }
 
     /// When a namespace's lag may end; `None` unless it is region-safe and still lags.
@@ -80,6 +94,7 @@ impl Replicator {
             env::time::sleep(COPY_PERIOD).await;
             let map = self.server.map.borrow().clone();
             if map.copies_max() == Copies::One {
+                self.backlog().behind.clear();
                 continue;
             }
             // Slots that have moved here are not in the feed.
@@ -95,6 +110,7 @@ impl Replicator {
                 }
             }
             let mut backlog = self.backlog();
+            backlog.behind.retain(|id, _| self.is_led(*id));
             if self.are_all_up() {
                 let waiting = std::mem::take(&mut backlog.ahead);
                 backlog.due.extend(waiting.into_keys());
@@ -105,6 +121,12 @@ impl Replicator {
                 env::task::spawn(self.clone().work(id));
             }
         }
+    }
+
+    /// How long content has waited for its second copy, in each lagging namespace that this node leads.
+    pub(super) fn lags(&self) -> Vec<Duration> {
+        let now = self.server.env.clock.agreed();
+        self.backlog().behind.values().map(|since| Duration::from_millis(now.since(*since))).collect()
     }
 
     /// Queues the namespaces that changed after a log index, or all that lag. Returns the index to resume from.
@@ -136,7 +158,7 @@ impl Replicator {
                 debug!(namespace = %id, "copying to a second region will be retried: {e}");
                 self.backlog().settling.remove(&id);
                 env::time::sleep(COPY_RETRY_PAUSE).await;
-                self.group_of(id).is_ok_and(|group| group.is_leader())
+                self.is_led(id)
             }
         };
         let mut backlog = self.backlog();
@@ -148,6 +170,7 @@ impl Replicator {
     async fn copy_next(&self, id: NamespaceId) -> Result<bool> {
         let started = env::time::now();
         let lag = self.lag(id).await?;
+        self.backlog().note_lag(id, lag.as_ref(), self.server.env.clock.agreed());
         let is_settled = self.backlog().settle_time(id, lag.as_ref()).is_some_and(|time| time <= started);
         let Some(Lag { replication, head, .. }) = lag else { return Ok(false) };
         if replication.policy == ContentPolicy::OneRegion {
@@ -250,6 +273,10 @@ impl Replicator {
 
     fn group_of(&self, id: NamespaceId) -> Result<Arc<Group>> {
         self.server.group(self.server.partition_of(id))
+    }
+
+    fn is_led(&self, id: NamespaceId) -> bool {
+        self.group_of(id).is_ok_and(|group| group.is_leader())
     }
 
     fn are_all_up(&self) -> bool {

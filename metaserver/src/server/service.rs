@@ -17,6 +17,7 @@ use types::{FeatureLevel, Result};
 
 use super::accounts::Accounts;
 use super::backup::BackupSource;
+use super::backup_scheduler::BackupScheduler;
 use super::digest::Digests;
 use super::entry::Enrollment;
 use super::expiry::ObjectExpiry;
@@ -31,7 +32,7 @@ use super::shares::Shares;
 use super::sharing::ShareLinks;
 use super::sign_in::SignIns;
 use super::traffic::Traffic;
-use super::{Config, Metaserver};
+use super::{Config, Metaserver, Protection};
 use crate::captures::Captures;
 use crate::copier::Copier;
 use crate::gc::Gc;
@@ -55,6 +56,7 @@ pub struct MetaService {
     shares: Shares,
     collector: Arc<Collector>,
     backup_source: BackupSource,
+    backup_scheduler: Arc<BackupScheduler>,
     webhooks: Arc<Webhooks>,
     notifier: Arc<Notifier>,
     announcer: Announcer,
@@ -120,12 +122,18 @@ impl MetaService {
         let push_backlog = Arc::new(Backlog::default());
         let gc = Gc::new(config.gc_period, config.gc_grace);
         let sign_ins = Arc::new(SignIns::new(server.clone(), passwords.clone(), provider));
+        let backup_scheduler = Arc::new(BackupScheduler::new(server.clone(), config.backups.clone()));
         let service = Self {
             routes: routes(),
             accounts: Accounts::new(server.clone(), passwords.clone(), sign_ins.clone()),
             share_links: ShareLinks::new(server.clone(), passwords),
             shares: Shares::new(server.clone(), push_backlog.clone()),
-            collector: Arc::new(Collector::new(server.clone(), gc, config.backups.clone(), captures.clone())),
+            collector: Arc::new(Collector::new(
+                server.clone(),
+                gc,
+                backup_scheduler.clone(),
+                captures.clone(),
+            )),
             backup_source: BackupSource::new(server.clone(), config.backups, captures),
             webhooks: Arc::new(Webhooks::new(server.clone(), config.web)),
             notifier: Arc::new(Notifier::new(server.clone(), push_sender, push_backlog)),
@@ -137,11 +145,22 @@ impl MetaService {
             object_expiry: Arc::new(ObjectExpiry::new(server.clone(), config.expiry_day)),
             enrollment: Enrollment::new(server.clone(), config.signer),
             indexing: Indexing::new(server.clone()),
+            backup_scheduler,
             sign_ins,
             server,
         };
         service.spawn_tasks();
         Ok(Arc::new(service))
+    }
+
+    /// The state of backups, garbage collection and regions, as far as this node leads them.
+    pub fn protection(&self) -> Protection {
+        Protection {
+            backups: self.backup_scheduler.status().ok(),
+            gc: self.collector.figures().ok(),
+            regions: self.server.region_figures(),
+            copy_lags: self.replicator.lags(),
+        }
     }
 
     fn spawn_tasks(&self) {
@@ -150,6 +169,7 @@ impl MetaService {
         env::task::spawn(self.replicator.clone().run());
         env::task::spawn(self.object_expiry.clone().expire_objects());
         env::task::spawn(self.collector.clone().collect_garbage());
+        env::task::spawn(self.backup_scheduler.clone().run());
         env::task::spawn(self.server.clone().move_slots());
         env::task::spawn(self.server.clone().balance_slots(self.collector.clone()));
         env::task::spawn(self.pruner.clone().retain());
@@ -295,6 +315,7 @@ fn region_routes(routes: Routes<MetaService>) -> Routes<MetaService> {
         .on(|s, caller, request| s.server.fetch_slot_load(caller, request).boxed())
         .on(|s, caller, request| s.server.fetch_slot_epoch(caller, request).boxed())
         .on(|s, caller, request| s.server.locate_chunks(caller, request).boxed())
+        .on(|s, caller, request| s.server.pin_copies(caller, request).boxed())
         .on(|s, caller, request| s.server.fetch_content_policy(caller, request).boxed())
         .on(|s, caller, request| s.server.audit_copies(caller, request).boxed())
         .on(|s, caller, request| s.replicator.set_content_policy(caller, request).boxed())
@@ -331,6 +352,7 @@ fn space_routes(routes: Routes<MetaService>) -> Routes<MetaService> {
         .on(|s, caller, request| s.server.fetch_filter(caller, request).boxed())
         .on(|s, caller, request| s.backup_source.back_up(caller, request).boxed())
         .on(|s, caller, request| s.backup_source.list_backups(caller, request).boxed())
+        .on(|s, caller, request| s.backup_scheduler.fetch_backup_status(caller, request).boxed())
 }
 
 #[async_trait]

@@ -292,7 +292,7 @@ impl SignIns {
             _ => return Err(refused()),
         };
         let Device { login, info, .. } = device;
-        if now.since(info.used) >= DAY_MS {
+        if now.0.abs_diff(info.used.0) >= DAY_MS {
             let actor = Actor { who: format!("user/{login}"), from };
             self.server.change_people(partition, actor, PeopleChange::UseDevice(id)).await?;
         }

@@ -30,7 +30,6 @@ impl CertificateClaims {
             Error::invalid("the certificate does not name a member of a CloudSync cluster; use a CloudSync credential file")
         })?;
         let (cluster, identity) = parse_identity_uri(&uri)?;
-        let millis = |at: ASN1Time| Millis(u64::try_from(at.timestamp()).unwrap_or(0).saturating_mul(1000));
         let validity = certificate.validity();
         let begins = millis(validity.not_before);
         Ok(Self {
@@ -42,6 +41,15 @@ impl CertificateClaims {
             expires: millis(validity.not_after),
         })
     }
+}
+
+/// When a certificate of any issuer expires.
+pub(crate) fn expiry_of(der: &CertificateDer<'_>) -> Result<Millis> {
+    Ok(millis(parse(der)?.validity().not_after))
+}
+
+fn millis(at: ASN1Time) -> Millis {
+    Millis(u64::try_from(at.timestamp()).unwrap_or(0).saturating_mul(1000))
 }
 
 /// Our serials are 8-byte numbers.

@@ -1,11 +1,12 @@
 //! Goal: content across three regions: policies, remote reads, garbage collection and evacuation (I-REGION).
 //! Method: nine full nodes, whose disks are listed to see where each chunk is.
 
+use proto::gc::{Collect, GcCommand, GcStep, Judgement};
 use proto::map::PartitionKind;
 use proto::namespace::Expect;
 use proto::regions::{ChangeRegions, RegionChange};
 use proto::replication::{ContentPolicy, Lag};
-use types::{RegionId, Result};
+use types::{GcEpoch, RegionId, Result};
 
 use super::regions::in_three_regions;
 use super::*;
@@ -203,5 +204,36 @@ fn content_survives_garbage_collection_and_leaves_an_evacuated_region() {
             assert_eq!(regions_of(&world, path).await.len(), count, "{path}");
         }
         read(&seen_from(&west, &single), "/single").await.unwrap();
+    });
+}
+
+/// The test plays a cycle whose marks predate the file, in the two regions that have a leftover copy.
+#[test]
+fn a_copy_that_counts_as_the_second_survives_a_running_cycle() {
+    in_three_regions(async |world, [east, _, europe]| {
+        until_audited(&east).await;
+        let writer = with_policy(&europe, ContentPolicy::HomeFirst).await;
+        east.cluster.control_gc(Some(GcCommand::Pause)).await.unwrap();
+        until("no cycle", async || east.cluster.control_gc(None).await.unwrap().step.is_empty()).await;
+        let (id, kind) = (chunk::chunk_id(&content("/file")), proto::block::ChunkKind::Data);
+        let blocks = client::Blocks::new(east.cluster.clone());
+        blocks.put_chunk(id.within(types::Scope::FIRST), kind, Vec::new(), content("/file")).await.unwrap();
+        assert_eq!(regions_of(&world, "/file").await, [0, 1]);
+
+        let (node, mut sweeps) = (world.front_end(0, NodeId(1)).await.unwrap(), Vec::new());
+        let cycle = east.cluster.control_gc(None).await.unwrap().cycle.next();
+        for partition in Vec::from_iter(node.map().stores().take(2).map(|store| store.partition(&id))) {
+            let done = node.ask(partition, &Collect { partition, cycle, step: GcStep::TakeMarks }).await;
+            let step = GcStep::Sweep(Judgement { marks: done.unwrap().marks, condemned_by: GcEpoch(0) });
+            sweeps.push(Collect { partition, cycle, step });
+        }
+        put(&writer, "/file").await;
+        let is_complete = |lag: &Lag| lag.replication.cursor == Some(lag.head);
+        until("copied", async || east.cluster.list_lag().await.unwrap().iter().all(is_complete)).await;
+        for sweep in sweeps {
+            assert!(node.ask(sweep.partition, &sweep).await.unwrap().is_done);
+        }
+        let regions = regions_of(&world, "/file").await;
+        assert!(regions.len() >= 2, "{regions:?}");
     });
 }

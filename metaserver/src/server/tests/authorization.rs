@@ -12,7 +12,7 @@ use proto::accounts::{
     FindAccounts, Invite, ListAccounts, ListDevices, PrepareCodes, Proof, RemoveDevice, SignIn,
 };
 use proto::audit::{Actor, BreakGlass, ListAuditEvents, Remember};
-use proto::backup::{BackUp, BackupStep, ListBackups};
+use proto::backup::{BackUp, BackupStep, FetchBackupStatus, ListBackups};
 use proto::buckets::{
     ChangeBucket, CreateBucket, FetchBucket, ListChecksums, ListObjects, ListParts, ListUploads, OpenObject,
     Refer, Span,
@@ -46,7 +46,7 @@ use proto::push::{ChangePush, FetchPush, FindSubscribers, PushChange, Subscriber
 use proto::quotas::{FetchQuota, ReturnQuota, ShareQuota};
 use proto::regions::{ChangeRegions, FIRST_REGION, RegionChange};
 use proto::replication::{
-    AuditCopies, ContentPolicy, FetchContentPolicy, ListLag, ListStranded, LocateChunks, PinLocal,
+    AuditCopies, ContentPolicy, FetchContentPolicy, ListLag, ListStranded, LocateChunks, PinCopies, PinLocal,
     SetContentPolicy,
 };
 use proto::retention::{
@@ -224,6 +224,7 @@ fn sharing_requests() -> Vec<Request> {
         of(ListLag { partition: PartitionId(1), after: None }),
         of(ListStranded(ANN_HOME, None)),
         of(AuditCopies { epoch: Epoch(0), from: Default::default(), last: Default::default() }),
+        of(PinCopies(LocateChunks { partition: PartitionId(3), chunks: Vec::new() })),
         of(RenewWorkerLease { is_worker: false, known: Vec::new() }),
         of(ListHeads { partition: PartitionId(1), after: None }),
         of(OpenCheckpoints { create: false }),
@@ -257,6 +258,7 @@ fn retention_requests() -> Vec<Request> {
         of(FetchFilter { partition: PartitionId(3) }),
         of(BackUp { partition: PartitionId(3), backup: 1, step: BackupStep::Release }),
         of(ListBackups {}),
+        of(FetchBackupStatus {}),
     ]
 }
 
@@ -496,6 +498,7 @@ fn check_data_permissions(table: &str) {
         FetchFilter ..A.......
         BackUp 1.A.......
         ListBackups ..A.......
+        FetchBackupStatus 12Aousrvt.
         StatFile 12Ao.sr...
         OpenFile 12.o.sr...
         ListFileVersions 12Ao.sr...
@@ -524,6 +527,7 @@ fn check_data_permissions(table: &str) {
         ListLag ..A.......
         ListStranded ..A.......
         AuditCopies 1.........
+        PinCopies 1.........
         RenewWorkerLease 12........
         ListHeads 12........
         OpenCheckpoints 12........

@@ -1,20 +1,26 @@
 //! Backups capture all partitions at a single point in time.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
 
 use async_trait::async_trait;
 use bytes::Bytes;
-use proto::backup::{BackUp, BackupList, BackupStep, BackupStepDone, ListBackups};
-use proto::cluster::FetchDigest;
+use proto::backup::{BackUp, BackupList, BackupStep, BackupStepDone, FetchBackupStatus, ListBackups};
+use proto::cluster::{FetchDigest, RegisterDisks};
+use proto::gc::GcCommand;
+use proto::map::ClusterMap;
 use proto::namespace::Stat;
 use raft::decode_rows;
 use tree::Digest;
 use types::limits::COMMAND_PAUSE_MAX;
-use types::{Error, ErrorKind, Identity, PartitionId, Result};
+use types::{DiskUuid, Error, ErrorKind, Identity, Millis, NodeId, PartitionId, Result};
 
-use super::fixtures::{ANN_HOME, admin, ann, mkdir, newest, node, p, refused};
+use super::fixtures::{ANN_HOME, admin, ann, eventually, mkdir, newest, node, p, refused};
+use super::gc::control;
 use super::world::World;
 use crate::limits::{CONCURRENT_BACKUP_COUNT_MAX, GC_IDLE_MAX};
+
+const PERIOD: Duration = Duration::from_secs(600);
 
 /// Counts a node's scheduled backups while there is space for them.
 #[derive(Debug, Default)]
@@ -25,6 +31,14 @@ pub struct CountedBackups {
 
 #[async_trait]
 impl crate::Backups for CountedBackups {
+    fn period(&self) -> Duration {
+        PERIOD
+    }
+
+    async fn newest(&self) -> Result<Option<(Millis, ClusterMap)>> {
+        Ok(None)
+    }
+
     async fn make(&self) -> Result<()> {
         if self.made.load(Ordering::Relaxed) >= self.capacity.load(Ordering::Relaxed) {
             return Err(Error::unavailable("no room for a backup"));
@@ -120,4 +134,30 @@ async fn backups_are_for_nodes_with_metadata_and_administrators() {
         assert_eq!(world.ask(1, &who, &question).await.is_ok(), may, "{who}");
     }
     assert_eq!(world.ask(1, &admin(), &ListBackups {}).await.unwrap().place, "here");
+}
+
+#[tokio::test(start_paused = true)]
+async fn backups_are_made_and_watched_while_garbage_collection_is_paused() {
+    let world = World::one().await.at_level(proto::command::LEVEL_GC).await;
+    control(&world, Some(GcCommand::Pause)).await;
+    let status = async || world.ask(1, &admin(), &FetchBackupStatus {}).await.unwrap();
+    let made = || world.backups.made.load(Ordering::Relaxed);
+    world.until("the first backup", || made() == 1).await;
+    env::time::sleep(PERIOD / 2).await;
+    assert_eq!((made(), status().await.age_ms.map(|ms| ms / 1000)), (1, Some(PERIOD.as_secs() / 2)));
+    env::time::sleep(PERIOD / 2).await;
+    world.until("the next period's backup", || made() == 2).await;
+    world.add_disks().await;
+    world.until("a backup of the new disks", || made() == 3).await;
+
+    world.backups.capacity.store(0, Ordering::Relaxed);
+    let more = RegisterDisks { node: NodeId(1), disks: [(DiskUuid([4; 16]), 100)].into() };
+    world.ask(1, &node(1), &more).await.unwrap();
+    let failing =
+        eventually("a failure", async || Some(status().await).filter(|s| s.failure_count > 0)).await;
+    assert_eq!((failing.is_outdated, failing.problem.as_deref()), (true, Some("no room for a backup")));
+    world.backups.capacity.store(9, Ordering::Relaxed);
+    world.until("a backup of the fourth disk", || made() == 4).await;
+    let protection = world.server(1).protection();
+    assert_eq!((protection.backups.unwrap().problem, protection.gc.unwrap().is_paused), (None, true));
 }

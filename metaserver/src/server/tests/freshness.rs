@@ -158,6 +158,7 @@ fn check_data_responses(table: &str) {
         FetchFilter Denied
         BackUp ok
         ListBackups Denied
+        FetchBackupStatus StaleEpoch
         StatFile StaleEpoch
         OpenFile StaleEpoch
         ListFileVersions StaleEpoch
@@ -186,6 +187,7 @@ fn check_data_responses(table: &str) {
         ListLag Denied
         ListStranded Denied
         AuditCopies StaleEpoch
+        PinCopies StaleEpoch
         RenewWorkerLease StaleEpoch
         ListHeads StaleEpoch
         OpenCheckpoints StaleEpoch

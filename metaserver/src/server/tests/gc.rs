@@ -92,19 +92,20 @@ async fn only_unreferenced_chunks_are_deleted() {
 #[tokio::test(start_paused = true)]
 async fn nothing_is_swept_without_a_backup() {
     let world = world().await;
+    world.until("the scheduled backup", || world.backups.made.load(Ordering::Relaxed) == 1).await;
     store(&world, id(1)).await;
     cycle(&world, NO_HASTE).await;
     assert_eq!(cycle(&world, NO_HASTE).await.condemned.chunks, 1);
-    assert_eq!(world.backups.made.load(Ordering::Relaxed), 0, "nothing could be swept yet");
+    assert_eq!(world.backups.made.load(Ordering::Relaxed), 1, "nothing could be swept yet");
     world.backups.capacity.store(0, Ordering::Relaxed);
     let now = GcHaste { without_grace: true, force: false };
     control(&world, Some(GcCommand::Start(now))).await;
     let problem = eventually("a problem", async || control(&world, None).await.problem).await;
     assert!(problem.contains("nothing is deleted without a backup"), "{problem}");
     assert!(state(&world, id(1)).await.is_some());
-    world.backups.capacity.store(1, Ordering::Relaxed);
+    world.backups.capacity.store(2, Ordering::Relaxed);
     assert_eq!(cycle(&world, now).await.swept.chunks, 1);
-    assert_eq!(world.backups.made.load(Ordering::Relaxed), 1);
+    assert_eq!(world.backups.made.load(Ordering::Relaxed), 2);
     store(&world, id(2)).await;
     cycle(&world, GcHaste { without_grace: true, force: true }).await;
     cycle(&world, GcHaste { without_grace: true, force: true }).await;

@@ -1,0 +1,57 @@
+//! Judges how shards are spread over nodes and zones: which of them may fail without losing a file.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use placement::PgSlot;
+use proto::map::ClusterMap;
+use types::NodeId;
+
+use super::Health;
+
+/// Adds findings about the map of one region. A single node or zone is a choice and gets a note; with several,
+/// it is a problem if one holds more shards of a chunk than may be lost.
+pub(super) fn judge(health: &mut Health, map: &ClusterMap) {
+    let m = usize::from(map.profile.m);
+    let nodes = BTreeSet::from_iter(map.disks.values().map(|disk| disk.node));
+    let zone_of = |node| map.location(node).zone;
+    let zones = BTreeSet::from_iter(nodes.iter().copied().map(zone_of));
+    if nodes.len() == 1 && map.relaxed_count > 0 {
+        health
+            .notes
+            .push(format!("one node holds all data: any {m} of its disks may fail, but not the node"));
+    }
+    if nodes.len() < 2 || map.table.is_none() {
+        return;
+    }
+    let on_node = |slots: &[PgSlot]| most_in_one(map, slots, |node| node);
+    let is_exposed =
+        |slots: &&Vec<PgSlot>| on_node(slots) > m || zones.len() > 1 && most_in_one(map, slots, zone_of) > m;
+    // Only groups that break a placement rule can be exposed.
+    let groups = || map.placement_groups().filter(|_| map.relaxed_count > 0);
+    let exposed = groups().filter(is_exposed).count();
+    if exposed > 0 {
+        health.problems.push(format!(
+            "{exposed} of {} placement groups have too many shards on one node or in one zone: add nodes or zones",
+            map.pg_count
+        ));
+        return;
+    }
+    if let Some(most) = groups().map(|slots| on_node(slots)).max().filter(|most| *most > 1) {
+        health.notes.push(format!(
+            "a node holds up to {most} shards of a chunk: any {} of the nodes may fail",
+            m / most
+        ));
+    }
+    if zones.len() == 1 {
+        health.notes.push("one zone holds all data: it is unreachable while that zone is down".to_owned());
+    }
+}
+
+/// The largest number of a group's slots in one failure domain.
+fn most_in_one<T: Ord>(map: &ClusterMap, slots: &[PgSlot], domain_of: impl Fn(NodeId) -> T) -> usize {
+    let mut counts = BTreeMap::new();
+    for disk in slots.iter().filter_map(|slot| map.disks.get(&slot.disk)) {
+        *counts.entry(domain_of(disk.node)).or_default() += 1;
+    }
+    counts.into_values().max().unwrap_or_default()
+}
