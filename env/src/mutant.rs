@@ -21,6 +21,12 @@ pub enum Mutant {
     IdentityUnchecked,
     /// A node counts as up once it has joined, before it has ever run.
     EarlyVoter,
+    /// A replica that is being filled campaigns under an old membership.
+    EarlyCampaign,
+    /// A replica whose log was deleted votes for any candidate.
+    EmptiedVoter,
+    /// A recovery continues a log that is not the longest.
+    ShortSurvivor,
     /// The log is trimmed beyond a snapshot that is being sent.
     TrimAhead,
     /// A page of the journal lacks a record.
@@ -143,7 +149,7 @@ pub enum Mutant {
 
 impl Mutant {
     /// All planted bugs.
-    pub const ALL: [Mutant; 67] = [
+    pub const ALL: [Mutant; 70] = [
         Mutant::SkippedSync,
         Mutant::AckAtK,
         Mutant::LostException,
@@ -152,6 +158,9 @@ impl Mutant {
         Mutant::LeaseOverSuspend,
         Mutant::IdentityUnchecked,
         Mutant::EarlyVoter,
+        Mutant::EarlyCampaign,
+        Mutant::EmptiedVoter,
+        Mutant::ShortSurvivor,
         Mutant::TrimAhead,
         Mutant::JournalGap,
         Mutant::WrongBase,
@@ -224,6 +233,9 @@ impl Mutant {
             Mutant::LeaseOverSuspend => "lease-over-suspend",
             Mutant::IdentityUnchecked => "identity-unchecked",
             Mutant::EarlyVoter => "early-voter",
+            Mutant::EarlyCampaign => "early-campaign",
+            Mutant::EmptiedVoter => "emptied-voter",
+            Mutant::ShortSurvivor => "short-survivor",
             Mutant::TrimAhead => "trim-ahead",
             Mutant::JournalGap => "journal-gap",
             Mutant::WrongBase => "wrong-base",

@@ -53,6 +53,11 @@ pub trait Platform: Send + Sync + Debug + 'static {
         None
     }
 
+    /// An observer of the entries that this node applies. Only simulations have one.
+    fn witness(&self) -> Option<Arc<dyn raft::Witness>> {
+        None
+    }
+
     /// An anonymous client that trusts the nodes certified by the CA `authority`.
     fn dial_anonymously(&self, config: &NodeConfig, authority: &str) -> Result<Arc<dyn Dial>>;
 

@@ -8,12 +8,12 @@ use env::Env;
 use kv::Kv;
 use metaserver::Unlocking;
 use net::Terms;
-use proto::map::{ClusterMap, ROOT, StoreInfo};
+use proto::map::{ClusterMap, Partition, ROOT, StoreInfo};
 use raft::HostConfig;
 use raft::recover::{self, SurvivingState};
 use tree::root::{self, Secrets};
 use types::limits::LOCAL_CERTIFICATE_VALIDITY;
-use types::{Error, ErrorKind, Identity, NodeId, PartitionId, ReplicaId, Result, StoreUuid};
+use types::{Error, ErrorKind, Identity, NodeId, PartitionId, Result, StoreUuid};
 
 use crate::config::NodeConfig;
 use crate::home::Home;
@@ -78,25 +78,29 @@ impl StoppedMeta {
         raft::skip(&*self.kv, partition, index, reason)
     }
 
-    /// Makes this node the only voter of every partition whose quorum was on the `lost` nodes, and returns
-    /// those partitions. `Invalid` if there are none. Other partitions are unchanged.
-    pub fn take_over(&self, lost: &[NodeId]) -> Result<Vec<PartitionId>> {
+    /// Declares nodes lost, so that the partitions whose quorum was on them are recovered at this node's next start.
+    /// Returns those partitions; `Invalid` if there are none.
+    pub fn declare_lost(&self, lost: &[NodeId]) -> Result<Vec<PartitionId>> {
+        if let Some(node) = lost.iter().find(|node| **node == self.node) {
+            return Err(Error::invalid(format!(
+                "this is node {node}: run the command on a node that is not lost"
+            )));
+        }
         let found = self.survey()?;
-        let orphans: Vec<PartitionId> = found
-            .iter()
-            .filter(|surviving| has_lost_quorum(surviving, lost))
-            .map(|surviving| surviving.partition)
-            .collect();
+        // During a change, the log and the map name different voters.
+        let is_orphan = |partition: &&Partition| {
+            let copy = found.iter().find(|copy| copy.partition == partition.id);
+            let logged = copy.map(|copy| Vec::from_iter(copy.voters.iter().map(|voter| voter.node())));
+            logged.iter().chain([&partition.voters]).any(|voters| has_lost_quorum(voters, lost))
+        };
+        let orphans =
+            Vec::from_iter(self.map.partitions.iter().filter(is_orphan).map(|partition| partition.id));
         if orphans.is_empty() {
             return Err(Error::invalid(
-                "no partition of this node has lost most of its voters: start those that are left",
+                "no partition has lost most of its voters: start those that are left",
             ));
         }
-        let voters = found.into_iter().flat_map(|surviving| surviving.voters);
-        let known = voters.chain(self.map.nodes.keys().filter_map(|node| self.map.replica(*node)));
-        let replaced: Vec<ReplicaId> = known.filter(|replica| lost.contains(&replica.node())).collect();
-        recover::take_over(&self.env, &self.config()?, &self.kv, &orphans, &replaced)
-            .map_err(raft::OpenError::into_error)?;
+        recover::declare_lost(&*self.kv, &lost.iter().copied().collect())?;
         // The record may be that of a previously abandoned store.
         self.record.save(&self.home)?;
         Ok(orphans)
@@ -165,9 +169,8 @@ pub fn forget(env: &Env, config: &NodeConfig) -> Result<NodeId> {
 }
 
 /// Exactly half is not a majority.
-fn has_lost_quorum(surviving: &SurvivingState, lost: &[NodeId]) -> bool {
-    let count = surviving.voters.iter().filter(|voter| lost.contains(&voter.node())).count();
-    2 * count >= surviving.voters.len()
+fn has_lost_quorum(voters: &[NodeId], lost: &[NodeId]) -> bool {
+    2 * voters.iter().filter(|voter| lost.contains(voter)).count() >= voters.len()
 }
 
 /// Address overrides: each node's old and new address. One applies until the map changes that node's address.
@@ -247,11 +250,8 @@ mod tests {
             (&[1, 2, 3, 4, 5], &[4, 5], false),
             (&[1, 2, 3, 4, 5], &[3, 4, 5], true),
         ] {
-            let voters = voters.iter().map(|node| ReplicaId::new(NodeId(*node), 1)).collect();
-            let (partition, applied, committed, last) = (PartitionId(1), 0, 0, 0);
-            let surviving = SurvivingState { partition, voters, applied, committed, last };
-            let lost: Vec<NodeId> = lost.iter().copied().map(NodeId).collect();
-            assert_eq!(has_lost_quorum(&surviving, &lost), want, "{surviving:?} {lost:?}");
+            let nodes = |ids: &[u64]| Vec::from_iter(ids.iter().copied().map(NodeId));
+            assert_eq!(has_lost_quorum(&nodes(voters), &nodes(lost)), want, "{voters:?} {lost:?}");
         }
     }
 }

@@ -13,7 +13,7 @@ use crate::label::Last;
 use crate::limits::{LOG_TAILS_SIZE_MAX, WAN_HEARTBEAT_TIMEOUT, WAN_PROMISE, WAN_VOTE_TIMEOUT};
 use crate::span::Spans;
 
-use crate::Archive;
+use crate::{Archive, Witness};
 
 /// Configuration of a host.
 #[derive(Clone, Debug)]
@@ -40,6 +40,8 @@ pub struct HostConfig {
     pub log_tail: LogTail,
     /// Receives log segments before they are deleted.
     pub archive: Option<Arc<dyn Archive>>,
+    /// Observes every applied entry.
+    pub witness: Option<Arc<dyn Witness>>,
 }
 
 /// How much log is kept for nodes that were offline; a node that misses more gets a snapshot. It is also
@@ -68,6 +70,7 @@ impl HostConfig {
             spans: Spans::default(),
             log_tail,
             archive: None,
+            witness: None,
         }
     }
 
@@ -78,7 +81,7 @@ impl HostConfig {
     }
 
     /// Converts to openraft's configuration; `Invalid` if the timings are inconsistent.
-    pub(crate) fn openraft(&self, can_lead: bool, is_wan: bool) -> Result<Arc<Config>> {
+    pub(crate) fn openraft(&self, is_wan: bool) -> Result<Arc<Config>> {
         let mut config = Config {
             cluster_name: "cloudsync".into(),
             heartbeat_interval: self.heartbeat_ms,
@@ -89,7 +92,8 @@ impl HostConfig {
             election_timeout_min: self.election_ms.start,
             election_timeout_max: self.election_ms.end,
             enable_pre_vote: Some(true),
-            enable_elect: can_lead,
+            // `Group::tick` enables elections once the replica is fit to lead.
+            enable_elect: false,
             // A restarted leader may have lost applied state: it must be elected again.
             enable_leader_restore: Some(false),
             // Snapshots and purges are triggered by `trim.rs` only.

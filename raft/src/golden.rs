@@ -76,6 +76,7 @@ fn hex(bytes: &[u8]) -> String {
 #[test]
 fn bookkeeping_rows_are_frozen() {
     let (kv, disk) = filled();
+    crate::recover::declare_lost(&kv, &[NodeId(2), NodeId(9)].into()).unwrap();
     let mut lines = String::new();
     for (key, value) in rows(&kv) {
         let _ = writeln!(lines, "{} {} = {}", char::from(key[0]), hex(&key[1..]), hex(&value));
@@ -86,6 +87,7 @@ fn bookkeeping_rows_are_frozen() {
         k 000005060000000000000009 = 776879
         l  = 0110(store)ac0205
         m 00000506 = 01000103ad02010304020201020103040102030908
+        r  = 01020209
         s 00000506000000006b6579 = 76616c7565
         STORE = 0110(store)ac0205
     "#]]

@@ -1,11 +1,13 @@
 //! The local interface to one replicated state machine.
 
 mod answers;
+mod report;
 mod timers;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::Future;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -18,6 +20,7 @@ use tokio::sync::{Mutex, watch};
 use types::limits::LOG_FULL_RETRY_MS;
 use types::{Error, ErrorKind, PartitionId, ReplicaId, Result};
 
+use crate::catch_up::CatchUp;
 use crate::damage::Damage;
 use crate::election::ElectionTimer;
 use crate::engine::{TypeConfig, plain_ids};
@@ -70,6 +73,9 @@ pub struct Group {
     pub(crate) halt: Reason,
     /// The gap, if the state ends before the log begins.
     pub(crate) gap: Option<Gap>,
+    pub(crate) catch_up: CatchUp,
+    /// The last leader's log contradicted an entry that is applied here.
+    pub(crate) is_forked: AtomicBool,
 }
 
 impl Group {
@@ -232,7 +238,7 @@ impl Group {
             is_short_of_space: self.log.headroom() < Headroom::Everything,
             voters: membership.voter_ids().map(ReplicaId).collect(),
             learners: membership.learner_ids().map(ReplicaId).collect(),
-            problem: self.halted().or_else(|| Some(self.gap.as_ref()?.problem())),
+            problem: self.halted().or_else(|| Some(self.gap.as_ref()?.problem())).or_else(|| self.fork()),
             restarts: 0,
         }
     }
@@ -250,7 +256,8 @@ impl Group {
     pub async fn set_voters(&self, voters: BTreeSet<ReplicaId>) -> Result<()> {
         let _one = self.changing.lock().await;
         let change = async {
-            for node in &voters {
+            // Only new voters are awaited: one that stays may be down, and waiting would block its replacement.
+            for node in voters.difference(&self.voters()) {
                 self.add_learner_locked(*node).await?;
             }
             self.change_members(ChangeMembers::ReplaceAllVoters(plain_ids(&voters))).await
@@ -351,6 +358,18 @@ impl Group {
     /// Why the state machine has stopped the group; `None` when it has not.
     pub(crate) fn halted(&self) -> Option<Error> {
         self.halt.get().cloned()
+    }
+
+    /// Explains that this replica and its leader have different histories, if they do.
+    pub(crate) fn fork(&self) -> Option<Error> {
+        self.is_forked.load(Ordering::Relaxed).then(|| {
+            Error::unavailable(format!(
+                "partition {} has one history on node {} and another on its leader, and both are kept: see which \
+                 has your files, then run `cloudsync admin meta forget` on the nodes with the other",
+                self.id,
+                self.replica.node()
+            ))
+        })
     }
 
     async fn add_learner_locked(&self, node: ReplicaId) -> Result<()> {

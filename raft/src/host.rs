@@ -17,6 +17,7 @@ use crate::error::OpenError;
 use crate::group::Group;
 use crate::log::Headroom;
 use crate::message::{Answer, Body, Envelope};
+use crate::recover::{Assignment, survivors};
 use crate::roster::contradiction;
 use crate::shared::Shared;
 use crate::{
@@ -31,7 +32,8 @@ pub struct Host {
 }
 
 impl Host {
-    /// Opens a store: the log, and the states in `kv`, under keys that begin with `i`, `k`, `l`, `m` and `s`.
+    /// Opens a store: the log, and the states in `kv`, under keys that begin with `i`, `k`, `l`, `m`, `r`
+    /// and `s`.
     #[boxed]
     pub async fn open(
         env: Env,
@@ -80,6 +82,12 @@ impl Host {
         close::close_group(&self.shared, id, voters)
             .await
             .map_err(|e| e.context(format!("close partition {id}")))
+    }
+
+    /// Completes a recovery that was requested with [`crate::recover::declare_lost`], once all groups with data
+    /// are open. Returns at once if there is none.
+    pub async fn recover(&self, assignment: impl Fn() -> Assignment) -> Result<()> {
+        Box::pin(survivors::coordinate(&self.shared, assignment)).await
     }
 
     /// The groups with data in this store.
@@ -140,6 +148,7 @@ impl Host {
             Body::Heartbeats(beats) | Body::WanHeartbeats(beats) => {
                 heartbeat::answer(&self.shared, beats).await
             }
+            Body::Recovery(request) => Box::pin(survivors::answer(&self.shared, request)).await?,
         };
         // Check again: discard the response if the store was rejected meanwhile.
         self.shared.link.check()?;

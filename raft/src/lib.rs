@@ -14,6 +14,7 @@
 
 mod archive;
 mod blocking;
+mod catch_up;
 mod close;
 mod codec;
 mod config;
@@ -68,7 +69,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use bytes::Bytes;
-use types::{Error, NodeId, ReplicaId, Result};
+use types::{Error, NodeId, PartitionId, ReplicaId, Result};
 
 pub use config::{HostConfig, LogTail};
 pub use error::OpenError;
@@ -128,6 +129,15 @@ pub trait Archive: Send + Sync + Debug + 'static {
     /// Reports segments that were deleted before being archived.
     fn report_lost_segments(&self, numbers: Range<u64>) -> Result<()>;
 }
+
+/// Observes the entries that a host applies, so that a simulation can compare replicas (I-LOG).
+pub trait Witness: Send + Sync + Debug + 'static {
+    /// Called before `replica` applies the entry at `position`. Equal entries have equal fingerprints.
+    fn applying(&self, replica: ReplicaId, group: PartitionId, position: u64, fingerprint: Fingerprint);
+}
+
+/// An entry's term and the checksum of its content.
+pub type Fingerprint = (u64, u32);
 
 /// The result of a command.
 #[derive(Clone, Debug, PartialEq, Eq)]

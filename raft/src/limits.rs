@@ -129,3 +129,11 @@ const _: () = assert!(ms(MEMBERSHIP_CHANGE_TIMEOUT) > ms(SNAPSHOT_PIECE_TIMEOUT)
 const fn ms(time: Duration) -> u64 {
     time.as_millis() as u64
 }
+
+/// How long a recovery waits for other survivors to start. A node that responds by then is not treated as lost,
+/// whatever the operator declared.
+pub const RECOVERY_GRACE: Duration = Duration::from_secs(3);
+/// Pause between the rounds of a recovery.
+pub const RECOVERY_PERIOD: Duration = Duration::from_secs(1);
+/// Timeout of a recovery request: a connection to another region, and a restart of a group.
+pub const RECOVERY_TIMEOUT: Duration = Duration::from_secs(3);

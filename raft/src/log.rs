@@ -182,12 +182,20 @@ impl Log {
         self.finish(state, Some(done));
     }
 
-    /// Records the commit position. Written lazily with the next log commit.
+    /// Advances the commit position, which may be beyond the last entry. Written lazily with the next log
+    /// commit.
     pub fn save_committed(&self, group: PartitionId, id: EntryId) {
         let mut state = self.lock();
         let group = state.group(group);
-        group.committed = Some(id);
-        group.committed_unwritten = true;
+        if Some(id) > group.committed {
+            group.committed = Some(id);
+            group.committed_unwritten = true;
+        }
+    }
+
+    /// The newest entry of this log that is known to be committed.
+    pub fn committed(&self, group: PartitionId) -> Option<EntryId> {
+        self.lock().groups.get(&group)?.last_committed()
     }
 
     /// Removes the entries of `group` from `index` on.

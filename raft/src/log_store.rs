@@ -134,9 +134,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
     }
 
     async fn read_committed(&mut self) -> io::Result<Option<LogId>> {
-        // The commit position may be ahead of the durable entries; the leader resends those lost in a crash.
-        let state = self.log.state(self.group);
-        Ok(state.committed.min(state.last).map(LogId::from))
+        Ok(self.log.committed(self.group).map(LogId::from))
     }
 
     async fn append<I>(&mut self, entries: I, callback: IOFlushed<TypeConfig>) -> io::Result<()>

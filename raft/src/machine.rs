@@ -13,14 +13,15 @@ use openraft::storage::{EntryResponder, RaftSnapshotBuilder, RaftStateMachine, S
 use openraft::{EntryPayload, OptionalSend};
 use tokio::sync::watch;
 use types::limits::{KIB, MIB};
-use types::{Error, Result};
+use types::{Error, PartitionId, ReplicaId, Result};
 
 use crate::engine::{Commands, Entry, LogId, Replies, SnapshotMeta, StoredMembership, TypeConfig};
 use crate::limits::APPLY_ENTRY_COUNT_MAX;
+use crate::log::LogEntry;
 use crate::outgoing::{Outgoing, View};
 use crate::snapshot::SnapshotData;
 use crate::state::{Meta, State, StateStore};
-use crate::{StateMachine, blocking, error};
+use crate::{HostConfig, StateMachine, Witness, blocking, codec, error};
 
 /// Maximum total size of the commands applied as one batch.
 const BATCH_SIZE_MAX: usize = 4 * MIB;
@@ -44,6 +45,7 @@ pub struct Machine {
     /// End of any gap between the state and the log. Reported to openraft as applied, so that log replication
     /// continues.
     missing_upto: Option<LogId>,
+    witness: Option<(Arc<dyn Witness>, ReplicaId, PartitionId)>,
 }
 
 /// Why a state machine has stopped its group, once it has.
@@ -68,7 +70,12 @@ impl Machine {
     ) -> Self {
         let (outgoing, halt, skipped) = (Arc::default(), Reason::default(), Arc::new(skipped));
         let cache = Arc::new(RowCache::new(CACHE_SIZE_MAX));
-        Self { store, cache, outgoing, machine, skipped, applied, halt, missing_upto }
+        Self { store, cache, outgoing, machine, skipped, applied, halt, missing_upto, witness: None }
+    }
+
+    /// Shows every entry to the witness of `config`, if it has one.
+    pub fn with_witness(self, config: &HostConfig, group: PartitionId) -> Self {
+        Self { witness: config.witness.clone().map(|witness| (witness, config.replica, group)), ..self }
     }
 
     /// The cell that receives the halt reason.
@@ -113,6 +120,10 @@ impl Machine {
         let mut meta = self.store.meta();
         let mut all = Vec::with_capacity(entries.len());
         for entry in entries {
+            if let Some((witness, replica, group)) = &self.witness {
+                let LogEntry { id, body } = codec::encode_entry(entry);
+                witness.applying(*replica, *group, id.index, (id.term, crc32fast::hash(&body)));
+            }
             let mut replies = Replies { first: meta.commands + 1, replies: Vec::new() };
             match &entry.payload {
                 EntryPayload::Blank => {}

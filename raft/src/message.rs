@@ -1,5 +1,7 @@
 //! Messages between Raft hosts. Opaque to the transport.
 
+use std::collections::BTreeSet;
+
 use bytes::Bytes;
 use openraft::raft::{AppendEntriesRequest, TransferLeaderRequest, VoteRequest};
 use serde::{Deserialize, Serialize};
@@ -34,6 +36,43 @@ pub enum Body {
     WanGroup(PartitionId, Message),
     /// [`Body::Heartbeats`] from a WAN host.
     WanHeartbeats(Vec<(PartitionId, Append)>),
+    /// A step of the recovery from a lost quorum.
+    Recovery(Recovery),
+}
+
+/// A request from the coordinator of a recovery.
+#[derive(Debug, Serialize, Deserialize)]
+pub enum Recovery {
+    /// Response: a [`CopyReport`] for each group with a log.
+    Survey,
+    /// Rejects these stores from now on.
+    Fence(Vec<ReplicaId>),
+    /// Asks the replica with the longest log to replace the membership.
+    TakeOver(TakeOver),
+}
+
+/// One replica's log.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct CopyReport {
+    pub last: LogId,
+    /// The highest term that it has seen.
+    pub term: u64,
+    /// One set, or two during a change.
+    pub voters: Vec<BTreeSet<ReplicaId>>,
+    pub learners: BTreeSet<ReplicaId>,
+    /// It lacks committed entries, so its membership may be obsolete.
+    pub is_filling: bool,
+}
+
+/// A membership change without a majority.
+#[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TakeOver {
+    pub group: PartitionId,
+    /// The voters that the target reported. It refuses if they have changed.
+    pub replaced: Vec<BTreeSet<ReplicaId>>,
+    pub voters: BTreeSet<ReplicaId>,
+    /// The highest term that any survivor has seen.
+    pub term: u64,
 }
 
 impl Body {
@@ -42,7 +81,7 @@ impl Body {
         match self {
             Body::Group(group, message) => Body::WanGroup(group, message),
             Body::Heartbeats(beats) => Body::WanHeartbeats(beats),
-            wan => wan,
+            other => other,
         }
     }
 }
@@ -203,6 +242,22 @@ impl Append {
     /// The entry that precedes these.
     pub fn prev(&self) -> Option<&LogId> {
         self.prev.as_ref()
+    }
+
+    /// The leader's commit position.
+    pub fn committed(&self) -> Option<EntryId> {
+        self.committed.as_ref().map(EntryId::from)
+    }
+
+    /// Whether a leader that is not older than `term` has a log without the entry `applied`.
+    pub fn contradicts(&self, term: u64, applied: EntryId) -> bool {
+        let entries = self.entries.iter().map(|(term, index, _)| EntryId { term: *term, index: *index });
+        let is_impossible = |id: EntryId| {
+            (id.index <= applied.index && id.term > applied.term)
+                || (id.index >= applied.index && id.term < applied.term)
+        };
+        self.vote.leader_id.term >= term
+            && self.prev.iter().map(EntryId::from).chain(entries).any(is_impossible)
     }
 
     /// Total size of its entries.

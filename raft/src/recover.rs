@@ -1,27 +1,37 @@
-//! Disaster recovery after losing a majority of voters: one replica continues alone.
+//! Disaster recovery after losing a majority of voters: each group continues its longest surviving log.
 //!
-//! Offline and manual only. Entries held only by the lost voters are lost, even if acknowledged, and all
-//! entries in this replica's log become committed, even if unacknowledged. The other stores count as
-//! replaced: one that returns is rejected and rebuilt.
+//! Only an operator starts it, by declaring nodes lost on a stopped survivor. That node compares the
+//! survivors' logs at its next start. Entries held only by the lost voters are lost, even if acknowledged, and
+//! all entries of the longest log become committed, even if unacknowledged. The lost stores count as replaced:
+//! one that returns is rejected and rebuilt.
 
+mod plan;
+pub(crate) mod survivors;
+
+use std::collections::BTreeSet;
 use std::path::Path;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
 use env::Env;
 use env::task::DiskQueue;
 use kv::{Durability, Kv};
 use openraft::{EntryPayload, Membership};
-use types::{Error, PartitionId, ReplicaId, Result, Stamp, Start, StoreUuid};
+use tokio::sync::oneshot;
+use types::{Error, NodeId, PartitionId, ReplicaId, Result, Stamp, Start, StoreUuid};
 
 use crate::codec;
 use crate::config::HostConfig;
-use crate::engine::Entry;
+use crate::engine::{Entry, plain_ids};
 use crate::error::OpenError;
 use crate::log::{EntryId, Log, SavedVote};
 use crate::reconcile::reconcile;
 use crate::shared::open_log;
 use crate::state::{State, StateStore};
-use crate::{gap, label, roster};
+use crate::{gap, label};
+pub use survivors::Assignment;
+
+/// Key of the nodes that were declared lost, until the recovery is complete.
+const LOST_KEY: &[u8] = b"r";
 
 /// A replica's surviving data for one group.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -59,33 +69,12 @@ pub fn state_of(kv: Arc<dyn Kv>, group: PartitionId) -> Result<State> {
     Ok(StateStore::open(kv, group)?.read())
 }
 
-/// Makes the store of `config` the only voter of all `groups`, effective at the next start. `Invalid` if it
-/// lacks one of them. Safe to repeat.
-pub fn take_over(
-    env: &Env,
-    config: &HostConfig,
-    kv: &Arc<dyn Kv>,
-    groups: &[PartitionId],
-    others: &[ReplicaId],
-) -> Result<(), OpenError> {
-    let log = open_log(env, config, DiskQueue::inline())?;
-    for group in groups {
-        let found = surviving_state(&log, kv, *group)?;
-        if found.voters.is_empty() {
-            return Err(OpenError::Other(Error::invalid(format!(
-                "this replica has no data for partition {group}: choose a node that votes in it"
-            ))));
-        }
-    }
-    for group in groups {
-        become_sole_voter(&log, kv, *group, config.replica)?;
-    }
-    log.close();
+/// Declares nodes lost in a store that no process has open, replacing any earlier declaration.
+/// [`crate::Host::recover`] acts on it.
+pub fn declare_lost(kv: &dyn Kv, nodes: &BTreeSet<NodeId>) -> Result<()> {
     let mut batch = kv::Batch::new();
-    for other in others.iter().filter(|other| other.node() != config.replica.node()) {
-        roster::write(&mut batch, &replaced(*other));
-    }
-    Ok(kv.write(batch, Durability::Synced)?)
+    batch.put(LOST_KEY, &codec::encode(nodes));
+    kv.write(batch, Durability::Synced)
 }
 
 fn surviving_state(log: &Log, kv: &Arc<dyn Kv>, partition: PartitionId) -> Result<SurvivingState> {
@@ -99,7 +88,7 @@ fn surviving_state(log: &Log, kv: &Arc<dyn Kv>, partition: PartitionId) -> Resul
         partition,
         voters: voters.collect(),
         applied: meta.commands,
-        committed: index(state.committed.max(applied)),
+        committed: index(log.committed(partition).max(applied)),
         last: index(state.last.max(applied)),
     })
 }
@@ -126,29 +115,30 @@ fn last_membership(
 /// Bytes of entries scanned at once.
 const READ_SIZE_MAX: u64 = types::limits::MIB as u64;
 
-/// Appends a single-voter membership entry in a new term.
-pub(crate) fn become_sole_voter(
+/// Appends an entry that makes `voters` the only members of a stopped group, in a term above `term` and above any
+/// that this log has seen. The receiver yields once it is durable.
+pub(crate) fn append_membership(
     log: &Log,
     kv: &Arc<dyn Kv>,
     group: PartitionId,
     replica: ReplicaId,
-) -> Result<()> {
+    voters: &BTreeSet<ReplicaId>,
+    term: u64,
+) -> Result<oneshot::Receiver<Result<()>>> {
     let applied = StateStore::open(kv.clone(), group)?.meta().log.as_ref().map(EntryId::from);
     if let Some(begin) = reconcile(log, group, applied)? {
         return Err(gap::lost(group, begin));
     }
     let state = log.state(group);
     let last = state.last.or(state.purged);
-    let term = 1 + state.vote.map_or(0, |vote| vote.term).max(last.map_or(0, |last| last.term));
+    let term = 1 + term.max(state.vote.map_or(0, |vote| vote.term)).max(last.map_or(0, |last| last.term));
     let id = EntryId { term, index: last.map_or(0, |last| last.index + 1) };
-    let alone = Membership::new_with_defaults(vec![[replica.0].into()], []);
-    let entry = codec::encode_entry(&Entry { log_id: id.into(), payload: EntryPayload::Membership(alone) });
-    let durable = Arc::new(OnceLock::new());
-    let done = durable.clone();
+    let payload = EntryPayload::Membership(Membership::new_with_defaults(vec![plain_ids(voters)], []));
+    let entry = codec::encode_entry(&Entry { log_id: id.into(), payload });
+    let (done, durable) = oneshot::channel();
     log.save_vote(group, SavedVote { term, node: replica.0, committed: false }, Box::new(|_| ()));
-    log.append(group, vec![entry], Box::new(move |result| drop(done.set(result.map_err(Error::from)))))?;
-    // This log's queue runs jobs synchronously.
-    durable.get().cloned().unwrap_or_else(|| Err(Error::internal("the raft log is closed")))
+    log.append(group, vec![entry], Box::new(move |result| drop(done.send(result.map_err(Error::from)))))?;
+    Ok(durable)
 }
 
 /// A stamp that causes all messages from this store to be rejected.

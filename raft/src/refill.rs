@@ -8,12 +8,12 @@ use bytes::Bytes;
 use env::Env;
 use env::task::DiskQueue;
 use kv::{Batch, Durability, Kv};
-use types::{PartitionId, ReplicaId, Result};
+use types::{Error, PartitionId, ReplicaId, Result};
 
 use crate::config::HostConfig;
 use crate::error::OpenError;
 use crate::log::{EntryId, Log};
-use crate::recover::{self, become_sole_voter};
+use crate::recover::{self, append_membership};
 use crate::roster;
 use crate::shared::open_log;
 use crate::state::{Meta, Staged, State, StateStore};
@@ -73,7 +73,10 @@ impl NewCopy<'_> {
     pub fn finish(self, commands: u64) -> Result<State> {
         let meta = Meta { log: Some(BEGIN.into()), commands, ..Meta::default() };
         self.state.adopt(self.staged, meta)?;
-        become_sole_voter(&self.store.log, &self.store.kv, self.group, self.store.replica)?;
+        let NewStore { log, kv, replica } = self.store;
+        let mut durable = append_membership(log, kv, self.group, *replica, &[*replica].into(), 0)?;
+        // This log's queue runs jobs synchronously.
+        durable.try_recv().map_err(|_| Error::internal("the raft log is closed"))??;
         Ok(self.state.read())
     }
 }

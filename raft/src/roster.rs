@@ -57,15 +57,27 @@ impl Roster {
                 let known = newest.get_mut(&node).expect("a known stamp has been recorded");
                 known.mark = known.mark.max(stamp.mark);
             }
-            Verdict::New => {
-                let mut batch = Batch::new();
-                write(&mut batch, stamp);
-                // Happens once per peer start, so blocking is acceptable.
-                blocking::run(|| self.kv.write(batch, Durability::Synced))?;
-                newest.insert(node, *stamp);
-            }
+            Verdict::New => self.record(&mut newest, stamp)?,
         }
         Ok(None)
+    }
+
+    /// Records a stamp, even if it contradicts the known one of the same store.
+    pub fn meet_forcibly(&self, stamp: &Stamp) -> Result<()> {
+        let mut newest = self.lock();
+        if newest.get(&stamp.replica.node()).is_none_or(|known| known.replica <= stamp.replica) {
+            self.record(&mut newest, stamp)?;
+        }
+        Ok(())
+    }
+
+    fn record(&self, newest: &mut BTreeMap<NodeId, Stamp>, stamp: &Stamp) -> Result<()> {
+        let mut batch = Batch::new();
+        write(&mut batch, stamp);
+        // Happens once per peer start, so blocking is acceptable.
+        blocking::run(|| self.kv.write(batch, Durability::Synced))?;
+        newest.insert(stamp.replica.node(), *stamp);
+        Ok(())
     }
 
     /// The newest stamp of a node.

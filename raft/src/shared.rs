@@ -1,6 +1,6 @@
 //! Resources shared by all groups of a process, and group startup.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::future::Future;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
@@ -14,6 +14,7 @@ use openraft::errors::Fatal;
 use tokio::sync::Semaphore;
 use types::{Error, ErrorKind, PartitionId, ReplicaId, Result};
 
+use crate::catch_up::CatchUp;
 use crate::config::HostConfig;
 use crate::damage::{Checked, Damage};
 use crate::election::ElectionTimer;
@@ -73,7 +74,7 @@ impl Shared {
         kv: Arc<dyn Kv>,
         network: Arc<dyn Network>,
     ) -> Result<Self, OpenError> {
-        config.openraft(true, config.spans.is_wan())?;
+        config.openraft(config.spans.is_wan())?;
         let damage = Damage::default();
         let kv: Arc<dyn Kv> = Checked::new(kv, damage.clone());
         // Single-threaded tests outside the simulator must not wait on a real thread.
@@ -111,7 +112,8 @@ impl Shared {
         let slots = self.lock();
         let slot = slots.get(&id)?;
         let status = slot.group.status();
-        let is_broken = status.role == Role::Stopped || slot.group.gap.is_some();
+        let is_broken =
+            status.role == Role::Stopped || slot.group.gap.is_some() || slot.group.fork().is_some();
         let problem = slot.problem.clone().or(status.problem).filter(|_| is_broken);
         Some(GroupStatus { problem, restarts: slot.restarts, ..status })
     }
@@ -190,6 +192,21 @@ impl Shared {
         delete.await
     }
 
+    /// Stops a group, lets `rewrite` change its log given its voters, and restarts it.
+    pub(crate) async fn rewrite_group<F: Future<Output = Result<()>>>(
+        &self,
+        id: PartitionId,
+        rewrite: impl FnOnce(Vec<BTreeSet<ReplicaId>>) -> F,
+    ) -> Result<()> {
+        let closed = self.starting.lock().await;
+        let group = self.group(id).filter(|_| !*closed);
+        let group = group.ok_or_else(|| Error::unavailable(format!("partition {id} does not run here")))?;
+        let voters = group.report().await?.map(|report| report.voters).unwrap_or_default();
+        group.stop().await;
+        let rewritten = rewrite(voters).await;
+        self.start_again(id).await.and(rewritten)
+    }
+
     async fn start_again(&self, id: PartitionId) -> Result<()> {
         let Some((old, machine)) =
             self.lock().get(&id).map(|slot| (slot.group.clone(), slot.machine.clone()))
@@ -223,7 +240,8 @@ impl Shared {
             }
             let begin = begin.map(LogId::from);
             let skipped = skip::load(&*self.kv, id)?;
-            let machine = Machine::new(store.clone(), machine, skipped, applied_sender, begin);
+            let machine = Machine::new(store.clone(), machine, skipped, applied_sender, begin)
+                .with_witness(&self.config, id);
             machine.announce_restored()?;
             Ok::<_, Error>((store, machine, begin))
         })?;
@@ -239,14 +257,17 @@ impl Shared {
             outgoing: outgoing.clone(),
             streams: self.streams.clone(),
         };
-        let config = self.config.openraft(begin.is_none(), is_wan)?;
+        let config = self.config.openraft(is_wan)?;
         let replica = self.config.replica;
         let raft = Raft::new(replica.0, config, peers, LogStore::new(self.log.clone(), id), machine);
         // Prefer the state machine's halt reason; openraft's error is only a consequence.
         let fatal = |e: Fatal<_>| halt.get().cloned().unwrap_or_else(|| error::fatal(id, &e));
         let raft = Runtime::scope(self.env.random.u64(), raft).await.map_err(fatal)?;
-        if begin.is_none() {
-            elect_if_alone(&raft, replica).await.map_err(fatal)?;
+        let is_sole_voter = is_sole_voter(&raft, replica).await.map_err(fatal)?;
+        let catch_up = CatchUp::new(self.log.clone(), id, replica, is_sole_voter);
+        // A sole voter need not wait for an election timeout.
+        if is_sole_voter && begin.is_none() && catch_up.may_campaign() {
+            raft.trigger().elect(false).await.map_err(fatal)?;
         }
         let (proposer, proposing) = Proposer::new(id, raft.clone(), span.clone());
         let promise = if is_wan { WAN_PROMISE } else { Duration::from_millis(self.config.election_ms.start) };
@@ -273,6 +294,8 @@ impl Shared {
             election,
             halt,
             gap: begin.map(|begin| Gap::new(id, begin)),
+            catch_up,
+            is_forked: false.into(),
         }))
     }
 
@@ -310,13 +333,6 @@ fn damaged(lost: fn(Error) -> OpenError) -> impl FnOnce(Error) -> OpenError {
     move |e| if e.kind() == ErrorKind::Corrupt { lost(e) } else { OpenError::Other(e) }
 }
 
-/// A sole voter need not wait for an election timeout.
-async fn elect_if_alone(raft: &Raft, replica: ReplicaId) -> Result<(), Fatal<TypeConfig>> {
-    let is_alone = move |state: &openraft::RaftState<TypeConfig>| {
-        state.membership_state.effective().voter_ids().eq([replica.0])
-    };
-    if raft.with_raft_state(is_alone).await? {
-        raft.trigger().elect(false).await?;
-    }
-    Ok(())
+async fn is_sole_voter(raft: &Raft, replica: ReplicaId) -> Result<bool, Fatal<TypeConfig>> {
+    raft.with_raft_state(move |state| state.membership_state.effective().voter_ids().eq([replica.0])).await
 }

@@ -15,12 +15,13 @@ use crate::serve::load;
 
 /// The data loss warning shown to the operator.
 const DATA_LOSS_WARNING: &str = "\
-    This makes the node the sole voter of each partition that has lost its majority (--lost lists \
-    the lost nodes; the default is all others). Continue only if those nodes are permanently lost. \
-    Changes that only they held are lost, and this node's uncommitted entries take effect, \
-    acknowledged or not. A voter that later returns is wiped and rebuilt from this one.";
+    At this node's next start, each partition that has lost its majority continues with the longest log \
+    among the surviving nodes (--lost lists the lost nodes; the default is all that do not respond then). \
+    Start the other survivors first, and continue only if the rest are permanently lost. \
+    Changes that only they held are lost, and uncommitted entries of that log take effect, \
+    acknowledged or not. A lost voter that later returns is rebuilt from the survivors.";
 
-/// Makes a node the sole voter, or previews its state.
+/// Requests a recovery from quorum loss, or previews the node's state.
 pub fn recover(env: &Env, config: &Path, lost: &[u64], yes: bool) -> exit::Result<Outcome> {
     let config = load(env, config)?;
     let stopped = StoppedMeta::open(env, &RealPlatform(env.clone()), &config)?;
@@ -53,9 +54,13 @@ pub fn recover(env: &Env, config: &Path, lost: &[u64], yes: bool) -> exit::Resul
         });
     }
     let lost = if lost.is_empty() { stopped.others() } else { lost.iter().copied().map(NodeId).collect() };
-    let taken = stopped.take_over(&lost)?;
+    let taken = stopped.declare_lost(&lost)?;
     let names = taken.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
-    let text = format!("{}This node is the only voter of partitions {names} now: start it.", table.render());
+    let text = format!(
+        "{}Partitions {names} have lost their majority. Start the other surviving nodes, then this one: it compares \
+         their logs and continues the longest.",
+        table.render()
+    );
     let taken: Vec<u32> = taken.iter().map(|partition| partition.0).collect();
     Ok(Outcome::ok(text, json!({ "recovered": true, "taken_over": taken, "partitions": values })))
 }

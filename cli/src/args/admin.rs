@@ -125,12 +125,12 @@ pub enum AdminMeta {
         /// Compare only this partition
         partition: Option<u32>,
     },
-    /// Make this node the sole voter after a permanent loss of quorum
+    /// Continue from the longest surviving log after a permanent loss of quorum
     Recover {
         /// Configuration file of the stopped node (TOML)
         #[arg(long, value_name = "FILE")]
         config: PathBuf,
-        /// Permanently lost nodes; defaults to all other nodes
+        /// Permanently lost nodes; defaults to all that do not respond when this node starts
         #[arg(long, value_name = "NODE", value_delimiter = ',')]
         lost: Vec<u64>,
         /// Recover; by default, only show this node's state and the possible data loss

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use futures::future::join_all;
 use proto::map::{ClusterMap, Partition, PartitionKind};
+use raft::recover::Assignment;
 use tokio::sync::watch;
 use tracing::{debug, warn};
 use tree::index::IndexMachine;
@@ -94,6 +95,30 @@ impl Metaserver {
             }
             // Retry failed opens even if the map does not change.
             let _ = env::time::timeout(VOTERS_CHECK_PERIOD, maps.changed()).await;
+        }
+    }
+
+    /// Completes a recovery from quorum loss, if the operator has requested one on this node.
+    pub(super) async fn recover_groups(self: Arc<Self>) {
+        let assignment = || {
+            let map = self.map.borrow();
+            Assignment {
+                stores: map.nodes.keys().filter_map(|node| map.replica(*node)).collect(),
+                voters: map
+                    .partitions
+                    .iter()
+                    .map(|partition| (partition.id, partition.voters.clone()))
+                    .collect(),
+            }
+        };
+        let retired = async {
+            while !self.is_retired() {
+                env::time::sleep(VOTERS_CHECK_PERIOD).await;
+            }
+        };
+        tokio::select! {
+            done = self.host.recover(assignment) => done.unwrap_or_else(|e| warn!("the recovery has stopped: {e}")),
+            () = retired => {}
         }
     }
 

@@ -66,6 +66,7 @@ impl Metaserver {
         env::task::spawn(self.clone().run_expiry());
         env::task::spawn(self.clone().keep_groups());
         env::task::spawn(self.clone().leave_groups());
+        env::task::spawn(self.clone().recover_groups());
         env::task::spawn(self.clone().keep_filters());
         env::task::spawn(self.keep_voters());
     }

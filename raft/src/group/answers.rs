@@ -1,18 +1,24 @@
 //! Handles Raft messages from a group's peers.
 
+use std::sync::atomic::Ordering;
+
 use bytes::Bytes;
 use env::time::now;
+use openraft::async_runtime::WatchReceiver;
 use openraft::errors::Fatal;
+use openraft::raft::VoteRequest;
 use openraft::storage::Snapshot;
 use types::{Error, Result};
 
 use super::Group;
 use crate::engine::TypeConfig;
 use crate::limits::APPEND_TIMEOUT;
-use crate::log::Headroom;
+use crate::log::{EntryId, Headroom};
 use crate::message::{Append, Message, Piece, PieceAnswer};
 use crate::snapshot::SnapshotData;
 use crate::{blocking, codec, error};
+
+const FILLING: &str = "is still being filled here";
 
 impl Group {
     /// Handles one message from a peer.
@@ -30,7 +36,7 @@ impl Group {
                 self.handle_append(append).await
             }
             Message::Vote(request) => {
-                self.check_votes()?;
+                self.check_candidate(&request)?;
                 let answer = self.raft.vote(request).await;
                 if answer.as_ref().is_ok_and(|answer| answer.vote_granted) {
                     self.postpone_election();
@@ -38,9 +44,10 @@ impl Group {
                 self.answer(answer.map_err(|e| e.unwrap_fatal()))
             }
             Message::PreVote(request) => {
-                self.check_votes()?;
+                self.check_candidate(&request)?;
                 self.answer(self.raft.pre_vote(request).await.map_err(|e| e.unwrap_fatal()))
             }
+            Message::TransferLeader(_) if !self.may_campaign() => Err(self.unavailable(FILLING)),
             Message::TransferLeader(request) => self.answer(self.raft.handle_transfer_leader(request).await),
             Message::HasMember(replica) => Ok(codec::encode(&self.has_member(replica).await?)),
             Message::HasSpace => Ok(codec::encode(&(self.log.headroom() == Headroom::Everything))),
@@ -61,6 +68,10 @@ impl Group {
         if has_entries {
             self.check_headroom(Headroom::Freeing)?;
         }
+        self.check_history(&append)?;
+        if !self.catch_up.note_leader(append.committed()) {
+            return Err(self.unavailable(FILLING));
+        }
         let arrived = now();
         let answer = self.raft.append_entries(append.into_request()?).await;
         if answer.as_ref().is_ok_and(|answer| answer.is_success()) {
@@ -77,13 +88,34 @@ impl Group {
         answer.map(|answer| codec::encode(&answer)).map_err(|e| error::fatal(self.id, &e))
     }
 
-    /// A vote given now could elect a leader while another still reads under a lease that this node had confirmed
-    /// before it was restarted.
-    fn check_votes(&self) -> Result<()> {
-        if now() >= self.votes_from {
-            return Ok(());
+    /// Rejects a leader whose log lacks an entry that is applied here. Following it would destroy the only
+    /// record of one of two histories.
+    fn check_history(&self, append: &Append) -> Result<()> {
+        let (term, applied) = {
+            let metrics = self.raft.metrics();
+            let metrics = metrics.borrow_watched();
+            (metrics.current_term, metrics.last_applied.as_ref().map(EntryId::from))
+        };
+        // Metrics may lag, so the log has the last word on the term.
+        let contradicts = |term| applied.is_some_and(|applied| append.contradicts(term, applied));
+        let is_forked =
+            contradicts(term) && self.log.state(self.id).vote.is_some_and(|vote| contradicts(vote.term));
+        if is_forked || !append.is_heartbeat() {
+            self.is_forked.store(is_forked, Ordering::Relaxed);
         }
-        Err(self.unavailable("was just started here and does not vote yet"))
+        self.fork().filter(|_| is_forked).map_or(Ok(()), Err)
+    }
+
+    fn check_candidate(&self, request: &VoteRequest<TypeConfig>) -> Result<()> {
+        // A vote given now could elect a leader while another still reads under a lease that this node had
+        // confirmed before it was restarted.
+        if now() < self.votes_from {
+            return Err(self.unavailable("was just started here and does not vote yet"));
+        }
+        match self.catch_up.may_vote_for(request.last_log_id.as_ref().map(EntryId::from)) {
+            true => Ok(()),
+            false => Err(self.unavailable(FILLING)),
+        }
     }
 
     async fn take_piece(&self, piece: Piece) -> Result<PieceAnswer> {

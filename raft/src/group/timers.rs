@@ -13,12 +13,13 @@ impl Group {
 
     /// Advances the election timer. Returns a campaign to run if one is due.
     pub(crate) fn tick(&self) -> Option<impl Future<Output = ()> + use<>> {
+        let may_campaign = self.may_campaign();
+        self.raft.runtime_config().elect(may_campaign);
         let Some(election) = &self.election else {
             self.ticks.adjust(&self.raft);
             return None;
         };
-        // A replica without its state must not lead.
-        if self.is_leader() || self.gap.is_some() {
+        if self.is_leader() || !may_campaign {
             election.reset();
             return None;
         }
@@ -26,6 +27,11 @@ impl Group {
         Some(async move {
             let _ = raft.trigger().elect(true).await; // As above.
         })
+    }
+
+    /// A replica must not lead without its state, or with a part of its log.
+    pub(crate) fn may_campaign(&self) -> bool {
+        self.gap.is_none() && self.catch_up.may_campaign()
     }
 
     /// Restarts the election timer under WAN timing.

@@ -40,6 +40,6 @@ pub struct GroupState {
     pub purged: Option<EntryId>,
     /// The newest entry; `purged` when there is none.
     pub last: Option<EntryId>,
-    /// The newest entry known to be committed; may be stale.
+    /// The newest entry known to be committed; may be stale, or beyond `last`.
     pub committed: Option<EntryId>,
 }

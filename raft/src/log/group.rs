@@ -59,6 +59,14 @@ impl GroupLog {
         }
     }
 
+    /// The newest entry here that is known to be committed. If the commit position is beyond the log, only
+    /// entries of its own term are certain to lead up to it.
+    pub fn last_committed(&self) -> Option<EntryId> {
+        let (committed, last) = (self.committed?, self.last()?);
+        let id = if committed.term == last.term { committed.min(last) } else { committed };
+        self.place(id.index).filter(|place| place.term == id.term).map(|_| id)
+    }
+
     /// One more than the index of the last entry.
     pub fn end(&self) -> u64 {
         self.start + self.places.len() as u64

@@ -199,36 +199,3 @@ async fn a_message_names_its_sender_and_recipient() {
     assert_eq!(cluster.propose(A, "after").await.index, 2);
     cluster.crash(replica(1)).await;
 }
-
-/// With two of three voters permanently lost, the third can be forced to continue alone. The others are
-/// rejected until rebuilt.
-#[tokio::test(start_paused = true)]
-async fn one_replica_takes_over() {
-    let mut cluster = Cluster::with_leaders(45, 3).await;
-    for count in 0..20 {
-        cluster.propose(A, &count.to_string()).await;
-    }
-    cluster.caught_up(replica(3), A).await;
-    for id in 1..=3 {
-        cluster.crash(replica(id)).await;
-    }
-    let node = &cluster.nodes[&replica(3)];
-    let (config, kv) =
-        (config(replica(3), node.last, "/log".into()), Arc::new(node.kv.clone()) as Arc<dyn Kv>);
-    let found = raft::recover::survey(&node.env, &config, &kv, &GROUPS).unwrap();
-    assert_eq!(found.len(), 3);
-    assert_eq!(found[0].voters, [1, 2, 3].map(replica));
-    assert!(
-        found[0].applied <= 20 && found[0].last >= found[0].committed && found[0].committed > 0,
-        "{found:?}"
-    );
-    raft::recover::take_over(&node.env, &config, &kv, &GROUPS, &found[0].voters).unwrap();
-    cluster.open(replica(3)).await;
-    assert_eq!(cluster.propose(A, "alone").await.index, 21);
-    // A voter that returns with its old store is rejected, and so are its votes.
-    cluster.open(replica(1)).await;
-    let mut failure = cluster.nodes[&replica(1)].host.as_ref().unwrap().failure();
-    let notified = env::time::timeout(Duration::from_secs(60), failure.wait_for(Option::is_some)).await;
-    assert!(matches!(notified.expect("it is notified").unwrap().clone(), Some(StoreFailure::Refused(_))));
-    assert_eq!(cluster.propose(A, "still alone").await.index, 22);
-}

@@ -9,6 +9,8 @@ mod cluster;
 mod headroom;
 mod heartbeats;
 mod identity;
+mod recover;
 mod reinstall;
+mod rejoin;
 mod snapshots;
 mod wan;
