@@ -33,7 +33,9 @@ use crate::links::{MetaLinks, RaftLinks};
 use crate::platform::Platform;
 use crate::rivals;
 use crate::service::NodeService;
-use crate::store::{Remedy, StoreRecord, TimeNote, check_others, lost, remedy};
+use crate::store::{
+    Remedy, StoreRecord, TimeNote, check_others, holds_only_index, is_regional, lost, remedy,
+};
 
 /// Keeps a node's metaserver running.
 pub struct MetaKeeper {
@@ -89,15 +91,23 @@ impl MetaKeeper {
     /// Opens the store at startup. Returns once the metaserver runs, or once recovery from peers has started
     /// in the background. `Corrupt` if recovery needs peers and there are none.
     pub async fn start(self: Arc<Self>) -> Result<()> {
-        while self.record().number.is_some() {
+        let mut is_replaced = self.record().number.is_none();
+        while !is_replaced {
             let remedy = match self.open().await {
                 Ok(()) => break,
                 Err(Failure::Other(e)) => return Err(e),
                 Err(Failure::Store(e)) => self.remedy(&e)?,
             };
+            is_replaced = remedy == Remedy::Replace;
             if remedy == Remedy::Reopen || self.has_others() {
                 break;
             }
+        }
+        // While this node runs, the cluster takes its region for working and sends content there.
+        if is_replaced && holds_only_index(&self.cluster.map(), self.membership.node) {
+            self.check_others()
+                .await
+                .or_else(|e| if e.kind() == ErrorKind::Corrupt { Err(e) } else { Ok(()) })?;
         }
         let keeping = env::task::spawn(self.clone().keep());
         let _ = self.keeping.set(keeping);
@@ -241,6 +251,7 @@ impl MetaKeeper {
                     self.report_problem("cannot be replaced", &e);
                 }
             }
+            Err(e) if e.kind() == ErrorKind::Corrupt => self.report_problem("cannot be used", &e),
             // The peers would only report that they are waiting for this node.
             Err(_) => {
                 let advice = format!(
@@ -257,17 +268,23 @@ impl MetaKeeper {
 
     /// Registers a replacement store, provided that all its data exists elsewhere.
     async fn register_replacement(&self, new: StoreRecord) -> Result<StoreRecord> {
-        // Keep it short, since the old store is not being retried meanwhile.
-        let deadline = env::time::now() + LEADER_ATTEMPT_TIMEOUT;
-        let status = self.cluster.ask_until(ROOT, &FetchStatus {}, LEADER_ATTEMPT_TIMEOUT, deadline);
-        check_others(&status.await?, self.membership.node)?;
+        self.check_others().await?;
         self.register(new).await
     }
 
-    /// Whether every partition that this node votes in has other voters.
+    async fn check_others(&self) -> Result<()> {
+        // Keep it short, since the old store is not being retried meanwhile.
+        let deadline = env::time::now() + LEADER_ATTEMPT_TIMEOUT;
+        let status = self.cluster.ask_until(ROOT, &FetchStatus {}, LEADER_ATTEMPT_TIMEOUT, deadline);
+        check_others(&status.await?, self.membership.node)
+    }
+
+    /// Whether the cluster's files have voters other than this node. A region's index may have none, but the
+    /// cluster outlives it.
     fn has_others(&self) -> bool {
         let map = self.map.borrow();
-        map.partitions.iter().all(|partition| partition.voters != [self.membership.node])
+        let mut shared = map.partitions.iter().filter(|partition| !is_regional(&map, partition));
+        shared.all(|partition| partition.voters != [self.membership.node])
     }
 
     /// True when no other node holds metadata.
@@ -310,6 +327,7 @@ impl MetaKeeper {
             fresh_state: record.fresh,
             spans: self.spans.clone(),
             has_others: self.has_others(),
+            witness: self.platform.witness(),
             log_tail: LogTail { count: self.config.log_tail_count, ..config.log_tail },
             ..config
         };

@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
 use client::health;
 use proto::cluster::ClusterStatus;
+use proto::map::{ClusterMap, Partition, PartitionKind};
 use raft::{Last, OpenError};
 use serde::{Deserialize, Serialize};
 use tracing::warn;
@@ -127,14 +128,33 @@ pub fn lost(record: &StoreRecord, why: &Error) -> Error {
 }
 
 /// `Unavailable` unless every partition that `node` votes in has a leader, which proves that peers hold all
-/// its data and can continue without it.
+/// its data and can continue without it. `Corrupt` if it had the only copy of a region's index.
 pub fn check_others(status: &ClusterStatus, node: NodeId) -> Result<()> {
-    let voted_in = status.map.partitions.iter().filter(|partition| partition.voters.contains(&node));
+    let map = &status.map;
+    if holds_only_index(map, node) {
+        let region = map.regions.name(map.region_of(node));
+        return Err(Error::corrupt(format!(
+            "node {node} has lost its metadata, with the only copy of the chunk index of region {region}: put its \
+             directory `meta` back, or restore a backup. Or leave the node stopped, and give up the content that \
+             only {region} holds with `cloudsync admin region evacuate {region}`"
+        )));
+    }
+    let voted_in = map.partitions.iter().filter(|partition| partition.voters.contains(&node));
     let led = |id: PartitionId| health::leader(status, id).is_some_and(|leader| leader != node);
     match voted_in.map(|partition| partition.id).find(|id| !led(*id)) {
         None => Ok(()),
         Some(id) => Err(Error::unavailable(format!("partition {id} has no leader without this node"))),
     }
+}
+
+/// Whether `node` is the only voter of its region's index.
+pub fn holds_only_index(map: &ClusterMap, node: NodeId) -> bool {
+    map.partitions.iter().any(|partition| is_regional(map, partition) && partition.voters == [node])
+}
+
+/// Whether a partition is a part of one region's index, in a cluster with regions.
+pub fn is_regional(map: &ClusterMap, partition: &Partition) -> bool {
+    map.has_regions() && partition.kind == PartitionKind::Index
 }
 
 /// Periodically persists the time, to detect a wrong clock at the next start.
