@@ -1,5 +1,6 @@
 //! Request routing: the cluster map, partition leaders, and retries up to a deadline.
 
+mod leaders;
 mod reads;
 mod regional;
 
@@ -27,6 +28,7 @@ use crate::limits::{CLIENT_BACKOFF_MS, DIGEST_TIMEOUT, LOG_FULL_TIMEOUT};
 use crate::mounts::KnownMounts;
 use crate::route::Route;
 use crate::seeds;
+use leaders::Leaders;
 
 /// Seed addresses for finding the cluster.
 #[derive(Clone, Debug)]
@@ -44,7 +46,7 @@ pub struct Cluster {
     pub(crate) dial: Arc<dyn Dial>,
     endpoints: Endpoints,
     map: watch::Sender<Arc<ClusterMap>>,
-    leaders: Mutex<BTreeMap<PartitionId, NodeId>>,
+    leaders: Mutex<Leaders>,
     /// When each node, or another in its region, last failed to answer. Only with regions.
     silent: Arc<Mutex<BTreeMap<NodeId, Instant>>>,
     pub(crate) mounts: Mutex<KnownMounts>,
@@ -187,11 +189,12 @@ impl Cluster {
         for round in 0.. {
             let partition = route.partition(&self.map());
             let mut error = None;
-            for node in self.voters_in_order(partition, is_local) {
+            let mut unasked = self.voters_in_order(partition, is_local).into_iter();
+            for node in unasked.by_ref() {
                 match self.call_voter(node, &request, attempt, deadline).await {
                     Ok(reply) if is_local => return Ok(reply),
                     Ok(reply) => {
-                        self.leaders().insert(partition, node);
+                        self.leaders().found(partition, node);
                         return Ok(reply);
                     }
                     Err(e) if !e.is_transient() => return Err(e),
@@ -203,7 +206,7 @@ impl Cluster {
                     break;
                 }
             }
-            self.leaders().remove(&partition);
+            self.leaders().missed(partition, unasked.collect(), env::time::now());
             let no_voters = || Error::unavailable(format!("partition {partition} has no voters in the map"));
             let error = more_informative(reason.take(), error.unwrap_or_else(no_voters));
             reason = Some(error.clone()).filter(|error| error.kind() == ErrorKind::Busy);
@@ -319,12 +322,9 @@ impl Cluster {
         Ok(())
     }
 
-    /// The last known leader first, then live voters, starting with the preferred leader.
     fn voters_in_order(&self, partition: PartitionId, is_local: bool) -> Vec<NodeId> {
         let map = self.map();
-        let leader = self.leaders().get(&partition).copied();
-        let mut voters = map.voters(partition).to_vec();
-        voters.sort_by_key(|v| (Some(*v) != leader, map.nodes.get(v).is_none_or(|n| !n.up)));
+        let mut voters = self.leaders().order(&map, partition, env::time::now(), &self.env.random);
         if map.has_regions() {
             self.order_by_region(&map, &mut voters, is_local);
         }
@@ -350,7 +350,7 @@ impl Cluster {
         .await
     }
 
-    fn leaders(&self) -> std::sync::MutexGuard<'_, BTreeMap<PartitionId, NodeId>> {
+    fn leaders(&self) -> std::sync::MutexGuard<'_, Leaders> {
         self.leaders.lock().expect("lock poisoned")
     }
 }

@@ -194,3 +194,7 @@ pub const BACKUP_FAILURE_COUNT_MAX: u32 = 2;
 pub const BACKUP_OVERDUE_MS_MAX: u64 = 6 * 3_600_000;
 /// How long an upload waits for the indexes of all regions. The map shows a failed region only seconds later.
 pub const LOSS_CHECK_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// How long a partition's voters may fail to lead before other meta nodes are asked too: longer than an election
+/// between regions, which must not wait for them.
+pub const LEADER_SEARCH_DELAY: Duration = Duration::from_secs(5);
