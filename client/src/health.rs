@@ -19,7 +19,7 @@ use types::{DiskId, NodeId, counted};
 use crate::limits::{BACKUP_FAILURE_COUNT_MAX, BACKUP_OVERDUE_MS_MAX};
 
 pub use disks::{disk_problem, disk_report, disk_trouble, node_disk_problems, storm};
-pub use groups::{ReplicaStatus, leader, replicas};
+pub use groups::{ReplicaStatus, leader, may_vote, may_vote_on_files, replicas};
 
 /// A cluster's problems and informational notes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -1,6 +1,6 @@
 //! `admin layout`: drains, replaces and rebalances disks and nodes, with a preview of the data that moves.
 
-use client::health::disk_report;
+use client::health::{disk_report, may_vote};
 use proto::cluster::ClusterStatus;
 use proto::layout::{ControlLayout, DiskPlan, Exclusions, LayoutChange, LayoutPlan};
 use proto::map::ClusterMap;
@@ -100,8 +100,7 @@ fn show(status: &ClusterStatus, plan: &LayoutPlan) -> Outcome {
     for (id, disk) in &map.disks {
         let slots = plan.disks.get(id).copied().unwrap_or_default();
         let used = disk_report(status, *id).map_or(0, |report| report.used_bytes);
-        let votes = layout.applied.nodes.contains(&disk.node)
-            && map.partitions.iter().any(|partition| partition.voters.contains(&disk.node));
+        let votes = layout.applied.nodes.contains(&disk.node) && may_vote(status, disk.node);
         let [is_excluded, will_be] =
             [&layout.applied, &layout.staged].map(|excluded| excluded.contains(*id, disk.node));
         let state = match is_excluded {

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use proto::cluster::{ClusterStatus, PartitionReport};
-use proto::map::{ClusterMap, Partition, Role};
+use proto::map::{ClusterMap, Partition, PartitionKind, Role};
 use types::{FeatureLevel, NodeId, PartitionId, ReplicaId};
 
 use crate::limits::REPLICA_BEHIND_MS_MAX;
@@ -16,6 +16,25 @@ pub fn leader(status: &ClusterStatus, partition: PartitionId) -> Option<NodeId> 
     let reports = up.flat_map(|(id, heartbeat)| heartbeat.partitions.iter().map(move |report| (id, report)));
     let leading = reports.filter(|(_, report)| report.id == partition && report.leading);
     leading.max_by_key(|(_, report)| report.term).map(|(id, _)| id)
+}
+
+/// Whether some partition may still need this node's vote. The map changes first, so it alone does not tell.
+pub fn may_vote(status: &ClusterStatus, node: NodeId) -> bool {
+    status.map.partitions.iter().any(|partition| may_vote_in(status, node, partition))
+}
+
+/// Like [`may_vote`], but ignores the chunk indexes, which stay in their regions.
+pub fn may_vote_on_files(status: &ClusterStatus, node: NodeId) -> bool {
+    let mut shared = status.map.partitions.iter().filter(|partition| partition.kind != PartitionKind::Index);
+    shared.any(|partition| may_vote_in(status, node, partition))
+}
+
+fn may_vote_in(status: &ClusterStatus, node: NodeId, partition: &Partition) -> bool {
+    let is_voter = |report: &PartitionReport| report.voters.iter().any(|voter| voter.node() == node);
+    let led = leader(status, partition.id).and_then(|leader| report(status, leader, partition.id));
+    // Without a leader, the node's own replica is the best evidence.
+    partition.voters.contains(&node)
+        || led.or_else(|| report(status, node, partition.id)).is_some_and(is_voter)
 }
 
 /// Status of one replica of a partition.
