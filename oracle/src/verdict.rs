@@ -21,6 +21,8 @@ pub enum Invariant {
     Acl,
     /// I-DET.
     Det,
+    /// I-LOG.
+    Log,
     /// I-HEAL.
     Heal,
     /// I-BOUND.
@@ -43,6 +45,7 @@ impl fmt::Display for Invariant {
             Invariant::Tree => "I-TREE",
             Invariant::Acl => "I-ACL",
             Invariant::Det => "I-DET",
+            Invariant::Log => "I-LOG",
             Invariant::Heal => "I-HEAL",
             Invariant::Bound => "I-BOUND",
             Invariant::Region => "I-REGION",

@@ -25,6 +25,9 @@ pub struct RunArgs {
     /// Also share folders, and have users attempt forbidden actions
     #[arg(long)]
     pub sharing: bool,
+    /// Found the cluster on one node, and let an operator take a step per 10 of --seconds
+    #[arg(long, conflicts_with_all = ["regions", "sharing"])]
+    pub lifecycle: bool,
     /// Leave out these faults of the plan, counted from 0
     #[arg(long, value_delimiter = ',')]
     pub without: Vec<usize>,
@@ -60,6 +63,7 @@ impl RunArgs {
             seconds,
             kinds,
             sharing,
+            lifecycle: self.lifecycle,
             without: self.without.clone(),
         })
     }
@@ -77,6 +81,9 @@ impl RunArgs {
         }
         if self.sharing {
             words.push("--sharing".to_owned());
+        }
+        if self.lifecycle {
+            words.push("--lifecycle".to_owned());
         }
         if !self.without.is_empty() {
             let without: Vec<String> = self.without.iter().map(usize::to_string).collect();

@@ -12,18 +12,21 @@ use crate::shrink;
 
 /// Maximum number of problems printed per run.
 const PROBLEM_COUNT: usize = 3;
-/// By default, one in this many seeds also runs with regions.
-const REGIONAL_SHARE: u64 = 10;
+/// By default, one in this many seeds also runs with regions, and with an operator.
+const EXTRA_SHARE: u64 = 10;
 
 /// Runs `count` seeds starting at `first`, and repeats the first `twice` of them. Returns true if no
 /// invariant broke.
 pub fn all(first: u64, count: u64, twice: u64, args: &RunArgs) -> Result<bool> {
     let (mut passed, mut failed) = run(first, count, twice, args)?;
-    if args.regions.is_none() && args.faults.is_empty() && count >= REGIONAL_SHARE {
-        progress("with three regions:");
+    if args.regions.is_none() && args.faults.is_empty() && !args.lifecycle && count >= EXTRA_SHARE {
         let regional = RunArgs { regions: Some(3), ..args.clone() };
-        let more = run(first, count / REGIONAL_SHARE, twice / REGIONAL_SHARE, &regional)?;
-        (passed, failed) = (passed + more.0, failed + more.1);
+        let lifecycle = RunArgs { lifecycle: true, sharing: false, ..args.clone() };
+        for (title, args) in [("with three regions:", regional), ("with an operator:", lifecycle)] {
+            progress(title);
+            let more = run(first, count / EXTRA_SHARE, twice / EXTRA_SHARE, &args)?;
+            (passed, failed) = (passed + more.0, failed + more.1);
+        }
     }
     print(format_args!("{passed} passed, {failed} failed"));
     Ok(failed == 0)

@@ -6,7 +6,7 @@ use oracle::{CheckResult, Invariant};
 use proto::block::Layout;
 use proto::map::ClusterMap;
 use proto::replication::LocateChunks;
-use types::{ChunkId, NodeId, PgId, RegionId, Result};
+use types::{ChunkId, PgId, RegionId, Result};
 
 use crate::parts;
 use crate::world::World;
@@ -32,7 +32,7 @@ impl Holders {
         }
         // An interrupted write leaves shards that are readable until they are collected.
         for region in BTreeSet::from_iter(map.disks.values().map(|disk| map.region_of(disk.node))) {
-            let known = registered(world, region, &holders.0.keys().copied().collect()).await?;
+            let known = registered(world, map, region, &holders.0.keys().copied().collect()).await?;
             for (_, regions) in holders.0.iter_mut().filter(|(chunk, _)| !known.contains(chunk)) {
                 regions.remove(&region);
             }
@@ -56,10 +56,12 @@ impl Holders {
 /// The subset of these chunks that is live in a region's index.
 pub async fn registered(
     world: &World,
+    map: &ClusterMap,
     region: RegionId,
     chunks: &BTreeSet<ChunkId>,
 ) -> Result<BTreeSet<ChunkId>> {
-    let node = world.front_end(region.0.into(), NodeId(1)).await?;
+    let member = map.nodes.keys().next().expect("a cluster has a node");
+    let node = world.front_end(region.0.into(), *member).await?;
     let mut found = BTreeSet::new();
     for chunk in chunks {
         let partition = node.map().store(region)?.partition(chunk);

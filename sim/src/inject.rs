@@ -12,7 +12,8 @@ use net::testing::{Jitter, LinkFaults};
 use types::limits::{SIM_REORDER_DELAY, SIM_VOTER_LAG, SIM_WAKE_TIME};
 use types::{NodeId, PartitionId, Result};
 
-use crate::plan::{Fault, MetadataDamage, TargetPartition};
+use crate::plan::{Fault, MetadataDamage, ScheduledFault, TargetPartition};
+use crate::trace::Trace;
 use crate::world::{World, healthy_links};
 
 /// The disk directory on every node.
@@ -20,8 +21,22 @@ const DISK: &str = "/disk1";
 /// Its segment directory.
 const SEGMENTS: &str = "/disk1/seg";
 
-/// Injects a fault, using `client` to find leaders. `home` is the clients' partition. Returns the nodes whose
-/// processes it killed.
+/// Injects a fault and ends it after its time, using `client` to find leaders. `home` is the clients' partition.
+pub async fn strike(
+    world: &mut World,
+    ScheduledFault { fault, for_ms, .. }: &ScheduledFault,
+    client: &Cluster,
+    home: PartitionId,
+    trace: &Trace,
+) -> Result<()> {
+    trace.note(format_args!("fault begins: {fault:?}"));
+    let down = begin(world, fault, client, home).await?;
+    time::sleep(Duration::from_millis(*for_ms)).await;
+    trace.note(format_args!("fault ends: {fault:?}"));
+    end(world, fault, &down).await
+}
+
+/// Injects a fault. Returns the nodes whose processes it killed.
 pub async fn begin(
     world: &mut World,
     fault: &Fault,
@@ -32,11 +47,14 @@ pub async fn begin(
     match fault {
         Fault::Crash(nodes) => return Ok(crash(world, nodes)),
         Fault::CrashAll => return Ok(crash(world, &all)),
-        Fault::CrashLeader(target) => return Ok(crash(world, &leader_of(client, *target, home).await)),
+        Fault::CrashLeader(target) => {
+            let leader = leader_of(world, client, *target, home).await;
+            return Ok(crash(world, &leader));
+        }
         Fault::Pause(node) => world.pause(*node),
         Fault::Suspend(node) => world.suspend(*node),
         Fault::SuspendLeader(target) => {
-            let leader = leader_of(client, *target, home).await;
+            let leader = leader_of(world, client, *target, home).await;
             split(world, &leader);
             leader.iter().for_each(|node| world.suspend(*node));
         }
@@ -45,7 +63,7 @@ pub async fn begin(
             world.network.cut_one_way(world.address(*from), world.address(*to));
         }
         Fault::Split(nodes) => split(world, nodes),
-        Fault::SplitLeader(target) => split(world, &leader_of(client, *target, home).await),
+        Fault::SplitLeader(target) => split(world, &leader_of(world, client, *target, home).await),
         Fault::Loss(chance) => {
             world.network.set_default(LinkFaults { loss_per_million: *chance, ..healthy_links() })
         }
@@ -203,13 +221,18 @@ async fn leave_behind(
 }
 
 /// A partition's leader; empty if no node responds.
-async fn leader_of(client: &Cluster, target: TargetPartition, home: PartitionId) -> Vec<NodeId> {
+async fn leader_of(
+    world: &World,
+    client: &Cluster,
+    target: TargetPartition,
+    home: PartitionId,
+) -> Vec<NodeId> {
     let Ok(status) = client.fetch_status().await else { return Vec::new() };
     let partition = match target {
         TargetPartition::Home => home,
         TargetPartition::Index(place) => status.map.partitions[place % status.map.partitions.len()].id,
     };
-    leader(&status, partition).into_iter().collect()
+    leader(&status, partition).and_then(|node| world.machine(node)).into_iter().collect()
 }
 
 fn split(world: &World, nodes: &[NodeId]) {

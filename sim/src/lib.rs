@@ -10,9 +10,11 @@ compile_error!(
     "the simulation draws tokio's own choices from its seed: build with --cfg tokio_unstable (.cargo/config.toml)"
 );
 
+mod clients;
 mod copies;
 pub mod decoders;
 mod inject;
+mod life;
 mod limits;
 mod parts;
 pub mod picture;
@@ -22,6 +24,7 @@ mod replicas;
 pub mod run;
 mod slots;
 pub mod trace;
+mod witness;
 pub mod world;
 
 #[cfg(test)]

@@ -4,3 +4,9 @@ use std::time::Duration;
 
 /// The duration of a simulated decode: about that of a photo's tile.
 pub const SIM_DECODE_TIME: Duration = Duration::from_millis(50);
+/// A client's pause after each operation in a life, in milliseconds.
+pub const LIFE_PAUSE_MS: std::ops::Range<u64> = 100..700;
+/// How long the clients of an era work before the operator's first step, so that there is something to lose.
+pub const LIFE_WARM_UP: Duration = Duration::from_secs(4);
+/// Maximum total size of the chunks that the survey of a past era requests from every node.
+pub const LIFE_SERVED_BYTES_MAX: u64 = 16 << 20;

@@ -3,9 +3,12 @@
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 
+use env::task::Owner;
 use sim::plan::Plan;
 use sim::run::Report;
 use sim::trace::Trace;
+use tracing_subscriber::fmt::format::Writer;
+use tracing_subscriber::fmt::time::FormatTime;
 use types::Result;
 use types::limits::SIM_RUN_TIMEOUT;
 
@@ -22,6 +25,19 @@ pub struct Files {
     /// Draw the end of the run as SVG into this file
     #[arg(long, value_name = "FILE")]
     picture: Option<PathBuf>,
+    /// Print the nodes' logs, with this filter, for example `info` or `warn,raft=debug`
+    #[arg(long, value_name = "FILTER")]
+    log: Option<String>,
+}
+
+/// Prefixes each log line with the simulated time and the process.
+struct Simulated(env::time::Instant);
+
+impl FormatTime for Simulated {
+    fn format_time(&self, out: &mut Writer<'_>) -> std::fmt::Result {
+        let process = Owner::current().map(|owner| owner.name().to_owned()).unwrap_or_default();
+        write!(out, "{:.3} {process}", self.0.elapsed().as_secs_f64())
+    }
 }
 
 /// Runs a seed and prints a report or one line of JSON. Returns true if no invariant broke.
@@ -32,6 +48,10 @@ pub fn run(seed: u64, args: &RunArgs, files: &Files, json: bool) -> Result<bool>
     let panics = catch_panics();
     let (mut report, trace) = env::task::run_simulated(seed, async {
         let trace = Trace::new(keep);
+        if let Some(filter) = &files.log {
+            let timer = Simulated(env::time::now());
+            tracing_subscriber::fmt().with_env_filter(filter).with_timer(timer).with_ansi(false).init();
+        }
         (sim::run::run(&plan, &trace).await, trace)
     });
     report.judge_panics(&panics.lock().expect("lock poisoned"));
@@ -71,6 +91,13 @@ fn describe(plan: &Plan, report: &Report, trace: &Trace, cpu_seconds: f64) -> St
     let mut text = format!("seed {}: {} nodes, {} clients\n", plan.seed, plan.shape.nodes, plan.clients);
     for (index, scheduled) in plan.schedule.iter().enumerate() {
         text.push_str(&format!("  {index:>2}  {scheduled}\n"));
+    }
+    let mut indexes = 0..;
+    for step in &plan.life {
+        text.push_str(&format!("  {:?}\n", step.procedure));
+        for (scheduled, index) in step.faults.iter().zip(&mut indexes) {
+            text.push_str(&format!("  {index:>2}  {scheduled}\n"));
+        }
     }
     let (count, hash) = trace.digest();
     let (operations, done) = report.operations;

@@ -5,6 +5,7 @@
 
 mod budget;
 mod fault;
+pub mod life;
 mod regions;
 
 use std::fmt;
@@ -60,6 +61,8 @@ pub struct Plan {
     pub sharing: bool,
     /// The faults, in time order.
     pub schedule: Vec<ScheduledFault>,
+    /// The operator's steps, which replace the schedule; empty for a cluster that keeps its shape.
+    pub life: Vec<life::Step>,
 }
 
 /// Parameters for generating a plan.
@@ -77,6 +80,8 @@ pub struct PlanOptions {
     pub kinds: Vec<FaultKind>,
     /// Also run the sharing workload.
     pub sharing: bool,
+    /// Found the cluster on one node, and let an operator change it.
+    pub lifecycle: bool,
     /// Indexes of faults to omit, which identify a shrunk plan.
     pub without: Vec<usize>,
 }
@@ -84,7 +89,16 @@ pub struct PlanOptions {
 impl Default for PlanOptions {
     fn default() -> Self {
         let kinds = FaultKind::ALL.to_vec();
-        Self { nodes: 8, regions: 1, clients: 4, seconds: 60, kinds, sharing: false, without: Vec::new() }
+        Self {
+            nodes: 8,
+            regions: 1,
+            clients: 4,
+            seconds: 60,
+            kinds,
+            sharing: false,
+            lifecycle: false,
+            without: Vec::new(),
+        }
     }
 }
 
@@ -95,6 +109,12 @@ impl Plan {
     /// The plan of a seed.
     pub fn draw(seed: u64, options: &PlanOptions) -> Self {
         let random = Random::seeded(seed ^ 0x5eed);
+        if options.lifecycle {
+            return Self {
+                life: life::draw(options, &random),
+                ..Self::of(seed, Shape::FOUNDED, Vec::new(), options)
+            };
+        }
         if options.regions > 1 {
             return Self::of(
                 seed,
@@ -148,7 +168,12 @@ impl Plan {
         };
         let schedule = schedule.into_iter().enumerate().filter_map(keep).collect();
         let PlanOptions { regions, clients, seconds, sharing, .. } = *options;
-        Self { seed, shape, regions, clients, seconds, sharing, schedule }
+        Self { seed, shape, regions, clients, seconds, sharing, schedule, life: Vec::new() }
+    }
+
+    /// Number of faults.
+    pub fn fault_count(&self) -> usize {
+        self.schedule.len() + self.life.iter().map(|step| step.faults.len()).sum::<usize>()
     }
 
     /// All nodes that do not come back.

@@ -12,6 +12,7 @@ use net::testing::Switchboard;
 use net::{Counters, Dial, Service, Terms};
 use node::config::NodeConfig;
 use node::{CredentialStatus, Listener, Platform, Presence};
+use raft::Witness;
 use types::{ClusterId, Error, Identity, Millis, Result, Serial};
 
 use crate::decoders::SimDecoders;
@@ -30,6 +31,7 @@ pub struct SimPlatform {
     random: Random,
     clock: Clock,
     stores: Arc<Mutex<BTreeMap<PathBuf, MemKv>>>,
+    witness: Arc<dyn Witness>,
     /// Stands in for the sandboxed decoders.
     pub decoders: Arc<SimDecoders>,
 }
@@ -42,8 +44,8 @@ impl std::fmt::Debug for SimPlatform {
 
 impl SimPlatform {
     /// A platform on `network` that has no stores yet and uses the node's wall clock.
-    pub fn new(network: Switchboard, random: Random, clock: Clock) -> Self {
-        Self { network, random, clock, stores: Arc::default(), decoders: Arc::default() }
+    pub fn new(network: Switchboard, random: Random, clock: Clock, witness: Arc<dyn Witness>) -> Self {
+        Self { network, random, clock, witness, stores: Arc::default(), decoders: Arc::default() }
     }
 
     /// Simulates power loss: every store loses its non-durable writes.
@@ -128,6 +130,10 @@ impl Platform for SimPlatform {
 
     fn extractor(&self) -> Option<Arc<dyn extract::Extractor>> {
         Some(self.decoders.clone())
+    }
+
+    fn witness(&self) -> Option<Arc<dyn Witness>> {
+        Some(self.witness.clone())
     }
 
     fn appear(&self, config: &NodeConfig, credentials: &str) -> Result<Arc<dyn Presence>> {

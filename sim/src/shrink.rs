@@ -48,7 +48,7 @@ impl Smallest {
     /// Removes half of the faults at a time first, then single ones.
     fn leave_out_faults(&mut self) -> Result<()> {
         let unshrunk = RunArgs { without: Vec::new(), ..self.args.clone() };
-        let count = Plan::draw(self.seed, &unshrunk.options()?).schedule.len();
+        let count = Plan::draw(self.seed, &unshrunk.options()?).fault_count();
         let mut size = count.div_ceil(2);
         while size > 0 {
             for start in (0..count).step_by(size) {

@@ -3,6 +3,7 @@
 
 mod content;
 mod folders;
+mod life;
 mod regions;
 mod search;
 mod sharing;

@@ -60,6 +60,7 @@ impl Trace {
 
     /// Records a harness note.
     pub fn note(&self, note: impl fmt::Display) {
+        tracing::info!("== {note}");
         self.lock().write(Event::Note(note.to_string()));
     }
 

@@ -1,29 +1,31 @@
 //! The simulated world: nodes with their disks, stores, clocks and processes, clients, and the network between them.
 
+mod fleet;
+mod machine;
 pub mod regions;
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 
 use client::{Cluster, Endpoints};
-use env::disk::{DiskImage, SimDisk};
-use env::task::Owner;
+use env::disk::SimDisk;
 use env::{Disk, Env, Random};
 use net::testing::{Jitter, LinkFaults, Switchboard};
 use net::{Dial, Transport};
-use node::config::{ClusterConfig, NodeConfig};
-use node::{JoinToken, Node, Platform};
+use node::config::NodeConfig;
+use node::{JoinToken, Platform};
 use oracle::{DialerFactory, Inventory};
 use proto::certificates::{CreateToken, Grant};
 use proto::map::Role;
-use tokio::sync::oneshot;
-use types::{Error, Identity, NodeId, Profile, Result, limits};
+use types::{Identity, NodeId, Profile, Result, limits};
 
 use crate::plan::MetadataDamage;
-use crate::platform::{SimPlatform, StoreImages};
+use crate::platform::SimPlatform;
 use crate::trace::Trace;
+use crate::witness::AppliedEntries;
+use machine::SimNode;
 
 /// Address of the observer that inspects disks.
 const OBSERVER: ([u8; 4], u16) = ([10, 2, 0, 1], 1);
@@ -47,28 +49,14 @@ pub struct World {
     pub random: Random,
     /// The simulated network. An address opens when its node starts.
     pub network: Switchboard,
+    /// Every entry that a node has applied.
+    pub(crate) applied: Arc<AppliedEntries>,
     trace: Trace,
     nodes: Vec<SimNode>,
+    /// Machines that were taken out of service.
+    away: Vec<SimNode>,
     /// 1 in a world without regions.
     region_count: u8,
-}
-
-/// One machine: its persistent state and any running process.
-struct SimNode {
-    id: NodeId,
-    config: NodeConfig,
-    env: Env,
-    disk: SimDisk,
-    platform: Arc<SimPlatform>,
-    process_count: u64,
-    /// An earlier image of its data directory.
-    copy: Option<(DiskImage, StoreImages)>,
-    process: Option<Process>,
-}
-
-/// A running node. The simulator never stops one gracefully.
-struct Process {
-    owner: Owner,
 }
 
 /// The links of a healthy world.
@@ -85,9 +73,10 @@ impl World {
         network.set_default(healthy_links());
         let links = trace.clone();
         network.on_event(move |event| links.link(*event));
-        let node = |number: u64| SimNode::new(number, shape, &random, &network);
+        let applied = Arc::default();
+        let node = |number: u64| SimNode::new(number, shape, &random, &network, &applied);
         let nodes = (1..=shape.nodes).map(node).collect();
-        Self { random, network, trace: trace.clone(), nodes, region_count: 1 }
+        Self { random, network, applied, trace: trace.clone(), nodes, away: Vec::new(), region_count: 1 }
     }
 
     /// Bootstraps the cluster on node 1, then joins and starts the others.
@@ -127,9 +116,10 @@ impl World {
     pub async fn join(&mut self, id: NodeId, token: &JoinToken) -> Result<()> {
         let token = token.clone();
         let step = |env, platform: Arc<dyn Platform>, config| async move {
-            node::join(&env, &*platform, &config, &token).await.map(drop)
+            node::join(&env, &*platform, &config, &token).await
         };
-        self.node(id).run_setup_step(step).await
+        self.node(id).member = self.node(id).run_setup_step(step).await?;
+        Ok(())
     }
 
     /// The address of a client. Clients have no disk that outlives them.
@@ -257,8 +247,8 @@ impl World {
 
     /// Counts of the injected faults.
     pub fn counts(&self) -> BTreeMap<&'static str, u64> {
-        let disks = self.nodes.iter().flat_map(|node| node.disk.counts().rows());
-        let stores = self.nodes.iter().flat_map(|node| node.platform.counts());
+        let disks = self.nodes.iter().chain(&self.away).flat_map(|node| node.disk.counts().rows());
+        let stores = self.nodes.iter().chain(&self.away).flat_map(|node| node.platform.counts());
         let mut counts = BTreeMap::new();
         for (name, count) in self.network.counts().rows().into_iter().chain(disks).chain(stores) {
             *counts.entry(name).or_insert(0) += count;
@@ -288,126 +278,5 @@ impl World {
 
     fn node(&mut self, id: NodeId) -> &mut SimNode {
         self.nodes.iter_mut().find(|node| node.id == id).expect("the node exists")
-    }
-}
-
-impl SimNode {
-    fn new(number: u64, shape: Shape, random: &Random, network: &Switchboard) -> Self {
-        let seed = random.u64();
-        let address = |port| SocketAddr::from(([10, 0, 0, number as u8], port));
-        let is_meta = number <= shape.meta;
-        let config = NodeConfig {
-            data: PathBuf::from("/data"),
-            zone: format!("zone{}", (number - 1) % 3 + 1),
-            roles: if is_meta { vec![Role::Meta, Role::Block] } else { vec![Role::Block] },
-            native: address(7400),
-            control: address(7401),
-            disks: vec![PathBuf::from("/disk1")],
-            meta_down_out: limits::SIM_META_DOWN_OUT,
-            meta_expiry_day: limits::EXPIRY_DAY_DEFAULT,
-            gc_period: limits::SIM_GC_PERIOD,
-            gc_grace: limits::SIM_GC_PERIOD,
-            log_tail_count: limits::SIM_LOG_TAIL_COUNT,
-            // The index has threads of its own, so only the search tests run it.
-            search: node::config::SearchConfig { enabled: false, ..Default::default() },
-            cluster: ClusterConfig {
-                profile: shape.profile,
-                pg_count: shape.pg_count,
-                ..ClusterConfig::default()
-            },
-            ..NodeConfig::default()
-        };
-        let disk = SimDisk::new(seed);
-        let env = Env { disk: Arc::new(disk.clone()), ..Env::simulated(seed + 1) };
-        let platform =
-            Arc::new(SimPlatform::new(network.clone(), Random::seeded(seed + 2), env.clock.clone()));
-        Self { id: NodeId(number), config, env, disk, platform, process_count: 0, copy: None, process: None }
-    }
-
-    /// Runs a step of the node's set-up as a process of its own.
-    async fn run_setup_step<F>(
-        &mut self,
-        step: impl FnOnce(Env, Arc<dyn Platform>, NodeConfig) -> F + Send + 'static,
-    ) -> Result<()>
-    where
-        F: Future<Output = Result<()>> + Send + 'static,
-    {
-        let owner = self.new_owner();
-        let (env, platform, config) = (self.env.clone(), self.platform.clone(), self.config.clone());
-        let done = owner.spawn(async move { step(env, platform, config).await });
-        let done = done.await.map_err(|e| Error::internal(e.to_string()))?;
-        owner.kill();
-        done
-    }
-
-    /// Creates a new process owner and invalidates the previous process's disk handles.
-    fn new_owner(&mut self) -> Owner {
-        self.process_count += 1;
-        self.disk = self.disk.reopen();
-        self.env.disk = Arc::new(self.disk.clone());
-        Owner::new(format!("node{}.{}", self.id, self.process_count), Random::seeded(self.env.random.u64()))
-    }
-
-    /// Starts the process. Returns once it serves, or with the error that prevented it.
-    async fn start(&mut self) -> Result<()> {
-        assert!(self.process.is_none(), "node {} is already running", self.id);
-        let owner = self.new_owner();
-        let (env, platform, config) = (self.env.clone(), self.platform.clone(), self.config.clone());
-        let (started, start) = oneshot::channel();
-        owner.spawn(async move {
-            let started_node = Node::start(env, platform, config).await;
-            let (node, outcome) = match started_node {
-                Ok(node) => (Some(node), Ok(())),
-                Err(e) => (None, Err(e)),
-            };
-            let _ = started.send(outcome); // The world may have ended.
-            if node.is_some() {
-                std::future::pending::<()>().await; // Until the power fails.
-            }
-        });
-        self.process = Some(Process { owner });
-        let outcome = start.await.unwrap_or_else(|_| Err(Error::unavailable("killed while it started")));
-        if outcome.is_err() {
-            self.process = None;
-        }
-        outcome
-    }
-
-    fn damage_metadata(&mut self, damage: MetadataDamage) {
-        let (data, meta) = (self.config.data.clone(), self.config.data.join("meta"));
-        let disk = self.disk.reopen();
-        let remove = |path: &Path| {
-            disk.remove_dir_all(path).and_then(|()| disk.sync_dir(&data)).expect("a healthy disk removes it");
-        };
-        let roll_back = |path: &Path| {
-            let (files, stores) = self.copy.as_ref().expect("it was copied before");
-            disk.put_back(files, path);
-            self.platform.put_back(stores, path);
-        };
-        match damage {
-            MetadataDamage::Lost => {
-                remove(&meta);
-                self.platform.lose(&meta);
-            }
-            MetadataDamage::LogLost => {
-                let stores = disk.read_dir(&meta).expect("a meta node has this directory");
-                stores.iter().for_each(|store| remove(&meta.join(store)));
-            }
-            MetadataDamage::StatesLost => self.platform.lose(&meta),
-            MetadataDamage::RolledBack => roll_back(&meta),
-            MetadataDamage::NodeRolledBack => roll_back(&data),
-            MetadataDamage::StatesRot(count) => self.platform.rot(&meta, count),
-            MetadataDamage::LogRot(count) => drop(disk.rot(&meta, count)),
-        }
-    }
-
-    fn crash(&mut self, network: &Switchboard) {
-        // Crash the disk and stores first, so that destructors cannot write.
-        self.disk.crash();
-        self.platform.crash();
-        [self.config.native, self.config.control].iter().for_each(|address| network.detach(*address));
-        if let Some(process) = self.process.take() {
-            process.owner.kill();
-        }
     }
 }

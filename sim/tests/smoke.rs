@@ -17,8 +17,8 @@ fn sim(arguments: &str) -> String {
 #[test]
 fn fixed_seeds_break_no_invariant_and_replay() {
     let output = sim("batch --seeds 12 --seconds 20 --twice 3");
-    // Twelve seeds, three repeats, and one seed with regions.
-    assert!(output.ends_with("16 passed, 0 failed"), "{output}");
+    // Twelve seeds, three repeats, one seed with regions and one with an operator.
+    assert!(output.ends_with("17 passed, 0 failed"), "{output}");
 }
 
 #[test]

@@ -174,7 +174,7 @@ impl Budget {
 }
 
 /// Usually picks the partition that clients use.
-fn target_partition(random: &Random) -> TargetPartition {
+pub fn target_partition(random: &Random) -> TargetPartition {
     if random.below(3) > 0 {
         TargetPartition::Home
     } else {

@@ -188,6 +188,17 @@ impl FaultKind {
 }
 
 impl Fault {
+    /// The nodes that a passing fault names.
+    pub fn targets(&self) -> Vec<NodeId> {
+        match self {
+            Fault::Crash(nodes) | Fault::Split(nodes) => nodes.clone(),
+            Fault::CutOneWay(from, to) => vec![*from, *to],
+            Fault::Pause(node) | Fault::Full(node) | Fault::Hang(node) => vec![*node],
+            Fault::ClockJump(node, _) | Fault::Slow(node, _) => vec![*node],
+            _ => Vec::new(),
+        }
+    }
+
     /// The nodes that do not come back.
     pub fn gone(&self) -> &[NodeId] {
         match self {

@@ -10,7 +10,7 @@ use net::testing::LinkFaults;
 use proto::cluster::ClusterStatus;
 use proto::regions::{ChangeRegions, RegionChange};
 use types::limits::{SIM_HEAL_PERIOD, SIM_HEAL_TIMEOUT};
-use types::{Error, NodeId, Profile, RegionId, Result};
+use types::{Error, Profile, RegionId, Result};
 
 use super::{Shape, World, healthy_links};
 use crate::plan::RegionFault;
@@ -36,8 +36,9 @@ impl World {
     /// region `n % region_count`.
     pub fn regional(seed: u64, region_count: u8, trace: &Trace) -> Self {
         let mut world = Self { region_count, ..Self::new(seed, Shape::regional(region_count), trace) };
-        for (nodes, name) in world.nodes.chunks_mut(NODE_COUNT as usize).zip(REGION_NAMES) {
+        for ((nodes, name), id) in world.nodes.chunks_mut(NODE_COUNT as usize).zip(REGION_NAMES).zip(0..) {
             for node in nodes {
+                node.region = RegionId(id);
                 node.config.region = name.to_owned();
                 node.config.cluster.index_partitions = 1;
             }
@@ -86,11 +87,6 @@ impl World {
     /// All regions.
     pub fn regions(&self) -> impl Iterator<Item = RegionId> + use<> {
         (0..self.region_count).map(RegionId)
-    }
-
-    /// The nodes of a region.
-    pub fn nodes_in(&self, region: RegionId) -> Vec<NodeId> {
-        (1..=NODE_COUNT).map(|number| NodeId(u64::from(region.0) * NODE_COUNT + number)).collect()
     }
 
     /// The round trip of a healthy link.

@@ -1,0 +1,129 @@
+//! Goal: the procedures of the manual keep every acknowledged file, and every replica applies one history (I-LOG).
+//! Method: scripted lives, with logs that are too large for one message and are never trimmed.
+
+use std::num::NonZeroU64;
+
+use net::testing::LinkFaults;
+use proto::map::PartitionKind;
+use types::{RegionId, Result};
+
+use super::*;
+use crate::life::operator::Operator;
+use crate::plan::RegionFault;
+use crate::plan::life::{FOUNDER, Machine, Procedure};
+use crate::world::healthy_links;
+
+/// Inline files of 4,000 bytes, which travel in the log.
+const FILE_COUNT: usize = 700;
+
+struct Script {
+    world: World,
+    operator: Operator,
+    file_count: usize,
+}
+
+fn machines(ids: impl IntoIterator<Item = u64>, region: u8) -> Vec<Machine> {
+    let machine = |id| Machine { id: NodeId(id), region: RegionId(region), is_meta: true, disks: 1 };
+    ids.into_iter().map(machine).collect()
+}
+
+fn path(number: usize) -> Path {
+    Path::parse(&format!("/{number}")).unwrap()
+}
+
+async fn home(cluster: Arc<Cluster>) -> Result<Session> {
+    Session::new(cluster, &NamespaceName::parse("home")?).await
+}
+
+impl Script {
+    async fn founded() -> Self {
+        let mut world = World::founded(1, u32::MAX.into(), &Trace::new(false));
+        world.bootstrap().await.unwrap();
+        let operator = Operator::new(&world).await.unwrap();
+        operator.settle(&world).await.unwrap();
+        Self { world, operator, file_count: 0 }
+    }
+
+    async fn take(&mut self, procedure: Procedure) {
+        assert!(self.operator.begin(&mut self.world, &procedure).await.unwrap());
+        self.operator.finish(&mut self.world, &procedure).await.unwrap();
+    }
+
+    async fn store(&mut self, count: usize) {
+        let session = home(self.operator.admin.clone()).await.unwrap();
+        for number in self.file_count..self.file_count + count {
+            let bytes: Vec<u8> = (0..250).flat_map(|_| self.world.random.bytes::<16>()).collect();
+            session.put(&path(number), None, bytes.into()).await.unwrap();
+        }
+        self.file_count += count;
+    }
+
+    /// Grows until node 1 has left the partition of the files, and drains voters until it is back. Its links
+    /// fail whenever it has received a part of the log.
+    async fn make_the_founder_rejoin(&mut self, first_new: u64) {
+        self.take(Procedure::Join(machines(first_new..first_new + 3, 0))).await;
+        let drain = Procedure::Drain(FOUNDER.id);
+        self.take(drain).await;
+        self.store(1).await;
+        let procedure = Procedure::Retire(NodeId(first_new));
+        self.world
+            .network
+            .set_default(LinkFaults { bytes_per_second: NonZeroU64::new(4 << 20), ..healthy_links() });
+        self.operator.begin(&mut self.world, &procedure).await.unwrap();
+        let address = self.world.address(FOUNDER.id);
+        for _ in 0..8 {
+            time::sleep(Duration::from_millis(900)).await;
+            self.world.network.isolate(address);
+            time::sleep(Duration::from_millis(1_000)).await;
+            self.world.network.rejoin(address);
+        }
+        self.operator.finish(&mut self.world, &procedure).await.unwrap();
+        let map = self.operator.admin.map();
+        assert!(map.of_kind(PartitionKind::Tree).all(|id| map.voters(id).contains(&FOUNDER.id)));
+    }
+
+    async fn assert_whole(&self) {
+        assert_eq!(self.world.applied.judge().violations, [""; 0]);
+        let session = home(self.world.client(1).await.unwrap()).await.unwrap();
+        assert_eq!(session.namespace.list_whole_dir(&Path::root()).await.unwrap().len(), self.file_count);
+    }
+}
+
+#[test]
+fn the_founder_rejoins_without_leading_its_old_log() {
+    env::task::run_simulated(1, async {
+        let mut script = Script::founded().await;
+        script.store(FILE_COUNT).await;
+        script.make_the_founder_rejoin(2).await;
+        script.assert_whole().await;
+    });
+}
+
+/// Three regions vote 2+2+1, so the last one has two replicas of some partitions and one of others.
+#[test]
+fn the_last_region_recovers_one_history() {
+    env::task::run_simulated(1, async {
+        let mut world = World::regional(1, 3, &Trace::new(false));
+        world.bootstrap().await.unwrap();
+        world.settle().await.unwrap();
+        let operator = Operator::new(&world).await.unwrap();
+        let mut script = Script { world, operator, file_count: 0 };
+        script.store(10).await;
+        let (survivors, lost) = (script.world.nodes_in(RegionId(0)), Vec::from_iter((4..=9).map(NodeId)));
+        lost.iter().for_each(|id| script.world.take_away(*id));
+        script.world.fail_region(RegionId(0), RegionFault::Crash);
+        for id in survivors {
+            script.world.declare_lost(id, lost.clone()).await.unwrap();
+        }
+        script.world.restore_region(RegionId(0), RegionFault::Crash).await.unwrap();
+        script.store(10).await;
+        for region in [1, 2].map(RegionId) {
+            script.operator.evacuate(region, true).await.unwrap();
+        }
+        for region in [1, 2].map(RegionId) {
+            script.operator.remove_region(&mut script.world, region).await.unwrap();
+        }
+        script.operator.settle(&script.world).await.unwrap();
+        script.assert_whole().await;
+    });
+}
