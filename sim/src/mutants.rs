@@ -33,7 +33,16 @@ const SHARING: [Mutant; 5] = [
 
 /// Bugs that random runs are too short or too gentle to expose, each with its scenario test: crate, target
 /// and name.
-const SCENARIOS: [(Mutant, [&str; 4]); 45] = [
+const SCENARIOS: [(Mutant, [&str; 4]); 48] = [
+    (Mutant::EarlyCampaign, ["sim", "--lib", "--", "the_founder_rejoins_without_leading_its_old_log"]),
+    (
+        Mutant::EmptiedVoter,
+        ["raft", "--test=replicas", "--", "emptied_replicas_do_not_elect_a_voter_that_missed_its_removal"],
+    ),
+    (
+        Mutant::ShortSurvivor,
+        ["raft", "--test=replicas", "--", "the_longest_log_wins_wherever_the_recovery_is_requested"],
+    ),
     (Mutant::SearchUnfiltered, ["sim", "--lib", "--", "nothing_is_found_or_shown_without_access"]),
     (Mutant::HitsUnchecked, ["sim", "--lib", "--", "nothing_is_found_or_shown_without_access"]),
     (Mutant::ThumbnailUnchecked, ["sim", "--lib", "--", "nothing_is_found_or_shown_without_access"]),

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use client::health::{disk_report, leader, missing_chunks};
+use client::health::{disk_report, leader, may_vote_on_files, missing_chunks};
 use proto::cluster::ClusterStatus;
 use proto::map::{ClusterMap, PartitionKind};
 use proto::regions::{ChangeRegions, RegionChange};
@@ -111,8 +111,7 @@ fn used_bytes(status: &ClusterStatus, id: RegionId) -> u64 {
 
 fn state(status: &ClusterStatus, id: RegionId) -> &'static str {
     let map = &status.map;
-    let shared = map.partitions.iter().filter(|partition| partition.kind != PartitionKind::Index);
-    let votes = shared.flat_map(|partition| &partition.voters).any(|voter| map.region_of(*voter) == id);
+    let votes = map.nodes.keys().any(|node| map.region_of(*node) == id && may_vote_on_files(status, *node));
     match map.store(id).ok().filter(|store| store.table.is_some()) {
         None => "incomplete",
         Some(store) if !store.is_writable && map.regions.audit.missing > 0 => "stranded",
