@@ -389,17 +389,6 @@ def settings():
     name = bucket()
     assert s3.get_bucket_request_payment(Bucket=name)["Payer"] == "BucketOwner"
     assert "LoggingEnabled" not in s3.get_bucket_logging(Bucket=name)
-
-    target = config["LoggingEnabled"]["TargetBucket"] = bucket(ACL="log-delivery-write")
-    grants = s3.get_bucket_acl(Bucket=target)["Grants"]
-    group = "http://acs.amazonaws.com/groups/s3/LogDelivery"
-    assert {grant["Permission"] for grant in grants if grant["Grantee"].get("URI") == group} == {"WRITE", "READ_ACP"}
-    assert_error("AccessDenied", other().put_object, Bucket=target, Key="k", Body=b"")
-    other().create_bucket(Bucket=f"{name}-other")
-    assert_error("AccessDenied", other().put_bucket_logging, Bucket=f"{name}-other", BucketLoggingStatus=config)
-    s3.put_bucket_logging(Bucket=name, BucketLoggingStatus=config)
-    while not keys(s3.list_objects_v2(Bucket=target, Prefix="log/")):
-        s3.head_bucket(Bucket=name)
     assert_error("NoSuchWebsiteConfiguration", s3.get_bucket_website, Bucket=name)
     assert_error("ReplicationConfigurationNotFoundError", s3.get_bucket_replication, Bucket=name)
     assert_error("NoSuchBucket", s3.get_bucket_cors, Bucket=name + "-none")
@@ -876,6 +865,17 @@ def logs():
     assert len(renames) == 2 and all(line[0] == line[5] for line in renames), "renames must be logged as the owner's"
     s3.put_bucket_logging(Bucket=name, BucketLoggingStatus={})
     assert "LoggingEnabled" not in s3.get_bucket_logging(Bucket=name)
+
+    target = config["LoggingEnabled"]["TargetBucket"] = bucket(ACL="log-delivery-write")
+    grants = s3.get_bucket_acl(Bucket=target)["Grants"]
+    group = "http://acs.amazonaws.com/groups/s3/LogDelivery"
+    assert {grant["Permission"] for grant in grants if grant["Grantee"].get("URI") == group} == {"WRITE", "READ_ACP"}
+    assert_error("AccessDenied", other().put_object, Bucket=target, Key="k", Body=b"")
+    other().create_bucket(Bucket=f"{name}-other")
+    assert_error("AccessDenied", other().put_bucket_logging, Bucket=f"{name}-other", BucketLoggingStatus=config)
+    s3.put_bucket_logging(Bucket=name, BucketLoggingStatus=config)
+    while not keys(s3.list_objects_v2(Bucket=target, Prefix="log/")):
+        s3.head_bucket(Bucket=name)
 
 
 CASES = [

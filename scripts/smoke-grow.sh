@@ -79,5 +79,5 @@ for client in ann fixed; do check "$client.cred still reads the file" eval "as $
 check "Ann signs in again without a connection string" signs_in ann
 check "Ann joins a group, which ends her sessions" eval 'as bob group create team && as bob group add team ann'
 check "the running sync signs in again and uploads" eval 'cp file synced/later && eventually as ann stat /later'
-check "a client that never saw the new machines is told what to do" says 'in `endpoints` of' as idle --timeout 3 ls /
+XDG_STATE_HOME=$work/elsewhere check "a client that never saw the new machines is told what to do" says 'in `endpoints` of' as idle --timeout 3 ls /
 print_totals

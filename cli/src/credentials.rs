@@ -44,7 +44,7 @@ pub fn load(env: &Env, global: &Global, path: &Path) -> Result<StoredCredentials
 
 /// The nodes last seen with the credentials at `path`.
 pub fn known_nodes(env: &Env, stored: &StoredCredentials, path: &Path) -> KnownNodes {
-    KnownNodes::new(env, stored, path, state_dir().map(|dir| dir.join("nodes")).as_deref())
+    stored.known_nodes(env, path, state_dir().map(|dir| dir.join("nodes")).as_deref())
 }
 
 /// Where this user's commands keep state; `None` without a home directory.

@@ -22,7 +22,8 @@ use std::sync::Arc;
 
 use client::line::token_line;
 use client::{
-    Cluster, ClusterLine, CredentialFile, Endpoints, Host, SessionTokenFile, StoredCredentials, entry_points,
+    Cluster, ClusterLine, CredentialFile, Endpoints, HostName, SessionTokenFile, StoredCredentials,
+    entry_points,
 };
 use env::Env;
 use net::{Client, ClientConfig, ClientIdentity, Transport};
@@ -107,7 +108,7 @@ pub async fn login(env: &Env, global: &Global, request: LoginRequest) -> exit::R
 }
 
 /// The host names in a connection string, and the cluster with their addresses.
-async fn cluster_of_string(env: &Env, given: &str) -> Result<(Vec<Host>, ClusterLine)> {
+async fn cluster_of_string(env: &Env, given: &str) -> Result<(Vec<HostName>, ClusterLine)> {
     let (ClusterLine { endpoints, authority }, hosts) =
         ClusterLine::parse_with_hosts(&read_connection_string(env, given)?)?;
     let stored =
@@ -117,7 +118,7 @@ async fn cluster_of_string(env: &Env, given: &str) -> Result<(Vec<Host>, Cluster
 }
 
 /// The same for a credential file, with the nodes remembered for it.
-async fn cluster_of_file(env: &Env, path: &std::path::Path) -> Result<(Vec<Host>, ClusterLine)> {
+async fn cluster_of_file(env: &Env, path: &std::path::Path) -> Result<(Vec<HostName>, ClusterLine)> {
     let stored = StoredCredentials::load(&*env.disk, path)?;
     let line = stored.resolve(Some(&credentials::known_nodes(env, &stored, path))).await?.cluster_line()?;
     Ok((stored.hosts, line))

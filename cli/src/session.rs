@@ -6,7 +6,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use client::{
-    Blocks, Cluster, ClusterLine, Connection, CredentialFile, EdgeLink, Host, KnownNodes, LanPeers,
+    Blocks, Cluster, ClusterLine, Connection, CredentialFile, EdgeLink, HostName, KnownNodes, LanPeers,
     Namespace, StoredCredentials, entry_points, line,
 };
 use env::Env;
@@ -37,7 +37,7 @@ pub struct Session {
     /// How results are printed.
     pub format: Format,
     /// The host names in the credential file.
-    hosts: Vec<Host>,
+    hosts: Vec<HostName>,
     name: NamespaceRef,
     /// The id that `name` turned out to have.
     resolved: Arc<OnceLock<NamespaceId>>,

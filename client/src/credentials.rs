@@ -16,7 +16,7 @@ use serde::Deserialize;
 use types::{Error, ErrorKind, Result, decode_text_file};
 
 use crate::cluster::{Cluster, Endpoints};
-use crate::host::Host;
+use crate::host::HostName;
 use crate::known_nodes::KnownNodes;
 use crate::limits::RESOLVE_TIMEOUT;
 use crate::line::{self, ClusterLine};
@@ -43,7 +43,7 @@ pub struct CredentialFile {
 #[derive(Clone, Debug)]
 pub struct StoredCredentials {
     /// The endpoints that are host names.
-    pub hosts: Vec<Host>,
+    pub hosts: Vec<HostName>,
     /// The endpoints that are addresses, which may be none, and the identity.
     pub file: CredentialFile,
 }
@@ -64,7 +64,7 @@ impl CredentialFile {
     /// one; `Invalid` describes the defect. To edit the file, use [`StoredCredentials`], which keeps the names.
     pub fn load(disk: &dyn Disk, path: &Path) -> Result<Self> {
         let StoredCredentials { hosts, file } = StoredCredentials::load(disk, path)?;
-        let endpoints = addresses(hosts.iter().map(Host::resolve), &file.endpoints, None)?;
+        let endpoints = addresses(hosts.iter().map(HostName::resolve), &file.endpoints, None)?;
         Ok(Self { endpoints, ..file })
     }
 
@@ -151,7 +151,7 @@ impl StoredCredentials {
     /// A name that does not resolve is an error only if that leaves none.
     pub async fn resolve(&self, known: Option<&KnownNodes>) -> Result<CredentialFile> {
         let has_others = addresses([], &self.file.endpoints, known).is_ok();
-        let resolve = async |host: Host| {
+        let resolve = async |host: HostName| {
             let found = env::task::blocking(move || host.resolve());
             match has_others {
                 true => env::time::timeout(RESOLVE_TIMEOUT, found).await.unwrap_or(Ok(Vec::new())),
@@ -165,11 +165,17 @@ impl StoredCredentials {
         })
     }
 
+    /// The nodes last seen with these credentials, which are at `path`. They are kept beside it, or else in `spare_dir`.
+    pub fn known_nodes(&self, env: &Env, path: &Path, spare_dir: Option<&Path>) -> KnownNodes {
+        let key = format!("{}\n{}", self.endpoints().join(" "), self.file.identity);
+        KnownNodes::new(env, &key, self.file.endpoints.clone(), path, spare_dir)
+    }
+
     /// The host names, then the addresses.
-    pub(crate) fn endpoints(&self) -> Vec<String> {
+    fn endpoints(&self) -> Vec<String> {
         self.hosts
             .iter()
-            .map(Host::to_string)
+            .map(HostName::to_string)
             .chain(self.file.endpoints.iter().map(SocketAddr::to_string))
             .collect()
     }

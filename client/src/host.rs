@@ -12,12 +12,12 @@ use crate::limits::{HOST_NAME_SIZE_MAX, KNOWN_NODE_COUNT_MAX};
 /// `NAME:PORT`. Nodes are authenticated by the cluster's CA, so the name need not be trusted.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
-pub struct Host {
+pub struct HostName {
     name: String,
     port: u16,
 }
 
-impl Host {
+impl HostName {
     /// Asks the system's resolver, which blocks.
     pub(crate) fn resolve(&self) -> Result<Vec<SocketAddr>> {
         let found = (self.name.as_str(), self.port).to_socket_addrs();
@@ -26,7 +26,7 @@ impl Host {
     }
 }
 
-impl FromStr for Host {
+impl FromStr for HostName {
     type Err = Error;
 
     fn from_str(text: &str) -> Result<Self> {
@@ -50,7 +50,7 @@ impl FromStr for Host {
     }
 }
 
-impl TryFrom<String> for Host {
+impl TryFrom<String> for HostName {
     type Error = Error;
 
     fn try_from(text: String) -> Result<Self> {
@@ -58,13 +58,13 @@ impl TryFrom<String> for Host {
     }
 }
 
-impl From<Host> for String {
-    fn from(host: Host) -> Self {
+impl From<HostName> for String {
+    fn from(host: HostName) -> Self {
         host.to_string()
     }
 }
 
-impl fmt::Display for Host {
+impl fmt::Display for HostName {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}:{}", self.name, self.port)
     }
@@ -77,13 +77,13 @@ mod tests {
     #[test]
     fn a_host_is_a_name_and_a_port() {
         for text in ["localhost:7400", "files.example.org:1", "files.example.org.:7400", "node_1.9z:7400"] {
-            assert_eq!(text.parse::<Host>().unwrap().to_string(), text);
+            assert_eq!(text.parse::<HostName>().unwrap().to_string(), text);
         }
         let long = format!("{}:1", "a".repeat(HOST_NAME_SIZE_MAX + 1));
         for text in
             ["", "a", "a:", ":1", "a:65536", "a..b:1", "a b:1", "a\":1", "10.0.5:1", "https://a:1", &long]
         {
-            assert!(text.parse::<Host>().is_err(), "{text}");
+            assert!(text.parse::<HostName>().is_err(), "{text}");
         }
     }
 }

@@ -9,20 +9,10 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use env::Env;
-use proto::map::{ClusterMap, ROOT, Role};
 
 use crate::cluster::Cluster;
-use crate::credentials::StoredCredentials;
 use crate::limits::{KNOWN_NODE_COUNT_MAX, MAP_POLL_PERIOD};
-use crate::seeds::merge;
-
-/// The addresses at which a client can sign in and fetch the map. The root's voters come first, because they
-/// span the failure domains.
-pub fn entry_points(map: &ClusterMap) -> Vec<SocketAddr> {
-    let mut metas = Vec::from_iter(map.nodes.iter().filter(|(_, node)| node.roles.contains(&Role::Meta)));
-    metas.sort_by_key(|(id, _)| !map.voters(ROOT).contains(id));
-    metas.into_iter().map(|(_, node)| node.native).take(KNOWN_NODE_COUNT_MAX).collect()
-}
+use crate::seeds::{entry_points, merge};
 
 /// The nodes last seen with one credential file. They are hints: a list that is missing or damaged is ignored.
 #[derive(Clone, Debug)]
@@ -38,14 +28,19 @@ pub struct KnownNodes {
 }
 
 impl KnownNodes {
-    /// The list for the credentials at `path`. It is kept beside them, or else in `spare_dir`.
-    pub fn new(env: &Env, credentials: &StoredCredentials, path: &Path, spare_dir: Option<&Path>) -> Self {
-        let text = format!("{}\n{}", credentials.endpoints().join(" "), credentials.file.identity);
-        let fingerprint = blake3::hash(text.as_bytes()).to_hex()[..32].to_owned();
+    /// The list for the credentials at `path`, which `key` identifies and which have the `written` addresses.
+    pub(crate) fn new(
+        env: &Env,
+        key: &str,
+        written: Vec<SocketAddr>,
+        path: &Path,
+        spare_dir: Option<&Path>,
+    ) -> Self {
+        let fingerprint = blake3::hash(key.as_bytes()).to_hex()[..32].to_owned();
         let mut beside = path.as_os_str().to_owned();
         beside.push(".nodes");
         let paths = [beside.into()].into_iter().chain(spare_dir.map(|dir| dir.join(&fingerprint))).collect();
-        Self { env: env.clone(), paths, fingerprint, written: credentials.file.endpoints.clone() }
+        Self { env: env.clone(), paths, fingerprint, written }
     }
 
     /// `given` and the remembered nodes, in the order to try them.
@@ -119,7 +114,7 @@ mod tests {
     use expect_test::expect;
 
     use super::*;
-    use crate::CredentialFile;
+    use crate::{CredentialFile, StoredCredentials};
 
     fn nodes<const N: usize>(numbers: [u8; N]) -> Vec<SocketAddr> {
         numbers.map(|number| SocketAddr::from(([10, 0, 0, number], 7400))).into()
@@ -127,7 +122,7 @@ mod tests {
 
     fn known(env: &Env, path: &str, endpoints: Vec<SocketAddr>) -> KnownNodes {
         let file = CredentialFile { endpoints, identity: "PEM".into(), token: None };
-        KnownNodes::new(env, &file.into(), Path::new(path), Some(Path::new("/state/nodes")))
+        StoredCredentials::from(file).known_nodes(env, Path::new(path), Some(Path::new("/state/nodes")))
     }
 
     #[test]

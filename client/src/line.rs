@@ -11,7 +11,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use types::{Error, Result};
 
-use crate::host::Host;
+use crate::host::HostName;
 
 /// Checksum size in bytes: enough to detect a line that was cut off or mistyped.
 const SUM_SIZE: usize = 4;
@@ -80,12 +80,12 @@ impl ClusterLine {
 
     /// As one line of text that also carries host names. They follow the other fields, where
     /// [`ClusterLine::parse`] ignores them.
-    pub fn to_text_with(&self, hosts: &[Host]) -> String {
+    pub fn to_text_with(&self, hosts: &[HostName]) -> String {
         if hosts.is_empty() { self.to_text() } else { to_line(CLUSTER, &(self, hosts)) }
     }
 
     /// Reads what [`ClusterLine::to_text_with`] wrote.
-    pub fn parse_with_hosts(text: &str) -> Result<(Self, Vec<Host>)> {
+    pub fn parse_with_hosts(text: &str) -> Result<(Self, Vec<HostName>)> {
         from_line(CLUSTER, text).or_else(|_| Ok((Self::parse(text)?, Vec::new())))
     }
 
@@ -103,7 +103,7 @@ mod tests {
     fn host_names_do_not_disturb_a_reader_that_knows_only_addresses() {
         let line =
             ClusterLine { endpoints: vec!["10.0.0.1:7400".parse().unwrap()], authority: "CA".to_owned() };
-        let hosts: Vec<Host> = vec!["files.example.org:7400".parse().unwrap()];
+        let hosts: Vec<HostName> = vec!["files.example.org:7400".parse().unwrap()];
         let text = line.to_text_with(&hosts);
         expect_test::expect!["cloudsync-at-1-AQAKAAAB6DkCQ0EBFmZpbGVzLmV4YW1wbGUub3JnOjc0MDAA9unj"]
             .assert_eq(&text);

@@ -6,14 +6,23 @@ use bytes::Bytes;
 use futures::stream::{FuturesUnordered, StreamExt};
 use net::{Dial, Request, Target, Transport};
 use proto::cluster::FetchMap;
+use proto::map::{ClusterMap, ROOT, Role};
 use types::limits::LEADER_ATTEMPT_TIMEOUT;
 use types::{Epoch, Error, ErrorKind, Result};
 
-use crate::limits::SEED_HEAD_START;
+use crate::limits::{KNOWN_NODE_COUNT_MAX, SEED_HEAD_START};
 
 /// The cheapest request that every node answers.
 pub(crate) fn ping() -> Request {
     Request::of(&FetchMap { have: Epoch(u64::MAX) }, Bytes::new())
+}
+
+/// The addresses at which a client can sign in and fetch the map. The root's voters come first, because they
+/// span the failure domains.
+pub fn entry_points(map: &ClusterMap) -> Vec<SocketAddr> {
+    let mut metas = Vec::from_iter(map.nodes.iter().filter(|(_, node)| node.roles.contains(&Role::Meta)));
+    metas.sort_by_key(|(id, _)| !map.voters(ROOT).contains(id));
+    metas.into_iter().map(|(_, node)| node.native).take(KNOWN_NODE_COUNT_MAX).collect()
 }
 
 /// The `given` addresses and the cluster's `current` ones, each once. Those that have left the cluster come last.

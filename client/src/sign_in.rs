@@ -21,9 +21,8 @@ use types::limits::{EXCHANGE_TIMEOUT, LEADER_ATTEMPT_TIMEOUT};
 use types::{Error, ErrorCode, ErrorKind, Millis, Result};
 
 use crate::cluster::{Cluster, Endpoints};
-use crate::known_nodes::entry_points;
 use crate::limits::{SESSION_TOKEN_ATTEMPT_COUNT, SILENCE_MIN, SLOT_POLL_PERIOD};
-use crate::seeds::{merge, prefer_live};
+use crate::seeds::{entry_points, merge, prefer_live};
 use crate::session_token_file::SessionTokenFile;
 
 /// Tries to sign in at each of `endpoints` in turn. Returns the last error if all fail.

@@ -150,7 +150,7 @@ pub struct ListChecksums(pub ListObjects);
 /// Response to [`ListChecksums`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChecksumPage {
-    /// The listing.
+    /// What [`ListObjects`] would have answered.
     pub page: ObjectPage,
     /// One for each of its lines.
     pub checksums: Vec<Option<ChecksumKind>>,

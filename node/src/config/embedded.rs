@@ -23,11 +23,11 @@ const WEB_PORT_OFFSET: u16 = 90;
 pub struct UpFlags {
     /// The configuration file.
     pub config: Option<PathBuf>,
-    /// `data`.
+    /// Overrides the directory in key `data`.
     pub data: Option<PathBuf>,
-    /// `native`.
+    /// Overrides key `native`, from which the other ports follow.
     pub listen: Option<SocketAddr>,
-    /// `advertise`.
+    /// Overrides the address that peers are told to use.
     pub advertise: Option<IpAddr>,
     /// `s3.listen`, which may be off.
     pub s3: Option<Option<SocketAddr>>,

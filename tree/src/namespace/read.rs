@@ -10,7 +10,8 @@ use types::limits::{HISTORY_PAGE_COUNT_MAX, JOURNAL_PAGE_COUNT_MAX, TRASH_PAGE_C
 use types::{Error, InodeId, Millis, Name, NamespaceId, Path, Result, Scope, Seq, Slot, TenantId, VersionId};
 
 use super::key;
-use super::objects::bucket_of;
+use super::objects::key::of_bucket;
+use super::objects::row::BucketRow;
 use super::row::{Below, DirentRow, InodeRow, NamespaceRow, RemovedRow, VersionContent, VersionRow, bad_key};
 use crate::failure::{Failure, Halt, refuse};
 use crate::row::{damaged, decode, first_key, load, scan_page};
@@ -346,7 +347,7 @@ pub fn namespace_row(state: &dyn Read, namespace: NamespaceId) -> Result<Namespa
 /// always empty, and a client that mirrored it would delete its own copies of the objects.
 pub(super) fn tree_row(state: &dyn Read, namespace: NamespaceId) -> Result<NamespaceRow, Failure> {
     let row = namespace_row(state, namespace)?;
-    if bucket_of(state, namespace)?.is_some() {
+    if load::<BucketRow>(state, &of_bucket(namespace))?.is_some() {
         return refuse(Error::invalid(format!(
             "namespace {namespace} is a bucket of objects: it has keys, not files and directories; use an S3 client"
         )));
