@@ -39,10 +39,15 @@ echo "      $(du -sm "$backups" | cut -f1) MB in $SECONDS s"
 end
 cloudsync -o json admin backup list "$backups" >"$work/list.json"
 name=$(value "$work/list.json" 'v[0]["name"]')
-# Excludes the root partition, whose voters change on restore.
-digests() { cloudsync -o json admin meta compare | python3 -c 'import json, sys; print(*(sorted(set(p["digests"].values())) for p in json.load(sys.stdin)[1:]), sep="\n")'; }
+# A restore adds rows to every partition, so their digests change. The trees' positions and contents do not.
+contents() {
+    status
+    value "$work/status.json" '[max(r["applied"] for r in p["replicas"]) for p in v["partitions"] if p["kind"] == "tree"]'
+    cloudsync -o json ls -R / | sha256sum
+    cloudsync -o json admin namespace list
+}
 check "a second backup is made while the cluster is idle" cloudsync admin backup create "$backups"
-digests >"$work/digests"
+contents >"$work/contents"
 check "both are listed" eval '[ "$(cloudsync admin backup list "$backups" | wc -l)" -eq 3 ]'
 
 # --- S3 destination and damaged backups
@@ -55,6 +60,10 @@ has_key() { create ann && signs_in ann && eval "$(as ann key create backups)" &&
 check "a user creates a bucket" eval 'has_key && "$aws" s3 mb s3://backups'
 check "a backup is written to the bucket" cloudsync admin backup create s3://backups/here
 check "the backup in the bucket verifies" says "is intact" cloudsync admin backup verify s3://backups/here
+verified() { cloudsync -o json admin verify >"$work/verify.json" && value "$work/verify.json" 'v["bytes"]'; }
+before=$(verified)
+check "an object is uploaded in parts" eval 'head -c 9000000 /dev/urandom | "$aws" s3 cp - s3://backups/parts'
+check "an administrator verifies the user's objects" test "$(verified)" -ge $((before + 9000000))
 check "access without an S3 key names the missing variable" \
     says "AWS_SECRET_ACCESS_KEY" env -u AWS_SECRET_ACCESS_KEY "$bin" admin backup list s3://backups/here
 check "and is listed as whole" cloudsync admin backup list s3://backups/here
@@ -83,8 +92,8 @@ check "one node is restored" restore 1
 echo "      $files files in $SECONDS s"
 check "restore refuses a second node while the first runs" eval 'dev restart 1 && exits 4 restore 2'
 check "the other nodes replicate from the first" eval 'dev restart 2 3 && heals 300'
-digests >"$work/digests.after"
-check "partition digests are unchanged" diff "$work/digests" "$work/digests.after"
+contents >"$work/contents.after"
+check "the partitions hold the same" diff "$work/contents" "$work/contents.after"
 lists_all_files() {
     cloudsync -o json ls -R /tree >"$work/listed.json" && [ "$(grep -o '"kind":"file"' "$work/listed.json" | wc -l)" -eq "$files" ]
 }

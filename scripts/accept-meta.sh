@@ -314,7 +314,7 @@ fault_node_removed() {
         bash -c "'$bin' admin node list -o json >'$work/nodes.json'; ! grep -q '\"id\": *6\\b' '$work/nodes.json'"
     watch_logs
     start 6 >/dev/null
-    check "node_removed: the node logs how to rejoin" logged 6 "join again with an empty data directory"
+    check "node_removed: the node logs how to rejoin" logged 6 "join again with a new data directory"
     stop 6
     check "node_removed: the cluster is healthy" heals
     end

@@ -59,7 +59,7 @@ check "five nodes start, three of them with metadata" dev up --nodes 5 --zones 3
 check "files are stored" fill
 status
 old=$(value "$work/status.json" "v['partitions'][0]['level']")
-new=$((old + 1))
+new=$((old + 2)) # The level in between is reached only by a restore.
 check "a write is one command" test "$(commands_of_a_write /one)" -eq 1
 begin mixed
 cloudsync mkdir /h/mixed-next

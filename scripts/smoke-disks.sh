@@ -49,7 +49,7 @@ check "its shards are rebuilt on other disks" until_healthy 120
 check "heal status exits with 0" exits 0 cloudsync admin heal status
 check "heal status counts the rebuilt shards" bash -c "'$bin' admin heal status -o json | python3 -c 'import json, sys; sys.exit(sum(d[\"made\"] for d in json.load(sys.stdin)[\"disks\"]) == 0)'"
 mv "$work/two" "$(dir 2)"
-check "the removed disk returns: it is reported and left alone" problem "was removed from the cluster: wipe it"
+check "the removed disk returns: it is reported and left alone" problem "was removed from the cluster: keep it until"
 rm -rf "$(dir 2)"
 mkdir "$(dir 2)"
 check "the wiped disk is reported and left alone" problem "is empty, but previously held a disk"

@@ -66,8 +66,20 @@ impl Follower {
     }
 
     async fn run(self, partition: PartitionId) {
-        let mut after = 0;
+        let (mut after, mut history) = (0, self.node.map().epoch.history());
         while self.is_watched(partition) {
+            let current = self.node.map().epoch.history();
+            if std::mem::replace(&mut history, current) != current {
+                // All positions went back with the restore.
+                let watched = Vec::from_iter(self.watched().get(&partition).into_iter().flatten().map(
+                    |(id, sender)| {
+                        sender.send_replace(None);
+                        *id
+                    },
+                ));
+                join_all(watched.into_iter().map(|id| self.fetch_head(partition, id))).await;
+                after = 0;
+            }
             let poll = || {
                 self.reassign_moved(partition);
                 self.node.follow_partition(partition, after, LIVE_POLL_TIME)

@@ -9,6 +9,7 @@ use chunk::manifest::parse_node;
 use chunk::sealed::{SealKey, open, open_range};
 use futures::FutureExt;
 use net::Caller;
+use placement::SlotState;
 use proto::block::{ChunkKind, ChunkRead, GetChunk, Layout, ShardKey, ShardMeta};
 use proto::index::ChunkState;
 use proto::map::ClusterMap;
@@ -144,7 +145,15 @@ impl Blockserver {
                 return Err(error);
             }
         };
-        let read = self.read_from(map, chunk, Sources::of(map, slots, Some(&known))).await;
+        let mut sources = Sources::of(map, slots, Some(&known));
+        // After a restore, the shards of a chunk that repair has not dealt with can be on any disk.
+        let is_in_place = known.state != ChunkState::Lost
+            && known.exceptions.is_empty()
+            && slots.iter().all(|slot| slot.state == SlotState::Serving);
+        if map.epoch.is_restored() && !is_in_place {
+            sources = sources.and_readable(map);
+        }
+        let read = self.read_from(map, chunk, sources).await;
         match read {
             Err(_) if known.state == ChunkState::Lost => Err(Error::corrupt(format!(
                 "chunk {chunk} is lost: too few of its shards are left. Put the file again, or bring back its disks"

@@ -35,6 +35,7 @@ mod stripes;
 mod task;
 mod throttle;
 mod transfer;
+mod verify;
 
 pub use disks::{Disks, report_of};
 pub use heal::run_repair;

@@ -58,6 +58,17 @@ struct Plan {
     parts: Vec<Part>,
 }
 
+impl Incoming {
+    /// A chunk that the cluster already stores somewhere.
+    pub(crate) fn of(chunk: ChunkKey, kind: ChunkKind, body: Bytes) -> Result<Self> {
+        let content_size = match kind {
+            ChunkKind::Data => body.len() as u64,
+            ChunkKind::ManifestNode => parse_node(&body)?.size(),
+        };
+        Ok(Self { chunk, kind, content_size, body })
+    }
+}
+
 impl Blockserver {
     pub(crate) async fn put_chunk(
         &self,

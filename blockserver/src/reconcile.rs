@@ -20,6 +20,7 @@ use types::limits::SHARD_READ_TIMEOUT;
 use types::{DiskId, Error, ErrorKind, Result};
 
 use crate::progress::Step;
+use crate::put::Incoming;
 use crate::server::Blockserver;
 use crate::sources::Sources;
 use crate::task::Task;
@@ -138,6 +139,10 @@ impl Blockserver {
                 if known.state != ChunkState::Lost && amend(ChunkEvent::Lost).await? {
                     error!(%chunk, "too few shards are left to read a chunk: put its files again, or bring back its disks");
                 }
+                if map.epoch.is_restored() && self.store_again(known).await.is_ok() {
+                    info!(%chunk, "recovered a chunk from shards that were written after the backup");
+                    return Ok(Reconciled { restored: 1, ..Reconciled::default() });
+                }
                 if self.cluster_map().has_regions() && self.import(chunk, known.stored.kind)?.1.await.is_ok()
                 {
                     info!(%chunk, "restored a lost chunk from another region");
@@ -146,8 +151,16 @@ impl Blockserver {
                 return Ok(Reconciled { lost: 1, ..Reconciled::default() });
             }
         }
-        if known.state == ChunkState::Lost && amend(ChunkEvent::Found).await? {
-            info!(%chunk, "a chunk that was lost can be read again");
+        if known.state == ChunkState::Lost {
+            // The other disks gave up on their shards too. Unless those are flagged, they would not try again.
+            for other in (0..known.part_count(map.profile)).filter(|other| *other != slot) {
+                if known.holder(other) == Holder::Home && !self.is_at_home(map, key_of(known, other)).await {
+                    amend(ChunkEvent::Moved { slot: other, was: Holder::Home, now: Holder::Missing }).await?;
+                }
+            }
+            if amend(ChunkEvent::Found).await? {
+                info!(%chunk, "a chunk that was lost can be read again");
+            }
         }
         let was = known.holder(slot);
         if was != Holder::Home
@@ -159,6 +172,24 @@ impl Blockserver {
             let _ = self.delete_shard_on(map, spare, key_of(known, slot)).await;
         }
         Ok(Reconciled { restored, ..Reconciled::default() })
+    }
+
+    /// Whether the disk of a shard's slot confirms that it has it.
+    async fn is_at_home(&self, map: &ClusterMap, key: ShardKey) -> bool {
+        let home = map.slots(map.pg(&key.chunk.id)).ok().and_then(|slots| slots.get(usize::from(key.slot)));
+        let Some(disk) = home.map(|slot| slot.disk) else { return false };
+        let (chunk, slot, generation) = (key.chunk, Some(key.slot), Some(key.generation));
+        self.get_shard_from(map, GetShard { disk, chunk, slot, generation, range: Some((0, 0)) })
+            .await
+            .is_ok()
+    }
+
+    /// Stores a lost chunk again from shards of another generation, which would otherwise be deleted as orphans. They
+    /// exist if the chunk was collected and uploaded again after the backup.
+    async fn store_again(&self, known: &KnownChunk) -> Result<()> {
+        let (chunk, kind) = (known.stored.chunk, known.stored.kind);
+        let body = self.read_chunk(chunk, None).await?;
+        self.store_once(Incoming::of(chunk, kind, body)?).await.map(drop)
     }
 
     /// Obtains a shard for a local disk: it is already there, is copied, or is rebuilt.
@@ -180,10 +211,7 @@ impl Blockserver {
         let started = env::time::now();
         let slots = map.slots(map.pg(&key.chunk.id))?;
         let sources = Sources::of(map, slots, Some(known));
-        let everywhere = || {
-            let readable = map.disks.keys().copied().filter(|disk| map.is_readable(*disk));
-            sources.clone().and_anywhere(readable)
-        };
+        let everywhere = || sources.clone().and_readable(map);
         // One surviving shard is not enough; a lost chunk is found only once it is readable.
         if was_lost && self.read_from(map, key.chunk, everywhere()).await.is_err() {
             return Ok(Obtained::Gone);
@@ -193,6 +221,8 @@ impl Blockserver {
                 // Ask every reachable disk before declaring a chunk lost.
                 self.obtain_from(map, &everywhere(), key).await?
             }
+            // A restored table may name disks that were emptied and retired after the backup.
+            Err(_) if map.epoch.is_restored() => self.obtain_from(map, &everywhere(), key).await?,
             found => found?,
         };
         self.progress.spend(disk, Step::Sources, started.elapsed());

@@ -4,7 +4,7 @@
 
 use access::{Action, authorize};
 use bytes::Bytes;
-use chunk::manifest::{node_id, parse_node};
+use chunk::manifest::node_id;
 use env::mutant::Mutant;
 use futures::FutureExt;
 use net::{Caller, Reply, Request};
@@ -54,14 +54,7 @@ impl Blockserver {
         Ok(self.imports.join(chunk, || {
             let fetched = async move { reader.fetch_remote(chunk, kind).await }.boxed().shared();
             let body = fetched.clone();
-            let write = async move {
-                let body = body.await?;
-                let content_size = match kind {
-                    ChunkKind::Data => body.len() as u64,
-                    ChunkKind::ManifestNode => parse_node(&body)?.size(),
-                };
-                writer.store_once(Incoming { chunk, kind, content_size, body }).await
-            };
+            let write = async move { writer.store_once(Incoming::of(chunk, kind, body.await?)?).await };
             (fetched, write)
         }))
     }
@@ -81,7 +74,7 @@ impl Blockserver {
     }
 
     /// `NotFound` only if every other region says that it has no readable copy.
-    async fn fetch_remote(&self, chunk: ChunkKey, kind: ChunkKind) -> Result<Bytes> {
+    pub(crate) async fn fetch_remote(&self, chunk: ChunkKey, kind: ChunkKind) -> Result<Bytes> {
         let map = self.cluster_map();
         let mut lacking = vec![map.region_of(self.node)];
         let id_of = |body: &[u8]| if kind == ChunkKind::Data { chunk::chunk_id(body) } else { node_id(body) };

@@ -269,6 +269,7 @@ fn routes() -> Routes<Blockserver> {
         .on(|s: &Blockserver, caller, request| s.list_shards(caller, request).boxed())
         .on(|s: &Blockserver, caller, request| s.delete_shard(caller, request).boxed())
         .on(|s: &Blockserver, caller, request| s.distrust_shard(caller, request).boxed())
+        .on(|s: &Blockserver, caller, request| s.verify_chunk(caller, request).boxed())
         .on(|s: &Blockserver, caller, request| s.handle_scrub(caller, request).boxed())
         .on(|s: &Blockserver, caller, _: FetchHealing| s.fetch_healing(caller).boxed())
 }

@@ -36,6 +36,11 @@ impl Sources {
         self
     }
 
+    /// Adds all readable disks as a last resort.
+    pub(crate) fn and_readable(self, map: &ClusterMap) -> Self {
+        self.and_anywhere(map.disks.keys().copied().filter(|disk| map.is_readable(*disk)))
+    }
+
     /// Candidates for one slot.
     pub(crate) fn of_slot(&self, slot: u8) -> &[DiskId] {
         self.0.get(usize::from(slot)).map_or(&[], Vec::as_slice)

@@ -45,6 +45,7 @@ use crate::task::Task;
 
 mod bench;
 mod repair;
+mod restore;
 mod sealed;
 mod transfer;
 

@@ -18,6 +18,7 @@ mod report;
 mod slots;
 #[cfg(test)]
 mod tests;
+mod verify;
 
 use std::fmt::Write;
 
@@ -93,6 +94,7 @@ pub async fn run(session: &Session, command: Admin) -> exit::Result<Outcome> {
         }
         Admin::Heal(AdminHeal::Status) => heal::status(session, &health(session).await?).await,
         Admin::Lost(AdminLost::List) => lost::list(session).await,
+        Admin::Verify { sample } => verify::run(session, sample).await,
         Admin::Layout(command) => layout::run(session, &health(session).await?, command).await,
         Admin::Region(command) => regions::run(session, &health(session).await?, command).await,
         Admin::Slot(command) => slots::run(session, command).await,

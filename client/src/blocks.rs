@@ -256,7 +256,7 @@ impl Blocks {
     }
 
     /// The chunk's coordinators in the nearest live region, then those in the others; never empty.
-    fn holders(&self, id: &ChunkId) -> Result<Vec<NodeId>> {
+    pub(crate) fn holders(&self, id: &ChunkId) -> Result<Vec<NodeId>> {
         let map = self.cluster.map();
         let count = if map.has_regions() { REGION_HOLDER_COUNT } else { usize::MAX };
         let mut holders = Vec::new();

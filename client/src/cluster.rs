@@ -22,7 +22,7 @@ use proto::map::{ClusterMap, ROOT};
 use proto::regions::FIRST_REGION;
 use tokio::sync::watch;
 use types::limits::{DISK_ADOPT_TIMEOUT, LEADER_ATTEMPT_TIMEOUT, LOG_FULL_RETRY_MS};
-use types::{Advice, Epoch, Error, ErrorKind, NodeId, PartitionId, RegionId, Result};
+use types::{Advice, Epoch, Error, ErrorKind, NodeId, PartitionId, RegionId, Result, Slot};
 
 use crate::limits::{CLIENT_BACKOFF_MS, DIGEST_TIMEOUT, LOG_FULL_TIMEOUT};
 use crate::mounts::KnownMounts;
@@ -228,6 +228,14 @@ impl Cluster {
     /// Fetches the cluster status from the root leader.
     pub async fn fetch_status(&self) -> Result<ClusterStatus> {
         self.ask_root(&FetchStatus {}).await
+    }
+
+    /// The [`Epoch::history`] of the node that last answered for a slot. A journal position means something only within
+    /// one history, so a follower calls this after each answer and starts over if the number has changed.
+    pub async fn fetch_history(&self, slot: Slot) -> Result<u64> {
+        let have = Epoch::last_of(self.map().epoch.history());
+        self.ask(slot, &FetchMap { have }).await?.map.into_iter().for_each(|map| self.offer_map(map));
+        Ok(self.map().epoch.history())
     }
 
     /// Fetches the digest of one node's replica of a partition. Administrators only.

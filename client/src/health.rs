@@ -8,13 +8,13 @@ mod disks;
 mod groups;
 mod spread;
 
-use placement::SlotState;
+use placement::{PgSlot, SlotState};
 use proto::backup::BackupStatus;
 use proto::cluster::ClusterStatus;
 use proto::index::IndexStats;
 use proto::map::ClusterMap;
 use types::limits::CLOCK_SKEW_WARNING_MS;
-use types::{DiskId, NodeId, counted};
+use types::{DiskId, Epoch, NodeId, counted};
 
 use crate::limits::{BACKUP_FAILURE_COUNT_MAX, BACKUP_OVERDUE_MS_MAX};
 
@@ -125,7 +125,13 @@ impl Health {
             ));
         }
         let slots = Slots::of(map);
-        if slots.syncing > 0 {
+        if slots.syncing > 0 && is_checking_restore(map) {
+            self.problems.push(format!(
+                "restored from a backup: {} not compared with the chunk index yet, so files may be missing; start all \
+                 nodes, including those that joined after the backup",
+                counted(slots.syncing, "slot")
+            ));
+        } else if slots.syncing > 0 {
             self.problems.push(format!(
                 "{} being filled: redundancy is being restored",
                 counted(slots.syncing, "slot")
@@ -184,6 +190,24 @@ impl Slots {
         let slots = map.placement_groups().flatten();
         slots.filter(|slot| slot.disk == disk).count() as u64
     }
+}
+
+/// Whether some slots are still as a restore has left them.
+fn is_checking_restore(map: &ClusterMap) -> bool {
+    let start = Epoch(map.epoch.history() * Epoch::HISTORY_SPAN);
+    map.epoch.is_restored() && map.placement_groups().flatten().any(|slot| slot.since == start)
+}
+
+/// The number of placement groups whose chunks could be lost without the index knowing: too few of their slots are on
+/// disks that respond and have been compared with the index.
+pub fn unchecked_groups(map: &ClusterMap) -> u64 {
+    let is_checked = |slot: &&PgSlot| match slot.state {
+        SlotState::Serving => map.is_readable(slot.disk),
+        // After a restore, the previous holder may never have been compared.
+        _ => !map.epoch.is_restored() && slot.previous.is_some_and(|previous| map.is_readable(previous)),
+    };
+    let groups = map.placement_groups();
+    groups.filter(|slots| slots.iter().filter(is_checked).count() < map.profile.k.into()).count() as u64
 }
 
 /// The expected size of a complete cluster.

@@ -53,6 +53,7 @@ mod transfer;
 mod upload;
 mod usage;
 mod user_session;
+pub mod verify;
 
 pub use batch::{BatchLimits, Batcher};
 pub use blocks::{Blocks, Wanted};

@@ -198,3 +198,10 @@ pub const LOSS_CHECK_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long a partition's voters may fail to lead before other meta nodes are asked too: longer than an election
 /// between regions, which must not wait for them.
 pub const LEADER_SEARCH_DELAY: Duration = Duration::from_secs(5);
+
+/// Maximum number of chunks that a verification has the cluster read at once.
+pub const VERIFY_READ_COUNT_MAX: usize = 16;
+/// How often a verification asks each of a chunk's nodes before it calls the chunk unreadable.
+pub const VERIFY_ROUND_COUNT: usize = 2;
+/// Number of chunks that a verification remembers, so as not to read them again: about 15 MB.
+pub const VERIFY_MEMORY_COUNT_MAX: usize = 1 << 18;

@@ -29,6 +29,8 @@ pub struct Mirror {
     unlisted: BTreeSet<InodeId>,
     /// Directories that vanished before they could be listed. Later records will remove them.
     missed: BTreeSet<InodeId>,
+    /// The cluster's history that the positions belong to, if known.
+    history: Option<u64>,
 }
 
 impl Mirror {
@@ -37,7 +39,16 @@ impl Mirror {
         let dirs = BTreeMap::from([(root, BTreeMap::new())]);
         let unlisted = BTreeSet::from([root]);
         let (entries, missed) = Default::default();
-        Self { root, cursor, listed: cursor, entries, dirs, unlisted, missed }
+        Self { root, cursor, listed: cursor, entries, dirs, unlisted, missed, history: None }
+    }
+
+    /// Ties the mirror's positions to one [`types::Epoch::history`].
+    pub(crate) fn within(self, history: u64) -> Self {
+        Self { history: Some(history), ..self }
+    }
+
+    pub(crate) fn history(&self) -> Option<u64> {
+        self.history
     }
 
     /// Position of the last applied record.

@@ -302,15 +302,26 @@ impl Namespace {
     /// Begins a mirror of the namespace as it is now.
     pub async fn begin_mirror(&self) -> Result<Mirror> {
         let NamespaceStats { root, seq, .. } = self.fetch_namespace().await?;
-        Ok(Mirror::new(root, seq))
+        let history = self.cluster.fetch_history(self.id.slot()).await?;
+        Ok(Mirror::new(root, seq).within(history))
     }
 
     /// Advances a mirror by listing an unknown directory or applying the next records, waiting up to `wait`
-    /// for them. Returns `StaleEpoch` if the journal has been trimmed past its cursor; start a new mirror
-    /// then.
+    /// for them. Returns `StaleEpoch` if the journal has been trimmed past its cursor, or the cluster was
+    /// restored from a backup; start a new mirror then.
     pub async fn advance(&self, mirror: &mut Mirror, wait: Duration) -> Result<()> {
         let Some(dir) = mirror.unlisted() else {
-            let page = self.pull_journal(mirror.cursor(), wait).await?;
+            let page = self.pull_journal(mirror.cursor(), wait).await;
+            if let Some(history) = mirror.history()
+                && page.as_ref().map_or_else(|e| !e.is_transient(), |_| true)
+                && self.cluster.fetch_history(self.id.slot()).await? != history
+            {
+                self.seen.store(0, Ordering::Relaxed);
+                return Err(Error::stale_epoch(
+                    "the cluster was restored from a backup: list the tree again",
+                ));
+            }
+            let page = page?;
             if page.floor > mirror.cursor() {
                 return Err(Error::stale_epoch(
                     "the journal does not reach back that far: list the tree again",

@@ -41,6 +41,9 @@ pub enum TreeUpdate {
 /// A position in one namespace.
 #[derive(Debug)]
 pub struct Tail {
+    cluster: Arc<Cluster>,
+    /// The [`types::Epoch::history`] that the cursor belongs to.
+    history: u64,
     namespace: Namespace,
     cursor: Option<Seq>,
     is_at_head: bool,
@@ -48,10 +51,13 @@ pub struct Tail {
 }
 
 impl Tail {
-    /// Resumes from a stored [`Tail::cursor`], or starts with a listing.
+    /// Resumes from a stored [`Tail::cursor`], or starts with a listing. A cursor is valid only in the history in which
+    /// it was stored: discard it when the map's [`types::Epoch::history`] has changed.
     pub fn new(cluster: Arc<Cluster>, namespace: NamespaceId, cursor: Option<Seq>) -> Self {
         Self {
-            namespace: Namespace::of(cluster, namespace),
+            history: cluster.map().epoch.history(),
+            namespace: Namespace::of(cluster.clone(), namespace),
+            cluster,
             cursor,
             is_at_head: false,
             unlisted: VecDeque::new(),
@@ -75,6 +81,9 @@ impl Tail {
 
     /// The next updates. After an error it can be called again.
     pub async fn next(&mut self) -> Result<Vec<TreeUpdate>> {
+        if self.cluster.map().epoch.history() != self.history {
+            *self = Self::new(self.cluster.clone(), self.namespace.id(), None);
+        }
         self.is_at_head = false;
         let updates = match self.cursor {
             None => self.start().await,
@@ -101,7 +110,7 @@ impl Tail {
 
     async fn pull(&mut self, cursor: Seq) -> Result<Vec<TreeUpdate>> {
         let page = match self.namespace.pull_journal(cursor, Duration::ZERO).await {
-            // The cursor is beyond the end: the cluster was restored from a backup.
+            // The cursor is beyond the end: the cluster was restored, and the map does not show it yet.
             Err(e) if e.kind() == ErrorKind::Invalid => return self.start().await,
             page => page?,
         };

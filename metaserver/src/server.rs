@@ -33,6 +33,7 @@ mod push;
 mod quotas;
 mod regions;
 mod replicator;
+mod restore;
 mod retention;
 mod revocations;
 mod served;
@@ -45,6 +46,7 @@ mod status;
 mod traffic;
 mod upkeep;
 mod usage;
+mod verify;
 mod view;
 
 #[cfg(test)]

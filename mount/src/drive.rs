@@ -37,6 +37,8 @@ pub(crate) struct Drive {
     reader: Arc<ChunkReader>,
     state: StateDir,
     overlay: Mutex<Overlay>,
+    /// The [`types::Epoch::history`] that the journal cursors belong to.
+    history: tokio::sync::Mutex<u64>,
     started: Instant,
     /// Signals that there may be something to send, follow or invalidate.
     changes: watch::Sender<()>,
@@ -62,6 +64,7 @@ impl Drive {
             device,
             origin,
             reader,
+            history: state.history().into(),
             state,
             overlay,
             started,

@@ -4,6 +4,7 @@
 
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use env::{Disk, File, OpenMode};
@@ -14,6 +15,8 @@ use crate::limits::{LOG_FRAME_ROW_COUNT, LOG_SLACK_SIZE};
 use crate::overlay::{Overlay, StateDelta};
 
 const MAGIC: &[u8; 8] = b"CSMOUNT\x01";
+/// File that holds the [`types::Epoch::history`] of the journal cursors; absent until the first restore.
+const HISTORY_FILE: &str = "history";
 const CHECKSUM_SIZE: usize = 8;
 
 /// A state directory, locked for this process.
@@ -23,6 +26,8 @@ pub(crate) struct StateDir {
     dir: PathBuf,
     /// Identifies the cluster.
     cluster: ChunkId,
+    /// The history of the overlay's cursors.
+    history: AtomicU64,
     log: Mutex<StateLog>,
     _lock: Arc<dyn File>,
 }
@@ -35,6 +40,8 @@ struct StateLog {
     synced_size: u64,
     rewrite_size: u64,
     garbage: Vec<SpoolId>,
+    /// The history of the logged cursors.
+    history: u64,
 }
 
 impl StateDir {
@@ -47,7 +54,20 @@ impl StateDir {
         if !lock.try_lock()? {
             return Err(Error::conflict("another `cloudsync mount` is using it"));
         }
-        Ok(Self { disk, dir: dir.to_owned(), cluster, log: Mutex::default(), _lock: lock })
+        let stored = disk.read(&dir.join(HISTORY_FILE)).ok().and_then(|bytes| bytes.try_into().ok());
+        let history = stored.map_or(0, u64::from_le_bytes);
+        let log = Mutex::new(StateLog { history, ..StateLog::default() });
+        Ok(Self { disk, dir: dir.to_owned(), cluster, history: history.into(), log, _lock: lock })
+    }
+
+    /// The [`types::Epoch::history`] that the journal cursors belong to.
+    pub fn history(&self) -> u64 {
+        self.history.load(Ordering::Acquire)
+    }
+
+    /// Notes that all cursors now belong to another history. The next save records that after the cursors.
+    pub fn set_history(&self, history: u64) {
+        self.history.store(history, Ordering::Release);
     }
 
     /// The saved overlay, if there is one. Clears spool files that it does not refer to.
@@ -88,7 +108,8 @@ impl StateDir {
         is_durable: bool,
         take: impl FnOnce(bool) -> (StateDelta, Vec<SpoolId>),
     ) -> io::Result<()> {
-        let mut log = self.log();
+        let (mut log, history) = (self.log(), self.history());
+        let is_durable = is_durable || history != log.history;
         let file = log.file.take().filter(|_| log.size < log.rewrite_size);
         let (delta, garbage) = take(file.is_none());
         log.garbage.extend(garbage);
@@ -107,6 +128,10 @@ impl StateDir {
             log.synced_size = log.size;
         }
         log.file = Some(file);
+        if history != log.history {
+            self.disk.write_atomic(&self.dir.join(HISTORY_FILE), &history.to_le_bytes())?;
+            log.history = history;
+        }
         if log.synced_size == log.size {
             // A file that stays behind is cleared at the next start.
             log.garbage.drain(..).for_each(|id| self.remove_spool(id));

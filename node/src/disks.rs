@@ -4,10 +4,12 @@
 //! Knows nothing of: the on-disk format, the cluster's handling of missing disks.
 
 mod adopt;
+mod claim;
 mod dir_state;
 mod judge;
 mod keeper;
 mod naming;
+mod probe;
 mod record;
 
 pub use keeper::{DiskKeeper, KeeperContext};

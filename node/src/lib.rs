@@ -23,6 +23,7 @@ mod listeners;
 mod maps;
 mod meta;
 mod platform;
+mod readmit;
 mod renewal;
 pub mod repair;
 pub mod restore;

@@ -53,6 +53,9 @@ pub const BACKUP_KEPT_COUNT_DEFAULT: u32 = 3;
 pub const BACKUP_KEPT_COUNT_RANGE: std::ops::RangeInclusive<u32> = 1..=1000;
 /// Longest interval between automatic backups, however rarely garbage is collected: what a restore can cost.
 pub const BACKUP_PERIOD_MAX: Duration = Duration::from_secs(24 * 3600);
+/// Maximum number of symlinks followed in the path of a disk, as in Linux.
+pub const SYMLINK_COUNT_MAX: usize = 40;
+
 /// How long a restored node checks for competing restores before serving. It keeps checking afterwards.
 pub const RIVAL_CHECK_TIME: Duration = Duration::from_secs(1);
 

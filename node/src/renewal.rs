@@ -83,18 +83,23 @@ impl Renewal {
         let jitter_seed = self.env.random.u64();
         // Reuse the request until it succeeds, so that a retry gets the same certificate.
         let mut pending = None;
+        let (mut maps, mut history) = (self.cluster.watch_map(), self.cluster.map().epoch.history());
         loop {
             let status = self.presence.credential_status();
             let now = self.env.clock.wall();
             // Use the signer's clock: if ours is behind, every certificate would look future-dated.
             let is_early = |status| is_early(status, self.env.clock.agreed());
             if let Some(time) = wait(now, &status, jitter_seed).filter(|_| !is_early(&status)) {
-                env::time::sleep(time).await;
-                continue;
+                // A restored cluster cannot revoke a certificate that is newer than its backup.
+                let restored =
+                    maps.wait_for(|map| map.epoch.history() != history && map.nodes.contains_key(&self.node));
+                if env::time::timeout(time, restored).await.is_err() {
+                    continue;
+                }
             }
             match self.renew(&mut pending).await {
                 Ok(()) => {
-                    pending = None;
+                    (pending, history) = (None, self.cluster.map().epoch.history());
                     let new = self.presence.credential_status();
                     info!(serial = %new.serial, "the certificate of this node was renewed");
                     if is_early(&new) {

@@ -21,6 +21,7 @@ use proto::cluster::FetchMap;
 use proto::map::{ClusterMap, ROOT, Role};
 use raft::refill::NewStore;
 use raft::{HostConfig, OpenError};
+use tree::restore::{Rewrites, rewrites};
 use tree::root::{self, Restorer, Secrets};
 use types::limits::{CONNECT_MS_MAX, HANDSHAKE_MS_MAX, LOCAL_CERTIFICATE_VALIDITY};
 use types::{Epoch, Error, Identity, NodeId, Result, StoreUuid};
@@ -83,23 +84,24 @@ pub async fn restore(
     };
     check_home(env, &home, &membership, &record, from.node)?;
     let node = membership.node;
-    check_others(platform, config, &membership, &map).await?;
+    let saved = if new.is_none() { Some(home.map()?) } else { None };
+    for map in saved.iter().chain([&map]) {
+        check_others(platform, config, &membership, map).await?;
+    }
     let mut newest = map.epoch;
     for (_, other) in Contents::of(from.place).await?.complete {
         newest = newest.max(if other.cluster == record.cluster { other.epoch } else { newest });
     }
-    if new.is_none() {
-        newest = newest.max(home.map()?.epoch);
-    }
+    newest = saved.iter().fold(newest, |newest, saved| newest.max(saved.epoch));
     let epoch = root::restored_epoch(newest, env.clock.wall(), env.random.u64());
     let restorer = Restorer { node, store: StoreUuid(env.random.bytes()), epoch };
+    let known = saved.as_ref().map_or(record.gc_epoch, |saved| saved.gc_epoch);
+    let (map, root) = root::restored_root(&rows, &restorer, saved.as_ref())?;
     let others = map.nodes.keys().copied().filter(|id| *id != node && map.replica(*id).is_some()).collect();
-    let known = if new.is_none() { home.map()?.gc_epoch } else { record.gc_epoch };
-    let map = root::restored_map(map, &restorer)?;
     let replica = map.replica(node).expect("a restored map lists this node's store");
     let store =
         StoreRecord { number: Some(replica.store()), founded: true, ..StoreRecord::first(restorer.store) };
-    let filled = fill(env, platform, &home, (from.place, &name, &record), (&store, &restorer, &map)).await;
+    let filled = fill(env, platform, &home, (from.place, &name, &record), (&store, node, &map), root).await;
     if let Err(e) = filled {
         // Nothing references the new store yet.
         let _ = env.disk.remove_dir_all(&home.join(format!("meta/{}", store.uuid)));
@@ -224,38 +226,44 @@ async fn fill(
     platform: &dyn Platform,
     home: &Home,
     (place, name, record): (&dyn BackupLocation, &str, &BackupRecord),
-    (store, restorer, map): (&StoreRecord, &Restorer, &ClusterMap),
+    (store, node, map): (&StoreRecord, NodeId, &ClusterMap),
+    mut root: Rewrites,
 ) -> Result<()> {
     let kv: Arc<dyn Kv> = platform.open_kv(&store.state_dir(home))?;
-    let replica = store.replica(restorer.node).expect("the store is registered");
+    let replica = store.replica(node).expect("the store is registered");
     let start = store.next_start(env.random.u64());
     let config = HostConfig::new(replica, start, store.last(), store.log_dir(home));
     let new = NewStore::open(env, &config, kv).map_err(OpenError::into_error)?;
     for partition in &record.partitions {
         let copy = new.begin(partition.id)?;
+        let mut rewrites = rewrites(map.partition(partition.id)?.kind, partition.level, map.epoch);
+        if partition.id == ROOT {
+            rewrites.append(&mut root);
+        }
         partition
             .read(place, name, |rows| {
-                let rows = match partition.id {
-                    ROOT => restored_rows(rows, partition.level, restorer)?,
-                    _ => rows,
-                };
-                copy.write(&rows)?;
+                copy.write(&rewritten(rows, &mut rewrites))?;
                 Ok(ControlFlow::Continue(()))
             })
             .await?;
+        copy.write(&Vec::from_iter(present(rewrites)))?;
         copy.finish(partition.commands)?;
     }
-    let others = map.nodes.keys().filter(|id| **id != restorer.node);
+    let others = map.nodes.keys().filter(|id| **id != node);
     new.finish(&Vec::from_iter(others.filter_map(|id| map.replica(*id))))
 }
 
-fn restored_rows(
-    rows: backup::Rows,
-    level: types::FeatureLevel,
-    restorer: &Restorer,
-) -> Result<backup::Rows> {
-    let restore = |(key, value): (Bytes, Bytes)| {
-        Ok(root::restore_row(&key, &value, level, restorer)?.map(|value| (key, value)))
-    };
-    rows.into_iter().filter_map(|row| restore(row).transpose()).collect()
+/// Applies the rewrites up to a page's last key, and leaves the others.
+fn rewritten(mut page: backup::Rows, rewrites: &mut Rewrites) -> backup::Rows {
+    let Some((last, _)) = page.last() else { return page };
+    let later = rewrites.split_off(&[&last[..], &[0]].concat());
+    let due = std::mem::replace(rewrites, later);
+    page.retain(|(key, _)| !due.contains_key(&key[..]));
+    page.extend(present(due));
+    page.sort();
+    page
+}
+
+fn present(rewrites: Rewrites) -> impl Iterator<Item = (Bytes, Bytes)> {
+    rewrites.into_iter().filter_map(|(key, value)| Some((key.into(), value?)))
 }

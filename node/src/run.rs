@@ -15,7 +15,7 @@ use search::SearchService;
 use tokio::sync::watch;
 use tracing::{info, warn};
 use types::limits::{NODE_HEARTBEAT_PERIOD, NODE_REQUEST_DEADLINE};
-use types::{ErrorKind, NodeId, Result};
+use types::{Error, ErrorKind, NodeId, Result};
 
 use crate::certificate::Certificates;
 use crate::config::NodeConfig;
@@ -27,6 +27,7 @@ use crate::links::{BlockLinks, OnBehalf};
 use crate::listeners::{Listeners, View};
 use crate::meta::MetaKeeper;
 use crate::platform::{Listener, Platform, Presence};
+use crate::readmit::readmit;
 use crate::renewal::{self, Renewal, RevokedCertificates};
 use crate::repair::{self, Moved};
 use crate::revocations;
@@ -233,6 +234,7 @@ impl Node {
             node: self.id,
             service: self.service.clone(),
             cluster: self.cluster.clone(),
+            home: self.home.clone(),
             counters: self.listener.counters(),
             config: config.clone(),
             last_heartbeat: self.last_heartbeat.clone(),
@@ -348,6 +350,7 @@ struct Reporter {
     node: NodeId,
     service: Arc<NodeService>,
     cluster: Arc<Cluster>,
+    home: Arc<Home>,
     counters: Arc<Counters>,
     config: NodeConfig,
     last_heartbeat: LastHeartbeat,
@@ -381,16 +384,12 @@ impl Reporter {
                     map.into_iter().for_each(|map| self.cluster.offer_map(map));
                 }
                 Err(e) if e.kind() == ErrorKind::Denied => {
+                    let refusal = self.explain(e).await;
                     // Log each reason once; heartbeats are retried several times a second.
-                    if last_refusal.as_ref() != Some(&e) {
-                        let node = self.node;
-                        warn!(
-                            "the cluster does not accept this node: {e}. If it was removed, let it join again with an empty \
-                             data directory; if not, it needs `cloudsync admin token create --renew {node}` and \
-                             `cloudsync renew`"
-                        );
+                    if let Some(why) = refusal.filter(|why| last_refusal.as_ref() != Some(why)) {
+                        warn!("{why}");
+                        last_refusal = Some(why);
                     }
-                    last_refusal = Some(e);
                 }
                 Err(e) => {
                     if !silent {
@@ -400,6 +399,23 @@ impl Reporter {
                 }
             }
             env::time::sleep(NODE_HEARTBEAT_PERIOD).await;
+        }
+    }
+
+    /// Why the cluster refuses this node; `None` if it has now taken it in, or may yet.
+    async fn explain(&self, refusal: Error) -> Option<String> {
+        let node = self.node;
+        match readmit(&self.cluster, &self.home, &self.config, node).await {
+            Ok(true) => None,
+            Err(e) if e.is_transient() => None,
+            Err(e) if e.kind() != ErrorKind::Denied => Some(format!(
+                "the cluster was restored from a backup and cannot take this node in. Keep its disks, which may hold \
+                 the only copy of files: {e}"
+            )),
+            _ => Some(format!(
+                "the cluster does not accept this node: {refusal}. If it was removed, let it join again with a new \
+                 data directory; if not, it needs `cloudsync admin token create --renew {node}` and `cloudsync renew`"
+            )),
         }
     }
 

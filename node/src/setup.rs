@@ -240,7 +240,8 @@ fn edit_admin_endpoints(env: &Env, home: &Home, edit: impl FnOnce(&mut Vec<Socke
     }
 }
 
-fn new_node(config: &NodeConfig, store: Option<&StoreRecord>) -> NewNode {
+/// The description that a node joins with.
+pub(crate) fn new_node(config: &NodeConfig, store: Option<&StoreRecord>) -> NewNode {
     NewNode {
         zone: config.location().to_string(),
         roles: config.roles.clone(),

@@ -7,7 +7,8 @@ use crate::map::Role;
 use crate::{
     accounts, audit, backup, block, buckets, catalog, certificates, cluster, disks, distance, edge, feed,
     files, gc, groups, hooks, index, indexing, keys, layout, links, namespace, provider, push, quotas,
-    regions, replication, retention, revocations, search, shares, slot_moves, transfer, usage,
+    regions, replication, restore, retention, revocations, search, shares, slot_moves, transfer, usage,
+    verify,
 };
 
 /// A request from one process to another.
@@ -120,6 +121,9 @@ calls! {
     DistrustShard = 76, BLOCK => block::DistrustShard => ();
     ControlScrub = 77, BLOCK => disks::ControlScrub => disks::Scrubbed;
     FetchHealing = 78, BLOCK => disks::FetchHealing => disks::Healing;
+    VerifyChunk = 80, BLOCK => verify::VerifyChunk => Vec<(types::ChunkId, block::ChunkKind)>;
+    ListStored = 81, META => verify::ListStored => verify::StoredPage;
+    Readmit = 82, META => restore::Readmit => crate::map::ClusterMap;
     SignIn = 100, META => accounts::SignIn => accounts::SignedIn;
     CreateAccount = 101, META => accounts::CreateAccount => accounts::AccountCreated;
     FetchAccount = 102, META => accounts::FetchAccount => accounts::AccountInfo;

@@ -25,7 +25,7 @@ use crate::keys::KeyRing;
 use crate::layout::LayoutChange;
 pub use crate::level::{
     LEVEL_BUCKETS, LEVEL_ERROR_CODES, LEVEL_GC, LEVEL_NEWEST, LEVEL_NEXT, LEVEL_PEOPLE, LEVEL_PROVIDERS,
-    LEVEL_PUSH, LEVEL_REGIONS, LEVEL_SHARING,
+    LEVEL_PUSH, LEVEL_REGIONS, LEVEL_RESTORE, LEVEL_SHARING,
 };
 use crate::map::{DiskState, Role};
 use crate::namespace::{Op, WriteNamespace};
@@ -33,6 +33,7 @@ use crate::objects::BucketChange;
 use crate::people::PeopleCommand;
 use crate::regions::RegionChange;
 use crate::replication::ReplicationChange;
+use crate::restore::Readmit;
 use crate::retention::{Retention, RetentionCommand};
 use crate::revocations::Revocation;
 use crate::slot_moves::{SlotChange, SlotCommand};
@@ -311,6 +312,8 @@ pub enum MapChange {
     Regions(RegionChange),
     /// Changes the layout, given its expected version. Level 8.
     Layout(u64, LayoutChange),
+    /// Takes in a node or disks under the ids that they were given after a backup. Level 9.
+    Readmit(Readmit),
 }
 
 /// The result of a map change.
@@ -441,6 +444,11 @@ impl Command for RootCommand {
     fn level(&self) -> FeatureLevel {
         match self {
             Self::Announce(_) => LEVEL_PEOPLE,
+            Self::ChangeMap(change) | Self::ChangeRegionalMap(change, _)
+                if matches!(change.change, MapChange::Readmit(_)) =>
+            {
+                LEVEL_RESTORE
+            }
             Self::ChangeRegionalMap(..) | Self::AddToken { grant: Grant::JoinRegion(..), .. } => {
                 LEVEL_REGIONS
             }

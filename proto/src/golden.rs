@@ -7,6 +7,7 @@ mod people;
 mod provider;
 mod push;
 mod regions;
+mod restore;
 mod retention;
 mod search;
 mod sharing;

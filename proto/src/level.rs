@@ -18,7 +18,10 @@ pub const LEVEL_ERROR_CODES: FeatureLevel = LEVEL_SHARING;
 pub const LEVEL_PUSH: FeatureLevel = FeatureLevel(7);
 /// The level that adds regions, edges, layout changes and slot moves.
 pub const LEVEL_REGIONS: FeatureLevel = FeatureLevel(8);
+/// The level that keeps ids unique across a restore, and readmits what a backup does not know. A restore sets it; an
+/// upgrade alone does not.
+pub const LEVEL_RESTORE: FeatureLevel = FeatureLevel(9);
 /// A future level, for testing mixed-version clusters.
-pub const LEVEL_NEXT: FeatureLevel = FeatureLevel(9);
+pub const LEVEL_NEXT: FeatureLevel = FeatureLevel(10);
 /// The newest feature level that this build supports.
-pub const LEVEL_NEWEST: FeatureLevel = if cfg!(feature = "next-level") { LEVEL_NEXT } else { LEVEL_REGIONS };
+pub const LEVEL_NEWEST: FeatureLevel = if cfg!(feature = "next-level") { LEVEL_NEXT } else { LEVEL_RESTORE };

@@ -47,6 +47,7 @@ pub mod push;
 pub mod quotas;
 pub mod regions;
 pub mod replication;
+pub mod restore;
 pub mod retention;
 pub mod revocations;
 pub mod seal;
@@ -60,6 +61,7 @@ mod trailing;
 pub mod transfer;
 mod trash;
 pub mod usage;
+pub mod verify;
 
 pub use call::{Call, Method};
 pub use envelope::{decode, decode_plain, encode, encode_plain, encode_uncompressed, open, wrap_plain};

@@ -93,6 +93,12 @@ impl ClusterMap {
         voters.iter().filter(is_up).count() * 2 > voters.len()
     }
 
+    /// The placement tables of all regions.
+    pub fn tables_mut(&mut self) -> impl Iterator<Item = &mut Table> {
+        let regional = self.regions.all.values_mut().flat_map(|region| &mut region.table);
+        self.table.iter_mut().chain(regional)
+    }
+
     /// A node's location; empty for an unknown one.
     pub fn location(&self, node: NodeId) -> Location<'_> {
         self.nodes.get(&node).map(|info| info.location()).unwrap_or_default()

@@ -8,11 +8,13 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use client::{Blocks, Cluster, Namespace};
-use env::task::JoinSet;
+use env::task::{JoinSet, blocking};
 use extract::Extractor;
 use follow::{JobLane, Ownership, Workers, bucket_of};
-use futures::StreamExt;
+use futures::future::join_all;
+use futures::{FutureExt, StreamExt};
 use tokio::sync::Semaphore;
+use tracing::{info, warn};
 use types::{Error, ErrorKind, NamespaceId, NodeId, Result, Seq, TenantId};
 
 use crate::bucket::{BucketId, IndexBucket, Shards};
@@ -24,6 +26,9 @@ use crate::follower::{BucketFollower, FollowerContext};
 use crate::jobs::Jobs;
 use crate::limits::{COMMIT_COUNT_MAX, FAILURE_PAUSE, QUERY_COUNT_PER_JOB, TAIL_COUNT_MAX};
 use crate::vault::Vault;
+
+/// File that holds the [`types::Epoch::history`] of the index; absent until the first restore.
+const HISTORY_FILE: &str = "history";
 
 /// The settings of a node that takes part in indexing.
 #[derive(Clone)]
@@ -114,8 +119,14 @@ impl Indexer {
     }
 
     async fn follow(&self, workers: &Workers) {
-        let mut changes = workers.watch();
+        let (mut changes, mut maps) = (workers.watch(), self.context.cluster.watch_map());
         loop {
+            let history = maps.borrow().epoch.history();
+            if let Err(e) = self.enter_history(history).await {
+                warn!("indexing is paused, since the index from before the restore cannot be deleted: {e}");
+                env::time::sleep(FAILURE_PAUSE).await;
+                continue;
+            }
             let ownership: Ownership = changes.borrow_and_update().clone();
             let owns = |bucket| ownership.owner(bucket) == Some(self.node);
             self.close(|id| !owns(id.number));
@@ -128,9 +139,36 @@ impl Indexer {
             tokio::select! {
                 biased;
                 _ = changes.changed() => {}
+                () = maps.wait_for(|map| map.epoch.history() != history).map(drop) => {}
                 () = follow::follow_heads(&self.context.cluster, &on_head) => {}
             }
         }
+    }
+
+    /// Discards an index that was built before the latest restore from backup, whose journal cursors mean nothing now.
+    /// Checkpoints were restored with the journals, so they remain valid.
+    async fn enter_history(&self, history: u64) -> Result<()> {
+        let (disk, marker) = (self.context.storage.disk.clone(), self.config.path.join(HISTORY_FILE));
+        let stored = blocking(move || Ok(disk.read(&marker).ok())).await?;
+        if stored.map_or(history == 0, |stored| stored == history.to_le_bytes()) {
+            return Ok(());
+        }
+        self.close(|_| true);
+        self.owned().unplaced.clear();
+        let files = Vec::from_iter(self.files.lock().expect("lock poisoned").values().cloned());
+        let _released = join_all(files.iter().map(|files| files.lock())).await;
+        let (disk, top, index) =
+            (self.context.storage.disk.clone(), self.config.path.clone(), self.context.path.clone());
+        blocking(move || {
+            if disk.exists(&index) {
+                info!("the cluster was restored from a backup: rebuilding the search index");
+                disk.remove_dir_all(&index)?;
+            }
+            disk.create_dir_durably(&top)?;
+            disk.sync_dir(&top)?;
+            Ok(disk.write_atomic(&top.join(HISTORY_FILE), &history.to_le_bytes())?)
+        })
+        .await
     }
 
     fn observe(&self, namespace: NamespaceId, head: Seq) {

@@ -119,7 +119,7 @@ pub(crate) fn identify(disk: &dyn Disk, root: &Path, expected: Expected) -> Resu
     }
     if found.node != expected.node {
         return refuse(format!(
-            "belongs to node {}, not {}; put it back or wipe it",
+            "belongs to node {}, not {}; put it back, or adopt it once that node is gone",
             found.node, expected.node
         ));
     }

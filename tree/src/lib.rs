@@ -17,6 +17,7 @@ mod level;
 mod limits;
 pub mod namespace;
 mod replica;
+pub mod restore;
 pub mod root;
 mod row;
 

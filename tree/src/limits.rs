@@ -25,11 +25,16 @@ pub const RESTORE_STORE_GAP: u16 = 100;
 pub const RESTORE_KEY_GAP: u32 = 100;
 /// Map versions, revocation ids and certificate serials skipped on restore.
 pub const RESTORE_VERSION_GAP: u64 = 1 << 24;
-/// A restored cluster starts at a multiple of this many epochs: more than it normally uses in years.
-pub const RESTORE_EPOCH_STEP: u64 = 1 << 18;
 /// Epoch steps per second of wall-clock time; a restore picks one at random. Of two restores from the same
 /// backup, the later gets the higher epoch without any coordination.
 pub const RESTORE_RANDOM_COUNT: u64 = 64;
+/// Inode and other ids reserved per epoch step. A slot would have to assign 65,536 a second to reach the ids of a later
+/// restore.
+pub const RESTORE_IDS_PER_STEP: u64 = 1 << 10;
+/// The highest id that a restore may start from: half of those in a slot, reached in the year 2093.
+pub const RESTORE_ID_FLOOR_MAX: u64 = 1 << 47;
+/// How far a readmitted node or disk id may be ahead of its counter: the gaps of a thousand restores.
+pub const READMIT_ID_LEAD_MAX: u64 = 1000 * RESTORE_ID_GAP;
 
 /// Number of cycles kept in the history: more than fit in the grace period.
 pub const GC_CYCLE_COUNT_MAX: usize = 64;

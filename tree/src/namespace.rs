@@ -27,6 +27,7 @@ mod retention;
 mod row;
 mod served;
 mod sharing;
+mod stored;
 mod transfer;
 mod tree;
 
@@ -37,6 +38,7 @@ pub use catalog::{find_namespace, list_heads, list_namespaces};
 pub use content::{ContentPage, audit_page, content_page, path_of_row};
 pub use custody::moved_slots;
 pub use fence::gc_fence;
+pub(crate) use key::of_id_floor as id_floor_key;
 pub use listing::{list_dir, list_removed};
 pub use machine::NamespaceMachine;
 pub use manifests::{FoundManifest, list_manifests};
@@ -66,3 +68,4 @@ pub use served::ServedSlots;
 pub use sharing::{
     direct_mounts, folder_name, inherited_principals, is_shared, list_mounts, list_shared, namespaces_above,
 };
+pub use stored::list_stored;

@@ -7,6 +7,7 @@ mod golden;
 mod keys;
 mod layout;
 mod plan;
+mod readmit;
 mod regions;
 mod restore;
 mod revocations;
@@ -52,8 +53,9 @@ pub use keys::{
     rotate_ring,
 };
 pub use layout::plan_layout;
+pub use readmit::would_readmit;
 pub use regions::{change_regions, check_region};
-pub use restore::{Restorer, is_same_history, restore_row, restored_epoch, restored_map};
+pub use restore::{Restorer, is_same_history, restored_epoch, restored_root};
 pub use revocations::revocations_after;
 use row::{SealedSecrets, TokenRow};
 pub use slots::slot_ledger;
@@ -154,7 +156,8 @@ fn registry(state: &dyn Read) -> Result<Registry, Failure> {
     let Some(map) = load(state, row::MAP)? else { return refuse(not_bootstrapped()) };
     let count = |key| Ok::<u64, Halt>(load(state, key)?.unwrap_or(0));
     let layout = load(state, row::LAYOUT)?.unwrap_or_default();
-    Ok(Registry { map, layout, node_count: count(row::NODE_COUNT)?, disk_count: count(row::DISK_COUNT)? })
+    let (node_count, disk_count) = (count(row::NODE_COUNT)?, count(row::DISK_COUNT)?);
+    Ok(Registry { map, layout, node_count, disk_count, unclaimed: load(state, row::UNCLAIMED)? })
 }
 
 /// The initial map, which contains only the cluster's first node.
@@ -331,6 +334,9 @@ fn change_map(
     if registry.layout != before.layout {
         draft.put(row::LAYOUT, &registry.layout);
     }
+    if let Some(unclaimed) = registry.unclaimed.as_ref().filter(|_| registry.unclaimed != before.unclaimed) {
+        draft.put(row::UNCLAIMED, unclaimed);
+    }
     if registry == before {
         return Ok(changed);
     }
@@ -409,7 +415,7 @@ fn issue(
     let node = map.nodes.keys().copied().find(|node| identity.is_of(*node));
     if identity.is_node() && node.is_none() {
         return refuse(Error::denied(format!(
-            "{identity} was removed from the cluster: join again with an empty data directory"
+            "{identity} was removed from the cluster: join again with a new data directory"
         )));
     }
     let Some(hash) = token_hash else {
@@ -442,7 +448,10 @@ fn check_table(map: &ClusterMap) -> Result<()> {
     map.check()?;
     for (pg, slots) in map.placement_groups().enumerate() {
         let disks: BTreeSet<_> = slots.iter().map(|slot| slot.disk).collect();
-        if disks.len() < slots.len() || disks.iter().any(|disk| !map.disks.contains_key(disk)) {
+        if let Some(disk) = disks.iter().find(|disk| !map.disks.contains_key(disk)) {
+            return Err(change::no_substitute(map, &format!("disk {disk}")));
+        }
+        if disks.len() < slots.len() {
             return Err(Error::invalid(format!("the slots of group {pg} are not on distinct disks")));
         }
     }

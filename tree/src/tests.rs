@@ -8,7 +8,7 @@ use bytes::Bytes;
 use kv::{Batch, Durability, Kv, MemKv, Order, Overlay, Read, Visit};
 use proto::command::{
     LEVEL_BUCKETS, LEVEL_GC, LEVEL_NEWEST, LEVEL_PEOPLE, LEVEL_PROVIDERS, LEVEL_PUSH, LEVEL_REGIONS,
-    LEVEL_SHARING, Logged, NamespaceCommand, Stamped,
+    LEVEL_RESTORE, LEVEL_SHARING, Logged, NamespaceCommand, Stamped,
 };
 use proto::map::PartitionKind;
 use types::{Error, FeatureLevel, Millis, NamespaceName, PartitionId, Result, TenantId};
@@ -319,10 +319,18 @@ fn a_row_that_cannot_be_read_is_a_halt() {
 /// Level numbers are persisted in logs and states, so they are never reassigned.
 #[test]
 fn levels_keep_their_numbers() {
-    let levels =
-        [LEVEL_PEOPLE, LEVEL_PROVIDERS, LEVEL_BUCKETS, LEVEL_GC, LEVEL_SHARING, LEVEL_PUSH, LEVEL_REGIONS];
-    assert_eq!(levels, [2, 3, 4, 5, 6, 7, 8].map(FeatureLevel));
-    assert_eq!(LEVEL_NEWEST.0, 8 + u32::from(cfg!(feature = "next-level")), "only the next build has more");
+    let levels = [
+        LEVEL_PEOPLE,
+        LEVEL_PROVIDERS,
+        LEVEL_BUCKETS,
+        LEVEL_GC,
+        LEVEL_SHARING,
+        LEVEL_PUSH,
+        LEVEL_REGIONS,
+        LEVEL_RESTORE,
+    ];
+    assert_eq!(levels, [2, 3, 4, 5, 6, 7, 8, 9].map(FeatureLevel));
+    assert_eq!(LEVEL_NEWEST.0, 9 + u32::from(cfg!(feature = "next-level")), "only the next build has more");
 }
 
 #[cfg(feature = "next-level")]

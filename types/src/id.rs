@@ -72,7 +72,7 @@ number_ids! {
     NamespaceId(u64),
     /// A file or directory. Unique in the cluster: its upper bits are the slot it was created in.
     InodeId(u64),
-    /// A version of a file or link, numbered from 1 within each.
+    /// A version of a file or link, numbered from 1 within each. The numbers jump at a restore from backup.
     VersionId(u64),
     /// A signed-in device or token. The upper bits are the account's slot.
     DeviceId(u64),
@@ -118,6 +118,26 @@ byte_ids! {
     StoreUuid[16],
     /// The public id of a join token: a prefix of its hash. Reveals nothing about the secret.
     TokenId[8],
+}
+
+impl Epoch {
+    /// A restored cluster starts at a multiple of this many epochs: more than it normally uses in years.
+    pub const HISTORY_SPAN: u64 = 1 << 18;
+
+    /// Identifies the restore from backup that this map descends from; 0 for none. A later restore has a higher number.
+    pub fn history(self) -> u64 {
+        self.0 / Self::HISTORY_SPAN
+    }
+
+    /// Whether this map descends from a restore.
+    pub fn is_restored(self) -> bool {
+        self.history() > 0
+    }
+
+    /// The last epoch of a history, so that only a restored map is newer.
+    pub fn last_of(history: u64) -> Self {
+        Self(history.saturating_mul(Self::HISTORY_SPAN).saturating_add(Self::HISTORY_SPAN - 1))
+    }
 }
 
 impl Serial {

@@ -96,6 +96,12 @@ impl ClusterLinks for FakeLinks {
                 known.exceptions.retain(|exception| exception.slot != slot);
                 true
             }
+            ChunkEvent::Moved { slot, was: Holder::Home, now: Holder::Missing }
+                if known.holder(slot) == Holder::Home =>
+            {
+                known.exceptions.push(Exception { slot, disk: None });
+                true
+            }
             ChunkEvent::Moved { .. } => false,
             ChunkEvent::Lost => std::mem::replace(&mut known.state, ChunkState::Lost) != ChunkState::Lost,
             ChunkEvent::Found => std::mem::replace(&mut known.state, ChunkState::Live) == ChunkState::Lost,

@@ -155,6 +155,8 @@ fn restore_outcome(restored: &Restored) -> Outcome {
             counted((*later_cycles).into(), "cycle")
         );
     }
+    text += "Then start all other nodes, including any that joined after the backup. Once the cluster is healthy, \
+             `cloudsync admin verify` reads every file.\n";
     let json = json!({
         "node": node.0,
         "name": name,

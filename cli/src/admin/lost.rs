@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use client::health::unchecked_groups;
 use client::lost::{LostVersion, lost_chunks, lost_versions};
 use serde_json::{Value, json};
 use types::{ChunkId, counted};
@@ -12,17 +13,31 @@ use crate::session::Session;
 
 /// Lists file versions that reference lost chunks.
 pub async fn list(session: &Session) -> exit::Result<Outcome> {
+    // In this order: a slot counts as checked only after its losses were reported.
+    let unchecked = unchecked_groups(&super::health(session).await?.map);
     let lost = lost_chunks(&session.cluster).await?;
     let versions = match lost.is_empty() {
         true => Vec::new(),
         false => lost_versions(&session.cluster, &lost).await?,
     };
-    Ok(outcome(&lost.iter().map(|chunk| chunk.id).collect(), &versions))
+    Ok(outcome(&lost.iter().map(|chunk| chunk.id).collect(), &versions, unchecked))
 }
 
-fn outcome(lost: &BTreeSet<ChunkId>, versions: &[LostVersion]) -> Outcome {
+fn outcome(lost: &BTreeSet<ChunkId>, versions: &[LostVersion], unchecked: u64) -> Outcome {
+    let doubt = format!(
+        "{} not checked: their disks are unavailable, or are still being compared with the chunk index. `cloudsync \
+         admin verify` names the files that cannot be read now\n",
+        counted(unchecked, "placement group")
+    );
     if lost.is_empty() {
-        return Outcome::ok("nothing is lost", json!({ "chunks": [], "files": [], "unnamed": 0 }));
+        let json = json!({ "chunks": [], "files": [], "unnamed": 0, "unchecked_groups": unchecked });
+        return match unchecked {
+            0 => Outcome::ok("nothing is lost", json),
+            _ => Outcome {
+                exit: Exit::Degraded,
+                ..Outcome::ok(format!("no loss is known yet, but {doubt}"), json)
+            },
+        };
     }
     let mut table = Table::new(&["namespace", ">version", ">size", ">lost chunks", "path"]);
     for version in versions {
@@ -46,13 +61,18 @@ fn outcome(lost: &BTreeSet<ChunkId>, versions: &[LostVersion]) -> Outcome {
     if unnamed > 0 {
         let unnamed = counted(unnamed as u64, "chunk");
         text.push_str(&format!(
-            "{unnamed} not in any file: they belong to the trash or to abandoned uploads\n"
+            "{unnamed} not in any file: they belong to objects, the trash or abandoned uploads; `cloudsync admin \
+             verify` names the objects\n"
         ));
+    }
+    if unchecked > 0 {
+        text.push_str(&doubt);
     }
     let json = json!({
         "chunks": lost.iter().map(ToString::to_string).collect::<Vec<_>>(),
         "files": versions.iter().map(as_json).collect::<Vec<_>>(),
         "unnamed": unnamed,
+        "unchecked_groups": unchecked,
     });
     Outcome { text, json, warnings: Vec::new(), exit: Exit::Degraded }
 }
@@ -76,8 +96,19 @@ mod tests {
     use super::*;
 
     #[test]
+    fn nothing_is_called_safe_before_it_was_checked() {
+        let outcome = outcome(&BTreeSet::new(), &[], 7);
+        assert!(
+            outcome.text.starts_with("no loss is known yet, but 7 placement groups not checked"),
+            "{}",
+            outcome.text
+        );
+        assert_eq!((outcome.exit, &outcome.json["unchecked_groups"]), (Exit::Degraded, &json!(7)));
+    }
+
+    #[test]
     fn lost_files_are_named() {
-        let nothing = outcome(&BTreeSet::new(), &[]);
+        let nothing = outcome(&BTreeSet::new(), &[], 0);
         assert_eq!((nothing.text.as_str(), nothing.exit), ("nothing is lost", Exit::Ok));
         let chunk = |number| ChunkId([number; 32]);
         let version = |number, is_newest, chunks: &[u8]| LostVersion {
@@ -89,13 +120,13 @@ mod tests {
             chunks: chunks.iter().map(|number| chunk(*number)).collect(),
         };
         let outcome =
-            outcome(&[1, 2, 3].map(chunk).into(), &[version(2, true, &[1]), version(1, false, &[1, 2])]);
+            outcome(&[1, 2, 3].map(chunk).into(), &[version(2, true, &[1]), version(1, false, &[1, 2])], 0);
         expect![[r#"
             3 chunks lost: upload an affected file again to repair it
             namespace  version    size  lost chunks  path
             home             2  5.0 MB            1  /a/b c
             home       1 (old)  5.0 MB            2  /a/b c
-            1 chunk not in any file: they belong to the trash or to abandoned uploads
+            1 chunk not in any file: they belong to objects, the trash or abandoned uploads; `cloudsync admin verify` names the objects
         "#]]
         .assert_eq(&outcome.text);
         assert_eq!(outcome.exit, Exit::Degraded);

@@ -44,6 +44,13 @@ pub enum Admin {
     /// Find unreadable files
     #[command(subcommand)]
     Lost(AdminLost),
+    /// Read all files and objects and their old versions, without showing content; exit code 3 if any is unreadable
+    Verify {
+        /// Read only this many versions, chosen at random; 1000 without a number
+        #[arg(long, value_name = "COUNT", num_args = 0..=1, default_missing_value = "1000",
+            value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
+        sample: Option<u32>,
+    },
     /// Manage garbage collection
     #[command(subcommand)]
     Gc(AdminGc),
@@ -208,7 +215,7 @@ pub enum AdminHeal {
 /// Commands of `admin lost`.
 #[derive(Debug, Subcommand)]
 pub enum AdminLost {
-    /// List files that reference lost chunks; exit code 3 if any chunks are lost
+    /// List files that reference lost chunks; exit code 3 if any chunks are lost, or that cannot be told yet
     List,
 }
 

@@ -1,7 +1,9 @@
 //! `watch`: prints a namespace's changes as they happen, one line each.
 
+use std::sync::Arc;
 use std::time::Duration;
 
+use client::Namespace;
 use proto::namespace::{Change, Entry, Kind, ObjectAction, Record};
 use serde_json::{Value, json};
 use types::limits::JOURNAL_WAIT_MS_MAX;
@@ -25,8 +27,9 @@ pub struct Watch {
 
 /// Prints changes in journal order until stopped, so a consumer can resume from any line's cursor.
 pub async fn watch(session: &Session, watch: Watch, format: Format) -> Result<Outcome> {
-    let (namespace, at) = follow(session, &watch.path).await?;
-    let newest = namespace.fetch_namespace().await?.seq;
+    let (mut namespace, mut at) = follow(session, &watch.path).await?;
+    let mut newest = namespace.fetch_namespace().await?.seq;
+    let mut history = session.cluster.map().epoch.history();
     let mut cursor = watch.after.unwrap_or(newest);
     loop {
         // A lagging replica also returns nothing new, so only the latest position marks the end.
@@ -35,7 +38,21 @@ pub async fn watch(session: &Session, watch: Watch, format: Format) -> Result<Ou
             true => Duration::ZERO,
             false => Duration::from_millis(JOURNAL_WAIT_MS_MAX.into()),
         };
-        let page = namespace.pull_journal(cursor, wait).await?;
+        let page = match namespace.pull_journal(cursor, wait).await {
+            Err(e) if e.is_transient() => return Err(e),
+            page => page,
+        };
+        // After a restore from backup, the same positions stand for other changes.
+        let current = session.cluster.fetch_history(namespace.id().slot()).await?;
+        if std::mem::replace(&mut history, current) != current {
+            let fresh = Arc::new(Namespace::of(session.cluster.clone(), session.namespace().await?.id()));
+            (namespace, at) = fresh.follow(&watch.path).await?;
+            newest = namespace.fetch_namespace().await?.seq;
+            write_out(reset(newest, format).as_bytes())?;
+            cursor = newest;
+            continue;
+        }
+        let page = page?;
         if page.floor > cursor {
             write_out(reset(page.head, format).as_bytes())?;
             cursor = page.head;

@@ -351,3 +351,17 @@ fn missing_members_are_reported() {
     let leaderless = "partition 0: there is no leader: writes wait until one is elected";
     assert_eq!(missing(&status, want), [leaderless]);
 }
+
+#[test]
+fn a_restored_cluster_is_not_healthy_until_its_disks_are_compared() {
+    let mut status = crate::testing::status(3);
+    assert_eq!((unchecked_groups(&status.map), Health::of(&status).problems), (0, Vec::new()));
+    let since = Epoch(Epoch::HISTORY_SPAN);
+    status.map.epoch = since.next();
+    for slot in status.map.tables_mut().flat_map(|table| &mut table.pgs).flatten() {
+        *slot = PgSlot { state: SlotState::Syncing, since, previous: Some(slot.disk), ..*slot };
+    }
+    let problems = Health::of(&status).problems;
+    assert!(problems.len() == 1 && problems[0].starts_with("restored from a backup: "), "{problems:?}");
+    assert_eq!(unchecked_groups(&status.map), u64::from(status.map.pg_count));
+}

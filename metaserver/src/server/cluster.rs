@@ -36,7 +36,7 @@ impl Metaserver {
         let have = heartbeat.epoch;
         let revoked = root.read(|state| root::revoked(state, heartbeat.revoked_version))?;
         let refused = match &heartbeat.stamp {
-            Some(stamp) if stamp.replica.node() == heartbeat.node => self.host.meet(stamp)?,
+            Some(stamp) if stamp.replica.node() == heartbeat.node => self.meet_store(stamp)?,
             Some(stamp) => {
                 Some(format!("node {} reported the stamp of replica {}", heartbeat.node, stamp.replica))
             }
@@ -118,7 +118,7 @@ impl Metaserver {
         }
         found.ok_or_else(|| {
             Error::denied(format!(
-                "node {node} was removed from the cluster: join again with an empty data directory"
+                "node {node} was removed from the cluster: join again with a new data directory"
             ))
         })
     }

@@ -2,7 +2,7 @@
 
 use std::sync::MutexGuard;
 
-use proto::command::{LEVEL_PEOPLE, Logged};
+use proto::command::{LEVEL_PEOPLE, LEVEL_REGIONS, LEVEL_RESTORE, Logged};
 use proto::map::ROOT;
 use raft::Group;
 use tracing::info;
@@ -57,7 +57,8 @@ impl Metaserver {
             let liveness = self.liveness.lock().expect("lock poisoned");
             liveness.as_ref().and_then(|liveness| liveness.level(self.now_ms(), &map))
         };
-        match common {
+        // Only a restore needs its level, and reaching it would lock out storage nodes that are not updated yet.
+        match common.map(|level| if level == LEVEL_RESTORE { LEVEL_REGIONS } else { level }) {
             Some(level) if level > root.read(|state| tree::level(state))? => self.raise(root, level).await,
             _ => Ok(()),
         }

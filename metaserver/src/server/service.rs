@@ -214,6 +214,8 @@ pub(super) fn routes() -> Routes<MetaService> {
         .on(|s, caller, request| s.server.remove_node(caller, request).boxed())
         .on(|s, caller, request| s.server.remove_disk(caller, request).boxed())
         .on(|s, caller, request| s.server.list_lost(caller, request).boxed())
+        .on(|s, caller, request| s.server.list_stored(caller, request).boxed())
+        .on(|s, caller, request| s.server.readmit(caller, request).boxed())
         .on(|s, caller, request| s.digests.fetch_digest(caller, request).boxed())
         .on_with_body(|s, caller, request, origin| s.traffic.write_from(caller, request, origin).boxed())
         .on(|s, caller, request| s.server.stat(caller, request).boxed())

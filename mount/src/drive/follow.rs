@@ -87,11 +87,16 @@ impl Drive {
     async fn pull(&self, volume: Ino, after: Seq, wait: Duration) -> Result<Option<Vec<Record>>> {
         let namespace = self.namespace(volume).await?;
         let cursor = self.with(|overlay| overlay.cursor(volume));
+        let history = *self.history.lock().await;
         let records = match namespace.pull_journal(after, wait).await {
             Ok(page) if page.floor <= after => Some(page.records),
             Err(e) if e.kind() != ErrorKind::Invalid => return Err(e),
             _ => None,
         };
+        let current = self.origin.connection().await?.0.cluster.fetch_history(namespace.id().slot()).await?;
+        if current != history {
+            return self.enter_history(current).await.map(|()| None);
+        }
         match &records {
             Some(records) if records.is_empty() => return Ok(Some(Vec::new())),
             Some(records) => self.change(|overlay| overlay.apply(volume, records)),
@@ -102,6 +107,27 @@ impl Drive {
         }
         self.remote_changes.send_replace(());
         Ok(records)
+    }
+
+    /// Starts over in all volumes after a restore from backup, since their positions now stand for other changes.
+    async fn enter_history(&self, current: u64) -> Result<()> {
+        let mut history = self.history.lock().await;
+        if *history == current {
+            return Ok(());
+        }
+        for volume in self.with(|overlay| Vec::from_iter(overlay.volumes())) {
+            let Ok(namespace) = self.namespace(volume).await else { continue };
+            self.origin.reset(namespace.id());
+            match self.enter(volume, self.with(|overlay| overlay.cursor(volume))).await {
+                Err(e) if e.is_transient() => return Err(e),
+                Err(_) => self.change(|overlay| overlay.unlist(volume)),
+                Ok(()) => {}
+            }
+        }
+        *history = current;
+        self.state.set_history(current);
+        self.remote_changes.send_replace(());
+        Ok(())
     }
 
     /// Moves the cursor to the head of the journal, unless another task has moved it from `cursor`.

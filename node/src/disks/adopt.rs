@@ -15,7 +15,8 @@ use types::{DiskId, Error, ErrorKind, Result};
 
 use super::dir_state::Stage;
 use super::judge::{Finding, Use};
-use super::keeper::{DiskKeeper, find};
+use super::keeper::DiskKeeper;
+use super::probe::{find, place_of};
 use crate::limits::DISK_ADOPT_POLL_PERIOD;
 
 impl DiskKeeper {
@@ -27,16 +28,25 @@ impl DiskKeeper {
             return Err(Error::invalid(format!("{} is not an absolute path", path.display())));
         }
         let at = path.clone();
-        let probe = self.context.env.disk.submit(move |disk| Ok(find(disk, &at)));
+        let probe = self.context.env.disk.submit(move |disk| Ok((find(disk, &at), place_of(disk, &at))));
         let probed = env::time::timeout(DISK_ADOPT_TIMEOUT, probe).await;
         let finding = probed.unwrap_or_else(|_| Err(Error::unavailable("it does not answer")));
-        let finding = finding.map_err(|e| e.context(path.display()))?;
+        let (finding, place) = finding.map_err(|e| e.context(path.display()))?;
+        let path = self.known_spelling(&place).unwrap_or(path);
         let from = self.accept(&path, &finding)?;
         self.save().await;
         self.wanted.notify_one();
         let (disk, uuid) = self.wait_for(&path).await?;
         let is_open = disk.is_some_and(|disk| self.disks.get(&disk).is_some());
         Ok(DiskAdopted { uuid, disk, is_open, from })
+    }
+
+    /// The path under which the node already knows a directory.
+    fn known_spelling(&self, place: &Path) -> Option<PathBuf> {
+        let state = self.state();
+        let paths = state.places.iter().filter(|(_, known)| *known == place).map(|(path, _)| path);
+        let is_known = |path: &PathBuf| state.record.disks.values().any(|disk| disk.path == *path);
+        paths.min_by_key(|path| (!is_known(path), !state.record.seen.contains_key(*path))).cloned()
     }
 
     /// Records the directory according to its contents. Returns its previous node, if different.
@@ -58,7 +68,7 @@ impl DiskKeeper {
             Finding::Unusable(why) => return Err(Error::invalid(why.clone())),
             Finding::Silent => return refuse("it does not answer".to_owned()),
             Finding::Disk(DiskIdentity { cluster, .. }) if *cluster != membership.cluster => {
-                return refuse(format!("belongs to cluster {cluster}: wipe it to use it here"));
+                return refuse(format!("belongs to cluster {cluster}, which may need it: use another disk"));
             }
             Finding::Disk(DiskIdentity { uuid, node, .. }) if *node != membership.node => {
                 record.adopted.insert(path.to_owned(), *uuid);

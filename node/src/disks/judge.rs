@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 
 use proto::map::{ClusterMap, DiskState};
 use segments::DiskIdentity;
-use types::{ClusterId, DiskId, DiskUuid, NodeId};
+use types::{ClusterId, DiskId, DiskUuid, Epoch, NodeId};
 
 use super::record::Record;
 
@@ -46,7 +46,7 @@ pub enum Use {
 }
 
 /// All inputs of the decision.
-#[derive(Debug)]
+#[derive(Clone, Copy, Debug)]
 pub struct Facts<'a> {
     /// The cluster that owns the disks.
     pub cluster: ClusterId,
@@ -58,6 +58,10 @@ pub struct Facts<'a> {
     pub findings: &'a BTreeMap<PathBuf, Finding>,
     /// The current use of each directory.
     pub uses: &'a BTreeMap<PathBuf, Use>,
+    /// Where each directory is, after resolving symlinks and `..`. Omits those not yet probed.
+    pub places: &'a BTreeMap<PathBuf, PathBuf>,
+    /// Disks that a restored cluster has declined to take in, and the epoch at which it did.
+    pub declined: &'a BTreeMap<DiskUuid, Epoch>,
     /// The newest map that the node has.
     pub map: &'a ClusterMap,
 }
@@ -82,6 +86,8 @@ pub struct Judgement {
     pub format: BTreeSet<PathBuf>,
     /// Directories whose disk is to be transferred from another node.
     pub take: BTreeMap<PathBuf, DiskIdentity>,
+    /// Directories with a disk that a restored cluster lacks and is to be asked about.
+    pub claim: BTreeMap<PathBuf, (DiskId, DiskUuid)>,
     /// Directories whose disk is open and must be closed.
     pub close: BTreeSet<PathBuf>,
     /// Disks that are not open.
@@ -94,11 +100,14 @@ pub struct Judgement {
 
 /// Evaluates all directories and known disks.
 pub fn judge(facts: &Facts<'_>) -> Judgement {
+    let findings = facts.without_aliases();
+    let facts = Facts { findings: &findings, ..*facts };
     let mut judgement = Judgement::default();
     let found = facts.found(&mut judgement);
     facts.judge_uses(&mut judgement);
     facts.judge_directories(&found, &mut judgement);
     facts.judge_disks(&found, &mut judgement);
+    facts.judge_unrecorded(&mut judgement);
     if found.is_empty() && judgement.format.is_empty() && judgement.take.is_empty() && facts.is_fully_probed()
     {
         let why = "no disk was found: mount one, or add another with `cloudsync admin disk adopt`";
@@ -108,6 +117,24 @@ pub fn judge(facts: &Facts<'_>) -> Judgement {
 }
 
 impl Facts<'_> {
+    /// The findings under one spelling of each directory: the one in use, or else the one on record.
+    fn without_aliases(&self) -> BTreeMap<PathBuf, Finding> {
+        let rank = |path: &PathBuf| {
+            let is_known = self.record.disks.values().any(|disk| disk.path == *path);
+            (!self.uses.contains_key(path), !is_known, !self.record.seen.contains_key(path), path.clone())
+        };
+        let is_alias = |path: &PathBuf| {
+            let mut others = self.places.iter().filter(|(_, place)| *place == self.place(path));
+            others.any(|(other, _)| rank(other) < rank(path))
+        };
+        let findings = self.findings.iter().filter(|(path, _)| !is_alias(path));
+        findings.map(|(path, finding)| (path.clone(), finding.clone())).collect()
+    }
+
+    fn place<'p>(&'p self, path: &'p Path) -> &'p Path {
+        self.places.get(path).map_or(path, PathBuf::as_path)
+    }
+
     fn is_fully_probed(&self) -> bool {
         !self.findings.values().any(|finding| *finding == Finding::Silent)
             && self.record.disks.values().all(|disk| self.findings.contains_key(&disk.path))
@@ -137,9 +164,10 @@ impl Facts<'_> {
                 let other = first.or(paths.iter().copied().find(|path| path != copy));
                 let other = other.expect("a copy implies a second path").display();
                 let copy = copy.display();
-                judgement
-                    .problems
-                    .push(format!("{copy} is a copy of the disk in {other}: wipe it to use it"));
+                judgement.problems.push(format!(
+                    "{copy} is a copy of the disk in {other}, or a second mount of it: unmount one of them, or take \
+                     it out of `disks`"
+                ));
             }
         }
         found
@@ -150,7 +178,10 @@ impl Facts<'_> {
         for (path, used) in self.uses {
             let Use::Open(uuid) = used else { continue };
             let is_there = match self.findings.get(path) {
-                Some(Finding::Disk(identity)) => identity.uuid == *uuid && identity.node == self.node,
+                // It may have been forgotten while it was being opened.
+                Some(Finding::Disk(identity)) => {
+                    identity.uuid == *uuid && identity.node == self.node && !self.was_removed(identity)
+                }
                 Some(Finding::Absent | Finding::Empty) => false,
                 Some(Finding::Unusable(why)) => {
                     let problem = format!("the disk in {} will not open again: {why}", path.display());
@@ -214,7 +245,7 @@ impl Facts<'_> {
             return None;
         }
         if self.is_gone(*uuid) || self.was_removed(identity) {
-            return Some(self.removed(identity));
+            return Some(self.judge_removed(path, identity, judgement));
         }
         match failure {
             None => drop(judgement.open.insert(path.to_owned(), *uuid)),
@@ -260,7 +291,8 @@ impl Facts<'_> {
 
     /// The disk directory that contains this one, if any.
     fn outer(&self, path: &Path) -> Option<&Path> {
-        let others = self.findings.iter().filter(|(other, _)| *other != path && path.starts_with(other));
+        let contains = |other: &Path| other != path && self.place(path).starts_with(self.place(other));
+        let others = self.findings.iter().filter(|(other, _)| contains(other));
         let is_disk = |(other, finding): &(&PathBuf, &Finding)| {
             matches!(finding, Finding::Disk(_) | Finding::Empty) || self.record.seen.contains_key(*other)
         };
@@ -290,6 +322,27 @@ impl Facts<'_> {
             };
             judgement.away.insert(id, Away { state, why, path: path.to_owned() });
         }
+    }
+
+    /// Reports disks as missing that only the map gives to this node, as after a restore into an empty data directory.
+    fn judge_unrecorded(&self, judgement: &mut Judgement) {
+        let is_found = |uuid| {
+            self.findings.values().any(|found| matches!(found, Finding::Disk(disk) if disk.uuid == uuid))
+        };
+        for (id, disk) in self.map.disks.iter().filter(|(_, disk)| disk.node == self.node) {
+            if !self.record.disks.contains_key(&disk.uuid) && !is_found(disk.uuid) && self.is_idle() {
+                let why = format!(
+                    "is in none of the node's directories: add it with `cloudsync admin disk adopt`, or if it is \
+                     permanently lost run `cloudsync admin disk remove-lost {id}`"
+                );
+                judgement.away.insert(*id, Away { state: DiskState::Missing, why, path: PathBuf::new() });
+            }
+        }
+    }
+
+    /// Whether all directories have been probed, and none is being opened.
+    fn is_idle(&self) -> bool {
+        self.is_fully_probed() && !self.uses.values().any(|used| *used == Use::Opening)
     }
 
     /// Why a disk is not at its last known path.
@@ -339,24 +392,37 @@ impl Facts<'_> {
     fn is_gone(&self, uuid: DiskUuid) -> bool {
         let known = self.record.disks.get(&uuid).and_then(|known| known.id);
         known.is_some_and(|(id, since)| {
-            self.map.epoch >= since && self.map.disks.get(&id).is_none_or(|disk| disk.node != self.node)
+            self.map.epoch >= since
+                && self.map.disks.get(&id).is_none_or(|disk| (disk.uuid, disk.node) != (uuid, self.node))
         })
     }
 
     /// Whether only its superblock still claims that the disk is ours.
     fn was_removed(&self, identity: &DiskIdentity) -> bool {
         let is_known = self.record.disks.get(&identity.uuid).is_some_and(|known| known.id.is_some());
-        let is_in_map = |id| self.map.disks.get(&id).is_some_and(|disk| disk.uuid == identity.uuid);
+        let is_in_map = |id| {
+            self.map.disks.get(&id).is_some_and(|disk| (disk.uuid, disk.node) == (identity.uuid, self.node))
+        };
         !is_known && identity.disk.is_some_and(|id| !is_in_map(id))
     }
 
-    fn removed(&self, identity: &DiskIdentity) -> String {
-        let id = identity.disk.unwrap_or_default();
-        match self.map.disks.get(&id).filter(|disk| disk.uuid == identity.uuid) {
-            Some(disk) => {
-                format!("is a copy of disk {id}, which is node {}'s now: wipe it to use it", disk.node)
+    /// Explains a disk that the map lacks. After a restore, only the cluster can tell whether it was removed.
+    fn judge_removed(&self, path: &Path, identity: &DiskIdentity, judgement: &mut Judgement) -> String {
+        let (id, declined) = (identity.disk.unwrap_or_default(), self.declined.get(&identity.uuid));
+        let is_restored = self.map.epoch.is_restored();
+        if is_restored && declined.is_none_or(|epoch| *epoch < self.map.epoch) {
+            judgement.claim.insert(path.to_owned(), (id, identity.uuid));
+        }
+        let keep = "keep it until `cloudsync admin verify` finds every file readable";
+        match self.map.disks.get(&id) {
+            _ if is_restored && declined.is_none() => {
+                format!("disk {id} is not in the restored backup: asking the cluster to take it in")
             }
-            None => format!("disk {id} was removed from the cluster: wipe it to use it as a new one"),
+            Some(disk) if disk.uuid == identity.uuid => {
+                format!("is a copy of disk {id}, which is node {}'s now: {keep}", disk.node)
+            }
+            Some(_) => format!("was disk {id} before a restore, but another disk has that id now: {keep}"),
+            None => format!("disk {id} was removed from the cluster: {keep}"),
         }
     }
 }

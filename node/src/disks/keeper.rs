@@ -18,10 +18,11 @@ use proto::map::DiskState;
 use segments::{DiskConfig, DiskStore, is_slow};
 use tokio::sync::Notify;
 use tracing::{debug, info, warn};
-use types::{DiskId, DiskUuid, Error, Result};
+use types::{DiskId, DiskUuid, Epoch, Result};
 
 use super::dir_state::{DirState, Stage};
 use super::judge::{Away, Facts, Finding, Judgement, OPENING, judge};
+use super::probe::{find, place_of};
 use super::record::Record;
 use crate::home::{Home, Membership};
 use crate::limits::{DISK_OPEN_WAIT, DISK_PROBE_PERIOD, DISK_PROBE_TIMEOUT};
@@ -58,12 +59,18 @@ pub struct DiskKeeper {
     pub(super) wanted: Notify,
     /// New disks are being registered.
     pub(super) is_registering: AtomicBool,
+    /// A restored cluster is being asked to take disks in.
+    pub(super) is_claiming: AtomicBool,
 }
 
 #[derive(Debug, Default)]
 pub(super) struct State {
     pub(super) record: Record,
     pub(super) dir_states: BTreeMap<PathBuf, DirState>,
+    /// Where each directory really is, as of its last probe.
+    pub(super) places: BTreeMap<PathBuf, PathBuf>,
+    /// Disks that a restored cluster has declined to take in, and the epoch at which it did.
+    pub(super) declined: BTreeMap<DiskUuid, Epoch>,
     /// The last reported problems, for the log and heartbeats.
     problems: Vec<String>,
     away: BTreeMap<DiskId, Away>,
@@ -85,12 +92,16 @@ impl std::fmt::Debug for DiskKeeper {
 
 impl DiskKeeper {
     /// Loads a node's disk record.
-    pub async fn new(context: KeeperContext) -> Result<Arc<Self>> {
+    pub async fn new(mut context: KeeperContext) -> Result<Arc<Self>> {
+        // The record must not depend on where the node was started.
+        for path in &mut context.configured {
+            *path = std::path::absolute(&path)?;
+        }
         let home = context.home.clone();
         let record = env::task::blocking(move || Record::load(&home)).await?;
         let state = Mutex::new(State { record, ..State::default() });
-        let (disks, saving, wanted, is_registering) = Default::default();
-        Ok(Arc::new(Self { context, disks, state, saving, wanted, is_registering }))
+        let (disks, saving, wanted, is_registering, is_claiming) = Default::default();
+        Ok(Arc::new(Self { context, disks, state, saving, wanted, is_registering, is_claiming }))
     }
 
     /// The open disks and the reports on the others.
@@ -171,6 +182,8 @@ impl DiskKeeper {
             record: &state.record,
             findings: &state.dir_states.iter().filter_map(finding).collect(),
             uses: &state.dir_states.iter().filter_map(used).collect(),
+            places: &state.places,
+            declined: &state.declined,
             map: &self.context.cluster.map(),
         })
     }
@@ -191,10 +204,11 @@ impl DiskKeeper {
     fn begin_probes(&self) -> Vec<(PathBuf, u64)> {
         let (mut state, now) = (self.state(), env::time::now());
         let directories = state.record.directories(&self.context.configured);
-        let State { dir_states, .. } = &mut *state;
+        let State { dir_states, places, .. } = &mut *state;
         dir_states.retain(|path, dir| {
             directories.contains(path) || !matches!(dir.stage, Stage::Idle | Stage::Failed { .. })
         });
+        places.retain(|path, _| dir_states.contains_key(path));
         let mut begin = |path: PathBuf| {
             let number = dir_states.entry(path.clone()).or_default().begin_probe(now)?;
             Some((path, number))
@@ -211,20 +225,22 @@ impl DiskKeeper {
         let (store, id) = open.unzip();
         let probed = self.context.env.disk.submit(move |disk| {
             let report = store.map(|store| report_of(&store, at.display().to_string()));
-            Ok((find(disk, &at), report))
+            Ok((find(disk, &at), Some(place_of(disk, &at)), report))
         });
-        let (finding, report) = match probed.await {
+        let (finding, place, report) = match probed.await {
             Ok(probed) => probed,
-            Err(e) => (Finding::Unusable(e.message().to_owned()), None),
+            Err(e) => (Finding::Unusable(e.message().to_owned()), None, None),
         };
         report.zip(id).into_iter().for_each(|(report, id)| self.disks.set_report(id, report));
-        if let Some(dir) = self.state().dir_states.get_mut(&path) {
+        let mut state = self.state();
+        if let Some(dir) = state.dir_states.get_mut(&path) {
             dir.end_probe(number, finding);
+            state.places.extend(place.map(|place| (path, place)));
         }
     }
 
     async fn perform(self: &Arc<Self>, judgement: Judgement) {
-        let Judgement { open, format, take, forget, .. } = judgement;
+        let Judgement { open, format, take, forget, claim, .. } = judgement;
         if !forget.is_empty() {
             forget.iter().for_each(|uuid| self.forget(uuid));
             self.save().await;
@@ -239,14 +255,19 @@ impl DiskKeeper {
             env::task::spawn(self.clone().take(path, identity, pause));
         }
         self.begin_registration();
+        self.begin_claim(claim);
     }
 
     fn forget(&self, uuid: &DiskUuid) {
-        let known = self.state().record.disks.remove(uuid);
-        if let Some((id, _)) = known.and_then(|known| known.id) {
+        let Some(known) = self.state().record.disks.remove(uuid) else { return };
+        let Some((id, _)) = known.id else { return };
+        if !self.context.cluster.map().epoch.is_restored() {
             info!(disk = %id, "the cluster has removed this disk, or given it to another node: forgetting it");
-            drop_later(self.disks.forget(id));
+        } else if !self.context.configured.contains(&known.path) {
+            // Keep looking there: the restored cluster may take the disk in.
+            self.state().record.directories.insert(known.path);
         }
+        drop_later(self.disks.forget(id));
     }
 
     fn begin_open(&self, path: &Path) -> Duration {
@@ -265,6 +286,12 @@ impl DiskKeeper {
             match why == OPENING {
                 true => debug!(disk = %id, path = %path.display(), "{why}"),
                 false => warn!(disk = %id, path = %path.display(), "{}: {why}", state.name()),
+            }
+        }
+        let map = self.context.cluster.map();
+        for id in reported.away.keys().filter(|id| !away.contains_key(id) && self.disks.get(id).is_none()) {
+            if map.disks.get(id).is_none_or(|disk| disk.node != self.context.membership.node) {
+                self.disks.forget(*id);
             }
         }
         for problem in problems.iter().filter(|problem| !reported.problems.contains(problem)) {
@@ -289,7 +316,7 @@ impl DiskKeeper {
     fn close(&self, state: &mut State, path: &Path) {
         let stage = state.dir_states.get_mut(path).map(|dir| std::mem::take(&mut dir.stage));
         if let Some(Stage::Open(store, id)) = stage {
-            warn!(disk = %id, path = %path.display(), "closed: it is not there any more");
+            warn!(disk = %id, path = %path.display(), "closed: it is not there any more, or not in the cluster map");
             let (why, path) = ("is not there any more".to_owned(), path.display().to_string());
             drop_later(self.disks.set_unavailable(id, DiskState::Missing, why, path));
             drop_later(Some(store));
@@ -368,20 +395,6 @@ impl Judgement {
     /// Whether there is no work to do.
     fn is_idle(&self) -> bool {
         self.open.is_empty() && self.format.is_empty() && self.take.is_empty() && self.close.is_empty()
-    }
-}
-
-/// Probes a directory.
-pub(super) fn find(disk: &dyn env::Disk, path: &Path) -> Finding {
-    match disk.metadata(path) {
-        Err(e) if e.kind() == std::io::ErrorKind::NotFound => return Finding::Absent,
-        Err(e) => return Finding::Unusable(Error::from(e).message().to_owned()),
-        Ok(_) => {}
-    }
-    match segments::identify(disk, path) {
-        Ok(Some(identity)) => Finding::Disk(identity),
-        Ok(None) => Finding::Empty,
-        Err(e) => Finding::Unusable(e.message().to_owned()),
     }
 }
 

@@ -76,6 +76,8 @@ pub mod table {
     pub const SENT: u8 = b'2';
     /// Partition-wide; sorts after all slots.
     pub const DIRTY: u8 = b'3';
+    /// Partition-wide; sorts after all slots.
+    pub const ID_FLOOR: u8 = b'4';
 }
 
 /// Length of the slot and table prefix.
@@ -283,6 +285,11 @@ pub fn of_fence() -> Vec<u8> {
     [&PARTITION[..], &[table::FENCE]].concat()
 }
 
+/// Key of the number above which ids are assigned since the latest restore.
+pub fn of_id_floor() -> Vec<u8> {
+    [&PARTITION[..], &[table::ID_FLOOR]].concat()
+}
+
 /// Key of the number of inodes created in a slot so far.
 pub fn of_inode_count(slot: Slot) -> Vec<u8> {
     key(slot, table::INODE_COUNT, &[])
@@ -338,6 +345,7 @@ mod tests {
         assert_eq!(hex(of_answers()), "ffff61");
         assert_eq!(hex(of_released()), "ffff4c");
         assert_eq!(hex(of_fence()), "ffff46");
+        assert_eq!(hex(of_id_floor()), "ffff34");
         assert_eq!(hex(of_inode_count(slot(0x0102))), "010263");
         assert_eq!(hex(of_namespace_count(slot(0x0102))), "01026b");
     }

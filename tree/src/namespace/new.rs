@@ -1,13 +1,15 @@
 //! Allocates ids and creates empty namespaces.
 
+use kv::Read;
 use proto::namespace::Kind;
-use types::{InodeId, NamespaceId, Slot, TenantId};
+use types::{InodeId, NamespaceId, Slot, TenantId, VersionId};
 
 use super::key;
 use super::people::access::add_reach;
 use super::row::{Below, InodeRow, NamespaceRow};
 use crate::draft::Draft;
 use crate::failure::Halt;
+use crate::limits::RESTORE_IDS_PER_STEP;
 use crate::row::load;
 
 /// Assigns the next inode id of a slot.
@@ -20,10 +22,24 @@ pub fn next_namespace(state: &mut Draft<'_>, slot: Slot) -> Result<NamespaceId, 
     Ok(NamespaceId::new(slot, next(state, key::of_namespace_count(slot))?))
 }
 
-fn next(state: &mut Draft<'_>, key: Vec<u8>) -> Result<u64, Halt> {
-    let count: u64 = load(state, &key)?.unwrap_or(0) + 1;
+/// Advances an id counter.
+pub(super) fn next(state: &mut Draft<'_>, key: Vec<u8>) -> Result<u64, Halt> {
+    let count = load(state, &key)?.unwrap_or(0).max(id_floor(state)?) + 1;
     state.put(key, &count);
     Ok(count)
+}
+
+/// The id of the version that follows `old` in a file.
+pub fn next_version(state: &dyn Read, file: InodeId, old: VersionId) -> Result<VersionId, Halt> {
+    let floor = id_floor(state)?;
+    // People read these numbers, so they jump less far, and only in files that are older than the restore.
+    let is_older = file <= InodeId::new(file.slot(), floor);
+    Ok(old.max(VersionId(if is_older { floor / RESTORE_IDS_PER_STEP } else { 0 })).next())
+}
+
+/// The number above which ids are assigned; 0 unless the cluster was restored from a backup.
+pub fn id_floor(state: &dyn Read) -> Result<u64, Halt> {
+    Ok(load(state, &key::of_id_floor())?.unwrap_or(0))
 }
 
 /// Creates an empty namespace without registering its name.

@@ -340,7 +340,9 @@ pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Result<Vec
         Some(table::REQUEST) => canonical::<RequestRow>,
         Some(table::ANSWER) => canonical::<AnswerRow>,
         Some(table::ANSWERS) => canonical::<AnswersRow>,
-        Some(table::INODE_COUNT | table::NAMESPACE_COUNT | table::RELEASED) => canonical::<u64>,
+        Some(table::INODE_COUNT | table::NAMESPACE_COUNT | table::RELEASED | table::ID_FLOOR) => {
+            canonical::<u64>
+        }
         Some(table::FENCE) => canonical::<GcEpoch>,
         _ => return Err(unknown_table(key)),
     };

@@ -27,9 +27,11 @@ mod listing;
 mod manifests;
 pub mod references;
 mod replication;
+mod restore;
 pub mod retention;
 mod rows;
 mod sharing;
+mod stored;
 mod transfer;
 
 /// The namespace `ns`.

@@ -48,6 +48,8 @@ pub struct Tree<'a, 'b> {
     lease: Option<BatchLease>,
     /// The bucket row, if the namespace is a bucket.
     bucket: Option<BucketRow>,
+    /// Each version whose number jumped in this batch: its file, its number, and the number that it would have had.
+    jumps: Vec<(InodeId, VersionId, VersionId)>,
     clean: &'a CleanNamespaces,
 }
 
@@ -102,6 +104,7 @@ impl<'a, 'b> Tree<'a, 'b> {
             quota,
             lease,
             bucket,
+            jumps: Vec::new(),
             clean,
         })
     }
@@ -361,9 +364,4 @@ fn check_expect(path: &Path, expect: Expect, found: Option<&DirentRow>) -> Resul
 
 fn missing(path: &Path) -> Failure {
     Failure::Refused(Error::not_found(format!("{path} does not exist")))
-}
-
-/// Version ids of a file count from 1.
-fn version_after(old: Option<&DirentRow>) -> VersionId {
-    old.map_or(VersionId(1), |old| old.version.next())
 }

@@ -8,6 +8,7 @@ use types::limits::NODE_DISK_COUNT_MAX;
 use types::{DiskId, DiskUuid, Error, NodeId, PartitionId, Result, StoreUuid};
 
 use super::regions::change_regions;
+use super::row::UnclaimedRow;
 use crate::limits::NODE_COUNT_MAX;
 
 /// The map and its id counters.
@@ -21,6 +22,8 @@ pub struct Registry {
     pub disk_count: u64,
     /// The operator's layout.
     pub layout: ClusterLayout,
+    /// The ids that nodes and disks may claim; `None` unless the cluster was restored.
+    pub unclaimed: Option<UnclaimedRow>,
 }
 
 impl Registry {
@@ -32,8 +35,7 @@ impl Registry {
             MapChange::SetNodes { changes } => changes.iter().for_each(|change| self.set_node(change)),
             MapChange::RegisterDisks { node, disks } => changed.disks = self.register_disks(*node, disks)?,
             MapChange::FinishSync { slots } => {
-                let regional = self.map.regions.all.values_mut().flat_map(|region| &mut region.table);
-                let mut tables = Vec::from_iter(self.map.table.iter_mut().chain(regional));
+                let mut tables = Vec::from_iter(self.map.tables_mut());
                 if tables.is_empty() {
                     return Err(Error::invalid("there is no placement table yet"));
                 }
@@ -47,6 +49,7 @@ impl Registry {
             }
             MapChange::Regions(change) => change_regions(&mut self.map, change)?,
             MapChange::Layout(version, change) => self.change_layout(*version, change)?,
+            MapChange::Readmit(request) => self.readmit(request)?,
             MapChange::SetVoters { partitions } => self.set_voters(partitions)?,
             MapChange::ConfirmNode { node } => self.node_mut(*node)?.confirmed = true,
             MapChange::RegisterStore { node, store } => self.register_store(*node, *store)?,
@@ -82,15 +85,20 @@ impl Registry {
     }
 
     fn add_node(&mut self, new: &NewNode) -> Result<NodeId> {
+        self.check_room_for_node()?;
+        self.node_count += 1;
+        let id = NodeId(self.node_count);
+        self.map.nodes.insert(id, node(new));
+        Ok(id)
+    }
+
+    pub(super) fn check_room_for_node(&self) -> Result<()> {
         if self.map.nodes.len() >= NODE_COUNT_MAX {
             return Err(Error::invalid(format!(
                 "the cluster has {NODE_COUNT_MAX} nodes, which is the limit"
             )));
         }
-        self.node_count += 1;
-        let id = NodeId(self.node_count);
-        self.map.nodes.insert(id, node(new));
-        Ok(id)
+        Ok(())
     }
 
     fn set_node(&mut self, change: &NodeChange) {
@@ -113,14 +121,14 @@ impl Registry {
                     if disk.node != node && self.map.nodes.get(&disk.node).is_some_and(|node| node.up) =>
                 {
                     return Err(Error::invalid(format!(
-                        "disk {id} belongs to node {}, which is up, but node {node} found it: put it back, or wipe it to \
-                         use it here",
+                        "disk {id} belongs to node {}, which is up, but node {node} found it: put it back, or stop that \
+                         node first",
                         disk.node
                     )));
                 }
                 Some((id, disk)) if self.map.region_of(disk.node) != self.map.region_of(node) => {
                     return Err(Error::invalid(format!(
-                        "disk {id} belongs to another region: wipe it to use it here"
+                        "disk {id} belongs to another region: attach it to a node there"
                     )));
                 }
                 Some((id, disk)) if (disk.node, disk.capacity) == (node, *capacity) => *id,
@@ -137,13 +145,18 @@ impl Registry {
             };
             ids.push(id);
         }
-        if self.map.disks.values().filter(|disk| disk.node == node).count() > NODE_DISK_COUNT_MAX {
-            return Err(Error::invalid(format!("a node can have at most {NODE_DISK_COUNT_MAX} disks")));
-        }
+        self.check_disk_count(node)?;
         Ok(ids)
     }
 
-    fn set_disk(&mut self, id: DiskId, node: NodeId, uuid: DiskUuid, capacity: u64) -> DiskId {
+    pub(super) fn check_disk_count(&self, node: NodeId) -> Result<()> {
+        if self.map.disks.values().filter(|disk| disk.node == node).count() > NODE_DISK_COUNT_MAX {
+            return Err(Error::invalid(format!("a node can have at most {NODE_DISK_COUNT_MAX} disks")));
+        }
+        Ok(())
+    }
+
+    pub(super) fn set_disk(&mut self, id: DiskId, node: NodeId, uuid: DiskUuid, capacity: u64) -> DiskId {
         let DiskInfo { state, is_out, .. } = self.map.disks.get(&id).cloned().unwrap_or_default();
         self.map.disks.insert(id, DiskInfo { node, uuid, capacity, state, is_out });
         id
@@ -208,7 +221,26 @@ pub fn check_disk_removal(map: &ClusterMap, id: DiskId, force: bool) -> Result<u
              elsewhere, or add disks; --force abandons data that only this disk has"
         )));
     }
+    check_substitutes(map, map.disks[&id].node, 1, &format!("disk {id}"))?;
     Ok(group_count)
+}
+
+/// `Invalid` if a node's region would have too few disks for a placement table without `count` of them.
+fn check_substitutes(map: &ClusterMap, node: NodeId, count: usize, what: &str) -> Result<()> {
+    let region = map.region_of(node);
+    let total = map.disks.values().filter(|disk| map.region_of(disk.node) == region).count();
+    let has_table = map.store(region).is_ok_and(|store| store.table.is_some());
+    if has_table && total < map.profile.n() + count { Err(no_substitute(map, what)) } else { Ok(()) }
+}
+
+/// The refusal to remove something whose slots no other disk can take.
+pub(super) fn no_substitute(map: &ClusterMap, what: &str) -> Error {
+    Error::invalid(format!(
+        "no disk can take the place of {what}, since the profile {} needs {} working disks: add a disk first, with \
+         `cloudsync admin disk adopt`",
+        map.profile,
+        map.profile.n()
+    ))
 }
 
 /// Counts the placement groups with a slot on, or migrating from, one of these disks.
@@ -239,6 +271,7 @@ pub fn check_removal(map: &ClusterMap, id: NodeId, force: bool) -> Result<NodeRe
             partition.id
         )));
     }
+    check_substitutes(map, id, disks.len(), &format!("the disks of node {id}"))?;
     let is_voter = map.partitions.iter().any(|partition| partition.voters.contains(&id));
     Ok(NodeRemoved { disks, group_count, is_voter })
 }

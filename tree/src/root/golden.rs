@@ -154,6 +154,11 @@ fn rows() -> Vec<GoldenRow> {
         row("revoked", row::REVOKED, &RevokedRow(BTreeMap::from([(Serial(300), Millis(7))]))),
         row("policy", row::RETENTION, &Retention { trash_ms: None, ..Retention::default() }),
         row("garbage collection", row::GC_LEDGER, &ledger()),
+        row(
+            "unclaimed",
+            row::UNCLAIMED,
+            &row::UnclaimedRow { nodes: vec![(2, 300)], disks: vec![(3, 3), (5, 6)] },
+        ),
         row("nodes", row::NODE_COUNT, &300u64),
         row("disks", row::DISK_COUNT, &2u64),
         row("certificates", row::CERTIFICATE_COUNT, &3u64),
@@ -183,6 +188,7 @@ fn root_rows_are_frozen() {
             revoked: 72 = 01010001ac0207
             policy: 68 = 01010080b899298088b2a00280b0f1fb1c80d8c4bd750a00
             garbage collection: 67 = 01010001010100ad020107ac020000000000000000ae02af02
+            unclaimed: 75 = 0101000102ac020203030506
             nodes: 636e = 010100ac02
             disks: 6364 = 01010002
             certificates: 6369 = 01010003

@@ -6,6 +6,7 @@ use proto::command::{MapChange, Placed};
 use proto::layout::{Exclusions, LayoutChange};
 use proto::map::{ClusterMap, DiskState};
 use proto::regions::RegionChange;
+use proto::restore::{Claim, Readmit};
 
 /// The placement table for a change already made in one region's `map`; `None` if it needs no update.
 pub fn recompute_table(mut map: ClusterMap, change: &MapChange, excluded: &Exclusions) -> Option<Placed> {
@@ -19,6 +20,7 @@ pub fn recompute_table(mut map: ClusterMap, change: &MapChange, excluded: &Exclu
             settle(&mut map, excluded);
         }
         MapChange::RegisterDisks { .. }
+        | MapChange::Readmit(Readmit { claim: Claim::Disks(_), .. })
         | MapChange::Regions(RegionChange::CreateIndex(..))
         | MapChange::Layout(_, LayoutChange::Apply { .. }) => rebalance(&mut map, excluded),
         MapChange::FinishSync { .. } => settle(&mut map, excluded),
@@ -27,6 +29,7 @@ pub fn recompute_table(mut map: ClusterMap, change: &MapChange, excluded: &Exclu
         | MapChange::ConfirmNode { .. }
         | MapChange::Regions(_)
         | MapChange::Layout(..)
+        | MapChange::Readmit(_)
         | MapChange::RegisterStore { .. } => return None,
     }
     let is_same = map.table == table && map.relaxed_count == relaxed_count;

@@ -3,19 +3,26 @@
 //! Ids assigned after the backup still exist on disks, in certificates and on nodes. Every counter therefore
 //! jumps past any value it could have reached, which also makes all state cached by nodes outdated.
 
-use bytes::Bytes;
+use std::collections::BTreeSet;
+
+use kv::{Order, Read};
+use placement::SlotState;
+use proto::command::LEVEL_RESTORE;
 use proto::keys::KeyRing;
 use proto::map::{ClusterMap, StoreInfo};
 use types::limits::CLOCK_MIN;
-use types::{Epoch, Error, FeatureLevel, Millis, NodeId, Result, RevocationId, StoreUuid};
+use types::{Epoch, Error, Millis, NodeId, Result, RevocationId, StoreUuid};
 
+use super::change::Registry;
+use super::readmit::{claim, skip};
 use super::row::{self, RevocationsRow};
-use crate::failure::Halt;
+use crate::draft::{At, Draft};
+use crate::failure::{Failure, Halt};
 use crate::limits::{
-    RESTORE_EPOCH_STEP, RESTORE_ID_GAP, RESTORE_KEY_GAP, RESTORE_RANDOM_COUNT, RESTORE_STORE_GAP,
-    RESTORE_VERSION_GAP,
+    RESTORE_ID_FLOOR_MAX, RESTORE_KEY_GAP, RESTORE_RANDOM_COUNT, RESTORE_STORE_GAP, RESTORE_VERSION_GAP,
 };
-use crate::row::{Row, decode, encode};
+use crate::restore::{Rewrites, id_floor};
+use crate::row::{load, scan_page};
 
 /// The node that receives all restored metadata.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,17 +41,85 @@ pub struct Restorer {
 pub fn restored_epoch(newest: Epoch, now: Millis, random: u64) -> Epoch {
     let random = random % RESTORE_RANDOM_COUNT;
     let by_time = now.since(CLOCK_MIN) / 1000 * RESTORE_RANDOM_COUNT + random;
-    let by_map = (newest.0 + RESTORE_VERSION_GAP) / RESTORE_EPOCH_STEP + 1 + random;
-    Epoch(by_time.max(by_map) * RESTORE_EPOCH_STEP)
+    let by_map = (newest.0 + RESTORE_VERSION_GAP) / Epoch::HISTORY_SPAN + 1 + random;
+    Epoch(by_time.max(by_map) * Epoch::HISTORY_SPAN)
 }
 
 /// Whether one map evolved into the other without a restore in between.
 pub fn is_same_history(one: Epoch, other: Epoch) -> bool {
-    one.0 / RESTORE_EPOCH_STEP == other.0 / RESTORE_EPOCH_STEP
+    one.history() == other.history()
 }
 
-/// The restored cluster's map. `Invalid` if the node is unknown or was not a meta node.
-pub fn restored_map(mut map: ClusterMap, restorer: &Restorer) -> Result<ClusterMap> {
+/// The restored cluster's map, and the changes to the root's rows. `saved` is the last map that the restoring node saw.
+/// `Invalid` if that node is unknown or was not a meta node.
+pub fn restored_root(
+    backup: &dyn Read,
+    restorer: &Restorer,
+    saved: Option<&ClusterMap>,
+) -> Result<(ClusterMap, Rewrites)> {
+    if id_floor(restorer.epoch) > RESTORE_ID_FLOOR_MAX {
+        return Err(Error::invalid("the clock of this machine is decades ahead: set it first"));
+    }
+    let mut registry = super::registry(backup).map_err(Failure::into_error)?;
+    skip_ids(&mut registry, saved.filter(|saved| saved.nodes.contains_key(&restorer.node)));
+    hand_over(&mut registry.map, restorer)?;
+    distrust_slots(&mut registry.map);
+    registry.map.check()?;
+
+    let level = crate::level(backup)?.max(LEVEL_RESTORE);
+    let mut draft = Draft::new(backup, At { index: 0, time: Millis(0), level });
+    draft.put(row::MAP, &registry.map);
+    draft.put(row::NODE_COUNT, &registry.node_count);
+    draft.put(row::DISK_COUNT, &registry.disk_count);
+    draft.put(row::UNCLAIMED, &registry.unclaimed.unwrap_or_default());
+    skip_versions(&mut draft, id_floor(restorer.epoch)).map_err(Halt::into_error)?;
+    let rewrites = draft.changed_keys().map(|key| Ok((key.to_vec(), draft.get(key)?)));
+    Ok((registry.map, rewrites.collect::<Result<_>>()?))
+}
+
+/// Moves the node and disk counters on, and takes the layout from a map that is newer than the backup's, since the disks
+/// were not rolled back. Whatever neither map has can claim its id later.
+fn skip_ids(registry: &mut Registry, saved: Option<&ClusterMap>) {
+    let ids = |map: &ClusterMap| -> [BTreeSet<u64>; 2] {
+        [map.nodes.keys().map(|id| id.0).collect(), map.disks.keys().map(|id| id.0.into()).collect()]
+    };
+    let Registry { map, node_count, disk_count, unclaimed, .. } = registry;
+    let before = ids(map);
+    let seen = saved.map(ids).unwrap_or_default();
+    if let Some(later) = saved.filter(|saved| saved.epoch > map.epoch && has_same_regions(saved, map)) {
+        take_layout(map, later);
+    }
+    let unclaimed = unclaimed.get_or_insert_default();
+    let counters = [(&mut unclaimed.nodes, node_count), (&mut unclaimed.disks, disk_count)];
+    for ((((ranges, count), before), seen), now) in counters.into_iter().zip(before).zip(seen).zip(ids(map)) {
+        skip(ranges, count, seen.last().copied().unwrap_or(0));
+        ranges.extend(before.difference(&now).map(|id| (*id, *id)));
+        for id in now {
+            claim(ranges, count, id);
+        }
+    }
+}
+
+/// A region's placement table is of use only together with its chunk index.
+fn has_same_regions(one: &ClusterMap, other: &ClusterMap) -> bool {
+    let indexes = |map: &ClusterMap| {
+        Vec::from_iter(
+            map.regions.all.iter().map(|(id, region)| (*id, region.name.clone(), region.index.clone())),
+        )
+    };
+    indexes(one) == indexes(other)
+}
+
+fn take_layout(map: &mut ClusterMap, later: &ClusterMap) {
+    (map.nodes, map.disks) = (later.nodes.clone(), later.disks.clone());
+    (map.table, map.relaxed_count) = (later.table.clone(), later.relaxed_count);
+    for (region, later) in map.regions.all.values_mut().zip(later.regions.all.values()) {
+        (region.table, region.relaxed_count) = (later.table.clone(), later.relaxed_count);
+    }
+}
+
+/// Makes the restoring node the only voter, and outdates all other stores.
+fn hand_over(map: &mut ClusterMap, restorer: &Restorer) -> Result<()> {
     for (id, node) in &mut map.nodes {
         let Some(StoreInfo { uuid, number }) = node.store else { continue };
         let number = number.checked_add(RESTORE_STORE_GAP);
@@ -63,97 +138,39 @@ pub fn restored_map(mut map: ClusterMap, restorer: &Restorer) -> Result<ClusterM
     }
     map.partitions.iter_mut().for_each(|partition| partition.voters = vec![restorer.node]);
     map.epoch = restorer.epoch;
-    Ok(map)
+    Ok(())
 }
 
-/// Rewrites a backup row for the restored cluster; `None` drops it.
-pub fn restore_row(
-    key: &[u8],
-    value: &[u8],
-    level: FeatureLevel,
-    restorer: &Restorer,
-) -> Result<Option<Bytes>> {
-    fn changed<T: Row>(
-        value: &[u8],
-        level: FeatureLevel,
-        change: impl FnOnce(T) -> Result<T>,
-    ) -> Result<Option<Bytes>> {
-        let row = decode(value).map_err(Halt::into_error)?;
-        Ok(Some(encode(&change(row)?, level)))
-    }
-    let later = |gap| move |count: u64| Ok(count + gap);
-    match key {
-        row::MAP => changed(value, level, |map| restored_map(map, restorer)),
-        row::NODE_COUNT | row::DISK_COUNT => changed(value, level, later(RESTORE_ID_GAP)),
-        row::CERTIFICATE_COUNT | row::REVOKED_VERSION => changed(value, level, later(RESTORE_VERSION_GAP)),
-        row::KEY_RING => changed(value, level, |ring: KeyRing| {
-            let (version, key_count) = (ring.version + RESTORE_VERSION_GAP, ring.key_count + RESTORE_KEY_GAP);
-            Ok(KeyRing { version, key_count, ..ring })
-        }),
-        row::REVOCATION_BOUNDS => changed(value, level, |bounds: RevocationsRow| {
-            // Nodes that saw later revocations find them pruned and revalidate everything.
-            let newest = RevocationId(bounds.newest.0 + RESTORE_VERSION_GAP);
-            Ok(RevocationsRow { floor: newest, newest })
-        }),
-        key if key.starts_with(row::REVOCATIONS) => Ok(None),
-        _ => Ok(Some(Bytes::copy_from_slice(value))),
+/// Shards have moved or been deleted since the backup, so each disk has to compare its slots with the restored index and
+/// fetch what it lacks. Until then nothing of those groups is deleted as a stray, and the cluster is not healthy.
+fn distrust_slots(map: &mut ClusterMap) {
+    let since = map.epoch;
+    let slots = map.tables_mut().flat_map(|table| &mut table.pgs).flatten();
+    for slot in slots.filter(|slot| slot.state != SlotState::Offline) {
+        (slot.state, slot.since) = (SlotState::Syncing, since);
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use proto::map::{PartitionKind, Role};
-    use types::ErrorKind;
-
-    use super::*;
-    use crate::root::{bootstrap_map, tests::bootstrap};
-
-    const RESTORER: Restorer =
-        Restorer { node: NodeId(1), store: StoreUuid([9; 16]), epoch: Epoch(RESTORE_VERSION_GAP) };
-
-    #[test]
-    fn each_restore_starts_a_new_history() {
-        let (old, now) = (Epoch(7), CLOCK_MIN.plus(1_000_000_000));
-        let first = restored_epoch(old, now, 5);
-        assert!(is_same_history(first, Epoch(first.0 + RESTORE_EPOCH_STEP - 1)));
-        // A second restore from the same backup, and one from a later backup with a wrong clock.
-        for later in [
-            restored_epoch(old, now, 6),
-            restored_epoch(old, now.plus(1000), 0),
-            restored_epoch(Epoch(first.0 + 9), Millis(0), 0),
-        ] {
-            assert!(later > first && !is_same_history(first, later), "{later:?}");
-        }
-        assert!(restored_epoch(old, Millis(0), 0).0 > old.0 + RESTORE_VERSION_GAP);
+/// Moves the counters that nodes and certificates remember on, at least to `floor`.
+fn skip_versions(draft: &mut Draft<'_>, floor: u64) -> Result<(), Halt> {
+    let later = |count: u64| count.max(floor) + RESTORE_VERSION_GAP;
+    for key in [row::CERTIFICATE_COUNT, row::REVOKED_VERSION] {
+        let count = later(load(draft, key)?.unwrap_or(0));
+        draft.put(key, &count);
     }
-
-    #[test]
-    fn one_node_holds_all_metadata_and_all_counters_jump() {
-        let before = bootstrap_map(&bootstrap());
-        let after = restored_map(before.clone(), &RESTORER).unwrap();
-        after.check().unwrap();
-        assert!(after.partitions.iter().all(|partition| partition.voters == [NodeId(1)]));
-        assert_eq!(after.of_kind(PartitionKind::Tree).count(), before.of_kind(PartitionKind::Tree).count());
-        assert!(after.epoch > before.epoch && after.replica(NodeId(1)) > before.replica(NodeId(1)));
-        assert_eq!(after.nodes[&NodeId(1)].store.map(|store| store.uuid), Some(RESTORER.store));
-        assert!(after.nodes[&NodeId(1)].roles.contains(&Role::Meta));
-        let other = Restorer { node: NodeId(7), ..RESTORER };
-        let error = restored_map(before, &other).unwrap_err();
-        assert_eq!(error.kind(), ErrorKind::Invalid);
-        assert!(error.message().contains("choose one of 1"), "{error}");
+    if let Some(ring) = load::<KeyRing>(draft, row::KEY_RING)? {
+        let (version, key_count) = (later(ring.version), ring.key_count + RESTORE_KEY_GAP);
+        draft.put(row::KEY_RING, &KeyRing { version, key_count, ..ring });
     }
-
-    #[test]
-    fn restored_counters_skip_any_value_they_could_have_reached() {
-        let level = FeatureLevel::FIRST;
-        let restored = |key: &[u8], value: Bytes| restore_row(key, &value, level, &RESTORER).unwrap();
-        let count = restored(row::DISK_COUNT, encode(&6u64, level)).unwrap();
-        assert_eq!(decode::<u64>(&count).unwrap(), 6 + RESTORE_ID_GAP);
-        let bounds = RevocationsRow { floor: RevocationId(1), newest: RevocationId(5) };
-        let bounds = restored(row::REVOCATION_BOUNDS, encode(&bounds, level)).unwrap();
-        let RevocationsRow { floor, newest } = decode(&bounds).unwrap();
-        assert!(floor == newest && newest.0 > 5);
-        assert_eq!(restored(&row::revocation_key(RevocationId(2)), Bytes::from_static(b"any")), None);
-        assert_eq!(restored(row::SECRETS, Bytes::from_static(b"any")), Some(Bytes::from_static(b"any")));
-    }
+    // Nodes that saw later revocations find them pruned and revalidate everything.
+    let bounds: RevocationsRow = load(draft, row::REVOCATION_BOUNDS)?.unwrap_or_default();
+    let newest = RevocationId(later(bounds.newest.0));
+    draft.put(row::REVOCATION_BOUNDS, &RevocationsRow { floor: newest, newest });
+    let (mut keys, end) = (Vec::new(), kv::prefix_end(row::REVOCATIONS));
+    scan_page(draft, (row::REVOCATIONS, &end, Order::Forward), usize::MAX, |key, _| {
+        keys.push(key.to_vec());
+        Ok(())
+    })?;
+    keys.into_iter().for_each(|key| draft.delete(key));
+    Ok(())
 }

@@ -51,6 +51,17 @@ pub const RETENTION: &[u8] = b"h";
 pub const LAYOUT: &[u8] = b"l";
 /// Key prefix of tokens.
 pub const TOKENS: &[u8] = b"t";
+/// Key of the [`UnclaimedRow`].
+pub const UNCLAIMED: &[u8] = b"u";
+
+/// The ids that may have been assigned in a history that a restore discarded, as inclusive ranges. Level 9.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UnclaimedRow {
+    /// Node ids.
+    pub nodes: Vec<(u64, u64)>,
+    /// Disk ids.
+    pub disks: Vec<(u64, u64)>,
+}
 
 /// A certificate that was issued.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -128,6 +139,7 @@ rows! {
     "slot moves" = SlotLedger;
     "policy" = Retention;
     "layout" = ClusterLayout;
+    "unclaimed ids" = UnclaimedRow;
 }
 
 /// The canonical encoding of a row at this feature level.
@@ -143,6 +155,7 @@ pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Result<Vec
         SLOT_LEDGER => canonical::<SlotLedger>,
         RETENTION => canonical::<Retention>,
         LAYOUT => canonical::<ClusterLayout>,
+        UNCLAIMED => canonical::<UnclaimedRow>,
         [b'n', ..] => canonical::<RevocationRow>,
         [b't', ..] => canonical::<TokenRow>,
         [b'i', ..] => canonical::<CertificateRow>,

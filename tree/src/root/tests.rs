@@ -17,6 +17,7 @@ use crate::Replica;
 
 mod entry;
 mod regions;
+mod restore;
 
 /// The state machine's rows, checked after every command, and its log.
 struct Bench(MemKv, RefCell<Vec<Bytes>>);

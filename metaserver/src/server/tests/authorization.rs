@@ -49,6 +49,7 @@ use proto::replication::{
     AuditCopies, ContentPolicy, FetchContentPolicy, ListLag, ListStranded, LocateChunks, PinCopies, PinLocal,
     SetContentPolicy,
 };
+use proto::restore::{Claim, Readmit};
 use proto::retention::{
     FetchClusterRetention, FetchRetention, ListPins, PreviewRetention, Purge, Retention, RetentionChange,
     SetClusterRetention, SetRetention,
@@ -61,6 +62,7 @@ use proto::shares::{
 };
 use proto::slot_moves::{ControlSlots, FetchSlotEpoch, FetchSlotLoad, SlotCommand, SlotStep, TransferSlot};
 use proto::usage::{ListManifests, Top};
+use proto::verify::ListStored;
 use proto::{Call, Method};
 use types::{
     ChunkId, DeviceId, DiskId, DiskUuid, Epoch, ErrorKind, GcEpoch, GroupName, Identity, InodeId, Login,
@@ -133,6 +135,8 @@ pub async fn sample_requests(world: &World) -> Vec<Request> {
         of(LookUp { partition, chunks: vec![] }),
         of(Amend { partition, amendments: vec![] }),
         of(ListLost { partition, after: None }),
+        of(ListStored { slot: ANN_HOME.slot(), from: None }),
+        of(Readmit { node: NodeId(1), claim: Claim::Disks(vec![]) }),
         of(FetchKeys { stale_ok: false }),
         of(ListKeys {}),
         of(RotateKeys {}),
@@ -424,6 +428,8 @@ fn check_cluster_permissions(table: &str) {
         LookUp 12........
         Amend 12........
         ListLost ..A.......
+        ListStored ..A.......
+        Readmit 1.........
         FetchKeys 12........
         ListKeys ..A.......
         RotateKeys ..A.......

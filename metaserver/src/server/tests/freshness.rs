@@ -84,6 +84,8 @@ fn check_cluster_responses(table: &str) {
         LookUp StaleEpoch
         Amend StaleEpoch
         ListLost Denied
+        ListStored Denied
+        Readmit StaleEpoch
         FetchKeys StaleEpoch
         ListKeys Denied
         RotateKeys Denied

@@ -1,8 +1,6 @@
 //! Goal: every disk is accounted for, and none is wrongly formatted or written. Method: tables of
 //! directories.
 
-use types::Epoch;
-
 use super::*;
 use crate::disks::record::KnownDisk;
 
@@ -28,6 +26,8 @@ struct World {
     record: Record,
     findings: BTreeMap<PathBuf, Finding>,
     uses: BTreeMap<PathBuf, Use>,
+    places: BTreeMap<PathBuf, PathBuf>,
+    declined: BTreeMap<DiskUuid, Epoch>,
     map: ClusterMap,
 }
 
@@ -44,12 +44,26 @@ impl World {
             let info = proto::map::DiskInfo { node: ME, uuid: uuid(number), ..Default::default() };
             map.disks.insert(id, info);
         }
-        Self { record, findings, uses: BTreeMap::new(), map }
+        Self {
+            record,
+            findings,
+            uses: BTreeMap::new(),
+            places: BTreeMap::new(),
+            declined: BTreeMap::new(),
+            map,
+        }
     }
 
     fn find(mut self, path: &str, finding: Finding) -> Self {
         self.findings.insert(path.into(), finding);
         self
+    }
+
+    /// Adds another spelling of a directory.
+    fn alias(mut self, path: &str, place: &str) -> Self {
+        self.places.extend([(path.into(), place.into()), (place.into(), place.into())]);
+        let finding = self.findings[Path::new(place)].clone();
+        self.find(path, finding)
     }
 
     fn used(mut self, path: &str, used: Use) -> Self {
@@ -58,8 +72,8 @@ impl World {
     }
 
     fn judge(&self) -> Judgement {
-        let Self { record, findings, uses, map } = self;
-        judge(&Facts { cluster: CLUSTER, node: ME, record, findings, uses, map })
+        let Self { record, findings, uses, places, declined, map } = self;
+        judge(&Facts { cluster: CLUSTER, node: ME, record, findings, uses, places, declined, map })
     }
 
     /// Checks the actions taken, the unavailable disks with their reasons, and other problems.
@@ -73,6 +87,7 @@ impl World {
             .collect();
         done.extend(judgement.format.iter().map(|path| format!("format {}", path.display())));
         done.extend(judgement.take.keys().map(|path| format!("take {}", path.display())));
+        done.extend(judgement.claim.values().map(|(id, _)| format!("claim {id}")));
         done.extend(judgement.close.iter().map(|path| format!("close {}", path.display())));
         done.extend(judgement.forget.iter().map(|uuid| format!("forget {}", uuid.0[0])));
         assert_eq!(done, doing);
@@ -82,6 +97,10 @@ impl World {
         let lines: Vec<String> = judgement.away.iter().map(line).collect();
         fit(&lines, away);
         fit(&judgement.problems, problems);
+        assert!(
+            !lines.iter().chain(&judgement.problems).any(|line| line.contains("wipe")),
+            "it may be the only copy"
+        );
     }
 }
 
@@ -201,7 +220,11 @@ fn foreign_disks_are_reported_and_left_alone() {
 
 #[test]
 fn copies_of_a_disk_are_not_used() {
-    World::new().find("/9", disk(1)).check(&ALL, &OPENING, &["/9 is a copy of the disk in /1: wipe it"]);
+    World::new().find("/9", disk(1)).check(
+        &ALL,
+        &OPENING,
+        &["/9 is a copy of the disk in /1, or a second mount"],
+    );
     let neither = World::new().find("/1", Finding::Empty).find("/8", disk(1)).find("/9", disk(1));
     let away = ["1 missing /1: several directories contain this disk", OPENING[1], OPENING[2]];
     neither.check(&ALL[1..], &away, &["/8 is a copy of the disk in /9", "/9 is a copy of the disk in /8"]);
@@ -252,4 +275,59 @@ fn a_node_without_a_disk_says_so() {
     world.findings.values_mut().for_each(|finding| *finding = Finding::Absent);
     let away = ["1 missing", "2 missing", "3 missing"];
     world.check(&[], &away, &["no disk was found: mount one"]);
+}
+
+#[test]
+fn two_spellings_of_a_directory_are_one_disk() {
+    World::new().alias("/0", "/1").alias("/9/../1", "/1").check(&ALL, &OPENING, &[]);
+    let open = World::new().alias("/9", "/1").used("/9", Use::Open(uuid(1)));
+    open.check(&ALL[1..], &OPENING[1..], &[]);
+    // An unmounted disk's directory is not formatted under another name, and a new one only once.
+    let unmounted = World::new().find("/1", Finding::Empty).alias("/0", "/1");
+    unmounted.check(&ALL[1..], &["1 missing /1: its directory is empty", OPENING[1], OPENING[2]], &[]);
+    let new = World::new().find("/8", Finding::Empty).alias("/9", "/8");
+    new.check(&[&ALL[..], &["format /8"]].concat(), &OPENING, &[]);
+    // Whether one directory is inside another depends on where they are.
+    let mut world = World::new().find("/1/../8", Finding::Empty).find("/9", Finding::Empty);
+    world.places.extend([("/1/../8".into(), "/8".into()), ("/9".into(), "/1/x".into())]);
+    world.check(&[&ALL[..], &["format /1/../8"]].concat(), &OPENING, &["/9: is inside /1"]);
+}
+
+#[test]
+fn all_spellings_of_a_path_lead_to_one_place() {
+    let env = env::Env::simulated(1);
+    let at = |path: &str| crate::disks::probe::place_of(&*env.disk, &Path::new("/top").join(path));
+    env.disk.create_dir_all(Path::new("/top/a/disk")).unwrap();
+    for (target, link) in [("a/disk", "link"), ("link", "again"), ("loop", "loop"), ("/top/a", "absolute")] {
+        env.disk.symlink(Path::new(target), &Path::new("/top").join(link)).unwrap();
+    }
+    for path in ["a/disk/", "./a/../a/disk", "link", "again/.", "link/../disk", "absolute/disk"] {
+        assert_eq!(at(path), at("a/disk"), "{path}");
+    }
+    assert_eq!(at("link/absent"), at("a/disk").join("absent"));
+    assert_ne!(at("loop"), at("a/disk"));
+}
+
+#[test]
+fn a_restored_cluster_is_asked_about_a_disk_that_it_lacks() {
+    let restored = |declined: Option<u64>| {
+        let mut world = World::new().find("/9", disk(9));
+        world.map.epoch = Epoch(Epoch::HISTORY_SPAN + 1);
+        world.declined.extend(declined.map(|epoch| (uuid(9), Epoch(Epoch::HISTORY_SPAN + epoch))));
+        world
+    };
+    let asking = [&ALL[..], &["claim 9"]].concat();
+    restored(None).check(&asking, &OPENING, &["/9: disk 9 is not in the restored backup"]);
+    restored(Some(1)).check(&ALL, &OPENING, &["/9: disk 9 was removed from the cluster: keep it until"]);
+    let opened_meanwhile = restored(None).used("/9", Use::Open(uuid(9)));
+    opened_meanwhile.check(&[&ALL[..], &["close /9"]].concat(), &OPENING, &[]);
+    restored(Some(0)).check(&asking, &OPENING, &["/9: disk 9 was removed"]);
+}
+
+#[test]
+fn a_disk_that_only_the_map_knows_is_missing() {
+    let mut world = World::new();
+    world.record = Record::default();
+    world.findings.remove(Path::new("/1"));
+    world.check(&ALL[1..], &["1 missing : is in none of the node's directories"], &[]);
 }

@@ -176,13 +176,15 @@ impl<'a> Rows<'a> {
 
     /// An entry shows the newest version of its file, and versions are counted from 1; old ones may be gone.
     fn check_versions(&self) {
+        let jump = super::super::new::id_floor(self.state).unwrap() / crate::limits::RESTORE_IDS_PER_STEP;
         let entries = self.dirents.values().chain(self.trash.iter().map(|(_, _, row)| &row.dirent));
         for dirent in entries.filter(|dirent| dirent.kind != Kind::Dir) {
             let all = self.versions.range((dirent.inode, VersionId(0))..=(dirent.inode, VersionId(u64::MAX)));
             let mut newest = None;
             for ((_, id), version) in all {
                 let base = Some(VersionId(id.0 - 1)).filter(|base| base.0 > 0);
-                assert_eq!(version.base, base, "version {id} of {dirent:?}");
+                let has_jumped = jump > 0 && id.0 == jump + 1 && version.base.is_some_and(|base| base < *id);
+                assert!(version.base == base || has_jumped, "version {id} of {dirent:?}: {:?}", version.base);
                 newest = Some(*id);
             }
             assert_eq!(newest, Some(dirent.version));

@@ -4,11 +4,11 @@ use proto::namespace::{Attributes, Change, Done, Expect, Kind, check_link};
 use types::limits::LABEL_SIZE_MAX;
 use types::{Error, Nanos, Path, Result, Seq, VersionId};
 
-use super::{Tree, check_expect, version_after};
+use super::{Tree, check_expect};
 use crate::failure::{Failure, refuse};
 use crate::limits::VERSION_PIN_COUNT_MAX;
 use crate::namespace::key;
-use crate::namespace::new::next_inode;
+use crate::namespace::new::{next_inode, next_version};
 use crate::namespace::read::missing_version;
 use crate::namespace::retention::key::of_pin;
 use crate::namespace::retention::{PinRow, pins};
@@ -32,7 +32,7 @@ impl Tree<'_, '_> {
         if let Some(old) = &old {
             check_kind(path, old.kind, content.kind())?;
         }
-        check_expect(path, expect, old.as_ref())?;
+        check_expect(path, self.after_jumps(expect), old.as_ref())?;
         let bytes = |kind, size| if kind == Kind::File { size } else { 0 };
         let less = old.as_ref().map_or(0, |old| bytes(old.kind, old.size));
         self.check_quota(bytes(content.kind(), content.size()), less)?;
@@ -40,8 +40,9 @@ impl Tree<'_, '_> {
             Some(row) => row.inode,
             None => next_inode(self.state, self.namespace.slot())?,
         };
-        let version = version_after(old.as_ref());
         let base = old.as_ref().map(|row| row.version);
+        let version = base.map_or(Ok(VersionId(1)), |base| next_version(self.state, inode, base))?;
+        self.jumps.extend(base.map(|base| (inode, version, base.next())).filter(|jump| jump.1 != jump.2));
         let row = DirentRow {
             inode,
             kind: content.kind(),
@@ -69,6 +70,12 @@ impl Tree<'_, '_> {
         };
         self.record(inode, path, change);
         Ok(self.done(&row, self.row.seq))
+    }
+
+    /// A batch that commits twice to a file counts on consecutive version numbers.
+    fn after_jumps(&self, expect: Expect) -> Expect {
+        let jump = self.jumps.iter().find(|(inode, _, counted)| expect == Expect::Version(*inode, *counted));
+        jump.map_or(expect, |(inode, version, _)| Expect::Version(*inode, *version))
     }
 
     pub(super) fn set_attributes(

@@ -14,6 +14,7 @@ use super::Tree;
 use super::sums::ObjectTotals;
 use crate::failure::{Failure, Halt, refuse};
 use crate::limits::PART_CLEAR_COUNT;
+use crate::namespace::new::id_floor;
 use crate::namespace::objects::key;
 use crate::namespace::objects::read::{body, find, newest};
 use crate::namespace::objects::row::{Body, BodyRow, BucketRow, ObjectRow};
@@ -93,7 +94,7 @@ impl Tree<'_, '_> {
             etag,
         };
         let body = BodyRow { author: self.author.to_owned(), fields, lock, content };
-        Ok(self.add_version(key, row, Some(&body), ObjectAction::Stored))
+        Ok(self.add_version(key, row, Some(&body), ObjectAction::Stored)?)
     }
 
     /// The version that a new one overwrites, if any.
@@ -105,15 +106,19 @@ impl Tree<'_, '_> {
         }
     }
 
-    /// Uses the journal position as the version id, so ids always increase.
+    /// The id for a new version or upload. It follows the journal position, so ids always increase.
+    pub(super) fn next_object_id(&self) -> Result<VersionId, Halt> {
+        Ok(VersionId(id_floor(self.state)? + self.row.seq.next().0))
+    }
+
     fn add_version(
         &mut self,
         key: &ObjectKey,
         row: ObjectRow,
         body: Option<&BodyRow>,
         action: ObjectAction,
-    ) -> Done {
-        let version = VersionId(self.row.seq.next().0);
+    ) -> Result<Done, Halt> {
+        let version = self.next_object_id()?;
         let at = key::of_object(self.namespace, key.as_str(), version);
         self.sums.count(self.row.root, &ObjectTotals::object(&at, &row));
         self.state.put(at, &row);
@@ -121,7 +126,7 @@ impl Tree<'_, '_> {
             self.state.put(key::of_body(self.namespace, key.as_str(), version), body);
         }
         self.record_object(key, action, version, (row.size, row.etag));
-        self.done_object(self.shown(version, row.is_null))
+        Ok(self.done_object(self.shown(version, row.is_null)))
     }
 
     pub(super) fn shown(&self, version: VersionId, is_null: bool) -> Option<VersionId> {
@@ -172,7 +177,7 @@ impl Tree<'_, '_> {
         let is_null = bucket.versioning != Versioning::On;
         let marker =
             ObjectRow { is_null, is_marker: true, size: 0, modified: self.time, etag: String::new() };
-        Ok(self.add_version(key, marker, None, ObjectAction::Marked))
+        Ok(self.add_version(key, marker, None, ObjectAction::Marked)?)
     }
 
     /// The response names the deleted version if it was a delete marker.
@@ -250,7 +255,7 @@ impl Tree<'_, '_> {
         }
         let body = body(self.state, self.namespace, source, version)?;
         self.delete_rows(source, version, &row);
-        Ok(self.add_version(target, row, Some(&body), ObjectAction::Renamed))
+        Ok(self.add_version(target, row, Some(&body), ObjectAction::Renamed)?)
     }
 
     /// Existing single-part content becomes the first part.
@@ -281,7 +286,7 @@ impl Tree<'_, '_> {
         let Details { etag, fields, lock } = about;
         let row = ObjectRow { size: size + more, modified: self.time, etag, ..row };
         let body = BodyRow { author: self.author.to_owned(), fields, lock, content };
-        Ok(self.add_version(key, row, Some(&body), ObjectAction::Stored))
+        Ok(self.add_version(key, row, Some(&body), ObjectAction::Stored)?)
     }
 
     pub(super) fn record_object(

@@ -26,7 +26,7 @@ type Sizes = Vec<(u32, u64)>;
 impl Tree<'_, '_> {
     pub(super) fn begin_upload(&mut self, key: &ObjectKey, about: Details) -> Result<Done, Failure> {
         about.check().map_err(Failure::Refused)?;
-        let upload = VersionId(self.row.seq.next().0);
+        let upload = self.next_object_id()?;
         let row = UploadRow { begun: self.time, author: self.author.to_owned(), about, bytes: 0 };
         self.state.put(key::of_upload(self.namespace, key.as_str(), upload), &row);
         self.record_object(key, ObjectAction::UploadBegun, upload, Default::default());
@@ -155,7 +155,7 @@ impl Tree<'_, '_> {
     /// The existing parts of an append's target. A single-part object counts as one.
     pub(super) fn check_append(&self, before: &Body) -> Result<(VersionId, Sizes), Failure> {
         match before {
-            Body::Whole(manifest) => Ok((VersionId(self.row.seq.next().0), vec![(1, manifest.size)])),
+            Body::Whole(manifest) => Ok((self.next_object_id()?, vec![(1, manifest.size)])),
             Body::Parts { parts, .. } if parts.len() >= PART_COUNT_MAX => refuse(Error::invalid(format!(
                 "the object has reached the limit of {PART_COUNT_MAX} appends: upload it again"
             ))),

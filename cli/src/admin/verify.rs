@@ -1,0 +1,53 @@
+//! `admin verify`: reads files, and names those that cannot be read.
+
+use client::verify::{Verified, verify};
+use proto::verify::StoredVersion;
+use serde_json::json;
+use types::{counted, printable};
+
+use crate::exit::{self, Exit};
+use crate::output::{Outcome, Table, size};
+use crate::session::Session;
+
+/// Reads every version, or a sample.
+pub async fn run(session: &Session, sample: Option<u32>) -> exit::Result<Outcome> {
+    Ok(outcome(&verify(&session.cluster, sample.map(|count| count as usize)).await?))
+}
+
+fn outcome(verified: &Verified) -> Outcome {
+    let Verified { namespaces, total, checked, bytes, unreadable } = verified;
+    let mut table = Table::new(&["owner", "namespace", ">version", ">size", "path", "problem"]);
+    let mut files = Vec::new();
+    for StoredVersion { namespace: id, path, version, is_newest, size: bytes, problem, .. } in unreadable {
+        let (owner, name) = namespaces.get(id).map_or(("", ""), |info| (&info.owner, &info.name));
+        // A shared folder has no name.
+        let name = if name.is_empty() { format!("id:{id}") } else { name.to_owned() };
+        files.push(json!({
+            "owner": owner,
+            "namespace": name,
+            "namespace_id": id.to_string(),
+            "path": path,
+            "version": version.0,
+            "newest": is_newest,
+            "size": bytes,
+            "problem": problem,
+        }));
+        let version = format!("{version}{}", if *is_newest { "" } else { " (old)" });
+        let problem = problem.clone().unwrap_or_default();
+        table.row([owner.to_owned(), name, version, size(*bytes), printable(path.clone()), problem]);
+    }
+    let read = match checked < total {
+        true => format!("a sample of {checked} of {} ({})", counted(*total, "file version"), size(*bytes)),
+        false => format!("{} ({})", counted(*checked, "file version"), size(*bytes)),
+    };
+    let json = json!({ "versions": total, "checked": checked, "bytes": bytes, "unreadable": files });
+    if unreadable.is_empty() {
+        return Outcome::ok(format!("checked {read}: all can be read"), json);
+    }
+    let text = format!(
+        "checked {read}: {} cannot be read. Bring back missing disks and nodes, or upload the files again\n{}",
+        unreadable.len(),
+        table.render()
+    );
+    Outcome { exit: Exit::Degraded, ..Outcome::ok(text, json) }
+}

@@ -1,0 +1,159 @@
+//! Lists what each version of the files and objects in a slot consists of, so that it can be verified.
+
+use std::collections::BTreeMap;
+
+use chunk::manifest::{Content, Manifest};
+use kv::{Order, Read};
+use proto::block::ChunkKind;
+use proto::verify::{StoredCursor, StoredPage, StoredVersion};
+use types::{NamespaceId, Result, Scope, Slot, VersionId};
+
+use super::content::path_of_row;
+use super::custody::must_serve;
+use super::key::{self, table};
+use super::objects::key::{object_of, of_object, part_of, parts, versions_of};
+use super::objects::row::{Body, BodyRow, ObjectRow, PartRow};
+use super::read::{client_read, root_above};
+use super::references::scan;
+use super::row::{NamespaceRow, VersionContent, VersionRow, bad_key};
+use crate::failure::{Failure, Halt};
+use crate::limits::CONTENT_PAGE_COUNT;
+use crate::row::{decode, first_key, load, scan_page};
+
+/// Tries to read content that is stored with the metadata.
+pub type OpenInline<'a> = &'a dyn Fn(Manifest) -> Result<Option<String>>;
+
+/// A page of a slot's versions. `open` returns why inline content cannot be read, if so.
+pub fn list_stored(
+    state: &dyn Read,
+    slot: Slot,
+    from: Option<StoredCursor>,
+    open: OpenInline<'_>,
+) -> Result<StoredPage> {
+    client_read(|| {
+        must_serve(state, slot, slot)?;
+        let StoredCursor { row, part } = from.unwrap_or_default();
+        let (start, end) = (row.max(slot.to_bytes().to_vec()), kv::prefix_end(&slot.to_bytes()));
+        let mut rows = Vec::new();
+        let next = scan(state, (&start, &end), CONTENT_PAGE_COUNT, |at, key, value| {
+            rows.push((at, key.to_vec(), value.to_vec()));
+            Ok(())
+        })?;
+        let mut page =
+            Page { state, open, namespaces: namespaces(state, slot)?, part_count: 0, versions: Vec::new() };
+        for (at, key, value) in rows {
+            let after = if key == start { part } else { 0 };
+            match at {
+                table::VERSION => page.add_file(&key, decode(&value)?)?,
+                table::BODY => {
+                    if let Some(part) = page.add_object(&key, decode(&value)?, after)? {
+                        return Ok(StoredPage {
+                            versions: page.versions,
+                            next: Some(StoredCursor { row: key, part }),
+                        });
+                    }
+                }
+                // Parts are listed with their object.
+                _ => {}
+            }
+        }
+        Ok(StoredPage { versions: page.versions, next: next.map(|row| StoredCursor { row, part: 0 }) })
+    })
+}
+
+/// The namespaces of a slot that have not been deleted.
+fn namespaces(state: &dyn Read, slot: Slot) -> Result<BTreeMap<NamespaceId, NamespaceRow>, Halt> {
+    let ((start, end), mut found) = (key::table_range(slot, table::NAMESPACE), BTreeMap::new());
+    scan_page(state, (&start, &end, Order::Forward), usize::MAX, |key, value| {
+        let (id, row) =
+            (key::namespace_of(key).ok_or_else(bad_key::<NamespaceRow>)?, decode::<NamespaceRow>(value)?);
+        found.extend(row.deleted.is_none().then_some((id, row)));
+        Ok(())
+    })?;
+    Ok(found)
+}
+
+struct Page<'a> {
+    state: &'a dyn Read,
+    open: OpenInline<'a>,
+    namespaces: BTreeMap<NamespaceId, NamespaceRow>,
+    part_count: usize,
+    versions: Vec<StoredVersion>,
+}
+
+impl Page<'_> {
+    fn add_file(&mut self, key: &[u8], row: VersionRow) -> Result<(), Failure> {
+        let VersionContent::File(manifest) = row.content else { return Ok(()) };
+        let (file, version) =
+            key::file_of(key).zip(key::version_of(key)).ok_or_else(bad_key::<VersionRow>)?;
+        let root = root_above(self.state, file)?;
+        let Some((id, _)) = self.namespaces.iter().find(|(_, row)| Some(row.root) == root) else {
+            return Ok(());
+        };
+        let path = path_of_row(self.state, key).map_err(Failure::Refused)?.unwrap_or_default();
+        let (start, end) = key::versions(file, None);
+        let is_newest = first_key(self.state, &start, &end)?.is_some_and(|first| first == key);
+        self.begin(*id, path, (version, is_newest), manifest.size);
+        self.add_content(manifest)
+    }
+
+    /// Adds an object with its parts after the given one. Returns the last part added if the page is full.
+    fn add_object(&mut self, key: &[u8], row: BodyRow, after: u32) -> Result<Option<u32>, Failure> {
+        let (id, (name, version)) = key::owner_of(key).zip(object_of(key)).ok_or_else(bad_key::<BodyRow>)?;
+        let at = of_object(id, name, version);
+        let object = load::<ObjectRow>(self.state, &at)?.filter(|_| self.namespaces.contains_key(&id));
+        let Some(ObjectRow { size, .. }) = object else { return Ok(None) };
+        let (start, end) = versions_of(id, name);
+        let is_newest = first_key(self.state, &start, &end)? == Some(at);
+        self.begin(id, name.to_owned(), (version, is_newest), size);
+        let upload = match row.content {
+            Body::Whole(manifest) => return self.add_content(manifest).map(|()| None),
+            Body::Parts { upload, .. } => upload,
+        };
+        let ((start, end), mut found) = (parts(id, upload, after), Vec::new());
+        let limit = CONTENT_PAGE_COUNT.saturating_sub(self.part_count).max(1);
+        let more = scan_page(self.state, (&start, &end, Order::Forward), limit, |key, value| {
+            found.push((part_of(key).ok_or_else(bad_key::<PartRow>)?, decode::<PartRow>(value)?.manifest));
+            Ok(())
+        })?;
+        self.part_count += found.len();
+        let last = found.last().map(|(number, _)| *number).filter(|_| more);
+        found.into_iter().try_for_each(|(_, manifest)| self.add_content(manifest))?;
+        Ok(last)
+    }
+
+    fn begin(
+        &mut self,
+        namespace: NamespaceId,
+        path: String,
+        (version, is_newest): (VersionId, bool),
+        size: u64,
+    ) {
+        let (scope, chunks) = (Scope::of(self.namespaces[&namespace].tenant), Vec::new());
+        self.versions.push(StoredVersion {
+            namespace,
+            path,
+            version,
+            is_newest,
+            size,
+            scope,
+            chunks,
+            problem: None,
+        });
+    }
+
+    /// Adds content to the last version.
+    fn add_content(&mut self, manifest: Manifest) -> Result<(), Failure> {
+        let last = self.versions.last_mut().expect("a version is begun first");
+        match &manifest.content {
+            Content::Chunks(chunks) => {
+                last.chunks.extend(chunks.iter().map(|chunk| (chunk.id, ChunkKind::Data)))
+            }
+            Content::Tree { root, .. } => last.chunks.push((*root, ChunkKind::ManifestNode)),
+            Content::Inline(_) | Content::Sealed { .. } => {
+                last.problem = (self.open)(manifest).map_err(Failure::Refused)?.or(last.problem.take());
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,27 @@
+//! The listing that `admin verify` works from.
+
+use super::*;
+use crate::limits::CONTENT_PAGE_COUNT;
+
+#[test]
+fn every_version_outside_the_trash_is_listed_once() {
+    let mut bench = Bench::new();
+    bench.ok(mkdir("/d"));
+    let many = (0..CONTENT_PAGE_COUNT).map(|number| save(&format!("/{number}"), Expect::Absent, "x"));
+    bench.write(Mode::Atomic, many.collect()).unwrap();
+    for op in
+        [save("/d/a", Expect::Any, "1"), save("/d/a", Expect::Any, "bad"), save("/gone", Expect::Any, "1")]
+    {
+        bench.ok(op);
+    }
+    bench.ok(link("/l", Expect::Any, "a"));
+    bench.ok(rm("/gone", false));
+    let open = |manifest: Manifest| Ok((manifest.size == 3).then(|| "no key".to_owned()));
+    let first = list_stored(&bench.kv, NS.slot(), None, &open).unwrap();
+    assert_eq!(first.versions.len(), CONTENT_PAGE_COUNT);
+    let rest = list_stored(&bench.kv, NS.slot(), first.next, &open).unwrap();
+    let found =
+        rest.versions.iter().map(|v| (v.namespace, &*v.path, v.version.0, v.is_newest, v.problem.as_deref()));
+    assert_eq!(Vec::from_iter(found), [(NS, "/d/a", 2, true, Some("no key")), (NS, "/d/a", 1, false, None)]);
+    assert_eq!(rest.next, None);
+}
