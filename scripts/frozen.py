@@ -95,16 +95,19 @@ class Cluster:
 
 def describe_namespace(cluster, name):
     query = lambda *args: cluster.json("--namespace", name, *args)
-    entries = {entry["path"]: entry for entry in query("ls", "-R", "/")}
+    journal = cluster.run("-o", "json", "--namespace", name, "watch", "--after", "0", "--once").decode().splitlines()
+    # An object bucket has totals and a journal, but refuses to be listed.
+    is_bucket = any(parse(line)["action"] == "stored" for line in journal)
+    listed = lambda *args: [] if is_bucket else query(*args)
+    entries = {entry["path"]: entry for entry in listed("ls", "-R", "/")}
     files = [path for path, entry in entries.items() if entry["kind"] == "file"]
     dirs = ["/"] + [path for path, entry in entries.items() if entry["kind"] == "dir"]
-    journal = cluster.run("-o", "json", "--namespace", name, "watch", "--after", "0", "--once").decode().splitlines()
     return {
         "entries": entries,
         "totals": {path: {key: value for key, value in query("du", path).items() if key != "cluster"} for path in dirs},
         "history": {path: {str(item["version"]): item for item in query("history", path)} for path in files},
         "contents": {path: cluster.digest(name, path) for path in files},
-        "trash": {str(item["id"]): item for item in query("trash", "list")},
+        "trash": {str(item["id"]): item for item in listed("trash", "list")},
         "journal": {str(item["cursor"]): item for item in map(parse, journal)},
     }
 

@@ -96,7 +96,7 @@ same() { diff -r "$work/tree" "$1"; }
 check "aws: a bucket is created" "$aws" s3 mb s3://tree
 check "aws: a tree is uploaded" "$aws" s3 sync --quiet "$work/tree" s3://tree/t
 check "aws: the tree is downloaded intact" eval '"$aws" s3 sync --quiet s3://tree/t "$work/aws" && same "$work/aws"'
-for command in "get --delete --allow-empty / $work/aws" "ls /" "stat /t" "cat /t" "du --quick /" "find a" "history /t" "trash list" "mount $work/path"; do
+for command in "get --delete --allow-empty / $work/aws" "ls /" "stat /t" "cat /t" "du /t" "find a" "history /t" "trash list" "mount $work/path"; do
     # shellcheck disable=SC2086
     check "${command%% /*} refuses an object bucket" says "tree is a bucket of objects" as ann --namespace tree $command
 done

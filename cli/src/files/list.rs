@@ -145,18 +145,24 @@ fn relative_name(top: &Path, path: &Path, entry: &Entry) -> String {
 /// Shows logical size, space held by old versions and the trash, and disk usage.
 pub async fn du(session: &Session, path: &Path, is_quick: bool) -> Result<Outcome> {
     let (namespace, at) = follow(session, path).await?;
-    let found = namespace.describe(&at).await?;
-    let found = found.ok_or_else(|| Error::not_found(format!("{path} does not exist")))?;
+    let blocks = session.blocks();
+    let stats = blocks.stats().await?;
+    let found = match namespace.describe(&at).await {
+        // An object bucket has totals, but no entries.
+        Err(e) if at.is_root() && e.kind() == ErrorKind::Invalid => {
+            let totals = namespace.fetch_namespace().await?.totals;
+            return Ok(usage_outcome(path, (totals.files, totals.dirs, totals.bytes), None, &stats));
+        }
+        found => found?.ok_or_else(|| Error::not_found(format!("{path} does not exist")))?,
+    };
     let (files, dirs, bytes) = match found.contents {
         Some(Contents { totals, .. }) => (totals.files, totals.dirs, totals.bytes),
         None => (1, 0, found.entry.size),
     };
-    let blocks = session.blocks();
-    let stats = blocks.stats().await?;
     let usage = match is_quick {
         true => None,
         false => match client::usage(&blocks, &namespace, &at).await {
-            // Bucket objects are versioned separately from files.
+            // An older server describes an object bucket as a folder.
             Ok(Usage { newest: 0, .. }) if bytes > 0 => None,
             Ok(usage) => Some(usage),
             // Permission to list names does not reveal a file's chunks.
