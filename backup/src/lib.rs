@@ -15,7 +15,7 @@ mod s3;
 mod verify;
 
 pub use location::BackupLocation;
-pub use locations::{Contents, Retention, make_room, open_location, remove_old};
+pub use locations::{Contents, Pruning, make_room, open_location, remove_old};
 pub use make::make;
 pub use record::{BackupRecord, CopiedPartition};
 pub use verify::{Rows, find, read_map, verify};

@@ -93,15 +93,14 @@ impl Contents {
 
     /// The backups to prune: the cluster's surplus ones, and unusable ones older than all those kept. Never
     /// `newest`, which was just made.
-    fn prunable(&self, retention: Retention, newest: Option<&str>) -> Vec<&str> {
+    fn prunable(&self, pruning: Pruning, newest: Option<&str>) -> Vec<&str> {
         let (mut own, others): (Vec<_>, Vec<_>) =
-            self.complete.iter().partition(|(_, record)| record.cluster == retention.cluster);
+            self.complete.iter().partition(|(_, record)| record.cluster == pruning.cluster);
         own.sort_by_key(|(name, _)| newest == Some(name));
         let mut pruned = Vec::new();
-        while own.len() > retention.count.max(1) {
+        while own.len() > pruning.count.max(1) {
             // A burst of backups replaces its own members, not the backups of earlier days.
-            let is_close =
-                |at: &usize| own[*at].1.made.0.abs_diff(own[at - 1].1.made.0) < retention.spacing_ms;
+            let is_close = |at: &usize| own[*at].1.made.0.abs_diff(own[at - 1].1.made.0) < pruning.spacing_ms;
             let surplus = (1..own.len() - 1).find(is_close).unwrap_or(0);
             pruned.push(&own.remove(surplus).0[..]);
         }
@@ -114,7 +113,7 @@ impl Contents {
 
 /// Which backups to keep.
 #[derive(Clone, Copy, Debug)]
-pub struct Retention {
+pub struct Pruning {
     /// The cluster whose backups are pruned; others may share the location.
     pub cluster: ClusterId,
     /// How many to keep; at least one always is.
@@ -145,12 +144,8 @@ pub fn info(name: String, record: &BackupRecord) -> BackupInfo {
 
 /// Prunes old, incomplete and damaged backups, always keeping `newest`. A failed removal is reported but does
 /// not block new backups.
-pub async fn remove_old(
-    location: &dyn BackupLocation,
-    retention: Retention,
-    newest: Option<&str>,
-) -> Result<()> {
-    for name in Contents::checked(location).await?.prunable(retention, newest) {
+pub async fn remove_old(location: &dyn BackupLocation, pruning: Pruning, newest: Option<&str>) -> Result<()> {
+    for name in Contents::checked(location).await?.prunable(pruning, newest) {
         if let Err(e) = location.remove(name).await {
             warn!(name, "an old backup cannot be removed: {e}");
         }
@@ -160,13 +155,13 @@ pub async fn remove_old(
 
 /// Prunes what a backup made `now` would displace, since the disk may be nearly full. In a burst that would be
 /// the newest backup, which stays until its successor exists.
-pub async fn make_room(location: &dyn BackupLocation, retention: Retention, now: Millis) -> Result<()> {
+pub async fn make_room(location: &dyn BackupLocation, pruning: Pruning, now: Millis) -> Result<()> {
     let found = Contents::checked(location).await?;
-    let newest = found.newest(retention.cluster);
-    if newest.is_none_or(|(_, record)| now.0.abs_diff(record.made.0) < retention.spacing_ms) {
+    let newest = found.newest(pruning.cluster);
+    if newest.is_none_or(|(_, record)| now.0.abs_diff(record.made.0) < pruning.spacing_ms) {
         return Ok(());
     }
-    remove_old(location, Retention { count: retention.count.saturating_sub(1), ..retention }, None).await
+    remove_old(location, Pruning { count: pruning.count.saturating_sub(1), ..pruning }, None).await
 }
 
 #[cfg(test)]
@@ -220,8 +215,8 @@ mod tests {
         name
     }
 
-    fn keep(count: usize) -> Retention {
-        Retention { cluster: ClusterId([1; 16]), count, spacing_ms: DAY_MS }
+    fn keep(count: usize) -> Pruning {
+        Pruning { cluster: ClusterId([1; 16]), count, spacing_ms: DAY_MS }
     }
 
     fn location() -> Directory {

@@ -93,7 +93,7 @@ pub async fn run(session: &Session, command: Admin) -> exit::Result<Outcome> {
             disk::remove_lost(session, DiskId(disk), force, yes).await
         }
         Admin::Heal(AdminHeal::Status) => heal::status(session, &health(session).await?).await,
-        Admin::Lost(AdminLost::List) => lost::list(session).await,
+        Admin::Lost(AdminLost::List) => lost::list(session, &health(session).await?).await,
         Admin::Verify { sample } => verify::run(session, sample).await,
         Admin::Layout(command) => layout::run(session, &health(session).await?, command).await,
         Admin::Region(command) => regions::run(session, &health(session).await?, command).await,

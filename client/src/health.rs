@@ -143,7 +143,7 @@ impl Health {
                 counted(slots.offline, "slot")
             ));
         }
-        spread::judge(self, map);
+        spread::judge(map, &mut self.problems, &mut self.notes);
     }
 }
 

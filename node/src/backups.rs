@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use backup::{BackupLocation, Contents, Retention};
+use backup::{BackupLocation, Contents, Pruning};
 use client::Cluster;
 use proto::backup::BackupList;
 use proto::map::ClusterMap;
@@ -42,12 +42,12 @@ impl metaserver::Backups for OwnBackups {
 
     async fn make(&self) -> Result<()> {
         let (cluster, spacing_ms) = (self.cluster.map().cluster, self.period.as_millis() as u64);
-        let retention = Retention { cluster, count: self.kept, spacing_ms };
+        let pruning = Pruning { cluster, count: self.kept, spacing_ms };
         let make = async {
             let place = self.open()?;
-            backup::make_room(&*place, retention, self.cluster.env.clock.agreed()).await?;
+            backup::make_room(&*place, pruning, self.cluster.env.clock.agreed()).await?;
             let made = backup::make(&self.cluster, &*place).await?;
-            backup::remove_old(&*place, retention, Some(&made.name)).await
+            backup::remove_old(&*place, pruning, Some(&made.name)).await
         };
         make.await.map_err(|e| e.context(format!("a backup in {}", self.place)))
     }

@@ -27,8 +27,9 @@ pub use crate::level::{
     LEVEL_BUCKETS, LEVEL_ERROR_CODES, LEVEL_GC, LEVEL_NEWEST, LEVEL_NEXT, LEVEL_PEOPLE, LEVEL_PROVIDERS,
     LEVEL_PUSH, LEVEL_REGIONS, LEVEL_RESTORE, LEVEL_SHARING,
 };
-use crate::map::{DiskState, Role};
+use crate::map::DiskState;
 use crate::namespace::{Op, WriteNamespace};
+pub use crate::new_node::NewNode;
 use crate::objects::BucketChange;
 use crate::people::PeopleCommand;
 use crate::regions::RegionChange;
@@ -102,21 +103,6 @@ impl Logged<'_> {
 
 fn logged(what: u8, level: FeatureLevel, body: &[u8]) -> Bytes {
     [&[VERSION, what], &level.0.to_le_bytes()[..], body].concat().into()
-}
-
-/// A joining node's description.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct NewNode {
-    /// Its [`crate::location::Location`].
-    pub zone: String,
-    /// The node's roles.
-    pub roles: Vec<Role>,
-    /// Its native protocol address.
-    pub native: SocketAddr,
-    /// Its gRPC address.
-    pub control: SocketAddr,
-    /// Its metadata store, on a meta node.
-    pub store: Option<StoreUuid>,
 }
 
 /// The first command of a cluster.

@@ -40,6 +40,7 @@ pub mod location;
 pub mod map;
 mod mount;
 pub mod namespace;
+mod new_node;
 pub mod objects;
 pub mod people;
 pub mod provider;

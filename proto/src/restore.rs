@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use types::{DiskId, DiskUuid, NodeId};
 
-use crate::command::NewNode;
+use crate::new_node::NewNode;
 
 /// Asks a restored cluster to take in what joined after its backup. Answered with the resulting map, which lacks
 /// whatever was removed on purpose. Idempotent.
@@ -20,7 +20,7 @@ pub struct Readmit {
 pub enum Claim {
     /// The node itself.
     Node {
-        /// Its description.
+        /// The zone, roles, addresses and store that it is configured with.
         node: NewNode,
         /// How many metadata stores it has had.
         store_count: u16,

@@ -35,7 +35,7 @@ pub struct StoredPage {
 /// One version of a file or object.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StoredVersion {
-    /// Its namespace.
+    /// The namespace or bucket that holds it.
     pub namespace: NamespaceId,
     /// The file's path or the object's key.
     pub path: String,

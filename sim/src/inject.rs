@@ -43,18 +43,14 @@ pub async fn begin(
     client: &Cluster,
     home: PartitionId,
 ) -> Result<Vec<NodeId>> {
-    let all: Vec<NodeId> = world.ids();
+    let (all, leader) = (world.ids(), leader_of(world, client, fault, home).await);
     match fault {
         Fault::Crash(nodes) => return Ok(crash(world, nodes)),
         Fault::CrashAll => return Ok(crash(world, &all)),
-        Fault::CrashLeader(target) => {
-            let leader = leader_of(world, client, *target, home).await;
-            return Ok(crash(world, &leader));
-        }
+        Fault::CrashLeader(_) => return Ok(crash(world, &leader)),
         Fault::Pause(node) => world.pause(*node),
         Fault::Suspend(node) => world.suspend(*node),
-        Fault::SuspendLeader(target) => {
-            let leader = leader_of(world, client, *target, home).await;
+        Fault::SuspendLeader(_) => {
             split(world, &leader);
             leader.iter().for_each(|node| world.suspend(*node));
         }
@@ -63,7 +59,7 @@ pub async fn begin(
             world.network.cut_one_way(world.address(*from), world.address(*to));
         }
         Fault::Split(nodes) => split(world, nodes),
-        Fault::SplitLeader(target) => split(world, &leader_of(world, client, *target, home).await),
+        Fault::SplitLeader(_) => split(world, &leader),
         Fault::Loss(chance) => {
             world.network.set_default(LinkFaults { loss_per_million: *chance, ..healthy_links() })
         }
@@ -220,13 +216,12 @@ async fn leave_behind(
     world.start(node).await
 }
 
-/// A partition's leader; empty if no node responds.
-async fn leader_of(
-    world: &World,
-    client: &Cluster,
-    target: TargetPartition,
-    home: PartitionId,
-) -> Vec<NodeId> {
+/// The leader that a fault targets; empty if it targets none, or no node responds.
+async fn leader_of(world: &World, client: &Cluster, fault: &Fault, home: PartitionId) -> Vec<NodeId> {
+    let (Fault::CrashLeader(target) | Fault::SuspendLeader(target) | Fault::SplitLeader(target)) = *fault
+    else {
+        return Vec::new();
+    };
     let Ok(status) = client.fetch_status().await else { return Vec::new() };
     let partition = match target {
         TargetPartition::Home => home,

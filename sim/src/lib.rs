@@ -21,6 +21,7 @@ pub mod picture;
 pub mod plan;
 pub mod platform;
 mod replicas;
+pub mod report;
 pub mod run;
 mod slots;
 pub mod trace;

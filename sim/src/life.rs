@@ -17,8 +17,8 @@ use crate::clients::{Clients, Work, judge_shards};
 use crate::inject;
 use crate::limits::{LIFE_PAUSE_MS, LIFE_SERVED_BYTES_MAX, LIFE_WARM_UP};
 use crate::plan::Plan;
-use crate::plan::life::{Procedure, Step};
-use crate::run::Report;
+use crate::plan::life::{Episode, Procedure};
+use crate::report::Report;
 use crate::trace::Trace;
 use crate::world::World;
 use operator::Operator;
@@ -64,14 +64,14 @@ pub async fn live(world: &mut World, plan: &Plan, trace: &Trace, report: &mut Re
 }
 
 impl Life<'_> {
-    async fn live_era(&mut self, number: usize, steps: &[Step], has_accounts: bool) -> Result<()> {
+    async fn live_era(&mut self, number: usize, steps: &[Episode], has_accounts: bool) -> Result<()> {
         let namespace = NamespaceName::parse(&format!("era{number}"))?;
         self.operator.admin.create_namespace(&namespace, None).await?;
         let seed = self.plan.seed + ((number as u64) << 32);
         let work = Work { namespace: namespace.clone(), workload: workload(), seed, has_accounts };
         let clients = Clients::start(self.world, self.plan, &self.operator.admin, work).await?;
         time::sleep(LIFE_WARM_UP).await;
-        let (last, during): (Vec<&Step>, Vec<&Step>) =
+        let (last, during): (Vec<&Episode>, Vec<&Episode>) =
             steps.iter().partition(|step| step.procedure.ends_era());
         for step in during {
             self.take(step, clients.slot).await?;
@@ -98,7 +98,7 @@ impl Life<'_> {
     }
 
     /// Carries out a procedure under its faults. `slot` is that of the clients.
-    async fn take(&mut self, Step { procedure, faults }: &Step, slot: types::Slot) -> Result<()> {
+    async fn take(&mut self, Episode { procedure, faults }: &Episode, slot: types::Slot) -> Result<()> {
         let context = |e: types::Error| e.context(format!("{procedure:?}"));
         self.trace.note(format_args!("the operator begins: {procedure:?}"));
         if !self.operator.begin(self.world, procedure).await.map_err(context)? {

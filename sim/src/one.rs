@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 
 use env::task::Owner;
 use sim::plan::Plan;
-use sim::run::Report;
+use sim::report::Report;
 use sim::trace::Trace;
 use tracing_subscriber::fmt::format::Writer;
 use tracing_subscriber::fmt::time::FormatTime;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use oracle::{CheckResult, Color};
 use serde::{Deserialize, Serialize};
-use sim::run::Report;
+use sim::report::Report;
 use sim::trace::Trace;
 
 /// One run, as a line of JSON.

@@ -8,41 +8,13 @@ mod fault;
 pub mod life;
 mod regions;
 
-use std::fmt;
-
 use env::Random;
 use types::limits::SIM_META_DOWN_OUT;
 use types::{NodeId, Profile};
 
 use crate::world::Shape;
 use budget::{Budget, duration};
-pub use fault::{Fault, FaultKind, MetadataDamage, RegionFault, TargetPartition};
-
-/// A fault and its timing, in milliseconds since the workload began.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ScheduledFault {
-    /// When it begins.
-    pub at_ms: u64,
-    /// How long until it is undone.
-    pub for_ms: u64,
-    /// The fault to inject.
-    pub fault: Fault,
-}
-
-impl fmt::Display for ScheduledFault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (from, to) = (self.at_ms, self.at_ms + self.for_ms);
-        write!(
-            f,
-            "{:>3}.{:03} to {:>3}.{:03}: {:?}",
-            from / 1000,
-            from % 1000,
-            to / 1000,
-            to % 1000,
-            self.fault
-        )
-    }
-}
+pub use fault::{Fault, FaultKind, MetadataDamage, RegionFault, ScheduledFault, TargetPartition};
 
 /// The full description of a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -62,7 +34,7 @@ pub struct Plan {
     /// The faults, in time order.
     pub schedule: Vec<ScheduledFault>,
     /// The operator's steps, which replace the schedule; empty for a cluster that keeps its shape.
-    pub life: Vec<life::Step>,
+    pub life: Vec<life::Episode>,
 }
 
 /// Parameters for generating a plan.
@@ -111,7 +83,7 @@ impl Plan {
         let random = Random::seeded(seed ^ 0x5eed);
         if options.lifecycle {
             return Self {
-                life: life::draw(options, &random),
+                life: life::draw(options.seconds, &options.kinds, &options.without, &random),
                 ..Self::of(seed, Shape::FOUNDED, Vec::new(), options)
             };
         }

@@ -3,6 +3,7 @@
 mod fleet;
 mod machine;
 pub mod regions;
+mod shape;
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -19,29 +20,17 @@ use node::{JoinToken, Platform};
 use oracle::{DialerFactory, Inventory};
 use proto::certificates::{CreateToken, Grant};
 use proto::map::Role;
-use types::{Identity, NodeId, Profile, Result, limits};
+use types::{Identity, NodeId, Result, limits};
 
 use crate::plan::MetadataDamage;
 use crate::platform::SimPlatform;
 use crate::trace::Trace;
 use crate::witness::AppliedEntries;
 use machine::SimNode;
+pub use shape::Shape;
 
 /// Address of the observer that inspects disks.
 const OBSERVER: ([u8; 4], u16) = ([10, 2, 0, 1], 1);
-
-/// The simulated cluster's configuration.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Shape {
-    /// Number of nodes, each with one disk, spread over three zones.
-    pub nodes: u64,
-    /// Number of nodes that hold metadata; these come first.
-    pub meta: u64,
-    /// Redundancy of every chunk.
-    pub profile: Profile,
-    /// Number of placement groups.
-    pub pg_count: u16,
-}
 
 /// Nodes and the network between them.
 pub struct World {

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use client::health::unchecked_groups;
 use client::lost::{LostVersion, lost_chunks, lost_versions};
+use proto::cluster::ClusterStatus;
 use serde_json::{Value, json};
 use types::{ChunkId, counted};
 
@@ -12,9 +13,9 @@ use crate::output::{Outcome, Table, size};
 use crate::session::Session;
 
 /// Lists file versions that reference lost chunks.
-pub async fn list(session: &Session) -> exit::Result<Outcome> {
-    // In this order: a slot counts as checked only after its losses were reported.
-    let unchecked = unchecked_groups(&super::health(session).await?.map);
+pub async fn list(session: &Session, status: &ClusterStatus) -> exit::Result<Outcome> {
+    // The status is older than the losses: a slot counts as checked only after its losses were reported.
+    let unchecked = unchecked_groups(&status.map);
     let lost = lost_chunks(&session.cluster).await?;
     let versions = match lost.is_empty() {
         true => Vec::new(),

@@ -6,19 +6,15 @@ use placement::PgSlot;
 use proto::map::ClusterMap;
 use types::NodeId;
 
-use super::Health;
-
 /// Adds findings about the map of one region. A single node or zone is a choice and gets a note; with several,
 /// it is a problem if one holds more shards of a chunk than may be lost.
-pub(super) fn judge(health: &mut Health, map: &ClusterMap) {
+pub(super) fn judge(map: &ClusterMap, problems: &mut Vec<String>, notes: &mut Vec<String>) {
     let m = usize::from(map.profile.m);
     let nodes = BTreeSet::from_iter(map.disks.values().map(|disk| disk.node));
     let zone_of = |node| map.location(node).zone;
     let zones = BTreeSet::from_iter(nodes.iter().copied().map(zone_of));
     if nodes.len() == 1 && map.relaxed_count > 0 {
-        health
-            .notes
-            .push(format!("one node holds all data: any {m} of its disks may fail, but not the node"));
+        notes.push(format!("one node holds all data: any {m} of its disks may fail, but not the node"));
     }
     if nodes.len() < 2 || map.table.is_none() {
         return;
@@ -30,20 +26,20 @@ pub(super) fn judge(health: &mut Health, map: &ClusterMap) {
     let groups = || map.placement_groups().filter(|_| map.relaxed_count > 0);
     let exposed = groups().filter(is_exposed).count();
     if exposed > 0 {
-        health.problems.push(format!(
+        problems.push(format!(
             "{exposed} of {} placement groups have too many shards on one node or in one zone: add nodes or zones",
             map.pg_count
         ));
         return;
     }
     if let Some(most) = groups().map(|slots| on_node(slots)).max().filter(|most| *most > 1) {
-        health.notes.push(format!(
+        notes.push(format!(
             "a node holds up to {most} shards of a chunk: any {} of the nodes may fail",
             m / most
         ));
     }
     if zones.len() == 1 {
-        health.notes.push("one zone holds all data: it is unreachable while that zone is down".to_owned());
+        notes.push("one zone holds all data: it is unreachable while that zone is down".to_owned());
     }
 }
 

@@ -18,7 +18,7 @@ use types::limits::{SIM_HEAL_PERIOD, SIM_HEAL_TIMEOUT};
 use types::{Error, NodeId, RegionId, Result};
 
 use crate::plan::MetadataDamage;
-use crate::plan::life::{Machine, Procedure};
+use crate::plan::life::{Hardware, Procedure};
 use crate::world::World;
 use crate::world::regions::REGION_NAMES;
 
@@ -176,7 +176,7 @@ impl Operator {
         Ok(())
     }
 
-    async fn join(&self, world: &mut World, machines: &[Machine]) -> Result<()> {
+    async fn join(&self, world: &mut World, machines: &[Hardware]) -> Result<()> {
         let token =
             CreateToken { grant: Grant::Join(Role::Meta), uses: machines.len() as u32, valid_ms: 36_000_000 };
         let secret = self.admin.ask_root(&token).await?.secret;

@@ -1,5 +1,7 @@
 //! The faults that a run can inject.
 
+use std::fmt;
+
 use types::limits::SIM_VOTER_LAG;
 use types::{NodeId, RegionId};
 
@@ -213,5 +215,31 @@ impl Fault {
             Fault::MetadataBehind(..) => SIM_VOTER_LAG.as_millis() as u64,
             _ => 0,
         }
+    }
+}
+
+/// A fault and its timing, in milliseconds since the workload began.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ScheduledFault {
+    /// When it begins.
+    pub at_ms: u64,
+    /// How long until it is undone.
+    pub for_ms: u64,
+    /// The fault to inject.
+    pub fault: Fault,
+}
+
+impl fmt::Display for ScheduledFault {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (from, to) = (self.at_ms, self.at_ms + self.for_ms);
+        write!(
+            f,
+            "{:>3}.{:03} to {:>3}.{:03}: {:?}",
+            from / 1000,
+            from % 1000,
+            to / 1000,
+            to % 1000,
+            self.fault
+        )
     }
 }

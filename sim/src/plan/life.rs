@@ -11,7 +11,7 @@ use types::limits::CLOCK_SKEW_MAX;
 use types::{NodeId, RegionId};
 
 use super::budget::{duration, target_partition};
-use super::{Fault, FaultKind, PlanOptions, ScheduledFault};
+use super::fault::{Fault, FaultKind, ScheduledFault};
 use crate::world::regions::REGION_NAMES;
 
 /// Simulated seconds of `--seconds` that stand for one step.
@@ -33,8 +33,8 @@ const KINDS: [FaultKind; 7] = [
 
 /// A machine that joins.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Machine {
-    /// Its number.
+pub struct Hardware {
+    /// Counted from 1, in the order of joining.
     pub id: NodeId,
     /// Where it stands.
     pub region: RegionId,
@@ -45,23 +45,23 @@ pub struct Machine {
 }
 
 /// The machine that founds the cluster.
-pub const FOUNDER: Machine = Machine { id: NodeId(1), region: RegionId(0), is_meta: true, disks: SPREAD };
+pub const FOUNDER: Hardware = Hardware { id: NodeId(1), region: RegionId(0), is_meta: true, disks: SPREAD };
 
 /// A procedure of the manual.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Procedure {
     /// Machines join, and the cluster promotes some to voters.
-    Join(Vec<Machine>),
+    Join(Vec<Hardware>),
     /// A machine is drained, then used again.
     Drain(NodeId),
     /// A machine is drained, stopped and removed.
     Retire(NodeId),
     /// A machine dies, another joins, and the dead one is removed once it has been replaced.
-    Replace(NodeId, Machine),
+    Replace(NodeId, Hardware),
     /// A machine's metadata is discarded, and its peers refill it.
     Forget(NodeId),
     /// A region is added with these machines.
-    AddRegion(Vec<Machine>),
+    AddRegion(Vec<Hardware>),
     /// A region is evacuated, then resumed.
     Evacuate(RegionId),
     /// A region is evacuated and removed.
@@ -107,19 +107,19 @@ impl Procedure {
 
 /// A procedure, and the faults that strike while the cluster carries it out.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Step {
+pub struct Episode {
     /// What the operator does.
     pub procedure: Procedure,
     /// Each is timed from the end of the one before.
     pub faults: Vec<ScheduledFault>,
 }
 
-/// The steps of a life.
-pub fn draw(options: &PlanOptions, random: &Random) -> Vec<Step> {
-    let kinds = Vec::from_iter(KINDS.into_iter().filter(|kind| options.kinds.contains(kind)));
+/// The steps of a life, with faults of the `allowed` kinds except those at the indexes `without`.
+pub fn draw(seconds: u64, allowed: &[FaultKind], without: &[usize], random: &Random) -> Vec<Episode> {
+    let kinds = Vec::from_iter(KINDS.into_iter().filter(|kind| allowed.contains(kind)));
     let mut fleet = Fleet { machines: vec![FOUNDER], machine_count: 1, region_count: 1, backed_up: None };
     let (mut steps, mut fault_count) = (Vec::new(), 0);
-    let step_count = options.seconds.div_ceil(STEP_SECONDS) as usize;
+    let step_count = seconds.div_ceil(STEP_SECONDS) as usize;
     while steps.len() < step_count || fleet.backed_up.is_some() {
         let procedure = if steps.len() < step_count { fleet.draw(random) } else { fleet.restore(random) };
         let Some(procedure) = procedure else { continue };
@@ -128,16 +128,16 @@ pub fn draw(options: &PlanOptions, random: &Random) -> Vec<Step> {
         let mut faults = Vec::from_iter((0..count).map(|_| fault(pick(&kinds, random), &ids, random)));
         faults.retain(|_| {
             fault_count += 1;
-            !options.without.contains(&(fault_count - 1))
+            !without.contains(&(fault_count - 1))
         });
-        steps.push(Step { procedure, faults });
+        steps.push(Episode { procedure, faults });
     }
     steps
 }
 
 /// The machines in service.
 struct Fleet {
-    machines: Vec<Machine>,
+    machines: Vec<Hardware>,
     machine_count: u64,
     region_count: u8,
     /// The meta nodes of a backup that is still to be restored.
@@ -201,9 +201,9 @@ impl Fleet {
         Some(Procedure::Restore(pick(&self.backed_up.take()?, random)))
     }
 
-    fn add(&mut self, count: usize, region: RegionId, is_meta: bool, disks: usize) -> Vec<Machine> {
+    fn add(&mut self, count: usize, region: RegionId, is_meta: bool, disks: usize) -> Vec<Hardware> {
         let ids = (self.machine_count + 1..).take(count).map(NodeId);
-        let added = Vec::from_iter(ids.map(|id| Machine { id, region, is_meta, disks }));
+        let added = Vec::from_iter(ids.map(|id| Hardware { id, region, is_meta, disks }));
         self.machine_count += count as u64;
         self.machines.extend(&added);
         added
@@ -253,20 +253,20 @@ fn pick<T: Copy>(all: &[T], random: &Random) -> T {
 mod tests {
     use super::*;
 
-    fn life(seed: u64, options: &PlanOptions) -> Vec<Step> {
-        draw(options, &Random::seeded(seed))
+    fn life(seed: u64, without: &[usize]) -> Vec<Episode> {
+        draw(60, &KINDS, without, &Random::seeded(seed))
     }
 
     #[test]
     fn a_hundred_lives_follow_every_procedure() {
-        let steps = (0..100).flat_map(|seed| life(seed, &PlanOptions::default()));
+        let steps = (0..100).flat_map(|seed| life(seed, &[]));
         assert_eq!(BTreeSet::from_iter(steps.map(|step| step.procedure.name())).len(), 14);
     }
 
     #[test]
     fn leaving_out_a_fault_changes_nothing_else() {
-        let mut whole = life(3, &PlanOptions::default());
+        let mut whole = life(3, &[]);
         whole.iter_mut().find(|step| !step.faults.is_empty()).unwrap().faults.remove(0);
-        assert_eq!(life(3, &PlanOptions { without: vec![0], ..PlanOptions::default() }), whole);
+        assert_eq!(life(3, &[0]), whole);
     }
 }

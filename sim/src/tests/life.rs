@@ -10,7 +10,7 @@ use types::{RegionId, Result};
 use super::*;
 use crate::life::operator::Operator;
 use crate::plan::RegionFault;
-use crate::plan::life::{FOUNDER, Machine, Procedure};
+use crate::plan::life::{FOUNDER, Hardware, Procedure};
 use crate::world::healthy_links;
 
 /// Inline files of 4,000 bytes, which travel in the log.
@@ -22,8 +22,8 @@ struct Script {
     file_count: usize,
 }
 
-fn machines(ids: impl IntoIterator<Item = u64>, region: u8) -> Vec<Machine> {
-    let machine = |id| Machine { id: NodeId(id), region: RegionId(region), is_meta: true, disks: 1 };
+fn machines(ids: impl IntoIterator<Item = u64>, region: u8) -> Vec<Hardware> {
+    let machine = |id| Hardware { id: NodeId(id), region: RegionId(region), is_meta: true, disks: 1 };
     ids.into_iter().map(machine).collect()
 }
 

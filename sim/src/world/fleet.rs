@@ -15,7 +15,7 @@ use types::{NodeId, Profile, RegionId, Result};
 
 use super::regions::REGION_NAMES;
 use super::{Shape, SimNode, World, healthy_links};
-use crate::plan::life::{FOUNDER, Machine};
+use crate::plan::life::{FOUNDER, Hardware};
 use crate::trace::Trace;
 
 impl Shape {
@@ -36,7 +36,7 @@ impl World {
     }
 
     /// Installs a machine, joins it with the token's secret, and starts it. It names its region if `is_regional`.
-    pub async fn install(&mut self, machine: Machine, secret: JoinToken, is_regional: bool) -> Result<()> {
+    pub async fn install(&mut self, machine: Hardware, secret: JoinToken, is_regional: bool) -> Result<()> {
         let mut node = SimNode::new(machine.id.0, Shape::FOUNDED, &self.random, &self.network, &self.applied);
         node.config.cluster = self.nodes[0].config.cluster.clone();
         node.config.log_tail_count = self.nodes[0].config.log_tail_count;
@@ -125,7 +125,7 @@ impl World {
 }
 
 impl SimNode {
-    fn equip(&mut self, machine: Machine) {
+    fn equip(&mut self, machine: Hardware) {
         self.region = machine.region;
         self.config.zone = format!("zone{}", machine.id);
         self.config.roles = if machine.is_meta { vec![Role::Meta, Role::Block] } else { vec![Role::Block] };

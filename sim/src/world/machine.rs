@@ -15,7 +15,7 @@ use proto::regions::FIRST_REGION;
 use tokio::sync::oneshot;
 use types::{Error, NodeId, RegionId, Result, limits};
 
-use super::Shape;
+use super::shape::Shape;
 use crate::plan::MetadataDamage;
 use crate::platform::{SimPlatform, StoreImages};
 use crate::witness::AppliedEntries;
