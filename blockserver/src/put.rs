@@ -20,7 +20,7 @@ use proto::map::ClusterMap;
 use proto::replication::{Copies, Coverage};
 use proto::seal::Receipt;
 use types::limits::{CHUNK_SIZE_MAX, STRIPE_SIZE_MIN};
-use types::{ChunkKey, DiskId, Error, GcEpoch, Generation, Possession, Result};
+use types::{ChunkKey, DiskId, Error, Generation, Possession, Result};
 
 use crate::scatter::Part;
 use crate::server::Blockserver;
@@ -36,8 +36,8 @@ pub(crate) struct Incoming {
 
 /// Verified facts about a chunk's content.
 struct VerifiedContent {
-    /// For a manifest node, the coverage and GC epoch of each child's receipt.
-    children: Vec<(Coverage, GcEpoch)>,
+    /// For a manifest node, each child's receipt and its coverage.
+    children: Vec<(Receipt, Coverage)>,
     /// Number of file bytes that it covers.
     content_size: u64,
 }
@@ -107,8 +107,13 @@ impl Blockserver {
         if let Some((region, epoch)) = second {
             (coverage, receipt.epoch) = (coverage.with_copy(region), receipt.epoch.min(epoch));
         }
-        for (child, epoch) in children {
-            (coverage, receipt.epoch) = (coverage.and(child), receipt.epoch.min(epoch));
+        let current = receipt.secret;
+        for (child, covered) in children {
+            (coverage, receipt.epoch) = (coverage.and(covered), receipt.epoch.min(child.epoch));
+            // It is from before a restore.
+            if child.secret != current {
+                receipt.secret = child.secret;
+            }
         }
         Ok(ChunkStored { receipt: self.secret.cover(&chunk, receipt, coverage) })
     }
@@ -139,7 +144,7 @@ impl Blockserver {
         for (entry, receipt) in node.entries.iter().zip(&request.receipts) {
             let coverage =
                 self.secret.check_receipt(&ChunkKey { id: entry.id, scope: request.scope }, receipt)?;
-            children.push((coverage, receipt.epoch));
+            children.push((*receipt, coverage));
             if entry.size != receipt.size {
                 return Err(Error::invalid(format!(
                     "chunk {} holds {} bytes, the manifest node says {}",

@@ -10,7 +10,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 use types::limits::{TICKET_MS_MAX, TICKET_STEP_MS};
-use types::{ChunkKey, Error, GcEpoch, Generation, Millis, NamespaceId, Result, Scope, SecretId};
+use types::{ChunkKey, Epoch, Error, GcEpoch, Generation, Millis, NamespaceId, Result, Scope, SecretId};
 
 use crate::coverage::Coverage;
 use crate::limits::TICKET_RENEW_MS_MAX;
@@ -18,6 +18,11 @@ use crate::regions::FIRST_REGION;
 
 /// First 16 bytes of a keyed BLAKE3.
 pub(crate) type Mac = [u8; 16];
+
+/// A receipt's secret id from this one up stands for the cluster's secret after a restore.
+const FIRST_RESTORED_ID: u16 = 1 << 15;
+/// Number of such ids. It is a prime, so that restores at regular intervals do not share one.
+const RESTORED_ID_COUNT: u64 = 32_749;
 
 /// The secret that all nodes of a cluster share. It never leaves those nodes.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -43,7 +48,7 @@ pub struct Receipt {
     pub epoch: GcEpoch,
     /// File bytes it covers: its own or, for a manifest node, those of all chunks below it.
     pub size: u64,
-    /// Id of the secret that authenticates it.
+    /// Id of the secret that authenticates it, or [`restored_id`].
     pub secret: SecretId,
     #[serde(with = "serde_bytes")]
     mac: Mac,
@@ -70,6 +75,12 @@ pub fn inspector(reader: &str) -> String {
     format!("{reader} inspects")
 }
 
+/// The secret id in the receipts of a cluster that was restored to this epoch. A restore makes the index forget chunks, so
+/// it must outdate their receipts.
+pub fn restored_id(epoch: Epoch) -> SecretId {
+    SecretId(FIRST_RESTORED_ID + (epoch.history() % RESTORED_ID_COUNT) as u16)
+}
+
 impl ClusterSecret {
     /// A cluster's initial secret.
     pub const fn first(bytes: [u8; 32]) -> Self {
@@ -78,14 +89,13 @@ impl ClusterSecret {
 
     /// Issues a receipt. The caller must have just seen the chunk registered or pinned.
     pub fn receipt(&self, chunk: &ChunkKey, generation: Generation, epoch: GcEpoch, size: u64) -> Receipt {
-        let mac = self.receipt_mac(chunk, generation, epoch, size);
-        Receipt { generation, epoch, size, secret: self.id, mac }
+        self.sign(chunk, Receipt { generation, epoch, size, secret: self.id, mac: Mac::default() })
     }
 
     /// Issues a receipt again, for these regions. The coverage replaces the first two bytes of the MAC, except for a single
     /// copy in the first region.
     pub fn cover(&self, chunk: &ChunkKey, receipt: Receipt, coverage: Coverage) -> Receipt {
-        let plain = self.receipt(chunk, receipt.generation, receipt.epoch, receipt.size);
+        let plain = self.sign(chunk, receipt);
         if coverage == Coverage::of(FIRST_REGION) {
             return plain;
         }
@@ -98,7 +108,9 @@ impl ClusterSecret {
     /// Verifies an untrusted receipt and returns the regions that it vouches for; `Denied` unless this secret issued it
     /// for this chunk.
     pub fn check_receipt(&self, chunk: &ChunkKey, receipt: &Receipt) -> Result<Coverage> {
-        self.check_id(receipt.secret, "send the chunks again")?;
+        if receipt.secret.0 < FIRST_RESTORED_ID {
+            self.check_id(receipt.secret, "send the chunks again")?;
+        }
         let claimed = Coverage(u16::from_le_bytes([receipt.mac[0], receipt.mac[1]]));
         let is_genuine = |coverage: &Coverage| {
             check(self.cover(chunk, *receipt, *coverage).mac, receipt.mac, String::new).is_ok()
@@ -156,9 +168,12 @@ impl ClusterSecret {
         )))
     }
 
-    fn receipt_mac(&self, chunk: &ChunkKey, generation: Generation, epoch: GcEpoch, size: u64) -> Mac {
+    fn sign(&self, chunk: &ChunkKey, receipt: Receipt) -> Receipt {
+        let Receipt { generation, epoch, size, secret, .. } = receipt;
         let parts = [generation.0.to_le_bytes(), size.to_le_bytes()].concat();
-        self.mac(&[b"receipt", &chunk.to_bytes(), &parts, &epoch.0.to_le_bytes()])
+        let restore: &[u8] = if secret.0 < FIRST_RESTORED_ID { &[] } else { &secret.0.to_le_bytes() };
+        let mac = self.mac(&[b"receipt", &chunk.to_bytes(), &parts, &epoch.0.to_le_bytes(), restore]);
+        Receipt { mac, ..receipt }
     }
 
     fn ticket_mac(&self, reader: &str, namespace: NamespaceId, chunk: &ChunkKey, expires: Millis) -> Mac {
@@ -216,6 +231,17 @@ mod tests {
             assert!(SECRET.check_receipt(&CHUNK, &changed).is_err(), "{changed:?}");
         }
         assert!(ClusterSecret { bytes: [8; 32], ..SECRET }.check_receipt(&CHUNK, &receipt).is_err());
+    }
+
+    #[test]
+    fn a_receipt_cannot_be_carried_across_a_restore() {
+        let [first, second] = [1, 2].map(|history| restored_id(Epoch(history * Epoch::HISTORY_SPAN)));
+        let before = SECRET.receipt(&CHUNK, Generation(3), GcEpoch(4), 5);
+        let after = SECRET.cover(&CHUNK, Receipt { secret: first, ..before }, Coverage::of(FIRST_REGION));
+        assert_eq!(SECRET.check_receipt(&CHUNK, &after), Ok(Coverage::of(FIRST_REGION)));
+        for forged in [Receipt { secret: first, ..before }, Receipt { secret: second, ..after }] {
+            assert!(SECRET.check_receipt(&CHUNK, &forged).is_err(), "{forged:?}");
+        }
     }
 
     #[test]

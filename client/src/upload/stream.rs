@@ -56,7 +56,7 @@ impl Uploader {
         let (op, weight) = commit_op(target, state, manifest, receipts, attributes);
         let done = self.namespace.apply(op, weight).await.map_err(|e| match e.code() {
             Some(ErrorCode::ReceiptIsOld) => Error::conflict(
-                "the stream outlasted a garbage collection cycle: write it to a file, and store that",
+                "the stream outlasted a garbage collection cycle or a restore: write it to a file, and store that",
             ),
             _ => e,
         })?;

@@ -18,7 +18,7 @@ use tracing::debug;
 use tree::Replica;
 use tree::index::{self, IndexMachine, Pinning, Touch, Touched, list_chunks};
 use types::limits::{BATCH_OP_COUNT_MAX, PIN_COUNT_MAX};
-use types::{ChunkKey, Epoch, Error, GcEpoch, PartitionId, Possession, RegionId, Result};
+use types::{ChunkKey, Epoch, Error, GcEpoch, PartitionId, Possession, RegionId, Result, SecretId};
 
 use super::Metaserver;
 use crate::limits::FILTER_CHECK_PERIOD;
@@ -47,13 +47,14 @@ impl Metaserver {
         assert_eq!(touched.len(), count, "a receipt goes to the chunk it was asked for (I-GC)");
         let mut touched = touched.into_iter();
         let region = self.map.borrow().store_of(partition)?.region;
+        let secret = self.receipt_id(&group)?;
         let seal = |((chunk, _), pinning): (&(ChunkKey, Possession), Pinning)| {
             let touch = match pinning {
                 Pinning::Absent => None,
                 Pinning::Touched(touch) => Some(touch),
                 Pinning::Stale => touched.next().expect("counted above"),
             };
-            touch.map(|touch| self.receipt(chunk, touch, region))
+            touch.map(|touch| self.receipt(chunk, touch, region, secret))
         };
         Ok(Pinned { receipts: chunks.iter().zip(found).map(seal).collect() })
     }
@@ -62,14 +63,12 @@ impl Metaserver {
         self.require_block_node(acting_node(&caller.identity)?)?;
         check_count(request.chunks.len(), BATCH_OP_COUNT_MAX)?;
         // A partition of another kind would read the command as one of its own.
-        self.group(request.partition)?;
+        let group = self.group(request.partition)?;
         self.index(request.partition)?;
         let map = self.map.borrow().clone();
         let region = map.store_of(request.partition)?.region;
         // The index of a new region starts in the cluster's GC epoch.
-        if map.has_regions()
-            && self.group(request.partition)?.read(|state| index::touch_epoch(state))? < map.gc_epoch
-        {
+        if map.has_regions() && group.read(|state| index::touch_epoch(state))? < map.gc_epoch {
             let _: GcEpoch = self.propose(request.partition, IndexCommand::Advance(map.gc_epoch)).await?;
         }
         let keys: Vec<ChunkKey> = request.chunks.iter().map(|new| new.stored.chunk).collect();
@@ -78,8 +77,10 @@ impl Metaserver {
         let command = IndexCommand::Register { epoch: map.epoch, chunks };
         let touched: Vec<Touched> = self.propose(request.partition, command).await?;
         assert_eq!(touched.len(), keys.len(), "a receipt goes to the chunk that was registered (I-GC)");
-        let seal =
-            |(chunk, touched): (&ChunkKey, Touched)| touched.map(|touch| self.receipt(chunk, touch, region));
+        let secret = self.receipt_id(&group)?;
+        let seal = |(chunk, touched): (&ChunkKey, Touched)| {
+            touched.map(|touch| self.receipt(chunk, touch, region, secret))
+        };
         Ok(Registered { receipts: keys.iter().zip(touched).map(seal).collect() })
     }
 
@@ -122,8 +123,9 @@ impl Metaserver {
         Ok(Amended { done: self.propose(partition, IndexCommand::Amend(amendments)).await? })
     }
 
-    fn receipt(&self, chunk: &ChunkKey, touch: Touch, region: RegionId) -> Receipt {
-        let receipt = self.secret.receipt(chunk, touch.generation, touch.epoch, touch.size);
+    fn receipt(&self, chunk: &ChunkKey, touch: Touch, region: RegionId, secret: SecretId) -> Receipt {
+        let mut receipt = self.secret.receipt(chunk, touch.generation, touch.epoch, touch.size);
+        receipt.secret = secret;
         self.secret.cover(chunk, receipt, Coverage::of(region))
     }
 

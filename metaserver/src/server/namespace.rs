@@ -20,7 +20,7 @@ use proto::seal::{Receipt, Ticket, inspector};
 use raft::{Group, State};
 use tree::namespace::{self, Head};
 use types::limits::{JOURNAL_WAIT_MS_MAX, TICKET_RENEW_COUNT_MAX};
-use types::{ChunkId, ChunkKey, Error, ErrorKind, NamespaceId, RequestId, Result, Scope, Seq};
+use types::{ChunkId, ChunkKey, Error, ErrorCode, ErrorKind, NamespaceId, RequestId, Result, Scope, Seq};
 
 use super::Metaserver;
 use super::privilege::needed;
@@ -44,11 +44,12 @@ impl Metaserver {
         let mut content = Vec::new();
         for op in &write.ops {
             let Some((manifest, receipts)) = op.content() else { continue };
-            let coverage = self.check_manifest(scope, manifest, receipts).map_err(|error| match op {
-                Op::CommitVersion { path, .. } => error.context(path),
-                Op::Object(op) => error.context(op.key()),
-                _ => error,
-            })?;
+            let coverage =
+                self.check_manifest(&group, scope, manifest, receipts).map_err(|error| match op {
+                    Op::CommitVersion { path, .. } => error.context(path),
+                    Op::Object(op) => error.context(op.key()),
+                    _ => error,
+                })?;
             content.extend(coverage.map(|coverage| (manifest, coverage)));
         }
         self.ensure_copies(&group, write.namespace, content).await?;
@@ -116,6 +117,7 @@ impl Metaserver {
     /// Returns the regions that hold them; `None` for inline content.
     fn check_manifest(
         &self,
+        group: &Group,
         scope: Scope,
         manifest: &Manifest,
         receipts: &[Receipt],
@@ -128,6 +130,10 @@ impl Metaserver {
         let mut all: Option<Coverage> = None;
         for ((id, size), receipt) in chunks.into_iter().zip(receipts) {
             let coverage = self.secret.check_receipt(&ChunkKey { id, scope }, receipt)?;
+            if receipt.secret != self.receipt_id(group)? {
+                let old = "the cluster was restored after its chunks were stored: send the file again";
+                return Err(Error::invalid(old).with_code(ErrorCode::ReceiptIsOld));
+            }
             all = Some(all.unwrap_or(coverage).and(coverage));
             if receipt.size != size {
                 return Err(Error::invalid(format!(

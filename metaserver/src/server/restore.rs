@@ -1,14 +1,15 @@
-//! Meets nodes, disks and stores from the history that a restore has discarded.
+//! Meets nodes, disks, stores and receipts from the history that a restore has discarded.
 
 use access::{Action, authorize};
 use net::Caller;
-use proto::command::MapChange;
+use proto::command::{LEVEL_RESTORE, MapChange};
 use proto::map::ClusterMap;
 use proto::restore::Readmit;
-use raft::State;
+use proto::seal::restored_id;
+use raft::{Group, State};
 use tracing::info;
 use tree::root;
-use types::{Result, Stamp};
+use types::{Result, SecretId, Stamp};
 
 use super::Metaserver;
 
@@ -23,6 +24,14 @@ impl Metaserver {
             info!(%node, "took in a node or disks that joined after the backup");
         }
         self.current_map()
+    }
+
+    /// The secret id of the receipts that a partition issues or accepts.
+    pub(super) fn receipt_id(&self, group: &Group) -> Result<SecretId> {
+        let epoch = self.map.borrow().epoch;
+        // Builds below this level know only the plain id.
+        let is_restored = epoch.is_restored() && group.read(|state| tree::level(state))? >= LEVEL_RESTORE;
+        Ok(if is_restored { restored_id(epoch) } else { self.secret.id })
     }
 
     /// Records a store's stamp. Returns why the store must not participate, if so.

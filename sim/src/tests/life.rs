@@ -3,9 +3,13 @@
 
 use std::num::NonZeroU64;
 
+use chunk::manifest::{ChunkRef, Content, Manifest};
+use client::Blocks;
 use net::testing::LinkFaults;
+use proto::block::ChunkKind;
 use proto::map::PartitionKind;
-use types::{RegionId, Result};
+use proto::namespace::{Attributes, Expect, NewContent};
+use types::{ErrorCode, RegionId, Result};
 
 use super::*;
 use crate::life::operator::Operator;
@@ -96,6 +100,33 @@ fn the_founder_rejoins_without_leading_its_old_log() {
         script.store(FILE_COUNT).await;
         script.make_the_founder_rejoin(2).await;
         script.assert_whole().await;
+    });
+}
+
+#[test]
+fn a_chunk_that_a_restore_forgot_cannot_be_committed() {
+    env::task::run_simulated(1, async {
+        let mut script = Script::founded().await;
+        script.take(Procedure::BackUp).await;
+        let bytes = Bytes::from(vec![7; 100_000]);
+        let chunk = ChunkRef { id: chunk::chunk_id(&bytes), size: 100_000 };
+        let content = Content::Chunks(vec![chunk]);
+        let manifest = Manifest { size: 100_000, content, ..Manifest::inline(Bytes::new()) };
+        // The second restore must outdate the receipts of the first.
+        for _ in 0..2 {
+            let admin = script.operator.admin.clone();
+            let scope = home(admin.clone()).await.unwrap().namespace.scope().await.unwrap();
+            let blocks = Blocks::new(admin);
+            let put = blocks.put_chunk(chunk.id.within(scope), ChunkKind::Data, Vec::new(), bytes.clone());
+            let content = NewContent::File { manifest: manifest.clone(), receipts: vec![put.await.unwrap()] };
+            script.take(Procedure::Restore(FOUNDER.id)).await;
+            let session = home(script.operator.admin.clone()).await.unwrap();
+            let attributes = Attributes::default();
+            let commit = Op::CommitVersion { path: path(0), expect: Expect::Absent, content, attributes };
+            let refused = session.namespace.apply(commit, 1).await.unwrap_err();
+            assert_eq!(refused.code(), Some(ErrorCode::ReceiptIsOld));
+            session.put(&path(0), None, bytes.clone()).await.unwrap();
+        }
     });
 }
 
