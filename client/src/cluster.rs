@@ -4,7 +4,7 @@ mod leaders;
 mod reads;
 mod regional;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -214,8 +214,7 @@ impl Cluster {
             if env::time::now() + pause >= deadline {
                 return Err(error.context(format!("no leader of partition {partition} answered in time")));
             }
-            env::time::sleep(pause).await;
-            self.refresh_map(self.map().epoch).await;
+            self.pause_and_refresh(pause, deadline).await;
         }
         unreachable!("the loop ends by returning")
     }
@@ -292,10 +291,14 @@ impl Cluster {
         if map.has_regions() {
             return Box::pin(self.refresh_from_regions(&map, have)).await;
         }
-        let voters = map.voters(ROOT).iter().filter_map(|v| map.nodes.get_key_value(v));
-        let others = map.nodes.iter().filter(|(_, n)| n.up);
-        let known = voters.chain(others).map(|(id, n)| self.current_address(*id, n.native));
-        for address in known.chain(self.endpoints.addresses.iter().copied()).take(6) {
+        let address = |id: &NodeId| Some(self.current_address(*id, map.nodes.get(id)?.native));
+        let voters = Vec::from_iter(map.voters(ROOT).iter().filter_map(address));
+        let up = map.nodes.iter().filter(|(_, node)| node.up).filter_map(|(id, _)| address(id));
+        let mut others = Vec::from_iter(BTreeSet::from_iter(up.chain(self.endpoints.addresses.clone())));
+        others.retain(|other| !voters.contains(other));
+        // All these voters may have been replaced, so every other node must get its turn.
+        others.sort_by_cached_key(|_| self.env.random.u64());
+        for address in voters.into_iter().chain(others).take(6) {
             let target = Target { transport: self.endpoints.transport, address, node: None };
             if let Ok(Some(newer)) = fetch_map(&*self.dial, &target, have, LEADER_ATTEMPT_TIMEOUT / 3).await {
                 self.offer_map(newer);
@@ -325,9 +328,14 @@ impl Cluster {
         if env::time::now() + pause >= deadline {
             return Err(error);
         }
-        env::time::sleep(pause).await;
-        self.refresh_map(self.map().epoch).await;
+        self.pause_and_refresh(pause, deadline).await;
         Ok(())
+    }
+
+    async fn pause_and_refresh(&self, pause: Duration, deadline: Instant) {
+        env::time::sleep(pause).await;
+        // The next attempt reports a deadline that has passed.
+        let _ = env::time::timeout_at(deadline, Box::pin(self.refresh_map(self.map().epoch))).await;
     }
 
     fn voters_in_order(&self, partition: PartitionId, is_local: bool) -> Vec<NodeId> {

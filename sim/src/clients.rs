@@ -34,6 +34,9 @@ const LEADER_READER_COUNT: u64 = 1;
 /// Maximum total size in bytes of the chunks that a survey requests from every node.
 const SERVED_BYTES_MAX: u64 = 64 << 20;
 
+/// The object workload's history, and its bucket.
+type ObjectsSeen = (ObjectHistory, Arc<Bucket>);
+
 /// What the clients do.
 #[derive(Clone, Debug)]
 pub struct Work {
@@ -59,7 +62,7 @@ pub struct Clients {
     mover: Mover,
     working: JoinHandle<Result<History>>,
     revoking: Option<JoinHandle<Result<Vec<Attempt>>>>,
-    objects: Option<JoinHandle<Result<(ObjectHistory, Arc<Bucket>)>>>,
+    objects: Option<JoinHandle<Result<ObjectsSeen>>>,
     sharing: Option<JoinHandle<Result<Shares>>>,
 }
 
@@ -70,7 +73,7 @@ pub struct Stopped {
     surveyor: (u64, NamespaceName),
     mover: Mover,
     attempts: Option<Vec<Attempt>>,
-    objects: Option<(ObjectHistory, Arc<Bucket>)>,
+    objects: Option<ObjectsSeen>,
     shares: Option<Shares>,
 }
 

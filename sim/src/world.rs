@@ -126,7 +126,17 @@ impl World {
         let dial = self.network.dialer(Self::client_address(number), identity);
         let addresses = self.nodes.iter().map(|node| node.config.native).collect();
         let endpoints = Endpoints { addresses, transport: Transport::Quic };
-        Cluster::connect(env, dial, endpoints, limits::SIM_CONNECT_TIMEOUT).await
+        let cluster = Cluster::connect(env, dial, endpoints, limits::SIM_CONNECT_TIMEOUT).await?;
+        // A real client polls the map. This one stops once it knows a second node, so that stale maps are exercised.
+        let polled = Arc::downgrade(&cluster);
+        env::task::spawn(async move {
+            while let Some(cluster) = polled.upgrade().filter(|cluster| cluster.map().nodes.len() == 1) {
+                cluster.refresh_map(cluster.map().epoch).await;
+                drop(cluster);
+                env::time::sleep(limits::SIM_HEAL_PERIOD).await;
+            }
+        });
+        Ok(cluster)
     }
 
     /// A client that acts for signed-in users, like this node's front end.
