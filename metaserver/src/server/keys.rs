@@ -13,7 +13,7 @@ use proto::keys::{
 };
 use proto::map::{ROOT, Role};
 use proto::namespace::{Op, WriteNamespace};
-use raft::State;
+use raft::{Group, State};
 use tracing::info;
 use tree::root;
 use types::{Error, NodeId, Result, TenantId};
@@ -32,9 +32,9 @@ impl Metaserver {
 
     /// The key ring from the local root replica, or else the one received from the root leader.
     fn ring(&self) -> Result<KeyRing> {
-        match self.root() {
-            Ok(root) => root.read(|state| root::key_ring(state)),
-            Err(_) => self.keychain.received().ok_or_else(|| {
+        match self.filled_root() {
+            Some(root) => root.read(|state| root::key_ring(state)),
+            None => self.keychain.received().ok_or_else(|| {
                 Error::unavailable(format!(
                     "node {} has not received the cluster's keys yet: ask another, or try again",
                     self.node
@@ -43,15 +43,20 @@ impl Metaserver {
         }
     }
 
+    /// The local root replica, unless it is still empty. A node may lead other partitions while it waits to be filled.
+    fn filled_root(&self) -> Option<Arc<Group>> {
+        self.root().ok().filter(|root| root.applied() > 0)
+    }
+
     /// Records the root leader's key ring.
     pub fn observe_ring(&self, ring: KeyRing) {
         self.keychain.receive(ring);
     }
 
     pub(super) fn keys(&self) -> Result<Arc<Keys>> {
-        match self.root() {
-            Ok(root) => self.keychain.after(root.applied(), || self.ring()),
-            Err(_) => self.keychain.open(&self.ring()?),
+        match self.filled_root() {
+            Some(root) => self.keychain.after(root.applied(), || self.ring()),
+            None => self.keychain.open(&self.ring()?),
         }
     }
 

@@ -243,15 +243,19 @@ impl Metaserver {
             let groups = self.host.groups();
             self.prefer_leaders(&map, &groups, &mut since).await;
             let wanted = |map: &ClusterMap| {
-                groups.iter().map(|group| replicas_of(map, group.id())).collect::<Vec<_>>()
+                let is_up = |id: &ReplicaId| map.nodes.get(&id.node()).is_some_and(|node| node.up);
+                let wanted = groups.iter().map(|group| replicas_of(map, group.id()));
+                Vec::from_iter(
+                    wanted.map(|all| (BTreeSet::from_iter(all.iter().copied().filter(is_up)), all)),
+                )
             };
             let now_wanted = wanted(&map);
-            let kept = groups.iter().zip(&now_wanted).map(async |(group, wanted)| {
-                if let Err(e) = keep_voters_of(group, wanted).await {
+            let kept = groups.iter().zip(&now_wanted).map(async |(group, (up, wanted))| {
+                if let Err(e) = keep_voters_of(group, wanted, up).await {
                     warn!(partition = %group.id(), "could not change the voters, trying again: {e}");
                 }
             });
-            // Stop waiting for a store that is no longer wanted; it may never respond.
+            // Stop waiting for a store that is down or no longer wanted; it may never respond.
             tokio::select! {
                 _ = futures::future::join_all(kept) => {}
                 _ = maps.wait_for(|map| wanted(map) != now_wanted) => {}
@@ -285,10 +289,16 @@ impl Metaserver {
     }
 }
 
-async fn keep_voters_of(group: &Group, wanted: &BTreeSet<ReplicaId>) -> Result<()> {
+/// `up` are those of the `wanted` voters whose nodes are up.
+async fn keep_voters_of(group: &Group, wanted: &BTreeSet<ReplicaId>, up: &BTreeSet<ReplicaId>) -> Result<()> {
     let status = group.status();
     if !group.is_leader() || status.voters.is_empty() || wanted.is_empty() {
         return Ok(());
+    }
+    // A new voter that is down must not keep the others out: after a recovery, only one replica may be left.
+    let reachable = &status.voters | up;
+    if reachable != status.voters && !wanted.is_subset(&reachable) {
+        return group.set_voters(reachable).await;
     }
     // An interrupted change that only adds voters already lists them all.
     if status.voters != *wanted || group.is_joint() {

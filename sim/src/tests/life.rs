@@ -130,6 +130,29 @@ fn a_chunk_that_a_restore_forgot_cannot_be_committed() {
     });
 }
 
+#[test]
+fn a_lost_voter_that_stays_away_does_not_keep_the_others_out() {
+    env::task::run_simulated(1, async {
+        let mut script = Script::founded().await;
+        script.take(Procedure::Join(machines(2..5, 0))).await;
+        let admin = script.operator.admin.clone();
+        let mut voters = admin.fetch_status().await.unwrap().map.voters(ROOT).to_vec();
+        voters.sort();
+        let [survivor, dead, returning] = voters[..] else { panic!("{voters:?}") };
+        [dead, returning].into_iter().for_each(|id| script.world.take_away(id));
+        script.world.crash(survivor);
+        script.world.declare_lost(survivor, vec![dead, returning]).await.unwrap();
+        script.world.start(survivor).await.unwrap();
+        time::sleep(Duration::from_secs(10)).await;
+        script.world.bring_back(returning).await.unwrap();
+        time::sleep(Duration::from_secs(90)).await;
+        let status = admin.fetch_status().await.unwrap();
+        assert!(!client::health::may_vote(&status, dead) && status.map.voters(ROOT).len() == 3);
+        script.store(3).await;
+        script.assert_whole().await;
+    });
+}
+
 /// Three regions vote 2+2+1, so the last one has two replicas of some partitions and one of others.
 #[test]
 fn the_last_region_recovers_one_history() {
