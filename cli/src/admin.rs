@@ -120,7 +120,11 @@ async fn health(session: &Session) -> exit::Result<ClusterStatus> {
         true => Failure {
             exit: Exit::Degraded,
             error: error.context(
-                "the metadata has no quorum: bring voters back; until then only stale reads are possible",
+                format!(
+                "the metadata has no quorum: bring back most of its voters, nodes {}. Until then only stale reads are \
+                 possible. If they are lost for good, see `cloudsync admin meta recover --help`",
+                Vec::from_iter(session.cluster.map().voters(proto::map::ROOT).iter().map(ToString::to_string)).join(", ")
+            ),
             ),
         },
         false => error.into(),

@@ -79,6 +79,11 @@ pub async fn run_checks(env: &Env, global: &Global, config: Option<&Path>) -> Ve
     findings.push(clock(now, status.as_ref().ok()));
     match &status {
         Ok(status) => findings.extend([versions(status), cluster(status)]),
+        Err(e) if session.is_ok() && e.is_transient() => findings.push(Finding::error(
+            "cluster",
+            e,
+            "a node answers, but the metadata has no quorum: see `cloudsync admin cluster status`",
+        )),
         Err(e) => findings.push(Finding::error(
             "cluster",
             e,

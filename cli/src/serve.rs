@@ -11,11 +11,15 @@ use net::ClientConfig;
 use node::config::{NodeConfig, UpFlags, overriding_variables, variables};
 use node::{Embedded, JoinToken, Node, RealPlatform};
 use proto::accounts::CreateAccount;
+use proto::cluster::FetchMap;
 use proto::groups::{ADMINISTRATORS, GroupChange};
+use proto::map::ROOT;
 use proto::shares::{AccessRole, ChangeAccess};
 use serde_json::json;
 use tracing::{info, warn};
-use types::limits::{NODE_REQUEST_DEADLINE, PERSON_CERTIFICATE_VALIDITY, STOP_TIMEOUT};
+use types::limits::{
+    LEADER_ATTEMPT_TIMEOUT, NODE_REQUEST_DEADLINE, PERSON_CERTIFICATE_VALIDITY, STOP_TIMEOUT,
+};
 use types::{Error, ErrorKind, GroupName, Login, NamespaceName, Principal, Result, TenantId};
 
 use crate::args::{ListenAddress, UpArgs};
@@ -65,9 +69,24 @@ pub async fn up(env: Env, args: UpArgs) -> exit::Result<Outcome> {
         );
     }
     let first = if created && node.web_address().is_some() { first_account(&env, &data).await } else { None };
-    write_out(startup_banner(&node, &config, &data, created, first).as_bytes())?;
+    let banner = match refusal(&node).await {
+        Some(e) => format!("This node runs, but its cluster refuses it: {e}. Its log says what to do.\n"),
+        None => startup_banner(&node, &config, &data, created, first),
+    };
+    write_out(banner.as_bytes())?;
     serve(node, stop).await?;
     Ok(Outcome::default())
+}
+
+/// Why the other nodes turn this one away, as they do once it has been removed.
+async fn refusal(node: &Node) -> Option<Error> {
+    let (cluster, map) = (node.cluster(), node.cluster().map());
+    if map.nodes.len() == 1 {
+        return None;
+    }
+    let (question, deadline) = (FetchMap { have: map.epoch }, env::time::now() + LEADER_ATTEMPT_TIMEOUT);
+    let answer = cluster.ask_until(ROOT, &question, LEADER_ATTEMPT_TIMEOUT, deadline).await;
+    answer.err().filter(|e| e.kind() == ErrorKind::Denied)
 }
 
 /// Creates the first web account, shares the CLI's files with it, and returns its login and password.

@@ -22,6 +22,7 @@ pub fn disk_problem(status: &ClusterStatus, id: DiskId) -> Option<String> {
         (DiskState::Healthy, true) => return None,
         (DiskState::Healthy, false) => trouble,
         (state, true) => format!("is {}", state.name()),
+        (state, false) if trouble.starts_with(state.name()) => format!("is {trouble}"),
         (state, false) => format!("is {}: {trouble}", state.name()),
     };
     let path = report.map(|report| report.path.as_str()).filter(|path| !path.is_empty());
