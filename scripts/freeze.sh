@@ -6,6 +6,7 @@
 # It contains inline, chunked, versioned and pre-1970 files; directories, links and copies; trash entries; namespaces,
 # one of them split off; rotated keys; a content policy; a moved slot; and an account with a group, a retention policy, a
 # pinned version and an S3 object; a shared folder, links, a conflict, a search index, a synced folder and a mount.
+# The cluster has been restored from a backup.
 # NAME.json lists what must be read back. CLOUDSYNC_BIN selects the program that writes it. Needs FUSE.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -41,6 +42,12 @@ put() {
 quietly start --s3 "${listen%:*}:7480"
 quietly cloudsync mkdir -p /dir/below/deep
 put /inline 1000
+quietly cloudsync admin backup create backup
+quietly stop INT 0
+rm -r data/meta
+quietly cloudsync admin backup restore backup --data data
+quietly start --s3 "${listen%:*}:7480"
+quietly soon cloudsync admin cluster status
 put /empty 0
 mode=0751 put /dir/old 3000 1965-03-01T12:00:00.123456789Z
 put /dir/chunked 120000

@@ -155,8 +155,9 @@ class Cases:
         assert len(overview["nodes"]) == 1 and len(overview["nodes"][0]["disks"]) == 6, overview
         assert overview["problems"] == [], overview["problems"]
         assert overview["in_place"] == 1 and overview["nodes"][0]["region"] == "", overview
+        eventually(lambda: self._me.request("GET", "/cluster/maintenance").json()["last_backup"] is not None)
         jobs = self._me.request("GET", "/cluster/maintenance").json()
-        assert jobs == {"gc": "idle", "last_gc": None, "last_backup": None}, jobs
+        assert jobs.pop("last_backup")["bytes"] > 0 and jobs == {"gc": "idle", "last_gc": None}, jobs
 
     def failed_jobs_are_listed_and_retried(self) -> None:
         """A picture that cannot be decoded is listed with its reason."""

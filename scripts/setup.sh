@@ -16,6 +16,7 @@ if [ "${1:-}" = clients ]; then
         command -v "$client" >/dev/null || missing+=("$client")
     done
     command -v ip >/dev/null || missing+=(iproute2)
+    command -v fusermount3 >/dev/null || missing+=(fuse3)
     command -v curl >/dev/null || missing+=(curl)
     command -v valgrind >/dev/null || missing+=(valgrind)
     command -v pdftotext >/dev/null || missing+=(poppler-utils)

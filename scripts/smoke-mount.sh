@@ -26,29 +26,7 @@ store /pinned/small small
 if ! mount_at a --cache-size 32MB --pin /pinned >"$work/first"; then
     grep -q "FUSE is unavailable" "$work/first" || { cat "$work/first"; exit 1; }
     echo "skipped: FUSE is unavailable here"
-    
-# After a restore from backup, the same journal positions stand for other changes.
-cloudsync mkdir /restored >/dev/null
-cloudsync admin backup create "$work/backups" >/dev/null
-mount_at f /restored
-store /restored/lost lost
-check "a mount follows changes that the backup lacks" soon lists "$work/f" lost
-end_mount f TERM 0
-cloudsync --timeout 120 -o json watch /restored >"$work/watch.out" 2>&1 &
-watcher=$!
-is_watching() { store /restored/watched x && grep -q watched "$work/watch.out"; }
-soon is_watching
-stop KILL 137
-rm -r "$work/data/meta"
-cloudsync admin backup restore "$work/backups" --data "$work/data" >/dev/null
-start
-for name in one two three; do cloudsync mkdir "/restored/$name" >/dev/null; done
-check "a running watch notices the restore" soon grep '"reset"' "$work/watch.out"
-kill "$watcher"
-mount_at f /restored
-check "so does the mount, although the journal has passed its cursor" soon lists "$work/f" "one three two"
-end_mount f TERM 0
-print_totals
+    print_totals
     exit
 fi
 mount_at b
@@ -167,4 +145,26 @@ if unshare --mount true 2>/dev/null; then
     check "and finishes once there is space" soon grep "available offline" "$work/e.log"
     end_mount e TERM 0
 fi
+
+# After a restore from backup, the same journal positions stand for other changes.
+cloudsync mkdir /restored >/dev/null
+cloudsync admin backup create "$work/backups" >/dev/null
+mount_at f /restored
+store /restored/lost lost
+check "a mount follows changes that the backup lacks" soon lists "$work/f" lost
+end_mount f TERM 0
+cloudsync --timeout 120 -o json watch /restored >"$work/watch.out" 2>&1 &
+watcher=$!
+is_watching() { store /restored/watched x && grep -q watched "$work/watch.out"; }
+soon is_watching
+stop KILL 137
+rm -r "$work/data/meta"
+cloudsync admin backup restore "$work/backups" --data "$work/data" >/dev/null
+start
+for name in one two three; do cloudsync mkdir "/restored/$name" >/dev/null; done
+check "a running watch notices the restore" soon grep '"reset"' "$work/watch.out"
+kill "$watcher"
+mount_at f /restored
+check "so does the mount, although the journal has passed its cursor" soon lists "$work/f" "one three two"
+end_mount f TERM 0
 print_totals

@@ -29,7 +29,7 @@ step() {
     { flock 9; echo "== $name"; cat "$logs/$name.log"; } 9>"$logs/lock"
 }
 
-declare -A budgets=([sync]=150 [lan]=120 [bench]=180 [chaos]=150 [cluster]=150 [disks]=270 [files]=90 [freeze]=150 [grow]=120 [meta]=120 [people]=90 [restore]=150 [s3]=150 [service]=90 [sign-in]=90 [space]=120 [sharing]=90 [tree]=90 [up]=90 [web]=120 [api]=60 [mail]=60)
+declare -A budgets=([sync]=150 [lan]=120 [bench]=180 [chaos]=150 [cluster]=150 [disks]=270 [files]=90 [freeze]=300 [grow]=120 [meta]=120 [people]=90 [restore]=150 [s3]=150 [service]=90 [sign-in]=90 [space]=120 [sharing]=90 [tree]=90 [up]=90 [web]=120 [api]=60 [mail]=60)
 for name in "${!budgets[@]}"; do export "BUDGET_${name//-/_}=${budgets[$name]}"; done
 
 # smoke SCRIPT: runs a step in a network namespace, if the system allows one.

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::harness::{A, Cluster, GROUPS, config, eventually, kind, replica};
+use crate::harness::{A, Cluster, config, eventually, kind, replica};
 use bytes::Bytes;
 use env::disk::SimDisk;
 use env::{Disk, Env, OpenMode};

@@ -470,7 +470,7 @@ fn an_invalid_table_is_refused() {
     refused(&|table| table.pgs[3][0] = table.pgs[3][1], "group 3 are not on distinct disks");
     refused(
         &|table| table.pgs[3][0] = placement::PgSlot::serving(DiskId(99)),
-        "group 3 are not on distinct disks",
+        "no disk can take the place of disk 99",
     );
 }
 

@@ -33,7 +33,7 @@ fn ids(mut bench: Bench) -> [u64; 4] {
     let upload = bench.ok(Op::Object(Box::new(begin))).unwrap();
     let inode = bench.entry("/new").inode;
     bench.ask::<()>(NamespaceCommand::Delete { namespace: NS, force: true }).unwrap();
-    let namespace: Result<NamespaceId> = answer::decode(&bench.apply_unchecked("ns", "user/ann"));
+    let namespace: Result<NamespaceId> = answer::decode(&bench.apply_unchecked("ns", "admin/admin"));
     [inode.0, version.0, upload.0, namespace.unwrap().0]
 }
 
