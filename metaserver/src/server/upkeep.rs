@@ -197,9 +197,14 @@ impl Metaserver {
                 .map(|liveness| (liveness.voters(now_ms), liveness.leaders(now_ms)))
                 .unwrap_or_default()
         };
+        // After a recovery, the map lists voters that are gone. Those of an evacuated region are not waited for.
+        let is_given_up = |id: &NodeId| {
+            map.nodes.get(id).is_some_and(|node| !node.up)
+                && map.regions.all.get(&map.region_of(*id)).is_some_and(|region| region.is_evacuating)
+        };
         let is_changing = |partition: &Partition, voters: &BTreeSet<ReplicaId>| {
             let lacks = |id: &NodeId| map.replica(*id).is_some_and(|replica| !voters.contains(&replica));
-            partition.voters.iter().any(|id| lacks(id) && !away.contains(id))
+            partition.voters.iter().any(|id| lacks(id) && !away.contains(id) && !is_given_up(id))
         };
         let (mut frozen, mut in_flight) = (BTreeSet::new(), 0);
         for partition in &map.partitions {
