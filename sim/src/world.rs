@@ -127,10 +127,12 @@ impl World {
         let addresses = self.nodes.iter().map(|node| node.config.native).collect();
         let endpoints = Endpoints { addresses, transport: Transport::Quic };
         let cluster = Cluster::connect(env, dial, endpoints, limits::SIM_CONNECT_TIMEOUT).await?;
-        // A real client polls the map. This one stops once it knows a second node, so that stale maps are exercised.
+        // A real client polls the map. This one stops once it knows a second live node, so that stale maps are exercised.
+        let knows_one_node =
+            |cluster: &Arc<Cluster>| cluster.map().nodes.values().filter(|node| node.up).count() <= 1;
         let polled = Arc::downgrade(&cluster);
         env::task::spawn(async move {
-            while let Some(cluster) = polled.upgrade().filter(|cluster| cluster.map().nodes.len() == 1) {
+            while let Some(cluster) = polled.upgrade().filter(knows_one_node) {
                 cluster.refresh_map(cluster.map().epoch).await;
                 drop(cluster);
                 env::time::sleep(limits::SIM_HEAL_PERIOD).await;

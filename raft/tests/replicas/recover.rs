@@ -60,8 +60,11 @@ async fn the_longest_log_wins_wherever_the_recovery_is_requested() {
     declare_and_start(&mut cluster, 2, &[3, 4, 5]).await;
     assert!(timeout(Duration::from_secs(60), recover(&cluster, 2)).await.is_err(), "it waits for node 1");
     cluster.open(replica(1)).await;
-    recover(&cluster, 2).await.unwrap();
-    assert_one_history(&cluster).await;
+    let recovered = async {
+        recover(&cluster, 2).await.unwrap();
+        assert_one_history(&cluster).await;
+    };
+    timeout(Duration::from_secs(60), recovered).await.expect("the survivors agree");
     cluster.open(replica(3)).await;
     assert_refused(&cluster, 3).await;
     assert_eq!(cluster.propose(A, "still without it").await.index, 22);
