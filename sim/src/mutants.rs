@@ -34,7 +34,10 @@ const SHARING: [Mutant; 5] = [
 /// Bugs that random runs are too short or too gentle to expose, each with its scenario test: crate, target
 /// and name.
 const SCENARIOS: [(Mutant, [&str; 4]); 48] = [
-    (Mutant::EarlyCampaign, ["sim", "--lib", "--", "the_founder_rejoins_without_leading_its_old_log"]),
+    (
+        Mutant::EarlyCampaign,
+        ["raft", "--test=replicas", "--", "a_former_sole_voter_does_not_lead_with_a_part_of_the_log"],
+    ),
     (
         Mutant::EmptiedVoter,
         ["raft", "--test=replicas", "--", "emptied_replicas_do_not_elect_a_voter_that_missed_its_removal"],
