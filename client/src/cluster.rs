@@ -4,7 +4,7 @@ mod leaders;
 mod reads;
 mod regional;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -291,20 +291,32 @@ impl Cluster {
         if map.has_regions() {
             return Box::pin(self.refresh_from_regions(&map, have)).await;
         }
-        let address = |id: &NodeId| Some(self.current_address(*id, map.nodes.get(id)?.native));
-        let voters = Vec::from_iter(map.voters(ROOT).iter().filter_map(address));
-        let up = map.nodes.iter().filter(|(_, node)| node.up).filter_map(|(id, _)| address(id));
-        let mut others = Vec::from_iter(BTreeSet::from_iter(up.chain(self.endpoints.addresses.clone())));
-        others.retain(|other| !voters.contains(other));
-        // All these voters may have been replaced, so every other node must get its turn.
-        others.sort_by_cached_key(|_| self.env.random.u64());
-        for address in voters.into_iter().chain(others).take(6) {
+        let voters = map.voters(ROOT).iter().filter_map(|v| map.nodes.get_key_value(v));
+        let others = map.nodes.iter().filter(|(_, n)| n.up);
+        let known = voters.chain(others).map(|(id, n)| self.current_address(*id, n.native));
+        let mut first = Vec::from_iter(known.chain(self.endpoints.addresses.iter().copied()));
+        let mut rest = first.split_off(first.len().min(6));
+        if !Box::pin(self.refresh_from(&first, have)).await {
+            // They may all have been replaced, so every other node must get its turn.
+            rest.retain(|address| !first.contains(address));
+            rest.sort_by_cached_key(|_| self.env.random.u64());
+            Box::pin(self.refresh_from(&rest[..rest.len().min(3)], have)).await;
+        }
+    }
+
+    /// Asks these nodes in turn for a map newer than `have`. Returns whether any answered.
+    async fn refresh_from(&self, addresses: &[SocketAddr], have: Epoch) -> bool {
+        let mut is_answered = false;
+        for address in addresses.iter().copied() {
             let target = Target { transport: self.endpoints.transport, address, node: None };
-            if let Ok(Some(newer)) = fetch_map(&*self.dial, &target, have, LEADER_ATTEMPT_TIMEOUT / 3).await {
+            let answer = fetch_map(&*self.dial, &target, have, LEADER_ATTEMPT_TIMEOUT / 3).await;
+            is_answered |= answer.is_ok();
+            if let Ok(Some(newer)) = answer {
                 self.offer_map(newer);
-                return;
+                break;
             }
         }
+        is_answered
     }
 
     /// Adopts a map if it is newer.
@@ -334,8 +346,13 @@ impl Cluster {
 
     async fn pause_and_refresh(&self, pause: Duration, deadline: Instant) {
         env::time::sleep(pause).await;
+        let refresh = Box::pin(self.refresh_map(self.map().epoch));
+        if self.map().has_regions() {
+            // It takes one timeout at most, and callers with short deadlines need it to learn of a lost region.
+            return refresh.await;
+        }
         // The next attempt reports a deadline that has passed.
-        let _ = env::time::timeout_at(deadline, Box::pin(self.refresh_map(self.map().epoch))).await;
+        let _ = env::time::timeout_at(deadline, refresh).await;
     }
 
     fn voters_in_order(&self, partition: PartitionId, is_local: bool) -> Vec<NodeId> {

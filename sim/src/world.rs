@@ -127,6 +127,9 @@ impl World {
         let addresses = self.nodes.iter().map(|node| node.config.native).collect();
         let endpoints = Endpoints { addresses, transport: Transport::Quic };
         let cluster = Cluster::connect(env, dial, endpoints, limits::SIM_CONNECT_TIMEOUT).await?;
+        if self.nodes.len() > 1 {
+            return Ok(cluster);
+        }
         // A real client polls the map. This one stops once it knows a second live node, so that stale maps are exercised.
         let knows_one_node =
             |cluster: &Arc<Cluster>| cluster.map().nodes.values().filter(|node| node.up).count() <= 1;
