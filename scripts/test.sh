@@ -39,7 +39,7 @@ smoke() {
     budget=BUDGET_${name#smoke-}
     budget=${budget//-/_}
     unshare --net true 2>/dev/null && isolate=(unshare --net -- bash -c 'ip link set lo up && exec "$@"' isolate)
-    HANG=1500 step "$name" "${!budget:-90}" "${isolate[@]}" "$1"
+    step "$name" "${!budget:-90}" "${isolate[@]}" "$1"
 }
 export -f step smoke
 
