@@ -2,15 +2,14 @@
 # Counts the instructions of a commit with callgrind, and fails if they exceed the baseline by more than a tenth.
 #
 # The workload is a simulated client and three replicas, so the count does not depend on the machine's load. It covers everything
-# except RocksDB, TLS and the kernel, and includes one automatic backup. Update the baseline when a change makes commits
-# cheaper, or is worth its cost.
+# except RocksDB, TLS and the kernel. Update the baseline when a change makes commits cheaper, or is worth its cost.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 source scripts/checks.sh
 
 # Instructions per file, and the compiler they were counted with. Under any other, the counts are only printed.
-SINGLE=1047000
-BATCHED=138000
+SINGLE=951000
+BATCHED=132000
 TOOLCHAIN="1.95.0 x86_64"
 
 sim=${SIM_BIN:-$(scripts/binary.sh sim)} || exit 1

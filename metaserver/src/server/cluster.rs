@@ -12,7 +12,7 @@ use proto::cluster::{
 use proto::command::MapChange;
 use proto::map::{ClusterMap, Role};
 use tree::root;
-use types::{DiskId, Epoch, Error, Millis, NodeId, Result};
+use types::{DiskId, Epoch, Error, Millis, NodeId, PartitionId, Result};
 
 use super::Metaserver;
 use crate::liveness::Liveness;
@@ -184,6 +184,13 @@ impl Metaserver {
             return Ok(());
         }
         Err(Error::stale_epoch(format!("node {} does not lead the root partition", self.node)))
+    }
+
+    pub(super) fn require_leader(&self, partition: PartitionId) -> Result<()> {
+        if self.group(partition)?.is_leader() {
+            return Ok(());
+        }
+        Err(Error::stale_epoch(format!("node {} does not lead partition {partition}", self.node)))
     }
 
     pub(super) fn current_map(&self) -> Result<ClusterMap> {

@@ -39,7 +39,8 @@ impl Collector {
         }
         {
             let mut guard = self.gc.mark_sets.lock_state(partition).await;
-            let known = guard.as_mut().filter(|known| known.marks == marks).ok_or_else(gone)?;
+            let known = guard.as_mut().filter(|known| known.marks == marks);
+            let known = known.ok_or_else(|| self.no_marks(partition))?;
             chunks.iter().chain(&nodes).for_each(|id| known.filter.insert(id));
         }
         if nodes.is_empty() {
@@ -61,7 +62,7 @@ impl Collector {
         let (group, index) = (self.server.group(partition)?, self.server.index(partition)?);
         let mut guard = self.gc.mark_sets.try_lock_state(partition)?;
         let known = guard.as_mut().filter(|known| known.cycle == cycle && known.marks == sweep.marks);
-        let MarkSet { filter, pass, .. } = known.ok_or_else(gone)?;
+        let MarkSet { filter, pass, .. } = known.ok_or_else(|| self.no_marks(partition))?;
         let resumed = pass.take().filter(|pass| pass.sweep == sweep && pass.is_dry_run == is_dry_run);
         let new = SweepPass { sweep, is_dry_run, after: None, is_done: false, tally: GcTally::default() };
         let pass = pass.insert(resumed.unwrap_or(new));
@@ -109,6 +110,15 @@ impl Collector {
         assert_eq!(done.len(), judged.len(), "an answer for each verdict");
         Ok(done)
     }
+
+    /// Only the leader can say that marks are lost. Any other node sends the caller on, which would otherwise
+    /// ask it again in every attempt.
+    fn no_marks(&self, partition: PartitionId) -> Error {
+        match self.server.require_leader(partition) {
+            Ok(()) => Error::conflict("its marks were lost with their node: restarting the cycle"),
+            Err(e) => e,
+        }
+    }
 }
 
 fn count(tally: &mut GcTally, found: &GcCandidate, fate: Fate, cycle: GcEpoch) {
@@ -120,10 +130,6 @@ fn count(tally: &mut GcTally, found: &GcCandidate, fate: Fate, cycle: GcEpoch) {
         Fate::Spared => tally.spared += 1,
         Fate::Swept => tally.swept.add(found.disk),
     }
-}
-
-fn gone() -> Error {
-    Error::conflict("its marks were lost with their node: restarting the cycle")
 }
 
 /// A scope in which the chunk is readable.

@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 use bytes::Bytes;
 use chunk::manifest::{ChunkRef, Content, Manifest, TreeBuilder};
 use proto::command::LEVEL_GC;
-use proto::gc::{ControlGc, ExplainChunk, GcCommand, GcHaste, GcStatus, GcTally, RECEIPT_IS_OLD};
+use proto::gc::{ControlGc, ExplainChunk, GcCommand, GcHaste, GcStatus, GcTally, Mark, RECEIPT_IS_OLD};
 use proto::index::{ChunkState, Register};
 use proto::namespace::{Expect, Mode, NewContent, Op, Written};
 use proto::seal::Receipt;
@@ -175,4 +175,14 @@ async fn a_dry_run_changes_nothing_and_a_pause_stops_cycles() {
     assert!(control(&world, Some(GcCommand::Pause)).await.next_s.is_none());
     assert!(control(&world, Some(GcCommand::Resume)).await.next_s.is_some());
     refused(world.ask(1, &ann(), &ControlGc { order: None }).await, ErrorKind::Denied, "administer");
+}
+
+#[tokio::test(start_paused = true)]
+async fn marks_that_reach_a_follower_are_sent_on() {
+    let world = World::three().await;
+    let partition = world.map(1).chunk_partition(&id(1));
+    let leader = world.leader(partition).await;
+    let mark = Mark { partition, marks: 7, chunks: vec![id(1)], nodes: Vec::new() };
+    refused(world.ask(leader, &node(1), &mark).await, ErrorKind::Conflict, "marks were lost");
+    refused(world.ask(leader % 3 + 1, &node(1), &mark).await, ErrorKind::StaleEpoch, "does not lead");
 }
