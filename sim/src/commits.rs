@@ -4,6 +4,7 @@ use bytes::Bytes;
 use chunk::manifest::Manifest;
 use client::Namespace;
 use client::health::{Complement, missing};
+use env::time::Duration;
 use proto::namespace::{Attributes, Expect, Mode, NewContent, Op};
 use sim::trace::Trace;
 use sim::world::{Shape, World};
@@ -14,6 +15,8 @@ const SEED: u64 = 1;
 const SHAPE: Shape = Shape { nodes: 3, meta: 3, profile: Profile { k: 2, m: 1 }, pg_count: 16 };
 /// Maximum number of status queries while waiting for all voters to be in place.
 const STATUS_COUNT_MAX: u32 = 100;
+/// A new layout is backed up within this time, which keeps that work out of the commits' count.
+const FIRST_BACKUP_TIME: Duration = Duration::from_secs(20);
 
 /// Sends `requests` requests, one at a time, each of which creates `batch` small files.
 pub fn run(requests: usize, batch: usize) -> Result<()> {
@@ -44,6 +47,7 @@ async fn start(world: &mut World) -> Result<Namespace> {
     for _ in 0..STATUS_COUNT_MAX {
         env::time::sleep(SIM_CONNECT_TIMEOUT / 10).await;
         if missing(&cluster.fetch_status().await?, Complement { nodes: 3, disks: 3, voters: 3 }).is_empty() {
+            env::time::sleep(FIRST_BACKUP_TIME).await;
             return Namespace::open(cluster, &NamespaceName::parse("home")?).await;
         }
     }
