@@ -19,6 +19,8 @@ struct Seen {
     entries: BTreeMap<(PartitionId, u64), (Fingerprint, ReplicaId)>,
     /// The highest position that each node has applied.
     reached: BTreeMap<(PartitionId, NodeId), u64>,
+    /// The position that each node applied last.
+    latest: BTreeMap<(PartitionId, NodeId), u64>,
     verdict: CheckResult,
 }
 
@@ -26,7 +28,8 @@ impl Default for AppliedEntries {
     fn default() -> Self {
         let verdict =
             CheckResult::new(Invariant::Log, "every replica applies the same entry at each position");
-        Self(Mutex::new(Seen { entries: BTreeMap::new(), reached: BTreeMap::new(), verdict }))
+        let (entries, reached, latest) = Default::default();
+        Self(Mutex::new(Seen { entries, reached, latest, verdict }))
     }
 }
 
@@ -38,6 +41,12 @@ impl AppliedEntries {
         entries.retain(|(partition, position), _| {
             reached.iter().any(|((group, _), end)| group == partition && end >= position)
         });
+    }
+
+    /// How many entries a node that is being refilled must still apply to get back to where it once was.
+    pub fn left_to_replay(&self, node: NodeId) -> u64 {
+        let Seen { reached, latest, .. } = &*self.lock();
+        reached.iter().filter(|(key, _)| key.1 == node).map(|(key, end)| end - latest[key]).sum()
     }
 
     /// The verdict so far.
@@ -52,7 +61,8 @@ impl AppliedEntries {
 
 impl Witness for AppliedEntries {
     fn applying(&self, replica: ReplicaId, group: PartitionId, position: u64, fingerprint: Fingerprint) {
-        let Seen { entries, reached, verdict } = &mut *self.lock();
+        let Seen { entries, reached, latest, verdict } = &mut *self.lock();
+        latest.insert((group, replica.node()), position);
         let end = reached.entry((group, replica.node())).or_default();
         *end = position.max(*end);
         let (first, other) = *entries.entry((group, position)).or_insert((fingerprint, replica));

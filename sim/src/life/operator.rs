@@ -124,7 +124,7 @@ impl Operator {
             expect_none(health::missing(&status, expected))?;
             expect_none(status.map.nodes.keys().flat_map(|node| health::meta_problems(&status, *node)))?;
             expect_none((!status.map.is_audited()).then(|| "content is being copied".to_owned()))?;
-            // Its clock is the cluster's, so a handover can expire the tickets of the final survey.
+            // Its clock is the cluster's, so a handover can expire tickets. Downloads renew theirs; the survey does not.
             let is_handed_over = health::leader(&status, ROOT) == status.map.voters(ROOT).first().copied();
             expect_none((!is_handed_over).then(|| "the root lacks its preferred leader".to_owned()))?;
             self.admin.refresh_map(self.admin.map().epoch).await;

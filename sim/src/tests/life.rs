@@ -62,26 +62,25 @@ impl Script {
         self.file_count += count;
     }
 
-    /// Grows until node 1 has left the partition of the files, and drains voters until it is back. Its links
-    /// fail whenever it has received a part of the log.
-    async fn make_the_founder_rejoin(&mut self, first_new: u64) {
-        self.take(Procedure::Join(machines(first_new..first_new + 3, 0))).await;
-        let drain = Procedure::Drain(FOUNDER.id);
-        self.take(drain).await;
-        self.store(1).await;
-        let procedure = Procedure::Retire(NodeId(first_new));
-        self.world
-            .network
-            .set_default(LinkFaults { bytes_per_second: NonZeroU64::new(4 << 20), ..healthy_links() });
-        self.operator.begin(&mut self.world, &procedure).await.unwrap();
+    /// Grows until node 1 has left the partition of the files, and drains voters until it is back. It is cut off
+    /// once it has replayed a part of the log.
+    async fn make_the_founder_rejoin(&mut self) {
+        let (network, applied) = (self.world.network.clone(), self.world.applied.clone());
+        network.set_default(LinkFaults { bytes_per_second: NonZeroU64::new(4 << 20), ..healthy_links() });
         let address = self.world.address(FOUNDER.id);
-        for _ in 0..8 {
-            time::sleep(Duration::from_millis(900)).await;
-            self.world.network.isolate(address);
-            time::sleep(Duration::from_millis(1_000)).await;
-            self.world.network.rejoin(address);
-        }
-        self.operator.finish(&mut self.world, &procedure).await.unwrap();
+        let cut = env::task::spawn(async move {
+            while applied.left_to_replay(FOUNDER.id) < FILE_COUNT as u64 / 4 {
+                time::sleep(Duration::from_millis(1)).await;
+            }
+            network.isolate(address);
+            time::sleep(Duration::from_secs(5)).await;
+            network.rejoin(address);
+        });
+        self.take(Procedure::Join(machines(2..5, 0))).await;
+        self.take(Procedure::Drain(FOUNDER.id)).await;
+        self.store(1).await;
+        self.take(Procedure::Retire(NodeId(2))).await;
+        assert!(cut.is_finished(), "the founder never replayed its log");
         let map = self.operator.admin.map();
         assert!(map.of_kind(PartitionKind::Tree).all(|id| map.voters(id).contains(&FOUNDER.id)));
     }
@@ -98,7 +97,7 @@ fn the_founder_rejoins_without_leading_its_old_log() {
     env::task::run_simulated(1, async {
         let mut script = Script::founded().await;
         script.store(FILE_COUNT).await;
-        script.make_the_founder_rejoin(2).await;
+        script.make_the_founder_rejoin().await;
         script.assert_whole().await;
     });
 }
