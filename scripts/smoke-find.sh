@@ -6,6 +6,8 @@ source scripts/checks.sh
 source scripts/server.sh
 source scripts/people.sh
 export XDG_CONFIG_HOME=$work/config
+# A backup is a copy of the metadata, names included.
+export CLOUDSYNC_GC__BACKUPS=$work/backups
 start --web 127.0.0.1:0 || exit 1
 web=$(sed -n 's|^In a browser: http://||p' "$work/up.out")
 api=http://$web/api/v1
@@ -125,10 +127,11 @@ link=$api/link/$(value "$work/link.json" 'v["url"].rsplit("/", 1)[1]')
 check "a link serves the thumbnail" soon says 256x192 measure curl -s "$link/thumbnail?path=/IMG_2024-07.png"
 check "a link cannot search" says '"code":"not_found"' curl -s "$link/search?q=lighthouse"
 
+check "the metadata is backed up" cloudsync admin backup create "$work/backups"
 check "the server stops" stop TERM 0
 # grep exits with 1 only if it has read everything and found nothing.
 check "the index is on disk" test -d "$work/data/search/index"
-check "no word is stored in plain text" exits 1 grep -rliaE 'lighthouse|zeppelin|dredging|图书' "$work/data"
+check "no word is stored in plain text" exits 1 grep -rliaE 'lighthouse|zeppelin|dredging|图书' "$work/data" "$work/backups"
 check "names are in plain text only in the metadata" exits 1 grep -rliaE --exclude-dir=meta 'itinerary|annualreport' "$work/data"
 check "the server starts again" start --web "$web"
 check "text is still found" soon finds ann /bureau/minutes.txt dredging
