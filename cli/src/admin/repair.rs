@@ -13,6 +13,10 @@ use crate::exit::{self, Exit, Failure};
 use crate::output::{Outcome, Table};
 use crate::serve::load;
 
+/// Replaces the table of partitions on a drained node.
+const HOLDS_NOTHING: &str =
+    "This node holds no metadata. A partition can be recovered only if another survivor holds it.\n";
+
 /// The data loss warning shown to the operator.
 const DATA_LOSS_WARNING: &str = "\
     At this node's next start, each partition that has lost its majority continues with the longest log \
@@ -45,9 +49,10 @@ pub fn recover(env: &Env, config: &Path, lost: &[u64], yes: bool) -> exit::Resul
             "last": replica.last,
         }));
     }
+    let held = if found.is_empty() { HOLDS_NOTHING.to_owned() } else { table.render() };
     if !yes {
         return Ok(Outcome {
-            text: table.render(),
+            text: held,
             json: json!({ "recovered": false, "partitions": values }),
             warnings: vec![format!("{DATA_LOSS_WARNING} Add --yes to do it.")],
             exit: Exit::Unsafe,
@@ -57,9 +62,8 @@ pub fn recover(env: &Env, config: &Path, lost: &[u64], yes: bool) -> exit::Resul
     let taken = stopped.declare_lost(&lost)?;
     let names = taken.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
     let text = format!(
-        "{}Partitions {names} have lost their majority. Start the other surviving nodes, then this one: it compares \
-         their logs and continues the longest.",
-        table.render()
+        "{held}Partitions {names} have lost their majority. Start the other surviving nodes, then this one: it \
+         compares their logs and continues the longest."
     );
     let taken: Vec<u32> = taken.iter().map(|partition| partition.0).collect();
     Ok(Outcome::ok(text, json!({ "recovered": true, "taken_over": taken, "partitions": values })))
