@@ -44,6 +44,7 @@ impl AppliedEntries {
     }
 
     /// How many entries a node that is being refilled must still apply to get back to where it once was.
+    #[cfg(test)]
     pub fn left_to_replay(&self, node: NodeId) -> u64 {
         let Seen { reached, latest, .. } = &*self.lock();
         reached.iter().filter(|(key, _)| key.1 == node).map(|(key, end)| end - latest[key]).sum()
