@@ -26,16 +26,16 @@ build: setup web ## Build the cloudsync binary, including the web app
 
 .PHONY: web
 web: # Build the web app. `cargo build` alone works without it, and without Node.js
-	@scripts/web.sh
+	@tools/web.sh
 
 .PHONY: deb
 deb: build ## Build a Debian package with a systemd unit in dist/ (docs/ops/service.md)
-	@scripts/deb.sh
+	@tools/deb.sh
 
 .PHONY: test
 test: setup ## Run format checks, lints, tidy, all tests and real clients
-	@scripts/setup.sh clients
-	scripts/test.sh
+	@tools/setup.sh clients
+	tools/test.sh
 
 .PHONY: bench
 bench: build ## Run the benchmarks (ARGS='--write' updates docs/benchmarks.md)
@@ -78,12 +78,12 @@ accept: build ## Run the long acceptance scripts (about five minutes each; SEEDS
 
 .PHONY: clients
 clients: build ## Test real S3 clients over HTTP and HTTPS (as root)
-	scripts/setup.sh clients s3fs openssl curl
+	tools/setup.sh clients s3fs openssl curl
 	scripts/clients.sh
 
 .PHONY: fuzz
 fuzz: setup ## Fuzz the parsers for a minute each, and run the property tests with CASES=20000
-	scripts/fuzz.sh
+	tools/fuzz.sh
 	PROPTEST_CASES=$(or $(CASES),20000) cargo test --release --locked --workspace $(ARGS)
 
 .PHONY: deny
@@ -93,8 +93,8 @@ deny: ## Check the licences, sources and advisories of dependencies (needs cargo
 
 .PHONY: setup
 setup: # Install the tools that cargo cannot fetch
-	@scripts/setup.sh
-	@scripts/claim-cache.sh
+	@tools/setup.sh
+	@tools/claim-cache.sh
 
 .PHONY: clean-cache
 clean-cache: ## Remove the build cache

@@ -6,7 +6,7 @@
 #   FILES=2000 scripts/accept-backup.sh    in about one minute
 set -uo pipefail
 cd "$(dirname "$0")/.."
-bin=$(realpath "$(scripts/binary.sh)") || exit 1
+bin=$(realpath "$(tools/binary.sh)") || exit 1
 source scripts/dev-nodes.sh
 files=${FILES:-1000000}
 backups=$work/backups

@@ -40,7 +40,7 @@ as_user() { in_root setpriv --reuid cloudsync --regid cloudsync --clear-groups "
 unit() { sed -n "s/^$1=//p" "$root/usr/lib/systemd/system/cloudsync.service"; }
 
 mirror=$(apt-cache policy | sed -n 's/^ *[0-9]* \(http[^ ]*\) bookworm\/main.*/\1/p' | head -1)
-check "the package is built" bash -c "scripts/deb.sh >'$work/deb'"
+check "the package is built" bash -c "tools/deb.sh >'$work/deb'"
 deb=$(cat "$work/deb")
 # The publisher supplies the maintainer address.
 check "lintian has no errors" lintian --fail-on error --suppress-tags bogus-mail-host,bogus-mail-host-in-debian-changelog "$deb"
@@ -94,7 +94,7 @@ check "the unit's command reports readiness" is_ready
 awk '/<!-- tour -->/ { tour = 1; next } tour && /^```sh/ { lines = 1; next } lines && /^```/ { exit } lines' README.md >"$work/tour.sh"
 mkdir -p "$root/tour/scripts"
 cp -r docs README.md "$work/tour.sh" "$root/tour/"
-cp scripts/binary.sh "$root/tour/scripts/"
+cp tools/binary.sh "$root/tour/scripts/"
 check "the README tour works" in_root CLOUDSYNC_BIN=/usr/bin/cloudsync CLOUDSYNC_CREDENTIALS=/var/lib/cloudsync/admin.cred \
     bash -c "cd /tour && bash -euxo pipefail tour.sh"
 

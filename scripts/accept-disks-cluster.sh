@@ -5,7 +5,7 @@
 #   scripts/accept-disks-cluster.sh            in about eight minutes
 set -uo pipefail
 cd "$(dirname "$0")/.."
-bin=$(scripts/binary.sh) || exit 1
+bin=$(tools/binary.sh) || exit 1
 source scripts/dev-nodes.sh
 
 DOWN_OUT=12

@@ -5,7 +5,7 @@
 #   scripts/accept-files.sh                 in about three minutes; mounts a small tmpfs if permitted
 set -uo pipefail
 cd "$(dirname "$0")/.."
-bin=$(realpath "$(scripts/binary.sh)") || exit 1
+bin=$(realpath "$(tools/binary.sh)") || exit 1
 source scripts/dev-nodes.sh
 
 equal() { scripts/files.py compare "$@"; }

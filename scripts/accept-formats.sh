@@ -286,7 +286,7 @@ check "the server stops" stop INT 0
 
 if [ "$SEEDS" -gt 0 ]; then
     echo "-- the simulator"
-    sim_bin=$(env -u CLOUDSYNC_BIN scripts/binary.sh sim) || exit 1
+    sim_bin=$(env -u CLOUDSYNC_BIN tools/binary.sh sim) || exit 1
     check "$SEEDS seeds keep all invariants, with followers starting at random times" "$sim_bin" batch --seeds "$SEEDS"
 fi
 print_totals

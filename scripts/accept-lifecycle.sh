@@ -6,7 +6,7 @@
 # ROUNDS repeats each one. FOUNDER_BIN names an older build that founds the cluster of `drain`, which is then upgraded.
 set -uo pipefail
 cd "$(dirname "$0")/.."
-bin=$(scripts/binary.sh) || exit 1
+bin=$(tools/binary.sh) || exit 1
 source scripts/dev-nodes.sh
 FILES=${FILES:-5000}
 

@@ -25,7 +25,7 @@ ALL=(
     fault_majority_lost
 )
 
-bin=$(scripts/binary.sh) || exit 1
+bin=$(tools/binary.sh) || exit 1
 
 # --- leaders
 

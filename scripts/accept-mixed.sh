@@ -12,8 +12,8 @@ source scripts/dev-nodes.sh
 # Copy it, because a build with different features overwrites the binary.
 next=$work/cloudsync-next
 bin=$work/cloudsync
-built=$(CLOUDSYNC_BIN=${NEXT_BIN:-} scripts/binary.sh --features next-level) && cp "$built" "$next" || exit 1
-built=$(scripts/binary.sh) && cp "$built" "$bin" || exit 1
+built=$(CLOUDSYNC_BIN=${NEXT_BIN:-} tools/binary.sh --features next-level) && cp "$built" "$next" || exit 1
+built=$(tools/binary.sh) && cp "$built" "$bin" || exit 1
 STORAGE=(4 5)
 META=(1 2 3)
 

@@ -6,7 +6,7 @@
 #   REVOKES=20 scripts/accept-people.sh        with fewer revocations
 set -uo pipefail
 cd "$(dirname "$0")/.."
-bin=$(scripts/binary.sh) || exit 1
+bin=$(tools/binary.sh) || exit 1
 source scripts/dev-nodes.sh
 source scripts/people.sh
 export XDG_CONFIG_HOME=$work/config

@@ -6,7 +6,7 @@
 #   SECONDS_LONG=60 scripts/accept-races.sh
 set -uo pipefail
 cd "$(dirname "$0")/.."
-bin=$(realpath "$(scripts/binary.sh)") || exit 1
+bin=$(realpath "$(tools/binary.sh)") || exit 1
 source scripts/dev-nodes.sh
 long=${SECONDS_LONG:-1200}
 nodes=5

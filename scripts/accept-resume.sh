@@ -9,7 +9,7 @@ source scripts/checks.sh
 
 size=$((${1:-1024} << 20))
 kills=10
-bin=$(scripts/binary.sh) || exit 1
+bin=$(tools/binary.sh) || exit 1
 work=${WORK:-$(mktemp -d)}
 mkdir -p "$work"
 export CLOUDSYNC_CREDENTIALS="$work/cluster/admin.cred"

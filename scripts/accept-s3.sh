@@ -5,7 +5,7 @@
 #   scripts/accept-s3.sh                        in about two minutes
 set -uo pipefail
 cd "$(dirname "$0")/.."
-bin=$(scripts/binary.sh) || exit 1
+bin=$(tools/binary.sh) || exit 1
 source scripts/dev-nodes.sh
 source scripts/people.sh
 source scripts/s3-clients.sh

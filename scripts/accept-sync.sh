@@ -6,7 +6,7 @@
 set -uo pipefail
 cd "$(dirname "$0")/.."
 source scripts/private-network.sh
-bin=$(realpath "$(scripts/binary.sh)") || exit 1
+bin=$(realpath "$(tools/binary.sh)") || exit 1
 source scripts/dev-nodes.sh
 source scripts/people.sh
 source scripts/devices.sh

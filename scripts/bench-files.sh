@@ -22,7 +22,7 @@ if [ ${#missing[@]} -gt 0 ]; then
     DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null
 fi
 
-bin=$(realpath "$(scripts/binary.sh)")
+bin=$(realpath "$(tools/binary.sh)")
 work=$(mktemp -d)
 dev() { "$bin" dev cluster --dir "$work/cluster" "$@" >/dev/null; }
 trap 'dev down || true; rm -rf "$work"' EXIT

@@ -22,7 +22,7 @@ if [[ " ${parts[*]} " = *" thumbnail "* ]] && ! command -v vipsthumbnail >/dev/n
     DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends libvips-tools >/dev/null
 fi
 
-bin=$(realpath "$(scripts/binary.sh)")
+bin=$(realpath "$(tools/binary.sh)")
 work=$(mktemp -d)
 input=$(mktemp -d -p /dev/shm)
 trap 'rm -rf "$work" "$input"' EXIT

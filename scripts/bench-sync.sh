@@ -33,7 +33,7 @@ if [ ${#missing[@]} -gt 0 ]; then
     DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null
 fi
 
-bin=$(realpath "$(scripts/binary.sh)")
+bin=$(realpath "$(tools/binary.sh)")
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 isolated() { unshare --net -- bash -c 'ip link set lo up && exec "$@"' isolated scripts/sync_bench.py "$@"; }

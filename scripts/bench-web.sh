@@ -16,5 +16,5 @@ create ann || exit 1
 CLOUDSYNC_WEB_URL=$(sed -n 's/^In a browser: //p' "$work/up.out")
 ANN_PASSWORD=$(cat "$work/ann.password")
 export CLOUDSYNC_WEB_URL ANN_PASSWORD CLOUDSYNC_WEB_BENCH=yes
-scripts/web.sh test >"$work/bench.out" 2>&1 || { tail -40 "$work/bench.out"; exit 1; }
+tools/web.sh test >"$work/bench.out" 2>&1 || { tail -40 "$work/bench.out"; exit 1; }
 sed -n 's/^.*figure /  /p' "$work/bench.out"

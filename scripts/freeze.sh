@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Freezes a data directory in the current formats, which every later version must open (docs/formats/README.md):
 #
-#   scripts/freeze.sh take NAME [DIR]      writes DIR/NAME.tar.xz and DIR/NAME.json; DIR is `frozen` unless given
+#   scripts/freeze.sh take NAME [DIR]      writes DIR/NAME.tar.xz and DIR/NAME.json; DIR is `tests/frozen` unless given
 #
 # It contains inline, chunked, versioned and pre-1970 files; directories, links and copies; trash entries; namespaces,
 # one of them split off; rotated keys; a content policy; a moved slot; and an account with a group, a retention policy, a
@@ -14,8 +14,8 @@ usage() { sed -n '2,/^set/{/^set/!s/^# \{0,1\}//p}' "$0" >&2; exit 2; }
 [ $# -ge 2 ] && [ "$1" = take ] || usage
 name=$2
 [[ "$name" =~ ^[A-Za-z0-9._-]+$ ]] || usage
-mkdir -p "${3:-frozen}"
-target=$(realpath "${3:-frozen}")/$name
+mkdir -p "${3:-tests/frozen}"
+target=$(realpath "${3:-tests/frozen}")/$name
 [ ! -e "$target.tar.xz" ] || { echo "$target.tar.xz already exists, and fixtures are immutable" >&2; exit 1; }
 
 here=$PWD

@@ -4,7 +4,7 @@
 
 if [ -z "${PRIVATE_NETWORK:-}" ] && unshare --net true 2>/dev/null; then
     # Building may need the real network.
-    CLOUDSYNC_BIN=$(realpath "$(scripts/binary.sh)") || exit 1
+    CLOUDSYNC_BIN=$(realpath "$(tools/binary.sh)") || exit 1
     export CLOUDSYNC_BIN PRIVATE_NETWORK=yes
     exec unshare --net -- bash -c 'ip link set lo up && exec "$@"' private "scripts/$(basename "$0")" "$@"
 fi

@@ -1,6 +1,6 @@
 # Sourced by the region scripts: a development cluster in three regions, writers, and the loss of a region.
 # shellcheck shell=bash
-bin=$(scripts/binary.sh) && chaos=$(scripts/binary.sh chaos) || exit 1
+bin=$(tools/binary.sh) && chaos=$(tools/binary.sh chaos) || exit 1
 source scripts/dev-nodes.sh
 
 mkdir -p "$work/files" "$work/logs"

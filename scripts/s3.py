@@ -761,7 +761,7 @@ def upload_listings():
 
 def operations():
     """The boto3 name of every gateway operation."""
-    with open("gateway/src/s3/operations.rs") as source:
+    with open("server/gateway/src/s3/operations.rs") as source:
         return re.findall(r"^    (\w+): \w+Input =>", source.read(), re.M)
 
 

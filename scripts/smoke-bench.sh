@@ -4,7 +4,7 @@ set -uo pipefail
 cd "$(dirname "$0")/.."
 source scripts/checks.sh
 
-bench=$(scripts/binary.sh bench) || exit 1
+bench=$(tools/binary.sh bench) || exit 1
 check "bench measures everything once" "$bench" --smoke
 check "bench traces a commit through all its steps" says "leader: apply" "$bench" --smoke --only meta --trace
 print_totals

@@ -4,7 +4,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-chaos=$(scripts/binary.sh chaos)
+chaos=$(tools/binary.sh chaos)
 work=$(mktemp -d)
 # Keep a failed run's files for diagnosis.
 trap 'code=$?; [ $code -ne 0 ] && echo "kept for inspection: $work" >&2 || rm -rf "$work"' EXIT

@@ -11,7 +11,7 @@ cd "$(dirname "$0")/.."
 source scripts/checks.sh
 
 tree=${1:-}
-bin=$(scripts/binary.sh) || exit 1
+bin=$(tools/binary.sh) || exit 1
 work=${WORK:-$(mktemp -d)}
 mkdir -p "$work"
 export CLOUDSYNC_CREDENTIALS="$work/cluster/admin.cred"

@@ -12,7 +12,7 @@ SINGLE=951000
 BATCHED=132000
 TOOLCHAIN="1.95.0 x86_64"
 
-sim=${SIM_BIN:-$(scripts/binary.sh sim)} || exit 1
+sim=${SIM_BIN:-$(tools/binary.sh sim)} || exit 1
 toolchain="$(rustc --version | cut -d' ' -f2) $(uname -m)"
 
 # instructions REQUESTS BATCH: the instructions of a whole run.

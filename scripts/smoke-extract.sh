@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Runs the real binary as its own sandboxed worker, with each external program. extract/tests/sandbox.rs tests the
+# Runs the real binary as its own sandboxed worker, with each external program. server/extract/tests/sandbox.rs tests the
 # confinement.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 source scripts/checks.sh
-bin=$(realpath "$(scripts/binary.sh)") || exit 1
+bin=$(realpath "$(tools/binary.sh)") || exit 1
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 cd "$work" || exit 1

@@ -115,8 +115,8 @@ check_fixture() {
 }
 
 shopt -s nullglob
-archives=("$here"/frozen/*.tar.xz)
-[ $# -eq 0 ] || archives=("$here/frozen/$1.tar.xz")
+archives=("$here"/tests/frozen/*.tar.xz)
+[ $# -eq 0 ] || archives=("$here/tests/frozen/$1.tar.xz")
 if [ ${#archives[@]} -eq 0 ]; then
     check "nothing is frozen yet: one is taken now" scripts/freeze.sh take now "$work/frozen"
     archives=("$work"/frozen/*.tar.xz)

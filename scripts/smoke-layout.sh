@@ -2,7 +2,7 @@
 # Drains a node of a real cluster and replaces another with it: preview, refusals, freed sources, intact files.
 set -uo pipefail
 cd "$(dirname "$0")/.."
-bin=$(scripts/binary.sh) || exit 1
+bin=$(tools/binary.sh) || exit 1
 source scripts/dev-nodes.sh
 
 layout() { cloudsync admin layout "$@"; }

@@ -6,7 +6,7 @@
 #   FILES=200000 scripts/smoke-slots.sh    to measure how long a move takes
 set -uo pipefail
 cd "$(dirname "$0")/.."
-bin=$(realpath "$(scripts/binary.sh)") || exit 1
+bin=$(realpath "$(tools/binary.sh)") || exit 1
 source scripts/dev-nodes.sh
 source scripts/people.sh
 files=${FILES:-2000}

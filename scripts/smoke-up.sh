@@ -64,7 +64,7 @@ check "and is an error" exits 1 timeout 20 "$bin" up --data "$work/other" --list
 
 mkdir -p "$work/tour/scripts"
 cp -r docs README.md "$work/tour/"
-cp scripts/binary.sh "$work/tour/scripts/"
+cp tools/binary.sh "$work/tour/scripts/"
 awk '/<!-- tour -->/ { tour = 1; next } tour && /^```sh/ { lines = 1; next } lines && /^```/ { exit } lines' README.md >"$work/tour.sh"
 check "the README has a tour" test -s "$work/tour.sh"
 check "the tour works line by line" bash -c "cd '$work/tour' && bash -euxo pipefail '$work/tour.sh'"

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# Two users and a guest use the web app in a real browser, on a fresh cluster. The steps are in web/smoke.
+# Two users and a guest use the web app in a real browser, on a fresh cluster. The steps are in apps/web/smoke.
 set -uo pipefail
 cd "$(dirname "$0")/.."
-scripts/web.sh || exit 1
+tools/web.sh || exit 1
 source scripts/checks.sh
 source scripts/server.sh
 source scripts/people.sh
@@ -15,4 +15,4 @@ create bob || exit 1
 ANN_PASSWORD=$(cat "$work/ann.password")
 BOB_PASSWORD=$(cat "$work/bob.password")
 export CLOUDSYNC_WEB_URL ANN_PASSWORD BOB_PASSWORD
-scripts/web.sh test
+tools/web.sh test

@@ -2,7 +2,7 @@
 # the pid, or is empty while it is stopped.
 # shellcheck shell=bash
 
-bin=$(realpath "$(scripts/binary.sh)") || exit 1
+bin=$(realpath "$(tools/binary.sh)") || exit 1
 unset CLOUDSYNC_LOG
 server=
 cloudsync() { "$bin" "$@"; }

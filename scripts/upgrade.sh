@@ -9,7 +9,7 @@ set -uo pipefail
 [ $# -eq 1 ] && [ -x "$1" ] || { sed -n '2,/^set/{/^set/!s/^# \{0,1\}//p}' "$0" >&2; exit 2; }
 declare -A builds=([old]=$(realpath "$1"))
 cd "$(dirname "$0")/.."
-builds[new]=$(realpath "$(scripts/binary.sh)") || exit 1
+builds[new]=$(realpath "$(tools/binary.sh)") || exit 1
 bin=${builds[old]}
 source scripts/dev-nodes.sh
 

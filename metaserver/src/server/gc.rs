@@ -159,7 +159,7 @@ impl Collector {
         let map = self.server.map.borrow().clone();
         let indexes: Vec<PartitionId> = map.of_kind(PartitionKind::Index).collect();
         let trees: Vec<PartitionId> = map.of_kind(PartitionKind::Tree).collect();
-        // Safety depends on this order; `tree/tests/collection.rs` explores the alternatives.
+        // Safety depends on this order; `server/tree/tests/collection.rs` explores the alternatives.
         let taken = self.run_step("beginning", cycle, &indexes, |_| GcStep::TakeMarks).await?;
         let marks: BTreeMap<PartitionId, MarksId> =
             taken.into_iter().map(|(partition, done)| (partition, done.marks)).collect();

@@ -1,0 +1,22 @@
+#!/usr/bin/env bash
+# Builds a program if necessary and prints its path. The default is `cloudsync`. CLOUDSYNC_BIN selects a prebuilt
+# binary, and other programs are then expected in the same directory.
+#
+#   tools/binary.sh [NAME] [OPTIONS OF CARGO…]     tools/binary.sh --features next-level
+set -euo pipefail
+cd "$(dirname "$0")/.."
+
+name=cloudsync
+if [ $# -gt 0 ] && [ "${1#-}" = "$1" ]; then
+    name=$1
+    shift
+fi
+if [ -n "${CLOUDSYNC_BIN:-}" ]; then
+    [ "$name" = cloudsync ] && echo "$CLOUDSYNC_BIN" || echo "$(dirname "$CLOUDSYNC_BIN")/$name"
+    exit
+fi
+cache=${CLOUDSYNC_CACHE:-${XDG_CACHE_HOME:-${HOME:?}/.cache}/cloudsync}
+export CARGO_TARGET_DIR=${CARGO_TARGET_DIR:-$cache/target} PATH="$PATH:$HOME/.cargo/bin"
+# Other programs launch the cloudsync binary from their own directory.
+cargo build --release --locked --quiet --package cloudsync --package "$name" "$@" >&2
+echo "$CARGO_TARGET_DIR/release/$name"

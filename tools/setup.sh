@@ -1,0 +1,49 @@
+#!/usr/bin/env bash
+# Installs the tools that cargo cannot fetch. Needs no network if they are already present.
+#
+#   tools/setup.sh            the build tools
+#   tools/setup.sh clients    also the test clients, and any other packages named
+set -euo pipefail
+
+say() { echo "setup: $*" >&2; }
+
+missing=()
+command -v cc >/dev/null || missing+=(gcc)
+command -v c++ >/dev/null || missing+=(g++)
+command -v make >/dev/null || missing+=(make)
+if [ "${1:-}" = clients ]; then
+    for client in rclone restic s3cmd "${@:2}"; do
+        command -v "$client" >/dev/null || missing+=("$client")
+    done
+    command -v ip >/dev/null || missing+=(iproute2)
+    command -v fusermount3 >/dev/null || missing+=(fuse3)
+    command -v curl >/dev/null || missing+=(curl)
+    command -v valgrind >/dev/null || missing+=(valgrind)
+    command -v pdftotext >/dev/null || missing+=(poppler-utils)
+    command -v heif-convert >/dev/null || missing+=(libheif-examples)
+    command -v ffmpeg >/dev/null || missing+=(ffmpeg)
+    command -v chromium >/dev/null || [ -n "${CLOUDSYNC_BROWSER:-}" ] || missing+=(chromium)
+fi
+# Tools without a system package, including Node.js, are installed through Python.
+python3 -c 'import ensurepip' 2>/dev/null || missing+=(python3-venv)
+
+if [ ${#missing[@]} -gt 0 ]; then
+    if ! command -v apt-get >/dev/null; then
+        say "missing: ${missing[*]} (Debian's names). Install them with this system's package manager, then try again."
+        exit 1
+    fi
+    as_root=()
+    if [ "$(id -u)" -ne 0 ]; then
+        command -v sudo >/dev/null || { say "missing: ${missing[*]}. Run as root: apt-get install ${missing[*]}"; exit 1; }
+        as_root=(sudo)
+    fi
+    say "installing ${missing[*]}"
+    export DEBIAN_FRONTEND=noninteractive
+    "${as_root[@]}" apt-get update -qq
+    "${as_root[@]}" apt-get install -y -qq --no-install-recommends "${missing[@]}" >&2
+fi
+
+if ! command -v cargo >/dev/null && [ ! -x "${HOME:-}/.cargo/bin/cargo" ]; then
+    say "Rust is missing. Get it from https://rustup.rs (1.90 or later), then try again."
+    exit 1
+fi
