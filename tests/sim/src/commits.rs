@@ -4,8 +4,8 @@ use bytes::Bytes;
 use chunk::manifest::Manifest;
 use client::Namespace;
 use client::health::{Complement, missing};
-use env::time::Duration;
 use proto::namespace::{Attributes, Expect, Mode, NewContent, Op};
+use sim::limits::FIRST_BACKUP_TIME;
 use sim::trace::Trace;
 use sim::world::{Shape, World};
 use types::limits::SIM_CONNECT_TIMEOUT;
@@ -15,8 +15,6 @@ const SEED: u64 = 1;
 const SHAPE: Shape = Shape { nodes: 3, meta: 3, profile: Profile { k: 2, m: 1 }, pg_count: 16 };
 /// Maximum number of status queries while waiting for all voters to be in place.
 const STATUS_COUNT_MAX: u32 = 100;
-/// A new layout is backed up within this time, which keeps that work out of the commits' count.
-const FIRST_BACKUP_TIME: Duration = Duration::from_secs(20);
 
 /// Sends `requests` requests, one at a time, each of which creates `batch` small files.
 pub fn run(requests: usize, batch: usize) -> Result<()> {

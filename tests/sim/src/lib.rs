@@ -15,7 +15,7 @@ mod copies;
 pub mod decoders;
 mod inject;
 mod life;
-mod limits;
+pub mod limits;
 mod parts;
 pub mod picture;
 pub mod plan;

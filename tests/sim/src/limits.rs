@@ -10,3 +10,5 @@ pub const LIFE_PAUSE_MS: std::ops::Range<u64> = 100..700;
 pub const LIFE_WARM_UP: Duration = Duration::from_secs(4);
 /// Maximum total size of the chunks that the survey of a past era requests from every node.
 pub const LIFE_SERVED_BYTES_MAX: u64 = 16 << 20;
+/// A new layout is backed up within this time. A count of instructions begins after it.
+pub const FIRST_BACKUP_TIME: Duration = Duration::from_secs(20);
