@@ -29,7 +29,7 @@ web: # Build the web app. `cargo build` alone works without it, and without Node
 	@tools/web.sh
 
 .PHONY: deb
-deb: build ## Build a Debian package with a systemd unit in dist/ (docs/ops/service.md)
+deb: build ## Build a Debian package with a systemd unit in dist/ (docs/operations/service.md)
 	@tools/deb.sh
 
 .PHONY: test
@@ -56,7 +56,7 @@ sim: setup ## Run the deterministic simulator with 200 seeds (ARGS='--seeds 20')
 	cargo run --release --locked --package sim -- batch $(ARGS)
 
 .PHONY: sim-run
-sim-run: setup # Run one seed with a full report (docs/simulation.md)
+sim-run: setup # Run one seed with a full report (docs/internals/simulation.md)
 	cargo run --release --locked --package sim -- run $(ARGS)
 
 .PHONY: sim-shrink

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Freezes a data directory in the current formats, which every later version must open (docs/formats/README.md):
+# Freezes a data directory in the current formats, which every later version must open (docs/internals/formats/README.md):
 #
 #   scripts/freeze.sh take NAME [DIR]      writes DIR/NAME.tar.xz and DIR/NAME.json; DIR is `tests/frozen` unless given
 #

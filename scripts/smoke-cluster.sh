@@ -171,7 +171,7 @@ check "the voters start again" dev restart "${voters[0]}" "${voters[1]}"
 answered() { local i; for ((i = 0; i < 60; i++)); do says "tree" "$bin" ls / >/dev/null && return; done; says "tree" "$bin" ls /; }
 check "a read is answered again" answered
 
-# Admission and revocation (docs/ops/certificates.md). These nodes are never started, so they need no profile.
+# Admission and revocation (docs/operations/certificates.md). These nodes are never started, so they need no profile.
 spare() {
     local ports
     read -ra ports < <(python3 -c 'import socket

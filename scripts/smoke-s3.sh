@@ -18,7 +18,7 @@ mkdir -p "$work/readme" "$work/path"
 cp -r docs README.md "$work/readme/"
 ln -s "$bin" "$work/path/cloudsync"
 ln -s "$aws" "$work/path/aws"
-awk '/<!-- s3 -->/ { found = 1; next } found && /^```sh/ { lines = 1; next } lines && /^```/ { exit } lines' docs/s3.md |
+awk '/<!-- s3 -->/ { found = 1; next } found && /^```sh/ { lines = 1; next } lines && /^```/ { exit } lines' docs/guide/s3.md |
     sed "s|http://127.0.0.1:7480|$AWS_ENDPOINT_URL|; s/\bann\b/zoe/g" >"$work/readme.sh"
 check "the commands in the manual work line by line" \
     bash -c "cd '$work/readme' && PATH='$work/path':\$PATH bash -euxo pipefail '$work/readme.sh'"

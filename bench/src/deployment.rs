@@ -79,7 +79,7 @@ impl Deployment {
         Self::start_with(bench, kind, Vec::new()).await
     }
 
-    /// Starts a cluster whose disks follow the fault rules in a file, while it exists (docs/ops/disks.md).
+    /// Starts a cluster whose disks follow the fault rules in a file, while it exists (docs/operations/disks.md).
     pub async fn start_with_faults(bench: &Bench, kind: Kind, rules: &Path) -> Result<Self> {
         let variables = vec![(FAULTS_VARIABLE, rules.display().to_string())];
         Self::start_with(bench, kind, variables).await

@@ -1,7 +1,7 @@
 //! Sync conflicts: recording, listing and resolving them.
 //!
 //! Owns: the rule that the losing side of a conflict is stored in the cluster, where every device sees it. It
-//! is an ordinary file in a hidden directory, so servers know nothing of conflicts (docs/formats/conflict.md).
+//! is an ordinary file in a hidden directory, so servers know nothing of conflicts (docs/internals/formats/conflict.md).
 //! Knows nothing of: conflict detection, local files.
 
 mod list;

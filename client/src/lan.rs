@@ -1,5 +1,5 @@
 //! Fetches chunks from other computers on the local network, and serves the ones that this computer has downloaded
-//! (docs/lan.md).
+//! (docs/guide/lan.md).
 //!
 //! Owns: the sockets and the order of sources. `wire` is the protocol, `roster` knows the peers, and `cache`
 //! holds the chunks on offer.

@@ -1,4 +1,4 @@
-//! Web Push notifications about shared folders (`docs/notifications.md`).
+//! Web Push notifications about shared folders (`docs/guide/notifications.md`).
 //!
 //! Owns: who is notified of what, how changes are coalesced, and the protocol spoken to push services.
 //! Knows nothing of: partitions, subscription storage.

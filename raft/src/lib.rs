@@ -118,7 +118,7 @@ pub trait Network: Send + Sync + 'static {
 
 /// Long-term storage for a node's log segments. Its methods may block.
 ///
-/// Segments are numbered without gaps and delivered in order; see `docs/formats/raft-log.md`. One may be
+/// Segments are numbered without gaps and delivered in order; see `docs/internals/formats/raft-log.md`. One may be
 /// redelivered after an error or restart. A missing number was dropped because the archive lagged too far;
 /// the node reports that unless it exits first.
 pub trait Archive: Send + Sync + Debug + 'static {

@@ -1,6 +1,6 @@
 //! A node's shared log: the entries and votes of all its groups in one stream of segment files.
 //!
-//! Owns: the file format (`docs/formats/raft-log.md`), group commit (one write and one fdatasync for
+//! Owns: the file format (`docs/internals/formats/raft-log.md`), group commit (one write and one fdatasync for
 //! everything queued, across groups), recovery, and space reclamation: deleting dead segments and relocating
 //! the live entries of old ones.
 //! Knows nothing of: entry contents, elections, openraft.

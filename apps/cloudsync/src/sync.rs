@@ -1,4 +1,4 @@
-//! The `cloudsync sync` commands (docs/sync.md).
+//! The `cloudsync sync` commands (docs/guide/sync.md).
 //!
 //! Owns: turning each command into a change of the settings file, a request to the daemon, or both.
 //! Knows nothing of: the sync engine (the `sync` crate).

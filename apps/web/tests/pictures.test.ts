@@ -8,9 +8,9 @@ import { browser, cluster, files, page, setUpCluster } from './stage';
 
 /**
  * Opens every screen on desktop and phone, in light and dark. With DOCS_PICTURES, also saves screenshots to
- * docs/web.
+ * docs/guide/web.
  */
-const DOCS = join(import.meta.dirname, '../../../docs/web');
+const DOCS = join(import.meta.dirname, '../../../docs/guide/web');
 const isWriting = process.env['DOCS_PICTURES'] !== undefined;
 const SIZES = [
   { width: 1180, height: 844 },
@@ -54,7 +54,7 @@ Each image shows desktop and phone layouts in light and dark themes. A test gene
 sample data: \`DOCS_PICTURES=1 tools/web.sh test tests/pictures.test.ts\`. User guide: [web.md](../web.md).
 ${SCREENS.map(({ name, caption }) => `\n## ${caption}\n\n![${caption}](${name}.webp)\n`).join('')}`;
 
-test('docs/web shows every screen', () => {
+test('docs/guide/web shows every screen', () => {
   if (isWriting) writeFileSync(join(DOCS, 'README.md'), README);
   expect(readFileSync(join(DOCS, 'README.md'), 'utf8')).toBe(README);
 });

@@ -24,7 +24,7 @@ use crate::usage;
 
 /// The chunk id in the template row, from which all other rows are derived.
 const TEMPLATE_CHUNK: ChunkId = ChunkId([0xab; 32]);
-/// The version table's tag within a slot, and the length of its keys (docs/formats/metadata-rows.md).
+/// The version table's tag within a slot, and the length of its keys (docs/internals/formats/metadata-rows.md).
 const TABLE: u8 = b'v';
 const KEY_SIZE: usize = 17;
 /// Slots per partition in a cluster with a few partitions.

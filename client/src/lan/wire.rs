@@ -1,4 +1,4 @@
-//! The protocol between LAN peers (docs/formats/lan.md).
+//! The protocol between LAN peers (docs/internals/formats/lan.md).
 //!
 //! The cluster gives the same edge ticket to every client that may read a chunk and presents the same
 //! challenge. Two peers use that as a shared secret: both ask for it with a fresh nonce, and neither sends it

@@ -19,8 +19,8 @@ use crate::download::is_partial;
 use crate::limits::{LINK_FOLLOW_COUNT_MAX, SOURCE_PAGE_COUNT};
 use crate::transfer::{IGNORE_FILE, IgnoreFiles, TransferOptions};
 
-/// Names and magic bytes of the files that mark a node's data directory or disk (docs/formats/node-files.md,
-/// docs/formats/segment.md).
+/// Names and magic bytes of the files that mark a node's data directory or disk (docs/internals/formats/node-files.md,
+/// docs/internals/formats/segment.md).
 const DATA_DIR_MARKERS: [(&str, &[u8]); 3] =
     [("identity", b"CSNF"), ("SUPER.a", b"CSSUPER\0"), ("SUPER.b", b"CSSUPER\0")];
 

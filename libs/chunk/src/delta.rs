@@ -1,4 +1,4 @@
-//! Patches between similar chunks, by the rsync algorithm (docs/formats/patch.md).
+//! Patches between similar chunks, by the rsync algorithm (docs/internals/formats/patch.md).
 //!
 //! Owns: the signature and patch formats, and bounded work on untrusted ones. A patch is not proof of anything: the
 //! receiver checks the result against its chunk id.

@@ -1,7 +1,7 @@
 //! An in-memory filter for chunks that are definitely not stored. A stale or false positive costs an exact
 //! lookup, never data.
 //!
-//! Owns: the filter and its persisted form (docs/formats/bloom-filter.md).
+//! Owns: the filter and its persisted form (docs/internals/formats/bloom-filter.md).
 //! Knows nothing of: the chunk index behind it, rebuild scheduling.
 
 use std::hash::{Hash, Hasher};

@@ -1,7 +1,7 @@
 //! Manifests: the list of chunks that make up a file version.
 //!
 //! Owns: the content forms (inline plaintext or ciphertext, a short list, a tree of nodes in the block
-//! store), the tree node format (docs/formats/manifest-node.md) and the content hash.
+//! store), the tree node format (docs/internals/formats/manifest-node.md) and the content hash.
 //! Knows nothing of: names, versions, chunk and node storage.
 
 mod content;

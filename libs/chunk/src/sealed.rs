@@ -1,4 +1,4 @@
-//! Encryption at rest: payloads are split into independently decryptable frames (docs/formats/sealed.md).
+//! Encryption at rest: payloads are split into independently decryptable frames (docs/internals/formats/sealed.md).
 //!
 //! Owns: a payload's header, key and nonces, and rejecting anything that fails authentication.
 //! Knows nothing of: key storage, tenants' keys, permissions.

@@ -1,6 +1,6 @@
 //! One file, link or directory: what programs see of it, and what the cluster has. Pure.
 //!
-//! Everything but [`Live`] is written to the state log (docs/formats/mount.md).
+//! Everything but [`Live`] is written to the state log (docs/internals/formats/mount.md).
 
 use std::time::Duration;
 

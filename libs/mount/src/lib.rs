@@ -1,4 +1,4 @@
-//! A namespace as a local file system that downloads what is read (docs/mount.md, decision 0048).
+//! A namespace as a local file system that downloads what is read (docs/guide/mount.md, decision 0048).
 //!
 //! Owns: the view that programs get (`overlay`), the spool and state log (`state`), the chunk cache (`cache`,
 //! `reader`), the tasks that follow and update the cluster (`drive`), and the FUSE shell (`fuse`, `session`).

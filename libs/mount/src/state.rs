@@ -1,4 +1,4 @@
-//! The state directory: the spool, and a log of the overlay's entries (docs/formats/mount.md). All calls block.
+//! The state directory: the spool, and a log of the overlay's entries (docs/internals/formats/mount.md). All calls block.
 //!
 //! Owns: the rule that a spool file is deleted only after the log has durably stopped referring to it.
 

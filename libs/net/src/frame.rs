@@ -1,4 +1,4 @@
-//! The frame: the unit of every transport. Layout and golden bytes: `docs/formats/frame.md`.
+//! The frame: the unit of every transport. Layout and golden bytes: `docs/internals/formats/frame.md`.
 //!
 //! Owns: encoding, decoding and the size limits of frames.
 //! Knows nothing of: connections.
@@ -234,7 +234,7 @@ impl Frame {
     }
 }
 
-/// The first message from each side. `docs/formats/frame.md` guarantees that every version can read it.
+/// The first message from each side. `docs/internals/formats/frame.md` guarantees that every version can read it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Hello {
     /// The protocol this side speaks.

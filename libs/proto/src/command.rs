@@ -1,6 +1,6 @@
 //! Commands that are written to the partitions' Raft logs and applied by their state machines.
 //!
-//! A persisted format (`docs/formats/command.md`): variants are append-only, each tied to a feature level.
+//! A persisted format (`docs/internals/formats/command.md`): variants are append-only, each tied to a feature level.
 //! The proposer supplies time, randomness and computed results, so that `apply` is deterministic (I-DET).
 
 use std::collections::BTreeMap;

@@ -1,6 +1,6 @@
 //! The envelope around every encoded message: version, flags and postcard bytes, compressed if worthwhile.
 //!
-//! Format: `docs/formats/envelope.md`. Fields are only ever added at the end of a struct together with a new version;
+//! Format: `docs/internals/formats/envelope.md`. Fields are only ever added at the end of a struct together with a new version;
 //! enum variants are only ever appended.
 
 use std::borrow::Cow;

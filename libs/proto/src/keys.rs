@@ -1,4 +1,4 @@
-//! The key ring and messages about it (`docs/formats/keys.md`).
+//! The key ring and messages about it (`docs/internals/formats/keys.md`).
 //!
 //! There are three layers. The unlock key, held only by meta nodes, encrypts the ring key. The ring key
 //! encrypts the tenant keys, which encrypt the data. No key ever appears in plaintext in a command, row or

@@ -1,5 +1,5 @@
 //! Tree partition commands for accounts, groups and permissions. Part of the persisted command format
-//! (`docs/formats/command.md`): variants are append-only.
+//! (`docs/internals/formats/command.md`): variants are append-only.
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,4 @@
-//! Two-way sync of a local folder with a remote directory (docs/sync.md, decision 0046).
+//! Two-way sync of a local folder with a remote directory (docs/guide/sync.md, decision 0046).
 //!
 //! Owns: the three trees (local, remote, last agreed), the planner that compares them, and the executor that
 //! checks every precondition at the last moment.

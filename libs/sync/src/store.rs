@@ -1,4 +1,4 @@
-//! The three trees in SQLite (docs/formats/sync-state.md).
+//! The three trees in SQLite (docs/internals/formats/sync-state.md).
 //!
 //! Owns: the schema, and one transaction per engine step. Memory does not grow with the number of files.
 //! Knows nothing of: the trees' semantics. Blocking.

@@ -88,7 +88,7 @@ fn a_region_without_a_partition_gets_one_from_the_region_with_most() {
     assert_eq!([choose(0, 2), choose(16000, 2)], [2, 3]);
 }
 
-/// The table in `docs/ops/slots.md`: throughput per node on nine nodes as a percentage of that on three, where the busiest
+/// The table in `docs/operations/slots.md`: throughput per node on nine nodes as a percentage of that on three, where the busiest
 /// node is the limit. Each line has the worst and the mean of 40 random sets of equally busy slots.
 #[test]
 fn modelled_throughput_per_node() {

@@ -1,4 +1,4 @@
-//! Encoding of log records. See `docs/formats/raft-log.md` for the layout.
+//! Encoding of log records. See `docs/internals/formats/raft-log.md` for the layout.
 
 use bytes::Bytes;
 use types::limits::COUNTER_MAX;

@@ -1,6 +1,6 @@
 //! Metadata backups: a consistent snapshot of all partitions, stored in files (decision 0036).
 //!
-//! Owns: taking a backup online, its file format (docs/formats/backup.md), storage locations and
+//! Owns: taking a backup online, its file format (docs/internals/formats/backup.md), storage locations and
 //! verification.
 //! Knows nothing of: nodes, restoring a cluster.
 

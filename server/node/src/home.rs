@@ -1,5 +1,5 @@
 //! A node's data directory: its cluster membership, its newest map, and the format of its private files
-//! (docs/formats/node-files.md).
+//! (docs/internals/formats/node-files.md).
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

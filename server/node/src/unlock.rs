@@ -1,4 +1,4 @@
-//! A meta node's unlock key: stored in a file or derived from a passphrase. Format: `docs/formats/keys.md`.
+//! A meta node's unlock key: stored in a file or derived from a passphrase. Format: `docs/internals/formats/keys.md`.
 //!
 //! Nothing in the cluster can be read without this key, so operators must keep a copy.
 

@@ -1,4 +1,4 @@
-//! Search and thumbnails, derived from the journals by the nodes that store data (docs/search.md).
+//! Search and thumbnails, derived from the journals by the nodes that store data (docs/guide/search.md).
 //!
 //! Owns: the index of names and text, the cache of thumbnails, the jobs that fill both, and checking every answer
 //! against the caller's current access (I-ACL).

@@ -4,7 +4,7 @@
 //! change in one batch, so any state that survives a crash is a consistent earlier one.
 //! Knows nothing of: files. Everything here can be rebuilt from the segments.
 //!
-//! The rows are in `docs/formats/disk-index.md`.
+//! The rows are in `docs/internals/formats/disk-index.md`.
 
 pub(crate) mod change;
 pub(crate) mod row;

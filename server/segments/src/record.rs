@@ -1,4 +1,4 @@
-//! The record format: a shard, replica or tombstone in a segment (docs/formats/segment.md).
+//! The record format: a shard, replica or tombstone in a segment (docs/internals/formats/segment.md).
 //!
 //! Owns: record encoding and validation. A header includes its own location, so a misdirected or stale write
 //! fails to parse.

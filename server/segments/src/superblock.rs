@@ -1,5 +1,5 @@
 //! The superblock, which identifies a disk. Two copies are written alternately, so one survives a torn write
-//! (docs/formats/segment.md).
+//! (docs/internals/formats/segment.md).
 //!
 //! Owns: the encoding, choosing between the copies, and rejecting an unexpected or locked disk.
 //! Knows nothing of: what is stored on the disk.

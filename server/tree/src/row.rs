@@ -1,5 +1,5 @@
 //! Rows of all tables: a version, and an envelope around the fields that this version has. Format:
-//! `docs/formats/metadata-rows.md`.
+//! `docs/internals/formats/metadata-rows.md`.
 //!
 //! Adding a field requires a new row version. The partition's feature level determines which version is
 //! written, so an older build never encounters an unknown one.

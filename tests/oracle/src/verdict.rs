@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-/// A checkable invariant. All but the last are defined in `docs/invariants.md`.
+/// A checkable invariant. All but the last are defined in `docs/internals/invariants.md`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Invariant {
     /// I-ACK.

@@ -1,4 +1,4 @@
-//! The format and id of a manifest tree node (docs/formats/manifest-node.md).
+//! The format and id of a manifest tree node (docs/internals/formats/manifest-node.md).
 
 use bytes::Bytes;
 use types::limits::{CHUNK_SIZE_MAX, FILE_SIZE_MAX};

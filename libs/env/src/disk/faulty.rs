@@ -1,6 +1,6 @@
 //! Fault injection on the real file system, for tests with real processes.
 //!
-//! Owns: the rules, their syntax (docs/ops/disks.md), and matching. Inactive unless [`FAULTS_VARIABLE`] is
+//! Owns: the rules, their syntax (docs/operations/disks.md), and matching. Inactive unless [`FAULTS_VARIABLE`] is
 //! set.
 //! Knows nothing of: I/O that bypasses this crate, such as RocksDB's.
 

@@ -1,4 +1,4 @@
-//! The encoding of an item and its index keys (docs/formats/sync-state.md).
+//! The encoding of an item and its index keys (docs/internals/formats/sync-state.md).
 
 use std::borrow::Cow;
 use std::fmt::Display;

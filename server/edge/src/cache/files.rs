@@ -1,4 +1,4 @@
-//! The cache directory, with one file per chunk (docs/formats/edge.md). All calls block.
+//! The cache directory, with one file per chunk (docs/internals/formats/edge.md). All calls block.
 //!
 //! Nothing is synced: a file torn by a crash fails verification and is fetched again.
 

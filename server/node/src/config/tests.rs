@@ -352,8 +352,9 @@ fn overriding_variables_are_found() {
 #[test]
 fn the_manual_lists_every_key_with_its_default_and_variable() {
     let mut listed = BTreeSet::new();
-    for line in
-        include_str!("../../../../docs/configuration.md").lines().filter(|line| line.starts_with("| `"))
+    for line in include_str!("../../../../docs/reference/configuration.md")
+        .lines()
+        .filter(|line| line.starts_with("| `"))
     {
         let cells: Vec<&str> = line.split('|').map(|cell| cell.trim().trim_matches('`')).collect();
         if let ["", name, _, default, _, variable, ""] = cells[..] {
@@ -367,5 +368,5 @@ fn the_manual_lists_every_key_with_its_default_and_variable() {
     };
     let actual: BTreeSet<String> = keys().map(row).collect();
     let different: Vec<&String> = actual.symmetric_difference(&listed).collect();
-    assert!(different.is_empty(), "docs/configuration.md and the code disagree: {different:#?}");
+    assert!(different.is_empty(), "docs/reference/configuration.md and the code disagree: {different:#?}");
 }

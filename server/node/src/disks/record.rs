@@ -1,5 +1,5 @@
 //! A node's persistent record of its disks: the file `disks` in its data directory
-//! (docs/formats/node-disks.md).
+//! (docs/internals/formats/node-disks.md).
 //!
 //! Owns: the file format, and updates when a disk is seen, adopted or removed.
 //! Knows nothing of: the current contents of directories.

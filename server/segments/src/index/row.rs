@@ -1,4 +1,4 @@
-//! Keys and values of the index (docs/formats/disk-index.md).
+//! Keys and values of the index (docs/internals/formats/disk-index.md).
 //!
 //! Owns: their encoding, and rejecting impossible values, since the index can be corrupt too (I-DISK).
 //! Knows nothing of: batches.

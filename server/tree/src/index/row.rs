@@ -1,4 +1,4 @@
-//! Rows of an index partition. Format: `docs/formats/metadata-rows.md`.
+//! Rows of an index partition. Format: `docs/internals/formats/metadata-rows.md`.
 
 use kv::Read;
 use proto::block::ChunkKind;

@@ -1,4 +1,4 @@
-//! Rows of a tree partition. Format: `docs/formats/metadata-rows.md`.
+//! Rows of a tree partition. Format: `docs/internals/formats/metadata-rows.md`.
 
 #[cfg(feature = "next-level")]
 mod next;

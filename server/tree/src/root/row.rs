@@ -1,4 +1,4 @@
-//! Rows of the root partition. Format: `docs/formats/metadata-rows.md`.
+//! Rows of the root partition. Format: `docs/internals/formats/metadata-rows.md`.
 
 use std::collections::BTreeMap;
 

@@ -1,6 +1,6 @@
 //! A crate may depend only on the lower crates that the layering diagram allows.
 //!
-//! The diagram is the `arrows` block in docs/ARCHITECTURE.md: one line per crate, top down, as
+//! The diagram is the `arrows` block in docs/internals/architecture.md: one line per crate, top down, as
 //! `layer crate -> crate crate …`. `nothing` and `everything below` are also accepted.
 
 use std::collections::BTreeMap;
@@ -14,7 +14,7 @@ use crate::tree::SourceFile;
 pub const RULE: &str = "arrows";
 
 /// The page with the layering diagram.
-pub const DIAGRAM_PAGE: &str = "docs/ARCHITECTURE.md";
+pub const DIAGRAM_PAGE: &str = "docs/internals/architecture.md";
 
 /// Compares the diagram with cargo's dependencies.
 pub fn check(files: &[SourceFile], crates: &[Crate]) -> Vec<Finding> {
@@ -38,7 +38,7 @@ pub fn check(files: &[SourceFile], crates: &[Crate]) -> Vec<Finding> {
                 let line = line_of(text, &dependency.package);
                 let advice = format!(
                     "{} may not import {target}: move the concept to a crate both may see, or change the \
-                     diagram in {DIAGRAM_PAGE} and say why in docs/decisions/",
+                     diagram in {DIAGRAM_PAGE} and say why in docs/internals/decisions/",
                     krate.name
                 );
                 findings.push(Finding::new(RULE, &manifest, line, advice));
@@ -177,7 +177,7 @@ mod tests {
         check_arrows(
             &GOOD.replace("kv -> types", "kv -> a"),
             &[],
-            &["ARCHITECTURE.md:7 kv -> a does not point down"],
+            &["architecture.md:7 kv -> a does not point down"],
         );
         check_arrows(
             &GOOD.replace("b -> kv", "b kv"),

@@ -9,9 +9,9 @@ use crate::tree::SourceFile;
 /// Name of the rule.
 pub const RULE: &str = "formats";
 
-const FORMATS: &str = "docs/formats/";
+const FORMATS: &str = "docs/internals/formats/";
 
-/// Every page of docs/formats names, in backticks, a test that exists and golden files that exist; every `golden`
+/// Every page of docs/internals/formats names, in backticks, a test that exists and golden files that exist; every `golden`
 /// directory is mentioned on a page.
 pub fn check(files: &[SourceFile]) -> Vec<Finding> {
     let pages: Vec<&SourceFile> = files
@@ -77,8 +77,8 @@ mod tests {
 
     fn golden(page: &str) -> Vec<SourceFile> {
         vec![
-            SourceFile::new("docs/formats/frame.md", page),
-            SourceFile::new("docs/formats/README.md", "An index."),
+            SourceFile::new("docs/internals/formats/frame.md", page),
+            SourceFile::new("docs/internals/formats/README.md", "An index."),
             SourceFile::new("proto/golden/frame_v1.bin", ""),
             SourceFile::new("proto/src/frame/tests.rs", "#[test]\nfn reads_v1() {}\nfn helper() {}\n"),
         ]

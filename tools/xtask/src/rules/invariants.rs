@@ -10,9 +10,9 @@ use crate::tree::SourceFile;
 pub const RULE: &str = "invariants";
 
 /// The page that defines them.
-pub const PAGE: &str = "docs/invariants.md";
+pub const PAGE: &str = "docs/internals/invariants.md";
 
-/// Every invariant that code cites is defined in docs/invariants.md: in a heading or in bold.
+/// Every invariant that code cites is defined in docs/internals/invariants.md: in a heading or in bold.
 pub fn check(files: &[SourceFile]) -> Vec<Finding> {
     let Some(page) = files.iter().find(|file| file.path == PAGE) else {
         return vec![Finding::new(RULE, PAGE, 1, "is missing; it defines the invariants that code cites")];

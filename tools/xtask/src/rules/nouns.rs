@@ -13,7 +13,7 @@ use crate::tree::SourceFile;
 /// Name of the rule.
 pub const RULE: &str = "nouns";
 
-const GLOSSARY: &str = "docs/glossary.md";
+const GLOSSARY: &str = "docs/reference/glossary.md";
 
 /// Names that several crates export. `Config` is qualified by its crate by convention; the others should be renamed and
 /// removed from this list.
@@ -194,6 +194,6 @@ mod tests {
 
     #[test]
     fn the_glossary_is_needed() {
-        expect(&check(&[]), &["docs/glossary.md:1 is missing"]);
+        expect(&check(&[]), &["docs/reference/glossary.md:1 is missing"]);
     }
 }

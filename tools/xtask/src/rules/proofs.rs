@@ -1,4 +1,4 @@
-//! Every invariant in docs/invariants.md must be cited by a test, an `oracle` checker or a script.
+//! Every invariant in docs/internals/invariants.md must be cited by a test, an `oracle` checker or a script.
 
 use std::collections::BTreeSet;
 
@@ -54,8 +54,11 @@ mod tests {
     #[track_caller]
     fn check_cited(path: &str, text: &str, is_proof: bool) {
         let page = SourceFile::new(PAGE, "# Invariants\n\n## I-GC: nothing is lost\n\nLike I-LIN.\n");
-        let want: &[&str] =
-            if is_proof { &[] } else { &["docs/invariants.md:3 no test and no checker cites I-GC"] };
+        let want: &[&str] = if is_proof {
+            &[]
+        } else {
+            &["docs/internals/invariants.md:3 no test and no checker cites I-GC"]
+        };
         expect(&check(&[page, SourceFile::new(path, text)]), want);
     }
 

@@ -1,6 +1,6 @@
 //! An operation keeps its name through all layers, so that one search shows its whole path.
 //!
-//! The operations are listed in the `verbs` block of docs/ARCHITECTURE.md, one per line, as
+//! The operations are listed in the `verbs` block of docs/internals/architecture.md, one per line, as
 //! `verb crate crate …`.
 
 use super::arrows::DIAGRAM_PAGE;
@@ -64,7 +64,7 @@ mod tests {
         let client = ("client/src/blocks.rs", "impl Blocks { pub async fn put_chunk(&self) {} }");
         let server = ("blockserver/src/lib.rs", "trait Service { fn put_chunk(&self); }");
         check_verbs("put_chunk client blockserver", &[client, server], &[]);
-        let want = ["docs/ARCHITECTURE.md:4 blockserver has no function put_chunk"];
+        let want = ["docs/internals/architecture.md:4 blockserver has no function put_chunk"];
         check_verbs("put_chunk client\nput_chunk blockserver", &[client], &want);
     }
 
@@ -85,6 +85,6 @@ mod tests {
     fn the_block_itself_is_checked() {
         check_verbs("", &[], &["has no block"]);
         check_verbs("put_chunk", &[], &["write `verb crate"]);
-        expect(&check(&[]), &["docs/ARCHITECTURE.md:1 has no block"]);
+        expect(&check(&[]), &["docs/internals/architecture.md:1 has no block"]);
     }
 }

@@ -1,5 +1,5 @@
 //! Each external dependency has one wrapper crate: `env` for the machine, `kv` for RocksDB, `raft` for
-//! openraft and `net` for network libraries (docs/decisions/0002).
+//! openraft and `net` for network libraries (docs/internals/decisions/0002).
 //!
 //! clippy forbids individual functions by name. This rule forbids whole modules and libraries, in tests too.
 

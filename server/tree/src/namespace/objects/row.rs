@@ -1,4 +1,4 @@
-//! Rows of buckets. Format: `docs/formats/metadata-rows.md`.
+//! Rows of buckets. Format: `docs/internals/formats/metadata-rows.md`.
 
 use chunk::manifest::Manifest;
 use proto::buckets::{ObjectEntry, Span};

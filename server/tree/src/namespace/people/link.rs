@@ -1,4 +1,4 @@
-//! Rows that link accounts to provider identities. Format: `docs/formats/metadata-rows.md`.
+//! Rows that link accounts to provider identities. Format: `docs/internals/formats/metadata-rows.md`.
 
 use proto::accounts::login_slot;
 use proto::provider::Subject;

@@ -1,4 +1,4 @@
-//! Rows for accounts, groups and grants. Format: `docs/formats/metadata-rows.md`.
+//! Rows for accounts, groups and grants. Format: `docs/internals/formats/metadata-rows.md`.
 
 use kv::Read;
 use proto::accounts::{AccountState, DeviceKind};

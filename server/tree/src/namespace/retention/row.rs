@@ -1,4 +1,4 @@
-//! Retention rows. Format: `docs/formats/metadata-rows.md`.
+//! Retention rows. Format: `docs/internals/formats/metadata-rows.md`.
 
 use proto::retention::Retention;
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,4 @@
-//! Rows of shared folders. Format: `docs/formats/metadata-rows.md`.
+//! Rows of shared folders. Format: `docs/internals/formats/metadata-rows.md`.
 
 use kv::Read;
 use serde::{Deserialize, Serialize};
