@@ -1,5 +1,6 @@
 //! `admin backup`: metadata backup and restore.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use backup::BackupLocation;
@@ -37,15 +38,13 @@ pub async fn run(
         AdminBackup::List { place: None } => list_automatic(&session().await?).await,
         AdminBackup::Verify { place, name } => {
             let at = open(env, &place)?;
-            let skipped = if name.is_none() { backup::Contents::of(&*at).await?.damaged } else { Vec::new() };
+            let damaged = damaged_candidates(&*at, name.as_deref()).await?;
             let (name, record) = backup::find(&*at, name.as_deref()).await?;
             backup::verify(&*at, &name, &record).await?;
             let text = format!("{place}/{name} is intact: {}", counted(record.row_count(), "row"));
             let json =
                 json!({ "place": place, "name": name, "rows": record.row_count(), "size": record.size() });
-            let newer = skipped.into_iter().filter(|(other, _)| *other > name);
-            let warnings =
-                Vec::from_iter(newer.map(|(_, e)| format!("a newer backup is damaged: {}", e.message())));
+            let warnings = passed_over(damaged, &name);
             let exit = if warnings.is_empty() { Exit::Ok } else { Exit::Degraded };
             Ok(Outcome { text, json, warnings, exit })
         }
@@ -57,12 +56,25 @@ fn open(env: &Env, place: &str) -> Result<Arc<dyn BackupLocation>> {
     backup::open_location(env, place, &variables())
 }
 
+/// The damaged backups among which the newest is looked for; none if one is named.
+async fn damaged_candidates(at: &dyn BackupLocation, name: Option<&str>) -> Result<Vec<(String, Error)>> {
+    Ok(if name.is_none() { backup::Contents::of(at).await?.damaged } else { Vec::new() })
+}
+
+/// A warning for each damaged backup that is newer than the one used.
+fn passed_over(damaged: Vec<(String, Error)>, used: &str) -> Vec<String> {
+    let newer = damaged.into_iter().filter(|(name, _)| name.as_str() > used);
+    newer.map(|(_, e)| format!("a newer backup is damaged: {}", e.message())).collect()
+}
+
 /// Lists the cluster's automatic backups.
 async fn list_automatic(session: &Session) -> exit::Result<Outcome> {
-    let (mut found, mut warnings) = (Vec::new(), Vec::new());
+    let (mut found, mut warnings, mut seen) = (Vec::new(), Vec::new(), BTreeSet::new());
     for (node, answer) in session.cluster.list_backups().await {
         match answer {
-            Ok(list) => {
+            Ok(mut list) => {
+                // Nodes that share a destination list the same backups.
+                list.backups.retain(|info| seen.insert((list.place.clone(), info.name.clone())));
                 let place = if list.place.contains("://") {
                     list.place
                 } else {
@@ -73,9 +85,7 @@ async fn list_automatic(session: &Session) -> exit::Result<Outcome> {
             Err(e) => warnings.push(format!("node {node}: {}", e.message())),
         }
     }
-    // Nodes that share a destination list the same backups.
     found.sort_by(|a, b| (&a.1.name, &a.0).cmp(&(&b.1.name, &b.0)));
-    found.dedup();
     let listed = listing(found);
     warnings.extend(listed.warnings);
     let exit = if warnings.is_empty() { Exit::Ok } else { Exit::Degraded };
@@ -125,13 +135,14 @@ async fn run_restore(env: &Env, request: RestoreRequest) -> exit::Result<Outcome
         }
     };
     let at = open(env, &place)?;
+    let damaged = damaged_candidates(&*at, name.as_deref()).await?;
     let from = Restoring { place: &*at, name: name.as_deref(), node: node.map(NodeId), key: key.as_deref() };
     let done = restore(env, &RealPlatform(env.clone()), &config, &from).await;
     let restored = done.map_err(|error| match error.kind() {
         ErrorKind::Exists | ErrorKind::Conflict => Failure { exit: Exit::Unsafe, error },
         _ => error.into(),
     })?;
-    Ok(restore_outcome(&restored))
+    Ok(Outcome { warnings: passed_over(damaged, &restored.name), ..restore_outcome(&restored) })
 }
 
 fn restore_outcome(restored: &Restored) -> Outcome {

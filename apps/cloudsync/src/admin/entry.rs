@@ -212,11 +212,13 @@ fn sole_holder(certificates: &[CertificateInfo], now: Millis) -> Option<&Identit
 pub fn warning(own: &Credentials, now: Millis, early: Duration) -> Option<String> {
     let left = own.expires().since(now);
     (left < early.as_millis() as u64).then(|| {
-        let days = left / (24 * 3600 * 1000);
+        let left = match left / (24 * 3600 * 1000) {
+            0 => "less than a day".to_owned(),
+            days => counted(days, "day"),
+        };
         format!(
-            "the credentials of {} expire in {}: issue new ones with `cloudsync admin cert issue`",
-            own.identity(),
-            counted(days, "day")
+            "the credentials of {} expire in {left}: issue new ones with `cloudsync admin cert issue`",
+            own.identity()
         )
     })
 }
@@ -307,6 +309,7 @@ mod tests {
         assert_eq!(warning(&own(31), now, CREDENTIALS_WARN_BEFORE), None);
         let message = warning(&own(29), now, CREDENTIALS_WARN_BEFORE).unwrap();
         assert!(message.starts_with("the credentials of admin/ann expire in 29 days"), "{message}");
+        assert!(warning(&own(0), now, CREDENTIALS_WARN_BEFORE).unwrap().contains("in less than a day"));
     }
 
     #[test]

@@ -44,6 +44,9 @@ fn stage(map: &ClusterMap, mut staged: Exclusions, change: LayoutStage) -> Resul
     let (drained, used) = match change {
         LayoutStage::Drain { domains } => (domains, Vec::new()),
         LayoutStage::Use { domains } => (Vec::new(), domains),
+        LayoutStage::Replace { old, new } if old == new => {
+            return Err(Error::invalid("nothing can replace itself: name the new disk or node second"));
+        }
         LayoutStage::Replace { old, new } => (vec![old], vec![new]),
         LayoutStage::Manual => return Ok(Exclusions { holds_new_disks: true, ..staged }),
         LayoutStage::Automatic => return Ok(Exclusions { holds_new_disks: false, ..staged }),

@@ -56,6 +56,9 @@ fn outcome(lost: &BTreeSet<ChunkId>, versions: &[LostVersion], unchecked: u64) -
     let unnamed = lost.difference(&named).count();
     let mut text =
         format!("{} lost: upload an affected file again to repair it\n", counted(lost.len() as u64, "chunk"));
+    if unchecked > 0 {
+        text.push_str(&format!("more may be lost: {doubt}"));
+    }
     if !versions.is_empty() {
         text.push_str(&table.render());
     }
@@ -65,9 +68,6 @@ fn outcome(lost: &BTreeSet<ChunkId>, versions: &[LostVersion], unchecked: u64) -
             "{unnamed} not in any file: they belong to objects, the trash or abandoned uploads; `cloudsync admin \
              verify` names the objects\n"
         ));
-    }
-    if unchecked > 0 {
-        text.push_str(&doubt);
     }
     let json = json!({
         "chunks": lost.iter().map(ToString::to_string).collect::<Vec<_>>(),
@@ -105,6 +105,8 @@ mod tests {
             outcome.text
         );
         assert_eq!((outcome.exit, &outcome.json["unchecked_groups"]), (Exit::Degraded, &json!(7)));
+        let partial = super::outcome(&[ChunkId([1; 32])].into(), &[], 7);
+        assert!(partial.text.contains("\nmore may be lost: 7 placement groups"), "{}", partial.text);
     }
 
     #[test]

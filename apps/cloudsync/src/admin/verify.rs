@@ -45,7 +45,8 @@ fn outcome(verified: &Verified) -> Outcome {
         return Outcome::ok(format!("checked {read}: all can be read"), json);
     }
     let text = format!(
-        "checked {read}: {} cannot be read. Bring back missing disks and nodes, or upload the files again\n{}",
+        "checked {read}: {} cannot be read. Bring back missing disks and nodes. If they are gone for good, \
+         remove them all with `cloudsync admin disk remove-lost`, then upload the files again\n{}",
         unreadable.len(),
         table.render()
     );
