@@ -1,7 +1,6 @@
 # Entry points for building, testing and benchmarking. `make help` lists them.
 #
-# All targets share the release profile and one build cache outside the checkout, so `make test` reuses what
-# `make up` compiled (decision 0003).
+# All targets share one build cache outside the checkout, so `make test` reuses what `make up` compiled (decision 0003).
 
 SHELL := bash
 .SHELLFLAGS := -euo pipefail -c
@@ -15,32 +14,47 @@ export PATH := $(PATH):$(HOME)/.cargo/bin
 
 # Extra arguments for the target's program: make bench ARGS='--runs 5'.
 ARGS ?=
+# `dev` is the everyday build, and `release` the fully optimised one.
+export PROFILE = dev
+PROGRAMS = $(CARGO_TARGET_DIR)/$(PROFILE:dev=debug)
+
+# Selecting the binary too gives every command the same library features, so that none is compiled twice.
+cargo = cargo $(1) --profile $(PROFILE) --locked --package cloudsync
+# $(call run,PROGRAM[,CARGO OPTIONS]) builds one of the workspace's tools and starts it.
+run = $(call cargo,build) --package $(1) $(2) && "$(PROGRAMS)/$(1)"
+
+bench chaos sim sim-run sim-shrink sync-sim mutants accept clients fuzz deb: PROFILE = release
 
 .PHONY: up
-up: build ## Build and start a cluster on this machine
-	exec "$(CARGO_TARGET_DIR)/release/cloudsync" up $(ARGS)
+up: build ## Build and start a cluster on this machine (PROFILE=release for full speed)
+	@echo "$(if $(filter release,$(PROFILE)),This is the optimised build.,This is the everyday build; 'make up PROFILE=release' runs faster but takes longer to compile.)"
+	exec "$(PROGRAMS)/cloudsync" up $(ARGS)
 
 .PHONY: build
-build: setup web ## Build the cloudsync binary, including the web app
-	cargo build --release --locked --package cloudsync
-
-.PHONY: web
-web: # Build the web app. `cargo build` alone works without it, and without Node.js
-	@tools/web.sh
+build: setup ## Build the cloudsync binary, including the web app
+	$(call cargo,build)
 
 .PHONY: deb
 deb: build ## Build a Debian package with a systemd unit in dist/ (docs/operations/service.md)
 	@tools/deb.sh
 
 .PHONY: test
-test: setup ## Run format checks, lints, tidy, all tests and real clients
-	@tools/setup.sh clients
+test: setup test-clients ## Run formats, lints, tidy, the Rust tests and the core end-to-end tests
 	tools/test.sh
+
+.PHONY: test-full
+test-full: test ## Also run all other end-to-end tests and the page tests, on the release build
+	tools/test.sh rest
+
+.PHONY: e2e
+e2e: setup test-clients ## Run end-to-end tests by name (ARGS='-k quota')
+	$(call cargo,build) --workspace --bins
+	CLOUDSYNC_BIN="$(PROGRAMS)/cloudsync" tools/python.sh pytest tests/e2e -m 'not acceptance' $(ARGS)
 
 .PHONY: bench
 bench: build ## Run the benchmarks (ARGS='--write' updates docs/benchmarks.md)
 	@scripts/bench-peers.sh $(ARGS)
-	@case " $(ARGS) " in *"only files"* | *"only sync"* | *"only s3"* | *"only browser"* | *"only find"* | *"only thumbnails"*) ;; *) cargo run --release --locked --package bench -- $(ARGS) ;; esac
+	@case " $(ARGS) " in *"only files"* | *"only sync"* | *"only s3"* | *"only browser"* | *"only find"* | *"only thumbnails"*) ;; *) $(call run,bench) $(ARGS) ;; esac
 	@scripts/bench-files.sh $(ARGS)
 	@scripts/bench-sync.sh $(ARGS)
 	@scripts/bench-find.sh $(ARGS)
@@ -49,28 +63,28 @@ bench: build ## Run the benchmarks (ARGS='--write' updates docs/benchmarks.md)
 
 .PHONY: chaos
 chaos: setup ## Inject faults into real processes and check the invariants
-	cargo run --release --locked --package chaos -- $(ARGS)
+	$(call run,chaos) $(ARGS)
 
 .PHONY: sim
 sim: setup ## Run the deterministic simulator with 200 seeds (ARGS='--seeds 20')
-	cargo run --release --locked --package sim -- batch $(ARGS)
+	$(call run,sim) batch $(ARGS)
 
 .PHONY: sim-run
 sim-run: setup # Run one seed with a full report (docs/internals/simulation.md)
-	cargo run --release --locked --package sim -- run $(ARGS)
+	$(call run,sim) run $(ARGS)
 
 .PHONY: sim-shrink
 sim-shrink: setup # Minimise a failing seed
-	cargo run --release --locked --package sim -- shrink $(ARGS)
+	$(call run,sim) shrink $(ARGS)
 
 .PHONY: sync-sim
 sync-sim: setup ## Run the sync planner on 1,000,000 cases, and the engine on 3,000 seeds
-	SYNC_CASES=1000000 SYNC_SEEDS=3000 cargo test --release --locked --package sync --package sim --lib -- plan:: testing::
-	SYNC_SEEDS=40 cargo test --release --locked --package sync --package sim --lib -- folders::
+	SYNC_CASES=1000000 SYNC_SEEDS=3000 $(call cargo,test) --package sync --package sim --lib -- plan:: testing::
+	SYNC_SEEDS=40 $(call cargo,test) --package sync --package sim --lib -- folders::
 
 .PHONY: mutants
 mutants: setup ## Plant bugs and report which checks catch them
-	cargo run --release --locked --package sim --features mutants -- mutants $(ARGS)
+	$(call run,sim,--features sim/mutants) mutants $(ARGS)
 
 .PHONY: accept
 accept: build ## Run the long acceptance scripts (about five minutes each; SEEDS=20 shortens the simulation)
@@ -84,7 +98,7 @@ clients: build ## Test real S3 clients over HTTP and HTTPS (as root)
 .PHONY: fuzz
 fuzz: setup ## Fuzz the parsers for a minute each, and run the property tests with CASES=20000
 	tools/fuzz.sh
-	PROPTEST_CASES=$(or $(CASES),20000) cargo test --release --locked --workspace $(ARGS)
+	PROPTEST_CASES=$(or $(CASES),20000) $(call cargo,test) --workspace $(ARGS)
 
 .PHONY: deny
 deny: ## Check the licences, sources and advisories of dependencies (needs cargo-deny)
@@ -92,9 +106,15 @@ deny: ## Check the licences, sources and advisories of dependencies (needs cargo
 	cargo deny check
 
 .PHONY: setup
-setup: # Install the tools that cargo cannot fetch
+setup: # Install the tools that cargo cannot fetch, and build the web app
 	@tools/setup.sh
-	@tools/claim-cache.sh
+	@tools/web.sh
+	@tools/claim_cache.py "$(CARGO_TARGET_DIR)"
+
+.PHONY: test-clients
+test-clients: # Install the programs that the tests use
+	@tools/setup.sh clients
+	@tools/python.sh true
 
 .PHONY: clean-cache
 clean-cache: ## Remove the build cache
@@ -102,4 +122,4 @@ clean-cache: ## Remove the build cache
 
 .PHONY: help
 help: ## List the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-12s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-12s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)

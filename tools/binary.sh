@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Builds a program if necessary and prints its path. The default is `cloudsync`. CLOUDSYNC_BIN selects a prebuilt
-# binary, and other programs are then expected in the same directory.
+# Builds a program if necessary and prints its path. The default is `cloudsync`. PROFILE=release selects the optimised
+# build. CLOUDSYNC_BIN selects a prebuilt binary, and other programs are then expected in the same directory.
 #
 #   tools/binary.sh [NAME] [OPTIONS OF CARGO…]     tools/binary.sh --features next-level
 set -euo pipefail
@@ -12,11 +12,12 @@ if [ $# -gt 0 ] && [ "${1#-}" = "$1" ]; then
     shift
 fi
 if [ -n "${CLOUDSYNC_BIN:-}" ]; then
-    [ "$name" = cloudsync ] && echo "$CLOUDSYNC_BIN" || echo "$(dirname "$CLOUDSYNC_BIN")/$name"
+    if [ "$name" = cloudsync ]; then echo "$CLOUDSYNC_BIN"; else echo "$(dirname "$CLOUDSYNC_BIN")/$name"; fi
     exit
 fi
 cache=${CLOUDSYNC_CACHE:-${XDG_CACHE_HOME:-${HOME:?}/.cache}/cloudsync}
 export CARGO_TARGET_DIR=${CARGO_TARGET_DIR:-$cache/target} PATH="$PATH:$HOME/.cargo/bin"
-# Other programs launch the cloudsync binary from their own directory.
-cargo build --release --locked --quiet --package cloudsync --package "$name" "$@" >&2
-echo "$CARGO_TARGET_DIR/release/$name"
+profile=${PROFILE:-dev}
+# Other programs launch the cloudsync binary from their own directory, and share its libraries' features.
+cargo build --profile "$profile" --locked --quiet --package cloudsync --package "$name" "$@" >&2
+echo "$CARGO_TARGET_DIR/${profile/#dev/debug}/$name"

@@ -1,17 +1,15 @@
 #!/usr/bin/env bash
-# Checks that all programs enable the same library features. Otherwise cargo silently recompiles the differing libraries
-# and their dependents for each program (decision 0003).
+# Checks that the binary alone enables the same library features as the whole workspace with its tests. Otherwise cargo
+# silently compiles the differing libraries and their dependents twice (decision 0003).
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-# features PACKAGES: prints their dependencies and features.
-features() { cargo tree --locked -e normal,build -f '{p} {f}' --prefix none "$@" | sed 's/ (\*)$//' | sort -u; }
+features() { cargo tree --locked --format '{p} {f}' --prefix none "$@" | sed 's/ (\*)$//' | sort -u; }
 
-all=$(features --workspace)
-for program in cloudsync bench chaos sim; do
-    differs=$(comm -13 <(echo "$all") <(features --package "$program"))
+# The first pass leaves out build tools, whose copy of a library could hide a difference.
+for edges in normal,no-proc-macro normal,build; do
+    differs=$(comm -13 <(features --workspace --edges "$edges,dev") <(features --package cloudsync --edges "$edges"))
     [ -z "$differs" ] && continue
-    printf '%s enables different features than the workspace does: list these in libs/env/Cargo.toml\n%s\n' "$program" "$differs"
-    failed=1
+    printf 'another crate or a test enables more features of these libraries: enable them in Cargo.toml\n%s\n' "$differs"
+    exit 1
 done
-exit "${failed:-0}"

@@ -2,8 +2,8 @@
 # Builds the web app into apps/web/dist for the next binary build to embed. Returns quickly if nothing changed.
 #
 #   tools/web.sh             builds it
-#   tools/web.sh check       format, lints, types and tests; the last line is `N passed, N failed`
-#   tools/web.sh test […]    only the tests; with CLOUDSYNC_WEB_URL, the tests for a real cluster at that URL
+#   tools/web.sh check       format, lints, types and unit tests
+#   tools/web.sh test […]    all tests; with CLOUDSYNC_WEB_URL, the tests for a real cluster at that URL
 #   tools/web.sh run …       any command with the right Node.js: tools/web.sh run npm run dev
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -45,39 +45,24 @@ installs() {
 # Keeps the old build until the new one is complete.
 builds() {
     local sources=(build index.html package-lock.json public src vite.config.ts)
-    [ -e dist/app/files.rs ] && [ -z "$(find "${sources[@]}" -newer dist/app/files.rs -print -quit)" ] && return
+    # Not a file in dist, whose timestamps belong to the build cache.
+    local stamp=node_modules/.built
+    [ -e dist/app/files.rs ] && [ -e $stamp ] && [ -z "$(find "${sources[@]}" -newer $stamp -print -quit)" ] && return
     say "building"
     CLOUDSYNC_WEB_OUT=dist/new npx vite build --logLevel warn >&2
     rm -rf dist/app
     mv dist/new dist/app
-}
-
-# tests […]: ends with `N passed, N failed`.
-tests() {
-    local report code=0
-    report=$(mktemp)
-    npx vitest run --reporter=default --reporter=json --outputFile.json="$report" "$@" || code=$?
-    node -e 'const r = JSON.parse(require("fs").readFileSync(process.argv[1], "utf8"));
-        const broken = r.testResults.filter((file) => file.status === "failed" && file.assertionResults.length === 0).length;
-        console.log(`${r.numPassedTests} passed, ${r.numFailedTests + broken} failed`);' "$report" || code=1
-    rm -f "$report"
-    return "$code"
+    touch $stamp
 }
 
 checks() {
-    source ../../scripts/checks.sh
-    check "web: formatting matches prettier (tools/web.sh run npm run format)" npx prettier --check --log-level warn .
+    local code=0
+    npx prettier --check --log-level warn . || { say "to format: tools/web.sh run npm run format"; code=1; }
     # Lints need the types generated from the OpenAPI document.
-    check "web: types" npm run --silent types
-    check "web: lints" npx eslint --max-warnings 0 .
-    local output counts
-    output=$(mktemp)
-    tests | tee "$output" | grep -vE '^[0-9]+ passed, [0-9]+ failed$' || true
-    counts=$(grep -E '^[0-9]+ passed, [0-9]+ failed$' "$output" || echo "0 passed, 1 failed")
-    rm -f "$output"
-    passed=$((passed + $(cut -d' ' -f1 <<<"$counts")))
-    failed=$((failed + $(cut -d' ' -f3 <<<"$counts")))
-    print_totals
+    npm run --silent types || code=1
+    npx eslint --max-warnings 0 . || code=1
+    npx vitest run src/ || code=1
+    return "$code"
 }
 
 finds_node
@@ -91,7 +76,7 @@ flock -u 9
 case "${1:-build}" in
 build) ;;
 check) checks ;;
-test) tests "${@:2}" ;;
+test) exec npx vitest run "${@:2}" ;;
 run) exec "${@:2}" ;;
 *) sed -n '2,8s/^# \{0,1\}//p' ../../tools/web.sh >&2; exit 2 ;;
 esac
