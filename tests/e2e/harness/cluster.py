@@ -3,13 +3,27 @@
 import json
 import re
 import signal
+from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
 from harness.network import free_port
 from harness.nodes import Nodes
 from harness.programs import Argument, Process, Program, Sandbox, binary
-from harness.waiting import eventually
+from harness.waiting import DEADLINE_SECONDS, eventually
+
+# A replica that is this many commands behind its leader still counts as up to date.
+LAG_MAX = 50
+
+
+def has_three_voters(status: Any) -> bool:
+    """Whether every partition has a leader and three participating, up-to-date voters."""
+    return all(
+        len(partition["voters"]) == 3
+        and partition["leader"]
+        and sum(bool(r["votes"] and not r["problem"] and r["lag"] <= LAG_MAX) for r in partition["replicas"]) == 3
+        for partition in status["partitions"]
+    )
 
 
 @dataclass(frozen=True)
@@ -106,9 +120,39 @@ class Cluster:
 
     # Status
 
+    def report(self, *command: Argument) -> Any:
+        """The answer of an `admin` command, also if its exit code says that the cluster is degraded."""
+        result = self.admin.attempt("--timeout", 5, "-o", "json", "admin", *command)
+        assert result.code in (0, 3), repr(result)
+        return result.json()
+
+    def wait_for(self, command: str, condition: Callable[[Any], object], seconds: float = DEADLINE_SECONDS) -> Any:
+        """Returns the first answer of an `admin` command, such as "disk list", that meets the condition."""
+
+        def probe() -> list[Any]:
+            answer = self.report(*command.split())
+            assert condition(answer), f"admin {command}: {json.dumps(answer)}"
+            return [answer]
+
+        return eventually(probe, seconds)[0]
+
     def status(self) -> Any:
         """`admin cluster status`, also of a degraded cluster."""
-        return self.admin.attempt("--timeout", 5, "-o", "json", "admin", "cluster", "status").json()
+        return self.report("cluster", "status")
+
+    def wait_for_status(self, condition: Callable[[Any], object], seconds: float = DEADLINE_SECONDS) -> Any:
+        return self.wait_for("cluster status", condition, seconds)
+
+    def wait_for_problem(self, text: str) -> Any:
+        return self.wait_for_status(lambda status: any(text in problem for problem in status["problems"]))
+
+    def wait_for_voters(self) -> Any:
+        """Waits until every partition has three healthy voters."""
+        return self.wait_for_status(has_three_voters)
+
+    def wait_until_healed(self, seconds: float = DEADLINE_SECONDS) -> Any:
+        """Waits until the cluster is healthy, with three voters."""
+        return self.wait_for_status(lambda status: status["state"] == "healthy" and has_three_voters(status), seconds)
 
     def wait_until_healthy(self) -> Any:
         """Returns the first healthy status."""

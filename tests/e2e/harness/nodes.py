@@ -3,8 +3,10 @@
 import contextlib
 import json
 import os
+import re
 import signal
 from pathlib import Path
+from typing import Any
 
 from harness.programs import Program
 from harness.waiting import eventually
@@ -24,6 +26,7 @@ class Nodes:
     def __init__(self, cloudsync: Program, directory: Path) -> None:
         self.directory = directory
         self.dev = cloudsync.with_options("dev", "cluster", "--dir", directory)
+        self._log_starts: dict[int, int] = {}
 
     def data(self, node: int) -> Path:
         return self.directory / f"node{node}/data"
@@ -31,13 +34,41 @@ class Nodes:
     def config(self, node: int) -> Path:
         return self.directory / f"node{node}/node.toml"
 
+    def disk(self, node: int) -> Path:
+        return self.directory / f"node{node}/disk1"
+
+    def configure(self, **settings: int) -> None:
+        """Changes every setting of these names, in all sections and on all nodes. It applies from their next start."""
+        for config in self.directory.glob("node*/node.toml"):
+            text = config.read_text()
+            for name, value in settings.items():
+                text, count = re.subn(rf"(?m)^{name} = .*", f"{name} = {value}", text)
+                assert count, f"{config} has no {name}"
+            config.write_text(text)
+
     def log(self, node: int) -> str:
-        return (self.directory / f"node{node}/log").read_text(errors="replace")
+        """What the node has logged since `forget_logs`, or else ever."""
+        written = (self.directory / f"node{node}/log").read_bytes()
+        return written[self._log_starts.get(node, 0) :].decode(errors="replace")
+
+    def forget_logs(self) -> None:
+        for log in self.directory.glob("node*/log"):
+            self._log_starts[int(log.parent.name.removeprefix("node"))] = log.stat().st_size
+
+    def wait_for_log(self, node: int, text: str) -> bool:
+        return eventually(lambda: text in self.log(node))
+
+    def plan(self) -> Any:
+        """`cluster.json`, whose `nodes` have the addresses `native`, `control` and `admin`."""
+        return json.loads((self.directory / "cluster.json").read_text())
+
+    def leader(self) -> int:
+        """Waits until a node leads the partition of the namespace `home`."""
+        return eventually(lambda: int(self.dev("leader").text))
 
     def pids(self) -> dict[int, int]:
         """The process of each node that was started and not killed."""
-        record = self.directory / "cluster.json"
-        nodes = json.loads(record.read_text())["nodes"] if record.exists() else []
+        nodes = self.plan()["nodes"] if (self.directory / "cluster.json").exists() else []
         return {number: node["pid"] for number, node in enumerate(nodes, 1) if node["pid"]}
 
     def send(self, node: int, number: int) -> None:
