@@ -8,6 +8,9 @@ import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
+from harness.programs import Program, Sandbox
+from harness.waiting import eventually
+
 CLONE_NEWNET = 0x40000000
 # Below the range from which the kernel assigns ports to other sockets.
 PORTS = range(10_000, 32_000)
@@ -44,3 +47,56 @@ def free_port() -> int:
                 for kind in (socket.SOCK_STREAM, socket.SOCK_DGRAM):
                     held.enter_context(socket.socket(type=kind)).bind(("127.0.0.1", port + offset))
             return port
+
+
+class Host:
+    """Another computer: a network namespace that is linked to ours, which must be private because it is changed."""
+
+    def __init__(self, sandbox: Sandbox, name: str) -> None:
+        self.sandbox = sandbox
+        # Our end of the link.
+        self.link = f"to-{name}"
+        self._ip = sandbox.program("ip")
+        self._pid = sandbox.program("unshare", "--net", "sleep", "infinity").spawn().pid
+        eventually(lambda: Path(f"/proc/{self._pid}/ns/net").readlink() != Path("/proc/thread-self/ns/net").readlink())
+
+    def runs(self, program: Program) -> Program:
+        """The same program on this host."""
+        return program.under("nsenter", "--net", "--target", self._pid)
+
+    def join_bridge(self, bridge: str, address: str, gateway: str) -> None:
+        """Connects the host to a /24 network."""
+        self._connect(address, mtu=1500)
+        self._ip("link", "set", self.link, "master", bridge)
+        self.runs(self._ip)("link", "set", "lo", "up")
+        self.runs(self._ip)("route", "add", "default", "via", gateway)
+
+    def share_loopback(self, number: int) -> None:
+        """Lets the host reach our loopback addresses, with loopback's MTU. Each host needs its own number."""
+        network = f"10.77.{number}"
+        self._connect(f"{network}.2", mtu=65535)
+        self._ip("address", "add", f"{network}.1/24", "dev", self.link)
+        route_localnet = self.sandbox.program("tee", "/proc/sys/net/ipv4/conf/all/route_localnet")
+        route_localnet(stdin="1")
+        self.runs(route_localnet)(stdin="1")
+        self.runs(self._ip)("route", "add", "127.0.0.0/8", "via", f"{network}.1")
+
+    def cut(self) -> None:
+        self._ip("link", "set", self.link, "down")
+
+    def reconnect(self) -> None:
+        self._ip("link", "set", self.link, "up")
+
+    def _connect(self, address: str, mtu: int) -> None:
+        far_end = ("name", "uplink", "mtu", mtu, "netns", self._pid)
+        self._ip("link", "add", self.link, "mtu", mtu, "type", "veth", "peer", *far_end)
+        self.reconnect()
+        self.runs(self._ip)("address", "add", f"{address}/24", "dev", "uplink")
+        self.runs(self._ip)("link", "set", "uplink", "up")
+
+
+def traffic(interface: str) -> tuple[int, int]:
+    """The bytes that one of our interfaces has received and sent."""
+    lines = Path("/proc/thread-self/net/dev").read_text().splitlines()
+    fields = next(line.split(":")[1].split() for line in lines if line.strip().startswith(f"{interface}:"))
+    return int(fields[0]), int(fields[8])

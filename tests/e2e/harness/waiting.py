@@ -10,17 +10,17 @@ T = TypeVar("T")
 DEADLINE_SECONDS = 120.0
 
 
-def eventually(probe: Callable[[], T | None], seconds: float = DEADLINE_SECONDS) -> T:
-    """Returns the probe's first true result. A failed assertion or command counts as "not yet"."""
-    deadline, pause = time.monotonic() + seconds, 0.02
+def eventually(probe: Callable[[], T | None], seconds: float = DEADLINE_SECONDS, longest_pause: float = 0.4) -> T:
+    """Returns the probe's first true result. A failed assertion, command or system call counts as "not yet"."""
+    deadline, pause = time.monotonic() + seconds, min(0.02, longest_pause)
     while True:
         try:
             if result := probe():
                 return result
-            problem = AssertionError(f"the last result was {result!r}")
-        except AssertionError as error:
+            problem: Exception = AssertionError(f"the last result was {result!r}")
+        except (AssertionError, OSError) as error:
             problem = error
         if time.monotonic() > deadline:
             raise AssertionError(f"still not true after {seconds:g} s") from problem
         time.sleep(pause)
-        pause = min(2 * pause, 0.4)
+        pause = min(2 * pause, longest_pause)

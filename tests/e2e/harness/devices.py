@@ -1,0 +1,69 @@
+"""Devices that sync a folder."""
+
+import signal
+from typing import Any
+
+from harness.cluster import Cluster
+from harness.programs import Argument, Process, Program, Result
+from harness.waiting import eventually
+
+
+class Device:
+    """One sign-in with the folder WORK/NAME and a daemon of its own."""
+
+    def __init__(self, cloudsync: Program, name: str) -> None:
+        self.name = name
+        # Replace it before `launch`, to set variables or to run on another host.
+        self.cloudsync = cloudsync
+        self.folder = cloudsync.sandbox.directory / name
+        self._daemon: Process | None = None
+
+    @classmethod
+    def join(cls, cluster: Cluster, login: str, name: str) -> "Device":
+        """Signs a new device in to an existing account."""
+        return cls(cluster.sign_in(login, name), name)
+
+    @property
+    def sync(self) -> Program:
+        """`cloudsync sync` on this device."""
+        return self.cloudsync.with_options("sync")
+
+    @property
+    def daemon(self) -> Process:
+        if self._daemon is None:
+            raise RuntimeError("call `launch` first")
+        return self._daemon
+
+    def launch(self, *arguments: Argument) -> Process:
+        """Starts `sync daemon`, or `sync` with these arguments, and waits until it answers."""
+        daemon = self._daemon = self.sync.spawn(*(arguments or ("daemon",)))
+        eventually(lambda: not daemon.is_running or self.sync("status"))
+        assert daemon.is_running, daemon.output
+        return daemon
+
+    def quit(self) -> bool:
+        """Stops the daemon, which must exit cleanly."""
+        assert self.daemon.stop(signal.SIGTERM) == 0, self.daemon.output[-4000:]
+        return True
+
+    def settle(self) -> Result:
+        """Waits until the daemon has nothing left to do; fails if it has a problem."""
+        return self.sync("status", "--wait")
+
+    def status(self) -> Any:
+        """The status of the first folder."""
+        return self.cloudsync.json("sync", "status")["folders"][0]
+
+    def conflicts(self) -> Any:
+        return self.cloudsync.json("sync", "conflicts")
+
+
+def settle(*devices: Device) -> bool:
+    """Syncs the devices one after the other."""
+    return all(device.settle() for device in devices)
+
+
+def agree(one: Device, other: Device) -> Result:
+    """Syncs two devices with each other; fails unless their folders are then equal."""
+    settle(one, other, one)
+    return one.cloudsync.sandbox.run("diff", "-r", "--no-dereference", "-x", ".cloudsync", one.folder, other.folder)
