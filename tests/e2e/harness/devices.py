@@ -1,6 +1,8 @@
 """Devices that sync a folder."""
 
+import contextlib
 import signal
+from collections.abc import Iterator
 from typing import Any
 
 from harness.cluster import Cluster
@@ -67,3 +69,24 @@ def agree(one: Device, other: Device) -> Result:
     """Syncs two devices with each other; fails unless their folders are then equal."""
     settle(one, other, one)
     return one.cloudsync.sandbox.run("diff", "-r", "--no-dereference", "-x", ".cloudsync", one.folder, other.folder)
+
+
+@contextlib.contextmanager
+def diverging(first: Device, second: Device) -> Iterator[None]:
+    """Pauses `second` for the block, so that the changes of `first` reach the cluster before its own."""
+    second.sync("pause")
+    yield
+    first.settle()
+    second.sync("resume")
+    second.settle()
+
+
+def synced_pair(cluster: Cluster) -> tuple[Device, Device]:
+    """Starts a cluster, and the daemons of ann's devices a and b on the empty folder /box."""
+    cluster.up()
+    cluster.create_account("ann")
+    a, b = (Device.join(cluster, "ann", name) for name in "ab")
+    for device in (a, b):
+        device.sync("--once", device.folder, "/box")
+        device.launch()
+    return a, b

@@ -1,0 +1,170 @@
+"""Random work in a synced folder, with a record of the contents that sync must not lose."""
+
+import hashlib
+import os
+import random
+import shutil
+from collections.abc import Callable, Iterator
+from pathlib import Path
+
+# Few names, so that devices collide often.
+FILE_NAMES = [f"{stem}.{kind}" for stem in "abcdef" for kind in ("txt", "bin")]
+DIR_NAMES = ["p", "q", "r", "s"]
+
+
+def digest(content: bytes) -> str:
+    """The hash that identifies a file's content."""
+    return hashlib.sha256(content).hexdigest()
+
+
+def walk(top: Path) -> Iterator[Path]:
+    """All entries below a directory except sync's own, in a stable order."""
+    for parent, dirs, files in os.walk(top):
+        dirs[:] = sorted(name for name in dirs if name != ".cloudsync")
+        yield from (Path(parent, name) for name in [*dirs, *sorted(files)])
+
+
+def snapshot(top: Path) -> dict[str, str]:
+    """Everything about a tree that sync preserves, except times."""
+
+    def describe(path: Path) -> str:
+        if path.is_symlink():
+            return f"link {path.readlink()}"
+        return "dir" if path.is_dir() else f"{digest(path.read_bytes())[:12]} {path.stat().st_mode & 0o100:o}"
+
+    return {str(path.relative_to(top)): describe(path) for path in walk(top)}
+
+
+def digests(top: Path) -> set[str]:
+    """The contents of all files below a directory."""
+    return {digest(path.read_bytes()) for path in walk(top) if path.is_file() and not path.is_symlink()}
+
+
+class RandomUser:
+    """Works in one folder, and records the contents that must survive."""
+
+    def __init__(self, root: Path, rng: random.Random) -> None:
+        self.root, self.name, self.rng = root, root.name, rng
+        self.outside = root.with_name(f"{root.name}.deleted")
+        self.count = 0
+        # Content that this user wrote and has not overwritten or deleted since: the size and first path, by digest.
+        self.expected: dict[str, tuple[int, Path]] = {}
+
+    def act(self) -> bool:
+        """Makes one random change. False if it was impossible, for example because sync had moved the file."""
+        weights: dict[Callable[[], None], int] = {
+            self.create: 20, self.edit: 25, self.save: 15, self.move: 12, self.swap: 3, self.delete: 8,
+            self.make_dir: 6, self.move_dir: 5, self.delete_dir: 1, self.link: 2, self.toggle_executable: 3,
+        }  # fmt: skip
+        try:
+            self.rng.choices(list(weights), list(weights.values()))[0]()
+        except (OSError, IndexError):
+            return False
+        return True
+
+    def file(self) -> Path:
+        """A random file."""
+        return self.rng.choice([path for path in walk(self.root) if path.is_file() and not path.is_symlink()])
+
+    def dirs(self) -> list[Path]:
+        """All directories below the root."""
+        return [path for path in walk(self.root) if path.is_dir()]
+
+    def free_path(self, names: list[str]) -> Path:
+        """A random unused path."""
+        shallow = [path for path in self.dirs() if len(path.relative_to(self.root).parts) < 3]
+        path = self.rng.choice([self.root, *shallow]) / self.rng.choice(names)
+        if os.path.lexists(path):
+            raise FileExistsError(path)
+        return path
+
+    def content(self, path: Path, old: bytes) -> bytes:
+        """Generates unique content: text with a changed line, or binary data."""
+        self.count += 1
+        mark = f"{self.name} {self.count}\n".encode()
+        if path.suffix == ".txt" and b"\0" not in old:
+            lines = old.splitlines(keepends=True) or [f"line {number}\n".encode() for number in range(30)]
+            lines[self.rng.randrange(len(lines))] = mark
+            return b"".join(lines)
+        size = self.rng.choices([100, 20_000, 1_500_000], [70, 27, 3])[0]
+        return b"\0" + mark + (old[100:size] or self.rng.randbytes(size))
+
+    def wrote(self, path: Path, new: bytes, old: bytes = b"") -> None:
+        """Records that `new` replaced `old`."""
+        self.expected.pop(digest(old), None)
+        self.expected[digest(new)] = (len(new), path)
+
+    def create(self) -> None:
+        """Creates a file."""
+        path = self.free_path(FILE_NAMES)
+        new = self.content(path, b"")
+        with path.open("xb") as file:
+            file.write(new)
+        self.wrote(path, new)
+
+    def edit(self) -> None:
+        """Overwrites a file in place."""
+        path = self.file()
+        with path.open("r+b") as file:
+            old = file.read()
+            new = self.content(path, old)
+            file.seek(0)
+            file.write(new)
+            file.truncate()
+        self.wrote(path, new, old)
+
+    def save(self) -> None:
+        """Replaces a file as editors do, through a temporary file."""
+        path = self.file()
+        new = self.content(path, path.read_bytes())
+        temporary = path.with_name(f"save-{self.name}-{self.count}")
+        temporary.write_bytes(new)
+        self.wrote(path, new)
+        with path.open("rb") as old:
+            temporary.replace(path)
+            self.wrote(path, new, old.read())
+
+    def move(self) -> None:
+        """Moves a file."""
+        self.file().rename(self.free_path(FILE_NAMES))
+
+    def swap(self) -> None:
+        """Exchanges the names of two files."""
+        one, other = self.file(), self.file()
+        self.count += 1
+        temporary = one.with_name(f"swap-{self.name}-{self.count}")
+        if one != other:
+            one.rename(temporary)
+            other.rename(one)
+            temporary.rename(other)
+
+    def delete(self) -> None:
+        """Deletes a file."""
+        path = self.file()
+        with path.open("rb") as old:
+            path.unlink()
+            self.expected.pop(digest(old.read()), None)
+
+    def make_dir(self) -> None:
+        """Creates a directory."""
+        self.free_path(DIR_NAMES).mkdir()
+
+    def move_dir(self) -> None:
+        """Moves a directory, possibly creating a cycle with a move on another device."""
+        self.rng.choice(self.dirs()).rename(self.free_path(DIR_NAMES))
+
+    def delete_dir(self) -> None:
+        """Moves a directory out of the folder, as a file manager's trash does."""
+        self.rng.choice(self.dirs()).rename(self.outside)
+        for gone in digests(self.outside):
+            self.expected.pop(gone, None)
+        shutil.rmtree(self.outside)
+
+    def link(self) -> None:
+        """Creates a dangling symbolic link."""
+        self.free_path(["link"]).symlink_to(f"nowhere-{self.rng.randrange(3)}")
+
+    def toggle_executable(self) -> None:
+        """Flips a file's executable bit."""
+        path = self.file()
+        path.chmod(path.stat().st_mode ^ 0o111)

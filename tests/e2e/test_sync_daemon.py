@@ -1,0 +1,67 @@
+"""The sync daemon itself: its status page, its tray icon, and a start without a cluster."""
+
+import re
+import shutil
+
+import pytest
+
+from harness import eventually
+from harness.devices import Device
+from harness.trees import write
+
+pytestmark = pytest.mark.slow
+
+
+@pytest.fixture
+def device(cluster):
+    cluster.up()
+    device = Device(cluster.user("ann"), "a")
+    device.sync("--once", device.folder, "/box")
+    return device
+
+
+def test_the_status_page_is_private(device, sandbox):
+    device.launch()
+    (device.folder / "<b>").mkdir()
+    device.settle()
+    device.sync("exclude", device.folder / "<b>")
+    device.settle()
+    page, curl = device.cloudsync.json("sync", "status")["page"], sandbox.program("curl", "-sS")
+    assert "excluded: &lt;b&gt;" in curl(page), "the page shows names as text"
+    assert "404" in curl(page.rpartition("/")[0] + "/"), "it needs its secret"
+    assert "403" in curl("-H", "Host: example.org", page), "it refuses other host names"
+
+
+@pytest.mark.skipif(not (shutil.which("dbus-daemon") and shutil.which("gdbus")), reason="it needs D-Bus")
+def test_the_tray_icon_shows_and_pauses_sync(device, sandbox, work):
+    address = f"unix:path={work}/bus"
+    # A bus of our own that can start no services.
+    config = f"""<busconfig><type>session</type><listen>{address}</listen><policy context="default">
+        <allow own="*"/><allow send_destination="*"/><allow receive_sender="*"/></policy></busconfig>"""
+    sandbox.program("dbus-daemon").spawn("--config-file", write(work / "bus.conf", config), "--nofork")
+    eventually((work / "bus").is_socket)
+    device.cloudsync = device.cloudsync.with_env(DBUS_SESSION_BUS_ADDRESS=address)
+    name = f"org.kde.StatusNotifierItem-{device.launch().pid}-1"
+    tray = sandbox.program("gdbus", "call", "--address", address, "--dest", name, "--object-path")
+    menu = tray.with_options("/MenuBar", "--method")
+
+    def icon():
+        get = "org.freedesktop.DBus.Properties.Get"
+        return tray("/StatusNotifierItem", "--method", get, "org.kde.StatusNotifierItem", "IconName")
+
+    assert eventually(lambda: "emblem-default" in icon()), "the tray icon shows that all is synced"
+    [item] = re.findall(r"<\((\d+), \{[^}]*Pause syncing", menu("com.canonical.dbusmenu.GetLayout", 0, 1, "[]").text)
+    assert menu("com.canonical.dbusmenu.Event", item, "clicked", "<0>", 0), "its menu pauses sync"
+    assert eventually(lambda: "media-playback-pause" in icon()), "the icon shows the pause"
+    device.quit()
+
+
+def test_the_daemon_waits_for_its_cluster(cluster, device):
+    assert cluster.stop() == 0
+    write(device.folder / "offline", "offline")
+    assert device.launch("daemon", "--timeout", 1), "the daemon starts without a cluster"
+    assert device.sync.attempt("status", "--wait").code == 1, "it reports being offline"
+    cluster.up()
+    is_synced = eventually(lambda: device.cloudsync("cat", "/box/offline").text == "offline")
+    assert is_synced, "it syncs once the cluster is back"
+    device.quit()

@@ -1,0 +1,182 @@
+"""Three devices do random work while their daemons are killed, suspended and cut off, and nodes are killed.
+
+All trees must end up equal, and no content may be lost. The seed fixes the random choices, but the timing of real
+processes differs from run to run. SEEDS and STEPS size the acceptance run.
+"""
+
+import os
+import random
+import signal
+import time
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+from harness import eventually, network
+from harness.devices import Device
+from harness.random_user import RandomUser, digest, digests, snapshot
+
+REMOTE = "/storm"
+SETTLE_SECONDS = 180
+SEEDS = [int(seed) for seed in os.environ.get("SEEDS", "1 2 3").split()]
+STEPS = int(os.environ.get("STEPS", "3000"))
+
+
+class Victim:
+    """A device whose daemon suffers faults. Each fault returns the function that ends it."""
+
+    def __init__(self, device, number, is_isolated):
+        self.device, self.daemon = device, None
+        self.faults = [self.kill, self.suspend]
+        self.sync = device.sync
+        if is_isolated:
+            self.host = network.Host(device.cloudsync.sandbox, device.name)
+            self.host.share_loopback(number)
+            self.sync = self.host.runs(device.sync)
+            self.faults.append(self.cut)
+
+    def start(self):
+        self.daemon = self.sync.spawn("daemon", "--timeout", 5, "--page", "off", "--no-tray")
+
+    def send(self, number):
+        assert self.daemon.is_running, f"the daemon of {self.device.name} has died"
+        self.daemon.send(number)
+
+    def stop(self, number):
+        self.send(number)
+        self.daemon.wait()
+
+    def kill(self):
+        self.stop(signal.SIGKILL)
+        return self.start
+
+    def suspend(self):
+        self.send(signal.SIGSTOP)
+        return lambda: self.send(signal.SIGCONT)
+
+    def cut(self):
+        self.host.cut()
+        return self.host.reconnect
+
+
+def storm(victims, users, nodes, rng, steps):
+    """Runs the work and the faults, and counts them."""
+
+    def kill_node():
+        node = rng.randint(1, 3)
+        nodes.kill(node)
+        return lambda: nodes.start(node)
+
+    counts, ongoing = Counter(), {}
+    for step in range(steps):
+        counts["changes"] += rng.choice(users).act()
+        # Mostly bursts, with pauses in which sync catches up.
+        time.sleep(rng.choices([0, 0.03, 0.6], [50, 47, 3])[0])
+        for target in [target for target, (last_step, _) in ongoing.items() if last_step <= step]:
+            ongoing.pop(target)[1]()
+        victim = rng.choice(victims)
+        fault = rng.choice(victim.faults + ([kill_node] if nodes else []))
+        target, chance = (nodes, 0.015) if fault is kill_node else (victim, 0.03)
+        if rng.random() < chance and target not in ongoing:
+            ongoing[target] = (step + rng.randint(1, 80), fault())
+            counts[fault.__name__] += 1
+    for _, end in ongoing.values():
+        end()
+    return counts
+
+
+def have_converged(devices):
+    """Every device reports that it is synced, and all trees are equal."""
+    statuses = []
+    for device in devices:
+        status = device.cloudsync.attempt("-o", "json", "sync", "status", "--wait").json()
+        statuses.append(status["folders"][0] if "folders" in status else status)
+        if "mass-deletion" in str(statuses[-1].get("guard")):
+            device.sync("resume", "--delete", device.folder)
+    assert all(status.get("state") == "synced" for status in statuses), statuses
+    first, *others = (snapshot(device.folder) for device in devices)
+    for other in others:
+        assert other == first
+    return True
+
+
+def versions(cloudsync, top, sizes):
+    """The contents of all versions below a remote directory that have one of the sizes."""
+
+    def read(path):
+        wanted = [version["version"] for version in cloudsync.json("history", path) if version["size"] in sizes]
+        return [digest(cloudsync("cat", "--version", version, path).stdout) for version in wanted]
+
+    if not sizes or not cloudsync.attempt("stat", top):
+        return set()
+    files = [entry for entry in cloudsync.json("ls", "-R", top) if entry["kind"] == "file"]
+    with ThreadPoolExecutor(4) as pool:
+        found = pool.map(read, [entry["path"] for entry in files if entry["version"] > 1 or entry["size"] in sizes])
+        return {content for contents in found for content in contents}
+
+
+def find_contents(devices, missing):
+    """Counts the missing contents that each place has, and removes them from `missing`."""
+    cloudsync = devices[0].cloudsync
+
+    def sizes():
+        return {size for size, _ in missing.values()}
+
+    def cluster_trash():
+        cloudsync("mkdir", "/recovered")
+        ids = [entry["id"] for entry in cloudsync.json("trash", "list")] if missing else []
+        with ThreadPoolExecutor(4) as pool:
+            list(pool.map(lambda entry: cloudsync("trash", "restore", entry, f"/recovered/{entry}"), ids))
+        return versions(cloudsync, "/recovered", sizes())
+
+    places = {
+        "tree": lambda: digests(devices[0].folder),
+        "conflict list": lambda: versions(cloudsync, "/.cloudsync/conflicts", sizes()),
+        "history": lambda: versions(cloudsync, REMOTE, sizes()),
+        "cluster trash": cluster_trash,
+        "local trash": lambda: set().union(*(digests(device.folder / ".cloudsync/trash") for device in devices)),
+    }
+    return {name: sum(bool(missing.pop(content, None)) for content in contents()) for name, contents in places.items()}
+
+
+@pytest.fixture
+def is_isolated():
+    """Whether the test has a network of its own. Without one, no links are cut."""
+    with network.new_namespace() as is_entered:
+        yield is_entered
+
+
+@pytest.mark.timeout(3600)
+@pytest.mark.parametrize(
+    ("node_count", "seed", "steps"),
+    [
+        pytest.param(1, 1, 150, marks=pytest.mark.slow),
+        *(pytest.param(3, seed, STEPS, marks=pytest.mark.acceptance) for seed in SEEDS),
+    ],
+)
+def test_three_devices_converge_and_lose_nothing(is_isolated, cluster, work, node_count, seed, steps):
+    nodes = None
+    if node_count == 1:
+        cluster.up()
+    else:
+        nodes = cluster.up_nodes("--nodes", node_count, "--zones", node_count, "--profile", "1+1")
+    cluster.create_account("ann")
+    devices = [Device.join(cluster, "ann", name) for name in "abc"]
+    users = [RandomUser(device.folder, random.Random(f"{seed} {index}")) for index, device in enumerate(devices)]
+    victims = [Victim(device, number, is_isolated) for number, device in enumerate(devices)]
+    # Retention must not thin out the history that is checked.
+    devices[0].cloudsync("policy", "set", "--hold")
+    for victim in victims:
+        victim.device.sync("--once", victim.device.folder, REMOTE)
+        victim.start()
+
+    print("work and faults:", dict(storm(victims, users, nodes, random.Random(seed), steps)))
+    assert eventually(lambda: have_converged(devices), SETTLE_SECONDS), "all trees are equal"
+    for victim in victims:
+        victim.stop(signal.SIGTERM)
+    devices[0].cloudsync("get", REMOTE, work / "copy")
+    assert snapshot(work / "copy") == snapshot(devices[0].folder), "the cluster has the same tree"
+    missing = {content: origin for user in users for content, origin in user.expected.items()}
+    print(len(missing), "contents must survive; found in:", find_contents(devices, missing))
+    assert not missing, "no content is lost"
