@@ -2,6 +2,7 @@
 
 import contextlib
 import ctypes
+import os
 import random
 import socket
 import subprocess
@@ -16,6 +17,9 @@ CLONE_NEWNET = 0x40000000
 PORTS = range(10_000, 32_000)
 
 libc = ctypes.CDLL(None, use_errno=True)
+CURRENT_NAMESPACE = Path("/proc/thread-self/ns/net")
+# This module is imported before any namespace is entered.
+first_namespace = os.open(CURRENT_NAMESPACE, os.O_RDONLY)
 
 
 def enter_new_namespace() -> bool:
@@ -26,16 +30,32 @@ def enter_new_namespace() -> bool:
     return True
 
 
+def _return_to(namespace: int) -> None:
+    if libc.setns(namespace, CLONE_NEWNET) != 0:
+        raise OSError(ctypes.get_errno(), "cannot return to an earlier network")
+
+
 @contextlib.contextmanager
 def new_namespace() -> Iterator[bool]:
     """Like `enter_new_namespace`, but returns to the previous network afterwards."""
-    with Path("/proc/thread-self/ns/net").open() as previous:
+    with CURRENT_NAMESPACE.open() as previous:
         is_entered = enter_new_namespace()
         try:
             yield is_entered
         finally:
-            if is_entered and libc.setns(previous.fileno(), CLONE_NEWNET) != 0:
-                raise OSError(ctypes.get_errno(), "cannot return to the previous network")
+            if is_entered:
+                _return_to(previous.fileno())
+
+
+@contextlib.contextmanager
+def machine_network() -> Iterator[None]:
+    """The network in which the tests were started, for installing packages. Start no servers in it."""
+    with CURRENT_NAMESPACE.open() as previous:
+        _return_to(first_namespace)
+        try:
+            yield
+        finally:
+            _return_to(previous.fileno())
 
 
 def free_port() -> int:
@@ -58,7 +78,7 @@ class Host:
         self.link = f"to-{name}"
         self._ip = sandbox.program("ip")
         self._pid = sandbox.program("unshare", "--net", "sleep", "infinity").spawn().pid
-        eventually(lambda: Path(f"/proc/{self._pid}/ns/net").readlink() != Path("/proc/thread-self/ns/net").readlink())
+        eventually(lambda: Path(f"/proc/{self._pid}/ns/net").readlink() != CURRENT_NAMESPACE.readlink())
 
     def runs(self, program: Program) -> Program:
         """The same program on this host."""
