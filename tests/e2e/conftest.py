@@ -9,8 +9,11 @@ from collections.abc import Generator, Iterator
 from pathlib import Path
 
 import pytest
+from _pytest.assertion import util as assertions
 
-from harness import Cluster, Sandbox, network
+from harness import Cluster, Sandbox, environments, network
+
+pytest_plugins = ["harness.s3_fixtures"]
 
 LOG_TAIL_SIZE = 3000
 open_sandboxes: list[Sandbox] = []
@@ -19,8 +22,22 @@ totals: Counter[str] = Counter()
 
 
 @pytest.fixture(scope="session", autouse=True)
-def worker_network() -> None:
+def worker_network(request: pytest.FixtureRequest) -> None:
+    # Installing needs the real network.
+    for name in {mark.args[0] for item in request.session.items for mark in item.iter_markers("environment")}:
+        environments.install(name)
     network.enter_new_namespace()
+
+
+@pytest.fixture(autouse=True)
+def cheap_comparisons(monkeypatch: pytest.MonkeyPatch) -> None:
+    """For `pytest_assertion_pass`, pytest diffs equal values too, which takes up to two seconds per megabyte."""
+    if explain := assertions._reprcompare:
+
+        def explain_differences(operator: str, left: object, right: object) -> str | None:
+            return None if operator == "==" and left == right else explain(operator, left, right)
+
+        monkeypatch.setattr(assertions, "_reprcompare", explain_differences)
 
 
 @pytest.fixture
