@@ -11,6 +11,10 @@ from typing import Any
 from harness.programs import Program
 from harness.waiting import eventually
 
+# What a node logs when its peers refuse its metadata store, and when it has discarded one.
+REFUSED = "this store takes no part any more"
+ABANDONED = "was abandoned; peers are filling store"
+
 
 def is_running(pid: int) -> bool:
     """A zombie does not count."""
