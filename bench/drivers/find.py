@@ -1,14 +1,15 @@
-#!/usr/bin/env python3
-"""The search measurements of bench-find.sh: `find_bench.py BINARY WORK INPUT`.
+"""Compares search with PostgreSQL.
 
 Both systems get the same names, documents, queries and writes, from the same client code, and return the best 20 hits,
 with snippets for text. CloudSync is queried through its web API as a signed-in user, so its times include access checks
 and paths. PostgreSQL has neither, and builds its indexes in bulk after loading.
 
 Words are made up and follow Zipf's law. Queries leave out the 100 commonest, as a list of stop words would.
-"""
 
-from __future__ import annotations
+Variables, with their defaults: FIND_PARTS="cloudsync postgres uploads", FIND_NAMES=1000000, FIND_DOCUMENTS=100000,
+FIND_ASKERS=8, FIND_SECONDS=15 for each kind of query, FIND_PAUSE_MS=0 between a client's queries, FIND_WRITES=20 a
+second, FIND_UPLOAD_FILES=50000, FIND_UPLOAD_RUNS=3. The input files are kept in /dev/shm.
+"""
 
 import contextlib
 import itertools
@@ -30,17 +31,16 @@ from functools import partial
 from pathlib import Path
 from typing import Protocol
 
-from bench_node import Api, Node, run, timed, until
+from measuring import memory_bytes, print_load, private_network, require_postgres, scratch, setting, timed, until
+from search_node import Api, SearchNode
 
 PARTS = os.environ.get("FIND_PARTS", "cloudsync postgres uploads").split()
-NAMES = int(os.environ.get("FIND_NAMES", 1_000_000))
-DOCUMENTS = int(os.environ.get("FIND_DOCUMENTS", 100_000))
-ASKERS = int(os.environ.get("FIND_ASKERS", 8))
+NAMES, DOCUMENTS = setting("FIND_NAMES", 1_000_000), setting("FIND_DOCUMENTS", 100_000)
+ASKERS = setting("FIND_ASKERS", 8)
 SECONDS = float(os.environ.get("FIND_SECONDS", 15))
 PAUSE = float(os.environ.get("FIND_PAUSE_MS", 0)) / 1000
 WRITES = float(os.environ.get("FIND_WRITES", 20))
-UPLOAD_FILES = int(os.environ.get("FIND_UPLOAD_FILES", 50_000))
-UPLOAD_RUNS = int(os.environ.get("FIND_UPLOAD_RUNS", 3))
+UPLOAD_FILES, UPLOAD_RUNS = setting("FIND_UPLOAD_FILES", 50_000), setting("FIND_UPLOAD_RUNS", 3)
 VOCABULARY, STOP_WORDS, DOCUMENT_WORDS, FOLDER_FILES, QUERIES = 100_000, 100, 300, 1000, 20_000
 
 Figures = dict[str, str]
@@ -72,7 +72,9 @@ class Corpus:
     def file_names(self) -> Iterator[str]:
         """Names in three common styles, of types that have neither text nor a thumbnail."""
         for number, (one, two) in enumerate(self.names):
-            yield (f"{one} {two} {number}.zip", f"{one}{two.title()}{number}.mp3", f"{one}_{two}-{number}.dat")[number % 3]
+            yield (f"{one} {two} {number}.zip", f"{one}{two.title()}{number}.mp3", f"{one}_{two}-{number}.dat")[
+                number % 3
+            ]
 
     def document(self, number: int) -> str:
         """The text of a document."""
@@ -110,8 +112,8 @@ class Client(Protocol):
 class CloudSync:
     """A client of the web API."""
 
-    def __init__(self, token: str) -> None:
-        self.api = Api(token)
+    def __init__(self, url: str, token: str) -> None:
+        self.api = Api(url, token)
 
     def search(self, query: Query) -> list[str]:
         fields = "text" if query.is_text else "names"
@@ -152,9 +154,12 @@ class Postgres:
         words = " ".join(query.words)
         if query.is_text:
             wanted = f"plainto_tsquery('simple', '{words}')"
-            best = f"select name, body from documents where words @@ {wanted} order by ts_rank(words, {wanted}) desc limit 20"
+            matching = f"select name, body from documents where words @@ {wanted}"
+            best = f"{matching} order by ts_rank(words, {wanted}) desc limit 20"
             return self.sql(f"select name, ts_headline('simple', body, {wanted}) from ({best}) best")
-        matches = f"'{words}' <% name" if query.has_typo else " and ".join(f"name ilike '%{word}%'" for word in query.words)
+        matches = (
+            f"'{words}' <% name" if query.has_typo else " and ".join(f"name ilike '%{word}%'" for word in query.words)
+        )
         return self.sql(f"select name from names where {matches} order by similarity(name, '{words}') desc limit 20")
 
     def write(self, name: str, text: str) -> None:
@@ -186,13 +191,17 @@ def write(connect: Callable[[], Client], prefix: str, texts: list[str]) -> float
 
 def probe(connect: Callable[[], Client], is_text: bool) -> list[float]:
     """Stores documents with a new word, and returns the times from each acknowledgement until it is found."""
-    client, delays, end = connect(), [], time.monotonic() + SECONDS
+    client, delays, end = connect(), list[float](), time.monotonic() + SECONDS
     rng = random.Random(is_text)
+
+    def is_hit(name: str, query: Query) -> bool:
+        return name in client.search(query)
+
     while time.monotonic() < end:
         word = "".join(rng.choices("cjqxyz", k=14))
         name = f"probe{len(delays)}.txt" if is_text else f"{word}.txt"
         client.write(name, word if is_text else "probe")
-        delays.append(timed(lambda: until(lambda: name in client.search(Query((word,), is_text)), f"{name} is found")))
+        delays.append(timed(until, partial(is_hit, name, Query((word,), is_text)), 0.02))
         # Without a random pause, every probe would start just after an index commit.
         time.sleep(rng.uniform(0, 0.5))
     return delays
@@ -200,7 +209,7 @@ def probe(connect: Callable[[], Client], is_text: bool) -> list[float]:
 
 def measure_queries(connect: Callable[[], Client], corpus: Corpus) -> Figures:
     """Runs a phase of name queries and one of text queries, each with writes going on."""
-    figures = {}
+    figures: Figures = {}
     for kind, queries in (("name", corpus.name_queries()), ("text", corpus.text_queries())):
         texts = [corpus.document(DOCUMENTS + len(figures) * QUERIES + n) for n in range(int(WRITES * SECONDS))]
         share = len(queries) // ASKERS
@@ -234,12 +243,10 @@ def write_tree(top: Path, files: Iterator[tuple[str, str]]) -> int:
     """Writes files into numbered folders. Returns the number of files and folders."""
     count = 0
     for count, (name, text) in enumerate(files, 1):
-        folder = f"{top}/{(count - 1) // FOLDER_FILES}"
+        folder = top / str((count - 1) // FOLDER_FILES)
         if count % FOLDER_FILES == 1:
-            os.makedirs(folder)
-        file = os.open(f"{folder}/{name}", os.O_CREAT | os.O_WRONLY, 0o644)
-        os.write(file, text.encode())
-        os.close(file)
+            folder.mkdir(parents=True)
+        (folder / name).write_bytes(text.encode())
     return count + math.ceil(count / FOLDER_FILES) + 1
 
 
@@ -251,9 +258,10 @@ def rows(table: Path) -> Iterator[tuple[str, str]]:
             yield name, text
 
 
-def measure_cloudsync(binary: str, work: Path, source: Path, corpus: Corpus) -> Figures:
+def measure_cloudsync(source: Path, corpus: Corpus) -> Figures:
     """Uploads the names, then the documents, and searches them."""
-    with Node(binary, work / "find", has_search=True) as node:
+    with scratch() as sandbox:
+        node = SearchNode(sandbox, has_search=True)
         count, seconds, sizes = 0, [], []
         for part in ("names", "documents"):
             count += write_tree(source / part, rows(source / f"{part}.tsv"))
@@ -267,36 +275,39 @@ def measure_cloudsync(binary: str, work: Path, source: Path, corpus: Corpus) -> 
             shutil.rmtree(source / part)
         figures = load_figures((seconds[0], seconds[1]), (sizes[0], sizes[1] - sizes[0]))
         figures["cached text bytes per document"] = f"{jobs['cache_bytes'] / DOCUMENTS:,.0f}"
-        figures |= measure_queries(partial(CloudSync, node.token), corpus)
-        return figures | {"peak memory of the whole node": f"{node.peak_memory() / 1e6:,.0f} MB"}
+        figures |= measure_queries(partial(CloudSync, node.cluster.web, node.token), corpus)
+        return figures | {
+            "peak memory of the whole node": f"{memory_bytes(node.cluster.server, 'VmHWM') / 1e6:,.0f} MB"
+        }
 
 
 @contextlib.contextmanager
-def postgres(data: Path) -> Iterator[Postgres]:
-    """Runs the newest installed server, with enough memory to hold all data."""
-    programs = max(Path("/usr/lib/postgresql").iterdir(), key=lambda version: float(version.name)) / "bin"
-    as_user = ("setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups")
-    data.mkdir()
-    shutil.chown(data, "postgres")
-    run(*as_user, programs / "initdb", "-D", data, "--auth=trust", "--no-locale", "-E", "UTF8")
+def postgres(programs: Path) -> Iterator[Postgres]:
+    """Runs a server with enough memory to hold all data."""
     settings = "-c shared_buffers=2GB -c maintenance_work_mem=1GB -c work_mem=64MB -c max_wal_size=8GB -c jit=off"
     # The default of 0.6 misses a typo in a short word.
     settings += " -c pg_trgm.word_similarity_threshold=0.5 -c unix_socket_directories="
-    run(*as_user, programs / "pg_ctl", "-D", data, "-l", data / "log", "-o", settings, "-w", "start")
-    try:
+    with scratch() as sandbox:
+        shutil.chown(sandbox.directory, "postgres")
+        as_user = sandbox.program("setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups")
+        as_user(programs / "initdb", "-D", "data", "--auth=trust", "--no-locale", "-E", "UTF8")
+        control = as_user.with_options(programs / "pg_ctl", "-D", "data")
+        control("-l", "log", "-o", settings, "-w", "start")
+        sandbox.cleanup.callback(control, "-m", "immediate", "stop")
         yield Postgres()
-    finally:
-        run(*as_user, programs / "pg_ctl", "-D", data, "-m", "immediate", "stop")
 
 
-def measure_postgres(work: Path, source: Path, corpus: Corpus) -> Figures:
+def measure_postgres(programs: Path, source: Path, corpus: Corpus) -> Figures:
     """Loads and searches the same data, with trigrams for names and full-text search for documents."""
-    with postgres(work / "postgres") as server:
+    # The server reads the tables as its own user.
+    source.chmod(0o755)
+    with postgres(programs) as server:
         names = f"""create extension pg_trgm; create table names (name text); copy names from '{source}/names.tsv';
             create index by_name on names using gin (name gin_trgm_ops)"""
         # Keeping the vectors inside their rows makes ranking faster.
         documents = f"""create table documents (name text, body text,
-                words tsvector generated always as (to_tsvector('simple', body)) stored) with (toast_tuple_target = 8160);
+                words tsvector generated always as (to_tsvector('simple', body)) stored)
+                with (toast_tuple_target = 8160);
             copy documents (name, body) from '{source}/documents.tsv';
             create index by_words on documents using gin (words); insert into names select name from documents"""
         seconds = timed(lambda: server.sql(names))
@@ -312,26 +323,32 @@ def measure_postgres(work: Path, source: Path, corpus: Corpus) -> Figures:
         return figures | measure_queries(Postgres, corpus)
 
 
-def measure_uploads(binary: str, work: Path, source: Path) -> str:
+def measure_uploads(source: Path) -> str:
     """Uploads the same documents to new clusters, alternating between search off and on."""
     count = min(UPLOAD_FILES, DOCUMENTS)
     write_tree(source / "upload", itertools.islice(rows(source / "documents.tsv"), count))
     rates: dict[bool, list[float]] = {False: [], True: []}
     for has_search in (False, True) * UPLOAD_RUNS:
-        with Node(binary, work / "upload", has_search) as node:
+        with scratch() as sandbox:
+            node = SearchNode(sandbox, has_search)
             os.sync()
-            rates[has_search].append(count / timed(lambda: node.user("put", source / "upload", "/upload")))
-        shutil.rmtree(work / "upload")
+            rates[has_search].append(count / timed(node.user, "put", source / "upload", "/upload"))
     off, on = (f"{statistics.median(each):,.0f} ({min(each):,.0f} to {max(each):,.0f})" for each in rates.values())
     change = statistics.median(rates[True]) / statistics.median(rates[False]) - 1
     return f"Documents uploaded a second: {off} with search off, {on} with search on: {change:+.1%}"
 
 
-def main() -> None:
-    """Runs the chosen parts and prints a Markdown table."""
-    binary, work, source = sys.argv[1], Path(sys.argv[2]), Path(sys.argv[3])
+def run() -> None:
     if unknown := set(PARTS) - {"cloudsync", "postgres", "uploads"}:
-        sys.exit(f"bench-find: FIND_PARTS may contain cloudsync, postgres and uploads, but not {unknown.pop()}")
+        sys.exit(f"bench: FIND_PARTS may contain cloudsync, postgres and uploads, but not {unknown.pop()}")
+    programs = require_postgres() if "postgres" in PARTS else None
+    print_load()
+    with private_network(), scratch("/dev/shm") as source:
+        compare(source.directory, programs)
+
+
+def compare(source: Path, postgres_programs: Path | None) -> None:
+    """Runs the chosen parts and prints a Markdown table."""
     corpus = Corpus()
     with (source / "names.tsv").open("w") as names, (source / "documents.tsv").open("w") as documents:
         names.writelines(f"{name}\n" for name in corpus.file_names())
@@ -340,16 +357,12 @@ def main() -> None:
     print(f"{NAMES:,} names, {DOCUMENTS:,} documents of {size:,} bytes, {ASKERS} askers\n", flush=True)
     columns = {}
     if "cloudsync" in PARTS:
-        columns["CloudSync"] = measure_cloudsync(binary, work, source, corpus)
-    if "postgres" in PARTS:
-        columns["PostgreSQL"] = measure_postgres(work, source, corpus)
+        columns["CloudSync"] = measure_cloudsync(source, corpus)
+    if postgres_programs:
+        columns["PostgreSQL"] = measure_postgres(postgres_programs, source, corpus)
     if columns:
         print(f"| | {' | '.join(columns)} |\n|---|{'--:|' * len(columns)}")
         for row in next(iter(columns.values())):
             print(f"| {row} | {' | '.join(figures.get(row, '') for figures in columns.values())} |", flush=True)
     if "uploads" in PARTS:
-        print(f"\n{measure_uploads(binary, work, source)}")
-
-
-if __name__ == "__main__":
-    main()
+        print(f"\n{measure_uploads(source)}")
