@@ -1,0 +1,245 @@
+"""Freezes a data directory in the current formats, which every later version must open.
+
+    tools/python.sh python tests/e2e/freeze.py NAME
+
+It writes NAME.tar.xz, and NAME.json with what must be read back. The directory contains inline, chunked, versioned and
+pre-1970 files; directories, links and copies; trash entries; namespaces, one of them split off; rotated keys; a content
+policy; a moved slot; an account with a group, a retention policy, a pinned version and an S3 object; a shared folder,
+links, a conflict, a search index, a synced folder and a mount. The cluster has been restored from a backup.
+
+CLOUDSYNC_BIN selects the program that writes it. It needs FUSE. See docs/internals/formats/README.md.
+"""
+
+import argparse
+import contextlib
+import hashlib
+import itertools
+import json
+import os
+import random
+import re
+import shutil
+import signal
+import tarfile
+import tempfile
+from pathlib import Path
+from typing import Any
+
+from harness import Cluster, Program, Sandbox, eventually
+from harness.frozen_node import FROZEN, FrozenNode, content, fixed_ports
+from harness.frozen_state import Inspector
+
+MODIFIED = "2026-01-02T03:04:05.678901234Z"
+
+
+class Freezer:
+    def __init__(self, sandbox: Sandbox) -> None:
+        listen = f"127.{random.randrange(50, 250)}.{random.randrange(1, 251)}.{random.randrange(1, 251)}:7400"
+        self.cluster = Cluster(sandbox)
+        self.node = FrozenNode(self.cluster, listen)
+        self.admin, self.work = self.cluster.admin, sandbox.directory
+        # The digest of every version, by namespace, path and number.
+        self.versions: dict[str, dict[str, dict[str, str]]] = {}
+        # tar keeps only whole seconds exactly.
+        self._seconds = itertools.count(1_767_225_601)
+
+    def put(self, path: str, size: int, modified: str = MODIFIED, mode: int = 0o644, namespace: str = "home") -> None:
+        """Stores a new version and records its content. Ann owns every namespace but `home`."""
+        file, data = self.work / "file", os.urandom(size)
+        file.write_bytes(data)
+        file.chmod(mode)
+        self.cluster.sandbox.run("touch", "-d", modified, file)
+        owner = self.admin if namespace == "home" else self.cluster.acting_as("ann")
+        owner("--namespace", namespace, "put", file, path)
+        versions = self.versions.setdefault(namespace, {}).setdefault(path, {})
+        versions[str(len(versions) + 1)] = hashlib.sha256(data).hexdigest()
+
+    def write(self, file: Path, text: str) -> None:
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.write_bytes(content(text))
+        seconds = next(self._seconds)
+        os.utime(file, (seconds, seconds))
+
+    def stop(self) -> None:
+        assert self.cluster.stop(signal.SIGINT) == 0
+
+    def start_from_backup(self) -> None:
+        self.node.start()
+        self.admin("mkdir", "-p", "/dir/below/deep")
+        self.put("/inline", 1000)
+        self.admin("admin", "backup", "create", "backup")
+        self.stop()
+        shutil.rmtree(self.work / "data/meta")
+        self.admin("admin", "backup", "restore", "backup", "--data", "data")
+        self.node.start()
+        self.cluster.wait_until_healthy()
+
+    def add_files(self) -> None:
+        admin = self.admin
+        self.put("/empty", 0)
+        self.put("/dir/old", 3000, "1965-03-01T12:00:00.123456789Z", mode=0o751)
+        self.put("/dir/chunked", 120_000)
+        self.put("/dir/versions", 90_000)
+        self.put("/dir/versions", 500)
+        self.put("/dir/below/gone", 2000)
+        admin("admin", "key", "rotate")
+        self.put("/dir/versions", 100_000, "1969-12-31T23:59:59.999999999Z")
+        self.put("/after-rotation", 70_000)
+        self.put("/dir/below/replaced", 700)
+        admin("ln", "../inline", "/dir/link")
+        admin("cp", "/dir/old", "/dir/below/copy")
+        admin("mv", "/after-rotation", "/dir/below/deep/moved")
+        admin("mv", "-f", "/dir/below/copy", "/dir/below/replaced")
+        # A file that replaced another has its own history.
+        del self.versions["home"]["/dir/below/replaced"]
+        admin("rm", "/dir/below/gone")
+        admin("mkdir", "/split")
+        self.put("/split/file", 60_000)
+        admin("admin", "namespace", "split", "/split")
+        admin("admin", "namespace", "create", "team", "--owner", "user/ann")
+        admin("admin", "cert", "issue", "user/ann", "--out", "ann.cred")
+        self.put("/theirs", 4000, namespace="team")
+        admin("admin", "region", "policy", "team", "home-first")
+        admin("admin", "slot", "move", "home", admin.json("admin", "slot", "show", "home")["partition"] % 4 + 1)
+        admin("mkdir", "-p", "/removed/with")
+        self.put("/removed/with/content", 1500)
+        admin("rm", "-r", "/removed")
+
+    def add_ann(self) -> Inspector:
+        admin = self.admin
+        account = self.cluster.create_account("ann", "--quota", "5GB", "--email", "ann@example.org")
+        admin("group", "create", "family")
+        admin("group", "add", "family", "ann")
+        admin("access", "grant", "viewer", "group/family")
+        admin("policy", "set", "--newest", 7)
+        admin("pin", "/dir/versions", 1, "--name", "first draft")
+        inspector = Inspector(self.cluster, account.cluster)
+        inspector.ann()
+        (self.work / "object").write_text("an object\n")
+        self.node.s3(inspector.s3_key, "frozen", "-X", "PUT")
+        self.node.s3(inspector.s3_key, "frozen/deep/key", "-T", "object")
+        return inspector
+
+    def sign_in(self, login: str, name: str) -> Program:
+        account, device = self.cluster.accounts[login], self.node.device(name)
+        device(
+            "login", login, "--device", name, "--cluster", account.cluster, "--password-stdin", stdin=account.password
+        )
+        return device
+
+    def add_synced_folder(self, laptop: Program, desktop: Program) -> None:
+        """The desktop wins a conflict, and the laptop is left with changes in both directions."""
+        box, other = self.node.devices / "box", self.work / "desktop"
+        other.mkdir()
+        for name in ("docs/kept", "edited", "deleted", "conflict"):
+            self.write(box / name, name)
+        laptop("sync", "--once", box, "/box")
+        desktop("sync", "--once", other, "/box")
+        self.write(other / "conflict", "theirs")
+        self.write(box / "conflict", "mine")
+        desktop("sync", "--once", other, "/box")
+        laptop("sync", "--once", box, "/box")
+        self.write(box / "edited", "edited offline")
+        (box / "deleted").unlink()
+        desktop("put", "-", "/box/arrived", stdin=content("from the desktop"))
+
+    def add_shared_folder(self, laptop: Program, carl: Program) -> None:
+        laptop("mkdir", "/photos")
+        laptop("put", "-", "/photos/one", stdin=content("photo"))
+        laptop("put", "-", "/photos/AnnualReport.md", stdin="The budget covers the lighthouse.\n")
+        laptop("share", "/photos", "carl", "--role", "editor")
+        carl("shared", "add", f"id:{carl.json('shared')[0]['namespace']}", "/from-bob")
+        laptop("link", "create", "/photos", "--out", "devices/viewer.cred")
+        laptop("link", "create", "/photos", "--role", "uploader", "--out", "devices/uploader.cred")
+        eventually(lambda: "/from-bob/AnnualReport.md" in carl("find", "lighthouse"))
+
+    def add_mount(self, laptop: Program) -> None:
+        laptop("mkdir", "/drive")
+        for name in ("read", "changed", "renamed", "removed"):
+            laptop("put", "-", f"/drive/{name}", stdin=content(name))
+        for file in self.node.mount.start("/drive").path.iterdir():
+            file.read_bytes()
+
+    def change_mount_offline(self) -> None:
+        """Changes that the mount cannot send before it is killed."""
+        drive = self.node.mount.path
+        (drive / "new").mkdir()
+        (drive / "new/file").write_bytes(content("written offline"))
+        (drive / "changed").write_bytes(content("changed offline"))
+        (drive / "renamed").rename(drive / "new/moved")
+        (drive / "removed").unlink()
+        self.cluster.sandbox.run("sync", drive / "new/file", drive / "changed", drive)
+        self.node.mount.stop(signal.SIGKILL)
+
+    def is_indexed(self) -> bool:
+        nodes = self.admin.json("admin", "jobs")["nodes"]
+        return not any(node["namespaces_behind"] + node["running"] + sum(node["waiting"].values()) for node in nodes)
+
+    def fill(self) -> dict[str, Any]:
+        """Leaves `data` and `devices` to be packed, and returns the manifest."""
+        devices = self.node.devices
+        devices.mkdir()
+        self.start_from_backup()
+        self.add_files()
+        inspector = self.add_ann()
+        for login in ("bob", "carl"):
+            self.cluster.create_account(login)
+        laptop = self.sign_in("bob", "laptop")
+        self.add_synced_folder(laptop, self.sign_in("bob", "desktop"))
+        self.add_shared_folder(laptop, self.sign_in("carl", "carl"))
+        self.add_mount(laptop)
+        eventually(self.is_indexed)
+        manifest = inspector.describe()
+        self.stop()
+        self.change_mount_offline()
+        self.cluster.sandbox.run("rm", "-rf", *devices.glob("desktop.*"), *devices.glob("*.sync"))
+        settings = devices / "laptop.sync.toml"
+        settings.write_text(settings.read_text().replace(str(self.work), "WORK"))
+        return manifest | {
+            "listen": self.cluster.listen,
+            "made_by": self.admin("--version").text.strip(),
+            "line": self.cluster.accounts["ann"].cluster,
+            # Only of the files that are still at their original paths.
+            "versions": {
+                name: {path: digests for path, digests in paths.items() if path in manifest["trees"][name]["history"]}
+                for name, paths in self.versions.items()
+            },
+        }
+
+
+def without_owner(member: tarfile.TarInfo) -> tarfile.TarInfo:
+    member.uid = member.gid = 0
+    member.uname = member.gname = ""
+    return member
+
+
+def take(name: str, directory: Path) -> None:
+    with tempfile.TemporaryDirectory() as temporary, contextlib.closing(Sandbox(Path(temporary).resolve())) as sandbox:
+        work = sandbox.directory
+        manifest = Freezer(sandbox).fill() | {"name": name}
+        (work / f"{name}.json").write_text(json.dumps(manifest, indent=1, sort_keys=True) + "\n")
+        # Preallocated space is beyond the end of a file, so it does not enlarge the archive.
+        with tarfile.open(work / f"{name}.tar.xz", "w:xz", preset=9) as archive:
+            for member in ("data", "devices"):
+                archive.add(work / member, member, filter=without_owner)
+        directory.mkdir(parents=True, exist_ok=True)
+        for file in (f"{name}.json", f"{name}.tar.xz"):
+            shutil.move(work / file, directory / file)
+            print(f"{directory / file}: {(directory / file).stat().st_size} bytes")
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("name")
+    parser.add_argument("directory", nargs="?", type=Path, default=FROZEN, help="tests/frozen unless given")
+    arguments = parser.parse_args()
+    if not re.fullmatch(r"[A-Za-z0-9._-]+", arguments.name):
+        parser.error("a name consists of letters, digits, dots, dashes and underscores")
+    if (archive := arguments.directory / f"{arguments.name}.tar.xz").exists():
+        parser.exit(1, f"{archive} already exists, and fixtures are immutable\n")
+    with fixed_ports():
+        take(arguments.name, arguments.directory)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,52 @@
+"""The node of a frozen directory, with the devices that were frozen beside it.
+
+A node is known by its address, so each frozen directory has its own in 127.0.0.0/8 and must be opened there.
+"""
+
+import contextlib
+import fcntl
+from collections.abc import Iterator
+from pathlib import Path
+
+from harness import network
+from harness.cluster import Cluster
+from harness.mounts import Mount
+from harness.programs import ROOT, Argument, Process, Program, Result
+
+FROZEN = ROOT / "tests/frozen"
+
+
+@contextlib.contextmanager
+def fixed_ports() -> Iterator[None]:
+    """A network of its own. Users who cannot have one take turns in the one that they share."""
+    with network.new_namespace(), Path("/proc/thread-self/ns/net").open() as namespace:
+        fcntl.flock(namespace, fcntl.LOCK_EX)
+        yield
+
+
+def content(text: str) -> bytes:
+    """A binary file that is determined by the text and too large to be stored inline."""
+    return f"{text}\n".encode() + bytes(6000)
+
+
+class FrozenNode:
+    def __init__(self, cluster: Cluster, listen: str) -> None:
+        cluster.listen = listen
+        self.cluster = cluster
+        self.devices = cluster.work / "devices"
+        # Of the laptop's /drive.
+        self.mount = Mount(self.device("laptop"), "drive")
+        self.mount.state = self.devices / "mount.state"
+        self._s3 = f"{listen.rpartition(':')[0]}:7480"
+
+    def start(self, *, serves_s3: bool = True) -> Process:
+        # Frozen directories name their disks by relative paths.
+        self.cluster.data = Path("data")
+        return self.cluster.up(*(("--s3", self._s3) if serves_s3 else ()))
+
+    def device(self, name: str) -> Program:
+        return self.cluster.acting_as(f"devices/{name}")
+
+    def s3(self, key: str, path: str, *options: Argument) -> Result:
+        signing = ("--aws-sigv4", "aws:amz:us-east-1:s3", "--user", key, "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD")
+        return self.cluster.sandbox.run("curl", "-sSf", *signing, *options, f"http://{self._s3}/{path}")

@@ -1,0 +1,161 @@
+"""Opens every frozen data directory with this build, verifies it, writes more, and verifies again after a restart."""
+
+import contextlib
+import json
+import os
+import signal
+import sqlite3
+import tarfile
+import warnings
+
+import pytest
+
+import freeze
+from harness import eventually
+from harness.frozen_node import FROZEN, FrozenNode, content, fixed_ports
+from harness.frozen_state import TREE_ASPECTS, Inspector, changes
+
+NAMES = sorted(archive.name.removesuffix(".tar.xz") for archive in FROZEN.glob("*.tar.xz"))
+
+
+@pytest.fixture(autouse=True)
+def own_ports():
+    with fixed_ports():
+        yield
+
+
+def test_something_is_frozen():
+    assert NAMES, "at least one fixture exists"
+
+
+@pytest.mark.parametrize("name", NAMES)
+def test_a_frozen_directory_opens(cluster, name):
+    check_frozen(cluster, FROZEN, name)
+
+
+@pytest.mark.slow
+def test_a_directory_that_is_frozen_now_opens(cluster, work):
+    freeze.take("now", work / "frozen")
+    check_frozen(cluster, work / "frozen", "now")
+
+
+def check_frozen(cluster, directory, name):
+    work, admin = cluster.work, cluster.admin
+    manifest = json.loads((directory / f"{name}.json").read_text())
+    assert manifest, f"{name} has a manifest"
+    with tarfile.open(directory / f"{name}.tar.xz") as archive:
+        archive.extractall(work, filter="tar")
+    line = manifest.get("line", "")
+    aspects = [*TREE_ASPECTS, "namespaces", "keys"]
+    aspects += ["people", "fields", "metrics"] if line else []
+    aspects += ["policies"] if "policies" in manifest else []
+    node, inspector = FrozenNode(cluster, manifest["listen"]), Inspector(cluster, line)
+
+    assert node.start(), "this build starts on it"
+    opened = inspector.describe()
+    for aspect in aspects:
+        assert changes(manifest, opened, aspect) == [], f"its {aspect} are unchanged"
+    if line:
+        assert inspector.ann(), "people sign in"
+        assert node.s3(inspector.s3_key, "frozen/deep/key").text == "an object\n", "and read their objects"
+    versions = manifest["versions"]
+    assert versions, "the manifest lists versions"
+    assert inspector.read_versions(versions, "/new/copies") == versions, "every version of every file is intact"
+    if node.devices.exists():
+        check_sharing(node)
+        check_synced_folder(node)
+        check_mount(node)
+
+    chunked, inline = os.urandom(150_000), os.urandom(2500)
+    (work / "chunked").write_bytes(chunked)
+    (work / "inline").write_bytes(inline)
+    home = manifest["trees"]["home"]
+    old_file = min(path for path, entry in home["entries"].items() if entry["kind"] == "file")
+    assert admin("put", "chunked", "/new/chunked"), "new files are stored"
+    assert admin("put", "inline", "/new/inline"), "an inline file is stored"
+    assert admin("put", "inline", old_file), "an old file gets a new version"
+    assert admin("trash", "restore", min(home["trash"], key=int), "/new/back"), (
+        "an entry is restored from the old trash"
+    )
+    assert admin("admin", "key", "rotate"), "keys are rotated"
+    assert admin("put", "chunked", "/new/again"), "a file is stored under the new key"
+    written = inspector.describe()
+    assert changes(manifest, written, "journal") == [], "the old journal is a prefix of the new one"
+
+    assert cluster.stop(signal.SIGINT) == 0, "Ctrl-C stops the node"
+    assert node.start(serves_s3=False), "the node starts again"
+    if line:
+        assert inspector.sign_in_again(), "people sign in after a restart"
+    after = inspector.describe()
+    for aspect in aspects:
+        assert changes(written, after, aspect) == [], f"its {aspect} are the same after a restart"
+    assert admin("cat", "/new/chunked").stdout == chunked, "the new file is readable"
+    assert admin("cat", old_file).stdout == inline, "the old file's new version is readable"
+    assert cluster.wait_until_healthy(), "the cluster is healthy"
+    assert cluster.stop(signal.SIGINT) == 0, "the node stops"
+
+
+def has(device, path, text):
+    return device("cat", path).stdout == content(text)
+
+
+def names_in(device, path):
+    return device("ls", path).text.split()
+
+
+def check_sharing(node):
+    laptop, carl, viewer, uploader = map(node.device, ("laptop", "carl", "viewer", "uploader"))
+    assert has(carl, "/from-bob/one", "photo"), "a shared folder is readable"
+    carl("put", "-", "/from-bob/two", stdin=content("two"))
+    assert has(laptop, "/photos/two", "two"), "and writable"
+    assert has(viewer, "/one", "photo"), "a link serves its folder"
+    (node.cluster.work / "three").write_bytes(content("three"))
+    assert uploader("put", "three", "/three"), "an upload link takes a file"
+    assert "may not" in uploader.refusal("ls", "/"), "and shows nothing"
+    assert eventually(lambda: "/photos/AnnualReport.md" in laptop("find", "annual")), "search finds a name"
+    found = eventually(lambda: "/from-bob/AnnualReport.md" in carl("find", "lighthouse"))
+    assert found, "and content in a shared folder"
+    assert eventually(lambda: "/photos/three" in laptop("find", "three")), "and a new file"
+
+
+def adopt(folder):
+    """Removes only the inode and the machine that the state was bound to."""
+    with contextlib.closing(sqlite3.connect(folder / ".cloudsync/state.db")) as state, state:
+        return state.execute("DELETE FROM settings WHERE name = 'owner'").rowcount == 1
+
+
+def check_synced_folder(node):
+    laptop, box, settings = node.device("laptop"), node.devices / "box", node.devices / "laptop.sync.toml"
+    settings.write_text(settings.read_text().replace("WORK", str(node.cluster.work)))
+    assert [folder["remote"] for folder in laptop.json("sync", "list")] == ["/box"], "the synced folder is still listed"
+    sync = ("sync", "--once", box, "/box")
+    assert "folder-restored" in laptop.attempt("-o", "json", *sync), "its state knows that it was copied"
+    assert adopt(box), "the copy takes the original's place"
+    kept = laptop.json("stat", "/box/docs/kept")
+    assert laptop.json(*sync)["folders"][0]["state"] == "synced", "sync resumes"
+    assert laptop.json("stat", "/box/docs/kept") == kept, "an unchanged file is left alone"
+    assert (box / "docs/kept").read_bytes() == content("docs/kept"), "and is still here"
+    assert has(laptop, "/box/edited", "edited offline"), "an offline edit is sent"
+    left = ["arrived", "conflict", "docs/", "edited"]
+    assert names_in(laptop, "/box") == left, "only the file deleted offline is deleted"
+    assert (box / "arrived").read_bytes() == content("from the desktop"), "a remote change arrives"
+    assert [item["device"] for item in laptop.json("sync", "conflicts")] == ["laptop"], "the one conflict is listed"
+    assert has(laptop, "/box/conflict", "theirs"), "with the winner in place"
+    laptop("sync", "resolve", "--mine", "/box/conflict")
+    assert has(laptop, "/box/conflict", "mine"), "and the loser kept"
+
+
+def check_mount(node):
+    laptop = node.device("laptop")
+    try:
+        assert node.mount.start("/drive"), "the mount starts on its old state"
+    except pytest.skip.Exception:
+        warnings.warn("the frozen mount is not checked: FUSE is unavailable here", stacklevel=1)
+        return
+    assert eventually(lambda: has(laptop, "/drive/new/file", "written offline")), "its unsent file arrives"
+    assert eventually(lambda: has(laptop, "/drive/changed", "changed offline")), "and its unsent edit"
+    assert eventually(lambda: has(laptop, "/drive/new/moved", "renamed")), "and its rename"
+    left = ["changed", "new/", "read"]
+    assert eventually(lambda: names_in(laptop, "/drive") == left), "and its removal, and nothing else"
+    assert (node.mount.path / "read").read_bytes() == content("read"), "a cached file is readable"
+    node.mount.stop(signal.SIGKILL)
