@@ -1,0 +1,54 @@
+"""Short runs of the programs that test and measure: chaos, bench and sim."""
+
+import os
+import platform
+import re
+import subprocess
+
+import pytest
+
+from harness import ROOT, binary
+
+pytestmark = pytest.mark.slow
+
+# The compiler that the baselines were counted with. Under any other, the counts are only reported.
+TOOLCHAIN = "1.95.0 x86_64"
+
+
+@pytest.mark.alone
+def test_a_short_chaos_run_holds_every_invariant(sandbox, work):
+    """It kills two nodes, then a leader, pauses a node, and kills all. An invariant that was not exercised fails."""
+    result = sandbox.run(binary("chaos"), "smoke", "--dir", work / "run")
+    assert re.search(r"[1-9]\d* passed, 0 failed", result.output)
+
+
+@pytest.mark.alone
+@pytest.mark.release
+def test_every_benchmark_runs_at_a_tiny_size(sandbox):
+    """It fails on errors, never on speed."""
+    bench = sandbox.program(binary("bench"), "--smoke")
+    assert bench(), "bench measures everything once"
+    assert "leader: apply" in bench("--only", "meta", "--trace"), "bench traces a commit through all its steps"
+
+
+def instructions(sandbox, requests, batch):
+    callgrind = sandbox.program("valgrind", "--tool=callgrind", "--callgrind-out-file=/dev/null")
+    result = callgrind(os.environ.get("SIM_BIN") or binary("sim"), "commits", "--requests", requests, "--batch", batch)
+    return int(re.search(r"Collected : (\d+)", result.output)[1])
+
+
+@pytest.mark.release
+@pytest.mark.parametrize(
+    ("requests", "batch", "baseline"), [(500, 1, 951_000), (10, 512, 132_000)], ids=["single_commits", "batches"]
+)
+def test_a_commit_costs_at_most_a_tenth_more_instructions_than_the_baseline(sandbox, requests, batch, baseline):
+    """The workload is a simulated client and three replicas, so the count does not depend on the machine's load.
+
+    It covers everything except RocksDB, TLS and the kernel. Update the baseline, in instructions per file, when a
+    change makes commits cheaper or is worth its cost.
+    """
+    cost = (instructions(sandbox, requests, batch) - instructions(sandbox, 0, 1)) // (requests * batch)
+    version = subprocess.check_output(["rustc", "--version"], cwd=ROOT, text=True).split()[1]
+    if (toolchain := f"{version} {platform.machine()}") != TOOLCHAIN:
+        pytest.skip(f"{cost} instructions per file; the baseline is for Rust {TOOLCHAIN}, not {toolchain}")
+    assert cost <= baseline * 1.1, f"{cost} instructions per file, baseline {baseline}"
