@@ -80,7 +80,6 @@ def test_two_factor_sign_in_requires_a_code(me):
     expect(me.post("/codes/end", {"code": recovery[1]}), 204)
 
 
-@pytest.mark.xfail(reason="POST /codes answers 500 if `sealed` is empty")
 def test_a_malformed_two_factor_secret_is_the_clients_fault(me):
     assert 400 <= me.post("/codes", {"code": "", "sealed": ""}).status < 500
 

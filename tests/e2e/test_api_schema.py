@@ -12,7 +12,6 @@ CHECKS = "not_a_server_error,status_code_conformance,content_type_conformance,re
 EXCLUDED_PATHS = r"session|devices|password|live|sign-in|uploads(/{id})?$"
 
 
-@pytest.mark.xfail(reason="POST /codes answers 500 if `sealed` is empty")
 @pytest.mark.acceptance
 @pytest.mark.environment("schemathesis")
 def test_every_response_matches_the_openapi_document(cluster, sandbox, work):

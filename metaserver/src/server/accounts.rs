@@ -18,7 +18,7 @@ use proto::session_token::DeviceBounds;
 use raft::State;
 use tree::namespace::{self, Account};
 use types::limits::{ACCESS_CHANGE_COUNT_MAX, NODE_HEARTBEAT_PERIOD};
-use types::{DeviceId, Error, ErrorCode, Login, PartitionId, Result, TenantId};
+use types::{DeviceId, Error, ErrorCode, ErrorKind, Login, PartitionId, Result, TenantId};
 
 use super::Metaserver;
 use super::sign_in::{SignIns, check_label, code_purpose};
@@ -192,7 +192,13 @@ impl Accounts {
             }
             AccountChange::Link => unreachable!("handled by link_account()"),
             AccountChange::UseCodes { code, sealed } => {
-                let secret = self.sign_ins.open_code_secret(login, &sealed)?;
+                // These bytes come from the caller, so damage to them is not the cluster's fault.
+                let secret = self.sign_ins.open_code_secret(login, &sealed).map_err(|e| match e.kind() {
+                    ErrorKind::Corrupt => {
+                        Error::invalid("the authenticator's secret is damaged: begin its setup again")
+                    }
+                    _ => e,
+                })?;
                 let Some(CodeUsed::Step(used)) =
                     code_used(&secret, &[], &code, self.server.env.clock.agreed())?
                 else {
