@@ -147,7 +147,7 @@ fn check_data_responses(table: &str) {
         FetchSlotEpoch StaleEpoch
         ControlGc Denied
         Collect Invalid
-        Mark Conflict
+        Mark StaleEpoch
         ExplainChunk Denied
         FetchRetention StaleEpoch
         SetRetention StaleEpoch
