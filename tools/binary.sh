@@ -18,6 +18,6 @@ fi
 cache=${CLOUDSYNC_CACHE:-${XDG_CACHE_HOME:-${HOME:?}/.cache}/cloudsync}
 export CARGO_TARGET_DIR=${CARGO_TARGET_DIR:-$cache/target} PATH="$PATH:$HOME/.cargo/bin"
 profile=${PROFILE:-dev}
-# Other programs launch the cloudsync binary from their own directory, and share its libraries' features.
-cargo build --profile "$profile" --locked --quiet --package cloudsync --package "$name" "$@" >&2
+# Other programs launch the cloudsync binary from their own directory.
+cargo build --profile "$profile" --locked --quiet --workspace --bin cloudsync --bin "$name" "$@" >&2
 echo "$CARGO_TARGET_DIR/${profile/#dev/debug}/$name"

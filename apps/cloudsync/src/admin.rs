@@ -22,24 +22,22 @@ mod verify;
 
 use std::fmt::Write;
 
+use commands::args::{
+    Admin, AdminBloom, AdminCert, AdminCluster, AdminDisk, AdminHeal, AdminKey, AdminLost, AdminMeta,
+    AdminNode,
+};
+use commands::exit::{self, Exit, Failure};
+use commands::output::Outcome;
+use commands::people;
+use commands::session::Session;
 use env::Env;
 use proto::cluster::{ClusterStatus, RemoveNode};
 use serde_json::json;
 use types::{DiskId, NodeId};
 
 pub use backup::run as backup;
-pub use entry::warning;
 pub use heal::status as heal;
 pub use report::{backup_age, cluster, disks, nodes};
-
-use crate::args::{
-    Admin, AdminBloom, AdminCert, AdminCluster, AdminDisk, AdminHeal, AdminKey, AdminLost, AdminMeta,
-    AdminNode,
-};
-use crate::exit::{self, Exit, Failure};
-use crate::output::Outcome;
-use crate::people;
-use crate::session::Session;
 
 /// Whether the command works offline on a stopped node.
 pub fn is_for_stopped_node(command: &Admin) -> bool {

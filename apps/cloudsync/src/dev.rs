@@ -7,6 +7,9 @@ mod waiting;
 
 use std::path::Path;
 
+use commands::args::{DevCommand, Global, NamespaceRef};
+use commands::exit::{Exit, Failure};
+use commands::output::{Outcome, Table};
 use env::Env;
 use node::config::{overriding_variables, variables};
 use node::dev::{DevCluster, DevShape, Started, Wan};
@@ -14,9 +17,6 @@ use serde_json::{Value, json};
 use types::{Error, Result, counted};
 
 use crate::admin;
-use crate::args::{DevCommand, Global, NamespaceRef};
-use crate::exit::{Exit, Failure};
-use crate::output::{Outcome, Table};
 use waiting::StartupProgress;
 
 /// Runs a command on the cluster in `dir`.

@@ -10,6 +10,11 @@ use std::net::{SocketAddr, TcpListener};
 use std::path::Path;
 
 use client::health::{Health, backup_problem};
+use commands::args::Global;
+use commands::credentials::expiry_warning;
+use commands::exit::Exit;
+use commands::output::{Outcome, size, time};
+use commands::session::Session;
 use env::Env;
 use extract::{EXTERNAL_TOOLS, ExternalTool};
 use node::config::NodeConfig;
@@ -21,12 +26,8 @@ use types::limits::CLOCK_SKEW_WARNING_MS;
 use types::{Error, Millis, counted};
 
 use crate::admin;
-use crate::args::Global;
-use crate::exit::Exit;
-use crate::limits::{CREDENTIALS_WARN_BEFORE, DESCRIPTOR_COUNT_MIN, FREE_SIZE_WARN};
-use crate::output::{Outcome, size, time};
+use crate::limits::{DESCRIPTOR_COUNT_MIN, FREE_SIZE_WARN};
 use crate::serve;
-use crate::session::Session;
 
 /// 2026-01-01. This predates the program, so a clock that reads earlier is wrong.
 const PLAUSIBLE_TIME: Millis = Millis(1_767_225_600_000);
@@ -68,7 +69,7 @@ pub async fn run_checks(env: &Env, global: &Global, config: Option<&Path>) -> Ve
     let mut findings = vec![descriptors(env::process::descriptor_limits().ok())];
     let session = Session::open(env, global, true).await;
     let own = session.as_ref().ok().and_then(|session| session.credentials.credentials().ok());
-    findings.extend(own.map(|own| match admin::warning(&own, now, CREDENTIALS_WARN_BEFORE) {
+    findings.extend(own.map(|own| match expiry_warning(&own, now) {
         None => Finding::good("credentials", format!("{}, until {}", own.identity(), time(own.expires()))),
         Some(warning) => Finding::bad("credentials", warning, "renew them before they expire"),
     }));

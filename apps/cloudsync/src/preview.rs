@@ -2,13 +2,12 @@
 
 use std::path::Path;
 
+use commands::args::ExtractArgs;
+use commands::exit::Exit;
+use commands::output::Outcome;
 use env::{Env, OpenMode};
 use extract::{Extracted, Extractor, Input, Sandbox, Task};
 use serde_json::{Value, json};
-
-use crate::args::ExtractArgs;
-use crate::exit::Exit;
-use crate::output::Outcome;
 
 /// Continues after a file fails, and exits with code 1 if any did.
 pub async fn run(env: &Env, args: &ExtractArgs) -> Outcome {

@@ -1,12 +1,11 @@
 //! Checks that every released command, option, variable and configuration key in `tests/frozen/interface.txt` still exists.
-//! Extend the list at each release with `UPDATE_EXPECT=1 cargo test -p cloudsync released`. `scripts/smoke-freeze.sh`
+//! Extend the list at each release with `UPDATE_EXPECT=1 cargo test -p cloudsync released`. `tests/e2e/test_frozen.py`
 //! checks JSON fields and metrics on a running cluster.
 
 use std::collections::BTreeSet;
 
 use clap::{Command, CommandFactory};
-
-use crate::args::Cli;
+use commands::args::Cli;
 
 const RELEASED: &str = include_str!("../../../tests/frozen/interface.txt");
 

@@ -5,6 +5,11 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use client::{ADMIN_FILE, Cluster, CredentialFile, StoredCredentials};
+use commands::args::{ListenAddress, UpArgs};
+use commands::credentials::issue;
+use commands::exit::{self, Failure};
+use commands::output::{Outcome, write_out};
+use commands::service::notify;
 use env::supervisor::{self, SupervisorEvent};
 use env::{Env, Stop};
 use net::ClientConfig;
@@ -22,11 +27,7 @@ use types::limits::{
 };
 use types::{Error, ErrorKind, GroupName, Login, NamespaceName, Principal, Result, TenantId};
 
-use crate::args::{ListenAddress, UpArgs};
-use crate::credentials::issue;
-use crate::exit::{self, Failure};
 use crate::limits::{DESCRIPTOR_COUNT_MIN, DESCRIPTOR_COUNT_PER_DISK};
-use crate::output::{Outcome, write_out};
 
 /// Login of the first web account.
 const FIRST_LOGIN: &str = "me";
@@ -195,12 +196,6 @@ async fn serve(node: Node, mut stop: Stop) -> Result<()> {
     node.stop().await
 }
 
-pub fn notify(event: SupervisorEvent) {
-    if let Err(e) = supervisor::notify(event) {
-        warn!("could not notify the service manager of {event:?}: {e}");
-    }
-}
-
 fn startup_banner(
     node: &Node,
     config: &NodeConfig,
@@ -230,6 +225,12 @@ fn startup_banner(
         (Some(url), Some((login, password))) => {
             format!("In a browser: {url}\n  sign in as {login} with the password {password}\n\n")
         }
+    };
+    let web = match web_assets::MISSING.filter(|_| !web.is_empty()) {
+        Some(reason) => format!(
+            "{web}The web app was left out of this build: {reason}. Fix that, then install it again.\n\n"
+        ),
+        None => web,
     };
     let credentials = data.join(ADMIN_FILE);
     let credentials = std::path::absolute(&credentials).unwrap_or(credentials);

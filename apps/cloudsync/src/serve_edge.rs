@@ -1,5 +1,9 @@
 //! Runs an edge until it is stopped.
 
+use commands::args::{EdgeArgs, Global};
+use commands::credentials;
+use commands::output::{Outcome, describe};
+use commands::service::notify;
 use edge::{Edge, EdgeConfig};
 use env::supervisor::{self, SupervisorEvent};
 use env::{Env, task, time};
@@ -9,10 +13,7 @@ use serde_json::Value;
 use types::limits::STOP_TIMEOUT;
 use types::{Error, Result};
 
-use crate::args::{EdgeArgs, Global};
-use crate::credentials;
-use crate::output::{Outcome, describe};
-use crate::serve::{notify, stop_signal};
+use crate::serve::stop_signal;
 
 /// Prints the listen addresses once the edge is ready.
 pub async fn run(env: &Env, global: &Global, args: EdgeArgs) -> Result<Outcome> {

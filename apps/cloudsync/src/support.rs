@@ -7,16 +7,16 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use commands::args::{BundleRequest, Global};
+use commands::output::{Outcome, size, time, with_strings};
+use commands::session::Session;
 use env::Env;
 use serde_json::{Value, json};
 use types::{Error, Result};
 
 use crate::admin;
-use crate::args::{BundleRequest, Global};
 use crate::doctor;
 use crate::limits::SUPPORT_LOG_SIZE_MAX;
-use crate::output::{Outcome, size, time, with_strings};
-use crate::session::Session;
 
 /// Fields that contain user names, hosts or paths.
 const SENSITIVE_FIELDS: [&str; 10] =

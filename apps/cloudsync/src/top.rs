@@ -9,6 +9,8 @@ use std::io::IsTerminal;
 use std::time::Duration;
 
 use client::health::{Health, disk_report};
+use commands::output::{Format, Outcome, Table, json_line, size, write_out};
+use commands::session::Session;
 use env::time::Instant;
 use proto::cluster::{ClusterStatus, DiskReport};
 use proto::disks::DiskHealing;
@@ -16,8 +18,6 @@ use proto::map::Role;
 use serde_json::{Value, json};
 use types::{NodeId, Result, escape_control_chars};
 
-use crate::output::{Format, Outcome, Table, json_line, size, write_out};
-use crate::session::Session;
 use screen::Screen;
 
 /// One sample of cluster state.

@@ -5,7 +5,7 @@
 //! Knows nothing of: request semantics, authorization, node addresses.
 //!
 //! A serving crate implements [`Service`] and starts a [`Server`]. A calling crate holds an `Arc<dyn Dial>`,
-//! which is a [`Client`] in production and a [`testing::Switchboard`] in the simulator. Every call returns by
+//! which is a [`Client`] in production and a `testing::Switchboard` in the simulator. Every call returns by
 //! its timeout.
 
 mod admission;
@@ -31,6 +31,7 @@ mod reroute;
 mod revocation_cache;
 mod server;
 mod tcp;
+#[cfg(any(test, feature = "testing"))]
 pub mod testing;
 mod tls;
 mod upstream;
@@ -179,7 +180,7 @@ pub trait Service: Send + Sync + 'static {
     }
 }
 
-/// The client interface. [`Client`] and [`testing::Switchboard`] pass the same conformance suite.
+/// The client interface. [`Client`] and `testing::Switchboard` pass the same conformance suite.
 #[async_trait]
 pub trait Dial: Send + Sync + 'static {
     /// Sends one request and waits for its reply, for at most `timeout`.

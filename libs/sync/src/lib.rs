@@ -30,6 +30,7 @@ mod small_reads;
 mod status;
 mod store;
 
+#[cfg(any(test, feature = "testing"))]
 pub mod testing;
 mod transfer;
 mod trash;

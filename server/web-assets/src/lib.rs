@@ -3,9 +3,11 @@
 //! Owns: mapping paths to assets, and choosing their content encoding.
 //! Knows nothing of: HTTP connections, the API, what the application does.
 
-#[cfg(web_is_built)]
+#[cfg(web_app = "prebuilt")]
 const FILES: &[File] = include!("../../../apps/web/dist/app/files.rs");
-#[cfg(not(web_is_built))]
+#[cfg(web_app = "copied")]
+const FILES: &[File] = include!(concat!(env!("OUT_DIR"), "/web/dist/app/files.rs"));
+#[cfg(not(any(web_app = "prebuilt", web_app = "copied")))]
 const FILES: &[File] = &[File {
     path: INDEX,
     media_type: "text/html; charset=utf-8",
@@ -20,8 +22,8 @@ const INDEX: &str = "/index.html";
 /// Files under this prefix have content-hashed names.
 const HASHED: &str = "/assets/";
 
-/// False if only the placeholder page with build instructions is embedded.
-pub const IS_BUILT: bool = cfg!(web_is_built);
+/// Why only a placeholder page is embedded, if so.
+pub const MISSING: Option<&str> = option_env!("WEB_APP_MISSING");
 
 /// One file in all its encodings. `apps/web/build/embed.ts` writes the list.
 struct File {
@@ -92,7 +94,7 @@ mod tests {
             [("gzip, deflate, br, zstd", "br"), ("gzip;q=0.5, br;q=0", "gzip"), ("GZIP", "gzip")]
         {
             let encoding = find("/", accepted).unwrap().encoding;
-            assert_eq!(encoding, IS_BUILT.then_some(want), "{accepted}");
+            assert_eq!(encoding, MISSING.is_none().then_some(want), "{accepted}");
         }
         assert_eq!(find("/", "deflate, brotli, br;q=x").unwrap().encoding, None);
     }
@@ -103,6 +105,6 @@ mod tests {
         let named = page.split('"').filter(|text| text.starts_with(HASHED));
         let found: Vec<Asset> = named.map(|path| find(path, "br").unwrap()).collect();
         assert!(found.iter().all(|asset| asset.is_immutable));
-        assert_eq!(!found.is_empty(), IS_BUILT);
+        assert_eq!(!found.is_empty(), MISSING.is_none());
     }
 }

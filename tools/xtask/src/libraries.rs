@@ -1,4 +1,4 @@
-//! The libraries that are compiled into `cloudsync`, and their licences, from `cargo metadata`.
+//! The libraries that are compiled into a program, and their licences, from `cargo metadata`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -7,8 +7,7 @@ use serde_json::Value;
 
 use crate::metadata;
 
-/// The package that is shipped, and its target platform.
-const PACKAGE: &str = "cloudsync";
+/// The target platform of the shipped programs.
 const PLATFORM: &str = "x86_64-unknown-linux-gnu";
 
 /// A bundled library.
@@ -25,13 +24,13 @@ pub struct Library {
 }
 
 /// Gets the libraries from cargo, sorted by name. Works offline once they have been fetched.
-pub fn load(root: &Path) -> Result<Vec<Library>, String> {
-    parse(&metadata::run(root, &["--locked", "--filter-platform", PLATFORM])?)
+pub fn load(root: &Path, program: &str) -> Result<Vec<Library>, String> {
+    parse(&metadata::run(root, &["--locked", "--filter-platform", PLATFORM])?, program)
 }
 
 /// Parses `cargo metadata` output into the binary's transitive runtime dependencies, excluding build scripts
 /// and procedural macros.
-fn parse(json: &str) -> Result<Vec<Library>, String> {
+fn parse(json: &str, program: &str) -> Result<Vec<Library>, String> {
     let value: Value = serde_json::from_str(json).map_err(|e| format!("cargo metadata is not JSON: {e}"))?;
     let list = |value: &Value| value.as_array().cloned().unwrap_or_default();
     let by_id = |values: &Value| -> BTreeMap<String, Value> {
@@ -41,8 +40,8 @@ fn parse(json: &str) -> Result<Vec<Library>, String> {
             .collect()
     };
     let (packages, nodes) = (by_id(&value["packages"]), by_id(&value["resolve"]["nodes"]));
-    let first = packages.iter().find(|(_, package)| package["name"] == PACKAGE);
-    let mut waiting = vec![first.ok_or_else(|| format!("there is no package {PACKAGE}"))?.0.clone()];
+    let first = packages.iter().find(|(_, package)| package["name"] == program);
+    let mut waiting = vec![first.ok_or_else(|| format!("there is no package {program}"))?.0.clone()];
     let mut seen = BTreeSet::new();
     while let Some(id) = waiting.pop() {
         let is_macro = list(&packages[&id]["targets"]).iter().any(|target| target["kind"][0] == "proc-macro");
@@ -120,8 +119,8 @@ mod tests {
 
     #[test]
     fn libraries_in_the_binary_are_listed() {
-        let libraries = parse(METADATA).unwrap();
+        let libraries = parse(METADATA, "cloudsync").unwrap();
         assert_eq!(render(&libraries), "alpha 1.0.0  MIT OR Apache-2.0\nbeta 2.0.1   MIT\n");
-        assert!(parse("{}").unwrap_err().contains("no package cloudsync"));
+        assert!(parse("{}", "cloudsync").unwrap_err().contains("no package cloudsync"));
     }
 }

@@ -29,7 +29,7 @@ fn main() -> ExitCode {
         ["tidy", "--rule", rule] => root().and_then(|root| tidy::run(&root, Some(rule))),
         ["licences"] => root().and_then(|root| write_licences(&root)),
         ["licences", "--texts"] => root().and_then(|root| {
-            print!("{}", libraries::texts(&libraries::load(&root)?)?);
+            print!("{}", libraries::texts(&libraries::load(&root, "cloudsync")?)?);
             Ok(true)
         }),
         _ => Err("usage: cargo xtask tidy [--rule NAME] | licences [--texts]".to_owned()),
@@ -44,11 +44,12 @@ fn main() -> ExitCode {
     }
 }
 
-/// Writes the list of libraries, which a tidy rule checks.
+/// Writes the lists of libraries, which a tidy rule checks.
 fn write_licences(root: &Path) -> Result<bool, String> {
-    let path = root.join(rules::licences::FILE);
-    let list = libraries::render(&libraries::load(root)?);
-    std::fs::write(&path, list).map_err(|e| format!("cannot write {}: {e}", path.display()))?;
+    for (program, path) in rules::licences::LISTS {
+        let list = libraries::render(&libraries::load(root, program)?);
+        std::fs::write(root.join(path), list).map_err(|e| format!("cannot write {path}: {e}"))?;
+    }
     Ok(true)
 }
 

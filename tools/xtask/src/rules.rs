@@ -14,6 +14,7 @@ pub mod nouns;
 pub mod proofs;
 pub mod sentences;
 pub mod sizes;
+pub mod thin;
 pub mod unsafety;
 pub mod verbs;
 pub mod words;

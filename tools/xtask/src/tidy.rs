@@ -5,7 +5,7 @@ use std::path::Path;
 use crate::finding::Finding;
 use crate::rules::{
     arrows, bounds, circles, docs, formats, headers, identity, invariants, licences, limits, nouns, proofs,
-    sentences, sizes, unsafety, verbs, words, wrappers,
+    sentences, sizes, thin, unsafety, verbs, words, wrappers,
 };
 use crate::{libraries, metadata, tree};
 
@@ -17,8 +17,13 @@ pub fn run(root: &Path, only: Option<&str>) -> Result<bool, String> {
     let files = tree::load(root)?;
     let crates = metadata::load(root)?;
     let home = std::env::var("HOME").unwrap_or_default();
+    let mut outdated_lists = Vec::new();
+    for (program, path) in licences::LISTS {
+        outdated_lists.extend(licences::check(&files, path, &libraries::load(root, program)?));
+    }
     let outcomes = vec![
         (arrows::RULE, arrows::check(&files, &crates)),
+        (thin::RULE, thin::check(&crates)),
         (circles::RULE, circles::check(&files)),
         (wrappers::RULE, wrappers::check(&files, &crates)),
         (identity::RULE, identity::check(&files)),
@@ -35,7 +40,7 @@ pub fn run(root: &Path, only: Option<&str>) -> Result<bool, String> {
         (nouns::RULE, nouns::check(&files)),
         (verbs::RULE, verbs::check(&files)),
         (docs::RULE, docs::check(&files)),
-        (licences::RULE, licences::check(&files, &libraries::load(root)?)),
+        (licences::RULE, outdated_lists),
     ];
     let outcomes = select(outcomes, only)?;
     outcomes.iter().flat_map(|(_, findings)| findings).for_each(|finding| println!("{finding}"));

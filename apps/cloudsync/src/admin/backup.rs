@@ -4,6 +4,10 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use backup::BackupLocation;
+use commands::args::{AdminBackup, RestoreRequest};
+use commands::exit::{self, Exit, Failure};
+use commands::output::{Outcome, Table, size, time};
+use commands::session::Session;
 use env::Env;
 use node::RealPlatform;
 use node::config::{NodeConfig, variables};
@@ -12,11 +16,7 @@ use proto::backup::BackupInfo;
 use serde_json::{Value, json};
 use types::{Error, ErrorKind, NodeId, Result, counted};
 
-use crate::args::{AdminBackup, RestoreRequest};
-use crate::exit::{self, Exit, Failure};
-use crate::output::{Outcome, Table, size, time};
 use crate::serve::load;
-use crate::session::Session;
 
 /// Runs a command; only some of them need a cluster.
 pub async fn run(

@@ -1,11 +1,10 @@
 //! `admin bloom`: statistics for the chunk index's Bloom filters.
 
+use commands::output::{Outcome, Table, size};
+use commands::session::Session;
 use proto::index::FilterStats;
 use serde_json::json;
 use types::{PartitionId, Result};
-
-use crate::output::{Outcome, Table, size};
-use crate::session::Session;
 
 /// Shows each filter's size and false-positive rate.
 pub async fn status(session: &Session) -> Result<Outcome> {

@@ -2,15 +2,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use commands::exit::{self, Exit};
+use commands::output::{Outcome, Table};
+use commands::session::Session;
 use futures::future::join_all;
 use proto::cluster::PartitionDigest;
 use serde_json::{Value, json};
 use types::{Error, NodeId, PartitionId, Result, hex};
 
-use crate::exit::{self, Exit};
 use crate::limits::{COMPARE_PAUSE, COMPARE_TRY_COUNT_MAX};
-use crate::output::{Outcome, Table};
-use crate::session::Session;
 
 /// Digests collected from one partition's replicas.
 #[derive(Debug)]

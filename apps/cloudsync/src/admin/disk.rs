@@ -2,15 +2,14 @@
 
 use std::path::Path;
 
+use commands::args::ScrubAction;
+use commands::exit::{self, Exit, Failure};
+use commands::output::{Outcome, Table, size, time};
+use commands::session::Session;
 use proto::disks::{ControlScrub, DiskAdopted, RemoveDisk, ScrubMode, ScrubStatus};
 use proto::map::Role;
 use serde_json::json;
 use types::{DiskId, Error, ErrorKind, NodeId};
-
-use crate::args::ScrubAction;
-use crate::exit::{self, Exit, Failure};
-use crate::output::{Outcome, Table, size, time};
-use crate::session::Session;
 
 /// Assigns a disk directory to a node.
 pub async fn adopt(session: &Session, path: &Path, node: Option<NodeId>) -> exit::Result<Outcome> {

@@ -4,8 +4,12 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use client::CredentialFile;
+use commands::args::{AdminCert, AdminToken, TokenRole};
+use commands::credentials::issue;
+use commands::exit::{self, Exit, Failure};
+use commands::output::{Outcome, Table, time};
+use commands::session::Session;
 use env::Env;
-use net::Credentials;
 use node::repair::StoppedMeta;
 use node::{JoinToken, RealPlatform};
 use proto::certificates::{
@@ -16,12 +20,7 @@ use proto::map::Role;
 use serde_json::{Value, json};
 use types::{Error, ErrorKind, Identity, Millis, NodeId, Result, counted, printable};
 
-use crate::args::{AdminCert, AdminToken, TokenRole};
-use crate::credentials::issue;
-use crate::exit::{self, Exit, Failure};
-use crate::output::{Outcome, Table, time};
 use crate::serve::load;
-use crate::session::Session;
 
 /// Runs an `admin token` subcommand.
 pub async fn token(session: &Session, command: AdminToken) -> Result<Outcome> {
@@ -208,29 +207,12 @@ fn sole_holder(certificates: &[CertificateInfo], now: Millis) -> Option<&Identit
     holders.all(|holder| holder == first).then_some(first)
 }
 
-/// A warning for credentials that expire soon.
-pub fn warning(own: &Credentials, now: Millis, early: Duration) -> Option<String> {
-    let left = own.expires().since(now);
-    (left < early.as_millis() as u64).then(|| {
-        let left = match left / (24 * 3600 * 1000) {
-            0 => "less than a day".to_owned(),
-            days => counted(days, "day"),
-        };
-        format!(
-            "the credentials of {} expire in {left}: issue new ones with `cloudsync admin cert issue`",
-            own.identity()
-        )
-    })
-}
-
 #[cfg(test)]
 mod tests {
     use expect_test::expect;
-    use net::Authority;
-    use types::{ClusterId, Serial, TokenId};
+    use types::{Serial, TokenId};
 
     use super::*;
-    use crate::limits::CREDENTIALS_WARN_BEFORE;
 
     #[test]
     fn only_valid_credentials_of_another_administrator_are_a_spare() {
@@ -296,20 +278,6 @@ mod tests {
         "#]]
         .assert_eq(&outcome.text);
         assert_eq!(outcome.json[1]["state"], "revoked");
-    }
-
-    #[test]
-    fn credentials_that_expire_soon_are_reported() {
-        let env = Env::real();
-        let (now, authority) = (env.clock.wall(), Authority::create(&env, ClusterId([1; 16])).unwrap());
-        let own = |days: u64| {
-            let life = Duration::from_secs(days * 24 * 3600 + 60);
-            authority.issue(&Identity::Admin("ann".into()), life, &env).unwrap()
-        };
-        assert_eq!(warning(&own(31), now, CREDENTIALS_WARN_BEFORE), None);
-        let message = warning(&own(29), now, CREDENTIALS_WARN_BEFORE).unwrap();
-        assert!(message.starts_with("the credentials of admin/ann expire in 29 days"), "{message}");
-        assert!(warning(&own(0), now, CREDENTIALS_WARN_BEFORE).unwrap().contains("in less than a day"));
     }
 
     #[test]

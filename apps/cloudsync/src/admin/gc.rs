@@ -4,16 +4,15 @@ use std::collections::BTreeSet;
 use std::fmt::Write;
 
 use client::lost::lost_versions;
+use commands::args::AdminGc;
+use commands::exit::{self, Exit};
+use commands::output::{Outcome, Table, size, span, time};
+use commands::session::Session;
 use proto::gc::{ExplainChunk, GcCommand, GcCycle, GcHaste, GcStatus, GcTally};
 use proto::index::{ChunkState, KnownChunk};
 use serde_json::{Value, json};
 use types::limits::GC_POLL_PERIOD;
 use types::{ChunkId, GcEpoch, counted};
-
-use crate::args::AdminGc;
-use crate::exit::{self, Exit};
-use crate::output::{Outcome, Table, size, span, time};
-use crate::session::Session;
 
 /// Runs a command.
 pub async fn run(session: &Session, command: AdminGc) -> exit::Result<Outcome> {

@@ -1,15 +1,14 @@
 //! `admin heal`: repair progress.
 
 use client::health::storm;
+use commands::exit::{self, Exit};
+use commands::output::{Outcome, Table, size};
+use commands::session::Session;
 use proto::cluster::ClusterStatus;
 use proto::disks::{DiskHealing, HealLimit};
 use proto::map::Role;
 use serde_json::{Value, json};
 use types::{DiskId, NodeId};
-
-use crate::exit::{self, Exit};
-use crate::output::{Outcome, Table, size};
-use crate::session::Session;
 
 /// A node's repair status, or the error from requesting it.
 type NodeHealing = (NodeId, Result<Vec<(DiskId, DiskHealing)>, String>);

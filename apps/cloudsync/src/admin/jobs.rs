@@ -1,12 +1,11 @@
 //! `admin jobs`: the progress and failures of indexing and thumbnails.
 
+use commands::exit::Exit;
+use commands::output::{Outcome, Table, size, span};
+use commands::session::Session;
 use proto::search::{ClusterJobs, FailedJob, NodeJobs};
 use serde_json::{Value, json};
 use types::{NodeId, Result, counted};
-
-use crate::exit::Exit;
-use crate::output::{Outcome, Table, size, span};
-use crate::session::Session;
 
 /// Reports each node's work. With `retry`, failed jobs are queued again first.
 pub async fn run(session: &Session, retry: bool) -> Result<Outcome> {

@@ -1,12 +1,11 @@
 //! `admin key`: listing, rotating and destroying encryption keys.
 
+use commands::exit::{self, Failure};
+use commands::output::{Outcome, Table, time};
+use commands::session::Session;
 use proto::keys::{DestroyKeys, KeyInfo, KeyList, KeyState, ListKeys, RotateKeys};
 use serde_json::{Value, json};
 use types::{Result, TenantId, counted};
-
-use crate::exit::{self, Failure};
-use crate::output::{Outcome, Table, time};
-use crate::session::Session;
 
 /// Lists the metadata of every key.
 pub async fn list(session: &Session) -> Result<Outcome> {

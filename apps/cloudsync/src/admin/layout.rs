@@ -1,16 +1,15 @@
 //! `admin layout`: drains, replaces and rebalances disks and nodes, with a preview of the data that moves.
 
 use client::health::{disk_report, may_vote};
+use commands::args::{AdminLayout, Domain, LayoutStage};
+use commands::exit::{self, Failure};
+use commands::output::{Outcome, Table, size};
+use commands::session::Session;
 use proto::cluster::ClusterStatus;
 use proto::layout::{ControlLayout, DiskPlan, Exclusions, LayoutChange, LayoutPlan};
 use proto::map::ClusterMap;
 use serde_json::json;
 use types::{DiskId, Error, NodeId, Result, counted};
-
-use crate::args::{AdminLayout, Domain, LayoutStage};
-use crate::exit::{self, Failure};
-use crate::output::{Outcome, Table, size};
-use crate::session::Session;
 
 /// Runs a command.
 pub async fn run(session: &Session, status: &ClusterStatus, command: AdminLayout) -> exit::Result<Outcome> {

@@ -4,13 +4,12 @@ use std::collections::BTreeSet;
 
 use client::health::unchecked_groups;
 use client::lost::{LostVersion, lost_chunks, lost_versions};
+use commands::exit::{self, Exit};
+use commands::output::{Outcome, Table, size};
+use commands::session::Session;
 use proto::cluster::ClusterStatus;
 use serde_json::{Value, json};
 use types::{ChunkId, counted};
-
-use crate::exit::{self, Exit};
-use crate::output::{Outcome, Table, size};
-use crate::session::Session;
 
 /// Lists file versions that reference lost chunks.
 pub async fn list(session: &Session, status: &ClusterStatus) -> exit::Result<Outcome> {

@@ -1,14 +1,13 @@
 //! `admin namespace`: namespace management.
 
+use commands::args::AdminNamespace;
+use commands::exit::{self, Failure};
+use commands::output::{Outcome, Table, size, time};
+use commands::session::Session;
 use proto::catalog::NamespaceInfo;
 use proto::namespace::{Expect, Op};
 use serde_json::{Value, json};
 use types::{ErrorKind, Result, printable};
-
-use crate::args::AdminNamespace;
-use crate::exit::{self, Failure};
-use crate::output::{Outcome, Table, size, time};
-use crate::session::Session;
 
 /// Runs a command.
 pub async fn run(session: &Session, command: AdminNamespace) -> exit::Result<Outcome> {

@@ -3,17 +3,16 @@
 use std::collections::BTreeMap;
 
 use client::health::{disk_report, leader, may_vote_on_files, missing_chunks};
+use commands::args::AdminRegion;
+use commands::exit::{self, Exit, Failure};
+use commands::output::{Outcome, Table, size};
+use commands::session::Session;
 use proto::cluster::ClusterStatus;
 use proto::map::{ClusterMap, PartitionKind};
 use proto::regions::{ChangeRegions, RegionChange};
 use proto::replication::{ContentPolicy, Copies, Lag};
 use serde_json::json;
 use types::{Error, NamespaceId, RegionId, Result, Seq, counted};
-
-use crate::args::AdminRegion;
-use crate::exit::{self, Exit, Failure};
-use crate::output::{Outcome, Table, size};
-use crate::session::Session;
 
 /// Runs a command.
 pub async fn run(session: &Session, status: &ClusterStatus, command: AdminRegion) -> exit::Result<Outcome> {

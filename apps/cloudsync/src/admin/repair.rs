@@ -3,14 +3,14 @@
 use std::net::SocketAddr;
 use std::path::Path;
 
+use commands::exit::{self, Exit, Failure};
+use commands::output::{Outcome, Table};
 use env::Env;
 use node::RealPlatform;
 use node::repair::StoppedMeta;
 use serde_json::json;
 use types::{NodeId, PartitionId, Result};
 
-use crate::exit::{self, Exit, Failure};
-use crate::output::{Outcome, Table};
 use crate::serve::load;
 
 /// Replaces the table of partitions on a drained node.

@@ -3,6 +3,8 @@
 use client::health::{
     Health, Slots, disk_report, disk_trouble, leader, node_disk_problems, node_problem, replicas,
 };
+use commands::exit::Exit;
+use commands::output::{Outcome, Table, describe, size, span};
 use node::config::role_name;
 use proto::backup::BackupStatus;
 use proto::cluster::{ClusterStatus, Heartbeat};
@@ -10,9 +12,6 @@ use proto::index::IndexStats;
 use proto::map::{DiskState, Partition, PartitionKind};
 use serde_json::{Value, json};
 use types::{DiskId, PartitionId};
-
-use crate::exit::Exit;
-use crate::output::{Outcome, Table, describe, size, span};
 
 /// The cluster overview. `chunks` holds the index totals; they and `backups` may be unavailable.
 pub fn cluster(

@@ -2,16 +2,16 @@
 
 use std::cmp::Reverse;
 
+use commands::args::{AdminSlot, NamespaceRef, SlotRef};
+use commands::exit;
+use commands::output::{Outcome, Table};
+use commands::session::Session;
 use proto::map::PartitionKind;
 use proto::slot_moves::{ControlSlots, MovePhase, SlotLedger, SlotMove, SlotStatus};
 use serde_json::{Value, json};
 use types::{PartitionId, RegionId, Result, Slot, counted};
 
-use crate::args::{AdminSlot, NamespaceRef, SlotRef};
-use crate::exit;
 use crate::limits::BUSY_SLOT_COUNT;
-use crate::output::{Outcome, Table};
-use crate::session::Session;
 
 /// Runs a command.
 pub async fn run(session: &Session, command: AdminSlot) -> exit::Result<Outcome> {

@@ -1,11 +1,11 @@
 //! Admin output for healthy and degraded clusters.
 
 use client::testing::status;
+use commands::exit::Exit;
 use expect_test::expect;
 use types::NodeId;
 
 use super::*;
-use crate::exit::Exit;
 
 fn with_node_2_down() -> ClusterStatus {
     let mut status = status(2);

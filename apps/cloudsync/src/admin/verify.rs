@@ -1,13 +1,12 @@
 //! `admin verify`: reads files, and names those that cannot be read.
 
 use client::verify::{Verified, verify};
+use commands::exit::{self, Exit};
+use commands::output::{Outcome, Table, size};
+use commands::session::Session;
 use proto::verify::StoredVersion;
 use serde_json::json;
 use types::{counted, printable};
-
-use crate::exit::{self, Exit};
-use crate::output::{Outcome, Table, size};
-use crate::session::Session;
 
 /// Reads every version, or a sample.
 pub async fn run(session: &Session, sample: Option<u32>) -> exit::Result<Outcome> {

@@ -1,10 +1,10 @@
 //! Cluster startup progress: one updating line on a terminal, otherwise one line per kind of wait.
 
+use commands::progress::{draw, is_drawable};
+
 use std::collections::BTreeSet;
 use std::io::Write;
 use std::sync::Mutex;
-
-use crate::progress::{draw, is_drawable};
 
 /// Displays progress until dropped.
 #[derive(Debug)]

@@ -19,6 +19,9 @@ const GLOSSARY: &str = "docs/reference/glossary.md";
 /// removed from this list.
 const EXEMPT: &str = "Config Change Content Op Role";
 
+/// Its types are public only because two programs share it.
+const PROGRAM_PART: &str = "commands";
+
 /// Where a type is defined.
 struct Definition<'a> {
     file: &'a SourceFile,
@@ -86,7 +89,8 @@ fn redefined(name: &str, definitions: &[Definition<'_>], files: &[SourceFile]) -
     if definitions.len() == 1 || EXEMPT.split_whitespace().any(|exempt| exempt == name) {
         return Vec::new();
     }
-    let mut exported = definitions.iter().filter(|definition| is_exported(name, definition, files));
+    let in_libraries = definitions.iter().filter(|definition| definition.file.crate_name() != PROGRAM_PART);
+    let mut exported = in_libraries.filter(|definition| is_exported(name, definition, files));
     let Some(first) = exported.next() else { return Vec::new() };
     let finding = |other: &Definition<'_>| {
         let advice = format!(

@@ -29,8 +29,8 @@ pub fn check(files: &[SourceFile]) -> Vec<Finding> {
 fn checkers(file: &SourceFile) -> Vec<&str> {
     let is_checker =
         file.path.starts_with("tests/oracle/src/check") || file.path == "tests/oracle/src/survey.rs";
-    let is_script = file.path.starts_with("scripts/") && file.path.ends_with(".sh");
-    if is_script || (is_checker && file.is_rust()) {
+    let is_end_to_end = file.path.starts_with("tests/e2e/test_");
+    if is_end_to_end || (is_checker && file.is_rust()) {
         vec![&file.text]
     } else if file.crate_name() == "xtask" || file.path.contains("/examples/") {
         Vec::new()
@@ -71,7 +71,7 @@ mod tests {
         check_cited("tests/oracle/src/check.rs", "//! Checks I-GC.", true);
         check_cited("tests/oracle/src/check/tree.rs", "//! Checks I-GC.", true);
         check_cited("tests/oracle/src/survey.rs", "// I-GC", true);
-        check_cited("scripts/smoke.sh", "# I-GC", true);
+        check_cited("tests/e2e/test_space.py", "# I-GC", true);
     }
 
     #[test]

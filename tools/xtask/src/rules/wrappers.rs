@@ -11,7 +11,7 @@ use crate::tree::SourceFile;
 /// Name of the rule.
 pub const RULE: &str = "wrappers";
 
-/// Restricted paths, the crates allowed to use them, and the alternative. `xtask` is exempt.
+/// Restricted paths, the crates allowed to use them, and the alternative. `xtask` and build scripts are exempt.
 const RESTRICTED_PATHS: &[(&[&str], &[&str], &str)] = &[
     (&["std::fs", "std::os::unix::fs", "tokio::fs"], &["env"], "use Env::disk"),
     (&["std::time::Instant", "tokio::time"], &["env"], "use env::time"),
@@ -108,7 +108,7 @@ fn check_blocking(file: &SourceFile) -> Vec<Finding> {
 
 fn check_code(file: &SourceFile) -> Vec<Finding> {
     let krate = file.crate_name();
-    if krate == "xtask" {
+    if krate == "xtask" || file.path_in_crate() == "build.rs" {
         return Vec::new();
     }
     let paths = rust::paths(&file.code);

@@ -26,7 +26,7 @@ use crate::limits::{
     SYNC_RETRY_PAUSE_MIN,
 };
 use crate::output::Outcome;
-use crate::serve::notify;
+use crate::service::notify;
 
 /// How the daemon runs.
 #[derive(Debug)]

@@ -8,9 +8,10 @@ use client::{ADMIN_FILE, Cluster, KnownNodes, StoredCredentials};
 use env::Env;
 use net::{Credentials, KeyPair};
 use proto::certificates::IssueCertificate;
-use types::{Error, Identity, Result, printable};
+use types::{Error, Identity, Millis, Result, counted, printable};
 
 use crate::args::Global;
+use crate::limits::CREDENTIALS_WARN_BEFORE;
 
 /// Administrator credentials for a cluster started in this directory.
 const LOCAL: &str = "./cloudsync-data/admin.cred";
@@ -88,9 +89,41 @@ pub async fn issue(cluster: &Cluster, identity: Identity, life: Duration) -> Res
     Ok(Credentials::from_parts(&answer.certificate, &key)?.to_pem())
 }
 
+/// A warning for credentials that expire soon.
+pub fn expiry_warning(own: &Credentials, now: Millis) -> Option<String> {
+    let left = own.expires().since(now);
+    (left < CREDENTIALS_WARN_BEFORE.as_millis() as u64).then(|| {
+        let left = match left / (24 * 3600 * 1000) {
+            0 => "less than a day".to_owned(),
+            days => counted(days, "day"),
+        };
+        format!(
+            "the credentials of {} expire in {left}: issue new ones with `cloudsync admin cert issue`",
+            own.identity()
+        )
+    })
+}
+
 #[cfg(test)]
 mod tests {
+    use net::Authority;
+    use types::ClusterId;
+
     use super::*;
+
+    #[test]
+    fn credentials_that_expire_soon_are_reported() {
+        let env = Env::real();
+        let (now, authority) = (env.clock.wall(), Authority::create(&env, ClusterId([1; 16])).unwrap());
+        let own = |days: u64| {
+            let life = Duration::from_secs(days * 24 * 3600 + 60);
+            authority.issue(&Identity::Admin("ann".into()), life, &env).unwrap()
+        };
+        assert_eq!(expiry_warning(&own(31), now), None);
+        let message = expiry_warning(&own(29), now).unwrap();
+        assert!(message.starts_with("the credentials of admin/ann expire in 29 days"), "{message}");
+        assert!(expiry_warning(&own(0), now).unwrap().contains("in less than a day"));
+    }
 
     #[test]
     fn missing_credentials_produce_a_fitting_hint() {

@@ -13,7 +13,7 @@ use crate::credentials;
 use crate::exit::{Exit, Failure, Result};
 use crate::limits::UNMOUNT_TIMEOUT;
 use crate::output::{Outcome, size};
-use crate::serve::notify;
+use crate::service::notify;
 use crate::session::Session;
 
 /// Prints a line once the file system is mounted, and another when it is unmounted.

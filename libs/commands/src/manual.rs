@@ -2,26 +2,24 @@
 
 use std::path::Path;
 
-use clap::{Command, CommandFactory};
+use clap::Command;
 use clap_complete::Shell;
 use env::Env;
 use serde_json::{Value, json};
 use types::{Error, Result, counted};
 
-use crate::args::Cli;
 use crate::output::{Outcome, write_out};
 
 /// Prints shell completions.
-pub fn completions(shell: Shell) -> Result<Outcome> {
+pub fn completions(mut command: Command, shell: Shell) -> Result<Outcome> {
     let mut script = Vec::new();
-    clap_complete::generate(shell, &mut Cli::command(), "cloudsync", &mut script);
+    clap_complete::generate(shell, &mut command, "cloudsync", &mut script);
     write_out(&script)?;
     Ok(Outcome::ok("", Value::Null))
 }
 
 /// Writes `cloudsync.1`, `cloudsync-put.1` and so on.
-pub fn pages(env: &Env, dir: &Path) -> Result<Outcome> {
-    let mut command = Cli::command();
+pub fn pages(env: &Env, mut command: Command, dir: &Path) -> Result<Outcome> {
     command.build();
     env.disk.create_dir_all(dir).map_err(|e| Error::from(e).context(dir.display()))?;
     let mut pending = vec![("cloudsync".to_owned(), command)];
@@ -47,14 +45,16 @@ fn page(name: &str, command: &Command) -> Result<Vec<u8>> {
 
 #[cfg(test)]
 mod tests {
+    use clap::CommandFactory;
     use env::disk::SimDisk;
 
     use super::*;
+    use crate::args::Cli;
 
     #[test]
     fn there_is_a_page_for_every_command() {
         let env = Env { disk: std::sync::Arc::new(SimDisk::new(0)), ..Env::real() };
-        pages(&env, Path::new("/man")).unwrap();
+        pages(&env, Cli::command(), Path::new("/man")).unwrap();
         let names = env.disk.read_dir(Path::new("/man")).unwrap();
         for name in ["cloudsync.1", "cloudsync-put.1", "cloudsync-admin-disk-list.1"] {
             assert!(names.iter().any(|found| found == name), "{name} of {names:?}");

@@ -1,0 +1,101 @@
+//! Runs the commands that need no server code.
+
+use client::TransferOptions;
+use futures::future::LocalBoxFuture;
+use serde_json::{Value, json};
+use types::{Error, Seq};
+
+use crate::args::{Command, ReadArgs};
+use crate::exit::{self, Failure};
+use crate::interrupt::until_stopped;
+use crate::invocation::Invocation;
+use crate::output::Outcome;
+use crate::{files, manual, mount, people, sync};
+
+/// Runs a command that the desktop client has too.
+pub fn run(invocation: &Invocation, command: Command) -> LocalBoxFuture<'_, exit::Result<Outcome>> {
+    // Boxed, so that it is compiled here and not in each program.
+    Box::pin(dispatch(invocation, command))
+}
+
+async fn dispatch(invocation: &Invocation, command: Command) -> exit::Result<Outcome> {
+    let Invocation { program, env, global, .. } = invocation;
+    let session = async || invocation.session().await;
+    let reader = async |read| invocation.reader(read).await;
+    Ok(match command {
+        Command::Mount { args, .. } => Box::pin(mount::run(env, global, args)).await?,
+        Command::Sync(args) => Box::pin(sync::run(env, global, args)).await?,
+        Command::Put { paths, transfer, one_file_system, follow_links, allow_growing } => {
+            let options = transfer.options().map_err(Failure::usage)?;
+            let options = TransferOptions { one_file_system, follow_links, allow_growing, ..options };
+            files::put(&session().await?, &paths, &options).await?
+        }
+        Command::Get { path, dest, version, allow_empty, system_xattrs, transfer, read } => {
+            let options = transfer.options().map_err(Failure::usage)?;
+            let options = TransferOptions { system_xattrs, ..options };
+            refuse_stale_delete(&options, read)?;
+            let fetch = files::Fetch { path: path.path, version, allow_empty, options };
+            until_stopped(async { files::get(&reader(read).await?, fetch, &dest).await }).await?
+        }
+        Command::Ls { long, recursive, null, sort, reverse, ago, path, read } => {
+            let list_options = files::ListOptions { long, recursive, null, sort, reverse, ago };
+            files::ls(&reader(read).await?, &path.path, list_options).await?
+        }
+        Command::Find(args) => files::find(&session().await?, *args).await?,
+        Command::Stat { path, read } => files::stat(&reader(read).await?, &path.path).await?,
+        Command::Cat { version, range, path, read } => {
+            files::cat(&reader(read).await?, &path.path, version, range).await?
+        }
+        Command::Mkdir { parents, path } => files::mkdir(&session().await?, &path.path, parents).await?,
+        Command::Mv { force, paths } => files::mv(&session().await?, &paths, force).await?,
+        Command::Rm { recursive, paths } => files::rm(&session().await?, &paths, recursive).await?,
+        Command::History { path, read } => files::history(&reader(read).await?, &path.path).await?,
+        Command::Restore { version, ago: None, path } => {
+            files::restore(&session().await?, &path.path, version).await?
+        }
+        Command::Restore { ago: Some(ago), path, .. } => {
+            files::rewind(&session().await?, &path.path, ago).await?
+        }
+        Command::Cp { recursive, version, paths } => {
+            files::cp(&session().await?, &paths, version, recursive).await?
+        }
+        Command::Ln { text, path } => files::ln(&session().await?, &text, &path.path).await?,
+        Command::Retain(command) => files::retain(&session().await?, command).await?,
+        Command::Watch { after, once, path } => {
+            let watch = files::Watch { path: path.path, after: after.map(Seq), once };
+            files::watch(&session().await?, watch, global.format).await?
+        }
+        Command::Du { quick, path, read } => files::du(&reader(read).await?, &path.path, quick).await?,
+        Command::Login(request) => people::login(env, global, request).await?,
+        Command::Completions { shell } => manual::completions(program.grammar(), shell)?,
+        Command::Man { dir } => manual::pages(env, program.grammar(), &dir)?,
+        Command::Version { licenses } => version(licenses.then_some(program.licences)),
+        // Export downloads files, so it needs the same cleanup as `get`.
+        command @ Command::Export { .. } => {
+            until_stopped(async { people::run(&session().await?, command).await }).await?
+        }
+        command => people::run(&session().await?, command).await?,
+    })
+}
+
+fn refuse_stale_delete(options: &TransferOptions, read: ReadArgs) -> exit::Result<()> {
+    if options.delete && read.stale_ok {
+        return Err(Failure::usage(Error::invalid("--delete needs a current listing: leave out --stale-ok")));
+    }
+    Ok(())
+}
+
+/// The version, and the bundled libraries if they are asked for.
+fn version(libraries: Option<&str>) -> Outcome {
+    let version = env!("CARGO_PKG_VERSION");
+    let mut text = format!("cloudsync {version}");
+    let mut json = json!({ "version": version, "license": env!("CARGO_PKG_LICENSE") });
+    if let Some(list) = libraries {
+        text = format!("{text}, {}, with these libraries:\n\n{}", env!("CARGO_PKG_LICENSE"), list.trim_end());
+        let split = |line: &str| {
+            line.split_once("  ").map(|(name, licence)| (name.to_owned(), licence.trim().into()))
+        };
+        json["libraries"] = Value::Object(list.lines().filter_map(split).collect());
+    }
+    Outcome::ok(text, json)
+}

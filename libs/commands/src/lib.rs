@@ -1,0 +1,29 @@
+//! The command line that the full program and the desktop client share.
+//!
+//! Owns: the arguments of all commands, exit codes and output; and the commands for files, people, sync and mount.
+//! Knows nothing of: running or administering a server.
+
+pub mod args;
+pub mod credentials;
+pub mod exit;
+pub mod log;
+pub mod output;
+pub mod people;
+pub mod progress;
+pub mod service;
+pub mod session;
+
+mod dispatch;
+mod files;
+mod interrupt;
+mod invocation;
+mod lan;
+mod limits;
+mod manual;
+mod mount;
+mod program;
+mod sync;
+
+pub use dispatch::run;
+pub use invocation::{Invocation, Program};
+pub use program::main;

@@ -1,0 +1,57 @@
+//! Limits that only this crate uses, each with its reason (I-BOUND). Shared limits are in `types::limits`.
+
+use std::time::Duration;
+
+use types::limits::MIB;
+
+/// How long a mount may keep uploading after a stop signal.
+pub const UNMOUNT_TIMEOUT: Duration = Duration::from_secs(600);
+
+/// How often a progress line is drawn.
+pub const PROGRESS_PERIOD_MS: u64 = 100;
+
+/// How long a replica gets to catch up with known changes before the client tries another.
+pub const JOURNAL_CATCH_UP: Duration = Duration::from_secs(1);
+
+/// How long the CLI waits for a browser sign-in.
+pub const BROWSER_SIGN_IN_TIMEOUT: Duration = Duration::from_secs(600);
+
+/// Size at which a log file is rotated.
+pub const LOG_FILE_SIZE_MAX: u64 = 16 * MIB as u64;
+/// Number of log files kept per process, including the current one: several days for a typical node.
+pub const LOG_FILE_COUNT_MAX: usize = 5;
+/// Maximum number of blocking threads in the CLI, mostly for small files. Each costs a megabyte in the
+/// allocator, and this many already saturate a disk.
+pub const CLIENT_BLOCKING_THREAD_COUNT_MAX: usize = 24;
+
+/// How long before credentials expire the CLI starts warning.
+pub const CREDENTIALS_WARN_BEFORE: Duration = Duration::from_secs(30 * DAY_SECONDS);
+
+const DAY_SECONDS: u64 = 24 * 3600;
+
+/// Maximum number of synced folders per identity. Each has its own database and watcher.
+pub const SYNC_FOLDER_COUNT_MAX: usize = 64;
+/// Maximum size of the sync settings file.
+pub const SYNC_SETTINGS_SIZE_MAX: u64 = MIB as u64;
+/// The lowest bandwidth limit, in bytes per second.
+pub const SYNC_RATE_MIN: u64 = 10_000;
+/// How long a command waits for another one that is editing the sync settings.
+pub const SYNC_LOCK_TIMEOUT: Duration = Duration::from_secs(10);
+/// Delay between attempts to take that lock.
+pub const SYNC_LOCK_PAUSE: Duration = Duration::from_millis(20);
+/// Maximum size of a message on the sync daemon's socket.
+pub const SYNC_CONTROL_SIZE_MAX: u64 = 64 * MIB as u64;
+/// How long the daemon gets to answer. Stopping a busy folder takes longest.
+pub const SYNC_CONTROL_TIMEOUT: Duration = Duration::from_secs(60);
+/// Maximum number of commands connected to the daemon. Others wait in the listen backlog.
+pub const SYNC_CONTROL_COUNT_MAX: usize = 64;
+/// First delay before the daemon retries its first connection. It doubles with each failure.
+pub const SYNC_RETRY_PAUSE_MIN: Duration = Duration::from_millis(500);
+/// Longest delay between those retries.
+pub const SYNC_RETRY_PAUSE_MAX: Duration = Duration::from_secs(30);
+/// How often the daemon checks the power source, and only in battery mode.
+pub const SYNC_BATTERY_PERIOD: Duration = Duration::from_secs(60);
+/// Shortest time between updates of the tray icon and the log, which would otherwise change with every file.
+pub const SYNC_DISPLAY_PAUSE: Duration = Duration::from_millis(500);
+/// Maximum number of tray menu clicks waiting to be handled.
+pub const SYNC_CLICK_COUNT_MAX: usize = 8;

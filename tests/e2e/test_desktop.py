@@ -1,0 +1,40 @@
+"""The desktop client does a user's work without any server code."""
+
+import os
+
+import pytest
+
+from harness import binary
+
+
+@pytest.fixture
+def desktop(sandbox):
+    return sandbox.program(binary("cloudsync-desktop"))
+
+
+def test_the_desktop_client_stores_and_syncs_files(cluster, desktop, work):
+    cluster.up()
+    cluster.create_account("ann")
+    cluster.cloudsync = desktop
+    ann, content = cluster.sign_in("ann"), os.urandom(300_000)
+    assert ann("put", "-", "/stored", stdin=content), "it stores a file"
+    (work / "folder").mkdir()
+    (work / "folder/synced").write_text("hello")
+    assert ann("sync", "--once", "folder"), "it syncs a folder"
+    assert (work / "folder/stored").read_bytes() == content, "the stored file arrives"
+    assert ann("cat", "/synced").text == "hello", "the folder's file is in the cluster"
+
+
+def test_the_desktop_client_offers_what_it_can_do(cluster, desktop):
+    def offered(program):
+        return {line.split()[0] for line in program("--help").text.split("\n\n")[2].splitlines() if line[2] != " "}
+
+    missing = offered(cluster.cloudsync) - offered(desktop)
+    assert {"sync", "mount", "put", "share", "login"} <= offered(desktop), "its help lists the user's commands"
+    assert {"up", "admin"} <= missing, "and not the server's"
+    for command in missing:
+        refused = desktop.attempt(command)
+        assert (refused.code, "install the full cloudsync" in refused) == (2, True), f"{command} is refused with advice"
+    libraries = " ".join(desktop.json("version", "--licenses")["libraries"])
+    assert "quinn" in libraries, "it lists its libraries"
+    assert "rocksdb" not in libraries, "RocksDB is not among them"
