@@ -1,4 +1,4 @@
-//! A fixed number of commits on a healthy cluster: the repeatable workload whose instructions `scripts/smoke-cost.sh` counts.
+//! A fixed number of commits on a healthy cluster: the repeatable workload whose instructions `tests/e2e/test_tools.py` counts.
 
 use bytes::Bytes;
 use chunk::manifest::Manifest;

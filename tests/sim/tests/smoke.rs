@@ -1,5 +1,5 @@
 //! Goal: the simulator binary works, and a few seeds violate no invariant under faults. Method: fixed seeds
-//! in separate processes, some run twice.
+//! in separate processes, some run twice. `make test-full` runs more and longer ones.
 
 use std::path::Path;
 
@@ -16,9 +16,16 @@ fn sim(arguments: &str) -> String {
 
 #[test]
 fn fixed_seeds_break_no_invariant_and_replay() {
-    let output = sim("batch --seeds 12 --seconds 20 --twice 3");
-    // Twelve seeds, three repeats, one seed with regions and one with an operator.
-    assert!(output.ends_with("17 passed, 0 failed"), "{output}");
+    let output = sim("batch --seeds 2 --seconds 10 --twice 1");
+    assert!(output.ends_with("3 passed, 0 failed"), "{output}");
+}
+
+#[test]
+fn regions_and_an_operator_break_no_invariant() {
+    for arguments in ["--regions 3 --seconds 10", "--lifecycle --clients 2 --seconds 20"] {
+        let output = sim(&format!("run --seed 1 {arguments}"));
+        assert!(output.ends_with("good"), "{output}");
+    }
 }
 
 #[test]
