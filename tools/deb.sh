@@ -26,8 +26,9 @@ put deploy/debian/cloudsync.service usr/lib/systemd/system/cloudsync.service
 put deploy/debian/cloudsync-sync.service usr/lib/systemd/user/cloudsync-sync.service
 put deploy/debian/node.toml etc/cloudsync/node.toml
 put deploy/container/start.sh usr/lib/cloudsync/start-container 0755
+put deploy/debian/lintian-overrides usr/share/lintian/overrides/cloudsync
 put deploy/debian/copyright usr/share/doc/cloudsync/copyright
-while read -r page; do put "$page" "usr/share/doc/cloudsync/$page"; done < <(find README.md docs -name '*.md' -o -name '*.png' -o -name '*.webp')
+while read -r page; do put "$page" "usr/share/doc/cloudsync/$page"; done < <(find ./*.md docs -name '*.md' -o -name '*.png' -o -name '*.webp')
 "$bin" man "$root/man" >&2
 gzip -9n "$root"/man/*
 for page in "$root"/man/*; do put "$page" "usr/share/man/man1/$(basename "$page")"; done

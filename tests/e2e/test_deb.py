@@ -11,8 +11,9 @@ from pathlib import Path
 
 import pytest
 
-from harness import ROOT, binary, eventually
+from harness import eventually
 from harness.network import machine_network
+from harness.package import build_package
 from harness.systemd import Notifications
 from harness.tour import TOUR_COMMAND, prepare_tour
 from harness.trees import write
@@ -114,15 +115,10 @@ def check_containers(debian):
 
 
 @pytest.fixture
-def package(sandbox, work):
-    build = sandbox.program(ROOT / "tools/deb.sh").with_env(CLOUDSYNC_BIN=binary(), DEB_DIR=work / "dist")
-    with machine_network():
-        package = Path(build().text.strip())
-    assert package.is_file(), "the package is built"
-    return package
+def package(sandbox):
+    return build_package(sandbox)
 
 
-@pytest.mark.xfail(reason="the binary embeds libjpeg and zlib, and the package has no override", raises=AssertionError)
 def test_lintian_has_no_errors(package, sandbox):
     sandbox.run("lintian", "--fail-on", "error", "--suppress-tags", LINTIAN_EXCEPTIONS, package)
 
