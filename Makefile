@@ -17,13 +17,14 @@ ARGS ?=
 # `dev` is the everyday build, and `release` the fully optimised one.
 export PROFILE = dev
 PROGRAMS = $(CARGO_TARGET_DIR)/$(PROFILE:dev=debug)
+PYTEST = CLOUDSYNC_BIN="$(PROGRAMS)/cloudsync" tools/python.sh pytest tests/e2e
 
-# Selecting the binary too gives every command the same library features, so that none is compiled twice.
-cargo = cargo $(1) --profile $(PROFILE) --locked --package cloudsync
+# Selecting the whole workspace gives every command the same library features, so that none is compiled twice.
+cargo = cargo $(1) --profile $(PROFILE) --locked --workspace
 # $(call run,PROGRAM[,CARGO OPTIONS]) builds one of the workspace's tools and starts it.
-run = $(call cargo,build) --package $(1) $(2) && "$(PROGRAMS)/$(1)"
+run = $(call cargo,build) --bin cloudsync --bin $(1) $(2) && "$(PROGRAMS)/$(1)"
 
-bench chaos sim sim-run sim-shrink sync-sim mutants accept clients fuzz deb: PROFILE = release
+bench chaos sim sim-run sim-shrink sync-sim mutants accept fuzz deb: PROFILE = release
 
 .PHONY: up
 up: build ## Build and start a cluster on this machine (PROFILE=release for full speed)
@@ -32,11 +33,19 @@ up: build ## Build and start a cluster on this machine (PROFILE=release for full
 
 .PHONY: build
 build: setup ## Build the cloudsync binary, including the web app
-	$(call cargo,build)
+	$(call cargo,build) --bin cloudsync
+
+.PHONY: desktop
+desktop: ## Build only the desktop client: the user's commands, sync and mount
+	@tools/setup.sh
+	@tools/claim_cache.py "$(CARGO_TARGET_DIR)"
+	cargo build --profile $(PROFILE) --locked --package cloudsync-desktop
+	@echo "The desktop client is $(PROGRAMS)/cloudsync-desktop"
 
 .PHONY: deb
-deb: build ## Build a Debian package with a systemd unit in dist/ (docs/operations/service.md)
-	@tools/deb.sh
+deb: setup ## Build a Debian package with a systemd unit in dist/ (docs/operations/service.md)
+	cargo build --release --locked --package cloudsync
+	@CLOUDSYNC_BIN="$(PROGRAMS)/cloudsync" tools/deb.sh
 
 .PHONY: test
 test: setup test-clients ## Run formats, lints, tidy, the Rust tests and the core end-to-end tests
@@ -48,18 +57,13 @@ test-full: test ## Also run all other end-to-end tests and the page tests, on th
 
 .PHONY: e2e
 e2e: setup test-clients ## Run end-to-end tests by name (ARGS='-k quota')
-	$(call cargo,build) --workspace --bins
-	CLOUDSYNC_BIN="$(PROGRAMS)/cloudsync" tools/python.sh pytest tests/e2e -m 'not acceptance' $(ARGS)
+	$(call cargo,build) --bins
+	$(PYTEST) -m 'not acceptance' $(ARGS)
 
 .PHONY: bench
-bench: build ## Run the benchmarks (ARGS='--write' updates docs/benchmarks.md)
-	@scripts/bench-peers.sh $(ARGS)
-	@case " $(ARGS) " in *"only files"* | *"only sync"* | *"only s3"* | *"only browser"* | *"only find"* | *"only thumbnails"*) ;; *) $(call run,bench) $(ARGS) ;; esac
-	@scripts/bench-files.sh $(ARGS)
-	@scripts/bench-sync.sh $(ARGS)
-	@scripts/bench-find.sh $(ARGS)
-	@scripts/bench-s3.sh $(ARGS)
-	@scripts/bench-web.sh $(ARGS)
+bench: setup ## Run the benchmarks (docs/benchmarks.md)
+	$(call cargo,build) --bin cloudsync --bin bench --bin s3-load
+	PYTHONPATH=tests/e2e CLOUDSYNC_BIN="$(PROGRAMS)/cloudsync" tools/python.sh python bench/drivers/main.py $(ARGS)
 
 .PHONY: chaos
 chaos: setup ## Inject faults into real processes and check the invariants
@@ -79,26 +83,27 @@ sim-shrink: setup # Minimise a failing seed
 
 .PHONY: sync-sim
 sync-sim: setup ## Run the sync planner on 1,000,000 cases, and the engine on 3,000 seeds
-	SYNC_CASES=1000000 SYNC_SEEDS=3000 $(call cargo,test) --package sync --package sim --lib -- plan:: testing::
-	SYNC_SEEDS=40 $(call cargo,test) --package sync --package sim --lib -- folders::
+	SYNC_CASES=1000000 SYNC_SEEDS=3000 cargo test --release --locked --package cloudsync --package sync --package sim --lib -- plan:: testing::
+	SYNC_SEEDS=40 cargo test --release --locked --package cloudsync --package sync --package sim --lib -- folders::
 
 .PHONY: mutants
 mutants: setup ## Plant bugs and report which checks catch them
 	$(call run,sim,--features sim/mutants) mutants $(ARGS)
 
 .PHONY: accept
-accept: build ## Run the long acceptance scripts (about five minutes each; SEEDS=20 shortens the simulation)
-	scripts/accept.sh
+accept: setup ## Run the acceptance tests, which take minutes each (ARGS='-k lifecycle')
+	@tools/setup.sh acceptance
+	$(call cargo,build) --bins
+	$(PYTEST) -m acceptance $(ARGS)
 
 .PHONY: clients
-clients: build ## Test real S3 clients over HTTP and HTTPS (as root)
-	tools/setup.sh clients s3fs openssl curl
-	scripts/clients.sh
+clients: ## Test real S3 clients over HTTP and HTTPS (as root)
+	$(MAKE) accept ARGS='-k test_s3_programs'
 
 .PHONY: fuzz
 fuzz: setup ## Fuzz the parsers for a minute each, and run the property tests with CASES=20000
 	tools/fuzz.sh
-	PROPTEST_CASES=$(or $(CASES),20000) $(call cargo,test) --workspace $(ARGS)
+	PROPTEST_CASES=$(or $(CASES),20000) $(call cargo,test) $(ARGS)
 
 .PHONY: deny
 deny: ## Check the licences, sources and advisories of dependencies (needs cargo-deny)

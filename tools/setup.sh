@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # Installs the tools that cargo cannot fetch. Needs no network if they are already present.
 #
-#   tools/setup.sh            the build tools
-#   tools/setup.sh clients    also the test clients, and any other packages named
+#   tools/setup.sh               the build tools
+#   tools/setup.sh clients       also the test clients
+#   tools/setup.sh acceptance    also the programs of the acceptance tests
 set -euo pipefail
 
 say() { echo "setup: $*" >&2; }
@@ -11,8 +12,14 @@ missing=()
 command -v cc >/dev/null || missing+=(gcc)
 command -v c++ >/dev/null || missing+=(g++)
 command -v make >/dev/null || missing+=(make)
-if [ "${1:-}" = clients ]; then
-    for client in rclone restic s3cmd "${@:2}"; do
+if [ "${1:-}" = acceptance ]; then
+    for program in debootstrap lintian s3fs vim; do
+        command -v "$program" >/dev/null || missing+=("$program")
+    done
+    command -v lowriter >/dev/null || missing+=(libreoffice-writer)
+fi
+if [ $# -gt 0 ]; then
+    for client in openssl rclone restic s3cmd; do
         command -v "$client" >/dev/null || missing+=("$client")
     done
     command -v ip >/dev/null || missing+=(iproute2)

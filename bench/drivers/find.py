@@ -31,6 +31,7 @@ from functools import partial
 from pathlib import Path
 from typing import Protocol
 
+from harness import Cluster
 from measuring import memory_bytes, print_load, private_network, require_postgres, scratch, setting, timed, until
 from search_node import Api, SearchNode
 
@@ -261,7 +262,7 @@ def rows(table: Path) -> Iterator[tuple[str, str]]:
 def measure_cloudsync(source: Path, corpus: Corpus) -> Figures:
     """Uploads the names, then the documents, and searches them."""
     with scratch() as sandbox:
-        node = SearchNode(sandbox, has_search=True)
+        node = SearchNode(Cluster(sandbox), has_search=True)
         count, seconds, sizes = 0, [], []
         for part in ("names", "documents"):
             count += write_tree(source / part, rows(source / f"{part}.tsv"))
@@ -330,7 +331,7 @@ def measure_uploads(source: Path) -> str:
     rates: dict[bool, list[float]] = {False: [], True: []}
     for has_search in (False, True) * UPLOAD_RUNS:
         with scratch() as sandbox:
-            node = SearchNode(sandbox, has_search)
+            node = SearchNode(Cluster(sandbox), has_search)
             os.sync()
             rates[has_search].append(count / timed(node.user, "put", source / "upload", "/upload"))
     off, on = (f"{statistics.median(each):,.0f} ({min(each):,.0f} to {max(each):,.0f})" for each in rates.values())

@@ -10,6 +10,7 @@ import sys
 from pathlib import Path
 
 import browser
+import builds
 import files
 import find
 import s3
@@ -26,6 +27,7 @@ DRIVERS = {
     "thumbnails": thumbnails.run,
     "s3": s3.run,
     "browser": browser.run,
+    "builds": builds.run,
 }
 DEFAULT_DRIVERS = ("files", "sync", "s3", "browser")
 

@@ -5,7 +5,7 @@ import sys
 import urllib.parse
 from typing import Any
 
-from harness import Cluster, Sandbox, eventually
+from harness import Cluster, eventually
 from harness.web_api import BASE, token_in
 from measuring import TIMEOUT_SECONDS
 
@@ -28,11 +28,11 @@ class Api:
 
 
 class SearchNode:
-    def __init__(self, sandbox: Sandbox, has_search: bool) -> None:
-        self.cluster = Cluster(sandbox)
+    def __init__(self, cluster: Cluster, has_search: bool) -> None:
+        self.cluster = cluster
         self.cluster.up(*([] if has_search else ["--no-search"]))
         self.user = self.cluster.user("ann")
-        self.token = token_in(sandbox.directory / "ann.cred")
+        self.token = token_in(cluster.work / "ann.cred")
 
     def connect(self) -> Api:
         return Api(self.cluster.web, self.token)

@@ -16,7 +16,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from harness import Program, Sandbox
+from harness import Cluster, Program, Sandbox
 from measuring import install, print_load, private_network, scratch, setting, timed, until
 from search_node import SearchNode
 
@@ -37,10 +37,10 @@ def make_picture(sandbox: Sandbox, seed: int) -> bytes:
     return (sandbox.directory / "photo.jpg").read_bytes()
 
 
-def make_photos(directory: Path) -> list[Path]:
+def make_photos(directory: Path, count: int) -> list[Path]:
     with scratch("/dev/shm") as sandbox:
-        pictures = [make_picture(sandbox, seed) for seed in range(min(PICTURES, PHOTOS))]
-    photos = [directory / f"IMG_{number:06}.jpg" for number in range(PHOTOS)]
+        pictures = [make_picture(sandbox, seed) for seed in range(min(PICTURES, count))]
+    photos = [directory / f"IMG_{number:06}.jpg" for number in range(count)]
     for number, photo in enumerate(photos):
         picture = pictures[number % len(pictures)]
         photo.write_bytes(picture[:2] + b"\xff\xfe" + struct.pack("!H", 10) + b"%08d" % number + picture[2:])
@@ -94,9 +94,9 @@ def run() -> None:
 
 def compare(sandbox: Sandbox, source: Path) -> None:
     """Measures both and prints a Markdown table."""
-    photos = make_photos(source)
+    photos = make_photos(source, PHOTOS)
     screen = photos[-SCREEN:]
-    node = SearchNode(sandbox, has_search=False)
+    node = SearchNode(Cluster(sandbox), has_search=False)
     node.user("put", source, "/photos")
     node.cluster.stop()
     os.sync()

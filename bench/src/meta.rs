@@ -50,7 +50,7 @@ pub async fn measure(bench: &Bench) -> Result<Comparison> {
 }
 
 async fn start(bench: &Bench) -> Result<Vec<Box<dyn System>>> {
-    let missing = |what| Error::unavailable(format!("{what} is missing: scripts/bench-peers.sh installs it"));
+    let missing = |what| Error::unavailable(format!("{what} is missing: `make bench` installs it"));
     let programs = Postgres::programs(bench);
     if bench.plan.peers && !Etcd::is_installed(bench) {
         return Err(missing("etcd"));

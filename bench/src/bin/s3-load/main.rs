@@ -1,7 +1,7 @@
 //! An S3 load generator that sends the same requests to any server over persistent connections.
 //!
 //! Owns: the requests, their order, and latency measurement.
-//! Knows nothing of: the server's implementation, startup or resource usage (`scripts/bench-s3.sh`).
+//! Knows nothing of: the server's implementation, startup or resource usage (`bench/drivers/s3.py`).
 
 #[path = "../../caller.rs"]
 mod caller;
