@@ -9,7 +9,9 @@ from pathlib import Path
 
 import pytest
 
-from harness import environments, eventually
+from harness import ROOT, environments, eventually
+from harness.network import machine_network
+from harness.programs import CACHE
 from harness.s3_fixtures import DOMAIN
 from harness.s3_programs import aws_cli, rclone_cli, restic_cli, s3cmd_cli, with_gateway
 from harness.trees import write, write_random
@@ -152,3 +154,20 @@ def test_s3fs_mounts_a_bucket(work, gateway, s3, run, name):
     run("rm", "-r", "mounted/tree")
     assert run("ls", "mounted").text == "", "files are renamed and removed"
     run("umount", "mounted")
+
+
+def test_the_object_store_crate_works(gateway, s3, sandbox, run, name):
+    manifest = ROOT / "tests/e2e/object-store/Cargo.toml"
+    test = ("cargo", "test", "--quiet", "--locked", "--manifest-path", manifest, "--target-dir", CACHE / "object-store")
+    with machine_network():
+        sandbox.run(*test, "--no-run")
+    s3.create_bucket(Bucket=name)
+    is_virtual = gateway.style == "virtual"
+    cargo = with_gateway(run, gateway).with_env(
+        AWS_ALLOW_HTTP="true",
+        AWS_VIRTUAL_HOSTED_STYLE_REQUEST=str(is_virtual).lower(),
+        # In virtual-host style, the endpoint must include the bucket.
+        AWS_ENDPOINT_URL=gateway.bucket_url(name) if is_virtual else gateway.url,
+        BUCKET=name,
+    )
+    assert "1 passed" in cargo(*test), "the object_store crate works"
