@@ -6,7 +6,7 @@ import { afterAll, beforeAll, test } from 'vitest';
 import { dropPaths, openPage, signIn, startBrowser } from '../tests/browser';
 
 /**
- * Measures user-visible latency in a real browser against a real cluster; `scripts/bench-web.sh` prints the
+ * Measures user-visible latency in a real browser against a real cluster; `bench/drivers/browser.py` prints the
  * results. There are no timing assertions.
  */
 const address = process.env['CLOUDSYNC_WEB_URL'] ?? '';

@@ -8,7 +8,7 @@ import { Cluster } from '../tests/cluster/cluster';
 import { png } from '../tests/cluster/samples';
 
 /**
- * A sequential scenario with two users and a link guest on an empty cluster. `scripts/smoke-web.sh` runs it
+ * A sequential scenario with two users and a link guest on an empty cluster. `tests/e2e/test_web_app.py` runs it
  * against a real cluster; the in-memory fake must pass the same steps.
  */
 let browser: Browser;

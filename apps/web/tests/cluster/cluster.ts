@@ -46,7 +46,7 @@ export interface Listener {
 
 /**
  * An in-memory fake of the API for UI tests, which can be made to fail requests or go offline.
- * `scripts/smoke-web.sh` covers the real cluster.
+ * `tests/e2e/test_web_app.py` covers the real cluster.
  */
 export class Cluster {
   people = new Map<string, Person>();

@@ -1,4 +1,4 @@
-//! Web Push across nodes, on a virtual clock. Encryption and the HTTP API are covered by `scripts/smoke-push.sh`.
+//! Web Push across nodes, on a virtual clock. Encryption and the HTTP API are covered by `tests/e2e/test_notifications.py`.
 
 use std::sync::Mutex;
 
