@@ -119,6 +119,8 @@ fn commits_take_one_round_trip_and_reads_stay_local() {
         let (visible, _) = tokio::join!(timed(poll), timed(mkdir(home)));
         assert!(visible < to_near + to_far / 2 + ms(20), "{visible:?}");
         assert!(timed(far.namespace.list_dir(&Path::root(), None)).await < ms(10));
+        // Followers of the journal ask this after every page.
+        assert!(timed(far.cluster.fetch_history(far.namespace.id().slot())).await < ms(10));
         let linearizable = timed(far.namespace.fetch_namespace()).await;
         assert!((to_far..to_far + ms(5)).contains(&linearizable), "{linearizable:?}");
     });
