@@ -95,6 +95,7 @@ accept: setup ## Run the acceptance tests, which take minutes each (ARGS='-k lif
 	@tools/setup.sh acceptance
 	$(call cargo,build) --bins
 	$(PYTEST) -m acceptance $(ARGS)
+	$(if $(ARGS),,scripts/accept-mixed.sh)
 
 .PHONY: clients
 clients: ## Test real S3 clients over HTTP and HTTPS (as root)

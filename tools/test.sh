@@ -54,7 +54,6 @@ core() {
 }
 
 rest() {
-    local script
     export CLOUDSYNC_BIN=$target/release/cloudsync
     # Only an acceptance test builds the next feature level.
     step next-level cargo check --locked --quiet --package tree --features next-level
@@ -62,9 +61,6 @@ rest() {
     step pages tools/web.sh test
     end_to_end end-to-end 'not (alone or acceptance)' "$WORKERS"
     end_to_end alone 'alone and not acceptance' 0
-    for script in scripts/smoke-*.sh; do
-        [ ! -e "$script" ] || step "$(basename "$script" .sh)" "$script"
-    done
 }
 
 "${1:-core}"
@@ -72,7 +68,7 @@ rest() {
 printf '== time: %d s\n' "$SECONDS"
 cat "$logs/times"
 cat "$logs"/*.log | grep -E '^test .* FAILED$|^error: |^(FAILED|ERROR) |^ *(FAIL|TIMEOUT|SIGABRT|SIGSEGV) ' | sort -u | head -40
-# The summaries of cargo, nextest, vitest, pytest and the scripts.
+# The summaries of cargo, nextest, vitest and pytest.
 results=$(cat "$logs"/*.log | grep -E '^test result: |^ *(Summary|Tests) |^[0-9]+ (passed|failed)[, ]')
 count() { grep -oE "[0-9]+ ($1)" <<<"$results" | awk '{ sum += $1 } END { print sum + 0 }'; }
 echo "$(count passed) passed, $(count 'failed|error|timed out') failed"
