@@ -22,7 +22,7 @@ PYTEST = CLOUDSYNC_BIN="$(PROGRAMS)/cloudsync" tools/python.sh pytest tests/e2e
 # Selecting the whole workspace gives every command the same library features, so that none is compiled twice.
 cargo = cargo $(1) --profile $(PROFILE) --locked --workspace
 # $(call run,PROGRAM[,CARGO OPTIONS]) builds one of the workspace's tools and starts it.
-run = $(call cargo,build) --bin cloudsync --bin $(1) $(2) && "$(PROGRAMS)/$(1)"
+run = $(call cargo,build) --bin $(1) $(2) && "$(PROGRAMS)/$(1)"
 
 bench chaos sim sim-run sim-shrink sync-sim mutants accept fuzz deb: PROFILE = release
 
@@ -67,7 +67,7 @@ bench: setup ## Run the benchmarks (docs/benchmarks.md)
 
 .PHONY: chaos
 chaos: setup ## Inject faults into real processes and check the invariants
-	$(call run,chaos) $(ARGS)
+	$(call run,chaos,--bin cloudsync) $(ARGS)
 
 .PHONY: sim
 sim: setup ## Run the deterministic simulator with 200 seeds (ARGS='--seeds 20')

@@ -47,7 +47,9 @@ builds() {
     local sources=(build index.html package-lock.json public src vite.config.ts)
     # Not a file in dist, whose timestamps belong to the build cache.
     local stamp=node_modules/.built
-    [ -e dist/app/files.rs ] && [ -e $stamp ] && [ -z "$(find "${sources[@]}" -newer $stamp -print -quit)" ] && return
+    # The checks write schema.ts, which has only types.
+    local changed=(find "${sources[@]}" -newer "$stamp" -not -name schema.ts -not -path src/api -print -quit)
+    [ -e dist/app/files.rs ] && [ -e $stamp ] && [ -z "$("${changed[@]}")" ] && return
     say "building"
     CLOUDSYNC_WEB_OUT=dist/new npx vite build --logLevel warn >&2
     rm -rf dist/app
