@@ -1,6 +1,6 @@
 """Restores a backup that is older than two of three machines. Every file of it must come back without further steps.
 
-That happens twice: on a node that still knows the newer layout, and into an empty data directory. PG_COUNT and PROFILE
+That happens twice: on a node that still knows the newer layout, and into an empty data directory. PG_COUNT and REDUNDANCY
 set the cluster's shape.
 """
 
@@ -31,7 +31,7 @@ def found_first_machine(cluster):
         f"disks = {disks}",
         "[cluster]",
         f"pg_count = {os.environ.get('PG_COUNT', '64')}",
-        f'profile = "{os.environ.get("PROFILE", "2+1")}"',
+        f'profile = "{os.environ.get("REDUNDANCY", "2+1")}"',
     ]
     cluster.cloudsync("init", "--config", write(cluster.work / "first.toml", "\n".join(lines)))
     return cluster.up()
