@@ -1,7 +1,7 @@
 """Restores a backup that is older than two of three machines. Every file of it must come back without further steps.
 
-That happens twice: on a node that still knows the newer layout, and into an empty data directory. PG_COUNT and REDUNDANCY
-set the cluster's shape.
+That happens twice: on a node that still knows the newer layout, and into an empty data directory. PG_COUNT and
+REDUNDANCY set the cluster's shape.
 """
 
 import os
