@@ -34,4 +34,4 @@ pub use links::{Backups, Links};
 pub use liveness::Liveness;
 pub use provider::ProviderConfig;
 pub use push::PushConfig;
-pub use server::{Config, GcFigures, MetaService, Metaserver, Protection, RegionFigures, Signer};
+pub use server::{Config, GcFigures, MetaService, Protection, RegionFigures, Signer};

@@ -14,33 +14,42 @@ use proto::accounts::{
 use proto::audit::Actor;
 use proto::people::{AccountEdit, CodeUsed, Codes, NewAccount, NewDevice, PeopleChange};
 use proto::revocations::About;
-use proto::session_token::DeviceBounds;
 use raft::State;
 use tree::namespace::{self, Account};
-use types::limits::{ACCESS_CHANGE_COUNT_MAX, NODE_HEARTBEAT_PERIOD};
-use types::{DeviceId, Error, ErrorCode, ErrorKind, Login, PartitionId, Result, TenantId};
+use types::limits::ACCESS_CHANGE_COUNT_MAX;
+use types::{DeviceId, Error, ErrorCode, ErrorKind, Login, PartitionId, Result};
 
-use super::Metaserver;
+use super::audit::actor;
+use super::core::Metaserver;
+use super::keys::ClusterKeys;
+use super::people;
+use super::quotas::Quotas;
+use super::revocations::Revoker;
 use super::sign_in::{SignIns, check_label, code_purpose};
 use crate::limits::ACCOUNT_GRACE_MS;
 use crate::passwords::{Passwords, code_used, readable, recovery_codes};
-
-/// The caller as recorded in the audit log.
-pub(super) fn actor(caller: &Caller) -> Actor {
-    Actor { who: caller.identity.to_string(), from: Some(caller.address.ip()) }
-}
 
 /// Creates and edits accounts and their devices.
 #[derive(Debug)]
 pub(super) struct Accounts {
     server: Arc<Metaserver>,
+    keys: Arc<ClusterKeys>,
+    quotas: Arc<Quotas>,
+    revoker: Arc<Revoker>,
     passwords: Arc<Passwords>,
     sign_ins: Arc<SignIns>,
 }
 
 impl Accounts {
-    pub(super) fn new(server: Arc<Metaserver>, passwords: Arc<Passwords>, sign_ins: Arc<SignIns>) -> Self {
-        Self { server, passwords, sign_ins }
+    pub(super) fn new(
+        server: Arc<Metaserver>,
+        keys: Arc<ClusterKeys>,
+        quotas: Arc<Quotas>,
+        revoker: Arc<Revoker>,
+        passwords: Arc<Passwords>,
+        sign_ins: Arc<SignIns>,
+    ) -> Self {
+        Self { server, keys, quotas, revoker, passwords, sign_ins }
     }
 
     pub(super) async fn create_account(
@@ -56,7 +65,7 @@ impl Accounts {
         let CreateAccount { login, tenant, name, email, password, quota } = request;
         check_label(&name)?;
         check_label(&email)?;
-        self.server.wait_for_key(tenant).await?;
+        self.keys.wait_for_key(tenant).await?;
         let generated = password.is_none().then(|| readable(&self.server.env.random.bytes()));
         let text = password.or(generated.clone()).expect("the password is either given or generated");
         let password = self.passwords.hash(text, self.server.env.random.bytes()).await?;
@@ -71,7 +80,7 @@ impl Accounts {
     pub(super) async fn invite(&self, caller: &Caller, request: Invite) -> Result<AccountCreated> {
         authorize(caller.who(), Action::ActAsNode)?;
         let Invite { login, by } = request;
-        let tenant = self.server.tenant_of(&by).await?;
+        let tenant = people::tenant_of(&self.server, &by).await?;
         let tenant = tenant.ok_or_else(|| Error::not_found(format!("there is no account {by}")))?;
         let (name, email) = (String::new(), login.to_string());
         let request = CreateAccount { login, tenant, name, email, password: None, quota: None };
@@ -80,7 +89,9 @@ impl Accounts {
 
     pub(super) async fn fetch_account(&self, caller: &Caller, request: FetchAccount) -> Result<AccountInfo> {
         authorize(caller.who(), Action::ActForAccount(&request.login))?;
-        Ok(self.server.account(self.server.login_partition(&request.login), &request.login).await?.info)
+        Ok(people::account(&self.server, self.server.login_partition(&request.login), &request.login)
+            .await?
+            .info)
     }
 
     pub(super) async fn list_accounts(&self, caller: &Caller, request: ListAccounts) -> Result<AccountPage> {
@@ -128,9 +139,9 @@ impl Accounts {
         let changed = self.server.change_people(partition, actor(caller), edit).await?;
         if is_quota {
             // Reclaim unused quota from the other slots.
-            self.server.collect_quota(&login, None).await?;
+            self.quotas.collect_quota(&login, None).await?;
         }
-        Ok(AccountChanged { secrets, told: self.server.publish_revocations(partition, &changed).await? })
+        Ok(AccountChanged { secrets, told: self.revoker.publish_revocations(partition, &changed).await? })
     }
 
     /// Translates a change into edits, and returns any secrets to show once.
@@ -171,7 +182,7 @@ impl Accounts {
                 Ok((edits, vec![password]))
             }
             AccountChange::ChangePassword { old, new } => {
-                let known = self.server.account(partition, login).await?.password;
+                let known = people::account(&self.server, partition, login).await?.password;
                 if known.is_empty() {
                     return Err(Error::conflict(format!(
                         "{login} signs in through a provider and has no password: an administrator can set one with \
@@ -209,7 +220,7 @@ impl Accounts {
                 Ok((vec![AccountEdit::SetCodes(Some(Codes { sealed, used, recovery }))], shown))
             }
             AccountChange::DropCodes { code } => {
-                let account: Account = self.server.account(partition, login).await?;
+                let account: Account = people::account(&self.server, partition, login).await?;
                 let used = self.sign_ins.check_code(&account, Some(code))??;
                 let used = used.into_iter().map(AccountEdit::UseCode);
                 Ok((used.chain([AccountEdit::SetCodes(None)]).collect(), Vec::new()))
@@ -226,7 +237,7 @@ impl Accounts {
         let secret =
             [self.server.env.random.bytes::<16>(), self.server.env.random.bytes()].concat()[..20].to_vec();
         let sealed =
-            seal_secret(self.server.keys()?.current(pass.tenant)?, &code_purpose(&pass.login), &secret);
+            seal_secret(self.keys.unlocked()?.current(pass.tenant)?, &code_purpose(&pass.login), &secret);
         let secret = totp_rs::Secret::Raw(secret).to_encoded().to_string();
         Ok(CodesPrepared { secret, sealed })
     }
@@ -241,9 +252,8 @@ impl Accounts {
             .as_ref()
             .ok_or_else(|| Error::denied("only user accounts have tokens: sign in first"))?;
         authorize(caller.who(), Action::ActForAccount(&pass.login))?;
-        let CreateDevice { name, bounds, valid_ms } = request;
         let secret: [u8; 32] = self.server.env.random.bytes();
-        let id = self.make_token(caller, &pass.login, (DeviceKind::Token, secret), name, (bounds, valid_ms));
+        let id = self.make_token(caller, &pass.login, DeviceKind::Token, secret, request);
         Ok(DeviceCreated { token: DeviceToken { id: id.await?, secret } })
     }
 
@@ -256,7 +266,8 @@ impl Accounts {
         let CreateKey { name, bounds, valid_ms } = request;
         let salt = self.server.env.random.u64();
         let secret = self.server.secret.key_secret(salt);
-        let id = self.make_token(caller, &pass.login, (DeviceKind::Key, secret), name, (bounds, valid_ms));
+        let device = CreateDevice { name, bounds, valid_ms };
+        let id = self.make_token(caller, &pass.login, DeviceKind::Key, secret, device);
         Ok(KeyCreated { key: AccessKey { device: id.await?, salt }, secret })
     }
 
@@ -265,10 +276,11 @@ impl Accounts {
         &self,
         caller: &Caller,
         login: &Login,
-        (kind, secret): (DeviceKind, [u8; 32]),
-        name: String,
-        (bounds, valid_ms): (DeviceBounds, Option<u64>),
+        kind: DeviceKind,
+        secret: [u8; 32],
+        request: CreateDevice,
     ) -> Result<DeviceId> {
+        let CreateDevice { name, bounds, valid_ms } = request;
         check_label(&name)?;
         let hash = *blake3::hash(&secret).as_bytes();
         let expires = valid_ms.map(|ms| self.server.env.clock.wall().plus(ms));
@@ -296,7 +308,7 @@ impl Accounts {
         let changed = self.server.change_people(partition, actor(caller), expire).await?;
         Ok(AccountChanged {
             secrets: Vec::new(),
-            told: self.server.publish_revocations(partition, &changed).await?,
+            told: self.revoker.publish_revocations(partition, &changed).await?,
         })
     }
 
@@ -318,28 +330,10 @@ impl Accounts {
         let gone = device.filter(|id| id.slot() == slot).map(About::Device);
         let remove = PeopleChange::RemoveDevice { login, device };
         let changed = self.server.change_people(partition, actor(caller), remove).await;
-        let changed = self.server.republish_if_not_found(partition, gone, changed).await?;
+        let changed = self.revoker.republish_if_not_found(partition, gone, changed).await?;
         Ok(AccountChanged {
             secrets: Vec::new(),
-            told: self.server.publish_revocations(partition, &changed).await?,
+            told: self.revoker.publish_revocations(partition, &changed).await?,
         })
-    }
-}
-
-impl Metaserver {
-    pub(super) fn login_partition(&self, login: &Login) -> PartitionId {
-        self.map.borrow().tree_partition(login_slot(login))
-    }
-
-    /// Waits for the tenant's key, without which nothing can be stored. A new tenant's key takes a moment to
-    /// arrive.
-    pub(super) async fn wait_for_key(&self, tenant: TenantId) -> Result<()> {
-        let deadline = env::time::now() + NODE_HEARTBEAT_PERIOD * 5;
-        loop {
-            match self.keys()?.current(tenant) {
-                Err(_) if env::time::now() < deadline => env::time::sleep(NODE_HEARTBEAT_PERIOD / 3).await,
-                found => return found.map(drop),
-            }
-        }
     }
 }

@@ -11,7 +11,8 @@ use proto::map::PartitionKind;
 use raft::{PieceSplitter, decode_rows};
 use types::{PartitionId, Result};
 
-use super::Metaserver;
+use super::core::Metaserver;
+use super::keys::ClusterKeys;
 use crate::captures::{Capture, Captures};
 use crate::links::Backups;
 
@@ -19,13 +20,19 @@ use crate::links::Backups;
 #[derive(Debug)]
 pub(super) struct BackupSource {
     server: Arc<Metaserver>,
+    keys: Arc<ClusterKeys>,
     backups: Arc<dyn Backups>,
     captures: Arc<Captures>,
 }
 
 impl BackupSource {
-    pub(super) fn new(server: Arc<Metaserver>, backups: Arc<dyn Backups>, captures: Arc<Captures>) -> Self {
-        Self { server, backups, captures }
+    pub(super) fn new(
+        server: Arc<Metaserver>,
+        keys: Arc<ClusterKeys>,
+        backups: Arc<dyn Backups>,
+        captures: Arc<Captures>,
+    ) -> Self {
+        Self { server, keys, backups, captures }
     }
 
     pub(super) async fn back_up(&self, caller: &Caller, request: BackUp) -> Result<BackupStepDone> {
@@ -44,7 +51,7 @@ impl BackupSource {
             }
             BackupStep::Capture => done.captured = self.capture(key).await?,
             BackupStep::Read(after) => {
-                let kind = self.server.map.borrow().partition(partition)?.kind;
+                let kind = self.server.map().partition(partition)?.kind;
                 let capture = self.captures.find(key)?;
                 return self.server.readers.run(move || read(&capture, kind, &after)).await;
             }
@@ -56,7 +63,7 @@ impl BackupSource {
     async fn capture(&self, key: (u64, PartitionId)) -> Result<Captured> {
         let Some(held) = self.captures.take_pause(key) else { return Ok(self.captures.find(key)?.captured) };
         let (state, commands) = self.server.group(key.1)?.capture(held).await?;
-        let derivation = match &self.server.keychain.unlocking.how {
+        let derivation = match self.keys.unlock() {
             Unlock::Passphrase(derivation) => Some(*derivation),
             Unlock::File(_) => None,
         };

@@ -10,7 +10,7 @@ use proto::backup::{BackupStatus, FetchBackupStatus};
 use tracing::{debug, warn};
 use types::Result;
 
-use super::Metaserver;
+use super::core::Metaserver;
 use crate::backup_schedule::BackupSchedule;
 use crate::limits::{BACKUP_CHECK_PERIOD, NODE_WATCH_PERIOD};
 use crate::links::Backups;
@@ -85,7 +85,7 @@ impl BackupScheduler {
     }
 
     async fn make_if_due(&self) {
-        let map = self.server.map.borrow().clone();
+        let map = self.server.map();
         let is_due = self.schedule().is_due(&map, self.server.clocks(), self.backups.period());
         if is_due
             && let Err(e) = self.make_in_turn().await
@@ -97,7 +97,7 @@ impl BackupScheduler {
 
     async fn make_in_turn(&self) -> Result<()> {
         // The map from before the backup, so that a change during it leads to another.
-        let map = self.server.map.borrow().clone();
+        let map = self.server.map();
         self.backups.make().await?;
         self.schedule().succeed(self.server.env.clock.agreed(), &map);
         Ok(())

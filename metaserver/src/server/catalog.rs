@@ -1,7 +1,6 @@
 //! Handlers for the namespace catalog. Each request goes to the partition that holds the name or the
 //! namespace.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use access::{Action, Privilege, authorize};
@@ -11,18 +10,36 @@ use proto::catalog::{
     name_slot,
 };
 use proto::command::NamespaceCommand;
-use proto::map::PartitionKind;
-use proto::people::PeopleChanged;
-use proto::revocations::About;
-use proto::shares::Told;
-use raft::{Group, State};
+use raft::State;
 use tree::namespace::{self, Head};
-use types::{Error, NamespaceId, NamespaceName, PartitionId, Principal, Result, TenantId};
+use types::{Error, NamespaceId, NamespaceName, Principal, Result, TenantId};
 
-use super::Metaserver;
+use super::audit::AuditLog;
+use super::core::Metaserver;
+use super::people;
+use super::quotas::Quotas;
+use super::revocations::Revoker;
 use super::served::served;
 
-impl Metaserver {
+/// Creates, finds, transfers and deletes namespaces.
+#[derive(Debug)]
+pub(super) struct Catalog {
+    server: Arc<Metaserver>,
+    audit_log: Arc<AuditLog>,
+    quotas: Arc<Quotas>,
+    revoker: Arc<Revoker>,
+}
+
+impl Catalog {
+    pub(super) fn new(
+        server: Arc<Metaserver>,
+        audit_log: Arc<AuditLog>,
+        quotas: Arc<Quotas>,
+        revoker: Arc<Revoker>,
+    ) -> Self {
+        Self { server, audit_log, quotas, revoker }
+    }
+
     pub(super) async fn create_namespace(
         &self,
         caller: &Caller,
@@ -32,7 +49,7 @@ impl Metaserver {
         let CreateNamespace { name, owner } = request;
         let owner = owner.unwrap_or_else(|| caller.identity.to_string());
         let found = NamespaceFound { namespace: self.put_namespace(name.clone(), owner).await? };
-        self.note(caller, "namespace.create", name.as_str());
+        self.audit_log.note(caller, "namespace.create", name.as_str());
         Ok(found)
     }
 
@@ -40,7 +57,7 @@ impl Metaserver {
     pub(super) async fn put_namespace(&self, name: NamespaceName, owner: String) -> Result<NamespaceId> {
         let (slot, quota_owner) = (name_slot(&name), owner.clone());
         let command = NamespaceCommand::Create { name, owner, tenant: TenantId::FIRST };
-        self.propose_with_quota(slot, &quota_owner, 0, command).await
+        self.quotas.propose_with_quota(slot, &quota_owner, 0, command).await
     }
 
     pub(super) async fn find_namespace(
@@ -49,14 +66,14 @@ impl Metaserver {
         request: FindNamespace,
     ) -> Result<NamespaceFound> {
         authorize(&caller.identity, Action::ViewCluster)?;
-        let group = self.group(self.name_partition(&request.name))?;
+        let group = self.server.group(self.server.name_partition(&request.name))?;
         // Ids are never reused, so a stale result can only point to a deleted namespace. Any replica that
         // knows the name may therefore respond, even without a leader.
         if let Ok(namespace) = group.read(|state| namespace::find_namespace(&served(state), &request.name)) {
             return Ok(NamespaceFound { namespace });
         }
         let find = move |state: &State| namespace::find_namespace(state, &request.name);
-        Ok(NamespaceFound { namespace: self.read_newest(&group, find).await? })
+        Ok(NamespaceFound { namespace: self.server.read_newest(&group, find).await? })
     }
 
     /// For administrators and the owner. A user's namespace cannot be transferred to an administrator, who
@@ -64,7 +81,7 @@ impl Metaserver {
     pub(super) async fn set_owner(&self, caller: &Caller, request: SetOwner) -> Result<()> {
         let SetOwner { namespace, owner } = request;
         let head = self.authorize_owner(caller, namespace).await?;
-        let (partition, before) = (self.partition_of(namespace), Principal::parse(&head.owner));
+        let (partition, before) = (self.server.partition_of(namespace), Principal::parse(&head.owner));
         if matches!(before, Ok(Principal::User(_)))
             && matches!(Principal::parse(&owner), Ok(Principal::Admin(_)))
         {
@@ -73,28 +90,29 @@ impl Metaserver {
             ));
         }
         if authorize(caller.who(), Action::AdministerCluster).is_err() {
-            self.require_known_user(head.tenant, &owner).await?;
+            people::require_known_user(&self.server, head.tenant, &owner).await?;
         }
         let bytes = self
+            .server
             .group(partition)?
             .read_snapshot(|state, _| namespace::fetch_namespace(&served(state), namespace))?
             .totals
             .bytes;
         let former_users = move |state: &State| namespace::inherited_principals(state, namespace);
-        let mut former_users = self.read_newest(&self.group(partition)?, former_users).await?;
+        let mut former_users = self.server.read_newest(&self.server.group(partition)?, former_users).await?;
         former_users.extend(before);
         let command = NamespaceCommand::SetOwner { namespace, owner: owner.clone() };
-        let () = self.propose_with_quota(namespace.slot(), &owner, bytes, command).await?;
-        self.note(caller, "namespace.owner", &format!("id:{namespace} to {owner}"));
-        self.revoke_former_access(partition, head.tenant, &former_users).await.map(drop)
+        let () = self.quotas.propose_with_quota(namespace.slot(), &owner, bytes, command).await?;
+        self.audit_log.note(caller, "namespace.owner", &format!("id:{namespace} to {owner}"));
+        self.revoker.revoke_former_access(partition, head.tenant, &former_users).await.map(drop)
     }
 
     pub(super) async fn delete_namespace(&self, caller: &Caller, request: DeleteNamespace) -> Result<()> {
         let DeleteNamespace { namespace, force } = request;
         self.authorize_owner(caller, namespace).await?;
-        let partition = self.partition_of(namespace);
-        let () = self.propose(partition, NamespaceCommand::Delete { namespace, force }).await?;
-        self.note(caller, "namespace.delete", &format!("id:{namespace}"));
+        let partition = self.server.partition_of(namespace);
+        let () = self.server.propose(partition, NamespaceCommand::Delete { namespace, force }).await?;
+        self.audit_log.note(caller, "namespace.delete", &format!("id:{namespace}"));
         Ok(())
     }
 
@@ -103,22 +121,7 @@ impl Metaserver {
             Ok(()) => Privilege::See,
             Err(_) => Privilege::Own,
         };
-        self.authorize_newest(caller, namespace, privilege).await
-    }
-
-    /// Revokes the former owner's access and any inherited access on all nodes.
-    pub(super) async fn revoke_former_access(
-        &self,
-        partition: PartitionId,
-        tenant: TenantId,
-        former_users: &BTreeSet<Principal>,
-    ) -> Result<Told> {
-        if !self.has_people() {
-            return Ok(Told::default());
-        }
-        let about: Vec<About> = former_users.iter().filter_map(|who| About::of(tenant, who)).collect();
-        let index = self.group(partition)?.applied();
-        self.publish_revocations(partition, &PeopleChanged { about, index, ..PeopleChanged::default() }).await
+        self.server.authorize_newest(caller, namespace, privilege).await
     }
 
     pub(super) async fn list_namespaces(
@@ -129,21 +132,8 @@ impl Metaserver {
         let sees_all = authorize(&caller.identity, Action::AdministerCluster).is_ok();
         let owner = (!sees_all).then(|| caller.identity.to_string());
         let ListNamespaces { partition, after, limit } = request;
-        let group = self.tree_group(partition)?;
+        let group = self.server.tree_group(partition)?;
         let list = move |state: &State| namespace::list_namespaces(state, owner.as_deref(), after, limit);
-        self.read_newest(&group, list).await
-    }
-
-    /// A tree partition; `Invalid` for any other kind.
-    pub(super) fn tree_group(&self, partition: PartitionId) -> Result<Arc<Group>> {
-        let group = self.group(partition)?;
-        if self.map.borrow().partition(partition)?.kind != PartitionKind::Tree {
-            return Err(Error::invalid(format!("partition {partition} has no namespaces")));
-        }
-        Ok(group)
-    }
-
-    pub(super) fn name_partition(&self, name: &NamespaceName) -> PartitionId {
-        self.map.borrow().tree_partition(name_slot(name))
+        self.server.read_newest(&group, list).await
     }
 }

@@ -5,13 +5,15 @@
 //! has the content copied before it commits.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
-use access::{Privilege, acting_node};
+use access::{Action, Privilege, acting_node, authorize};
 use bytes::Bytes;
 use chunk::manifest::Manifest;
 use env::mutant::Mutant;
 use futures::stream::{FuturesUnordered, StreamExt};
 use net::{Caller, Request};
+use proto::buckets::Refer;
 use proto::command::IndexCommand;
 use proto::index::{ChunkState, Pin, Pinned};
 use proto::namespace::{Freshness, View};
@@ -23,26 +25,66 @@ use raft::{Group, State};
 use tree::index::{self, Pinning, Touched};
 use tree::namespace::{self, References};
 use types::limits::PIN_COUNT_MAX;
-use types::{ChunkKey, Error, NamespaceId, PartitionId, RegionId, Result};
+use types::{ChunkKey, Error, NamespaceId, PartitionId, Possession, RegionId, Result};
 
-use super::Metaserver;
-use super::index::check_count;
+use super::core::Metaserver;
+use super::index::{Indexes, check_count};
+use crate::copier::Copier;
 use crate::limits::REMOTE_PIN_TIMEOUT;
 
-impl Metaserver {
+/// Pins chunks across regions, and has content copied when its receipts fall short.
+#[derive(Debug)]
+pub(super) struct RegionCopies {
+    server: Arc<Metaserver>,
+    indexes: Arc<Indexes>,
+    copier: Copier,
+}
+
+impl RegionCopies {
+    pub(super) fn new(server: Arc<Metaserver>, indexes: Arc<Indexes>, copier: Copier) -> Self {
+        Self { server, indexes, copier }
+    }
+
     /// Pins chunks in two regions. A chunk that only this region has is reported absent, and uploading it adds the other.
     pub(super) async fn pin(&self, caller: &Caller, request: Pin) -> Result<Pinned> {
-        let local = self.pin_local(caller, request.clone()).await?;
+        let local = self.indexes.pin_local(caller, request.clone()).await?;
         Ok(Pinned { receipts: self.pin_remote(&request, &local.receipts).await? })
     }
 
+    /// Issues receipts for chunks that the caller can read. A ticket is as good as a proof of possession.
+    pub(super) async fn refer(&self, caller: &Caller, request: Refer) -> Result<Pinned> {
+        authorize(caller.who(), Action::ViewCluster)?;
+        let Refer { partition, chunks } = request;
+        let Some((_, ticket)) = chunks.first() else { return Ok(Pinned { receipts: Vec::new() }) };
+        let scope = ticket.scope;
+        authorize(caller.who(), Action::StoreChunks(scope))?;
+        if chunks.len() > PIN_COUNT_MAX || chunks.iter().any(|(_, ticket)| ticket.scope != scope) {
+            return Err(Error::invalid(format!(
+                "more than {PIN_COUNT_MAX} chunks in one request, or of several scopes: send it in parts"
+            )));
+        }
+        let (reader, now) = (caller.reader(), self.server.env.clock.agreed());
+        let keys: Arc<[ChunkKey]> = chunks.iter().map(|(id, _)| ChunkKey { id: *id, scope }).collect();
+        for (key, (_, ticket)) in keys.iter().zip(&chunks) {
+            self.server.secret.check_ticket(&reader, key, ticket, now)?;
+        }
+        let (group, rows, wanted) =
+            (self.server.group(partition)?, self.indexes.index(partition)?, keys.clone());
+        let query = move |state: &State| rows.machine().possessions(state, &wanted);
+        let proofs = self.server.read_newest(&group, query).await?;
+        // A placeholder proof for chunks that do not exist.
+        let none = Possession([0; 16]);
+        let chunks = keys.iter().zip(proofs).map(|(key, proofs)| (key.id, proofs.unwrap_or(none))).collect();
+        let pin = Pin { partition, scope, chunks };
+        let local = self.indexes.pin_local(caller, pin.clone()).await?.receipts;
+        // The caller has no bytes to upload, so a missing second copy is left to the commit.
+        let both = self.pin_remote(&pin, &local).await?;
+        Ok(Pinned { receipts: both.into_iter().zip(local).map(|(both, local)| both.or(local)).collect() })
+    }
+
     /// Extends local receipts to a second region, if the cluster has one; `None` where no other has the chunk.
-    pub(super) async fn pin_remote(
-        &self,
-        request: &Pin,
-        local: &[Option<Receipt>],
-    ) -> Result<Vec<Option<Receipt>>> {
-        let map = self.map.borrow().clone();
+    async fn pin_remote(&self, request: &Pin, local: &[Option<Receipt>]) -> Result<Vec<Option<Receipt>>> {
+        let map = self.server.map();
         if map.copies_max() == Copies::One {
             return Ok(local.to_vec());
         }
@@ -57,7 +99,7 @@ impl Metaserver {
             |((region, partition), positions)| async move {
                 let chunks = positions.iter().map(|at| request.chunks[*at]).collect();
                 let question = Request::of(&PinLocal(Pin { partition, scope, chunks }), Bytes::new());
-                let reply = self.links.ask(partition, question, REMOTE_PIN_TIMEOUT).await;
+                let reply = self.server.links.ask(partition, question, REMOTE_PIN_TIMEOUT).await;
                 (region, positions, reply.and_then(|reply| reply.answer::<PinLocal>()))
             },
         ));
@@ -73,7 +115,8 @@ impl Metaserver {
                 let Some((mut receipt, remote)) = local[at].zip(remote) else { continue };
                 receipt.epoch = receipt.epoch.min(remote.epoch);
                 let chunk = request.chunks[at].0.within(scope);
-                both[at] = Some(self.secret.cover(&chunk, receipt, Coverage::of(own).with_copy(region)));
+                both[at] =
+                    Some(self.server.secret.cover(&chunk, receipt, Coverage::of(own).with_copy(region)));
             }
         }
         Ok(both)
@@ -86,13 +129,12 @@ impl Metaserver {
         id: NamespaceId,
         content: Vec<(&Manifest, Coverage)>,
     ) -> Result<()> {
-        if content.is_empty() || !self.map.borrow().has_regions() {
+        if content.is_empty() || !self.server.map().has_regions() {
             return Ok(());
         }
         // A new leader may not have applied the latest policy yet.
         group.linearize().await?;
-        let (map, policy) =
-            (self.map.borrow().clone(), group.read(|state| namespace::content_policy(state, id))?);
+        let (map, policy) = (self.server.map(), group.read(|state| namespace::content_policy(state, id))?);
         let (copies, writable) = (policy.copies_at_commit().min(map.copies_max()), map.writable_regions());
         let mut under_replicated = References::default();
         for (manifest, coverage) in content {
@@ -114,7 +156,8 @@ impl Metaserver {
     ) -> Result<ContentPolicy> {
         // The result is only a hint, since the leader checks each commit.
         let view = View { namespace: id, freshness: Freshness::Stale };
-        self.ask_namespace(caller, Privilege::Add, view, move |state, _| namespace::content_policy(state, id))
+        self.server
+            .ask_namespace(caller, Privilege::Add, view, move |state, _| namespace::content_policy(state, id))
             .await
     }
 
@@ -125,10 +168,10 @@ impl Metaserver {
         caller: &Caller,
         PinCopies(request): PinCopies,
     ) -> Result<ChunksLocated> {
-        self.require_meta_node(acting_node(&caller.identity)?)?;
+        self.server.require_meta_node(acting_node(&caller.identity)?)?;
         check_count(request.chunks.len(), PIN_COUNT_MAX)?;
         let (partition, ids) = (request.partition, request.chunks.clone());
-        let (group, rows) = (self.group(partition)?, self.index(partition)?);
+        let (group, rows) = (self.server.group(partition)?, self.indexes.index(partition)?);
         let find_stale = move |state: &State| {
             let mut keys: Vec<ChunkKey> = Vec::new();
             for id in ids {
@@ -141,8 +184,8 @@ impl Metaserver {
             let stale = held.into_iter().zip(found).filter(|(_, pinning)| *pinning == Pinning::Stale);
             Ok(Vec::from_iter(stale.map(|(chunk, _)| chunk)))
         };
-        for stale in self.read_newest(&group, find_stale).await?.chunks(PIN_COUNT_MAX) {
-            let _: Vec<Touched> = self.propose(partition, IndexCommand::Pin(stale.to_vec())).await?;
+        for stale in self.server.read_newest(&group, find_stale).await?.chunks(PIN_COUNT_MAX) {
+            let _: Vec<Touched> = self.server.propose(partition, IndexCommand::Pin(stale.to_vec())).await?;
         }
         self.locate_chunks(caller, request).await
     }
@@ -152,11 +195,11 @@ impl Metaserver {
         caller: &Caller,
         request: LocateChunks,
     ) -> Result<ChunksLocated> {
-        self.require_meta_node(acting_node(&caller.identity)?)?;
+        self.server.require_meta_node(acting_node(&caller.identity)?)?;
         let LocateChunks { partition, chunks } = request;
         check_count(chunks.len(), PIN_COUNT_MAX)?;
-        let group = self.group(partition)?;
-        self.index(partition)?;
+        let group = self.server.group(partition)?;
+        self.indexes.index(partition)?;
         // A condemned copy may be swept at any moment, so it does not count.
         let scopes = |state: &State, id| {
             let live =
@@ -164,6 +207,6 @@ impl Metaserver {
             Ok(live.map(|(known, _)| known.stored.chunk.scope).collect())
         };
         let locate = move |state: &State| chunks.into_iter().map(|id| scopes(state, id)).collect();
-        self.read_newest(&group, locate).await.map(ChunksLocated)
+        self.server.read_newest(&group, locate).await.map(ChunksLocated)
     }
 }

@@ -9,7 +9,7 @@ use raft::State;
 use tree::Halt;
 use types::{Error, Result};
 
-use super::Metaserver;
+use super::core::Metaserver;
 
 /// Computes digests of partitions, one at a time.
 #[derive(Debug)]
@@ -31,7 +31,7 @@ impl Digests {
     ) -> Result<PartitionDigest> {
         authorize(&caller.identity, Action::AdministerCluster)?;
         let group = self.server.group(request.partition)?;
-        let kind = self.server.map.borrow().partition(request.partition)?.kind;
+        let kind = self.server.map().partition(request.partition)?.kind;
         let busy = |_| Error::busy("this node is already computing a digest", 100);
         let _one = self.digesting.try_lock().map_err(busy)?;
         let compute = move |state: &State, applied| {

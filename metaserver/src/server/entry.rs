@@ -4,6 +4,7 @@
 //! signs it with a key that is decrypted on demand and never cached.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use access::{Action, authorize};
 use env::mutant::Mutant;
@@ -18,23 +19,37 @@ use proto::command::{CertificateTerms, MapChange, NewNode, NodeChange, RootComma
 use proto::location::Location;
 use proto::map::{ROOT, Role};
 use raft::State;
-use tracing::info;
+use tracing::{info, warn};
 use tree::root;
-use types::limits::{NODE_CERTIFICATE_VALIDITY, PERSON_CERTIFICATE_VALIDITY_MAX, TOKEN_VALIDITY_MAX};
+use types::limits::{DAY_MS, NODE_CERTIFICATE_VALIDITY, PERSON_CERTIFICATE_VALIDITY_MAX, TOKEN_VALIDITY_MAX};
 use types::{Error, Identity, Result};
 
-use super::{Metaserver, Signer};
+use super::Signer;
+use super::audit::AuditLog;
+use super::change::MapChanges;
+use super::core::Metaserver;
+use super::keys::ClusterKeys;
+use crate::limits::{EXPIRED_CHECK_PERIOD, NODE_WATCH_PERIOD};
 
 /// Admits nodes, and issues and revokes join tokens and certificates.
 #[derive(Debug)]
 pub(super) struct Enrollment {
     server: Arc<Metaserver>,
+    audit_log: Arc<AuditLog>,
+    keys: Arc<ClusterKeys>,
+    map_changes: Arc<MapChanges>,
     signer: Signer,
 }
 
 impl Enrollment {
-    pub(super) fn new(server: Arc<Metaserver>, signer: Signer) -> Self {
-        Self { server, signer }
+    pub(super) fn new(
+        server: Arc<Metaserver>,
+        audit_log: Arc<AuditLog>,
+        keys: Arc<ClusterKeys>,
+        map_changes: Arc<MapChanges>,
+        signer: Signer,
+    ) -> Self {
+        Self { server, audit_log, keys, map_changes, signer }
     }
 
     pub(super) async fn create_token(&self, caller: &Caller, request: CreateToken) -> Result<TokenCreated> {
@@ -50,7 +65,7 @@ impl Enrollment {
         let made_for = grant.to_string();
         let () = self.server.propose(ROOT, RootCommand::AddToken { hash, grant, uses, expires }).await?;
         let id = token_id(&hash);
-        self.server.note(caller, "token.create", &format!("{id} for {made_for}"));
+        self.audit_log.note(caller, "token.create", &format!("{id} for {made_for}"));
         Ok(TokenCreated { secret, id })
     }
 
@@ -65,7 +80,7 @@ impl Enrollment {
     pub(super) async fn revoke_token(&self, caller: &Caller, request: RevokeToken) -> Result<()> {
         authorize(&caller.identity, Action::AdministerCluster)?;
         let () = self.server.propose(ROOT, RootCommand::RevokeToken { id: request.id }).await?;
-        self.server.note(caller, "token.revoke", &request.id.to_string());
+        self.audit_log.note(caller, "token.revoke", &request.id.to_string());
         Ok(())
     }
 
@@ -80,17 +95,18 @@ impl Enrollment {
         };
         self.server.read_newest(&self.server.root()?, admit).await?;
         root::check_region(&self.server.current_map()?, Location::parse(&zone).region)?;
-        let secrets = self.secrets().await?;
+        let secrets = self.keys.secrets().await?;
         self.check_request(&secrets, &join.request)?;
-        let unlock = roles.contains(&Role::Meta).then(|| self.server.keychain.unlocking.how.clone());
+        let unlock = roles.contains(&Role::Meta).then(|| self.keys.unlock().clone());
         let node = NewNode { zone, roles, native, control, store };
-        let added = self.server.change_map(MapChange::AddNode { node, token_hash, terms, level }).await?;
+        let added =
+            self.map_changes.change_map(MapChange::AddNode { node, token_hash, terms, level }).await?;
         let (Some(id), Some(issued)) = (added.node, added.certificate) else {
             return Err(Error::internal("a node was added without an id or a certificate"));
         };
         if Mutant::EarlyVoter.is_planted() {
             let up = NodeChange { node: id, up: true, native, control, disks: Default::default() };
-            self.server.change_map(MapChange::SetNodes { changes: vec![up] }).await?;
+            self.map_changes.change_map(MapChange::SetNodes { changes: vec![up] }).await?;
         }
         let certificate = self.sign(&secrets, &join.request, Identity::Node(id), issued)?;
         info!(node = %id, serial = %issued.serial, "a node joined");
@@ -141,7 +157,7 @@ impl Enrollment {
         let terms = certificate_terms(&request, self.server.env.clock.wall().plus(valid_ms));
         let (identity, issued, certificate) = self.issue(identity, &request, terms, None).await?;
         info!(%identity, serial = %issued.serial, by = %caller.identity, "a certificate was issued");
-        self.server.note(caller, "certificate.issue", &format!("{identity}, serial {}", issued.serial));
+        self.audit_log.note(caller, "certificate.issue", &format!("{identity}, serial {}", issued.serial));
         Ok(CertificateIssued { certificate, issued })
     }
 
@@ -173,8 +189,39 @@ impl Enrollment {
         let revoked: CertificatesRevoked = self.server.propose(ROOT, command).await?;
         info!(serials = ?revoked.serials, by = %caller.identity, "certificates were revoked");
         let serials: Vec<String> = revoked.serials.iter().map(ToString::to_string).collect();
-        self.server.note(caller, "certificate.revoke", &format!("serials {}", serials.join(" ")));
+        self.audit_log.note(caller, "certificate.revoke", &format!("serials {}", serials.join(" ")));
         Ok(revoked)
+    }
+
+    /// On the root leader, deletes expired tokens and certificates. Requires a trusted clock: otherwise
+    /// revoked certificates would become valid again once the clock is corrected.
+    pub(super) async fn run_expiry(self: Arc<Self>) {
+        let (mut clock_trust, mut last_check) =
+            (self.server.clock_trust(Duration::from_millis(DAY_MS)), env::time::now());
+        while !self.server.is_retired() {
+            // Sleep in short steps, so that a retired server releases its store promptly.
+            env::time::sleep(NODE_WATCH_PERIOD).await;
+            if last_check.elapsed() < EXPIRED_CHECK_PERIOD {
+                continue;
+            }
+            last_check = env::time::now();
+            if clock_trust.sample(self.server.clocks(), EXPIRED_CHECK_PERIOD)
+                && self.server.require_root_leader().is_ok()
+                && let Err(e) = self.forget_expired().await
+            {
+                warn!("could not delete expired tokens and certificates, trying again: {e}");
+            }
+        }
+    }
+
+    /// Deletes any expired tokens and certificates.
+    async fn forget_expired(&self) -> Result<()> {
+        let now = self.server.env.clock.wall();
+        let root = self.server.root()?;
+        if root.read(|state| root::has_expired(state, now))? {
+            let () = self.server.propose(ROOT, RootCommand::ForgetExpired).await?;
+        }
+        Ok(())
     }
 
     async fn issue(
@@ -185,19 +232,12 @@ impl Enrollment {
         token_hash: Option<[u8; 32]>,
     ) -> Result<(Identity, Issued, String)> {
         self.server.require_root_leader()?;
-        let secrets = self.secrets().await?;
+        let secrets = self.keys.secrets().await?;
         self.check_request(&secrets, request)?;
         let command = RootCommand::IssueCertificate { identity: identity.clone(), terms, token_hash };
         let issued: Issued = self.server.propose(ROOT, command).await?;
         let certificate = self.sign(&secrets, request, identity.clone(), issued)?;
         Ok((identity, issued, certificate))
-    }
-
-    /// Decrypts the cluster's CA and secret.
-    async fn secrets(&self) -> Result<root::Secrets> {
-        let sealed =
-            self.server.read_newest(&self.server.root()?, |state: &State| root::secrets(state)).await?;
-        root::Secrets::open(&sealed, &self.server.keychain.unlocking.key)
     }
 
     /// Rejects an unsignable request before it consumes anything.
@@ -216,18 +256,6 @@ impl Enrollment {
     ) -> Result<String> {
         let Issued { serial, expires } = issued;
         (self.signer.0)(&secrets.authority, request, &Terms { identity, serial, expires })
-    }
-}
-
-impl Metaserver {
-    /// Deletes any expired tokens and certificates.
-    pub(super) async fn forget_expired(&self) -> Result<()> {
-        let now = self.env.clock.wall();
-        let root = self.root()?;
-        if root.read(|state| root::has_expired(state, now))? {
-            let () = self.propose(ROOT, RootCommand::ForgetExpired).await?;
-        }
-        Ok(())
     }
 }
 

@@ -16,7 +16,7 @@ use tree::namespace::{self, ExpiryAction, KeySweepState, fate};
 use types::limits::OBJECT_PAGE_COUNT_MAX;
 use types::{Identity, Millis, NamespaceId, RequestId, Result, Seq};
 
-use super::Metaserver;
+use super::core::Metaserver;
 use crate::limits::{EXPIRY_BATCH_COUNT, EXPIRY_PAUSE, EXPIRY_SCAN_COUNT, NODE_WATCH_PERIOD};
 
 /// The operations for one page, and the continuation marker.
@@ -78,7 +78,7 @@ impl ObjectExpiry {
         loop {
             let (rules, time) = (rules.clone(), self.expiry_time());
             let sweep = move |state: &State| {
-                let swept = sweep(state, id, (&rules, time), mark, &mut passed)?;
+                let swept = sweep(state, id, &rules, time, mark, &mut passed)?;
                 Ok((swept, passed))
             };
             let ((ops, next), seen) = self.server.read(group, sweep).await?;
@@ -98,10 +98,10 @@ impl ObjectExpiry {
     ) -> Result<()> {
         let mut mark = None;
         while rules.iter().any(|rule| rule.upload_days.is_some()) {
-            let (rules, time) = (rules.clone(), self.expiry_time());
+            let (rules, (now, day_ms)) = (rules.clone(), self.expiry_time());
             let (ops, next) = self
                 .server
-                .read(group, move |state| expired_uploads(state, id, (&rules, time), mark))
+                .read(group, move |state| expired_uploads(state, id, &rules, now, day_ms, mark))
                 .await?;
             self.remove(group, id, ops).await?;
             if next.is_none() {
@@ -133,18 +133,11 @@ impl ObjectExpiry {
     }
 }
 
-impl Metaserver {
-    /// The tree partitions that this node leads.
-    pub(super) fn led_trees(&self) -> Vec<Arc<Group>> {
-        let groups = self.host.groups().into_iter();
-        groups.filter(|group| group.is_leader() && self.is_tree(group)).collect()
-    }
-}
-
 fn sweep(
     state: &State,
     id: NamespaceId,
-    (rules, time): (&[ExpiryRule], (Millis, u64)),
+    rules: &[ExpiryRule],
+    time: (Millis, u64),
     after: Option<ObjectMark>,
     passed: &mut KeySweepState,
 ) -> Result<Swept<ObjectMark>> {
@@ -190,7 +183,9 @@ fn sweep(
 fn expired_uploads(
     state: &State,
     id: NamespaceId,
-    (rules, (now, day_ms)): (&[ExpiryRule], (Millis, u64)),
+    rules: &[ExpiryRule],
+    now: Millis,
+    day_ms: u64,
     after: Option<ObjectMark>,
 ) -> Result<Swept<ObjectMark>> {
     let view = View { namespace: id, freshness: Freshness::Stale };

@@ -1,19 +1,59 @@
-//! Serves a partition's change feed to nodes.
+//! Serves changes as they happen: a partition's feed to nodes, and a namespace's journal to long polls.
 
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use access::{Action, authorize};
+use access::{Action, Privilege, authorize};
+use env::mutant::Mutant;
 use net::Caller;
 use proto::feed::{ChangedNamespaces, FollowPartition};
-use raft::State;
-use tree::namespace;
+use proto::namespace::{Freshness, JournalPage, PullJournal, View};
+use raft::{Group, State};
+use tree::Replica;
+use tree::namespace::{self, NamespaceMachine};
 use types::limits::JOURNAL_WAIT_MS_MAX;
-use types::{ErrorKind, NamespaceId, Result, Seq};
+use types::{ErrorKind, NamespaceId, PartitionId, Result, Seq};
 
-use super::Metaserver;
-use crate::feed::Changes;
+use super::core::Metaserver;
+use crate::feed::{Changes, Feed};
+use crate::machine::NotifyingMachine;
+use crate::polls::Polls;
 
-impl Metaserver {
+/// Tells waiting callers about changes in the local tree replicas.
+#[derive(Debug)]
+pub(super) struct Feeds {
+    server: Arc<Metaserver>,
+    feeds: Mutex<BTreeMap<PartitionId, Feed>>,
+    /// Pending journal long polls.
+    polls: Polls,
+}
+
+impl Feeds {
+    pub(super) fn new(server: Arc<Metaserver>) -> Self {
+        Self { server, feeds: Mutex::default(), polls: Polls::default() }
+    }
+
+    /// Begins the feed of a replica. The returned machine reports to it and to the polls.
+    pub(super) fn attach(
+        &self,
+        partition: PartitionId,
+        replica: Arc<Replica<NamespaceMachine>>,
+    ) -> NotifyingMachine {
+        let feed = Feed::default();
+        self.lock().insert(partition, feed.clone());
+        NotifyingMachine::new(replica, self.polls.clone(), feed)
+    }
+
+    pub(super) fn detach(&self, partition: PartitionId) {
+        self.lock().remove(&partition);
+    }
+
+    /// The feed of a local tree replica.
+    pub(super) fn feed(&self, partition: PartitionId) -> Option<Feed> {
+        self.lock().get(&partition).cloned()
+    }
+
     /// Returns changes since the previous response, or an empty result once the capped wait has elapsed.
     pub(super) async fn follow_partition(
         &self,
@@ -22,8 +62,8 @@ impl Metaserver {
     ) -> Result<ChangedNamespaces> {
         authorize(caller.who(), Action::ActAsNode)?;
         let FollowPartition { partition, after, wait_ms } = request;
-        let group = self.tree_group(partition)?;
-        let feed = self.feeds().get(&partition).cloned().ok_or_else(|| self.stopped())?;
+        let group = self.server.tree_group(partition)?;
+        let feed = self.feed(partition).ok_or_else(|| self.server.stopped())?;
         let wait = Duration::from_millis(u64::from(wait_ms.min(JOURNAL_WAIT_MS_MAX)));
         let deadline = env::time::now() + wait;
         let (mut newest, applied) = (feed.watch(), group.watch_applied());
@@ -31,14 +71,72 @@ impl Metaserver {
             newest.borrow_and_update();
             let Changes { index, namespaces, has_gap } = feed.after(after, group.applied());
             if !namespaces.is_empty() || has_gap || env::time::now() >= deadline {
-                let heads = self.read(&group, move |state| heads(state, &namespaces)).await?;
+                let heads = self.server.read(&group, move |state| heads(state, &namespaces)).await?;
                 return Ok(ChangedNamespaces { index, heads, has_gap });
             }
-            if self.is_retired() || applied.has_changed().is_err() {
-                return Err(self.stopped());
+            if self.server.is_retired() || applied.has_changed().is_err() {
+                return Err(self.server.stopped());
             }
             let _ = net::without_permit(env::time::timeout_at(deadline, newest.changed())).await?;
         }
+    }
+
+    /// Returns a journal page, empty only once the capped wait has elapsed.
+    pub(super) async fn pull_journal(&self, caller: &Caller, request: PullJournal) -> Result<JournalPage> {
+        let PullJournal { namespace, after, limit, wait_ms } = request;
+        let wait = Duration::from_millis(u64::from(wait_ms.min(JOURNAL_WAIT_MS_MAX)));
+        let deadline = env::time::now() + wait;
+        let view = View { namespace, freshness: Freshness::AtLeast(after) };
+        let applied = self.server.group(self.server.partition_of(namespace))?.watch_applied();
+        let mut poll = None;
+        loop {
+            let pull = move |state: &State, _| namespace::pull_journal(state, namespace, after, limit);
+            let mut journal = self.server.ask_namespace(caller, Privilege::See, view, pull).await?;
+            if Mutant::JournalGap.is_planted() && journal.records.len() > 2 {
+                journal.records.remove(1);
+            }
+            let waited = env::time::now() >= deadline;
+            if !journal.records.is_empty() || journal.floor > after || waited {
+                return Ok(journal);
+            }
+            if self.server.is_retired() || applied.has_changed().is_err() {
+                return Err(self.server.stopped());
+            }
+            match &mut poll {
+                // The next iteration picks up commits made since the page was read.
+                None => poll = Some(self.polls.begin(&caller.identity, namespace)?),
+                Some(poll) => {
+                    let _ = net::without_permit(env::time::timeout_at(deadline, poll.changed())).await?;
+                }
+            }
+        }
+    }
+
+    /// Wakes all waiters when a partition stops, so that they see the error.
+    pub(super) fn wake_on_stop(&self, group: &Group) {
+        let (mut applied, polls) = (group.watch_applied(), self.polls.clone());
+        env::task::spawn(async move {
+            while applied.changed().await.is_ok() {}
+            polls.wake_all();
+        });
+    }
+
+    pub(super) fn wake_all(&self) {
+        self.polls.wake_all();
+    }
+
+    /// Number of pending journal long polls.
+    pub(super) fn poll_count(&self) -> usize {
+        self.polls.count()
+    }
+
+    /// Total number of long poll wake-ups.
+    pub(super) fn poll_woken_count(&self) -> u64 {
+        self.polls.woken()
+    }
+
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<PartitionId, Feed>> {
+        self.feeds.lock().expect("lock poisoned")
     }
 }
 

@@ -27,19 +27,26 @@ use tracing::{info, warn};
 use tree::{index, root};
 use types::{Error, GcEpoch, PartitionId, Result};
 
+use super::GcFigures;
+use super::audit::AuditLog;
 use super::backup_scheduler::BackupScheduler;
-use super::{GcFigures, Metaserver};
+use super::core::Metaserver;
+use super::index::Indexes;
+use super::level::ClusterLevel;
 use crate::captures::Captures;
 use crate::clock_trust::age_ms;
+use crate::copier::Copier;
 use crate::gc::schedule::{self, Plan, Times, excess, may_sweep, plan};
 use crate::gc::{Gc, Progress};
 use crate::limits::{GC_PARTITIONS_IN_FLIGHT, GC_RETRY_PERIOD, GC_STEP_TIMEOUT, NODE_WATCH_PERIOD};
 
-/// Drives garbage collection cycles and runs their steps in the partitions this node leads.
+/// Drives garbage collection cycles while this node leads the root partition.
 #[derive(Debug)]
 pub(super) struct Collector {
     server: Arc<Metaserver>,
-    gc: Gc,
+    level: Arc<ClusterLevel>,
+    audit_log: Arc<AuditLog>,
+    gc: Arc<Gc>,
     backups: Arc<BackupScheduler>,
     captures: Arc<Captures>,
 }
@@ -47,11 +54,13 @@ pub(super) struct Collector {
 impl Collector {
     pub(super) fn new(
         server: Arc<Metaserver>,
-        gc: Gc,
+        level: Arc<ClusterLevel>,
+        audit_log: Arc<AuditLog>,
+        gc: Arc<Gc>,
         backups: Arc<BackupScheduler>,
         captures: Arc<Captures>,
     ) -> Self {
-        Self { server, gc, backups, captures }
+        Self { server, level, audit_log, gc, backups, captures }
     }
 
     /// Runs cycles while this node leads the root partition.
@@ -98,7 +107,7 @@ impl Collector {
 
     /// Runs a cycle if one is due.
     async fn collect_once(&self) -> Result<()> {
-        if !self.server.has_reached(LEVEL_GC) {
+        if !self.level.has_reached(LEVEL_GC) {
             return Ok(());
         }
         let ledger = self.server.root()?.read(|state| root::gc_ledger(state))?;
@@ -106,7 +115,7 @@ impl Collector {
             let progress = self.gc.progress();
             (progress.retry_at.is_some_and(|until| env::time::now() < until), progress.is_dry_run_wanted)
         };
-        let cycle = self.server.map.borrow().gc_epoch;
+        let cycle = self.server.map().gc_epoch;
         let plan = plan(&ledger, cycle, self.server.env.clock.agreed(), &self.gc_times());
         match plan {
             _ if is_dry_run => {
@@ -126,7 +135,7 @@ impl Collector {
             since: types::Millis(since),
             period_ms: self.gc.period.as_millis() as u64,
             grace_ms: self.gc.grace.as_millis() as u64,
-            is_filling_up: self.server.map.borrow().disks.values().any(|disk| disk.state.is_nearly_full()),
+            is_filling_up: self.server.map().disks.values().any(|disk| disk.state.is_nearly_full()),
         }
     }
 
@@ -156,7 +165,7 @@ impl Collector {
 
     /// Runs the steps that change only epochs: marks referenced chunks and counts the rest.
     async fn weigh(&self, cycle: GcEpoch, condemned_by: GcEpoch) -> Result<MarkResult> {
-        let map = self.server.map.borrow().clone();
+        let map = self.server.map();
         let indexes: Vec<PartitionId> = map.of_kind(PartitionKind::Index).collect();
         let trees: Vec<PartitionId> = map.of_kind(PartitionKind::Tree).collect();
         // Safety depends on this order; `server/tree/tests/collection.rs` explores the alternatives.
@@ -168,7 +177,7 @@ impl Collector {
             self.run_step("marking what is in use", cycle, &trees, |_| GcStep::Mark(marks.clone())).await?;
         // A slot that moved may be in neither snapshot. Comparing maps would miss one that also moved back.
         let moves = self.server.read_newest(&self.server.root()?, |state| root::slot_ledger(state)).await?;
-        let now = self.server.map.borrow().clone();
+        let now = self.server.map();
         if moves.switched > map.epoch && !Mutant::MarksAcrossMove.is_planted()
             || !now.stores().map(|store| store.index).eq(map.stores().map(|store| store.index))
         {
@@ -195,7 +204,7 @@ impl Collector {
         let abandoned = |store: ChunkStore<'_>| {
             store.partitions().iter().filter_map(|id| done.get(id)).map(|done| done.tally.abandoned).sum()
         };
-        sum.abandoned = self.server.map.borrow().stores().map(abandoned).max().unwrap_or_default();
+        sum.abandoned = self.server.map().stores().map(abandoned).max().unwrap_or_default();
         Ok(sum)
     }
 
@@ -229,19 +238,6 @@ impl Collector {
             .await
     }
 
-    /// Runs one step of a cycle in a partition that this node leads.
-    pub(super) async fn collect(&self, caller: &Caller, request: Collect) -> Result<GcStepDone> {
-        self.server.require_meta_node(acting_node(&caller.identity)?)?;
-        let Collect { partition, cycle, step } = request;
-        match step {
-            GcStep::TakeMarks => self.take_marks(partition, cycle).await,
-            GcStep::Fence => self.fence_receipts(partition, cycle).await,
-            GcStep::Mark(marks) => self.mark_references(partition, cycle, marks).await,
-            GcStep::Weigh(sweep) => self.judge(partition, cycle, sweep, true).await,
-            GcStep::Sweep(sweep) => self.judge(partition, cycle, sweep, false).await,
-        }
-    }
-
     pub(super) async fn control_gc(&self, caller: &Caller, request: ControlGc) -> Result<GcStatus> {
         // Members of the administrators' group may view the status; commands need an administrator's
         // certificate.
@@ -262,14 +258,42 @@ impl Collector {
         if let Some((action, change)) = change {
             let () = self.server.propose(ROOT, RootCommand::Collect(change)).await?;
             self.gc.progress().retry_at = None;
-            self.server.note(caller, action, "");
+            self.audit_log.note(caller, action, "");
         }
         let ledger = self.server.read_newest(&self.server.root()?, |state| root::gc_ledger(state)).await?;
-        let cycle = self.server.map.borrow().gc_epoch;
+        let cycle = self.server.map().gc_epoch;
         let next_s = schedule::next_s(&ledger, self.server.env.clock.agreed(), &self.gc_times());
         let progress = self.gc.progress();
         let (step, problem) = (progress.step.to_owned(), progress.problem.clone());
         Ok(GcStatus { cycle, ledger, step, problem, trial: progress.trial, next_s })
+    }
+}
+
+/// Runs the steps of a cycle in the partitions that this node leads.
+#[derive(Debug)]
+pub(super) struct GcSteps {
+    server: Arc<Metaserver>,
+    indexes: Arc<Indexes>,
+    copier: Copier,
+    gc: Arc<Gc>,
+}
+
+impl GcSteps {
+    pub(super) fn new(server: Arc<Metaserver>, indexes: Arc<Indexes>, copier: Copier, gc: Arc<Gc>) -> Self {
+        Self { server, indexes, copier, gc }
+    }
+
+    /// Runs one step of a cycle in a partition that this node leads.
+    pub(super) async fn collect(&self, caller: &Caller, request: Collect) -> Result<GcStepDone> {
+        self.server.require_meta_node(acting_node(&caller.identity)?)?;
+        let Collect { partition, cycle, step } = request;
+        match step {
+            GcStep::TakeMarks => self.take_marks(partition, cycle).await,
+            GcStep::Fence => self.fence_receipts(partition, cycle).await,
+            GcStep::Mark(marks) => self.mark_references(partition, cycle, marks).await,
+            GcStep::Weigh(sweep) => self.judge(partition, cycle, sweep, true).await,
+            GcStep::Sweep(sweep) => self.judge(partition, cycle, sweep, false).await,
+        }
     }
 
     pub(super) async fn explain_chunk(
@@ -280,7 +304,7 @@ impl Collector {
         authorize(&caller.identity, Action::AdministerCluster)?;
         let ExplainChunk { partition, id } = request;
         let group = self.server.group(partition)?;
-        self.server.index(partition)?;
+        self.indexes.index(partition)?;
         let explain = move |state: &State| index::explain(state, id);
         Ok(ChunkExplained { found: self.server.read_newest(&group, explain).await? })
     }

@@ -12,8 +12,8 @@ use tracing::{debug, warn};
 use tree::namespace::{self, DueHook};
 use types::{Error, NamespaceId, Result};
 
-use super::Metaserver;
-use super::accounts::actor;
+use super::audit::actor;
+use super::core::Metaserver;
 use crate::hooks::{Attempts, signed_request};
 use crate::limits::{HOOK_PERIOD, HOOK_URL_SIZE_MAX};
 

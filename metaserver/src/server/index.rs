@@ -1,14 +1,16 @@
 //! Requests to the chunk index.
 
-use std::sync::Arc;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use access::{Action, acting_node, authorize};
 use net::Caller;
 use proto::block::Layout;
 use proto::command::IndexCommand;
+use proto::disks::{ListLost, LostPage};
 use proto::index::{
-    Amend, Amended, ChunkList, Exception, FetchFilter, FetchIndexStats, FilterStats, IndexStats, ListChunks,
-    Locator, LookUp, LookedUp, Pin, Pinned, Register, Registered, Registration,
+    Amend, Amended, ChunkList, ChunkState, Exception, FetchFilter, FetchIndexStats, FilterStats, IndexStats,
+    ListChunks, Locator, LookUp, LookedUp, Pin, Pinned, Register, Registered, Registration,
 };
 use proto::map::ClusterMap;
 use proto::replication::Coverage;
@@ -18,23 +20,51 @@ use tracing::debug;
 use tree::Replica;
 use tree::index::{self, IndexMachine, Pinning, Touch, Touched, list_chunks};
 use types::limits::{BATCH_OP_COUNT_MAX, PIN_COUNT_MAX};
-use types::{ChunkKey, Epoch, Error, GcEpoch, PartitionId, Possession, RegionId, Result, SecretId};
+use types::{ChunkId, ChunkKey, Epoch, Error, GcEpoch, PartitionId, Possession, RegionId, Result, SecretId};
 
-use super::Metaserver;
+use super::core::Metaserver;
+use super::restore;
 use crate::limits::FILTER_CHECK_PERIOD;
 
-impl Metaserver {
+type IndexReplica = Arc<Replica<IndexMachine>>;
+
+/// Serves the local replicas of index partitions.
+#[derive(Debug)]
+pub(super) struct Indexes {
+    server: Arc<Metaserver>,
+    replicas: Mutex<BTreeMap<PartitionId, IndexReplica>>,
+}
+
+impl Indexes {
+    pub(super) fn new(server: Arc<Metaserver>) -> Self {
+        Self { server, replicas: Mutex::default() }
+    }
+
+    pub(super) fn add_index(&self, partition: PartitionId, replica: IndexReplica) {
+        self.lock_replicas().insert(partition, replica);
+    }
+
+    pub(super) fn remove_index(&self, partition: PartitionId) {
+        self.lock_replicas().remove(&partition);
+    }
+
+    /// A local index replica; `Invalid` for any other partition.
+    pub(super) fn index(&self, partition: PartitionId) -> Result<IndexReplica> {
+        let index = self.lock_replicas().get(&partition).cloned();
+        index.ok_or_else(|| Error::invalid(format!("partition {partition} is not an index partition")))
+    }
+
     /// Answers most pins from the leader's state; only chunks not yet touched in this GC epoch go through the log.
     pub(super) async fn pin_local(&self, caller: &Caller, request: Pin) -> Result<Pinned> {
         let Pin { partition, scope, chunks } = request;
         authorize(caller.who(), Action::StoreChunks(scope))?;
         check_count(chunks.len(), PIN_COUNT_MAX)?;
-        let (group, rows) = (self.group(partition)?, self.index(partition)?);
+        let (group, rows) = (self.server.group(partition)?, self.index(partition)?);
         let chunks: Arc<[(ChunkKey, Possession)]> =
             chunks.into_iter().map(|(id, proof)| (ChunkKey { id, scope }, proof)).collect();
         let wanted = chunks.clone();
         let look_up = move |state: &State| rows.machine().look_up(state, &wanted);
-        let found = self.read_newest(&group, look_up).await?;
+        let found = self.server.read_newest(&group, look_up).await?;
         assert_eq!(found.len(), chunks.len(), "the index returns a result for every chunk");
         let stale = chunks.iter().zip(&found).filter(|(_, pinning)| **pinning == Pinning::Stale);
         let stale: Vec<(ChunkKey, Possession)> = stale.map(|(chunk, _)| *chunk).collect();
@@ -42,12 +72,12 @@ impl Metaserver {
         let touched: Vec<Touched> = if stale.is_empty() {
             Vec::new()
         } else {
-            self.propose(partition, IndexCommand::Pin(stale)).await?
+            self.server.propose(partition, IndexCommand::Pin(stale)).await?
         };
         assert_eq!(touched.len(), count, "a receipt goes to the chunk it was asked for (I-GC)");
         let mut touched = touched.into_iter();
-        let region = self.map.borrow().store_of(partition)?.region;
-        let secret = self.receipt_id(&group)?;
+        let region = self.server.map().store_of(partition)?.region;
+        let secret = restore::receipt_id(&self.server, &group)?;
         let seal = |((chunk, _), pinning): (&(ChunkKey, Possession), Pinning)| {
             let touch = match pinning {
                 Pinning::Absent => None,
@@ -60,24 +90,25 @@ impl Metaserver {
     }
 
     pub(super) async fn register(&self, caller: &Caller, request: Register) -> Result<Registered> {
-        self.require_block_node(acting_node(&caller.identity)?)?;
+        self.server.require_block_node(acting_node(&caller.identity)?)?;
         check_count(request.chunks.len(), BATCH_OP_COUNT_MAX)?;
         // A partition of another kind would read the command as one of its own.
-        let group = self.group(request.partition)?;
+        let group = self.server.group(request.partition)?;
         self.index(request.partition)?;
-        let map = self.map.borrow().clone();
+        let map = self.server.map();
         let region = map.store_of(request.partition)?.region;
         // The index of a new region starts in the cluster's GC epoch.
         if map.has_regions() && group.read(|state| index::touch_epoch(state))? < map.gc_epoch {
-            let _: GcEpoch = self.propose(request.partition, IndexCommand::Advance(map.gc_epoch)).await?;
+            let _: GcEpoch =
+                self.server.propose(request.partition, IndexCommand::Advance(map.gc_epoch)).await?;
         }
         let keys: Vec<ChunkKey> = request.chunks.iter().map(|new| new.stored.chunk).collect();
         let placed = request.chunks.into_iter().map(|new| Ok((new.stored, exceptions(&map, region, &new)?)));
         let chunks = placed.collect::<Result<Vec<_>>>()?;
         let command = IndexCommand::Register { epoch: map.epoch, chunks };
-        let touched: Vec<Touched> = self.propose(request.partition, command).await?;
+        let touched: Vec<Touched> = self.server.propose(request.partition, command).await?;
         assert_eq!(touched.len(), keys.len(), "a receipt goes to the chunk that was registered (I-GC)");
-        let secret = self.receipt_id(&group)?;
+        let secret = restore::receipt_id(&self.server, &group)?;
         let seal = |(chunk, touched): (&ChunkKey, Touched)| {
             touched.map(|touch| self.receipt(chunk, touch, region, secret))
         };
@@ -87,53 +118,65 @@ impl Metaserver {
     /// Lists the chunks that disks should hold. A fence makes the list authoritative: a node that has them
     /// all may report its disk complete.
     pub(super) async fn list_chunks(&self, caller: &Caller, request: ListChunks) -> Result<ChunkList> {
-        self.require_block_node(acting_node(&caller.identity)?)?;
+        self.server.require_block_node(acting_node(&caller.identity)?)?;
         let ListChunks { partition, first, last, after, flagged, fence } = request;
-        let group = self.group(partition)?;
+        let group = self.server.group(partition)?;
         self.index(partition)?;
-        if self.map.borrow().epoch < fence {
+        if self.server.map().epoch < fence {
             return Err(Error::stale_epoch(format!("this node has no map of epoch {fence} yet: ask again")));
         }
         let is_fenced = fence == Epoch::default()
-            || self.read_newest(&group, |state| index::fence(state)).await? >= fence;
+            || self.server.read_newest(&group, |state| index::fence(state)).await? >= fence;
         if !is_fenced {
-            let () = self.propose(partition, IndexCommand::Fence(fence)).await?;
+            let () = self.server.propose(partition, IndexCommand::Fence(fence)).await?;
         }
         let list = move |state: &State| index::list_known(state, (first, last), after, flagged);
-        let (chunks, more) = self.read_newest(&group, list).await?;
+        let (chunks, more) = self.server.read_newest(&group, list).await?;
         Ok(ChunkList { chunks, more })
     }
 
     pub(super) async fn look_up_chunks(&self, caller: &Caller, request: LookUp) -> Result<LookedUp> {
-        self.require_block_node(acting_node(&caller.identity)?)?;
+        self.server.require_block_node(acting_node(&caller.identity)?)?;
         let LookUp { partition, chunks } = request;
         check_count(chunks.len(), BATCH_OP_COUNT_MAX)?;
-        let group = self.group(partition)?;
+        let group = self.server.group(partition)?;
         self.index(partition)?;
         let look_up = move |state: &State| index::look_up_entries(state, &chunks);
-        Ok(LookedUp { chunks: self.read_newest(&group, look_up).await? })
+        Ok(LookedUp { chunks: self.server.read_newest(&group, look_up).await? })
     }
 
     pub(super) async fn amend(&self, caller: &Caller, request: Amend) -> Result<Amended> {
-        self.require_block_node(acting_node(&caller.identity)?)?;
+        self.server.require_block_node(acting_node(&caller.identity)?)?;
         let Amend { partition, amendments } = request;
         check_count(amendments.len(), BATCH_OP_COUNT_MAX)?;
-        self.group(partition)?;
+        self.server.group(partition)?;
         self.index(partition)?;
-        Ok(Amended { done: self.propose(partition, IndexCommand::Amend(amendments)).await? })
+        Ok(Amended { done: self.server.propose(partition, IndexCommand::Amend(amendments)).await? })
+    }
+
+    pub(super) async fn list_lost(&self, caller: &Caller, request: ListLost) -> Result<LostPage> {
+        authorize(&caller.identity, Action::AdministerCluster)?;
+        let ListLost { partition, after } = request;
+        let group = self.server.group(partition)?;
+        self.index(partition)?;
+        let range = (ChunkId([0; 32]), ChunkId([0xff; 32]));
+        let list = move |state: &State| index::list_known(state, range, after, true);
+        let (flagged, more) = self.server.read_newest(&group, list).await?;
+        let next = flagged.last().filter(|_| more).map(|last| last.stored.chunk);
+        let lost = flagged.iter().filter(|known| known.state == ChunkState::Lost);
+        Ok(LostPage { chunks: lost.map(|known| known.stored.chunk).collect(), next })
     }
 
     fn receipt(&self, chunk: &ChunkKey, touch: Touch, region: RegionId, secret: SecretId) -> Receipt {
-        let mut receipt = self.secret.receipt(chunk, touch.generation, touch.epoch, touch.size);
+        let mut receipt = self.server.secret.receipt(chunk, touch.generation, touch.epoch, touch.size);
         receipt.secret = secret;
-        self.secret.cover(chunk, receipt, Coverage::of(region))
+        self.server.secret.cover(chunk, receipt, Coverage::of(region))
     }
 
     /// Background task that rebuilds missing or full Bloom filters, a page at a time between client requests.
     pub(super) async fn keep_filters(self: Arc<Self>) {
-        while !self.is_retired() {
-            let indexes: Vec<_> = self.indexes().iter().map(|(id, index)| (*id, index.clone())).collect();
-            for (partition, index) in indexes {
+        while !self.server.is_retired() {
+            for (partition, index) in self.all() {
                 if !index.machine().filters().is_wanted() {
                     continue;
                 }
@@ -145,15 +188,15 @@ impl Metaserver {
         }
     }
 
-    async fn make_filter(&self, partition: PartitionId, index: &Arc<Replica<IndexMachine>>) -> Result<()> {
-        let group = self.group(partition)?;
+    async fn make_filter(&self, partition: PartitionId, index: &IndexReplica) -> Result<()> {
+        let group = self.server.group(partition)?;
         let (filters, counting) = (index.machine().filters(), index.clone());
-        let count = self.read(&group, move |state| counting.machine().stats(state)).await?.chunks;
+        let count = self.server.read(&group, move |state| counting.machine().stats(state)).await?.chunks;
         let round = filters.begin(count);
         let made = async {
             let mut after = None;
             loop {
-                let (chunks, next) = self.read(&group, move |state| list_chunks(state, after)).await?;
+                let (chunks, next) = self.server.read(&group, move |state| list_chunks(state, after)).await?;
                 if !filters.feed(round, &chunks) {
                     return Ok(()); // The state was replaced, so start over.
                 }
@@ -175,20 +218,32 @@ impl Metaserver {
         request: FetchIndexStats,
     ) -> Result<IndexStats> {
         authorize(&caller.identity, Action::ViewCluster)?;
-        let (group, index) = (self.group(request.partition)?, self.index(request.partition)?);
-        self.read_newest(&group, move |state| index.machine().stats(state)).await
+        let (group, index) = (self.server.group(request.partition)?, self.index(request.partition)?);
+        self.server.read_newest(&group, move |state| index.machine().stats(state)).await
     }
 
     pub(super) async fn fetch_filter(&self, caller: &Caller, request: FetchFilter) -> Result<FilterStats> {
         authorize(&caller.identity, Action::AdministerCluster)?;
         let index = self.index(request.partition)?;
-        self.group(request.partition)?.linearize().await?;
+        self.server.group(request.partition)?.linearize().await?;
         Ok(index.machine().filters().stats())
     }
 
-    pub(super) fn index(&self, partition: PartitionId) -> Result<Arc<Replica<IndexMachine>>> {
-        let index = self.indexes().get(&partition).cloned();
-        index.ok_or_else(|| Error::invalid(format!("partition {partition} is not an index partition")))
+    /// Statistics of the index partitions that this node leads.
+    pub(super) fn index_stats(&self) -> BTreeMap<PartitionId, IndexStats> {
+        let stats = |(id, index): (PartitionId, IndexReplica)| {
+            let group = self.server.host.group(id).filter(|group| group.is_leader())?;
+            Some((id, group.read(|state| index.machine().stats(state)).ok()?))
+        };
+        self.all().into_iter().filter_map(stats).collect()
+    }
+
+    fn all(&self) -> Vec<(PartitionId, IndexReplica)> {
+        self.lock_replicas().iter().map(|(id, index)| (*id, index.clone())).collect()
+    }
+
+    fn lock_replicas(&self) -> MutexGuard<'_, BTreeMap<PartitionId, IndexReplica>> {
+        self.replicas.lock().expect("lock poisoned")
     }
 }
 

@@ -16,7 +16,8 @@ use raft::State;
 use tree::namespace::{self, Head};
 use types::{Error, ErrorKind, Identity, InodeId, Millis, NamespaceId, NamespaceName, NodeId, Result};
 
-use super::Metaserver;
+use super::catalog::Catalog;
+use super::core::Metaserver;
 use super::view::permit;
 use crate::limits::WORKER_LEASE;
 
@@ -24,12 +25,13 @@ use crate::limits::WORKER_LEASE;
 #[derive(Debug)]
 pub(super) struct Indexing {
     server: Arc<Metaserver>,
+    catalog: Arc<Catalog>,
     leases: Mutex<Leases>,
 }
 
 impl Indexing {
-    pub(super) fn new(server: Arc<Metaserver>) -> Self {
-        Self { server, leases: Mutex::default() }
+    pub(super) fn new(server: Arc<Metaserver>, catalog: Arc<Catalog>) -> Self {
+        Self { server, catalog, leases: Mutex::default() }
     }
 
     pub(super) async fn renew_worker_lease(
@@ -58,7 +60,7 @@ impl Indexing {
         // No node has this id, and no user can act as it.
         let (name, owner) = (NamespaceName::parse(CHECKPOINTS)?, Identity::Node(NodeId(0)).to_string());
         if request.create {
-            return self.server.put_namespace(name, owner).await.map(Some);
+            return self.catalog.put_namespace(name, owner).await.map(Some);
         }
         let group = self.server.group(self.server.name_partition(&name))?;
         let find = move |state: &State| {

@@ -9,18 +9,33 @@ use net::Caller;
 use proto::command::RootCommand;
 use proto::keys::{
     CreateTenant, DestroyKeys, FetchKeys, KeyList, KeyRing, Keys, KeysDestroyed, ListKeys, RotateKeys,
-    TenantCreated,
+    TenantCreated, Unlock,
 };
-use proto::map::{ROOT, Role};
+use proto::map::ROOT;
 use proto::namespace::{Op, WriteNamespace};
 use raft::{Group, State};
 use tracing::info;
 use tree::root;
-use types::{Error, NodeId, Result, TenantId};
+use types::limits::NODE_HEARTBEAT_PERIOD;
+use types::{Error, Result, TenantId};
 
-use super::Metaserver;
+use super::audit::AuditLog;
+use super::core::Metaserver;
+use crate::keychain::{Keychain, Unlocking};
 
-impl Metaserver {
+/// The cluster's keys. The unlock key does not leave it, except to a joining meta node.
+#[derive(Debug)]
+pub(super) struct ClusterKeys {
+    server: Arc<Metaserver>,
+    audit_log: Arc<AuditLog>,
+    keychain: Keychain,
+}
+
+impl ClusterKeys {
+    pub(super) fn new(server: Arc<Metaserver>, audit_log: Arc<AuditLog>, unlocking: Unlocking) -> Self {
+        Self { server, audit_log, keychain: Keychain::new(unlocking) }
+    }
+
     /// Fails if the local copy of the ring shows that the unlock key is wrong.
     pub(super) fn check_unlocking(&self) -> Result<()> {
         match self.ring() {
@@ -30,6 +45,11 @@ impl Metaserver {
         }
     }
 
+    /// How other meta nodes obtain the unlock key.
+    pub(super) fn unlock(&self) -> &Unlock {
+        &self.keychain.unlocking.how
+    }
+
     /// The key ring from the local root replica, or else the one received from the root leader.
     fn ring(&self) -> Result<KeyRing> {
         match self.filled_root() {
@@ -37,7 +57,7 @@ impl Metaserver {
             None => self.keychain.received().ok_or_else(|| {
                 Error::unavailable(format!(
                     "node {} has not received the cluster's keys yet: ask another, or try again",
-                    self.node
+                    self.server.node
                 ))
             }),
         }
@@ -45,19 +65,39 @@ impl Metaserver {
 
     /// The local root replica, unless it is still empty. A node may lead other partitions while it waits to be filled.
     fn filled_root(&self) -> Option<Arc<Group>> {
-        self.root().ok().filter(|root| root.applied() > 0)
+        self.server.root().ok().filter(|root| root.applied() > 0)
     }
 
     /// Records the root leader's key ring.
-    pub fn observe_ring(&self, ring: KeyRing) {
+    pub(super) fn observe_ring(&self, ring: KeyRing) {
         self.keychain.receive(ring);
     }
 
-    pub(super) fn keys(&self) -> Result<Arc<Keys>> {
+    /// The decrypted keys.
+    pub(super) fn unlocked(&self) -> Result<Arc<Keys>> {
         match self.filled_root() {
             Some(root) => self.keychain.after(root.applied(), || self.ring()),
             None => self.keychain.open(&self.ring()?),
         }
+    }
+
+    /// Waits for the tenant's key, without which nothing can be stored. A new tenant's key takes a moment to
+    /// arrive.
+    pub(super) async fn wait_for_key(&self, tenant: TenantId) -> Result<()> {
+        let deadline = env::time::now() + NODE_HEARTBEAT_PERIOD * 5;
+        loop {
+            match self.unlocked()?.current(tenant) {
+                Err(_) if env::time::now() < deadline => env::time::sleep(NODE_HEARTBEAT_PERIOD / 3).await,
+                found => return found.map(drop),
+            }
+        }
+    }
+
+    /// Decrypts the cluster's CA and secret.
+    pub(super) async fn secrets(&self) -> Result<root::Secrets> {
+        let sealed =
+            self.server.read_newest(&self.server.root()?, |state: &State| root::secrets(state)).await?;
+        root::Secrets::open(&sealed, &self.keychain.unlocking.key)
     }
 
     /// Encrypts a write's inline content, so that it is never logged or stored in plaintext.
@@ -68,44 +108,33 @@ impl Metaserver {
         if plain.is_empty() {
             return Ok(());
         }
-        let keys = self.keys()?;
+        let keys = self.unlocked()?;
         let key = keys.current(tenant)?;
         plain.iter_mut().for_each(|manifest| **manifest = manifest.clone().sealed(key));
         Ok(())
     }
 
-    /// Decrypts the output of [`Metaserver::seal_content`]; `NotFound` if its key was destroyed.
+    /// Decrypts the output of [`ClusterKeys::seal_content`]; `NotFound` if its key was destroyed.
     pub(super) fn open_content(&self, manifest: Manifest) -> Result<Manifest> {
         let Content::Sealed { form, .. } = &manifest.content else { return Ok(manifest) };
         let (tenant, id) = sealed_with(&form.bytes)?;
-        match self.keys()?.find(tenant, id)? {
+        match self.unlocked()?.find(tenant, id)? {
             Some(key) => manifest.opened(key),
             // The local root replica may lag behind the replica that holds the content.
             None => Err(Error::stale_epoch(format!(
                 "node {} does not know key {id} of tenant {tenant} yet: ask another voter",
-                self.node
+                self.server.node
             ))),
         }
     }
 
     pub(super) async fn fetch_keys(&self, caller: &Caller, request: FetchKeys) -> Result<Keys> {
-        self.require_block_node(acting_node(&caller.identity)?)?;
+        self.server.require_block_node(acting_node(&caller.identity)?)?;
         let ring = match request.stale_ok {
             true => self.ring()?,
             false => self.newest_ring().await?,
         };
         self.keychain.open(&ring).map(|keys| Keys::clone(&keys))
-    }
-
-    /// `Denied` unless the map says that the node stores data and so needs the keys.
-    pub(super) fn require_block_node(&self, node: NodeId) -> Result<()> {
-        match self.map.borrow().nodes.get(&node) {
-            Some(info) if info.roles.contains(&Role::Block) => Ok(()),
-            Some(_) => Err(Error::denied(format!(
-                "node {node} holds no disks: it may neither have keys nor register chunks"
-            ))),
-            None => Err(Error::stale_epoch(format!("node {node} is not in the map of node {}", self.node))),
-        }
     }
 
     pub(super) async fn list_keys(&self, caller: &Caller, _: ListKeys) -> Result<KeyList> {
@@ -116,21 +145,21 @@ impl Metaserver {
     pub(super) async fn rotate_keys(&self, caller: &Caller, _: RotateKeys) -> Result<KeyList> {
         authorize(&caller.identity, Action::AdministerCluster)?;
         let ring = self.newest_ring().await?;
-        let (unlock, now) = (&self.keychain.unlocking.key, self.env.clock.wall());
-        let next = root::rotate_ring(&ring, unlock, &mut || self.env.random.bytes(), now)?;
+        let (unlock, now) = (&self.keychain.unlocking.key, self.server.env.clock.wall());
+        let next = root::rotate_ring(&ring, unlock, &mut || self.server.env.random.bytes(), now)?;
         self.change_keys(next.clone()).await?;
         info!(version = next.version, "the keys were rotated");
-        self.note(caller, "keys.rotate", "all tenants");
+        self.audit_log.note(caller, "keys.rotate", "all tenants");
         Ok(root::list_keys(&next))
     }
 
     pub(super) async fn create_tenant(&self, caller: &Caller, _: CreateTenant) -> Result<TenantCreated> {
         authorize(caller.who(), Action::AdministerCluster)?;
         let ring = self.newest_ring().await?;
-        let (unlock, now) = (&self.keychain.unlocking.key, self.env.clock.wall());
-        let (next, tenant) = root::add_tenant(&ring, unlock, &mut || self.env.random.bytes(), now)?;
+        let (unlock, now) = (&self.keychain.unlocking.key, self.server.env.clock.wall());
+        let (next, tenant) = root::add_tenant(&ring, unlock, &mut || self.server.env.random.bytes(), now)?;
         self.change_keys(next).await?;
-        self.note(caller, "tenant.create", &format!("tenant {tenant}"));
+        self.audit_log.note(caller, "tenant.create", &format!("tenant {tenant}"));
         Ok(TenantCreated { tenant })
     }
 
@@ -140,18 +169,18 @@ impl Metaserver {
         let ring = self.newest_ring().await?;
         let keys = root::keys_to_destroy(&ring, tenant)?;
         if !dry_run {
-            self.change_keys(root::destroy_keys(&ring, tenant, self.env.clock.wall())?).await?;
+            self.change_keys(root::destroy_keys(&ring, tenant, self.server.env.clock.wall())?).await?;
             info!(%tenant, ?keys, "the keys of a tenant were destroyed");
-            self.note(caller, "keys.destroy", &format!("tenant {tenant}"));
+            self.audit_log.note(caller, "keys.destroy", &format!("tenant {tenant}"));
         }
         Ok(KeysDestroyed { keys })
     }
 
     async fn change_keys(&self, next: KeyRing) -> Result<()> {
-        self.propose(ROOT, RootCommand::ChangeKeys(Box::new(next))).await
+        self.server.propose(ROOT, RootCommand::ChangeKeys(Box::new(next))).await
     }
 
     async fn newest_ring(&self) -> Result<KeyRing> {
-        self.read_newest(&self.root()?, |state: &State| root::key_ring(state)).await
+        self.server.read_newest(&self.server.root()?, |state: &State| root::key_ring(state)).await
     }
 }

@@ -1,5 +1,7 @@
 //! Stages, previews and applies the operator's layout.
 
+use std::sync::Arc;
+
 use access::{Action, authorize};
 use net::Caller;
 use proto::command::MapChange;
@@ -8,10 +10,27 @@ use raft::State;
 use tree::root;
 use types::{Error, Result};
 
-use super::Metaserver;
-use super::cluster::not_initialised;
+use super::audit::AuditLog;
+use super::change::MapChanges;
+use super::core::{Metaserver, not_initialised};
 
-impl Metaserver {
+/// Serves the operator's layout requests.
+#[derive(Debug)]
+pub(super) struct Layouts {
+    server: Arc<Metaserver>,
+    audit_log: Arc<AuditLog>,
+    map_changes: Arc<MapChanges>,
+}
+
+impl Layouts {
+    pub(super) fn new(
+        server: Arc<Metaserver>,
+        audit_log: Arc<AuditLog>,
+        map_changes: Arc<MapChanges>,
+    ) -> Self {
+        Self { server, audit_log, map_changes }
+    }
+
     pub(super) async fn control_layout(
         &self,
         caller: &Caller,
@@ -27,8 +46,8 @@ impl Metaserver {
             }
             let event =
                 if matches!(change, LayoutChange::Stage(_)) { "layout.stage" } else { "layout.apply" };
-            self.change_map(MapChange::Layout(version, change)).await?;
-            self.note(caller, event, &format!("version {version}"));
+            self.map_changes.change_map(MapChange::Layout(version, change)).await?;
+            self.audit_log.note(caller, event, &format!("version {version}"));
         }
         self.plan_layout().await
     }
@@ -40,6 +59,6 @@ impl Metaserver {
                 root::cluster_layout(state)?,
             ))
         };
-        self.read_newest(&self.root()?, plan).await
+        self.server.read_newest(&self.server.root()?, plan).await
     }
 }

@@ -17,14 +17,24 @@ use tracing::{info, warn};
 use tree::root;
 use types::{Error, PartitionId, Result};
 
-use super::Metaserver;
+use super::core::Metaserver;
 use crate::limits::{NODE_WATCH_PERIOD, SLOT_FREEZE_TIMEOUT};
 
-impl Metaserver {
+/// Carries out the moves in the ledger, as their coordinator or as a partition.
+#[derive(Debug)]
+pub(super) struct SlotMover {
+    server: Arc<Metaserver>,
+}
+
+impl SlotMover {
+    pub(super) fn new(server: Arc<Metaserver>) -> Self {
+        Self { server }
+    }
+
     /// Carries out the ledger's move while this node leads the root partition.
     pub(super) async fn move_slots(self: Arc<Self>) {
         let mut reported = None;
-        while !self.is_retired() {
+        while !self.server.is_retired() {
             env::time::sleep(NODE_WATCH_PERIOD).await;
             while let Some(current) = self.ledger_if_leader().and_then(|ledger| ledger.current) {
                 let Err(e) = self.advance_move(current).await else { continue };
@@ -38,12 +48,13 @@ impl Metaserver {
 
     /// The local ledger, if this node leads the root partition.
     pub(super) fn ledger_if_leader(&self) -> Option<SlotLedger> {
-        let root = self.host.group(ROOT).filter(|root| root.is_leader() && !self.is_retired())?;
+        let root =
+            self.server.host.group(ROOT).filter(|root| root.is_leader() && !self.server.is_retired())?;
         root.read(|state| root::slot_ledger(state)).ok()
     }
 
     pub(super) async fn change_slots(&self, change: SlotChange) -> Result<SlotLedger> {
-        self.propose(ROOT, RootCommand::Slots(change)).await
+        self.server.propose(ROOT, RootCommand::Slots(change)).await
     }
 
     async fn advance_move(&self, current: SlotMove) -> Result<()> {
@@ -110,14 +121,14 @@ impl Metaserver {
             return Err(Error::stale_epoch("the move was cancelled, or has another coordinator"));
         }
         let command = SlotCommand { id: current.id, slot: current.slot, step };
-        self.ask_partition(partition, &TransferSlot(partition, command)).await
+        self.server.ask_partition(partition, &TransferSlot(partition, command)).await
     }
 
     /// Runs one step of a move in a partition that this node leads.
     pub(super) async fn transfer_slot(&self, caller: &Caller, request: TransferSlot) -> Result<SlotStepDone> {
-        self.require_meta_node(acting_node(&caller.identity)?)?;
+        self.server.require_meta_node(acting_node(&caller.identity)?)?;
         let TransferSlot(partition, command) = request;
-        self.tree_group(partition)?;
-        self.propose(partition, NamespaceCommand::Transfer(command)).await
+        self.server.tree_group(partition)?;
+        self.server.propose(partition, NamespaceCommand::Transfer(command)).await
     }
 }

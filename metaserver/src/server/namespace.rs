@@ -1,184 +1,124 @@
-//! Requests about files and directories.
+//! Requests that read files, directories and shared folders, by path or by id.
 
-use std::sync::atomic::Ordering;
-use std::time::Duration;
+use std::sync::Arc;
 
-use access::{Action, Privilege, authorize};
+use access::{Action, Privilege, authorize, principals};
 use bytes::Bytes;
 use chunk::manifest::{Content, Manifest};
-use env::mutant::Mutant;
 use net::Caller;
-use proto::command::NamespaceCommand;
-use proto::files::{FileRef, OpenFile};
+use proto::files::{FileRef, ListFileVersions, OpenFile, StatFile};
 use proto::namespace::{
-    Expect, FetchNamespace, Found, Freshness, InspectVersion, JournalPage, ListDir, ListRemoved, ListTrash,
-    ListVersions, Listing, NamespaceStats, Op, OpenVersion, Opened, PullJournal, RenewTickets, Stat,
-    TicketsRenewed, Totals, TrashPage, Versions, View, WriteNamespace, Written,
+    FetchNamespace, Found, InspectVersion, ListDir, ListRemoved, ListTrash, ListVersions, Listing,
+    NamespaceStats, OpenVersion, Opened, RenewTickets, Stat, TicketsRenewed, Totals, TrashPage, Versions,
 };
-use proto::replication::Coverage;
-use proto::seal::{Receipt, Ticket, inspector};
-use raft::{Group, State};
-use tree::namespace::{self, Head};
-use types::limits::{JOURNAL_WAIT_MS_MAX, TICKET_RENEW_COUNT_MAX};
-use types::{ChunkId, ChunkKey, Error, ErrorCode, ErrorKind, NamespaceId, RequestId, Result, Scope, Seq};
+use proto::seal::{Ticket, inspector};
+use proto::shares::{ListMounts, ListShared, MountList, SharedPage};
+use proto::transfer::{OPEN_FILE_COUNT_MAX, OpenFiles};
+use raft::State;
+use tree::namespace;
+use types::limits::TICKET_RENEW_COUNT_MAX;
+use types::{ChunkId, ChunkKey, Error, ErrorKind, NamespaceId, Result, Scope, Seq};
 
-use super::Metaserver;
-use super::privilege::needed;
-use super::served::served;
-use super::sharing::author;
+use super::core::Metaserver;
+use super::index::check_count;
+use super::keys::ClusterKeys;
 use super::view::permit;
 
-impl Metaserver {
-    pub(super) async fn write_namespace(&self, caller: &Caller, write: WriteNamespace) -> Result<Written> {
-        tracing::trace!(target: "commit", "received");
-        let partition = self.partition_of(write.namespace);
-        let group = self.group(partition)?;
-        if !group.is_leader() {
-            return Err(Error::stale_epoch(format!(
-                "node {} does not lead partition {partition}",
-                self.node
-            )));
-        }
-        let head = self.permit_write(caller, &group, &write).await?;
-        let scope = Scope::of(head.tenant);
-        let mut content = Vec::new();
-        for op in &write.ops {
-            let Some((manifest, receipts)) = op.content() else { continue };
-            let coverage =
-                self.check_manifest(&group, scope, manifest, receipts).map_err(|error| match op {
-                    Op::CommitVersion { path, .. } => error.context(path),
-                    Op::Object(op) => error.context(op.key()),
-                    _ => error,
-                })?;
-            content.extend(coverage.map(|coverage| (manifest, coverage)));
-        }
-        self.ensure_copies(&group, write.namespace, content).await?;
-        let mut write = self.mutate(write);
-        self.seal_content(&mut write, head.tenant)?;
-        let author = author(caller);
-        #[cfg(feature = "next-level")]
-        let namespace = write.namespace;
-        let (slot, more) = (write.namespace.slot(), added_bytes(&write.ops));
-        let command = NamespaceCommand::Write { author, write };
-        let written: Written = self.propose_with_quota(slot, &head.owner, more, command).await?;
-        self.meter().count(self.now_ms(), slot, written.results.len() as u32);
-        #[cfg(feature = "next-level")]
-        self.mark(partition, namespace).await;
-        tracing::trace!(target: "commit", "answered");
-        Ok(written)
-    }
+/// Reads namespaces, and issues tickets for their content.
+#[derive(Debug)]
+pub(super) struct Files {
+    server: Arc<Metaserver>,
+    keys: Arc<ClusterKeys>,
+}
 
-    /// Authorizes a write and returns the namespace's head.
-    async fn permit_write(&self, caller: &Caller, group: &Group, write: &WriteNamespace) -> Result<Head> {
-        let (namespace, privilege, now) = (write.namespace, needed(&write.ops), self.env.clock.agreed());
-        let query = |state: &State| {
-            let state = &served(state);
-            let head = namespace::head(state, namespace)?;
-            let permit = permit(state, caller, namespace, &head, privilege, now)?;
-            permit.allowed.map(|()| (head, permit.is_shared))
-        };
-        // For an owner, any applied state that includes their latest permission change will do.
-        let is_current = group.applied() >= self.rights_index(caller, group.id());
-        match group.read(query) {
-            Ok((head, false)) if is_current => Ok(head),
-            _ => {
-                group.linearize().await?;
-                group.read_snapshot(|state, _| query(state)).map(|(head, _)| head)
-            }
-        }
-    }
-
-    /// Proposes a next-level command after a write. Its rejection at a lower level does not affect the
-    /// writer.
-    #[cfg(feature = "next-level")]
-    async fn mark(&self, partition: types::PartitionId, namespace: types::NamespaceId) {
-        let marked: Result<()> = self.propose(partition, NamespaceCommand::Mark { namespace }).await;
-        if let Err(e) = marked {
-            tracing::debug!(%partition, "could not mark a write: {e}");
-        }
-    }
-
-    /// Applies planted bugs to a write; a no-op without them.
-    fn mutate(&self, mut write: WriteNamespace) -> WriteNamespace {
-        if Mutant::DuplicateApply.is_planted() {
-            write.request = RequestId(self.env.random.bytes());
-        }
-        if Mutant::WrongBase.is_planted() {
-            for op in &mut write.ops {
-                if let Op::CommitVersion { expect, .. } = op {
-                    *expect = Expect::Any;
-                }
-            }
-        }
-        write
-    }
-
-    /// Every chunk of a manifest must be stored, as proved by one of our receipts, and as large as the manifest says.
-    /// Returns the regions that hold them; `None` for inline content.
-    fn check_manifest(
-        &self,
-        group: &Group,
-        scope: Scope,
-        manifest: &Manifest,
-        receipts: &[Receipt],
-    ) -> Result<Option<Coverage>> {
-        manifest.check()?;
-        let chunks = listed_chunks(manifest);
-        if chunks.len() != receipts.len() {
-            return Err(Error::invalid(format!("{} receipts for {} chunks", receipts.len(), chunks.len())));
-        }
-        let mut all: Option<Coverage> = None;
-        for ((id, size), receipt) in chunks.into_iter().zip(receipts) {
-            let coverage = self.secret.check_receipt(&ChunkKey { id, scope }, receipt)?;
-            if receipt.secret != self.receipt_id(group)? {
-                let old = "the cluster was restored after its chunks were stored: send the file again";
-                return Err(Error::invalid(old).with_code(ErrorCode::ReceiptIsOld));
-            }
-            all = Some(all.unwrap_or(coverage).and(coverage));
-            if receipt.size != size {
-                return Err(Error::invalid(format!(
-                    "chunk {id} holds {} bytes, the manifest says {size}",
-                    receipt.size
-                )));
-            }
-        }
-        Ok(all)
+impl Files {
+    pub(super) fn new(server: Arc<Metaserver>, keys: Arc<ClusterKeys>) -> Self {
+        Self { server, keys }
     }
 
     pub(super) async fn stat(&self, caller: &Caller, request: Stat) -> Result<Found> {
         let Stat { view, path } = request;
-        self.ask_namespace(caller, Privilege::See, view, move |state, seq| {
-            let (entry, contents) = namespace::stat(state, view.namespace, &path)?;
-            Ok(Found { seq, entry, contents })
-        })
-        .await
+        self.server
+            .ask_namespace(caller, Privilege::See, view, move |state, seq| {
+                let (entry, contents) = namespace::stat(state, view.namespace, &path)?;
+                Ok(Found { seq, entry, contents })
+            })
+            .await
+    }
+
+    pub(super) async fn stat_file(&self, caller: &Caller, request: StatFile) -> Result<Found> {
+        let StatFile { view, file } = request;
+        authorize_file(caller, &file)?;
+        self.server
+            .ask_namespace(caller, Privilege::See, view, move |state, seq| {
+                let (entry, contents) = namespace::stat_file(state, view.namespace, &file)?;
+                Ok(Found { seq, entry, contents })
+            })
+            .await
     }
 
     pub(super) async fn list_dir(&self, caller: &Caller, request: ListDir) -> Result<Listing> {
         let view = request.view;
         let list = move |state: &State, _| namespace::list_dir(state, &request);
-        self.ask_namespace(caller, Privilege::See, view, list).await
+        self.server.ask_namespace(caller, Privilege::See, view, list).await
     }
 
     pub(super) async fn list_trash(&self, caller: &Caller, request: ListTrash) -> Result<TrashPage> {
         let ListTrash { view, under, before, limit } = request;
-        self.ask_namespace(caller, Privilege::See, view, move |state, _| {
-            namespace::list_trash(state, view.namespace, &under, before, limit)
-        })
-        .await
+        self.server
+            .ask_namespace(caller, Privilege::See, view, move |state, _| {
+                namespace::list_trash(state, view.namespace, &under, before, limit)
+            })
+            .await
     }
 
     pub(super) async fn list_removed(&self, caller: &Caller, request: ListRemoved) -> Result<Listing> {
         let view = request.view;
         let list = move |state: &State, _| namespace::list_removed(state, &request);
-        self.ask_namespace(caller, Privilege::See, view, list).await
+        self.server.ask_namespace(caller, Privilege::See, view, list).await
     }
 
     pub(super) async fn open_version(&self, caller: &Caller, request: OpenVersion) -> Result<Opened> {
         let OpenVersion { view, path, version } = request;
         let request = OpenFile { view, file: FileRef::Path(path), version };
         let opened = self.look_up_version(caller, Privilege::Read, request, &caller.reader()).await?;
-        Ok(Opened { manifest: self.open_content(opened.manifest)?, ..opened })
+        Ok(Opened { manifest: self.keys.open_content(opened.manifest)?, ..opened })
+    }
+
+    pub(super) async fn open_file(&self, caller: &Caller, request: OpenFile) -> Result<Opened> {
+        authorize_file(caller, &request.file)?;
+        let opened = self.look_up_version(caller, Privilege::Read, request, &caller.reader()).await?;
+        Ok(Opened { manifest: self.keys.open_content(opened.manifest)?, ..opened })
+    }
+
+    /// Link sessions, which may see only current versions, cannot call this method.
+    pub(super) async fn open_files(
+        &self,
+        caller: &Caller,
+        request: OpenFiles,
+    ) -> Result<Vec<Option<Opened>>> {
+        let OpenFiles { view, files } = request;
+        check_count(files.len(), OPEN_FILE_COUNT_MAX)?;
+        let open_all = move |state: &State, seq| {
+            let scope = Scope::of(namespace::head(state, view.namespace)?.tenant);
+            let open = |&(inode, version)| match namespace::open_file(
+                state,
+                view.namespace,
+                &FileRef::Inode(inode),
+                Some(version),
+            ) {
+                Err(e) if matches!(e.kind(), ErrorKind::NotFound | ErrorKind::Invalid) => Ok(None),
+                found => found.map(Some),
+            };
+            Ok((seq, scope, files.iter().map(open).collect::<Result<Vec<_>>>()?))
+        };
+        let (seq, scope, found) = self.server.ask_namespace(caller, Privilege::Read, view, open_all).await?;
+        let reader = caller.reader();
+        let opened = |(version, manifest)| {
+            let tickets = self.tickets_for(&reader, view.namespace, scope, &manifest);
+            Some(Opened { seq, version, manifest: self.keys.open_content(manifest).ok()?, tickets })
+        };
+        Ok(found.into_iter().map(|found| found.and_then(opened)).collect())
     }
 
     /// Returns a version's manifest without its content.
@@ -194,7 +134,7 @@ impl Metaserver {
         Ok(opened)
     }
 
-    pub(super) async fn look_up_version(
+    async fn look_up_version(
         &self,
         caller: &Caller,
         privilege: Privilege,
@@ -213,21 +153,22 @@ impl Metaserver {
             }
             Ok((seq, scope, found, manifest))
         };
-        let (seq, scope, version, manifest) = self.ask_namespace(caller, privilege, view, open).await?;
+        let (seq, scope, version, manifest) =
+            self.server.ask_namespace(caller, privilege, view, open).await?;
         let tickets = self.tickets_for(reader, view.namespace, scope, &manifest);
         Ok(Opened { seq, version, manifest, tickets })
     }
 
     /// A ticket for each chunk that a manifest lists directly.
-    pub(super) fn tickets_for(
+    fn tickets_for(
         &self,
         reader: &str,
         namespace: NamespaceId,
         scope: Scope,
         manifest: &Manifest,
     ) -> Vec<Ticket> {
-        let now = self.env.clock.agreed();
-        let ticket = |(id, _)| self.secret.ticket(reader, namespace, &ChunkKey { id, scope }, now);
+        let now = self.server.env.clock.agreed();
+        let ticket = |(id, _)| self.server.secret.ticket(reader, namespace, &ChunkKey { id, scope }, now);
         listed_chunks(manifest).into_iter().map(ticket).collect()
     }
 
@@ -245,11 +186,11 @@ impl Metaserver {
             )));
         }
         let query = move |state: &State, _| namespace::head(state, view.namespace).map(drop);
-        self.ask_namespace(caller, Privilege::Read, view, query).await?;
-        let now = self.env.clock.agreed();
+        self.server.ask_namespace(caller, Privilege::Read, view, query).await?;
+        let now = self.server.env.clock.agreed();
         // Tickets issued before a permission change still prove that they belong to this user.
         let readers = match &caller.pass {
-            Some(pass) => self.revocation_cache.readers(pass),
+            Some(pass) => self.server.revocation_cache.readers(pass),
             None => vec![caller.reader()],
         };
         let renew = |(id, ticket): &(ChunkId, Ticket)| {
@@ -257,20 +198,34 @@ impl Metaserver {
                 return Err(Error::denied("the ticket is for another namespace"));
             }
             let chunk = ChunkKey { id: *id, scope: ticket.scope };
-            let renewed = readers.iter().map(|reader| self.secret.renew(reader, &chunk, ticket, now));
+            let renewed = readers.iter().map(|reader| self.server.secret.renew(reader, &chunk, ticket, now));
             let first =
                 renewed.reduce(|found, next| found.or(next)).expect("a caller has at least one reader name");
-            first.map(|_| self.secret.ticket(&caller.reader(), view.namespace, &chunk, now))
+            first.map(|_| self.server.secret.ticket(&caller.reader(), view.namespace, &chunk, now))
         };
         Ok(TicketsRenewed { tickets: tickets.iter().map(renew).collect::<Result<_>>()? })
     }
 
     pub(super) async fn list_versions(&self, caller: &Caller, request: ListVersions) -> Result<Versions> {
         let ListVersions { view, path, before, limit } = request;
-        self.ask_namespace(caller, Privilege::See, view, move |state, _| {
-            namespace::list_versions(state, view.namespace, &path, before, limit)
-        })
-        .await
+        self.server
+            .ask_namespace(caller, Privilege::See, view, move |state, _| {
+                namespace::list_versions(state, view.namespace, &path, before, limit)
+            })
+            .await
+    }
+
+    pub(super) async fn list_file_versions(
+        &self,
+        caller: &Caller,
+        request: ListFileVersions,
+    ) -> Result<Versions> {
+        let ListFileVersions { view, file, before, limit } = request;
+        self.server
+            .ask_namespace(caller, Privilege::See, view, move |state, _| {
+                namespace::list_file_versions(state, view.namespace, &file, before, limit)
+            })
+            .await
     }
 
     pub(super) async fn fetch_namespace(
@@ -280,57 +235,36 @@ impl Metaserver {
     ) -> Result<NamespaceStats> {
         let view = request.view;
         let fetch = move |state: &State, _| namespace::fetch_namespace(state, view.namespace);
-        match self.ask_namespace(caller, Privilege::See, view, fetch).await {
+        match self.server.ask_namespace(caller, Privilege::See, view, fetch).await {
             // An upload-only caller needs the scope and may see nothing else.
             Err(e) if e.kind() == ErrorKind::Denied => {
-                let found = self.ask_namespace(caller, Privilege::Add, view, fetch).await.map_err(|_| e)?;
+                let found =
+                    self.server.ask_namespace(caller, Privilege::Add, view, fetch).await.map_err(|_| e)?;
                 Ok(NamespaceStats { seq: Seq(0), floor: Seq(0), totals: Totals::default(), ..found })
             }
             answer => answer,
         }
     }
 
-    /// Returns a journal page, empty only once the capped wait has elapsed.
-    pub(super) async fn pull_journal(&self, caller: &Caller, request: PullJournal) -> Result<JournalPage> {
-        let PullJournal { namespace, after, limit, wait_ms } = request;
-        let wait = Duration::from_millis(u64::from(wait_ms.min(JOURNAL_WAIT_MS_MAX)));
-        let deadline = env::time::now() + wait;
-        let view = View { namespace, freshness: Freshness::AtLeast(after) };
-        let applied = self.group(self.partition_of(namespace))?.watch_applied();
-        let mut poll = None;
-        loop {
-            let pull = move |state: &State, _| namespace::pull_journal(state, namespace, after, limit);
-            let mut journal = self.ask_namespace(caller, Privilege::See, view, pull).await?;
-            if Mutant::JournalGap.is_planted() && journal.records.len() > 2 {
-                journal.records.remove(1);
-            }
-            let waited = env::time::now() >= deadline;
-            if !journal.records.is_empty() || journal.floor > after || waited {
-                return Ok(journal);
-            }
-            if self.retired.load(Ordering::Relaxed) || applied.has_changed().is_err() {
-                return Err(self.stopped());
-            }
-            match &mut poll {
-                // The next iteration picks up commits made since the page was read.
-                None => poll = Some(self.polls.begin(&caller.identity, namespace)?),
-                Some(poll) => {
-                    let _ = net::without_permit(env::time::timeout_at(deadline, poll.changed())).await?;
-                }
-            }
-        }
+    pub(super) async fn list_mounts(&self, caller: &Caller, request: ListMounts) -> Result<MountList> {
+        let (view, viewer, now) = (request.view, caller.clone(), self.server.env.clock.agreed());
+        self.server
+            .ask_namespace(caller, Privilege::See, view, move |state, _| {
+                let may_see = |id| {
+                    let head = namespace::head(state, id)?;
+                    Ok(permit(state, &viewer, id, &head, Privilege::See, now)?.allowed.is_ok())
+                };
+                Ok(MountList { mounts: namespace::list_mounts(state, view.namespace, may_see)? })
+            })
+            .await
     }
-}
 
-/// Upper bound on the bytes that the operations add. Copies and restores can have any size.
-fn added_bytes(ops: &[Op]) -> u64 {
-    let bytes = |op: &Op| match op {
-        Op::Copy { .. } | Op::RestoreVersion { .. } | Op::Undelete { .. } | Op::RestoreRemoved { .. } => {
-            u64::MAX
-        }
-        op => op.content().map_or(0, |(manifest, _)| manifest.size),
-    };
-    ops.iter().map(bytes).fold(0, u64::saturating_add)
+    /// Lists the folders shared by or with the caller.
+    pub(super) async fn list_shared(&self, caller: &Caller, request: ListShared) -> Result<SharedPage> {
+        let ListShared { partition, after } = request;
+        let (group, who) = (self.server.tree_group(partition)?, principals(caller.who()));
+        self.server.read_newest(&group, move |state: &State| namespace::list_shared(state, &who, after)).await
+    }
 }
 
 /// The chunks listed directly in a version row, with the file bytes that each covers.
@@ -340,4 +274,10 @@ pub(super) fn listed_chunks(manifest: &Manifest) -> Vec<(ChunkId, u64)> {
         Content::Chunks(chunks) => chunks.iter().map(|chunk| (chunk.id, chunk.size.into())).collect(),
         Content::Tree { root, .. } => vec![(*root, manifest.size)],
     }
+}
+
+/// Returns `Denied` for a file outside the link's scope.
+fn authorize_file(caller: &Caller, file: &FileRef) -> Result<()> {
+    let inode = if let FileRef::Inode(inode) = file { Some(*inode) } else { None };
+    authorize(caller.who(), Action::NameFile(inode))
 }

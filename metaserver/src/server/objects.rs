@@ -6,22 +6,41 @@ use access::{Action, Privilege, authorize};
 use net::Caller;
 use proto::buckets::{
     BucketInfo, ChangeBucket, ChecksumPage, CreateBucket, FetchBucket, ListChecksums, ListObjects, ListParts,
-    ListUploads, ObjectOpened, ObjectPage, OpenObject, PartPage, Refer, UploadPage,
+    ListUploads, ObjectOpened, ObjectPage, OpenObject, PartPage, UploadPage,
 };
 use proto::catalog::{NamespaceFound, name_slot};
 use proto::command::NamespaceCommand;
-use proto::index::{Pin, Pinned};
 use proto::namespace::{Freshness, View};
 use raft::State;
 use tree::namespace;
-use types::limits::PIN_COUNT_MAX;
-use types::{ChunkKey, Error, ErrorKind, Possession, Result, Scope, TenantId};
+use types::{ChunkKey, ErrorKind, Result, Scope, TenantId};
 
-use super::Metaserver;
+use super::audit::AuditLog;
+use super::core::Metaserver;
+use super::keys::ClusterKeys;
 use super::namespace::listed_chunks;
+use super::quotas::Quotas;
 use super::served::served;
 
-impl Metaserver {
+/// Creates buckets and reads their objects.
+#[derive(Debug)]
+pub(super) struct Buckets {
+    server: Arc<Metaserver>,
+    audit_log: Arc<AuditLog>,
+    keys: Arc<ClusterKeys>,
+    quotas: Arc<Quotas>,
+}
+
+impl Buckets {
+    pub(super) fn new(
+        server: Arc<Metaserver>,
+        audit_log: Arc<AuditLog>,
+        keys: Arc<ClusterKeys>,
+        quotas: Arc<Quotas>,
+    ) -> Self {
+        Self { server, audit_log, keys, quotas }
+    }
+
     /// Any signed-in user can create buckets, which belong to the user's tenant.
     pub(super) async fn create_bucket(
         &self,
@@ -34,8 +53,8 @@ impl Metaserver {
         let (slot, owner) = (name_slot(&name), caller.identity.to_string());
         let text = name.to_string();
         let command = NamespaceCommand::CreateBucket { name, owner: owner.clone(), tenant, changes };
-        let namespace = self.propose_with_quota(slot, &owner, 0, command).await?;
-        self.note(caller, "bucket.create", &text);
+        let namespace = self.quotas.propose_with_quota(slot, &owner, 0, command).await?;
+        self.audit_log.note(caller, "bucket.create", &text);
         Ok(NamespaceFound { namespace })
     }
 
@@ -43,20 +62,20 @@ impl Metaserver {
     pub(super) async fn fetch_bucket(&self, caller: &Caller, request: FetchBucket) -> Result<BucketInfo> {
         authorize(caller.who(), Action::ViewCluster)?;
         let FetchBucket { name } = request;
-        let group = self.group(self.name_partition(&name))?;
+        let group = self.server.group(self.server.name_partition(&name))?;
         let wanted = name.clone();
         let find = move |state: &State| namespace::find_namespace(state, &wanted);
         // Ids are never reused, so a possibly stale lookup is safe.
         let id = match group.read(|state| find(&served(state))) {
             Ok(id) => id,
-            Err(_) => self.read_newest(&group, find).await?,
+            Err(_) => self.server.read_newest(&group, find).await?,
         };
         let view = View { namespace: id, freshness: Freshness::Linearizable };
         let fetch = move |state: &State, _| namespace::fetch_bucket(state, &name);
-        match self.ask_namespace(caller, Privilege::See, view, fetch.clone()).await {
+        match self.server.ask_namespace(caller, Privilege::See, view, fetch.clone()).await {
             // An upload-only caller needs the bucket's id and scope.
             Err(e) if e.kind() == ErrorKind::Denied => {
-                self.ask_namespace(caller, Privilege::Add, view, fetch).await.map_err(|_| e)
+                self.server.ask_namespace(caller, Privilege::Add, view, fetch).await.map_err(|_| e)
             }
             answer => answer,
         }
@@ -64,10 +83,10 @@ impl Metaserver {
 
     pub(super) async fn change_bucket(&self, caller: &Caller, request: ChangeBucket) -> Result<()> {
         let ChangeBucket { namespace, changes } = request;
-        self.authorize_newest(caller, namespace, Privilege::Manage).await?;
+        self.server.authorize_newest(caller, namespace, Privilege::Manage).await?;
         let command = NamespaceCommand::ChangeBucket { namespace, changes };
-        let () = self.propose(self.partition_of(namespace), command).await?;
-        self.note(caller, "bucket.change", &format!("id:{namespace}"));
+        let () = self.server.propose(self.server.partition_of(namespace), command).await?;
+        self.audit_log.note(caller, "bucket.change", &format!("id:{namespace}"));
         Ok(())
     }
 
@@ -77,13 +96,14 @@ impl Metaserver {
             let scope = Scope::of(namespace::head(state, view.namespace)?.tenant);
             Ok((scope, namespace::open_object(state, &request, seq)?))
         };
-        let (scope, mut opened) = self.ask_namespace(caller, Privilege::Read, view, open).await?;
-        let (reader, now) = (caller.reader(), self.env.clock.agreed());
+        let (scope, mut opened) = self.server.ask_namespace(caller, Privilege::Read, view, open).await?;
+        let (reader, now) = (caller.reader(), self.server.env.clock.agreed());
         for piece in &mut opened.pieces {
             let chunks = listed_chunks(&piece.manifest).into_iter();
-            let ticket = |(id, _)| self.secret.ticket(&reader, view.namespace, &ChunkKey { id, scope }, now);
+            let ticket =
+                |(id, _)| self.server.secret.ticket(&reader, view.namespace, &ChunkKey { id, scope }, now);
             piece.tickets = chunks.map(ticket).collect();
-            piece.manifest = self.open_content(piece.manifest.clone())?;
+            piece.manifest = self.keys.open_content(piece.manifest.clone())?;
         }
         Ok(opened)
     }
@@ -91,7 +111,7 @@ impl Metaserver {
     pub(super) async fn list_objects(&self, caller: &Caller, request: ListObjects) -> Result<ObjectPage> {
         let view = request.view;
         let list = move |state: &State, seq| namespace::list_objects(state, &request, seq);
-        self.ask_namespace(caller, Privilege::See, view, list).await
+        self.server.ask_namespace(caller, Privilege::See, view, list).await
     }
 
     pub(super) async fn list_checksums(
@@ -101,48 +121,18 @@ impl Metaserver {
     ) -> Result<ChecksumPage> {
         let view = request.0.view;
         let list = move |state: &State, seq| namespace::list_checksums(state, &request.0, seq);
-        self.ask_namespace(caller, Privilege::See, view, list).await
+        self.server.ask_namespace(caller, Privilege::See, view, list).await
     }
 
     pub(super) async fn list_uploads(&self, caller: &Caller, request: ListUploads) -> Result<UploadPage> {
         let view = request.view;
         let list = move |state: &State, seq| namespace::list_uploads(state, &request, seq);
-        self.ask_namespace(caller, Privilege::See, view, list).await
+        self.server.ask_namespace(caller, Privilege::See, view, list).await
     }
 
     pub(super) async fn list_parts(&self, caller: &Caller, request: ListParts) -> Result<PartPage> {
         let view = request.view;
         let list = move |state: &State, seq| namespace::list_parts(state, &request, seq);
-        self.ask_namespace(caller, Privilege::See, view, list).await
-    }
-
-    /// Issues receipts for chunks that the caller can read. A ticket is as good as a proof of possession.
-    pub(super) async fn refer(&self, caller: &Caller, request: Refer) -> Result<Pinned> {
-        authorize(caller.who(), Action::ViewCluster)?;
-        let Refer { partition, chunks } = request;
-        let Some((_, ticket)) = chunks.first() else { return Ok(Pinned { receipts: Vec::new() }) };
-        let scope = ticket.scope;
-        authorize(caller.who(), Action::StoreChunks(scope))?;
-        if chunks.len() > PIN_COUNT_MAX || chunks.iter().any(|(_, ticket)| ticket.scope != scope) {
-            return Err(Error::invalid(format!(
-                "more than {PIN_COUNT_MAX} chunks in one request, or of several scopes: send it in parts"
-            )));
-        }
-        let (reader, now) = (caller.reader(), self.env.clock.agreed());
-        let keys: Arc<[ChunkKey]> = chunks.iter().map(|(id, _)| ChunkKey { id: *id, scope }).collect();
-        for (key, (_, ticket)) in keys.iter().zip(&chunks) {
-            self.secret.check_ticket(&reader, key, ticket, now)?;
-        }
-        let (group, rows, wanted) = (self.group(partition)?, self.index(partition)?, keys.clone());
-        let query = move |state: &State| rows.machine().possessions(state, &wanted);
-        let proofs = self.read_newest(&group, query).await?;
-        // A placeholder proof for chunks that do not exist.
-        let none = Possession([0; 16]);
-        let chunks = keys.iter().zip(proofs).map(|(key, proofs)| (key.id, proofs.unwrap_or(none))).collect();
-        let pin = Pin { partition, scope, chunks };
-        let local = self.pin_local(caller, pin.clone()).await?.receipts;
-        // The caller has no bytes to upload, so a missing second copy is left to the commit.
-        let both = self.pin_remote(&pin, &local).await?;
-        Ok(Pinned { receipts: both.into_iter().zip(local).map(|(both, local)| both.or(local)).collect() })
+        self.server.ask_namespace(caller, Privilege::See, view, list).await
     }
 }

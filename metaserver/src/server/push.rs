@@ -20,8 +20,11 @@ use tree::namespace;
 use types::limits::WEB_REQUEST_COUNT_MAX;
 use types::{Error, ErrorKind, Login, NamespaceId, PartitionId, Principal, Result, Seq, TenantId};
 
-use super::Metaserver;
-use super::accounts::actor;
+use super::audit::actor;
+use super::core::Metaserver;
+use super::feed::Feeds;
+use super::level::ClusterLevel;
+use super::people;
 use crate::limits::{PUSH_ATTEMPT_DELAYS, PUSH_EVENT_COUNT_MAX, PUSH_LOOKUP_COUNT_MAX, PUSH_PERIOD};
 use crate::push::{Audience, Backlog, Delivery, FolderEvent, PushSender, recent_changes};
 
@@ -29,13 +32,21 @@ use crate::push::{Audience, Backlog, Delivery, FolderEvent, PushSender, recent_c
 #[derive(Debug)]
 pub(super) struct Notifier {
     server: Arc<Metaserver>,
+    level: Arc<ClusterLevel>,
+    feeds: Arc<Feeds>,
     sender: PushSender,
     backlog: Arc<Backlog>,
 }
 
 impl Notifier {
-    pub(super) fn new(server: Arc<Metaserver>, sender: PushSender, backlog: Arc<Backlog>) -> Self {
-        Self { server, sender, backlog }
+    pub(super) fn new(
+        server: Arc<Metaserver>,
+        level: Arc<ClusterLevel>,
+        feeds: Arc<Feeds>,
+        sender: PushSender,
+        backlog: Arc<Backlog>,
+    ) -> Self {
+        Self { server, level, feeds, sender, backlog }
     }
 
     pub(super) async fn fetch_push(&self, caller: &Caller, request: FetchPush) -> Result<PushStatus> {
@@ -85,7 +96,7 @@ impl Notifier {
         while !self.server.is_retired() {
             env::time::sleep(PUSH_PERIOD).await;
             let grants = self.backlog.take_grants();
-            if !self.sender.is_enabled() || !self.server.has_reached(LEVEL_PUSH) {
+            if !self.sender.is_enabled() || !self.level.has_reached(LEVEL_PUSH) {
                 continue;
             }
             for (folder, grantees) in grants {
@@ -106,7 +117,7 @@ impl Notifier {
     fn changed_folders(&self, cursors: &mut BTreeMap<PartitionId, u64>) -> Vec<NamespaceId> {
         let mut changed = Vec::new();
         for group in self.server.led_trees() {
-            let Some(feed) = self.server.feeds().get(&group.id()).cloned() else { continue };
+            let Some(feed) = self.feeds.feed(group.id()) else { continue };
             let cursor = cursors.entry(group.id()).or_default();
             let changes = feed.after(*cursor, group.applied());
             *cursor = changes.index;
@@ -147,7 +158,7 @@ impl Notifier {
         let (tenant, event) = (audience.tenant, &event);
         let logins = self.expand_groups(tenant, audience.candidates(event)).await?;
         let mut pending =
-            net::rerouted(self.server.map.subscribe(), || self.subscribers_among(logins.clone())).await?;
+            net::rerouted(self.server.watch_map(), || self.subscribers_among(logins.clone())).await?;
         // A pending retry must not keep the store of a stopped server open.
         let notifier = Arc::downgrade(&self);
         drop(self);
@@ -186,7 +197,7 @@ impl Notifier {
         }
         let (login, slot) = (&subscriber.login, login_slot(&subscriber.login));
         let status = self.server.ask_slot(slot, &FetchPush(subscriber.clone())).await?;
-        let groups = self.server.groups_of(tenant, &Principal::User(login.clone())).await?;
+        let groups = people::groups_of(&self.server, tenant, &Principal::User(login.clone())).await?;
         let message =
             self.audience(folder).await?.message(event, login, &groups, self.server.env.clock.agreed());
         let (Some(subscription), Some(message)) = (status.subscription, message) else { return Ok(()) };

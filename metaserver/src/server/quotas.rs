@@ -1,6 +1,8 @@
 //! Account quotas. A slot that exhausts its lease gets more from the unleased quota and from other slots'
 //! unused leases (decision 0029).
 
+use std::sync::Arc;
+
 use access::{Action, Privilege, authorize};
 use net::Caller;
 use proto::accounts::login_slot;
@@ -14,11 +16,23 @@ use serde::de::DeserializeOwned;
 use tree::namespace::{self, QuotaLeaseRow};
 use types::{Error, ErrorCode, Login, PartitionId, Principal, Result, Slot};
 
-use super::Metaserver;
+use super::core::Metaserver;
 use super::served::served;
 use crate::limits::QUOTA_LEASE_TRY_COUNT_MAX;
 
-impl Metaserver {
+/// Moves quota between the slots of an account.
+#[derive(Debug)]
+pub(super) struct Quotas {
+    server: Arc<Metaserver>,
+    /// Serializes quota lease transfers.
+    lease_transfer: tokio::sync::Mutex<()>,
+}
+
+impl Quotas {
+    pub(super) fn new(server: Arc<Metaserver>) -> Self {
+        Self { server, lease_transfer: tokio::sync::Mutex::default() }
+    }
+
     /// Proposes a command that adds `more` bytes for `owner`, extending the slot's quota lease if needed.
     pub(super) async fn propose_with_quota<T: DeserializeOwned>(
         &self,
@@ -27,15 +41,15 @@ impl Metaserver {
         more: u64,
         command: NamespaceCommand,
     ) -> Result<T> {
-        let partition = self.map.borrow().tree_partition(slot);
+        let partition = self.server.map().tree_partition(slot);
         let Ok(Principal::User(login)) = Principal::parse(owner) else {
-            return self.propose(partition, command).await;
+            return self.server.propose(partition, command).await;
         };
         if login_slot(&login) == slot && self.quota_lease(partition, slot, &login)?.is_none() {
-            return self.propose(partition, command).await;
+            return self.server.propose(partition, command).await;
         }
         for _ in 0..QUOTA_LEASE_TRY_COUNT_MAX {
-            match self.propose(partition, command.clone()).await {
+            match self.server.propose(partition, command.clone()).await {
                 Err(e) if e.code() == Some(ErrorCode::AllotmentIsShort) => {}
                 done => return done,
             }
@@ -57,7 +71,7 @@ impl Metaserver {
         let query = move |state: &State, _| {
             Ok((namespace::head(state, namespace)?.owner, namespace::remaining_quota(state, namespace)?))
         };
-        let (owner, own) = self.ask_namespace(caller, Privilege::Add, view, query).await?;
+        let (owner, own) = self.server.ask_namespace(caller, Privilege::Add, view, query).await?;
         let owner_quota = match Principal::parse(&owner) {
             Ok(Principal::User(login)) => self.free_quota_of(&login, namespace.slot(), wanted).await?,
             _ => None,
@@ -67,7 +81,7 @@ impl Metaserver {
 
     /// An account's remaining quota in a slot, after extending the lease if it is below `wanted`.
     async fn free_quota_of(&self, login: &Login, slot: Slot, wanted: u64) -> Result<Option<u64>> {
-        let partition = self.map.borrow().tree_partition(slot);
+        let partition = self.server.map().tree_partition(slot);
         let remaining_quota = || -> Result<Option<u64>> {
             Ok(self.quota_lease(partition, slot, login)?.map(|row| row.remaining_quota()))
         };
@@ -87,7 +101,7 @@ impl Metaserver {
         slot: Slot,
         login: &Login,
     ) -> Result<Option<QuotaLeaseRow>> {
-        self.group(partition)?.read(|state| namespace::quota_lease(&served(state), slot, login))
+        self.server.group(partition)?.read(|state| namespace::quota_lease(&served(state), slot, login))
     }
 
     /// Extends a slot's quota lease. Returns false if no quota is left.
@@ -101,7 +115,7 @@ impl Metaserver {
         let before = self.quota_lease(partition, slot, login)?;
         let want = before.map_or(0, |before| before.used).saturating_add(more);
         let question = ShareQuota { login: login.clone(), slot, want };
-        let share = self.ask_slot(login_slot(login), &question).await?;
+        let share = self.server.ask_slot(login_slot(login), &question).await?;
         if login_slot(login) != slot {
             self.change_lease(partition, login, slot, QuotaLeaseStep::Take(share)).await?;
         }
@@ -119,16 +133,16 @@ impl Metaserver {
         slot: Slot,
         step: QuotaLeaseStep,
     ) -> Result<()> {
-        let actor = Actor { who: format!("node/{}", self.node), from: None };
+        let actor = Actor { who: format!("node/{}", self.server.node), from: None };
         let change = PeopleChange::Allot { login: login.clone(), slot, step };
-        self.change_people(partition, actor, change).await.map(drop)
+        self.server.change_people(partition, actor, change).await.map(drop)
     }
 
     /// Extends a slot's lease from the quota of a local account.
     pub(super) async fn share_quota(&self, caller: &Caller, request: ShareQuota) -> Result<QuotaLease> {
         authorize(caller.who(), Action::ActAsNode)?;
         let ShareQuota { login, slot, want } = request;
-        let (partition, home) = (self.login_partition(&login), login_slot(&login));
+        let (partition, home) = (self.server.login_partition(&login), login_slot(&login));
         let _one = self.lease_transfer.lock().await;
         let missing = |own: QuotaLeaseRow, share: QuotaLease| match slot == home {
             true => want.saturating_sub(own.used) > own.remaining_quota(),
@@ -163,19 +177,19 @@ impl Metaserver {
             let share = shares.into_iter().find(|(other, _)| *other == slot);
             Ok((own, share.map(|(_, share)| share).unwrap_or_default()))
         };
-        self.read_newest(&self.group(partition)?, read).await
+        self.server.read_newest(&self.server.group(partition)?, read).await
     }
 
     /// Reclaims unused quota from all of an account's slots but one. An unreachable slot keeps its lease.
     pub(super) async fn collect_quota(&self, login: &Login, except: Option<Slot>) -> Result<()> {
-        let (partition, name) = (self.login_partition(login), login.clone());
+        let (partition, name) = (self.server.login_partition(login), login.clone());
         let read = move |state: &State| namespace::allotted(state, &name);
-        for (slot, share) in self.read_newest(&self.group(partition)?, read).await? {
+        for (slot, share) in self.server.read_newest(&self.server.group(partition)?, read).await? {
             if Some(slot) == except || share.limit == 0 {
                 continue;
             }
             let question = ReturnQuota { login: login.clone(), slot, stamp: share.stamp };
-            if let Ok(left) = self.ask_slot(slot, &question).await
+            if let Ok(left) = self.server.ask_slot(slot, &question).await
                 && left.limit < share.limit
             {
                 self.change_lease(partition, login, slot, QuotaLeaseStep::Settle(left)).await?;
@@ -188,10 +202,10 @@ impl Metaserver {
     pub(super) async fn return_quota(&self, caller: &Caller, request: ReturnQuota) -> Result<QuotaLease> {
         authorize(caller.who(), Action::ActAsNode)?;
         let ReturnQuota { login, slot, stamp } = request;
-        let partition = self.map.borrow().tree_partition(slot);
+        let partition = self.server.map().tree_partition(slot);
         self.change_lease(partition, &login, slot, QuotaLeaseStep::Return { stamp }).await?;
         let read = move |state: &State| namespace::quota_lease(state, slot, &login);
-        let row = self.read_newest(&self.group(partition)?, read).await?;
+        let row = self.server.read_newest(&self.server.group(partition)?, read).await?;
         let row = row.ok_or_else(|| Error::internal("a quota lease is missing"))?;
         Ok(QuotaLease { limit: row.limit, stamp: row.stamp })
     }

@@ -16,18 +16,40 @@ use tracing::{info, warn};
 use tree::{namespace, root};
 use types::{Error, Result, Slot};
 
-use super::Metaserver;
+use super::audit::AuditLog;
+use super::change::MapChanges;
+use super::core::Metaserver;
+use super::status::RegionFigures;
+use crate::copier::Copier;
 use crate::limits::{
     AUDIT_PAUSE_FACTOR, AUDIT_SETTLE_TIME, COPY_RETRY_PAUSE, GC_PARTITIONS_IN_FLIGHT, GC_STEP_TIMEOUT,
     NODE_WATCH_PERIOD,
 };
 
-impl Metaserver {
+/// Changes regions and audits their copies.
+#[derive(Debug)]
+pub(super) struct Regions {
+    server: Arc<Metaserver>,
+    audit_log: Arc<AuditLog>,
+    map_changes: Arc<MapChanges>,
+    copier: Copier,
+}
+
+impl Regions {
+    pub(super) fn new(
+        server: Arc<Metaserver>,
+        audit_log: Arc<AuditLog>,
+        map_changes: Arc<MapChanges>,
+        copier: Copier,
+    ) -> Self {
+        Self { server, audit_log, map_changes, copier }
+    }
+
     pub(super) async fn change_regions(&self, caller: &Caller, request: ChangeRegions) -> Result<()> {
         authorize(&caller.identity, Action::AdministerCluster)?;
         let ChangeRegions { change, dry_run } = request;
-        self.root()?.linearize().await?;
-        let map = self.current_map()?;
+        self.server.root()?.linearize().await?;
+        let map = self.server.current_map()?;
         let (event, name) = match &change {
             RegionChange::Add { name, .. } => ("region.add", name.as_str()),
             RegionChange::SetEvacuating(id, true) => ("region.evacuate", map.regions.name(*id)),
@@ -37,12 +59,12 @@ impl Metaserver {
         };
         root::change_regions(&mut map.clone(), &change)?;
         if !dry_run {
-            self.change_map(MapChange::Regions(change.clone())).await?;
-            self.note(caller, event, name);
+            self.map_changes.change_map(MapChange::Regions(change.clone())).await?;
+            self.audit_log.note(caller, event, name);
             // A removal resets the count, but the abandoned chunks are missing until they are uploaded again.
             if matches!(change, RegionChange::Remove { .. }) && map.regions.audit.missing > 0 {
                 let audit = RegionChange::FinishAudit(map.regions.revision, map.regions.audit.clone());
-                self.change_map(MapChange::Regions(audit)).await?;
+                self.map_changes.change_map(MapChange::Regions(audit)).await?;
             }
         }
         Ok(())
@@ -50,7 +72,7 @@ impl Metaserver {
 
     /// Creates the chunk index of each new region on its first live meta node.
     pub(super) async fn create_indexes(&self) -> Result<()> {
-        let map = self.map.borrow().clone();
+        let map = self.server.map();
         for region in map.regions.all.keys().copied().filter(|region| map.store(*region).is_err()) {
             let founder = map
                 .within(region)
@@ -59,7 +81,9 @@ impl Metaserver {
                 .filter(|(_, node)| node.up)
                 .find_map(|(id, _)| map.replica(*id));
             if let Some(founder) = founder {
-                self.change_map(MapChange::Regions(RegionChange::CreateIndex(region, founder))).await?;
+                self.map_changes
+                    .change_map(MapChange::Regions(RegionChange::CreateIndex(region, founder)))
+                    .await?;
             }
         }
         Ok(())
@@ -68,9 +92,9 @@ impl Metaserver {
     /// Runs audits while this node leads the root partition.
     pub(super) async fn keep_copies(self: Arc<Self>) {
         let (mut were_all_up, mut recount_at) = (true, env::time::now());
-        while !self.is_retired() {
+        while !self.server.is_retired() {
             env::time::sleep(NODE_WATCH_PERIOD).await;
-            let map = self.map.borrow().clone();
+            let map = self.server.map();
             // A region that returns may bring the chunks that were missing, and so may an upload at any time.
             let are_all_up = map.stores().all(|store| store.is_up());
             let has_returned = !std::mem::replace(&mut were_all_up, are_all_up) && are_all_up;
@@ -100,28 +124,30 @@ impl Metaserver {
             return Ok(());
         }
         info!(missing = audit.missing, "the audit of regional copies has finished");
-        self.change_map(MapChange::Regions(RegionChange::FinishAudit(map.regions.revision, audit)))
+        self.map_changes
+            .change_map(MapChange::Regions(RegionChange::FinishAudit(map.regions.revision, audit)))
             .await
             .map(drop)
     }
 
     async fn audit_pass(&self, map: &ClusterMap) -> Result<u64> {
         let ranges = map.of_kind(PartitionKind::Tree).flat_map(|partition| map.slots_of(partition));
-        let ranges = Vec::from_iter(ranges.map(|slots| self.audit_slots(map, slots)));
+        let ranges = Vec::from_iter(ranges.map(|(first, last)| self.audit_slots(map, first, last)));
         let missing: Vec<u64> =
             stream::iter(ranges).buffer_unordered(GC_PARTITIONS_IN_FLIGHT).try_collect().await?;
         Ok(missing.into_iter().sum())
     }
 
     /// Audits a range of slots, following any that move.
-    async fn audit_slots(&self, initial: &ClusterMap, (first, last): (Slot, Slot)) -> Result<u64> {
+    async fn audit_slots(&self, initial: &ClusterMap, first: Slot, last: Slot) -> Result<u64> {
         let (mut missing, mut next, mut problem) = (0, Some((first, Vec::new())), None);
         while let Some(from) = next.clone() {
             self.check_audit(initial)?;
-            let map = self.map.borrow().clone();
+            let map = self.server.map();
             let partition = map.tree_partition(from.0);
             let request = Request::of(&AuditCopies { epoch: map.epoch, from, last }, Bytes::new());
             match self
+                .server
                 .links
                 .ask(partition, request, GC_STEP_TIMEOUT)
                 .await
@@ -141,9 +167,9 @@ impl Metaserver {
 
     /// Fails if an audit that began with this map must not continue.
     fn check_audit(&self, initial: &ClusterMap) -> Result<()> {
-        self.require_root_leader()?;
-        let map = self.map.borrow();
-        if self.is_retired()
+        self.server.require_root_leader()?;
+        let map = self.server.map();
+        if self.server.is_retired()
             || map.regions.revision != initial.regions.revision
             || map.writable_regions() != initial.writable_regions()
         {
@@ -153,8 +179,8 @@ impl Metaserver {
     }
 
     pub(super) async fn audit_copies(&self, caller: &Caller, request: AuditCopies) -> Result<CopiesAudited> {
-        self.require_meta_node(acting_node(&caller.identity)?)?;
-        let (AuditCopies { epoch, from, last }, map) = (request, self.map.borrow().clone());
+        self.server.require_meta_node(acting_node(&caller.identity)?)?;
+        let (AuditCopies { epoch, from, last }, map) = (request, self.server.map());
         if map.epoch < epoch {
             return Err(Error::stale_epoch(format!("this node has no map of epoch {epoch} yet: ask again")));
         }
@@ -167,12 +193,24 @@ impl Metaserver {
         }
         let (partition, end) = map.tree.from(from.0).next().expect("every slot is in a range");
         let list = move |state: &raft::State| namespace::audit_page(state, from, end.min(last));
-        let (needs, next) = self.read_newest(&self.group(partition)?, list).await?;
+        let (needs, next) = self.server.read_newest(&self.server.group(partition)?, list).await?;
         let mut missing = 0;
         for (copies, content) in needs.into_iter().filter(|_| !Mutant::AuditSkipped.is_planted()) {
             missing += self.copier.job(content, copies.min(map.copies_max()))?.await?;
         }
         let beyond = Slot::new(end.number() + 1).filter(|slot| *slot <= last).map(|slot| (slot, Vec::new()));
         Ok(CopiesAudited { missing, next: next.or(beyond) })
+    }
+
+    pub(super) fn region_figures(&self) -> Option<RegionFigures> {
+        self.server.require_root_leader().ok()?;
+        let map = self.server.map();
+        let is_up = |id| map.store(id).is_ok_and(|store| store.is_up());
+        map.has_regions().then(|| RegionFigures {
+            are_up: map.regions.all.iter().map(|(id, region)| (region.name.clone(), is_up(*id))).collect(),
+            writable_count: map.writable_regions().len() as u64,
+            is_auditing: !map.is_audited(),
+            missing: map.regions.audit.missing,
+        })
     }
 }

@@ -23,7 +23,10 @@ use tracing::debug;
 use tree::namespace::{self, ContentPage, References};
 use types::{Error, Millis, NamespaceId, PartitionId, Result};
 
-use super::Metaserver;
+use super::audit::AuditLog;
+use super::core::Metaserver;
+use super::feed::Feeds;
+use crate::copier::Copier;
 use crate::limits::{
     AUDIT_SETTLE_TIME, COPIES_IN_FLIGHT, COPY_NAMESPACE_COUNT_MAX, COPY_PERIOD, COPY_RETRY_PAUSE,
 };
@@ -32,6 +35,9 @@ use crate::limits::{
 #[derive(Debug)]
 pub(super) struct Replicator {
     server: Arc<Metaserver>,
+    audit_log: Arc<AuditLog>,
+    feeds: Arc<Feeds>,
+    copier: Copier,
     backlog: Mutex<Backlog>,
 }
 
@@ -84,15 +90,20 @@ impl Backlog {
 }
 
 impl Replicator {
-    pub(super) fn new(server: Arc<Metaserver>) -> Self {
-        Self { server, backlog: Mutex::default() }
+    pub(super) fn new(
+        server: Arc<Metaserver>,
+        audit_log: Arc<AuditLog>,
+        feeds: Arc<Feeds>,
+        copier: Copier,
+    ) -> Self {
+        Self { server, audit_log, feeds, copier, backlog: Mutex::default() }
     }
 
     pub(super) async fn run(self: Arc<Self>) {
         let (mut seen, mut slots) = (BTreeMap::<PartitionId, u64>::new(), None);
         while !self.server.is_retired() {
             env::time::sleep(COPY_PERIOD).await;
-            let map = self.server.map.borrow().clone();
+            let map = self.server.map();
             if map.copies_max() == Copies::One {
                 self.backlog().behind.clear();
                 continue;
@@ -131,7 +142,7 @@ impl Replicator {
 
     /// Queues the namespaces that changed after a log index, or all that lag. Returns the index to resume from.
     async fn queue_changed(&self, group: &Arc<Group>, after: Option<u64>) -> Result<u64> {
-        let feed = self.server.feeds().get(&group.id()).cloned().ok_or_else(|| self.server.stopped())?;
+        let feed = self.feeds.feed(group.id()).ok_or_else(|| self.server.stopped())?;
         let applied = group.applied();
         let changes = feed.after(after.unwrap_or(applied), applied);
         if !changes.namespaces.is_empty() {
@@ -189,7 +200,7 @@ impl Replicator {
             // If every region answers, missing content is lost and waiting would not help.
             let were_all_up = self.are_all_up();
             is_blocked |=
-                self.server.copier.ensure(content, copies).await? > 0 && !(were_all_up && self.are_all_up());
+                self.copier.ensure(content, copies).await? > 0 && !(were_all_up && self.are_all_up());
             match next {
                 ContentCursor::Rows(..) => cursor = Some(next),
                 ContentCursor::Journal(_) if is_blocked => {
@@ -219,7 +230,7 @@ impl Replicator {
         backlog.settling.remove(&id);
         backlog.due.insert(id);
         drop(backlog);
-        self.server.note(caller, "region.policy", &format!("id:{id} {}", policy.name()));
+        self.audit_log.note(caller, "region.policy", &format!("id:{id} {}", policy.name()));
         Ok(())
     }
 
@@ -229,7 +240,7 @@ impl Replicator {
         ListLag { partition, after }: ListLag,
     ) -> Result<Vec<Lag>> {
         authorize(&caller.identity, Action::AdministerCluster)?;
-        if self.server.map.borrow().partition(partition)?.kind != PartitionKind::Tree {
+        if self.server.map().partition(partition)?.kind != PartitionKind::Tree {
             return Err(Error::invalid(format!("partition {partition} holds no namespaces")));
         }
         self.server
@@ -247,7 +258,7 @@ impl Replicator {
             return Ok(StrandedPage { paths: Vec::new(), next: None });
         };
         let check = |(key, content)| async move {
-            self.server.copier.ensure(content, None).await.map(|missing| (missing > 0).then_some(key))
+            self.copier.ensure(content, None).await.map(|missing| (missing > 0).then_some(key))
         };
         let keys: Vec<Option<Vec<u8>>> =
             stream::iter(rows).map(check).buffered(COPIES_IN_FLIGHT).try_collect().await?;
@@ -280,7 +291,7 @@ impl Replicator {
     }
 
     fn are_all_up(&self) -> bool {
-        self.server.map.borrow().stores().all(|store| store.is_up())
+        self.server.map().stores().all(|store| store.is_up())
     }
 
     fn backlog(&self) -> MutexGuard<'_, Backlog> {

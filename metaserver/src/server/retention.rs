@@ -20,21 +20,23 @@ use tree::root;
 use types::limits::PURGE_COUNT_MAX;
 use types::{NamespaceId, Result, Seq};
 
-use super::Metaserver;
+use super::audit::AuditLog;
+use super::core::Metaserver;
 use crate::limits::{ERASE_ROW_COUNT, EXPIRY_PAUSE, EXPIRY_SCAN_COUNT, NODE_WATCH_PERIOD};
 
 /// Manages retention policies and removes versions and trash that have outlived them.
 #[derive(Debug)]
 pub(super) struct Pruner {
     server: Arc<Metaserver>,
+    audit_log: Arc<AuditLog>,
     expiry_day: Duration,
     /// Set while rows of purged data may remain.
     has_purged: AtomicBool,
 }
 
 impl Pruner {
-    pub(super) fn new(server: Arc<Metaserver>, expiry_day: Duration) -> Self {
-        Self { server, expiry_day, has_purged: AtomicBool::new(true) }
+    pub(super) fn new(server: Arc<Metaserver>, audit_log: Arc<AuditLog>, expiry_day: Duration) -> Self {
+        Self { server, audit_log, expiry_day, has_purged: AtomicBool::new(true) }
     }
 
     /// Purges expired data several times a day, while the clock is trusted.
@@ -192,7 +194,7 @@ impl Pruner {
         self.server.authorize_newest(caller, namespace, Privilege::Manage).await?;
         let partition = self.server.partition_of(namespace);
         let purged = self.server.propose(partition, NamespaceCommand::Retention(command)).await?;
-        self.server.note(caller, action, &format!("id:{namespace}"));
+        self.audit_log.note(caller, action, &format!("id:{namespace}"));
         Ok(purged)
     }
 
@@ -212,7 +214,7 @@ impl Pruner {
     ) -> Result<()> {
         authorize(caller.who(), Action::AdministerCluster)?;
         let () = self.server.propose(ROOT, RootCommand::SetRetention(request.retention)).await?;
-        self.server.note(caller, "retention.set", "cluster");
+        self.audit_log.note(caller, "retention.set", "cluster");
         Ok(())
     }
 

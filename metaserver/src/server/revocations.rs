@@ -1,11 +1,10 @@
 //! Propagates permission changes to every serving node before acknowledging them (I-ACL).
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use access::{Action, acting_node, authorize};
-use bytes::Bytes;
-use net::{Caller, Request};
-use proto::Call;
+use net::Caller;
 use proto::command::RootCommand;
 use proto::map::ROOT;
 use proto::people::PeopleChanged;
@@ -13,21 +12,23 @@ use proto::revocations::{About, Announce, Announced, FollowRevocations, Revocati
 use proto::shares::Told;
 use raft::State;
 use tree::root;
-use types::limits::{LEADER_ATTEMPT_TIMEOUT, REVOCATION_PAGE_COUNT_MAX, REVOCATION_WAIT};
-use types::{Error, ErrorKind, PartitionId, Result, RevocationId};
+use types::limits::{REVOCATION_PAGE_COUNT_MAX, REVOCATION_WAIT};
+use types::{Error, ErrorKind, PartitionId, Principal, Result, RevocationId, TenantId};
 
-use super::Metaserver;
+use super::core::Metaserver;
+use super::level::ClusterLevel;
 use crate::sessions::Sessions;
 
-impl Metaserver {
-    /// Asks the leader of any partition, this node included.
-    pub(super) async fn ask_partition<Q: Call>(
-        &self,
-        partition: PartitionId,
-        question: &Q,
-    ) -> Result<Q::Answer> {
-        let request = Request::of(question, Bytes::new());
-        self.links.ask(partition, request, LEADER_ATTEMPT_TIMEOUT).await?.answer::<Q>()
+/// Publishes the revocations that a change causes.
+#[derive(Debug)]
+pub(super) struct Revoker {
+    server: Arc<Metaserver>,
+    level: Arc<ClusterLevel>,
+}
+
+impl Revoker {
+    pub(super) fn new(server: Arc<Metaserver>, level: Arc<ClusterLevel>) -> Self {
+        Self { server, level }
     }
 
     /// Returns once no node acts on the old permissions. A retried change is published again.
@@ -40,7 +41,7 @@ impl Metaserver {
         let mut told = Told::default();
         for about in changed.about.chunks(REVOCATION_PAGE_COUNT_MAX) {
             let announce = Announce { revocations: about.iter().map(revocation).collect() };
-            let announced = self.ask_partition(ROOT, &announce).await.map_err(|e| {
+            let announced = self.server.ask_partition(ROOT, &announce).await.map_err(|e| {
                 Error::unavailable(format!(
                     "the change was applied, but some nodes may not know it yet: repeat the command ({})",
                     e.message()
@@ -63,7 +64,7 @@ impl Metaserver {
         if let (Err(e), Some(about)) = (&changed, gone)
             && e.kind() == ErrorKind::NotFound
         {
-            let index = self.group(partition)?.applied();
+            let index = self.server.group(partition)?.applied();
             self.publish_revocations(
                 partition,
                 &PeopleChanged { about: vec![about], index, ..Default::default() },
@@ -71,6 +72,21 @@ impl Metaserver {
             .await?;
         }
         changed
+    }
+
+    /// Revokes the former owner's access and any inherited access on all nodes.
+    pub(super) async fn revoke_former_access(
+        &self,
+        partition: PartitionId,
+        tenant: TenantId,
+        former_users: &BTreeSet<Principal>,
+    ) -> Result<Told> {
+        if !self.level.has_people() {
+            return Ok(Told::default());
+        }
+        let about: Vec<About> = former_users.iter().filter_map(|who| About::of(tenant, who)).collect();
+        let index = self.server.group(partition)?.applied();
+        self.publish_revocations(partition, &PeopleChanged { about, index, ..PeopleChanged::default() }).await
     }
 }
 
@@ -110,7 +126,7 @@ impl Announcer {
         let root = self.server.root()?;
         self.sessions.renew(root.status().term, node, known, closed);
         // A lease has to last until the next poll returns, so travel time comes out of the wait.
-        let map = self.server.map.borrow().clone();
+        let map = self.server.map();
         let round_trip = map.round_trip(map.region_of(node), map.region_of(self.server.node));
         let deadline = env::time::now() + REVOCATION_WAIT.saturating_sub(round_trip).max(REVOCATION_WAIT / 4);
         let mut applied = root.watch_applied();

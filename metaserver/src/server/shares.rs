@@ -1,14 +1,12 @@
 //! Handlers for groups and namespace grants.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use access::{Action, Privilege, authorize, explain, principals};
-use bytes::Bytes;
 use env::mutant::Mutant;
-use net::{Caller, Request};
-use proto::accounts::FindAccounts;
-use proto::audit::{AuditPage, BreakGlass, ListAuditEvents, Remember};
+use net::Caller;
+use proto::audit::BreakGlass;
 use proto::groups::{
     ChangeGroup, FindGroups, FindMemberships, GroupChange, GroupChanged, GroupPage, GroupsFound, ListGroups,
     ListMembers, MemberPage, MembershipsFound, group_slot,
@@ -20,27 +18,28 @@ use proto::shares::{
     ExplainAccess, ListAccess, ListReach, ReachPage, SetQuota, Told,
 };
 use raft::State;
-use tracing::warn;
-use tree::namespace::{self, Head};
-use types::limits::{ACCESS_CHANGE_COUNT_MAX, LABEL_SIZE_MAX, LEADER_ATTEMPT_TIMEOUT};
-use types::{Error, GroupName, Login, NamespaceId, PartitionId, Principal, Result, Slot, TenantId};
+use tree::namespace;
+use types::limits::{ACCESS_CHANGE_COUNT_MAX, LABEL_SIZE_MAX};
+use types::{Error, GroupName, PartitionId, Principal, Result, TenantId};
 
-use super::Metaserver;
-use super::accounts::actor;
-use super::view::permit;
+use super::audit::actor;
+use super::core::Metaserver;
+use super::people;
+use super::revocations::Revoker;
 use crate::limits::BREAK_GLASS_MS_MAX;
 use crate::push::Backlog;
 
-/// Manages access lists, groups and the audit log.
+/// Manages access lists and groups.
 #[derive(Debug)]
 pub(super) struct Shares {
     server: Arc<Metaserver>,
+    revoker: Arc<Revoker>,
     push_backlog: Arc<Backlog>,
 }
 
 impl Shares {
-    pub(super) fn new(server: Arc<Metaserver>, push_backlog: Arc<Backlog>) -> Self {
-        Self { server, push_backlog }
+    pub(super) fn new(server: Arc<Metaserver>, revoker: Arc<Revoker>, push_backlog: Arc<Backlog>) -> Self {
+        Self { server, revoker, push_backlog }
     }
 
     pub(super) async fn change_access(
@@ -69,7 +68,7 @@ impl Shares {
         }
         let partition = self.server.partition_of(namespace);
         let named: Vec<Principal> = changes.iter().map(|(who, _)| who.clone()).collect();
-        let mut unknown = self.server.unknown(tenant, &named).await?;
+        let mut unknown = people::unknown(&self.server, tenant, &named).await?;
         // A grant can be revoked even if its principal no longer exists.
         let existing = move |state: &State| namespace::grants(state, namespace, &named);
         let existing = self.server.read_newest(&self.server.group(partition)?, existing).await?;
@@ -89,7 +88,7 @@ impl Shares {
         let changed = self.server.change_people(partition, actor(caller), change).await?;
         let added = changes.iter().filter(|(who, role)| role.is_some() && !members.contains(who));
         self.push_backlog.add_grants(namespace, added.map(|(who, _)| who.clone()));
-        let told = self.server.publish_revocations(partition, &changed).await?;
+        let told = self.revoker.publish_revocations(partition, &changed).await?;
         let mut done = changed.results.into_iter();
         let result = |(who, _): &(Principal, Option<AccessRole>)| match unknown.get(who) {
             Some(error) => Err(error.clone()),
@@ -117,7 +116,7 @@ impl Shares {
         self.server.change_people(partition, actor(caller), PeopleChange::CloseFolder(request)).await?;
         // Reopening needs no revocation: the next request simply succeeds.
         let former_users = if request.is_closed { former_users } else { BTreeSet::new() };
-        self.server.revoke_former_access(partition, head.tenant, &former_users).await
+        self.revoker.revoke_former_access(partition, head.tenant, &former_users).await
     }
 
     pub(super) async fn explain_access(
@@ -159,10 +158,10 @@ impl Shares {
         } else {
             authorize(caller.who(), Action::AdministerCluster)?;
             let tenant = match &who {
-                Principal::User(login) => self.server.tenant_of(login).await?,
+                Principal::User(login) => people::tenant_of(&self.server, login).await?,
                 _ => None,
             };
-            let groups = self.server.groups_of(tenant.unwrap_or(TenantId::FIRST), &who).await?;
+            let groups = people::groups_of(&self.server, tenant.unwrap_or(TenantId::FIRST), &who).await?;
             std::iter::once(who).chain(groups.into_iter().map(Principal::Group)).collect()
         };
         let group = self.server.tree_group(partition)?;
@@ -209,7 +208,7 @@ impl Shares {
         }
         if let GroupChange::Add { members, .. } | GroupChange::Remove(members) = &change {
             check_count(members.len())?;
-            let mut unknown = self.server.unknown(tenant, members).await?;
+            let mut unknown = people::unknown(&self.server, tenant, members).await?;
             // A member can be removed even if it no longer exists.
             let (name, missing): (_, Vec<Principal>) = (group.clone(), unknown.keys().cloned().collect());
             let named = missing.clone();
@@ -230,10 +229,10 @@ impl Shares {
         let gone = is_delete.then(|| About::Group(tenant, group.clone()));
         let change = PeopleChange::ChangeGroup { tenant, group, change };
         let changed = self.server.change_people(partition, actor(caller), change).await;
-        let changed = self.server.republish_if_not_found(partition, gone, changed).await?;
+        let changed = self.revoker.republish_if_not_found(partition, gone, changed).await?;
         let told = match Mutant::CachedGroup.is_planted() {
             true => Told::default(),
-            false => self.server.publish_revocations(partition, &changed).await?,
+            false => self.revoker.publish_revocations(partition, &changed).await?,
         };
         Ok(GroupChanged { results: changed.results, told })
     }
@@ -301,115 +300,6 @@ impl Shares {
         let group = self.server.group(self.server.tenant_partition(tenant))?;
         let find = move |state: &State| namespace::find_groups(state, tenant, &groups);
         Ok(GroupsFound { are_there: self.server.read_newest(&group, find).await? })
-    }
-
-    pub(super) async fn remember(&self, caller: &Caller, request: Remember) -> Result<()> {
-        authorize(caller.who(), Action::ActAsNode)?;
-        let Remember { actor, action, target } = request;
-        let partition = self.server.map.borrow().tree_partition(Slot::default());
-        let note = PeopleChange::Note { action, target, detail: String::new() };
-        self.server.change_people(partition, actor, note).await.map(drop)
-    }
-
-    pub(super) async fn list_audit_events(
-        &self,
-        caller: &Caller,
-        request: ListAuditEvents,
-    ) -> Result<AuditPage> {
-        authorize(caller.who(), Action::AdministerCluster)?;
-        let ListAuditEvents { partition, after } = request;
-        let group = self.server.tree_group(partition)?;
-        self.server.read_newest(&group, move |state: &State| namespace::list_audit_events(state, after)).await
-    }
-}
-
-impl Metaserver {
-    pub(super) fn tenant_partition(&self, tenant: TenantId) -> PartitionId {
-        self.map.borrow().tree_partition(group_slot(tenant))
-    }
-
-    /// Authorizes an action against the namespace's latest state.
-    pub(super) async fn authorize_newest(
-        &self,
-        caller: &Caller,
-        namespace: NamespaceId,
-        privilege: Privilege,
-    ) -> Result<Head> {
-        let group = self.group(self.partition_of(namespace))?;
-        let (who, now) = (caller.clone(), self.env.clock.agreed());
-        let read = move |state: &State| {
-            let head = namespace::head(state, namespace)?;
-            permit(state, &who, namespace, &head, privilege, now)?.allowed.map(|()| head)
-        };
-        self.read_newest(&group, read).await
-    }
-
-    /// An error for each principal that does not exist in the tenant.
-    async fn unknown(&self, tenant: TenantId, who: &[Principal]) -> Result<BTreeMap<Principal, Error>> {
-        net::rerouted(self.map.subscribe(), || self.find_unknown(tenant, who)).await
-    }
-
-    async fn find_unknown(&self, tenant: TenantId, who: &[Principal]) -> Result<BTreeMap<Principal, Error>> {
-        let mut by_partition: BTreeMap<PartitionId, Vec<Login>> = BTreeMap::new();
-        let mut groups: Vec<GroupName> = Vec::new();
-        for who in who {
-            match who {
-                Principal::User(login) => {
-                    by_partition.entry(self.login_partition(login)).or_default().push(login.clone());
-                }
-                Principal::Group(group) => groups.push(group.clone()),
-                Principal::Admin(_) => {}
-            }
-        }
-        let mut unknown = BTreeMap::new();
-        let missing = |what: &str| Error::not_found(format!("there is no {what} in tenant {tenant}"));
-        let pending = by_partition.into_iter().map(async |(partition, logins)| {
-            let found =
-                self.ask_partition(partition, &FindAccounts { partition, logins: logins.clone() }).await?;
-            Ok::<_, Error>((logins, found.tenants))
-        });
-        for (logins, tenants) in futures::future::try_join_all(pending).await? {
-            let others = logins.into_iter().zip(tenants).filter(|(_, found)| *found != Some(tenant));
-            unknown.extend(others.map(|(login, _)| {
-                let error = missing(&format!("account {login}"));
-                (Principal::User(login), error)
-            }));
-        }
-        if !groups.is_empty() {
-            let question = FindGroups { tenant, groups: groups.clone() };
-            let found = self.ask_slot(group_slot(tenant), &question).await?;
-            let others = groups.into_iter().zip(found.are_there).filter(|(_, is_there)| !is_there);
-            unknown.extend(others.map(|(group, _)| {
-                let error = missing(&format!("group {group}"));
-                (Principal::Group(group), error)
-            }));
-        }
-        Ok(unknown)
-    }
-
-    /// `NotFound` unless the text names an identity in the tenant. Data given to a nonexistent owner would be
-    /// lost.
-    pub(super) async fn require_known_user(&self, tenant: TenantId, owner: &str) -> Result<()> {
-        let who = Principal::parse(owner)?;
-        if !matches!(who, Principal::User(_)) {
-            return Err(Error::invalid(format!("{owner} is not a user: only users own namespaces")));
-        }
-        self.unknown(tenant, std::slice::from_ref(&who)).await?.into_values().next().map_or(Ok(()), Err)
-    }
-
-    /// Asynchronously records an audit event for an action outside the tree partitions.
-    pub(super) fn note(&self, caller: &Caller, action: &str, target: &str) {
-        if !self.has_people() {
-            return;
-        }
-        let remember =
-            Remember { actor: actor(caller), action: action.to_owned(), target: target.to_owned() };
-        let (links, request) = (self.links.clone(), Request::of(&remember, Bytes::new()));
-        env::task::spawn(async move {
-            if let Err(e) = links.ask_slot(Slot::default(), request, LEADER_ATTEMPT_TIMEOUT).await {
-                warn!(?remember, "could not write the audit entry: {e}");
-            }
-        });
     }
 }
 

@@ -2,6 +2,9 @@
 //!
 //! Every failure gives the same error after the same delay, to prevent account enumeration.
 
+mod link;
+mod provider;
+
 use std::net::IpAddr;
 use std::sync::Arc;
 
@@ -11,8 +14,7 @@ use chunk::sealed::{open_secret, sealed_by};
 use net::{Caller, Request};
 use proto::accounts::{AccountState, DeviceKind, DeviceToken, Proof, SignIn, SignedIn, login_slot};
 use proto::audit::Actor;
-use proto::groups::{FindMemberships, group_slot};
-use proto::people::{AccountEdit, CodeUsed, NewDevice, PeopleChange, PeopleChanged};
+use proto::people::{AccountEdit, CodeUsed, NewDevice, PeopleChange};
 use proto::provider::Vouched;
 use proto::session_token::{DeviceBounds, SessionToken};
 use raft::State;
@@ -20,10 +22,12 @@ use tree::namespace::{self, Account, Device};
 use types::limits::{DAY_MS, LABEL_SIZE_MAX, RIGHTS_ATTEMPT_TIMEOUT, SESSION_TOKEN_MS_MAX};
 use types::{
     DeviceId, Error, ErrorCode, ErrorKind, Login, Millis, PartitionId, Principal, Result, RevocationId,
-    TenantId,
 };
 
-use super::Metaserver;
+use super::core::Metaserver;
+use super::keys::ClusterKeys;
+use super::people;
+use super::revocations::Revoker;
 use crate::passwords::{Failures, Passwords, code_used};
 use crate::provider::Provider;
 
@@ -39,18 +43,22 @@ pub(super) struct Authenticated {
 /// Verifies passwords, tokens, links and provider logins, and issues session tokens.
 #[derive(Debug)]
 pub(super) struct SignIns {
-    pub(super) server: Arc<Metaserver>,
-    pub(super) passwords: Arc<Passwords>,
-    pub(super) provider: Option<Provider>,
+    server: Arc<Metaserver>,
+    keys: Arc<ClusterKeys>,
+    revoker: Arc<Revoker>,
+    passwords: Arc<Passwords>,
+    provider: Option<Provider>,
 }
 
 impl SignIns {
     pub(super) fn new(
         server: Arc<Metaserver>,
+        keys: Arc<ClusterKeys>,
+        revoker: Arc<Revoker>,
         passwords: Arc<Passwords>,
         provider: Option<Provider>,
     ) -> Self {
-        Self { server, passwords, provider }
+        Self { server, keys, revoker, passwords, provider }
     }
 
     /// Any metaserver accepts the request and forwards it to the leader of the account's slot.
@@ -68,7 +76,7 @@ impl SignIns {
                 login_slot(&vouched.login)
             }
         };
-        let partition = self.server.map.borrow().tree_partition(slot);
+        let partition = self.server.map().tree_partition(slot);
         if self.server.group(partition).is_ok_and(|group| group.is_leader()) {
             return self.authenticate(partition, request.proof, from).await;
         }
@@ -123,12 +131,13 @@ impl SignIns {
         };
         let Authenticated { login, device, bounds, expires, token } = authenticated;
         let opened = bounds.opened;
-        let Account { info, is_temporary, password, .. } = self.server.account(partition, &login).await?;
+        let Account { info, is_temporary, password, .. } =
+            people::account(&self.server, partition, &login).await?;
         if info.state != AccountState::Active {
             return Err(Error::denied(format!("the account {login} is disabled: ask an administrator")));
         }
         let tenant = info.tenant;
-        let groups = self.server.groups_of(tenant, &Principal::User(login.clone())).await?;
+        let groups = people::groups_of(&self.server, tenant, &Principal::User(login.clone())).await?;
         let end = self.server.env.clock.agreed().plus(SESSION_TOKEN_MS_MAX);
         let expires = expires.map_or(end, |expires| expires.min(end));
         let mut pass = SessionToken {
@@ -163,7 +172,7 @@ impl SignIns {
         from: Option<IpAddr>,
     ) -> Result<Authenticated> {
         check_label(&device)?;
-        let account = match self.server.account(partition, &login).await {
+        let account = match people::account(&self.server, partition, &login).await {
             Ok(account) => Some(account),
             Err(e) if e.kind() == ErrorKind::NotFound => None,
             Err(e) => return Err(e),
@@ -258,7 +267,7 @@ impl SignIns {
     /// Decrypts an authenticator secret with the tenant's key.
     pub(super) fn open_code_secret(&self, login: &Login, sealed: &[u8]) -> Result<Bytes> {
         let (tenant, id) = sealed_by(sealed)?;
-        let keys = self.server.keys()?;
+        let keys = self.keys.unlocked()?;
         let key = keys.find(tenant, id)?.ok_or_else(|| {
             Error::stale_epoch(format!("node {} does not know key {id} yet: ask another", self.server.node))
         })?;
@@ -297,32 +306,6 @@ impl SignIns {
             self.server.change_people(partition, actor, PeopleChange::UseDevice(id)).await?;
         }
         Ok(Authenticated { login, device: id, bounds: info.bounds, expires: info.expires, token: None })
-    }
-}
-
-impl Metaserver {
-    /// A user's direct and indirect groups.
-    pub(super) async fn groups_of(&self, tenant: TenantId, who: &Principal) -> Result<Vec<types::GroupName>> {
-        let question = FindMemberships { tenant, who: who.clone() };
-        let found = self.ask_slot(group_slot(tenant), &question).await?;
-        Ok(found.memberships.into_iter().map(|membership| membership.group).collect())
-    }
-
-    pub(super) async fn account(&self, partition: PartitionId, login: &Login) -> Result<Account> {
-        let login = login.clone();
-        self.read_newest(&self.group(partition)?, move |state: &State| namespace::account(state, &login))
-            .await
-    }
-
-    /// Replicates an account or permission change in a partition.
-    pub(super) async fn change_people(
-        &self,
-        partition: PartitionId,
-        actor: Actor,
-        change: PeopleChange,
-    ) -> Result<PeopleChanged> {
-        let command = proto::people::PeopleCommand { actor, change };
-        self.propose(partition, proto::command::NamespaceCommand::People(Box::new(command))).await
     }
 }
 

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use proto::backup::BackupStatus;
-use proto::index::IndexStats;
+use proto::cluster::PartitionReport;
 use raft::GroupStatus;
-use types::PartitionId;
+use types::{FeatureLevel, PartitionId};
 
-use super::Metaserver;
+use super::core::Metaserver;
 
 /// The state of what protects the data. Only the root leader has the optional parts.
 #[derive(Clone, Debug, Default)]
@@ -51,42 +51,33 @@ pub struct RegionFigures {
     pub missing: u64,
 }
 
-impl Metaserver {
-    pub(super) fn region_figures(&self) -> Option<RegionFigures> {
-        self.require_root_leader().ok()?;
-        let map = self.map.borrow().clone();
-        let is_up = |id| map.store(id).is_ok_and(|store| store.is_up());
-        map.has_regions().then(|| RegionFigures {
-            are_up: map.regions.all.iter().map(|(id, region)| (region.name.clone(), is_up(*id))).collect(),
-            writable_count: map.writable_regions().len() as u64,
-            is_auditing: !map.is_audited(),
-            missing: map.regions.audit.missing,
+/// Status of the local replicas.
+pub(super) fn partitions(server: &Metaserver) -> BTreeMap<PartitionId, GroupStatus> {
+    let ids = server.host.groups().into_iter().map(|group| group.id());
+    ids.filter_map(|id| Some((id, server.host.status(id)?))).collect()
+}
+
+/// What this node's heartbeats report about its partitions.
+pub(super) fn partition_reports(server: &Metaserver) -> Vec<PartitionReport> {
+    let ids = server.host.groups().into_iter().map(|group| group.id());
+    let report = |id| {
+        let (status, group) = (server.host.status(id)?, server.host.group(id)?);
+        Some(PartitionReport {
+            id,
+            leading: status.role == raft::Role::Leader,
+            term: status.term,
+            applied: status.applied,
+            problem: match status.problem {
+                Some(e) => e.message().to_owned(),
+                None if status.role == raft::Role::Stopped => "its Raft core has exited".to_owned(),
+                None => String::new(),
+            },
+            restarts: status.restarts,
+            // A read error halts the group and is reported there.
+            level: group.read(|state| tree::level(state)).unwrap_or(FeatureLevel::FIRST),
+            voters: status.voters,
+            learners: status.learners,
         })
-    }
-
-    /// Status of the local replicas.
-    pub fn partitions(&self) -> BTreeMap<PartitionId, GroupStatus> {
-        let ids = self.host.groups().into_iter().map(|group| group.id());
-        ids.filter_map(|id| Some((id, self.host.status(id)?))).collect()
-    }
-
-    /// Statistics of the index partitions that this node leads.
-    pub fn index_stats(&self) -> BTreeMap<PartitionId, IndexStats> {
-        let indexes: Vec<_> = self.indexes().iter().map(|(id, index)| (*id, index.clone())).collect();
-        let stats = |(id, index): (PartitionId, std::sync::Arc<tree::Replica<tree::index::IndexMachine>>)| {
-            let group = self.host.group(id).filter(|group| group.is_leader())?;
-            Some((id, group.read(|state| index.machine().stats(state)).ok()?))
-        };
-        indexes.into_iter().filter_map(stats).collect()
-    }
-
-    /// Number of pending journal long polls.
-    pub fn poll_count(&self) -> usize {
-        self.polls.count()
-    }
-
-    /// Total number of long poll wake-ups.
-    pub fn poll_woken_count(&self) -> u64 {
-        self.polls.woken()
-    }
+    };
+    ids.filter_map(report).collect()
 }

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::Duration;
 
 use access::acting_node;
 use bytes::Bytes;
@@ -18,7 +19,9 @@ use tracing::{debug, info};
 use tree::root;
 use types::{Epoch, RegionId, Result};
 
-use super::Metaserver;
+use super::change::MapChanges;
+use super::core::Metaserver;
+use super::writes::Writer;
 use crate::homes::Homes;
 use crate::limits::{ROUND_TRIP_TIMEOUT, TRAFFIC_PERIOD};
 use crate::round_trips::RoundTrips;
@@ -27,6 +30,9 @@ use crate::round_trips::RoundTrips;
 #[derive(Debug)]
 pub(super) struct Traffic {
     server: Arc<Metaserver>,
+    map_changes: Arc<MapChanges>,
+    writer: Arc<Writer>,
+    down_out_ms: u64,
     /// Writes committed here and not yet reported.
     writes: Mutex<WriteCounts>,
     /// All nodes' writes, while this node leads the root partition.
@@ -34,8 +40,20 @@ pub(super) struct Traffic {
 }
 
 impl Traffic {
-    pub(super) fn new(server: Arc<Metaserver>) -> Self {
-        Self { server, writes: Mutex::default(), homes: Mutex::default() }
+    pub(super) fn new(
+        server: Arc<Metaserver>,
+        map_changes: Arc<MapChanges>,
+        writer: Arc<Writer>,
+        down_out: Duration,
+    ) -> Self {
+        Self {
+            server,
+            map_changes,
+            writer,
+            down_out_ms: down_out.as_millis() as u64,
+            writes: Mutex::default(),
+            homes: Mutex::default(),
+        }
     }
 
     /// Commits a write, and counts it if the request's body names the client's region.
@@ -46,7 +64,7 @@ impl Traffic {
         origin: Bytes,
     ) -> Result<(Written, Bytes)> {
         let namespace = write.namespace;
-        let written = self.server.write_namespace(caller, write).await?;
+        let written = self.writer.write_namespace(caller, write).await?;
         if let [region] = origin[..] {
             let partition = self.server.partition_of(namespace);
             let mut writes = lock(&self.writes);
@@ -60,7 +78,7 @@ impl Traffic {
         let node = acting_node(&caller.identity)?;
         self.server.require_meta_node(node)?;
         self.server.require_root_leader()?;
-        let (ReportTraffic { mut round_trips_ms, writes }, map) = (report, self.server.map.borrow().clone());
+        let (ReportTraffic { mut round_trips_ms, writes }, map) = (report, self.server.map());
         for (partition, counts) in writes.into_iter().filter(|(id, _)| map.partition(*id).is_ok()) {
             for (region, count) in counts.into_iter().filter(|(id, _)| map.regions.all.contains_key(id)) {
                 lock(&self.homes).count(partition, region, count);
@@ -69,7 +87,7 @@ impl Traffic {
         round_trips_ms.retain(|id, _| map.regions.all.contains_key(id));
         if !round_trips_ms.is_empty() {
             let change = RegionChange::SetRoundTrips(map.region_of(node), round_trips_ms);
-            self.server.change_map(MapChange::Regions(change)).await?;
+            self.map_changes.change_map(MapChange::Regions(change)).await?;
         }
         Ok(())
     }
@@ -78,12 +96,12 @@ impl Traffic {
         let (mut round_trips, mut period_began_ms) = (RoundTrips::default(), 0);
         while !self.server.is_retired() {
             env::time::sleep(TRAFFIC_PERIOD).await;
-            let map = self.server.map.borrow().clone();
+            let map = self.server.map();
             if !map.has_regions() {
                 continue;
             }
             // Moving a home takes the same delay as replacing a voter.
-            if self.server.now_ms() - period_began_ms >= self.server.down_out_ms / 2 {
+            if self.server.now_ms() - period_began_ms >= self.down_out_ms / 2 {
                 period_began_ms = self.server.now_ms();
                 lock(&self.homes).end_period();
             }
@@ -111,7 +129,7 @@ impl Traffic {
         let homes = lock(&self.homes).changes(map, &drained);
         if !homes.is_empty() {
             info!(?homes, "changing the home regions of partitions");
-            self.server.change_map(MapChange::Regions(RegionChange::SetHomes(homes))).await?;
+            self.map_changes.change_map(MapChange::Regions(RegionChange::SetHomes(homes))).await?;
         }
         Ok(())
     }

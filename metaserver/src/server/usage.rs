@@ -8,31 +8,29 @@ use raft::State;
 use tree::namespace::{self, FoundManifest};
 use types::{Result, Scope};
 
-use super::Metaserver;
+use super::core::Metaserver;
 
-impl Metaserver {
-    /// Read access to files includes their manifests.
-    pub(super) async fn list_manifests(
-        &self,
-        caller: &Caller,
-        request: ListManifests,
-    ) -> Result<ManifestPage> {
-        let view = request.view;
-        let list = move |state: &State, _| {
-            let scope = Scope::of(namespace::head(state, view.namespace)?.tenant);
-            Ok((scope, namespace::list_manifests(state, &request)?))
+/// Read access to files includes their manifests.
+pub(super) async fn list_manifests(
+    server: &Metaserver,
+    caller: &Caller,
+    request: ListManifests,
+) -> Result<ManifestPage> {
+    let view = request.view;
+    let list = move |state: &State, _| {
+        let scope = Scope::of(namespace::head(state, view.namespace)?.tenant);
+        Ok((scope, namespace::list_manifests(state, &request)?))
+    };
+    let (scope, (found, next)) = server.ask_namespace(caller, Privilege::Read, view, list).await?;
+    let (reader, now) = (caller.reader(), server.env.clock.agreed());
+    let listed = |(version, is_newest, manifest): FoundManifest| {
+        let ticket = match manifest.content {
+            Content::Tree { root, .. } => {
+                Some(server.secret.ticket(&reader, view.namespace, &root.within(scope), now))
+            }
+            _ => None,
         };
-        let (scope, (found, next)) = self.ask_namespace(caller, Privilege::Read, view, list).await?;
-        let (reader, now) = (caller.reader(), self.env.clock.agreed());
-        let listed = |(version, is_newest, manifest): FoundManifest| {
-            let ticket = match manifest.content {
-                Content::Tree { root, .. } => {
-                    Some(self.secret.ticket(&reader, view.namespace, &root.within(scope), now))
-                }
-                _ => None,
-            };
-            ListedManifest { version, is_newest, manifest, ticket }
-        };
-        Ok(ManifestPage { versions: found.into_iter().map(listed).collect(), next })
-    }
+        ListedManifest { version, is_newest, manifest, ticket }
+    };
+    Ok(ManifestPage { versions: found.into_iter().map(listed).collect(), next })
 }

@@ -1,7 +1,5 @@
 //! Lists what files consist of, for an administrator who checks that they can be read.
 
-use std::sync::Arc;
-
 use access::{Action, authorize};
 use chunk::manifest::{Content, Manifest};
 use chunk::sealed::sealed_with;
@@ -12,19 +10,23 @@ use raft::State;
 use tree::namespace;
 use types::{Error, Result};
 
-use super::Metaserver;
+use super::core::Metaserver;
+use super::keys::ClusterKeys;
 
-impl Metaserver {
-    /// Inline content is decrypted here and stays here.
-    pub(super) async fn list_stored(&self, caller: &Caller, request: ListStored) -> Result<StoredPage> {
-        authorize(&caller.identity, Action::AdministerCluster)?;
-        let ListStored { slot, from } = request;
-        let partition = self.map.borrow().tree_partition(slot);
-        let (group, keys): (_, Arc<Keys>) = (self.group(partition)?, self.keys()?);
-        let list =
-            move |state: &State| namespace::list_stored(state, slot, from, &|inline| problem(&keys, inline));
-        self.read_newest(&group, list).await
-    }
+/// Inline content is decrypted here and stays here.
+pub(super) async fn list_stored(
+    server: &Metaserver,
+    keys: &ClusterKeys,
+    caller: &Caller,
+    request: ListStored,
+) -> Result<StoredPage> {
+    authorize(&caller.identity, Action::AdministerCluster)?;
+    let ListStored { slot, from } = request;
+    let partition = server.map().tree_partition(slot);
+    let (group, keys) = (server.group(partition)?, keys.unlocked()?);
+    let list =
+        move |state: &State| namespace::list_stored(state, slot, from, &|inline| problem(&keys, inline));
+    server.read_newest(&group, list).await
 }
 
 /// Why inline content cannot be decrypted, if so. `Unavailable` if this node does not know its key yet.

@@ -16,7 +16,7 @@ use tokio::sync::watch;
 use tree::namespace::{self, Head};
 use types::{Error, ErrorKind, Millis, NamespaceId, PartitionId, Principal, Result, Seq};
 
-use super::Metaserver;
+use super::core::Metaserver;
 use super::served::served;
 use crate::limits::READ_CATCH_UP_MS_MAX;
 
@@ -90,6 +90,22 @@ impl Metaserver {
         }
     }
 
+    /// Authorizes an action against the namespace's latest state.
+    pub(super) async fn authorize_newest(
+        &self,
+        caller: &Caller,
+        namespace: NamespaceId,
+        privilege: Privilege,
+    ) -> Result<Head> {
+        let group = self.group(self.partition_of(namespace))?;
+        let (who, now) = (caller.clone(), self.env.clock.agreed());
+        let read = move |state: &State| {
+            let head = namespace::head(state, namespace)?;
+            permit(state, &who, namespace, &head, privilege, now)?.allowed.map(|()| head)
+        };
+        self.read_newest(&group, read).await
+    }
+
     /// Index of the partition's last command that changed a signed-in caller's permissions.
     pub(super) fn rights_index(&self, caller: &Caller, partition: PartitionId) -> u64 {
         caller.pass.as_ref().map_or(0, |pass| self.revocation_cache.index_of(pass, partition))
@@ -119,25 +135,12 @@ impl Metaserver {
     }
 
     /// Waits for the next applied command; false on timeout. `StaleEpoch` if this replica has stopped.
-    pub(super) async fn wait_for_change(
-        &self,
-        applied: &mut watch::Receiver<u64>,
-        deadline: Instant,
-    ) -> Result<bool> {
+    async fn wait_for_change(&self, applied: &mut watch::Receiver<u64>, deadline: Instant) -> Result<bool> {
         match env::time::timeout_at(deadline, applied.changed()).await {
             Ok(Ok(())) => Ok(true),
             Ok(Err(_)) => Err(self.stopped()),
             Err(_) => Ok(false),
         }
-    }
-
-    /// The error that releases waiters when a replica stops.
-    pub(super) fn stopped(&self) -> Error {
-        Error::stale_epoch(format!("the replica on node {} has stopped: ask another voter", self.node))
-    }
-
-    pub(super) fn partition_of(&self, namespace: NamespaceId) -> PartitionId {
-        self.map.borrow().namespace_partition(namespace)
     }
 }
 

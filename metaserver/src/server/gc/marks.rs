@@ -11,14 +11,14 @@ use tree::index::{self, GcCandidate, list_candidates};
 use types::limits::{BATCH_OP_COUNT_MAX, GC_FALSE_MARK_RATE, GC_PAUSE};
 use types::{ChunkId, Error, GcEpoch, PartitionId, Result, Scope};
 
-use super::Collector;
+use super::GcSteps;
 use crate::gc::{MarkSet, SweepPass};
 use crate::limits::{GC_MARK_COUNT_MAX, GC_STEP_TIME};
 
-impl Collector {
+impl GcSteps {
     /// Begins the next epoch, and a new set of marks.
     pub(super) async fn take_marks(&self, partition: PartitionId, cycle: GcEpoch) -> Result<GcStepDone> {
-        let index = self.server.index(partition)?;
+        let index = self.indexes.index(partition)?;
         let mut guard = self.gc.mark_sets.try_lock_state(partition)?;
         let _: GcEpoch = self.server.propose(partition, IndexCommand::Advance(cycle.next())).await?;
         let group = self.server.group(partition)?;
@@ -59,7 +59,7 @@ impl Collector {
         sweep: Judgement,
         is_dry_run: bool,
     ) -> Result<GcStepDone> {
-        let (group, index) = (self.server.group(partition)?, self.server.index(partition)?);
+        let (group, index) = (self.server.group(partition)?, self.indexes.index(partition)?);
         let mut guard = self.gc.mark_sets.try_lock_state(partition)?;
         let known = guard.as_mut().filter(|known| known.cycle == cycle && known.marks == sweep.marks);
         let MarkSet { filter, pass, .. } = known.ok_or_else(|| self.no_marks(partition))?;

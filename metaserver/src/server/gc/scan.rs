@@ -15,13 +15,13 @@ use tree::namespace::{self, References};
 use types::limits::{GC_PAUSE, GC_ROW_COUNT};
 use types::{ChunkId, ChunkKey, Error, GcEpoch, PartitionId, Result, Scope};
 
-use super::Collector;
+use super::GcSteps;
 use crate::gc::Scan;
 use crate::limits::{
     GC_MARK_COUNT_MAX, GC_NODE_COUNT_MAX, GC_NODES_IN_FLIGHT, GC_STEP_TIME, GC_STEP_TIMEOUT,
 };
 
-impl Collector {
+impl GcSteps {
     pub(super) async fn fence_receipts(&self, partition: PartitionId, cycle: GcEpoch) -> Result<GcStepDone> {
         let _: GcEpoch = self.server.propose(partition, NamespaceCommand::Fence(cycle)).await?;
         Ok(GcStepDone { is_done: true, ..GcStepDone::default() })
@@ -104,13 +104,13 @@ impl Collector {
     }
 
     async fn read_manifest(&self, node: ChunkKey) -> Result<ManifestNode> {
-        let bytes = self.server.copier.read_node(node).await;
+        let bytes = self.copier.read_node(node).await;
         parse_node(&bytes.map_err(|e| e.context(format!("a file needs chunk {node} to be read")))?)
     }
 
     /// Marks chunks in the index of every region. Returns the manifest nodes not yet expanded.
     async fn mark(&self, scan: &mut Scan, found: References) -> Result<Vec<ChunkKey>> {
-        let map = self.server.map.borrow().clone();
+        let map = self.server.map();
         let chunks = BTreeSet::from_iter(found.chunks);
         let nodes = BTreeSet::from_iter(found.nodes.into_iter().filter(|id| !scan.seen.contains(id)));
         scan.marked += (chunks.len() + nodes.len()) as u64;

@@ -70,7 +70,7 @@ use types::{
     TokenId, VersionId,
 };
 
-use super::super::service::routes;
+use super::super::routes::routes;
 use super::fixtures::{
     ANN_HOME, admin, ann, at_least, bob, caller, heartbeat, join_with, list, mkdir, newest, node, p, refused,
     store, token_for,

@@ -48,13 +48,13 @@ fn pull(namespace: NamespaceId) -> PullJournal {
 /// Starts readers of a journal, a few at a time, and returns when all of them wait.
 async fn follow(world: &World, client: &Arc<Client>, count: usize) -> JoinSet<Result<JournalPage>> {
     let mut waiting = JoinSet::new();
-    let before = world.server(1).polls.count();
+    let before = world.server(1).poll_count();
     while waiting.len() < count {
         for _ in 0..(count - waiting.len()).min(CLIENT_COUNT_MAX / 4) {
             let client = client.clone();
             waiting.spawn(async move { client.ask(&pull(ANN_HOME)).await });
         }
-        world.until("all to wait", || world.server(1).polls.count() == before + waiting.len()).await;
+        world.until("all to wait", || world.server(1).poll_count() == before + waiting.len()).await;
     }
     waiting
 }
@@ -65,7 +65,7 @@ async fn clients_cannot_starve_nodes() {
     let neighbour = world.create_namespace("bob", &bob()).await;
     let [anns, bobs, second] = clients(&world, [ann(), bob(), node(2)]);
     let mut polls = follow(&world, &anns, POLL_COUNT).await;
-    assert_eq!(world.server(1).polls.count(), POLL_COUNT);
+    assert_eq!(world.server(1).poll_count(), POLL_COUNT);
 
     // Without a majority every write stays in progress.
     world.net.cut(1);
@@ -98,7 +98,7 @@ async fn clients_cannot_starve_nodes() {
         }
     }
     assert_eq!(anns.ask(&pull(ANN_HOME)).await.unwrap().records[0].seq, Seq(1));
-    assert_eq!(world.server(1).polls.count(), 0);
+    assert_eq!(world.server(1).poll_count(), 0);
 }
 
 /// A commit wakes its namespace's readers once, and no others in the partition.
@@ -110,27 +110,27 @@ async fn a_change_wakes_the_readers_of_its_namespace() {
     assert_eq!(world.map(1).namespace_partition(neighbour), world.map(1).namespace_partition(ANN_HOME));
     let [anns, bobs] = clients(&world, [ann(), bob()]);
     let mut waiting = follow(&world, &anns, COUNT).await;
-    let woken = || world.server(1).polls.woken();
+    let woken = || world.server(1).poll_woken_count();
     assert_eq!(woken(), 0);
     for n in 0..10 {
         let batch = world.batch(Mode::Atomic, vec![mkdir(&format!("/{n}"))]);
         bobs.ask(&WriteNamespace { namespace: neighbour, ..batch }).await.unwrap();
     }
     sleep_ms(100).await;
-    assert_eq!((woken(), world.server(1).polls.count()), (0, COUNT));
+    assert_eq!((woken(), world.server(1).poll_count()), (0, COUNT));
     world.write(vec![mkdir("/a"), mkdir("/b")]).await;
     while let Some(page) = waiting.join_next().await {
         assert_eq!(page.unwrap().unwrap().head, Seq(2));
     }
-    assert_eq!((woken(), world.server(1).polls.count()), (COUNT as u64, 0));
+    assert_eq!((woken(), world.server(1).poll_count()), (COUNT as u64, 0));
 }
 
 /// A stopping node redirects its waiting readers.
 #[tokio::test(start_paused = true)]
 async fn a_stopping_node_redirects_its_waiting_readers() {
-    let world = World::three().await;
-    let [anns] = clients(&world, [ann()]);
     for stop in [true, false] {
+        let world = World::three().await;
+        let [anns] = clients(&world, [ann()]);
         let mut waiting = follow(&world, &anns, 3).await;
         let before = env::time::now();
         if stop {
@@ -142,6 +142,5 @@ async fn a_stopping_node_redirects_its_waiting_readers() {
             assert_eq!(page.unwrap().unwrap_err().kind(), ErrorKind::StaleEpoch);
         }
         assert!(before.elapsed() < Duration::from_secs(10));
-        world.server(1).retired.store(false, std::sync::atomic::Ordering::Relaxed);
     }
 }

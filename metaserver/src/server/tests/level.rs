@@ -82,7 +82,7 @@ async fn commands_above_the_level_are_not_proposed() {
     let world = World::one().await;
     let partition = world.map(1).namespace_partition(ANN_HOME);
     let before = world.group(1, partition).applied();
-    let answer = world.server(1).propose::<_, ()>(partition, Late).await;
+    let answer = world.core(1).propose::<_, ()>(partition, Late).await;
     refused(answer, ErrorKind::Invalid, "needs feature level 2");
     assert_eq!(world.group(1, partition).applied(), before);
 }
@@ -95,11 +95,11 @@ async fn next_level_commands_are_proposed_once_it_is_reached() {
     let mut world = World::one().await;
     let partition = world.map(1).namespace_partition(ANN_HOME);
     let mark = || NamespaceCommand::Mark { namespace: ANN_HOME };
-    let answer = world.server(1).propose::<_, ()>(partition, mark()).await;
+    let answer = world.core(1).propose::<_, ()>(partition, mark()).await;
     refused(answer, ErrorKind::Invalid, "needs feature level 3");
     world.update(1, LEVEL_NEWEST).await;
     world.until("the newest level", || levels(&world) == [LEVEL_NEWEST]).await;
-    assert_eq!(world.server(1).propose(partition, mark()).await, Ok(()));
+    assert_eq!(world.core(1).propose(partition, mark()).await, Ok(()));
 }
 
 #[cfg(feature = "next-level")]

@@ -128,7 +128,7 @@ async fn a_reader_behind_the_floor_does_not_wait() {
     world.write((1..=5).map(|n| mkdir(&format!("/{n}"))).collect()).await;
     let cut = RetentionCommand::CutJournal { namespace: ANN_HOME, floor: Seq(3) };
     let partition = world.map(1).namespace_partition(ANN_HOME);
-    let _: Purged = world.server(1).propose(partition, NamespaceCommand::Retention(cut)).await.unwrap();
+    let _: Purged = world.core(1).propose(partition, NamespaceCommand::Retention(cut)).await.unwrap();
     let pull = async |after| {
         let question = PullJournal { namespace: ANN_HOME, after: Seq(after), limit: 9, wait_ms: 60_000 };
         env::time::timeout(Duration::from_secs(1), world.ask(1, &ann(), &question)).await.unwrap().unwrap()

@@ -9,7 +9,7 @@ use proto::shares::AccessRole;
 use types::ErrorKind;
 use types::limits::REVOCATION_LEASE;
 
-use super::super::accounts::actor;
+use super::super::audit::actor;
 use super::fixtures::{admin, caller, p, refused};
 use super::people::{UserCluster, login, stat_root};
 
@@ -72,7 +72,7 @@ async fn a_retried_revocation_is_announced_again() {
         let ann = cluster.sign_in("ann").await;
         let device = ann.signed.token.map(|token| token.id).filter(|_| !all);
         let remove = PeopleChange::RemoveDevice { login: name.clone(), device };
-        let server = cluster.0.server(1);
+        let server = cluster.0.core(1);
         // Simulates a node that fails before publishing the revocation.
         server.change_people(server.login_partition(&name), actor(&admin), remove).await.unwrap();
         cluster.ask(1, &ann.caller(), &stat_root(home)).await.unwrap();

@@ -27,7 +27,7 @@ async fn five(leader_stay: Duration) -> World {
 
 /// The partitions for which each node has data.
 fn copies(world: &World, ids: &[u64]) -> BTreeMap<u64, BTreeSet<PartitionId>> {
-    ids.iter().map(|id| (*id, world.server(*id).host.copies().unwrap())).collect()
+    ids.iter().map(|id| (*id, world.core(*id).host.copies().unwrap())).collect()
 }
 
 /// Which partitions each of these nodes should vote in.
@@ -46,7 +46,7 @@ fn is_settled(world: &World, ids: &[u64]) -> bool {
     let agreed = map.partitions.iter().all(|partition| {
         let wanted: BTreeSet<_> = partition.voters.iter().map(|id| replica(id.0)).collect();
         partition.voters.iter().all(|id| {
-            let group = world.server(id.0).group(partition.id);
+            let group = world.core(id.0).group(partition.id);
             wanted.len() == 3 && group.is_ok_and(|group| group.voters() == wanted)
         })
     });
@@ -63,7 +63,7 @@ async fn a_new_node_takes_a_share_and_donors_keep_no_copy() {
     sleep_ms(10_000).await;
     assert_eq!(world.committed_map(), before, "nothing moves any more");
     for id in 1..=5 {
-        let server = world.server(id);
+        let server = world.core(id);
         let has = server.host.copies().unwrap();
         for partition in before.partitions.iter().filter(|partition| !has.contains(&partition.id)) {
             assert_eq!(world.row_count(id, partition.id), 0, "partition {} on node {id}", partition.id);

@@ -85,7 +85,14 @@ async fn no_change_waits_for_a_node_that_is_not_wanted_any_more() {
     let decide = async |third| {
         let voters: Vec<NodeId> = [1, 2, third].map(NodeId).into();
         let partitions = world.committed_map().partitions.iter().map(|p| (p.id, voters.clone())).collect();
-        world.server(1).change_map(MapChange::SetVoters { partitions }).await.unwrap();
+        world
+            .server(1)
+            .services
+            .base
+            .map_changes
+            .change_map(MapChange::SetVoters { partitions })
+            .await
+            .unwrap();
         world.net.publish_map(third, world.committed_map());
     };
     world.net.cut(4);

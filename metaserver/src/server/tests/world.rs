@@ -26,6 +26,7 @@ use types::{
     Profile, RequestId, Result,
 };
 
+use super::super::core::Metaserver;
 use super::backup::CountedBackups;
 use super::fixtures::{
     ANN_HOME, CLUSTER, SECRET, UNLOCK, admin, ann, caller, eventually, heartbeat, join_with, new_node, node,
@@ -256,13 +257,17 @@ impl World {
         self.net.server(id)
     }
 
+    pub fn core(&self, id: u64) -> Arc<Metaserver> {
+        self.server(id).services.base.server.clone()
+    }
+
     /// The map as a node knows it.
     pub fn map(&self, id: u64) -> Arc<ClusterMap> {
         self.machines[&NodeId(id)].map.borrow().clone()
     }
 
     pub fn group(&self, id: u64, partition: PartitionId) -> Arc<Group> {
-        self.server(id).group(partition).unwrap().clone()
+        self.core(id).group(partition).unwrap()
     }
 
     /// True if every node in `seen_by` sees exactly these nodes as the current and intended voters of every
@@ -270,7 +275,7 @@ impl World {
     pub fn has_voters(&self, nodes: &[u64], seen_by: &[u64]) -> bool {
         let voters = BTreeSet::from_iter(nodes.iter().map(|id| replica(*id)));
         seen_by.iter().all(|id| {
-            let server = self.server(*id);
+            let server = self.core(*id);
             self.map(*id).partitions.iter().all(|partition| {
                 let wanted: BTreeSet<_> = partition.voters.iter().map(|id| replica(id.0)).collect();
                 let found = server.group(partition.id).map(|group| group.voters());
@@ -284,7 +289,7 @@ impl World {
         let ids = self.net.serving();
         eventually("a leader", async || {
             for id in &ids {
-                let Ok(group) = self.server(*id).group(partition) else { continue };
+                let Ok(group) = self.core(*id).group(partition) else { continue };
                 if group.is_leader() && group.linearize().await.is_ok() {
                     return Some(*id);
                 }
@@ -314,7 +319,7 @@ impl World {
     /// Creates a namespace for a user directly, since no method does.
     pub async fn create_namespace(&self, name: &str, owner: &Identity) -> NamespaceId {
         let name = NamespaceName::parse(name).unwrap();
-        self.server(1).put_namespace(name, owner.to_string()).await.unwrap()
+        self.server(1).services.data.catalog.put_namespace(name, owner.to_string()).await.unwrap()
     }
 
     /// A batch for Ann's namespace, under a request id of its own.

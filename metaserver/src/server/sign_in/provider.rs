@@ -20,10 +20,11 @@ use tree::namespace;
 use types::limits::RIGHTS_ATTEMPT_TIMEOUT;
 use types::{Error, ErrorKind, Login, Millis, PartitionId, Result};
 
-use super::accounts::actor;
-use super::sign_in::{SignIns, check_label};
+use super::{SignIns, check_label};
 use crate::limits::{LINK_OPEN_MS, PROVIDER_GROUP_COUNT_MAX, PROVIDER_TEXT_SIZE_MAX};
 use crate::provider::{Person, Provider, ProviderConfig};
+use crate::server::audit::actor;
+use crate::server::people;
 
 impl SignIns {
     fn provider(&self) -> Result<&Provider> {
@@ -41,7 +42,11 @@ impl SignIns {
         self.provider().map(Provider::config).map_err(|e| Error::conflict(e.message()))
     }
 
-    pub(super) async fn begin_sign_in(&self, caller: &Caller, request: BeginSignIn) -> Result<SignInBegun> {
+    pub(in super::super) async fn begin_sign_in(
+        &self,
+        caller: &Caller,
+        request: BeginSignIn,
+    ) -> Result<SignInBegun> {
         self.passwords.admit(Some(caller.address.ip()))?;
         Ok(SignInBegun { url: self.provider()?.sign_in_url(&request).await? })
     }
@@ -126,7 +131,7 @@ impl SignIns {
         }
         let Some(groups) = vouched.groups.clone() else { return Ok(()) };
         let (login, subject) = (vouched.login.clone(), vouched.subject.clone());
-        let tenant = self.server.account(partition, &login).await?.info.tenant;
+        let tenant = people::account(&self.server, partition, &login).await?.info.tenant;
         self.server.ask_slot(group_slot(tenant), &FollowProvider { tenant, login, subject, groups }).await
     }
 
@@ -169,7 +174,7 @@ impl SignIns {
                 )));
             }
             (None, Claim::New { tenant, name, email }) => {
-                self.server.wait_for_key(*tenant).await?;
+                self.keys.wait_for_key(*tenant).await?;
                 let (login, name, email) = (login.clone(), name.clone(), email.clone());
                 ProviderChange::Create { login, tenant: *tenant, name, email, subject: subject.clone() }
             }
@@ -177,13 +182,17 @@ impl SignIns {
         self.server.change_people(partition, provider.clone(), PeopleChange::Provider(change)).await.map(drop)
     }
 
-    pub(super) async fn find_subject(&self, caller: &Caller, request: FindSubject) -> Result<SubjectFound> {
+    pub(in super::super) async fn find_subject(
+        &self,
+        caller: &Caller,
+        request: FindSubject,
+    ) -> Result<SubjectFound> {
         let FindSubject { subject, login } = request;
         if let (Some(login), false) = (&login, caller.identity.is_node()) {
             return self.link_subject(caller, login.clone(), subject.id).await;
         }
         authorize(caller.who(), Action::ActAsNode)?;
-        let partition = self.server.map.borrow().tree_partition(subject.slot());
+        let partition = self.server.map().tree_partition(subject.slot());
         let Some(login) = login else {
             let find = move |state: &State| namespace::find_subject(state, &subject);
             return Ok(SubjectFound {
@@ -196,20 +205,28 @@ impl SignIns {
     }
 
     /// Responds once every node enforces the change, like any revocation.
-    pub(super) async fn follow_provider(&self, caller: &Caller, request: FollowProvider) -> Result<()> {
+    pub(in super::super) async fn follow_provider(
+        &self,
+        caller: &Caller,
+        request: FollowProvider,
+    ) -> Result<()> {
         authorize(caller.who(), Action::ActAsNode)?;
         let FollowProvider { tenant, login, subject, mut groups } = request;
         groups.truncate(PROVIDER_GROUP_COUNT_MAX);
-        let partition = self.server.map.borrow().tree_partition(group_slot(tenant));
+        let partition = self.server.map().tree_partition(group_slot(tenant));
         let provider = Actor { who: subject.provider(), from: None };
         let follow = PeopleChange::Provider(ProviderChange::Follow { tenant, login, groups });
         let changed = self.server.change_people(partition, provider, follow).await?;
-        self.server.publish_revocations(partition, &changed).await.map(drop)
+        self.revoker.publish_revocations(partition, &changed).await.map(drop)
     }
 
     /// Temporarily opens an account for linking to the provider user with this name. Requires a login claim
     /// that proves identity.
-    pub(super) async fn link_account(&self, caller: &Caller, login: Login) -> Result<AccountChanged> {
+    pub(in super::super) async fn link_account(
+        &self,
+        caller: &Caller,
+        login: Login,
+    ) -> Result<AccountChanged> {
         let config = self.provider_config()?;
         if !config.has_proven_names() {
             return Err(Error::conflict(format!(

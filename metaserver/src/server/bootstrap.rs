@@ -1,0 +1,49 @@
+//! Creates the cluster and its first namespace.
+
+use std::collections::BTreeSet;
+
+use proto::command::{Bootstrap, RootCommand};
+use proto::map::ROOT;
+use tracing::info;
+use types::{ClusterId, ErrorKind, NamespaceName, Result};
+
+use super::catalog::Catalog;
+use super::core::Metaserver;
+use crate::limits::{BOOTSTRAP_TIMEOUT, NODE_WATCH_PERIOD};
+
+/// The namespace that every cluster has, and that the command line uses unless told otherwise.
+const FIRST_NAMESPACE: &str = "home";
+/// Owner of the first namespace: the administrator that `init` creates.
+const FIRST_OWNER: &str = "admin/admin";
+
+/// Creates the cluster on its first node. If the process is killed midway, the next start resumes.
+pub(super) async fn bootstrap(server: &Metaserver, catalog: &Catalog, bootstrap: Bootstrap) -> Result<()> {
+    for group in server.host.groups() {
+        match group.initialize(BTreeSet::from([server.host.replica()])).await {
+            Err(e) if e.kind() != ErrorKind::Exists => return Err(e),
+            _ => {}
+        }
+    }
+    // Other voters exist only after bootstrap, so this is a restart and another node may lead.
+    if server.host.groups().iter().any(|group| group.voters().len() > 1) {
+        return Ok(());
+    }
+    let deadline = env::time::now() + BOOTSTRAP_TIMEOUT;
+    loop {
+        match propose_bootstrap(server, catalog, &bootstrap).await {
+            Err(e) if e.is_transient() && env::time::now() < deadline => {
+                env::time::sleep(NODE_WATCH_PERIOD / 4).await
+            }
+            done => return done,
+        }
+    }
+}
+
+async fn propose_bootstrap(server: &Metaserver, catalog: &Catalog, bootstrap: &Bootstrap) -> Result<()> {
+    let cluster: ClusterId =
+        server.propose(ROOT, RootCommand::Bootstrap(Box::new(bootstrap.clone()))).await?;
+    let name = NamespaceName::parse(FIRST_NAMESPACE).expect("a valid name");
+    catalog.put_namespace(name, FIRST_OWNER.to_owned()).await?;
+    info!(%cluster, "the cluster is initialised");
+    Ok(())
+}

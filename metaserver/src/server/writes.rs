@@ -1,0 +1,176 @@
+//! Commits writes to a namespace: authorizes them, checks their receipts, and encrypts inline content.
+
+use std::sync::Arc;
+
+use chunk::manifest::Manifest;
+use env::mutant::Mutant;
+use net::Caller;
+use proto::command::NamespaceCommand;
+use proto::namespace::{Expect, Op, WriteNamespace, Written};
+use proto::replication::Coverage;
+use proto::seal::Receipt;
+use raft::{Group, State};
+use tree::namespace::{self, Head};
+use types::{ChunkKey, Error, ErrorCode, RequestId, Result, Scope};
+
+use super::audit::author;
+use super::copies::RegionCopies;
+use super::core::Metaserver;
+use super::keys::ClusterKeys;
+use super::load::LoadMeter;
+use super::namespace::listed_chunks;
+use super::privilege::needed;
+use super::quotas::Quotas;
+use super::restore;
+use super::served::served;
+use super::view::permit;
+
+/// Turns a batch of operations into a command.
+#[derive(Debug)]
+pub(super) struct Writer {
+    server: Arc<Metaserver>,
+    keys: Arc<ClusterKeys>,
+    quotas: Arc<Quotas>,
+    load: Arc<LoadMeter>,
+    copies: Arc<RegionCopies>,
+}
+
+impl Writer {
+    pub(super) fn new(
+        server: Arc<Metaserver>,
+        keys: Arc<ClusterKeys>,
+        quotas: Arc<Quotas>,
+        load: Arc<LoadMeter>,
+        copies: Arc<RegionCopies>,
+    ) -> Self {
+        Self { server, keys, quotas, load, copies }
+    }
+
+    pub(super) async fn write_namespace(&self, caller: &Caller, write: WriteNamespace) -> Result<Written> {
+        tracing::trace!(target: "commit", "received");
+        let partition = self.server.partition_of(write.namespace);
+        let group = self.server.group(partition)?;
+        if !group.is_leader() {
+            return Err(Error::stale_epoch(format!(
+                "node {} does not lead partition {partition}",
+                self.server.node
+            )));
+        }
+        let head = self.permit_write(caller, &group, &write).await?;
+        let scope = Scope::of(head.tenant);
+        let mut content = Vec::new();
+        for op in &write.ops {
+            let Some((manifest, receipts)) = op.content() else { continue };
+            let coverage =
+                self.check_manifest(&group, scope, manifest, receipts).map_err(|error| match op {
+                    Op::CommitVersion { path, .. } => error.context(path),
+                    Op::Object(op) => error.context(op.key()),
+                    _ => error,
+                })?;
+            content.extend(coverage.map(|coverage| (manifest, coverage)));
+        }
+        self.copies.ensure_copies(&group, write.namespace, content).await?;
+        let mut write = self.mutate(write);
+        self.keys.seal_content(&mut write, head.tenant)?;
+        let author = author(caller);
+        #[cfg(feature = "next-level")]
+        let namespace = write.namespace;
+        let (slot, more) = (write.namespace.slot(), added_bytes(&write.ops));
+        let command = NamespaceCommand::Write { author, write };
+        let written: Written = self.quotas.propose_with_quota(slot, &head.owner, more, command).await?;
+        self.load.count_commits(slot, written.results.len() as u32);
+        #[cfg(feature = "next-level")]
+        self.mark(partition, namespace).await;
+        tracing::trace!(target: "commit", "answered");
+        Ok(written)
+    }
+
+    /// Authorizes a write and returns the namespace's head.
+    async fn permit_write(&self, caller: &Caller, group: &Group, write: &WriteNamespace) -> Result<Head> {
+        let (namespace, privilege, now) =
+            (write.namespace, needed(&write.ops), self.server.env.clock.agreed());
+        let query = |state: &State| {
+            let state = &served(state);
+            let head = namespace::head(state, namespace)?;
+            let permit = permit(state, caller, namespace, &head, privilege, now)?;
+            permit.allowed.map(|()| (head, permit.is_shared))
+        };
+        // For an owner, any applied state that includes their latest permission change will do.
+        let is_current = group.applied() >= self.server.rights_index(caller, group.id());
+        match group.read(query) {
+            Ok((head, false)) if is_current => Ok(head),
+            _ => {
+                group.linearize().await?;
+                group.read_snapshot(|state, _| query(state)).map(|(head, _)| head)
+            }
+        }
+    }
+
+    /// Proposes a next-level command after a write. Its rejection at a lower level does not affect the
+    /// writer.
+    #[cfg(feature = "next-level")]
+    async fn mark(&self, partition: types::PartitionId, namespace: types::NamespaceId) {
+        let marked: Result<()> = self.server.propose(partition, NamespaceCommand::Mark { namespace }).await;
+        if let Err(e) = marked {
+            tracing::debug!(%partition, "could not mark a write: {e}");
+        }
+    }
+
+    /// Applies planted bugs to a write; a no-op without them.
+    fn mutate(&self, mut write: WriteNamespace) -> WriteNamespace {
+        if Mutant::DuplicateApply.is_planted() {
+            write.request = RequestId(self.server.env.random.bytes());
+        }
+        if Mutant::WrongBase.is_planted() {
+            for op in &mut write.ops {
+                if let Op::CommitVersion { expect, .. } = op {
+                    *expect = Expect::Any;
+                }
+            }
+        }
+        write
+    }
+
+    /// Every chunk of a manifest must be stored, as proved by one of our receipts, and as large as the manifest says.
+    /// Returns the regions that hold them; `None` for inline content.
+    fn check_manifest(
+        &self,
+        group: &Group,
+        scope: Scope,
+        manifest: &Manifest,
+        receipts: &[Receipt],
+    ) -> Result<Option<Coverage>> {
+        manifest.check()?;
+        let chunks = listed_chunks(manifest);
+        if chunks.len() != receipts.len() {
+            return Err(Error::invalid(format!("{} receipts for {} chunks", receipts.len(), chunks.len())));
+        }
+        let mut all: Option<Coverage> = None;
+        for ((id, size), receipt) in chunks.into_iter().zip(receipts) {
+            let coverage = self.server.secret.check_receipt(&ChunkKey { id, scope }, receipt)?;
+            if receipt.secret != restore::receipt_id(&self.server, group)? {
+                let old = "the cluster was restored after its chunks were stored: send the file again";
+                return Err(Error::invalid(old).with_code(ErrorCode::ReceiptIsOld));
+            }
+            all = Some(all.unwrap_or(coverage).and(coverage));
+            if receipt.size != size {
+                return Err(Error::invalid(format!(
+                    "chunk {id} holds {} bytes, the manifest says {size}",
+                    receipt.size
+                )));
+            }
+        }
+        Ok(all)
+    }
+}
+
+/// Upper bound on the bytes that the operations add. Copies and restores can have any size.
+fn added_bytes(ops: &[Op]) -> u64 {
+    let bytes = |op: &Op| match op {
+        Op::Copy { .. } | Op::RestoreVersion { .. } | Op::Undelete { .. } | Op::RestoreRemoved { .. } => {
+            u64::MAX
+        }
+        op => op.content().map_or(0, |(manifest, _)| manifest.size),
+    };
+    ops.iter().map(bytes).fold(0, u64::saturating_add)
+}
