@@ -9,7 +9,7 @@ use proto::certificates::{
 };
 use proto::cluster::{Heartbeat, Join, RegisterStore};
 use proto::map::{ROOT, Role};
-use types::limits::NODE_CERTIFICATE_VALIDITY;
+use types::limits::{CLOCK_SKEW_MAX, NODE_CERTIFICATE_VALIDITY};
 use types::{ErrorKind, Identity, NodeId, Result, Serial};
 
 use super::fixtures::{
@@ -17,6 +17,7 @@ use super::fixtures::{
     token_for, with_roles,
 };
 use super::world::World;
+use crate::limits::EXPIRED_CHECK_PERIOD;
 
 async fn token(world: &World, valid_ms: u64) -> [u8; 32] {
     world.ask(1, &admin(), &CreateToken { valid_ms, ..token_for(1) }).await.unwrap().secret
@@ -204,9 +205,15 @@ async fn administrators_get_certificates_from_each_other() {
     ] {
         refused(world.ask(1, &admin(), &bad).await, ErrorKind::Invalid, words);
     }
-    // Expired entries are removed automatically.
+    // Expired entries are removed automatically. The clock skips the allowance for skew while the node is
+    // off, since a running one would distrust it for another period.
+    world.server(1).retire();
+    world.stop(1).await;
+    world.env.clock.jump(CLOCK_SKEW_MAX.as_millis() as i64);
+    world.start(1).await;
+    world.leader(ROOT).await;
     let count = || world.row_count(1, ROOT);
     let before = count();
-    sleep_ms(3_600_000 + 700_000).await;
+    sleep_ms(EXPIRED_CHECK_PERIOD.as_millis() as u64 + 1000).await;
     assert_eq!(count(), before - 1, "Bob's was valid for a second");
 }
