@@ -11,10 +11,10 @@ use proto::map::ROOT;
 use proto::namespace::{Expect, FetchNamespace, Freshness, JournalPage, Mode, PullJournal, Stat, View};
 use types::{ErrorKind, NamespaceId, NamespaceName, PartitionId, Result, Seq};
 
-use super::authorization::sample_requests;
 use super::fixtures::{
     ANN_HOME, admin, ann, at_least, eventually, mkdir, newest, node, p, refused, save, sleep_ms,
 };
+use super::samples::sample_requests;
 use super::world::World;
 
 /// The partition of Ann's namespace.

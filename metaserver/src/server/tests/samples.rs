@@ -1,0 +1,314 @@
+//! A valid request for every method, for the tests that cover them all.
+
+use std::net::Ipv4Addr;
+
+use bytes::Bytes;
+use net::{KeyPair, Request};
+use proto::accounts::{
+    AccountChange, ChangeAccount, CreateAccount, CreateDevice, CreateKey, ExpireDevice, FetchAccount,
+    FindAccounts, Invite, ListAccounts, ListDevices, PrepareCodes, Proof, RemoveDevice, SignIn,
+};
+use proto::audit::{Actor, BreakGlass, ListAuditEvents, Remember};
+use proto::backup::{BackUp, BackupStep, FetchBackupStatus, ListBackups};
+use proto::buckets::{
+    ChangeBucket, CreateBucket, FetchBucket, ListChecksums, ListObjects, ListParts, ListUploads, OpenObject,
+    Refer, Span,
+};
+use proto::catalog::{CreateNamespace, DeleteNamespace, FindNamespace, ListNamespaces, SetOwner};
+use proto::certificates::{
+    CreateToken, IssueCertificate, ListCertificates, ListTokens, RenewCertificate, RevokeCertificates,
+    RevokeToken, Which,
+};
+use proto::cluster::{
+    ConfirmJoin, FetchDigest, FetchStatus, FinishSync, RegisterDisks, RegisterStore, RemoveNode,
+};
+use proto::disks::{ListLost, RemoveDisk};
+use proto::feed::FollowPartition;
+use proto::files::{FileRef, ListFileVersions, OpenFile, StatFile};
+use proto::gc::{Collect, ControlGc, ExplainChunk, GcStep, Mark};
+use proto::groups::{ChangeGroup, FindGroups, FindMemberships, GroupChange, ListGroups, ListMembers};
+use proto::hooks::{CreateHook, ListHooks, RemoveHook};
+use proto::index::{Amend, FetchFilter, FetchIndexStats, ListChunks, LookUp, Pin, Register};
+use proto::indexing::{CheckFiles, CheckNamespaces, ListHeads, OpenCheckpoints, RenewWorkerLease, Requestor};
+use proto::keys::{CreateTenant, DestroyKeys, FetchKeys, ListKeys, RotateKeys};
+use proto::layout::ControlLayout;
+use proto::links::{CreateLink, LinkAction, LinkTarget, ListLinkUses, ListLinks, UseLink};
+use proto::map::Role;
+use proto::namespace::{
+    FetchNamespace, InspectVersion, ListRemoved, ListTrash, ListVersions, Mode, OpenVersion, PullJournal,
+    RenewTickets, Stat,
+};
+use proto::provider::{FindSubject, FollowProvider, Subject};
+use proto::push::{ChangePush, FetchPush, FindSubscribers, PushChange, Subscriber};
+use proto::quotas::{FetchQuota, ReturnQuota, ShareQuota};
+use proto::regions::{ChangeRegions, FIRST_REGION, RegionChange};
+use proto::replication::{
+    AuditCopies, ContentPolicy, FetchContentPolicy, ListLag, ListStranded, LocateChunks, PinCopies, PinLocal,
+    SetContentPolicy,
+};
+use proto::restore::{Claim, Readmit};
+use proto::retention::{
+    FetchClusterRetention, FetchRetention, ListPins, PreviewRetention, Purge, Retention, RetentionChange,
+    SetClusterRetention, SetRetention,
+};
+use proto::revocations::{Announce, FollowRevocations};
+use proto::session_token::DeviceBounds;
+use proto::shares::{
+    AccessRole, ChangeAccess, CloseFolder, ExplainAccess, ListAccess, ListMounts, ListReach, ListShared,
+    SetQuota,
+};
+use proto::slot_moves::{ControlSlots, FetchSlotEpoch, FetchSlotLoad, SlotCommand, SlotStep, TransferSlot};
+use proto::usage::{ListManifests, Top};
+use proto::verify::ListStored;
+use proto::{Call, Method};
+use types::{
+    ChunkId, DeviceId, DiskId, DiskUuid, Epoch, GcEpoch, GroupName, InodeId, Login, NamespaceName, NodeId,
+    ObjectKey, PartitionId, Principal, RevocationId, Scope, Seq, TenantId, TokenId, VersionId,
+};
+
+use super::fixtures::{
+    ANN_HOME, admin, ann, bob, heartbeat, join_with, list, mkdir, newest, p, store, token_for,
+};
+use super::world::World;
+
+/// One request per method, about node 1 or Ann's namespace.
+pub async fn sample_requests(world: &World) -> Vec<Request> {
+    // Leaves one more than the requests need.
+    let token = world.ask(1, &admin(), &token_for(20)).await.unwrap().secret;
+    let request = KeyPair::create().unwrap().request().unwrap();
+    let name = || NamespaceName::parse("home").unwrap();
+    let (view, path, partition) = (newest(), p("/a"), PartitionId(3));
+    vec![
+        of(heartbeat(1)),
+        of(join_with(token, request.clone(), 2, &[Role::Block])),
+        of(FetchStatus {}),
+        of(CreateToken { valid_ms: 1, ..token_for(1) }),
+        of(CreateNamespace { name: NamespaceName::parse("new").unwrap(), owner: None }),
+        of(FindNamespace { name: name() }),
+        of(RegisterDisks { node: NodeId(1), disks: vec![(DiskUuid([1; 16]), 1)] }),
+        of(FinishSync { slots: vec![] }),
+        of(ConfirmJoin { node: NodeId(1) }),
+        of(RegisterStore { node: NodeId(1), store: store(1) }),
+        of(RemoveNode { node: NodeId(9), force: false, dry_run: true }),
+        of(RemoveDisk { disk: DiskId(9), force: false, dry_run: true }),
+        of(FetchDigest { partition }),
+        of(ListTokens {}),
+        of(RevokeToken { id: TokenId([1; 8]) }),
+        of(RenewCertificate { node: NodeId(1), request: request.clone(), secret: None }),
+        of(IssueCertificate { identity: bob(), request: request.clone(), valid_ms: 1000 }),
+        of(ListCertificates {}),
+        of(RevokeCertificates { which: Which::Of(bob()), own: None, force: false }),
+        Request { method: Method::Raft as u16, header: Bytes::new(), body: Bytes::from_static(b"?") },
+        of(world.batch(Mode::PerItem, vec![mkdir("/b")])),
+        of(Stat { view, path: path.clone() }),
+        of(list(view, "/a", None, 1)),
+        of(OpenVersion { view, path: path.clone(), version: None }),
+        of(ListVersions { view, path, before: None, limit: 1 }),
+        of(PullJournal { namespace: ANN_HOME, after: Seq(0), limit: 1, wait_ms: 0 }),
+        of(RenewTickets { view, tickets: vec![] }),
+        of(FetchNamespace { view }),
+        of(ListTrash { view, under: p("/"), before: None, limit: 1 }),
+        of(ListRemoved { view, removed: Seq(1), path: p("/"), after: None, limit: 1 }),
+        of(SetOwner { namespace: ANN_HOME, owner: "user/ann".into() }),
+        of(DeleteNamespace { namespace: ANN_HOME, force: false }),
+        of(ListNamespaces { partition: PartitionId(1), after: None, limit: 1 }),
+        of(Pin { partition, scope: Scope::FIRST, chunks: vec![] }),
+        of(Register { partition, chunks: vec![] }),
+        of(FetchIndexStats { partition }),
+        of(ListChunks {
+            partition,
+            first: ChunkId([0; 32]),
+            last: ChunkId([0xff; 32]),
+            after: None,
+            flagged: false,
+            fence: Epoch(0),
+        }),
+        of(LookUp { partition, chunks: vec![] }),
+        of(Amend { partition, amendments: vec![] }),
+        of(ListLost { partition, after: None }),
+        of(ListStored { slot: ANN_HOME.slot(), from: None }),
+        of(Readmit { node: NodeId(1), claim: Claim::Disks(vec![]) }),
+        of(FetchKeys { stale_ok: false }),
+        of(ListKeys {}),
+        of(RotateKeys {}),
+        of(DestroyKeys { tenant: TenantId(9), dry_run: true }),
+    ]
+    .into_iter()
+    .chain(account_requests())
+    .chain(bucket_requests())
+    .chain(retention_requests())
+    .chain(sharing_requests())
+    .collect()
+}
+
+/// These target Ann's namespace, so authorized callers learn that it is not a bucket.
+fn bucket_requests() -> Vec<Request> {
+    let (view, key) = (newest(), ObjectKey::parse("k").unwrap());
+    let (name, upload) = (NamespaceName::parse("home").unwrap(), VersionId(1));
+    let (prefix, delimiter) = (String::new(), String::new());
+    let list =
+        ListObjects { view, prefix: prefix.clone(), delimiter, after: None, versions: false, limit: 1 };
+    vec![
+        of(CreateBucket { name: name.clone(), changes: vec![] }),
+        of(FetchBucket { name }),
+        of(ChangeBucket { namespace: ANN_HOME, changes: vec![] }),
+        of(OpenObject { view, key: key.clone(), version: None, span: Span::Nothing }),
+        of(list.clone()),
+        of(ListChecksums(list)),
+        of(ListUploads { view, prefix, after: None, limit: 1 }),
+        of(ListParts { view, key, upload, after: 0, limit: 1 }),
+        of(Refer { partition: PartitionId(3), chunks: vec![] }),
+        of(CreateKey { name: "k".into(), bounds: DeviceBounds::default(), valid_ms: None }),
+        of(ExpireDevice { device: DeviceId(1), valid_ms: 1 }),
+        of(ControlSlots::Show),
+        of(TransferSlot(PartitionId(3), SlotCommand { id: 1, slot: ANN_HOME.slot(), step: SlotStep::Open })),
+        of(FetchSlotLoad {}),
+        of(FetchSlotEpoch {}),
+        of(ControlGc { order: None }),
+        of(Collect { partition: PartitionId(3), cycle: GcEpoch(0), step: GcStep::TakeMarks }),
+        of(Mark { partition: PartitionId(3), marks: 0, chunks: vec![], nodes: vec![] }),
+        of(ExplainChunk { partition: PartitionId(3), id: ChunkId([0; 32]) }),
+    ]
+}
+
+/// Requests about Ann's namespace and her links.
+fn sharing_requests() -> Vec<Request> {
+    let (view, file) = (newest(), FileRef::Path(p("/a")));
+    let target =
+        LinkTarget { namespace: ANN_HOME, inode: InodeId(1), is_file: true, role: AccessRole::Viewer };
+    vec![
+        of(StatFile { view, file: file.clone() }),
+        of(OpenFile { view, file: file.clone(), version: None }),
+        of(ListFileVersions { view, file, before: None, limit: 1 }),
+        of(ListMounts { view }),
+        of(proto::transfer::OpenFiles { view, files: Vec::new() }),
+        of(ListShared { partition: PartitionId(3), after: None }),
+        of(CreateLink { target, password: None, valid_ms: None, name: "l".into(), download_limit: None }),
+        of(ListLinks { login: Login::parse("ann").unwrap() }),
+        of(UseLink {
+            link: DeviceId(1),
+            action: LinkAction::Download,
+            path: "/a".into(),
+            from: Ipv4Addr::LOCALHOST.into(),
+        }),
+        of(ListLinkUses { login: Login::parse("ann").unwrap(), link: DeviceId(1) }),
+        of(FollowPartition { partition: PartitionId(3), after: 0, wait_ms: 0 }),
+        of(CreateHook { namespace: ANN_HOME, url: "https://a".into() }),
+        of(ListHooks { namespace: ANN_HOME }),
+        of(RemoveHook { namespace: ANN_HOME, id: 1 }),
+        of(CloseFolder { namespace: ANN_HOME, is_closed: true }),
+        of(Invite { login: Login::parse("eve").unwrap(), by: Login::parse("ann").unwrap() }),
+        of(FetchPush(Subscriber { login: Login::parse("ann").unwrap(), device: DeviceId(1) })),
+        of(ChangePush {
+            subscriber: Subscriber { login: Login::parse("ann").unwrap(), device: DeviceId(1) },
+            change: PushChange::Unsubscribe,
+        }),
+        of(FindSubscribers { partition: PartitionId(3), logins: Vec::new() }),
+        of(ChangeRegions { change: RegionChange::SetEvacuating(FIRST_REGION, false), dry_run: true }),
+        of(ControlLayout(None)),
+        of(PinLocal(Pin { partition: PartitionId(3), scope: Scope::FIRST, chunks: Vec::new() })),
+        of(LocateChunks { partition: PartitionId(3), chunks: Vec::new() }),
+        of(SetContentPolicy(ANN_HOME, ContentPolicy::RegionSafe)),
+        of(FetchContentPolicy(ANN_HOME)),
+        of(ListLag { partition: PartitionId(1), after: None }),
+        of(ListStranded(ANN_HOME, None)),
+        of(AuditCopies { epoch: Epoch(0), from: Default::default(), last: Default::default() }),
+        of(PinCopies(LocateChunks { partition: PartitionId(3), chunks: Vec::new() })),
+        of(RenewWorkerLease { is_worker: false, known: Vec::new() }),
+        of(ListHeads { partition: PartitionId(1), after: None }),
+        of(OpenCheckpoints { create: false }),
+        of(CheckNamespaces {
+            partition: PartitionId(1),
+            requestor: Requestor::new((&ann(), None)),
+            namespaces: vec![ANN_HOME],
+        }),
+        of(CheckFiles {
+            partition: PartitionId(1),
+            requestor: Requestor::new((&ann(), None)),
+            files: Vec::new(),
+        }),
+    ]
+}
+
+/// Requests about the retention policy of Ann's namespace and the default policy.
+fn retention_requests() -> Vec<Request> {
+    vec![
+        of(FetchRetention { namespace: ANN_HOME }),
+        of(SetRetention { namespace: ANN_HOME, change: RetentionChange::Hold(false) }),
+        of(FetchClusterRetention {}),
+        of(SetClusterRetention { retention: Retention::default() }),
+        of(PreviewRetention { namespace: ANN_HOME, retention: None, after: None }),
+        of(Purge { namespace: ANN_HOME, items: vec![] }),
+        of(ListPins { view: newest(), path: p("/f") }),
+        of(ListManifests { view: newest(), top: Top::Path(p("/")), from: None }),
+        of(FetchFilter { partition: PartitionId(3) }),
+        of(BackUp { partition: PartitionId(3), backup: 1, step: BackupStep::Release }),
+        of(ListBackups {}),
+        of(FetchBackupStatus {}),
+    ]
+}
+
+/// About Ann, her namespace, and the groups of the first tenant.
+fn account_requests() -> Vec<Request> {
+    let (login, tenant, namespace) = (Login::parse("ann").unwrap(), TenantId::FIRST, ANN_HOME);
+    let (group, who) = (GroupName::parse("design").unwrap(), Principal::User(login.clone()));
+    let partition = PartitionId(1);
+    // Authorized callers get an invalid-name error.
+    let (password, device) = ("correct horse".to_owned(), "\n".to_owned());
+    let proof = Proof::Password { login: login.clone(), password, code: None, device };
+    let account = CreateAccount {
+        login: login.clone(),
+        tenant,
+        name: String::new(),
+        email: String::new(),
+        password: Some("correct horse".into()),
+        quota: None,
+    };
+    let actor = Actor { who: "a".into(), from: None };
+    let (other, slot) = (login.clone(), types::Slot::default());
+    let (begin, name) = (crate::provider::testing::begin().0, login.clone());
+    let subject = Subject { issuer: "i".into(), id: "s".into() };
+    vec![
+        of(FollowRevocations { node: NodeId(1), known: RevocationId(0), closed: 0 }),
+        of(Announce { revocations: vec![] }),
+        of(proto::distance::ReportTraffic::default()),
+        of(InspectVersion { view: newest(), path: p("/a"), version: None }),
+        of(CreateTenant {}),
+        of(SignIn { proof, from: None }),
+        of(account),
+        of(FetchAccount { login: login.clone() }),
+        of(ListAccounts { partition, after: None }),
+        of(FindAccounts { partition, logins: vec![login.clone()] }),
+        of(ChangeAccount {
+            login: login.clone(),
+            change: AccountChange::Describe { name: None, email: None },
+        }),
+        of(PrepareCodes {}),
+        of(CreateDevice { name: "t".into(), bounds: DeviceBounds::default(), valid_ms: None }),
+        of(ListDevices { login: login.clone() }),
+        of(RemoveDevice { login, device: None }),
+        of(ChangeGroup { tenant, group: group.clone(), change: GroupChange::Create }),
+        of(ListGroups { tenant, after: None }),
+        of(ListMembers { tenant, group: group.clone(), after: None }),
+        of(FindMemberships { tenant, who: who.clone() }),
+        of(FindGroups { tenant, groups: vec![group] }),
+        of(ChangeAccess { namespace, changes: vec![], valid_ms: None, partly: false }),
+        of(ListAccess { namespace }),
+        of(ExplainAccess { namespace, who: who.clone() }),
+        of(ListReach { partition, who, after: None }),
+        of(SetQuota { namespace, limit: None }),
+        of(ListAuditEvents { partition, after: 0 }),
+        of(BreakGlass { namespace, reason: "r".into(), valid_ms: 1 }),
+        of(Remember { actor, action: "a".into(), target: "t".into() }),
+        of(ShareQuota { login: other.clone(), slot, want: 1 }),
+        of(ReturnQuota { login: other, slot, stamp: 0 }),
+        of(FetchQuota { namespace, wanted: 1 }),
+        of(begin),
+        of(FindSubject { subject: subject.clone(), login: None }),
+        of(FollowProvider { tenant, login: name, subject, groups: vec![] }),
+    ]
+}
+
+fn of<Q: Call>(question: Q) -> Request {
+    Request::of(&question, Bytes::new())
+}
