@@ -41,10 +41,12 @@ pub struct AccountLine {
     /// Creation time, in milliseconds since 1970.
     created: u64,
     /// Quota in bytes.
+    #[schema(required = true)]
     quota: Option<u64>,
     /// Two-factor authentication is enabled.
     has_codes: bool,
     /// Time of the last password sign-in.
+    #[schema(required = true)]
     signed_in: Option<u64>,
 }
 
@@ -80,6 +82,7 @@ pub struct After {
 pub struct Accounts {
     accounts: Vec<AccountLine>,
     /// Cursor for the next page.
+    #[schema(required = true)]
     next: Option<String>,
 }
 
@@ -129,8 +132,10 @@ pub struct AccountParameters {
 pub struct NewAccount {
     login: String,
     /// The temporary password, to be changed at first sign-in. Returned only once.
+    #[schema(required = true)]
     password: Option<String>,
     /// A URL for choosing a password. Until it is used, anyone who has it can sign in as this user.
+    #[schema(required = true)]
     url: Option<String>,
     /// Existing accounts with confusable names.
     alike: Vec<String>,
@@ -192,6 +197,7 @@ pub enum AccountStep {
 #[derive(Clone, Serialize, ToSchema)]
 pub struct AccountStepDone {
     /// The generated password, if any. Returned only once.
+    #[schema(required = true)]
     password: Option<String>,
     /// Number of connections closed by the change.
     sessions: u32,
@@ -228,6 +234,7 @@ pub struct AuditLine {
     time: u64,
     who: String,
     /// The actor's address.
+    #[schema(required = true)]
     from: Option<String>,
     /// The action, such as `access.grant`.
     action: String,

@@ -110,15 +110,19 @@ pub struct Outcome {
     ok: bool,
     /// Id of the entry.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
     id: Option<String>,
     /// Its newest version.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
     version: Option<u64>,
     /// The trash id, for restoring it.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
     removed: Option<u64>,
     /// The error, if it failed.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
     problem: Option<Problem>,
 }
 
@@ -134,6 +138,7 @@ pub struct Changed {
 /// Changes files and folders. Send an `Idempotency-Key` header to make retries safe.
 #[utoipa::path(
     post, path = "/changes", tag = "files", request_body = Changes,
+    params(("Idempotency-Key" = Option<String>, Header, description = "The same value for each retry")),
     responses((status = 200, body = Changed), Problem)
 )]
 pub async fn apply(

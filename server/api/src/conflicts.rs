@@ -44,6 +44,7 @@ pub struct FileConflict {
     /// The edit that lost.
     mine: ConflictSide,
     /// The file as it is now; null if there is no longer a file at its path.
+    #[schema(required = true)]
     theirs: Option<ConflictSide>,
 }
 

@@ -194,7 +194,12 @@ pub struct Target {
 /// Uploads a file, creating a new version if it exists. `If-None-Match: *` prevents overwriting, and
 /// `If-Match` overwrites only the given content.
 #[utoipa::path(
-    put, path = "/content", tag = "files", params(Target),
+    put, path = "/content", tag = "files",
+    params(
+        Target,
+        ("If-Match" = Option<String>, Header, description = "The quoted ETag of the content to overwrite"),
+        ("If-None-Match" = Option<String>, Header, description = "`*` to prevent overwriting"),
+    ),
     request_body(content = Vec<u8>, content_type = "application/octet-stream"),
     responses((status = 200, body = Entry), Problem)
 )]

@@ -33,6 +33,7 @@ pub struct Device {
     created: u64,
     /// The day on which it was last used.
     used: u64,
+    #[schema(required = true)]
     expires: Option<u64>,
     /// Whether this device made the request.
     is_this: bool,

@@ -49,9 +49,11 @@ pub struct Entry {
     pub shared: bool,
     /// The shared folder's namespace id.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
     ns: Option<String>,
     /// Only in listings, and only if the thumbnail already exists.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
     picture: Option<PictureInfo>,
 }
 
@@ -174,6 +176,7 @@ pub struct Listing {
     count: u64,
     entries: Vec<Entry>,
     /// Cursor for the next page.
+    #[schema(required = true)]
     next: Option<String>,
 }
 
@@ -256,15 +259,19 @@ pub struct Details {
     entry: Entry,
     /// For a folder, the number of direct children.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
     entries: Option<u64>,
     /// For a folder, the number of files at any depth.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
     files: Option<u64>,
     /// For a folder, the number of folders at any depth.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
     dirs: Option<u64>,
     /// For a folder, the total size in bytes.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
     bytes: Option<u64>,
     /// Your role there.
     role: Role,

@@ -35,6 +35,7 @@ pub struct FileVersion {
     committed: u64,
     author: String,
     /// The pin's label, if the version is pinned.
+    #[schema(required = true)]
     pin: Option<String>,
 }
 

@@ -52,6 +52,7 @@ pub struct Hook {
     /// The last journal position delivered.
     told: u64,
     /// The current delivery error, if any.
+    #[schema(required = true)]
     problem: Option<String>,
 }
 

@@ -20,6 +20,7 @@ pub struct JobReport {
 pub struct NodeJobReport {
     node: u64,
     /// The problem that blocks its work, such as a full disk; `null` if there is none.
+    #[schema(required = true)]
     problem: Option<String>,
     /// Files and folders in its index.
     names: u64,

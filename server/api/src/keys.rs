@@ -50,6 +50,7 @@ pub struct NewKey {
     /// Returned only once.
     secret_key: String,
     /// The S3 endpoint; `null` if none is enabled.
+    #[schema(required = true)]
     endpoint: Option<String>,
     region: String,
 }

@@ -94,9 +94,11 @@ pub struct Link {
     role: Role,
     /// Creation time, in milliseconds since 1970.
     created: u64,
+    #[schema(required = true)]
     expires: Option<u64>,
     has_password: bool,
     /// Maximum number of downloads.
+    #[schema(required = true)]
     download_limit: Option<u32>,
     /// Number of downloads so far.
     download_count: u32,

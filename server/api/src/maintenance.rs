@@ -33,8 +33,10 @@ pub enum GcState {
 pub struct Maintenance {
     gc: GcState,
     /// The last garbage collection cycle; `null` before the first.
+    #[schema(required = true)]
     last_gc: Option<JobRun>,
     /// The newest intact automatic backup on the nodes that answered; `null` if there is none.
+    #[schema(required = true)]
     last_backup: Option<JobRun>,
 }
 

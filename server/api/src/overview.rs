@@ -22,6 +22,7 @@ pub struct DiskView {
     /// Its path on the node.
     path: String,
     /// The current problem; `null` if healthy.
+    #[schema(required = true)]
     problem: Option<String>,
     /// Bytes used.
     used: u64,
@@ -47,6 +48,7 @@ pub struct NodeView {
     /// Whether it has responded in the last few seconds.
     is_up: bool,
     /// The current problem; `null` if healthy.
+    #[schema(required = true)]
     problem: Option<String>,
     disks: Vec<DiskView>,
     /// Bytes received from clients since it started.

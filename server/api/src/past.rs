@@ -72,6 +72,7 @@ pub struct RestoreResult {
     ok: bool,
     /// The error, if it was not restored.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
     problem: Option<Problem>,
 }
 
@@ -133,6 +134,7 @@ pub struct Activity {
     path: String,
     /// The path before a move.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
     from: Option<String>,
 }
 
@@ -142,6 +144,7 @@ pub struct Activities {
     /// Most recent first.
     activities: Vec<Activity>,
     /// Pass as `before` for the next page; `null` if there is no older activity.
+    #[schema(required = true)]
     next: Option<u64>,
 }
 

@@ -93,6 +93,7 @@ pub struct Problem {
     detail: String,
     /// When to try again.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
     retry_after_ms: Option<u64>,
 }
 

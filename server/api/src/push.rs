@@ -16,8 +16,10 @@ use crate::visitor::Visitor;
 #[derive(Serialize, ToSchema)]
 pub struct PushSettings {
     /// The `applicationServerKey` to subscribe with, in base64url. Null if notifications are turned off on this server.
+    #[schema(required = true)]
     server_key: Option<String>,
     /// The endpoint that this session is subscribed with, if any.
+    #[schema(required = true)]
     endpoint: Option<String>,
 }
 

@@ -90,6 +90,7 @@ pub struct Matches {
     /// A higher `limit` may find more.
     more: bool,
     /// While files are still being indexed, the percentage that is done; otherwise `null`.
+    #[schema(required = true)]
     indexing: Option<u8>,
 }
 
@@ -98,6 +99,7 @@ pub struct Matches {
 pub struct FileMatch {
     /// The `ns` to use with `path` in other requests. Absent for the caller's own files.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
     ns: Option<String>,
     path: String,
     entry: Entry,

@@ -45,6 +45,7 @@ pub struct Session {
     /// Bytes used.
     used: u64,
     /// Quota in bytes.
+    #[schema(required = true)]
     quota: Option<u64>,
     /// Whether the user administers accounts, groups and quotas.
     is_admin: bool,

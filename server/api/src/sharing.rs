@@ -97,6 +97,7 @@ pub struct AccessLine {
     role: Role,
     /// Start time, in milliseconds since 1970.
     since: u64,
+    #[schema(required = true)]
     until: Option<u64>,
 }
 
@@ -106,6 +107,7 @@ pub struct Access {
     owner: String,
     grants: Vec<AccessLine>,
     /// For a nested shared folder, whether inherited access is disabled.
+    #[schema(required = true)]
     closed: Option<bool>,
 }
 
@@ -156,6 +158,7 @@ pub struct AccessOutcome {
     ok: bool,
     /// The error, if it failed.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
     problem: Option<Problem>,
 }
 
@@ -240,6 +243,7 @@ pub struct AccessReason {
     through: Vec<String>,
     /// The user who granted it.
     by: String,
+    #[schema(required = true)]
     until: Option<u64>,
 }
 

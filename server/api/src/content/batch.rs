@@ -52,9 +52,11 @@ pub struct StoredFile {
     ok: bool,
     /// The version that has its content.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
     version: Option<u64>,
     /// The error, if it failed.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
     problem: Option<Problem>,
 }
 

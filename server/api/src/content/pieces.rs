@@ -45,6 +45,7 @@ pub struct PiecePage {
     pieces: Vec<Piece>,
     /// Offset of the next page; absent on the last.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
     next: Option<u64>,
 }
 
