@@ -1,90 +1,70 @@
-import { API, callApi, withQuery } from './request';
+import { callApi } from './request';
 import type {
-  AccountLine as Account,
   AccountParameters,
   Accounts,
   AccountStep,
   AccountStepDone,
-  Audit,
   AuditLine,
   Group,
-  Groups,
   JobReport,
   Maintenance,
   Member,
   MemberChanges,
-  Members,
   MembersChanged,
   NewAccount,
-  NodeJobReport,
   Overview,
 } from './schema';
 
-/** Administration requests, typed from the OpenAPI document. */
-export type {
-  Account,
-  AccountParameters,
-  AccountStep,
-  AuditLine,
-  Group,
-  Member,
-  NewAccount,
-  NodeJobReport,
-  Overview,
-};
-export type Node = Overview['nodes'][number];
-export type Disk = Node['disks'][number];
-
 export function fetchCluster(): Promise<Overview> {
-  return callApi('GET', `${API}/cluster`);
+  return callApi('get', '/cluster');
 }
 
 export function fetchMaintenance(): Promise<Maintenance> {
-  return callApi('GET', `${API}/cluster/maintenance`);
+  return callApi('get', '/cluster/maintenance');
 }
 
 export function fetchJobs(): Promise<JobReport> {
-  return callApi('GET', `${API}/cluster/jobs`);
+  return callApi('get', '/cluster/jobs');
 }
 
 export function retryJobs(): Promise<JobReport> {
-  return callApi('POST', `${API}/cluster/jobs/retry`);
+  return callApi('post', '/cluster/jobs/retry');
 }
 
 /** A page of accounts: the one after `after`, or the first. */
 export function fetchAccounts(after: string | undefined): Promise<Accounts> {
-  return callApi('GET', withQuery(`${API}/accounts`, { after }));
+  return callApi('get', '/accounts', { params: { query: { after } } });
 }
 
 export function createAccount(params: AccountParameters): Promise<NewAccount> {
-  return callApi('POST', `${API}/accounts`, { json: params });
+  return callApi('post', '/accounts', { body: params });
 }
 
 export function changeAccount(login: string, step: AccountStep): Promise<AccountStepDone> {
-  return callApi('POST', `${API}/accounts/${encodeURIComponent(login)}`, { json: step });
+  return callApi('post', '/accounts/{login}', { params: { path: { login } }, body: step });
 }
 
 export async function fetchGroups(): Promise<Group[]> {
-  return (await callApi<Groups>('GET', `${API}/groups`)).groups;
+  return (await callApi('get', '/groups')).groups;
 }
 
 export function createGroup(name: string): Promise<void> {
-  return callApi('POST', `${API}/groups`, { json: { name } });
+  return callApi('post', '/groups', { body: { name } });
 }
 
 export function removeGroup(name: string): Promise<void> {
-  return callApi('DELETE', `${API}/groups/${encodeURIComponent(name)}`);
+  return callApi('delete', '/groups/{name}', { params: { path: { name } } });
 }
 
 export async function fetchMembers(group: string): Promise<Member[]> {
-  return (await callApi<Members>('GET', `${API}/groups/${encodeURIComponent(group)}`)).members;
+  return (await callApi('get', '/groups/{name}', { params: { path: { name: group } } })).members;
 }
 
 export function changeMembers(group: string, changes: MemberChanges): Promise<MembersChanged> {
-  return callApi('POST', `${API}/groups/${encodeURIComponent(group)}`, { json: changes });
+  return callApi('post', '/groups/{name}', { params: { path: { name: group } }, body: changes });
 }
 
 /** The audit log, newest first. */
 export async function fetchAudit(): Promise<AuditLine[]> {
-  return (await callApi<Audit>('GET', `${API}/audit`)).lines;
+  return (await callApi('get', '/audit')).lines;
 }

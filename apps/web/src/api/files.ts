@@ -2,7 +2,7 @@ import type { Place } from '../places/place';
 import { t } from '../words/words';
 import { Problem, toProblem } from './problem';
 import { API, callApi, withQuery } from './request';
-import type { Change, Details, Entry, Listing, Outcome, Removed, Version } from './types';
+import type { Change, Details, Entry, Listing, Outcome, TrashListing, Versions } from './schema';
 
 const FIRST_ENTRY_COUNT = 100;
 /** Maximum number of entries per response. */
@@ -26,25 +26,27 @@ export async function fetchEntries(
   signal: AbortSignal,
 ): Promise<Listing> {
   const limit = after === undefined ? FIRST_ENTRY_COUNT : ENTRY_COUNT_MAX;
-  const query = { ns: place.ns, path: place.path, limit, after };
-  const page = await callApi<Listing>('GET', withQuery(`${apiBaseOf(place)}/entries`, query), { signal });
+  const page = await callApi('get', '/entries', {
+    baseUrl: apiBaseOf(place),
+    params: { query: { ns: place.ns, path: place.path, limit, after } },
+    signal,
+  });
   return { ...page, entries: page.entries.filter((entry) => entry.name !== SYNC_DIR || !isFolder(entry)) };
 }
 
 export function fetchEntry(place: Place, signal?: AbortSignal): Promise<Details> {
-  const address = withQuery(`${apiBaseOf(place)}/entry`, { ns: place.ns, path: place.path });
-  return callApi('GET', address, signal ? { signal } : {});
+  const { ns, path } = place;
+  return callApi('get', '/entry', { baseUrl: apiBaseOf(place), params: { query: { ns, path } }, signal });
 }
 
 /** Applies changes in the namespace of `place`. Each succeeds or fails independently. */
 export async function makeChanges(place: Place, changes: readonly Change[]): Promise<Outcome[]> {
   const results: Outcome[] = [];
   for (let start = 0; start < changes.length; start += CHANGE_COUNT_MAX) {
-    const json = { ns: place.ns, mode: 'each', changes: changes.slice(start, start + CHANGE_COUNT_MAX) };
-    const headers = { 'Idempotency-Key': randomKey() };
-    const done = await callApi<{ results: Outcome[] }>('POST', `${apiBaseOf(place)}/changes`, {
-      json,
-      headers,
+    const done = await callApi('post', '/changes', {
+      baseUrl: apiBaseOf(place),
+      params: { header: { 'Idempotency-Key': randomKey() } },
+      body: { ns: place.ns, mode: 'each', changes: changes.slice(start, start + CHANGE_COUNT_MAX) },
     });
     results.push(...done.results);
   }
@@ -52,10 +54,10 @@ export async function makeChanges(place: Place, changes: readonly Change[]): Pro
 }
 
 /** Applies one change; throws if it is rejected. */
-export async function makeChange(place: Place, change: Change): Promise<Extract<Outcome, { ok: true }>> {
+export async function makeChange(place: Place, change: Change): Promise<Outcome> {
   const [outcome] = await makeChanges(place, [change]);
   if (outcome?.ok) return outcome;
-  if (outcome !== undefined) throw new Problem(outcome.problem);
+  if (outcome?.problem) throw new Problem(outcome.problem);
   throw toProblem(t('The server returned an empty response.'));
 }
 
@@ -84,18 +86,14 @@ export function zipAddress(place: Place, paths: readonly string[], name: string)
   throw toProblem(t('Too many items for one archive. Select fewer, or download the whole folder.'));
 }
 
-export function fetchVersions(
-  place: Place,
-  before?: number,
-): Promise<{ versions: Version[]; more: boolean }> {
-  return callApi(
-    'GET',
-    withQuery(`${apiBaseOf(place)}/versions`, { ns: place.ns, path: place.path, before }),
-  );
+export function fetchVersions(place: Place, before?: number): Promise<Versions> {
+  const { ns, path } = place;
+  return callApi('get', '/versions', { baseUrl: apiBaseOf(place), params: { query: { ns, path, before } } });
 }
 
-export function fetchTrash(place: Place, before?: number): Promise<{ removed: Removed[]; more: boolean }> {
-  return callApi('GET', withQuery(`${apiBaseOf(place)}/trash`, { ns: place.ns, path: place.path, before }));
+export function fetchTrash(place: Place, before?: number): Promise<TrashListing> {
+  const { ns, path } = place;
+  return callApi('get', '/trash', { baseUrl: apiBaseOf(place), params: { query: { ns, path, before } } });
 }
 
 export function isFolder(entry: Pick<Entry, 'kind'>): boolean {

@@ -1,24 +1,10 @@
 import type { Place } from '../places/place';
 import { contentAddress } from './files';
-import { offline, parseProblem } from './problem';
-import { API, callApi, withQuery } from './request';
-import type { Entry, ProblemDocument } from './types';
-
-/** A folder's past contents. */
-export interface PastFolder {
-  /** The last journal position at that time. */
-  seq: number;
-  entries: Entry[];
-}
+import { callApi, send } from './request';
+import type { Activities, PastFolder, RestoreResult } from './schema';
 
 export function fetchPast({ ns, path }: Place, time: number, signal: AbortSignal): Promise<PastFolder> {
-  return callApi('GET', withQuery(`${API}/past`, { ns, path, time }), { signal });
-}
-
-export interface RestoreResult {
-  ok: boolean;
-  /** The error, if it was not restored. */
-  problem?: ProblemDocument;
+  return callApi('get', '/past', { params: { query: { ns, path, time } }, signal });
 }
 
 /** Restores entries of a folder to a point in time. Newer entries are kept. */
@@ -27,28 +13,7 @@ export async function restoreEntries(
   time: number,
   names: readonly string[],
 ): Promise<RestoreResult[]> {
-  const json = { ns, path, time, names };
-  return (await callApi<{ results: RestoreResult[] }>('POST', `${API}/past`, { json })).results;
-}
-
-export type ActivityKind = 'created' | 'changed' | 'moved' | 'removed' | 'restored' | 'shared';
-
-/** An activity event. Paths are relative to the namespace, which may be a shared folder. */
-export interface Activity {
-  seq: number;
-  time: number;
-  who: string;
-  what: ActivityKind;
-  path: string;
-  /** The path before a move. */
-  from?: string;
-}
-
-export interface Activities {
-  /** Most recent first. */
-  activities: Activity[];
-  /** Pass as `before` for the next page. */
-  next: number | null;
+  return (await callApi('post', '/past', { body: { ns, path, time, names: [...names] } })).results;
 }
 
 /** Fetches a file's or folder's activity. The server scans a bounded range, so a page may be empty. */
@@ -58,9 +23,7 @@ export async function fetchActivity(
   signal: AbortSignal,
 ): Promise<Activities> {
   for (;;) {
-    const page = await callApi<Activities>('GET', withQuery(`${API}/activity`, { ns, path, before }), {
-      signal,
-    });
+    const page = await callApi('get', '/activity', { params: { query: { ns, path, before } }, signal });
     if (page.activities.length > 0 || page.next === null) return page;
     before = page.next;
   }
@@ -68,9 +31,5 @@ export async function fetchActivity(
 
 /** The bytes of a version. */
 export async function fetchVersion(file: Place, version: number, signal: AbortSignal): Promise<ArrayBuffer> {
-  const response = await fetch(contentAddress(file, false, version), { signal }).catch((error: unknown) => {
-    throw signal.aborted ? error : offline();
-  });
-  if (!response.ok) throw parseProblem(response.status, await response.text());
-  return response.arrayBuffer();
+  return (await send(new Request(contentAddress(file, false, version), { signal }))).arrayBuffer();
 }

@@ -1,10 +1,15 @@
 import { t } from '../words/words';
 import { explain } from './refusal';
-import type { ProblemDocument } from './types';
+import type * as schema from './schema';
+
+/** The server's error document, or one for a failure in the browser. */
+export interface ProblemDocument extends Omit<schema.Problem, 'type' | 'code'> {
+  code: schema.Reason | 'offline' | 'unreadable';
+}
 
 /** An API error or a network failure. */
 export class Problem extends Error {
-  readonly code: string;
+  readonly code: ProblemDocument['code'];
   readonly status: number;
   /** The server's retry delay. */
   readonly retryAfter: number | undefined;
@@ -15,7 +20,7 @@ export class Problem extends Error {
     this.name = 'Problem';
     this.code = document.code;
     this.status = document.status;
-    this.retryAfter = document.retry_after_ms ?? undefined;
+    this.retryAfter = document.retry_after_ms;
   }
 
   /** Whether the error is transient, so that a retry may succeed. */

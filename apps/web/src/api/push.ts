@@ -1,14 +1,15 @@
-import { API, callApi } from './request';
+import { callApi } from './request';
 import type { PushSettings } from './schema';
 
 export function fetchPushSettings(): Promise<PushSettings> {
-  return callApi('GET', `${API}/push`);
+  return callApi('get', '/push');
 }
 
-export function saveSubscription(subscription: PushSubscriptionJSON): Promise<void> {
-  return callApi('PUT', `${API}/push`, { json: subscription });
+export function saveSubscription({ endpoint = '', keys = {} }: PushSubscriptionJSON): Promise<void> {
+  const { p256dh = '', auth = '' } = keys;
+  return callApi('put', '/push', { body: { endpoint, keys: { p256dh, auth } } });
 }
 
 export function deleteSubscription(): Promise<void> {
-  return callApi('DELETE', `${API}/push`);
+  return callApi('delete', '/push');
 }

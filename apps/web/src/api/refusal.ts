@@ -1,7 +1,7 @@
 import { quoted } from '../text/text';
 import { language, t, type Words } from '../words/words';
+import type { ProblemDocument } from './problem';
 import type { Reason } from './schema';
-import type { ProblemDocument } from './types';
 
 /** Errors that are more specific than their code. `name` captures a path or name. The first match wins. */
 const DETAILS: [RegExp, Words][] = [

@@ -1,41 +1,58 @@
+import createClient, { type FetchOptions, type FetchResponse } from 'openapi-fetch';
 import { offline, parseProblem } from './problem';
+import type { paths } from './schema';
 
 export const API = '/api/v1';
 
-export type Query = Record<string, string | number | readonly string[] | undefined>;
-
 /** Appends a query to a URL. Undefined values are omitted, and an array repeats its parameter. */
-export function withQuery(address: string, query: Query): string {
+export function withQuery(address: string, query: Record<string, unknown>): string {
   const pairs = new URLSearchParams();
   for (const [name, value] of Object.entries(query)) {
-    if (value === undefined) continue;
-    for (const each of Array.isArray(value) ? (value as string[]) : [String(value)]) pairs.append(name, each);
+    if (value !== undefined) for (const each of [value].flat()) pairs.append(name, String(each));
   }
   const text = pairs.toString();
   return text === '' ? address : `${address}?${text}`;
 }
 
-interface Request {
-  json?: unknown;
-  headers?: Record<string, string>;
-  signal?: AbortSignal;
-}
-
-/** Calls the API. Throws a `Problem` on error and returns `undefined` for an empty body. */
-export async function callApi<T>(
-  method: string,
-  address: string,
-  { json, headers, signal }: Request = {},
-): Promise<T> {
-  const init: RequestInit = { method, headers: { ...headers }, credentials: 'same-origin' };
-  if (signal) init.signal = signal;
-  if (json !== undefined) {
-    init.body = JSON.stringify(json);
-    init.headers = { ...headers, 'Content-Type': 'application/json' };
-  }
-  const response = await fetch(address, init).catch((error: unknown) => {
-    throw signal?.aborted ? error : offline();
+/** Like `fetch`, but throws a `Problem` on any failure other than an abort. */
+export async function send(request: Request): Promise<Response> {
+  const response = await fetch(request).catch((error: unknown) => {
+    throw request.signal.aborted ? error : offline();
   });
   if (!response.ok) throw parseProblem(response.status, await response.text());
-  return (response.status === 204 ? undefined : await response.json()) as T;
+  return response;
+}
+
+/** The documented paths without their prefix, since a shared link has a different one. */
+type Paths = {
+  [Path in keyof paths as Path extends `${typeof API}${infer Rest}` ? Rest : never]: paths[Path];
+};
+type Method = 'get' | 'put' | 'post' | 'delete';
+type PathWith<M extends Method> = {
+  [P in keyof Paths]: Paths[P] extends Record<M, object> ? P : never;
+}[keyof Paths];
+type Options<Operation> =
+  object extends FetchOptions<Operation> ? [FetchOptions<Operation>?] : [FetchOptions<Operation>];
+type Data<Operation> = Extract<
+  FetchResponse<Operation & object, object, 'application/json'>,
+  { data: unknown }
+>['data'];
+
+const client = createClient<Record<string, Record<Method, object>>>({
+  baseUrl: API,
+  fetch: send,
+  querySerializer: (query) => withQuery('', query),
+});
+
+/**
+ * Calls the API and returns the response body. The options have exactly the documented type, because the
+ * client's own methods infer theirs and so accept misspelled parameters and fields.
+ */
+export function callApi<M extends Method, P extends PathWith<M>>(
+  method: M,
+  path: P,
+  ...options: Options<Paths[P][M]>
+): Promise<Data<Paths[P][M]>>;
+export async function callApi(method: Method, path: string, options?: object): Promise<unknown> {
+  return (await client.request(method, path, { ...options })).data;
 }

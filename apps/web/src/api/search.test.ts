@@ -13,7 +13,7 @@ test('each filter becomes a parameter', () => {
   const terms = readTerms('?q=a&kind=pdf&owner=bob&time=year&size=huge&access=private&scope=folder');
   expect(queryOf(terms, FOLDER, 3 * YEAR)).toEqual({
     ...{ q: 'a', kind: 'pdf', owner: 'bob', after: 2 * YEAR },
-    ...{ size_min: 1_000_000_001, shared: 'false', ...FOLDER },
+    ...{ size_min: 1_000_000_001, shared: false, ...FOLDER },
   });
   expect(queryOf(readTerms('?time=older'), FOLDER, 3 * YEAR)).toEqual({ q: '', before: 2 * YEAR });
 });

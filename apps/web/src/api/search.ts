@@ -1,7 +1,9 @@
 import type { Place } from '../places/place';
 import type { Terms } from '../places/terms';
-import { API, callApi, withQuery, type Query } from './request';
-import type { Matches } from './types';
+import { callApi } from './request';
+import type { Matches, operations } from './schema';
+
+type Query = operations['get_search']['parameters']['query'];
 
 /** Maximum number of hits that the server returns. */
 export const HIT_COUNT_MAX = 1000;
@@ -22,9 +24,8 @@ export function fetchMatches(
   limit: number,
   signal: AbortSignal,
 ): Promise<Matches> {
-  return callApi('GET', withQuery(`${API}/search`, { ...queryOf(terms, folder, Date.now()), limit }), {
-    signal,
-  });
+  const query = queryOf(terms, folder, Date.now());
+  return callApi('get', '/search', { params: { query: { ...query, limit } }, signal });
 }
 
 export function queryOf(
@@ -34,11 +35,13 @@ export function queryOf(
 ): Query {
   return {
     q,
-    ...(kind && { kind }),
-    ...(owner && { owner }),
-    ...(time && (time === 'older' ? { before: now - AGES.year } : { after: now - AGES[time] })),
+    kind: kind || undefined,
+    owner: owner || undefined,
+    before: time === 'older' ? now - AGES.year : undefined,
+    after: time && time !== 'older' ? now - AGES[time] : undefined,
     ...(size && SIZES[size]),
-    ...(access && { shared: String(access === 'shared') }),
-    ...(scope && { ns: folder.ns, path: folder.path }),
+    shared: access ? access === 'shared' : undefined,
+    ns: scope ? folder.ns : undefined,
+    path: scope ? folder.path : undefined,
   };
 }

@@ -1,7 +1,7 @@
 import type { Place } from '../places/place';
-import { contentAddress, uploadAddress } from './files';
-import { offline, parseProblem } from './problem';
-import type { Entry } from './types';
+import { apiBaseOf, contentAddress } from './files';
+import { callApi, send } from './request';
+import type { Entry } from './schema';
 
 /** A write's precondition: the file is unchanged, the file does not exist, or none. */
 export type Condition = { is: Pick<Entry, 'etag'> } | 'new' | 'any';
@@ -12,30 +12,29 @@ export async function fetchBytes(
   version: number,
   signal?: AbortSignal,
 ): Promise<Uint8Array<ArrayBuffer>> {
-  const init: RequestInit = { credentials: 'same-origin', ...(signal && { signal }) };
-  const response = await send(contentAddress(place, false, version), init);
+  const response = await send(new Request(contentAddress(place, false, version), { signal }));
   return new Uint8Array(await response.arrayBuffer());
 }
 
 /** Saves a new version of a file. Fails with `changed` or `exists` if the precondition does not hold. */
-export async function storeBytes(
+export function storeBytes(
   place: Place,
   bytes: Uint8Array<ArrayBuffer>,
   mediaType: string,
   condition: Condition,
 ): Promise<Entry> {
-  const headers: Record<string, string> = { 'Content-Type': mediaType || 'application/octet-stream' };
-  if (condition === 'new') headers['If-None-Match'] = '*';
-  else if (condition !== 'any') headers['If-Match'] = `"${condition.is.etag}"`;
-  const init = { method: 'PUT', headers, body: bytes, credentials: 'same-origin' } as const;
-  const response = await send(uploadAddress(place, Date.now()), init);
-  return (await response.json()) as Entry;
-}
-
-async function send(address: string, init: RequestInit): Promise<Response> {
-  const response = await fetch(address, init).catch((error: unknown) => {
-    throw init.signal?.aborted ? error : offline();
+  return callApi('put', '/content', {
+    baseUrl: apiBaseOf(place),
+    params: {
+      query: { ns: place.ns, path: place.path, modified: Date.now() },
+      header: {
+        'If-None-Match': condition === 'new' ? '*' : undefined,
+        'If-Match': typeof condition === 'object' ? `"${condition.is.etag}"` : undefined,
+      },
+    },
+    headers: { 'Content-Type': mediaType || 'application/octet-stream' },
+    // The document describes raw bytes as an array of numbers.
+    body: [],
+    bodySerializer: () => bytes,
   });
-  if (!response.ok) throw parseProblem(response.status, await response.text());
-  return response;
 }

@@ -2,7 +2,7 @@ import type { Place } from '../places/place';
 import { apiBaseOf, contentAddress } from './files';
 import { offline, parseProblem } from './problem';
 import { withQuery } from './request';
-import type { Entry } from './types';
+import type { Entry } from './schema';
 
 /** Formats that the server renders because browsers cannot. Their media types are often missing. */
 export const RENDERED = /\.(heic|heif|hif|tiff?|arw|cr[23]|dng|nef|nrw|orf|pef|raf|rw2|sr[2w])$/i;

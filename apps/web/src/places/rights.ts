@@ -1,4 +1,4 @@
-import type { Role } from '../api/types';
+import type { Role } from '../api/schema';
 import { t } from '../words/words';
 
 /** A role's permissions. The server enforces them; the UI only hides forbidden actions. */

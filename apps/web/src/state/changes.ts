@@ -2,7 +2,7 @@ import { useQueryClient, type QueryClient } from '@tanstack/react-query';
 import { useMemo } from 'react';
 import { makeChange, makeChanges } from '../api/files';
 import { Problem, toProblem } from '../api/problem';
-import type { Change, Entry, Outcome, Removed } from '../api/types';
+import type { Change, Entry, Outcome, Removed } from '../api/schema';
 import { childOf, nameOf, type Place } from '../places/place';
 import { quoted } from '../text/text';
 import { counted, t } from '../words/words';
@@ -72,8 +72,7 @@ export class Changes {
         return { op: 'copy', path, to, ...(folder.ns !== target.ns && { to_ns }) };
       };
       const outcomes = await makeChanges(folder, left.map(copy));
-      const refused = outcomes.find((outcome) => !outcome.ok && outcome.problem.code !== 'exists');
-      if (refused && !refused.ok) throw new Problem(refused.problem);
+      throwFirst(outcomes.filter(({ problem }) => problem?.code !== 'exists'));
       left = left.filter((_, index) => !outcomes[index]?.ok);
     }
     notify(t('{what} copied.', { what: describeEntries(files) }));
@@ -113,14 +112,14 @@ export class Changes {
 
   /** Applies a change to each entry, removes the successful ones from the list, and reports failures. */
   async #each(folder: Place, entries: readonly Entry[], change: (entry: Entry) => Change) {
-    const done: [Entry, Extract<Outcome, { ok: true }>][] = [];
+    const done: [Entry, Outcome][] = [];
     const refused: [Entry, Problem][] = [];
     try {
       const outcomes = await makeChanges(folder, entries.map(change));
       entries.forEach((entry, index) => {
         const outcome = outcomes[index];
         if (outcome?.ok) done.push([entry, outcome]);
-        else if (outcome) refused.push([entry, new Problem(outcome.problem)]);
+        else if (outcome?.problem) refused.push([entry, new Problem(outcome.problem)]);
       });
     } catch (error) {
       notifyProblem(error);
@@ -144,8 +143,8 @@ export class Changes {
 }
 
 function throwFirst(outcomes: Outcome[]) {
-  const refused = outcomes.find((outcome) => !outcome.ok);
-  if (refused) throw new Problem(refused.problem);
+  const refused = outcomes.find((outcome) => !outcome.ok)?.problem;
+  if (refused) throw new Problem(refused);
 }
 
 function describeEntries(entries: readonly Entry[]): string {

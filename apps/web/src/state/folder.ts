@@ -1,7 +1,7 @@
 import { useQuery, useQueryClient, type QueryClient } from '@tanstack/react-query';
 import { useEffect, useRef } from 'react';
 import { fetchEntries, fetchEntry } from '../api/files';
-import type { Entry } from '../api/types';
+import type { Entry } from '../api/schema';
 import { useWatch } from '../live/useWatch';
 import type { Place } from '../places/place';
 

@@ -1,5 +1,5 @@
 import { use, useMemo, useSyncExternalStore } from 'react';
-import type { Kind } from '../api/types';
+import type { Kind } from '../api/schema';
 import { isSame, type Place } from '../places/place';
 import { SessionContext } from './session';
 

@@ -1,7 +1,7 @@
 import { useQuery, useQueryClient } from '@tanstack/react-query';
 import { createContext, use } from 'react';
 import { fetchSession, signOut } from '../api/account';
-import type { Session } from '../api/types';
+import type { Session } from '../api/schema';
 import { notifyProblem } from './notices';
 import { clearCachedResponses } from './offline';
 import { forgetPush } from './push';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Entry } from '../api/types';
+import type { Entry } from '../api/schema';
 import { sorted, type SortKey } from './sorting';
 
 const entry = (name: string, size = 0, modified = 0): Entry => {

@@ -1,4 +1,4 @@
-import type { Entry } from '../api/types';
+import type { Entry } from '../api/schema';
 
 export type SortKey = 'name' | 'size' | 'modified';
 

@@ -1,5 +1,5 @@
 import { fetchEntries } from '../api/files';
-import type { Entry } from '../api/types';
+import type { Entry } from '../api/schema';
 import { withPath, childOf, namesOf, type Place } from '../places/place';
 
 /**

@@ -10,7 +10,7 @@ import {
   Link2,
   type LucideIcon,
 } from 'lucide-react';
-import type { Entry } from '../api/types';
+import type { Entry } from '../api/schema';
 import './icons.css';
 
 /** The logo: a cloud combined with a disk. */

@@ -1,13 +1,8 @@
 import { apiBaseOf } from '../api/files';
 import { Problem, toProblem } from '../api/problem';
-import type { ProblemDocument } from '../api/types';
+import type { StoredFiles } from '../api/schema';
 import { post, diagnoseFailure } from './post';
 import type { Sending } from './queue';
-
-interface Result {
-  ok: boolean;
-  problem?: ProblemDocument;
-}
 
 /** Uploads small files to one namespace in a single request: a header line, then their content. */
 export async function sendBatch(
@@ -30,7 +25,7 @@ export async function sendBatch(
       onSent: (bytes) => onSent(Math.max(0, bytes - line.length)),
       signal,
     });
-    const { results } = JSON.parse(response.responseText) as { results: Result[] };
+    const { results } = JSON.parse(response.responseText) as StoredFiles;
     return results.map(({ problem }) => problem && new Problem(problem));
   } catch (error) {
     // An unreadable file would block the rest of the batch forever.

@@ -1,6 +1,6 @@
 import { apiBaseOf } from '../api/files';
-import { callApi, withQuery } from '../api/request';
-import type { Piece, PiecePage, UploadProgress } from '../api/schema';
+import { callApi } from '../api/request';
+import type { Piece, PiecePage } from '../api/schema';
 import type { Part } from './compare';
 import type { CompareRequest } from './compare.worker';
 import type { Sending } from './queue';
@@ -40,14 +40,15 @@ export class PreviousVersion {
     signal: AbortSignal,
   ): Promise<PreviousVersion> {
     const pieces: Piece[] = [];
-    for (let next: number | null | undefined = 0; ;) {
-      const query = { ns: to.ns, path: to.path, start: next };
-      const address = withQuery(`${apiBaseOf(to)}/content/pieces`, query);
-      const page: PiecePage = await callApi<PiecePage>('GET', address, { signal });
+    for (let next: number | undefined = 0; ;) {
+      const page: PiecePage = await callApi('get', '/content/pieces', {
+        baseUrl: apiBaseOf(to),
+        params: { query: { ns: to.ns, path: to.path, start: next } },
+        signal,
+      });
       pieces.push(...page.pieces);
       next = page.next;
-      if (next === undefined || next === null)
-        return new PreviousVersion({ file, pieces, start }, page.version, signal);
+      if (next === undefined) return new PreviousVersion({ file, pieces, start }, page.version, signal);
     }
   }
 
@@ -82,7 +83,13 @@ export class PreviousVersion {
 
   /** Appends a range of the old version to the upload and returns the new offset. */
   async copy(address: string, { start: offset, end, old = 0 }: Part): Promise<number> {
-    const json = { offset, version: this.#version, start: old, end: old + end - offset };
-    return (await callApi<UploadProgress>('POST', `${address}/copy`, { json, signal: this.#signal })).offset;
+    const [baseUrl, id = ''] = address.split('/uploads/');
+    const progress = await callApi('post', '/uploads/{id}/copy', {
+      baseUrl,
+      params: { path: { id } },
+      body: { offset, version: this.#version, start: old, end: old + end - offset },
+      signal: this.#signal,
+    });
+    return progress.offset;
   }
 }

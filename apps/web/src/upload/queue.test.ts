@@ -6,7 +6,7 @@ import { copyName } from './names';
 import { placeOf, UploadQueue, type QueueDeps, type Sending, type Upload } from './queue';
 
 const FOLDER: Place = { path: '/in' };
-const refusal = (code: string) => new Problem({ title: '', status: 0, code, detail: code });
+const refusal = (code: Problem['code']) => new Problem({ title: '', status: 0, code, detail: code });
 
 /** A fake server that stores uploads, except those that `refuses` rejects. */
 class Server implements QueueDeps {
@@ -16,7 +16,7 @@ class Server implements QueueDeps {
   discardUpload = (address: string) => void this.discarded.push(address);
   files: string[] = [];
   folders: string[] = [];
-  refuses = new Map<string, string[]>();
+  refuses = new Map<string, Problem['code'][]>();
   discarded: string[] = [];
   /** Number of files in each request. */
   requests: number[] = [];

@@ -7,7 +7,7 @@ class Server implements UploadTransport {
   calls: string[] = [];
   offset = 0;
 
-  constructor(readonly steps: (number | string)[]) {}
+  constructor(readonly steps: (number | Problem['code'])[]) {}
 
   #next(): number {
     const step = this.steps.shift() ?? 10;

@@ -60,5 +60,5 @@ export async function createFolders(folder: Place, paths: string[][]): Promise<(
     parents: true,
   }));
   const outcomes = await makeChanges(folder, changes);
-  return outcomes.map((outcome) => (outcome.ok ? undefined : new Problem(outcome.problem)));
+  return outcomes.map(({ problem }) => problem && new Problem(problem));
 }

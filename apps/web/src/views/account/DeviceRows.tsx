@@ -1,7 +1,7 @@
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { KeyRound, LogOut, Monitor, Smartphone, Terminal, Trash2 } from 'lucide-react';
 import { removeDevice } from '../../api/account';
-import type { Device } from '../../api/types';
+import type { Device } from '../../api/schema';
 import { formatTime, quoted } from '../../text/text';
 import { IconButton } from '../../ui/Button';
 import { Name } from '../../ui/Name';

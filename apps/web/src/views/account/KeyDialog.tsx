@@ -1,7 +1,7 @@
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
-import { createKey, createToken, type KeyParameters } from '../../api/account';
-import type { Role } from '../../api/types';
+import { createKey, createToken } from '../../api/account';
+import type { KeyParameters, Role } from '../../api/schema';
 import { ROLES } from '../../places/rights';
 import { Choice, Field } from '../../ui/Field';
 import { t } from '../../words/words';

@@ -1,5 +1,5 @@
 import { useState } from 'react';
-import type { NewKey } from '../../api/account';
+import type { NewKey } from '../../api/schema';
 import { Button } from '../../ui/Button';
 import { Dialog } from '../../ui/Dialog';
 import { t } from '../../words/words';

@@ -1,4 +1,4 @@
-import type { NewKey } from '../../api/account';
+import type { NewKey } from '../../api/schema';
 
 type KeyWithEndpoint = NewKey & { endpoint: string };
 

@@ -1,4 +1,4 @@
-import type { Account } from '../../api/administration';
+import type { AccountLine } from '../../api/schema';
 import { Describe } from './Describe';
 import { Quota } from './Quota';
 import { Reset } from './Reset';
@@ -6,7 +6,8 @@ import { SetState, type StateStep } from './SetState';
 
 /** The requested action and its accounts. */
 export type AccountDialogRequest =
-  { what: 'describe' | 'reset'; account: Account } | { what: 'quota' | StateStep; accounts: Account[] };
+  | { what: 'describe' | 'reset'; account: AccountLine }
+  | { what: 'quota' | StateStep; accounts: AccountLine[] };
 
 export function AccountDialog({ dialog, onClose }: { dialog: AccountDialogRequest; onClose: () => void }) {
   switch (dialog.what) {

@@ -1,7 +1,8 @@
 import { useQuery } from '@tanstack/react-query';
 import { Download, ScrollText } from 'lucide-react';
 import { useDeferredValue, useState } from 'react';
-import { fetchAudit, type AuditLine } from '../../api/administration';
+import { fetchAudit } from '../../api/administration';
+import type { AuditLine } from '../../api/schema';
 import { formatFullTime } from '../../text/text';
 import { Button } from '../../ui/Button';
 import { Name } from '../../ui/Name';

@@ -1,7 +1,8 @@
 import { useQuery } from '@tanstack/react-query';
 import { CircleAlert, CircleCheck, Info } from 'lucide-react';
 import { useState } from 'react';
-import { fetchCluster, type Disk, type Node, type Overview } from '../../api/administration';
+import { fetchCluster } from '../../api/administration';
+import type { DiskView, NodeView, Overview } from '../../api/schema';
 import { formatSize } from '../../text/text';
 import { counted, t } from '../../words/words';
 import { QueryResult } from './QueryResult';
@@ -57,7 +58,7 @@ function Dashboard({ overview, time }: Sample) {
   );
 }
 
-function Zones({ nodes: all, traffic }: { nodes: Node[]; traffic: Map<string, Traffic[]> }) {
+function Zones({ nodes: all, traffic }: { nodes: NodeView[]; traffic: Map<string, Traffic[]> }) {
   return (
     <div className="zones">
       {[...Map.groupBy(all, ({ zone }) => zone)].map(([zone, nodes]) => (
@@ -105,7 +106,7 @@ function Health({ problems, notes }: Pick<Overview, 'problems' | 'notes'>) {
 
 function Totals({ overview: { nodes, profile, stored } }: { overview: Overview }) {
   const disks = nodes.flatMap((node) => node.disks);
-  const sum = (of: (disk: Disk) => number) => disks.reduce((total, disk) => total + of(disk), 0);
+  const sum = (of: (disk: DiskView) => number) => disks.reduce((total, disk) => total + of(disk), 0);
   const [used, free] = [sum((disk) => disk.used), sum((disk) => disk.free)];
   const up = nodes.filter((node) => node.is_up).length;
   const good = disks.filter((disk) => !disk.problem).length;

@@ -1,12 +1,12 @@
 import { useState } from 'react';
-import type { Account } from '../../api/administration';
+import type { AccountLine } from '../../api/schema';
 import { quoted } from '../../text/text';
 import { Field } from '../../ui/Field';
 import { t } from '../../words/words';
 import { ConfirmDialog } from '../account/ConfirmDialog';
 import { useStep } from './useStep';
 
-export function Describe({ account, onClose }: { account: Account; onClose: () => void }) {
+export function Describe({ account, onClose }: { account: AccountLine; onClose: () => void }) {
   const [name, setName] = useState(account.name);
   const [email, setEmail] = useState(account.email);
   const change = useStep([account], onClose);

@@ -1,7 +1,8 @@
 import { useQuery } from '@tanstack/react-query';
 import { ChevronRight, UsersRound } from 'lucide-react';
 import { useState } from 'react';
-import { fetchGroups, type Group } from '../../api/administration';
+import { fetchGroups } from '../../api/administration';
+import type { Group } from '../../api/schema';
 import { formatTime } from '../../text/text';
 import { Button } from '../../ui/Button';
 import { Empty } from '../../ui/States';

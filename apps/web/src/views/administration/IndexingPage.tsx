@@ -1,6 +1,7 @@
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
 import { RotateCw } from 'lucide-react';
-import { fetchJobs, retryJobs, type NodeJobReport } from '../../api/administration';
+import { fetchJobs, retryJobs } from '../../api/administration';
+import type { NodeJobReport } from '../../api/schema';
 import { notify, notifyProblem } from '../../state/notices';
 import { formatDuration, formatSize } from '../../text/text';
 import { Button } from '../../ui/Button';

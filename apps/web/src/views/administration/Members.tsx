@@ -1,6 +1,6 @@
 import { UsersRound } from 'lucide-react';
 import { useState } from 'react';
-import type { Member } from '../../api/administration';
+import type { Member } from '../../api/schema';
 import { initialOf } from '../../text/text';
 import { Button } from '../../ui/Button';
 import { Choice } from '../../ui/Field';

@@ -23,7 +23,7 @@ export function NewPerson({ onClose }: { onClose: () => void }) {
       const params = { name: name.trim(), email: email.trim(), quota: bytesOf(gigabytes) };
       const created = await createAccount({ login: login.trim(), ...params });
       const account = { login: created.login, ...params, created: Date.now(), has_codes: false };
-      patch.add({ ...account, state: 'active' });
+      patch.add({ ...account, state: 'active', signed_in: null });
       return created;
     },
   });

@@ -1,11 +1,11 @@
 import { ArrowDown, ArrowUp } from 'lucide-react';
-import type { Disk, Node } from '../../api/administration';
+import type { DiskView, NodeView } from '../../api/schema';
 import { formatSize } from '../../text/text';
 import { t } from '../../words/words';
 import type { Traffic } from './traffic';
 
 /** A node and its disks. Problem descriptions appear above all cards. */
-export function NodeCard({ node, history }: { node: Node; history: Traffic[] }) {
+export function NodeCard({ node, history }: { node: NodeView; history: Traffic[] }) {
   const { id, address, is_up, is_meta, disks } = node;
   const traffic = history.at(-1);
   return (
@@ -62,7 +62,7 @@ function Rate({ icon: Icon, label, bytes }: { icon: typeof ArrowDown; label: str
   );
 }
 
-function DiskBar({ disk: { id, path, problem, used, free } }: { disk: Disk }) {
+function DiskBar({ disk: { id, path, problem, used, free } }: { disk: DiskView }) {
   const name = t('Disk {id}', { id });
   const size = used + free;
   return (

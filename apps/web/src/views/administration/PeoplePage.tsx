@@ -1,6 +1,6 @@
 import { UserPlus, Users } from 'lucide-react';
 import { useDeferredValue, useMemo, useState } from 'react';
-import type { Account } from '../../api/administration';
+import type { AccountLine } from '../../api/schema';
 import { NO_SELECTION, type Selection } from '../../state/selection';
 import { Button } from '../../ui/Button';
 import { Choice } from '../../ui/Field';
@@ -41,7 +41,7 @@ export function PeoplePage() {
 
   const searchText = useDeferredValue(search);
   const rows = useMemo(() => {
-    const isShown = ({ login, name, email, state }: Account) =>
+    const isShown = ({ login, name, email, state }: AccountLine) =>
       (stateFilter === 'present' ? state !== 'deleted' : state === stateFilter) &&
       matchesSearch(searchText, [login, name, email]);
     return sortAccounts((accounts ?? []).filter(isShown), order);
@@ -122,6 +122,6 @@ export function PeoplePage() {
   );
 }
 
-function loginOf({ login }: Account): string {
+function loginOf({ login }: AccountLine): string {
   return login;
 }

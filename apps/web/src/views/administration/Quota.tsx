@@ -1,5 +1,5 @@
 import { useState } from 'react';
-import type { Account } from '../../api/administration';
+import type { AccountLine } from '../../api/schema';
 import { notify } from '../../state/notices';
 import { t } from '../../words/words';
 import { bytesOf, gigabytesOf, QuotaField } from './QuotaField';
@@ -8,7 +8,7 @@ import { describeAccounts } from './SetState';
 import { useStep } from './useStep';
 
 /** Sets the quota of one or more accounts. */
-export function Quota({ accounts, onClose }: { accounts: Account[]; onClose: () => void }) {
+export function Quota({ accounts, onClose }: { accounts: AccountLine[]; onClose: () => void }) {
   const [gigabytes, setGigabytes] = useState(gigabytesOf(accounts[0]?.quota));
   const change = useStep(accounts, () => {
     notify(t('Storage limit updated.'));

@@ -1,5 +1,6 @@
 import { useMutation } from '@tanstack/react-query';
-import { changeAccount, type Account } from '../../api/administration';
+import { changeAccount } from '../../api/administration';
+import type { AccountLine } from '../../api/schema';
 import { quoted } from '../../text/text';
 import { Dialog } from '../../ui/Dialog';
 import { t } from '../../words/words';
@@ -8,7 +9,7 @@ import { ConfirmDialog } from '../account/ConfirmDialog';
 import { usePatchAccounts } from './useAccounts';
 
 /** Resets the account of a locked-out user. */
-export function Reset({ account: { login }, onClose }: { account: Account; onClose: () => void }) {
+export function Reset({ account: { login }, onClose }: { account: AccountLine; onClose: () => void }) {
   const patch = usePatchAccounts();
   const reset = useMutation({
     mutationFn: () => changeAccount(login, { change: 'reset' }),

@@ -1,4 +1,4 @@
-import type { Account } from '../../api/administration';
+import type { AccountLine } from '../../api/schema';
 import { notify } from '../../state/notices';
 import { quoted } from '../../text/text';
 import { counted, t, type Words } from '../../words/words';
@@ -8,7 +8,7 @@ import { useStep } from './useStep';
 export type StateStep = 'disable' | 'enable' | 'delete';
 
 interface Step {
-  state: Account['state'];
+  state: AccountLine['state'];
   title: Words;
   what: string;
   submit: string;
@@ -50,7 +50,7 @@ export function SetState({
   onClose,
 }: {
   step: StateStep;
-  accounts: Account[];
+  accounts: AccountLine[];
   onClose: () => void;
 }) {
   const { state, title, what, submit, done } = STEPS[step];
@@ -74,7 +74,7 @@ export function SetState({
   );
 }
 
-export function describeAccounts(accounts: readonly Account[]): string {
+export function describeAccounts(accounts: readonly AccountLine[]): string {
   const [first] = accounts;
   return accounts.length === 1 && first ? quoted(first.login) : counted(accounts.length, 'account');
 }

@@ -1,5 +1,5 @@
 import { EllipsisVertical } from 'lucide-react';
-import type { Account } from '../../api/administration';
+import type { AccountLine } from '../../api/schema';
 import { formatFullTime, formatSize, formatTime, initialOf } from '../../text/text';
 import { IconButton } from '../../ui/Button';
 import type { Column } from '../../ui/grid/Grid';
@@ -7,13 +7,13 @@ import { Menu, type Action } from '../../ui/Menu';
 import { Name } from '../../ui/Name';
 import { t } from '../../words/words';
 
-const STATES: Record<Account['state'], string> = {
+const STATES: Record<AccountLine['state'], string> = {
   active: t('Active'),
   disabled: t('Disabled'),
   deleted: t('Deleted'),
 };
 
-export function accountColumns(actionsOf: (accounts: Account[]) => Action[]): Column<Account>[] {
+export function accountColumns(actionsOf: (accounts: AccountLine[]) => Action[]): Column<AccountLine>[] {
   return [
     {
       key: 'person',
@@ -50,11 +50,11 @@ export function accountColumns(actionsOf: (accounts: Account[]) => Action[]): Co
   ];
 }
 
-function State({ state }: Pick<Account, 'state'>) {
+function State({ state }: Pick<AccountLine, 'state'>) {
   return <span className={`account-state account-${state}`}>{STATES[state]}</span>;
 }
 
-function Person({ login, name, email, state }: Account) {
+function Person({ login, name, email, state }: AccountLine) {
   const more = [name && login, email !== login && email].filter(Boolean).join(' · ');
   return (
     <span className="person">

@@ -1,15 +1,18 @@
-import type { Account } from '../../api/administration';
+import type { AccountLine } from '../../api/schema';
 
 export type AccountOrder = { by: string; isDescending: boolean };
 
-const VALUES: Record<string, (account: Account) => number> = {
+const VALUES: Record<string, (account: AccountLine) => number> = {
   quota: ({ quota }) => quota ?? Infinity,
   signedIn: ({ signed_in }) => signed_in ?? 0,
   state: ({ state }) => ['active', 'disabled', 'deleted'].indexOf(state),
 };
 
 /** Sorts by the chosen column, then by login. */
-export function sortAccounts(accounts: readonly Account[], { by, isDescending }: AccountOrder): Account[] {
+export function sortAccounts(
+  accounts: readonly AccountLine[],
+  { by, isDescending }: AccountOrder,
+): AccountLine[] {
   const valueOf = VALUES[by] ?? (() => 0);
   const sign = isDescending ? -1 : 1;
   return accounts.toSorted((one, other) => {

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import type { Node } from '../../api/administration';
+import type { NodeView } from '../../api/schema';
 import { trafficBetween, trafficHistory, type Sample } from './traffic';
 
-const sample = (time: number, nodes: Partial<Node>[]) => ({ time, overview: { nodes } }) as Sample;
+const sample = (time: number, nodes: Partial<NodeView>[]) => ({ time, overview: { nodes } }) as Sample;
 
 test('traffic is measured since the last poll, for nodes that have not restarted', () => {
   const before = sample(1000, [

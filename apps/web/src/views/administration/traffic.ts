@@ -1,4 +1,4 @@
-import type { Overview } from '../../api/administration';
+import type { Overview } from '../../api/schema';
 
 /** A timestamped cluster sample. */
 export interface Sample {

@@ -1,5 +1,5 @@
 import { Database, KeyRound, Pencil, Trash2, UserCheck, UserX } from 'lucide-react';
-import type { Account } from '../../api/administration';
+import type { AccountLine } from '../../api/schema';
 import { useSession } from '../../state/session';
 import type { Action } from '../../ui/Menu';
 import { t } from '../../words/words';
@@ -8,7 +8,7 @@ import type { AccountDialogRequest } from './AccountDialog';
 /** The actions available for accounts. Administrators cannot lock themselves out. */
 export function useAccountActions(
   openDialog: (dialog: AccountDialogRequest) => void,
-): (accounts: Account[]) => Action[] {
+): (accounts: AccountLine[]) => Action[] {
   const { login } = useSession();
   return (accounts) => {
     const [account] = accounts;

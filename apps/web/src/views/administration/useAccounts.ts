@@ -1,12 +1,13 @@
 import { useInfiniteQuery, useQueryClient, type InfiniteData } from '@tanstack/react-query';
 import { useEffect, useMemo } from 'react';
-import { fetchAccounts, type Account } from '../../api/administration';
+import { fetchAccounts } from '../../api/administration';
+import type { AccountLine } from '../../api/schema';
 
 const ACCOUNTS = ['accounts'];
 /** More accounts are loaded on request. */
 export const LOAD_COUNT = 5000;
 
-type Pages = InfiniteData<{ accounts: Account[] }>;
+type Pages = InfiniteData<{ accounts: AccountLine[] }>;
 
 /** Loads pages of accounts until there are `wanted`. */
 export function useAccounts(wanted: number) {
@@ -30,7 +31,7 @@ export function useAccounts(wanted: number) {
 export function usePatchAccounts() {
   const client = useQueryClient();
   return useMemo(() => {
-    const patch = (change: (accounts: Account[], index: number) => Account[]) =>
+    const patch = (change: (accounts: AccountLine[], index: number) => AccountLine[]) =>
       client.setQueryData<Pages>(ACCOUNTS, (known) => {
         if (known === undefined) return known;
         const pages = known.pages.map((page, index) => ({
@@ -40,9 +41,9 @@ export function usePatchAccounts() {
         return { ...known, pages };
       });
     return {
-      add: (account: Account) =>
+      add: (account: AccountLine) =>
         patch((accounts, index) => (index === 0 ? [account, ...accounts] : accounts)),
-      change: (logins: readonly string[], changed: Partial<Account>) =>
+      change: (logins: readonly string[], changed: Partial<AccountLine>) =>
         patch((accounts) =>
           accounts.map((each) => (logins.includes(each.login) ? { ...each, ...changed } : each)),
         ),

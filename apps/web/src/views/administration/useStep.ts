@@ -1,12 +1,13 @@
 import { useMutation } from '@tanstack/react-query';
-import { changeAccount, type Account, type AccountStep } from '../../api/administration';
+import { changeAccount } from '../../api/administration';
+import type { AccountLine, AccountStep } from '../../api/schema';
 import { usePatchAccounts } from './useAccounts';
 
 /** Applies a change to each account in turn and shows the results. Stops at the first error. */
-export function useStep(accounts: readonly Account[], onDone: () => void) {
+export function useStep(accounts: readonly AccountLine[], onDone: () => void) {
   const patch = usePatchAccounts();
   return useMutation({
-    mutationFn: async ({ step, changed }: { step: AccountStep; changed: Partial<Account> }) => {
+    mutationFn: async ({ step, changed }: { step: AccountStep; changed: Partial<AccountLine> }) => {
       for (const { login } of accounts) {
         await changeAccount(login, step);
         patch.change([login], changed);

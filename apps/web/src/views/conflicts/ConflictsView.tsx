@@ -3,7 +3,7 @@ import { GitMerge } from 'lucide-react';
 import { useEffect } from 'react';
 import { fetchConflicts, resolveConflict } from '../../api/conflicts';
 import { contentAddress } from '../../api/files';
-import type { ConflictSide, FileConflict, KeptSide } from '../../api/types';
+import type { ConflictSide, FileConflict, KeptSide } from '../../api/schema';
 import { nameOf } from '../../places/place';
 import { refreshFolders } from '../../state/folder';
 import { notify, notifyProblem } from '../../state/notices';

@@ -1,4 +1,4 @@
-import type { Entry } from '../../api/types';
+import type { Entry } from '../../api/schema';
 import { childOf, type Place } from '../../places/place';
 import { useChanges } from '../../state/changes';
 import { quoted } from '../../text/text';

@@ -1,7 +1,7 @@
 import { FolderOpen, LayoutGrid, List, SearchX } from 'lucide-react';
 import { useMemo, useState, type KeyboardEvent, type ReactNode } from 'react';
 import { Problem } from '../../api/problem';
-import type { Entry, Role } from '../../api/types';
+import type { Entry, Role } from '../../api/schema';
 import { childOf, type Place } from '../../places/place';
 import { rightsOf } from '../../places/rights';
 import { goTo } from '../../places/router';

@@ -3,7 +3,7 @@ import { thumbHashToDataURL } from 'thumbhash';
 import { contentAddress } from '../../api/files';
 import { Problem } from '../../api/problem';
 import { fetchImage, hasThumbnail, thumbnailAddress } from '../../api/thumbnails';
-import type { Entry } from '../../api/types';
+import type { Entry } from '../../api/schema';
 import type { Place } from '../../places/place';
 import { TaskLimiter } from '../../state/limiter';
 import { EntryIcon } from '../../ui/Icons';

@@ -1,4 +1,4 @@
-import type { Entry } from '../../api/types';
+import type { Entry } from '../../api/schema';
 import { childOf, type Place } from '../../places/place';
 import { formatSize, formatTime } from '../../text/text';
 import { Name } from '../../ui/Name';

@@ -1,7 +1,7 @@
 import { useInfiniteQuery, useMutation, useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
 import { fetchVersions, makeChange } from '../../api/files';
-import type { Version } from '../../api/types';
+import type { FileVersion } from '../../api/schema';
 import { nameOf, type Place } from '../../places/place';
 import { rightsOf } from '../../places/rights';
 import { useChanges } from '../../state/changes';
@@ -19,7 +19,7 @@ export function VersionsDialog({ file, onClose }: { file: Place; onClose: () => 
   const client = useQueryClient();
   const changes = useChanges();
   const details = useDetails(file);
-  const [compared, compare] = useState<Version>();
+  const [compared, compare] = useState<FileVersion>();
   const queryKey = ['versions', file.ns, file.path];
   const versions = useInfiniteQuery({
     queryKey,

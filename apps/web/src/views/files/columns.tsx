@@ -1,5 +1,5 @@
 import type { MouseEvent } from 'react';
-import type { Entry } from '../../api/types';
+import type { Entry } from '../../api/schema';
 import { childOf, type Place } from '../../places/place';
 import { isPlainClick, ViewLink } from '../../places/router';
 import { formatFullTime, formatSize, formatTime } from '../../text/text';

@@ -1,5 +1,5 @@
 import { useState, type DragEvent, type HTMLAttributes } from 'react';
-import type { Entry } from '../../api/types';
+import type { Entry } from '../../api/schema';
 import { childOf, isSame, isWithin, type Place } from '../../places/place';
 
 interface Dragged {

@@ -1,5 +1,5 @@
 import { useDeferredValue, useMemo, useState } from 'react';
-import type { Entry } from '../../api/types';
+import type { Entry } from '../../api/schema';
 import { foldForSearch } from '../../text/text';
 
 /** Filters entries to those whose names contain every typed word. */

@@ -12,7 +12,7 @@ import {
   Trash2,
 } from 'lucide-react';
 import { contentAddress, zipAddress } from '../../api/files';
-import type { Entry } from '../../api/types';
+import type { Entry } from '../../api/schema';
 import { childOf, nameOf, type Place } from '../../places/place';
 import type { Rights } from '../../places/rights';
 import { goTo } from '../../places/router';

@@ -2,7 +2,7 @@ import { useMutation } from '@tanstack/react-query';
 import { ChevronRight } from 'lucide-react';
 import { useState, type MouseEvent } from 'react';
 import { fetchEntry } from '../../api/files';
-import type { Activity, ActivityKind } from '../../api/history';
+import type { Activity, ActivityKind } from '../../api/schema';
 import { parentOf, isSame, nameOf, type Place } from '../../places/place';
 import { goTo, isPlainClick, ViewLink } from '../../places/router';
 import { initialOf } from '../../text/text';

@@ -2,7 +2,7 @@ import { useQuery } from '@tanstack/react-query';
 import { ArrowRight, FileQuestion } from 'lucide-react';
 import { lazy, Suspense, useState } from 'react';
 import { fetchVersion } from '../../api/history';
-import type { Version } from '../../api/types';
+import type { FileVersion } from '../../api/schema';
 import { nameOf, type Place } from '../../places/place';
 import { Dialog } from '../../ui/Dialog';
 import { Name } from '../../ui/Name';
@@ -21,9 +21,9 @@ const SIZE_MAX = 2_000_000;
 interface Props {
   file: Place;
   mediaType: string;
-  version: Version;
+  version: FileVersion;
   /** Sorted newest first. */
-  versions: readonly Version[];
+  versions: readonly FileVersion[];
   onClose: () => void;
 }
 
@@ -79,7 +79,7 @@ export function CompareDialog({ file, mediaType, version, versions, onClose }: P
   );
 }
 
-function Side({ version: { committed, author } }: { version: Version }) {
+function Side({ version: { committed, author } }: { version: FileVersion }) {
   return (
     <span>
       <strong>{formatDayAndClock(committed)}</strong> <span className="soft">{author}</span>
@@ -89,8 +89,8 @@ function Side({ version: { committed, author } }: { version: Version }) {
 
 interface TextsProps {
   file: Place;
-  older: Version;
-  newer: Version;
+  older: FileVersion;
+  newer: FileVersion;
   isSplit: boolean;
 }
 

@@ -1,7 +1,7 @@
 import { Download, Columns2, Pin, PinOff, RotateCcw } from 'lucide-react';
 import { useState, type SubmitEvent } from 'react';
 import { contentAddress } from '../../api/files';
-import type { Version } from '../../api/types';
+import type { FileVersion } from '../../api/schema';
 import type { Place } from '../../places/place';
 import { formatSize, initialOf } from '../../text/text';
 import { Button, IconButton } from '../../ui/Button';
@@ -13,7 +13,7 @@ import './versions.css';
 
 interface Props {
   file: Place;
-  version: Version;
+  version: FileVersion;
   isNewest: boolean;
   canChange: boolean;
   isBusy: boolean;
@@ -76,7 +76,7 @@ export function VersionRow(props: Props) {
   );
 }
 
-function VersionDetails({ version, isNewest }: { version: Version; isNewest: boolean }) {
+function VersionDetails({ version, isNewest }: { version: FileVersion; isNewest: boolean }) {
   const { committed, author, size, pin } = version;
   return (
     <div className="rows-text">

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Activity, ActivityKind } from '../../api/history';
+import type { Activity, ActivityKind } from '../../api/schema';
 import { groupByDay, currentPathOf } from './activity';
 
 const NOON = new Date('2026-05-04T12:00').getTime();

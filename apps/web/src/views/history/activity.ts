@@ -1,4 +1,4 @@
-import type { Activity } from '../../api/history';
+import type { Activity } from '../../api/schema';
 
 /** Consecutive similar actions by one user, newest first. */
 export interface ActivityItem {

@@ -1,5 +1,5 @@
 import { contentAddress } from '../../api/files';
-import type { Entry } from '../../api/types';
+import type { Entry } from '../../api/schema';
 import { childOf, type Place } from '../../places/place';
 import { ViewLink } from '../../places/router';
 import { formatFullTime, formatSize, formatTime } from '../../text/text';

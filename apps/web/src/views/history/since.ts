@@ -1,4 +1,4 @@
-import type { Entry } from '../../api/types';
+import type { Entry } from '../../api/schema';
 import { t } from '../../words/words';
 
 /** How an entry has changed since the selected time. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Activities, Activity } from '../../api/history';
+import type { Activities, Activity } from '../../api/schema';
 import { earlierOf, findLater } from './steps';
 
 const MINUTE = 60_000;

@@ -1,4 +1,5 @@
-import { fetchActivity, type Activities, type Activity } from '../../api/history';
+import { fetchActivity } from '../../api/history';
+import type { Activities, Activity } from '../../api/schema';
 import type { Place } from '../../places/place';
 
 /** Changes this close together count as one step. */

@@ -1,7 +1,7 @@
 import { keepPreviousData, useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
 import { restoreEntries, fetchPast } from '../../api/history';
 import { Problem } from '../../api/problem';
-import type { Entry } from '../../api/types';
+import type { Entry } from '../../api/schema';
 import type { Place } from '../../places/place';
 import { goTo } from '../../places/router';
 import { refreshFolders } from '../../state/folder';

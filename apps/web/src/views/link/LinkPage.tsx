@@ -4,7 +4,7 @@ import { useEffect, useState } from 'react';
 import { contentAddress, apiBaseOf, zipAddress } from '../../api/files';
 import { Problem } from '../../api/problem';
 import { fetchLinkTarget, openLink } from '../../api/sharing';
-import type { LinkTarget } from '../../api/types';
+import type { Opened } from '../../api/schema';
 import { LiveContext, useLiveConnection } from '../../live/useWatch';
 import { parentOf, withPath, type Place } from '../../places/place';
 import { rightsOf } from '../../places/rights';
@@ -78,15 +78,7 @@ function Password({ token, reason }: { token: string; reason: string }) {
   );
 }
 
-function SharedFolder({
-  place,
-  target,
-  file,
-}: {
-  place: Place;
-  target: LinkTarget;
-  file: Place | undefined;
-}) {
+function SharedFolder({ place, target, file }: { place: Place; target: Opened; file: Place | undefined }) {
   useStrayDrops();
   const client = useQueryClient();
   const live = useLiveConnection(
@@ -129,7 +121,7 @@ function SharedFolder({
   );
 }
 
-function SharedFile({ place, target }: { place: Place; target: LinkTarget }) {
+function SharedFile({ place, target }: { place: Place; target: Opened }) {
   const details = useDetails(place);
   return (
     <main className="gate">

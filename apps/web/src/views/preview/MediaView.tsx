@@ -1,6 +1,6 @@
 import { contentAddress } from '../../api/files';
 import { thumbnailAddress } from '../../api/thumbnails';
-import type { Entry } from '../../api/types';
+import type { Entry } from '../../api/schema';
 import type { Place } from '../../places/place';
 import { EntryIcon } from '../../ui/Icons';
 import './media.css';

@@ -1,6 +1,6 @@
 import { Download } from 'lucide-react';
 import { contentAddress } from '../../api/files';
-import type { Entry } from '../../api/types';
+import type { Entry } from '../../api/schema';
 import type { Place } from '../../places/place';
 import { formatFullTime, formatSize } from '../../text/text';
 import { Button } from '../../ui/Button';

@@ -1,7 +1,7 @@
 import { ChevronLeft, ChevronRight, Download, X } from 'lucide-react';
 import type { Ref } from 'react';
 import { contentAddress } from '../../api/files';
-import type { Entry } from '../../api/types';
+import type { Entry } from '../../api/schema';
 import { nameOf, type Place } from '../../places/place';
 import { formatSize } from '../../text/text';
 import { IconButton } from '../../ui/Button';

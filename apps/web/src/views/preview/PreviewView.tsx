@@ -1,7 +1,7 @@
 import { FileX } from 'lucide-react';
 import { useEffect, useState, type ReactNode } from 'react';
 import { Problem } from '../../api/problem';
-import type { Entry, Role } from '../../api/types';
+import type { Entry, Role } from '../../api/schema';
 import type { View } from '../../places/address';
 import { parentOf, childOf, nameOf, type Place } from '../../places/place';
 import { rightsOf } from '../../places/rights';

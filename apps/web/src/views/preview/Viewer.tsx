@@ -1,5 +1,5 @@
 import { lazy, Suspense, useState } from 'react';
-import type { Entry } from '../../api/types';
+import type { Entry } from '../../api/schema';
 import type { Place } from '../../places/place';
 import { Loading } from '../../ui/States';
 import { t } from '../../words/words';

@@ -1,5 +1,5 @@
 import { RENDERED } from '../../api/thumbnails';
-import type { Entry } from '../../api/types';
+import type { Entry } from '../../api/schema';
 
 /** The viewer to use for a file; `other` shows only its name. */
 export type ViewerKind = 'picture' | 'video' | 'audio' | 'pdf' | 'markdown' | 'table' | 'text' | 'other';

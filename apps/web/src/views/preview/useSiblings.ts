@@ -1,6 +1,6 @@
 import { useEffect, useMemo } from 'react';
 import { pictureAddress } from '../../api/thumbnails';
-import type { Entry } from '../../api/types';
+import type { Entry } from '../../api/schema';
 import { parentOf, childOf, nameOf, type Place } from '../../places/place';
 import { useFolder } from '../../state/folder';
 import { sorted } from '../../state/sorting';

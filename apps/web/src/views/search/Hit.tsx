@@ -1,4 +1,4 @@
-import type { FileMatch } from '../../api/types';
+import type { FileMatch } from '../../api/schema';
 import { parentOf, namesOf, type Place } from '../../places/place';
 import { ViewLink } from '../../places/router';
 import { formatFullTime, formatSize, formatTime, BIDI_AND_CONTROLS } from '../../text/text';

@@ -2,7 +2,7 @@ import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { Search, SearchX } from 'lucide-react';
 import { useEffect, useEffectEvent, useState, type KeyboardEvent } from 'react';
 import { fetchMatches, HIT_COUNT_MAX } from '../../api/search';
-import type { Matches } from '../../api/types';
+import type { Matches } from '../../api/schema';
 import type { Place } from '../../places/place';
 import { replaceView } from '../../places/router';
 import { hasFilter, writeTerms, type Terms } from '../../places/terms';

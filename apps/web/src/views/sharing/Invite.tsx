@@ -1,5 +1,5 @@
 import { useState, type SubmitEvent } from 'react';
-import type { Role } from '../../api/types';
+import type { Role } from '../../api/schema';
 import { ROLES } from '../../places/rights';
 import { Button } from '../../ui/Button';
 import { Choice } from '../../ui/Field';

@@ -1,6 +1,6 @@
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { fetchShared, leaveFolder } from '../../api/sharing';
-import type { SharedFolder } from '../../api/types';
+import type { SharedFolder } from '../../api/schema';
 import { notify } from '../../state/notices';
 import { quoted } from '../../text/text';
 import { Button } from '../../ui/Button';

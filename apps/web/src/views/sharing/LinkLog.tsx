@@ -1,15 +1,15 @@
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { fetchLinkLog } from '../../api/sharing';
-import type { ShareLink } from '../../api/types';
+import type { Link } from '../../api/schema';
 import { formatTime } from '../../text/text';
 import { Loading, ProblemLine } from '../../ui/States';
 import { t } from '../../words/words';
 
-const ACTION_LABELS = { download: t('Downloaded'), upload: t('Uploaded') };
+const ACTION_LABELS: Record<string, string> = { download: t('Downloaded'), upload: t('Uploaded') };
 
 /** A link's recent activity, loaded on demand. */
-export function LinkLog({ link: { id, download_count } }: { link: ShareLink }) {
+export function LinkLog({ link: { id, download_count } }: { link: Link }) {
   const [isOpen, setOpen] = useState(false);
   const log = useQuery({
     queryKey: ['link-log', id, download_count],

@@ -2,7 +2,7 @@ import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
 import { Link2, Link2Off } from 'lucide-react';
 import { useState, type SubmitEvent } from 'react';
 import { createLink, fetchLinks, removeLink, type NewLink } from '../../api/sharing';
-import type { LinkRole, ShareLink } from '../../api/types';
+import type { Link, Role } from '../../api/schema';
 import type { Place } from '../../places/place';
 import { ROLES } from '../../places/rights';
 import { refreshFolders } from '../../state/folder';
@@ -73,7 +73,7 @@ export function Links({ place, isFolder }: { place: Place; isFolder: boolean }) 
   );
 }
 
-function LinkDetails({ link }: { link: ShareLink }) {
+function LinkDetails({ link }: { link: Link }) {
   const { role, created, expires, has_password, download_limit, download_count } = link;
   const downloads = counted(download_count, 'download');
   const more = [
@@ -100,11 +100,11 @@ interface FormProps {
 }
 
 function NewLinkForm({ isFolder, error, isBusy, onCancel, onCreate }: FormProps) {
-  const [role, setRole] = useState<LinkRole>('viewer');
+  const [role, setRole] = useState<Role>('viewer');
   const [expiry, setExpiry] = useState<(typeof EXPIRY_CHOICES)[number][0]>('');
   const [password, setPassword] = useState('');
   const [limit, setLimit] = useState('');
-  const roles: LinkRole[] = isFolder ? ['viewer', 'uploader', 'editor'] : ['viewer'];
+  const roles: Role[] = isFolder ? ['viewer', 'uploader', 'editor'] : ['viewer'];
   const send = (event: SubmitEvent) => {
     event.preventDefault();
     onCreate({

@@ -1,5 +1,5 @@
 import { useState } from 'react';
-import type { Role } from '../../api/types';
+import type { Role } from '../../api/schema';
 import type { Place } from '../../places/place';
 import { notify } from '../../state/notices';
 import { useSession } from '../../state/session';

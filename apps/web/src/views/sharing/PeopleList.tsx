@@ -1,6 +1,5 @@
 import { useState } from 'react';
-import type { Access } from '../../api/sharing';
-import type { Role } from '../../api/types';
+import type { Access, Role } from '../../api/schema';
 import { ROLES } from '../../places/rights';
 import { Field } from '../../ui/Field';
 import { counted, t } from '../../words/words';

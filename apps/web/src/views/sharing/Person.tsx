@@ -1,6 +1,6 @@
 import { ChevronDown, UserMinus } from 'lucide-react';
 import { useState } from 'react';
-import type { Grant, Role } from '../../api/types';
+import type { AccessLine, Role } from '../../api/schema';
 import { ROLES } from '../../places/rights';
 import { formatTime } from '../../text/text';
 import { IconButton } from '../../ui/Button';
@@ -12,7 +12,7 @@ import { GRANTABLE_ROLES } from './roles';
 
 interface Props {
   ns: string;
-  grant: Grant;
+  grant: AccessLine;
   isBusy: boolean;
   /** `null` removes access. */
   onRole: (role: Role | null) => void;

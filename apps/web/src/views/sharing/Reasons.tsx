@@ -1,6 +1,7 @@
 import { useQuery } from '@tanstack/react-query';
 import { useState, type SubmitEvent } from 'react';
-import { fetchReasons, type AccessReason } from '../../api/sharing';
+import { fetchReasons } from '../../api/sharing';
+import type { AccessReason } from '../../api/schema';
 import { formatTime } from '../../text/text';
 import { Button } from '../../ui/Button';
 import { Field } from '../../ui/Field';

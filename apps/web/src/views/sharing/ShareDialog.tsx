@@ -1,4 +1,4 @@
-import type { Entry } from '../../api/types';
+import type { Entry } from '../../api/schema';
 import type { Place } from '../../places/place';
 import { quoted } from '../../text/text';
 import { Dialog } from '../../ui/Dialog';

@@ -2,7 +2,7 @@ import { useQuery } from '@tanstack/react-query';
 import { LogOut, Users } from 'lucide-react';
 import { useEffect, useState } from 'react';
 import { fetchShared } from '../../api/sharing';
-import type { SharedFolder } from '../../api/types';
+import type { SharedFolder } from '../../api/schema';
 import { ViewLink } from '../../places/router';
 import { IconButton } from '../../ui/Button';
 import { EntryIcon } from '../../ui/Icons';

@@ -1,4 +1,4 @@
-import type { Role } from '../../api/types';
+import type { Role } from '../../api/schema';
 import { ROLES } from '../../places/rights';
 import { t } from '../../words/words';
 

@@ -1,6 +1,6 @@
 import { useQuery, useQueryClient } from '@tanstack/react-query';
-import { fetchGroups, type Access } from '../../api/sharing';
-import type { SharedFolder } from '../../api/types';
+import { fetchGroups } from '../../api/administration';
+import type { Access, SharedFolder } from '../../api/schema';
 
 /** Groups, plus the users seen in any access list so far. */
 export function useKnownRecipients(): string[] {

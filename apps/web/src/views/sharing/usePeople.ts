@@ -2,14 +2,12 @@ import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
 import { Problem } from '../../api/problem';
 import { changeAccess, closeFolder, fetchAccess, makeShareable } from '../../api/sharing';
-import type { Role } from '../../api/types';
+import type * as schema from '../../api/schema';
 import type { Place } from '../../places/place';
 import { refreshFolders } from '../../state/folder';
 
-export interface RoleChange {
-  who: string;
-  role: Role | null;
-}
+/** A `null` role revokes access. */
+export type RoleChange = Required<schema.RoleChange>;
 
 /** A rejected grant. */
 export interface Refused extends RoleChange {

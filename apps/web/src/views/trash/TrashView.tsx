@@ -3,7 +3,7 @@ import { FolderInput, RotateCcw, Trash2 } from 'lucide-react';
 import { useEffect, useMemo, useState } from 'react';
 import { fetchTrash } from '../../api/files';
 import { Problem } from '../../api/problem';
-import type { Removed } from '../../api/types';
+import type { Removed } from '../../api/schema';
 import { useWatch } from '../../live/useWatch';
 import { parentOf, nameOf, type Place } from '../../places/place';
 import { useChanges } from '../../state/changes';

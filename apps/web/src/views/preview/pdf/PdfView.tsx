@@ -3,7 +3,7 @@ import { ZoomIn, ZoomOut } from 'lucide-react';
 import type { PDFDocumentProxy } from 'pdfjs-dist';
 import { useEffect, useLayoutEffect, useRef, useState } from 'react';
 import { contentAddress } from '../../../api/files';
-import type { Entry } from '../../../api/types';
+import type { Entry } from '../../../api/schema';
 import type { Place } from '../../../places/place';
 import { IconButton } from '../../../ui/Button';
 import { Loading } from '../../../ui/States';

@@ -1,6 +1,6 @@
 import { ZoomIn, ZoomOut } from 'lucide-react';
 import { useState, type CSSProperties } from 'react';
-import type { Entry } from '../../../api/types';
+import type { Entry } from '../../../api/schema';
 import type { Place } from '../../../places/place';
 import { IconButton } from '../../../ui/Button';
 import { Loading } from '../../../ui/States';

@@ -1,7 +1,7 @@
 import { useEffect, useEffectEvent, useState } from 'react';
 import { fetchBytes } from '../../../api/text';
 import { pictureAddress } from '../../../api/thumbnails';
-import type { Entry } from '../../../api/types';
+import type { Entry } from '../../../api/schema';
 import type { Place } from '../../../places/place';
 
 /**

@@ -2,7 +2,7 @@ import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { useCallback, useEffect, useEffectEvent, useRef, useState } from 'react';
 import { Problem } from '../../../api/problem';
 import { fetchBytes, storeBytes, type Condition } from '../../../api/text';
-import type { Entry } from '../../../api/types';
+import type { Entry } from '../../../api/schema';
 import { parentOf, type Place } from '../../../places/place';
 import { goTo } from '../../../places/router';
 import { fetchEntry } from '../../../api/files';

@@ -1,6 +1,6 @@
 import { Pencil } from 'lucide-react';
 import { useState } from 'react';
-import type { Entry } from '../../../api/types';
+import type { Entry } from '../../../api/schema';
 import type { Place } from '../../../places/place';
 import { formatSize } from '../../../text/text';
 import { IconButton } from '../../../ui/Button';

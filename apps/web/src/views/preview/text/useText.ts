@@ -1,6 +1,6 @@
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { fetchBytes } from '../../../api/text';
-import type { Entry } from '../../../api/types';
+import type { Entry } from '../../../api/schema';
 import type { Place } from '../../../places/place';
 import { decode } from './encoding';
 
