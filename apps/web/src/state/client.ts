@@ -1,6 +1,6 @@
 import { MutationCache, QueryCache, QueryClient } from '@tanstack/react-query';
 import { Problem } from '../api/problem';
-import { SESSION } from './session';
+import { keys } from './keys';
 
 const TRIES_MAX = 3;
 
@@ -8,7 +8,7 @@ const TRIES_MAX = 3;
 export function createClient(): QueryClient {
   const onError = (error: Error) => {
     if (error instanceof Problem && error.code === 'sign_in_needed')
-      void client.invalidateQueries({ queryKey: SESSION });
+      void client.invalidateQueries({ queryKey: keys.session });
   };
   const client: QueryClient = new QueryClient({
     queryCache: new QueryCache({ onError }),

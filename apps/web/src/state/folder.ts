@@ -4,6 +4,7 @@ import { fetchEntries, fetchEntry } from '../api/files';
 import type { Entry } from '../api/schema';
 import { useWatch } from '../live/useWatch';
 import type { Place } from '../places/place';
+import { keys } from './keys';
 
 export interface Folder {
   /** The journal position of this state. Later states have higher numbers. */
@@ -17,14 +18,10 @@ export interface Folder {
 /** Larger folders are refetched only on a live update, not on every visit. */
 const REFETCH_COUNT_MAX = 5000;
 
-export function folderKey(place: Place) {
-  return ['folder', place.link, place.ns, place.path] as const;
-}
-
 /** A folder with all its entries, kept up to date. */
 export function useFolder(place: Place) {
   const client = useQueryClient();
-  const queryKey = folderKey(place);
+  const queryKey = keys.folder(place);
   const query = useQuery({
     queryKey,
     queryFn: ({ signal }) =>
@@ -53,7 +50,7 @@ function useRefetchOnUpdate(
     handled.current = update;
     if (update.seq === undefined || update.seq > (data?.seq ?? 0)) void refetch();
     // Permissions may have changed even if no file has.
-    void client.invalidateQueries({ queryKey: ['details'] });
+    void client.invalidateQueries({ queryKey: keys.allDetails });
   }, [update, data, isFetching, refetch, client]);
 }
 
@@ -80,7 +77,7 @@ async function readFolder(place: Place, signal: AbortSignal, show: (part: Folder
 /** A folder's details, including the user's role. */
 export function useDetails(place: Place) {
   return useQuery({
-    queryKey: ['details', place.link, place.ns, place.path],
+    queryKey: keys.details(place),
     queryFn: ({ signal }) => fetchEntry(place, signal),
   });
 }
@@ -91,7 +88,7 @@ export function patchFolder(
   place: Place,
   change: (entries: readonly Entry[]) => Entry[],
 ) {
-  client.setQueryData<Folder>(folderKey(place), (folder) => {
+  client.setQueryData<Folder>(keys.folder(place), (folder) => {
     if (folder === undefined) return folder;
     const entries = change(folder.entries);
     return { ...folder, entries, count: folder.count + entries.length - folder.entries.length };
@@ -100,6 +97,6 @@ export function patchFolder(
 
 /** Refetches all displayed folder data. */
 export function refreshFolders(client: QueryClient): Promise<unknown> {
-  const keys = [['folder'], ['details'], ['session'], ['trash']];
-  return Promise.all(keys.map((queryKey) => client.invalidateQueries({ queryKey })));
+  const stale = [keys.allFolders, keys.allDetails, keys.session, keys.allTrash];
+  return Promise.all(stale.map((queryKey) => client.invalidateQueries({ queryKey })));
 }

@@ -2,11 +2,10 @@ import { useQuery, useQueryClient } from '@tanstack/react-query';
 import { createContext, use } from 'react';
 import { fetchSession, signOut } from '../api/account';
 import type { Session } from '../api/schema';
+import { keys } from './keys';
 import { notifyProblem } from './notices';
 import { clearCachedResponses } from './offline';
 import { forgetPush } from './push';
-
-export const SESSION = ['session'];
 
 /** `isExpired` means that the page is waiting for the user to sign in again. */
 type CachedSession = Session & { isExpired?: boolean };
@@ -15,10 +14,10 @@ type CachedSession = Session & { isExpired?: boolean };
 export function useSessionQuery() {
   const client = useQueryClient();
   return useQuery({
-    queryKey: SESSION,
+    queryKey: keys.session,
     queryFn: async ({ signal }): Promise<CachedSession | null> => {
       const session = await fetchSession(signal);
-      const cached = client.getQueryData<CachedSession | null>(SESSION);
+      const cached = client.getQueryData<CachedSession | null>(keys.session);
       return session ?? (cached ? { ...cached, isExpired: true } : null);
     },
     staleTime: 10_000,
@@ -48,7 +47,7 @@ export function useSignOut() {
     }
     void forgetPush();
     await clearCachedResponses();
-    client.setQueryData(SESSION, null);
-    client.removeQueries({ predicate: ({ queryKey }) => queryKey[0] !== SESSION[0] });
+    client.setQueryData(keys.session, null);
+    client.removeQueries({ predicate: ({ queryKey }) => queryKey[0] !== keys.session[0] });
   };
 }

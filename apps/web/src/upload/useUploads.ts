@@ -1,7 +1,8 @@
 import { useQueryClient, type QueryClient } from '@tanstack/react-query';
 import { createContext, use, useEffect, useState, useSyncExternalStore } from 'react';
 import { refreshFolders } from '../state/folder';
-import { SESSION, SessionContext } from '../state/session';
+import { keys } from '../state/keys';
+import { SessionContext } from '../state/session';
 import { UploadStore, type SavedUpload } from './saved';
 import { UploadQueue, type Upload } from './queue';
 import { createFolders, sendFiles } from './send';
@@ -119,7 +120,7 @@ export function useNewUploads(): Uploads {
     uploads.start().catch(() => undefined);
     return () => {
       window.removeEventListener('beforeunload', confirmLeave);
-      uploads.end(client.getQueryData(SESSION) === null);
+      uploads.end(client.getQueryData(keys.session) === null);
     };
   }, [uploads, client]);
   return uploads;

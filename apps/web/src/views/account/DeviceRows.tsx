@@ -2,6 +2,7 @@ import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { KeyRound, LogOut, Monitor, Smartphone, Terminal, Trash2 } from 'lucide-react';
 import { removeDevice } from '../../api/account';
 import type { Device } from '../../api/schema';
+import { keys } from '../../state/keys';
 import { formatTime, quoted } from '../../text/text';
 import { IconButton } from '../../ui/Button';
 import { Name } from '../../ui/Name';
@@ -16,7 +17,7 @@ export function DeviceRows({ devices, label }: { devices: Device[]; label: strin
   const client = useQueryClient();
   const remove = useMutation({
     mutationFn: removeDevice,
-    onSettled: () => client.invalidateQueries({ queryKey: ['devices'] }),
+    onSettled: () => client.invalidateQueries({ queryKey: keys.devices }),
   });
   if (devices.length === 0) return null;
   return (

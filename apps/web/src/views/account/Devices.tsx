@@ -1,5 +1,6 @@
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
 import { fetchDevices, removeOtherDevices } from '../../api/account';
+import { keys } from '../../state/keys';
 import { Button } from '../../ui/Button';
 import { Failed, Loading, ProblemLine } from '../../ui/States';
 import { t } from '../../words/words';
@@ -9,10 +10,10 @@ import { Section } from './Section';
 /** The user's signed-in devices. */
 export function Devices() {
   const client = useQueryClient();
-  const devices = useQuery({ queryKey: ['devices'], queryFn: fetchDevices });
+  const devices = useQuery({ queryKey: keys.devices, queryFn: fetchDevices });
   const removeOthers = useMutation({
     mutationFn: removeOtherDevices,
-    onSuccess: () => client.invalidateQueries({ queryKey: ['devices'] }),
+    onSuccess: () => client.invalidateQueries({ queryKey: keys.devices }),
   });
   const machines = devices.data?.filter(({ kind }) => kind === 'device') ?? [];
   return (

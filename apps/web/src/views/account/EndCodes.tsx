@@ -1,8 +1,8 @@
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
 import { endCodes } from '../../api/account';
+import { keys } from '../../state/keys';
 import { notify } from '../../state/notices';
-import { SESSION } from '../../state/session';
 import { t } from '../../words/words';
 import { ConfirmDialog } from './ConfirmDialog';
 import { CodeField } from './CodeField';
@@ -13,7 +13,7 @@ export function EndCodes({ onClose }: { onClose: () => void }) {
   const end = useMutation({
     mutationFn: () => endCodes(code.trim()),
     onSuccess: async () => {
-      await client.invalidateQueries({ queryKey: SESSION });
+      await client.invalidateQueries({ queryKey: keys.session });
       notify(t('2FA is off. You only need your password to sign in.'));
       onClose();
     },

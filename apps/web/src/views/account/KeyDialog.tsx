@@ -3,6 +3,7 @@ import { useState } from 'react';
 import { createKey, createToken } from '../../api/account';
 import type { KeyParameters, Role } from '../../api/schema';
 import { ROLES } from '../../places/rights';
+import { keys } from '../../state/keys';
 import { Choice, Field } from '../../ui/Field';
 import { t } from '../../words/words';
 import { ConfirmDialog } from './ConfirmDialog';
@@ -31,7 +32,7 @@ export function KeyDialog({ kind, onClose }: { kind: KeyKind; onClose: () => voi
   const [name, setName] = useState('');
   const [role, setRole] = useState<Role | ''>('');
   const [expiry, setExpiry] = useState<(typeof EXPIRY_CHOICES)[number][0]>('');
-  const onSuccess = () => client.invalidateQueries({ queryKey: ['devices'] });
+  const onSuccess = () => client.invalidateQueries({ queryKey: keys.devices });
   const key = useMutation({ mutationFn: createKey, onSuccess });
   const token = useMutation({ mutationFn: createToken, onSuccess });
   const create = kind === 'key' ? key : token;

@@ -2,6 +2,7 @@ import { useQuery } from '@tanstack/react-query';
 import { KeyRound, Terminal } from 'lucide-react';
 import { useState } from 'react';
 import { fetchDevices } from '../../api/account';
+import { keys } from '../../state/keys';
 import { Button } from '../../ui/Button';
 import { t } from '../../words/words';
 import { DeviceRows } from './DeviceRows';
@@ -10,7 +11,7 @@ import { Section } from './Section';
 
 /** API tokens and S3 access keys. */
 export function Keys() {
-  const devices = useQuery({ queryKey: ['devices'], queryFn: fetchDevices });
+  const devices = useQuery({ queryKey: keys.devices, queryFn: fetchDevices });
   const [dialog, openDialog] = useState<KeyKind>();
   return (
     <Section

@@ -1,7 +1,7 @@
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
 import { prepareCodes, startCodes } from '../../api/account';
-import { SESSION } from '../../state/session';
+import { keys } from '../../state/keys';
 import { Dialog } from '../../ui/Dialog';
 import { Failed, Loading } from '../../ui/States';
 import { t } from '../../words/words';
@@ -16,7 +16,7 @@ export function NewCodes({ onClose }: { onClose: () => void }) {
   const client = useQueryClient();
   const [code, setCode] = useState('');
   const prepared = useQuery({
-    queryKey: ['codes'],
+    queryKey: keys.codes,
     queryFn: prepareCodes,
     staleTime: Infinity,
     // Do not cache the secret after the dialog closes.
@@ -24,7 +24,7 @@ export function NewCodes({ onClose }: { onClose: () => void }) {
   });
   const start = useMutation({
     mutationFn: (sealed: string) => startCodes(code.trim(), sealed),
-    onSuccess: () => client.invalidateQueries({ queryKey: SESSION }),
+    onSuccess: () => client.invalidateQueries({ queryKey: keys.session }),
   });
   if (start.data !== undefined) return <RecoveryCodes codes={start.data} onClose={onClose} />;
   const title = t('Turn on 2FA');

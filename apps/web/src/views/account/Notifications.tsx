@@ -1,5 +1,6 @@
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { Problem } from '../../api/problem';
+import { keys } from '../../state/keys';
 import { fetchPushState, turnOffPush, turnOnPush, type PushState } from '../../state/push';
 import { Button } from '../../ui/Button';
 import { Failed, Loading, ProblemLine } from '../../ui/States';
@@ -23,7 +24,7 @@ export function Notifications() {
     error,
     isPending,
     refetch,
-  } = useQuery({ queryKey: ['push'], queryFn: fetchPushState });
+  } = useQuery({ queryKey: keys.push, queryFn: fetchPushState });
   const toggle = useMutation({
     mutationFn: (from: PushState) => (from.status === 'off' ? turnOnPush(from.serverKey) : turnOffPush()),
     onSettled: () => refetch(),

@@ -1,6 +1,7 @@
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { useState, type SubmitEvent } from 'react';
 import { changePassword } from '../../api/account';
+import { keys } from '../../state/keys';
 import { notify } from '../../state/notices';
 import { useSession } from '../../state/session';
 import { Button } from '../../ui/Button';
@@ -20,7 +21,7 @@ export function Password() {
       setOld('');
       setChosen('');
       notify(t('Password changed. You have been signed out everywhere else.'));
-      void client.invalidateQueries({ queryKey: ['devices'] });
+      void client.invalidateQueries({ queryKey: keys.devices });
     },
   });
   const send = (event: SubmitEvent) => {

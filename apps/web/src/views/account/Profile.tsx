@@ -1,8 +1,9 @@
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { useState, type SubmitEvent } from 'react';
 import { changeProfile } from '../../api/account';
+import { keys } from '../../state/keys';
 import { notify } from '../../state/notices';
-import { SESSION, useSession } from '../../state/session';
+import { useSession } from '../../state/session';
 import { Button } from '../../ui/Button';
 import { Field } from '../../ui/Field';
 import { ProblemLine } from '../../ui/States';
@@ -19,7 +20,7 @@ export function Profile() {
   const change = useMutation({
     mutationFn: () => changeProfile(profile),
     onSuccess: async () => {
-      await client.invalidateQueries({ queryKey: SESSION });
+      await client.invalidateQueries({ queryKey: keys.session });
       notify(t('Profile saved.'));
     },
   });

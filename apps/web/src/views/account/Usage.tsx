@@ -2,6 +2,7 @@ import { useQuery } from '@tanstack/react-query';
 import { fetchUsage } from '../../api/account';
 import { HOME } from '../../places/place';
 import { ViewLink } from '../../places/router';
+import { keys } from '../../state/keys';
 import { formatSize } from '../../text/text';
 import { ProblemLine } from '../../ui/States';
 import { t } from '../../words/words';
@@ -9,7 +10,7 @@ import './usage.css';
 
 /** A breakdown of storage usage. Computed on demand, which takes seconds for many files. */
 export function Usage() {
-  const usage = useQuery({ queryKey: ['usage'], queryFn: fetchUsage, refetchOnWindowFocus: false });
+  const usage = useQuery({ queryKey: keys.usage, queryFn: fetchUsage, refetchOnWindowFocus: false });
   if (usage.error) return <ProblemLine error={usage.error} />;
   if (usage.data === undefined) {
     return (

@@ -3,6 +3,7 @@ import { Download, ScrollText } from 'lucide-react';
 import { useDeferredValue, useState } from 'react';
 import { fetchAudit } from '../../api/administration';
 import type { AuditLine } from '../../api/schema';
+import { keys } from '../../state/keys';
 import { formatFullTime } from '../../text/text';
 import { Button } from '../../ui/Button';
 import { Name } from '../../ui/Name';
@@ -25,7 +26,7 @@ const TIME = new Intl.DateTimeFormat(undefined, {
 
 /** The audit log page. */
 export function AuditPage() {
-  const audit = useQuery({ queryKey: ['audit'], queryFn: fetchAudit });
+  const audit = useQuery({ queryKey: keys.audit, queryFn: fetchAudit });
   const [search, setSearch] = useState('');
   const searchText = useDeferredValue(search);
   const isShown = ({ who, from, action, target, detail }: AuditLine) =>

@@ -3,6 +3,7 @@ import { CircleAlert, CircleCheck, Info } from 'lucide-react';
 import { useState } from 'react';
 import { fetchCluster } from '../../api/administration';
 import type { DiskView, NodeView, Overview } from '../../api/schema';
+import { keys } from '../../state/keys';
 import { formatSize } from '../../text/text';
 import { counted, t } from '../../words/words';
 import { QueryResult } from './QueryResult';
@@ -20,7 +21,7 @@ const SAMPLES = 60;
 /** The cluster overview, refreshed while it is open. */
 export function ClusterPage() {
   const cluster = useQuery({
-    queryKey: ['cluster'],
+    queryKey: keys.cluster,
     queryFn: fetchCluster,
     refetchInterval: ({ state }) => (state.dataUpdateCount < 2 ? FIRST_PERIOD : PERIOD),
   });

@@ -3,6 +3,7 @@ import { Trash2 } from 'lucide-react';
 import { useState } from 'react';
 import { changeMembers, fetchMembers, removeGroup } from '../../api/administration';
 import { Problem, toProblem } from '../../api/problem';
+import { keys } from '../../state/keys';
 import { notify } from '../../state/notices';
 import { quoted } from '../../text/text';
 import { Button } from '../../ui/Button';
@@ -23,7 +24,7 @@ export interface MemberChange {
 /** A group's members and managers. */
 export function GroupDialog({ group, onClose }: { group: string; onClose: () => void }) {
   const client = useQueryClient();
-  const queryKey = ['members', group];
+  const queryKey = keys.members(group);
   const members = useQuery({ queryKey, queryFn: () => fetchMembers(group) });
   const change = useMutation({
     mutationFn: async (update: MemberChange) => {
@@ -36,7 +37,7 @@ export function GroupDialog({ group, onClose }: { group: string; onClose: () => 
     onSettled: () =>
       Promise.all([
         client.invalidateQueries({ queryKey }),
-        client.invalidateQueries({ queryKey: ['groups'] }),
+        client.invalidateQueries({ queryKey: keys.groups }),
       ]),
   });
   const [isDeleting, setDeleting] = useState(false);
@@ -63,7 +64,7 @@ function DeleteGroup({ group, onBack, onClose }: { group: string; onBack: () => 
   const remove = useMutation({
     mutationFn: () => removeGroup(group),
     onSuccess: () => {
-      void client.invalidateQueries({ queryKey: ['groups'] });
+      void client.invalidateQueries({ queryKey: keys.groups });
       notify(t('Deleted the group {name}.', { name: quoted(group) }));
       onClose();
     },

@@ -3,6 +3,7 @@ import { ChevronRight, UsersRound } from 'lucide-react';
 import { useState } from 'react';
 import { fetchGroups } from '../../api/administration';
 import type { Group } from '../../api/schema';
+import { keys } from '../../state/keys';
 import { formatTime } from '../../text/text';
 import { Button } from '../../ui/Button';
 import { Empty } from '../../ui/States';
@@ -19,7 +20,7 @@ const ADMINISTRATORS = 'cloudsync-administrators';
 
 /** The group list page. */
 export function GroupsPage() {
-  const groups = useQuery({ queryKey: ['groups'], queryFn: fetchGroups });
+  const groups = useQuery({ queryKey: keys.groups, queryFn: fetchGroups });
   const [search, setSearch] = useState('');
   const [opened, open] = useState<string>();
   const [isCreating, setCreating] = useState(false);

@@ -2,6 +2,7 @@ import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
 import { RotateCw } from 'lucide-react';
 import { fetchJobs, retryJobs } from '../../api/administration';
 import type { NodeJobReport } from '../../api/schema';
+import { keys } from '../../state/keys';
 import { notify, notifyProblem } from '../../state/notices';
 import { formatDuration, formatSize } from '../../text/text';
 import { Button } from '../../ui/Button';
@@ -11,11 +12,10 @@ import { QueryResult } from './QueryResult';
 import './indexing.css';
 
 const PERIOD = 3000;
-const KEY = ['jobs'];
 
 /** Each node's work on the search index and thumbnails, and the files that could not be read. */
 export function IndexingPage() {
-  const jobs = useQuery({ queryKey: KEY, queryFn: fetchJobs, refetchInterval: PERIOD });
+  const jobs = useQuery({ queryKey: keys.jobs, queryFn: fetchJobs, refetchInterval: PERIOD });
   return (
     // Focusable, so that it can be scrolled by keyboard.
     <div className="administration-page indexing" role="region" aria-label={t('Jobs')} tabIndex={0}>
@@ -77,7 +77,7 @@ function Failures({ nodes }: { nodes: NodeJobReport[] }) {
   const retry = useMutation({
     mutationFn: retryJobs,
     onSuccess: (jobs) => {
-      client.setQueryData(KEY, jobs);
+      client.setQueryData(keys.jobs, jobs);
       notify(t('The failed files are queued again.'));
     },
     onError: notifyProblem,

@@ -2,6 +2,7 @@ import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { fetchMaintenance } from '../../api/administration';
 import type { GcState } from '../../api/schema';
+import { keys } from '../../state/keys';
 import { formatSize, formatTime } from '../../text/text';
 import { language, t, type Words } from '../../words/words';
 
@@ -18,7 +19,7 @@ const GC_STATES = {
 /** Repair, garbage collection and backups. */
 export function Jobs({ inPlace }: { inPlace: number }) {
   const { data, isError } = useQuery({
-    queryKey: ['maintenance'],
+    queryKey: keys.maintenance,
     queryFn: fetchMaintenance,
     refetchInterval: PERIOD,
   });

@@ -1,6 +1,7 @@
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
 import { createGroup } from '../../api/administration';
+import { keys } from '../../state/keys';
 import { t } from '../../words/words';
 import { ConfirmDialog } from '../account/ConfirmDialog';
 import { NameField } from './NameField';
@@ -16,7 +17,7 @@ export function NewGroup({ onClose, onCreated }: Props) {
   const create = useMutation({
     mutationFn: () => createGroup(name.trim()),
     onSuccess: () => {
-      void client.invalidateQueries({ queryKey: ['groups'] });
+      void client.invalidateQueries({ queryKey: keys.groups });
       onClose();
       // Normalize it as the server does.
       onCreated(name.trim().toLowerCase());

@@ -2,8 +2,8 @@ import { useInfiniteQuery, useQueryClient, type InfiniteData } from '@tanstack/r
 import { useEffect, useMemo } from 'react';
 import { fetchAccounts } from '../../api/administration';
 import type { AccountLine } from '../../api/schema';
+import { keys } from '../../state/keys';
 
-const ACCOUNTS = ['accounts'];
 /** More accounts are loaded on request. */
 export const LOAD_COUNT = 5000;
 
@@ -12,7 +12,7 @@ type Pages = InfiniteData<{ accounts: AccountLine[] }>;
 /** Loads pages of accounts until there are `wanted`. */
 export function useAccounts(wanted: number) {
   const query = useInfiniteQuery({
-    queryKey: ACCOUNTS,
+    queryKey: keys.accounts,
     queryFn: ({ pageParam }) => fetchAccounts(pageParam),
     initialPageParam: undefined as string | undefined,
     getNextPageParam: ({ next }) => next ?? undefined,
@@ -32,7 +32,7 @@ export function usePatchAccounts() {
   const client = useQueryClient();
   return useMemo(() => {
     const patch = (change: (accounts: AccountLine[], index: number) => AccountLine[]) =>
-      client.setQueryData<Pages>(ACCOUNTS, (known) => {
+      client.setQueryData<Pages>(keys.accounts, (known) => {
         if (known === undefined) return known;
         const pages = known.pages.map((page, index) => ({
           ...page,

@@ -6,6 +6,7 @@ import { contentAddress } from '../../api/files';
 import type { ConflictSide, FileConflict, KeptSide } from '../../api/schema';
 import { nameOf } from '../../places/place';
 import { refreshFolders } from '../../state/folder';
+import { keys } from '../../state/keys';
 import { notify, notifyProblem } from '../../state/notices';
 import { formatFullTime, formatSize, quoted } from '../../text/text';
 import { Button } from '../../ui/Button';
@@ -16,11 +17,10 @@ import './conflicts.css';
 
 /** Poll, because conflicts also arise in shared folders, which the live connection does not cover here. */
 const PERIOD = 10_000;
-const KEY = ['conflicts'];
 
 /** Edits that sync could not merge. */
 export function ConflictsView() {
-  const conflicts = useQuery({ queryKey: KEY, queryFn: fetchConflicts, refetchInterval: PERIOD });
+  const conflicts = useQuery({ queryKey: keys.conflicts, queryFn: fetchConflicts, refetchInterval: PERIOD });
   useEffect(() => {
     document.title = `${t('Conflicts')} – CloudSync`;
   }, []);
@@ -49,7 +49,8 @@ function ConflictCard({ conflict }: { conflict: FileConflict }) {
     mutationFn: (keep: KeptSide) => resolveConflict(conflict, keep),
     onSuccess: (kept) => notify(t('Conflict resolved: kept {name}.', { name: quoted(nameOf(kept)) })),
     onError: notifyProblem,
-    onSettled: () => Promise.all([client.invalidateQueries({ queryKey: KEY }), refreshFolders(client)]),
+    onSettled: () =>
+      Promise.all([client.invalidateQueries({ queryKey: keys.conflicts }), refreshFolders(client)]),
   });
   const { path, device, mine, theirs } = conflict;
   const choices: [KeptSide, string][] = [

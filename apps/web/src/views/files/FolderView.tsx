@@ -6,6 +6,7 @@ import { withPath, nameOf, type Place } from '../../places/place';
 import { rightsOf } from '../../places/rights';
 import { goTo, ViewLink } from '../../places/router';
 import { useDetails } from '../../state/folder';
+import { keys } from '../../state/keys';
 import { notifyProblem } from '../../state/notices';
 import { usePaletteActions } from '../../state/offers';
 import { findTree } from '../../state/tree';
@@ -21,7 +22,7 @@ import { t } from '../../words/words';
 export function FolderView({ place }: { place: Place }) {
   const isOwn = place.ns === undefined;
   const isTop = place.path === '/';
-  const shared = useQuery({ queryKey: ['shared'], queryFn: fetchShared, enabled: !isOwn });
+  const shared = useQuery({ queryKey: keys.shared, queryFn: fetchShared, enabled: !isOwn });
   const details = useDetails(place);
   const [tree, share] = useState<Place>();
   const top = shared.data?.find(({ ns }) => ns === place.ns);

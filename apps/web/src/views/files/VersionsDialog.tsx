@@ -6,6 +6,7 @@ import { nameOf, type Place } from '../../places/place';
 import { rightsOf } from '../../places/rights';
 import { useChanges } from '../../state/changes';
 import { useDetails } from '../../state/folder';
+import { keys } from '../../state/keys';
 import { Button } from '../../ui/Button';
 import { Dialog } from '../../ui/Dialog';
 import { Name } from '../../ui/Name';
@@ -20,7 +21,7 @@ export function VersionsDialog({ file, onClose }: { file: Place; onClose: () => 
   const changes = useChanges();
   const details = useDetails(file);
   const [compared, compare] = useState<FileVersion>();
-  const queryKey = ['versions', file.ns, file.path];
+  const queryKey = keys.versions(file);
   const versions = useInfiniteQuery({
     queryKey,
     queryFn: ({ pageParam }) => fetchVersions(file, pageParam),

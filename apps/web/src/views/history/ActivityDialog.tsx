@@ -3,6 +3,7 @@ import { Activity as ActivityIcon } from 'lucide-react';
 import { useMemo } from 'react';
 import { fetchActivity } from '../../api/history';
 import { withPath, nameOf, namesOf, type Place } from '../../places/place';
+import { keys } from '../../state/keys';
 import { findTree } from '../../state/tree';
 import { quoted } from '../../text/text';
 import { Button } from '../../ui/Button';
@@ -17,7 +18,7 @@ import './activity.css';
 /** The activity log of a folder or file. */
 export function ActivityDialog({ place, onClose }: { place: Place; onClose: () => void }) {
   const activity = useInfiniteQuery({
-    queryKey: ['activity', place.ns, place.path],
+    queryKey: keys.activity(place),
     queryFn: async ({ pageParam, signal }) => {
       const [tree, page] = await Promise.all([findTree(place), fetchActivity(place, pageParam, signal)]);
       return { ...page, tree };

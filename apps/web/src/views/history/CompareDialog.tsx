@@ -4,6 +4,7 @@ import { lazy, Suspense, useState } from 'react';
 import { fetchVersion } from '../../api/history';
 import type { FileVersion } from '../../api/schema';
 import { nameOf, type Place } from '../../places/place';
+import { keys } from '../../state/keys';
 import { Dialog } from '../../ui/Dialog';
 import { Name } from '../../ui/Name';
 import { Empty, Failed, Loading } from '../../ui/States';
@@ -97,7 +98,7 @@ interface TextsProps {
 function Texts({ file, older, newer, isSplit }: TextsProps) {
   const isSmall = Math.max(older.size, newer.size) <= SIZE_MAX;
   const texts = useQuery({
-    queryKey: ['compared', file.ns, file.path, older.version, newer.version],
+    queryKey: keys.compared(file, older.version, newer.version),
     queryFn: async ({ signal }) => {
       const sides = [older, newer].map(({ version }) => fetchVersion(file, version, signal));
       return (await Promise.all(sides)).map(readText);

@@ -9,6 +9,7 @@ import { withPath, childOf, namesOf, type Place } from '../../places/place';
 import { rightsOf } from '../../places/rights';
 import { goTo } from '../../places/router';
 import { useDetails, useFolder } from '../../state/folder';
+import { keys } from '../../state/keys';
 import { keep, NO_SELECTION } from '../../state/selection';
 import { sorted } from '../../state/sorting';
 import { Button } from '../../ui/Button';
@@ -156,7 +157,7 @@ function downloadOf(
 
 /** Breadcrumbs that keep the selected time. */
 function useCrumbs(place: Place, time: number): Crumb[] {
-  const shared = useQuery({ queryKey: ['shared'], queryFn: fetchShared, enabled: place.ns !== undefined });
+  const shared = useQuery({ queryKey: keys.shared, queryFn: fetchShared, enabled: place.ns !== undefined });
   const names = namesOf(place);
   const trail = names.map((name, depth): Crumb => {
     return { name, to: { view: 'past', place: withPath(place, names.slice(0, depth + 1)), time } };

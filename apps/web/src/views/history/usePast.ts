@@ -5,6 +5,7 @@ import type { Entry } from '../../api/schema';
 import type { Place } from '../../places/place';
 import { goTo } from '../../places/router';
 import { refreshFolders } from '../../state/folder';
+import { keys } from '../../state/keys';
 import { notify, notifyProblem } from '../../state/notices';
 import { quoted } from '../../text/text';
 import { counted, t } from '../../words/words';
@@ -14,13 +15,13 @@ import { fetchSteps } from './steps';
 /** A folder at a point in time, with the adjacent steps. Keeps the previous data while loading. */
 export function usePast(place: Place, time: number) {
   const folder = useQuery({
-    queryKey: ['past', place.ns, place.path, time],
+    queryKey: keys.past(place, time),
     queryFn: ({ signal }) => fetchPast(place, time, signal),
     placeholderData: keepPreviousData,
   });
   const seq = folder.isPlaceholderData ? undefined : folder.data?.seq;
   const steps = useQuery({
-    queryKey: ['past', 'steps', place.ns, place.path, seq],
+    queryKey: keys.steps(place, seq),
     queryFn: ({ signal }) => fetchSteps(place, seq ?? 0, signal),
     enabled: seq !== undefined,
     staleTime: 0,
@@ -63,6 +64,6 @@ export function useRestoreEntries(place: Place, time: number, onRefused: (restor
     onError: notifyProblem,
     // A restore is itself a change.
     onSettled: () =>
-      Promise.all([refreshFolders(client), client.invalidateQueries({ queryKey: ['past', 'steps'] })]),
+      Promise.all([refreshFolders(client), client.invalidateQueries({ queryKey: keys.allSteps })]),
   });
 }

@@ -9,6 +9,7 @@ import { LiveContext, useLiveConnection } from '../../live/useWatch';
 import { parentOf, withPath, type Place } from '../../places/place';
 import { rightsOf } from '../../places/rights';
 import { useDetails } from '../../state/folder';
+import { keys } from '../../state/keys';
 import { formatSize } from '../../text/text';
 import { Button } from '../../ui/Button';
 import { PasswordField } from '../../ui/PasswordField';
@@ -30,7 +31,7 @@ import './link.css';
 
 /** The page for a share link's visitor, with or without an account. */
 export function LinkPage({ token, place, isOpen }: { token: string; place: Place; isOpen: boolean }) {
-  const target = useQuery({ queryKey: ['link', token], queryFn: () => fetchLinkTarget(token) });
+  const target = useQuery({ queryKey: keys.link(token), queryFn: () => fetchLinkTarget(token) });
   useEffect(() => {
     document.title = `${target.data?.name ?? t('Shared')} – CloudSync`;
   }, [target.data]);
@@ -62,7 +63,7 @@ function Password({ token, reason }: { token: string; reason: string }) {
   const [password, setPassword] = useState('');
   const open = useMutation({
     mutationFn: () => openLink(token, password),
-    onSuccess: () => client.invalidateQueries({ queryKey: ['link', token] }),
+    onSuccess: () => client.invalidateQueries({ queryKey: keys.link(token) }),
   });
   return (
     <Gate
@@ -83,7 +84,7 @@ function SharedFolder({ place, target, file }: { place: Place; target: Opened; f
   const client = useQueryClient();
   const live = useLiveConnection(
     apiBaseOf(place),
-    () => void client.invalidateQueries({ queryKey: ['link', place.link] }),
+    () => void client.invalidateQueries({ queryKey: keys.link(place.link) }),
   );
   const start = [{ name: target.name, to: { view: 'folder', place: withPath(place, []) } as const }];
   const downloadAll = () => save(zipAddress(place, [place.path], target.name));

@@ -16,7 +16,8 @@ import { childOf, HOME, namesOf, parentOf, type Place } from '../../places/place
 import { goTo, useView } from '../../places/router';
 import { searchFrom, type View } from '../../places/address';
 import { NO_TERMS } from '../../places/terms';
-import { folderKey, type Folder as FolderListing } from '../../state/folder';
+import type { Folder as FolderListing } from '../../state/folder';
+import { keys } from '../../state/keys';
 import { useMarks } from '../../state/marks';
 import { useSignOut } from '../../state/session';
 import { allPaletteActions } from '../../state/offers';
@@ -141,7 +142,7 @@ function useItems(): Item[] {
   return useMemo(() => {
     const folder =
       view.view === 'folder' ? view.place : view.view === 'preview' ? parentOf(view.place) : undefined;
-    const listing = folder && client.getQueryData<FolderListing>(folderKey(folder));
+    const listing = folder && client.getQueryData<FolderListing>(keys.folder(folder));
     const entryItem = (to: Place, name: string, kind: string, media_type: string): Item => ({
       key: JSON.stringify(to),
       text: name,

@@ -2,6 +2,7 @@ import { useQuery } from '@tanstack/react-query';
 import { fetchShared } from '../../api/sharing';
 import { HOME, isSame, nameOf, type Place } from '../../places/place';
 import { FILTERS, hasFilter, NO_TERMS, type Filter, type FilterValue, type Terms } from '../../places/terms';
+import { keys } from '../../state/keys';
 import { useSession } from '../../state/session';
 import { quoted } from '../../text/text';
 import { Button } from '../../ui/Button';
@@ -55,7 +56,7 @@ interface Props {
 /** The filters of a search. */
 export function Filters({ terms, folder, onChange }: Props) {
   const { login } = useSession();
-  const shared = useQuery({ queryKey: ['shared'], queryFn: fetchShared }).data ?? [];
+  const shared = useQuery({ queryKey: keys.shared, queryFn: fetchShared }).data ?? [];
   const owners = new Set(
     [terms.owner, ...shared.map(({ owner }) => owner)].filter((who) => who && who !== login),
   );

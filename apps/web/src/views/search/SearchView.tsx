@@ -6,6 +6,7 @@ import type { Matches } from '../../api/schema';
 import type { Place } from '../../places/place';
 import { replaceView } from '../../places/router';
 import { hasFilter, writeTerms, type Terms } from '../../places/terms';
+import { keys } from '../../state/keys';
 import { Button } from '../../ui/Button';
 import { Empty, Failed, Loading } from '../../ui/States';
 import { counted, t } from '../../words/words';
@@ -89,7 +90,7 @@ function useMatches(terms: Terms, folder: Place) {
   const [wanted, want] = useState({ key, limit: FIRST_HIT_COUNT });
   const limit = wanted.key === key ? wanted.limit : FIRST_HIT_COUNT;
   const matches = useQuery({
-    queryKey: ['search', key, limit],
+    queryKey: keys.search(key, limit),
     queryFn: ({ signal }) => fetchMatches(terms, folder, limit, signal),
     placeholderData: keepPreviousData,
     refetchInterval: ({ state }) => typeof state.data?.indexing === 'number' && INDEXING_PERIOD,

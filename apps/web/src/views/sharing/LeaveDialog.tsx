@@ -1,6 +1,7 @@
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { fetchShared, leaveFolder } from '../../api/sharing';
 import type { SharedFolder } from '../../api/schema';
+import { keys } from '../../state/keys';
 import { notify } from '../../state/notices';
 import { quoted } from '../../text/text';
 import { Button } from '../../ui/Button';
@@ -17,7 +18,7 @@ export function LeaveDialog({ folder, onClose }: { folder: SharedFolder; onClose
     mutationFn: async () => {
       await leaveFolder(ns);
       const shared = await fetchShared();
-      client.setQueryData(['shared'], shared);
+      client.setQueryData(keys.shared, shared);
       return shared;
     },
     onSuccess: (shared) => {

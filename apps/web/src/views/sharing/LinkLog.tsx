@@ -2,6 +2,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { fetchLinkLog } from '../../api/sharing';
 import type { Link } from '../../api/schema';
+import { keys } from '../../state/keys';
 import { formatTime } from '../../text/text';
 import { Loading, ProblemLine } from '../../ui/States';
 import { t } from '../../words/words';
@@ -12,7 +13,7 @@ const ACTION_LABELS: Record<string, string> = { download: t('Downloaded'), uploa
 export function LinkLog({ link: { id, download_count } }: { link: Link }) {
   const [isOpen, setOpen] = useState(false);
   const log = useQuery({
-    queryKey: ['link-log', id, download_count],
+    queryKey: keys.linkLog(id, download_count),
     queryFn: () => fetchLinkLog(id),
     enabled: isOpen,
   });

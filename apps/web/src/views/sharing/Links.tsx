@@ -6,6 +6,7 @@ import type { Link, Role } from '../../api/schema';
 import type { Place } from '../../places/place';
 import { ROLES } from '../../places/rights';
 import { refreshFolders } from '../../state/folder';
+import { keys } from '../../state/keys';
 import { formatTime } from '../../text/text';
 import { counted, t } from '../../words/words';
 import { Button, IconButton } from '../../ui/Button';
@@ -27,7 +28,7 @@ const EXPIRY_CHOICES = [
 /** Share links, which grant access to anyone who holds them. */
 export function Links({ place, isFolder }: { place: Place; isFolder: boolean }) {
   const client = useQueryClient();
-  const queryKey = ['links', place.ns, place.path];
+  const queryKey = keys.links(place);
   const links = useQuery({ queryKey, queryFn: () => fetchLinks(place) });
   // Creating the first link turns the folder into a shared folder.
   const refresh = () => Promise.all([client.invalidateQueries({ queryKey }), refreshFolders(client)]);

@@ -2,6 +2,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState, type SubmitEvent } from 'react';
 import { fetchReasons } from '../../api/sharing';
 import type { AccessReason } from '../../api/schema';
+import { keys } from '../../state/keys';
 import { formatTime } from '../../text/text';
 import { Button } from '../../ui/Button';
 import { Field } from '../../ui/Field';
@@ -12,7 +13,7 @@ import { roleInSentence } from './roles';
 
 /** Explains a user's access: who granted it, or through which groups. */
 export function Reasons({ ns, who }: { ns: string; who: string }) {
-  const reasons = useQuery({ queryKey: ['reasons', ns, who], queryFn: () => fetchReasons(ns, who) });
+  const reasons = useQuery({ queryKey: keys.reasons(ns, who), queryFn: () => fetchReasons(ns, who) });
   if (reasons.isPending) return <Loading />;
   return (
     <div className="reasons">

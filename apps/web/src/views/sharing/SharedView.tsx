@@ -4,6 +4,7 @@ import { useEffect, useState } from 'react';
 import { fetchShared } from '../../api/sharing';
 import type { SharedFolder } from '../../api/schema';
 import { ViewLink } from '../../places/router';
+import { keys } from '../../state/keys';
 import { IconButton } from '../../ui/Button';
 import { EntryIcon } from '../../ui/Icons';
 import { Name } from '../../ui/Name';
@@ -18,7 +19,7 @@ const PERIOD = 5000;
 
 /** Folders shared with the user. */
 export function SharedView() {
-  const shared = useQuery({ queryKey: ['shared'], queryFn: fetchShared, refetchInterval: PERIOD });
+  const shared = useQuery({ queryKey: keys.shared, queryFn: fetchShared, refetchInterval: PERIOD });
   const [leaving, setLeaving] = useState<SharedFolder>();
   useEffect(() => {
     document.title = `${t('Shared with me')} – CloudSync`;

@@ -5,6 +5,7 @@ import { changeAccess, closeFolder, fetchAccess, makeShareable } from '../../api
 import type * as schema from '../../api/schema';
 import type { Place } from '../../places/place';
 import { refreshFolders } from '../../state/folder';
+import { keys } from '../../state/keys';
 
 /** A `null` role revokes access. */
 export type RoleChange = Required<schema.RoleChange>;
@@ -21,7 +22,7 @@ export function usePeople(folder: Place, initialNs: string | undefined) {
   const client = useQueryClient();
   const [ns, setNs] = useState(initialNs);
   const access = useQuery({
-    queryKey: ['access', ns],
+    queryKey: keys.access(ns),
     queryFn: () => fetchAccess(ns ?? ''),
     enabled: ns !== undefined,
     // Stay cached, to suggest these users for other folders.
@@ -32,8 +33,8 @@ export function usePeople(folder: Place, initialNs: string | undefined) {
       const shared = ns ?? (await makeShareable(folder));
       // Order matters: an earlier request would not see the change.
       const { results, sessions } = await changeAccess(shared, changes).finally(() => setNs(shared));
-      await client.invalidateQueries({ queryKey: ['access', shared] });
-      void client.invalidateQueries({ queryKey: ['reasons', shared] });
+      await client.invalidateQueries({ queryKey: keys.access(shared) });
+      void client.invalidateQueries({ queryKey: keys.allReasons(shared) });
       void refreshFolders(client);
       const refused = changes.flatMap((requested, index): Refused[] => {
         const problem = results[index]?.problem;
@@ -46,7 +47,7 @@ export function usePeople(folder: Place, initialNs: string | undefined) {
   });
   const close = useMutation({
     mutationFn: ({ ns, closed }: { ns: string; closed: boolean }) => closeFolder(ns, closed),
-    onSuccess: () => client.invalidateQueries({ queryKey: ['access', ns] }),
+    onSuccess: () => client.invalidateQueries({ queryKey: keys.access(ns) }),
   });
   return { ns, access, change, close };
 }

@@ -5,7 +5,7 @@ import { LiveContext, useLiveConnection } from '../../live/useWatch';
 import { parentOf } from '../../places/place';
 import { useView } from '../../places/router';
 import type { View } from '../../places/address';
-import { SESSION } from '../../state/session';
+import { keys } from '../../state/keys';
 import { Notices } from '../../ui/Notices';
 import { Loading } from '../../ui/States';
 import { UploadsContext, useNewUploads } from '../../upload/useUploads';
@@ -34,7 +34,7 @@ const AdministrationView = lazy(() => import('../administration/AdministrationVi
 /** The signed-in layout: persistent navigation around the routed view. */
 export function Shell() {
   const client = useQueryClient();
-  const live = useLiveConnection(API, () => void client.invalidateQueries({ queryKey: SESSION }));
+  const live = useLiveConnection(API, () => void client.invalidateQueries({ queryKey: keys.session }));
   useStrayDrops();
   const view = useView();
   useVisits(view);

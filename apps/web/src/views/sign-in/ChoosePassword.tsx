@@ -1,7 +1,7 @@
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
 import { changePassword } from '../../api/account';
-import { SESSION } from '../../state/session';
+import { keys } from '../../state/keys';
 import { PasswordField } from '../../ui/PasswordField';
 import { t } from '../../words/words';
 import { Gate } from './Gate';
@@ -13,7 +13,7 @@ export function ChoosePassword({ old }: { old: string }) {
   const [chosen, setChosen] = useState('');
   const change = useMutation({
     mutationFn: () => changePassword(initialPassword, chosen),
-    onSuccess: () => client.invalidateQueries({ queryKey: SESSION }),
+    onSuccess: () => client.invalidateQueries({ queryKey: keys.session }),
   });
   return (
     <Gate

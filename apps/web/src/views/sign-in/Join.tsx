@@ -3,7 +3,7 @@ import { useState } from 'react';
 import { changePassword, signIn } from '../../api/account';
 import { Problem } from '../../api/problem';
 import { goTo } from '../../places/router';
-import { SESSION } from '../../state/session';
+import { keys } from '../../state/keys';
 import { PasswordField } from '../../ui/PasswordField';
 import { t } from '../../words/words';
 import { ClosedGate, Gate } from './Gate';
@@ -26,7 +26,7 @@ export function Join() {
     },
     onSuccess: async () => {
       client.clear();
-      await client.invalidateQueries({ queryKey: SESSION });
+      await client.invalidateQueries({ queryKey: keys.session });
       goTo({ view: 'shared' });
     },
   });

@@ -2,7 +2,7 @@ import { useMutation, useQuery, useQueryClient, type Query } from '@tanstack/rea
 import { useState } from 'react';
 import { fetchSignInMethods, providerAddress, signIn } from '../../api/account';
 import { Problem } from '../../api/problem';
-import { SESSION } from '../../state/session';
+import { keys } from '../../state/keys';
 import { Field } from '../../ui/Field';
 import { PasswordField } from '../../ui/PasswordField';
 import { t } from '../../words/words';
@@ -20,7 +20,7 @@ export function SignIn({ expected = '', note, onSignedIn }: Props) {
   const [login, setLogin] = useState(expected);
   const [password, setPassword] = useState('');
   const [code, setCode] = useState('');
-  const methods = useQuery({ queryKey: ['ways-in'], queryFn: fetchSignInMethods, retry: false });
+  const methods = useQuery({ queryKey: keys.signInMethods, queryFn: fetchSignInMethods, retry: false });
   const signInMutation = useMutation({
     mutationFn: signIn,
     // A cluster that has just started may not be ready yet.
@@ -29,7 +29,7 @@ export function SignIn({ expected = '', note, onSignedIn }: Props) {
       onSignedIn(password);
       // Drop the previous user's cached data.
       if (session.login !== expected) client.removeQueries({ predicate: isUserQuery });
-      client.setQueryData(SESSION, session);
+      client.setQueryData(keys.session, session);
       void client.invalidateQueries({ predicate: isUserQuery });
     },
   });
@@ -90,5 +90,5 @@ export function SignIn({ expected = '', note, onSignedIn }: Props) {
 }
 
 function isUserQuery({ queryKey }: Query): boolean {
-  return queryKey[0] !== SESSION[0];
+  return queryKey[0] !== keys.session[0];
 }

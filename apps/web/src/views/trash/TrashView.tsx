@@ -7,6 +7,7 @@ import type { Removed } from '../../api/schema';
 import { useWatch } from '../../live/useWatch';
 import { parentOf, nameOf, type Place } from '../../places/place';
 import { useChanges } from '../../state/changes';
+import { keys } from '../../state/keys';
 import { notifyProblem } from '../../state/notices';
 import { keep, NO_SELECTION } from '../../state/selection';
 import { formatFullTime, formatSize, formatTime, quoted } from '../../text/text';
@@ -37,7 +38,7 @@ export function TrashView({ tree }: { tree: Place }) {
   const [picked, select] = useState(NO_SELECTION);
   const [displaced, setDisplaced] = useState<Removed>();
   const trash = useInfiniteQuery({
-    queryKey: ['trash', tree.ns],
+    queryKey: keys.trash(tree.ns),
     queryFn: ({ pageParam }) => fetchTrash(tree, pageParam),
     initialPageParam: undefined as number | undefined,
     getNextPageParam: ({ removed, more }) => (more ? removed.at(-1)?.removed : undefined),

@@ -7,6 +7,7 @@ import { parentOf, type Place } from '../../../places/place';
 import { goTo } from '../../../places/router';
 import { fetchEntry } from '../../../api/files';
 import { patchFolder, refreshFolders } from '../../../state/folder';
+import { keys } from '../../../state/keys';
 import { notify, notifyProblem } from '../../../state/notices';
 import { quoted } from '../../../text/text';
 import { Button } from '../../../ui/Button';
@@ -20,7 +21,6 @@ import type { Draft } from './drafts';
 import { decode, type Decoded } from './encoding';
 import { EditSession } from './EditSession';
 import { Unsaved } from './Unsaved';
-import { textKey } from './useText';
 import './edit.css';
 
 interface Props {
@@ -74,7 +74,7 @@ export function EditPane({ place, entry, original, draftKey, draft, onEnd }: Pro
         entry.media_type,
         condition ?? { is: { etag: text.etag } },
       );
-      client.setQueryData(textKey(place, stored.version), decoded);
+      client.setQueryData(keys.text(place, stored.version), decoded);
       text.markSaved(doc, decoded, stored.etag);
       setRecovered(false);
       const renew = (each: Entry) => (each.name === entry.name ? { ...each, ...stored } : each);
