@@ -4,8 +4,10 @@ import type { paths } from './schema';
 
 export const API = '/api/v1';
 
+type Query = Record<string, string | number | boolean | readonly string[] | undefined>;
+
 /** Appends a query to a URL. Undefined values are omitted, and an array repeats its parameter. */
-export function withQuery(address: string, query: Record<string, unknown>): string {
+export function withQuery(address: string, query: Query): string {
   const pairs = new URLSearchParams();
   for (const [name, value] of Object.entries(query)) {
     if (value !== undefined) for (const each of [value].flat()) pairs.append(name, String(each));
@@ -41,7 +43,7 @@ type Data<Operation> = Extract<
 const client = createClient<Record<string, Record<Method, object>>>({
   baseUrl: API,
   fetch: send,
-  querySerializer: (query) => withQuery('', query),
+  querySerializer: (query) => withQuery('', query as Query),
 });
 
 /**
