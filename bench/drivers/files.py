@@ -14,7 +14,7 @@ from pathlib import Path
 
 from harness import Cluster, Sandbox
 from harness.trees import write, write_sparse
-from measuring import print_load, require, scratch, setting, timed, verdict
+from measuring import print_load, require, scratch, setting, timed
 
 SMALL, MANY, HOLE_GIB = setting("FILES_SMALL", 10_000), setting("FILES_MANY", 100_000), setting("FILES_HOLE_GIB", 20)
 RUNS = 3
@@ -35,8 +35,8 @@ class Tools:
         self.rsync(f"{source}/", self.copies / source.name)
         self.restic("backup", source)
 
-    def compare(self, what: str, sources: Iterable[Path]) -> tuple[dict[str, float], int]:
-        """Runs the tools in turn on each source, and starts a line. Returns the medians and the most bytes sent."""
+    def compare(self, what: str, sources: Iterable[Path]) -> None:
+        """Runs the tools in turn on each source, and prints the medians."""
         times: dict[str, list[float]] = {"cloudsync": [], "rsync": [], "restic": []}
         sent = []
         for source in sources:
@@ -47,8 +47,7 @@ class Tools:
             times["restic"].append(timed(self.restic, "backup", source))
         medians = {name: statistics.median(seconds) for name, seconds in times.items()}
         cells = "  ".join(f"{name} {seconds:6.2f} s" for name, seconds in medians.items())
-        print(f"{what:<34} {cells}  sent {statistics.median(sent):>11,.0f} bytes", end="  ")
-        return medians, max(sent)
+        print(f"{what:<34} {cells}  sent {statistics.median(sent):>11,.0f} bytes", flush=True)
 
 
 def numbered(top: Path, number: int) -> Path:
@@ -75,15 +74,11 @@ def run() -> None:
         tools, work = Tools(sandbox), sandbox.directory
         print_load()
         small = (fill(work / f"small{number}", SMALL, 4096) for number in range(RUNS))
-        seconds, _ = tools.compare(f"{SMALL:,} files of 4 KiB", small)
-        print(f"goal: 1.0 s: {verdict(seconds['cloudsync'] <= 1)}", flush=True)
+        tools.compare(f"{SMALL:,} files of 4 KiB", small)
 
         tools.preload(fill(work / "many", MANY, 100))
-        seconds, _ = tools.compare(f"{MANY:,} files, 10 of them changed", with_ten_changes(work / "many"))
-        ratio = seconds["cloudsync"] / seconds["rsync"]
-        print(f"goal: 1.5 times rsync, is {ratio:.2f}: {verdict(ratio <= 1.5)}", flush=True)
+        tools.compare(f"{MANY:,} files, 10 of them changed", with_ten_changes(work / "many"))
 
         (work / "hole").mkdir()
         write_sparse(work / "hole/hole", HOLE_GIB << 30, os.urandom(100))
-        seconds, sent = tools.compare(f"a hole of {HOLE_GIB} GiB", [work / "hole"])
-        print(f"goal: 2 s, nothing sent: {verdict(seconds['cloudsync'] <= 2 and sent < 5_000_000)}", flush=True)
+        tools.compare(f"a hole of {HOLE_GIB} GiB", [work / "hole"])

@@ -94,7 +94,3 @@ def timed(work: Callable[..., object], *arguments: object) -> float:
 def memory_bytes(process: Process, field: str) -> int:
     """`VmRSS` is the current use, and `VmHWM` the peak. Children are not included."""
     return int(Path(f"/proc/{process.pid}/status").read_text().split(f"{field}:")[1].split()[0]) * 1024
-
-
-def verdict(is_met: bool) -> str:
-    return "met" if is_met else "MISSED"

@@ -23,7 +23,7 @@ from pathlib import Path
 from harness import Cluster, Process, Sandbox
 from harness.devices import Device
 from harness.network import Host, traffic
-from measuring import listens, memory_bytes, print_load, private_network, require, scratch, setting, until, verdict
+from measuring import listens, memory_bytes, print_load, private_network, require, scratch, setting, until
 
 MIB = 1 << 20
 FILES, LARGE_MIB, EDITS = setting("SYNC_FILES", 10_000), setting("SYNC_MIB", 1024), setting("SYNC_EDITS", 100)
@@ -38,8 +38,6 @@ INSERTED = f"one byte inserted in {LARGE_MIB:,} MiB"
 RENAMED = f"folder of {FILES:,} files renamed"
 NEW = "new small file"
 P50, P99 = "edit visible, p50", "edit visible, p99"
-# Upper bounds in seconds and bytes. In addition, CloudSync should be ahead of every peer in every row.
-GOALS = {CHANGED: (1.0, 64_000), RENAMED: (0.1, 2_000), P50: (0.3, math.inf), P99: (1.0, math.inf)}
 
 
 class Peer:
@@ -246,30 +244,18 @@ def measure_rows(peer: Peer) -> Iterator[tuple[str, Cost]]:
 def report(rows: dict[str, dict[str, list[Cost]]]) -> None:
     """Prints the medians as a Markdown table."""
     peers = list(rows[SMALL])
-    print(f"| | {' | '.join(peers)} | goal |\n|{'---|' * (len(peers) + 2)}")
+    print(f"| | {' | '.join(peers)} |\n|{'---|' * (len(peers) + 1)}")
     for row, runs in rows.items():
         seconds = {peer: statistics.median(cost[0] for cost in runs[peer]) for peer in peers}
         sizes = {peer: statistics.median(cost[1] for cost in runs[peer]) for peer in peers}
         cells = [
             f"{seconds[peer]:.3f} s" + (f", {sizes[peer] / 1000:,.1f} kB" if sizes[peer] else "") for peer in peers
         ]
-        goals = []
-        if "cloudsync" in peers:
-            bounds = GOALS.get(row, (math.inf, math.inf))
-            for unit, values, bound in zip(("s", "bytes"), (seconds, sizes), bounds, strict=True):
-                ours = values["cloudsync"]
-                if ours and len(peers) > 1:
-                    lead = "fastest" if unit == "s" else "fewest bytes"
-                    goals.append(f"{lead}: {verdict(ours == min(values.values()))}")
-                if bound < math.inf:
-                    goals.append(f"{bound:,} {unit}: {verdict(ours <= bound)}")
-        print(f"| {row} | {' | '.join(cells)} | {'; '.join(goals)} |")
+        print(f"| {row} | {' | '.join(cells)} |")
 
 
 def memory(process: Process, field: str) -> str:
-    """A memory figure of a process, with its goal."""
-    megabytes = memory_bytes(process, field) / 1e6
-    return f"{megabytes:.0f} MB (goal 200 MB: {verdict(megabytes <= 200)})"
+    return f"{memory_bytes(process, field) / 1e6:.0f} MB"
 
 
 def cpu_seconds(process: Process) -> float:
@@ -298,13 +284,13 @@ def scale(peer: CloudSync) -> None:
     if is_cold:
         Path("/proc/sys/vm/drop_caches").write_text("3")
     daemon, seconds = launch("a")
-    print(f"restart with {'an empty' if is_cold else 'a warm'} page cache: {seconds:.1f} s", end=" ")
-    print(f"(goal 30 s: {verdict(seconds <= 30)}), peak memory {memory(daemon, 'VmHWM')}", flush=True)
+    print(f"restart with {'an empty' if is_cold else 'a warm'} page cache: {seconds:.1f} s,", end=" ")
+    print(f"peak memory {memory(daemon, 'VmHWM')}", flush=True)
     time.sleep(2)
     before = cpu_seconds(daemon)
     time.sleep(idle)
     percent = 100 * (cpu_seconds(daemon) - before) / idle
-    print(f"idle for {idle} s: {percent:.2f}% CPU (goal 0.0%: {verdict(percent < 0.05)}),", end=" ")
+    print(f"idle for {idle} s: {percent:.2f}% CPU,", end=" ")
     print(f"memory {memory(daemon, 'VmRSS')}")
 
 

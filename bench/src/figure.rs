@@ -1,13 +1,4 @@
-//! A measurement: its samples, their median and its goal. Pure.
-
-/// A target value.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub enum Goal {
-    /// A lower bound, for rates.
-    AtLeast(f64),
-    /// An upper bound, for times.
-    AtMost(f64),
-}
+//! A measurement: its samples and their median. Pure.
 
 /// A number with its name and unit.
 #[derive(Clone, Debug, PartialEq)]
@@ -18,21 +9,13 @@ pub struct Figure {
     pub unit: &'static str,
     /// One value per run, at least one.
     pub samples: Vec<f64>,
-    /// A target value.
-    pub goal: Option<Goal>,
 }
 
 impl Figure {
-    /// A number without a goal.
+    /// Panics without samples.
     pub fn new(what: impl Into<String>, unit: &'static str, samples: Vec<f64>) -> Self {
         assert!(!samples.is_empty(), "every measurement runs at least once");
-        Self { what: what.into(), unit, samples, goal: None }
-    }
-
-    /// Sets an optional goal.
-    #[must_use]
-    pub fn with_goal(self, goal: impl Into<Option<Goal>>) -> Self {
-        Self { goal: goal.into(), ..self }
+        Self { what: what.into(), unit, samples }
     }
 
     /// Median of the samples.
@@ -43,17 +26,6 @@ impl Figure {
     /// Smallest and largest sample.
     pub fn spread(&self) -> (f64, f64) {
         self.samples.iter().fold((f64::INFINITY, 0.0), |(low, high), &x| (x.min(low), x.max(high)))
-    }
-
-    /// The goal, the median as a share of it, and whether it is met.
-    pub fn verdict(&self) -> Option<String> {
-        let median = self.median();
-        let (sign, goal, is_met) = match self.goal? {
-            Goal::AtLeast(goal) => ("≥", goal, median >= goal),
-            Goal::AtMost(goal) => ("≤", goal, median <= goal),
-        };
-        let word = if is_met { "met" } else { "**missed**" };
-        Some(format!("{sign} {} {}: {:.2}x, {word}", number(goal), self.unit, median / goal))
     }
 }
 
@@ -97,19 +69,5 @@ mod tests {
             assert_eq!(median(samples), want);
         }
         assert_eq!(Figure::new("x", "s", vec![2.0, 0.5, 3.0]).spread(), (0.5, 3.0));
-    }
-
-    #[track_caller]
-    fn check(median: f64, goal: Goal, want: &str) {
-        assert_eq!(Figure::new("x", "s", vec![median]).with_goal(goal).verdict().as_deref(), Some(want));
-    }
-
-    #[test]
-    fn verdicts() {
-        check(2.0, Goal::AtMost(2.5), "≤ 2.50 s: 0.80x, met");
-        check(5.0, Goal::AtMost(2.5), "≤ 2.50 s: 2.00x, **missed**");
-        check(200.0, Goal::AtLeast(100.0), "≥ 100 s: 2.00x, met");
-        check(99.0, Goal::AtLeast(100.0), "≥ 100 s: 0.99x, **missed**");
-        assert_eq!(Figure::new("x", "s", vec![1.0]).verdict(), None);
     }
 }

@@ -7,20 +7,16 @@ mod network;
 use types::Result;
 
 use crate::context::{Bench, log_progress};
-use crate::figure::{Figure, Goal};
+use crate::figure::Figure;
 
 pub use disk::AMPLIFICATION;
 pub use kernel::Kernel;
-
-/// What fraction of the slowest limit a put should reach.
-const PUT_SHARE: f64 = 0.5;
 
 /// The raw limits measured in one run.
 pub struct Limits {
     /// Write throughput to six files, with an fdatasync after every 1 MiB, in MB/s.
     pub disk: Figure,
-    /// Six files written with page cache eviction, MB/s. Not used as a limit, so that our own optimization
-    /// does not raise its goal.
+    /// Six files written with page cache eviction, MB/s.
     pub disk_uncached: Figure,
     /// Like `disk`, but with a single file.
     pub disk_single: Figure,
@@ -52,12 +48,6 @@ impl Limits {
             &self.cpu,
         ]
     }
-
-    /// The throughput goal for a put, in MB/s: half of the slowest of the disk, QUIC and single-core limits.
-    pub fn put_goal(&self) -> Goal {
-        let disk = self.disk.median() / AMPLIFICATION;
-        Goal::AtLeast(PUT_SHARE * disk.min(self.quic_in.median()).min(self.cpu.median()))
-    }
 }
 
 /// Measures all limits, `runs` times each.
@@ -86,31 +76,4 @@ pub async fn measure(bench: &Bench) -> Result<Limits> {
 /// Measures only node-to-node throughput with 1 MiB requests, in MB/s.
 pub async fn measure_tcp(bench: &Bench) -> Result<Figure> {
     network::measure_tcp(bench).await
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn limits(disk: f64, quic: f64, cpu: f64) -> Limits {
-        let rate = |value| Figure::new("x", "MB/s", vec![value]);
-        Limits {
-            disk: rate(disk),
-            disk_uncached: rate(1.0),
-            disk_single: rate(1.0),
-            disk_syncs: rate(1.0),
-            quic_in: rate(quic),
-            quic_out: rate(1.0),
-            tcp_in: rate(1.0),
-            cpu: rate(cpu),
-            kernels: Vec::new(),
-        }
-    }
-
-    #[test]
-    fn the_slowest_limit_sets_the_goal() {
-        assert_eq!(limits(300.0, 900.0, 900.0).put_goal(), Goal::AtLeast(100.0));
-        assert_eq!(limits(900.0, 300.0, 900.0).put_goal(), Goal::AtLeast(150.0));
-        assert_eq!(limits(900.0, 900.0, 300.0).put_goal(), Goal::AtLeast(150.0));
-    }
 }

@@ -1,7 +1,7 @@
 //! `make bench`: the machine's raw limits, CloudSync's performance, and a CPU time breakdown.
 //!
 //! Owns: what is measured and how it is reported: medians with their spread, next to the raw limits of the
-//! same run and to goals. Clusters are real processes of the `cloudsync` binary, clients are the `client`
+//! same run and to peers. Clusters are real processes of the `cloudsync` binary, clients are the `client`
 //! library in this process.
 //! Knows nothing of: the causes of slow results. No crate depends on it.
 
@@ -40,7 +40,7 @@ use plan::{Part, Plan};
 use report::Report;
 
 /// Where `--write` puts the results.
-const PAGE: &str = "docs/benchmarks.md";
+const PAGE: &str = "bench/report.md";
 
 /// Measures CloudSync on this machine.
 #[derive(Debug, Parser)]
@@ -52,7 +52,7 @@ struct Args {
     /// Run everything once at a tiny size, only to check that it works
     #[arg(long, conflicts_with_all = ["write", "runs"])]
     smoke: bool,
-    /// Run only these parts; goals that depend on the limits are omitted unless those are measured too
+    /// Run only these parts
     #[arg(long, value_enum, value_name = "PART")]
     only: Vec<Part>,
     /// Number of files stored for the metadata listing, memory and restart measurements
@@ -73,7 +73,7 @@ struct Args {
     /// Directory for the disks; defaults to the system's temporary directory
     #[arg(long, value_name = "DIR")]
     dir: Option<PathBuf>,
-    /// Also write the results to docs/benchmarks.md
+    /// Also write the results to bench/report.md
     #[arg(long)]
     write: bool,
 }
@@ -111,44 +111,42 @@ async fn run(args: Args) -> Result<()> {
         _ = interrupt.recv() => return Err(Error::unavailable("interrupted; nothing was written")),
         _ = terminate.recv() => return Err(Error::unavailable("terminated; nothing was written")),
     };
-    report.print()?;
+    let text = report.render();
+    print(&text)?;
     if args.write {
-        report.write_into(&*env.disk, std::path::Path::new(PAGE))?;
+        env.disk.write_atomic(std::path::Path::new(PAGE), text.as_bytes())?;
     }
     Ok(())
 }
 
 async fn measure_all(bench: Bench, mut report: Report) -> Result<Report> {
-    let mut raw = None;
     if bench.plan.has(Part::Limits) {
-        let measured = limits::measure(&bench).await?;
-        report.add_limits(&measured);
-        raw = Some(measured);
+        report.add_limits(&limits::measure(&bench).await?);
     }
     for (part, kind) in [(Part::Cluster, Kind::Cluster), (Part::Embedded, Kind::Embedded)] {
         if bench.plan.has(part) {
             let deployment = Deployment::start(&bench, kind).await?;
-            let results = measure::all(&bench, &deployment, raw.as_ref()).await?;
+            let results = measure::all(&bench, &deployment).await?;
             deployment.stop().await;
             report.add_results(kind, results);
         }
     }
     if bench.plan.has(Part::Meta) && bench.plan.trace {
-        report.add_trace(meta::trace(&bench).await?);
+        report.add("The steps of a commit", meta::trace(&bench).await?);
     } else if bench.plan.has(Part::Meta) {
-        report.add_meta(meta::measure(&bench).await?);
+        report.add_table(format!("### Metadata\n\n{}", meta::measure(&bench).await?.render()));
     }
     if bench.plan.has(Part::People) {
-        report.add_people(people::measure(&bench).await?);
+        report.add("Access control", people::measure(&bench).await?);
     }
     if bench.plan.has(Part::Web) {
-        report.add_web(web::measure(&bench).await?);
+        report.add("Web API", web::measure(&bench).await?);
     }
     if bench.plan.has(Part::Space) {
-        report.add_space(Box::pin(space::measure(&bench)).await?);
+        report.add("Garbage collection and history", Box::pin(space::measure(&bench)).await?);
     }
     if bench.plan.has(Part::Block) {
-        report.add_block(block::measure(&bench).await?);
+        block::measure(&bench).await?.iter().for_each(|section| report.add_table(section.render()));
     }
     Ok(report)
 }

@@ -10,7 +10,6 @@ use types::Result;
 use crate::context::{Bench, log_progress};
 use crate::deployment::{Deployment, Kind};
 use crate::figure::Figure;
-use crate::limits::Limits;
 
 pub use transfer::CpuCost;
 
@@ -25,12 +24,10 @@ pub struct Results {
 }
 
 /// Runs all measurements. The disruptive one comes last.
-pub async fn all(bench: &Bench, deployment: &Deployment, limits: Option<&Limits>) -> Result<Results> {
+pub async fn all(bench: &Bench, deployment: &Deployment) -> Result<Results> {
     let title = deployment.kind.title();
     log_progress(format_args!("{title}: put and get of a large file"));
-    let transfer =
-        transfer::measure(bench, deployment, limits.and_then(|limits| bench.plan.goal(limits.put_goal())))
-            .await?;
+    let transfer = transfer::measure(bench, deployment).await?;
     log_progress(format_args!("{title}: small files and listing"));
     let mut figures = vec![transfer.put, transfer.get];
     figures.extend(small::measure(bench, deployment).await?);

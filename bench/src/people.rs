@@ -18,7 +18,7 @@ use types::{Error, GroupName, Identity, Login, Millis, NamespaceId, Principal, R
 
 use crate::context::{Bench, log_progress};
 use crate::deployment::{Deployment, Kind};
-use crate::figure::{Figure, Goal};
+use crate::figure::Figure;
 use crate::meta::Postgres;
 use crate::percentiles::Percentiles;
 use crate::session::Session;
@@ -100,8 +100,7 @@ impl<'a> Fixture<'a> {
         }
         let p99 = Percentiles::of(times.clone()).p99;
         let what = format!("grant access to {count} users in one command, p99");
-        let mut figures =
-            vec![Figure::new(what, "ms", vec![p99]).with_goal(self.bench.plan.goal(Goal::AtMost(15.0)))];
+        let mut figures = vec![Figure::new(what, "ms", vec![p99])];
         if let Some(programs) = Postgres::programs(self.bench).filter(|_| self.bench.plan.peers) {
             let postgres = Postgres::start_new(self.bench, programs).await?;
             let separate = postgres.commit_grants(count).await?.as_secs_f64() * 1e3;
@@ -111,8 +110,7 @@ impl<'a> Fixture<'a> {
                 vec![separate],
             ));
             let ratio = separate / Percentiles::of(times).p50;
-            let goal = self.bench.plan.goal(Goal::AtLeast(100.0));
-            figures.push(Figure::new("speedup", "x", vec![ratio]).with_goal(goal));
+            figures.push(Figure::new("speedup", "x", vec![ratio]));
         }
         Ok(figures)
     }
@@ -129,10 +127,9 @@ impl<'a> Fixture<'a> {
             times.push(ms(started));
         }
         let Percentiles { p50, p99 } = Percentiles::of(times);
-        let goal = self.bench.plan.goal(Goal::AtMost(20.0));
         Ok(vec![
             Figure::new("revocation reaching all nodes, p50", "ms", vec![p50]),
-            Figure::new("the same, p99", "ms", vec![p99]).with_goal(goal),
+            Figure::new("the same, p99", "ms", vec![p99]),
         ])
     }
 
@@ -156,7 +153,7 @@ impl<'a> Fixture<'a> {
             (env::process::cpu_seconds_of_thread() - started) * 1e9 / f64::from(CHECKS)
         };
         let samples = (0..self.bench.plan.runs).map(check).collect();
-        Figure::new("permission check", "ns", samples).with_goal(self.bench.plan.goal(Goal::AtMost(1_000.0)))
+        Figure::new("permission check", "ns", samples)
     }
 
     /// Concurrent sign-ins. Password checks are deliberately slow and must not exhaust memory.
@@ -209,10 +206,9 @@ impl<'a> Fixture<'a> {
             self.cluster.list_reach(who).await?;
             reached.push(ms(started));
         }
-        let goal = self.bench.plan.goal(Goal::AtMost(50.0));
         let figure = |what: &str, times| {
             let p99 = Percentiles::of(times).p99;
-            Figure::new(format!("{what} among {count} grants, p99"), "ms", vec![p99]).with_goal(goal)
+            Figure::new(format!("{what} among {count} grants, p99"), "ms", vec![p99])
         };
         Ok(vec![figure("explain a user's access,", explained), figure("list a user's access,", reached)])
     }

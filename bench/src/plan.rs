@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use types::limits::{GIB, KIB, MIB};
 
-use crate::figure::Goal;
 pub use block::BlockPlan;
 
 /// A part that can be measured on its own.
@@ -79,8 +78,8 @@ pub struct Plan {
     pub trace: bool,
     /// Block layer parameters.
     pub block: BlockPlan,
-    /// Whether the sizes are those that the goals apply to.
-    has_goals: bool,
+    /// Whether the sizes are large enough to measure speed.
+    pub is_full: bool,
     parts: Vec<Part>,
 }
 
@@ -124,7 +123,7 @@ impl Plan {
             peers: true,
             trace: false,
             block: BlockPlan::full(),
-            has_goals: true,
+            is_full: true,
             parts: ALL.to_vec(),
         }
     }
@@ -155,7 +154,7 @@ impl Plan {
             peers: false,
             trace: false,
             block: BlockPlan::smoke(),
-            has_goals: false,
+            is_full: false,
             parts: ALL.to_vec(),
         }
     }
@@ -181,11 +180,6 @@ impl Plan {
     pub fn with_block_records(mut self, count: Option<usize>) -> Self {
         self.block.record_count = count.unwrap_or(self.block.record_count);
         self
-    }
-
-    /// The goal, if this plan is full-size. A tiny run says nothing about speed.
-    pub fn goal(&self, goal: Goal) -> Option<Goal> {
-        self.has_goals.then_some(goal)
     }
 
     /// Whether this part is selected.
@@ -217,13 +211,11 @@ mod tests {
     }
 
     #[test]
-    fn goals_apply_only_to_the_full_plan() {
+    fn the_full_plan_has_the_documented_sizes() {
         let plan = Plan::full(3);
         assert_eq!((plan.file_size, plan.small_count, plan.small_size), (GIB, 10_000, 4096));
         assert_eq!(plan.commit_clients, [1, 64, 256]);
         assert!(plan.space_needed() > 6 * GIB);
         assert!(plan.clone().only(&[Part::Block]).space_needed() < plan.space_needed());
-        assert_eq!(plan.goal(Goal::AtMost(1.0)), Some(Goal::AtMost(1.0)));
-        assert_eq!(Plan::smoke().goal(Goal::AtMost(1.0)), None);
     }
 }

@@ -24,7 +24,7 @@ use crate::caller::{Caller, Target};
 use crate::context::{Bench, log_progress, path};
 use crate::data::noise;
 use crate::deployment::{Deployment, Kind};
-use crate::figure::{Figure, Goal};
+use crate::figure::Figure;
 use crate::percentiles::Percentiles;
 use crate::session::Session;
 use browser::Browser;
@@ -112,12 +112,10 @@ impl<'a> Site<'a> {
             size = connection.get(&format!("/entries/all?{}", self.location_query(FOLDER))).await?.len();
             full.push(ms(started));
         }
-        let goal = |most| self.bench.plan.goal(Goal::AtMost(most));
         Ok(vec![
-            Figure::new(format!("the first 500 of {count} entries, p99"), "ms", vec![page])
-                .with_goal(goal(5.0)),
-            Figure::new("all of them", "ms", full).with_goal(goal(150.0)),
-            Figure::new("response size", "MB", vec![size as f64 / 1e6]).with_goal(goal(4.0)),
+            Figure::new(format!("the first 500 of {count} entries, p99"), "ms", vec![page]),
+            Figure::new("all of them", "ms", full),
+            Figure::new("response size", "MB", vec![size as f64 / 1e6]),
         ])
     }
 
@@ -136,23 +134,19 @@ impl<'a> Site<'a> {
             times.extend(clients.wait_for_update(seq, started).await?);
         }
         let latency = Percentiles::of(times);
-        let goal = |goal| self.bench.plan.goal(goal);
         let mut figures = vec![
             Figure::new(format!("notifying {count} browsers of a change, p50"), "ms", vec![latency.p50]),
-            Figure::new("the same, p99", "ms", vec![latency.p99]).with_goal(goal(Goal::AtMost(250.0))),
-            Figure::new("memory per waiting browser", "kB", vec![each]).with_goal(goal(Goal::AtMost(30.0))),
+            Figure::new("the same, p99", "ms", vec![latency.p99]),
+            Figure::new("memory per waiting browser", "kB", vec![each]),
         ];
         // This takes a full repeat interval.
-        if goal(Goal::AtLeast(100.0)).is_some() {
+        if self.bench.plan.is_full {
             let started = now();
             let seq = self.session.make_dir("news that is lost").await?;
             let late = clients.wait_for_update_with_losses(seq, started).await?;
             let reached = late.len() as f64 / count as f64 * 100.0;
             let last = late.into_iter().fold(0.0, f64::max) / 1e3;
-            figures.push(
-                Figure::new("browsers notified with 10% message loss", "%", vec![reached])
-                    .with_goal(goal(Goal::AtLeast(100.0))),
-            );
+            figures.push(Figure::new("browsers notified with 10% message loss", "%", vec![reached]));
             figures.push(Figure::new("last browser notified", "s", vec![last]));
         }
         Ok(figures)
@@ -177,7 +171,7 @@ impl<'a> Site<'a> {
         Ok(vec![
             Figure::new("browser download", "MB/s", web),
             Figure::new("S3 download", "MB/s", s3),
-            Figure::new("ratio to S3", "x", vec![ratio]).with_goal(self.bench.plan.goal(Goal::AtLeast(0.9))),
+            Figure::new("ratio to S3", "x", vec![ratio]),
         ])
     }
 

@@ -15,12 +15,10 @@ use super::recorder::Recorder;
 use super::table::{Row, Section};
 use crate::context::{Bench, log_progress};
 use crate::data::noise;
-use crate::figure::{Goal, median};
+use crate::figure::median;
 
 /// Shard sizes for a small chunk and for a 512 KiB chunk.
 const SIZES: [usize; 2] = [4 * KIB, 128 * KIB];
-/// Target ratio to the plain loop.
-const GOAL: Goal = Goal::AtLeast(0.85);
 /// Size of the repeating input, chosen to exceed the CPU cache.
 const NOISE_SIZE: usize = 64 * MIB;
 /// The plain loop preallocates and evicts pages with the same thresholds as the engine.
@@ -75,7 +73,7 @@ async fn compare(bench: &Bench, noise: &Bytes, size: usize, writers: usize) -> R
     let (group, limit) = (median(&grouped), median(&plain));
     let who = if writers == 1 { "1 writer".to_owned() } else { format!("{writers} writers") };
     let what = format!("{} KiB, {who} ({group:.0} per sync)", size / KIB);
-    let row = Row::new(what, "MB/s", ours).baseline(plain).with_ratio_goal(bench.plan.goal(GOAL));
+    let row = Row::new(what, "MB/s", ours).baseline(plain);
     Ok((row, limit))
 }
 

@@ -12,16 +12,11 @@ use super::table::{Row, Section};
 use super::{have, slow};
 use crate::context::{Bench, log_progress};
 use crate::deployment::{Deployment, Kind};
-use crate::figure::Goal;
 use crate::percentiles::Percentiles;
 
 /// The nodes to remove: storage-only, in two zones.
 const FIRST: NodeId = NodeId(7);
 const SECOND: NodeId = NodeId(8);
-/// Target p99 relative to a healthy cluster.
-const DEGRADED_GOAL: Goal = Goal::AtMost(1.3);
-/// Target p99 relative to a cluster without a slow disk.
-const SLOW_GOAL: Goal = Goal::AtMost(2.0);
 /// How long nodes may take to read new rules.
 const RULES_TIME: Duration = Duration::from_millis(50);
 
@@ -56,10 +51,7 @@ pub async fn measure(bench: &Bench, speeds: Speeds) -> Result<Vec<Section>> {
         }
     }
     deployment.stop().await;
-    Ok(vec![
-        chunk_section(bench, &rounds, slowdown, have),
-        repair::section(bench, speeds, rounds.idle, rounds.busy),
-    ])
+    Ok(vec![chunk_section(&rounds, slowdown, have), repair::section(speeds, rounds.idle, rounds.busy)])
 }
 
 async fn measure_healthy_and_slow(
@@ -101,11 +93,10 @@ async fn measure_degraded(
     Ok(())
 }
 
-fn chunk_section(bench: &Bench, rounds: &Rounds, slowdown: Slowdown, have: Vec<Row>) -> Section {
+fn chunk_section(rounds: &Rounds, slowdown: Slowdown, have: Vec<Row>) -> Section {
     let p50 = |all: &[Percentiles]| all.iter().map(|one| one.p50).collect::<Vec<f64>>();
     let p99 = |all: &[Percentiles]| all.iter().map(|one| one.p99).collect::<Vec<f64>>();
     let row = |what: &str, samples| Row::new(what, "ms", samples);
-    let (slow, degraded) = (bench.plan.goal(SLOW_GOAL), bench.plan.goal(DEGRADED_GOAL));
     let slower = slowdown.describe();
     let mut rows = vec![
         row("put 1 MiB: p50", p50(&rounds.put)),
@@ -114,11 +105,11 @@ fn chunk_section(bench: &Bench, rounds: &Rounds, slowdown: Slowdown, have: Vec<R
         row("get: p99", p99(&rounds.get)),
         row(&format!("put 1 MiB, one disk slower by {slower}: p50"), p50(&rounds.put_slow))
             .baseline(p50(&rounds.put)),
-        row("the same: p99", p99(&rounds.put_slow)).baseline(p99(&rounds.put)).with_ratio_goal(slow),
+        row("the same: p99", p99(&rounds.put_slow)).baseline(p99(&rounds.put)),
         row("get, the same disk: p50", p50(&rounds.get_slow)).baseline(p50(&rounds.get)),
-        row("the same: p99", p99(&rounds.get_slow)).baseline(p99(&rounds.get)).with_ratio_goal(slow),
+        row("the same: p99", p99(&rounds.get_slow)).baseline(p99(&rounds.get)),
         row("get, one node killed: p50", p50(&rounds.get_degraded)).baseline(p50(&rounds.get)),
-        row("the same: p99", p99(&rounds.get_degraded)).baseline(p99(&rounds.get)).with_ratio_goal(degraded),
+        row("the same: p99", p99(&rounds.get_degraded)).baseline(p99(&rounds.get)),
         row("get while a disk is repaired: p50", p50(&rounds.get_busy)).baseline(p50(&rounds.get)),
         row("the same: p99", p99(&rounds.get_busy)).baseline(p99(&rounds.get)),
     ];

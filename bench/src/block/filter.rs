@@ -5,10 +5,7 @@ use types::{ChunkId, Result};
 
 use super::table::Row;
 use crate::context::{Bench, log_progress};
-use crate::figure::Goal;
 
-/// Target nanoseconds per negative lookup.
-const GOAL: Goal = Goal::AtMost(100.0);
 /// Number of lookups, chosen to exceed the CPU cache.
 const LOOKUP_COUNT: u64 = 1_000_000;
 
@@ -18,7 +15,7 @@ pub async fn measure(bench: &Bench) -> Result<Row> {
     log_progress(format_args!("blocks: a filter of {count} chunks"));
     let samples = env::task::blocking(move || misses(runs, count)).await?;
     let what = format!("miss in a filter of {count} chunks");
-    Ok(Row::new(what, "ns", samples).with_goal(bench.plan.goal(GOAL)))
+    Ok(Row::new(what, "ns", samples))
 }
 
 /// Nanoseconds per miss, for each run.

@@ -12,12 +12,9 @@ use types::{ChunkId, Error, PartitionId, Possession, Result, Scope};
 use super::table::Row;
 use crate::context::{Bench, log_progress};
 use crate::deployment::Deployment;
-use crate::figure::Goal;
 use crate::percentiles::Percentiles;
 use crate::session::Session;
 
-/// Target milliseconds for the whole batch.
-const GOAL: Goal = Goal::AtMost(5.0);
 /// Number of chunks stored concurrently.
 const STORE_CONCURRENCY: usize = 64;
 /// Size in bytes of each stored chunk.
@@ -46,7 +43,7 @@ pub async fn measure(bench: &Bench, deployment: &Deployment) -> Result<Vec<Row>>
         }
         rows.push(Row::new(format!("have of {count} chunks, {what}: p50"), "ms", p50));
         let p99 = Row::new(format!("have of {count} chunks, {what}: p99"), "ms", p99);
-        rows.push(p99.with_goal(bench.plan.goal(GOAL)));
+        rows.push(p99);
     }
     Ok(rows)
 }

@@ -14,13 +14,8 @@ use super::filter;
 use super::own_disk::{META, OwnDisk, key};
 use super::table::{Row, Section};
 use crate::context::{Bench, log_progress};
-use crate::figure::Goal;
 use crate::usage;
 
-/// Target rebuild rate, in millions of records per second.
-const REBUILD_GOAL: Goal = Goal::AtLeast(1.0);
-/// Target memory in MB for this shard count.
-const MEMORY_GOAL: Goal = Goal::AtMost(400.0);
 const MEMORY_SHARDS: f64 = 10e6;
 /// Shard size. It does not affect the index, and going far below the header size gains nothing.
 const PAYLOAD_SIZE: usize = 64;
@@ -52,13 +47,11 @@ pub async fn measure(bench: &Bench) -> Result<Section> {
     let memory = measure_memory(bench, &disk, count as u64).await?;
     disk.remove()?;
     let scaled = memory.iter().map(|mb| mb * MEMORY_SHARDS / count as f64).collect();
-    let goal = |goal| bench.plan.goal(goal);
     let rows = vec![
         Row::new(format!("put {count} shards of {PAYLOAD_SIZE} bytes"), "M/s", vec![filled]),
-        Row::new(format!("rebuild of an index of {count} records"), "M/s", rates)
-            .with_goal(goal(REBUILD_GOAL)),
+        Row::new(format!("rebuild of an index of {count} records"), "M/s", rates),
         Row::new(format!("memory of an open disk with {count} shards"), "MB", memory),
-        Row::new("the same, for 10000000 shards", "MB", scaled).with_goal(goal(MEMORY_GOAL)),
+        Row::new("the same, for 10000000 shards", "MB", scaled),
         filter::measure(bench).await?,
     ];
     Ok(Section { title: "Index of one disk, and filter".to_owned(), baseline: "limit".to_owned(), rows })

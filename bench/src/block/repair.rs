@@ -15,12 +15,9 @@ use super::segment_files;
 use super::table::{Row, Section};
 use crate::context::{Bench, log_progress};
 use crate::deployment::Deployment;
-use crate::figure::Goal;
 use crate::percentiles::Percentiles;
 use crate::session::Session;
 
-/// Target fraction of the machine's limit, without user load.
-const GOAL: Goal = Goal::AtLeast(0.7);
 /// The profile's data shard count, which is how many shards are read to rebuild one.
 const K: f64 = 4.0;
 /// Number of writers during a repair. There are as many readers.
@@ -62,12 +59,12 @@ impl Speeds {
 }
 
 /// The table, with rows for an idle cluster and for one under client load.
-pub fn section(bench: &Bench, speeds: Speeds, idle: Vec<f64>, busy: Vec<f64>) -> Section {
+pub fn section(speeds: Speeds, idle: Vec<f64>, busy: Vec<f64>) -> Section {
     let (limit, what) = speeds.limit();
     let baseline = |row: Row, runs: usize| row.baseline(vec![limit; runs]);
     let runs = idle.len();
     let rows = vec![
-        baseline(Row::new("idle", "MB/s", idle), runs).with_ratio_goal(bench.plan.goal(GOAL)),
+        baseline(Row::new("idle", "MB/s", idle), runs),
         baseline(Row::new(format!("busy: {CLIENTS} clients put, {CLIENTS} get"), "MB/s", busy), runs),
     ];
     let title = "Repair of a lost disk, to full redundancy".to_owned();

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use crate::figure::{Figure, Goal, cell, median, number};
+use crate::figure::{cell, median, number};
 
 /// Rows that share a kind of baseline.
 pub struct Section {
@@ -23,16 +23,13 @@ pub struct Row {
     ours: Vec<f64>,
     /// One baseline value per run, in the same order as `ours`; empty without a baseline.
     baseline: Vec<f64>,
-    goal: Option<Goal>,
-    /// The goal applies to the ratio rather than the value.
-    is_relative: bool,
 }
 
 impl Row {
     /// A number without a baseline.
     pub fn new(what: impl Into<String>, unit: &'static str, ours: Vec<f64>) -> Self {
         assert!(!ours.is_empty(), "every measurement runs at least once");
-        Self { what: what.into(), unit, ours, baseline: Vec::new(), goal: None, is_relative: false }
+        Self { what: what.into(), unit, ours, baseline: Vec::new() }
     }
 
     /// Adds a baseline measured in the same runs.
@@ -42,41 +39,21 @@ impl Row {
         Self { baseline, ..self }
     }
 
-    /// Sets an optional goal for the value.
-    #[must_use]
-    pub fn with_goal(self, goal: Option<Goal>) -> Self {
-        Self { goal, ..self }
-    }
-
-    /// Sets an optional goal for the ratio to the baseline.
-    #[must_use]
-    pub fn with_ratio_goal(self, goal: Option<Goal>) -> Self {
-        assert!(!self.baseline.is_empty(), "a ratio goal needs a baseline");
-        Self { goal, is_relative: true, ..self }
-    }
-
     /// The ratio to the baseline per run, so that noise cancels out.
     fn ratios(&self) -> Vec<f64> {
         self.ours.iter().zip(&self.baseline).map(|(ours, baseline)| ours / baseline).collect()
-    }
-
-    fn verdict(&self) -> Option<String> {
-        let (unit, samples) =
-            if self.is_relative { ("times", self.ratios()) } else { (self.unit, self.ours.clone()) };
-        Figure::new(&*self.what, unit, samples).with_goal(self.goal).verdict()
     }
 
     fn render(&self, text: &mut String) {
         let ratio = (!self.baseline.is_empty()).then(|| format!("{}x", number(median(&self.ratios()))));
         let _ = writeln!(
             text,
-            "| {} | {} | {} | {} | {} | {} |",
+            "| {} | {} | {} | {} | {} |",
             self.what,
             self.unit,
             cell(&self.ours),
             cell(&self.baseline),
             ratio.unwrap_or_default(),
-            self.verdict().unwrap_or_default()
         );
     }
 }
@@ -84,9 +61,8 @@ impl Row {
 impl Section {
     /// A heading and a table.
     pub fn render(&self) -> String {
-        let mut text =
-            format!("### {}\n\n| | unit | CloudSync | {} | ratio | goal |\n", self.title, self.baseline);
-        text.push_str("|---|---|---:|---:|---:|---|\n");
+        let mut text = format!("### {}\n\n| | unit | CloudSync | {} | ratio |\n", self.title, self.baseline);
+        text.push_str("|---|---|---:|---:|---:|\n");
         self.rows.iter().for_each(|row| row.render(&mut text));
         text
     }
@@ -101,21 +77,13 @@ mod tests {
         let section = Section { title: "t".to_owned(), baseline: "plain".to_owned(), rows: vec![row] };
         let text = section.render();
         assert_eq!(text.lines().last(), Some(want), "{text}");
-        assert!(text.starts_with("### t\n\n| | unit | CloudSync | plain | ratio | goal |\n|---|"), "{text}");
+        assert!(text.starts_with("### t\n\n| | unit | CloudSync | plain | ratio |\n|---|"), "{text}");
     }
 
     #[test]
     fn rows() {
-        check(Row::new("a", "ms", vec![2.0]), "| a | ms | 2.00 |  |  |  |");
-        check(
-            Row::new("a", "ms", vec![6.0]).with_goal(Some(Goal::AtMost(5.0))),
-            "| a | ms | 6.00 |  |  | ≤ 5.00 ms: 1.20x, **missed** |",
-        );
-        let baseline = || Row::new("a", "MB/s", vec![90.0, 10.0, 80.0]).baseline(vec![100.0, 20.0, 100.0]);
-        check(baseline(), "| a | MB/s | 80.0 (10.0..90.0) | 100 (20.0..100) | 0.80x |  |");
-        check(
-            baseline().with_ratio_goal(Some(Goal::AtLeast(0.85))),
-            "| a | MB/s | 80.0 (10.0..90.0) | 100 (20.0..100) | 0.80x | ≥ 0.85 times: 0.94x, **missed** |",
-        );
+        check(Row::new("a", "ms", vec![2.0]), "| a | ms | 2.00 |  |  |");
+        let row = Row::new("a", "MB/s", vec![90.0, 10.0, 80.0]).baseline(vec![100.0, 20.0, 100.0]);
+        check(row, "| a | MB/s | 80.0 (10.0..90.0) | 100 (20.0..100) | 0.80x |");
     }
 }

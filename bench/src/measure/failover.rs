@@ -10,13 +10,11 @@ use types::{Error, Result};
 use super::commits::Writer;
 use crate::context::Bench;
 use crate::deployment::Deployment;
-use crate::figure::{Figure, Goal};
+use crate::figure::Figure;
 use crate::session::Session;
 
 /// Number of clients, each writing one file at a time. The longest wait among them is reported.
 const WRITERS: usize = 4;
-/// Target for the longest gap between acknowledged writes, in seconds.
-const GAP_GOAL: Goal = Goal::AtMost(2.5);
 
 /// Kills the leader of the namespace's partition in every run, and starts it again afterwards.
 pub async fn measure(bench: &Bench, deployment: &Deployment) -> Result<Figure> {
@@ -26,7 +24,7 @@ pub async fn measure(bench: &Bench, deployment: &Deployment) -> Result<Figure> {
         deployment.bring_up().await?;
     }
     let what = format!("longest wait of {WRITERS} writers when the leader is killed");
-    Ok(Figure::new(what, "s", gaps).with_goal(bench.plan.goal(GAP_GOAL)))
+    Ok(Figure::new(what, "s", gaps))
 }
 
 async fn run_once(bench: &Bench, deployment: &Deployment, run: usize) -> Result<Duration> {

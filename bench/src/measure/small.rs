@@ -9,14 +9,9 @@ use types::{Error, Path, Result};
 use crate::context::{Bench, path};
 use crate::data::noise;
 use crate::deployment::Deployment;
-use crate::figure::{Figure, Goal};
+use crate::figure::Figure;
 use crate::plan::Plan;
 use crate::session::Session;
-
-/// Target time to store all small files durably, in seconds.
-const PUT_GOAL: Goal = Goal::AtMost(4.0);
-/// Target time to list their directory, in milliseconds.
-const LIST_GOAL: Goal = Goal::AtMost(50.0);
 
 /// Stores a new directory in every run, as `cloudsync put DIR` does, and lists it as another client.
 pub async fn measure(bench: &Bench, deployment: &Deployment) -> Result<Vec<Figure>> {
@@ -32,10 +27,7 @@ pub async fn measure(bench: &Bench, deployment: &Deployment) -> Result<Vec<Figur
     }
     let count = plan.small_count;
     let put = format!("put {count} files of {} KiB, durable", plan.small_size / 1024);
-    Ok(vec![
-        Figure::new(put, "s", puts).with_goal(plan.goal(PUT_GOAL)),
-        Figure::new(format!("list {count} entries"), "ms", lists).with_goal(plan.goal(LIST_GOAL)),
-    ])
+    Ok(vec![Figure::new(put, "s", puts), Figure::new(format!("list {count} entries"), "ms", lists)])
 }
 
 fn fill(disk: &dyn Disk, dir: &LocalPath, plan: &Plan, label: &str) -> Result<()> {

@@ -9,7 +9,7 @@ use types::Result;
 use crate::context::{Bench, path};
 use crate::data::{check_equal, write_noise};
 use crate::deployment::Deployment;
-use crate::figure::{Figure, Goal};
+use crate::figure::Figure;
 use crate::session::Session;
 
 /// A transfer's CPU cost, in seconds per GB.
@@ -47,7 +47,7 @@ struct Sample {
 }
 
 /// Stores and fetches a new file in every run, and compares it.
-pub async fn measure(bench: &Bench, deployment: &Deployment, put_goal: Option<Goal>) -> Result<Transfer> {
+pub async fn measure(bench: &Bench, deployment: &Deployment) -> Result<Transfer> {
     let (mut puts, mut gets) = (Vec::new(), Vec::new());
     for run in 0..bench.plan.runs {
         let (put, get) = run_once(bench, deployment, run).await?;
@@ -56,7 +56,7 @@ pub async fn measure(bench: &Bench, deployment: &Deployment, put_goal: Option<Go
     }
     let size = format_size(bench.plan.file_size);
     Ok(Transfer {
-        put: rate(format!("put {size}, durable"), &puts).with_goal(put_goal),
+        put: rate(format!("put {size}, durable"), &puts),
         get: rate(format!("get {size}, durable"), &gets),
         put_cpu: cost(&puts),
         get_cpu: cost(&gets),

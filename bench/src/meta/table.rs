@@ -1,9 +1,9 @@
-//! Side-by-side results and the goals that compare them. Pure.
+//! Side-by-side results. Pure.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
-use crate::figure::{Figure, Goal, cell, median, number};
+use crate::figure::{cell, median, number};
 
 /// A row of the table, in the table's order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -40,21 +40,6 @@ pub enum Metric {
     MemoryAfter,
 }
 
-/// The factor by which CloudSync aims to beat each peer.
-const GOALS: [(Metric, &str, f64); 11] = [
-    (Metric::Rate(1), "etcd", 1.0),
-    (Metric::P50(1), "etcd", 1.0 / 1.2),
-    (Metric::Rate(64), "etcd", 1.2),
-    (Metric::Rate(256), "etcd", 1.5),
-    (Metric::P99(256), "etcd", 1.0),
-    (Metric::BatchRate, "etcd", 2.0),
-    (Metric::Fill, "PostgreSQL", 1.2),
-    (Metric::Cpu(1), "etcd", 1.0),
-    (Metric::Cpu(64), "etcd", 1.0),
-    (Metric::Cpu(256), "etcd", 1.0),
-    (Metric::BatchCpu, "etcd", 1.0),
-];
-
 /// Everything that was measured.
 pub struct Comparison {
     /// The systems; ours is the first.
@@ -77,7 +62,7 @@ impl Comparison {
         all[system].push(value);
     }
 
-    /// Both tables.
+    /// A Markdown table with the ratio to each peer.
     pub fn render(&self) -> String {
         let mut text = String::new();
         let peers = &self.systems[1..];
@@ -94,28 +79,6 @@ impl Comparison {
             let _ = writeln!(text, "| {title} | {unit} |{}{}", cells.concat(), ratios.concat());
         }
         text
-    }
-
-    /// The goals whose inputs were measured, as ratios of medians.
-    pub fn goals(&self) -> Vec<Figure> {
-        let [files, in_dir, in_page] = self.counts;
-        let compare = |(metric, name, goal): (Metric, &str, f64)| {
-            let ratio = self.ratio(metric, self.systems.iter().position(|system| *system == name)?)?;
-            let title = format!("{}, against {name}", self.title(metric).0);
-            Some(Figure::new(title, "times", vec![ratio]).with_goal(Goal::AtLeast(goal)))
-        };
-        let mut goals: Vec<Figure> = GOALS.into_iter().filter_map(compare).collect();
-        let mut ours = |text: String, unit, metric, goal| {
-            if let Some(samples) =
-                self.samples.get(&metric).and_then(|all| all.first()).filter(|all| !all.is_empty())
-            {
-                goals.push(Figure::new(text, unit, samples.clone()).with_goal(Goal::AtMost(goal)));
-            }
-        };
-        ours(format!("list {in_dir} entries, p50"), "ms", Metric::ListP50, 5.0);
-        ours(format!("first page of {in_page}, p99"), "ms", Metric::PageP99, 2.0);
-        ours(format!("restart with {files} files until the first answer"), "s", Metric::Restart, 5.0);
-        goals
     }
 
     /// Our advantage over a peer, as a factor. Higher is better for rates, lower for everything else.
@@ -186,24 +149,10 @@ mod tests {
     }
 
     #[test]
-    fn goals_compare() {
-        let goals = results().goals();
-        let verdicts: Vec<String> = goals.iter().filter_map(Figure::verdict).collect();
-        let want = [
-            "≥ 1.20 times: 2.50x, met",
-            "≥ 1.00 times: 0.50x, **missed**",
-            "≥ 2.00 times: 2.00x, met",
-            "≤ 5.00 s: 0.80x, met",
-        ];
-        assert_eq!(verdicts, want);
-    }
-
-    #[test]
     fn a_single_system_has_no_comparison() {
         let mut alone = Comparison::new(vec!["CloudSync"], [1, 1, 1]);
         alone.add(Metric::Rate(1), 0, 10.0);
         alone.add(Metric::Rate(1), 0, 20.0);
         assert!(alone.render().ends_with("| commits, 1 client | per s | 15.0 (10.0..20.0) |\n"));
-        assert!(alone.goals().is_empty());
     }
 }

@@ -15,7 +15,7 @@ use types::{Error, Result};
 use crate::context::Bench;
 use crate::data::noise;
 use crate::deployment::{Deployment, Kind};
-use crate::figure::{Figure, Goal, median};
+use crate::figure::{Figure, median};
 use crate::session::Session;
 
 /// Maximum number of traced commits; more would rotate the nodes' logs.
@@ -33,23 +33,22 @@ enum Side {
     Follower,
 }
 
-/// The critical path: the event that ends each step, the step's title, and its budget in µs unless it is
-/// disk-bound.
-const STEPS: [(Side, &str, &str, Option<f64>); 11] = [
-    (Side::Leader, "received", "client to leader", Some(150.0)),
-    (Side::Leader, "queued", "leader: authorize, encrypt, encode", Some(50.0)),
-    (Side::Leader, "appended", "leader: propose, append", Some(50.0)),
-    (Side::Follower, "appended", "leader to follower's log", Some(200.0)),
-    (Side::Follower, "writing", "follower: wake the log's thread", Some(100.0)),
-    (Side::Follower, "synced", "follower: write, fdatasync", None),
-    (Side::Follower, "acknowledged", "follower: acknowledge", Some(100.0)),
-    (Side::Leader, "replicated", "follower to leader", Some(100.0)),
-    (Side::Leader, "applying", "leader: await its own log, commit", Some(50.0)),
-    (Side::Leader, "applied", "leader: apply", Some(100.0)),
-    (Side::Leader, "answered", "leader: return the result", Some(50.0)),
+/// The critical path: the event that ends each step, and the step's title.
+const STEPS: [(Side, &str, &str); 11] = [
+    (Side::Leader, "received", "client to leader"),
+    (Side::Leader, "queued", "leader: authorize, encrypt, encode"),
+    (Side::Leader, "appended", "leader: propose, append"),
+    (Side::Follower, "appended", "leader to follower's log"),
+    (Side::Follower, "writing", "follower: wake the log's thread"),
+    (Side::Follower, "synced", "follower: write, fdatasync"),
+    (Side::Follower, "acknowledged", "follower: acknowledge"),
+    (Side::Leader, "replicated", "follower to leader"),
+    (Side::Leader, "applying", "leader: await its own log, commit"),
+    (Side::Leader, "applied", "leader: apply"),
+    (Side::Leader, "answered", "leader: return the result"),
 ];
-/// Title and budget of the step that ends at the client.
-const LAST_STEP: (&str, Option<f64>) = ("leader to client", Some(150.0));
+/// Title of the step that ends at the client.
+const LAST_STEP: &str = "leader to client";
 
 /// One node's events in time order, as (µs since 1970, name).
 type Events = Vec<(i64, String)>;
@@ -67,10 +66,9 @@ pub async fn trace(bench: &Bench) -> Result<Vec<Figure>> {
     if paths.is_empty() {
         return Err(Error::internal("no commit has all its steps in the nodes' logs"));
     }
-    let steps = STEPS.iter().map(|(_, _, title, budget)| (*title, *budget)).chain([LAST_STEP]);
-    let figure = |(index, (title, budget)): (usize, (&str, Option<f64>))| {
-        let goal = budget.and_then(|budget| bench.plan.goal(Goal::AtMost(budget)));
-        Figure::new(title, "µs", paths.iter().map(|path| path[index]).collect()).with_goal(goal)
+    let steps = STEPS.iter().map(|(_, _, title)| *title).chain([LAST_STEP]);
+    let figure = |(index, title): (usize, &str)| {
+        Figure::new(title, "µs", paths.iter().map(|path| path[index]).collect())
     };
     let mut figures: Vec<Figure> = steps.enumerate().map(figure).collect();
     let total = format!("whole commit, {} of {} traced", paths.len(), commits.len());

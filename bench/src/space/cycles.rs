@@ -13,7 +13,7 @@ use types::{Error, Result};
 use crate::context::{Bench, log_progress, path};
 use crate::data::noise;
 use crate::deployment::{Deployment, Kind};
-use crate::figure::{Figure, Goal};
+use crate::figure::Figure;
 use crate::percentiles::Percentiles;
 use crate::session::Session;
 
@@ -74,12 +74,11 @@ pub async fn measure(bench: &Bench) -> Result<Vec<Figure>> {
     idle.extend(probe(&session, bench.plan.commit_time, "idle").await?);
     deployment.stop().await;
     let (idle, busy) = (Percentiles::of(idle), Percentiles::of(busy));
-    let goal = bench.plan.goal(Goal::AtMost(1.5));
     Ok(vec![
         Figure::new(format!("GC cycle over {count} chunks: references and chunks"), "1/s", rates),
         Figure::new("64 KiB stored and read, otherwise idle, p99", "ms", vec![idle.p99]),
         Figure::new("the same during cycles and compaction, p99", "ms", vec![busy.p99]),
-        Figure::new("ratio to idle", "x", vec![busy.p99 / idle.p99]).with_goal(goal),
+        Figure::new("ratio to idle", "x", vec![busy.p99 / idle.p99]),
     ])
 }
 

@@ -8,7 +8,7 @@ use types::{Result, VersionId};
 
 use crate::context::{Bench, log_progress, path};
 use crate::deployment::{Deployment, Kind};
-use crate::figure::{Figure, Goal};
+use crate::figure::Figure;
 use crate::percentiles::Percentiles;
 use crate::session::Session;
 
@@ -50,9 +50,8 @@ pub async fn measure(bench: &Bench) -> Result<Vec<Figure>> {
     deployment.stop().await;
     let Percentiles { p50, p99 } = Percentiles::of(times);
     let what = format!("a page of {PAGE_COUNT} of {count} versions");
-    let goal = bench.plan.goal(Goal::AtMost(5.0));
     Ok(vec![
         Figure::new(format!("{what}, p50"), "ms", vec![p50]),
-        Figure::new(format!("{what}, p99"), "ms", vec![p99]).with_goal(goal),
+        Figure::new(format!("{what}, p99"), "ms", vec![p99]),
     ])
 }

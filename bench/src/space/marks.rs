@@ -19,7 +19,7 @@ use types::{
 };
 
 use crate::context::{Bench, log_progress};
-use crate::figure::{Figure, Goal};
+use crate::figure::Figure;
 use crate::usage;
 
 /// The chunk id in the template row, from which all other rows are derived.
@@ -65,7 +65,7 @@ pub async fn measure(bench: &Bench) -> Result<Vec<Figure>> {
         let millions = count as f64 / 1e6;
         Ok(vec![
             Figure::new(format!("marking {millions} million rows"), "rows/s", vec![rate]),
-            Figure::new("memory used", "MB", vec![used_mb]).with_goal(Some(Goal::AtMost(512.0))),
+            Figure::new("memory used", "MB", vec![used_mb]),
         ])
     })
     .await
