@@ -61,7 +61,7 @@ e2e: setup test-clients ## Run end-to-end tests by name (ARGS='-k quota')
 	$(PYTEST) -m 'not acceptance' $(ARGS)
 
 .PHONY: bench
-bench: setup ## Run the benchmarks (docs/benchmarks.md)
+bench: setup ## Run the benchmarks (bench/README.md)
 	$(call cargo,build) --bin cloudsync --bin bench --bin s3-load
 	PYTHONPATH=tests/e2e CLOUDSYNC_BIN="$(PROGRAMS)/cloudsync" tools/python.sh python bench/drivers/main.py $(ARGS)
 
@@ -95,7 +95,14 @@ accept: setup ## Run the acceptance tests, which take minutes each (ARGS='-k lif
 	@tools/setup.sh acceptance
 	$(call cargo,build) --bins
 	$(PYTEST) -m acceptance $(ARGS)
-	$(if $(ARGS),,scripts/accept-mixed.sh)
+	$(if $(ARGS),,$(MAKE) accept-levels PROFILE=$(PROFILE))
+
+.PHONY: accept-levels
+accept-levels: setup # Upgrade a cluster under load to a build with one more feature level
+	$(call cargo,build) --bin cloudsync --features next-level
+	cp "$(PROGRAMS)/cloudsync" "$(PROGRAMS)/cloudsync-next"
+	$(call cargo,build) --bin cloudsync
+	NEXT_BIN="$(PROGRAMS)/cloudsync-next" $(PYTEST) -m acceptance -k test_feature_levels
 
 .PHONY: clients
 clients: ## Test real S3 clients over HTTP and HTTPS (as root)
