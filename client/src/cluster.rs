@@ -1,7 +1,9 @@
 //! Request routing: the cluster map, partition leaders, and retries up to a deadline.
 
 mod leaders;
+mod node_calls;
 mod reads;
+mod refresh;
 mod regional;
 
 use std::collections::BTreeMap;
@@ -16,15 +18,14 @@ use futures::TryFutureExt;
 use futures::stream::{FuturesUnordered, StreamExt};
 use net::{Dial, Reply, Request, Target, Transport};
 use proto::Call;
-use proto::cluster::{ClusterStatus, FetchDigest, FetchMap, FetchStatus, PartitionDigest};
-use proto::disks::{AdoptDisk, ControlScrub, DiskAdopted, FetchHealing, Healing, Scrubbed};
+use proto::cluster::{ClusterStatus, FetchMap, FetchStatus};
 use proto::map::{ClusterMap, ROOT};
 use proto::regions::FIRST_REGION;
 use tokio::sync::watch;
-use types::limits::{DISK_ADOPT_TIMEOUT, LEADER_ATTEMPT_TIMEOUT, LOG_FULL_RETRY_MS};
+use types::limits::{LEADER_ATTEMPT_TIMEOUT, LOG_FULL_RETRY_MS};
 use types::{Advice, Epoch, Error, ErrorKind, NodeId, PartitionId, RegionId, Result, Slot};
 
-use crate::limits::{CLIENT_BACKOFF_MS, DIGEST_TIMEOUT, LOG_FULL_TIMEOUT};
+use crate::limits::{CLIENT_BACKOFF_MS, LOG_FULL_TIMEOUT};
 use crate::mounts::KnownMounts;
 use crate::route::Route;
 use crate::seeds;
@@ -237,32 +238,6 @@ impl Cluster {
         Ok(self.map().epoch.history())
     }
 
-    /// Fetches the digest of one node's replica of a partition. Administrators only.
-    pub async fn fetch_digest(&self, node: NodeId, partition: PartitionId) -> Result<PartitionDigest> {
-        let request = Request::of(&FetchDigest { partition }, Bytes::new());
-        self.call_node(node, request, DIGEST_TIMEOUT).await?.answer::<FetchDigest>()
-    }
-
-    /// Gives a node a directory to use as a disk. Administrators only.
-    pub async fn adopt_disk(&self, node: NodeId, path: String) -> Result<DiskAdopted> {
-        let left = self.deadline.max(DISK_ADOPT_TIMEOUT * 2);
-        self.call_node(node, Request::of(&AdoptDisk { path }, Bytes::new()), left)
-            .await?
-            .answer::<AdoptDisk>()
-    }
-
-    /// Controls a node's scrub and returns its progress. Administrators only.
-    pub async fn control_scrub(&self, node: NodeId, question: ControlScrub) -> Result<Scrubbed> {
-        let request = Request::of(&question, Bytes::new());
-        self.call_node(node, request, LEADER_ATTEMPT_TIMEOUT).await?.answer::<ControlScrub>()
-    }
-
-    /// Fetches a node's repair progress.
-    pub async fn fetch_healing(&self, node: NodeId) -> Result<Healing> {
-        let request = Request::of(&FetchHealing {}, Bytes::new());
-        self.call_node(node, request, LEADER_ATTEMPT_TIMEOUT).await?.answer::<FetchHealing>()
-    }
-
     /// Sends one request to one node, once. `StaleEpoch` when the map does not have the node.
     pub async fn call_node(&self, node: NodeId, request: Request, timeout: Duration) -> Result<Reply> {
         let address = self
@@ -280,54 +255,6 @@ impl Cluster {
             Some((from, to)) if *from == expected => *to,
             _ => expected,
         }
-    }
-
-    /// Polls nodes for a map newer than `have`; keeps the current one if none has it.
-    pub async fn refresh_map(&self, have: Epoch) {
-        if self.map().epoch > have {
-            return;
-        }
-        let map = self.map();
-        if map.has_regions() {
-            return Box::pin(self.refresh_from_regions(&map, have)).await;
-        }
-        let voters = map.voters(ROOT).iter().filter_map(|v| map.nodes.get_key_value(v));
-        let others = map.nodes.iter().filter(|(_, n)| n.up);
-        let known = voters.chain(others).map(|(id, n)| self.current_address(*id, n.native));
-        let mut first = Vec::from_iter(known.chain(self.endpoints.addresses.iter().copied()));
-        let mut rest = first.split_off(first.len().min(6));
-        if !Box::pin(self.refresh_from(&first, have)).await {
-            // They may all have been replaced, so every other node must get its turn.
-            rest.retain(|address| !first.contains(address));
-            rest.sort_by_cached_key(|_| self.env.random.u64());
-            Box::pin(self.refresh_from(&rest[..rest.len().min(3)], have)).await;
-        }
-    }
-
-    /// Asks these nodes in turn for a map newer than `have`. Returns whether any answered.
-    async fn refresh_from(&self, addresses: &[SocketAddr], have: Epoch) -> bool {
-        let mut is_answered = false;
-        for address in addresses.iter().copied() {
-            let target = Target { transport: self.endpoints.transport, address, node: None };
-            let answer = fetch_map(&*self.dial, &target, have, LEADER_ATTEMPT_TIMEOUT / 3).await;
-            is_answered |= answer.is_ok();
-            if let Ok(Some(newer)) = answer {
-                self.offer_map(newer);
-                break;
-            }
-        }
-        is_answered
-    }
-
-    /// Adopts a map if it is newer.
-    pub fn offer_map(&self, map: ClusterMap) {
-        self.map.send_if_modified(|current| {
-            let newer = map.epoch > current.epoch;
-            if newer {
-                *current = Arc::new(map);
-            }
-            newer
-        });
     }
 
     /// Handles a failed attempt: backs off as the error advises, or returns it.

@@ -1,7 +1,7 @@
 //! Transfers between open local files and versions, moving only the bytes that the other side lacks (decision 0047).
 //!
-//! Owns: the API that sync and the mount use. `scan`, `store` and `nodes` upload; `fetch` downloads; `remote`
-//! reads a version's chunk list; `chunk_map` relates two chunk lists; `throttle` and `pace` decide when bytes
+//! Owns: the API that sync and the mount use. `scan`, `store`, `patch` and `nodes` upload; `fetch` downloads; `remote`
+//! reads a version's chunk list; `chunk_map` relates two chunk lists; `pace` decides when bytes
 //! may be transferred.
 //! Knows nothing of: paths, commits, when a file is synced to disk.
 
@@ -14,12 +14,11 @@ mod odds;
 mod opens;
 mod outline;
 mod pace;
+mod patch;
 mod reading;
 mod remote;
 mod scan;
-mod send;
 mod store;
-mod throttle;
 mod tree_nodes;
 
 use std::sync::Arc;

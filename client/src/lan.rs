@@ -24,10 +24,10 @@ use futures::stream::{FuturesUnordered, StreamExt};
 use tokio::net::{TcpListener, TcpStream, UdpSocket};
 use types::{Error, Result};
 
+use self::cache::ChunkCache;
 use crate::limits::{
     LAN_BEACON_PERIOD, LAN_OFFER_TIMEOUT, LAN_PEER_COUNT_MAX, LAN_SERVE_COUNT_MAX, LAN_TRANSFER_TIMEOUT,
 };
-use cache::ChunkCache;
 use roster::PeerRoster;
 pub(crate) use wire::ChunkAccess;
 

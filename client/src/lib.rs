@@ -49,6 +49,7 @@ mod sign_in;
 mod single_flight;
 mod slots;
 pub mod testing;
+mod throttle;
 mod transfer;
 mod upload;
 mod usage;

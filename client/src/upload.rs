@@ -1,6 +1,6 @@
 //! Uploads local files and trees, sending only chunks that the cluster lacks.
 //!
-//! Owns: the upload API. For a file, `plan` and `store` decide, `flow` executes, and `source` and `cut` read.
+//! Owns: the upload API. For a file, `plan` and `store` decide, `flow` executes, `source` and `cut` read, `send` sends.
 //! For a tree, `decide` classifies each entry, `tree` executes, `walk` scans the source and `target_listing`
 //! the target. `stream` uploads streams, and `quota` checks for space before anything is sent.
 //! Knows nothing of: chunk locations, request routing.
@@ -17,6 +17,7 @@ mod plan;
 mod quota;
 mod reserve;
 mod resume;
+mod send;
 mod source;
 mod store;
 mod stream;
@@ -46,7 +47,9 @@ use plan::{FileOptions, UploadPlan};
 use quota::QuotaAccount;
 pub(crate) use reserve::quota_exceeded;
 pub use resume::{Keeper, Kept, Resumed};
+pub(crate) use send::ChunkSender;
 pub(crate) use source::{open, unreadable};
+pub(crate) use store::StorePlan;
 pub(crate) use walk::is_data_dir;
 
 /// Counters for progress and reports, shared by all transfers of a command.

@@ -10,20 +10,20 @@ use types::limits::{UPLOAD_READ_SIZE, UPLOAD_WINDOW_SIZE};
 use types::{InodeId, NamespaceId, Result, VersionId};
 
 use super::opens::OpenQueue;
-use super::throttle::Throttle;
 use crate::blocks::Blocks;
 use crate::cluster::Cluster;
 use crate::limits::{
     DOWNLOAD_WINDOW_SIZE, SCAN_LARGE_COUNT_MAX, SOURCE_FILE_COUNT_MAX, TRANSFER_NAMESPACE_COUNT_MAX,
 };
 use crate::namespace::Namespace;
+use crate::throttle::Throttle;
 use crate::upload::Uploader;
 
 #[derive(Debug)]
 pub(super) struct TransferContext {
     pub cluster: Arc<Cluster>,
     pub blocks: Arc<Blocks>,
-    pub upload_throttle: Throttle,
+    pub upload_throttle: Arc<Throttle>,
     pub download_throttle: Throttle,
     /// Whether this device is in active use.
     pub is_in_use: AtomicBool,
@@ -65,7 +65,7 @@ impl TransferContext {
         Self {
             cluster,
             blocks,
-            upload_throttle: Throttle::new(),
+            upload_throttle: Arc::new(Throttle::new()),
             download_throttle: Throttle::new(),
             is_in_use: AtomicBool::new(false),
             upload_window: MemoryWindow::new(UPLOAD_WINDOW_SIZE),

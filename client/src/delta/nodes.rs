@@ -19,15 +19,15 @@ use types::limits::DOWNLOAD_CHUNK_COUNT_MAX;
 use types::{ChunkId, Result};
 
 use super::chunk_map::ChunkMap;
+use super::patch::{ChunkPatch, PatchSender};
 use super::reading::{changed, read_chunk};
 use super::remote::RemoteContent;
-use super::send::{ChunkPatch, ChunkSender};
 use super::tree_nodes::TreeNodes;
 use crate::limits::NODE_PUT_COUNT_MAX;
 use crate::upload::unreadable;
 
 pub(super) struct ManifestWriter<'a> {
-    pub sender: &'a Arc<ChunkSender>,
+    pub sender: &'a Arc<PatchSender>,
     pub file: &'a Arc<dyn File>,
     /// The file's chunks.
     pub map: &'a ChunkMap,
@@ -65,7 +65,7 @@ impl ManifestWriter<'_> {
                 Err(e) => debug!(%id, "sending the whole manifest node instead of a patch: {e}"),
             }
         }
-        self.sender.put(id, ChunkKind::ManifestNode, self.receipts_of(ids).await?, bytes).await
+        self.sender.chunks.put(id, ChunkKind::ManifestNode, self.receipts_of(ids).await?, bytes).await
     }
 
     /// Describes a leaf in terms of the previous leaves that list its unchanged chunks, if there are only a

@@ -18,12 +18,12 @@ use super::context::TransferContext;
 use super::nodes::ManifestWriter;
 use super::odds::PatchOdds;
 use super::outline::Outline;
+use super::patch::PatchSender;
 use super::reading::{changed, read_exact};
 use super::remote::RemoteContent;
 use super::scan::{FileScan, Scanned};
-use super::send::ChunkSender;
 use crate::namespace::Namespace;
-use crate::upload::unreadable;
+use crate::upload::{ChunkSender, unreadable};
 
 /// Content that is stored and ready to be committed.
 #[derive(Clone, Debug)]
@@ -89,10 +89,9 @@ async fn store_chunked(
     }
     let _reserved = state.uploader.reserve(size.saturating_sub(replaced_size), 0).await?;
 
-    let copies = context.blocks.policies.copies(&context.cluster, namespace.id()).await;
-    let scope = namespace.scope().await?;
-    let sender =
-        Arc::new(ChunkSender { context: context.clone(), scope, copies, previous, odds: PatchOdds::new() });
+    let mut chunks = ChunkSender::new(&context.cluster, context.blocks.clone(), namespace).await?;
+    chunks.throttle = Some(context.upload_throttle.clone());
+    let sender = Arc::new(PatchSender { context: context.clone(), chunks, previous, odds: PatchOdds::new() });
     // The chunks of a short list need receipts of their own, so nothing is gained by skipping them.
     let (nothing, tree) =
         (ChunkMap::default(), sender.previous.as_ref().filter(|previous| previous.is_tree()));
@@ -126,7 +125,7 @@ async fn open_previous(
 
 /// Stores each distinct chunk whose bytes were read. Returns all chunks, and the receipts of the stored ones.
 async fn store_scanned(
-    sender: &Arc<ChunkSender>,
+    sender: &Arc<PatchSender>,
     mut scanned: mpsc::Receiver<Scanned>,
 ) -> Result<(Vec<ChunkRef>, BTreeMap<ChunkId, Receipt>)> {
     let (mut chunks, mut receipts, mut started) = (Vec::new(), BTreeMap::new(), BTreeSet::new());

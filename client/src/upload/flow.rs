@@ -14,13 +14,15 @@ use env::Disk;
 use futures::future::{BoxFuture, FutureExt};
 use futures::stream::{FuturesOrdered, StreamExt};
 use proto::namespace::Op;
+use proto::seal::Receipt;
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
-use types::{ChunkKey, ErrorCode, Possession, Result};
+use types::{ChunkId, ErrorCode, Possession, Result};
 
 use super::cut::{CutParams, Piece, read_pieces};
 use super::plan::{UploadFact, UploadPlan, UploadStep};
+use super::send::ChunkSender;
 use super::source::{inspect, unreadable};
-use super::store::{StorePlan, StoreStep};
+use super::store::StorePlan;
 use super::{Uploaded, Uploader};
 
 impl Uploader {
@@ -100,14 +102,15 @@ impl Uploader {
     async fn store_piece(&self, chunk: StorePlan, piece: Piece) -> Result<UploadFact> {
         let Piece { bytes, possession, permit, .. } = piece;
         let size = bytes.len() as u64;
-        let stored = self.store(chunk, possession, bytes).await?;
+        let (id, receipt) = self.store(chunk, possession, bytes).await?;
         drop(permit); // Let the reader continue.
         self.progress.bytes_done.fetch_add(size, Ordering::Relaxed);
-        Ok(stored)
+        Ok(UploadFact::Stored { id, receipt })
     }
 
     async fn store_node(&self, node: StorePlan, bytes: Bytes) -> Result<UploadFact> {
-        self.store(node, chunk::possession(&bytes), bytes).await
+        let (id, receipt) = self.store(node, chunk::possession(&bytes), bytes).await?;
+        Ok(UploadFact::Stored { id, receipt })
     }
 
     pub(super) async fn store(
@@ -115,22 +118,9 @@ impl Uploader {
         plan: StorePlan,
         possession: Possession,
         bytes: Bytes,
-    ) -> Result<UploadFact> {
-        let id = plan.id();
-        let copies = self.blocks.policies.copies(&self.cluster, self.namespace.id());
-        let (scope, copies) = futures::future::join(self.namespace.scope(), copies).await;
-        let chunk = ChunkKey { id, scope: scope? };
-        let blocks = self.blocks.clone();
-        let store = async move {
-            match plan.pinned(blocks.pin_copies(chunk, possession, copies).await?) {
-                StoreStep::Keep(receipt) => Ok(receipt),
-                StoreStep::Put { kind, receipts } => {
-                    blocks.put_copies(chunk, kind, receipts, bytes, copies).await
-                }
-            }
-        };
-        let receipt = self.blocks.single_flight.once(chunk, || store.boxed()).await?;
-        Ok(UploadFact::Stored { id, receipt })
+    ) -> Result<(ChunkId, Receipt)> {
+        let sender = ChunkSender::new(&self.cluster, self.blocks.clone(), &self.namespace).await?;
+        Ok((plan.id(), sender.store(plan, possession, bytes, None).await?))
     }
 
     async fn commit_version(&self, op: Op, weight: usize) -> Result<UploadFact> {

@@ -30,7 +30,7 @@ use super::cut::Piece;
 use super::ends::FileState;
 use super::plan::{commit_op, expect, is_content_of};
 use super::store::StorePlan;
-use super::stream::{cut, stored};
+use super::stream::cut;
 use crate::limits::UPLOAD_KEEP_PERIOD;
 pub use keeper::{Keeper, Kept};
 use keeper::{LENGTH, PREFIX, TURN_IS_OVER};
@@ -266,7 +266,7 @@ impl Resumed<'_> {
 async fn store(uploader: &Uploader, piece: Piece) -> Result<Stored> {
     let Piece { id, possession, bytes, permit } = piece;
     let chunk = ChunkRef { id, size: bytes.len() as u32 };
-    let (_, receipt) = stored(uploader.store(StorePlan::chunk(id), possession, bytes).await?)?;
+    let (_, receipt) = uploader.store(StorePlan::chunk(id), possession, bytes).await?;
     drop(permit);
     Ok((chunk, receipt))
 }

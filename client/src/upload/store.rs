@@ -6,7 +6,7 @@ use types::ChunkId;
 
 /// A chunk to store. Pin it, then call [`StorePlan::pinned`] for the next step.
 #[derive(Debug)]
-pub(super) struct StorePlan {
+pub(crate) struct StorePlan {
     id: ChunkId,
     kind: ChunkKind,
     receipts: Vec<Receipt>,
@@ -23,7 +23,7 @@ pub(super) enum StoreStep {
 
 impl StorePlan {
     /// A chunk of the file.
-    pub(super) fn chunk(id: ChunkId) -> Self {
+    pub(crate) fn chunk(id: ChunkId) -> Self {
         Self { id, kind: ChunkKind::Data, receipts: Vec::new() }
     }
 

@@ -15,13 +15,13 @@ use proto::namespace::{Attributes, Op};
 use proto::seal::Receipt;
 use tokio::sync::{Mutex, Semaphore, mpsc};
 use types::limits::{INLINE_SIZE_MAX, MANIFEST_INLINE_COUNT_MAX, UPLOAD_QUEUE_COUNT_MAX};
-use types::{Error, ErrorCode, Path, Result};
+use types::{ChunkId, Error, ErrorCode, Path, Result};
 
 use super::Uploader;
 use super::chunks::ChunkList;
 use super::cut::Piece;
 use super::ends::{FileState, Uploaded};
-use super::plan::{UploadFact, commit_op, expect, is_content_of};
+use super::plan::{commit_op, expect, is_content_of};
 use super::quota::Reserved;
 use super::store::StorePlan;
 use super::tree_plan::TreePlan;
@@ -112,7 +112,7 @@ impl Uploader {
         rule: SplitRule,
         mut pieces: mpsc::Receiver<Piece>,
     ) -> Result<(Manifest, Vec<Receipt>)> {
-        let mut in_flight: FuturesOrdered<BoxFuture<'_, Result<UploadFact>>> = FuturesOrdered::new();
+        let mut in_flight: FuturesOrdered<BoxFuture<'_, Result<(ChunkId, Receipt)>>> = FuturesOrdered::new();
         let (mut list, mut has_ended) = (ChunkList::default(), false);
         while !list.is_complete() {
             tokio::select! {
@@ -129,8 +129,8 @@ impl Uploader {
                         has_ended = true;
                     }
                 },
-                Some(fact) = in_flight.next() => {
-                    let (id, receipt) = stored(fact?)?;
+                Some(stored) = in_flight.next() => {
+                    let (id, receipt) = stored?;
                     list.stored(id, receipt);
                 }
             }
@@ -152,18 +152,11 @@ impl Uploader {
         }
         let mut tree = TreePlan::new(&chunks, receipts);
         while let Some((node, bytes)) = tree.next_node()? {
-            let (id, receipt) = stored(self.store(node, chunk::possession(&bytes), bytes).await?)?;
+            let (id, receipt) = self.store(node, chunk::possession(&bytes), bytes).await?;
             tree.stored(id, receipt);
         }
         let (content, receipt) = tree.into_root();
         Ok((Manifest { size, rule: rule.id, content }, vec![receipt]))
-    }
-}
-
-pub(super) fn stored(fact: UploadFact) -> Result<(types::ChunkId, Receipt)> {
-    match fact {
-        UploadFact::Stored { id, receipt } => Ok((id, receipt)),
-        _ => Err(Error::internal("storing a chunk returned no receipt")),
     }
 }
 

@@ -57,8 +57,6 @@ pub const READ_AHEAD_COUNT: usize = 6;
 pub const SEQUENTIAL_GAP_MAX: u64 = MIB as u64;
 /// Minimum cache size. The cache must hold the read-ahead data.
 pub const CACHE_SIZE_MIN: u64 = 32_000_000;
-/// The minimum disk space that a cached file takes.
-pub const CACHE_BLOCK_SIZE: u64 = 4 * KIB as u64;
 
 const _: () = assert!(ROUND_OP_COUNT_MAX <= BATCH_OP_COUNT_MAX);
 const _: () = assert!(JOURNAL_WAIT.as_millis() <= JOURNAL_WAIT_MS_MAX as u128);

@@ -18,7 +18,7 @@ use tokio::sync::Semaphore;
 use types::limits::CHUNK_SIZE_MAX;
 use types::{ChunkId, Error, Result};
 
-use crate::cache::DiskCache;
+use crate::cache::ChunkCache;
 use crate::inode::StoredVersion;
 use crate::limits::{DOWNLOAD_COUNT_MAX, PAGE_SIZE, READ_AHEAD_COUNT, RECENT_CHUNK_COUNT_MAX};
 use crate::origin::{MountOrigin, Recent};
@@ -37,14 +37,14 @@ pub(crate) struct PinnedFiles {
 #[derive(Debug)]
 pub(crate) struct ChunkReader {
     origin: Arc<MountOrigin>,
-    pub cache: Arc<DiskCache>,
+    pub cache: Arc<ChunkCache>,
     chunks: Recent<ChunkId, Bytes>,
     pages: Recent<ChunkId, Arc<Vec<PlacedChunk>>>,
     ahead: Arc<Semaphore>,
 }
 
 impl ChunkReader {
-    pub fn new(origin: Arc<MountOrigin>, cache: DiskCache) -> Self {
+    pub fn new(origin: Arc<MountOrigin>, cache: ChunkCache) -> Self {
         let (chunks, pages) = (Recent::new(RECENT_CHUNK_COUNT_MAX), Recent::new(DOWNLOAD_COUNT_MAX));
         Self {
             origin,

@@ -13,7 +13,7 @@ use proto::namespace::Kind;
 use tokio::sync::watch;
 use types::{Error, Path, Result, printable};
 
-use crate::cache::DiskCache;
+use crate::cache::ChunkCache;
 use crate::drive::Drive;
 use crate::fuse::FuseShell;
 use crate::inode::{Ino, TOP};
@@ -117,7 +117,7 @@ async fn open_drive(env: &Env, config: &MountConfig, connect: MountConnector) ->
     let (disk, MountConfig { state_dir, authority, cache_size, .. }) = (env.disk.clone(), config.clone());
     let opened = blocking(move || {
         let state = StateDir::open(disk.clone(), &state_dir, chunk_id(authority.trim().as_bytes()))?;
-        Ok((state.load()?, state, DiskCache::open(disk, state_dir.join("cache"), cache_size)?))
+        Ok((state.load()?, state, ChunkCache::open(disk, state_dir.join("cache"), cache_size)?))
     });
     let in_state = |error: Error| error.context(format!("state directory {}", printable(&config.state_dir)));
     let (saved, state, cache) = opened.await.map_err(in_state)?;

@@ -1,37 +1,34 @@
 //! An HTTP/1.1 and HTTP/2 server, plain or over TLS, for clients that do not use the native protocol.
 //!
-//! Owns: the port, TLS with a reloadable certificate, the connection limit, and timing out slow clients.
+//! Owns: the port, TLS, the connection limit, and timing out slow clients.
 //! Knows nothing of: request contents, caller identity.
 
 use std::net::{IpAddr, SocketAddr};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, RwLock};
 use std::time::Duration;
 
 use async_trait::async_trait;
 use bytes::Bytes;
 use env::task::JoinHandle;
-use env::{Env, time};
+use env::time;
 use http::{HeaderMap, Request, Response};
 use http_body_util::combinators::UnsyncBoxBody;
 use hyper::body::Incoming;
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use hyper_util::server::conn::auto;
-use rustls::ServerConfig;
-use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer};
-use rustls::server::{ClientHello, ResolvesServerCert};
-use rustls::sign::CertifiedKey;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::{Semaphore, watch};
+use tokio::sync::{Notify, Semaphore, watch};
 use tokio_rustls::TlsAcceptor;
+use types::Result;
 use types::limits::{GATEWAY_HEAD_SIZE_MAX, GATEWAY_STOP_TIMEOUT};
-use types::{Error, Result};
 
-use crate::limits::{ACCEPT_PAUSE, GATEWAY_CONNECTION_COUNT_MAX, GATEWAY_HEAD_TIMEOUT};
+use crate::http_certificate::HttpCertificate;
+use crate::limits::{
+    ACCEPT_PAUSE, GATEWAY_CONNECTION_COUNT_MAX, GATEWAY_HEAD_TIMEOUT, SILENT_CONNECTION_GRACE,
+};
 use crate::server::bind_error;
-use crate::tls;
 
 /// A response body.
 pub type HttpBody = UnsyncBoxBody<Bytes, Box<dyn std::error::Error + Send + Sync>>;
@@ -98,86 +95,51 @@ impl HttpPeer {
     }
 }
 
+/// What the clients of a port may take.
+#[derive(Clone, Copy, Debug)]
+pub struct HttpLimits {
+    /// Further connections wait in the listen backlog.
+    pub connection_count_max: usize,
+    /// Maximum size of a request's headers.
+    pub head_size_max: usize,
+    /// Whether a connection may stay once it has sent a request. Silent ones never may.
+    pub keeps_connections: bool,
+}
+
 /// Handles HTTP requests.
 #[async_trait]
 pub trait HttpService: Send + Sync + 'static {
     /// Handles one request. `None` closes the connection without a response.
     async fn answer(&self, from: HttpPeer, request: Request<Incoming>) -> Option<Response<HttpBody>>;
-}
 
-/// A reloadable server certificate.
-#[derive(Clone, Debug)]
-pub struct HttpCertificate {
-    env: Env,
-    held: Arc<CurrentKey>,
-}
-
-struct CurrentKey(RwLock<Arc<CertifiedKey>>);
-
-impl std::fmt::Debug for CurrentKey {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("CurrentKey")
+    /// The limits of its port.
+    fn limits(&self) -> HttpLimits {
+        let (connection_count_max, head_size_max) = (GATEWAY_CONNECTION_COUNT_MAX, GATEWAY_HEAD_SIZE_MAX);
+        HttpLimits { connection_count_max, head_size_max, keeps_connections: true }
     }
-}
-
-impl ResolvesServerCert for CurrentKey {
-    fn resolve(&self, _hello: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
-        Some(self.0.read().expect("lock poisoned").clone())
-    }
-}
-
-impl HttpCertificate {
-    /// Parses a certificate chain and its key (PEM); `Invalid` if they are malformed or do not match.
-    pub fn new(env: &Env, chain: &str, key: &str) -> Result<Self> {
-        Ok(Self { env: env.clone(), held: Arc::new(CurrentKey(RwLock::new(certified(chain, key)?))) })
-    }
-
-    /// Replaces the certificate for new connections.
-    pub fn replace(&self, chain: &str, key: &str) -> Result<()> {
-        let key = certified(chain, key)?;
-        *self.held.0.write().expect("lock poisoned") = key;
-        Ok(())
-    }
-
-    /// When the certificate in use expires; `None` if its dates cannot be read.
-    pub fn expires(&self) -> Option<types::Millis> {
-        crate::pki::expiry_of(self.held.0.read().expect("lock poisoned").cert.first()?).ok()
-    }
-
-    fn acceptor(&self) -> Result<TlsAcceptor> {
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
-        let clock = Arc::new(tls::Time(self.env.clock.clone()));
-        let mut config = ServerConfig::builder_with_details(provider, clock)
-            .with_safe_default_protocol_versions()
-            .map_err(tls::internal)?
-            .with_no_client_auth()
-            .with_cert_resolver(self.held.clone());
-        config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
-        Ok(TlsAcceptor::from(Arc::new(config)))
-    }
-}
-
-fn certified(chain: &str, key: &str) -> Result<Arc<CertifiedKey>> {
-    let bad = |what: &str, why: String| Error::invalid(format!("the {what} cannot be read: {why}"));
-    let chain: Vec<CertificateDer<'static>> = CertificateDer::pem_slice_iter(chain.as_bytes())
-        .collect::<std::result::Result<_, _>>()
-        .map_err(|e| bad("certificate", e.to_string()))?;
-    if chain.is_empty() {
-        return Err(bad("certificate", "there is none in it (PEM)".to_owned()));
-    }
-    let key = PrivateKeyDer::from_pem_slice(key.as_bytes()).map_err(|e| bad("key", e.to_string()))?;
-    let provider = rustls::crypto::ring::default_provider();
-    let certified = CertifiedKey::from_der(chain, key, &provider);
-    Ok(Arc::new(certified.map_err(|e| bad("certificate and its key", e.to_string()))?))
 }
 
 /// Serves requests until dropped or stopped.
-#[derive(Debug)]
 pub struct HttpServer {
     address: SocketAddr,
-    stop: watch::Sender<bool>,
-    slots: Arc<Semaphore>,
+    port: Arc<Port>,
     serving: JoinHandle<()>,
+}
+
+/// What the connections of a server share.
+struct Port {
+    service: Arc<dyn HttpService>,
+    limits: HttpLimits,
+    tls: Option<TlsAcceptor>,
+    slots: Arc<Semaphore>,
+    is_full: watch::Sender<bool>,
+    is_stopping: watch::Sender<bool>,
+}
+
+impl std::fmt::Debug for HttpServer {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("HttpServer").field("address", &self.address).finish_non_exhaustive()
+    }
 }
 
 impl HttpServer {
@@ -190,10 +152,10 @@ impl HttpServer {
         let tls = certificate.map(HttpCertificate::acceptor).transpose()?;
         let listener = TcpListener::bind(address).await.map_err(|e| bind_error(address, &e))?;
         let address = listener.local_addr().map_err(|e| bind_error(address, &e))?;
-        let (stop, stopping) = watch::channel(false);
-        let slots = Arc::new(Semaphore::new(GATEWAY_CONNECTION_COUNT_MAX));
-        let serving = env::task::spawn(accept(listener, tls, service, slots.clone(), stopping));
-        Ok(Self { address, stop, slots, serving })
+        let (limits, (is_full, is_stopping)) = (service.limits(), Default::default());
+        let slots = Arc::new(Semaphore::new(limits.connection_count_max));
+        let port = Arc::new(Port { service, limits, tls, slots, is_full, is_stopping });
+        Ok(Self { address, serving: env::task::spawn(port.clone().accept(listener)), port })
     }
 
     /// The listen address.
@@ -204,8 +166,8 @@ impl HttpServer {
     /// Stops accepting requests and briefly drains those in flight.
     pub async fn stop(&self) {
         self.serving.abort();
-        self.stop.send_replace(true);
-        let all = self.slots.acquire_many(GATEWAY_CONNECTION_COUNT_MAX as u32);
+        self.port.is_stopping.send_replace(true);
+        let all = self.port.slots.acquire_many(self.port.limits.connection_count_max as u32);
         let _ = time::timeout(GATEWAY_STOP_TIMEOUT, all).await;
     }
 }
@@ -213,78 +175,90 @@ impl HttpServer {
 impl Drop for HttpServer {
     fn drop(&mut self) {
         self.serving.abort();
-        self.stop.send_replace(true);
+        self.port.is_stopping.send_replace(true);
     }
 }
 
-async fn accept(
-    listener: TcpListener,
-    tls: Option<TlsAcceptor>,
-    service: Arc<dyn HttpService>,
-    slots: Arc<Semaphore>,
-    stopping: watch::Receiver<bool>,
-) {
-    loop {
-        // At the limit, new connections wait in the listen backlog.
-        let slot = slots.clone().acquire_owned().await.expect("never closed");
-        match listener.accept().await {
-            Ok((socket, address)) => {
-                let (tls, service, stopping) = (tls.clone(), service.clone(), stopping.clone());
-                env::task::spawn(async move {
-                    let peer = HttpPeer { address, is_secure: tls.is_some() };
-                    connection(socket, peer, tls, service, stopping).await;
-                    drop(slot);
-                });
-            }
-            Err(_) => time::sleep(ACCEPT_PAUSE).await,
+impl Port {
+    async fn accept(self: Arc<Self>, listener: TcpListener) {
+        loop {
+            let is_full = self.slots.available_permits() == 0;
+            self.is_full.send_if_modified(|was| std::mem::replace(was, is_full) != is_full);
+            let slot = self.slots.clone().acquire_owned().await.expect("never closed");
+            let Ok((socket, address)) = listener.accept().await else {
+                time::sleep(ACCEPT_PAUSE).await;
+                continue;
+            };
+            let port = self.clone();
+            env::task::spawn(async move {
+                let may_stay = Arc::new(Notify::new());
+                tokio::select! {
+                    () = port.connection(socket, address, may_stay.clone()) => {}
+                    () = port.evicted(&may_stay) => {}
+                }
+                drop(slot);
+            });
         }
     }
-}
 
-async fn connection(
-    socket: TcpStream,
-    peer: HttpPeer,
-    tls: Option<TlsAcceptor>,
-    service: Arc<dyn HttpService>,
-    stopping: watch::Receiver<bool>,
-) {
-    // Fails only on a broken socket, which its next use reports.
-    let _ = socket.set_nodelay(true);
-    match tls {
-        None => serve(socket, peer, service, stopping).await,
-        Some(tls) => {
-            if let Ok(Ok(stream)) = time::timeout(GATEWAY_HEAD_TIMEOUT, tls.accept(socket)).await {
-                serve(stream, peer, service, stopping).await;
+    /// Completes when a connection must go, so that silent ones cannot keep out clients or a liveness probe.
+    async fn evicted(&self, may_stay: &Notify) {
+        let is_in_the_way = async {
+            time::sleep(SILENT_CONNECTION_GRACE).await;
+            let _ = self.is_full.subscribe().wait_for(|is_full| *is_full).await;
+        };
+        tokio::select! {
+            () = may_stay.notified() => std::future::pending().await,
+            _ = time::timeout(GATEWAY_HEAD_TIMEOUT, is_in_the_way) => {}
+        }
+    }
+
+    async fn connection(&self, socket: TcpStream, address: SocketAddr, may_stay: Arc<Notify>) {
+        // Fails only on a broken socket, which its next use reports.
+        let _ = socket.set_nodelay(true);
+        let peer = HttpPeer { address, is_secure: self.tls.is_some() };
+        match &self.tls {
+            None => self.serve(socket, peer, may_stay).await,
+            Some(tls) => {
+                if let Ok(stream) = tls.accept(socket).await {
+                    self.serve(stream, peer, may_stay).await;
+                }
             }
         }
     }
-}
 
-async fn serve(
-    stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
-    peer: HttpPeer,
-    service: Arc<dyn HttpService>,
-    mut stopping: watch::Receiver<bool>,
-) {
-    let answer = hyper::service::service_fn(move |request: Request<Incoming>| {
-        let service = service.clone();
-        async move { service.answer(peer, request).await.ok_or(NoResponse) }
-    });
-    let mut http = auto::Builder::new(TokioExecutor::new());
-    http.http1()
-        .timer(TokioTimer::new())
-        .header_read_timeout(GATEWAY_HEAD_TIMEOUT)
-        .max_buf_size(GATEWAY_HEAD_SIZE_MAX)
-        .half_close(true);
-    http.http2().timer(TokioTimer::new()).max_header_list_size(GATEWAY_HEAD_SIZE_MAX as u32);
-    let connection = http.serve_connection_with_upgrades(TokioIo::new(stream), answer);
-    let mut connection = std::pin::pin!(connection);
-    tokio::select! {
-        _ = connection.as_mut() => return,
-        _ = stopping.wait_for(|stop| *stop) => {}
+    async fn serve(
+        &self,
+        stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
+        peer: HttpPeer,
+        may_stay: Arc<Notify>,
+    ) {
+        let (service, HttpLimits { head_size_max, keeps_connections, .. }) =
+            (self.service.clone(), self.limits);
+        let answer = hyper::service::service_fn(move |request: Request<Incoming>| {
+            if keeps_connections {
+                may_stay.notify_one();
+            }
+            let service = service.clone();
+            async move { service.answer(peer, request).await.ok_or(NoResponse) }
+        });
+        let mut http = auto::Builder::new(TokioExecutor::new());
+        http.http1()
+            .timer(TokioTimer::new())
+            .header_read_timeout(GATEWAY_HEAD_TIMEOUT)
+            .max_buf_size(head_size_max)
+            .keep_alive(keeps_connections)
+            .half_close(true);
+        http.http2().timer(TokioTimer::new()).max_header_list_size(head_size_max as u32);
+        let connection = http.serve_connection_with_upgrades(TokioIo::new(stream), answer);
+        let (mut connection, mut is_stopping) = (std::pin::pin!(connection), self.is_stopping.subscribe());
+        tokio::select! {
+            _ = connection.as_mut() => return,
+            _ = is_stopping.wait_for(|stop| *stop) => {}
+        }
+        connection.as_mut().graceful_shutdown();
+        let _ = connection.await;
     }
-    connection.as_mut().graceful_shutdown();
-    let _ = connection.await;
 }
 
 /// Ends a connection.
@@ -344,7 +318,10 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn idle_connections_are_closed() {
         let server = server().await;
-        assert!(!exchange(&server, b"GET / HTTP/1.1\r\nhost:").await.contains("200"));
+        // The first two could still become HTTP/2, and the library waits for that without a timeout.
+        for start in ["", "P", "GET / HTTP/1.1\r\nhost:"] {
+            assert!(!exchange(&server, start.as_bytes()).await.contains("200"));
+        }
     }
 
     #[tokio::test]
@@ -373,19 +350,5 @@ mod tests {
         check_behind("::ffff:10.0.0.2", &["[2001:db8::1]:4711"], "2001:db8::1");
         check_behind("10.0.0.2", &["198.51.100.1, unknown"], "10.0.0.2");
         check_behind("10.0.0.2", &[], "10.0.0.2");
-    }
-
-    #[test]
-    fn a_certificate_has_its_key() {
-        let env = Env::simulated(1);
-        let make = || rcgen::generate_simple_self_signed(["s3.example.org".to_owned()]).unwrap();
-        let (one, other) = (make(), make());
-        let held = HttpCertificate::new(&env, &one.cert.pem(), &one.signing_key.serialize_pem()).unwrap();
-        held.replace(&other.cert.pem(), &other.signing_key.serialize_pem()).unwrap();
-        for (chain, key) in
-            [("", ""), (&one.cert.pem()[..], ""), (&one.cert.pem(), &other.signing_key.serialize_pem())]
-        {
-            assert!(held.replace(chain, key).is_err());
-        }
     }
 }

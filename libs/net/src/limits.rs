@@ -69,8 +69,8 @@ pub const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 pub const SERVER_SILENCE_MAX: Duration = Duration::from_millis(PEER_SILENCE_MS_MAX * 4);
 /// A peer that reads nothing for this long is disconnected.
 pub const PEER_STALL_MAX: Duration = Duration::from_secs(10);
-/// Timeout for a complete monitoring request and response.
-pub const PAGE_TIMEOUT: Duration = Duration::from_secs(5);
+/// How long a new HTTP connection may stay silent while the port is full: enough for a TLS handshake and a request.
+pub const SILENT_CONNECTION_GRACE: Duration = Duration::from_millis(750);
 /// Capacity of a channel that signals only by closing.
 pub const LATCH_COUNT: usize = 1;
 

@@ -1,26 +1,20 @@
 //! Plain-text HTTP endpoints for monitoring.
 //!
-//! Owns: the port and its limits: few connections, small requests, one response each, and a deadline.
+//! Owns: the limits of such a port: few connections, small requests, one response each.
 //! Knows nothing of: page contents. There is no authentication, so pages must be read-only and free of
 //! secrets.
 
-use std::collections::VecDeque;
-use std::convert::Infallible;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use bytes::Bytes;
-use env::task::JoinHandle;
-use env::time;
-use http::{Method, Response, StatusCode, header};
-use http_body_util::Full;
-use hyper::server::conn::http1;
-use hyper_util::rt::TokioIo;
-use tokio::net::{TcpListener, TcpStream};
+use async_trait::async_trait;
+use http::{Method, Request, Response, StatusCode, header};
+use http_body_util::{BodyExt, Full};
+use hyper::body::Incoming;
 use types::Result;
 
-use crate::limits::{ACCEPT_PAUSE, PAGE_CONNECTION_COUNT_MAX, PAGE_REQUEST_SIZE_MAX, PAGE_TIMEOUT};
-use crate::server::bind_error;
+use crate::http::{HttpBody, HttpLimits, HttpPeer, HttpServer, HttpService};
+use crate::limits::{PAGE_CONNECTION_COUNT_MAX, PAGE_REQUEST_SIZE_MAX};
 
 /// The response for a path.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -35,84 +29,50 @@ type Show = dyn Fn(&str, &str) -> Option<Page> + Send + Sync;
 
 /// Serves pages until dropped.
 #[derive(Debug)]
-pub struct PageServer {
-    address: SocketAddr,
-    serving: JoinHandle<()>,
-}
+pub struct PageServer(HttpServer);
 
 impl PageServer {
     /// Listens on `address`; port 0 picks a free port. `show` maps a path and query to a page, or `None` for
     /// 404, and must not block. `Unavailable` if the port is taken.
     pub async fn start(address: SocketAddr, show: Arc<Show>) -> Result<Self> {
-        let listener = TcpListener::bind(address).await.map_err(|e| bind_error(address, &e))?;
-        let address = listener.local_addr().map_err(|e| bind_error(address, &e))?;
-        Ok(Self { address, serving: env::task::spawn(serve(listener, show)) })
+        HttpServer::start(address, None, Arc::new(Pages(show))).await.map(Self)
     }
 
     /// The listen address.
     pub fn address(&self) -> SocketAddr {
-        self.address
+        self.0.address()
     }
 }
 
-impl Drop for PageServer {
-    fn drop(&mut self) {
-        self.serving.abort();
-    }
-}
+struct Pages(Arc<Show>);
 
-async fn serve(listener: TcpListener, show: Arc<Show>) {
-    let mut served: VecDeque<JoinHandle<()>> = VecDeque::new();
-    loop {
-        match listener.accept().await {
-            Ok((socket, _)) => {
-                served.retain(|connection| !connection.is_finished());
-                // Pages are instant, so the oldest connection is idle. Evict it rather than delay a liveness
-                // probe that would kill the node.
-                if served.len() >= PAGE_CONNECTION_COUNT_MAX {
-                    served.pop_front().into_iter().for_each(|oldest| oldest.abort());
-                }
-                let show = show.clone();
-                served.push_back(env::task::spawn(async move {
-                    let _ = time::timeout(PAGE_TIMEOUT, connection(socket, show)).await;
-                }));
-            }
-            Err(_) => time::sleep(ACCEPT_PAUSE).await,
-        }
-    }
-}
-
-/// Serves one request. The HTTP library handles or drops malformed ones.
-async fn connection(socket: TcpStream, show: Arc<Show>) {
-    let answer = hyper::service::service_fn(|request: http::Request<hyper::body::Incoming>| {
-        let page = match *request.method() {
-            Method::GET | Method::HEAD => {
-                show(request.uri().path(), request.uri().query().unwrap_or_default())
-                    .ok_or(StatusCode::NOT_FOUND)
-            }
-            _ => Err(StatusCode::METHOD_NOT_ALLOWED),
+#[async_trait]
+impl HttpService for Pages {
+    async fn answer(&self, _: HttpPeer, request: Request<Incoming>) -> Option<Response<HttpBody>> {
+        let (uri, plain) = (request.uri(), |status| (status, format!("{status}\n")));
+        let (status, text) = match *request.method() {
+            Method::GET | Method::HEAD => match (self.0)(uri.path(), uri.query().unwrap_or_default()) {
+                Some(Page { is_good: true, text }) => (StatusCode::OK, text),
+                Some(Page { is_good: false, text }) => (StatusCode::SERVICE_UNAVAILABLE, text),
+                None => plain(StatusCode::NOT_FOUND),
+            },
+            _ => plain(StatusCode::METHOD_NOT_ALLOWED),
         };
-        std::future::ready(Ok::<_, Infallible>(respond(page)))
-    });
-    let mut http = http1::Builder::new();
-    http.keep_alive(false).max_buf_size(PAGE_REQUEST_SIZE_MAX);
-    let _ = http.serve_connection(TokioIo::new(socket), answer).await;
-}
+        let response = Response::builder().status(status).header(header::CACHE_CONTROL, "no-store");
+        let response = response.header(header::CONTENT_TYPE, "text/plain; version=0.0.4; charset=utf-8");
+        response.body(Full::from(text).map_err(Into::into).boxed_unsync()).ok()
+    }
 
-fn respond(page: std::result::Result<Page, StatusCode>) -> Response<Full<Bytes>> {
-    let (status, text) = match page {
-        Ok(Page { is_good: true, text }) => (StatusCode::OK, text),
-        Ok(Page { is_good: false, text }) => (StatusCode::SERVICE_UNAVAILABLE, text),
-        Err(status) => (status, format!("{status}\n")),
-    };
-    let response = Response::builder().status(status).header(header::CACHE_CONTROL, "no-store");
-    let response = response.header(header::CONTENT_TYPE, "text/plain; version=0.0.4; charset=utf-8");
-    response.body(Full::new(text.into())).expect("these headers are valid")
+    fn limits(&self) -> HttpLimits {
+        let (connection_count_max, head_size_max) = (PAGE_CONNECTION_COUNT_MAX, PAGE_REQUEST_SIZE_MAX);
+        HttpLimits { connection_count_max, head_size_max, keeps_connections: false }
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use tokio::io::{AsyncReadExt, AsyncWriteExt};
+    use tokio::net::TcpStream;
 
     use super::*;
 
@@ -165,7 +125,7 @@ mod tests {
         assert!(exchange(&server, b"GET /good HTTP/1.0\r\n\r\n").await.contains("200 OK"));
     }
 
-    /// Idle connections block no one: the oldest is evicted for a new one.
+    /// Silent connections keep no one out: they are closed when the port is full.
     #[tokio::test]
     async fn idle_connections_are_closed() {
         let server = server().await;
@@ -174,12 +134,7 @@ mod tests {
             silent.push(TcpStream::connect(server.address()).await.unwrap());
         }
         assert!(exchange(&server, b"GET /good HTTP/1.0\r\n\r\n").await.contains("200 OK"));
-        let mut end = Vec::new();
-        let _ = silent[0].read_to_end(&mut end).await;
-        let _ = silent[PAGE_CONNECTION_COUNT_MAX - 1].write_all(b"GET /good HTTP/1.0\r\n\r\n").await;
-        let mut answer = String::new();
-        silent[PAGE_CONNECTION_COUNT_MAX - 1].read_to_string(&mut answer).await.unwrap();
-        assert!(end.is_empty() && answer.contains("200 OK"), "{answer}");
+        assert_eq!(silent[0].read_to_end(&mut Vec::new()).await.unwrap(), 0);
     }
 
     #[tokio::test]

@@ -11,7 +11,6 @@ pub mod block;
 pub mod buckets;
 mod call;
 pub mod catalog;
-mod category;
 pub mod certificates;
 pub mod cluster;
 pub mod command;

@@ -6,12 +6,12 @@
 use serde::{Deserialize, Serialize};
 use types::{ChunkId, Error, InodeId, Millis, NamespaceId, NodeId, Path, Result};
 
-pub use crate::category::FileCategory;
 use crate::entry::Entry;
 pub use crate::limits::{
     PLACEHOLDER_COUNT_MAX, SEARCH_HIT_COUNT_MAX, SEARCH_NAMESPACE_COUNT_MAX, SEARCH_TEXT_SIZE_MAX,
     THUMBNAIL_SIZES,
 };
+pub use types::FileCategory;
 
 /// Where the words of a query must occur.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

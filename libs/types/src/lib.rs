@@ -6,6 +6,7 @@
 mod error;
 mod error_code;
 mod error_kind;
+mod file_type;
 mod id;
 mod identity;
 pub mod limits;
@@ -22,6 +23,7 @@ mod time;
 pub use error::{Advice, Error, Result};
 pub use error_code::ErrorCode;
 pub use error_kind::ErrorKind;
+pub use file_type::{FileCategory, FileFormat, FileType};
 pub use id::{
     ChunkId, ChunkKey, ClusterId, DeviceId, DiskId, DiskUuid, Epoch, FeatureLevel, GcEpoch, Generation,
     InodeId, KeyId, NamespaceId, NodeId, PartitionId, PgId, Possession, RegionId, ReplicaId, RequestId,

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use client::{Cluster, Keeper};
 use env::Env;
+use front::ConcurrencyLimiter;
 use net::{HttpCounters, RevocationCache};
 use proto::session_token::SessionToken;
 use tokio::sync::Semaphore;
@@ -73,6 +74,7 @@ pub struct Config {
 pub struct App {
     pub config: Config,
     pub sessions: SessionCache,
+    pub limiter: ConcurrencyLimiter,
     pub follower: Follower,
     /// Looks up resumable uploads.
     pub keeper: Keeper,
@@ -92,8 +94,8 @@ impl App {
         let follower = Follower::new(config.cluster.clone());
         let keeper = Keeper::new(config.cluster.clone());
         let live = Arc::new(Semaphore::new(LIVE_CLIENT_COUNT_MAX));
-        let (upload_locks, recent_downloads, inviters) = Default::default();
-        Self { config, sessions, follower, keeper, upload_locks, recent_downloads, inviters, live }
+        let (limiter, upload_locks, recent_downloads, inviters) = Default::default();
+        Self { config, sessions, limiter, follower, keeper, upload_locks, recent_downloads, inviters, live }
     }
 
     /// A user's session claims; `None` if the token can no longer be verified here.

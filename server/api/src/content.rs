@@ -4,8 +4,6 @@
 
 pub mod batch;
 pub mod pieces;
-mod served;
-mod upload_body;
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -16,7 +14,9 @@ use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use client::{Blocks, Download, FileState, PlanSource, Uploaded};
-use futures::stream::{self, Stream, StreamExt};
+use front::download::{disposition, inline_media_type};
+use front::{Conditions, Unmet, Validators};
+use futures::stream::{self, BoxStream, Stream, StreamExt, TryStreamExt};
 use http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use proto::files::FileRef;
 use proto::namespace::{Attributes, Entry as FileEntry, Kind, Opened};
@@ -32,9 +32,6 @@ use crate::input::QueryParams;
 use crate::person::{Person, Space};
 use crate::problem::{Problem, Reason, Result};
 use crate::visitor::Visitor;
-pub use served::is_listed;
-use served::{Part, disposition, inline_media_type, requested_range};
-pub use upload_body::UploadBody;
 
 /// Selects a file version.
 #[derive(Clone, Debug, Deserialize, IntoParams)]
@@ -80,28 +77,33 @@ pub async fn read(
     if let Some(requested) = &params.name {
         name = Name::parse(requested)?.into();
     }
-    let tag = format!("\"{}\"", opened.version.content_root);
+    let tag = opened.version.content_root.to_string();
     let mut response = Response::new(Body::empty());
     let response_headers = response.headers_mut();
     serve_safely(response_headers, &name, &opened.version.attributes.media_type, params.download.is_some());
     response_headers.insert(header::ACCEPT_RANGES, HeaderValue::from_static("bytes"));
     response_headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("private, no-cache"));
-    response_headers
-        .insert(header::ETAG, HeaderValue::from_str(&tag).map_err(|_| Error::internal("a hash is ASCII"))?);
-    if is_listed(&headers, header::IF_NONE_MATCH, &tag) {
-        *response.status_mut() = StatusCode::NOT_MODIFIED;
-        return Ok(response);
+    insert(response_headers, header::ETAG, &format!("\"{tag}\""));
+    let (conditions, current) = (Conditions::of(&headers), Validators { etag: &tag, modified: None });
+    match conditions.check_read(current, app.config.env.clock.wall()) {
+        Ok(()) => {}
+        Err(Unmet::Changed) => return Err(changed(&path)),
+        Err(Unmet::Unchanged) => {
+            *response.status_mut() = StatusCode::NOT_MODIFIED;
+            return Ok(response);
+        }
     }
-    let size = opened.version.size;
-    let range = match requested_range(&headers, &tag, size) {
-        Part::Whole => 0..size,
-        Part::Range(range) => {
+    let (size, span) =
+        (opened.version.size, conditions.range.filter(|_| conditions.if_range_matches(current)));
+    let range = match span.map(|span| front::range::resolve(span, size)) {
+        None => 0..size,
+        Some(Some(range)) => {
             let text = format!("bytes {}-{}/{size}", range.start, range.end - 1);
             *response.status_mut() = StatusCode::PARTIAL_CONTENT;
             insert(response.headers_mut(), header::CONTENT_RANGE, &text);
             range
         }
-        Part::Unsatisfiable => {
+        Some(None) => {
             insert(response.headers_mut(), header::CONTENT_RANGE, &format!("bytes */{size}"));
             *response.status_mut() = StatusCode::RANGE_NOT_SATISFIABLE;
             return Ok(response);
@@ -209,39 +211,32 @@ pub async fn write(
     headers: HeaderMap,
     body: Body,
 ) -> Result<Json<Entry>> {
-    let upload_body = UploadBody::new(body);
-    let stored = store(&visitor, &target, &headers, &upload_body).await;
-    if stored.is_err() {
-        upload_body.linger().await;
-    }
-    stored.map(Json)
-}
-
-async fn store(
-    visitor: &Visitor,
-    target: &Target,
-    headers: &HeaderMap,
-    upload_body: &UploadBody,
-) -> Result<Entry> {
     let (space, path) = visitor.find(target.ns.as_deref(), Some(&target.path)).await?;
     let existing = space.namespace.look_for(&path).await?;
-    check_conditions(headers, &path, existing.as_ref())?;
+    check_conditions(&headers, &path, existing.as_ref())?;
     let declared = UploadMetadata {
         modified: target.modified,
-        media_type: declared_type(headers),
-        size: length_of(headers),
+        media_type: declared_type(&headers),
+        size: length_of(&headers),
     };
-    let uploaded = put_bytes(visitor, (&space, &path), existing, declared, upload_body.bytes()).await?;
+    let uploaded = put_bytes(&visitor, (&space, &path), existing, declared, upload_bytes(body)).await?;
     let name = path.split_last().map(|(_, name)| name.to_string()).unwrap_or_default();
     // An upload-only caller cannot see the existing file.
     let visible_entry = space.namespace.look_for(&path).await?;
-    Ok(visible_entry.map_or_else(
+    Ok(Json(visible_entry.map_or_else(
         || {
             let (version, size) = (uploaded.version, uploaded.size);
             FileEntry { version, size, ..FileEntry::new(&name, InodeId(0), Kind::File) }.into()
         },
         Entry::from,
-    ))
+    )))
+}
+
+/// An upload's bytes. `Unavailable` if it is cut off or stalls.
+pub fn upload_bytes(body: Body) -> BoxStream<'static, Result<Bytes, Error>> {
+    body.into_data_stream()
+        .map_err(|e| Error::unavailable(format!("the upload was interrupted: {e}")))
+        .boxed()
 }
 
 /// Client-supplied metadata of an upload.
@@ -304,18 +299,15 @@ fn declared_type(headers: &HeaderMap) -> &str {
 
 /// Evaluates `If-Match` and `If-None-Match`.
 pub fn check_conditions(headers: &HeaderMap, path: &Path, existing: Option<&FileEntry>) -> Result<()> {
-    let tag = existing.map(|entry| format!("\"{}\"", etag(&entry.content_root)));
-    let is_any = |name| headers.get(name).is_some_and(|value| value.as_bytes() == b"*");
-    if existing.is_some() && is_any(header::IF_NONE_MATCH) {
-        return Err(Problem::new(Reason::Exists, format!("{path} exists")));
-    }
-    let has_if_match = headers.contains_key(header::IF_MATCH);
-    let is_met =
-        tag.is_some_and(|tag| is_any(header::IF_MATCH) || is_listed(headers, header::IF_MATCH, &tag));
-    if has_if_match && !is_met {
-        return Err(Problem::new(Reason::Changed, format!("{path} has changed: reload it")));
-    }
-    Ok(())
+    let tag = existing.map(|entry| etag(&entry.content_root));
+    Conditions::of(headers).check_write(tag.as_deref()).map_err(|unmet| match unmet {
+        Unmet::Unchanged => Problem::new(Reason::Exists, format!("{path} exists")),
+        Unmet::Changed => changed(path),
+    })
+}
+
+fn changed(path: &Path) -> Problem {
+    Problem::new(Reason::Changed, format!("{path} has changed: reload it"))
 }
 
 /// A response served as a named attachment.

@@ -7,7 +7,7 @@ use proto::namespace::{DirRef, Kind as EntryKind, OrderBy, PageToken};
 use proto::search::Placeholder;
 use proto::shares::AccessRole;
 use serde::{Deserialize, Serialize};
-use types::{ChunkId, Name, NamespaceId, Nanos, Principal};
+use types::{ChunkId, FileFormat, Name, NamespaceId, Nanos, Principal};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::input::QueryParams;
@@ -105,9 +105,7 @@ impl Entry {
     }
 
     fn may_have_thumbnail(&self) -> bool {
-        let is_visual =
-            ["image/", "video/", "application/pdf"].iter().any(|kind| self.media_type.starts_with(kind));
-        is_visual && self.kind == Kind::File && self.size > 0
+        self.kind == Kind::File && self.size > 0 && FileFormat::of_file(&self.name).has_thumbnail()
     }
 }
 

@@ -54,6 +54,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 pub use app::{Config, S3Endpoint};
+use front::Front;
 pub use mail::{MailServer, Mailer};
 use net::{HttpCertificate, HttpServer};
 pub use routes::document;
@@ -77,8 +78,9 @@ impl WebListener {
         address: SocketAddr,
         certificate: Option<&HttpCertificate>,
     ) -> Result<Self> {
-        let site = Arc::new(site::Site::new(config));
-        Ok(Self { server: HttpServer::start(address, certificate, site).await? })
+        let (proxies, counters) = (config.proxies.clone(), config.counters.clone());
+        let front = Arc::new(Front { protocol: site::Site::new(config), proxies, counters });
+        Ok(Self { server: HttpServer::start(address, certificate, front).await? })
     }
 
     /// The listen address.

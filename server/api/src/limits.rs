@@ -14,8 +14,6 @@ pub const RESUMABLE_SIZE_MAX: u64 = 512 * GIB;
 /// Maximum number of sessions a node caches, a few kilobytes each. An evicted session is re-established
 /// transparently.
 pub const WEB_SESSION_COUNT_MAX: usize = 20_000;
-/// Maximum number of concurrent requests per session. Browsers open 6 connections, other clients a few more.
-pub const WEB_SESSION_REQUEST_COUNT_MAX: usize = 64;
 /// Maximum number of namespaces that a session keeps open.
 pub const WEB_SESSION_SPACE_COUNT_MAX: usize = 64;
 /// Maximum size of a JSON request body; fits 500 changes with long paths.
@@ -40,11 +38,6 @@ pub const WEB_PLACEHOLDER_TIMEOUT: Duration = Duration::from_millis(30);
 pub const WEB_WHOLE_FOLDER_COUNT_MAX: u64 = 200_000;
 /// Maximum number of chunks listed per response: 1 MiB of JSON.
 pub const WEB_PIECE_COUNT_MAX: usize = 10_000;
-/// Maximum bytes drained from a rejected request's body. Browsers ignore a response that arrives while they
-/// are sending.
-pub const WEB_LINGER_SIZE_MAX: usize = 256 * MIB;
-/// Maximum time spent draining that body.
-pub const WEB_LINGER_TIME_MAX: Duration = Duration::from_secs(30);
 /// How long an unused browser stays signed in.
 pub const WEB_COOKIE_AGE: Duration = Duration::from_secs(60 * 60 * 24 * 90);
 /// Maximum number of live connections per node.

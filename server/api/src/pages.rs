@@ -2,6 +2,7 @@
 
 use axum::body::Body;
 use axum::response::{IntoResponse, Response};
+use front::Conditions;
 use http::{HeaderMap, HeaderValue, Method, StatusCode, Uri, header};
 use web_assets::Asset;
 
@@ -20,17 +21,16 @@ pub async fn show(method: Method, uri: Uri, headers: HeaderMap) -> Response {
     if ![Method::GET, Method::HEAD].contains(&method) {
         return StatusCode::METHOD_NOT_ALLOWED.into_response();
     }
-    let text =
-        |name| headers.get(name).and_then(|value: &HeaderValue| value.to_str().ok()).unwrap_or_default();
-    match web_assets::find(path, text(header::ACCEPT_ENCODING)) {
-        Some(asset) => serve(asset, text(header::IF_NONE_MATCH)),
+    let accepted = headers.get(header::ACCEPT_ENCODING).and_then(|value| value.to_str().ok());
+    match web_assets::find(path, accepted.unwrap_or_default()) {
+        Some(asset) => serve(asset, &Conditions::of(&headers)),
         None => {
             (StatusCode::NOT_FOUND, "This file belongs to another version: reload the page.").into_response()
         }
     }
 }
 
-fn serve(asset: Asset, if_none_match: &str) -> Response {
+fn serve(asset: Asset, conditions: &Conditions) -> Response {
     let mut response = Response::new(Body::empty());
     let mut set_header = |name, value| response.headers_mut().insert(name, HeaderValue::from_static(value));
     set_header(header::CONTENT_TYPE, asset.media_type);
@@ -38,7 +38,7 @@ fn serve(asset: Asset, if_none_match: &str) -> Response {
     set_header(header::VARY, "accept-encoding");
     set_header(header::CACHE_CONTROL, if asset.is_immutable { IMMUTABLE } else { "no-cache" });
     asset.encoding.map(|encoding| set_header(header::CONTENT_ENCODING, encoding));
-    if if_none_match.split(',').any(|tag| tag.trim() == asset.etag) {
+    if conditions.is_cached(asset.etag.trim_start_matches("W/").trim_matches('"')) {
         *response.status_mut() = StatusCode::NOT_MODIFIED;
     } else {
         *response.body_mut() = Body::from(asset.bytes);

@@ -6,15 +6,11 @@ use async_trait::async_trait;
 use axum::Router;
 use axum::body::Body;
 use axum::response::{IntoResponse, Response};
-use env::time::now;
+use front::{LimitKey, Protocol, RequestBody};
 use http::{HeaderMap, HeaderValue, Request, header};
 use http_body_util::BodyExt;
-use hyper::body::Incoming;
-use net::{HttpBody, HttpPeer, HttpService};
-use tokio::sync::Semaphore;
+use net::{HttpBody, HttpPeer};
 use tower_service::Service;
-use tracing::debug;
-use types::limits::GATEWAY_REQUEST_COUNT_MAX;
 
 use crate::app::{App, Config};
 use crate::problem::{Problem, Reason};
@@ -24,19 +20,17 @@ use crate::{cookie, link_key, origin, pages, routes};
 pub struct Site {
     app: Arc<App>,
     router: Router,
-    permits: Semaphore,
 }
 
 impl Site {
     pub fn new(config: Config) -> Self {
         let app = Arc::new(App::new(config));
         let router = routes::router(app.clone()).fallback(pages::show);
-        Self { app, router, permits: Semaphore::new(GATEWAY_REQUEST_COUNT_MAX) }
+        Self { app, router }
     }
 
-    /// Handles one request with any body type.
-    pub async fn respond(&self, from: HttpPeer, request: Request<Body>) -> Response {
-        let Ok(_permit) = self.permits.try_acquire() else {
+    async fn route(&self, from: HttpPeer, request: Request<Body>) -> Response {
+        let Ok(_permit) = self.app.limiter.take(LimitKey::All) else {
             return Problem::new(Reason::Busy, "too many requests in progress: try again").into_response();
         };
         let (mut head, body) = request.into_parts();
@@ -82,14 +76,12 @@ fn add_security_headers(headers: &mut HeaderMap) {
 }
 
 #[async_trait]
-impl HttpService for Site {
-    async fn answer(&self, from: HttpPeer, request: Request<Incoming>) -> Option<Response<HttpBody>> {
-        let (started, method, path) = (now(), request.method().clone(), request.uri().path().to_owned());
-        let from = from.behind(&self.app.config.proxies, request.headers());
-        let response = self.respond(from, request.map(Body::new)).await;
-        let (status, time) = (response.status(), started.elapsed());
-        self.app.config.counters.count(status, time);
-        debug!(%method, path, status = status.as_u16(), from = %from.address, micros = time.as_micros() as u64, "web request");
+impl Protocol for Site {
+    const NAME: &str = "web";
+    const SERVES_BROWSERS: bool = true;
+
+    async fn respond(&self, from: HttpPeer, request: Request<RequestBody>) -> Option<Response<HttpBody>> {
+        let response = self.route(from, request.map(Body::new)).await;
         Some(response.map(|body| body.map_err(Into::into).boxed_unsync()))
     }
 }

@@ -1,13 +1,13 @@
 //! Thumbnails of pictures, videos and PDFs.
 
 use axum::response::{IntoResponse, Response};
+use front::Conditions;
 use http::{HeaderMap, Method, StatusCode, header};
 use proto::search::THUMBNAIL_SIZES;
 use serde::Deserialize;
 use types::ChunkId;
 use utoipa::IntoParams;
 
-use crate::content::is_listed;
 use crate::entries::etag;
 use crate::input::QueryParams;
 use crate::problem::{Problem, Result};
@@ -53,15 +53,16 @@ pub async fn read(
         return Err(Problem::not_found("a folder has no thumbnail"));
     }
     let size = snap(params.size.unwrap_or(TILE_SIZE));
-    let tag = |content: &ChunkId| format!("\"{content}-{size}\"");
+    let tag = |content: &ChunkId| format!("{content}-{size}");
     // A cached image would outlive revoked access, so only tiles may be cached without revalidation.
     let is_users_tile = size == TILE_SIZE && visitor.link_target.is_none();
     let caching = |content: &ChunkId| {
         let may_cache = is_users_tile && params.etag.as_ref() == Some(&etag(content));
         let rule = if may_cache { "private, max-age=3600" } else { "private, no-cache" };
-        [(header::ETAG, tag(content)), (header::CACHE_CONTROL, rule.into()), (header::VARY, "Cookie".into())]
+        let quoted = format!("\"{}\"", tag(content));
+        [(header::ETAG, quoted), (header::CACHE_CONTROL, rule.into()), (header::VARY, "Cookie".into())]
     };
-    if is_listed(&headers, header::IF_NONE_MATCH, &tag(&entry.content_root)) {
+    if Conditions::of(&headers).is_cached(&tag(&entry.content_root)) {
         return Ok((StatusCode::NOT_MODIFIED, caching(&entry.content_root)).into_response());
     }
     let (info, image) = visitor.cluster.fetch_thumbnail(space.namespace.id(), entry.inode, size).await?;

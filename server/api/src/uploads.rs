@@ -22,14 +22,12 @@ use http::request::Parts;
 use http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
 use proto::objects::Content;
 use serde::{Deserialize, Serialize};
-use time::OffsetDateTime;
-use time::macros::format_description;
 use types::limits::RESUMABLE_TIME_MAX;
 use types::{Error, ErrorKind, Millis, NamespaceId, Path, VersionId};
 use utoipa::ToSchema;
 
 use crate::app::App;
-use crate::content::{UploadBody, attributes, bytes_of, check_conditions, check_quota, length_of, open};
+use crate::content::{attributes, bytes_of, check_conditions, check_quota, length_of, open, upload_bytes};
 use crate::input::JsonBody;
 use crate::limits::RESUMABLE_SIZE_MAX;
 use crate::link_key::{BASE, LinkKey};
@@ -135,21 +133,16 @@ pub async fn begin(
     headers: HeaderMap,
     body: Body,
 ) -> Response {
-    let upload_body = UploadBody::new(body);
-    let created = create(&app, &visitor, &headers).await;
-    let id = match created {
+    let id = match create(&app, &visitor, &headers).await {
         Ok(id) => id,
-        Err(problem) => {
-            upload_body.linger().await;
-            return respond(Err(problem));
-        }
+        Err(problem) => return respond(Err(problem)),
     };
     let address = format!("uploads/{id}");
     let address = link.map_or_else(|| format!("{BASE}/{address}"), |link| link.address(&address));
     // An empty file completes immediately.
     let has_bytes = has_upload_data(&headers) || number_header(&headers, &LENGTH) == Some(0);
     let added = match has_bytes {
-        true => receive(app, visitor, (id, 0), headers, upload_body).await,
+        true => receive(app, visitor, (id, 0), headers, body).await,
         false => Ok(offset_headers(&app, 0)),
     };
     respond(added.map(|reply_headers| {
@@ -248,8 +241,7 @@ pub async fn append(
         }
         let offset = number_header(&headers, &OFFSET)
             .ok_or_else(|| Problem::invalid("Upload-Offset must be the number of bytes already uploaded"))?;
-        let reply_headers =
-            receive(app, visitor, (id.parse()?, offset), headers, UploadBody::new(body)).await?;
+        let reply_headers = receive(app, visitor, (id.parse()?, offset), headers, body).await?;
         Ok((StatusCode::NO_CONTENT, reply_headers).into_response())
     };
     respond(append.await)
@@ -329,15 +321,11 @@ async fn receive(
     visitor: Visitor,
     (id, offset): (UploadId, u64),
     headers: HeaderMap,
-    upload_body: UploadBody,
+    body: Body,
 ) -> Result<HeaderMap> {
     // The request is cancelled with its connection, but the data received must still be persisted.
     let receive = async move {
-        let (incoming_size, bytes) = (length_of(&headers), upload_body.bytes().boxed());
-        let added = add(&app, &visitor, (id, offset), incoming_size, bytes).await;
-        if added.is_err() {
-            upload_body.linger().await;
-        }
+        let added = add(&app, &visitor, (id, offset), length_of(&headers), upload_bytes(body)).await;
         added.map(|offset| offset_headers(&app, offset))
     };
     let received = env::task::spawn(receive).await;
@@ -420,12 +408,8 @@ fn offset_headers(app: &App, offset: u64) -> HeaderMap {
 
 /// The expiry time of an upload last changed at this time.
 fn expiry(changed: Millis) -> HeaderValue {
-    let seconds = changed.0 / 1000 + RESUMABLE_TIME_MAX.as_secs();
-    let time = OffsetDateTime::from_unix_timestamp(seconds as i64).unwrap_or(OffsetDateTime::UNIX_EPOCH);
-    let format = format_description!(
-        "[weekday repr:short], [day] [month repr:short] [year] [hour]:[minute]:[second] GMT"
-    );
-    HeaderValue::from_str(&time.format(format).unwrap_or_default()).expect("a date is ASCII")
+    let end = Millis(changed.0 + RESUMABLE_TIME_MAX.as_millis() as u64);
+    front::date::format(end).try_into().expect("a date is ASCII")
 }
 
 fn number_header(headers: &HeaderMap, name: &HeaderName) -> Option<u64> {

@@ -5,11 +5,11 @@ use std::ops::Deref;
 use std::sync::Arc;
 
 use axum::extract::FromRequestParts;
+use front::{LimitKey, Permit};
 use http::request::Parts;
 use net::HttpPeer;
 use proto::accounts::Proof;
 use proto::links::{LinkAction, UseLink};
-use tokio::sync::OwnedSemaphorePermit;
 use types::{ErrorKind, TenantId};
 
 use crate::app::App;
@@ -24,7 +24,7 @@ pub struct Visitor {
     pub person: Arc<Person>,
     app: Arc<App>,
     from: IpAddr,
-    _permit: OwnedSemaphorePermit,
+    _permit: Permit,
 }
 
 impl Deref for Visitor {
@@ -51,7 +51,7 @@ impl FromRequestParts<Arc<App>> for Visitor {
                 })?
             }
         };
-        let permit = person.permits.clone().try_acquire_owned().map_err(|_| {
+        let permit = app.limiter.take(LimitKey::Session(person.device)).map_err(|_| {
             Problem::new(Reason::Busy, "you have too many requests in progress: wait for some to finish")
         })?;
         Ok(Self { person, app: app.clone(), from: peer.address.ip(), _permit: permit })

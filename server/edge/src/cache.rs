@@ -1,75 +1,68 @@
-//! A bounded cache of chunks on disk, which shares one load among concurrent readers of a chunk.
+//! An edge's encrypted chunk cache, which shares one load among concurrent readers of a chunk.
 //!
 //! Knows nothing of: permissions. Callers check a ticket first.
 
 mod files;
-mod policy;
 #[cfg(test)]
 mod tests;
 
 use std::collections::BTreeMap;
-use std::io;
 use std::ops::Range;
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use bytes::Bytes;
-use env::{Disk, task, time};
+use cache::{Admission, BLOCK_SIZE, CacheConfig, DiskCache, FileName};
+use env::{Disk, File, OpenMode, task, time};
 use futures::future::{BoxFuture, FutureExt, Shared};
 use tokio::sync::{Semaphore, oneshot};
 use tracing::{debug, warn};
 use types::{ChunkKey, Error, ErrorKind, Result};
 
-use crate::limits::{BLOCK_SIZE, DISK_READ_TIMEOUT, LOAD_COUNT_MAX, WRITE_COUNT_MAX};
+use crate::limits::{DISK_READ_TIMEOUT, LOAD_COUNT_MAX, WRITE_COUNT_MAX};
 use crate::metrics::Metrics;
-use files::{CacheDir, FileName, encrypt, name_of};
-use policy::S3Fifo;
+use files::{decrypt, encrypt, name_of};
 
 /// Reads a verified chunk from the cluster. Not polled on a hit.
 type Fetch = BoxFuture<'static, Result<Bytes>>;
+type Load = Shared<oneshot::Receiver<Result<Bytes>>>;
 
 pub struct Cache {
     pub metrics: Metrics,
-    capacity: u64,
-    dir: CacheDir,
-    state: Mutex<State>,
+    dir: DiskCache,
+    _lock: Arc<dyn File>,
+    /// A chunk stays here until it is on disk, so no reader falls between the two.
+    loading: Mutex<BTreeMap<FileName, Load>>,
     loads: Semaphore,
     writes: Semaphore,
-    /// One task at a time changes the directory, which keeps it equal to the index.
+    /// Writes take turns here rather than on blocking threads.
     writer: tokio::sync::Mutex<()>,
-}
-
-#[derive(Default)]
-struct State {
-    index: S3Fifo<FileName>,
-    /// A chunk stays here until it is in the index, so no reader falls between the two.
-    loading: BTreeMap<FileName, Shared<oneshot::Receiver<Result<Bytes>>>>,
 }
 
 impl Cache {
     /// Adopts the chunks of an earlier run, as many as fit. Blocking.
     pub fn open(disk: Arc<dyn Disk>, dir: &Path, capacity: u64) -> Result<Arc<Self>> {
+        let root = dir.join("edge-chunks-1");
+        let lock = lock(&*disk, &root).map_err(|e| e.context(dir.display()))?;
+        let config = CacheConfig { dir: root, is_sharded: true, capacity, block_size: BLOCK_SIZE };
         let cache = Self {
             metrics: Metrics::default(),
-            capacity,
-            dir: CacheDir::open(disk, dir).map_err(|e| e.context(dir.display()))?,
-            state: Mutex::default(),
+            dir: DiskCache::open(disk, config)?,
+            _lock: lock,
+            loading: Mutex::default(),
             loads: Semaphore::new(LOAD_COUNT_MAX),
             writes: Semaphore::new(WRITE_COUNT_MAX),
             writer: Default::default(),
         };
-        for (name, size) in cache.dir.list() {
-            cache.state().index.restore(name, size.max(1).next_multiple_of(BLOCK_SIZE));
-        }
-        cache.shrink_to(capacity)?;
+        cache.dir.trim(|_| cache.metrics.evictions.add(1))?;
         Ok(Arc::new(cache))
     }
 
     /// Reads a range of a chunk, clamped to its end. A miss fetches the whole chunk.
     pub async fn read(self: &Arc<Self>, chunk: ChunkKey, range: Range<u32>, fetch: Fetch) -> Result<Bytes> {
         let loading = {
-            let (name, mut state) = (name_of(&chunk), self.state());
-            let is_cached = state.index.touch(&name, &range);
+            let (name, mut loading) = (name_of(&chunk), self.loading());
+            let is_cached = self.dir.touch(&name, &range);
             let start = || {
                 let (done, loading) = oneshot::channel();
                 // Load in a separate task, so that a reader that disconnects does not cancel the load for the
@@ -77,7 +70,7 @@ impl Cache {
                 task::spawn(self.clone().load(chunk, is_cached, range.end, fetch, done));
                 loading.shared()
             };
-            state.loading.entry(name).or_insert_with(start).clone()
+            loading.entry(name).or_insert_with(start).clone()
         };
         let bytes = loading.await.map_err(|_| Error::unavailable("the edge is stopping"))??;
         let end = bytes.len().min(range.end as usize);
@@ -87,12 +80,12 @@ impl Cache {
     }
 
     pub fn metrics_text(&self) -> String {
-        let state = self.state();
+        let ((size, count), loading) = (self.dir.usage(), self.loading().len());
         self.metrics.text(&[
-            ("cache_bytes", "Disk space used by cached chunks", state.index.size()),
-            ("cache_capacity_bytes", "Disk space that cached chunks may use", self.capacity),
-            ("cache_chunks", "Cached chunks", state.index.count() as u64),
-            ("loading_chunks", "Chunks being read, fetched or written", state.loading.len() as u64),
+            ("cache_bytes", "Disk space used by cached chunks", size),
+            ("cache_capacity_bytes", "Disk space that cached chunks may use", self.dir.capacity()),
+            ("cache_chunks", "Cached chunks", count as u64),
+            ("loading_chunks", "Chunks being read, fetched or written", loading as u64),
         ])
     }
 
@@ -124,12 +117,13 @@ impl Cache {
                 }
             }
         }
-        self.state().loading.remove(&name_of(&chunk));
+        self.loading().remove(&name_of(&chunk));
     }
 
     async fn read_file(self: &Arc<Self>, chunk: ChunkKey) -> Option<Bytes> {
         let cache = self.clone();
-        match time::timeout(DISK_READ_TIMEOUT, task::blocking(move || cache.dir.read(&chunk))).await.ok()? {
+        let read = move || cache.dir.read(&name_of(&chunk), |content| decrypt(&chunk, &content));
+        match time::timeout(DISK_READ_TIMEOUT, task::blocking(read)).await.ok()? {
             Ok(bytes) => return Some(bytes),
             Err(e) if e.kind() == ErrorKind::NotFound => {
                 debug!("a chunk was evicted before it could be read")
@@ -146,35 +140,24 @@ impl Cache {
     async fn store(self: &Arc<Self>, chunk: ChunkKey, bytes: Bytes, read_end: u32) -> Result<()> {
         let _queued = self.writes.try_acquire().map_err(|_| Error::unavailable("the disk is too slow"))?;
         let (_writer, cache) = (self.writer.lock().await, self.clone());
-        task::blocking(move || Ok(cache.write_file(name_of(&chunk), &encrypt(&chunk, bytes), read_end)?))
-            .await
+        let write = move || {
+            let (admission, evicted) =
+                (Admission::Probation { read_end }, |_| cache.metrics.evictions.add(1));
+            Ok(cache.dir.put(name_of(&chunk), &encrypt(&chunk, bytes), admission, evicted)?)
+        };
+        task::blocking(write).await
     }
 
-    fn write_file(&self, name: FileName, content: &[u8], read_end: u32) -> io::Result<()> {
-        let size = (content.len() as u64).next_multiple_of(BLOCK_SIZE);
-        self.state().index.remove(&name);
-        self.dir.remove(&name)?;
-        self.shrink_to(self.capacity.checked_sub(size).ok_or(io::ErrorKind::FileTooLarge)?)?;
-        match self.dir.write(&name, content) {
-            // Make do with the space that the cache already has.
-            Err(e) if e.kind() == io::ErrorKind::StorageFull => {
-                let used = self.state().index.size();
-                self.shrink_to(used.saturating_sub(size))?;
-                self.dir.write(&name, content)?;
-            }
-            written => written?,
-        }
-        self.state().index.insert(name, size, read_end);
-        Ok(())
+    fn loading(&self) -> MutexGuard<'_, BTreeMap<FileName, Load>> {
+        self.loading.lock().expect("lock poisoned")
     }
+}
 
-    fn shrink_to(&self, size: u64) -> io::Result<()> {
-        let victims = self.state().index.shrink_to(size);
-        self.metrics.evictions.add(victims.len());
-        victims.iter().try_for_each(|name| self.dir.remove(name))
+fn lock(disk: &dyn Disk, root: &Path) -> Result<Arc<dyn File>> {
+    disk.create_dir_all(root)?;
+    let lock = disk.open(&root.join("lock"), OpenMode::Create)?;
+    if !lock.try_lock()? {
+        return Err(Error::exists("another edge uses this cache: give each its own directory"));
     }
-
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().expect("lock poisoned")
-    }
+    Ok(lock)
 }

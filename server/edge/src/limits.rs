@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use types::limits::{CHUNK_SIZE_MAX, KIB, MIB};
+use types::limits::MIB;
 
 /// How long an edge relies on the cluster's check of a reader's access (I-ACL).
 pub const ACCESS_VALIDITY: Duration = Duration::from_secs(1);
@@ -35,9 +35,3 @@ pub const LOAD_COUNT_MAX: usize = 128;
 pub const WRITE_COUNT_MAX: usize = 128;
 /// After this long, a cached chunk is fetched from the cluster instead.
 pub const DISK_READ_TIMEOUT: Duration = Duration::from_secs(5);
-/// Files are accounted in whole blocks of this size.
-pub const BLOCK_SIZE: u64 = 4 * KIB as u64;
-/// A longer cache file is damaged: encryption adds far less than a block.
-pub const FILE_SIZE_MAX: u64 = CHUNK_SIZE_MAX as u64 + BLOCK_SIZE;
-/// Maximum number of passes through the main queue that a popular chunk survives unread, as in S3-FIFO.
-pub const FREQUENCY_MAX: u8 = 3;

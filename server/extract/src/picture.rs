@@ -8,8 +8,9 @@ mod raw;
 mod svg;
 
 use image::ImageFormat;
+use types::FileFormat;
 
-use crate::formats::{self, Family, preamble};
+use crate::formats::{self, preamble};
 use crate::job::{ExtractError, Input, Thumbnail};
 use crate::limits::SIDE_MAX;
 use bitmap::Bitmap;
@@ -24,12 +25,12 @@ pub(crate) fn thumbnail(input: &Input, side: u32) -> Result<Thumbnail, ExtractEr
 
 fn decode(input: &Input, side: u32) -> Result<Bitmap, ExtractError> {
     let bytes = &input.head()[..];
-    let family = formats::family(&input.name);
+    let named = FileFormat::of_file(&input.name);
     let has_brand = |brand: &[u8; 4]| brands(bytes).contains(brand);
     match image::guess_format(bytes) {
         Ok(ImageFormat::Jpeg) => jpeg::decode(bytes, side),
         // Most RAW formats are TIFF files, of which some have an uncompressed preview as their first picture.
-        Ok(ImageFormat::Tiff) if family == Some(Family::Raw) => raw::decode(bytes, side)
+        Ok(ImageFormat::Tiff) if named == FileFormat::Raw => raw::decode(bytes, side)
             .or_else(|error| raster::decode(bytes, ImageFormat::Tiff).map_err(|_| error)),
         Ok(format) if format.reading_enabled() => raster::decode(bytes, format),
         _ if formats::is_pdf(&input.name, bytes) => converted::first_page(input, side),
@@ -39,9 +40,9 @@ fn decode(input: &Input, side: u32) -> Result<Bitmap, ExtractError> {
         _ if [b"heic", b"heix", b"mif1", b"msf1"].into_iter().any(has_brand) => {
             converted::heif(input, bytes, side)
         }
-        _ if family == Some(Family::Raw) => raw::decode(bytes, side),
+        _ if named == FileFormat::Raw => raw::decode(bytes, side),
         // ffmpeg recognizes video signatures itself.
-        _ if family == Some(Family::Video) || !brands(bytes).is_empty() => converted::poster(input),
+        _ if named == FileFormat::Video || !brands(bytes).is_empty() => converted::poster(input),
         _ if svg::is_svg(bytes) => svg::render(bytes, side),
         _ if bytes.starts_with(b"II+\0") || bytes.starts_with(b"MM\0+") => {
             raster::decode(bytes, ImageFormat::Tiff)

@@ -11,8 +11,9 @@ mod sink;
 mod xml;
 
 use env::converter::INPUT_PATH;
+use types::FileFormat;
 
-use crate::formats::{self, Family};
+use crate::formats;
 use crate::job::{ExtractError, Input};
 use crate::limits::{INLINE_TEXT_SIZE_MAX, PDF_PAGE_COUNT_MAX, TEXT_SIZE_MAX};
 use crate::tools::{self, PDFTOTEXT};
@@ -25,17 +26,17 @@ const RTF: &[u8] = b"{\\rtf";
 pub(crate) fn extract(input: &Input) -> Result<String, ExtractError> {
     let bytes = input.head();
     let mut sink = Sink::default();
-    match formats::family(&input.name) {
+    match FileFormat::of_file(&input.name) {
         _ if formats::is_pdf(&input.name, &bytes) => pdf(input, &mut sink)?,
         _ if bytes.starts_with(b"PK\x03\x04") => package::read(&bytes, &mut sink)?,
         _ if bytes.starts_with(COMPOUND_FILE) => sheet::read_xls(&bytes, &mut sink)?,
         _ if bytes.starts_with(RTF) => rtf::read(&bytes, &mut sink)?,
-        Some(Family::Pdf) => return Err(ExtractError::refused("the file is not a PDF")),
-        Some(Family::Markdown) => markdown::read(&charset::decode(&bytes, None)?, &mut sink),
-        Some(Family::Mail) => mail::read(&bytes, &mut sink)?,
-        Some(Family::Html) => html::read(&bytes, &mut sink)?,
+        FileFormat::Pdf => return Err(ExtractError::refused("the file is not a PDF")),
+        FileFormat::Markdown => markdown::read(&charset::decode(&bytes, None)?, &mut sink),
+        FileFormat::Mail => mail::read(&bytes, &mut sink)?,
+        FileFormat::Html => html::read(&bytes, &mut sink)?,
         // Many programs export HTML tables or tab-separated text under the name of a spreadsheet.
-        Some(Family::Office) => match charset::decode(&bytes, None) {
+        FileFormat::Office => match charset::decode(&bytes, None) {
             Ok(text) if text.trim_start().starts_with('<') => html::read(&bytes, &mut sink)?,
             Ok(text) => sink.push(&text),
             Err(_) => return Err(ExtractError::unreadable("document", "its signature is missing")),
@@ -47,7 +48,9 @@ pub(crate) fn extract(input: &Input) -> Result<String, ExtractError> {
 
 /// What [`extract`] returns for a small UTF-8 text, for which no parser runs.
 pub(crate) fn without_decoder(input: &Input) -> Option<String> {
-    if formats::family(&input.name) != Some(Family::Plain) || input.size > INLINE_TEXT_SIZE_MAX {
+    if !matches!(FileFormat::of_file(&input.name), FileFormat::Plain | FileFormat::Table)
+        || input.size > INLINE_TEXT_SIZE_MAX
+    {
         return None;
     }
     let bytes = input.head();

@@ -15,6 +15,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 pub use config::Config;
+use front::Front;
 use net::{HttpCertificate, HttpServer};
 #[cfg(fuzzing)]
 pub use s3::fuzz;
@@ -23,7 +24,7 @@ use types::Result;
 /// Serves HTTP requests until dropped or stopped.
 pub struct Gateway {
     server: HttpServer,
-    frontend: Arc<s3::S3Frontend>,
+    front: Arc<Front<s3::S3Frontend>>,
 }
 
 impl fmt::Debug for Gateway {
@@ -39,9 +40,10 @@ impl Gateway {
         address: SocketAddr,
         certificate: Option<&HttpCertificate>,
     ) -> Result<Self> {
-        let frontend = Arc::new(s3::S3Frontend::new(config)?);
-        let server = HttpServer::start(address, certificate, frontend.clone()).await?;
-        Ok(Self { server, frontend })
+        let (proxies, counters) = (config.proxies.clone(), config.counters.clone());
+        let front = Arc::new(Front { protocol: s3::S3Frontend::new(config)?, proxies, counters });
+        let server = HttpServer::start(address, certificate, front.clone()).await?;
+        Ok(Self { server, front })
     }
 
     /// The listen address.
@@ -52,6 +54,6 @@ impl Gateway {
     /// Stops accepting requests and briefly drains those in flight.
     pub async fn stop(&self) {
         self.server.stop().await;
-        self.frontend.close().await;
+        self.front.protocol.close().await;
     }
 }

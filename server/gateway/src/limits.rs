@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use types::limits::{GATEWAY_REQUEST_COUNT_MAX, GIB, KIB, MIB};
+use types::limits::{GIB, KIB, MIB};
 
 /// Maximum size of a part or a single-request upload, as in S3.
 pub const PART_SIZE_MAX: u64 = 5 * GIB;
@@ -21,10 +21,6 @@ pub const EVENT_QUEUE_COUNT_MAX: usize = 10_000;
 pub const EVENT_ATTEMPT_COUNT: usize = 5;
 /// Delay between delivery attempts.
 pub const EVENT_PAUSE: Duration = Duration::from_secs(2);
-/// Maximum number of concurrent requests per user, across all keys. Anonymous callers count as one user.
-pub const GATEWAY_USER_REQUEST_COUNT_MAX: usize = GATEWAY_REQUEST_COUNT_MAX / 2;
-/// Maximum number of concurrent requests per access key. Clients open tens of connections, not hundreds.
-pub const GATEWAY_KEY_REQUEST_COUNT_MAX: usize = GATEWAY_REQUEST_COUNT_MAX / 4;
 /// Maximum total size of buffered access log lines.
 pub const ACCESS_LOG_SIZE_MAX: usize = 64 * MIB;
 /// Buffer size that triggers an immediate access log flush.

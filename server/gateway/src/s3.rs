@@ -31,7 +31,6 @@ mod guard;
 mod intake;
 mod key_encoding;
 mod lifecycle;
-mod limiter;
 mod links;
 mod list;
 mod lock;
@@ -63,18 +62,17 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use env::task::JoinHandle;
+use front::{LimitKey, Protocol, RequestBody};
 use http::request::Parts;
-use http::{HeaderValue, Method, Request, Response, StatusCode, Version, header};
+use http::{HeaderValue, Method, Request, Response};
 use http_body_util::{BodyExt, Empty};
-use hyper::body::Incoming;
-use net::{HttpBody, HttpPeer, HttpService};
+use net::{HttpBody, HttpPeer};
 use proto::accounts::{AccessKey, secret_text};
 use proto::seal::ClusterSecret;
 use s3s::auth::{S3Auth, SecretKey};
 use s3s::config::{S3Config, StaticConfigProvider};
 use s3s::service::{S3Service, S3ServiceBuilder};
 use s3s::{Body, S3Error, S3Result, s3_error};
-use tracing::debug;
 use types::Result;
 use types::limits::GATEWAY_STOP_TIMEOUT;
 
@@ -82,11 +80,11 @@ use crate::config::Config;
 use crate::limits::{REQUEST_SKEW_MAX, XML_SIZE_MAX};
 use crate::session_cache::SessionCache;
 use app_state::AppState;
-use intake::Unread;
-use limiter::LimitKey;
 use log::LoggedRequest;
 use request_context::RequestContext;
 use subject::Subject;
+
+const REQUEST_ID: &str = "x-amz-request-id";
 
 /// The S3 HTTP service.
 pub struct S3Frontend {
@@ -145,7 +143,7 @@ impl S3Frontend {
         let _ = env::time::timeout(GATEWAY_STOP_TIMEOUT, Box::pin(log::deliver(&self.app))).await;
     }
 
-    async fn respond(
+    async fn route(
         &self,
         from: HttpPeer,
         (mut head, body): (Parts, Body),
@@ -200,7 +198,7 @@ impl S3Frontend {
         let name = subject.bucket.as_deref().and_then(|bucket| app_state::bucket_name(bucket).ok());
         let Some(rules) = name.and_then(|name| self.app.rules.last(&name)) else { return };
         let Some(permit) = &rules.logging else { return };
-        let id = answer.headers().get("x-amz-request-id").and_then(|id| id.to_str().ok()).unwrap_or("-");
+        let id = answer.headers().get(REQUEST_ID).and_then(|id| id.to_str().ok()).unwrap_or("-");
         let (who, removed) = (request_context.who(), request_context.take_removed());
         let logins = (rules.owner.as_ref(), who.as_ref());
         let lines = logged.lines(subject, logins, &removed, (id, time.as_millis()), answer);
@@ -215,34 +213,25 @@ impl Drop for S3Frontend {
 }
 
 #[async_trait]
-impl HttpService for S3Frontend {
-    async fn answer(&self, from: HttpPeer, request: Request<Incoming>) -> Option<Response<HttpBody>> {
+impl Protocol for S3Frontend {
+    const NAME: &str = "S3";
+    const REQUEST_ID: Option<&str> = Some(REQUEST_ID);
+
+    async fn respond(&self, from: HttpPeer, request: Request<RequestBody>) -> Option<Response<HttpBody>> {
         let config = self.app.sessions.config();
-        let from = from.behind(&config.proxies, request.headers());
         let (id, started) = (format!("{:016X}", config.env.random.u64()), env::time::now());
         let (head, body) = request.into_parts();
-        // Omit the query string, which holds a presigned URL's signature.
-        let (method, path) = (head.method.clone(), head.uri.path().to_owned());
         let (subject, logged) =
             (Subject::of(config, &head), LoggedRequest::new(config.env.clock.wall(), from, &head));
-        let (request_context, unread) = (RequestContext::new(&id, from), Unread::default());
-        let body = intake::watch(&head, body, &unread);
-        let answer = match self.respond(from, (head.clone(), body), &subject, request_context.clone()).await {
+        let (request_context, body) = (RequestContext::new(&id, from), intake::watch(&head, body));
+        let answer = match self.route(from, (head, body), &subject, request_context.clone()).await {
             Ok(answer) => answer?,
             Err(refused) => error_response(refused)?,
         };
-        let (status, time) = (answer.status(), started.elapsed());
-        config.counters.count(status, time);
-        debug!(%id, %method, path, status = status.as_u16(), from = %from.address, micros = time.as_micros() as u64, "request");
+        let time = started.elapsed();
         let mut answer = error_body::fix_up(answer, &id, &config.region).await;
-        if !unread.skip(&head).await && head.version <= Version::HTTP_11 {
-            answer.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
-        }
-        if answer.status() == StatusCode::SERVICE_UNAVAILABLE {
-            answer.headers_mut().insert(header::RETRY_AFTER, HeaderValue::from_static("1"));
-        }
         if let Ok(id) = HeaderValue::from_str(&id) {
-            answer.headers_mut().insert("x-amz-request-id", id);
+            answer.headers_mut().insert(REQUEST_ID, id);
         }
         self.log_access((&logged, &subject, &request_context), &answer, time);
         Some(answer)

@@ -3,12 +3,11 @@
 //! Owns: signing in once per key, and limiting open connections.
 //! Knows nothing of: signatures.
 
-use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, Mutex};
 
 use client::{Blocks, Bucket, Cluster, Endpoints, SignedDial};
 use env::time::{Instant, now};
+use front::{Cache, Sessions};
 use net::{Client, ClientConfig, ClientIdentity, Transport};
 use proto::accounts::AccessKey;
 use proto::cluster::FetchMap;
@@ -16,7 +15,6 @@ use proto::map::{ROOT, Role};
 use proto::namespace::Done;
 use proto::objects::ObjectOp;
 use proto::session_token::DeviceBounds;
-use tokio::sync::OnceCell;
 use types::limits::GATEWAY_DEADLINE;
 use types::{Error, ErrorCode, ErrorKind, Login, NamespaceName, Result};
 
@@ -48,18 +46,9 @@ pub(crate) use with_bucket;
 pub struct SessionCache {
     config: Config,
     gateway: Arc<Session>,
-    sessions: Mutex<BTreeMap<AccessKey, CachedSession>>,
-    uses: AtomicU64,
-}
-
-/// A cached access key.
-#[derive(Debug, Default)]
-struct CachedSession {
-    session: Arc<OnceCell<Arc<Session>>>,
-    /// When the cluster last rejected it.
-    rejected_at: Option<Instant>,
-    /// LRU counter; higher is more recent.
-    used: u64,
+    sessions: Sessions<AccessKey, Session>,
+    /// When the cluster last rejected a key.
+    rejections: Cache<AccessKey, Instant>,
 }
 
 /// The cluster view of one access key, or of the gateway itself.
@@ -75,13 +64,14 @@ pub struct Session {
     confirmed: Mutex<Instant>,
     blocks: Arc<Blocks>,
     /// Cached buckets by name. A deleted one is detected on use.
-    buckets: Mutex<BTreeMap<NamespaceName, Arc<Bucket>>>,
+    buckets: Cache<NamespaceName, Arc<Bucket>>,
 }
 
 impl SessionCache {
     pub fn new(config: Config) -> Self {
         let gateway = Arc::new(Session::new(None, true, config.cluster.clone()));
-        Self { config, gateway, sessions: Mutex::default(), uses: AtomicU64::new(0) }
+        let sessions = Sessions::new(GATEWAY_SESSION_COUNT_MAX);
+        Self { config, gateway, sessions, rejections: Cache::new(GATEWAY_SESSION_COUNT_MAX) }
     }
 
     /// The gateway's own session, as a node. Used for callers admitted by a bucket's policy or ACL rather
@@ -96,35 +86,20 @@ impl SessionCache {
 
     /// The key's session, signing in if needed. `Denied` if the key is unknown or revoked.
     pub async fn session(&self, key: &AccessKey) -> Result<Arc<Session>> {
-        let used = self.uses.fetch_add(1, Ordering::Relaxed);
-        let known = {
-            let mut sessions = self.sessions();
-            if sessions.len() >= GATEWAY_SESSION_COUNT_MAX && !sessions.contains_key(key) {
-                let oldest = sessions.iter().min_by_key(|(_, known)| known.used).map(|(key, _)| *key);
-                oldest.map(|oldest| sessions.remove(&oldest));
-            }
-            let known = sessions.entry(*key).or_default();
-            if known.rejected_at.is_some_and(|at| at.elapsed() < GATEWAY_REJECTION_CACHE_TIME) {
-                return Err(Error::denied(
-                    "the key has expired or its owner is disabled: create a new one with 'cloudsync key create'",
-                ));
-            }
-            known.used = used;
-            known.session.clone()
-        };
-        let session = known.get_or_try_init(|| self.sign_in(key)).await.cloned();
+        if self.rejections.get(key).is_some_and(|at| at.elapsed() < GATEWAY_REJECTION_CACHE_TIME) {
+            return Err(Error::denied(
+                "the key has expired or its owner is disabled: create a new one with 'cloudsync key create'",
+            ));
+        }
+        let session = self.sessions.find(*key, self.sign_in(key)).await;
         if session.as_ref().is_err_and(|e| e.kind() == ErrorKind::Denied) {
-            self.sessions()
-                .insert(*key, CachedSession { rejected_at: Some(now()), used, ..CachedSession::default() });
+            self.sessions.remove(key);
+            self.rejections.insert(*key, now());
         }
         session
     }
 
-    fn sessions(&self) -> MutexGuard<'_, BTreeMap<AccessKey, CachedSession>> {
-        self.sessions.lock().expect("lock poisoned")
-    }
-
-    async fn sign_in(&self, key: &AccessKey) -> Result<Arc<Session>> {
+    async fn sign_in(&self, key: &AccessKey) -> Result<Session> {
         let Config { env, secret, trust, map, .. } = &self.config;
         let nodes = map.borrow().nodes.clone();
         let metas = nodes.values().filter(|node| node.roles.contains(&Role::Meta));
@@ -140,14 +115,14 @@ impl SessionCache {
         dial.follow(&cluster);
         let cluster = Arc::new(cluster.with_region(self.config.cluster.region()));
         let is_unrestricted = secret.open_session_token(&signed.pass)?.bounds == DeviceBounds::default();
-        Ok(Arc::new(Session::new(Some(signed.login), is_unrestricted, cluster)))
+        Ok(Session::new(Some(signed.login), is_unrestricted, cluster))
     }
 }
 
 impl Session {
     fn new(login: Option<Login>, is_unrestricted: bool, cluster: Arc<Cluster>) -> Self {
         let blocks = Arc::new(Blocks::new(cluster.clone()));
-        let (confirmed, buckets) = (Mutex::new(now()), Mutex::default());
+        let (confirmed, buckets) = (Mutex::new(now()), Cache::new(GATEWAY_BUCKET_COUNT_MAX));
         Self { login, is_unrestricted, cluster, confirmed, blocks, buckets }
     }
 
@@ -170,24 +145,16 @@ impl Session {
 
     /// Looks up a bucket by name; `fresh` bypasses the cache.
     pub async fn bucket(&self, name: &NamespaceName, fresh: bool) -> Result<Arc<Bucket>> {
-        let known = self.buckets().get(name).cloned().filter(|_| !fresh);
+        let known = self.buckets.get(name).filter(|_| !fresh);
         if let Some(bucket) = known {
             return Ok(bucket);
         }
         let found = self.cluster.fetch_bucket(name).await?;
         let bucket = Arc::new(Bucket::of(self.cluster.clone(), self.blocks.clone(), found.id));
         {
-            let mut buckets = self.buckets();
-            if buckets.len() >= GATEWAY_BUCKET_COUNT_MAX {
-                buckets.clear();
-            }
-            buckets.insert(name.clone(), bucket.clone());
+            self.buckets.insert(name.clone(), bucket.clone());
         }
         Ok(bucket)
-    }
-
-    fn buckets(&self) -> MutexGuard<'_, BTreeMap<NamespaceName, Arc<Bucket>>> {
-        self.buckets.lock().expect("lock poisoned")
     }
 }
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use serde_json::Value;
+use cargo_metadata::{DependencyKind, NodeDep, Package};
 
 use crate::metadata;
 
@@ -23,50 +23,33 @@ pub struct Library {
     pub directory: PathBuf,
 }
 
-/// Gets the libraries from cargo, sorted by name. Works offline once they have been fetched.
+/// The program's transitive runtime dependencies, without build scripts and procedural macros, sorted by name. Works
+/// offline once they have been fetched.
 pub fn load(root: &Path, program: &str) -> Result<Vec<Library>, String> {
-    parse(&metadata::run(root, &["--locked", "--filter-platform", PLATFORM])?, program)
-}
-
-/// Parses `cargo metadata` output into the binary's transitive runtime dependencies, excluding build scripts
-/// and procedural macros.
-fn parse(json: &str, program: &str) -> Result<Vec<Library>, String> {
-    let value: Value = serde_json::from_str(json).map_err(|e| format!("cargo metadata is not JSON: {e}"))?;
-    let list = |value: &Value| value.as_array().cloned().unwrap_or_default();
-    let by_id = |values: &Value| -> BTreeMap<String, Value> {
-        list(values)
-            .into_iter()
-            .map(|value| (value["id"].as_str().unwrap_or_default().to_owned(), value))
-            .collect()
-    };
-    let (packages, nodes) = (by_id(&value["packages"]), by_id(&value["resolve"]["nodes"]));
-    let first = packages.iter().find(|(_, package)| package["name"] == program);
-    let mut waiting = vec![first.ok_or_else(|| format!("there is no package {program}"))?.0.clone()];
+    let metadata = metadata::run(root, &["--locked", "--filter-platform", PLATFORM])?;
+    let resolve = metadata.resolve.as_ref().ok_or("cargo metadata resolves no dependencies")?;
+    let first = metadata.packages.iter().find(|package| *package.name == program);
+    let mut waiting = vec![&first.ok_or_else(|| format!("there is no package {program}"))?.id];
     let mut seen = BTreeSet::new();
+    let is_needed = |edge: &&NodeDep| edge.dep_kinds.iter().any(|info| info.kind == DependencyKind::Normal);
     while let Some(id) = waiting.pop() {
-        let is_macro = list(&packages[&id]["targets"]).iter().any(|target| target["kind"][0] == "proc-macro");
-        if is_macro || !seen.insert(id.clone()) {
-            continue;
+        if !metadata[id].targets.iter().any(|target| target.is_proc_macro()) && seen.insert(id) {
+            waiting.extend(resolve[id].deps.iter().filter(is_needed).map(|edge| &edge.pkg));
         }
-        let needed = list(&nodes[&id]["deps"])
-            .into_iter()
-            .filter(|dependency| list(&dependency["dep_kinds"]).iter().any(|kind| kind["kind"].is_null()));
-        waiting.extend(needed.filter_map(|dependency| Some(dependency["pkg"].as_str()?.to_owned())));
     }
-    let crates = list(&value["workspace_members"]);
-    let mut libraries: Vec<Library> = seen
-        .iter()
-        .filter(|id| !crates.iter().any(|krate| krate == id.as_str()))
-        .map(|id| library(&packages[id]))
-        .collect();
+    let foreign = seen.into_iter().filter(|id| !metadata.workspace_members.contains(id));
+    let mut libraries: Vec<Library> = foreign.map(|id| library(&metadata[id])).collect();
     libraries.sort();
     Ok(libraries)
 }
 
-fn library(package: &Value) -> Library {
-    let text = |key: &str| package[key].as_str().unwrap_or_default().to_owned();
-    let directory = PathBuf::from(text("manifest_path")).parent().map(PathBuf::from).unwrap_or_default();
-    Library { name: text("name"), version: text("version"), licence: text("license"), directory }
+fn library(package: &Package) -> Library {
+    Library {
+        name: package.name.to_string(),
+        version: package.version.to_string(),
+        licence: package.license.clone().unwrap_or_default(),
+        directory: package.manifest_path.parent().map(PathBuf::from).unwrap_or_default(),
+    }
 }
 
 /// The list that `cloudsync version --licenses` prints.
@@ -101,26 +84,29 @@ pub fn texts(libraries: &[Library]) -> Result<String, String> {
 mod tests {
     use super::*;
 
-    const METADATA: &str = r#"{
-        "workspace_members": ["c", "r"],
-        "packages": [
-            {"id": "c", "name": "cloudsync", "version": "1", "source": null, "license": "X", "targets": [{"kind": ["bin"]}]},
-            {"id": "r", "name": "crate", "version": "1", "source": null, "license": "X", "targets": [{"kind": ["lib"]}]},
-            {"id": "b", "name": "beta", "version": "2.0.1", "source": null, "license": "MIT", "targets": [{"kind": ["lib"]}]},
-            {"id": "a", "name": "alpha", "version": "1.0.0", "source": "registry", "license": "MIT OR Apache-2.0", "targets": [{"kind": ["lib"]}]},
-            {"id": "m", "name": "derive", "version": "1", "source": "registry", "license": "GPL", "targets": [{"kind": ["proc-macro"]}]},
-            {"id": "t", "name": "tester", "version": "1", "source": "registry", "license": "GPL", "targets": [{"kind": ["lib"]}]}],
-        "resolve": {"nodes": [
-            {"id": "c", "deps": [{"pkg": "r", "dep_kinds": [{"kind": null}]}, {"pkg": "t", "dep_kinds": [{"kind": "dev"}]}]},
-            {"id": "r", "deps": [{"pkg": "b", "dep_kinds": [{"kind": "build"}, {"kind": null}]}, {"pkg": "m", "dep_kinds": [{"kind": null}]}]},
-            {"id": "b", "deps": [{"pkg": "a", "dep_kinds": [{"kind": null}]}]},
-            {"id": "a", "deps": []},
-            {"id": "m", "deps": [{"pkg": "t", "dep_kinds": [{"kind": null}]}]}]}}"#;
-
     #[test]
     fn libraries_in_the_binary_are_listed() {
-        let libraries = parse(METADATA, "cloudsync").unwrap();
+        let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+        let libraries = load(root, "cloudsync").unwrap();
+        let has = |name| libraries.iter().any(|library| library.name == name);
+        assert!(has("tokio") && has("librocksdb-sys"), "libraries count, also from a local path");
+        assert!(!has("client"), "our own crates do not");
+        assert!(
+            !["serde_derive", "syn", "cc", "proptest"].into_iter().any(has),
+            "nor do tools for builds and tests"
+        );
+        assert!(load(root, "nothing").unwrap_err().contains("no package nothing"));
+    }
+
+    #[test]
+    fn licences_are_aligned() {
+        let library = |name: &str, version: &str, licence: &str| Library {
+            name: name.into(),
+            version: version.into(),
+            licence: licence.into(),
+            directory: PathBuf::new(),
+        };
+        let libraries = [library("alpha", "1.0.0", "MIT OR Apache-2.0"), library("beta", "2.0.1", "MIT")];
         assert_eq!(render(&libraries), "alpha 1.0.0  MIT OR Apache-2.0\nbeta 2.0.1   MIT\n");
-        assert!(parse("{}", "cloudsync").unwrap_err().contains("no package cloudsync"));
     }
 }

@@ -8,7 +8,7 @@ use types::{Error, Name, Path, Result};
 
 use super::Drive;
 use crate::inode::{Dentry, Ino, InodeBody, MountInode};
-use crate::limits::{CACHE_BLOCK_SIZE, PIN_PAUSE, retry_time};
+use crate::limits::{PIN_PAUSE, retry_time};
 use crate::overlay::Overlay;
 use crate::reader::PinnedFiles;
 
@@ -89,7 +89,7 @@ impl Drive {
     /// Continues after an error, so that cached content is protected even offline.
     async fn pin_tree(&self, top: Ino, pass: &mut PinPass) {
         // A tenth stays free for reading other files.
-        let size_max = self.reader.cache.capacity / 10 * 9;
+        let size_max = self.reader.cache.capacity() / 10 * 9;
         let (mut next, mut namespaces) = (vec![top], BTreeSet::new());
         while let Some(ino) = next.pop() {
             let summarize = |inode: &MountInode| (inode.body.clone(), inode.volume, inode.is_outdated());
@@ -111,7 +111,7 @@ impl Drive {
                     Err(Error::invalid("they do not fit into nine tenths of the cache: raise --cache-size"))
                 }
                 InodeBody::Stored(version) => {
-                    pass.size += version.size.next_multiple_of(CACHE_BLOCK_SIZE);
+                    pass.size += version.size.next_multiple_of(cache::BLOCK_SIZE);
                     self.reader.pin(version, &mut pass.files).await
                 }
                 _ => Ok(()),

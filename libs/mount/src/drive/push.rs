@@ -217,7 +217,7 @@ impl Drive {
         let stored = transfers.store(&namespace, file.clone(), size, previous).await?;
         let root = content_root(&stored.manifest);
         // A larger file would push everything else out of the cache.
-        if size <= self.reader.cache.capacity / 4 {
+        if size <= self.reader.cache.capacity() / 4 {
             let extents = self.reader.put_file(file, size, SplitRule::by_id(stored.manifest.rule)?).await?;
             if self.is_untouched(ino, inode.live.stamp) {
                 self.reader.put_pages(root, &extents).await?;

@@ -12,10 +12,9 @@ use proto::namespace::{Entry, Kind};
 use types::{ChunkId, Error, InodeId, NamespaceId, Nanos, Path, Seq};
 
 use super::{AttributeChange, Drive};
-use crate::cache::DiskCache;
+use crate::cache::ChunkCache;
 use crate::fault::CallError;
 use crate::inode::{Dentry, Ino, Prepared, TOP};
-use crate::limits::CACHE_BLOCK_SIZE;
 use crate::origin::MountOrigin;
 use crate::overlay::{DirSnapshot, Overlay};
 use crate::reader::ChunkReader;
@@ -27,7 +26,7 @@ const TEXT: &[u8] = b"text";
 fn drive_with_file() -> (Arc<Drive>, Ino) {
     let env = Env::simulated(1);
     let state = StateDir::open(env.disk.clone(), "/state".as_ref(), ChunkId::default()).unwrap();
-    let cache = DiskCache::open(env.disk.clone(), "/cache".into(), 10 * CACHE_BLOCK_SIZE).unwrap();
+    let cache = ChunkCache::open(env.disk.clone(), "/cache".into(), 10 * cache::BLOCK_SIZE).unwrap();
     cache.put(chunk_id(TEXT), TEXT);
     let (size, content_root) = (TEXT.len() as u64, chunk_id(TEXT));
     let entry = Entry { size, content_root, ..Entry::new("file", InodeId(1), Kind::File) };

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use types::Error;
 use utoipa::ToSchema;
 
-use super::{UploadBody, UploadMetadata, put_bytes};
+use super::{UploadMetadata, put_bytes, upload_bytes};
 use crate::limits::{
     WEB_BATCH_FILE_COUNT_MAX, WEB_BATCH_FILE_SIZE_MAX, WEB_BATCH_IN_FLIGHT_MAX, WEB_JSON_SIZE_MAX,
 };
@@ -75,12 +75,7 @@ pub struct StoredFiles {
     responses((status = 200, body = StoredFiles), Problem)
 )]
 pub async fn write(visitor: Visitor, body: Body) -> Result<Json<StoredFiles>> {
-    let upload_body = UploadBody::new(body);
-    let stored = store_all(&visitor, upload_body.bytes().boxed()).await;
-    if stored.is_err() {
-        upload_body.linger().await;
-    }
-    Ok(Json(StoredFiles { results: stored? }))
+    Ok(Json(StoredFiles { results: store_all(&visitor, upload_bytes(body)).await? }))
 }
 
 async fn store_all(

@@ -1,5 +1,6 @@
 //! External URLs for responses. Clients store these.
 
+use front::percent::encode_path;
 use http::{HeaderMap, header};
 use net::HttpPeer;
 
@@ -12,29 +13,14 @@ pub fn of(
     (bucket, key): (&str, &str),
 ) -> String {
     let text = |name| headers.get(name).and_then(|value: &http::HeaderValue| value.to_str().ok());
-    let Some(host) = text(header::HOST) else { return format!("/{bucket}/{}", encoded(key)) };
+    let Some(host) = text(header::HOST) else { return format!("/{bucket}/{}", encode_path(key)) };
     // A load balancer may terminate TLS.
     let forwarded = text(header::HeaderName::from_static("x-forwarded-proto"));
     let is_secure = from.is_some_and(|from| from.is_secure) || forwarded == Some("https");
     let protocol = if is_secure { "https" } else { "http" };
     let is_bucket = domain.is_some_and(|domain| bucket_of_host(host, domain).is_some());
     let path = if is_bucket { String::new() } else { format!("{bucket}/") };
-    format!("{protocol}://{host}/{path}{}", encoded(key))
-}
-
-/// Percent-encodes a key for a path.
-pub fn encoded(key: &str) -> String {
-    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.~/".contains(&byte);
-    let letter =
-        |byte: u8| if is_plain(byte) { char::from(byte).to_string() } else { format!("%{byte:02X}") };
-    key.bytes().map(letter).collect()
-}
-
-/// Decodes a key from a path.
-pub fn decoded(path: &str) -> String {
-    // Escape characters that are special in a query.
-    let path = path.replace('+', "%2B").replace('&', "%26").replace('=', "%3D");
-    form_urlencoded::parse(path.as_bytes()).next().map_or(String::new(), |(key, _)| key.into_owned())
+    format!("{protocol}://{host}/{path}{}", encode_path(key))
 }
 
 #[cfg(test)]
@@ -59,13 +45,5 @@ mod tests {
             assert!(of(&headers, origin, ("b", "k")).starts_with("https://"));
         }
         assert_eq!(of(&HeaderMap::new(), (None, None), ("b", "a b")), "/b/a%20b");
-    }
-
-    #[test]
-    fn keys_round_trip_through_paths() {
-        for key in ["", "a b/ü+&=%", "?x#y", "a//b"] {
-            assert_eq!(decoded(&encoded(key)), key);
-        }
-        assert_eq!(decoded("a+b&c=d"), "a+b&c=d");
     }
 }

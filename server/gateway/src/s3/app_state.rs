@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
+use front::ConcurrencyLimiter;
 use s3s::{S3Result, s3_error};
 use types::NamespaceName;
 
-use super::limiter::ConcurrencyLimiter;
 use super::log::Logs;
 use super::rules::{Rules, RulesCache};
 use super::webhook::Webhook;

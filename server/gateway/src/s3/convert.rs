@@ -40,13 +40,6 @@ pub fn iso(time: Millis) -> String {
     written.map_or_else(|_| String::new(), |()| String::from_utf8_lossy(&text).into_owned())
 }
 
-/// Formats as an HTTP date.
-pub fn http_date(time: Millis) -> String {
-    let mut text = Vec::new();
-    let written = self::time(time).format(s3s::dto::TimestampFormat::HttpDate, &mut text);
-    written.map_or_else(|_| String::new(), |()| String::from_utf8_lossy(&text).into_owned())
-}
-
 /// Converts a client's timestamp.
 pub fn millis(time: &Timestamp) -> Millis {
     let time: time::OffsetDateTime = time.clone().into();

@@ -1,159 +1,63 @@
-//! Guards for request bodies.
+//! Guards for the body of an S3 request.
 //!
-//! Owns: idle timeouts, bounding signed chunk sizes, rejecting truncated streams, and draining unread bodies.
+//! Owns: bounding signed chunk sizes, and rejecting truncated streams.
 
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, MutexGuard};
 use std::task::{Context, Poll, ready};
 
 use bytes::Bytes;
-use env::time::{sleep, timeout};
-use futures::future::{BoxFuture, FutureExt};
-use http::Version;
+use front::{BodyError, RequestBody};
 use http::request::Parts;
 use http_body::{Body as HttpBody, Frame, SizeHint};
-use http_body_util::BodyExt;
-use hyper::body::Incoming;
-use s3s::{Body, s3_error};
-use types::limits::{GATEWAY_BODY_TIMEOUT, GATEWAY_HEAD_SIZE_MAX};
+use s3s::{Body, StdError, s3_error};
 
 use super::chunked;
 use crate::limits::SIGNED_CHUNK_SIZE_MAX;
 
-/// Wraps a request body with these checks. Any remainder is left in `unread`.
-pub fn watch(head: &Parts, body: Incoming, unread: &Unread) -> Body {
+/// Wraps a request body with these checks.
+pub fn watch(head: &Parts, body: RequestBody) -> Body {
     let kind = head.headers.get("x-amz-content-sha256").and_then(|value| value.to_str().ok());
     let is_signed = kind.is_some_and(|kind| kind.starts_with("STREAMING-") && kind != chunked::UNSIGNED);
-    let chunks = is_signed.then(ChunkSizes::default);
-    let (body, unread) = (Some(body), unread.clone());
-    Body::http_body_unsync(Watched { body, is_started: false, chunks, idle_timeout: None, unread })
-}
-
-/// Maximum bytes drained after a rejection.
-const REFUSED_SIZE_MAX: u64 = 64 << 20;
-
-/// The unread remainder of a body. Clones share state.
-#[derive(Clone, Debug, Default)]
-pub struct Unread(Arc<Mutex<Option<Remainder>>>);
-
-#[derive(Debug)]
-struct Remainder {
-    body: Incoming,
-    /// Reading has started.
-    is_started: bool,
-}
-
-impl Unread {
-    /// Drains a small remainder. Otherwise returns false, so that the connection closes, and drains while the
-    /// response is sent, since many clients read only after sending everything.
-    pub async fn skip(&self, head: &Parts) -> bool {
-        let Some(Remainder { body, is_started }) =
-            self.lock().take().filter(|rest| !rest.body.is_end_stream())
-        else {
-            return true;
-        };
-        // A client waiting for 100 Continue gets the final response instead and sends no body.
-        if !is_started && head.headers.contains_key(http::header::EXPECT) {
-            return false;
-        }
-        if body.size_hint().upper().is_some_and(|size| size <= GATEWAY_HEAD_SIZE_MAX as u64) {
-            return drain(body).await;
-        }
-        // HTTP/2 can reset a single stream.
-        if head.version <= Version::HTTP_11 {
-            env::task::spawn(drain(body));
-        }
-        false
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Option<Remainder>> {
-        self.0.lock().expect("lock poisoned")
-    }
-}
-
-/// Discards a body, up to the limits. Returns true if it reached the end.
-async fn drain(mut body: Incoming) -> bool {
-    let read = async {
-        let mut size = 0;
-        while let Some(frame) = body.frame().await {
-            size += frame.ok()?.data_ref().map_or(0, Bytes::len) as u64;
-            if size > REFUSED_SIZE_MAX {
-                return None;
-            }
-        }
-        Some(())
-    };
-    matches!(timeout(GATEWAY_BODY_TIMEOUT, read).await, Ok(Some(())))
+    Body::http_body_unsync(Watched { body, chunks: is_signed.then(ChunkSizes::default) })
 }
 
 struct Watched {
-    /// `None` after the end.
-    body: Option<Incoming>,
-    is_started: bool,
+    body: RequestBody,
     chunks: Option<ChunkSizes>,
-    /// The idle timeout.
-    idle_timeout: Option<BoxFuture<'static, ()>>,
-    unread: Unread,
 }
 
 impl HttpBody for Watched {
     type Data = Bytes;
-    type Error = Box<dyn std::error::Error + Send + Sync>;
+    type Error = StdError;
 
     fn poll_frame(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
-    ) -> Poll<Option<Result<Frame<Bytes>, Self::Error>>> {
-        let this = &mut *self;
-        this.is_started = true;
-        let frame = match &mut this.body {
-            None => None,
-            Some(body) => {
-                let Poll::Ready(frame) = Pin::new(body).poll_frame(context) else {
-                    let idle_timeout =
-                        this.idle_timeout.get_or_insert_with(|| sleep(GATEWAY_BODY_TIMEOUT).boxed());
-                    ready!(idle_timeout.poll_unpin(context));
-                    let error = s3_error!(RequestTimeout, "no data was received for a minute");
-                    return Poll::Ready(Some(Err(error.into())));
-                };
-                frame
+    ) -> Poll<Option<Result<Frame<Bytes>, StdError>>> {
+        let error = match ready!(Pin::new(&mut self.body).poll_frame(context)) {
+            // Report this only once; nothing follows an error.
+            None if self.chunks.take().is_none_or(|chunks| chunks.is_finished()) => return Poll::Ready(None),
+            None => s3_error!(IncompleteBody, "the final chunk is missing").into(),
+            Some(Err(idle @ BodyError::Idle)) => s3_error!(RequestTimeout, "{idle}").into(),
+            Some(Err(error)) => error.into(),
+            Some(Ok(frame)) => {
+                let signed = self.chunks.as_mut().zip(frame.data_ref());
+                if signed.is_none_or(|(chunks, bytes)| chunks.within_limit(bytes)) {
+                    return Poll::Ready(Some(Ok(frame)));
+                }
+                s3_error!(InvalidRequest, "a signed chunk can have at most {SIGNED_CHUNK_SIZE_MAX} bytes")
+                    .into()
             }
         };
-        this.idle_timeout = None;
-        if !matches!(frame, Some(Ok(_))) || this.body.as_ref().is_some_and(HttpBody::is_end_stream) {
-            this.body = None;
-        }
-        let Some(frame) = frame else {
-            // Report this only once; nothing follows an error.
-            let is_whole = this.chunks.take().is_none_or(|chunks| chunks.is_finished());
-            return Poll::Ready(
-                (!is_whole).then(|| Err(s3_error!(IncompleteBody, "the final chunk is missing").into())),
-            );
-        };
-        if let (Some(chunks), Ok(frame)) = (&mut this.chunks, &frame)
-            && let Some(bytes) = frame.data_ref()
-            && !chunks.within_limit(bytes)
-        {
-            let error =
-                s3_error!(InvalidRequest, "a signed chunk can have at most {SIGNED_CHUNK_SIZE_MAX} bytes");
-            return Poll::Ready(Some(Err(error.into())));
-        }
-        Poll::Ready(Some(frame.map_err(Into::into)))
+        Poll::Ready(Some(Err(error)))
     }
 
     fn is_end_stream(&self) -> bool {
-        self.body.is_none() && self.chunks.is_none()
+        self.body.is_end_stream() && self.chunks.is_none()
     }
 
     fn size_hint(&self) -> SizeHint {
-        self.body.as_ref().map_or_else(|| SizeHint::with_exact(0), HttpBody::size_hint)
-    }
-}
-
-impl Drop for Watched {
-    fn drop(&mut self) {
-        let is_started = self.is_started;
-        *self.unread.lock() = self.body.take().map(|body| Remainder { body, is_started });
+        self.body.size_hint()
     }
 }
 
@@ -208,44 +112,7 @@ impl ChunkSizes {
 
 #[cfg(test)]
 mod tests {
-    use async_trait::async_trait;
-    use http::{Request, Response, StatusCode};
-    use http_body_util::Full;
-    use net::{HttpBody, HttpPeer, HttpServer, HttpService};
-    use tokio::io::{AsyncReadExt, AsyncWriteExt};
-    use tokio::net::TcpStream;
-
     use super::*;
-
-    /// Rejects every request without reading its body.
-    struct Refusal;
-
-    #[async_trait]
-    impl HttpService for Refusal {
-        async fn answer(&self, _: HttpPeer, request: Request<Incoming>) -> Option<Response<HttpBody>> {
-            let ((head, body), unread) = (request.into_parts(), Unread::default());
-            drop(watch(&head, body, &unread));
-            let keeps_alive = unread.skip(&head).await;
-            let body = Full::new(Bytes::from("refused")).map_err(Into::into).boxed_unsync();
-            let answer = Response::builder().status(StatusCode::FORBIDDEN);
-            answer.header("connection", if keeps_alive { "keep-alive" } else { "close" }).body(body).ok()
-        }
-    }
-
-    /// s3cmd #778: the client saw a broken pipe instead of the error.
-    #[tokio::test]
-    async fn a_client_that_sends_its_whole_body_first_learns_why_it_was_refused() {
-        let server =
-            HttpServer::start("127.0.0.1:0".parse().unwrap(), None, Arc::new(Refusal)).await.unwrap();
-        let mut socket = TcpStream::connect(server.address()).await.unwrap();
-        let body = vec![b'x'; 20 << 20];
-        let head = format!("PUT /b/k HTTP/1.1\r\nhost: x\r\ncontent-length: {}\r\n\r\n", body.len());
-        socket.write_all(head.as_bytes()).await.unwrap();
-        socket.write_all(&body).await.unwrap();
-        let mut answer = String::new();
-        socket.read_to_string(&mut answer).await.unwrap();
-        assert!(answer.starts_with("HTTP/1.1 403") && answer.ends_with("refused"), "{answer}");
-    }
 
     /// s3s #709: the library buffers a chunk before verifying it.
     #[test]

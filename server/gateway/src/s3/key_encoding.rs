@@ -1,7 +1,12 @@
 //! Key encoding in listings: verbatim, or URL-encoded to be safe in XML.
 
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use s3s::dto::EncodingType;
 use s3s::{S3Result, s3_error};
+
+/// What AWS encodes.
+const ENCODED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'*').remove(b'/');
+const ENCODED_IN_PREFIX: &AsciiSet = &ENCODED.remove(b'\n');
 
 /// The encoding of keys, prefixes and markers in a listing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -26,25 +31,17 @@ impl KeyEncoding {
 
     /// Encodes one string.
     pub fn write(self, text: &str) -> String {
-        self.write_except(text, "")
+        self.write_with(text, ENCODED)
     }
 
     /// Encodes the requested prefix. Only some clients decode it, so a line break, which XML allows, is left
     /// as it is.
     pub fn write_prefix(self, text: &str) -> String {
-        self.write_except(text, "\n")
+        self.write_with(text, ENCODED_IN_PREFIX)
     }
 
-    fn write_except(self, text: &str, plain: &str) -> String {
-        if !self.is_encoded {
-            return text.to_owned();
-        }
-        let is_plain = |byte: u8| {
-            byte.is_ascii_alphanumeric() || b"-_.*/".contains(&byte) || plain.as_bytes().contains(&byte)
-        };
-        let letter =
-            |byte: u8| if is_plain(byte) { char::from(byte).to_string() } else { format!("%{byte:02X}") };
-        text.bytes().map(letter).collect()
+    fn write_with(self, text: &str, encoded: &'static AsciiSet) -> String {
+        if self.is_encoded { utf8_percent_encode(text, encoded).to_string() } else { text.to_owned() }
     }
 }
 

@@ -161,7 +161,7 @@ pub fn expiration_header(
     let ends =
         rules.expiry.iter().filter(fits).filter_map(|rule| Some((rule.end(modified, DAY_MS)?, &rule.name)));
     let (end, name) = ends.min()?;
-    Some(format!("expiry-date=\"{}\", rule-id=\"{name}\"", convert::http_date(end)))
+    Some(format!("expiry-date=\"{}\", rule-id=\"{name}\"", front::date::format(end)))
 }
 
 /// The expiration header of an opened object.

@@ -74,7 +74,7 @@ pub async fn open_with(
         };
         let mut headers = http::HeaderMap::new();
         headers.insert("x-amz-delete-marker", http::HeaderValue::from_static("true"));
-        if let Ok(modified) = convert::http_date(opened.entry.modified).parse() {
+        if let Ok(modified) = front::date::format(opened.entry.modified).parse() {
             headers.insert(http::header::LAST_MODIFIED, modified);
         }
         if let Some(version) = opened.shown

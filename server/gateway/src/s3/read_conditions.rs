@@ -1,10 +1,9 @@
-//! Range and conditional headers, per RFC 9110: malformed ones are ignored and the whole object is returned.
+//! The range and preconditions of an S3 read or copy.
 
+use front::{Conditions, Unmet, Validators};
 use http::{HeaderMap, Method};
 use proto::buckets::{ObjectEntry, ObjectOpened, Span};
 use s3s::{S3Result, s3_error};
-use time::OffsetDateTime;
-use time::format_description::well_known::Rfc2822;
 use types::Millis;
 
 /// Prefix of the copy source headers.
@@ -15,81 +14,39 @@ const SOURCE: &str = "x-amz-copy-source-";
 pub struct ReadConditions {
     /// The range; `None` for the whole object.
     pub range: Option<Span>,
-    /// The If-Range validator: an ETag or a date.
-    if_range: Option<String>,
-    matches: Option<Tags>,
-    none_matches: Option<Tags>,
-    modified_since: Option<Millis>,
-    unmodified_since: Option<Millis>,
-}
-
-/// A list of ETags to match.
-#[derive(Clone, Debug, PartialEq, Eq)]
-enum Tags {
-    Any,
-    List(Vec<String>),
+    conditions: Conditions,
 }
 
 impl ReadConditions {
     /// Extracts these headers from a read or copy, since the library would reject malformed ones.
     pub fn take(method: &Method, headers: &mut HeaderMap) -> Self {
-        let start = match [Method::GET, Method::HEAD].contains(method) {
-            true => "",
-            false => SOURCE,
-        };
-        let mut text = |name: &str| {
-            let value = headers.remove(&format!("{start}{name}")[..])?;
-            Some(String::from_utf8_lossy(value.as_bytes()).trim().to_owned())
-        };
-        let (matches, none_matches) = (text("if-match"), text("if-none-match"));
-        let (since, until) = (text("if-modified-since"), text("if-unmodified-since"));
-        let reads = start.is_empty();
-        Self {
-            range: reads.then(|| text("range")).flatten().and_then(|text| range(&text)),
-            if_range: reads.then(|| text("if-range")).flatten(),
-            matches: matches.and_then(|text| tags(&text)),
-            none_matches: none_matches.and_then(|text| tags(&text)),
-            modified_since: since.and_then(|text| http_date(&text)),
-            unmodified_since: until.and_then(|text| http_date(&text)),
+        let is_read = [Method::GET, Method::HEAD].contains(method);
+        let prefix = if is_read { "" } else { SOURCE };
+        let conditions = Conditions::with_prefix(headers, prefix);
+        // The range of a copy has stricter rules of its own.
+        for name in Conditions::HEADERS.into_iter().filter(|name| is_read || !name.ends_with("range")) {
+            headers.remove(format!("{prefix}{name}"));
         }
+        Self { range: conditions.range.filter(|_| is_read), conditions }
     }
 
     /// Whether the If-Range validator matches this object.
     pub fn if_range_matches(&self, entry: &ObjectEntry) -> bool {
-        let Some(text) = &self.if_range else { return true };
-        match http_date(text) {
-            Some(time) => time.0 / 1000 == entry.modified.0 / 1000,
-            // Weak ETags are not valid for ranges.
-            None => !text.starts_with("W/") && tags(text).is_some_and(|tags| tags.contains_tag(&entry.etag)),
-        }
+        self.conditions.if_range_matches(validators(entry))
     }
 
-    /// Evaluates the conditions, ETags before dates, per RFC 9110. Like AWS, it ignores an If-Modified-Since
-    /// in the future.
+    /// Evaluates the conditions of a read.
     pub fn check(&self, opened: &ObjectOpened, now: Millis) -> S3Result<()> {
-        let (tag, seconds) = (&opened.entry.etag, opened.entry.modified.0 / 1000);
-        let precondition_fails = match (&self.matches, self.unmodified_since) {
-            (Some(tags), _) => !tags.contains_tag(tag),
-            (None, Some(time)) => seconds > time.0 / 1000,
-            (None, None) => false,
-        };
-        if precondition_fails {
-            return Err(s3_error!(PreconditionFailed));
-        }
-        let is_not_modified = match (&self.none_matches, self.modified_since) {
-            (Some(tags), _) => tags.contains_tag(tag),
-            // The object was dated by another node, whose clock may be ahead.
-            (None, Some(time)) => (seconds..=seconds.max(now.0 / 1000)).contains(&(time.0 / 1000)),
-            (None, None) => false,
-        };
-        if !is_not_modified {
-            return Ok(());
-        }
-        // A 304 response still carries the validators.
-        let mut error = s3_error!(NotModified);
-        let tag = http::HeaderValue::from_str(&format!("\"{tag}\""));
-        error.set_headers(tag.into_iter().map(|tag| (http::header::ETAG, tag)).collect());
-        Err(error)
+        self.conditions.check_read(validators(&opened.entry), now).map_err(|unmet| match unmet {
+            Unmet::Changed => s3_error!(PreconditionFailed),
+            // A 304 response still carries the validators.
+            Unmet::Unchanged => {
+                let mut error = s3_error!(NotModified);
+                let tag = http::HeaderValue::from_str(&format!("\"{}\"", opened.entry.etag));
+                error.set_headers(tag.into_iter().map(|tag| (http::header::ETAG, tag)).collect());
+                error
+            }
+        })
     }
 
     /// Evaluates the conditions on a copy source, where 304 does not apply.
@@ -98,59 +55,8 @@ impl ReadConditions {
     }
 }
 
-impl Tags {
-    fn contains_tag(&self, tag: &str) -> bool {
-        match self {
-            Self::Any => true,
-            Self::List(tags) => tags.iter().any(|one| one == tag),
-        }
-    }
-}
-
-/// Parses `*` or a comma-separated list of ETags, quoted or not.
-fn tags(text: &str) -> Option<Tags> {
-    if text == "*" {
-        return Some(Tags::Any);
-    }
-    let (mut tags, mut rest) = (Vec::new(), text.trim());
-    while !rest.is_empty() {
-        let plain = rest.strip_prefix("W/").unwrap_or(rest);
-        let (tag, after) = match plain.strip_prefix('"') {
-            Some(quoted) => quoted.split_once('"').unwrap_or((quoted, "")),
-            None => plain.split_at(plain.find(',').unwrap_or(plain.len())),
-        };
-        tags.extend(Some(tag.trim().to_owned()).filter(|tag| !tag.is_empty()));
-        rest = after.split_once(',').map_or("", |(_, rest)| rest.trim_start());
-    }
-    (!tags.is_empty()).then_some(Tags::List(tags))
-}
-
-/// Parses a range; `None` if it is malformed or multiple.
-fn range(text: &str) -> Option<Span> {
-    let (unit, ranges) = text.split_once('=')?;
-    let mut ranges = ranges.split(',').map(str::trim).filter(|range| !range.is_empty());
-    let (range, others) = (ranges.next()?, ranges.next());
-    let (first, last) = range.split_once('-').filter(|_| unit.trim().eq_ignore_ascii_case("bytes"))?;
-    // An overflowing number lies past the end of any object.
-    let number = |text: &str| {
-        let is_number = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
-        is_number.then(|| text.parse().unwrap_or(u64::MAX))
-    };
-    let span = match (first.trim(), last.trim()) {
-        ("", last) => Span::Last(number(last)?),
-        (first, "") => Span::Range(number(first)?, u64::MAX),
-        (first, last) => {
-            let (first, last) = (number(first)?, number(last)?);
-            (first <= last).then(|| Span::Range(first, last.saturating_add(1)))?
-        }
-    };
-    others.is_none().then_some(span)
-}
-
-/// Parses an HTTP date, also with a single-digit day.
-fn http_date(text: &str) -> Option<Millis> {
-    let time = OffsetDateTime::parse(text, &Rfc2822).ok()?;
-    Some(Millis(u64::try_from(time.unix_timestamp()).ok()?.saturating_mul(1000)))
+fn validators(entry: &ObjectEntry) -> Validators<'_> {
+    Validators { etag: &entry.etag, modified: Some(entry.modified) }
 }
 
 #[cfg(test)]

@@ -4,12 +4,12 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use front::percent::decode_path;
 use http::{HeaderMap, Method, Uri};
 use proto::objects::{Condition, ObjectOp};
 use s3s::route::S3Route;
 use s3s::{Body, S3Request, S3Response, S3Result, s3_error};
 
-use super::address::decoded;
 use super::app_state::{AppState, bucket_name};
 use super::error::to_s3_error;
 use super::gate::{AccessRequest, RequestAuth};
@@ -39,10 +39,10 @@ impl S3Route for AppState {
         let text = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
         let located = guard::bucket_and_path(uri, headers, self.sessions.config().domain.as_deref());
         let (bucket, target) = located.ok_or_else(|| s3_error!(InvalidURI))?;
-        let target = decoded(target);
+        let target = decode_path(target);
         let source = text("x-amz-rename-source")
             .ok_or_else(|| s3_error!(InvalidRequest, "x-amz-rename-source must name the source object"))?;
-        let source = decoded(source);
+        let source = decode_path(source);
         let source = source.trim_start_matches('/');
         let source = source.strip_prefix(&format!("{bucket}/")).unwrap_or(source).to_owned();
         let access_request = |action, key| AccessRequest {

@@ -3,13 +3,12 @@
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, MutexGuard};
 
+use front::{Busy, ConcurrencyLimiter, LimitKey, Permit};
 use http::Extensions;
 use net::HttpPeer;
 use proto::accounts::AccessKey;
-use s3s::S3Result;
+use s3s::{S3Result, s3_error};
 use types::Login;
-
-use super::limiter::{ConcurrencyLimiter, LimitKey, Permit};
 
 /// Shared by the service and the operation. Clones share state.
 #[derive(Clone, Debug, Default)]
@@ -55,7 +54,8 @@ impl RequestContext {
 
     /// Holds a permit until the response has been sent; `SlowDown` over the limit.
     pub fn take(&self, limiter: &ConcurrencyLimiter, holder: LimitKey) -> S3Result<()> {
-        let permit = limiter.take(holder)?;
+        let slow_down = |Busy { count }| s3_error!(SlowDown, "{count} requests are in progress: try again");
+        let permit = limiter.take(holder).map_err(slow_down)?;
         self.lock().permits.push(permit);
         Ok(())
     }

@@ -1,6 +1,7 @@
 //! Static website hosting for buckets, on separate host names.
 
 use bytes::Bytes;
+use front::percent::{decode_path, encode_path};
 use http::request::Parts;
 use http::{HeaderValue, Method, Request, Response, StatusCode, header};
 use http_body_util::{BodyExt, Full};
@@ -9,7 +10,6 @@ use s3s::dto::*;
 use s3s::service::S3Service;
 use s3s::{Body, S3Request, S3Response, S3Result, s3_error};
 
-use super::address::{decoded, encoded};
 use super::app_state::AppState;
 use super::guard::bucket_of_host;
 use super::request_context::RequestContext;
@@ -78,13 +78,13 @@ pub async fn serve(
     let site: Option<WebsiteConfiguration> = settings::read(&rules.objects, name::WEBSITE)?;
     let site = site.ok_or_else(|| s3_error!(NoSuchWebsiteConfiguration))?;
     // Decode the path into a key.
-    let path = decoded(head.uri.path());
+    let path = decode_path(head.uri.path());
     let path = path.trim_start_matches('/');
     let host = head.headers.get(header::HOST).and_then(|host| host.to_str().ok()).or(head.uri.host());
     let origin = (if from.is_secure { "https" } else { "http" }, host.unwrap_or_default());
     if let Some(to) = &site.redirect_all_requests_to {
         let protocol = to.protocol.as_ref().map_or(origin.0, |protocol| protocol.as_str());
-        let to = format!("{protocol}://{}/{}", to.host_name, encoded(path));
+        let to = format!("{protocol}://{}/{}", to.host_name, encode_path(path));
         return redirect(StatusCode::MOVED_PERMANENTLY, &to);
     }
     if let Some(found) = route(&site, path, None, origin) {
@@ -92,7 +92,7 @@ pub async fn serve(
     }
     let index = site.index_document.as_ref().map_or("index.html", |index| &index.suffix[..]);
     let fetch = async |key: &str| {
-        let uri = format!("/{bucket}/{}", encoded(key));
+        let uri = format!("/{bucket}/{}", encode_path(key));
         let mut request =
             Request::builder().method(head.method.clone()).uri(uri).header(header::HOST, "127.0.0.1");
         for name in [header::RANGE, header::IF_RANGE, header::IF_NONE_MATCH, header::IF_MODIFIED_SINCE] {
@@ -124,7 +124,7 @@ pub async fn serve(
         && !path.ends_with('/')
         && fetch(&format!("{path}/{index}")).await?.status().is_success()
     {
-        return redirect(StatusCode::FOUND, &format!("/{}/", encoded(path)));
+        return redirect(StatusCode::FOUND, &format!("/{}/", encode_path(path)));
     }
     if let Some(error) = &site.error_document {
         let mut page = fetch(&error.key).await?;
@@ -174,7 +174,7 @@ fn route(
             format!("{protocol}://{}", name.as_deref().unwrap_or(host))
         }
     };
-    let to = format!("{start}/{}", encoded(&key));
+    let to = format!("{start}/{}", encode_path(&key));
     Some(redirect(code.unwrap_or(StatusCode::MOVED_PERMANENTLY), &to))
 }
 

@@ -66,6 +66,10 @@ impl<K: Copy + Ord> S3Fifo<K> {
         self.small.entries.len() + self.main.entries.len()
     }
 
+    pub fn contains(&self, key: &K) -> bool {
+        self.small.entries.contains_key(key) || self.main.entries.contains_key(key)
+    }
+
     /// Records a read, and returns whether the key is cached. A read that continues the previous one is not a reuse, or
     /// a scan in small ranges would make everything popular.
     pub fn touch(&mut self, key: &K, read: &Range<u32>) -> bool {
@@ -84,14 +88,14 @@ impl<K: Copy + Ord> S3Fifo<K> {
         queue.push(key, Resident { size, frequency: 0, read_end });
     }
 
-    /// Adds a key found at startup, where a scan cannot displace it.
+    /// Adds an absent key where a scan cannot displace it.
     pub fn restore(&mut self, key: K, size: u64) {
         self.main.push(key, Resident { size, frequency: 0, read_end: u32::MAX });
     }
 
-    pub fn remove(&mut self, key: &K) {
-        self.small.remove(key);
-        self.main.remove(key);
+    /// Returns the key's size if it was cached.
+    pub fn remove(&mut self, key: &K) -> Option<u64> {
+        self.small.remove(key).or_else(|| self.main.remove(key)).map(|entry| entry.size)
     }
 
     /// Evicts until at most `size` bytes remain, and returns the victims.

@@ -1,15 +1,14 @@
-//! Concurrency limits: in total, per user and per access key. A caller over its limit is told to retry,
+//! Concurrency limits: in total, per user, per access key and per session. A caller over its limit is told to retry,
 //! without affecting others.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use proto::accounts::AccessKey;
-use s3s::{S3Result, s3_error};
-use types::Login;
 use types::limits::GATEWAY_REQUEST_COUNT_MAX;
+use types::{DeviceId, Login};
 
-use crate::limits::{GATEWAY_KEY_REQUEST_COUNT_MAX, GATEWAY_USER_REQUEST_COUNT_MAX};
+use crate::limits::{KEY_REQUEST_COUNT_MAX, SESSION_REQUEST_COUNT_MAX, USER_REQUEST_COUNT_MAX};
 
 /// The permits in use. Clones share state.
 #[derive(Clone, Debug, Default)]
@@ -26,6 +25,15 @@ pub enum LimitKey {
     Person(Login),
     /// One access key.
     Key(AccessKey),
+    /// One browser, token or link.
+    Session(DeviceId),
+}
+
+/// A limit is reached.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Busy {
+    /// The number of requests in progress.
+    pub count: usize,
 }
 
 /// A permit, released on drop.
@@ -36,17 +44,18 @@ pub struct Permit {
 }
 
 impl ConcurrencyLimiter {
-    /// Acquires a permit; `SlowDown` over the limit.
-    pub fn take(&self, limit_key: LimitKey) -> S3Result<Permit> {
+    /// Acquires a permit without waiting.
+    pub fn take(&self, limit_key: LimitKey) -> Result<Permit, Busy> {
         let count_max = match limit_key {
             LimitKey::All => GATEWAY_REQUEST_COUNT_MAX,
-            LimitKey::Key(_) => GATEWAY_KEY_REQUEST_COUNT_MAX,
-            LimitKey::Anonymous | LimitKey::Person(_) => GATEWAY_USER_REQUEST_COUNT_MAX,
+            LimitKey::Key(_) => KEY_REQUEST_COUNT_MAX,
+            LimitKey::Session(_) => SESSION_REQUEST_COUNT_MAX,
+            LimitKey::Anonymous | LimitKey::Person(_) => USER_REQUEST_COUNT_MAX,
         };
         let mut taken = self.lock();
         let count = taken.entry(limit_key.clone()).or_default();
         if *count >= count_max {
-            return Err(s3_error!(SlowDown, "{count_max} requests are in progress: try again"));
+            return Err(Busy { count: *count });
         }
         *count += 1;
         drop(taken);
@@ -77,8 +86,8 @@ mod tests {
         let limiter = ConcurrencyLimiter::default();
         let person = |name: &str| LimitKey::Person(Login::parse(name).unwrap());
         let taken: Vec<Permit> =
-            (0..GATEWAY_USER_REQUEST_COUNT_MAX).map(|_| limiter.take(person("ann")).unwrap()).collect();
-        assert_eq!(limiter.take(person("ann")).unwrap_err().code().as_str(), "SlowDown");
+            (0..USER_REQUEST_COUNT_MAX).map(|_| limiter.take(person("ann")).unwrap()).collect();
+        assert_eq!(limiter.take(person("ann")).unwrap_err(), Busy { count: taken.len() });
         assert!(limiter.take(person("bob")).is_ok() && limiter.take(LimitKey::Anonymous).is_ok());
         drop(taken);
         assert!(limiter.take(person("ann")).is_ok());

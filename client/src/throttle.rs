@@ -9,7 +9,7 @@ use crate::limits::{THROTTLE_BURST_TIME, THROTTLE_SLICE_SIZE};
 
 /// The bandwidth limit for one direction.
 #[derive(Debug)]
-pub(super) struct Throttle {
+pub(crate) struct Throttle {
     /// Bytes per second. Zero stops all transfers.
     rate: watch::Sender<Option<u64>>,
     /// All bandwidth before this time has been used.
@@ -19,7 +19,7 @@ pub(super) struct Throttle {
 }
 
 impl Throttle {
-    pub(super) fn new() -> Self {
+    pub(crate) fn new() -> Self {
         Self {
             rate: watch::Sender::new(None),
             used_until: Mutex::new(env::time::now()),
@@ -27,12 +27,12 @@ impl Throttle {
         }
     }
 
-    pub(super) fn set(&self, rate: Option<u64>) {
+    pub(crate) fn set(&self, rate: Option<u64>) {
         self.rate.send_if_modified(|current| std::mem::replace(current, rate) != rate);
     }
 
     /// Waits until `size` more bytes may be transferred.
-    pub(super) async fn take(&self, size: usize) {
+    pub(crate) async fn take(&self, size: usize) {
         if self.rate.borrow().is_none() {
             return;
         }

@@ -1,4 +1,4 @@
-//! Stores the chunks of one upload, each in the cheapest way that works: not at all, as a patch, or whole.
+//! Sends the changed chunks of one upload as patches against the previous version, where that pays.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -12,19 +12,18 @@ use proto::replication::Copies;
 use proto::seal::Receipt;
 use proto::transfer::{PATCH_BASE_COUNT_MAX, PatchChunk, SignChunk};
 use tracing::debug;
-use types::{ChunkId, Result, Scope};
+use types::{ChunkId, Result};
 
 use super::context::TransferContext;
 use super::odds::PatchOdds;
 use super::remote::RemoteContent;
 use crate::limits::PATCH_SIZE_MIN;
-use crate::upload::CutChunk;
+use crate::upload::{ChunkSender, CutChunk, StorePlan};
 
 #[derive(Debug)]
-pub(super) struct ChunkSender {
+pub(super) struct PatchSender {
     pub context: Arc<TransferContext>,
-    pub scope: Scope,
-    pub copies: Copies,
+    pub chunks: ChunkSender,
     /// The version that the upload replaces.
     pub previous: Option<RemoteContent>,
     pub odds: PatchOdds,
@@ -41,37 +40,21 @@ pub(super) struct ChunkPatch {
     pub receipts: Vec<Option<Receipt>>,
 }
 
-impl ChunkSender {
+impl PatchSender {
     /// Stores a chunk unless the cluster has it. `near` is where the previous version may have similar bytes.
     pub(super) async fn store(self: &Arc<Self>, cut: CutChunk, near: Option<Range<u64>>) -> Result<Receipt> {
         let (id, possession, bytes) = cut;
-        let (this, chunk) = (self.clone(), id.within(self.scope));
-        let store = async move {
-            if let Some(receipt) = this.context.blocks.pin_copies(chunk, possession, this.copies).await? {
-                return Ok(receipt);
-            }
-            if let Some((previous, near)) = this.previous.as_ref().zip(near) {
-                match this.try_patch(previous, near, id, bytes.clone()).await {
-                    Ok(Some(receipt)) => return Ok(receipt),
-                    Ok(None) => {}
-                    Err(e) => debug!(%id, "sending the whole chunk instead of a patch: {e}"),
-                }
-            }
-            this.put(id, ChunkKind::Data, Vec::new(), bytes).await
-        };
-        self.context.blocks.single_flight.once(chunk, || store.boxed()).await
-    }
-
-    /// Sends a whole chunk or node.
-    pub(super) async fn put(
-        &self,
-        id: ChunkId,
-        kind: ChunkKind,
-        receipts: Vec<Receipt>,
-        bytes: Bytes,
-    ) -> Result<Receipt> {
-        self.context.upload_throttle.take(bytes.len()).await;
-        self.context.blocks.put_copies(id.within(self.scope), kind, receipts, bytes, self.copies).await
+        let patch = near.map(|near| {
+            let (this, bytes) = (self.clone(), bytes.clone());
+            let attempt = async move {
+                let patched = this.try_patch(this.previous.as_ref()?, near, id, bytes).await;
+                patched
+                    .inspect_err(|e| debug!(%id, "sending the whole chunk instead of a patch: {e}"))
+                    .ok()?
+            };
+            attempt.boxed()
+        });
+        self.chunks.clone().store(StorePlan::chunk(id), possession, bytes, patch).await
     }
 
     /// Sends a data chunk as a patch if that is worthwhile. The old bytes are gone from the disk, so the
@@ -109,7 +92,7 @@ impl ChunkSender {
         let ChunkPatch { id, kind, bases, block_size, bytes, receipts } = patch;
         self.context.upload_throttle.take(bytes.len()).await;
         let bases = try_join_all(bases.into_iter().map(|base| previous.ticketed(base))).await?;
-        let (scope, is_local) = (self.scope, self.copies == Copies::One);
+        let (scope, is_local) = (self.chunks.scope, self.chunks.copies == Copies::One);
         let question = PatchChunk { scope, id, kind, is_local, bases, block_size, receipts };
         Ok(self.context.blocks.ask_holders(id, &question, bytes).await?.0.receipt)
     }

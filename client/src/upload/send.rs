@@ -1,0 +1,81 @@
+//! Stores a chunk or manifest node in the cheapest way that works: not at all, as a patch, or whole. Every upload
+//! sends through here.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use futures::future::{BoxFuture, FutureExt};
+use proto::block::ChunkKind;
+use proto::replication::Copies;
+use proto::seal::Receipt;
+use types::{ChunkId, Possession, Result, Scope};
+
+use super::store::{StorePlan, StoreStep};
+use crate::blocks::Blocks;
+use crate::cluster::Cluster;
+use crate::namespace::Namespace;
+use crate::throttle::Throttle;
+
+/// Sends chunks for one namespace.
+#[derive(Clone, Debug)]
+pub(crate) struct ChunkSender {
+    pub blocks: Arc<Blocks>,
+    pub scope: Scope,
+    pub copies: Copies,
+    pub throttle: Option<Arc<Throttle>>,
+}
+
+/// Tries to store a chunk as a patch. It is polled only if the cluster lacks the chunk.
+pub(crate) type PatchAttempt = BoxFuture<'static, Option<Receipt>>;
+
+impl ChunkSender {
+    /// A sender without a bandwidth limit.
+    pub(crate) async fn new(
+        cluster: &Arc<Cluster>,
+        blocks: Arc<Blocks>,
+        namespace: &Namespace,
+    ) -> Result<Self> {
+        let copies = blocks.policies.copies(cluster, namespace.id());
+        let (scope, copies) = futures::future::join(namespace.scope(), copies).await;
+        Ok(Self { blocks, scope: scope?, copies, throttle: None })
+    }
+
+    /// Stores a chunk or node unless the cluster has it, or another upload of this process is sending it.
+    pub(crate) async fn store(
+        self,
+        plan: StorePlan,
+        possession: Possession,
+        bytes: Bytes,
+        patch: Option<PatchAttempt>,
+    ) -> Result<Receipt> {
+        let (blocks, chunk) = (self.blocks.clone(), plan.id().within(self.scope));
+        let store = async move {
+            match plan.pinned(self.blocks.pin_copies(chunk, possession, self.copies).await?) {
+                StoreStep::Keep(receipt) => Ok(receipt),
+                StoreStep::Put { kind, receipts } => {
+                    if let Some(patch) = patch
+                        && let Some(receipt) = patch.await
+                    {
+                        return Ok(receipt);
+                    }
+                    self.put(chunk.id, kind, receipts, bytes).await
+                }
+            }
+        };
+        blocks.single_flight.once(chunk, || store.boxed()).await
+    }
+
+    /// Sends a whole chunk or node.
+    pub(crate) async fn put(
+        &self,
+        id: ChunkId,
+        kind: ChunkKind,
+        receipts: Vec<Receipt>,
+        bytes: Bytes,
+    ) -> Result<Receipt> {
+        if let Some(throttle) = &self.throttle {
+            throttle.take(bytes.len()).await;
+        }
+        self.blocks.put_copies(id.within(self.scope), kind, receipts, bytes, self.copies).await
+    }
+}
