@@ -8,7 +8,6 @@ export interface Mark {
   place: Place;
   name: string;
   kind: Kind;
-  media_type: string;
   /** When it was starred or last opened. */
   time: number;
 }

@@ -10,6 +10,7 @@ import {
   Link2,
   type LucideIcon,
 } from 'lucide-react';
+import { fileTypeOf, type FileCategory } from '../api/file-types';
 import type { Entry } from '../api/schema';
 import './icons.css';
 
@@ -42,25 +43,22 @@ function FolderIcon({ isShared }: { isShared: boolean }) {
   );
 }
 
-const ARCHIVES = /zip|compressed|x-(tar|7z|rar|gzip|bzip2|xz)|gzip/;
-const CODE = /json|javascript|xml|html|css|x-(python|sh|rust|c)/;
-const SHEETS = /spreadsheet|excel|csv/;
-const TEXTS = /^text|pdf|word|document|rtf|presentation|powerpoint/;
+const ICONS: Record<FileCategory, [LucideIcon, string]> = {
+  image: [FileImage, 'image'],
+  video: [FileVideo, 'video'],
+  audio: [FileAudio, 'audio'],
+  archive: [FileArchive, 'archive'],
+  spreadsheet: [FileSpreadsheet, 'sheet'],
+  code: [FileCode, 'code'],
+  document: [FileText, 'text'],
+  presentation: [FileText, 'text'],
+  pdf: [FileText, 'text'],
+  other: [File, 'other'],
+};
 
-const KINDS: [RegExp, LucideIcon, string][] = [
-  [/^image/, FileImage, 'image'],
-  [/^video/, FileVideo, 'video'],
-  [/^audio/, FileAudio, 'audio'],
-  [ARCHIVES, FileArchive, 'archive'],
-  [SHEETS, FileSpreadsheet, 'sheet'],
-  [CODE, FileCode, 'code'],
-  [TEXTS, FileText, 'text'],
-];
-
-/** An entry's icon, by kind. */
-export function EntryIcon({ kind, media_type, shared }: Pick<Entry, 'kind'> & Partial<Entry>) {
+/** An entry's icon, by kind and name. */
+export function EntryIcon({ kind, name = '', shared }: Pick<Entry, 'kind'> & Partial<Entry>) {
   if (kind === 'dir') return <FolderIcon isShared={shared ?? false} />;
-  const found = KINDS.find(([pattern]) => pattern.test(media_type ?? ''));
-  const [Icon, style] = kind === 'link' ? [Link2, 'other'] : found ? [found[1], found[2]] : [File, 'other'];
+  const [Icon, style] = kind === 'link' ? [Link2, 'other'] : ICONS[fileTypeOf(name)?.category ?? 'other'];
   return <Icon className={`file-icon file-${style}`} aria-hidden />;
 }

@@ -130,7 +130,7 @@ function SharedFile({ place, target }: { place: Place; target: Opened }) {
         {details.data ? (
           <Thumbnail place={place} entry={details.data} isLarge />
         ) : (
-          <EntryIcon kind={target.kind} />
+          <EntryIcon kind={target.kind} name={target.name} />
         )}
         <h1>
           <Name>{target.name}</Name>

@@ -55,16 +55,10 @@ export function MarksView({ kind }: { kind: MarkKind }) {
   );
 }
 
-function Line({
-  mark: { place, name, kind, media_type, time },
-  isRecent,
-}: {
-  mark: Mark;
-  isRecent: boolean;
-}) {
+function Line({ mark: { place, name, kind, time }, isRecent }: { mark: Mark; isRecent: boolean }) {
   return (
     <ViewLink to={{ view: kind === 'dir' ? 'folder' : 'preview', place }}>
-      <EntryIcon kind={kind} media_type={media_type} />
+      <EntryIcon kind={kind} name={name} />
       <span className="rows-text">
         <Name>{name}</Name>
         <span className="soft">

@@ -143,11 +143,11 @@ function useItems(): Item[] {
     const folder =
       view.view === 'folder' ? view.place : view.view === 'preview' ? parentOf(view.place) : undefined;
     const listing = folder && client.getQueryData<FolderListing>(keys.folder(folder));
-    const entryItem = (to: Place, name: string, kind: string, media_type: string): Item => ({
+    const entryItem = (to: Place, name: string, kind: string): Item => ({
       key: JSON.stringify(to),
       text: name,
       hint: namesOf(parentOf(to)).join(' / '),
-      icon: <EntryIcon kind={kind === 'dir' ? 'dir' : 'file'} media_type={media_type} />,
+      icon: <EntryIcon kind={kind === 'dir' ? 'dir' : 'file'} name={name} />,
       run: () => goTo({ view: kind === 'dir' ? 'folder' : 'preview', place: to }),
     });
     const all = [
@@ -159,13 +159,9 @@ function useItems(): Item[] {
           return { key: `do ${label} ${what}`, text: label, hint: what, icon: <Icon aria-hidden />, run };
         }),
       ),
-      ...[...favourites, ...recent].map((mark) =>
-        entryItem(mark.place, mark.name, mark.kind, mark.media_type),
-      ),
+      ...[...favourites, ...recent].map((mark) => entryItem(mark.place, mark.name, mark.kind)),
       ...(folder && listing
-        ? listing.entries.map((each) =>
-            entryItem(childOf(folder, each.name), each.name, each.kind, each.media_type),
-          )
+        ? listing.entries.map((each) => entryItem(childOf(folder, each.name), each.name, each.kind))
         : []),
       { key: 'sign out', text: t('Sign out'), icon: <LogOut aria-hidden />, run: signOut },
     ];

@@ -131,7 +131,7 @@ function NameCell({ removed }: { removed: Removed }) {
   const folder = parentOf({ path }).path;
   return (
     <span className="entry-name">
-      <EntryIcon kind={kind} />
+      <EntryIcon kind={kind} name={path} />
       <span className="entry-text">
         <Name>{nameOf({ path })}</Name>
         {folder !== '/' && (

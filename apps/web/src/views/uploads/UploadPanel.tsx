@@ -126,7 +126,7 @@ function List({ uploads, onCancel }: { uploads: readonly Upload[]; onCancel: (up
             className="upload"
             style={{ transform: `translateY(${start}px)` }}
           >
-            <EntryIcon kind={upload.isFolder ? 'dir' : 'file'} media_type={upload.file?.type ?? ''} />
+            <EntryIcon kind={upload.isFolder ? 'dir' : 'file'} name={upload.names.at(-1) ?? ''} />
             <div className="upload-text">
               <Name>{upload.names.at(-1) ?? ''}</Name>
               <State upload={upload} />
