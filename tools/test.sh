@@ -47,8 +47,9 @@ core() {
     end_to_end end-to-end 'not (slow or alone or release or acceptance)' "$WORKERS" &
     step tidy cargo xtask tidy
     # Compilers yield to the running clusters.
-    step test-build nice -n 15 cargo test --locked --quiet --workspace --tests --no-run
-    step lints nice -n 15 cargo clippy --locked --quiet --workspace --all-targets -- -D warnings &
+    step test-build nice -n 15 cargo test --locked --quiet --workspace --all-targets --no-run
+    # Clippy has compiled the tests (tools/rustc.sh), and cargo repeats the warnings of whatever it has cached.
+    step lints sh -c '! grep -h -A1 "^warning" "$@"' - "$logs/build.log" "$logs/test-build.log"
     step tests nice -n 15 "${tests[@]}" --locked --workspace --tests
     wait
 }
@@ -57,6 +58,8 @@ rest() {
     export CLOUDSYNC_BIN=$target/release/cloudsync
     # Only an acceptance test builds the next feature level.
     step next-level cargo check --locked --quiet --package tree --features next-level
+    # The gate lints neither build scripts nor code that tests leave out.
+    step lints cargo clippy --locked --quiet --workspace -- -D warnings
     step release-build cargo build --release --locked --quiet --workspace --bins
     step pages tools/web.sh test
     end_to_end end-to-end 'not (alone or acceptance)' "$WORKERS"

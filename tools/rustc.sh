@@ -1,0 +1,21 @@
+#!/bin/sh
+# Cargo runs the compiler through this script (decision 0003): `rustc.sh RUSTC ARGUMENTS…`.
+#
+# In the everyday build, clippy compiles the test programs. They contain all of our code, so linting needs no build of its
+# own.
+case "${1##*/} $* " in
+"rustc "*" --test "*" --out-dir "*"/debug/"*) ;;
+*) exec "$@" ;;
+esac
+
+previous=
+for argument; do
+    [ "$previous" != --out-dir ] || directory=$argument
+    case $argument in extra-filename=*) suffix=${argument#*=} ;; esac
+    previous=$argument
+done
+# Optimising a test program takes longer than it saves, unless its tests process megabytes.
+[ "$CARGO_PKG_NAME" = chunk ] || set -- "$@" -C opt-level=0
+clippy-driver "$@" || exit
+# Clippy names its configuration by an absolute path, which would make another checkout compile everything again.
+sed -i -E '/clippy\.toml:$/d; s/ ([^ ]|\\ )*clippy\.toml//' "$directory/$CARGO_CRATE_NAME$suffix.d"
