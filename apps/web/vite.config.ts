@@ -24,15 +24,23 @@ export default defineConfig({
   },
   server: { proxy: { '/api': { target: api, ws: true } } },
   test: {
-    // Against a real cluster, run only the tests written for one.
-    include: process.env['CLOUDSYNC_WEB_BENCH']
-      ? ['bench/*.test.ts']
-      : process.env['CLOUDSYNC_WEB_URL']
-        ? ['smoke/*.test.ts']
-        : ['{src,tests,smoke}/**/*.test.ts'],
-    // Browsers on a busy machine occasionally time out; two failures mean a real bug.
-    retry: 1,
-    testTimeout: 60_000,
-    hookTimeout: 60_000,
+    // The time limits only end a test that hangs.
+    testTimeout: 180_000,
+    hookTimeout: 180_000,
+    expect: { poll: { timeout: 30_000 } },
+    projects: process.env['CLOUDSYNC_WEB_BENCH']
+      ? [{ extends: true, test: { name: 'bench', include: ['bench/*.test.ts'] } }]
+      : [
+          { extends: true, test: { name: 'units', include: ['src/**/*.test.ts'] } },
+          {
+            extends: true,
+            // The setup starts a node, and runs only if one of these files does.
+            test: {
+              name: 'pages',
+              include: ['{tests,smoke}/*.test.ts'],
+              globalSetup: 'tests/support/global-setup.ts',
+            },
+          },
+        ],
   },
 });

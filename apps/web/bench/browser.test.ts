@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, test } from 'vitest';
-import { dropPaths, openPage, signIn, startBrowser } from '../tests/browser';
+import { dropPaths, openPage, signIn, startBrowser } from '../tests/support/browser';
 
 /**
  * Measures user-visible latency in a real browser against a real cluster; `bench/drivers/browser.py` prints the

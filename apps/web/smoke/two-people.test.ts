@@ -1,67 +1,46 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Browser, Page } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { pageErrors, dropPaths, openPage, screenshot, signIn, startBrowser } from '../tests/browser';
-import { Cluster } from '../tests/cluster/cluster';
-import { png } from '../tests/cluster/samples';
+import type { Page } from 'playwright-core';
+import { beforeAll, expect, test } from 'vitest';
+import { Api } from '../tests/support/api';
+import { waitForHits } from '../tests/support/background';
+import { dropPaths, openPage, screenshot, signIn } from '../tests/support/browser';
+import { png } from '../tests/support/samples';
+import { browser, cluster, files, page, setUpStory } from '../tests/support/stage';
 
-/**
- * A sequential scenario with two users and a link guest on an empty cluster. `tests/e2e/test_web_app.py` runs it
- * against a real cluster; the in-memory fake must pass the same steps.
- */
-let browser: Browser;
-let cluster: Cluster | undefined;
-let address = process.env['CLOUDSYNC_WEB_URL'] ?? '';
-let files: string;
+/** A sequential scenario with two new users and a link guest. `tests/e2e/test_web_app.py` runs it in the gate. */
+type Account = { login: string; password: string };
+
+let accounts: Record<'ann' | 'bob', Account>;
 let ann: Page;
 let bob: Page;
 let guest: Page;
 let link = '';
 
+setUpStory();
 beforeAll(async () => {
-  if (address === '') {
-    cluster = new Cluster();
-    cluster.addPerson('ann', 'Ann Lee', { password: 'first-ann', isTemporary: true });
-    cluster.addPerson('bob', '', { password: 'first-bob', isTemporary: true });
-    await cluster.start();
-    address = cluster.address;
-  }
-  files = mkdtempSync(join(tmpdir(), 'cloudsync-web-'));
-  browser = await startBrowser();
-  [ann, bob, guest] = await Promise.all([
-    openPage(browser, address),
-    openPage(browser, address),
-    openPage(browser, address),
-  ]);
-});
-afterAll(async () => {
-  await browser.close();
-  await cluster?.stop();
-  rmSync(files, { recursive: true });
-});
-afterEach(async ({ task }) => {
-  if (task.result?.state === 'fail') {
-    for (const [name, page] of Object.entries({ ann, bob, guest }))
-      await screenshot(page, `smoke ${name} ${task.name.slice(0, 20)}`);
-  }
-  expect(pageErrors.splice(0)).toEqual([]);
+  accounts = {
+    ann: await cluster.addAccount('ann', { name: 'Ann Lee' }),
+    bob: await cluster.addAccount('bob'),
+  };
+  ann = page;
+  bob = await openPage(browser, cluster.address);
+  guest = await openPage(browser, cluster.address);
 });
 
 const row = (page: Page, name: string | RegExp) => page.getByRole('row', { name });
 
 /** Signs in for the first time, and chooses a password. */
-async function begin(page: Page, login: string, view: string) {
+async function begin(page: Page, { login, password }: Account, view: string) {
   await page.goto(view);
-  await signIn(page, login, process.env[`${login.toUpperCase()}_PASSWORD`] ?? `first-${login}`);
+  await signIn(page, login, password);
   await page.getByLabel('New password').fill(`${login} likes long words`);
   await page.keyboard.press('Enter');
   await page.getByRole('navigation', { name: 'Main' }).waitFor();
 }
 
 test('Ann signs in with her initial password and changes it', async () => {
-  await begin(ann, 'ann', '/');
+  await begin(ann, accounts.ann, '/');
   await ann.getByText('This folder is empty').waitFor();
 });
 
@@ -74,7 +53,7 @@ test('she drops a tree of 200 files, which keeps its structure', async () => {
   }
   mkdirSync(join(trip, 'nothing yet'));
   await dropPaths(ann, [trip]);
-  await ann.getByText('201 files uploaded').waitFor({ timeout: 55_000 });
+  await ann.getByText('201 files uploaded').waitFor({ timeout: 120_000 });
   await ann.getByRole('button', { name: 'Close' }).click();
   await ann.getByRole('link', { name: 'trip' }).click();
   await row(ann, 'nothing yet').waitFor();
@@ -87,12 +66,12 @@ test('she drops a tree of 200 files, which keeps its structure', async () => {
 });
 
 test('she shares it with Bob, who sees it appear', async () => {
-  await begin(bob, 'bob', '/shared');
+  await begin(bob, accounts.bob, '/shared');
   await bob.getByText('Nothing yet').waitFor();
   await ann.getByRole('button', { name: 'Share' }).click();
-  await ann.getByLabel('Names').fill('bob');
+  await ann.getByLabel('Names').fill(accounts.bob.login);
   await ann.getByRole('dialog').getByRole('button', { name: 'Share' }).click();
-  await ann.getByRole('combobox', { name: 'Access level for bob' }).waitFor();
+  await ann.getByRole('combobox', { name: `Access level for ${accounts.bob.login}` }).waitFor();
   await ann.keyboard.press('Escape');
   await bob.getByRole('link', { name: /trip/ }).click();
   await row(bob, 'day 1').waitFor();
@@ -120,20 +99,18 @@ test('Bob finds text and a picture that Ann has shared', async () => {
   await ann.getByText('2 files uploaded').waitFor();
   await ann.getByRole('button', { name: 'Close' }).click();
   await row(ann, 'sunset.png').locator('img[src^="blob:"]').waitFor();
+  await waitForHits(await Api.of(bob), 'sunset', 2);
   await bob.getByRole('link', { name: 'Search' }).click();
   await bob.getByRole('searchbox').fill('sunset');
-  // The files are indexed in the background, so repeat the search until both are found.
-  const found = async () => {
-    await bob.getByText(/^\d+ results?$/).waitFor();
-    const names = await bob.locator('.hit-name').allTextContents();
-    if (names.length < 2) await bob.reload();
-    return names.sort();
-  };
-  await expect.poll(found, { timeout: 30_000, interval: 500 }).toEqual(['diary.txt', 'sunset.png']);
+  const found = async () => (await bob.locator('.hit-name').allTextContents()).sort();
+  await expect.poll(found).toEqual(['diary.txt', 'sunset.png']);
   expect(await bob.locator('.hit mark').allTextContents()).toEqual(['sunset']);
   await bob.locator('.hit img[src^="blob:"]').waitFor();
   await screenshot(bob, 'smoke search');
-  await bob.getByRole('link', { name: 'Shared by ann' }).first().click();
+  await bob
+    .getByRole('link', { name: `Shared by ${accounts.ann.login}` })
+    .first()
+    .click();
   await row(bob, 'diary.txt').waitFor();
 });
 
@@ -160,12 +137,13 @@ test('any member can restore files deleted in a shared folder', async () => {
 });
 
 test('a new user signs up by invitation and finds the folder', async () => {
-  const carol = await openPage(browser, address);
+  const email = `${cluster.unique('carol')}@example.org`;
+  const carol = await openPage(browser, cluster.address);
   await ann.getByRole('button', { name: 'Share this folder' }).click();
-  await ann.getByLabel('Names').fill('carol@example.org');
+  await ann.getByLabel('Names').fill(email);
   await ann.getByRole('dialog').getByRole('button', { name: 'Share' }).click();
   await ann.getByRole('button', { name: 'Invite' }).click();
-  const invitation = await ann.getByLabel('Send this to carol@example.org').inputValue();
+  const invitation = await ann.getByLabel(`Send this to ${email}`).inputValue();
   await ann.keyboard.press('Escape');
   await carol.goto(invitation.slice(invitation.indexOf('/join')));
   await carol.getByLabel('New password').fill('carol likes long words');
@@ -199,7 +177,7 @@ test('revoked access ends at once', async () => {
   await ann.getByRole('button', { name: 'Remove this link' }).click();
   await expect.poll(() => ann.getByRole('button', { name: 'Remove this link' }).count()).toBe(0);
   await guest.getByText(/has (ended|expired)/i).waitFor();
-  await ann.getByRole('button', { name: 'Remove bob' }).click();
+  await ann.getByRole('button', { name: `Remove ${accounts.bob.login}` }).click();
   await bob.getByRole('alert').waitFor();
   expect(await row(bob, 'day 1').count()).toBe(0);
   // Bob's selection must be cleared too.

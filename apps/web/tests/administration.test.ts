@@ -1,57 +1,67 @@
 import { readFile } from 'node:fs/promises';
+import type { Page } from 'playwright-core';
 import { expect, test } from 'vitest';
-import { expectAccessible, openPage, screenshot, signIn } from './browser';
-import { adminStateOf, newAccount } from './cluster/administration';
-import { browser, cluster, page, setUpCluster } from './stage';
+import type { Audit, Maintenance, Members, Overview } from '../src/api/schema';
+import { Api } from './support/api';
+import { expectAccessible, openPage, screenshot, signIn } from './support/browser';
+import { DAY } from './support/clock';
+import { ADMINISTRATORS, type Person } from './support/cluster';
+import { showThreeNodes, takeFirstNodeDown } from './support/overview';
+import { logRequests, patchAnswers, refuseNext } from './support/routes';
+import { browser, cluster, page, setUpStage, startOwnCluster } from './support/stage';
 
-const DAY = 24 * 60 * 60 * 1000;
+const OTHERS = {
+  bob: 'Bob',
+  jorg: 'Jörg Müller',
+  noor: 'نور الهدى',
+  yuki: '雪 <b>bold</b>',
+  long: 'Wolfeschlegelsteinhausenbergerdorff '.repeat(6),
+};
 
-setUpCluster((cluster) => {
-  cluster.addPerson('ann', 'Ann Lee', { isAdmin: true });
-  cluster.addPerson('bob', 'Bob');
-  const people: [string, string][] = [
-    ['ann', 'Ann Lee'],
-    ['bob', 'Bob'],
-    ['jorg', 'Jörg Müller'],
-    ['noor', 'نور الهدى'],
-    ['yuki', '雪 <b>bold</b>'],
-    ['long', 'Wolfeschlegelsteinhausenbergerdorff '.repeat(6)],
-  ];
-  const { accounts } = adminStateOf(cluster);
-  people.forEach(([login, name], index) =>
-    accounts.push(
-      newAccount(login, {
-        name,
-        email: `${login}@example.org`,
-        quota: index % 2 ? 50e9 : null,
-        signed_in: Date.now() - index * DAY,
-      }),
-    ),
-  );
-});
+let ann: Person;
 
-async function open(address: string, login = 'ann', on = page) {
+setUpStage();
+
+async function addAdministrator() {
+  ann = await cluster.addPerson('ann', { name: 'Ann Lee', email: 'ann@example.org' });
+  await cluster.addMembers(ADMINISTRATORS, [ann.login]);
+}
+
+/** A new cluster with seven accounts: its first administrator, Ann and the others. */
+async function startOffice() {
+  await startOwnCluster();
+  await addAdministrator();
+  for (const [index, [login, name]] of Object.entries(OTHERS).entries())
+    await cluster.addAccount(login, { name, email: `${login}@example.org`, quota: index % 2 ? null : 50e9 });
+}
+
+async function open(address: string, login = ann.login, on: Page = page) {
   await on.goto(`/administration/${address}`);
   await signIn(on, login);
 }
 
+const stateOf = async (login: string) =>
+  (await cluster.accounts()).find((each) => each.login === login)?.state;
+const shown = async (label: string) => (await page.getByRole('textbox', { name: label }).textContent()) ?? '';
 const row = (name: string | RegExp) => page.getByRole('row', { name });
 
 test('the cluster overview shows problems and pending work', async () => {
+  let isBroken = false;
+  const change = (overview: Overview) => {
+    if (!isBroken) return;
+    takeFirstNodeDown(overview);
+    Object.assign(overview.nodes[1]?.disks[1] ?? {}, { problem: 'disk 4 is failing' });
+    overview.problems.push('disk 4 on node 2 is failing: replace it');
+    overview.notes.push('12 chunks with shards on spare disks: these are being moved back');
+  };
+  await addAdministrator();
+  await showThreeNodes(page, change);
   await open('cluster');
   await page.getByRole('heading', { name: 'All systems operational' }).waitFor();
   await page.getByText('MB/s').first().waitFor();
   await screenshot(page, 'cluster');
   await expectAccessible(page);
-  const { overview } = adminStateOf(cluster);
-  const [node] = overview.nodes;
-  Object.assign(node ?? {}, { is_up: false, problem: 'down' });
-  Object.assign(overview.nodes[1]?.disks[0] ?? {}, { problem: 'disk 4 is failing' });
-  overview.problems = [
-    'node 1 (attic, 10.0.0.1:7400) is down: silent for 12 s',
-    'disk 4 on node 2 is failing: replace it',
-  ];
-  overview.notes = ['12 chunks with shards on spare disks: these are being moved back'];
+  isBroken = true;
   await page.getByRole('heading', { name: '2 problems' }).waitFor();
   await page.getByText('silent for 12 s').waitFor();
   await screenshot(page, 'cluster-problems');
@@ -59,17 +69,25 @@ test('the cluster overview shows problems and pending work', async () => {
   await page.setViewportSize({ width: 390, height: 844 });
   await screenshot(page, 'cluster-phone');
   const dark = await openPage(browser, cluster.address, { colorScheme: 'dark' });
-  await open('cluster', 'ann', dark);
+  await showThreeNodes(dark, change);
+  await open('cluster', ann.login, dark);
   await dark.getByText('2 problems').waitFor();
   await screenshot(dark, 'cluster-dark');
   await expectAccessible(dark);
 });
 
 test('the cluster page groups nodes by region and shows the background jobs', async () => {
-  const { overview, maintenance } = adminStateOf(cluster);
-  for (const node of overview.nodes) node.region = node.id === '2' ? 'europe' : 'us-east';
-  overview.in_place = 0.999;
-  Object.assign(maintenance, { gc: 'stuck', last_backup: null });
+  await addAdministrator();
+  await showThreeNodes(page, (overview) => {
+    for (const node of overview.nodes) node.region = node.id === '2' ? 'europe' : 'us-east';
+    overview.in_place = 0.999;
+  });
+  // A new node makes a backup at once, and its garbage collection has nothing to get stuck on.
+  await patchAnswers<Maintenance>(page, /^GET \/cluster\/maintenance/, (real) => ({
+    ...real,
+    gc: 'stuck',
+    last_backup: null,
+  }));
   await open('cluster');
   await page.getByRole('heading', { name: 'Region us-east 2 nodes' }).waitFor();
   await page.getByRole('heading', { name: 'Region europe 1 node' }).waitFor();
@@ -82,6 +100,7 @@ test('the cluster page groups nodes by region and shows the background jobs', as
 });
 
 test('an account is created, given a quota, reset, disabled and enabled again', async () => {
+  await startOffice();
   await open('people');
   await row(/Jörg/).waitFor();
   await screenshot(page, 'people');
@@ -90,15 +109,13 @@ test('an account is created, given a quota, reset, disabled and enabled again', 
   await page.getByLabel('Username').fill('bob');
   await screenshot(page, 'new-person');
   await page.keyboard.press('Enter');
-  await page.getByText('bob is taken').waitFor();
+  await page.getByText('the name bob has already been used').waitFor();
   await page.getByLabel('Username').fill('mira');
   await page.getByLabel('Full name').fill('Mira <script>');
   await page.getByLabel('Storage in GB').fill('2.5');
   await page.getByRole('button', { name: 'Create account' }).click();
-  await page
-    .getByRole('textbox', { name: 'Link to set a password' })
-    .getByText('/join#mira:plum-kite-4711')
-    .waitFor();
+  const [, first = ''] = (await shown('Link to set a password')).split('/join#mira:');
+  await expect(Api.signIn(cluster.address, 'mira', first)).resolves.toBeDefined();
   await screenshot(page, 'person-created');
   await expectAccessible(page);
   await page.getByRole('button', { name: 'Done' }).click();
@@ -119,17 +136,18 @@ test('an account is created, given a quota, reset, disabled and enabled again', 
   await row(/Mira.*Active/).waitFor();
   await more('mira', 'Reset password');
   await page.getByRole('button', { name: 'Generate password' }).click();
-  await page.getByRole('textbox', { name: 'Or a temporary password' }).getByText('oak-reed-0815').waitFor();
+  const second = await shown('Or a temporary password');
+  await expect(Api.signIn(cluster.address, 'mira', second)).resolves.toBeDefined();
   await page.keyboard.press('Escape');
   await more('mira', 'Delete');
   await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click();
   await expect.poll(() => row(/Mira/).count()).toBe(0);
-  expect(adminStateOf(cluster).accounts.at(-1)?.state).toBe('deleted');
+  expect(await stateOf('mira')).toBe('deleted');
 });
 
 test('people are found by any part of their names, and several are changed at once', async () => {
-  const { accounts } = adminStateOf(cluster);
-  for (let count = 0; count < 100; count++) accounts.push(newAccount(`guest-${count}`));
+  await startOffice();
+  await cluster.importAccounts(Array.from({ length: 99 }, (_, number) => `guest-${number}`));
   await open('people');
   await page.getByText('106 accounts').waitFor();
   await page.getByLabel('Search people').fill('muller');
@@ -142,18 +160,33 @@ test('people are found by any part of their names, and several are changed at on
   await page.getByRole('button', { name: 'Select all' }).click();
   await screenshot(page, 'people-chosen');
   await page.getByRole('toolbar').getByRole('button', { name: 'Disable' }).click();
-  // Another administrator deletes one concurrently.
-  accounts.splice(
-    accounts.findIndex(({ login }) => login === 'guest-19'),
-    1,
-  );
+  await refuseNext(page, /^POST \/accounts\/guest-19$/, 'not_found');
   await page.getByRole('dialog').getByRole('button', { name: 'Disable' }).click();
-  await page.getByText('there is no guest-19').waitFor();
-  expect(accounts.filter(({ state }) => state === 'disabled').length).toBe(10);
+  await page.getByText('refused: not_found').waitFor();
+  expect((await cluster.accounts()).filter(({ state }) => state === 'disabled').length).toBe(10);
+});
+
+// The server lets `disable` replace the state `deleted`, which cancels the deletion without a word.
+test.fails('an account that another administrator has just deleted stays deleted', async () => {
+  await addAdministrator();
+  const { login } = await cluster.addAccount('guest');
+  await open('people');
+  await page.getByLabel('Search people').fill(login);
+  await page.getByText('1 account', { exact: true }).waitFor();
+  await row(login).click();
+  await page.getByRole('toolbar').getByRole('button', { name: 'Disable' }).click();
+  await cluster.admin.post(`/accounts/${login}`, { change: 'delete' });
+  const answered = page.waitForResponse(`**/accounts/${login}`);
+  await page.getByRole('dialog').getByRole('button', { name: 'Disable' }).click();
+  await answered;
+  expect(await stateOf(login)).toBe('deleted');
 });
 
 test('groups have members and managers', async () => {
+  await startOffice();
   await open('groups');
+  // The group of administrators is always there.
+  await page.getByLabel('Search groups').fill('design');
   await page.getByText('No groups found').waitFor();
   await screenshot(page, 'no-groups');
   await page.getByRole('button', { name: 'New group' }).click();
@@ -162,12 +195,16 @@ test('groups have members and managers', async () => {
   await page.getByText('This group has no members yet.').waitFor();
   await page.getByLabel('Add people or groups').fill('bob, nobody');
   await page.keyboard.press('Enter');
-  await page.getByText('there is no nobody').waitFor();
+  await page.getByText('there is no account nobody').waitFor();
   await page.getByLabel('Add people or groups').fill('bob jorg ann');
   await page.keyboard.press('Enter');
   await page.getByText('3 members.').waitFor();
   await page.getByRole('combobox', { name: 'Role for bob' }).selectOption('Manager');
-  await expect.poll(() => adminStateOf(cluster).groups.get('design')?.at(-1)?.is_manager).toBe(true);
+  const managers = async () => {
+    const { members } = await cluster.admin.get<Members>('/groups/design');
+    return members.filter(({ is_manager }) => is_manager).map(({ who }) => who);
+  };
+  await expect.poll(managers).toEqual(['bob']);
   await page.getByRole('checkbox', { name: 'jorg' }).check();
   await page.getByRole('checkbox', { name: 'ann' }).check();
   await screenshot(page, 'group');
@@ -184,29 +221,39 @@ test('groups have members and managers', async () => {
   await page.getByText('No groups found').waitFor();
 });
 
-test('the audit log can be searched and exported as CSV', async () => {
-  const line = { who: 'ann', from: '10.0.0.9', detail: '', time: Date.now() };
-  adminStateOf(cluster).audit.push(
-    { ...line, action: 'account.disable', target: 'mira' },
-    {
-      ...line,
-      action: 'access.change',
-      target: '=cmd (id:12)',
-      detail: 'user/bob=editor group/design=viewer',
-    },
-    { ...line, action: 'later.invention', target: 'x'.repeat(300), time: Date.now() - 40 * DAY },
-  );
-  await open('audit');
-  await row(/Disabled an account mira/).waitFor();
-  await screenshot(page, 'audit');
-  await expectAccessible(page);
-  await page.getByLabel('Search audit log').fill('folder bob');
+/** Searches the audit log for a single line, and returns the CSV file. */
+async function saveOnlyMatch(search: string): Promise<string> {
+  await page.getByLabel('Search audit log').fill(search);
+  await row(search.split(' ').at(-1) ?? '')
+    .first()
+    .waitFor();
   await expect.poll(() => page.getByRole('row').count()).toBe(2);
   const download = page.waitForEvent('download');
   await page.getByRole('button', { name: 'Save as CSV' }).click();
-  const text = await readFile(await (await download).path(), 'utf8');
-  expect(text).toContain(`ann,10.0.0.9,access.change,'=cmd (id:12),user/bob=editor`);
+  return readFile(await (await download).path(), 'utf8');
+}
+
+test('the audit log can be searched and exported as CSV', async () => {
+  await startOffice();
+  await ann.api.post('/accounts/noor', { change: 'disable' });
+  await cluster.addGroup('design');
+  await ann.home.mkdir('/Plans');
+  const ns = await ann.home.share('/Plans', { bob: 'editor', 'group/design': 'viewer' });
+  await ann.api.post('/tokens', { name: '=cmd' });
+  // Only a later version of the server writes an unknown action, and only an old cluster has an old line.
+  const line = { who: 'ann', action: 'later.invention', target: 'x'.repeat(300), detail: '' };
+  await patchAnswers<Audit>(page, /^GET \/audit/, ({ lines }) => ({
+    lines: [...lines, { ...line, time: Date.now() - 40 * DAY }],
+  }));
+  await open('audit');
+  await row(/Disabled an account noor/).waitFor();
+  await screenshot(page, 'audit');
+  await expectAccessible(page);
+  const text = await saveOnlyMatch('folder bob');
+  expect(text).toMatch(new RegExp(`ann,127.0.0.1,access.change,.*\\(id:${ns}\\),user/bob=editor`));
   expect(text.trimEnd().split('\n').length).toBe(2);
+  // A spreadsheet must not take a name for a formula.
+  expect(await saveOnlyMatch('=cmd')).toContain(",'=cmd");
   await page.setViewportSize({ width: 390, height: 844 });
   await page.getByLabel('Search audit log').fill('');
   await screenshot(page, 'audit-phone');
@@ -216,10 +263,21 @@ test('the audit log can be searched and exported as CSV', async () => {
   await expectAccessible(page);
 });
 
+// The server takes the name from the namespace, and that of a shared folder has none: " (id:12)".
+test.fails('the audit log names the folder that was shared', async () => {
+  await addAdministrator();
+  const bob = await cluster.addAccount('bob');
+  await ann.home.mkdir('/Plans');
+  const ns = await ann.home.share('/Plans', { [bob.login]: 'editor' });
+  await open('audit');
+  expect(await row(`user/${bob.login}=editor`).textContent()).toContain(`Plans (id:${ns})`);
+});
+
 test('a user who is not an administrator sees a notice', async () => {
-  await open('people', 'bob');
+  const requests = logRequests(page);
+  await open('people', (await cluster.addPerson('bob')).login);
   await page.getByText('Administrators only').waitFor();
   await screenshot(page, 'no-administrator');
   expect(await page.getByRole('link', { name: 'Administration' }).count()).toBe(0);
-  expect(cluster.requestLog.some((line) => line.includes('/accounts'))).toBe(false);
+  expect(requests.some((line) => line.includes('/accounts'))).toBe(false);
 });

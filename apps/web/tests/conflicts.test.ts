@@ -1,46 +1,51 @@
-import { readFileSync } from 'node:fs';
-import { expect, test } from 'vitest';
-import type { FileConflict } from '../src/api/types';
-import { expectAccessible, screenshot, signIn } from './browser';
-import { page, setUpCluster } from './stage';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeEach, expect, test } from 'vitest';
+import type { ConflictListing } from '../src/api/schema';
+import { expectAccessible, PASSWORD, screenshot, signIn } from './support/browser';
+import type { Person } from './support/cluster';
+import { Program } from './support/program';
+import { cluster, files, page, setUpStage } from './support/stage';
 
 const NAME = '<img src=x>.bin';
+const NAMES = [NAME, 'b.bin', 'gone.bin'];
 
-setUpCluster((cluster) => {
-  const { home } = cluster.addPerson('ann', 'Ann Lee');
-  home.mkdir(['.cloudsync', 'conflicts'], true);
-  home.write(['.cloudsync', 'conflicts', '7-ab'], Buffer.from('mine'), 'ann', 1000);
-  home.write([NAME], Buffer.from('theirs'), 'ann', 2000);
+let ann: Person;
+
+setUpStage();
+
+// A laptop syncs three files, and its edits lose to others. One of the files is then deleted.
+beforeEach(async () => {
+  ann = await cluster.addPerson('ann', { name: 'Ann Lee' });
+  const laptop = new Program(cluster.program.binary, files);
+  const login = ['login', ann.login, '--device', 'laptop', '--cluster', await cluster.connectionString()];
+  await laptop.run([...login, '--password-stdin'], PASSWORD);
+  const folder = join(files, 'synced');
+  mkdirSync(folder);
+  for (const name of NAMES) await ann.home.write(`/${name}`, 'first');
+  await laptop.run(['sync', '--once', folder]);
+  for (const name of NAMES) {
+    writeFileSync(join(folder, name), 'mine');
+    await ann.home.write(`/${name}`, 'theirs');
+  }
+  await laptop.run(['sync', '--once', folder]);
+  await ann.home.remove('/gone.bin');
 });
 
-const side = (path: string) => ({ ns: 'home', path, version: 1, size: 4, modified: 1000 });
-
-/** Serves three conflicts, opens their screen and returns the choices that the page sends. */
-async function openConflicts(): Promise<unknown[]> {
-  const choices: unknown[] = [];
-  let conflicts: FileConflict[] = [`/${NAME}`, '/b.bin', '/gone.bin'].map((path) => ({
-    id: path,
-    path,
-    device: 'laptop',
-    time: 3000,
-    mine: side('/.cloudsync/conflicts/7-ab'),
-    theirs: path === '/gone.bin' ? null : side(path),
-  }));
-  await page.route('**/api/v1/conflicts', (route) => {
-    if (route.request().method() === 'GET') return route.fulfill({ json: { conflicts } });
-    const choice = route.request().postDataJSON() as { id: string };
-    choices.push(choice);
-    conflicts = conflicts.filter(({ id }) => id !== choice.id);
-    return route.fulfill({ json: { path: choice.id } });
-  });
+async function openConflicts() {
   await page.goto('/conflicts');
-  await signIn(page, 'ann');
+  await signIn(page, ann.login);
   await page.getByRole('heading', { name: `/${NAME}` }).waitFor();
-  return choices;
 }
 
 test('each conflict is resolved with the version that was shown', async () => {
-  const choices = await openConflicts();
+  const [first, second, third] = (await ann.api.get<ConflictListing>('/conflicts')).conflicts;
+  const choices: unknown[] = [];
+  page.on('request', (request) => {
+    if (request.method() === 'POST' && request.url().endsWith('/conflicts'))
+      choices.push(request.postDataJSON());
+  });
+  await openConflicts();
   await expectAccessible(page);
   await screenshot(page, 'sync-conflicts');
   for (const [path, name] of [
@@ -55,10 +60,11 @@ test('each conflict is resolved with the version that was shown', async () => {
   }
   await page.getByText('No conflicts').waitFor();
   expect(choices).toEqual([
-    { id: `/${NAME}`, keep: 'mine', version: 1 },
-    { id: '/b.bin', keep: 'both', version: 1 },
-    { id: '/gone.bin', keep: 'theirs' },
+    { id: first?.id, keep: 'mine', version: (await ann.home.versions(`/${NAME}`))[1]?.version },
+    { id: second?.id, keep: 'both', version: (await ann.home.entry('/b.bin')).version },
+    { id: third?.id, keep: 'theirs' },
   ]);
+  expect([await ann.home.text(`/${NAME}`), await ann.home.text('/b.bin')]).toEqual(['mine', 'theirs']);
 });
 
 test('either side can be downloaded', async () => {
@@ -74,8 +80,9 @@ test('either side can be downloaded', async () => {
 });
 
 test('the file list hides the directory of conflict records', async () => {
+  expect(await ann.home.names('/')).toContain('.cloudsync');
   await page.goto('/files');
-  await signIn(page, 'ann');
+  await signIn(page, ann.login);
   await page.getByText(NAME).waitFor();
   expect(await page.getByText('.cloudsync').count()).toBe(0);
 });

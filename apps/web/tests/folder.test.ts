@@ -1,36 +1,40 @@
-import { expect, test } from 'vitest';
-import { expectAccessible, openPage, screenshot, signIn } from './browser';
-import type { Space } from './cluster/space';
-import { browser, cluster, page, setUpCluster } from './stage';
+import { beforeEach, expect, test } from 'vitest';
+import type { Listing } from '../src/api/schema';
+import { expectAccessible, openPage, PASSWORD, screenshot, signIn } from './support/browser';
+import { DAY } from './support/clock';
+import type { Person } from './support/cluster';
+import { LiveLine } from './support/live';
+import { browser, cluster, page, setUpStage } from './support/stage';
+import type { Tree } from './support/tree';
 
-let home: Space;
+let ann: Person;
+let home: Tree;
 
-const EMPTY = Buffer.alloc(0);
-const DAY = 24 * 60 * 60 * 1000;
-const FILES: [string, number, number, string][] = [
-  ['Budget 2027.xlsx', 48_200, 0.1, 'application/vnd.ms-excel'],
-  ['Harbour at dawn.jpg', 5_830_000, 3, 'image/jpeg'],
-  ['Interview with Mira.mp3', 42_100_000, 12, 'audio/mpeg'],
-  ['Letter to the council.pdf', 381_000, 30, 'application/pdf'],
-  ['notes.md', 2_100, 0.3, 'text/markdown'],
-  ['Old site.zip', 88_400_000, 700, 'application/zip'],
-  ['Walk along the coast.mp4', 734_000_000, 90, 'video/mp4'],
+/** Name, size and age in days of files that are never opened. */
+const FILES: [string, number, number][] = [
+  ['Budget 2027.xlsx', 48, 0.1],
+  ['Harbour at dawn.jpg', 583, 3],
+  ['Interview with Mira.mp3', 4210, 12],
+  ['Letter to the council.pdf', 381, 30],
+  ['notes.md', 21, 0.3],
+  ['Old site.zip', 8840, 700],
+  ['Walk along the coast.mp4', 73_400, 90],
 ];
 
-setUpCluster((cluster) => {
-  home = cluster.addPerson('ann', 'Ann Lee').home;
-  for (const name of ['Photos', 'Recipes', 'Plans']) home.mkdir([name], false);
-  for (const [name, size, days, type] of FILES) {
-    const { versions } = home.write([name], EMPTY, 'ann', Date.now() - days * DAY, type);
-    Object.assign(versions[0] ?? {}, { size });
-  }
+setUpStage();
+beforeEach(async () => {
+  ann = await cluster.addPerson('ann', { name: 'Ann Lee' });
+  home = ann.home;
+  await home.mkdir('/Photos', '/Recipes', '/Plans');
+  for (const [name, size, days] of FILES)
+    await home.write(`/${name}`, Buffer.alloc(size, name), { modified: Date.now() - days * DAY });
 });
 
 const row = (name: string | RegExp) => page.getByRole('row', { name });
 
 async function open(address = '/') {
   await page.goto(address);
-  await signIn(page, 'ann');
+  await signIn(page, ann.login);
   await page.getByRole('grid').waitFor();
 }
 
@@ -39,7 +43,7 @@ const names = () => page.locator('.grid-row .entry-text .name').allTextContents(
 
 test('names are treated as plain text in the list and in the URL', async () => {
   const odd = ['100% <b>sure', 'a #1?', 'שלום\u200f', 'gpj.\u202eexe', '👩‍👩‍👧 & co', '%2Fetc', ' two  spaces '];
-  for (const name of odd) home.mkdir([name, 'inner', 'end'], true);
+  await home.mkdir(...odd.map((name) => `/${name}/inner/end`));
   await open();
   expect((await names()).slice(0, 10).sort()).toEqual([...odd, 'Photos', 'Plans', 'Recipes'].sort());
   for (const name of odd) {
@@ -82,7 +86,7 @@ test('everything can be done with the keyboard', async () => {
   await page.keyboard.press('Shift+ArrowDown');
   await page.keyboard.press('Delete');
   await page.getByText('2 items moved to the trash.').waitFor();
-  expect(await names()).not.toContain('Photos');
+  await expect.poll(names).not.toContain('Photos');
   await page.getByRole('button', { name: 'Undo' }).click();
   await row('Photos').waitFor();
   await grid.focus();
@@ -105,7 +109,7 @@ test('the mouse sorts, selects, drags and opens a menu', async () => {
   await expectAccessible(page);
   await row(/notes/).dragTo(row('Plans'));
   await page.getByText('2 items moved to “Plans”.').waitFor();
-  expect([...home.mustFind(['Plans']).children.keys()].sort()).toEqual(['Old site.zip', 'notes.md']);
+  expect(await home.names('/Plans')).toEqual(['Old site.zip', 'notes.md']);
   await row(/Harbour/).click({ button: 'right' });
   await screenshot(page, 'menu');
   await page.getByRole('menuitem', { name: 'Move' }).click();
@@ -123,7 +127,7 @@ test('search finds entries by partial name, as a list or as tiles', async () => 
     'iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwADhgGAWjR9awAAAABJRU5ErkJggg==',
     'base64',
   );
-  home.write(['Crème brûlée.png'], dot, 'ann', Date.now(), 'image/png');
+  await home.write('/Crème brûlée.png', dot);
   await open();
   await page.keyboard.press('Control+f');
   await page.keyboard.type('creme BRU');
@@ -153,7 +157,7 @@ test('search finds entries by partial name, as a list or as tiles', async () => 
 });
 
 test('favourites, recent files and everything else are reachable from the command palette', async () => {
-  home.mkdir(['Plans', 'House', 'Garden'], true);
+  await home.mkdir('/Plans/House/Garden');
   await open();
   await row('Plans').click({ button: 'right' });
   await page.getByRole('menuitem', { name: 'Favourite' }).click();
@@ -166,7 +170,7 @@ test('favourites, recent files and everything else are reachable from the comman
   await page.getByRole('list', { name: 'Favourites' }).getByRole('link', { name: 'Plans' }).click();
   await row('House').waitFor();
   await page.getByRole('link', { name: 'Recent' }).click();
-  expect(await page.getByRole('list', { name: 'Recent' }).getByRole('listitem').count()).toBe(2);
+  await expect.poll(() => page.getByRole('list', { name: 'Recent' }).getByRole('listitem').count()).toBe(2);
   await page.keyboard.press('Control+k');
   await page.keyboard.type('hou');
   await screenshot(page, 'palette');
@@ -195,17 +199,15 @@ test('files can be copied, including into their own folder', async () => {
   await page.getByRole('dialog').getByRole('button', { name: 'Plans' }).click();
   await page.getByRole('button', { name: 'Copy here' }).click();
   await page.getByText('copied.').last().waitFor();
-  await expect
-    .poll(() => [...home.mustFind(['Plans']).children.keys()].sort())
-    .toEqual(['notes (2).md', 'notes.md']);
+  await expect.poll(() => home.names('/Plans')).toEqual(['notes (2).md', 'notes.md']);
 });
 
 test('the app is shown in German to German readers', async () => {
   const context = { locale: 'de-DE' };
   const german = await openPage(browser, cluster.address, context);
   await german.goto('/');
-  await german.getByRole('textbox').first().fill('ann');
-  await german.locator('input[type=password]').fill('secret');
+  await german.getByRole('textbox').first().fill(ann.login);
+  await german.locator('input[type=password]').fill(PASSWORD);
   await german.keyboard.press('Enter');
   await german.getByRole('link', { name: 'Meine Dateien' }).waitFor();
   await german.getByText('3 Ordner · 7 Dateien').waitFor();
@@ -214,11 +216,12 @@ test('the app is shown in German to German readers', async () => {
 });
 
 test('a rejected change is explained, and nothing is lost', async () => {
+  const live = await LiveLine.tap(page);
   await open();
   await page.getByRole('button', { name: 'New folder' }).click();
   await page.getByRole('textbox', { name: 'Name' }).fill('Photos');
   await page.getByRole('button', { name: 'Create' }).click();
-  await page.getByRole('alert').getByText('Photos exists').waitFor();
+  await page.getByRole('alert').getByText('/Photos already exists').waitFor();
   await page.getByRole('textbox', { name: 'Name' }).fill('Letters');
   await page.keyboard.press('Enter');
   await row('Letters').waitFor();
@@ -226,62 +229,84 @@ test('a rejected change is explained, and nothing is lost', async () => {
   await page.getByText('/Letters/2027 does not exist').waitFor();
   await screenshot(page, 'refused');
   await expectAccessible(page);
-  home.mkdir(['Letters', '2027'], false);
+  // A live update would reload the folder before the button is pressed.
+  live.mute();
+  await home.mkdir('/Letters/2027');
   await page.getByRole('button', { name: 'Try again' }).click();
   await page.getByText('This folder is empty').waitFor();
   await screenshot(page, 'empty');
 });
 
 test('changes by others appear automatically, even after a disconnect', async () => {
+  const live = await LiveLine.tap(page);
   await open();
-  home.write(['from Bob'], Buffer.from('hi'), 'bob');
-  cluster.changed(home);
-  await row(/from Bob/).waitFor();
-  await cluster.stop();
+  await home.write('/from the phone', 'hi');
+  await row(/from the phone/).waitFor();
+  await live.cut();
   await page.getByText('Not connected.').waitFor();
   await screenshot(page, 'lost');
-  home.write(['meanwhile'], Buffer.from('hi'), 'bob');
-  cluster.changed(home);
-  await cluster.start();
+  await home.write('/meanwhile', 'hi');
+  live.mend();
   await row(/meanwhile/).waitFor();
   await expect.poll(() => page.getByText('Not connected.').count()).toBe(0);
 });
 
 test('old versions and deleted files can be restored', async () => {
-  home.write(['notes.md'], Buffer.from('second'), 'bob');
+  await home.write('/notes.md', 'second');
   await open();
   await row(/notes/).hover();
   await row(/notes/).getByRole('button', { name: 'More' }).click();
   await page.getByRole('menuitem', { name: 'Versions' }).click();
+  await page.getByRole('button', { name: 'Restore' }).waitFor();
   await screenshot(page, 'versions');
   await expectAccessible(page);
   await page.getByRole('button', { name: 'Restore' }).click();
-  await expect.poll(() => home.mustFind(['notes.md']).versions.length).toBe(3);
+  await expect.poll(() => home.versions('/notes.md')).toHaveLength(3);
   await page.keyboard.press('Escape');
   await row(/notes/).click();
   await page.keyboard.press('Delete');
+  await page.getByText('“notes.md” moved to the trash.').waitFor();
   await page.getByRole('link', { name: 'Trash' }).click();
   await row(/notes/).click();
   await screenshot(page, 'trash');
   await expectAccessible(page);
-  home.write(['notes.md'], Buffer.from('another'), 'bob');
+  await home.write('/notes.md', 'another');
   await page.getByRole('button', { name: 'Restore', exact: true }).click();
   // Its name is taken, so it can be restored to another folder.
   await page.getByRole('dialog').getByRole('button', { name: 'Plans' }).click();
   await page.getByRole('button', { name: 'Restore here' }).click();
   await page.getByText('“notes.md” restored.').waitFor();
-  expect(home.mustFind(['Plans', 'notes.md']).versions).toHaveLength(3);
+  expect(await home.versions('/Plans/notes.md')).toHaveLength(3);
 });
 
 test('a hundred thousand files load at once, and one key jumps to the last', async () => {
-  const many = home.mkdir(['Many'], false);
-  for (let number = 0; number < 100_000; number++) home.write(['Many', `photo ${number}.jpg`], EMPTY, 'ann');
+  await home.mkdir('/Many');
+  await home.write('/Many/photo.jpg', '');
+  // Storing that many files takes minutes, so each page of the listing repeats the one that is there.
+  const listed = new Set<number>();
+  await page.route(/\/entries\?.*Many/, async (route) => {
+    const url = new URL(route.request().url());
+    const start = Number(url.searchParams.get('after') ?? 0);
+    const end = Math.min(start + Number(url.searchParams.get('limit')), 100_000);
+    url.searchParams.delete('after');
+    const real = (await (await route.fetch({ url: url.href })).json()) as Listing;
+    const numbers = Array.from({ length: end - start }, (_, index) => start + index);
+    for (const number of numbers) listed.add(number);
+    const entries = numbers.map((number) => ({
+      ...real.entries[0],
+      id: String(number),
+      name: `photo ${number}.jpg`,
+    }));
+    await route.fulfill({
+      json: { ...real, count: 100_000, entries, next: end < 100_000 ? String(end) : null },
+    });
+  });
   await open();
   await page.getByRole('link', { name: 'Many' }).click();
   await row(/photo 0.jpg/).waitFor();
   const grid = page.getByRole('grid');
-  await expect.poll(() => grid.getAttribute('aria-rowcount'), { timeout: 50_000 }).toBe('100001');
-  expect(many.children.size).toBe(100_000);
+  await expect.poll(() => grid.getAttribute('aria-rowcount'), { timeout: 120_000 }).toBe('100001');
+  expect(listed.size).toBe(100_000);
   await grid.focus();
   await page.keyboard.press('End');
   await row(/photo 99999.jpg/).waitFor();

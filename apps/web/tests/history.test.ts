@@ -1,29 +1,34 @@
-import { expect, test } from 'vitest';
-import { expectAccessible, openPage, screenshot, signIn } from './browser';
-import { recordEvent } from './cluster/history';
-import type { Space } from './cluster/space';
-import { browser, cluster, page, setUpCluster } from './stage';
+import { beforeEach, expect, test } from 'vitest';
+import { expectAccessible, openPage, screenshot, signIn } from './support/browser';
+import { DAY, HOUR, lookBackOn, markTime } from './support/clock';
+import type { Person } from './support/cluster';
+import { browser, cluster, page, setUpStage } from './support/stage';
+import { Tree } from './support/tree';
 
-let home: Space;
+let ann: Person;
+let mira: Person;
+let home: Tree;
+let homeForMira: Tree;
+/** A time before Mira changed the plan, and one after Ann deleted the seeds. */
+let earlier: number;
+let now: number;
 
-const MINUTE = 60_000;
-const DAY = 24 * 60 * MINUTE;
-const now = Date.now();
-
-setUpCluster((cluster) => {
-  home = cluster.addPerson('ann', 'Ann Lee').home;
-  home.mkdir(['Garden', 'Beds'], true);
-  recordEvent(home, now - 40 * DAY, 'ann', 'created', '/Garden');
-  home.write(['Garden', 'plan.md'], Buffer.from('# Plan\n\nTomatoes\nBeans\n'), 'ann', now - 9 * DAY);
-  recordEvent(home, now - 9 * DAY, 'ann', 'created', '/Garden/plan.md');
-  home.write(['Garden', 'seeds.csv'], Buffer.from('bean,3\n'), 'mira', now - 8 * DAY);
-  recordEvent(home, now - 8 * DAY, 'mira', 'created', '/Garden/seeds.csv');
-  home.write(['Garden', 'Beds', 'north.txt'], Buffer.from('shade'), 'mira', now - 8 * DAY);
-  recordEvent(home, now - 8 * DAY + MINUTE, 'mira', 'created', '/Garden/Beds/north.txt');
-  home.write(['Garden', 'plan.md'], Buffer.from('# Plan\n\nTomatoes\nPeas\nMint\n'), 'mira', now - 2 * DAY);
-  recordEvent(home, now - 2 * DAY, 'mira', 'changed', '/Garden/plan.md');
-  home.remove(['Garden', 'seeds.csv'], 'ann');
-  recordEvent(home, now - 30 * MINUTE, 'ann', 'removed', '/Garden/seeds.csv');
+setUpStage();
+beforeEach(async () => {
+  ann = await cluster.addPerson('ann', { name: 'Ann Lee' });
+  mira = await cluster.addPerson('mira');
+  home = ann.home;
+  await home.grant({ [mira.login]: 'editor' });
+  homeForMira = new Tree(mira.api, (await ann.api.session()).home);
+  await home.mkdir('/Garden/Beds');
+  await home.write('/Garden/plan.md', '# Plan\n\nTomatoes\nBeans\n');
+  await homeForMira.write('/Garden/seeds.csv', 'bean,3\n');
+  await homeForMira.write('/Garden/Beds/north.txt', 'shade');
+  earlier = await markTime();
+  await homeForMira.write('/Garden/plan.md', '# Plan\n\nTomatoes\nPeas\nMint\n');
+  await markTime();
+  await home.remove('/Garden/seeds.csv');
+  now = await markTime();
 });
 
 const plan = (last: string) =>
@@ -53,10 +58,11 @@ const row = (name: string | RegExp) => page.getByRole('row', { name });
 
 async function open(address: string) {
   await page.goto(address);
-  await signIn(page, 'ann');
+  await signIn(page, ann.login);
 }
 
 test('a folder is shown as it was, and lost or changed files are restored', async () => {
+  await lookBackOn(page, earlier, 7 * DAY);
   await open(`/past/${now}/files/Garden`);
   await row(/plan.md/).waitFor();
   expect(await row(/seeds/).count()).toBe(0);
@@ -80,18 +86,20 @@ test('a folder is shown as it was, and lost or changed files are restored', asyn
   await screenshot(page, 'past-selected');
   await page.getByRole('toolbar').getByRole('button', { name: 'Restore' }).click();
   await page.getByText('2 items were restored.').waitFor();
-  expect(home.mustFind(['Garden', 'plan.md']).versions[0]?.bytes.toString()).toContain('Beans');
+  expect(await home.text('/Garden/plan.md')).toContain('Beans');
   await page.getByRole('button', { name: 'Back to today' }).click();
   await row(/seeds.csv/).waitFor();
 });
 
 test('a failed restore says why, and a time without history offers a next step', async () => {
-  home.write(['Garden', 'seeds.csv'], Buffer.from('another file'), 'ann');
-  await open(`/past/${now - 7 * DAY}/files/Garden`);
+  // A file in the way would go to the trash, but a folder stays.
+  await home.mkdir('/Garden/seeds.csv');
+  await lookBackOn(page, earlier, HOUR);
+  await open(`/past/${earlier}/files/Garden`);
   await row(/seeds.csv/).click();
   await row(/plan.md/).click({ modifiers: ['Control'] });
   await page.getByRole('toolbar').getByRole('button', { name: 'Restore' }).click();
-  await page.getByText('another entry is named seeds.csv now').waitFor();
+  await page.getByText('another entry is now at /Garden/seeds.csv').waitFor();
   await screenshot(page, 'past-refused');
   await expectAccessible(page);
   await page.keyboard.press('Escape');
@@ -105,7 +113,7 @@ test('a failed restore says why, and a time without history offers a next step',
 });
 
 test('a version can be pinned, and compared with the current one', async () => {
-  home.write(['Garden', 'plan.md'], Buffer.from(plan('Basil')), 'ann');
+  await home.write('/Garden/plan.md', plan('Basil'));
   await open('/files/Garden');
   await row(/plan/).click({ button: 'right' });
   await page.getByRole('menuitem', { name: 'Versions' }).click();
@@ -117,7 +125,7 @@ test('a version can be pinned, and compared with the current one', async () => {
   await screenshot(page, 'versions');
   await expectAccessible(page);
   await page.getByRole('button', { name: 'Stop keeping forever' }).click();
-  await expect.poll(() => home.mustFind(['Garden', 'plan.md']).versions.at(-1)?.pin).toBe(null);
+  await expect.poll(async () => (await home.versions('/Garden/plan.md')).at(-1)?.pin).toBe(null);
   await page.getByRole('button', { name: 'Compare' }).nth(1).click();
   await page.getByText('Basil').waitFor();
   await screenshot(page, 'compare-split');
@@ -137,16 +145,12 @@ test('a version can be pinned, and compared with the current one', async () => {
 });
 
 test('activity is grouped by day, with links to existing entries', async () => {
-  for (let number = 0; number < 5; number++) {
-    home.write(['Garden', `photo ${number}.jpg`], Buffer.from(''), 'mira');
-    recordEvent(home, now - 20 * MINUTE + number, 'mira', 'created', `/Garden/photo ${number}.jpg`);
-  }
-  home.move(['Garden', 'plan.md'], ['Garden', 'Beds', 'plan.md']);
-  recordEvent(home, now - 10 * MINUTE, 'ann', 'moved', '/Garden/Beds/plan.md', '/Garden/plan.md');
+  for (let number = 0; number < 5; number++) await homeForMira.write(`/Garden/photo ${number}.jpg`, '');
+  await home.move('/Garden/plan.md', '/Garden/Beds/plan.md');
   await open(`/past/${now}/files/Garden`);
   await page.getByRole('button', { name: 'Activity' }).click();
   const dialog = page.getByRole('dialog');
-  await dialog.getByText('mira added 5 items').click();
+  await dialog.getByText(`${mira.login} added 5 items`).click();
   await dialog.getByRole('link', { name: 'photo 3.jpg' }).waitFor();
   expect(await dialog.getByRole('link', { name: 'seeds.csv' }).count()).toBe(0);
   await screenshot(page, 'activity');
@@ -158,8 +162,7 @@ test('activity is grouped by day, with links to existing entries', async () => {
 });
 
 test('pictures are compared with a slider', async () => {
-  for (const colour of [0x9a6b3a, 0x5fae8c])
-    home.write(['Garden', 'sun.bmp'], bitmap(300, 200, colour), 'ann', now, 'image/bmp');
+  for (const colour of [0x9a6b3a, 0x5fae8c]) await home.write('/Garden/sun.bmp', bitmap(300, 200, colour));
   await open('/files/Garden');
   await row(/sun/).click({ button: 'right' });
   await page.getByRole('menuitem', { name: 'Versions' }).click();
@@ -173,7 +176,7 @@ test('pictures are compared with a slider', async () => {
 });
 
 test('folder history looks good in the dark theme and on a phone', async () => {
-  await open(`/past/${now - 7 * DAY}/files/Garden`);
+  await open(`/past/${earlier}/files/Garden`);
   await row(/seeds.csv/).waitFor();
   await page.emulateMedia({ colorScheme: 'dark' });
   await screenshot(page, 'past-dark');
@@ -188,12 +191,12 @@ test('folder history looks good in the dark theme and on a phone', async () => {
 
 test('everything is shown in German to German readers', async () => {
   const german = await openPage(browser, cluster.address, { locale: 'de-DE', colorScheme: 'dark' });
-  await german.goto(`/past/${now - 7 * DAY}/files/Garden`);
-  await signIn(german, 'ann');
+  await german.goto(`/past/${earlier}/files/Garden`);
+  await signIn(german, ann.login);
   await german.getByRole('row', { name: /plan.md.*Seitdem geändert/ }).waitFor();
   await screenshot(german, 'past-german');
   await german.getByRole('button', { name: 'Aktivität' }).click();
-  await german.getByText('ann hat seeds.csv gelöscht').waitFor();
+  await german.getByText(`${ann.login} hat seeds.csv gelöscht`).waitFor();
   await screenshot(german, 'activity-german');
   await german.goto('/trash');
   await german.getByText('Wähle aus, was du zurückhaben möchtest.').waitFor();

@@ -1,31 +1,20 @@
-import type { Browser, Page } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { pageErrors, openPage, screenshot, startBrowser } from './browser';
-import { Cluster } from './cluster/cluster';
+import { beforeAll, expect, test } from 'vitest';
+import { PASSWORD } from './support/browser';
+import { cluster, page, setUpStory } from './support/stage';
 
 /** The most common tasks, using only the keyboard. */
-let browser: Browser;
-let cluster: Cluster;
-let page: Page;
+let ann: string;
+let bob: string;
 
+setUpStory();
 beforeAll(async () => {
-  browser = await startBrowser();
-  cluster = new Cluster();
-  cluster.addPerson('ann', 'Ann Lee').home.mkdir(['Plans'], false);
-  cluster.addPerson('bob', 'Bob');
-  await cluster.start();
-  page = await openPage(browser, cluster.address);
+  const { login, home } = await cluster.addPerson('ann', { name: 'Ann Lee' });
+  await home.mkdir('/Plans');
+  ann = login;
+  bob = (await cluster.addAccount('bob', { name: 'Bob' })).login;
   // The native file picker is outside the page.
   const file = { name: 'list.txt', mimeType: 'text/plain', buffer: Buffer.from('bread') };
   page.on('filechooser', (chooser) => void chooser.setFiles(file));
-});
-afterAll(async () => {
-  await browser.close();
-  await cluster.stop();
-});
-afterEach(async ({ task }) => {
-  if (task.result?.state === 'fail') await screenshot(page, `failed ${task.name.slice(0, 30)}`);
-  expect(pageErrors.splice(0)).toEqual([]);
 });
 
 const press = async (...keys: string[]) => {
@@ -54,9 +43,9 @@ test('sign in', async () => {
   await page.goto('/');
   await page.locator('input').first().waitFor();
   await tabTo(/^input Name/);
-  await page.keyboard.type('ann');
+  await page.keyboard.type(ann);
   await tabTo(/^input Password/);
-  await page.keyboard.type('secret');
+  await page.keyboard.type(PASSWORD);
   await press('Enter');
   await page.getByRole('row', { name: 'Plans' }).waitFor();
 });
@@ -76,9 +65,9 @@ test('share', async () => {
   await tabTo(/^button Share this folder/);
   await press('Enter');
   await page.getByRole('dialog').waitFor();
-  await page.keyboard.type('bob');
+  await page.keyboard.type(bob);
   await press('Enter');
-  await page.getByRole('combobox', { name: 'Access level for bob' }).waitFor();
+  await page.getByRole('combobox', { name: `Access level for ${bob}` }).waitFor();
   await press('Escape');
   await expect.poll(() => page.getByRole('dialog').count()).toBe(0);
 });

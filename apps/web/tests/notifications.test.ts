@@ -1,24 +1,33 @@
-import { expect, test } from 'vitest';
-import { expectAccessible, screenshot, signIn } from './browser';
-import { pushEndpoints } from './cluster/account';
-import type { Person } from './cluster/cluster';
-import { cluster, page, setUpCluster } from './stage';
+import { createECDH, randomBytes } from 'node:crypto';
+import { beforeEach, expect, test } from 'vitest';
+import type { PushSettings } from '../src/api/schema';
+import { Api } from './support/api';
+import { expectAccessible, screenshot, signIn } from './support/browser';
+import type { Person } from './support/cluster';
+import { PUSH_SERVICE } from './support/server';
+import { cluster, page, setUpStage } from './support/stage';
 
 let ann: Person;
-setUpCluster((cluster) => (ann = cluster.addPerson('ann', 'Ann Lee')), {
-  serviceWorkers: 'allow',
-  permissions: ['notifications'],
+
+setUpStage({ serviceWorkers: 'allow', permissions: ['notifications'] });
+beforeEach(async () => {
+  ann = await cluster.addPerson('ann', { name: 'Ann Lee' });
 });
+
+const KEYS = {
+  p256dh: createECDH('prime256v1').generateKeys('base64url'),
+  auth: randomBytes(16).toString('base64url'),
+};
 
 /** The real `PushManager` would register with the browser vendor's service on the internet. */
 const LOCAL_PUSH_MANAGER = `
   PushManager.prototype.getSubscription = async () => {
     const endpoint = localStorage.getItem('endpoint');
     const unsubscribe = async () => localStorage.removeItem('endpoint');
-    return endpoint && { endpoint, unsubscribe, toJSON: () => ({ endpoint }) };
+    return endpoint && { endpoint, unsubscribe, toJSON: () => ({ endpoint, keys: ${JSON.stringify(KEYS)} }) };
   };
   PushManager.prototype.subscribe = function ({ applicationServerKey }) {
-    localStorage.setItem('endpoint', 'https://localhost/' + applicationServerKey);
+    localStorage.setItem('endpoint', 'https://${PUSH_SERVICE}/' + applicationServerKey);
     return this.getSubscription();
   };`;
 
@@ -26,7 +35,7 @@ async function openAccount(script = '') {
   await page.addInitScript(`if (location.host) { ${LOCAL_PUSH_MANAGER} ${script} }`);
   await page.goto('/account');
   await page.evaluate(() => navigator.serviceWorker.ready.then(() => undefined));
-  await signIn(page, 'ann');
+  await signIn(page, ann.login);
 }
 
 async function turn(state: 'on' | 'off') {
@@ -62,12 +71,14 @@ async function deliver(message: object) {
 test('notifications stay on until they are turned off or the person signs out', async () => {
   await openAccount();
   await turn('on');
-  expect(pushEndpoints.get(ann)).toBe('https://localhost/server-key');
+  const session = await Api.of(page);
+  const { endpoint, server_key } = await session.get<PushSettings>('/push');
+  expect(endpoint).toBe(`https://${PUSH_SERVICE}/${server_key ?? ''}`);
   await expectAccessible(page);
   await screenshot(page, 'notifications');
   await page.reload();
   await turn('off');
-  expect(pushEndpoints.has(ann)).toBe(false);
+  expect((await session.get<PushSettings>('/push')).endpoint).toBeNull();
   await turn('on');
   await page.getByRole('button', { name: /Ann Lee/ }).click();
   await page.getByRole('menuitem', { name: 'Sign out' }).click();

@@ -1,35 +1,45 @@
 import type { Page } from 'playwright-core';
 import { beforeEach, expect, test } from 'vitest';
-import { expectAccessible, openPage, screenshot, signIn } from './browser';
-import type { Space } from './cluster/space';
-import { browser, cluster, page, setUpCluster } from './stage';
+import type { Authenticator, RecoveryCodes } from '../src/api/schema';
+import { Api } from './support/api';
+import { expectAccessible, openPage, screenshot, signIn } from './support/browser';
+import type { Person } from './support/cluster';
+import { authenticator } from './support/codes';
+import { LiveLine } from './support/live';
+import { logRequests } from './support/routes';
+import { browser, cluster, page, setUpStage, startOwnCluster } from './support/stage';
 
-let home: Space;
+let owner: Person;
 let ann: Page;
 
-setUpCluster((cluster) => {
-  home = cluster.addPerson('ann', 'Ann Lee').home;
-  cluster.addPerson('bob', '', { password: 'first', isTemporary: true, code: '123456' });
-  home.mkdir(['Plans', 'Garden'], true);
-  home.write(['Plans', 'roof.txt'], Buffer.from('tiles'), 'ann');
-});
-beforeEach(() => {
+setUpStage();
+beforeEach(addAnn);
+
+async function addAnn() {
   ann = page;
-});
+  owner = await cluster.addPerson('ann', { name: 'Ann Lee' });
+  await owner.home.mkdir('/Plans/Garden');
+  await owner.home.write('/Plans/roof.txt', 'tiles');
+}
 
 async function openFolder() {
   await ann.goto('/files/Plans');
-  await signIn(ann, 'ann');
+  await signIn(ann, owner.login);
   await ann.getByRole('row', { name: /roof.txt/ }).waitFor();
 }
 
 test('sign-in handles a wrong password, a code and an initial password, then sign-out', async () => {
+  const { login, password } = await cluster.addAccount('bob');
+  const first = await Api.signIn(cluster.address, login, password);
+  const { secret, sealed } = await first.post<Authenticator>('/codes/new');
+  const nextCode = authenticator(secret);
+  const { codes } = await first.post<RecoveryCodes>('/codes', { code: nextCode(), sealed });
   await ann.goto('/files/Plans');
-  await signIn(ann, 'bob', 'wrong');
+  await signIn(ann, login, 'wrong');
   await ann.getByRole('alert').getByText('wrong name or password').waitFor();
   await screenshot(ann, 'wrong-password');
-  await signIn(ann, 'bob', 'first');
-  await ann.getByLabel('Code').fill('123456');
+  await signIn(ann, login, password);
+  await ann.getByLabel('Code').fill(nextCode());
   await screenshot(ann, 'code');
   await expectAccessible(ann);
   await ann.keyboard.press('Enter');
@@ -39,113 +49,132 @@ test('sign-in handles a wrong password, a code and an initial password, then sig
   await ann.keyboard.press('Enter');
   // The URL is unchanged, and Bob has no such folder.
   await ann.getByText('/Plans does not exist').waitFor();
-  await ann.getByRole('button', { name: 'bob' }).click();
+  // A new password signs other devices out, so his phone signs in after it.
+  const phone = await Api.signIn(cluster.address, login, 'a better one', codes[0]);
+  await ann.getByRole('button', { name: login }).click();
   await ann.getByRole('menuitem', { name: 'Account' }).click();
   await ann.getByText('Safari on iPhone').waitFor();
   await screenshot(ann, 'account');
   await expectAccessible(ann);
-  await ann.getByRole('button', { name: 'bob' }).click();
+  await ann.getByRole('button', { name: login }).click();
   await ann.getByRole('menuitem', { name: 'Sign out' }).click();
   await ann.getByRole('heading', { name: 'Sign in' }).waitFor();
-  expect(cluster.sessions.size).toBe(0);
+  expect((await phone.devices()).map(({ name }) => name)).toEqual(['Safari on iPhone']);
 });
 
 test('a folder is shared, seen by the recipient, and unshared', async () => {
-  Object.assign(cluster.people.get('bob') ?? {}, { isTemporary: false, code: undefined });
+  const { login } = await cluster.addPerson('bob');
   const bob = await openPage(browser, cluster.address);
   await bob.goto('/shared');
-  await signIn(bob, 'bob', 'first');
+  await signIn(bob, login);
   await bob.getByText('Nothing yet').waitFor();
   await openFolder();
   await ann.getByRole('button', { name: 'Share' }).click();
-  await ann.getByLabel('Names').fill('bob nobody');
+  await ann.getByLabel('Names').fill(`${login} nobody`);
   await ann.getByRole('dialog').getByRole('button', { name: 'Share' }).click();
-  await ann.getByText('there is no nobody').waitFor();
-  await ann.getByRole('combobox', { name: 'Access level for bob' }).selectOption('viewer');
+  await ann.getByText('there is no account nobody').waitFor();
+  await ann.getByRole('combobox', { name: `Access level for ${login}` }).selectOption('viewer');
   await screenshot(ann, 'share');
   await expectAccessible(ann);
   await bob.getByRole('link', { name: /Plans/ }).waitFor();
   await screenshot(bob, 'shared');
   await bob.getByRole('link', { name: /Plans/ }).click();
   await bob.getByRole('row', { name: /roof.txt/ }).waitFor();
-  expect(await bob.getByRole('button', { name: 'Upload' }).count()).toBe(0);
-  await ann.getByRole('combobox', { name: 'Access level for bob' }).selectOption('editor');
+  await expect.poll(() => bob.getByRole('button', { name: 'Upload' }).count()).toBe(0);
+  await ann.getByRole('combobox', { name: `Access level for ${login}` }).selectOption('editor');
   await bob.getByRole('button', { name: 'Upload' }).waitFor();
-  await ann.getByRole('button', { name: 'Remove bob' }).click();
+  await ann.getByRole('button', { name: `Remove ${login}` }).click();
   await bob.getByText('ask its owner for access').waitFor();
   expect(await bob.getByRole('row').count()).toBe(0);
 });
 
-test('a thousand names take one request, groups are suggested, and access is explained', async () => {
-  cluster.addPerson('group/design', 'bob cy');
-  for (let number = 0; number < 1000; number++) cluster.addPerson(`p${number}@example.org`, '');
-  await openFolder();
-  await ann.getByRole('button', { name: 'Share' }).click();
-  const names = ann.getByLabel('Names');
-  await names.fill('des');
-  await ann.getByRole('option', { name: 'design' }).waitFor();
-  await screenshot(ann, 'share-offers');
-  await expectAccessible(ann);
-  await ann.keyboard.press('Enter');
-  expect(await names.inputValue()).toBe('group/design, ');
-  const list = Array.from({ length: 1000 }, (_, number) => `"Lee, P" <p${number}@example.org>`).join('\n');
-  await names.evaluate((field, text) => {
-    const data = new DataTransfer();
-    data.setData('text/plain', text);
-    field.dispatchEvent(
-      new ClipboardEvent('paste', { clipboardData: data, bubbles: true, cancelable: true }),
-    );
-  }, `${list}\nnobody\n`);
-  await ann.getByText('1,002 names').waitFor();
-  await ann.getByRole('dialog').getByRole('button', { name: 'Share' }).click();
-  await ann.getByText('there is no nobody').waitFor();
-  expect(await names.inputValue()).toBe('nobody');
-  expect(cluster.requestLog.filter((line) => line.startsWith('POST /access'))).toHaveLength(1);
-  await ann.getByText('Does someone else have access?').click();
-  await ann.getByLabel('Who', { exact: true }).fill('cy');
-  await ann.keyboard.press('Enter');
-  await ann.getByText('Through the group design, added by ann: can edit').waitFor();
-  await screenshot(ann, 'share-why');
-  await ann.setViewportSize({ width: 390, height: 844 });
-  await ann.getByRole('button', { name: /^design/ }).click();
-  await screenshot(ann, 'share-phone');
-});
+test(
+  'a thousand names take one request, groups are suggested, and access is explained',
+  { timeout: 600_000 },
+  async () => {
+    await startOwnCluster();
+    await addAnn();
+    await cluster.importAccounts([
+      'bob',
+      'cy',
+      ...Array.from({ length: 1000 }, (_, number) => `p${number}@example.org`),
+    ]);
+    await cluster.addGroup('design', 'bob', 'cy');
+    const requests = logRequests(ann);
+    await openFolder();
+    await ann.getByRole('button', { name: 'Share' }).click();
+    const names = ann.getByLabel('Names');
+    await names.fill('des');
+    await ann.getByRole('option', { name: 'design' }).waitFor();
+    await screenshot(ann, 'share-offers');
+    await expectAccessible(ann);
+    await ann.keyboard.press('Enter');
+    expect(await names.inputValue()).toBe('group/design, ');
+    const list = Array.from({ length: 1000 }, (_, number) => `"Lee, P" <p${number}@example.org>`).join('\n');
+    await names.evaluate((field, text) => {
+      const data = new DataTransfer();
+      data.setData('text/plain', text);
+      field.dispatchEvent(
+        new ClipboardEvent('paste', { clipboardData: data, bubbles: true, cancelable: true }),
+      );
+    }, `${list}\nnobody\n`);
+    await ann.getByText('1,002 names').waitFor();
+    await ann.getByRole('dialog').getByRole('button', { name: 'Share' }).click();
+    await ann.getByText('there is no account nobody').waitFor();
+    await expect.poll(() => names.inputValue()).toBe('nobody');
+    expect(requests.filter((line) => line.startsWith('POST /access'))).toHaveLength(1);
+    await ann.getByText('Does someone else have access?').click();
+    await ann.getByLabel('Who', { exact: true }).fill('cy');
+    await ann.keyboard.press('Enter');
+    await ann.getByText('Through the group design, added by ann: can edit').waitFor();
+    await screenshot(ann, 'share-why');
+    await ann.setViewportSize({ width: 390, height: 844 });
+    await ann.getByRole('button', { name: /^design/ }).click();
+    await screenshot(ann, 'share-phone');
+  },
+);
 
 test('typed text is restored after signing in', async () => {
+  const { login } = await cluster.addAccount('bob');
+  const live = await LiveLine.tap(ann);
   await openFolder();
   await ann.getByRole('button', { name: 'Share' }).click();
-  await ann.getByLabel('Names').fill('bob, carol@example.org');
-  cluster.sessions.clear();
+  await ann.getByLabel('Names').fill(`${login}, carol@example.org`);
+  // The page is to learn of it from its next request.
+  live.mute();
+  await owner.api.send('DELETE', '/devices');
   await ann.getByRole('dialog').getByRole('button', { name: 'Share' }).click();
-  await signIn(ann, 'ann');
+  await signIn(ann, owner.login);
   await ann.locator('input[type=password]').waitFor({ state: 'detached' });
-  expect(await ann.getByLabel('Names').inputValue()).toBe('bob, carol@example.org');
+  expect(await ann.getByLabel('Names').inputValue()).toBe(`${login}, carol@example.org`);
   await ann.getByRole('dialog').getByRole('button', { name: 'Share', exact: true }).click();
-  await ann.getByLabel('Access level for bob').waitFor();
+  await ann.getByLabel(`Access level for ${login}`).waitFor();
 });
 
 test('a member leaves a shared folder', async () => {
-  const plans = cluster.addSpace('Plans <i>2027</i>', 'mira');
-  plans.grants.set('ann', { who: 'ann', role: 'editor', since: 0, until: null });
+  const { home } = await cluster.addPerson('mira');
+  await home.mkdir('/Plans <i>2027');
+  await home.share('/Plans <i>2027', { [owner.login]: 'editor' });
   await ann.goto('/shared');
-  await signIn(ann, 'ann');
+  await signIn(ann, owner.login);
   await ann.getByRole('button', { name: 'Leave Plans' }).click();
   await screenshot(ann, 'leave');
   await expectAccessible(ann);
   await ann.getByRole('button', { name: 'Leave', exact: true }).click();
-  await ann.getByText('You have left “Plans <i>2027</i>”.').waitFor();
+  await ann.getByText('You have left “Plans <i>2027”.').waitFor();
   await ann.getByText('Nothing yet').waitFor();
   await screenshot(ann, 'shared-nothing');
 });
 
 test('a new user is invited, chooses a password, and finds the share', async () => {
+  const email = `${cluster.unique('carol')}@example.org`;
   await openFolder();
   await ann.getByRole('button', { name: 'Share' }).click();
-  await ann.getByLabel('Names').fill('carol@example.org');
+  await ann.getByLabel('Names').fill(email);
   await ann.getByRole('dialog').getByRole('button', { name: 'Share' }).click();
-  await ann.getByText('carol@example.org does not have an account.').waitFor();
+  await ann.getByText(`${email} does not have an account.`).waitFor();
   await ann.getByRole('button', { name: 'Invite' }).click();
-  const address = await ann.getByLabel('Send this to carol@example.org').inputValue();
+  const address = await ann.getByLabel(`Send this to ${email}`).inputValue();
   await screenshot(ann, 'invited');
   await expectAccessible(ann);
   const carol = await openPage(browser, cluster.address);
@@ -157,7 +186,7 @@ test('a new user is invited, chooses a password, and finds the share', async () 
   await carol.keyboard.press('Enter');
   await carol.getByRole('link', { name: /Plans/ }).waitFor();
   expect(new URL(carol.url()).hash).toBe('');
-  expect(cluster.people.get('carol@example.org')?.password).toBe('carol likes long words');
+  await expect(Api.signIn(cluster.address, email, 'carol likes long words')).resolves.toBeDefined();
   const again = await openPage(browser, cluster.address);
   await again.goto(address);
   await again.getByLabel('New password').fill('a second time');
@@ -193,7 +222,9 @@ test('a link with a password opens in a private window, until it is removed', as
   const download = guest.waitForEvent('download');
   await guest.getByRole('button', { name: 'Download all' }).click();
   expect((await download).suggestedFilename()).toBe('Plans.zip');
-  expect(cluster.links[0]).toMatchObject({ download_limit: 3, download_count: 1 });
+  await expect
+    .poll(() => owner.home.links('/Plans'))
+    .toMatchObject([{ download_limit: 3, download_count: 1 }]);
   await ann.getByText('Link activity').click();
   await ann.getByText('Downloaded /').waitFor();
   await screenshot(ann, 'link-log');
@@ -201,9 +232,9 @@ test('a link with a password opens in a private window, until it is removed', as
     .getByLabel('Files to upload')
     .setInputFiles({ name: 'a', mimeType: '', buffer: Buffer.from('hello') });
   await guest.getByRole('row', { name: /^a / }).waitFor();
-  expect(home.mustFind(['Plans', 'a']).versions[0]?.bytes.toString()).toBe('hello');
+  expect(await owner.home.text('/Plans/a')).toBe('hello');
 
   await ann.getByRole('button', { name: 'Remove this link' }).click();
-  await expect.poll(() => cluster.links.length).toBe(0);
+  await expect.poll(() => owner.home.links('/Plans')).toEqual([]);
   await guest.getByText(/this link has (ended|expired)/i).waitFor();
 });

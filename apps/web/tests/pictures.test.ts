@@ -1,10 +1,12 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
-import { expectAccessible, VISUAL_RULES, screenshot } from './browser';
-import { fillHousehold } from './cluster/household';
-import { SCREENS } from './screens';
-import { browser, cluster, files, page, setUpCluster } from './stage';
+import { beforeAll, expect, inject, test } from 'vitest';
+import { expectAccessible, screenshot, VISUAL_RULES } from './support/browser';
+import { Cluster } from './support/cluster';
+import { fillHousehold, type Household } from './support/household';
+import { SCREENS } from './support/screens';
+import { Server } from './support/server';
+import { browser, cluster, files, moveTo, page, setUpStage, startOwnCluster } from './support/stage';
 
 /**
  * Opens every screen on desktop and phone, in light and dark. With DOCS_PICTURES, also saves screenshots to
@@ -17,15 +19,31 @@ const SIZES = [
   { width: 390, height: 844 },
 ];
 
-setUpCluster(fillHousehold, { viewport: SIZES[0] ?? null, reducedMotion: 'reduce' });
+setUpStage({ viewport: SIZES[0] ?? null, reducedMotion: 'reduce' });
 
-test.each(SCREENS)('$name', async ({ name, address, isPublic, near, show }) => {
-  if (isPublic === undefined) {
-    cluster.sessions.set('ann', 'ann');
-    await page.context().addCookies([{ name: 'session', value: 'ann', url: cluster.address }]);
-  }
-  await page.goto(address);
-  await show(page, cluster, files);
+/** The screens show plain names and whole lists of people, so those that change nothing share a cluster of their own. */
+let server: Server;
+let household: Household;
+beforeAll(async () => {
+  server = await Server.create(inject('sharedServer').binary);
+  return () => server.remove();
+});
+beforeAll(async () => {
+  household = await fillHousehold(new Cluster(server.access));
+});
+
+async function enterHousehold(isChanging: boolean): Promise<Household & { server: Server }> {
+  if (isChanging) return { server: await startOwnCluster(), ...(await fillHousehold(cluster)) };
+  await moveTo(new Cluster(server.access));
+  return { server, ...household };
+}
+
+test.each(SCREENS)('$name', async ({ name, address, isPublic, isChanging = false, near, prepare, show }) => {
+  const scene = await enterHousehold(isChanging);
+  if (isPublic === undefined) await scene.ann.api.lendTo(page);
+  await prepare?.(page, scene);
+  await page.goto(typeof address === 'string' ? address : address(scene));
+  await show(page, { ...scene, files });
   const session = await page.context().newCDPSession(page);
   const variants: Buffer[] = [];
   for (const size of SIZES) {

@@ -1,24 +1,30 @@
 import type { BrowserContextOptions } from 'playwright-core';
-import { expect, test } from 'vitest';
-import { expectAccessible, screenshot, signIn } from './browser';
-import { pdf } from './cluster/pdf';
-import { png, wav } from './cluster/samples';
-import type { Space } from './cluster/space';
-import { cluster, page, reopen, setUpCluster } from './stage';
+import { beforeEach, expect, test } from 'vitest';
+import { expectAccessible, screenshot, signIn } from './support/browser';
+import type { Person } from './support/cluster';
+import { LiveLine } from './support/live';
+import { pdf } from './support/pdf';
+import { logRequests, refuseNext } from './support/routes';
+import { png, wav } from './support/samples';
+import { cluster, page, reopen, setUpStage } from './support/stage';
+import type { Tree } from './support/tree';
 
-let home: Space;
+let ann: Person;
+let home: Tree;
 
-const put = (name: string, bytes: Buffer | string, type: string, ...folder: string[]) =>
-  home.write([...folder, name], Buffer.from(bytes), 'ann', Date.now() - 1e8, type);
+const put = (name: string, bytes: Buffer | string, type: string) =>
+  home.write(`/${name}`, bytes, { type, modified: Date.now() - 1e8 });
 
-setUpCluster((cluster) => {
-  home = cluster.addPerson('ann', 'Ann Lee').home;
+setUpStage();
+beforeEach(async () => {
+  ann = await cluster.addPerson('ann', { name: 'Ann Lee' });
+  home = ann.home;
 });
 
 async function open(name: string, options?: BrowserContextOptions) {
   if (options !== undefined) await reopen(options);
   await page.goto(`/look/files/${encodeURIComponent(name)}`);
-  await signIn(page, 'ann');
+  await signIn(page, ann.login);
   await view().waitFor();
 }
 
@@ -27,10 +33,10 @@ const title = () => view().getByRole('heading', { level: 1 });
 const titled = (name: string) => expect.poll(() => title().textContent()).toBe(name);
 
 test('the user steps through the pictures in a folder and returns to it', async () => {
-  home.mkdir(['Album'], false);
-  put('a 1.png', png(1200, 800), 'image/png');
-  put('b <2>.png', png(600, 900, 40), 'image/png');
-  put(
+  await home.mkdir('/Album');
+  await put('a 1.png', png(1200, 800), 'image/png');
+  await put('b <2>.png', png(600, 900, 40), 'image/png');
+  await put(
     'c.svg',
     '<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 40 30"><circle cx="20" cy="15" r="12" fill="teal"/></svg>',
     'image/svg+xml',
@@ -59,7 +65,7 @@ test('the user steps through the pictures in a folder and returns to it', async 
 });
 
 test('a picture can be enlarged and moved', async () => {
-  put('map.png', png(3000, 1500), 'image/png');
+  await put('map.png', png(3000, 1500), 'image/png');
   await open('map.png');
   const image = page.getByRole('img', { name: 'map.png' });
   const width = async () => (await image.boundingBox())?.width ?? 0;
@@ -81,7 +87,7 @@ test('a picture can be enlarged and moved', async () => {
 });
 
 test('audio plays from the chosen position', async () => {
-  put('talk.wav', wav(600), 'audio/wav');
+  await put('talk.wav', wav(600), 'audio/wav');
   await open('talk.wav');
   const player = page.locator('audio');
   await expect.poll(() => player.evaluate((audio: HTMLAudioElement) => audio.duration)).toBe(600);
@@ -104,14 +110,16 @@ export function greet(name: string): string {
 `;
 
 test('text is shown correctly in any common encoding', async () => {
-  put('greet.ts', CODE, 'video/vnd.dlna.mpeg-tts');
-  put('old.txt', Buffer.from('Gr\xfc\xdfe, 10 \x80\r\nzweite', 'latin1'), 'text/plain');
-  put('wide.txt', Buffer.from('\ufeffשלום, world', 'utf16le'), 'text/plain');
-  put('unknown', Buffer.from([0x7f, 0x45, 0x4c, 0x46, 0, 0, 0, 1]), '');
-  put('vast.log', Buffer.alloc(5_000_001, 'x'), 'text/plain');
+  await put('greet.ts', CODE, 'video/vnd.dlna.mpeg-tts');
+  await put('old.txt', Buffer.from('Gr\xfc\xdfe, 10 \x80\r\nzweite', 'latin1'), 'text/plain');
+  await put('wide.txt', Buffer.from('\ufeffשלום, world', 'utf16le'), 'text/plain');
+  await put('unknown', Buffer.from([0x7f, 0x45, 0x4c, 0x46, 0, 0, 0, 1]), '');
+  await put('vast.log', Buffer.alloc(5_000_001, 'x'), 'text/plain');
+  const requests = logRequests(page);
   await open('greet.ts');
   await view().getByText('greet').last().waitFor();
   await view().getByText('export').waitFor();
+  await view().getByText('1 of 5').waitFor();
   await screenshot(page, 'code');
   await expectAccessible(page);
   await page.keyboard.press('ArrowRight');
@@ -125,7 +133,7 @@ test('text is shown correctly in any common encoding', async () => {
   await view().getByText('Text files over 5 MB cannot be previewed.').waitFor();
   await page.keyboard.press('ArrowRight');
   await view().getByText('שלום, world').waitFor();
-  expect(cluster.requestLog).not.toContain('GET /content /vast.log');
+  expect(requests).not.toContain('GET /content /vast.log');
 });
 
 const MARKDOWN = `# Walk along the coast
@@ -155,8 +163,8 @@ We start at **nine** at the old harbour and follow the path to the lighthouse. B
 `;
 
 test('Markdown is rendered without active content', async () => {
-  put('harbour.png', png(900, 300), 'image/png');
-  put('walk.md', MARKDOWN, 'text/markdown');
+  await put('harbour.png', png(900, 300), 'image/png');
+  await put('walk.md', MARKDOWN, 'text/markdown');
   await open('walk.md');
   const image = view().getByRole('img', { name: 'The harbour' });
   await expect.poll(() => image.evaluate((shown: HTMLImageElement) => shown.naturalWidth)).toBe(900);
@@ -172,13 +180,13 @@ test('Markdown is rendered without active content', async () => {
 });
 
 test('a document is read page by page', async () => {
-  put(
+  await put(
     'a report.pdf',
     pdf(Array.from({ length: 300 }, (_, at) => `Page number ${at + 1}`)),
     'application/pdf',
   );
-  put('b locked.pdf', pdf(['For Ann only'], 'sesame'), 'application/pdf');
-  put('c broken.pdf', 'no document at all', 'application/pdf');
+  await put('b locked.pdf', pdf(['For Ann only'], 'sesame'), 'application/pdf');
+  await put('c broken.pdf', 'no document at all', 'application/pdf');
   await open('a report.pdf');
   await view().getByText('Page number 1', { exact: true }).waitFor();
   await view().getByText('日本').first().waitFor();
@@ -207,7 +215,7 @@ test('a document is read page by page', async () => {
 
 test('a table of any length keeps its header visible', async () => {
   const rows = Array.from({ length: 50_000 }, (_, at) => `${at + 1};"Boat; no. ${at}";${(at * 7) % 100},50`);
-  put('boats.csv', `Number;Name;Price\r\n${rows.join('\r\n')}\r\n`, 'text/csv');
+  await put('boats.csv', `Number;Name;Price\r\n${rows.join('\r\n')}\r\n`, 'text/csv');
   await open('boats.csv');
   await view().getByRole('cell', { name: 'Boat; no. 3', exact: true }).waitFor();
   await screenshot(page, 'table');
@@ -220,24 +228,22 @@ test('a table of any length keeps its header visible', async () => {
 });
 
 test('a file removed while open shows a notice', async () => {
-  put('a.txt', 'first', 'text/plain');
+  await put('a.txt', 'first', 'text/plain');
   await open('a.txt');
   await view().getByText('first').waitFor();
-  put('a.txt', 'second', 'text/plain');
-  cluster.changed(home);
+  await put('a.txt', 'second', 'text/plain');
   await view().getByText('second').waitFor();
-  home.remove(['a.txt'], 'bob');
-  cluster.changed(home);
+  await home.remove('/a.txt');
   await view().getByText('This file is no longer here').waitFor();
   await screenshot(page, 'gone');
   await expectAccessible(page);
 });
 
 const editor = () => view().getByRole('textbox', { name: /notes/ });
-const textOf = (name: string) => home.mustFind([name]).versions[0]?.bytes.toString('latin1');
+const textOf = (name: string) => home.text(`/${name}`, 'latin1');
 
 test('text is edited in place, and the rest of the file is unchanged', async () => {
-  put('notes.txt', Buffer.from('Gr\xfc\xdfe\r\nzwei\r\n', 'latin1'), 'text/plain');
+  await put('notes.txt', Buffer.from('Gr\xfc\xdfe\r\nzwei\r\n', 'latin1'), 'text/plain');
   await open('notes.txt');
   await view().getByText('zwei').waitFor();
   await view().getByRole('button', { name: 'Edit' }).waitFor();
@@ -250,7 +256,7 @@ test('text is edited in place, and the rest of the file is unchanged', async () 
   await expectAccessible(page);
   await page.keyboard.press('Control+s');
   await view().getByText('Saved', { exact: true }).waitFor();
-  expect(textOf('notes.txt')).toBe('Gr\xfc\xdfe\r\nzwei\r\ndrei f\xfcr 5 \x80');
+  expect(await textOf('notes.txt')).toBe('Gr\xfc\xdfe\r\nzwei\r\ndrei f\xfcr 5 \x80');
   await page.keyboard.type('!');
   await page.keyboard.press('Escape');
   await page.getByRole('dialog', { name: 'Save your changes to “notes.txt”?' }).waitFor();
@@ -258,17 +264,18 @@ test('text is edited in place, and the rest of the file is unchanged', async () 
   await expectAccessible(page);
   await page.getByRole('button', { name: 'Save', exact: true }).last().click();
   await page.getByRole('row', { name: /notes/ }).waitFor();
-  expect(textOf('notes.txt')).toMatch(/€!$|\x80!$/);
+  expect(await textOf('notes.txt')).toMatch(/€!$|\x80!$/);
 });
 
 test('typed text survives a failure, a reload and an expired session', async () => {
-  put('notes.md', '# Notes\n', 'text/markdown');
+  const live = await LiveLine.tap(page);
+  await put('notes.md', '# Notes\n', 'text/markdown');
   await open('notes.md');
   await view().getByRole('button', { name: 'Edit' }).click();
   await editor().click();
   await page.keyboard.press('Control+End');
   await page.keyboard.type('one');
-  cluster.refuse('PUT /content /notes.md', 'no_room');
+  await refuseNext(page, /^PUT \/content \/notes.md/, 'no_room');
   await view().getByRole('button', { name: 'Save' }).click();
   await view().getByRole('alert').getByText('refused: no_room').waitFor();
   await screenshot(page, 'save-failed');
@@ -280,17 +287,19 @@ test('typed text survives a failure, a reload and an expired session', async () 
   await view().getByText('Your unsaved draft was recovered.').waitFor();
   await view().getByText('one two').waitFor();
   await screenshot(page, 'draft');
-  cluster.sessions.clear();
+  // The page is to learn of it from its next request.
+  live.mute();
+  await ann.api.send('DELETE', '/devices');
   await editor().focus();
   await page.keyboard.press('Control+End');
   await page.keyboard.type(' three');
   await page.keyboard.press('Control+s');
-  await signIn(page, 'ann');
+  await signIn(page, ann.login);
   await view().getByText('one two three').waitFor();
   await view().getByRole('button', { name: 'Save' }).click();
   await view().getByRole('button', { name: 'Done' }).click();
   await view().getByRole('heading', { name: 'Notes', exact: true }).waitFor();
-  expect(textOf('notes.md')).toBe('# Notes\none two three');
+  expect(await textOf('notes.md')).toBe('# Notes\none two three');
   await page.reload();
   await view().getByRole('heading', { name: 'Notes', exact: true }).waitFor();
 
@@ -298,7 +307,7 @@ test('typed text survives a failure, a reload and an expired session', async () 
   await page.keyboard.press('e');
   await editor().focus();
   await page.keyboard.type('Lost? ');
-  home.remove(['notes.md'], 'bob');
+  await home.remove('/notes.md');
   await page.reload();
   await view().getByText('This file is no longer here').waitFor();
   await screenshot(page, 'lost-text');
@@ -311,7 +320,7 @@ test('typed text survives a failure, a reload and an expired session', async () 
 });
 
 test('two users editing the same file lose nothing', async () => {
-  put('notes.txt', 'first\nsecond\nthird\n', 'text/plain');
+  await put('notes.txt', 'first\nsecond\nthird\n', 'text/plain');
   await open('notes.txt');
   const type = async (text: string) => {
     await editor().focus();
@@ -320,7 +329,8 @@ test('two users editing the same file lose nothing', async () => {
     await view().getByRole('button', { name: 'Save' }).click();
   };
   await view().getByRole('button', { name: 'Edit' }).click();
-  put('notes.txt', 'first\nsecond\nthird by Bob\n', 'text/plain');
+  await editor().waitFor();
+  await put('notes.txt', 'first\nsecond\nthird by Bob\n', 'text/plain');
   await type('My ');
   const dialog = page.getByRole('dialog', { name: 'Someone else has changed this file' });
   await dialog.waitFor();
@@ -333,56 +343,54 @@ test('two users editing the same file lose nothing', async () => {
   await view().getByRole('button', { name: 'Use theirs' }).last().click();
   await view().getByRole('button', { name: 'Save' }).click();
   await view().getByRole('button', { name: 'Done' }).waitFor();
-  expect(textOf('notes.txt')).toBe('My first\nsecond\nthird by Bob\n');
+  expect(await textOf('notes.txt')).toBe('My first\nsecond\nthird by Bob\n');
 
-  put('notes.txt', 'Bob again\n', 'text/plain');
+  await put('notes.txt', 'Bob again\n', 'text/plain');
   await type('Still ');
   await dialog.getByRole('button', { name: 'Save mine as a copy' }).click();
   await titled('notes (copy).txt');
-  expect(textOf('notes (copy).txt')).toBe('Still My first\nsecond\nthird by Bob\n');
-  expect(textOf('notes.txt')).toBe('Bob again\n');
+  expect(await textOf('notes (copy).txt')).toBe('Still My first\nsecond\nthird by Bob\n');
+  expect(await textOf('notes.txt')).toBe('Bob again\n');
 
   await view().getByRole('button', { name: 'Edit' }).click();
-  home.remove(['notes (copy).txt'], 'bob');
-  cluster.changed(home);
+  await editor().waitFor();
+  await home.remove('/notes (copy).txt');
   await type('Yet ');
   await page.getByRole('button', { name: 'Save it here again' }).click();
   await view().getByRole('button', { name: 'Done' }).waitFor();
-  expect(textOf('notes (copy).txt')).toMatch(/^Yet Still/);
+  expect(await textOf('notes (copy).txt')).toMatch(/^Yet Still/);
 });
 
 test('a read-only user is not offered editing', async () => {
-  const bob = cluster.addPerson('bob', 'Bob Ray').home;
-  bob.grants.set('ann', { who: 'ann', role: 'viewer', since: 0, until: null });
-  bob.write(['notes.txt'], Buffer.from('by Bob'), 'bob', 0, 'text/plain');
-  await page.goto(`/look/shared/${bob.id}/notes.txt`);
-  await signIn(page, 'ann');
+  const bob = await cluster.addPerson('bob', { name: 'Bob Ray' });
+  await bob.home.grant({ [ann.login]: 'viewer' });
+  await bob.home.write('/notes.txt', 'by Bob');
+  await page.goto(`/look/shared/${(await bob.api.session()).home}/notes.txt`);
+  await signIn(page, ann.login);
   await view().getByText('by Bob').waitFor();
   await page.keyboard.press('e');
   expect(await view().getByRole('button', { name: 'Edit' }).count()).toBe(0);
 });
 
 test('a link visitor can view, and edit if permitted', async () => {
-  home.mkdir(['Trip'], false);
-  put('harbour.png', png(300, 200), 'image/png', 'Trip');
-  put('notes.txt', 'Bring a hat', 'text/plain', 'Trip');
-  put('z.png', png(300, 200), 'image/png', 'Trip');
-  const link = { id: '1', token: 'tok', space: home, names: ['Trip'], role: 'editor' as const, by: 'ann' };
-  const counts = { download_limit: null, download_count: 0, uses: [] };
-  cluster.links.push({ ...link, ...counts, password: undefined, created: 0, expires: null });
-  await page.goto('/look/s/tok/notes.txt');
+  await home.mkdir('/Trip');
+  await put('Trip/harbour.png', png(300, 200), 'image/png');
+  await put('Trip/notes.txt', 'Bring a hat', 'text/plain');
+  await put('Trip/z.png', png(300, 200), 'image/png');
+  const link = await home.link('/Trip', 'editor');
+  await page.goto(`/look${link}/notes.txt`);
   await view().getByText('Bring a hat').waitFor();
   // Every load counts as a download.
-  expect(cluster.links[0]?.download_count).toBe(1);
+  expect((await home.links('/Trip'))[0]?.download_count).toBe(1);
   await view().getByRole('button', { name: 'Edit' }).click();
   await editor().focus();
   await page.keyboard.type('Please: ');
   await page.keyboard.press('Control+s');
   await view().getByRole('button', { name: 'Done' }).waitFor();
-  expect(home.mustFind(['Trip', 'notes.txt']).versions[0]?.bytes.toString()).toBe('Please: Bring a hat');
+  expect(await textOf('Trip/notes.txt')).toBe('Please: Bring a hat');
   await view().getByRole('button', { name: 'Back to folder' }).click();
   await page.getByRole('row', { name: /harbour/ }).waitFor();
-  expect(new URL(page.url()).pathname).toBe('/s/tok');
+  expect(new URL(page.url()).pathname).toBe(link);
 });
 
 /** Simulates a touch swipe. */
@@ -397,10 +405,14 @@ async function swipe(from: number, to: number) {
 }
 
 test('it looks good in the dark theme and on a phone', async () => {
-  put(`A very long name ${'that goes on '.repeat(12)}.png`, png(1200, 800), 'image/png');
-  put('walk.md', MARKDOWN.replace('harbour.png', 'none.png'), 'text/markdown');
-  put('greet.ts', CODE, 'text/plain');
-  put('boats.csv', `Number,Name,Price,Harbour,Length\n1,Mira,"2,50",Aarhus,12\n2,Ida,,Kiel,9`, 'text/csv');
+  await put(`A very long name ${'that goes on '.repeat(12)}.png`, png(1200, 800), 'image/png');
+  await put('walk.md', MARKDOWN.replace('harbour.png', 'none.png'), 'text/markdown');
+  await put('greet.ts', CODE, 'text/plain');
+  await put(
+    'boats.csv',
+    `Number,Name,Price,Harbour,Length\n1,Mira,"2,50",Aarhus,12\n2,Ida,,Kiel,9`,
+    'text/csv',
+  );
   const phone = { viewport: { width: 390, height: 844 }, hasTouch: true, colorScheme: 'dark' } as const;
   await open('boats.csv', phone);
   await view().getByText('Mira').waitFor();

@@ -1,37 +1,55 @@
-import { expect, test } from 'vitest';
-import { expectAccessible, screenshot, signIn } from './browser';
-import { adminStateOf } from './cluster/administration';
-import { png } from './cluster/samples';
-import { cluster, page, reopen, setUpCluster } from './stage';
+import { beforeEach, expect, test } from 'vitest';
+import type { Matches } from '../src/api/schema';
+import { countFailedFiles, waitForFailedFiles, waitForHits } from './support/background';
+import { expectAccessible, screenshot, signIn } from './support/browser';
+import { ADMINISTRATORS, type Person } from './support/cluster';
+import { logRequests, patchAnswers } from './support/routes';
+import { heic, png } from './support/samples';
+import { cluster, files, page, reopen, setUpStage, startOwnCluster } from './support/stage';
 
 const MARKUP = 'Pay <img src=x onerror=alert(1)> the harbour\u202e dues';
 const PHOTO_COUNT = 200;
 
-setUpCluster((cluster) => {
-  const { home } = cluster.addPerson('ann', 'Ann Lee', { isAdmin: true });
-  const write = (path: string, bytes: Buffer, type: string) => {
-    home.mkdir(path.split('/').slice(0, -1), true);
-    home.write(path.split('/'), bytes, 'ann', Date.now(), type);
-  };
-  write('Letters/dues.txt', Buffer.from(MARKUP), 'text/plain');
-  write('Phone/Harbour.heic', Buffer.from('heic'), 'image/heic');
-  write('Phone/Broken.png', Buffer.from('not a picture'), 'image/png');
-  const photo = png(32, 24);
-  for (let number = 100; number < 100 + PHOTO_COUNT; number++)
-    write(`Photos/IMG_${number}.png`, photo, 'image/png');
-});
+let ann: Person;
+let photo: Buffer | undefined;
+
+setUpStage();
+beforeEach(addAnn);
+
+async function addAnn() {
+  ann = await cluster.addPerson('ann', { name: 'Ann Lee' });
+  await ann.home.mkdir('/Letters', '/Phone', '/Photos');
+}
+
+/** Adds a letter and two pictures, and waits until they can be found. */
+async function addFiles() {
+  await ann.home.write('/Letters/dues.txt', MARKUP);
+  await ann.home.write('/Phone/Harbour.heic', (photo ??= heic(2304, 128, files)));
+  await ann.home.write('/Phone/Broken.png', 'not a picture');
+  await waitForHits(ann.api, 'harbour', 2);
+  await waitForHits(ann.api, 'broken', 1);
+}
+
+async function addPhotos() {
+  const [first = '', ...others] = Array.from(
+    { length: PHOTO_COUNT },
+    (_, at) => `/Photos/IMG_${100 + at}.png`,
+  );
+  await ann.home.write(first, png(32, 24));
+  await ann.home.copy(first, ...others);
+}
 
 const box = () => page.getByRole('searchbox');
 const hits = () => page.locator('.hit-name').allTextContents();
-const thumbnailRequests = () => cluster.requestLog.filter((line) => line.startsWith('GET /thumbnail'));
 
 async function visit(address: string) {
   await page.goto(address);
-  await signIn(page, 'ann');
+  await signIn(page, ann.login);
   await page.getByRole('navigation', { name: 'Main' }).waitFor();
 }
 
 test('results appear while typing, with snippets as text, and survive going back', async () => {
+  await addFiles();
   await visit('/files/Letters');
   await page.keyboard.press('/');
   await box().waitFor();
@@ -54,6 +72,7 @@ test('results appear while typing, with snippets as text, and survive going back
 });
 
 test('a slow search is cancelled by the next one', async () => {
+  await addFiles();
   await visit('/search?q=broken');
   await page.route(/api.*q=IMG/, () => undefined);
   const [sent, cancelled] = [
@@ -68,17 +87,22 @@ test('a slow search is cancelled by the next one', async () => {
 });
 
 test('more results are shown on request, and indexing is reported until it ends', async () => {
-  cluster.indexing = 93;
+  await addPhotos();
+  await waitForHits(ann.api, 'img_', PHOTO_COUNT);
+  // A node cannot be kept in the middle of indexing.
+  let indexing: number | null = 93;
+  await patchAnswers<Matches>(page, /^GET \/search/, (real) => ({ ...real, indexing }));
   await visit('/search?q=img_');
   await page.getByText('Still indexing: 93%').waitFor();
   await page.getByText('The first 20 results').waitFor();
   await page.getByRole('button', { name: 'Show more' }).click();
   await page.getByText('The first 60 results').waitFor();
-  cluster.indexing = null;
+  indexing = null;
   await page.getByText('Still indexing').waitFor({ state: 'detached' });
 });
 
 test('the palette and the folder filter pass their text to the search', async () => {
+  await addFiles();
   await visit('/files/Letters');
   await page.getByLabel('Find in this folder').fill('harbour');
   await page.getByRole('button', { name: 'Search subfolders and text' }).click();
@@ -90,13 +114,9 @@ test('the palette and the folder filter pass their text to the search', async ()
 });
 
 test('only thumbnails on the screen are requested, and scrolling cancels them', async () => {
-  await page.route(/api.*\/entries/, async (route) => {
-    const listing = (await (await route.fetch()).json()) as { entries: object[] };
-    const picture = { thumbhash: '1QcSHQRnh493V4dIh4eXh1h4kJUI', width: 4, height: 3 };
-    await route.fulfill({
-      json: { ...listing, entries: listing.entries.map((entry) => ({ ...entry, picture })) },
-    });
-  });
+  await addPhotos();
+  await ann.api.send('GET', '/thumbnail?path=/Photos/IMG_100.png');
+  const requests = logRequests(page);
   await page.route(/thumbnail.*IMG_100/, () => undefined);
   await visit('/files/Photos');
   const image = (name: string) => page.getByRole('row', { name }).locator('img');
@@ -106,10 +126,11 @@ test('only thumbnails on the screen are requested, and scrolling cancels them', 
   await page.getByRole('grid').press('End');
   await cancelled;
   await expect.poll(() => image('IMG_299').getAttribute('src')).toMatch(/^blob:/);
-  expect(thumbnailRequests().length).toBeLessThan(PHOTO_COUNT / 4);
+  expect(requests.filter((line) => line.startsWith('GET /thumbnail')).length).toBeLessThan(PHOTO_COUNT / 4);
 });
 
 test('a broken picture keeps its icon, and the viewer shows a rendering of HEIC', async () => {
+  await addFiles();
   const refused = page.waitForResponse(/thumbnail.*Broken/);
   await visit('/files/Phone');
   await page.getByRole('row', { name: 'Harbour' }).locator('img').waitFor();
@@ -117,29 +138,39 @@ test('a broken picture keeps its icon, and the viewer shows a rendering of HEIC'
   await page.getByRole('row', { name: 'Broken' }).locator('.file-icon').waitFor();
   await page.getByRole('link', { name: 'Harbour.heic' }).click();
   const shown = page.getByRole('img', { name: 'Harbour.heic' });
-  expect(await shown.evaluate((image: HTMLImageElement) => image.naturalWidth)).toBe(2048);
+  await expect.poll(() => shown.evaluate((image: HTMLImageElement) => image.naturalWidth)).toBe(2048);
 });
 
 test('tiles show the originals if the server makes no thumbnails', async () => {
-  await page.route(/api.*\/thumbnail/, (route) =>
-    route.fulfill({ status: 503, json: { code: 'unavailable' } }),
-  );
+  await startOwnCluster('--no-search');
+  await addAnn();
+  await addPhotos();
+  const requests = logRequests(page);
   await visit('/files/Photos');
   await page.getByRole('button', { name: 'Grid view' }).click();
   await page.getByRole('option', { name: 'IMG_100' }).locator('img').waitFor();
-  expect(cluster.requestLog).toContain('GET /content /Photos/IMG_100.png');
+  expect(requests).toContain('GET /content /Photos/IMG_100.png');
 });
 
 test('an administrator retries the files that failed', async () => {
+  await startOwnCluster();
+  await addAnn();
+  await cluster.addMembers(ADMINISTRATORS, [ann.login]);
+  await ann.home.write('/Phone/Broken.png', 'not a picture');
+  await ann.home.write('/Phone/Cut.png', png(300, 200).subarray(0, 200));
+  await waitForFailedFiles(cluster.admin, 2);
   await visit('/administration/jobs');
   await page.getByText('2 files could not be read').waitFor();
-  await page.getByText('the picture is truncated').waitFor();
+  await page.getByText('unexpected end of file').waitFor();
   await page.getByRole('button', { name: 'Retry' }).click();
   await page.getByText('No file has failed.').waitFor();
-  expect(adminStateOf(cluster).jobs.nodes.map(({ failed }) => failed)).toEqual([0, 0, 0]);
+  expect(await countFailedFiles(cluster.admin)).toEqual([0]);
 });
 
 test('search fits a phone in German', async () => {
+  await addFiles();
+  // An administrator has the longest navigation.
+  await cluster.addMembers(ADMINISTRATORS, [ann.login]);
   await reopen({ locale: 'de', viewport: { width: 390, height: 844 } });
   await visit('/search/files/Letters?q=harbour&time=week');
   await page.getByText('2 Ergebnisse').waitFor();

@@ -2,36 +2,38 @@ import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
-import { signIn } from './browser';
-import type { Space } from './cluster/space';
-import { cluster, files, page, setUpCluster } from './stage';
+import { signIn } from './support/browser';
+import { refuseNext } from './support/routes';
+import { cluster, files, page, setUpStage } from './support/stage';
+import type { Tree } from './support/tree';
+import { countUploaded } from './support/uploads';
 
 /** Replacing a large file sends only the changed data. */
 const MB = 1_000_000;
 const OLD = randomBytes(20 * MB);
 
-let home: Space;
+let home: Tree;
 
-setUpCluster((cluster) => {
-  home = cluster.addPerson('ann', 'Ann Lee').home;
-  home.write(['disk.img'], OLD, 'ann');
-});
+setUpStage();
 beforeEach(async () => {
+  const ann = await cluster.addPerson('ann', { name: 'Ann Lee' });
+  home = ann.home;
+  await home.write('/disk.img', OLD);
   await page.goto('/');
-  await signIn(page, 'ann');
+  await signIn(page, ann.login);
   await page.getByRole('row', { name: 'disk.img' }).waitFor();
 });
 
 /** Replaces the file and returns the number of bytes sent. */
 async function replace(bytes: Buffer): Promise<number> {
+  const uploaded = countUploaded(page);
   writeFileSync(join(files, 'disk.img'), bytes);
   await page.getByLabel('Files to upload').setInputFiles(join(files, 'disk.img'));
   await page.getByRole('group').getByRole('button', { name: 'Replace' }).click();
   await page.getByText('1 file uploaded').waitFor();
-  const { versions } = home.mustFind(['disk.img']);
-  expect(versions).toHaveLength(2);
-  expect(versions[0]?.bytes.equals(bytes)).toBe(true);
-  return cluster.received;
+  expect(await home.versions('/disk.img')).toHaveLength(2);
+  expect((await home.read('/disk.img')).equals(bytes)).toBe(true);
+  return uploaded();
 }
 
 /** The original content with one byte changed. */
@@ -52,7 +54,7 @@ test('an insertion sends only the data around it', async () => {
 
 test('the whole file is sent when nothing can be copied', async () => {
   const copied = page.waitForResponse((response) => response.url().endsWith('/copy'));
-  cluster.refuse('POST /uploads/', 'not_found');
+  await refuseNext(page, /^POST \/uploads\/.*\/copy/, 'not_found');
   expect(await replace(changed())).toBe(OLD.length);
   expect((await copied).status()).toBe(404);
 });

@@ -2,21 +2,22 @@ import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
-import { expectAccessible, screenshot, signIn } from './browser';
-import type { Space } from './cluster/space';
-import { cluster, files, page, setUpCluster } from './stage';
+import { Api } from './support/api';
+import { expectAccessible, screenshot, signIn } from './support/browser';
+import type { Person } from './support/cluster';
+import { holdNext } from './support/routes';
+import { cluster, files, page, setUpStage } from './support/stage';
+import { countUploaded } from './support/uploads';
 
 /** Uploads interrupted by closing the page. */
-let home: Space;
+let ann: Person;
 
-setUpCluster((cluster) => {
-  home = cluster.addPerson('ann', 'Ann Lee').home;
-  cluster.addPerson('bob', 'Bob');
-});
+setUpStage();
 beforeEach(async () => {
+  ann = await cluster.addPerson('ann', { name: 'Ann Lee' });
   page.on('dialog', (dialog) => void dialog.accept());
   await page.goto('/');
-  await signIn(page, 'ann');
+  await signIn(page, ann.login);
   await page.getByText('This folder is empty').waitFor();
 });
 
@@ -26,7 +27,15 @@ function write(name: string, bytes: Buffer): string {
 }
 
 const choose = (...paths: string[]) => page.getByLabel('Files to upload').setInputFiles(paths);
-const bytesOf = (name: string) => home.mustFind([name]).versions[0]?.bytes;
+const bytesOf = (name: string) => ann.home.read(`/${name}`);
+
+/** Uploads a file, of which only `sent` reaches the server. The page gets no answer. */
+async function sendOnly(sent: Buffer, path: string, line: RegExp) {
+  const { held } = await holdNext(page, line);
+  await choose(path);
+  const response = await (await held).fetch({ postData: sent, timeout: 0 });
+  expect(response.ok()).toBe(true);
+}
 
 /** Counts the persisted uploads, and those stored with their file. */
 function countSaved(): Promise<[number, number]> {
@@ -43,29 +52,27 @@ function countSaved(): Promise<[number, number]> {
 
 /** An upload is persisted only after it has been pending briefly. */
 async function expectSaved(counts: [number, number]) {
-  await expect.poll(countSaved, { timeout: 15_000 }).toEqual(counts);
+  await expect.poll(countSaved).toEqual(counts);
 }
 
 test('an upload resumes automatically where it stopped', async () => {
   const bytes = randomBytes(20e6);
-  const stalled = cluster.stall('PATCH /uploads', 8e6);
-  await choose(write('film.mp4', bytes));
-  await stalled;
+  const uploaded = countUploaded(page);
+  await sendOnly(bytes.subarray(0, 8e6), write('film.mp4', bytes), /^PATCH /);
   await expectSaved([1, 1]);
   await page.reload();
   await page.getByText('1 file uploaded').waitFor();
-  expect(bytesOf('film.mp4')?.equals(bytes)).toBe(true);
-  expect(home.mustFind(['film.mp4']).versions).toHaveLength(1);
-  expect(cluster.received).toBe(bytes.length);
+  expect((await bytesOf('film.mp4')).equals(bytes)).toBe(true);
+  expect(await ann.home.versions('/film.mp4')).toHaveLength(1);
+  expect(uploaded()).toBe(bytes.length - 8e6);
   await expectSaved([0, 0]);
 });
 
 test('a file too large to persist resumes when it is selected again', async () => {
   const bytes = randomBytes(80e6);
-  const stalled = cluster.stall('PATCH /uploads', 40e6);
+  const uploaded = countUploaded(page);
   const path = write('film.mp4', bytes);
-  await choose(path);
-  await stalled;
+  await sendOnly(bytes.subarray(0, 40e6), path, /^PATCH /);
   await expectSaved([1, 0]);
   await page.reload();
   await page.getByText(/Resumes at 5\d%/).waitFor();
@@ -73,38 +80,36 @@ test('a file too large to persist resumes when it is selected again', async () =
   await expectAccessible(page);
   await choose(path);
   await page.getByText('1 file uploaded').waitFor();
-  expect(bytesOf('film.mp4')?.equals(bytes)).toBe(true);
-  expect(cluster.received).toBe(bytes.length);
+  expect((await bytesOf('film.mp4')).equals(bytes)).toBe(true);
+  expect(uploaded()).toBe(bytes.length - 40e6);
 });
 
 test('an upload whose response was lost is not stored twice', async () => {
   const bytes = randomBytes(300_000);
-  const stalled = cluster.stall('PUT /content', 1);
-  await choose(write('photo.jpg', bytes));
-  await stalled;
-  home.write(['photo.jpg'], bytes, 'ann');
+  await sendOnly(bytes, write('photo.jpg', bytes), /^PUT \/content/);
   await expectSaved([1, 1]);
   await page.reload();
   await page.getByText('1 file uploaded').waitFor();
-  expect(home.mustFind(['photo.jpg']).versions).toHaveLength(1);
+  expect(await ann.home.versions('/photo.jpg')).toHaveLength(1);
 });
 
 test('unfinished uploads are private, and signing out clears them', async () => {
-  const stalled = cluster.stall('POST /content/batch', 1);
+  const bob = await cluster.addPerson('bob');
+  const first = await holdNext(page, /^POST \/content\/batch/);
   await choose(write('a', Buffer.from('a')), write('b', Buffer.from('b')));
-  await stalled;
+  await first.held;
   await expectSaved([2, 2]);
-  const [cookie = ''] = cluster.sessions.keys();
-  cluster.sessions.set(cookie, 'bob');
+  const session = await Api.of(page);
+  await bob.api.lendTo(page);
   await page.reload();
   await page.getByText('This folder is empty').waitFor();
   await expectSaved([2, 2]);
   expect(await page.getByRole('region', { name: 'Uploads' }).count()).toBe(0);
 
-  cluster.sessions.set(cookie, 'ann');
-  const again = cluster.stall('POST /content/batch', 1);
+  await session.lendTo(page);
+  const again = await holdNext(page, /^POST \/content\/batch/);
   await page.reload();
-  await again;
+  await again.held;
   await page.keyboard.press('Control+K');
   await page.keyboard.type('Sign out');
   await page.keyboard.press('Enter');

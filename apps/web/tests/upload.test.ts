@@ -1,18 +1,21 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
-import { dropPaths, expectAccessible, screenshot, signIn } from './browser';
-import type { Space } from './cluster/space';
-import { cluster, files, page, setUpCluster } from './stage';
+import { dropPaths, expectAccessible, screenshot, signIn } from './support/browser';
+import type { Person } from './support/cluster';
+import { holdNext, logRequests } from './support/routes';
+import { cluster, files, page, reopen, setUpStage } from './support/stage';
+import type { Tree } from './support/tree';
 
-let home: Space;
+let ann: Person;
+let home: Tree;
 
-setUpCluster((cluster) => {
-  home = cluster.addPerson('ann', 'Ann Lee').home;
-});
+setUpStage();
 beforeEach(async () => {
+  ann = await cluster.addPerson('ann', { name: 'Ann Lee' });
+  home = ann.home;
   await page.goto('/');
-  await signIn(page, 'ann');
+  await signIn(page, ann.login);
   await page.getByText('This folder is empty').waitFor();
 });
 
@@ -23,7 +26,8 @@ function write(...names: string[]): string[] {
   });
 }
 
-const textOf = (...names: string[]) => home.mustFind(names).versions[0]?.bytes.toString();
+const textOf = (...names: string[]) => home.text(`/${names.join('/')}`);
+const textsOf = (names: string[]) => Promise.all(names.map((name) => textOf(name)));
 const answer = (name: string) => page.getByRole('group').getByRole('button', { name }).click();
 
 test('a tree of 200 files and an empty folder are uploaded intact', async () => {
@@ -34,19 +38,21 @@ test('a tree of 200 files and an empty folder are uploaded intact', async () => 
     mkdirSync(folder, { recursive: true });
     writeFileSync(join(folder, `${number}.txt`), String(number));
   }
+  const { held } = await holdNext(page, /^POST \/content\/batch/);
   await dropPaths(page, [trip]);
   await page.getByText('Uploading').waitFor();
   await screenshot(page, 'uploading');
-  await page.getByText('201 files uploaded').waitFor({ timeout: 50_000 });
-  expect(textOf('trip', 'day 2', 'photos', '198.txt')).toBe('198');
-  expect(textOf('trip', 'day 3', '199.txt')).toBe('199');
-  expect(home.mustFind(['trip', 'nothing yet']).kind).toBe('dir');
+  await (await held).continue();
+  await page.getByText('201 files uploaded').waitFor({ timeout: 120_000 });
+  expect(await textOf('trip', 'day 2', 'photos', '198.txt')).toBe('198');
+  expect(await textOf('trip', 'day 3', '199.txt')).toBe('199');
+  expect((await home.entry('/trip/nothing yet')).kind).toBe('dir');
   await page.getByRole('row', { name: 'trip' }).waitFor();
   await expectAccessible(page);
 });
 
 test('a name conflict prompts the user', async () => {
-  for (const name of ['a', 'b', 'c', 'd']) home.write([name], Buffer.from(`old ${name}`), 'ann');
+  for (const name of ['a', 'b', 'c', 'd']) await home.write(`/${name}`, `old ${name}`);
   await dropPaths(page, write('a', 'b', 'c', 'd', 'e'));
   await page.getByText('3 more so far').waitFor();
   await screenshot(page, 'taken');
@@ -56,7 +62,7 @@ test('a name conflict prompts the user', async () => {
   await page.getByRole('checkbox').check();
   await answer('Skip');
   await page.getByText('3 files uploaded').waitFor();
-  expect(['a', 'b', 'b (2)', 'c', 'd', 'e'].map((name) => textOf(name))).toEqual([
+  expect(await textsOf(['a', 'b', 'b (2)', 'c', 'd', 'e'])).toEqual([
     'new a',
     'old b',
     'new b',
@@ -64,46 +70,74 @@ test('a name conflict prompts the user', async () => {
     'old d',
     'new e',
   ]);
-  expect(home.mustFind(['a']).versions).toHaveLength(2);
+  expect(await home.versions('/a')).toHaveLength(2);
 });
 
 test('a failed upload says why and is retried', async () => {
-  cluster.refuse('PUT /content /b', 'no_room');
-  await dropPaths(page, write('a', 'b', 'c'));
+  const setQuota = (limit: number | null) =>
+    cluster.admin.post(`/accounts/${ann.login}`, { change: 'quota', limit });
+  await setQuota(100);
+  const large = 'b'.repeat(200);
+  const paths = write('a', 'b', 'c');
+  writeFileSync(join(files, 'b'), large);
+  await dropPaths(page, paths);
   await page.getByText('1 file not uploaded').waitFor();
-  await page.getByText('refused: no_room').waitFor();
+  await page.getByText('the quota leaves').waitFor();
   await screenshot(page, 'failed');
+  await setQuota(null);
   await page.getByRole('button', { name: 'Retry 1 file' }).click();
   await page.getByText('3 files uploaded').waitFor();
-  expect(textOf('b')).toBe('new b');
+  expect(await textOf('b')).toBe(large);
 });
 
 test('small files are batched, whatever their names, including through a link', async () => {
+  const requests = logRequests(page);
   const names = ['Überraschung.txt', '写真 1.txt', 'صورة.txt', 'a+b %20&c.txt', 'e\u0301.txt', '🎉'];
   writeFileSync(join(files, 'empty'), '');
   await dropPaths(page, [...write(...names), join(files, 'empty')]);
   await page.getByText('7 files uploaded').waitFor();
-  expect(names.map((name) => textOf(name))).toEqual(names.map((name) => `new ${name}`));
-  expect(textOf('empty')).toBe('');
+  expect(await textsOf(names)).toEqual(names.map((name) => `new ${name}`));
+  expect(await textOf('empty')).toBe('');
 
-  home.mkdir(['for guests'], false);
-  cluster.links.push({
-    ...{ id: 'in', token: 'letmein', space: home, names: ['for guests'], role: 'uploader', by: 'ann' },
-    ...{ password: undefined, created: 0, expires: null, download_limit: null, download_count: 0, uses: [] },
-  });
-  await page.goto('/s/letmein');
-  await page.getByText('You can add files here').waitFor();
+  await home.mkdir('/for guests');
+  const link = await home.link('/for guests', 'editor');
+  await page.goto(link);
+  await page.getByText('This folder is empty').waitFor();
   await dropPaths(page, write('one', 'two'));
   await page.getByText('2 files uploaded').waitFor();
-  expect(textOf('for guests', 'two')).toBe('new two');
-  expect(cluster.requestLog.filter((line) => line.includes('/content'))).toEqual([
-    'POST /content/batch ',
-    'POST /link/letmein/content/batch ',
+  expect(await textOf('for guests', 'two')).toBe('new two');
+  expect(requests.filter((line) => line.includes('/content'))).toEqual([
+    'POST /content/batch',
+    `POST ${link.replace('/s/', '/link/')}/content/batch`,
   ]);
 });
 
+// `GET /link/{token}` looks at the folder with the link's own role, which may not read, and answers 403.
+test.fails('an upload-only link opens and takes files', async () => {
+  await home.mkdir('/inbox');
+  await home.write('/inbox/private', 'not for guests');
+  const link = await home.link('/inbox', 'uploader');
+  await reopen({});
+  const opened = page.waitForResponse(`**${link.replace('/s/', '/link/')}`);
+  await page.goto(link);
+  expect((await opened).status()).toBe(200);
+  await page.getByText('You can add files here').waitFor();
+  // One file and several take different requests.
+  await dropPaths(page, write('one'));
+  await page.getByText('1 file uploaded').waitFor();
+  await page.getByRole('button', { name: 'Close' }).click();
+  await dropPaths(page, write('two', 'three'));
+  await page.getByText('2 files uploaded').waitFor();
+  expect(await textsOf(['inbox/one', 'inbox/two', 'inbox/three'])).toEqual([
+    'new one',
+    'new two',
+    'new three',
+  ]);
+  expect(await page.getByText('private').count()).toBe(0);
+});
+
 test('a file deleted after being selected blocks no others', async () => {
-  for (const name of ['a', 'b']) home.write([name], Buffer.from(`old ${name}`), 'ann');
+  for (const name of ['a', 'b']) await home.write(`/${name}`, `old ${name}`);
   await dropPaths(page, write('a', 'b'));
   await page.getByText('1 more so far').waitFor();
   rmSync(join(files, 'a'));
@@ -111,7 +145,7 @@ test('a file deleted after being selected blocks no others', async () => {
   await answer('Replace');
   await page.getByText('This file has changed or is missing. Choose it again.').waitFor();
   await page.getByText('1 file not uploaded').waitFor();
-  expect(['a', 'b'].map((name) => textOf(name))).toEqual(['old a', 'new b']);
+  expect(await textsOf(['a', 'b'])).toEqual(['old a', 'new b']);
 });
 
 test('leaving asks for confirmation if it would end an upload', async () => {
@@ -119,7 +153,7 @@ test('leaving asks for confirmation if it would end an upload', async () => {
   await page.addInitScript(() => Object.defineProperty(window, 'indexedDB', { value: undefined }));
   await page.reload();
   const [file = ''] = write('a');
-  home.write(['a'], Buffer.from('old'), 'ann');
+  await home.write('/a', 'old');
   await page.getByLabel('Files to upload').setInputFiles(file);
   await page.getByText('already exists in this folder').waitFor();
   const prompt = page.waitForEvent('dialog');

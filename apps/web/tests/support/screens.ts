@@ -1,21 +1,33 @@
-import { writeFileSync } from 'node:fs';
+import { truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { dropPaths } from './browser';
-import { adminStateOf } from './cluster/administration';
-import type { Cluster } from './cluster/cluster';
+import { DAY, lookBackOn } from './clock';
+import type { Household } from './household';
+import { showThreeNodes, takeFirstNodeDown } from './overview';
+import type { Server } from './server';
+
+interface Scene extends Household {
+  server: Server;
+  /** A directory for files to upload. */
+  files: string;
+}
 
 export interface Screen {
   /** The screenshot's name. */
   name: string;
   caption: string;
-  address: string;
+  address: string | ((household: Household) => string);
   /** The screen is viewed without signing in. */
   isPublic?: true;
   /** A button to scroll to. */
   near?: string;
-  /** Navigates to the screen and waits for its content. `files` is a directory for files to upload. */
-  show: (page: Page, cluster: Cluster, files: string) => Promise<unknown>;
+  /** Showing it changes the cluster, so it needs one of its own. */
+  isChanging?: true;
+  /** Runs before the page loads. */
+  prepare?: (page: Page, household: Household) => Promise<unknown>;
+  /** Navigates to the screen and waits for its content. */
+  show: (page: Page, scene: Scene) => Promise<unknown>;
 }
 
 const row = (page: Page, name: string | RegExp) => page.getByRole('row', { name });
@@ -40,7 +52,7 @@ export const SCREENS: Screen[] = [
   {
     name: 'join',
     caption: 'Join with an invitation',
-    address: '/join#carol@example.org:invited',
+    address: ({ invitation }) => invitation,
     isPublic: true,
     show: (page) => page.getByLabel('New password').waitFor(),
   },
@@ -77,21 +89,22 @@ export const SCREENS: Screen[] = [
     name: 'uploads',
     caption: 'Uploads: in progress, name conflict and rejected',
     address: '/files/Plans',
-    show: async (page, cluster, files) => {
+    isChanging: true,
+    show: async (page, { files }) => {
+      await row(page, /garden/).waitFor();
       const session = await page.context().newCDPSession(page);
       await session.send('Network.emulateNetworkConditions', {
         ...{ offline: false, latency: 0, downloadThroughput: -1, uploadThroughput: 3e6 },
       });
-      const reason =
-        'the quota leaves 210 bytes, and this needs 500: remove something, or ask an administrator for more';
-      cluster.refuse('PUT /content /Plans/roof.txt', 'no_room', reason);
-      const sizes = { 'Ferry.mp4': 30e6, 'garden.md': 3000, 'roof.txt': 500, 'shed.txt': 900 };
+      // The files are sparse. One exceeds Ann's quota, and one is too large to finish during the test.
+      const sizes = { 'Ferry.mp4': 900e6, 'garden.md': 3000, 'Roof.mov': 6e9, 'shed.txt': 900 };
       const paths = Object.entries(sizes).map(([name, size]) => {
-        writeFileSync(join(files, name), Buffer.alloc(size, name));
+        writeFileSync(join(files, name), name);
+        truncateSync(join(files, name), size);
         return join(files, name);
       });
       await dropPaths(page, paths);
-      await text(page, reason);
+      await text(page, /the quota leaves .*: remove something, or ask an administrator for more/);
       await text(page, /MB\/s/);
     },
   },
@@ -140,14 +153,13 @@ export const SCREENS: Screen[] = [
     name: 'conflict',
     caption: 'An edit conflict',
     address: '/look/files/Plans/garden.md',
-    show: async (page, cluster) => {
+    isChanging: true,
+    show: async (page, { homeForMira }) => {
       await button(page, 'Edit').click();
       await page.getByRole('textbox', { name: /garden/ }).focus();
-      cluster.people
-        .get('ann')
-        ?.home.write(['Plans', 'garden.md'], Buffer.from('# Garden\n\nRoses\n'), 'mira');
       await page.keyboard.press('Control+Home');
       await page.keyboard.type('My ');
+      await homeForMira.write('/Plans/garden.md', '# Garden\n\nRoses\n');
       await button(page, 'Save').click();
       await page.getByRole('dialog', { name: 'Someone else has changed this file' }).waitFor();
     },
@@ -156,6 +168,7 @@ export const SCREENS: Screen[] = [
     name: 'versions',
     caption: 'Version history with a pinned version',
     address: '/files/Plans',
+    isChanging: true,
     show: async (page) => {
       await choose(page, /garden/, 'Versions');
       await button(page, 'Keep forever').last().click();
@@ -178,6 +191,7 @@ export const SCREENS: Screen[] = [
     name: 'past',
     caption: 'A folder as it was a week ago',
     address: '/past/0/files/Plans',
+    prepare: (page, { earlier }) => lookBackOn(page, earlier, 7 * DAY),
     show: async (page) => {
       await button(page, 'A week ago').click();
       await row(page, /garden.*Changed since/).waitFor();
@@ -224,7 +238,7 @@ export const SCREENS: Screen[] = [
   {
     name: 'guest',
     caption: 'The guest view of a link',
-    address: '/s/photos',
+    address: ({ photosLink }) => photosLink,
     isPublic: true,
     show: (page) => row(page, /Harbour/).waitFor(),
   },
@@ -269,7 +283,7 @@ export const SCREENS: Screen[] = [
     name: 'audit',
     caption: 'Administration: audit log',
     address: '/administration/audit',
-    show: (page) => row(page, /noor/).waitFor(),
+    show: (page) => row(page, /Disabled an account noor/).waitFor(),
   },
   {
     name: 'jobs',
@@ -281,10 +295,8 @@ export const SCREENS: Screen[] = [
     name: 'cluster',
     caption: 'Administration: the cluster, with a node that is down',
     address: '/administration/cluster',
-    show: async (page, cluster) => {
-      const { overview } = adminStateOf(cluster);
-      Object.assign(overview.nodes[0] ?? {}, { is_up: false, problem: 'down' });
-      overview.problems = ['node 1 (attic, 10.0.0.1:7400) is down: silent for 12 s'];
+    prepare: (page) => showThreeNodes(page, takeFirstNodeDown),
+    show: async (page) => {
       await text(page, '1 problem');
       await text(page, 'MB/s');
     },
@@ -299,9 +311,10 @@ export const SCREENS: Screen[] = [
     name: 'offline',
     caption: 'Without a connection',
     address: '/',
-    show: async (page, cluster) => {
+    isChanging: true,
+    show: async (page, { server }) => {
       await row(page, 'Plans').waitFor();
-      await cluster.stop();
+      await server.stop();
       await text(page, 'Not connected.');
     },
   },

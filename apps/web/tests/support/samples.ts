@@ -1,3 +1,6 @@
+import { execFileSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { crc32, deflateSync } from 'node:zlib';
 
 /** A picture of a sunset, more or less. */
@@ -33,6 +36,13 @@ function chunk(name: string, data: Buffer): Buffer {
   size.writeUInt32BE(data.length);
   sum.writeUInt32BE(crc32(body));
   return Buffer.concat([size, body, sum]);
+}
+
+/** The same picture as HEIC, made in `directory` by `heif-enc`. */
+export function heic(width: number, height: number, directory: string): Buffer {
+  writeFileSync(join(directory, 'sample.png'), png(width, height));
+  execFileSync('heif-enc', ['-o', 'sample.heic', 'sample.png'], { cwd: directory, stdio: 'pipe' });
+  return readFileSync(join(directory, 'sample.heic'));
 }
 
 /** An audio clip of the given length. */

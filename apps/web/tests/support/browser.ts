@@ -5,6 +5,9 @@ import { join } from 'node:path';
 import { chromium, type Browser, type BrowserContextOptions, type Page } from 'playwright-core';
 import { expect } from 'vitest';
 
+/** The password that people in tests choose. */
+export const PASSWORD = 'a long secret';
+
 /** Starts the Chromium that is on the PATH, or the browser that CLOUDSYNC_BROWSER names. */
 export function startBrowser(): Promise<Browser> {
   const executablePath =
@@ -28,13 +31,14 @@ export async function openPage(
   const context = await browser.newContext({
     baseURL,
     locale: 'en-GB',
+    timezoneId: 'UTC',
     viewport: { width: 1240, height: 800 },
     // The service worker's cache would mask a stopped server.
     serviceWorkers: 'block',
     ...options,
   });
   const page = await context.newPage();
-  page.setDefaultTimeout(15_000);
+  page.setDefaultTimeout(30_000);
   page.on('pageerror', (error) => pageErrors.push(error.message));
   page.on('console', (message) => {
     // Browsers log expected error responses as errors.
@@ -46,7 +50,7 @@ export async function openPage(
 
 export const pageErrors: string[] = [];
 
-export async function signIn(page: Page, login: string, password = 'secret') {
+export async function signIn(page: Page, login: string, password = PASSWORD) {
   // This selector works in any language.
   const form = page.locator('form:has(input[autocomplete=username])');
   await form.locator('input[autocomplete=username]').fill(login);
