@@ -3,7 +3,7 @@
 #
 #   tools/web.sh             builds it
 #   tools/web.sh check       format, lints, types and unit tests
-#   tools/web.sh test […]    all tests; with CLOUDSYNC_WEB_URL, the tests for a real cluster at that URL
+#   tools/web.sh test […]    all tests; the page tests start nodes from CLOUDSYNC_BIN, or else from a fresh build
 #   tools/web.sh run …       any command with the right Node.js: tools/web.sh run npm run dev
 set -euo pipefail
 cd "$(dirname "$0")/.."

@@ -7,6 +7,7 @@ import type { Person } from './support/cluster';
 import { authenticator } from './support/codes';
 import { LiveLine } from './support/live';
 import { holdNext } from './support/routes';
+import { signOutDuringNext } from './support/sign-out';
 import { cluster, page, setUpStage } from './support/stage';
 
 let ann: Person;
@@ -140,9 +141,7 @@ test('a user signed out while typing signs in again and continues', async () => 
   await open();
   await page.getByRole('button', { name: 'New API token' }).click();
   await page.getByLabel('Name', { exact: true }).fill('A long name that nobody likes to type twice');
-  // The page is to learn of it from its next request.
-  live.mute();
-  await ann.api.send('DELETE', '/devices');
+  await signOutDuringNext(page, /^POST \/tokens/, live, ann.api);
   await page.keyboard.press('Enter');
   await page.getByText('You were signed out.').waitFor();
   await screenshot(page, 'signed-out');

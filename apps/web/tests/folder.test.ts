@@ -225,12 +225,12 @@ test('a rejected change is explained, and nothing is lost', async () => {
   await page.getByRole('textbox', { name: 'Name' }).fill('Letters');
   await page.keyboard.press('Enter');
   await row('Letters').waitFor();
+  // A live update would reload the folder before “Try again” is pressed.
+  live.mute();
   await page.goto('/files/Letters/2027');
   await page.getByText('/Letters/2027 does not exist').waitFor();
   await screenshot(page, 'refused');
   await expectAccessible(page);
-  // A live update would reload the folder before the button is pressed.
-  live.mute();
   await home.mkdir('/Letters/2027');
   await page.getByRole('button', { name: 'Try again' }).click();
   await page.getByText('This folder is empty').waitFor();

@@ -4,7 +4,7 @@ import { beforeAll, expect, inject, test } from 'vitest';
 import { expectAccessible, screenshot, VISUAL_RULES } from './support/browser';
 import { Cluster } from './support/cluster';
 import { fillHousehold, type Household } from './support/household';
-import { SCREENS } from './support/screens';
+import { SCREENS, type Screen } from './support/screens';
 import { Server } from './support/server';
 import { browser, cluster, files, moveTo, page, setUpStage, startOwnCluster } from './support/stage';
 
@@ -21,7 +21,7 @@ const SIZES = [
 
 setUpStage({ viewport: SIZES[0] ?? null, reducedMotion: 'reduce' });
 
-/** The screens show plain names and whole lists of people, so those that change nothing share a cluster of their own. */
+// Screens show plain logins and the list of all people, so the shared node will not do.
 let server: Server;
 let household: Household;
 beforeAll(async () => {
@@ -38,7 +38,9 @@ async function enterHousehold(isChanging: boolean): Promise<Household & { server
   return { server, ...household };
 }
 
-test.each(SCREENS)('$name', async ({ name, address, isPublic, isChanging = false, near, prepare, show }) => {
+for (const screen of SCREENS) test(screen.name, { fails: screen.isFaulty }, () => visit(screen));
+
+async function visit({ name, address, isPublic, isChanging = false, near, prepare, show }: Screen) {
   const scene = await enterHousehold(isChanging);
   if (isPublic === undefined) await scene.ann.api.lendTo(page);
   await prepare?.(page, scene);
@@ -64,7 +66,7 @@ test.each(SCREENS)('$name', async ({ name, address, isPublic, isChanging = false
   writeFileSync(join(DOCS, `${name}.webp`), await sheet(name, variants));
   // The project's lead screenshot.
   if (name === 'list') writeFileSync(join(DOCS, 'files.png'), variants[0] ?? '');
-});
+}
 
 const README = `# Web app screenshots
 

@@ -6,6 +6,7 @@ import { LiveLine } from './support/live';
 import { pdf } from './support/pdf';
 import { logRequests, refuseNext } from './support/routes';
 import { png, wav } from './support/samples';
+import { signOutDuringNext } from './support/sign-out';
 import { cluster, page, reopen, setUpStage } from './support/stage';
 import type { Tree } from './support/tree';
 
@@ -287,9 +288,7 @@ test('typed text survives a failure, a reload and an expired session', async () 
   await view().getByText('Your unsaved draft was recovered.').waitFor();
   await view().getByText('one two').waitFor();
   await screenshot(page, 'draft');
-  // The page is to learn of it from its next request.
-  live.mute();
-  await ann.api.send('DELETE', '/devices');
+  await signOutDuringNext(page, /^PUT \/content/, live, ann.api);
   await editor().focus();
   await page.keyboard.press('Control+End');
   await page.keyboard.type(' three');
@@ -416,6 +415,7 @@ test('it looks good in the dark theme and on a phone', async () => {
   const phone = { viewport: { width: 390, height: 844 }, hasTouch: true, colorScheme: 'dark' } as const;
   await open('boats.csv', phone);
   await view().getByText('Mira').waitFor();
+  await view().getByText('2 of 4').waitFor({ state: 'attached' });
   await screenshot(page, 'table-phone-dark');
   await page.keyboard.press('ArrowLeft');
   await page.getByRole('img').last().waitFor();

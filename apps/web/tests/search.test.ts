@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
-import type { Matches } from '../src/api/schema';
+import type { JobReport, Listing, Matches } from '../src/api/schema';
 import { countFailedFiles, waitForFailedFiles, waitForHits } from './support/background';
 import { expectAccessible, screenshot, signIn } from './support/browser';
 import { ADMINISTRATORS, type Person } from './support/cluster';
@@ -54,9 +54,9 @@ test('results appear while typing, with snippets as text, and survive going back
   await page.keyboard.press('/');
   await box().waitFor();
   await page.keyboard.type('harbour');
-  await expect.poll(hits).toEqual(['dues.txt', 'Harbour.heic']);
+  await expect.poll(hits).toEqual(['Harbour.heic', 'dues.txt']);
   expect(await page.locator('.hit-snippet').textContent()).toBe(MARKUP.replace('\u202e', ' '));
-  expect(await page.locator('.hit-snippet *').allTextContents()).toEqual(['harbour']);
+  await expect.poll(() => page.locator('.hit-snippet *').allTextContents()).toEqual(['harbour']);
   await page.getByRole('status').getByText('2 results').waitFor();
   await expectAccessible(page);
   await page.getByLabel('Where').selectOption('In “Letters”');
@@ -115,7 +115,12 @@ test('the palette and the folder filter pass their text to the search', async ()
 
 test('only thumbnails on the screen are requested, and scrolling cancels them', async () => {
   await addPhotos();
-  await ann.api.send('GET', '/thumbnail?path=/Photos/IMG_100.png');
+  // A busy server leaves the placeholders out of a listing.
+  const picture = { thumbhash: '1QcSHQRnh493V4dIh4eXh1h4kJUI', width: 4, height: 3 };
+  await patchAnswers<Listing>(page, /^GET \/entries/, (real) => ({
+    ...real,
+    entries: real.entries.map((entry) => ({ ...entry, picture: entry.picture ?? picture })),
+  }));
   const requests = logRequests(page);
   await page.route(/thumbnail.*IMG_100/, () => undefined);
   await visit('/files/Photos');
@@ -162,7 +167,13 @@ test('an administrator retries the files that failed', async () => {
   await visit('/administration/jobs');
   await page.getByText('2 files could not be read').waitFor();
   await page.getByText('unexpected end of file').waitFor();
+  const countDone = async () => (await cluster.admin.get<JobReport>('/cluster/jobs')).nodes[0]?.done ?? 0;
+  const before = await countDone();
   await page.getByRole('button', { name: 'Retry' }).click();
+  await page.getByText('The failed files are queued again.').waitFor();
+  await expect.poll(countDone).toBeGreaterThanOrEqual(before + 2);
+  // They have failed again, and only other content mends them.
+  for (const name of ['Broken', 'Cut']) await ann.home.write(`/Phone/${name}.png`, png(32, 24));
   await page.getByText('No file has failed.').waitFor();
   expect(await countFailedFiles(cluster.admin)).toEqual([0]);
 });

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, beforeEach, expect, inject } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, expect, inject, type TestContext } from 'vitest';
 import { openPage, pageErrors, screenshot, startBrowser } from './browser';
 import { Cluster } from './cluster';
 import { Server } from './server';
@@ -24,8 +24,10 @@ let ownServer: Server | undefined;
 export function setUpStage(options: BrowserContextOptions = {}) {
   setUpBrowser(options);
   beforeEach(begin);
-  afterEach(end);
-  afterEach(({ task }) => check(task));
+  afterEach(async ({ task }) => {
+    await describeFailure(task).finally(end);
+    expectNoPageErrors();
+  });
 }
 
 /** Like `setUpStage`, for a file whose tests are the steps of one story. */
@@ -33,7 +35,10 @@ export function setUpStory() {
   setUpBrowser({});
   beforeAll(begin);
   afterAll(end);
-  afterEach(({ task }) => check(task));
+  afterEach(async ({ task }) => {
+    await describeFailure(task);
+    expectNoPageErrors();
+  });
 }
 
 /**
@@ -46,6 +51,7 @@ export async function startOwnCluster(...options: string[]): Promise<Server> {
   return ownServer;
 }
 
+/** Moves the test to a cluster that its file has started. */
 export async function moveTo(other: Cluster) {
   cluster = other;
   await reopen(windowOptions);
@@ -73,13 +79,15 @@ async function begin() {
 
 const openPages = () => browser.contexts().flatMap((context) => context.pages());
 
-async function check(task: { name: string; fails?: boolean; result?: { state: string } }) {
-  if (task.result?.state === 'fail' && !task.fails) {
-    for (const [index, each] of openPages().entries()) {
-      console.log(`${each.url()}\n${await each.locator('body').ariaSnapshot()}`);
-      await screenshot(each, `failed ${task.name.slice(0, 30)} ${index}`);
-    }
+async function describeFailure(task: TestContext['task']) {
+  if (task.result?.state !== 'fail' || task.fails) return;
+  for (const [index, each] of openPages().entries()) {
+    console.log(`${each.url()}\n${await each.locator('body').ariaSnapshot()}`);
+    await screenshot(each, `failed ${task.name.slice(0, 30)} ${index}`);
   }
+}
+
+function expectNoPageErrors() {
   expect(pageErrors.splice(0)).toEqual([]);
 }
 
