@@ -8,7 +8,7 @@ import { dropPaths, openPage, screenshot, signIn } from '../tests/support/browse
 import { png } from '../tests/support/samples';
 import { browser, cluster, files, page, setUpStory } from '../tests/support/stage';
 
-/** A sequential scenario with two new users and a link guest. `tests/e2e/test_web_app.py` runs it in the gate. */
+/** A story with two new users and a link guest. `tests/e2e/test_web_app.py` runs it in the gate. */
 type Account = { login: string; password: string };
 
 let accounts: Record<'ann' | 'bob', Account>;

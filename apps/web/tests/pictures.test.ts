@@ -32,7 +32,7 @@ beforeAll(async () => {
   household = await fillHousehold(new Cluster(server.access));
 });
 
-async function enterHousehold(isChanging: boolean): Promise<Household & { server: Server }> {
+async function enterHousehold(isChanging = false): Promise<Household & { server: Server }> {
   if (isChanging) return { server: await startOwnCluster(), ...(await fillHousehold(cluster)) };
   await moveTo(new Cluster(server.access));
   return { server, ...household };
@@ -40,7 +40,7 @@ async function enterHousehold(isChanging: boolean): Promise<Household & { server
 
 for (const screen of SCREENS) test(screen.name, { fails: screen.isFaulty }, () => visit(screen));
 
-async function visit({ name, address, isPublic, isChanging = false, near, prepare, show }: Screen) {
+async function visit({ name, address, isPublic, isChanging, near, prepare, show }: Screen) {
   const scene = await enterHousehold(isChanging);
   if (isPublic === undefined) await scene.ann.api.lendTo(page);
   await prepare?.(page, scene);
