@@ -241,7 +241,7 @@ test('the audit log can be searched and exported as CSV', async () => {
   const ns = await ann.home.share('/Plans', { bob: 'editor', 'group/design': 'viewer' });
   await ann.api.post('/tokens', { name: '=cmd' });
   // Only a later version of the server writes an unknown action, and only an old cluster has an old line.
-  const line = { who: 'ann', action: 'later.invention', target: 'x'.repeat(300), detail: '' };
+  const line = { who: 'ann', from: null, action: 'later.invention', target: 'x'.repeat(300), detail: '' };
   await patchAnswers<Audit>(page, /^GET \/audit/, ({ lines }) => ({
     lines: [...lines, { ...line, time: Date.now() - 40 * DAY }],
   }));
