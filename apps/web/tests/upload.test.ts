@@ -112,8 +112,7 @@ test('small files are batched, whatever their names, including through a link', 
   ]);
 });
 
-// `GET /link/{token}` looks at the folder with the link's own role, which may not read, and answers 403.
-test.fails('an upload-only link opens and takes files', async () => {
+test('an upload-only link opens and takes files', async () => {
   await home.mkdir('/inbox');
   await home.write('/inbox/private', 'not for guests');
   const link = await home.link('/inbox', 'uploader');

@@ -211,11 +211,16 @@ pub async fn show(
     Path(token): Path<String>,
 ) -> Result<Json<Opened>> {
     let person = authenticate(&app, peer, &headers, &token).await?;
+    let role = person.link_target.map_or(Role::Viewer, |target| target.role.into());
+    let owner = login_of(person.login.as_str());
+    // An upload-only link leads to a folder that its guests may not look at.
+    if role == Role::Uploader {
+        return Ok(Json(Opened { name: String::new(), kind: Kind::Dir, role, owner }));
+    }
     let found = person.describe_file(&person.space(person.home), types::Path::root()).await?;
     let entry = found.ok_or_else(|| Problem::not_found("the target of this link no longer exists"))?.entry;
-    let role = person.link_target.map_or(Role::Viewer, |target| target.role.into());
     let kind = if entry.is_dir() { Kind::Dir } else { Kind::File };
-    Ok(Json(Opened { name: entry.name, kind, role, owner: login_of(person.login.as_str()) }))
+    Ok(Json(Opened { name: entry.name, kind, role, owner }))
 }
 
 /// A link's password.
