@@ -29,9 +29,9 @@ afterAll(async () => {
   rmSync(files, { recursive: true });
 });
 
-function report(what: string, value: number, unit: string, goal: number) {
+function report(what: string, value: number, unit: string) {
   const shown = value < 10 ? value.toFixed(1) : value.toFixed(0);
-  console.log(`figure ${what}: ${shown} ${unit} (goal: at most ${goal} ${unit})`);
+  console.log(`figure ${what}: ${shown} ${unit}`);
 }
 
 function median(values: number[]): number {
@@ -99,7 +99,7 @@ test('sign-in', { timeout: 600_000 }, async () => {
     await page.getByLabel('Password').fill('ann likes long words');
     times.push(await timeUntilVisible('.grid-row', () => page.keyboard.press('Enter')));
   }
-  report('sign-in to first rows', median(times), 'ms', 300);
+  report('sign-in to first rows', median(times), 'ms');
 });
 
 test('bytes transferred for the first screen of a large folder', { timeout: 600_000 }, async () => {
@@ -118,7 +118,7 @@ test('bytes transferred for the first screen of a large folder', { timeout: 600_
   await page.goto('/files/many');
   await page.locator('.grid-row').first().waitFor();
   await session.detach();
-  report(`answers of the API until ${ENTRY_COUNT} rows begin to be shown`, size / 1000, 'kB', 30);
+  report(`answers of the API until ${ENTRY_COUNT} rows begin to be shown`, size / 1000, 'kB');
   await page.goto('/');
 });
 
@@ -140,11 +140,11 @@ test('a hundred thousand rows', { timeout: 600_000 }, async () => {
   await page.mouse.move(700, 500);
   for (let step = 0; step < 200; step++) await page.mouse.wheel(0, 3000);
   const longest = await page.evaluate(() => Math.max(0, ...(window as unknown as { tasks: number[] }).tasks));
-  report(`longest task while ${ENTRY_COUNT} rows are scrolled (0: none above 50)`, longest, 'ms', 50);
+  report(`longest task while ${ENTRY_COUNT} rows are scrolled (0: none above 50)`, longest, 'ms');
   const session = await page.context().newCDPSession(page);
   await session.send('HeapProfiler.collectGarbage');
   const { usedSize } = await session.send('Runtime.getHeapUsage');
-  report('heap with them', usedSize / 1e6, 'MB', 150);
+  report('heap with them', usedSize / 1e6, 'MB');
 });
 
 test('a cached folder', { timeout: 600_000 }, async () => {
@@ -156,7 +156,7 @@ test('a cached folder', { timeout: 600_000 }, async () => {
     const link = page.getByRole('link', { name: 'few' });
     times.push(await timeUntilVisible('.grid-row a[href="/files/few/inside"]', () => link.click()));
   }
-  report('a folder that was seen before', median(times.slice(1)), 'ms', 50);
+  report('a folder that was seen before', median(times.slice(1)), 'ms');
 });
 
 test('changes by others', { timeout: 600_000 }, async () => {
@@ -183,7 +183,7 @@ test('changes by others', { timeout: 600_000 }, async () => {
     times.push(Math.max(0, (await seen) - made));
   }
   await other.context().close();
-  report('a change by somebody else is seen after', median(times), 'ms', 300);
+  report('a change by somebody else is seen after', median(times), 'ms');
 });
 
 test('a thousand files', { timeout: 600_000 }, async () => {
@@ -195,5 +195,5 @@ test('a thousand files', { timeout: 600_000 }, async () => {
   const started = performance.now();
   await dropPaths(page, [folder]);
   await page.getByText('1,000 files uploaded').waitFor();
-  report('1,000 files of 10 kB uploaded', (performance.now() - started) / 1000, 's', 10);
+  report('1,000 files of 10 kB uploaded', (performance.now() - started) / 1000, 's');
 });

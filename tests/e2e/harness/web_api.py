@@ -155,7 +155,7 @@ def sign_in(browser: Browser, login: str, password: str) -> Browser:
 
 
 def new_user(cluster: Cluster, login: str, *options: str) -> Browser:
-    """Creates an account and signs it in. This takes three of the 30 password attempts that an address has a minute."""
+    """Creates an account and signs it in."""
     return sign_in(Browser(cluster.web), login, cluster.create_account(login, *options).password)
 
 
