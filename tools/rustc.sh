@@ -14,8 +14,8 @@ for argument; do
     case $argument in extra-filename=*) suffix=${argument#*=} ;; esac
     previous=$argument
 done
-# Optimising a test program takes longer than it saves, unless its tests process megabytes.
-[ "$CARGO_PKG_NAME" = chunk ] || set -- "$@" -C opt-level=0
+# These libraries are optimised, but their tests compute too little to repay that.
+case $CARGO_PKG_NAME in extract | kv | net | proto | raft | types | xtask) set -- "$@" -C opt-level=0 ;; esac
 clippy-driver "$@" || exit
 # Clippy names its configuration by an absolute path, which would make another checkout compile everything again.
 sed -i -E '/clippy\.toml:$/d; s/ ([^ ]|\\ )*clippy\.toml//' "$directory/$CARGO_CRATE_NAME$suffix.d"

@@ -92,7 +92,7 @@ mod tests {
         assert!(has("tokio") && has("librocksdb-sys"), "libraries count, also from a local path");
         assert!(!has("client"), "our own crates do not");
         assert!(
-            !["serde_derive", "syn", "cc", "proptest"].into_iter().any(has),
+            !["serde_derive", "cc", "proptest"].into_iter().any(has),
             "nor do tools for builds and tests"
         );
         assert!(load(root, "nothing").unwrap_err().contains("no package nothing"));
