@@ -72,7 +72,7 @@ class Cluster:
             "data": str(self.data),
             "native": self.listen,
             "control": f"127.0.0.1:{self.port + 1}",
-            "disks": sorted(str(disk) for disk in self.data.glob("disk?")),
+            "disks": sorted(str(disk) for disk in self.data.glob("disk[0-9]")),
         }
         config = self.work / "node.toml"
         config.write_text("\n".join([*(f"{key} = {json.dumps(value)}" for key, value in settings.items()), *lines, ""]))
