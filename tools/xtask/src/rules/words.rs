@@ -12,14 +12,15 @@ const THIS_FILE: &str = "tools/xtask/src/rules/words.rs";
 
 const VAGUE_NAMES: &[&str] = &["util", "utils", "common", "manager", "helper", "helpers", "misc"];
 const UNFINISHED: &[&str] = &["todo!", "unimplemented!", "#[ignore", "TODO", "FIXME", "XXX"];
-const MACHINE_PATHS: &[&str] = &["/root/", "/Users/", "/work/"];
+/// Top-level directories that hold homes and checkouts, and so differ between machines.
+const PERSONAL_DIRS: &[&str] = &["root", "Users", "work"];
 
 /// Checks file names and contents. `home` is the current user's home directory.
 pub fn check(files: &[SourceFile], home: &str) -> Vec<Finding> {
-    // A single-component home (`/` or `/root`) is either too short to search for or already listed.
+    // A single-component home is either too short to search for or already listed.
     let home = home.trim_end_matches('/');
     let home = (home.matches('/').count() > 1).then(|| format!("{home}/"));
-    let machine_paths: Vec<&str> = MACHINE_PATHS.iter().copied().chain(home.as_deref()).collect();
+    let machine_paths: Vec<String> = PERSONAL_DIRS.iter().map(|dir| format!("/{dir}/")).chain(home).collect();
     let texts = files.iter().filter(|file| file.path != THIS_FILE && file.path != "Cargo.lock");
     let names = files.iter().filter_map(check_name);
     names.chain(texts.flat_map(|file| check_text(file, &machine_paths))).collect()
@@ -36,7 +37,7 @@ fn check_name(file: &SourceFile) -> Option<Finding> {
     ))
 }
 
-fn check_text(file: &SourceFile, machine_paths: &[&str]) -> Vec<Finding> {
+fn check_text(file: &SourceFile, machine_paths: &[String]) -> Vec<Finding> {
     let lines = file.text.lines().enumerate();
     lines
         .filter_map(|(index, line)| {
@@ -45,7 +46,7 @@ fn check_text(file: &SourceFile, machine_paths: &[&str]) -> Vec<Finding> {
         .collect()
 }
 
-fn advice(line: &str, machine_paths: &[&str]) -> Option<String> {
+fn advice(line: &str, machine_paths: &[String]) -> Option<String> {
     if let Some(word) = UNFINISHED.iter().find(|word| has_word(line, word)) {
         return Some(format!("'{word}': finish it or leave it out"));
     }
@@ -96,10 +97,13 @@ mod tests {
 
     #[test]
     fn machine_specific_paths_are_forbidden() {
-        check_one("a.sh", "cd /root/x", &["/root/"]);
+        for path in ["root", "Users", "work"].map(|dir| format!("/{dir}/")) {
+            check_one("a.sh", &format!("cd {path}x"), &[&path]);
+            check_one("a.rs", &format!("// chroot{path}x .{path}x"), &[]);
+            check_one("Cargo.lock", &path, &[]);
+        }
         check_one("a.sh", "cd /home/anna/x", &["/home/anna/"]);
-        check_one("a.rs", "Path::parse(\"/home/berta/x\") // chroot/root/x ./root/x", &[]);
-        check_one("Cargo.lock", "/root/", &[]);
+        check_one("a.rs", "Path::parse(\"/home/berta/x\")", &[]);
         expect(&check(&[SourceFile::new("a.sh", "cd /x")], "/"), &[]);
     }
 }
