@@ -75,7 +75,7 @@ impl Blockserver {
 
     async fn compact(&self, disk: &DiskStore) -> Result<()> {
         loop {
-            let stats = disk.stats()?;
+            let stats = disk.cached_stats();
             if stats.garbage == 0 || stats.is_rebuilding {
                 return Ok(());
             }

@@ -129,6 +129,16 @@ def test_a_lost_disk_is_removed_and_new_ones_are_adopted(cluster, eight, work):
 
 
 @slow
+def test_an_idle_disk_that_hangs_blocks_no_thread_that_serves(cluster):
+    """With one such thread, any background task that touches the disk from it stops the whole node."""
+    cluster.cloudsync = cluster.cloudsync.with_env(TOKIO_WORKER_THREADS=1)
+    node = Node(cluster, 8)
+    node.disks.inject("1 any hang")
+    assert node.disks.wait_for_state(1, "failed", "does not answer"), "the node reports the disk"
+    node.serves()
+
+
+@slow
 def test_disks_that_hang_fail_or_lie_lose_nothing(eight):
     disks = eight.disks
     disks.inject("1 any hang")

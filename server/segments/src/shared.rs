@@ -150,12 +150,17 @@ impl Shared {
         Ok(space)
     }
 
-    /// Queries free space, or returns the cached value if the disk may be hung.
-    pub(crate) fn space_or_cached(&self) -> Result<Space> {
+    /// Queries free space, unless the disk may be hung.
+    pub(crate) fn refresh_space(&self) -> Result<()> {
         match self.health.oldest() > DISK_SPACE_SKIP_AFTER {
-            true => Ok(*self.space.lock().expect("never poisoned: no panic inside")),
-            false => self.query_space(),
+            true => Ok(()),
+            false => self.query_space().map(drop),
         }
+    }
+
+    /// The result of the last query.
+    pub(crate) fn cached_space(&self) -> Space {
+        *self.space.lock().expect("never poisoned: no panic inside")
     }
 
     /// The disk's state, given this much space.

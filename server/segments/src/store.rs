@@ -281,15 +281,21 @@ impl DiskStore {
         self.shared.status().is_slow = is_slow;
     }
 
-    /// The disk's statistics. Queries the file system, which may block briefly.
+    /// The disk's statistics. Queries the file system, so it blocks while the disk hangs.
     pub fn stats(&self) -> Result<DiskStats> {
-        let space = self.shared.space_or_cached()?;
+        self.shared.refresh_space()?;
+        Ok(self.cached_stats())
+    }
+
+    /// The statistics with the free space as last queried. It never blocks, so async code may call it.
+    pub fn cached_stats(&self) -> DiskStats {
+        let space = self.shared.cached_space();
         let state = self.shared.state(space);
         let Status { totals, damage, .. } = self.shared.status().clone();
         let (Totals { records, bytes, garbage }, Damage { quarantined, lost }) = (totals, damage);
         let (read_micros, sync_micros) = self.shared.health.averages();
         self.committer.wake();
-        Ok(DiskStats {
+        DiskStats {
             state,
             records,
             bytes,
@@ -302,7 +308,7 @@ impl DiskStore {
             read_micros,
             sync_micros,
             failures: self.shared.health.failures(),
-        })
+        }
     }
 
     async fn submit(&self, change: Change) -> Result<()> {
