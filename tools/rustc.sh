@@ -17,5 +17,7 @@ done
 # These libraries are optimised, but their tests compute too little to repay that.
 case $CARGO_PKG_NAME in extract | kv | net | proto | raft | types | xtask) set -- "$@" -C opt-level=0 ;; esac
 clippy-driver "$@" || exit
-# Clippy names its configuration by an absolute path, which would make another checkout compile everything again.
-sed -i -E '/clippy\.toml:$/d; s/ ([^ ]|\\ )*clippy\.toml//' "$directory/$CARGO_CRATE_NAME$suffix.d"
+# Clippy adds two files outside the package. Cargo would remember their absolute paths, and compile everything again in
+# another checkout.
+sed -i -E '/(clippy|^Cargo)\.toml:$/d; s/ ([^ ]|\\ )*clippy\.toml//; s/ Cargo\.toml( |$)/\1/' \
+    "$directory/$CARGO_CRATE_NAME$suffix.d"
