@@ -21,10 +21,11 @@ target=${CARGO_TARGET_DIR:-$PWD/target}
 
 # step NAME COMMAND…
 step() {
-    local name=$1 start=$SECONDS verdict=ok
+    local name=$1 verdict=ok TIMEFORMAT='%0R %0U %0S' wall user system
     shift
-    timeout "$HANG_SECONDS" "$@" >"$logs/$name.log" 2>&1 </dev/null || verdict=failed
-    printf '%-14s %4d s  %s\n' "$name" $((SECONDS - start)) "$verdict" >>"$logs/times"
+    { time timeout "$HANG_SECONDS" "$@" >"$logs/$name.log" 2>&1 </dev/null; } 2>"$logs/$name.time" || verdict=failed
+    read -r wall user system <"$logs/$name.time"
+    printf '%-14s %4d s  %4d s of CPU  %s\n' "$name" "$wall" $((user + system)) "$verdict" >>"$logs/times"
     { flock 9 && echo "== $name" && cat "$logs/$name.log"; } 9>"$logs/lock"
     [ "$verdict" = ok ]
 }

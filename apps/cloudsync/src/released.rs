@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use clap::{Command, CommandFactory};
 use commands::args::Cli;
 
-const RELEASED: &str = include_str!("../../../tests/frozen/interface.txt");
+const RELEASED: &str = "../../tests/frozen/interface.txt";
 
 fn add_command(interface: &mut BTreeSet<String>, path: &str, command: &Command) {
     interface.insert(format!("command {path}"));
@@ -68,11 +68,11 @@ fn interface() -> BTreeSet<String> {
 
 #[test]
 fn released_commands_are_still_offered() {
-    let (interface, released) = (interface(), RELEASED.lines().map(str::to_owned).collect::<BTreeSet<_>>());
+    let interface = interface();
+    let released = BTreeSet::from_iter(env::testing::project_file(RELEASED).lines().map(str::to_owned));
     if std::env::var_os("UPDATE_EXPECT").is_some() {
         let all: String = released.union(&interface).map(|item| format!("{item}\n")).collect();
-        let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/frozen/interface.txt");
-        env::Env::real().disk.write_atomic(&path, all.as_bytes()).unwrap();
+        env::Env::real().disk.write_atomic(RELEASED.as_ref(), all.as_bytes()).unwrap();
         return;
     }
     let gone: Vec<_> = released.difference(&interface).collect();

@@ -1,4 +1,4 @@
-//! For tests only: scratch directories.
+//! For tests only: scratch directories, the project's files, and threads that stand in for processes.
 
 use std::path::{Path, PathBuf};
 
@@ -21,6 +21,12 @@ impl TempDir {
 /// Creates a scratch directory.
 pub fn temp_dir() -> TempDir {
     TempDir(tempfile::tempdir().expect("the system's temporary directory is writable"))
+}
+
+/// Reads a file outside the package under test, by its path from that package. `include_str!` would tie the cached test
+/// program to one checkout.
+pub fn project_file(path: &str) -> String {
+    std::fs::read_to_string(path).unwrap_or_else(|error| panic!("cannot read {path}: {error}"))
 }
 
 /// Stands in for a process: runs `work` on its own thread and runtime. When `work` is done, all its tasks and

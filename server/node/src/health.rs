@@ -376,10 +376,8 @@ mod tests {
     fn every_metric_of_the_examples_exists() {
         let page = healthy().page("/metrics", &Counters::default()).unwrap().text;
         let known = metrics_in(&page);
-        for (name, text) in [
-            ("alerts.yml", include_str!("../../../deploy/prometheus/alerts.yml")),
-            ("dashboard.json", include_str!("../../../deploy/grafana/dashboard.json")),
-        ] {
+        for name in ["prometheus/alerts.yml", "grafana/dashboard.json"] {
+            let text = &env::testing::project_file(&format!("../../deploy/{name}"));
             let unknown: Vec<_> =
                 metrics_in(text).into_iter().filter(|metric| !known.contains(metric)).collect();
             assert_eq!(unknown, [""; 0], "{name}");

@@ -86,7 +86,7 @@ mod tests {
 
     #[test]
     fn libraries_in_the_binary_are_listed() {
-        let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+        let root = Path::new(".");
         let libraries = load(root, "cloudsync").unwrap();
         let has = |name| libraries.iter().any(|library| library.name == name);
         assert!(has("tokio") && has("librocksdb-sys"), "libraries count, also from a local path");

@@ -72,7 +72,7 @@ mod tests {
 
     #[test]
     fn crates_are_named_by_their_directory() {
-        let crates = load(Path::new(env!("CARGO_MANIFEST_DIR"))).unwrap();
+        let crates = load(Path::new(".")).unwrap();
         let find = |directory| crates.iter().find(|krate| krate.directory == directory).unwrap();
         assert_eq!(find("apps/desktop").name, "desktop");
         for (package, krate, is_dev) in [("types", Some("types".into()), false), ("proptest", None, true)] {

@@ -352,7 +352,7 @@ fn overriding_variables_are_found() {
 #[test]
 fn the_manual_lists_every_key_with_its_default_and_variable() {
     let mut listed = BTreeSet::new();
-    for line in include_str!("../../../../docs/reference/configuration.md")
+    for line in env::testing::project_file("../../docs/reference/configuration.md")
         .lines()
         .filter(|line| line.starts_with("| `"))
     {

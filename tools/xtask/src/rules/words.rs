@@ -14,6 +14,8 @@ const VAGUE_NAMES: &[&str] = &["util", "utils", "common", "manager", "helper", "
 const UNFINISHED: &[&str] = &["todo!", "unimplemented!", "#[ignore", "TODO", "FIXME", "XXX"];
 /// Top-level directories that hold homes and checkouts, and so differ between machines.
 const PERSONAL_DIRS: &[&str] = &["root", "Users", "work"];
+/// Compiles a checkout's path into a program, which the cache then hands to other checkouts.
+const CHECKOUT_PATH: &str = "env!(\"CARGO_MANIFEST_DIR\")";
 
 /// Checks file names and contents. `home` is the current user's home directory.
 pub fn check(files: &[SourceFile], home: &str) -> Vec<Finding> {
@@ -49,6 +51,9 @@ fn check_text(file: &SourceFile, machine_paths: &[String]) -> Vec<Finding> {
 fn advice(line: &str, machine_paths: &[String]) -> Option<String> {
     if let Some(word) = UNFINISHED.iter().find(|word| has_word(line, word)) {
         return Some(format!("'{word}': finish it or leave it out"));
+    }
+    if line.contains(CHECKOUT_PATH) {
+        return Some("a cached program outlives its checkout: use a path relative to the package".into());
     }
     let path = machine_paths.iter().find(|path| has_word(line, path))?;
     Some(format!("'{path}' is a machine-specific path: derive it, or take it from the environment"))
@@ -102,6 +107,7 @@ mod tests {
             check_one("a.rs", &format!("// chroot{path}x .{path}x"), &[]);
             check_one("Cargo.lock", &path, &[]);
         }
+        check_one("a.rs", CHECKOUT_PATH, &["outlives its checkout"]);
         check_one("a.sh", "cd /home/anna/x", &["/home/anna/"]);
         check_one("a.rs", "Path::parse(\"/home/berta/x\")", &[]);
         expect(&check(&[SourceFile::new("a.sh", "cd /x")], "/"), &[]);
