@@ -285,3 +285,19 @@ def test_encryption_takes_a_customers_key_or_a_named_key(s3, bucket):
     got = s3.get_object(Bucket=bucket, Key="named")
     assert got["Body"].read() == data
     assert got["SSEKMSKeyId"] == "mine"
+
+
+def test_a_write_never_ignores_its_condition(s3, bucket):
+    target = {"Bucket": bucket, "Key": "k"}
+    tag = s3.put_object(**target, Body=b"kept")["ETag"]
+    s3.put_object(Bucket=bucket, Key="other", Body=b"other")
+    upload = begin_upload(s3, bucket, "k")
+    part = s3.upload_part(**upload, PartNumber=1, Body=b"part")
+    for listed, code in [(f'"x", {tag}', "NotImplemented"), (f"W/{tag}", "PreconditionFailed")]:
+        assert code in refusal(s3.put_object, **target, Body=b"new", IfNoneMatch=listed)
+        assert code in refusal(s3.copy_object, **target, CopySource=f"{bucket}/other", IfNoneMatch=listed)
+        assert code in refusal(
+            s3.rename_object, **target, RenameSource=f"{bucket}/other", DestinationIfNoneMatch=listed
+        )
+        assert code in refusal(complete, s3, upload, part, IfNoneMatch=listed)
+    assert read(s3, bucket, "k") == b"kept"

@@ -120,6 +120,17 @@ impl Conditions {
             false => Err(Unmet::Changed),
         }
     }
+
+    /// The ETag or `*` of `If-Match` and of `If-None-Match`, for a store that compares them itself. `None` if either
+    /// lists several.
+    pub fn single_etags(&self) -> Option<[Option<String>; 2]> {
+        let single = |tags: &Option<Tags>| match tags {
+            None => Some(None),
+            Some(Tags::Any) => Some(Some("*".to_owned())),
+            Some(Tags::List(tags)) => (tags.len() <= 1).then(|| Some(tags.concat())),
+        };
+        Some([single(&self.matches)?, single(&self.none_matches)?])
+    }
 }
 
 fn seconds(time: Millis) -> u64 {

@@ -191,7 +191,7 @@ pub async fn complete(
         encryption::check_customer_key(&request.headers, &initial)?;
         check_whole(input, (&initial, &fields), size)?;
     }
-    let condition = object::condition(input.if_match.as_ref(), input.if_none_match.as_ref());
+    let condition = object::condition(&request.headers, "")?;
     if !stored.is_empty() {
         conflict::check(&session, (&input.bucket, &input.key), (started, &initial), &condition).await?;
     }

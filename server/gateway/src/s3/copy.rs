@@ -20,7 +20,7 @@ use super::read_conditions::ReadConditions;
 use super::request_context::RequestContext;
 use super::tags::TAGGING;
 use super::upload::{self, part_number, upload_id};
-use super::{convert, gate, lock};
+use super::{convert, gate, lock, object};
 use crate::session_cache::with_bucket;
 
 /// The source of a copy.
@@ -80,12 +80,6 @@ fn changes_object(headers: &http::HeaderMap) -> bool {
         metadata::REDIRECT,
     ];
     headers.keys().any(|name| names.contains(&name.as_str()))
-}
-
-/// The destination's precondition. The library does not parse these headers for a copy.
-fn target_condition(headers: &http::HeaderMap) -> Condition {
-    let tag = |name| Some(headers.get(name)?.to_str().ok()?.trim_matches('"').to_owned());
-    Condition { matches: tag("if-match"), none_matches: tag("if-none-match"), ..Condition::default() }
 }
 
 /// Stores the concatenated contents as one object.
@@ -191,7 +185,7 @@ pub async fn object(
         }
     };
     let sums = about.fields.clone();
-    let condition = target_condition(&request.headers);
+    let condition = object::condition(&request.headers, "")?;
     let put = with_bucket!(session, &name, bucket => async {
         let done = store(&bucket, &key, &condition, contents.clone(), about.clone()).await?;
         Ok((done, bucket.open(&key, None, Span::Nothing).await?))

@@ -1,6 +1,7 @@
 //! Storing and reading objects.
 
 use client::PlanSource;
+use front::Conditions;
 use futures::StreamExt;
 use proto::buckets::{ObjectOpened, Span};
 use proto::namespace::Done;
@@ -25,13 +26,12 @@ use crate::session_cache::with_bucket;
 /// All bytes of an object.
 const ALL: Span = Span::Range(0, u64::MAX);
 
-/// The precondition of a write.
-pub fn condition(matches: Option<&ETagCondition>, none_matches: Option<&ETagCondition>) -> Condition {
-    let text = |condition: &ETagCondition| match condition {
-        ETagCondition::Any => "*".to_owned(),
-        ETagCondition::ETag(tag) => tag.value().to_owned(),
-    };
-    Condition { matches: matches.map(text), none_matches: none_matches.map(text), ..Condition::default() }
+/// The precondition of a write, from the headers whose names follow `prefix`.
+pub fn condition(headers: &http::HeaderMap, prefix: &str) -> S3Result<Condition> {
+    let [matches, none_matches] = Conditions::with_prefix(headers, prefix)
+        .single_etags()
+        .ok_or_else(|| s3_error!(NotImplemented, "the condition of a write takes one ETag, not a list"))?;
+    Ok(Condition { matches, none_matches, ..Condition::default() })
 }
 
 pub async fn put(
@@ -40,6 +40,7 @@ pub async fn put(
 ) -> S3Result<S3Response<PutObjectOutput>> {
     let session = app.session(&request)?;
     let (name, key) = (bucket_name(&request.input.bucket)?, convert::key(&request.input.key)?);
+    let condition = condition(&request.headers, "")?;
     let mut about: Details = details_of!(request);
     let length = request.input.content_length;
     if length.is_some_and(|length| length as u64 > PART_SIZE_MAX) {
@@ -57,7 +58,6 @@ pub async fn put(
     about.fields.extend(received.fields());
     let input = &request.input;
     let fields = about.fields.clone();
-    let condition = condition(input.if_match.as_ref(), input.if_none_match.as_ref());
     let op = match input.write_offset_bytes {
         Some(_) if cipher.is_some() => {
             return Err(s3_error!(NotImplemented, "appends cannot use a separate encryption key"));

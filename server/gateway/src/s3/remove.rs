@@ -65,7 +65,7 @@ pub async fn one(
     let session = app.session(&request)?;
     let input = &request.input;
     let (name, version) = (bucket_name(&input.bucket)?, convert::wanted(input.version_id.as_ref())?);
-    let tag = object::condition(input.if_match.as_ref(), None).matches;
+    let tag = object::condition(&request.headers, "")?.matches;
     let modified = input.if_match_last_modified_time.as_ref();
     let what = (&input.bucket[..], &input.key[..], input.version_id.as_ref());
     let bypass = app.bypass(&request, input.bypass_governance_retention, (&session, what)).await?;

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use front::percent::decode_path;
 use http::{HeaderMap, Method, Uri};
-use proto::objects::{Condition, ObjectOp};
+use proto::objects::ObjectOp;
 use s3s::route::S3Route;
 use s3s::{Body, S3Request, S3Response, S3Result, s3_error};
 
@@ -15,7 +15,7 @@ use super::error::to_s3_error;
 use super::gate::{AccessRequest, RequestAuth};
 use super::request_context::RequestContext;
 use super::signer::Signer;
-use super::{convert, guard};
+use super::{convert, guard, object};
 
 #[async_trait]
 impl S3Route for AppState {
@@ -59,15 +59,11 @@ impl S3Route for AppState {
         if !Arc::ptr_eq(&from, &session) {
             return Err(s3_error!(AccessDenied, "you have access to only one of the two keys"));
         }
-        let condition = |matches, none_matches| {
-            let tag = |name| text(name).map(|tag| tag.trim_matches('"').to_owned());
-            Condition { matches: tag(matches), none_matches: tag(none_matches), ..Condition::default() }
-        };
         let op = ObjectOp::Rename {
             source: convert::key(&source)?,
-            condition: condition("x-amz-rename-source-if-match", "x-amz-rename-source-if-none-match"),
+            condition: object::condition(headers, "x-amz-rename-source-")?,
             target: convert::key(&target)?,
-            replace: condition("if-match", "if-none-match"),
+            replace: object::condition(headers, "")?,
         };
         session.apply(&bucket_name(&bucket)?, &op).await.map_err(to_s3_error)?;
         Ok(S3Response::new(Body::empty()))
