@@ -79,6 +79,7 @@ def test_downloads_support_ranges_conditions_and_versions(ann):
     expect(ann.get("/film.bin", if_none_match=tag), 304)
     expect(ann.put("/film.bin", b"new", if_match='"other"'), 412, "changed")
     expect(ann.put("/film.bin", b"new", if_none_match="*"), 409, "exists")
+    expect(ann.put("/film.bin", b"new", content_range="bytes 5-7/3000000"), 400, "invalid")
     expect(ann.put("/film.bin", b"new", if_match=tag), 200)
     changed = ann.get("/film.bin", range="bytes=1-", if_range=tag)
     assert (changed.status, changed.body) == (200, b"new")

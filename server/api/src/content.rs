@@ -211,6 +211,10 @@ pub async fn write(
     headers: HeaderMap,
     body: Body,
 ) -> Result<Json<Entry>> {
+    // Otherwise the part would replace the whole file (RFC 9110, section 14.5).
+    if headers.contains_key(header::CONTENT_RANGE) {
+        return Err(Problem::invalid("this takes the whole file: to send it in parts, use /uploads"));
+    }
     let (space, path) = visitor.find(target.ns.as_deref(), Some(&target.path)).await?;
     let existing = space.namespace.look_for(&path).await?;
     check_conditions(&headers, &path, existing.as_ref())?;
