@@ -81,8 +81,9 @@ def test_the_web_api_and_s3_work_behind_nginx(private_network, cluster, sandbox,
     gateway = Gateway(f"https://{S3}", create_key(cluster.user("bob")), certificate.authority)
     s3 = gateway.client()
     bucket, key = new_bucket(s3), "a//b/./c %2F+ü"
-    s3.put_object(Bucket=bucket, Key=key, Body=LARGE, Metadata={"with_underscore": "kept"})
+    metadata = {"with_underscore": "kept", "with.dot": "kept"}
+    s3.put_object(Bucket=bucket, Key=key, Body=LARGE, Metadata=metadata)
     assert (all_keys(s3, bucket), read(s3, bucket, key)) == ([key], LARGE), "a signed path arrives unchanged"
-    assert s3.head_object(Bucket=bucket, Key=key)["Metadata"] == {"with_underscore": "kept"}, "and so do headers"
+    assert s3.head_object(Bucket=bucket, Key=key)["Metadata"] == metadata, "and so do headers"
     link = s3.generate_presigned_url("get_object", {"Bucket": bucket, "Key": key})
     assert gateway.fetch(link).body == LARGE, "a presigned URL works"
