@@ -38,3 +38,15 @@ def test_the_desktop_client_offers_what_it_can_do(cluster, desktop):
     libraries = " ".join(desktop.json("version", "--licenses")["libraries"])
     assert "quinn" in libraries, "it lists its libraries"
     assert "rocksdb" not in libraries, "RocksDB is not among them"
+
+
+def test_completions_and_man_pages_fit_the_desktop_client(desktop, sandbox, work):
+    (work / "cloudsync").symlink_to(binary("cloudsync-desktop"))
+    for name, program in [("cloudsync-desktop", desktop), ("cloudsync", sandbox.program(work / "cloudsync"))]:
+        (work / "script").write_text(program("completions", "bash").text)
+        ask = f'. ./script; set -- $(complete -p {name}); COMP_WORDS=({name} "") COMP_CWORD=1; "${{@: -2:1}}" {name} ""'
+        offered = sandbox.run("bash", "-c", f'{ask}; echo "${{COMPREPLY[@]}}"').text.split()
+        assert ("sync" in offered, "admin" in offered) == (True, False), f"{name} completes the commands that it has"
+    desktop("man", "pages")
+    assert (work / "pages/cloudsync-sync.1").exists(), "its commands have man pages"
+    assert not list(work.glob("pages/*admin*")), "and the server's have none"

@@ -67,8 +67,8 @@ async fn dispatch(invocation: &Invocation, command: Command) -> exit::Result<Out
         }
         Command::Du { quick, path, read } => files::du(&reader(read).await?, &path.path, quick).await?,
         Command::Login(request) => people::login(env, global, request).await?,
-        Command::Completions { shell } => manual::completions(program.grammar(), shell)?,
-        Command::Man { dir } => manual::pages(env, program.grammar(), &dir)?,
+        Command::Completions { shell } => manual::completions(program.offered(), program.name(), shell)?,
+        Command::Man { dir } => manual::pages(env, program.offered(), &dir)?,
         Command::Version { licenses } => version(licenses.then_some(program.licences)),
         // Export downloads files, so it needs the same cleanup as `get`.
         command @ Command::Export { .. } => {

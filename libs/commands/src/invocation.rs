@@ -1,5 +1,6 @@
 //! Which program runs a command, what the command has to work with, and what its session adds to the outcome.
 
+use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
@@ -15,6 +16,7 @@ use crate::session::Session;
 /// The commands that only the full program has, by name.
 const SERVER_COMMANDS: [&str; 12] =
     ["up", "node", "edge", "init", "join", "renew", "dev", "top", "doctor", "extract", "support", "admin"];
+const DESKTOP: &str = "cloudsync-desktop";
 
 /// What tells the full program from the desktop client.
 #[derive(Clone, Copy, Debug)]
@@ -32,6 +34,25 @@ impl Program {
             true => command.hide(true),
             false => command,
         })
+    }
+
+    /// Its arguments for completions and man pages, whose generators would include hidden commands.
+    pub(crate) fn offered(self) -> clap::Command {
+        let all = Cli::command();
+        let offered = all.get_subcommands().filter(|command| !self.lacks(command.get_name()));
+        clap::Command::new("cloudsync")
+            .version(env!("CARGO_PKG_VERSION"))
+            .about(all.get_about().cloned().unwrap_or_default())
+            .after_help(all.get_after_help().cloned().unwrap_or_default())
+            .subcommand_required(true)
+            .args(all.get_arguments().cloned())
+            .subcommands(offered.cloned())
+    }
+
+    /// The name that a shell knows it by. The desktop client may be installed under either name.
+    pub(crate) fn name(self) -> &'static str {
+        let is_desktop = std::env::args_os().next().is_some_and(|path| Path::new(&path).ends_with(DESKTOP));
+        if is_desktop { DESKTOP } else { "cloudsync" }
     }
 
     /// Refuses a command that it lacks, whether or not the other arguments are valid.

@@ -11,9 +11,9 @@ use types::{Error, Result, counted};
 use crate::output::{Outcome, write_out};
 
 /// Prints shell completions.
-pub fn completions(mut command: Command, shell: Shell) -> Result<Outcome> {
+pub fn completions(mut command: Command, name: &str, shell: Shell) -> Result<Outcome> {
     let mut script = Vec::new();
-    clap_complete::generate(shell, &mut command, "cloudsync", &mut script);
+    clap_complete::generate(shell, &mut command, name, &mut script);
     write_out(&script)?;
     Ok(Outcome::ok("", Value::Null))
 }
