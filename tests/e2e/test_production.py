@@ -93,3 +93,7 @@ def test_the_guide_leads_from_the_package_to_a_restore(private_network, sandbox,
     assert "all can be read" in follow(machines, 5, 5), "the restored cluster has every file"
     assert machines[1]("systemctl stop cloudsync"), "the first machine stops"
     assert eventually(lambda: browse(2, "/api/v1/content?path=/film")).stdout == content, "the others serve the file"
+
+    machines[1]("chown -R root: /var/lib/cloudsync/store")
+    refused = machines[1].refusal("runuser -u cloudsync -- cloudsync node --config /etc/cloudsync/node.toml")
+    assert "chown -R USER: /var/lib/cloudsync /srv/disk1" in refused, "files that root has left are explained"

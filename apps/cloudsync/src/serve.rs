@@ -177,8 +177,11 @@ async fn start(env: &Env, platform: RealPlatform, config: NodeConfig, mut stop: 
              with `ulimit -Hn {wanted}`, or LimitNOFILE in its systemd unit"
         );
     }
+    let directories = [std::slice::from_ref(&config.data), &config.disks].concat();
     tokio::select! {
-        node = Node::start(env.clone(), Arc::new(platform), config) => node,
+        node = Node::start(env.clone(), Arc::new(platform), config) => {
+            node.map_err(|error| with_ownership_hint(env, error, &directories))
+        }
         () = stop.requested() => {
             info!("stopped by a signal during startup");
             env::process::exit_now(0)
@@ -271,9 +274,9 @@ pub async fn init(env: &Env, path: &Path) -> Result<Outcome> {
     let admin = config.data.join(ADMIN_FILE).display().to_string();
     node::init(env, &RealPlatform(env.clone()), &config)?;
     let mut text = format!(
-        "the cluster is created; start its first node with\n  cloudsync node --config {}\nand administer it with\n  \
+        "the cluster is created; start its first node with\n  {}\nand administer it with\n  \
          export CLOUDSYNC_CREDENTIALS={admin}",
-        path.display()
+        start_command(env, path)
     );
     let (profile, disk_count) = (config.cluster.profile, config.disks.len());
     if disk_count < profile.n() {
@@ -291,10 +294,7 @@ pub async fn init(env: &Env, path: &Path) -> Result<Outcome> {
 pub async fn join(env: &Env, path: &Path, token: &str) -> Result<Outcome> {
     let (config, token) = (load_new(env, path)?, JoinToken::parse(token)?);
     let node = node::join(env, &RealPlatform(env.clone()), &config, &token).await?;
-    let text = format!(
-        "this is node {node} of the cluster; start it with\n  cloudsync node --config {}",
-        path.display()
-    );
+    let text = format!("this is node {node} of the cluster; start it with\n  {}", start_command(env, path));
     Ok(Outcome::ok(text, json!({ "node": node.0 })))
 }
 
@@ -302,11 +302,32 @@ pub async fn join(env: &Env, path: &Path, token: &str) -> Result<Outcome> {
 pub async fn renew(env: &Env, path: &Path, token: Option<&str>) -> Result<Outcome> {
     let token = token.map(JoinToken::parse).transpose()?;
     let node = node::renew(env, &RealPlatform(env.clone()), &load(env, path)?, token.as_ref()).await?;
-    let text = format!(
-        "node {node} has a new certificate; start it with\n  cloudsync node --config {}",
-        path.display()
-    );
+    let text = format!("node {node} has a new certificate; start it with\n  {}", start_command(env, path));
     Ok(Outcome::ok(text, json!({ "node": node.0 })))
+}
+
+/// The package's node must run as its own user, which only the service ensures.
+fn start_command(env: &Env, config: &Path) -> String {
+    let has_service = env.disk.exists(Path::new("/usr/lib/systemd/system/cloudsync.service"));
+    match has_service && config == Path::new("/etc/cloudsync/node.toml") {
+        true => "systemctl enable --now cloudsync".to_owned(),
+        false => format!("cloudsync node --config {}", config.display()),
+    }
+}
+
+/// Says how to recover from files that a run as root has left behind.
+fn with_ownership_hint(env: &Env, error: Error, directories: &[PathBuf]) -> Error {
+    let entries = |directory: &PathBuf| {
+        let names = env.disk.read_dir(directory).unwrap_or_default();
+        Vec::from_iter(names.into_iter().filter(|name| name != "lost+found").map(|name| directory.join(name)))
+    };
+    let top = Vec::from_iter(directories.iter().flat_map(entries));
+    let below = Vec::from_iter(top.iter().flat_map(entries));
+    let is_foreign = |path: &&PathBuf| env.disk.metadata(path).is_ok_and(|found| !found.is_own);
+    let Some(foreign) = top.iter().chain(&below).find(is_foreign) else { return error };
+    let directories = Vec::from_iter(directories.iter().map(|path| path.display().to_string())).join(" ");
+    let hint = format!("run the node as its owner, or change that with `chown -R USER: {directories}`");
+    Error::new(error.kind(), format!("{error}; {} belongs to another user: {hint}", foreign.display()))
 }
 
 /// Loads a new node's configuration. An empty one is `Invalid`, because the default data path would be a surprise.
