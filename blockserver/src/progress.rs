@@ -68,7 +68,9 @@ impl Progress {
     pub(crate) fn plan(&self, now: Instant, to_backfill: &[Task], others: &[Task]) {
         let mut all = self.all();
         let mut held: BTreeMap<DiskId, BTreeSet<(PgId, u8)>> = BTreeMap::new();
-        for task in to_backfill.iter().chain(others) {
+        // An idle node plans again and again, with thousands of slots.
+        let is_needed = all.values().any(|repair| !repair.unrepaired.is_empty());
+        for task in to_backfill.iter().chain(others).take_while(|_| is_needed) {
             held.entry(task.disk).or_default().insert((task.pg, task.slot));
         }
         for task in to_backfill {

@@ -20,12 +20,12 @@ impl Request {
 impl Reply {
     /// Encodes `answer` as a reply with a raw body.
     fn of<Q: Call>(answer: &Q::Answer, body: Bytes) -> Self {
-        Self { header: proto::encode(answer), body }
+        Self { header: Q::encode_answer(answer), body }
     }
 
     /// Decodes the response to a request of type `Q`; `Invalid` if it is malformed.
     pub fn answer<Q: Call>(&self) -> Result<Q::Answer> {
-        proto::decode(&self.header)
+        Q::decode_answer(&self.header)
     }
 }
 

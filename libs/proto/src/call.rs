@@ -17,6 +17,42 @@ pub trait Call: Serialize + DeserializeOwned + Send + Sync + 'static {
     const METHOD: Method;
     /// The response type on success.
     type Answer: Serialize + DeserializeOwned + Send + 'static;
+
+    /// Encodes a response.
+    fn encode_answer(answer: &Self::Answer) -> bytes::Bytes {
+        crate::encode(answer)
+    }
+
+    /// Decodes a response; `Invalid` if it is malformed.
+    fn decode_answer(bytes: &[u8]) -> types::Result<Self::Answer> {
+        crate::decode(bytes)
+    }
+}
+
+/// Builds the [`Call`]s whose response holds the cluster map. Every command fetches one, so its codec is compiled here,
+/// where the everyday build optimises it, instead of in each caller (decision 0003).
+macro_rules! map_calls {
+    ($($method_name:ident => $response:ty;)*) => {$(
+        impl Call for cluster::$method_name {
+            const METHOD: Method = Method::$method_name;
+            type Answer = $response;
+
+            #[inline(never)]
+            fn encode_answer(answer: &$response) -> bytes::Bytes {
+                crate::encode(answer)
+            }
+
+            #[inline(never)]
+            fn decode_answer(bytes: &[u8]) -> types::Result<$response> {
+                crate::decode(bytes)
+            }
+        }
+    )*};
+}
+
+map_calls! {
+    FetchMap => cluster::MapFetched;
+    FetchStatus => cluster::ClusterStatus;
 }
 
 /// Builds [`Method`] and one [`Call`] per line: `Verb = number, who answers: request => response`.
@@ -50,10 +86,10 @@ macro_rules! calls {
 
 calls! {
     /// An RPC method. Its number is the frame's `method` and is never reused.
-    FetchMap = 1, None => cluster::FetchMap => cluster::MapFetched;
+    FetchMap = 1, None;
     Heartbeat = 2, META => cluster::Heartbeat => cluster::HeartbeatSeen;
     Join = 3, META => cluster::Join => cluster::Joined;
-    FetchStatus = 4, META => cluster::FetchStatus => cluster::ClusterStatus;
+    FetchStatus = 4, META;
     CreateToken = 5, META => certificates::CreateToken => certificates::TokenCreated;
     CreateNamespace = 6, META => catalog::CreateNamespace => catalog::NamespaceFound;
     FindNamespace = 7, META => catalog::FindNamespace => catalog::NamespaceFound;
