@@ -44,7 +44,6 @@ core() {
     } &
     step features tools/features.sh
     step build cargo build --locked --quiet --workspace --bins
-    wait
     end_to_end end-to-end 'not (slow or alone or release or acceptance)' "$WORKERS" &
     step tidy cargo xtask tidy
     # Compilers yield to the running clusters.

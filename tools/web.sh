@@ -57,12 +57,23 @@ builds() {
     touch $stamp
 }
 
-checks() {
+lints() {
     local code=0
     npx prettier --check --log-level warn . || { say "to format: tools/web.sh run npm run format"; code=1; }
     # Lints need the types generated from the OpenAPI document.
     npm run --silent types || code=1
     npx eslint --max-warnings 0 . || code=1
+    return "$code"
+}
+
+# Like cargo, it does not lint the same files twice.
+checks() {
+    local code=0 passed=$cache/web-lints inputs
+    inputs=$(find . ../../server/api/openapi.json ../../tools/web.sh \( -name node_modules -o -name dist \) -prune \
+        -o -type f -not -name schema.ts -print0 | sort -z | xargs -0 sha256sum | sha256sum)
+    if [ "$inputs" != "$(cat "$passed" 2>/dev/null)" ]; then
+        lints && mkdir -p "$cache" && echo "$inputs" >"$passed" || code=1
+    fi
     npx vitest run src/ || code=1
     return "$code"
 }
