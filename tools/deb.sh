@@ -6,7 +6,10 @@ cd "$(dirname "$0")/.."
 
 command -v dpkg-shlibdeps >/dev/null || { echo "dpkg-shlibdeps is missing: apt-get install dpkg-dev" >&2; exit 1; }
 bin=$(PROFILE=release tools/binary.sh)
-version=$(sed -n 's/^version = "\(.*\)"$/\1/p' Cargo.toml | head -1)
+# Fixed timestamps make the package reproducible.
+export SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct 2>/dev/null || echo 0)}
+# With the commit's time, apt takes any later build for an upgrade.
+version=$(sed -n 's/^version = "\(.*\)"$/\1/p' Cargo.toml | head -1)+$(date -ud "@$SOURCE_DATE_EPOCH" +%Y%m%d.%H%M%S)
 architecture=$(dpkg --print-architecture)
 dir=${DEB_DIR:-dist}
 root=$(mktemp -d)
@@ -28,7 +31,9 @@ put deploy/debian/node.toml etc/cloudsync/node.toml
 put deploy/container/start.sh usr/lib/cloudsync/start-container 0755
 put deploy/debian/lintian-overrides usr/share/lintian/overrides/cloudsync
 put deploy/debian/copyright usr/share/doc/cloudsync/copyright
-while read -r page; do put "$page" "usr/share/doc/cloudsync/$page"; done < <(find ./*.md docs -name '*.md' -o -name '*.png' -o -name '*.webp')
+find ./*.md docs bench/README.md client/examples deploy/{grafana,prometheus} -type f | while read -r page; do
+    put "$page" "usr/share/doc/cloudsync/$page"
+done
 "$bin" man "$root/man" >&2
 gzip -9n "$root"/man/*
 for page in "$root"/man/*; do put "$page" "usr/share/man/man1/$(basename "$page")"; done
@@ -37,8 +42,6 @@ complete() { "$bin" completions "$1" >"$root/$1" && put "$root/$1" "usr/share/$2
 complete bash bash-completion/completions/cloudsync
 complete zsh zsh/vendor-completions/_cloudsync
 complete fish fish/vendor_completions.d/cloudsync.fish
-# Fixed timestamps make the package reproducible.
-export SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct 2>/dev/null || echo 0)}
 cargo xtask licences --texts | gzip -9n >"$doc/licences.gz"
 gzip -9n >"$doc/changelog.gz" <<CHANGES
 cloudsync ($version) unstable; urgency=medium
