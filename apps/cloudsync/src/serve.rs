@@ -327,7 +327,8 @@ fn with_ownership_hint(env: &Env, error: Error, directories: &[PathBuf]) -> Erro
     let Some(foreign) = top.iter().chain(&below).find(is_foreign) else { return error };
     let directories = Vec::from_iter(directories.iter().map(|path| path.display().to_string())).join(" ");
     let hint = format!("run the node as its owner, or change that with `chown -R USER: {directories}`");
-    Error::new(error.kind(), format!("{error}; {} belongs to another user: {hint}", foreign.display()))
+    let text = format!("{}; {} belongs to another user: {hint}", error.message(), foreign.display());
+    Error::new(error.kind(), text)
 }
 
 /// Loads a new node's configuration. An empty one is `Invalid`, because the default data path would be a surprise.
