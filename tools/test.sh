@@ -23,7 +23,8 @@ target=${CARGO_TARGET_DIR:-$PWD/target}
 step() {
     local name=$1 verdict=ok TIMEFORMAT='%0R %0U %0S' wall user system
     shift
-    { time timeout "$HANG_SECONDS" "$@" >"$logs/$name.log" 2>&1 </dev/null; } 2>"$logs/$name.time" || verdict=failed
+    # In a subshell, or the time would include any other step that ends meanwhile.
+    (time timeout "$HANG_SECONDS" "$@" >"$logs/$name.log" 2>&1 </dev/null) 2>"$logs/$name.time" || verdict=failed
     read -r wall user system <"$logs/$name.time"
     printf '%-14s %4d s  %4d s of CPU  %s\n' "$name" "$wall" $((user + system)) "$verdict" >>"$logs/times"
     { flock 9 && echo "== $name" && cat "$logs/$name.log"; } 9>"$logs/lock"
