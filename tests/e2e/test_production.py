@@ -21,7 +21,7 @@ NAME = "files.example.org"
 
 
 def new_machine(sandbox, number):
-    """A shell on a private copy of this system. All machines share the working directory, and so the token."""
+    """A shell on a private copy of this system. All machines share the working directory."""
     host = Host(sandbox, f"machine{number}")
     host.join_bridge("lan", f"10.0.0.{number}", gateway="10.0.0.254")
     init = (
@@ -58,7 +58,10 @@ def follow(machines, first, last):
     blocks = re.findall(r"<!-- machines: ([\d ]+) -->\n```sh\n(.*?)```", text, re.DOTALL)
     assert len(blocks) == text.count("```sh") > 0, "every command says where it runs"
     for numbers, commands in blocks:
+        token = machines[1]("cat token").stdout if "cat token" in commands else None
         for number in map(int, numbers.split()):
+            if token:
+                machines[number]("cat >token", stdin=token)  # The reader copies it to each machine.
             done = machines[number](commands)
             for export in re.findall("^export (.*)", commands, re.MULTILINE):
                 machines[number] = machines[number].with_env(**dict([export.split("=")]))
