@@ -1,8 +1,9 @@
 import createClient, { type FetchOptions, type FetchResponse } from 'openapi-fetch';
+import { BASE } from '../places/base';
 import { offline, parseProblem } from './problem';
 import type { paths } from './schema';
 
-export const API = '/api/v1';
+export const API = `${BASE}/api/v1`;
 
 type Query = Record<string, string | number | boolean | readonly string[] | undefined>;
 
@@ -27,7 +28,7 @@ export async function send(request: Request): Promise<Response> {
 
 /** The documented paths without their prefix, since a shared link has a different one. */
 type Paths = {
-  [Path in keyof paths as Path extends `${typeof API}${infer Rest}` ? Rest : never]: paths[Path];
+  [Path in keyof paths as Path extends `/api/v1${infer Rest}` ? Rest : never]: paths[Path];
 };
 type Method = 'get' | 'put' | 'post' | 'delete';
 type PathWith<M extends Method> = {

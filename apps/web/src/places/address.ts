@@ -1,3 +1,4 @@
+import { BASE } from './base';
 import { withPath, HOME, isSame, namesOf, type Place } from './place';
 import { NO_TERMS, readTerms, writeTerms, type Terms } from './terms';
 
@@ -48,9 +49,9 @@ export function addressOf(view: View): string {
     case 'trash':
       return join(view.place.ns === undefined ? ['trash'] : ['trash', view.place.ns]);
     case 'nothing':
-      return '/';
+      return join([]);
     default:
-      return `/${view.view}`;
+      return join([view.view]);
   }
 }
 
@@ -62,7 +63,7 @@ function addressOfPlace(place: Place): string[] {
 
 /** Parses a URL into a view. `query` includes the leading `?`. */
 export function viewOf(pathname: string, query = ''): View {
-  const names = split(pathname);
+  const names = split(`${pathname}/`.startsWith(`${BASE}/`) ? pathname.slice(BASE.length) : pathname);
   if (names === null) return { view: 'nothing' };
   const [start, first, ...rest] = names;
   const place = placeOf(names);
@@ -112,7 +113,7 @@ function placeOf([start, first, ...rest]: string[]): Place | undefined {
 }
 
 function join(names: string[]): string {
-  return `/${names.map(encodeURIComponent).join('/')}`;
+  return `${BASE}/${names.map(encodeURIComponent).join('/')}`;
 }
 
 /** `null` if this app could not have produced the URL. */

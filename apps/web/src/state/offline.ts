@@ -1,10 +1,12 @@
 /** Access to the caches of the service worker (`offline/worker.ts`), which needs localhost or HTTPS. */
+import { BASE } from '../places/base';
+
 const isSupported = 'serviceWorker' in navigator && 'caches' in window;
 
 export function registerServiceWorker() {
   if (!isSupported || import.meta.env.DEV) return;
   // If registration fails, the app still works online.
-  navigator.serviceWorker.register('/worker.js').catch(() => undefined);
+  navigator.serviceWorker.register(`${BASE}/worker.js`).catch(() => undefined);
 }
 
 /** Clears cached responses, so that the next user cannot see them. */

@@ -1,4 +1,5 @@
 import { useEffect } from 'react';
+import { BASE } from '../../places/base';
 import { useSession } from '../../state/session';
 import { Name } from '../../ui/Name';
 import { t } from '../../words/words';
@@ -35,7 +36,7 @@ export function AccountView() {
       <Devices />
       <Keys />
       <p className="account-foot soft">
-        <a href="/licences.txt">{t('Third-party licences')}</a>
+        <a href={`${BASE}/licences.txt`}>{t('Third-party licences')}</a>
       </p>
     </div>
   );

@@ -1,4 +1,5 @@
 import { useState } from 'react';
+import { BASE } from '../../places/base';
 import type { NewKey } from '../../api/schema';
 import { Button } from '../../ui/Button';
 import { Dialog } from '../../ui/Dialog';
@@ -48,7 +49,7 @@ export function NewTokenDetails({ token, onClose }: { token: string; onClose: ()
   return (
     <SecretDialog title={t('Your new token')} onClose={onClose}>
       <Copyable label={t('Token')} text={token} />
-      <Copyable label={t('Try it in your terminal')} text={curlLines(token, location.origin).join('\n')} />
+      <Copyable label={t('Try it in your terminal')} text={curlLines(token, location.origin + BASE).join('\n')} />
     </SecretDialog>
   );
 }

@@ -1,4 +1,5 @@
 import { useMutation } from '@tanstack/react-query';
+import { BASE } from '../../places/base';
 import { changeAccount } from '../../api/administration';
 import type { AccountLine } from '../../api/schema';
 import { quoted } from '../../text/text';
@@ -17,7 +18,7 @@ export function Reset({ account: { login }, onClose }: { account: AccountLine; o
   });
   const who = quoted(login);
   if (reset.data?.password) {
-    const url = `${location.origin}/join#${login}:${reset.data.password}`;
+    const url = `${location.origin}${BASE}/join#${login}:${reset.data.password}`;
     return (
       <Dialog title={t('{who} can sign in again', { who })} onClose={onClose}>
         <FirstPassword url={url} password={reset.data.password} onClose={onClose} />

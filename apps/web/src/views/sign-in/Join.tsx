@@ -1,5 +1,6 @@
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
+import { BASE } from '../../places/base';
 import { changePassword, signIn } from '../../api/account';
 import { Problem } from '../../api/problem';
 import { goTo } from '../../places/router';
@@ -34,7 +35,7 @@ export function Join() {
     return (
       <ClosedGate title={t('This link is incomplete')}>
         <p>{t('Open the full invitation link, including everything after the #.')}</p>
-        <a href="/">{t('Sign in with your own password')}</a>
+        <a href={`${BASE}/`}>{t('Sign in with your own password')}</a>
       </ClosedGate>
     );
   }
@@ -51,7 +52,7 @@ export function Join() {
         isUsed && (
           <p role="alert">
             {t('This invitation has already been used.')}{' '}
-            <a href="/">{t('Sign in with your own password')}</a>
+            <a href={`${BASE}/`}>{t('Sign in with your own password')}</a>
           </p>
         )
       }
