@@ -5,7 +5,7 @@
 
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -13,6 +13,7 @@ use bytes::Bytes;
 use env::task::JoinHandle;
 use env::time;
 use http::{HeaderMap, Request, Response};
+use http_body_util::BodyExt;
 use http_body_util::combinators::UnsyncBoxBody;
 use hyper::body::Incoming;
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
@@ -26,9 +27,11 @@ use types::limits::{GATEWAY_HEAD_SIZE_MAX, GATEWAY_STOP_TIMEOUT};
 
 use crate::http_certificate::HttpCertificate;
 use crate::limits::{
-    ACCEPT_PAUSE, GATEWAY_CONNECTION_COUNT_MAX, GATEWAY_HEAD_TIMEOUT, SILENT_CONNECTION_GRACE,
+    ACCEPT_PAUSE, GATEWAY_CONNECTION_COUNT_MAX, GATEWAY_HEAD_TIMEOUT, GATEWAY_IDLE_TIMEOUT,
+    SILENT_CONNECTION_GRACE,
 };
 use crate::server::bind_error;
+use crate::stall::StallGuard;
 
 /// A response body.
 pub type HttpBody = UnsyncBoxBody<Bytes, Box<dyn std::error::Error + Send + Sync>>;
@@ -216,6 +219,7 @@ impl Port {
     async fn connection(&self, socket: TcpStream, address: SocketAddr, may_stay: Arc<Notify>) {
         // Fails only on a broken socket, which its next use reports.
         let _ = socket.set_nodelay(true);
+        let socket = StallGuard::new(socket);
         let peer = HttpPeer { address, is_secure: self.tls.is_some() };
         match &self.tls {
             None => self.serve(socket, peer, may_stay).await,
@@ -235,12 +239,18 @@ impl Port {
     ) {
         let (service, HttpLimits { head_size_max, keeps_connections, .. }) =
             (self.service.clone(), self.limits);
+        let usage = Arc::new(Usage::default());
+        let weak_usage = Arc::downgrade(&usage);
         let answer = hyper::service::service_fn(move |request: Request<Incoming>| {
             if keeps_connections {
                 may_stay.notify_one();
             }
-            let service = service.clone();
-            async move { service.answer(peer, request).await.ok_or(NoResponse) }
+            let (service, usage) = (service.clone(), weak_usage.upgrade());
+            usage.iter().for_each(|usage| usage.was_used.store(true, Ordering::Relaxed));
+            async move {
+                let response = service.answer(peer, request).await.ok_or(NoResponse)?;
+                Ok::<_, NoResponse>(response.map(|body| holding(usage, body)))
+            }
         });
         let mut http = auto::Builder::new(TokioExecutor::new());
         http.http1()
@@ -255,10 +265,39 @@ impl Port {
         tokio::select! {
             _ = connection.as_mut() => return,
             _ = is_stopping.wait_for(|stop| *stop) => {}
+            () = usage.idle() => {}
         }
         connection.as_mut().graceful_shutdown();
         let _ = connection.await;
     }
+}
+
+/// The requests of a connection. Each one in progress holds a reference.
+#[derive(Default)]
+struct Usage {
+    was_used: AtomicBool,
+}
+
+impl Usage {
+    /// Completes after a whole period without a request.
+    async fn idle(self: &Arc<Self>) {
+        loop {
+            time::sleep(GATEWAY_IDLE_TIMEOUT).await;
+            let is_in_use = Arc::strong_count(self) > 1;
+            if !self.was_used.swap(is_in_use, Ordering::Relaxed) && !is_in_use {
+                return;
+            }
+        }
+    }
+}
+
+/// A request is in progress until the body of its response is dropped.
+fn holding(usage: Option<Arc<Usage>>, body: HttpBody) -> HttpBody {
+    let hold = move |error| {
+        let _ = &usage;
+        error
+    };
+    body.map_err(hold).boxed_unsync()
 }
 
 /// Ends a connection.
@@ -274,81 +313,4 @@ impl std::fmt::Display for NoResponse {
 impl std::error::Error for NoResponse {}
 
 #[cfg(test)]
-mod tests {
-    use http_body_util::{BodyExt, Full};
-    use tokio::io::{AsyncReadExt, AsyncWriteExt};
-
-    use super::*;
-
-    struct Echo;
-
-    #[async_trait]
-    impl HttpService for Echo {
-        async fn answer(&self, from: HttpPeer, request: Request<Incoming>) -> Option<Response<HttpBody>> {
-            if request.uri().path() == "/none" {
-                return None;
-            }
-            let body = request.into_body().collect().await.ok()?.to_bytes();
-            let text = [&body[..], if from.is_secure { b" secure" } else { b" plain" }].concat();
-            Some(Response::new(Full::new(Bytes::from(text)).map_err(Into::into).boxed_unsync()))
-        }
-    }
-
-    async fn exchange(server: &HttpServer, request: &[u8]) -> String {
-        let mut socket = TcpStream::connect(server.address()).await.unwrap();
-        socket.write_all(request).await.unwrap();
-        let mut answer = Vec::new();
-        let _ = socket.read_to_end(&mut answer).await;
-        String::from_utf8(answer).unwrap()
-    }
-
-    async fn server() -> HttpServer {
-        HttpServer::start("127.0.0.1:0".parse().unwrap(), None, Arc::new(Echo)).await.unwrap()
-    }
-
-    #[tokio::test]
-    async fn requests_are_answered() {
-        let server = server().await;
-        let post = b"POST / HTTP/1.1\r\nhost: x\r\nconnection: close\r\ncontent-length: 2\r\n\r\nhi";
-        assert!(exchange(&server, post).await.ends_with("\r\n\r\nhi plain"));
-        assert_eq!(exchange(&server, b"GET /none HTTP/1.1\r\nhost: x\r\n\r\n").await, "");
-    }
-
-    /// The clock is paused and advances when all tasks are idle.
-    #[tokio::test(start_paused = true)]
-    async fn idle_connections_are_closed() {
-        let server = server().await;
-        // The first two could still become HTTP/2, and the library waits for that without a timeout.
-        for start in ["", "P", "GET / HTTP/1.1\r\nhost:"] {
-            assert!(!exchange(&server, start.as_bytes()).await.contains("200"));
-        }
-    }
-
-    #[tokio::test]
-    async fn a_stopping_server_accepts_no_new_requests() {
-        let server = server().await;
-        server.stop().await;
-        assert!(TcpStream::connect(server.address()).await.is_err());
-    }
-
-    #[track_caller]
-    fn check_behind(from: &str, forwarded: &[&str], want: &str) {
-        let (proxies, address) =
-            (["10.0.0.2", "10.0.0.3"].map(|ip| ip.parse().unwrap()), from.parse().unwrap());
-        let line = |text: &&str| (http::HeaderName::from_static("x-forwarded-for"), text.parse().unwrap());
-        let mut headers = HeaderMap::new();
-        headers.extend(forwarded.iter().map(line));
-        let peer = HttpPeer { address: SocketAddr::new(address, 7), is_secure: false };
-        assert_eq!(peer.behind(&proxies, &headers).address.ip().to_string(), want, "{from} {forwarded:?}");
-    }
-
-    #[test]
-    fn trusted_proxies_identify_their_clients() {
-        check_behind("192.0.2.1", &["198.51.100.1"], "192.0.2.1");
-        check_behind("10.0.0.2", &["198.51.100.1"], "198.51.100.1");
-        check_behind("10.0.0.2", &["1.1.1.1, 198.51.100.1", "10.0.0.3"], "198.51.100.1");
-        check_behind("::ffff:10.0.0.2", &["[2001:db8::1]:4711"], "2001:db8::1");
-        check_behind("10.0.0.2", &["198.51.100.1, unknown"], "10.0.0.2");
-        check_behind("10.0.0.2", &[], "10.0.0.2");
-    }
-}
+mod tests;

@@ -31,6 +31,8 @@ mod quic;
 mod reroute;
 mod revocation_cache;
 mod server;
+mod stall;
+mod subnet;
 mod tcp;
 #[cfg(any(test, feature = "testing"))]
 pub mod testing;
@@ -72,8 +74,9 @@ pub use pki::{Authority, Credentials, KeyPair, Terms, Trust};
 pub use reroute::rerouted;
 pub use revocation_cache::{Guest, RevocationCache};
 pub use server::{Server, ServerConfig};
+pub use subnet::{Subnet, is_public};
 pub use upstream::Upstream;
-pub use web::{Reach, Web, WebClient};
+pub use web::{PublicOnly, Reach, Web, WebClient, look_up};
 
 /// The name under which the client library's public API was released.
 #[deprecated(note = "renamed to `ClientIdentity`")]

@@ -11,6 +11,10 @@ use types::limits::{
 pub const GATEWAY_CONNECTION_COUNT_MAX: usize = 4096;
 /// Timeout for receiving the request headers.
 pub const GATEWAY_HEAD_TIMEOUT: Duration = Duration::from_secs(30);
+/// An HTTP/2 connection is closed once it has carried no request for this long, or at most twice as long.
+pub const GATEWAY_IDLE_TIMEOUT: Duration = GATEWAY_HEAD_TIMEOUT;
+/// An HTTP connection on which no byte moves for this long is dropped. Players and pipes stop reading for minutes.
+pub const GATEWAY_STALL_TIMEOUT: Duration = Duration::from_secs(300);
 /// A proxy drops an idle connection before its server does, so that no request is sent on a closing
 /// connection.
 pub const UPSTREAM_IDLE_TIMEOUT: Duration = Duration::from_secs(20);
@@ -20,6 +24,8 @@ pub const REVOCATION_WAIT_MAX: Duration = Duration::from_secs(1);
 
 /// Maximum response size. The largest providers' key sets take a few dozen KiB.
 pub const WEB_ANSWER_SIZE_MAX: usize = MIB;
+/// How long the check of a new URL waits for its name. The request that asks for the check has a deadline too.
+pub const WEB_LOOKUP_TIMEOUT: Duration = Duration::from_secs(1);
 /// Retry delay when the web client has too many requests in flight.
 pub const WEB_RETRY_MS: u32 = 1_000;
 

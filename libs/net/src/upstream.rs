@@ -19,7 +19,7 @@ use types::limits::WEB_TIMEOUT;
 use types::{Error, Result};
 
 use crate::limits::UPSTREAM_IDLE_TIMEOUT;
-use crate::web::{Reach, WebClient, connect, host_and_port};
+use crate::web::{Reach, WebClient, connect, host_and_port, look_up};
 
 /// Forwards requests to one fixed server, whatever host they name.
 pub struct Upstream {
@@ -92,8 +92,8 @@ struct Connector(TlsConnector);
 
 impl Connector {
     async fn open(self, url: Uri) -> Result<Box<dyn Socket>> {
-        let (host, port, is_plain) = host_and_port(&url)?;
-        let stream = connect(&host, port, is_plain).await?;
+        let (host, _, is_plain) = host_and_port(&url)?;
+        let stream = connect(look_up(&url).await?, is_plain).await?;
         stream.set_nodelay(true)?;
         if is_plain {
             return Ok(Box::new(stream));

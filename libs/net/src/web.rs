@@ -29,7 +29,8 @@ use tokio_rustls::TlsConnector;
 use types::limits::{WEB_REQUEST_COUNT_MAX, WEB_TIMEOUT};
 use types::{Error, Result};
 
-use crate::limits::{WEB_ANSWER_SIZE_MAX, WEB_RETRY_MS};
+use crate::limits::{WEB_ANSWER_SIZE_MAX, WEB_LOOKUP_TIMEOUT, WEB_RETRY_MS};
+use crate::subnet::{Subnet, is_public};
 use crate::tls;
 
 /// An HTTP client: [`WebClient`] in production, a fake in tests.
@@ -37,7 +38,16 @@ use crate::tls;
 pub trait Web: fmt::Debug + Send + Sync + 'static {
     /// Sends a request and returns the response, whatever its status. `Unavailable` if there is none.
     async fn fetch(&self, request: Request<Vec<u8>>) -> Result<Response<Vec<u8>>>;
+
+    /// `Denied` if a [`PublicOnly`] request to this URL would be refused now. A name that does not resolve passes.
+    async fn check_public(&self, _url: &Uri) -> Result<()> {
+        Ok(())
+    }
 }
+
+/// Extension of a request whose URL a user has chosen. It reaches only the internet and the allowed networks.
+#[derive(Clone, Copy, Debug)]
+pub struct PublicOnly;
 
 /// The servers that may be contacted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,6 +62,8 @@ pub enum Reach {
 pub struct WebClient {
     pub(crate) tls: TlsConnector,
     reach: Reach,
+    /// Private networks that [`PublicOnly`] requests may reach.
+    allowed: Vec<Subnet>,
     slots: Semaphore,
     /// Per request, from DNS lookup to the last byte.
     timeout: Duration,
@@ -86,7 +98,14 @@ impl WebClient {
             .with_root_certificates(roots)
             .with_no_client_auth();
         let (tls, slots) = (TlsConnector::from(Arc::new(config)), Semaphore::new(WEB_REQUEST_COUNT_MAX));
-        Ok(Self { tls, reach, slots, timeout: WEB_TIMEOUT, answer_size_max: WEB_ANSWER_SIZE_MAX })
+        Ok(Self {
+            tls,
+            reach,
+            allowed: Vec::new(),
+            slots,
+            timeout: WEB_TIMEOUT,
+            answer_size_max: WEB_ANSWER_SIZE_MAX,
+        })
     }
 
     /// Adjusts the timeout and response limit for background file transfers.
@@ -95,12 +114,34 @@ impl WebClient {
         Self { timeout, answer_size_max, ..self }
     }
 
+    /// Opens private networks to [`PublicOnly`] requests.
+    #[must_use]
+    pub fn allowing(self, allowed: Vec<Subnet>) -> Self {
+        Self { allowed, ..self }
+    }
+
+    /// The error names no address, since users see it.
+    fn keep_public(&self, mut addresses: Vec<SocketAddr>) -> Result<Vec<SocketAddr>> {
+        let is_allowed = |ip| is_public(ip) || self.allowed.iter().any(|network| network.contains(ip));
+        addresses.retain(|address| is_allowed(address.ip()));
+        if addresses.is_empty() {
+            return Err(Error::denied(
+                "this address is in a private network: ask an administrator to add it to `web.hook_networks`",
+            ));
+        }
+        Ok(addresses)
+    }
+
     async fn ask(&self, request: Request<Vec<u8>>) -> Result<Response<Vec<u8>>> {
-        let (host, port, is_plain) = host_and_port(request.uri())?;
+        let (host, _, is_plain) = host_and_port(request.uri())?;
         if is_plain && self.reach == Reach::Https {
             return Err(Error::denied("it does not use https, so the server cannot be authenticated"));
         }
-        let stream = connect(&host, port, is_plain).await?;
+        let mut addresses = look_up(request.uri()).await?;
+        if request.extensions().get::<PublicOnly>().is_some() {
+            addresses = self.keep_public(addresses)?;
+        }
+        let stream = connect(addresses, is_plain).await?;
         if is_plain {
             return self.exchange(stream, request).await;
         }
@@ -145,6 +186,13 @@ impl Web for WebClient {
         // Omit the query string, which may hold secrets.
         answer.map_err(|e| e.context(format!("{}{}", uri.authority().map_or("", |a| a.as_str()), uri.path())))
     }
+
+    async fn check_public(&self, url: &Uri) -> Result<()> {
+        match time::timeout(WEB_LOOKUP_TIMEOUT, look_up(url)).await {
+            Ok(Ok(addresses)) => self.keep_public(addresses).map(drop),
+            _ => Ok(()),
+        }
+    }
 }
 
 /// Host, port, and whether to use plain HTTP.
@@ -159,11 +207,17 @@ pub(crate) fn host_and_port(uri: &Uri) -> Result<(String, u16, bool)> {
     Ok((host.trim_matches(['[', ']']).to_owned(), port, is_plain))
 }
 
-/// Checks the resolved address rather than the name, to prevent DNS rebinding.
-pub(crate) async fn connect(host: &str, port: u16, is_plain: bool) -> Result<TcpStream> {
+/// The addresses of a URL's host.
+pub async fn look_up(url: &Uri) -> Result<Vec<SocketAddr>> {
+    let (host, port, _) = host_and_port(url)?;
     let unknown = |e| Error::unavailable(format!("its name cannot be looked up: {e}"));
-    let addresses = tokio::net::lookup_host((host, port)).await.map_err(unknown)?;
-    connect_any(addresses.filter(|address| may_reach(address.ip(), is_plain)).collect()).await
+    Ok(tokio::net::lookup_host((host, port)).await.map_err(unknown)?.collect())
+}
+
+/// Checks the resolved address rather than the name, to prevent DNS rebinding.
+pub(crate) async fn connect(mut addresses: Vec<SocketAddr>, is_plain: bool) -> Result<TcpStream> {
+    addresses.retain(|address| may_reach(address.ip(), is_plain));
+    connect_any(addresses).await
 }
 
 /// Races all addresses. Tried in turn, one that drops packets (broken IPv6, say) would use up the timeout.
