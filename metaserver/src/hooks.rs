@@ -11,12 +11,33 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use env::time::{Instant, now};
 use http::{Request, header};
+use net::PublicOnly;
 use ring::hmac;
 use serde_json::json;
 use tree::namespace::{DueHook, HookId};
 use types::{Error, Millis, Result};
 
 use crate::limits::HOOK_RETRY_RANGE;
+
+/// Ends the stored URL of a webhook that must stay out of private networks. Those of earlier releases lack it, and
+/// keep their reach. It is a fragment, so a node of such a release does not send it either.
+const PUBLIC_ONLY: &str = "#public-only";
+
+/// The form in which a new webhook's URL is stored.
+pub fn stored_url(url: &str) -> String {
+    format!("{url}{PUBLIC_ONLY}")
+}
+
+/// The URL as its creator gave it.
+pub fn given_url(stored: &str) -> &str {
+    stored.strip_suffix(PUBLIC_ONLY).unwrap_or(stored)
+}
+
+/// The scheme, host and port of a webhook's URL.
+pub fn origin_of(url: &str) -> String {
+    let url: http::Uri = url.parse().unwrap_or_default();
+    format!("https://{}:{}", url.host().unwrap_or_default(), url.port_u16().unwrap_or(443))
+}
 
 /// Webhooks with a delivery in flight or a recent failure.
 #[derive(Debug, Default)]
@@ -76,13 +97,20 @@ pub fn signed_request(due: &DueHook, secret: &[u8; 32], time: Millis) -> Result<
     let body = payload.to_string();
     let key = hmac::Key::new(hmac::HMAC_SHA256, secret);
     let signature = STANDARD.encode(hmac::sign(&key, format!("{id}.{seconds}.{body}").as_bytes()));
-    Request::post(&row.url)
+    post_to(&row.url)
         .header(header::CONTENT_TYPE, "application/json")
         .header("webhook-id", id)
         .header("webhook-timestamp", seconds)
         .header("webhook-signature", format!("v1,{signature}"))
         .body(body.into_bytes())
-        .map_err(|e| Error::invalid(format!("{:?} is not a valid URL: {e}", row.url)))
+        .map_err(|e| Error::invalid(format!("{:?} is not a valid URL: {e}", given_url(&row.url))))
+}
+
+fn post_to(stored: &str) -> http::request::Builder {
+    match stored.strip_suffix(PUBLIC_ONLY) {
+        Some(url) => Request::post(url).extension(PublicOnly),
+        None => Request::post(stored),
+    }
 }
 
 #[cfg(test)]
@@ -113,5 +141,20 @@ mod tests {
         assert!(attempts.begin(id));
         attempts.end(id, Ok(()));
         assert!(attempts.problem(id).is_empty() && attempts.begin(id));
+    }
+
+    #[test]
+    fn only_webhooks_of_earlier_releases_keep_their_reach() {
+        let given = "https://example.org/a?b";
+        for (stored, is_guarded) in [(given.to_owned(), false), (stored_url(given), true)] {
+            let request = post_to(&stored).body(()).unwrap();
+            assert_eq!(request.extensions().get::<PublicOnly>().is_some(), is_guarded);
+            assert_eq!(request.uri(), given);
+            assert_eq!(
+                Request::post(stored).body(()).unwrap().uri(),
+                given,
+                "as an earlier release sends it"
+            );
+        }
     }
 }

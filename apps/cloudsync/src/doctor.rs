@@ -5,6 +5,7 @@
 
 #[cfg(test)]
 mod tests;
+mod webhooks;
 
 use std::net::{SocketAddr, TcpListener};
 use std::path::Path;
@@ -93,6 +94,9 @@ pub async fn run_checks(env: &Env, global: &Global, config: Option<&Path>) -> Ve
     }
     if let (Ok(session), Ok(_)) = (&session, &status) {
         findings.extend(session.cluster.fetch_backup_status().await.ok().as_ref().map(backup));
+        // Such a webhook may be intended, so this check never fails.
+        let private = webhooks::check(&session.cluster).await;
+        findings.extend(private.into_iter().map(|found| Finding::good("webhooks", found)));
     }
     findings.extend(previews(|tool| tool.find().is_ok(), extract::landlock_abi()));
     if let Some(path) = config {

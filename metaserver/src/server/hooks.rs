@@ -3,18 +3,18 @@
 
 use std::sync::Arc;
 
-use access::Privilege;
+use access::{Action, Privilege, authorize};
 use net::{Caller, Web};
 use proto::hooks::{CreateHook, HookChange, HookCreated, HookInfo, HookList, ListHooks, RemoveHook};
 use proto::people::PeopleChange;
 use raft::{Group, State};
 use tracing::{debug, warn};
 use tree::namespace::{self, DueHook};
-use types::{Error, NamespaceId, Result};
+use types::{Error, ErrorKind, NamespaceId, Result};
 
 use super::audit::actor;
 use super::core::Metaserver;
-use crate::hooks::{Attempts, signed_request};
+use crate::hooks::{Attempts, given_url, origin_of, signed_request, stored_url};
 use crate::limits::{HOOK_PERIOD, HOOK_URL_SIZE_MAX};
 
 /// Manages webhooks and delivers their events.
@@ -33,13 +33,14 @@ impl Webhooks {
     pub(super) async fn create_hook(&self, caller: &Caller, request: CreateHook) -> Result<HookCreated> {
         let CreateHook { namespace, url } = request;
         self.server.authorize_newest(caller, namespace, Privilege::Manage).await?;
-        if !url.starts_with("https://") || url.len() > HOOK_URL_SIZE_MAX || url.parse::<http::Uri>().is_err()
-        {
+        let is_allowed = url.starts_with("https://") && url.len() <= HOOK_URL_SIZE_MAX;
+        let Some(parsed) = url.parse::<http::Uri>().ok().filter(|_| is_allowed) else {
             return Err(Error::invalid(format!(
                 "a webhook URL must begin with https:// and have at most {HOOK_URL_SIZE_MAX} bytes"
             )));
-        }
-        let salt = self.server.env.random.u64();
+        };
+        self.web.check_public(&parsed).await.map_err(|e| Error::invalid(e.message()))?;
+        let (url, salt) = (stored_url(&url), self.server.env.random.u64());
         let id = self.change_hooks(caller, namespace, HookChange::Create { url, salt }).await?;
         Ok(HookCreated { id, secret: self.server.secret.hook_secret(salt) })
     }
@@ -52,15 +53,25 @@ impl Webhooks {
 
     pub(super) async fn list_hooks(&self, caller: &Caller, request: ListHooks) -> Result<HookList> {
         let namespace = request.namespace;
-        self.server.authorize_newest(caller, namespace, Privilege::Manage).await?;
+        let is_administrator = authorize(&caller.identity, Action::AdministerCluster).is_ok();
+        let is_manager = match self.server.authorize_newest(caller, namespace, Privilege::Manage).await {
+            Err(e) if e.kind() == ErrorKind::Denied && is_administrator => false,
+            result => result.map(|_| true)?,
+        };
         let group = self.server.group(self.server.partition_of(namespace))?;
         let hooks = self
             .server
             .read_newest(&group, move |state: &State| namespace::list_hooks(state, namespace))
             .await?;
-        let with_problem =
-            |hook: HookInfo| HookInfo { problem: self.hooks.problem((namespace, hook.id)), ..hook };
-        Ok(HookList { hooks: hooks.into_iter().map(with_problem).collect() })
+        let shown = |hook: HookInfo| match is_manager {
+            true => {
+                let problem = self.hooks.problem((namespace, hook.id));
+                HookInfo { url: given_url(&hook.url).to_owned(), problem, ..hook }
+            }
+            // An administrator may know where nodes connect to. The rest of a URL is often a secret.
+            false => HookInfo { url: origin_of(&hook.url), ..hook },
+        };
+        Ok(HookList { hooks: hooks.into_iter().map(shown).collect() })
     }
 
     /// Applies a webhook change and returns the id of a new webhook.

@@ -73,6 +73,8 @@ async fn a_web_server_is_notified_of_changes() {
     let delivery = webhook_receiver.taken.lock().unwrap().pop().unwrap();
     assert_eq!(webhook_receiver.count(), 0, "two changes are one delivery");
     assert_eq!(delivery.uri(), url);
+    assert!(delivery.extensions().get::<net::PublicOnly>().is_some(), "it stays out of private networks");
+    assert_eq!(list().await[0].url, url);
     let header = |name: &str| delivery.headers()[name].to_str().unwrap().to_owned();
     let body = String::from_utf8(delivery.body().clone()).unwrap();
     assert_eq!(body, format!(r#"{{"data":{{"ns":"{home}","seq":{seq}}},"type":"namespace.changed"}}"#));
