@@ -23,7 +23,7 @@ use proto::namespace::{Attributes, Entry as FileEntry, Kind, Opened};
 use serde::Deserialize;
 use tokio::sync::mpsc;
 use types::limits::DOWNLOAD_CHUNK_COUNT_MAX;
-use types::{Error, ErrorKind, InodeId, Millis, Name, Nanos, Path, VersionId};
+use types::{Error, ErrorKind, InodeId, Name, Nanos, Path, VersionId};
 use utoipa::IntoParams;
 
 use crate::app::App;
@@ -49,7 +49,7 @@ pub struct ContentParameters {
     name: Option<String>,
 }
 
-/// Downloads a file. Supports `Range`, `If-Range` and `If-None-Match`.
+/// Downloads a file. Supports `Range`, `If-Range`, `If-Match` and `If-None-Match`.
 #[utoipa::path(
     get, path = "/content", tag = "files", params(ContentParameters),
     responses(
@@ -190,7 +190,7 @@ pub struct Target {
     /// Absolute path of the file; the folder must exist.
     path: String,
     /// Modification time, in milliseconds since 1970. Defaults to now.
-    modified: Option<u64>,
+    modified: Option<i64>,
 }
 
 /// Uploads a file, creating a new version if it exists. `If-None-Match: *` prevents overwriting, and
@@ -245,7 +245,7 @@ pub fn upload_bytes(body: Body) -> BoxStream<'static, Result<Bytes, Error>> {
 
 /// Client-supplied metadata of an upload.
 struct UploadMetadata<'a> {
-    modified: Option<u64>,
+    modified: Option<i64>,
     media_type: &'a str,
     size: Option<u64>,
 }
@@ -272,13 +272,14 @@ async fn put_bytes(
 pub fn attributes(
     person: &Person,
     existing: Option<&FileEntry>,
-    modified: Option<u64>,
+    modified: Option<i64>,
     declared: &str,
 ) -> Attributes {
     let current = existing.map(|entry| entry.attributes.clone()).unwrap_or_default();
-    let modified = modified.map_or_else(|| person.cluster.env.clock.wall(), Millis);
+    let now = || Nanos::from(person.cluster.env.clock.wall());
+    let modified = modified.map_or_else(now, |millis| Nanos(millis.saturating_mul(1_000_000)));
     let media_type = if declared == "application/octet-stream" { String::new() } else { declared.to_owned() };
-    Attributes { modified: Nanos::from(modified), media_type, ..current }
+    Attributes { modified, media_type, ..current }
 }
 
 /// Checks the quota before the upload, allowing for the file it replaces.

@@ -8,18 +8,21 @@ use crate::limits::WEB_COOKIE_AGE;
 
 /// The token in a request; `None` if there is no well-formed one.
 pub fn token_in(headers: &HeaderMap, name: &str) -> Option<DeviceToken> {
-    let bearer = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
-    if let Some(bearer) = bearer {
-        let (scheme, token) = bearer.split_once(' ')?;
-        return scheme.eq_ignore_ascii_case("bearer").then(|| line::token_of(token).ok())?;
-    }
-    value_in(headers, name).and_then(|value| line::token_of(value).ok())
+    let authorization = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
+    let (scheme, token) =
+        authorization.map(|text| text.split_once(' ').unwrap_or((text, ""))).unwrap_or_default();
+    // Other schemes are meant for a proxy, which passes them on.
+    let token = if scheme.eq_ignore_ascii_case("bearer") { token } else { value_in(headers, name)? };
+    line::token_of(token).ok()
 }
 
-/// The value of a cookie.
+/// The value of a cookie. Those of other applications on the same host may hold any bytes.
 pub fn value_in<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
-    let lines = headers.get_all(header::COOKIE).into_iter().filter_map(|line| line.to_str().ok());
-    let mut pairs = lines.flat_map(|line| line.split(';')).filter_map(|pair| pair.trim().split_once('='));
+    let pairs = headers
+        .get_all(header::COOKIE)
+        .into_iter()
+        .flat_map(|line| line.as_bytes().split(|byte| *byte == b';'));
+    let mut pairs = pairs.filter_map(|pair| str::from_utf8(pair).ok()?.trim().split_once('='));
     pairs.find(|(found, _)| *found == name).map(|(_, value)| value)
 }
 

@@ -43,6 +43,7 @@ mod search;
 mod session;
 mod sharing;
 mod site;
+mod sub_path;
 mod thumbnails;
 mod uploads;
 mod usage;

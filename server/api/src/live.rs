@@ -4,9 +4,11 @@
 
 use std::sync::Arc;
 
+use axum::Json;
 use axum::extract::State;
 use axum::extract::ws::{Message, WebSocket, WebSocketUpgrade};
 use axum::response::Response;
+use client::Namespace;
 use env::time::{Instant, now, sleep_until, timeout};
 use futures::future::{FutureExt, pending, select_all};
 use net::Guest;
@@ -14,23 +16,31 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::{OwnedSemaphorePermit, watch};
 use types::limits::LIVE_REPEAT_PERIOD;
 use types::{ErrorKind, Seq};
+use utoipa::ToSchema;
 
 use crate::app::App;
+use crate::input::JsonBody;
 use crate::limits::{LIVE_BUFFER_SIZE, LIVE_MESSAGE_SIZE_MAX, LIVE_SEND_TIMEOUT, LIVE_WATCH_COUNT_MAX};
 use crate::person::{Person, Space};
 use crate::problem::{Problem, Reason, Result};
 use crate::visitor::Visitor;
 
 /// A client message: its complete set of watches.
-#[derive(Deserialize)]
-struct ClientMessage {
+#[derive(Deserialize, ToSchema)]
+#[schema(as = Watches)]
+pub struct ClientMessage {
+    /// At most 32.
     watch: Vec<WatchRequest>,
 }
 
-#[derive(Clone, Deserialize)]
-struct WatchRequest {
+/// A watched path.
+#[derive(Clone, Deserialize, ToSchema)]
+pub struct WatchRequest {
+    /// Chosen by the client, and repeated in the answers.
     id: String,
+    /// Namespace id. Defaults to `home`, the caller's own files.
     ns: Option<String>,
+    /// Absolute path. Defaults to `/`.
     path: Option<String>,
 }
 
@@ -65,6 +75,61 @@ pub async fn connect(
     let upgrade = upgrade.max_message_size(LIVE_MESSAGE_SIZE_MAX).read_buffer_size(LIVE_BUFFER_SIZE);
     Ok(upgrade
         .on_upgrade(move |socket| Live { app, person, socket, watches: Vec::new(), _permit: permit }.run()))
+}
+
+/// The state of each watch, in request order.
+#[derive(Serialize, ToSchema)]
+pub struct Positions {
+    positions: Vec<Position>,
+}
+
+/// The state of a watch.
+#[derive(Serialize, ToSchema)]
+pub struct Position {
+    id: String,
+    /// The journal position of its namespace.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    seq: Option<u64>,
+    /// Why there is none: the path is gone or no longer accessible.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    code: Option<Reason>,
+}
+
+/// Returns the current journal positions, for clients that cannot open the WebSocket.
+#[utoipa::path(
+    post, path = "/live", tag = "live", request_body = ClientMessage,
+    responses((status = 200, body = Positions), Problem)
+)]
+pub async fn poll(
+    State(app): State<Arc<App>>,
+    visitor: Visitor,
+    JsonBody(ClientMessage { watch }): JsonBody<ClientMessage>,
+) -> Result<Json<Positions>> {
+    if watch.len() > LIVE_WATCH_COUNT_MAX {
+        return Err(Problem::invalid(format!("at most {LIVE_WATCH_COUNT_MAX} watches in one request")));
+    }
+    let mut positions = Vec::new();
+    for wanted in watch {
+        let (seq, code) = match fetch_position(&app, &visitor, &wanted).await {
+            Ok(seq) => (Some(seq.0), None),
+            Err(problem) if [Reason::Busy, Reason::Unavailable].contains(&problem.code()) => {
+                return Err(problem);
+            }
+            Err(problem) => (None, Some(problem.code())),
+        };
+        positions.push(Position { id: wanted.id, seq, code });
+    }
+    Ok(Json(Positions { positions }))
+}
+
+async fn fetch_position(app: &App, person: &Person, wanted: &WatchRequest) -> Result<Seq> {
+    let space = resolve_watch(person, wanted).await?;
+    let seq = Namespace::of(app.config.cluster.clone(), space.namespace.id()).fetch_namespace().await?.seq;
+    // The client's next read must reflect this position.
+    space.namespace.see(seq);
+    Ok(seq)
 }
 
 struct Live {
@@ -186,6 +251,10 @@ impl Live {
     }
 
     async fn notify_all(&mut self) -> Option<()> {
+        // Only sending reveals a client that has vanished, and proxies close silent connections.
+        if self.watches.is_empty() {
+            return self.send_frame(Message::Ping(Default::default())).await;
+        }
         for index in 0..self.watches.len() {
             self.notify(index).await?;
         }
@@ -204,8 +273,11 @@ impl Live {
     }
 
     async fn send(&mut self, message: &ServerMessage<'_>) -> Option<()> {
-        let text = serde_json::to_string(message).ok()?;
-        timeout(LIVE_SEND_TIMEOUT, self.socket.send(Message::text(text))).await.ok()?.ok()
+        self.send_frame(Message::text(serde_json::to_string(message).ok()?)).await
+    }
+
+    async fn send_frame(&mut self, message: Message) -> Option<()> {
+        timeout(LIVE_SEND_TIMEOUT, self.socket.send(message)).await.ok()?.ok()
     }
 }
 

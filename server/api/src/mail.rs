@@ -2,9 +2,14 @@
 
 use std::fmt;
 
+use env::Random;
+use env::time::timeout;
 use lettre::message::Mailbox;
-use lettre::message::header::ContentType;
+use lettre::message::header::{ContentType, MIME_VERSION_1_0};
 use lettre::transport::smtp::authentication::Credentials;
+use lettre::transport::smtp::client::{Certificate, Tls, TlsParameters};
+use lettre::transport::smtp::extension::ClientId;
+use lettre::transport::smtp::{self, SMTP_PORT, SUBMISSION_PORT, SUBMISSIONS_PORT};
 use lettre::{Address, AsyncSmtpTransport, AsyncTransport, Message, Tokio1Executor};
 use types::{Error, Result};
 
@@ -19,12 +24,15 @@ pub struct MailServer {
     pub login: Option<(String, String)>,
     /// The sender: `CloudSync <files@example.org>`.
     pub from: String,
+    /// Certificates (PEM) to trust in addition to the public roots.
+    pub authorities: Option<String>,
 }
 
 /// Sends email.
 pub struct Mailer {
     transport: AsyncSmtpTransport<Tokio1Executor>,
     from: Mailbox,
+    random: Random,
 }
 
 impl fmt::Debug for Mailer {
@@ -35,9 +43,9 @@ impl fmt::Debug for Mailer {
 
 impl Mailer {
     /// `Invalid` for malformed settings. Does not connect until the first email.
-    pub fn new(server: MailServer) -> Result<Self> {
-        let MailServer { address, login, from } = server;
-        let from = from
+    pub fn new(random: Random, server: MailServer) -> Result<Self> {
+        let MailServer { address, login, from, authorities } = server;
+        let from: Mailbox = from
             .parse()
             .map_err(|e| Error::invalid(format!("{from:?} is not a valid email address: {e}")))?;
         let bad = || {
@@ -49,33 +57,48 @@ impl Mailer {
             _ => (authority, None),
         };
         let host = host.trim_matches(['[', ']']);
-        let builder = match scheme {
-            "smtps" => AsyncSmtpTransport::<Tokio1Executor>::relay(host),
-            "smtp" if ["localhost", "127.0.0.1", "::1"].contains(&host) => {
-                Ok(AsyncSmtpTransport::<Tokio1Executor>::builder_dangerous(host))
-            }
-            "smtp" => AsyncSmtpTransport::<Tokio1Executor>::starttls_relay(host),
+        let tls = || tls_parameters(host, authorities.as_deref()).map_err(|e| bad().context(e));
+        let (tls, default_port) = match scheme {
+            "smtps" => (Tls::Wrapper(tls()?), SUBMISSIONS_PORT),
+            "smtp" if ["localhost", "127.0.0.1", "::1"].contains(&host) => (Tls::None, SMTP_PORT),
+            "smtp" => (Tls::Required(tls()?), SUBMISSION_PORT),
             _ => return Err(bad()),
         };
-        let mut builder = builder.map_err(|_| bad())?.timeout(Some(MAIL_TIMEOUT));
-        if let Some(port) = port {
-            builder = builder.port(port);
-        }
+        // Servers distrust a client that greets them as `[127.0.0.1]`, the library's default.
+        let mut builder = AsyncSmtpTransport::<Tokio1Executor>::builder_dangerous(host)
+            .tls(tls)
+            .port(port.unwrap_or(default_port))
+            .hello_name(ClientId::Domain(from.email.domain().to_owned()));
         if let Some((name, password)) = login {
             builder = builder.credentials(Credentials::new(name, password));
         }
-        Ok(Self { transport: builder.build(), from })
+        Ok(Self { transport: builder.build(), from, random })
     }
 
     /// Sends an email. `Invalid` for a malformed address; `Unavailable` if the server rejects it.
     pub async fn send(&self, to: &str, subject: &str, text: String) -> Result<()> {
         let to = Mailbox::new(None, read_address(to)?);
         let email = Message::builder().from(self.from.clone()).to(to).subject(subject);
-        let email = email.header(ContentType::TEXT_PLAIN).body(text);
+        // Gmail refuses an email without an id.
+        let id = format!("<{:032x}@{}>", u128::from_le_bytes(self.random.bytes()), self.from.email.domain());
+        let email =
+            email.message_id(Some(id)).header(MIME_VERSION_1_0).header(ContentType::TEXT_PLAIN).body(text);
         let email = email.map_err(|e| Error::internal(format!("cannot compose the email: {e}")))?;
-        let sent = self.transport.send(email).await;
+        // The library's own timeout covers only connecting.
+        let late = |_| {
+            Error::unavailable(format!("the mail server did not answer within {} s", MAIL_TIMEOUT.as_secs()))
+        };
+        let sent = timeout(MAIL_TIMEOUT, self.transport.send(email)).await.map_err(late)?;
         sent.map(drop)
             .map_err(|e| Error::unavailable(format!("the mail server did not accept the email: {e}")))
+    }
+}
+
+fn tls_parameters(host: &str, authorities: Option<&str>) -> Result<TlsParameters, smtp::Error> {
+    let builder = TlsParameters::builder(host.to_owned());
+    match authorities {
+        Some(pem) => builder.add_root_certificate(Certificate::from_pem(pem.as_bytes())?).build(),
+        None => builder.build(),
     }
 }
 
@@ -93,7 +116,16 @@ mod tests {
     use super::*;
 
     fn server(address: &str) -> MailServer {
-        MailServer { address: address.to_owned(), login: None, from: "CloudSync <files@example.org>".into() }
+        MailServer {
+            address: address.to_owned(),
+            login: None,
+            from: "CloudSync <files@example.org>".into(),
+            authorities: None,
+        }
+    }
+
+    fn mailer(server: MailServer) -> Result<Mailer> {
+        Mailer::new(Random::seeded(1), server)
     }
 
     #[tokio::test]
@@ -106,9 +138,9 @@ mod tests {
             ("http://mail.example.org", false),
             ("smtp://mail.example.org:port", false),
         ] {
-            assert_eq!(Mailer::new(server(address)).is_ok(), want, "{address}");
+            assert_eq!(mailer(server(address)).is_ok(), want, "{address}");
         }
-        assert!(Mailer::new(MailServer { from: "nobody".into(), ..server("smtp://localhost") }).is_err());
+        assert!(mailer(MailServer { from: "nobody".into(), ..server("smtp://localhost") }).is_err());
     }
 
     /// A fake SMTP server that accepts everything and returns what it received.
@@ -139,7 +171,7 @@ mod tests {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = format!("smtp://{}", listener.local_addr().unwrap());
         let server_task = env::task::spawn(receive_email(listener));
-        let mailer = Mailer::new(server(&address)).unwrap();
+        let mailer = mailer(server(&address)).unwrap();
         // An attempted header injection stays in the subject.
         mailer.send("ann@example.org", "Änn\r\nBcc: bob@example.org", "open this".into()).await.unwrap();
         let transcript = server_task.await.unwrap();
@@ -148,7 +180,21 @@ mod tests {
             "{transcript}"
         );
         assert!(!transcript.contains("\nBcc:") && !transcript.contains("RCPT TO:<bob"), "{transcript}");
+        for line in ["EHLO example.org\n", "\nMessage-ID: <", "\nMIME-Version: 1.0\n", "\nDate: "] {
+            assert!(transcript.contains(line), "{line:?} is not in {transcript}");
+        }
         let error = mailer.send("ann@example.org>\r\nRCPT TO:<bob@example.org", "a", String::new()).await;
         assert_eq!(error.unwrap_err().kind(), ErrorKind::Invalid);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_silent_server_is_given_up_on() {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let mailer = mailer(server(&format!("smtp://{}", listener.local_addr().unwrap()))).unwrap();
+        let sending =
+            env::task::spawn(async move { mailer.send("ann@example.org", "a", String::new()).await });
+        let _connection = listener.accept().await.unwrap();
+        let error = sending.await.unwrap().unwrap_err();
+        assert!(error.message().contains("did not answer within 20 s"), "{error}");
     }
 }

@@ -1,18 +1,20 @@
 //! Serves the embedded web application.
 
 use axum::body::Body;
+use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use front::Conditions;
 use http::{HeaderMap, HeaderValue, Method, StatusCode, Uri, header};
 use web_assets::Asset;
 
 use crate::problem::Problem;
+use crate::sub_path::SubPath;
 
 /// Cache policy for assets whose content never changes under their name.
 const IMMUTABLE: &str = "public, max-age=31536000, immutable";
 
 /// Serves a page or asset.
-pub async fn show(method: Method, uri: Uri, headers: HeaderMap) -> Response {
+pub async fn show(State(sub_path): State<SubPath>, method: Method, uri: Uri, headers: HeaderMap) -> Response {
     let path = uri.path();
     if path.starts_with("/api/") {
         return Problem::not_found(format!("there is nothing at {path}: see /api/v1/openapi.json"))
@@ -20,6 +22,11 @@ pub async fn show(method: Method, uri: Uri, headers: HeaderMap) -> Response {
     }
     if ![Method::GET, Method::HEAD].contains(&method) {
         return StatusCode::METHOD_NOT_ALLOWED.into_response();
+    }
+    if let Some(page) = sub_path.text().and_then(|prefix| web_assets::page_below(prefix, path)) {
+        let headers =
+            [(header::CONTENT_TYPE, "text/html; charset=utf-8"), (header::CACHE_CONTROL, "no-cache")];
+        return (headers, page).into_response();
     }
     let accepted = headers.get(header::ACCEPT_ENCODING).and_then(|value| value.to_str().ok());
     match web_assets::find(path, accepted.unwrap_or_default()) {
@@ -52,14 +59,16 @@ mod tests {
 
     #[tokio::test]
     async fn app_routes_get_the_page_and_api_paths_do_not() {
-        let get = async |path: &str| show(Method::GET, path.parse().unwrap(), HeaderMap::new()).await;
+        let get = async |path: &str| {
+            show(State::default(), Method::GET, path.parse().unwrap(), HeaderMap::new()).await
+        };
         let page = get("/files/photos").await;
         assert_eq!(page.status(), StatusCode::OK);
         assert_eq!(page.headers()[header::CACHE_CONTROL], "no-cache");
         assert_eq!(get("/api/v1/nothing").await.status(), StatusCode::NOT_FOUND);
         let if_none_match =
             HeaderMap::from_iter([(header::IF_NONE_MATCH, page.headers()[header::ETAG].clone())]);
-        let again = show(Method::GET, "/".parse().unwrap(), if_none_match).await;
+        let again = show(State::default(), Method::GET, "/".parse().unwrap(), if_none_match).await;
         assert_eq!(again.status(), StatusCode::NOT_MODIFIED);
     }
 }

@@ -115,6 +115,11 @@ impl Problem {
         Self::new(Reason::SignInNeeded, "sign in to see this")
     }
 
+    /// Uses a more specific status than the code's own.
+    pub fn with_status(self, status: StatusCode) -> Self {
+        Self { status: status.as_u16(), ..self }
+    }
+
     pub fn code(&self) -> Reason {
         self.code
     }

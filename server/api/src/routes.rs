@@ -7,18 +7,31 @@ use axum::Router;
 use tower_http::CompressionLevel;
 use tower_http::compression::CompressionLayer;
 use utoipa::OpenApi;
-use utoipa::openapi::{ContentBuilder, Ref, RefOr, Response, ResponseBuilder};
+use utoipa::openapi::security::{Http, HttpAuthScheme, SecurityRequirement, SecurityScheme};
+use utoipa::openapi::{ContentBuilder, Ref, RefOr, Response, ResponseBuilder, Server};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use crate::app::App;
 use crate::link_key::BASE;
 use crate::problem::Problem;
+use crate::sub_path::SubPath;
 use crate::{
     account, accounts, archive, changes, conflicts, content, devices, entries, groups, history, hooks,
     invitations, jobs, keys, links, live, maintenance, overview, past, provider, push, search, session,
     sharing, thumbnails, uploads, usage, whole,
 };
+
+/// The operations that need no token.
+const ANONYMOUS_OPERATIONS: [&str; 7] = [
+    "post_session",
+    "get_sign_in",
+    "get_sign_in_provider",
+    "get_sign_in_return",
+    "options_uploads",
+    "get_link_token",
+    "post_link_token",
+];
 
 #[derive(OpenApi)]
 #[openapi(
@@ -27,7 +40,8 @@ use crate::{
         description = "Files, versions and sharing. Sign in with a cookie, or send a token: `Authorization: Bearer …`.",
         version = "1"
     ),
-    components(schemas(Problem))
+    components(schemas(Problem)),
+    security(("token" = []))
 )]
 struct Document;
 
@@ -100,10 +114,13 @@ fn api() -> OpenApiRouter<Arc<App>> {
         .routes(routes!(hooks::create, hooks::list))
         .routes(routes!(hooks::remove))
         .routes(routes!(push::show, push::subscribe, push::unsubscribe))
-        .routes(routes!(live::connect))
+        .routes(routes!(live::connect, live::poll))
         .merge(lists());
     let mut router = OpenApiRouter::with_openapi(Document::openapi()).nest(BASE, routes);
-    name_operations(router.get_openapi_mut());
+    let document = router.get_openapi_mut();
+    let scheme = SecurityScheme::Http(Http::new(HttpAuthScheme::Bearer));
+    document.components.get_or_insert_default().add_security_scheme("token", scheme);
+    name_operations(document);
     router
 }
 
@@ -123,15 +140,20 @@ fn name_operations(document: &mut utoipa::openapi::OpenApi) {
         ];
         for (method, operation) in operations {
             if let Some(operation) = operation {
-                operation.operation_id = Some(format!("{method}_{name}"));
+                let id = format!("{method}_{name}");
+                if ANONYMOUS_OPERATIONS.contains(&id.as_str()) {
+                    operation.security = Some(vec![SecurityRequirement::default()]);
+                }
+                operation.operation_id = Some(id);
             }
         }
     }
 }
 
 /// The API router. The caller adds a fallback for other paths.
-pub fn router(app: Arc<App>) -> Router {
-    let (router, document) = api().split_for_parts();
+pub fn router(app: Arc<App>, sub_path: &SubPath) -> Router {
+    let (router, mut document) = api().split_for_parts();
+    document.servers = sub_path.text().map(|prefix| vec![Server::new(prefix)]);
     let text = document.to_json().unwrap_or_default();
     let show = move || std::future::ready(([(http::header::CONTENT_TYPE, "application/json")], text.clone()));
     router.route(&format!("{BASE}/openapi.json"), axum::routing::get(show)).with_state(app)

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use axum::Router;
 use axum::body::Body;
+use axum::handler::Handler;
 use axum::response::{IntoResponse, Response};
 use front::{LimitKey, Protocol, RequestBody};
 use http::{HeaderMap, HeaderValue, Request, header};
@@ -14,19 +15,23 @@ use tower_service::Service;
 
 use crate::app::{App, Config};
 use crate::problem::{Problem, Reason};
-use crate::{cookie, link_key, origin, pages, routes};
+use crate::sub_path::SubPath;
+use crate::{cookie, link_key, origin, pages, routes, uploads};
 
 /// The HTTP service for browsers and API clients.
 pub struct Site {
     app: Arc<App>,
     router: Router,
+    sub_path: SubPath,
 }
 
 impl Site {
     pub fn new(config: Config) -> Self {
         let app = Arc::new(App::new(config));
-        let router = routes::router(app.clone()).fallback(pages::show);
-        Self { app, router }
+        let sub_path = SubPath::of(app.config.address.as_deref());
+        let pages = pages::show.with_state(sub_path.clone());
+        let router = routes::router(app.clone(), &sub_path).fallback_service(pages);
+        Self { app, router, sub_path }
     }
 
     async fn route(&self, from: HttpPeer, request: Request<Body>) -> Response {
@@ -34,10 +39,13 @@ impl Site {
             return Problem::new(Reason::Busy, "too many requests in progress: try again").into_response();
         };
         let (mut head, body) = request.into_parts();
-        if let Err(problem) = origin::check(&head) {
+        origin::set_host(&mut head);
+        if let Err(problem) = origin::check(&head, self.app.config.address.as_deref()) {
             return problem.into_response();
         }
+        self.sub_path.strip(&mut head.uri);
         link_key::extract_key(&mut head);
+        uploads::override_method(&mut head);
         head.extensions.insert(from);
         let headers = head.headers.clone();
         let response = self.router.clone().call(Request::from_parts(head, body)).await;
@@ -50,6 +58,7 @@ impl Site {
             let cleared = cookie::clear(&self.app.cookie_name(), origin::is_secure(from, &headers));
             response.headers_mut().insert(header::SET_COOKIE, cleared);
         }
+        self.sub_path.add_to(response.headers_mut());
         add_security_headers(response.headers_mut());
         response
     }

@@ -19,7 +19,7 @@ use client::{FileState, Kept, Resumed};
 use futures::future::ready;
 use futures::stream::{BoxStream, StreamExt};
 use http::request::Parts;
-use http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
+use http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, header};
 use proto::objects::Content;
 use serde::{Deserialize, Serialize};
 use types::limits::RESUMABLE_TIME_MAX;
@@ -97,6 +97,16 @@ impl<S: Sync> FromRequestParts<S> for TusVersion {
         let mut response = respond(Err(Problem::new(Reason::Changed, text)));
         response.headers_mut().insert(SUPPORTED_VERSIONS, VERSION);
         Err(response)
+    }
+}
+
+/// Applies `X-HTTP-Method-Override`, with which clients that cannot send PATCH or DELETE use POST.
+pub fn override_method(head: &mut Parts) {
+    let is_upload = head.uri.path().strip_prefix(BASE).is_some_and(|path| path.starts_with("/uploads"));
+    let wanted =
+        head.headers.get("x-http-method-override").filter(|_| is_upload && head.method == Method::POST);
+    if let Some(method) = wanted.and_then(|name| Method::from_bytes(name.as_bytes()).ok()) {
+        head.method = method;
     }
 }
 
@@ -237,7 +247,8 @@ pub async fn append(
 ) -> Response {
     let append = async {
         if !has_upload_data(&headers) {
-            return Err(Problem::invalid(format!("the request needs the header 'Content-Type: {BYTES}'")));
+            let problem = Problem::invalid(format!("the request needs the header 'Content-Type: {BYTES}'"));
+            return Err(problem.with_status(StatusCode::UNSUPPORTED_MEDIA_TYPE));
         }
         let offset = number_header(&headers, &OFFSET)
             .ok_or_else(|| Problem::invalid("Upload-Offset must be the number of bytes already uploaded"))?;

@@ -20,17 +20,22 @@ pub struct OwnBackups {
     place: String,
     kept: usize,
     period: Duration,
+    /// The `AWS_CA_BUNDLE` to use if that variable is not set.
+    ca_file: Option<String>,
 }
 
 impl OwnBackups {
     /// Reads the settings from the configuration.
     pub fn new(cluster: Arc<Cluster>, config: &NodeConfig) -> Self {
         let period = config.gc_period.min(BACKUP_PERIOD_MAX);
-        Self { cluster, place: config.backups(), kept: config.gc_backups_kept as usize, period }
+        let ca_file = config.ca_file.as_ref().map(|path| path.display().to_string());
+        Self { cluster, place: config.backups(), kept: config.gc_backups_kept as usize, period, ca_file }
     }
 
     fn open(&self) -> Result<Arc<dyn BackupLocation>> {
-        backup::open_location(&self.cluster.env, &self.place, &variables())
+        let mut variables = variables();
+        variables.extend(self.ca_file.clone().map(|path| ("AWS_CA_BUNDLE".to_owned(), path)));
+        backup::open_location(&self.cluster.env, &self.place, &variables)
     }
 }
 

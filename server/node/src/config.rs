@@ -4,6 +4,7 @@
 //! consistent.
 //! Knows nothing of: how a node uses it.
 
+mod authorities;
 mod embedded;
 mod keys;
 mod mail;
@@ -160,7 +161,7 @@ impl NodeConfig {
             self.gc_backups = dir.join(&self.gc_backups).display().to_string();
         }
         let listeners = self.s3.paths().chain(self.web.paths());
-        let files = self.sign_in.paths().chain(listeners).chain(self.mail.paths());
+        let files = self.sign_in.paths().chain(listeners).chain(self.mail.paths()).chain(&mut self.ca_file);
         for path in self.disks.iter_mut().chain(&mut self.cluster.passphrase_file).chain(files) {
             *path = dir.join(&*path);
         }

@@ -15,7 +15,7 @@ use tokio::sync::watch;
 use types::Result;
 
 use crate::certificate::{Certificate, Certificates};
-use crate::config::{NodeConfig, S3Config};
+use crate::config::NodeConfig;
 
 /// The node resources that the front ends use.
 #[derive(Clone, Debug)]
@@ -58,7 +58,7 @@ impl Listeners {
             listeners.open_web(env, config, listen, secret.clone(), &view).await?;
         }
         if let Some(listen) = config.s3.listen {
-            listeners.open_s3(env, &config.s3, listen, credentials, secret, view).await?;
+            listeners.open_s3(env, config, listen, credentials, secret, view).await?;
         }
         Ok(listeners)
     }
@@ -73,7 +73,7 @@ impl Listeners {
     ) -> Result<()> {
         let View { cluster, revocation_cache, web, .. } = view.clone();
         let has_provider = !config.sign_in.issuer.is_empty();
-        let mailer = config.mail.open(env)?;
+        let mailer = config.mail.open(env, &config.authorities(env)?)?;
         let s3 = config.s3.listen.map(|listen| S3Endpoint {
             port: listen.port(),
             is_encrypted: config.s3.certificate_file.is_some(),
@@ -107,12 +107,13 @@ impl Listeners {
     async fn open_s3(
         &mut self,
         env: &Env,
-        config: &S3Config,
+        config: &NodeConfig,
         listen: SocketAddr,
         credentials: &str,
         secret: ClusterSecret,
         view: View,
     ) -> Result<()> {
+        let (authorities, config) = (config.authorities(env)?, &config.s3);
         let some = |domain: &str| (!domain.is_empty()).then(|| domain.to_owned());
         let settings = gateway::Config {
             env: env.clone(),
@@ -122,7 +123,7 @@ impl Listeners {
             map: view.map,
             region: config.region.clone(),
             web_domain: some(&config.web_domain),
-            webhook: config.webhook(env)?,
+            webhook: config.webhook(env, &authorities)?,
             log_period: config.log_period,
             proxies: config.proxies.clone(),
             counters: view.s3,

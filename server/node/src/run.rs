@@ -274,6 +274,7 @@ impl Node {
         let (env, home, config) = (start.env.clone(), self.home.clone(), start.config.clone());
         // Deriving a key from a passphrase is slow.
         let unlocking = env::task::blocking(move || unlock::load(&env, &home, &config)).await?;
+        let authorities = start.config.authorities(&start.env)?;
         Ok(MetaKeeper {
             env: start.env.clone(),
             platform: start.platform.clone(),
@@ -281,9 +282,9 @@ impl Node {
             config: start.config.clone(),
             membership: start.membership.clone(),
             unlocking,
-            provider: start.config.sign_in.open(&start.env, &start.config.web.address)?,
-            web: start.config.web.hooks(&start.env)?,
-            push: start.config.web.push(&start.env)?,
+            provider: start.config.sign_in.open(&start.env, &start.config.web.address, &authorities)?,
+            web: start.config.web.hooks(&start.env, &authorities)?,
+            push: start.config.web.push(&start.env, &authorities)?,
             service: self.service.clone(),
             cluster: start.view()?,
             map: start.map.clone(),

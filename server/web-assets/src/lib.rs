@@ -65,6 +65,13 @@ pub fn find(path: &str, accepted: &str) -> Option<Asset> {
     Some(Asset { bytes, media_type: file.media_type, encoding, etag: file.etag, is_immutable })
 }
 
+/// The application page of a site below `prefix`, such as `/cloud`, if `path` is one of its routes. All other files
+/// refer to each other by relative URLs.
+pub fn page_below(prefix: &str, path: &str) -> Option<String> {
+    let page = find(path, "").filter(|asset| asset.media_type.starts_with("text/html"))?;
+    Some(String::from_utf8_lossy(page.bytes).replace("=\"/", &format!("=\"{prefix}/")))
+}
+
 /// Whether `Accept-Encoding` lists this encoding with a non-zero weight.
 fn accepts(accepted: &str, name: &str) -> bool {
     accepted.split(',').any(|item| {

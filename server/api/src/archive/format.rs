@@ -20,6 +20,8 @@ const UTF8: u16 = 1 << 11;
 const HAS_DESCRIPTOR: u16 = 1 << 3;
 /// Placeholder for a value stored in a zip64 field.
 const IN_ZIP64: u32 = u32::MAX;
+/// The start of a field that holds only the modification time: its id, size and flags.
+const EXTENDED_TIMESTAMP: [u8; 5] = [b'U', b'T', 5, 0, 1];
 
 /// Writes an archive piece by piece.
 #[derive(Debug, Default)]
@@ -35,7 +37,7 @@ pub struct Writer {
 #[derive(Debug)]
 pub struct OpenFile {
     name: String,
-    time: [u8; 4],
+    modified: i64,
     offset: u64,
     is_large: bool,
     sum: Hasher,
@@ -46,21 +48,21 @@ pub struct OpenFile {
 impl Writer {
     /// Adds a folder. `name` is its full path, without a trailing slash. `modified` is in seconds since 1970.
     pub fn folder(&mut self, name: &str, modified: i64) -> Vec<u8> {
-        let (name, time, offset) = (format!("{name}/"), dos_time(modified), self.offset);
-        let head = local_header(&name, (UTF8, STORED), time, false);
+        let (name, offset) = (format!("{name}/"), self.offset);
+        let head = local_header(&name, (UTF8, STORED), modified, false);
         self.offset += head.len() as u64;
-        self.list(&name, (UTF8, STORED), time, (0, 0, 0), offset);
+        self.list(&name, (UTF8, STORED), modified, (0, 0, 0), offset);
         head
     }
 
     /// Begins a file of `size` bytes.
     pub fn begin(&mut self, name: &str, modified: i64, size: u64) -> (Vec<u8>, OpenFile) {
-        let (time, is_large) = (dos_time(modified), size >= LARGE_SIZE_MIN);
-        let head = local_header(name, (UTF8 | HAS_DESCRIPTOR, DEFLATED), time, is_large);
+        let is_large = size >= LARGE_SIZE_MIN;
+        let head = local_header(name, (UTF8 | HAS_DESCRIPTOR, DEFLATED), modified, is_large);
         let offset = self.offset;
         self.offset += head.len() as u64;
         let (sum, name) = (Hasher::new(), name.to_owned());
-        (head, OpenFile { name, time, offset, is_large, sum, size: 0, packed: 0 })
+        (head, OpenFile { name, modified, offset, is_large, sum, size: 0, packed: 0 })
     }
 
     /// Appends content to a file.
@@ -82,7 +84,7 @@ impl Writer {
 
     /// Ends a file.
     pub fn end(&mut self, file: OpenFile) -> Vec<u8> {
-        let OpenFile { name, time, offset, is_large, sum, size, packed } = file;
+        let OpenFile { name, modified, offset, is_large, sum, size, packed } = file;
         let (sum, packed) = (sum.finalize(), packed + LAST_BLOCK.len() as u64);
         let mut out = LAST_BLOCK.to_vec();
         out.extend(0x0807_4b50_u32.to_le_bytes());
@@ -94,7 +96,7 @@ impl Writer {
             }
         }
         self.offset += out.len() as u64;
-        self.list(&name, (UTF8 | HAS_DESCRIPTOR, DEFLATED), time, (sum, packed, size), offset);
+        self.list(&name, (UTF8 | HAS_DESCRIPTOR, DEFLATED), modified, (sum, packed, size), offset);
         out
     }
 
@@ -102,7 +104,7 @@ impl Writer {
         &mut self,
         name: &str,
         (flags, method): (u16, u16),
-        time: [u8; 4],
+        modified: i64,
         (sum, packed, size): (u32, u64, u64),
         offset: u64,
     ) {
@@ -110,21 +112,20 @@ impl Writer {
         let large: Vec<u64> =
             [size, packed, offset].into_iter().filter(|value| *value >= u64::from(IN_ZIP64)).collect();
         let short = |value: u64| u32::try_from(value).unwrap_or(IN_ZIP64);
-        let extra = if large.is_empty() { 0 } else { 4 + 8 * large.len() as u16 };
+        let extra = extra_fields(&large, modified);
         // World-readable Unix modes, for tools that honour them.
         let mode: u32 = if name.ends_with('/') { 0o040_755 } else { 0o100_644 };
         let out = &mut self.directory;
         out.extend(0x0201_4b50_u32.to_le_bytes());
         [0x032D, 45, flags, method].iter().for_each(|field: &u16| out.extend(field.to_le_bytes()));
-        out.extend(time);
+        out.extend(dos_time(modified));
         [sum, short(packed), short(size)].iter().for_each(|field| out.extend(field.to_le_bytes()));
-        [name.len() as u16, extra, 0, 0, 0].iter().for_each(|field| out.extend(field.to_le_bytes()));
+        [name.len() as u16, extra.len() as u16, 0, 0, 0]
+            .iter()
+            .for_each(|field| out.extend(field.to_le_bytes()));
         [mode << 16, short(offset)].iter().for_each(|field| out.extend(field.to_le_bytes()));
         out.extend(name.as_bytes());
-        if !large.is_empty() {
-            [1, extra - 4].iter().for_each(|field: &u16| out.extend(field.to_le_bytes()));
-            large.iter().for_each(|value| out.extend(value.to_le_bytes()));
-        }
+        out.extend(extra);
     }
 
     /// Returns the central directory and end records.
@@ -153,17 +154,31 @@ impl Writer {
     }
 }
 
-fn local_header(name: &str, (flags, method): (u16, u16), time: [u8; 4], is_large: bool) -> Vec<u8> {
-    let (version, extra, size): (u16, u16, u32) = if is_large { (45, 20, IN_ZIP64) } else { (20, 0, 0) };
+fn local_header(name: &str, (flags, method): (u16, u16), modified: i64, is_large: bool) -> Vec<u8> {
+    let (version, size, large): (u16, u32, &[u64]) =
+        if is_large { (45, IN_ZIP64, &[0, 0]) } else { (20, 0, &[]) };
+    let extra = extra_fields(large, modified);
     let mut out = 0x0403_4b50_u32.to_le_bytes().to_vec();
     [version, flags, method].iter().for_each(|field| out.extend(field.to_le_bytes()));
-    out.extend(time);
+    out.extend(dos_time(modified));
     [0, size, size].iter().for_each(|field: &u32| out.extend(field.to_le_bytes()));
-    [name.len() as u16, extra].iter().for_each(|field| out.extend(field.to_le_bytes()));
+    [name.len() as u16, extra.len() as u16].iter().for_each(|field| out.extend(field.to_le_bytes()));
     out.extend(name.as_bytes());
-    if is_large {
-        [1_u16, 16].iter().for_each(|field| out.extend(field.to_le_bytes()));
-        out.extend([0; 16]);
+    out.extend(extra);
+    out
+}
+
+/// The zip64 field with these values, and the extended timestamp. Readers take DOS time for local time, so only the
+/// latter is right in every zone.
+fn extra_fields(large: &[u64], modified: i64) -> Vec<u8> {
+    let mut out = Vec::new();
+    if !large.is_empty() {
+        [1, 8 * large.len() as u16].iter().for_each(|field| out.extend(field.to_le_bytes()));
+        large.iter().for_each(|value| out.extend(value.to_le_bytes()));
+    }
+    if let Ok(seconds) = i32::try_from(modified) {
+        out.extend(EXTENDED_TIMESTAMP);
+        out.extend(seconds.to_le_bytes());
     }
     out
 }
@@ -171,10 +186,11 @@ fn local_header(name: &str, (flags, method): (u16, u16), time: [u8; 4], is_large
 /// DOS time and date in UTC: 1980 to 2107, at two-second resolution.
 fn dos_time(seconds: i64) -> [u8; 4] {
     let seconds = seconds.clamp(315_532_800, 4_354_819_198);
-    let (days, second) = (seconds.div_euclid(86_400), seconds.rem_euclid(86_400) as u16);
+    let (days, second) = (seconds.div_euclid(86_400), seconds.rem_euclid(86_400));
     let (year, month, day) = civil(days);
     let date = ((year - 1980) as u16) << 9 | month << 5 | day;
     let time = (second / 3600) << 11 | (second / 60 % 60) << 5 | (second % 60 / 2);
+    let time = u16::try_from(time).expect("an hour has five bits");
     let (time, date) = (time.to_le_bytes(), date.to_le_bytes());
     [time[0], time[1], date[0], date[1]]
 }
@@ -208,6 +224,7 @@ mod tests {
         assert_eq!(dos_time(0), dos_time(315_532_800), "1980 is the first year");
         let noon = u16::from_le_bytes([dos_time(1_766_318_400)[0], dos_time(1_766_318_400)[1]]);
         assert_eq!(noon >> 11, 12);
+        assert_eq!(dos_time(1_766_361_599)[..2], (23_u16 << 11 | 59 << 5 | 29).to_le_bytes(), "23:59:59");
     }
 
     /// The central directory's offsets are correct.

@@ -33,7 +33,7 @@ pub struct BatchFile {
     /// Bytes, at most 262,144.
     size: usize,
     /// Modification time, in milliseconds since 1970. Defaults to now.
-    modified: Option<u64>,
+    modified: Option<i64>,
     /// The media type. Inferred from the name if omitted.
     #[serde(default, rename = "type")]
     media_type: String,

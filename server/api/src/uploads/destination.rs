@@ -22,7 +22,7 @@ pub struct Destination {
     /// Absolute path.
     pub path: String,
     /// Modification time, in milliseconds since 1970.
-    pub modified: Option<u64>,
+    pub modified: Option<i64>,
     pub media_type: String,
 }
 

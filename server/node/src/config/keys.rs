@@ -91,6 +91,12 @@ pub(super) const KEYS: &[Key] = &[
         show: |config| list(config.disks.iter().map(|disk| disk.display())),
     },
     Key {
+        name: "ca_file",
+        allowed: "the path of a file with certificates (PEM), or \"\"",
+        set: |config, raw| store(&mut config.ca_file, raw.optional_path()),
+        show: |config| path_text(&config.ca_file),
+    },
+    Key {
         name: "cluster.profile",
         allowed: "k+m such as \"4+2\"",
         set: |config, raw| store(&mut config.cluster.profile, raw.profile()),

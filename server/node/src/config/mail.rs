@@ -6,6 +6,7 @@ use api::{MailServer, Mailer};
 use env::Env;
 use types::{Error, Result};
 
+use super::authorities::Authorities;
 use super::keys::{Key, path_text, store, text};
 use super::settings::MailConfig;
 
@@ -56,7 +57,7 @@ impl MailConfig {
     }
 
     /// Creates the mailer, if one is configured. Reads the password file but makes no connection.
-    pub(crate) fn open(&self, env: &Env) -> Result<Option<Mailer>> {
+    pub(crate) fn open(&self, env: &Env, authorities: &Authorities) -> Result<Option<Mailer>> {
         if self.server.is_empty() {
             return Ok(None);
         }
@@ -69,7 +70,8 @@ impl MailConfig {
             password = text.lines().next().unwrap_or_default().trim().to_owned();
         }
         let login = (!self.user.is_empty()).then(|| (self.user.clone(), password));
-        let server = MailServer { address: self.server.clone(), login, from: self.from.clone() };
-        Mailer::new(server).map(Some).map_err(|e| e.context("table `[mail]`"))
+        let authorities = authorities.pem().map(str::to_owned);
+        let server = MailServer { address: self.server.clone(), login, authorities, from: self.from.clone() };
+        Mailer::new(env.random.clone(), server).map(Some).map_err(|e| e.context("table `[mail]`"))
     }
 }

@@ -7,6 +7,7 @@ use env::Env;
 use net::{Reach, Web, WebClient};
 use types::{Error, Result};
 
+use super::authorities::Authorities;
 use super::keys::{Key, list, number, path_text, store, text};
 use super::settings::S3Config;
 use super::sign_in::is_local;
@@ -83,12 +84,16 @@ impl S3Config {
     }
 
     /// The event webhook and its HTTP client. Plain HTTP is allowed only on loopback.
-    pub(crate) fn webhook(&self, env: &Env) -> Result<Option<(String, Arc<dyn Web>)>> {
+    pub(crate) fn webhook(
+        &self,
+        env: &Env,
+        authorities: &Authorities,
+    ) -> Result<Option<(String, Arc<dyn Web>)>> {
         if self.webhook.is_empty() {
             return Ok(None);
         }
         let reach = if is_local(&self.webhook) { Reach::Loopback } else { Reach::Https };
-        let web = WebClient::new(env, reach, None).map_err(|e| e.context("key `s3.webhook`"))?;
+        let web = WebClient::new(env, reach, authorities.pem()).map_err(|e| e.context("key `s3.webhook`"))?;
         Ok(Some((self.webhook.clone(), Arc::new(web))))
     }
 

@@ -43,6 +43,8 @@ pub struct NodeConfig {
     pub admin: Option<SocketAddr>,
     /// Its disk directories, usually one mount point each.
     pub disks: Vec<PathBuf>,
+    /// Private certificate authorities for all outbound TLS.
+    pub ca_file: Option<PathBuf>,
     /// Settings for `init`. Joining nodes use only the passphrase.
     pub cluster: ClusterConfig,
     /// The identity provider; must match on all meta nodes.
@@ -148,6 +150,8 @@ pub struct WebConfig {
     pub key_file: Option<PathBuf>,
     /// File with additional CA certificates for webhook targets.
     pub hook_ca_file: Option<PathBuf>,
+    /// Private networks that webhooks may go to.
+    pub hook_networks: Vec<net::Subnet>,
     /// Hosts of the push services that notifications may be sent to. Empty turns notifications off.
     pub push_services: Vec<String>,
     /// Allows any user to invite others.
@@ -236,6 +240,7 @@ impl Default for NodeConfig {
             advertise: None,
             admin: None,
             disks: Vec::new(),
+            ca_file: None,
             cluster: ClusterConfig::default(),
             sign_in: SignInConfig::default(),
             s3: S3Config::default(),

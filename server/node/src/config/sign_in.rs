@@ -8,6 +8,7 @@ use metaserver::ProviderConfig;
 use net::{Reach, Web, WebClient};
 use types::{Error, Result, TenantId};
 
+use super::authorities::Authorities;
 use super::keys::{Key, list, number, path_text, store, text};
 use super::settings::SignInConfig;
 
@@ -110,6 +111,7 @@ impl SignInConfig {
         &self,
         env: &Env,
         web_address: &str,
+        authorities: &Authorities,
     ) -> Result<Option<(ProviderConfig, Arc<dyn Web>)>> {
         if self.issuer.is_empty() {
             return Ok(None);
@@ -126,9 +128,8 @@ impl SignInConfig {
             return Err(Error::invalid("the first line of `sign_in.client_secret_file` is empty"));
         }
         let reach = if is_local(&self.issuer) { Reach::Loopback } else { Reach::Https };
-        let authorities = read("ca_file", &self.ca_file)?;
-        let web = WebClient::new(env, reach, authorities.as_deref())
-            .map_err(|e| e.context("the file set by key `sign_in.ca_file`"))?;
+        let authorities = authorities.and(env, "sign_in.ca_file", &self.ca_file)?;
+        let web = WebClient::new(env, reach, authorities.pem())?;
         let provider_config = ProviderConfig {
             issuer: self.issuer.clone(),
             client_id: self.client_id.clone(),
@@ -170,7 +171,7 @@ mod tests {
     #[test]
     fn files_are_read_when_a_node_starts() {
         let env = Env::simulated(1);
-        let path = PathBuf::from("/secret");
+        let (path, none) = (PathBuf::from("/secret"), Authorities::default());
         let provider_config = SignInConfig {
             issuer: "https://id.example.org".into(),
             client_id: "c".into(),
@@ -178,17 +179,23 @@ mod tests {
             ..SignInConfig::default()
         };
         assert!(
-            provider_config.open(&env, "").unwrap_err().message().contains("`sign_in.client_secret_file`")
+            provider_config
+                .open(&env, "", &none)
+                .unwrap_err()
+                .message()
+                .contains("`sign_in.client_secret_file`")
         );
         env.disk.write_atomic(&path, b"\n").unwrap();
-        assert!(provider_config.open(&env, "").unwrap_err().message().contains("secret_file` is empty"));
+        assert!(
+            provider_config.open(&env, "", &none).unwrap_err().message().contains("secret_file` is empty")
+        );
         env.disk.write_atomic(&path, b"s3cret \nnot this\n").unwrap();
         assert_eq!(
-            provider_config.open(&env, "").unwrap().unwrap().0.client_secret.as_deref(),
+            provider_config.open(&env, "", &none).unwrap().unwrap().0.client_secret.as_deref(),
             Some("s3cret")
         );
         let provider_config = SignInConfig { ca_file: Some(path), ..provider_config };
-        assert!(provider_config.open(&env, "").unwrap_err().message().contains("`sign_in.ca_file`"));
-        assert!(SignInConfig::default().open(&env, "").unwrap().is_none());
+        assert!(provider_config.open(&env, "", &none).unwrap_err().message().contains("`sign_in.ca_file`"));
+        assert!(SignInConfig::default().open(&env, "", &none).unwrap().is_none());
     }
 }

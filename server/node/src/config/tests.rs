@@ -50,6 +50,7 @@ fn every_key_is_read() {
         advertise = "fd00::5"
         admin = "127.0.0.1:3"
         disks = ["/mnt/1", "two"]
+        ca_file = "all.pem"
         [cluster]
         profile = "6+3"
         pg_count = 64
@@ -97,6 +98,7 @@ fn every_key_is_read() {
         advertise: Some("fd00::5".parse().unwrap()),
         admin: Some("127.0.0.1:3".parse().unwrap()),
         disks: vec![PathBuf::from("/mnt/1"), PathBuf::from("/etc/two")],
+        ca_file: Some(PathBuf::from("/etc/all.pem")),
         cluster: ClusterConfig {
             profile: Profile { k: 6, m: 3 },
             pg_count: 64,
@@ -149,7 +151,7 @@ fn the_download_budget_is_read_in_megabits() {
 fn the_web_listener_configuration_is_read() {
     let config = load(
         "[web]\nlisten = \"10.0.0.5:5\"\naddress = \"https://files.example.org\"\ncertificate_file = \"web.pem\"\n\
-         key_file = \"/etc/web.key\"\ninvite = true\nproxies = [\"10.0.0.2\"]",
+         key_file = \"/etc/web.key\"\ninvite = true\nhook_networks = [\"10.1.0.0/16\"]\nproxies = [\"10.0.0.2\"]",
         &[],
     )
     .unwrap();
@@ -159,12 +161,15 @@ fn the_web_listener_configuration_is_read() {
         certificate_file: Some(PathBuf::from("/etc/web.pem")),
         key_file: Some(PathBuf::from("/etc/web.key")),
         hook_ca_file: None,
+        hook_networks: vec!["10.1.0.0/16".parse().unwrap()],
         push_services: WebConfig::default().push_services,
         invite: true,
         proxies: vec!["10.0.0.2".parse().unwrap()],
     };
     assert_eq!(config.web, want);
     assert_eq!(load(&config.to_toml(), &[]), Ok(config));
+    assert!(want.push_services.contains(&"jmt17.google.com".to_owned()), "Chromium can subscribe");
+    check_refused("[web]\nhook_networks = [\"lan\"]", &[], "`web.hook_networks` cannot be");
     check_refused("[web]\nkey_file = \"a\"", &[], "must be set together");
 }
 

@@ -8,12 +8,18 @@ use metaserver::PushConfig;
 use net::{Reach, Web, WebClient};
 use types::{Error, Result};
 
+use super::authorities::Authorities;
 use super::keys::{Key, list, path_text, store, text};
 use super::settings::WebConfig;
 
-/// The push services of Chrome, Firefox, Safari and Edge.
-const PUSH_SERVICES: [&str; 4] =
-    ["fcm.googleapis.com", "*.push.services.mozilla.com", "*.push.apple.com", "*.notify.windows.com"];
+/// The push services of Chrome, Chromium and Chrome's other channels, Firefox, Safari and Edge.
+const PUSH_SERVICES: [&str; 5] = [
+    "fcm.googleapis.com",
+    "jmt17.google.com",
+    "*.push.services.mozilla.com",
+    "*.push.apple.com",
+    "*.notify.windows.com",
+];
 
 /// The table's configuration keys.
 pub(super) const WEB_KEYS: &[Key] = &[
@@ -50,6 +56,17 @@ pub(super) const WEB_KEYS: &[Key] = &[
         allowed: "the path of a file with certificates, for web servers that webhooks go to, or \"\"",
         set: |config, raw| store(&mut config.web.hook_ca_file, raw.optional_path()),
         show: |config| path_text(&config.web.hook_ca_file),
+    },
+    Key {
+        name: "web.hook_networks",
+        allowed: "a list of private networks that webhooks may go to, such as \"10.1.0.0/16\" or \"10.0.0.7\"",
+        set: |config, raw| {
+            store(
+                &mut config.web.hook_networks,
+                raw.list()?.into_iter().map(|text| text.parse().ok()).collect(),
+            )
+        },
+        show: |config| list(config.web.hook_networks.iter()),
     },
     Key {
         name: "web.push_services",
@@ -89,6 +106,7 @@ impl Default for WebConfig {
             certificate_file: None,
             key_file: None,
             hook_ca_file: None,
+            hook_networks: Vec::new(),
             push_services: PUSH_SERVICES.map(String::from).into(),
             invite: false,
             proxies: Vec::new(),
@@ -103,18 +121,16 @@ impl WebConfig {
     }
 
     /// The HTTPS-only client for webhooks.
-    pub(crate) fn hooks(&self, env: &Env) -> Result<Arc<dyn Web>> {
-        let authorities = self.hook_ca_file.as_ref().map(|path| {
-            let bytes = env.disk.read(path).map_err(Error::from)?;
-            String::from_utf8(bytes).map_err(|_| Error::invalid("it is not UTF-8 text"))
-        });
-        let web = authorities.transpose().and_then(|text| WebClient::new(env, Reach::Https, text.as_deref()));
-        Ok(Arc::new(web.map_err(|e| e.context("the file set by key `web.hook_ca_file`"))?))
+    pub(crate) fn hooks(&self, env: &Env, authorities: &Authorities) -> Result<Arc<dyn Web>> {
+        let authorities = authorities.and(env, "web.hook_ca_file", &self.hook_ca_file)?;
+        Ok(Arc::new(
+            WebClient::new(env, Reach::Https, authorities.pem())?.allowing(self.hook_networks.clone()),
+        ))
     }
 
     /// Notifications get their own HTTPS client, so that they do not compete with webhooks for connections.
-    pub(crate) fn push(&self, env: &Env) -> Result<PushConfig> {
-        Ok(PushConfig { services: self.push_services.clone(), web: self.hooks(env)? })
+    pub(crate) fn push(&self, env: &Env, authorities: &Authorities) -> Result<PushConfig> {
+        Ok(PushConfig { services: self.push_services.clone(), web: self.hooks(env, authorities)? })
     }
 
     /// Rejects inconsistent settings.
