@@ -7,6 +7,10 @@ const api = process.env['CLOUDSYNC_WEB_URL'] ?? 'http://127.0.0.1:7490';
 
 export default defineConfig({
   plugins: [react(), embed()],
+  // The app may be served below any path.
+  base: './',
+  // The default build of pdf.js needs the very latest browsers.
+  resolve: { alias: [{ find: /^pdfjs-dist$/, replacement: 'pdfjs-dist/legacy/build/pdf.mjs' }] },
   build: {
     outDir: process.env['CLOUDSYNC_WEB_OUT'] ?? 'dist/app',
     emptyOutDir: true,

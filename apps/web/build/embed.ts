@@ -32,6 +32,8 @@ export function embed(): Plugin {
     configResolved(config) {
       directory = join(config.root, config.build.outDir);
     },
+    // The page is served for URLs of any depth. The server puts the site's path before these.
+    transformIndexHtml: { order: 'post', handler: (html) => html.replaceAll('="./', '="/') },
     async closeBundle() {
       await addLicences(join(directory, 'licences.txt'));
       const found = await readdir(directory, { recursive: true, withFileTypes: true });

@@ -32,3 +32,33 @@ test('the last view is available offline until sign-out', async () => {
   expect(await left()).toBe(0);
   expect(pageErrors.splice(0).filter((each) => !each.includes('Failed to fetch'))).toEqual([]);
 });
+
+async function signInWithWorker() {
+  const ann = await cluster.addPerson('ann');
+  await ann.home.write('/a.txt', 'content');
+  await page.goto('/');
+  await page.waitForFunction(() => navigator.serviceWorker.controller !== null);
+  await signIn(page, ann.login);
+  await page.getByRole('row', { name: 'a.txt' }).waitFor();
+  return ann.home;
+}
+
+test('downloads do not pass through the service worker', async () => {
+  await signInWithWorker();
+  expect((await page.reload())?.fromServiceWorker()).toBe(true);
+  const response = await page.goto('/api/v1/content?path=/a.txt');
+  expect([response?.status(), response?.fromServiceWorker()]).toEqual([200, false]);
+});
+
+test('full storage fails no request', async () => {
+  const home = await signInWithWorker();
+  const [worker] = page.context().serviceWorkers();
+  expect(worker).toBeDefined();
+  await worker?.evaluate(async () => {
+    await caches.delete('page');
+    Cache.prototype.put = () => Promise.reject(new DOMException('full', 'QuotaExceededError'));
+  });
+  await home.mkdir('/New');
+  await page.reload();
+  await page.getByRole('row', { name: 'New' }).waitFor();
+});

@@ -1,3 +1,4 @@
+import { callApi } from '../api/request';
 import type { Place } from '../places/place';
 
 /** A watch's journal position. No `seq` means that it is gone or no longer accessible. */
@@ -15,27 +16,31 @@ type Message = { id?: string; seq?: number; code?: string; signed_out?: boolean 
 
 /** The server sends a message every 20 seconds, so this much silence means a dead connection. */
 const SILENCE_MAX = 50_000;
+/** A firewall may leave the handshake unanswered. */
+const CONNECT_TIME_MAX = 10_000;
+const POLL_PERIOD = 5000;
 const PAUSE_MIN = 500;
 const PAUSE_MAX = 10_000;
 
-/** The live update connection. Reconnects automatically. */
+/** The live update connection. Reconnects automatically, and polls while the WebSocket does not open. */
 export class Live {
   /** True while live updates are interrupted. */
   isDisconnected = false;
 
   readonly #watches = new Map<string, Watch>();
   readonly #listeners = new Set<() => void>();
-  readonly #address: string;
+  readonly #apiBase: string;
   readonly #onSessionSuspect: () => void;
   #socket: WebSocket | undefined;
   #count = 0;
   #failures = 0;
   #timer: ReturnType<typeof setTimeout> | undefined;
+  #polling: AbortController | undefined;
   #isSent = true;
 
   /** `onSessionSuspect` is called when the session may have ended. */
   constructor(apiBase: string, onSessionSuspect: () => void) {
-    this.#address = `${location.origin.replace(/^http/, 'ws')}${apiBase}/live`;
+    this.#apiBase = apiBase;
     this.#onSessionSuspect = onSessionSuspect;
   }
 
@@ -47,6 +52,7 @@ export class Live {
   stop() {
     window.removeEventListener('online', this.#connect);
     clearTimeout(this.#timer);
+    this.#stopPolling();
     this.#disconnect();
   }
 
@@ -71,10 +77,13 @@ export class Live {
 
   readonly #connect = () => {
     this.#disconnect();
-    const socket = new WebSocket(this.#address);
+    const socket = new WebSocket(`${location.origin.replace(/^http/, 'ws')}${this.#apiBase}/live`);
     this.#socket = socket;
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => socket.close(), CONNECT_TIME_MAX);
     socket.onopen = () => {
       this.#failures = 0;
+      this.#stopPolling();
       this.#setDisconnected(false);
       this.#sendWatches();
       this.#scheduleReconnect(SILENCE_MAX);
@@ -85,14 +94,34 @@ export class Live {
     };
     socket.onclose = () => {
       this.#failures += 1;
-      // Do not report a drop that reconnects immediately.
-      if (this.#failures > 1) {
-        this.#setDisconnected(true);
-        this.#onSessionSuspect();
+      // Ignore a drop that reconnects immediately.
+      if (this.#failures > 1 && this.#polling === undefined) {
+        this.#polling = new AbortController();
+        void this.#poll(this.#polling.signal);
       }
       this.#scheduleReconnect(Math.min(PAUSE_MIN * 2 ** (this.#failures - 1), PAUSE_MAX));
     };
   };
+
+  async #poll(signal: AbortSignal) {
+    while (this.#polling?.signal === signal) {
+      const answer = await callApi('post', '/live', {
+        baseUrl: this.#apiBase,
+        body: { watch: this.#listWatches() },
+        signal: AbortSignal.any([signal, AbortSignal.timeout(SILENCE_MAX)]),
+      }).catch(() => undefined);
+      if (signal.aborted) return;
+      this.#setDisconnected(answer === undefined);
+      if (answer === undefined) this.#onSessionSuspect();
+      for (const position of answer?.positions ?? []) this.#onMessage(position);
+      await new Promise((done) => setTimeout(done, POLL_PERIOD));
+    }
+  }
+
+  #stopPolling() {
+    this.#polling?.abort();
+    this.#polling = undefined;
+  }
 
   /** Closes the connection without firing its handlers. */
   #disconnect() {
@@ -116,13 +145,12 @@ export class Live {
     queueMicrotask(() => {
       this.#isSent = true;
       if (this.#socket?.readyState !== WebSocket.OPEN) return;
-      const watch = [...this.#watches].map(([id, { place }]) => ({
-        id,
-        ns: place.ns ?? 'home',
-        path: place.path,
-      }));
-      this.#socket.send(JSON.stringify({ watch }));
+      this.#socket.send(JSON.stringify({ watch: this.#listWatches() }));
     });
+  }
+
+  #listWatches() {
+    return [...this.#watches].map(([id, { place }]) => ({ id, ns: place.ns ?? 'home', path: place.path }));
   }
 
   #onMessage(message: Message) {

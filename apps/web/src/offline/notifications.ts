@@ -1,4 +1,5 @@
 /** Shows push messages as notifications, and opens the folder when one is clicked. */
+import { BASE } from './base';
 import type { NotificationTexts } from './texts';
 
 const worker = self as unknown as ServiceWorkerGlobalScope;
@@ -24,10 +25,10 @@ async function show({ type, ns, name, by }: Message) {
   const texts = ((await stored?.json()) ?? {}) as Partial<NotificationTexts>;
   await worker.registration.showNotification(name ?? texts.unnamed ?? 'CloudSync', {
     body: (texts[type] ?? '{who}').replace('{who}', () => by ?? texts.someone ?? ''),
-    icon: '/icon-512.png',
+    icon: `${BASE}/icon-512.png`,
     // Replaces an earlier notification of the same kind for this folder.
     tag: `${type}:${ns}`,
-    data: `/shared/${encodeURIComponent(ns)}`,
+    data: `${BASE}/shared/${encodeURIComponent(ns)}`,
   });
 }
 

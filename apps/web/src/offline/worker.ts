@@ -2,6 +2,7 @@
  * The service worker. Uses the network first and caches responses, so that the app opens offline with the
  * last seen data. Also receives files shared by other apps.
  */
+import { BASE } from './base';
 import './notifications';
 
 const worker = self as unknown as ServiceWorkerGlobalScope;
@@ -30,63 +31,72 @@ worker.addEventListener('fetch', (event) => {
   const { request } = event;
   const url = new URL(request.url);
   if (url.origin !== worker.location.origin) return;
-  if (request.method === 'POST' && url.pathname === '/incoming')
-    event.respondWith(receiveSharedFiles(request));
+  const path = url.pathname.slice(BASE.length);
+  if (request.method === 'POST' && path === '/incoming') event.respondWith(receiveSharedFiles(request));
   if (request.method !== 'GET') return;
-  if (url.pathname.startsWith('/assets/')) event.respondWith(serveAsset(request));
-  else if (request.mode === 'navigate') event.respondWith(serveAppShell(request));
-  else if (CACHED_ENDPOINTS.test(url.pathname)) event.respondWith(serveApi(request));
+  if (path.startsWith('/assets/')) event.respondWith(serveAsset(request));
+  else if (CACHED_ENDPOINTS.test(path)) event.respondWith(serveApi(request));
+  // A download is a navigation too. Firefox breaks it off when it stops an idle worker that it passes through.
+  else if (request.mode === 'navigate' && !path.startsWith('/api/'))
+    event.respondWith(serveAppShell(request));
 });
 
 /** Serves immutable assets from the cache first. */
 async function serveAsset(request: Request): Promise<Response> {
-  const cache = await caches.open(APP_CACHE);
-  const cached = await cache.match(request);
+  const cached = await withCache(APP_CACHE, (cache) => cache.match(request));
   if (cached !== undefined) return cached;
   const response = await fetch(request);
-  if (response.ok) await store(cache, request, response, ASSET_COUNT_MAX);
+  if (response.ok) await store(APP_CACHE, request, response, ASSET_COUNT_MAX);
   return response;
 }
 
 /** Serves the app shell, which all views share. */
 async function serveAppShell(request: Request): Promise<Response> {
-  const cache = await caches.open(APP_CACHE);
   try {
     const response = await fetch(request);
     if (response.ok && response.headers.get('Content-Type')?.startsWith('text/html')) {
-      await cache.put('/', response.clone());
+      await withCache(APP_CACHE, (cache) => cache.put(`${BASE}/`, response.clone()));
     }
     return response;
   } catch (error) {
-    const cached = await cache.match('/');
+    const cached = await withCache(APP_CACHE, (cache) => cache.match(`${BASE}/`));
     if (cached === undefined) throw error;
     return cached;
   }
 }
 
 async function serveApi(request: Request): Promise<Response> {
-  const cache = await caches.open(API_CACHE);
   try {
     const response = await fetch(request);
     const size = Number(response.headers.get('Content-Length') ?? 0);
     if (response.ok && size <= RESPONSE_SIZE_MAX) {
-      await store(cache, request, response, RESPONSE_COUNT_MAX);
+      await store(API_CACHE, request, response, RESPONSE_COUNT_MAX);
     } else if (response.status === 401 || response.status === 403) {
-      await cache.delete(request);
+      await withCache(API_CACHE, (cache) => cache.delete(request));
     }
     return response;
   } catch (error) {
-    const cached = await cache.match(request);
+    const cached = await withCache(API_CACHE, (cache) => cache.match(request));
     if (cached === undefined) throw error;
     return cached;
   }
 }
 
 /** Caches a response, evicting the oldest entries. */
-async function store(cache: Cache, request: Request, response: Response, countMax: number) {
-  await cache.put(request, response.clone());
-  const all = await cache.keys();
-  await Promise.all(all.slice(0, Math.max(0, all.length - countMax)).map((old) => cache.delete(old)));
+function store(name: string, request: Request, response: Response, countMax: number) {
+  return withCache(name, async (cache) => {
+    await cache.put(request, response.clone());
+    const all = await cache.keys();
+    await Promise.all(all.slice(0, Math.max(0, all.length - countMax)).map((old) => cache.delete(old)));
+  });
+}
+
+/** Storage may be full or forbidden, which must not fail a request. */
+function withCache<T>(name: string, use: (cache: Cache) => Promise<T>): Promise<T | undefined> {
+  return caches
+    .open(name)
+    .then(use)
+    .catch(() => undefined);
 }
 
 /** Caches files shared by another app until the page has asked the user where to store them. */
@@ -99,5 +109,5 @@ async function receiveSharedFiles(request: Request): Promise<Response> {
       return cache.put(`/incoming/${Date.now()}-${index}`, new Response(file, { headers }));
     }),
   );
-  return Response.redirect('/files', 303);
+  return Response.redirect(`${BASE}/files`, 303);
 }

@@ -20,6 +20,8 @@ interface Batch {
 export interface UploadAttempt {
   /** Some data was sent, so an existing file of this name may be this upload. */
   isSent?: boolean;
+  /** The most bytes to send in one request, after a larger one broke off. */
+  sizeMax?: number;
   /** The resumable upload's URL. */
   address?: string;
 }

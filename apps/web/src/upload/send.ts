@@ -4,6 +4,7 @@ import { Problem, toProblem } from '../api/problem';
 import { childOf, type Place } from '../places/place';
 import { post } from './post';
 import type { Sending } from './queue';
+import { requestSizeMax, shrinkAfter } from './request-size';
 import { sendResumable } from './resume';
 import { sendBatch } from './batch';
 import { transportOf } from './tus';
@@ -20,21 +21,54 @@ export async function sendFiles(
   const [first, ...others] = files;
   const wasSent = first?.begun.isSent ?? false;
   for (const { begun } of files) begun.isSent = true;
-  if (first === undefined || others.length > 0) return sendBatch(files, onSent, signal);
+  if (first === undefined || others.length > 0) return sendSmall(files, onSent, signal);
   if (wasSent && (await isAlreadyStored(first, signal))) return [undefined];
   return [await sendOne(first, onSent, signal).then(() => undefined, toProblem)];
 }
 
+/** Sends a batch, in halves if it is too large for a proxy. */
+async function sendSmall(
+  files: readonly Sending[],
+  onSent: (bytes: number) => void,
+  signal: AbortSignal,
+): Promise<(Problem | undefined)[]> {
+  const size = sizeOf(files);
+  if (size <= requestSizeMax(files) && files.every(({ begun }) => begun.address === undefined)) {
+    const problems = await sendBatch(files, onSent, signal).catch((error: unknown) =>
+      files.map(() => toProblem(error)),
+    );
+    if (signal.aborted || problems[0] === undefined || !shrinkAfter(problems[0], size, files))
+      return problems;
+  }
+  const [only] = files;
+  if (only !== undefined && files.length === 1)
+    return [await sendOne(only, onSent, signal).then(() => undefined, toProblem)];
+  const [left, right] = [files.slice(0, files.length >> 1), files.slice(files.length >> 1)];
+  const problems = await sendSmall(left, onSent, signal);
+  return [...problems, ...(await sendSmall(right, (bytes) => onSent(sizeOf(left) + bytes), signal))];
+}
+
+function sizeOf(files: readonly Sending[]): number {
+  return files.reduce((sum, { file }) => sum + file.size, 0);
+}
+
 async function sendOne(sending: Sending, onSent: (bytes: number) => void, signal: AbortSignal) {
   const { file, to, isNew, begun } = sending;
-  if (file.size > SINGLE_REQUEST_SIZE_MAX)
-    return sendResumable(transportOf(sending, onSent, signal), file.size, signal, begun);
-  const headers = {
-    'Content-Type': file.type || 'application/octet-stream',
-    ...(isNew && { 'If-None-Match': '*' }),
-  };
-  const address = uploadAddress(to, file.lastModified);
-  await post({ method: 'PUT', address, headers, body: file, onSent, signal });
+  const isSmall = file.size <= Math.min(SINGLE_REQUEST_SIZE_MAX, requestSizeMax([sending]));
+  if (isSmall && begun.address === undefined) {
+    const headers = {
+      'Content-Type': file.type || 'application/octet-stream',
+      ...(isNew && { 'If-None-Match': '*' }),
+    };
+    const address = uploadAddress(to, file.lastModified);
+    try {
+      await post({ method: 'PUT', address, headers, body: file, onSent, signal });
+      return;
+    } catch (error) {
+      if (signal.aborted || !shrinkAfter(error, file.size, [sending])) throw error;
+    }
+  }
+  await sendResumable(transportOf(sending, onSent, signal), file.size, signal, begun);
 }
 
 /**

@@ -2,6 +2,7 @@ import { apiBaseOf } from '../api/files';
 import { PreviousVersion } from './previous';
 import { post } from './post';
 import type { Sending } from './queue';
+import { growAfterSuccess, requestSizeMax, shrinkAfter } from './request-size';
 import type { UploadTransport } from './resume';
 
 const VERSION = { 'Tus-Resumable': '1.0.0' };
@@ -63,8 +64,16 @@ export function transportOf(
         'Content-Type': 'application/offset+octet-stream',
       };
       const progress = (bytes: number) => onSent(offset + bytes);
-      const body = file.slice(offset, part?.end);
-      return offsetIn(await post({ method: 'PATCH', address, headers, body, onSent: progress, signal }));
+      const body = file.slice(offset, Math.min(part?.end ?? file.size, offset + requestSizeMax([sending])));
+      try {
+        const response = await post({ method: 'PATCH', address, headers, body, onSent: progress, signal });
+        growAfterSuccess(sending);
+        return offsetIn(response);
+      } catch (error) {
+        // A proxy may have passed on a part before refusing the rest.
+        if (!signal.aborted && shrinkAfter(error, body.size, [sending])) return fetchOffset(address, signal);
+        throw error;
+      }
     },
     pause: (time) => new Promise((done) => void setTimeout(done, time)),
   };

@@ -9,6 +9,7 @@ export class LiveLine {
   static async tap(page: Page): Promise<LiveLine> {
     const line = new LiveLine();
     await page.routeWebSocket(/\/live$/, (socket) => line.#connect(socket));
+    await page.route(/\/live$/, (route) => (line.#state === 'cut' ? route.abort() : route.fallback()));
     return line;
   }
 
@@ -17,7 +18,7 @@ export class LiveLine {
     this.#state = 'muted';
   }
 
-  /** Closes the connection, and refuses new ones. */
+  /** Closes the connection, and refuses new ones and polls. */
   async cut() {
     this.#state = 'cut';
     for (const socket of this.#sockets) await socket.close();

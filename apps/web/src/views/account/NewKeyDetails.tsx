@@ -49,7 +49,10 @@ export function NewTokenDetails({ token, onClose }: { token: string; onClose: ()
   return (
     <SecretDialog title={t('Your new token')} onClose={onClose}>
       <Copyable label={t('Token')} text={token} />
-      <Copyable label={t('Try it in your terminal')} text={curlLines(token, location.origin + BASE).join('\n')} />
+      <Copyable
+        label={t('Try it in your terminal')}
+        text={curlLines(token, location.origin + BASE).join('\n')}
+      />
     </SecretDialog>
   );
 }
