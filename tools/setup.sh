@@ -24,6 +24,7 @@ if [ $# -gt 0 ]; then
     done
     command -v ip >/dev/null || missing+=(iproute2)
     command -v fusermount3 >/dev/null || missing+=(fuse3)
+    command -v unzip >/dev/null || missing+=(unzip)
     command -v curl >/dev/null || missing+=(curl)
     command -v valgrind >/dev/null || missing+=(valgrind)
     command -v pdftotext >/dev/null || missing+=(poppler-utils)

@@ -12,6 +12,7 @@ import pytest
 from _pytest.assertion import util as assertions
 
 from harness import Cluster, Sandbox, environments, network
+from harness.web_api import Browser
 
 pytest_plugins = ["harness.s3_fixtures"]
 
@@ -91,9 +92,22 @@ def cluster(sandbox: Sandbox) -> Cluster:
     return Cluster(sandbox)
 
 
+def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
+    if metafunc.definition.get_closest_marker("both_http_versions") and "http_version" in metafunc.fixturenames:
+        versions = ["http1", pytest.param("http2", marks=pytest.mark.slow)]
+        metafunc.parametrize("http_version", versions, indirect=True, scope="module")
+
+
 @pytest.fixture(scope="module")
-def module_cluster() -> Iterator[Cluster]:
-    """For many small tests that leave each other's data alone. Each worker has its own."""
+def http_version(request: pytest.FixtureRequest) -> Iterator[None]:
+    Browser.uses_http2 = getattr(request, "param", None) == "http2"
+    yield
+    Browser.uses_http2 = False
+
+
+@pytest.fixture(scope="module")
+def module_cluster(http_version: None) -> Iterator[Cluster]:
+    """For many small tests that leave each other's data alone. Each worker and HTTP version has its own."""
     with new_sandbox() as sandbox:
         yield Cluster(sandbox)
 

@@ -10,6 +10,8 @@ from cryptography.hazmat.primitives.twofactor.totp import TOTP
 from harness import eventually
 from harness.web_api import PASSWORD, Browser, expect, new_user, sign_in
 
+pytestmark = pytest.mark.both_http_versions
+
 
 @pytest.fixture(scope="module")
 def me(module_cluster):

@@ -12,6 +12,8 @@ from harness import eventually
 from harness.pictures import png, size_of
 from harness.web_api import expect, new_user
 
+pytestmark = pytest.mark.both_http_versions
+
 
 @pytest.fixture(scope="module")
 def ann(module_cluster):

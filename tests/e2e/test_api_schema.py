@@ -20,8 +20,9 @@ def test_every_response_matches_the_openapi_document(cluster, sandbox, work):
     ann = Browser(cluster.web)
     expect(ann.open_session("ann", cluster.create_account("ann").password), 200)
     (work / "api.json").write_bytes(expect(ann.request("GET", "/openapi.json"), 200).body)
+    authorization = f"Authorization: Bearer {ann.cookie.partition('=')[2]}"
     result = sandbox.program(environments.program("schemathesis", "schemathesis")).attempt(
-        *("run", "api.json", "--url", cluster.web, "-H", f"Cookie: {ann.cookie}", "--no-color", "--checks", CHECKS),
+        *("run", "api.json", "--url", cluster.web, "-H", authorization, "--no-color", "--checks", CHECKS),
         *("--exclude-path-regex", EXCLUDED_PATHS, "--max-examples", os.environ.get("EXAMPLES", "15")),
     )
     print(result.output)

@@ -8,6 +8,8 @@ import pytest
 from harness.pictures import png, size_of
 from harness.web_api import PASSWORD, Browser, Upload, expect, link_prefix, new_user
 
+pytestmark = pytest.mark.both_http_versions
+
 
 @pytest.fixture(scope="module")
 def ann(module_cluster):

@@ -15,6 +15,8 @@ from harness import eventually
 from harness.flaky_proxy import FlakyProxy
 from harness.web_api import BASE, PATCH_HEADERS, Upload, expect, new_user
 
+pytestmark = pytest.mark.both_http_versions
+
 FILM_SIZE = 40_000_000
 
 
@@ -59,6 +61,28 @@ def test_small_files_upload_in_one_batch(ann):
     expect(send([{"path": "/large", "size": 262_145}], b""), 413, "too_large")
     expect(ann.request("POST", "/content/batch", b"no json\n"), 400, "invalid")
     assert all(result["ok"] for result in ann.change(*({"op": "remove", "path": path} for path in files)))
+
+
+def test_times_before_1970_are_kept(ann):
+    modified = -157_766_400_123
+    header = {"files": [{"path": "/old batch", "size": 1, "modified": modified}]}
+    expect(ann.request("POST", "/content/batch", json.dumps(header).encode() + b"\nx"), 200)
+    expect(ann.request("PUT", f"/content?path=/old%20put&modified={modified}", b"x"), 200)
+    expect(Upload(ann, "/old tus", 1, modified=str(modified)).send(0, b"x"), 204)
+    assert [ann.query("/entry", path=f"/old {way}")["modified"] for way in ("batch", "put", "tus")] == [modified] * 3
+
+
+def test_a_client_without_patch_uploads_with_post(ann):
+    upload = Upload(ann, "/posted", 2)
+
+    def post(method, body=None, **headers):
+        return ann.request("POST", upload.address, body, x_http_method_override=method, **{**PATCH_HEADERS, **headers})
+
+    expect(post("PATCH", b"a", upload_offset="0", content_type="text/plain"), 415, "invalid")
+    expect(post("PATCH", b"a", upload_offset="0"), 204)
+    assert upload.offset() == 1
+    expect(post("DELETE"), 204)
+    expect(ann.request("HEAD", upload.address, tus_resumable="1.0.0"), 404)
 
 
 def test_uploads_resume_at_any_offset(ann):

@@ -1,7 +1,10 @@
 """What a node sends to others: invitation emails, webhooks and Web Push."""
 
 import email
+import os
 import re
+import ssl
+from pathlib import Path
 
 import pytest
 from aiosmtpd.controller import Controller
@@ -16,6 +19,8 @@ from harness.push_service import PushService
 from harness.web_api import Browser, expect
 
 pytestmark = pytest.mark.slow
+
+LOOPBACK_HOOKS = 'hook_networks = ["127.0.0.0/8"]'
 
 
 @pytest.fixture
@@ -73,15 +78,81 @@ def test_an_invitation_is_mailed_and_works_once(cluster, sandbox, work, ann):
     assert again.json()["code"] == "exists", "a second invitation is refused"
 
 
-def test_a_webhook_receives_signed_events(cluster, sandbox, certificate, ann):
-    bob, deliveries = cluster.user("bob"), []
+def test_a_mail_server_may_have_a_private_authority(cluster, sandbox, work, certificate, ann):
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    tls.load_cert_chain(certificate.chain, certificate.key)
+    mail_server = Controller(Mailbox(work / "mail"), hostname="127.0.0.1", port=free_port(), ssl_context=tls)
+    mail_server.start()
+    sandbox.cleanup.callback(mail_server.stop)
+    mail = ("[mail]", f'server = "smtps://localhost:{mail_server.port}"', 'from = "files@example.org"')
+    for name, authority in [("untrusted", ""), ("trusted", certificate.authority)]:
+        cluster.cloudsync = cluster.cloudsync.with_env(CLOUDSYNC_CA_FILE=authority)
+        restart(cluster, f'address = "{web_url(cluster)}"', "invite = true", *mail)
+        invited = open_session(cluster, "ann").post("/invitations", {"email": f"{name}@example.org"})
+        assert invited.json()["is_sent"] == (name == "trusted")
+    (saved,) = (work / "mail/new").iterdir()
+    message = email.message_from_bytes(saved.read_bytes())
+    assert re.fullmatch(r"<\w+@example\.org>", message["Message-ID"])
+    assert message["MIME-Version"] == "1.0"
+
+
+@pytest.fixture
+def receiver(sandbox, certificate):
+    """The URL of a webhook on loopback, and the requests that it has received."""
+    deliveries = []
 
     def receive(request):
         deliveries.append(request)
         return Reply(204)
 
-    url = f"{HttpServer(sandbox, receive, certificate).url}/changes"
+    return f"{HttpServer(sandbox, receive, certificate).url}/changes", deliveries
+
+
+def listed_by_doctor(cluster):
+    findings = cluster.admin.attempt("-o", "json", "doctor").json()
+    return [finding["found"] for finding in findings if finding["subject"] == "webhooks"]
+
+
+def test_webhooks_stay_out_of_private_networks(cluster, certificate, receiver, ann):
+    url, deliveries = receiver
+    for spelling in ("localhost", "127.0.0.1", "[::ffff:127.0.0.1]", "2130706433"):
+        assert "web.hook_networks" in ann.refusal("webhook", "create", url.replace("localhost", spelling))
+    assert listed_by_doctor(cluster) == []
+    cluster.cloudsync = cluster.cloudsync.with_env(CLOUDSYNC_CA_FILE=certificate.authority)
+    restart(cluster, LOOPBACK_HOOKS)
+    ann("webhook", "create", url)
+    ann("mkdir", "/allowed")
+    eventually(lambda: ann.json("webhook", "list")[0]["told"] and deliveries)
+    (listed,) = listed_by_doctor(cluster)
+    assert listed.startswith(f"{url.removesuffix('/changes')} goes to the private address"), "without its path"
+    assert "created by user/ann" in listed
+
+    restart(cluster)
+    deliveries.clear()
+    ann("mkdir", "/forbidden")
+    problem = eventually(lambda: ann.json("webhook", "list")[0]["problem"])
+    assert "private network" in problem, "each delivery is checked"
+    assert "127.0.0.1" not in problem
+    assert deliveries == []
+
+
+@pytest.mark.skipif("OLD_BIN" not in os.environ, reason="OLD_BIN is not set")
+def test_a_private_webhook_of_a_release_keeps_working(cluster, sandbox, certificate, receiver):
+    url, deliveries = receiver
+    new_build, cluster.cloudsync = cluster.cloudsync, sandbox.program(Path(os.environ["OLD_BIN"]).resolve())
+    cluster.up()
+    ann = cluster.user("ann")
+    ann("webhook", "create", url)
+    cluster.cloudsync = new_build
     restart(cluster, f'hook_ca_file = "{certificate.authority}"')
+    ann("mkdir", "/new")
+    assert eventually(lambda: deliveries)
+    assert url.removesuffix("/changes") in listed_by_doctor(cluster)[0]
+
+
+def test_a_webhook_receives_signed_events(cluster, certificate, receiver, ann):
+    bob, (url, deliveries) = cluster.user("bob"), receiver
+    restart(cluster, f'hook_ca_file = "{certificate.authority}"', LOOPBACK_HOOKS)
     secret = ann("webhook", "create", url).text.strip()
     assert secret, "ann creates a webhook for her home"
     assert bob.attempt("--namespace", "~ann", "webhook", "create", url).code == 1, "bob cannot create one there"

@@ -110,7 +110,7 @@ class Gateway:
         )
         with contextlib.closing(connection):
             connection.request(method, parts._replace(scheme="", netloc="").geturl(), data, dict(headers))
-            return Response(connection.getresponse())
+            return Response.read(connection.getresponse())
 
     def send(self, method: str, path: str, headers: Headers = NO_HEADERS, data: bytes = b"") -> Response:
         """Signs and sends a request. With `expect`, the body is withheld. With `x-amz-trailer`, it is not signed."""

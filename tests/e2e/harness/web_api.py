@@ -13,6 +13,7 @@ import urllib.parse
 from pathlib import Path
 from typing import Any
 
+from harness import http2
 from harness.cluster import Cluster
 from harness.waiting import DEADLINE_SECONDS
 
@@ -44,10 +45,12 @@ def link_prefix(url: str) -> str:
 class Response:
     """A buffered HTTP response."""
 
-    def __init__(self, response: http.client.HTTPResponse) -> None:
-        self.status = response.status
-        self.headers = response.headers
-        self.body = response.read()
+    def __init__(self, status: int, headers: http.client.HTTPMessage, body: bytes) -> None:
+        self.status, self.headers, self.body = status, headers, body
+
+    @classmethod
+    def read(cls, response: http.client.HTTPResponse) -> "Response":
+        return cls(response.status, response.headers, response.read())
 
     @property
     def text(self) -> str:
@@ -73,10 +76,14 @@ def expect(response: Response, status: int, code: str | None = None) -> Response
 class Browser:
     """An HTTP client with a session cookie or a token. Underscores in header names become dashes."""
 
+    # The fixture `http_version` sets it.
+    uses_http2 = False
+
     def __init__(self, url: str, authority: Path | None = None, **headers: str) -> None:
         """`authority` signed the server's certificate. `headers` go with every request."""
         self.url = url
         self.host = urllib.parse.urlsplit(url).netloc
+        self.base = urllib.parse.urlsplit(url).path + BASE
         self.cookie = ""
         self._tls = ssl.create_default_context(cafile=authority) if authority else None
         self._headers = headers
@@ -95,9 +102,14 @@ class Browser:
         return {name.replace("_", "-"): value for name, value in headers.items()}
 
     def request(self, method: str, path: str, body: bytes | None = None, **headers: str) -> Response:
-        with contextlib.closing(self.connect()) as connection:
-            connection.request(method, BASE + path, body, self.headers(**headers))
-            response = Response(connection.getresponse())
+        if self.uses_http2:
+            response = Response(
+                *http2.exchange(self.host, method, self.base + path, self.headers(**headers), body or b"")
+            )
+        else:
+            with contextlib.closing(self.connect()) as connection:
+                connection.request(method, self.base + path, body, self.headers(**headers))
+                response = Response.read(connection.getresponse())
         for line in response.headers.get_all("set-cookie") or []:
             self.cookie = line.split(";")[0]
         return response
@@ -165,7 +177,8 @@ class Upload:
     def __init__(self, browser: Browser, path: str, length: int, prefix: str = "", **fields: str) -> None:
         created = expect(self.begin(browser, path, length, prefix, **fields), 201)
         self.browser = browser
-        self.address = created.headers["location"].removeprefix(BASE)
+        assert created.headers["location"].startswith(browser.base)
+        self.address = created.headers["location"].removeprefix(browser.base)
 
     @staticmethod
     def begin(browser: Browser, path: str, length: int, prefix: str = "", **fields: str) -> Response:
@@ -187,7 +200,7 @@ class Upload:
         remaining = str(len(content) - offset)
         headers = self.browser.headers(**PATCH_HEADERS, upload_offset=str(offset), content_length=remaining)
         with contextlib.closing(self.browser.connect()) as connection:
-            connection.request("PATCH", BASE + self.address, content[offset : offset + size], headers)
+            connection.request("PATCH", self.browser.base + self.address, content[offset : offset + size], headers)
             connection.sock.shutdown(socket.SHUT_WR)
             connection.sock.recv(1000)
 
@@ -201,7 +214,7 @@ class LiveSocket:
             connection="Upgrade", upgrade="websocket", sec_websocket_version="13", sec_websocket_key=key
         )
         self._connection = browser.connect()
-        self._connection.request("GET", f"{BASE}/live", headers=headers)
+        self._connection.request("GET", f"{browser.base}/live", headers=headers)
         self._source = self._connection.sock.makefile("rb")
         self.status = int(self._source.readline().split()[1])
         while self._source.readline().strip():
