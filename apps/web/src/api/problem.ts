@@ -53,6 +53,9 @@ export function parseProblem(status: number, text: string): Problem {
 /** Converts any thrown value to a `Problem`. */
 export function toProblem(error: unknown): Problem {
   if (error instanceof Problem) return error;
-  const detail = error instanceof Error ? error.message : String(error);
+  const text = error instanceof Error ? error.message : String(error);
+  // A proxy or a captive portal may answer with its own page in place of JSON.
+  const detail =
+    error instanceof SyntaxError ? t('The server sent an unexpected response. Reload the page.') : text;
   return new Problem({ title: 'Error', status: 0, code: 'internal', detail }, detail);
 }

@@ -1,12 +1,37 @@
-import { quoted } from '../text/text';
-import { language, t, type Words } from '../words/words';
+import { formatSize, quoted } from '../text/text';
+import { t, type Words } from '../words/words';
 import type { ProblemDocument } from './problem';
 import type { Reason } from './schema';
 
-/** Errors that are more specific than their code. `name` captures a path or name. The first match wins. */
+/**
+ * Errors that are more specific than their code. `name` captures a path, `who` a login and `…Size` a number of
+ * bytes. The first match wins, and paths come first because they may contain any words.
+ */
 const DETAILS: [RegExp, Words][] = [
+  [/^(?<name>\/.*?[^/]) (already )?exists/s, '{name} already exists. Choose another name.'],
+  [
+    /^(the (directory|folder) )?(?<name>\/.*[^/]) does not exist/s,
+    '{name} does not exist or has been removed.',
+  ],
+  [
+    /^another entry is now at (?<name>\/.+): /s,
+    'Something else is now called {name}. Rename or move it first.',
+  ],
+  [/^(?<name>\/.+) is a directory/s, '{name} is a folder. Choose another name.'],
+  [/^(?<name>\/.+) is a file, not a directory/s, '{name} is a file, not a folder.'],
+  [/^\/.+ cannot be (moved|copied) into itself/s, 'A folder cannot be put inside itself.'],
+  [
+    /^(?<name>\/.+) is a shared folder and cannot be moved/s,
+    '{name} is a shared folder and cannot be moved there.',
+  ],
+  [/^(path|name) .* is longer than|^paths? (of|below) /s, 'This name is too long. Choose a shorter one.'],
+  [
+    /^(path|name) .* (is a relative reference|contains a NUL byte|is empty)$/s,
+    'This name is not allowed. Choose another.',
+  ],
   [/^wrong name or password/, 'Incorrect username or password.'],
   [/^the old password is wrong/, 'Your current password is incorrect.'],
+  [/^a password must have .* has \d{3}/, 'This password is too long. Choose a shorter one.'],
   [/^a password (has|must have) (?<least>\d+) to/, 'Passwords must be at least {least} characters.'],
   [
     /^too many wrong passwords: try again in (?<seconds>\d+) s/,
@@ -21,15 +46,40 @@ const DETAILS: [RegExp, Words][] = [
     /of a-z 0-9 - _ \. @ \+/,
     'Names must start with a letter or digit and contain only lowercase letters, digits and - _ . @ +.',
   ],
+  [/^there is no (account|group) (?<who>[^\s:]+)/, 'No one called {who} was found. Check the spelling.'],
   [
-    /^there is no (account|user|person|group|.* in tenant)/,
+    /^there is no (user|person|.* in tenant)|is not NAME, user\/NAME/,
     'No one with this name was found. Check the spelling.',
   ],
   [/^this link (asks for|has) a password/, 'This link requires a password.'],
   [/link has (ended|expired)/, 'This link has expired. Ask the sender for a new one.'],
   [/reached its download limit/, 'This link has reached its download limit. Contact the sender.'],
-  [/^(?<name>.+?) (already )?exists/, '{name} already exists. Choose another name.'],
-  [/^(?<name>[^:]+) does not exist/, '{name} does not exist or has been removed.'],
+  [/^this link is incomplete/, 'This link is incomplete. Copy the whole address.'],
+  [/ may not look into /, 'You do not have access to this folder. Ask its owner for access.'],
+  [/^invitations are disabled/, 'Only administrators can invite people. Ask one to create the account.'],
+  [/is not a valid email address/, 'This is not a valid email address.'],
+  [
+    /^cross-site requests/,
+    'The server does not recognise this address as its own. Behind a proxy, an administrator must set web.address.',
+  ],
+  [
+    /the quota leaves (?<freeSize>\d+) bytes, and this needs (?<neededSize>\d+)/,
+    'The quota leaves {freeSize}, and this needs {neededSize}. Free up space or ask an administrator for more.',
+  ],
+  [/a group cannot contain itself/, 'A group cannot contain itself.'],
+  [/^\S+ was permanently deleted/, 'This account was permanently deleted. Create a new one.'],
+  [/^\S+ has \d+ links/, 'You have too many links. Remove some under “My links”.'],
+  [
+    /^\S+ has \d+ devices and tokens/,
+    'You have too many devices, keys and tokens. Remove some under “Account”.',
+  ],
+  [/^\d+ users and groups have access/, 'Too many people have access. Share with a group instead.'],
+  [/^\d+ versions of .* are pinned/s, 'Too many versions are kept forever. Release one first.'],
+  [/^a pin label must be/, 'This name is too long. Choose a shorter one.'],
+  [
+    /^it has a quota, which would not cover/,
+    'A storage limit prevents sharing this folder. Ask an administrator.',
+  ],
 ];
 
 /** The advice shown for each API error code. */
@@ -50,14 +100,21 @@ const CODES: Record<Reason, Words> = {
   internal: 'Something went wrong on the server. Try again, or tell an administrator.',
 };
 
-/** Localizes an error. English users see the server's message unchanged. */
+/** Puts an error in the user's terms and language. The server's own text is meant for programmers. */
 export function explain({ code, title, detail }: ProblemDocument): string {
-  if (language() === 'en' || !(code in CODES)) return detail || title;
+  if (!(code in CODES)) return detail || title;
   for (const [pattern, words] of DETAILS) {
     const found = pattern.exec(detail);
     if (found === null) continue;
-    const { name = '', ...values } = found.groups ?? {};
-    return t(words, { ...values, name: quoted(name.split('/').at(-1) ?? '') });
+    const values = Object.entries(found.groups ?? {}).map(
+      ([key, text]) => [key, present(key, text)] as const,
+    );
+    return t(words, Object.fromEntries(values));
   }
   return t(CODES[code as Reason]);
+}
+
+function present(key: string, text: string): string {
+  if (key === 'name' || key === 'who') return quoted(text.split('/').at(-1) ?? '');
+  return key.endsWith('Size') ? formatSize(Number(text)) : text;
 }

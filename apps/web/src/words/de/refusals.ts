@@ -1,7 +1,7 @@
 export default {
   'Incorrect username or password.': 'Der Name oder das Passwort stimmt nicht.',
   'Your current password is incorrect.': 'Das bisherige Passwort stimmt nicht.',
-  'Passwords must be at least {least} characters.': 'Ein Passwort hat mindestens {least} Zeichen.',
+  'Passwords must be at least {least} characters.': 'Das Passwort muss mindestens {least} Zeichen lang sein.',
   'Too many attempts. Try again in {seconds} s.': 'Zu viele Versuche. In {seconds} s geht es weiter.',
   'Too many attempts. Try again in a minute.': 'Zu viele Versuche. In einer Minute geht es weiter.',
   'This account is disabled. Contact an administrator.':
@@ -20,7 +20,7 @@ export default {
   'This link has expired. Ask the sender for a new one.':
     'Dieser Link gilt nicht mehr. Lass dir einen neuen schicken.',
   'This link has reached its download limit. Contact the sender.':
-    'Das wurde so oft heruntergeladen, wie es erlaubt war. Lass dir einen neuen Link schicken.',
+    'Dieser Link hat sein Download-Limit erreicht. Lass dir einen neuen schicken.',
   '{name} already exists. Choose another name.': '{name} gibt es schon. Wähle einen anderen Namen.',
   '{name} does not exist or has been removed.': '{name} gibt es nicht oder nicht mehr.',
 
@@ -49,4 +49,41 @@ export default {
   'The server returned an empty response.': 'Die Antwort des Servers ist leer.',
   'Too many items for one archive. Select fewer, or download the whole folder.':
     'Das ist zu viel für ein Archiv. Lade den ganzen Ordner herunter oder weniger auf einmal.',
+  'Something else is now called {name}. Rename or move it first.':
+    'Inzwischen heißt ein anderes Element {name}. Benenne es zuerst um oder verschiebe es.',
+  '{name} is a folder. Choose another name.': '{name} ist ein Ordner. Wähle einen anderen Namen.',
+  '{name} is a file, not a folder.': '{name} ist eine Datei, kein Ordner.',
+  'A folder cannot be put inside itself.': 'Ein Ordner kann nicht in sich selbst abgelegt werden.',
+  '{name} is a shared folder and cannot be moved there.':
+    '{name} ist ein geteilter Ordner und lässt sich nicht dorthin verschieben.',
+  'This name is too long. Choose a shorter one.': 'Dieser Name ist zu lang. Wähle einen kürzeren.',
+  'This name is not allowed. Choose another.': 'Dieser Name ist nicht erlaubt. Wähle einen anderen.',
+  'This password is too long. Choose a shorter one.': 'Dieses Passwort ist zu lang. Wähle ein kürzeres.',
+  'No one called {who} was found. Check the spelling.': '{who} wurde nicht gefunden. Prüfe die Schreibweise.',
+  'This link is incomplete. Copy the whole address.':
+    'Dieser Link ist unvollständig. Kopiere die ganze Adresse.',
+  'You do not have access to this folder. Ask its owner for access.':
+    'Du hast keinen Zugriff auf diesen Ordner. Bitte die Person, der er gehört, um Zugriff.',
+  'Only administrators can invite people. Ask one to create the account.':
+    'Nur die Verwaltung kann Personen einladen. Bitte sie, das Konto anzulegen.',
+  'This is not a valid email address.': 'Das ist keine gültige E-Mail-Adresse.',
+  'The server does not recognise this address as its own. Behind a proxy, an administrator must set web.address.':
+    'Der Server erkennt diese Adresse nicht als seine eigene. Hinter einem Proxy muss die Verwaltung web.address setzen.',
+  'The quota leaves {freeSize}, and this needs {neededSize}. Free up space or ask an administrator for more.':
+    'Es sind noch {freeSize} frei, benötigt werden {neededSize}. Schaffe Platz oder bitte die Verwaltung um mehr Speicher.',
+  'A group cannot contain itself.': 'Eine Gruppe kann sich nicht selbst enthalten.',
+  'This account was permanently deleted. Create a new one.':
+    'Dieses Konto wurde endgültig gelöscht. Lege ein neues an.',
+  'You have too many links. Remove some under “My links”.':
+    'Du hast zu viele Links. Entferne einige unter „Meine Links“.',
+  'You have too many devices, keys and tokens. Remove some under “Account”.':
+    'Du hast zu viele Geräte, Schlüssel und Token. Entferne einige unter „Konto“.',
+  'Too many people have access. Share with a group instead.':
+    'Zu viele Personen haben Zugriff. Teile den Ordner stattdessen mit einer Gruppe.',
+  'Too many versions are kept forever. Release one first.':
+    'Zu viele Versionen werden dauerhaft aufbewahrt. Gib zuerst eine frei.',
+  'A storage limit prevents sharing this folder. Ask an administrator.':
+    'Wegen einer Speichergrenze lässt sich dieser Ordner nicht teilen. Wende dich an die Verwaltung.',
+  'The server sent an unexpected response. Reload the page.':
+    'Der Server hat unerwartet geantwortet. Lade die Seite neu.',
 };
