@@ -6,6 +6,7 @@ import { Api } from '../tests/support/api';
 import { waitForHits } from '../tests/support/background';
 import { dropPaths, openPage, screenshot, signIn } from '../tests/support/browser';
 import { png } from '../tests/support/samples';
+import { shareWith } from '../tests/support/sharing';
 import { browser, cluster, files, page, setUpStory } from '../tests/support/stage';
 
 /** A story with two new users and a link guest. `tests/e2e/test_web_app.py` runs it in the gate. */
@@ -57,7 +58,11 @@ test('she drops a tree of 200 files, which keeps its structure', async () => {
   await ann.getByRole('button', { name: 'Close' }).click();
   await ann.getByRole('link', { name: 'trip' }).click();
   await row(ann, 'nothing yet').waitFor();
+  await ann.getByText('6 folders', { exact: true }).waitFor();
+  await ann.getByRole('button', { name: 'More folder options' }).click();
+  await ann.getByRole('menuitem', { name: 'Details' }).click();
   await ann.getByText('11 folders · 200 files').waitFor();
+  await ann.keyboard.press('Escape');
   await ann.getByRole('link', { name: 'day 2' }).click();
   await ann.getByRole('link', { name: 'photos' }).click();
   await row(ann, /^102.txt/).waitFor();
@@ -69,8 +74,7 @@ test('she shares it with Bob, who sees it appear', async () => {
   await begin(bob, accounts.bob, '/shared');
   await bob.getByText('Nothing yet').waitFor();
   await ann.getByRole('button', { name: 'Share' }).click();
-  await ann.getByLabel('Names').fill(accounts.bob.login);
-  await ann.getByRole('dialog').getByRole('button', { name: 'Share' }).click();
+  await shareWith(ann, accounts.bob.login);
   await ann.getByRole('combobox', { name: `Access level for ${accounts.bob.login}` }).waitFor();
   await ann.keyboard.press('Escape');
   await bob.getByRole('link', { name: /trip/ }).click();
@@ -139,9 +143,9 @@ test('any member can restore files deleted in a shared folder', async () => {
 test('a new user signs up by invitation and finds the folder', async () => {
   const email = `${cluster.unique('carol')}@example.org`;
   const carol = await openPage(browser, cluster.address);
+  await ann.getByRole('button', { name: 'Clear selection' }).click();
   await ann.getByRole('button', { name: 'Share this folder' }).click();
-  await ann.getByLabel('Names').fill(email);
-  await ann.getByRole('dialog').getByRole('button', { name: 'Share' }).click();
+  await shareWith(ann, email);
   await ann.getByRole('button', { name: 'Invite' }).click();
   const invitation = await ann.getByLabel(`Send this to ${email}`).inputValue();
   await ann.keyboard.press('Escape');

@@ -37,7 +37,7 @@ function SignedIn() {
   }, [session]);
   if (session === undefined) return error ? <Failed error={error} onRetry={refetch} /> : <Loading />;
   if (session === null) return <SignIn onSignedIn={setTyped} />;
-  if (session.is_temporary) return <ChoosePassword old={typed} />;
+  if (session.is_temporary) return <ChoosePassword old={typed} hasName={session.name !== ''} />;
   return (
     <SessionContext value={session}>
       <Shell key={session.login} />

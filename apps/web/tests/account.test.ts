@@ -95,7 +95,7 @@ test('two-factor authentication can be turned on and off', async () => {
   await screenshot(page, 'new-codes');
   await expectAccessible(page);
   await page.keyboard.press('Enter');
-  await page.getByText('wrong code').waitFor();
+  await page.getByText('Incorrect code.').waitFor();
   await page.getByRole('textbox', { name: 'Code' }).fill(nextCode());
   await page.keyboard.press('Enter');
   const codes = (await shown('Recovery codes')).split('\n');

@@ -102,14 +102,15 @@ test('the cluster page groups nodes by region and shows the background jobs', as
 test('an account is created, given a quota, reset, disabled and enabled again', async () => {
   await startOffice();
   await open('people');
-  await row(/Jörg/).waitFor();
+  await row(/Jörg.*Not signed in yet/).waitFor();
+  await row(/Ann Lee.*Active/).waitFor();
   await screenshot(page, 'people');
   await expectAccessible(page);
   await page.getByRole('button', { name: 'New user' }).click();
   await page.getByLabel('Username').fill('bob');
   await screenshot(page, 'new-person');
   await page.keyboard.press('Enter');
-  await page.getByText('the name bob has already been used').waitFor();
+  await page.getByText('This name is taken or was used before.').waitFor();
   await page.getByLabel('Username').fill('mira');
   await page.getByLabel('Full name').fill('Mira <script>');
   await page.getByLabel('Storage in GB').fill('2.5');
@@ -133,7 +134,8 @@ test('an account is created, given a quota, reset, disabled and enabled again', 
   await row(/Mira.*Disabled/).waitFor();
   await more('mira', 'Enable');
   await page.getByRole('dialog').getByRole('button', { name: 'Enable' }).click();
-  await row(/Mira.*Active/).waitFor();
+  await row(/Mira.*Not signed in yet/).waitFor();
+  expect(await stateOf('mira')).toBe('active');
   await more('mira', 'Reset password');
   await page.getByRole('button', { name: 'Generate password' }).click();
   const second = await shown('Or a temporary password');
@@ -162,7 +164,7 @@ test('people are found by any part of their names, and several are changed at on
   await page.getByRole('toolbar').getByRole('button', { name: 'Disable' }).click();
   await refuseNext(page, /^POST \/accounts\/guest-19$/, 'not_found');
   await page.getByRole('dialog').getByRole('button', { name: 'Disable' }).click();
-  await page.getByText('refused: not_found').waitFor();
+  await page.getByText('This item does not exist or has been removed.').waitFor();
   expect((await cluster.accounts()).filter(({ state }) => state === 'disabled').length).toBe(10);
 });
 
@@ -193,11 +195,17 @@ test('groups have members and managers', async () => {
   await page.getByLabel('Name').fill('design');
   await page.keyboard.press('Enter');
   await page.getByText('This group has no members yet.').waitFor();
-  await page.getByLabel('Add people or groups').fill('bob, nobody');
+  const names = page.getByLabel('Add people or groups');
+  await names.fill('bob, nobody');
   await page.keyboard.press('Enter');
-  await page.getByText('there is no account nobody').waitFor();
-  await page.getByLabel('Add people or groups').fill('bob jorg ann');
-  await page.keyboard.press('Enter');
+  await page.getByRole('button', { name: 'Add', exact: true }).click();
+  await page.getByText('No one called “nobody” was found.').waitFor();
+  await page.getByRole('button', { name: 'Leave out nobody' }).click();
+  for (const name of ['Jörg Müller', 'Ann Lee']) {
+    await names.fill(name);
+    await page.getByRole('option', { name }).click();
+  }
+  await page.getByRole('button', { name: 'Add', exact: true }).click();
   await page.getByText('3 members.').waitFor();
   await page.getByRole('combobox', { name: 'Role for bob' }).selectOption('Manager');
   const managers = async () => {
@@ -250,6 +258,7 @@ test('the audit log can be searched and exported as CSV', async () => {
   await screenshot(page, 'audit');
   await expectAccessible(page);
   const text = await saveOnlyMatch('folder bob');
+  expect(await row('bob=editor').textContent()).not.toContain(ns);
   expect(text).toMatch(new RegExp(`ann,127.0.0.1,access.change,.*\\(id:${ns}\\),user/bob=editor`));
   expect(text.trimEnd().split('\n').length).toBe(2);
   // A spreadsheet must not take a name for a formula.
@@ -268,9 +277,9 @@ test.fails('the audit log names the folder that was shared', async () => {
   await addAdministrator();
   const bob = await cluster.addAccount('bob');
   await ann.home.mkdir('/Plans');
-  const ns = await ann.home.share('/Plans', { [bob.login]: 'editor' });
+  await ann.home.share('/Plans', { [bob.login]: 'editor' });
   await open('audit');
-  expect(await row(`user/${bob.login}=editor`).textContent()).toContain(`Plans (id:${ns})`);
+  expect(await row(`user/${bob.login}=editor`).textContent()).toContain('Plans');
 });
 
 test('a user who is not an administrator sees a notice', async () => {

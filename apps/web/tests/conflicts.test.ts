@@ -48,17 +48,19 @@ test('each conflict is resolved with the version that was shown', async () => {
   await openConflicts();
   await expectAccessible(page);
   await screenshot(page, 'sync-conflicts');
-  for (const [path, name] of [
-    [`/${NAME}`, 'Keep mine'],
-    ['/b.bin', 'Keep both'],
-    ['/gone.bin', 'Keep theirs'],
+  await page.getByRole('link', { name: 'Conflicts 3' }).waitFor();
+  for (const [path, side, name] of [
+    [`/${NAME}`, 'Version from laptop', 'Keep this version'],
+    ['/b.bin', undefined, 'Keep both'],
+    ['/gone.bin', 'Current version', 'Leave it deleted'],
   ] as const) {
     const card = page.getByRole('listitem').filter({ has: page.getByRole('heading', { name: path }) });
     expect(await card.getByRole('button', { name: 'Keep both' }).count()).toBe(path === '/gone.bin' ? 0 : 1);
-    await card.getByRole('button', { name }).click();
+    await (side ? card.getByRole('group', { name: side }) : card).getByRole('button', { name }).click();
     await card.waitFor({ state: 'detached' });
   }
   await page.getByText('No conflicts').waitFor();
+  await page.getByRole('link', { name: 'Conflicts', exact: true }).waitFor();
   expect(choices).toEqual([
     { id: first?.id, keep: 'mine', version: (await ann.home.versions(`/${NAME}`))[1]?.version },
     { id: second?.id, keep: 'both', version: (await ann.home.entry('/b.bin')).version },
@@ -67,16 +69,24 @@ test('each conflict is resolved with the version that was shown', async () => {
   expect([await ann.home.text(`/${NAME}`), await ann.home.text('/b.bin')]).toEqual(['mine', 'theirs']);
 });
 
-test('either side can be downloaded', async () => {
+test('the sides can be downloaded and compared', async () => {
   await openConflicts();
-  for (const which of ['mine', 'theirs']) {
+  for (const [name, which] of [
+    ['Version from laptop', 'mine'],
+    ['Current version', 'theirs'],
+  ]) {
     const download = page.waitForEvent('download');
-    await page
-      .getByRole('link', { name: `Download ${which}` })
-      .first()
-      .click();
+    await page.getByRole('group', { name }).getByRole('button', { name: 'Download' }).first().click();
     expect(readFileSync(await (await download).path(), 'utf8')).toBe(which);
   }
+  await page.getByRole('button', { name: 'Compare' }).first().click();
+  await expect.poll(() => page.getByLabel('Before').textContent()).toBe('theirs');
+  expect(await page.getByLabel('After').textContent()).toBe('mine');
+  await screenshot(page, 'sync-conflicts-compared');
+  await expectAccessible(page);
+  await page.keyboard.press('Escape');
+  await page.setViewportSize({ width: 390, height: 844 });
+  await screenshot(page, 'sync-conflicts-phone');
 });
 
 test('the file list hides the directory of conflict records', async () => {

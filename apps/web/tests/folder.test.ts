@@ -221,14 +221,14 @@ test('a rejected change is explained, and nothing is lost', async () => {
   await page.getByRole('button', { name: 'New folder' }).click();
   await page.getByRole('textbox', { name: 'Name' }).fill('Photos');
   await page.getByRole('button', { name: 'Create' }).click();
-  await page.getByRole('alert').getByText('/Photos already exists').waitFor();
+  await page.getByRole('alert').getByText('“Photos” already exists').waitFor();
   await page.getByRole('textbox', { name: 'Name' }).fill('Letters');
   await page.keyboard.press('Enter');
   await row('Letters').waitFor();
   // A live update would reload the folder before “Try again” is pressed.
   live.mute();
   await page.goto('/files/Letters/2027');
-  await page.getByText('/Letters/2027 does not exist').waitFor();
+  await page.getByText('“2027” does not exist').waitFor();
   await screenshot(page, 'refused');
   await expectAccessible(page);
   await home.mkdir('/Letters/2027');

@@ -30,8 +30,9 @@ test('errors from sign-in, naming and sharing are shown in German', async () => 
   await page.getByRole('row', { name: 'Pläne' }).click({ button: 'right' });
   await page.getByRole('menuitem', { name: 'Teilen' }).click();
   await page.getByLabel('Namen').fill('niemand');
+  await page.keyboard.press('Enter');
   await page.getByRole('dialog').getByRole('button', { name: 'Teilen' }).click();
-  await page.getByText('So heißt hier niemand.').waitFor();
+  await page.getByText('„niemand“ wurde nicht gefunden.').waitFor();
   expect(await page.getByText('there is no').count()).toBe(0);
 });
 

@@ -99,7 +99,7 @@ test('a failed restore says why, and a time without history offers a next step',
   await row(/seeds.csv/).click();
   await row(/plan.md/).click({ modifiers: ['Control'] });
   await page.getByRole('toolbar').getByRole('button', { name: 'Restore' }).click();
-  await page.getByText('another entry is now at /Garden/seeds.csv').waitFor();
+  await page.getByText('Something else is now called “seeds.csv”.').waitFor();
   await screenshot(page, 'past-refused');
   await expectAccessible(page);
   await page.keyboard.press('Escape');

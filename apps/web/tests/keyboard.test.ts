@@ -42,7 +42,7 @@ async function tabTo(name: RegExp) {
 test('sign in', async () => {
   await page.goto('/');
   await page.locator('input').first().waitFor();
-  await tabTo(/^input Name/);
+  await tabTo(/^input Username/);
   await page.keyboard.type(ann);
   await tabTo(/^input Password/);
   await page.keyboard.type(PASSWORD);
@@ -66,6 +66,8 @@ test('share', async () => {
   await press('Enter');
   await page.getByRole('dialog').waitFor();
   await page.keyboard.type(bob);
+  await press('Enter');
+  await page.getByRole('list', { name: 'Recipients' }).getByText(bob).waitFor();
   await press('Enter');
   await page.getByRole('combobox', { name: `Access level for ${bob}` }).waitFor();
   await press('Escape');

@@ -7,6 +7,7 @@ import type { Person } from './support/cluster';
 import { authenticator } from './support/codes';
 import { LiveLine } from './support/live';
 import { logRequests } from './support/routes';
+import { shareWith } from './support/sharing';
 import { signOutDuringNext } from './support/sign-out';
 import { browser, cluster, page, setUpStage, startOwnCluster } from './support/stage';
 
@@ -37,22 +38,26 @@ test('sign-in handles a wrong password, a code and an initial password, then sig
   const { codes } = await first.post<RecoveryCodes>('/codes', { code: nextCode(), sealed });
   await ann.goto('/files/Plans');
   await signIn(ann, login, 'wrong');
-  await ann.getByRole('alert').getByText('wrong name or password').waitFor();
+  await ann.getByRole('alert').getByText('Incorrect username or password.').waitFor();
   await screenshot(ann, 'wrong-password');
   await signIn(ann, login, password);
   await ann.getByLabel('Code').fill(nextCode());
   await screenshot(ann, 'code');
   await expectAccessible(ann);
   await ann.keyboard.press('Enter');
+  await ann.getByLabel('Your name').fill('Bob Ray');
+  await ann.getByLabel('New password').fill('short');
+  await ann.keyboard.press('Enter');
+  await ann.getByText('Passwords must be at least 8 characters.').waitFor();
   await ann.getByLabel('New password').fill('a better one');
   await screenshot(ann, 'choose-password');
   await expectAccessible(ann);
   await ann.keyboard.press('Enter');
   // The URL is unchanged, and Bob has no such folder.
-  await ann.getByText('/Plans does not exist').waitFor();
+  await ann.getByText('“Plans” does not exist').waitFor();
   // A new password signs other devices out, so his phone signs in after it.
   const phone = await Api.signIn(cluster.address, login, 'a better one', codes[0]);
-  await ann.getByRole('button', { name: login }).click();
+  await ann.getByRole('button', { name: `Bob Ray ${login}` }).click();
   await ann.getByRole('menuitem', { name: 'Account' }).click();
   await ann.getByText('Safari on iPhone').waitFor();
   await screenshot(ann, 'account');
@@ -71,9 +76,8 @@ test('a folder is shared, seen by the recipient, and unshared', async () => {
   await bob.getByText('Nothing yet').waitFor();
   await openFolder();
   await ann.getByRole('button', { name: 'Share' }).click();
-  await ann.getByLabel('Names').fill(`${login} nobody`);
-  await ann.getByRole('dialog').getByRole('button', { name: 'Share' }).click();
-  await ann.getByText('there is no account nobody').waitFor();
+  await shareWith(ann, `${login}, nobody`);
+  await ann.getByText('No one called “nobody” was found.').waitFor();
   await ann.getByRole('combobox', { name: `Access level for ${login}` }).selectOption('viewer');
   await screenshot(ann, 'share');
   await expectAccessible(ann);
@@ -110,7 +114,7 @@ test(
     await screenshot(ann, 'share-offers');
     await expectAccessible(ann);
     await ann.keyboard.press('Enter');
-    expect(await names.inputValue()).toBe('group/design, ');
+    await ann.getByRole('list', { name: 'Recipients' }).getByText('design').waitFor();
     const list = Array.from({ length: 1000 }, (_, number) => `"Lee, P" <p${number}@example.org>`).join('\n');
     await names.evaluate((field, text) => {
       const data = new DataTransfer();
@@ -121,7 +125,7 @@ test(
     }, `${list}\nnobody\n`);
     await ann.getByText('1,002 names').waitFor();
     await ann.getByRole('dialog').getByRole('button', { name: 'Share' }).click();
-    await ann.getByText('there is no account nobody').waitFor();
+    await ann.getByText('No one called “nobody” was found.').waitFor();
     await expect.poll(() => names.inputValue()).toBe('nobody');
     expect(requests.filter((line) => line.startsWith('POST /access'))).toHaveLength(1);
     await ann.getByText('Does someone else have access?').click();
@@ -141,11 +145,12 @@ test('typed text is restored after signing in', async () => {
   await openFolder();
   await ann.getByRole('button', { name: 'Share' }).click();
   await ann.getByLabel('Names').fill(`${login}, carol@example.org`);
+  await ann.keyboard.press('Enter');
   await signOutDuringNext(ann, /^POST /, live, owner.api);
   await ann.getByRole('dialog').getByRole('button', { name: 'Share' }).click();
   await signIn(ann, owner.login);
   await ann.locator('input[type=password]').waitFor({ state: 'detached' });
-  expect(await ann.getByLabel('Names').inputValue()).toBe(`${login}, carol@example.org`);
+  expect(await ann.locator('.chips .name').allTextContents()).toEqual([login, 'carol@example.org']);
   await ann.getByRole('dialog').getByRole('button', { name: 'Share', exact: true }).click();
   await ann.getByLabel(`Access level for ${login}`).waitFor();
 });
@@ -169,8 +174,7 @@ test('a new user is invited, chooses a password, and finds the share', async () 
   const email = `${cluster.unique('carol')}@example.org`;
   await openFolder();
   await ann.getByRole('button', { name: 'Share' }).click();
-  await ann.getByLabel('Names').fill(email);
-  await ann.getByRole('dialog').getByRole('button', { name: 'Share' }).click();
+  await shareWith(ann, email);
   await ann.getByText(`${email} does not have an account.`).waitFor();
   await ann.getByRole('button', { name: 'Invite' }).click();
   const address = await ann.getByLabel(`Send this to ${email}`).inputValue();
@@ -181,9 +185,11 @@ test('a new user is invited, chooses a password, and finds the share', async () 
   await carol.getByLabel('New password').waitFor();
   await screenshot(carol, 'join');
   await expectAccessible(carol);
+  await carol.getByLabel('Your name').fill('Carol Diaz');
   await carol.getByLabel('New password').fill('carol likes long words');
   await carol.keyboard.press('Enter');
   await carol.getByRole('link', { name: /Plans/ }).waitFor();
+  await carol.getByRole('button', { name: 'Carol Diaz' }).waitFor();
   expect(new URL(carol.url()).hash).toBe('');
   await expect(Api.signIn(cluster.address, email, 'carol likes long words')).resolves.toBeDefined();
   const again = await openPage(browser, cluster.address);

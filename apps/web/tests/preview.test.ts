@@ -278,7 +278,7 @@ test('typed text survives a failure, a reload and an expired session', async () 
   await page.keyboard.type('one');
   await refuseNext(page, /^PUT \/content \/notes.md/, 'no_room');
   await view().getByRole('button', { name: 'Save' }).click();
-  await view().getByRole('alert').getByText('refused: no_room').waitFor();
+  await view().getByRole('alert').getByText('Not enough storage.').waitFor();
   await screenshot(page, 'save-failed');
   await expectAccessible(page);
   await page.keyboard.press('Control+End');

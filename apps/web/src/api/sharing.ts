@@ -43,7 +43,8 @@ export function createLink(place: Place, link: NewLink): Promise<NewAddress> {
   return callApi('post', '/links', { body: { ns: place.ns, path: place.path, ...link } });
 }
 
-export async function fetchLinks({ ns, path }: Place): Promise<Link[]> {
+/** The user's links to one item, or all of them. */
+export async function fetchLinks({ ns, path }: Partial<Place> = {}): Promise<Link[]> {
   return (await callApi('get', '/links', { params: { query: { ns, path } } })).links;
 }
 

@@ -17,6 +17,7 @@ export type View =
   | { view: 'favourites' }
   | { view: 'recent' }
   | { view: 'shared' }
+  | { view: 'links' }
   | { view: 'trash'; place: Place }
   | { view: 'conflicts' }
   | { view: 'account' }
@@ -96,6 +97,7 @@ export function viewOf(pathname: string, query = ''): View {
     case 'conflicts':
     case 'favourites':
     case 'join':
+    case 'links':
     case 'recent':
       return { view: start };
     case 'shared':

@@ -3,10 +3,12 @@ import { useMemo } from 'react';
 import { makeChange, makeChanges } from '../api/files';
 import { Problem, toProblem } from '../api/problem';
 import type { Change, Entry, Outcome, Removed } from '../api/schema';
+import { storeBytes } from '../api/text';
 import { childOf, nameOf, type Place } from '../places/place';
 import { quoted } from '../text/text';
 import { counted, t } from '../words/words';
 import { patchFolder, refreshFolders } from './folder';
+import { Spellings } from './names';
 import { notify, notifyProblem } from './notices';
 import { findTree } from './tree';
 import { copyName } from '../upload/names';
@@ -29,12 +31,23 @@ export class Changes {
 
   /** Returns the new folder's id. Throws on failure, like all operations started from a dialog. */
   async createFolder(folder: Place, name: string): Promise<string> {
-    const { id = '' } = await makeChange(folder, { op: 'mkdir', path: childOf(folder, name).path });
+    const { path } = childOf(folder, await new Spellings(folder).ofName(name));
+    const { id = '' } = await makeChange(folder, { op: 'mkdir', path });
     await refreshFolders(this.#client);
     return id;
   }
 
-  async rename(folder: Place, entry: Entry, name: string) {
+  /** Creates an empty file, and returns its place. */
+  async createFile(folder: Place, name: string): Promise<Place> {
+    const file = childOf(folder, await new Spellings(folder).ofName(name));
+    await storeBytes(file, new Uint8Array(), '', 'new');
+    await refreshFolders(this.#client);
+    return file;
+  }
+
+  async rename(folder: Place, entry: Entry, typed: string) {
+    const spelled = await new Spellings(folder).ofName(typed);
+    const name = spelled === entry.name ? typed : spelled;
     const [path, to] = [childOf(folder, entry.name).path, childOf(folder, name).path];
     await makeChange(folder, { op: 'move', path, to });
     const renamed = (each: Entry) => (each.id === entry.id ? { ...each, name } : each);
@@ -44,10 +57,12 @@ export class Changes {
 
   /** Moves entries to another folder, which may be in another tree. */
   async move(folder: Place, entries: readonly Entry[], target: Place) {
+    const spelled = await spellIn(target, entries);
     const move =
       (from: Place, to: Place) =>
       ({ name }: Entry): Change => {
-        const change = { op: 'move' as const, path: childOf(from, name).path, to: childOf(to, name).path };
+        const { path } = childOf(to, spelled.get(name) ?? name);
+        const change = { op: 'move' as const, path: childOf(from, name).path, to: path };
         return from.ns === to.ns ? change : { ...change, to_ns: to.ns ?? 'home' };
       };
     const moved = await this.#each(folder, entries, move(folder, target));
@@ -64,11 +79,13 @@ export class Changes {
   /** Copies files to a folder, which may be in another tree. If a name is taken, the copy is numbered. */
   async copy(folder: Place, files: readonly Entry[], target: Place) {
     const to_ns = target.ns ?? 'home';
+    const spelled = await spellIn(target, files);
     let left = files;
     for (let number = 1; left.length > 0 && number <= COPIES_MAX; number++) {
       const copy = ({ name }: Entry): Change => {
         const path = childOf(folder, name).path;
-        const to = childOf(target, number === 1 ? name : copyName(name, number)).path;
+        const wanted = spelled.get(name) ?? name;
+        const to = childOf(target, number === 1 ? wanted : copyName(wanted, number)).path;
         return { op: 'copy', path, to, ...(folder.ns !== target.ns && { to_ns }) };
       };
       const outcomes = await makeChanges(folder, left.map(copy));
@@ -79,11 +96,11 @@ export class Changes {
     await refreshFolders(this.#client);
   }
 
-  /** Moves entries to the trash. */
-  async remove(folder: Place, entries: readonly Entry[]) {
+  /** Moves entries to the trash. Returns whether any went there. */
+  async remove(folder: Place, entries: readonly Entry[]): Promise<boolean> {
     const change = ({ name }: Entry): Change => ({ op: 'remove', path: childOf(folder, name).path });
     const gone = await this.#each(folder, entries, change);
-    if (gone.length === 0) return;
+    if (gone.length === 0) return false;
     const restores = gone.map(([, { removed = 0 }]): Change => ({ op: 'restore_removed', removed }));
     const undo = () =>
       this.#undo(
@@ -93,6 +110,7 @@ export class Changes {
       );
     const text = t('{what} moved to the trash.', { what: describeEntries(gone.map(([entry]) => entry)) });
     notify(text, { label: t('Undo'), run: undo });
+    return true;
   }
 
   /** Restores an entry from the trash, into `folder` if given. */
@@ -140,6 +158,14 @@ export class Changes {
     }
     await refreshFolders(this.#client);
   }
+}
+
+/** How a folder spells the names of entries that are about to arrive. */
+async function spellIn(target: Place, entries: readonly Entry[]): Promise<Map<string, string>> {
+  const spellings = new Spellings(target);
+  return new Map(
+    await Promise.all(entries.map(async ({ name }) => [name, await spellings.ofName(name)] as const)),
+  );
 }
 
 function throwFirst(outcomes: Outcome[]) {

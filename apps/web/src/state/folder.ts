@@ -1,4 +1,4 @@
-import { useQuery, useQueryClient, type QueryClient } from '@tanstack/react-query';
+import { queryOptions, useQuery, useQueryClient, type QueryClient } from '@tanstack/react-query';
 import { useEffect, useRef } from 'react';
 import { fetchEntries, fetchEntry } from '../api/files';
 import type { Entry } from '../api/schema';
@@ -76,7 +76,11 @@ async function readFolder(place: Place, signal: AbortSignal, show: (part: Folder
 
 /** A folder's details, including the user's role. */
 export function useDetails(place: Place) {
-  return useQuery({
+  return useQuery(detailsQuery(place));
+}
+
+export function detailsQuery(place: Place) {
+  return queryOptions({
     queryKey: keys.details(place),
     queryFn: ({ signal }) => fetchEntry(place, signal),
   });

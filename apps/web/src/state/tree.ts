@@ -8,12 +8,18 @@ import { withPath, childOf, namesOf, type Place } from '../places/place';
  */
 export async function findTree(folder: Place): Promise<Place> {
   if (folder.link !== undefined) return folder;
-  let found = withPath(folder, []);
+  return (await findTrees(folder))[0] ?? folder;
+}
+
+/** The folder as a path in each namespace on the way to it, innermost first. */
+export async function findTrees(folder: Place): Promise<Place[]> {
+  let trees = [withPath(folder, [])];
   for (const name of namesOf(folder)) {
-    const ns = (await findEntry(found, name))?.ns;
-    found = ns === undefined ? childOf(found, name) : { ns, path: '/' };
+    const ns = (await findEntry(trees[0] ?? folder, name))?.ns;
+    trees = trees.map((tree) => childOf(tree, name));
+    if (ns !== undefined) trees.unshift({ ns, path: '/' });
   }
-  return found;
+  return trees;
 }
 
 async function findEntry(folder: Place, name: string): Promise<Entry | undefined> {

@@ -8,11 +8,13 @@ interface Props {
   title: ReactNode;
   onClose: () => void;
   isWide?: boolean;
+  /** Shown as a panel at the edge of the window. */
+  isPanel?: boolean;
   children: ReactNode;
 }
 
 /** A native modal dialog: traps focus, closes on Escape and restores focus. */
-export function Dialog({ title, onClose, isWide = false, children }: Props) {
+export function Dialog({ title, onClose, isWide = false, isPanel = false, children }: Props) {
   const dialog = useRef<HTMLDialogElement>(null);
   const id = useId();
   useEffect(() => {
@@ -26,7 +28,10 @@ export function Dialog({ title, onClose, isWide = false, children }: Props) {
       shown?.close();
       // The previously focused element, such as a menu item, may be gone.
       const canRefocus = before instanceof HTMLElement && before.isConnected && before !== document.body;
-      (canRefocus ? before : document.querySelector<HTMLElement>('[role=grid]'))?.focus();
+      const beneath =
+        document.querySelector<HTMLElement>('dialog[open]') ??
+        document.querySelector<HTMLElement>('[role=grid]');
+      (canRefocus ? before : beneath)?.focus();
     };
   }, []);
   const closeOutside = (event: MouseEvent) => {
@@ -35,7 +40,7 @@ export function Dialog({ title, onClose, isWide = false, children }: Props) {
   return (
     <dialog
       ref={dialog}
-      className={isWide ? 'dialog dialog-wide' : 'dialog'}
+      className={isPanel ? 'dialog dialog-side' : isWide ? 'dialog dialog-wide' : 'dialog'}
       aria-labelledby={id}
       onMouseDown={closeOutside}
       onCancel={(event) => {

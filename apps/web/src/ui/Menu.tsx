@@ -1,7 +1,7 @@
 import * as ContextMenu from '@radix-ui/react-context-menu';
 import * as DropdownMenu from '@radix-ui/react-dropdown-menu';
 import { EllipsisVertical, type LucideIcon } from 'lucide-react';
-import type { MouseEvent, ReactNode } from 'react';
+import { useState, type MouseEvent, type ReactNode } from 'react';
 import { t } from '../words/words';
 import { IconButton } from './Button';
 import './menu.css';
@@ -14,19 +14,29 @@ export interface Action {
   /** The keyboard shortcut. */
   keys?: string;
   isDangerous?: boolean;
+  /** Set for one of several alternatives. */
+  isChosen?: boolean;
 }
 
 /** A button that opens a menu; `children` is the button. */
 export function Menu({ actions, children }: { actions: readonly Action[]; children: ReactNode }) {
+  const [trigger, setTrigger] = useState<HTMLElement | null>(null);
   return (
     <DropdownMenu.Root modal={false}>
-      <DropdownMenu.Trigger asChild>{children}</DropdownMenu.Trigger>
-      <DropdownMenu.Portal>
+      <DropdownMenu.Trigger asChild ref={setTrigger}>
+        {children}
+      </DropdownMenu.Trigger>
+      {/* Everything outside an open dialog is inert. */}
+      <DropdownMenu.Portal container={trigger?.closest('dialog')}>
         <DropdownMenu.Content className="menu" align="end" sideOffset={6} collisionPadding={8}>
           {actions.map((action) => (
             <DropdownMenu.Item
               key={action.label}
               className={classOf(action)}
+              {...(action.isChosen !== undefined && {
+                role: 'menuitemradio',
+                'aria-checked': action.isChosen,
+              })}
               onSelect={() => void action.run()}
             >
               <ActionText {...action} />

@@ -69,3 +69,9 @@ export function wav(seconds: number): Buffer {
   head.writeUInt32LE(samples.length, 40);
   return Buffer.concat([head, samples]);
 }
+
+/** A two-second video, made by `ffmpeg`. */
+export function webm(): Buffer {
+  const input = ['-f', 'lavfi', '-i', 'testsrc=duration=2:size=320x180:rate=5'];
+  return execFileSync('ffmpeg', [...input, '-c:v', 'libvpx', '-f', 'webm', '-'], { stdio: 'pipe' });
+}

@@ -106,7 +106,7 @@ export const SCREENS: Screen[] = [
         return join(files, name);
       });
       await dropPaths(page, paths);
-      await text(page, /the quota leaves .*: remove something, or ask an administrator for more/);
+      await text(page, /The quota leaves .* GB, and this needs 6 GB/);
       await text(page, /MB\/s/);
     },
   },
@@ -211,11 +211,16 @@ export const SCREENS: Screen[] = [
     },
   },
   {
-    name: 'trash',
-    caption: 'The trash',
-    address: '/trash',
-    show: (page) => row(page, /Invoice/).click(),
+    name: 'details',
+    caption: 'Details of a file',
+    address: '/files/Plans',
+    show: async (page) => {
+      await choose(page, /garden/, 'Details');
+      for (const name of ['Who has access', 'Versions', 'Activity'])
+        await page.getByRole('region', { name }).getByText('mira').first().waitFor();
+    },
   },
+  { name: 'trash', caption: 'The trash', address: '/trash', show: (page) => row(page, /Invoice/).click() },
   {
     name: 'sharing',
     caption: 'Folder permissions',
@@ -245,6 +250,12 @@ export const SCREENS: Screen[] = [
     isFaulty: true,
     isPublic: true,
     show: (page) => row(page, /Harbour/).waitFor(),
+  },
+  {
+    name: 'links',
+    caption: 'All your links',
+    address: '/links',
+    show: (page) => text(page, 'Anyone with the link'),
   },
   {
     name: 'shared',

@@ -14,6 +14,7 @@ import { all, extend, NO_SELECTION, only, toggle, type Selection } from '../../s
 import { t } from '../../words/words';
 import { ContextMenuArea, type Action } from '../Menu';
 import { useTypeAhead } from './keys';
+import { arrange } from './lines';
 import { offsetOf, remember } from './offsets';
 import { choose, isOwnEvent } from './pointing';
 import './tiles.css';
@@ -28,6 +29,8 @@ interface Props<Row> {
   label: string;
   rows: readonly Row[];
   tile: (row: Row) => ReactNode;
+  /** How many of the first tiles have no image. */
+  compactCount: number;
   idOf: (row: Row) => string;
   textOf: (row: Row) => string;
   selection: Selection;
@@ -50,17 +53,23 @@ export function Tiles<Row>(props: Props<Row>) {
   const height = Math.round(side * 0.72) + TEXT_HEIGHT;
   const ids = useMemo(() => rows.map(idOf), [rows, idOf]);
   const activeIndex = selection.active === undefined ? -1 : ids.indexOf(selection.active);
+  const { compactLines, lineCount, lineOf, startOf, below } = arrange(
+    rows.length,
+    props.compactCount,
+    columns,
+  );
+  const heightOf = (line: number) => (line < compactLines ? TEXT_HEIGHT : height);
   const virtual = useVirtualizer({
-    count: Math.ceil(rows.length / columns),
+    count: lineCount,
     getScrollElement: () => box.current,
-    estimateSize: () => height + GAP,
+    estimateSize: (line) => heightOf(line) + GAP,
     overscan: 3,
     paddingStart: GAP,
     initialOffset: () => offsetOf(scrollKey),
   });
   useLayoutEffect(() => {
     virtual.measure();
-  }, [virtual, height]);
+  }, [virtual, height, compactLines]);
   const findTyped = useTypeAhead(() => rows.map(props.textOf));
 
   const goTo = (index: number, isRange: boolean) => {
@@ -68,12 +77,12 @@ export function Tiles<Row>(props: Props<Row>) {
     const target = ids[at];
     if (target === undefined) return;
     onSelect(isRange ? extend(selection, ids, target) : only(target));
-    virtual.scrollToIndex(Math.floor(at / columns), { align: 'auto' });
+    virtual.scrollToIndex(lineOf(at), { align: 'auto' });
   };
 
   const onKeyDown = (event: KeyboardEvent<HTMLElement>) => {
     if (!isOwnEvent(event)) return;
-    const step = stepOf(event.key, activeIndex, rows.length, columns);
+    const step = stepOf(event.key, activeIndex, rows.length, below);
     const active = rows[activeIndex];
     if (step !== undefined) goTo(step, event.shiftKey);
     else if (event.key === 'Enter' && active !== undefined) props.onOpen(active);
@@ -95,7 +104,7 @@ export function Tiles<Row>(props: Props<Row>) {
 
   // The column count is known only after the first layout.
   const visible = side > 0 ? virtual.getVirtualItems() : [];
-  const isActiveVisible = visible.some(({ index }) => index === Math.floor(activeIndex / columns));
+  const isActiveVisible = visible.some(({ index }) => index === lineOf(activeIndex));
   return (
     <ContextMenuArea actions={props.actions}>
       <div
@@ -114,19 +123,23 @@ export function Tiles<Row>(props: Props<Row>) {
       >
         <div role="presentation" className="tiles-all" style={{ height: virtual.getTotalSize() }}>
           {visible.flatMap((line) =>
-            rows.slice(line.index * columns, (line.index + 1) * columns).map((row, column) => {
-              const index = line.index * columns + column;
+            rows.slice(startOf(line.index), startOf(line.index + 1)).map((row, column) => {
+              const index = startOf(line.index) + column;
               const left = PADDING + column * (side + GAP);
               return (
                 <div
                   key={idOf(row)}
                   role="option"
                   id={`${id}-${index}`}
-                  className={index === activeIndex ? 'tile tile-active' : 'tile'}
+                  className={`tile ${line.index < compactLines ? 'tile-compact' : ''} ${index === activeIndex ? 'tile-active' : ''}`}
                   aria-selected={selection.chosen.has(idOf(row))}
                   aria-setsize={rows.length}
                   aria-posinset={index + 1}
-                  style={{ transform: `translate(${left}px, ${line.start}px)`, width: side, height }}
+                  style={{
+                    transform: `translate(${left}px, ${line.start}px)`,
+                    width: side,
+                    height: heightOf(line.index),
+                  }}
                   onClick={(event) => {
                     if (isOwnEvent(event)) onSelect(choose(selection, ids, idOf(row), event));
                   }}
@@ -152,20 +165,25 @@ export function Tiles<Row>(props: Props<Row>) {
   );
 }
 
-function stepOf(key: string, active: number, count: number, columns: number): number | undefined {
+function stepOf(
+  key: string,
+  active: number,
+  count: number,
+  below: (index: number, lines: number) => number,
+): number | undefined {
   switch (key) {
     case 'ArrowRight':
       return active + 1;
     case 'ArrowLeft':
       return active < 0 ? count - 1 : active - 1;
     case 'ArrowDown':
-      return active < 0 ? 0 : Math.min(active + columns, count - 1);
+      return active < 0 ? 0 : below(active, 1);
     case 'ArrowUp':
-      return active < 0 ? count - 1 : Math.max(active - columns, 0);
+      return active < 0 ? count - 1 : below(active, -1);
     case 'PageDown':
-      return active + 4 * columns;
+      return below(Math.max(active, 0), 4);
     case 'PageUp':
-      return active - 4 * columns;
+      return below(Math.max(active, 0), -4);
     case 'Home':
       return 0;
     case 'End':

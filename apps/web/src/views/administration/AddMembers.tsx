@@ -1,7 +1,9 @@
 import { useState, type SubmitEvent } from 'react';
 import { Button } from '../../ui/Button';
-import { Choice, Field } from '../../ui/Field';
+import { Choice } from '../../ui/Field';
 import { t } from '../../words/words';
+import { RecipientField } from '../sharing/RecipientField';
+import { NOBODY, takeList } from '../sharing/recipients';
 import type { MemberChange } from './GroupDialog';
 
 export const MEMBER_ROLES = [
@@ -15,36 +17,31 @@ interface Props {
   onAdd: (change: MemberChange) => Promise<unknown>;
 }
 
-/** Adds members from one name or a pasted list. */
+/** Adds members that were picked or pasted as a list. */
 export function AddMembers({ isBusy, onAdd }: Props) {
-  const [names, setNames] = useState('');
+  const [picking, setPicking] = useState(NOBODY);
+  const isTyping = picking.text.trim() !== '';
   const [memberRole, setMemberRole] = useState<MemberRole>('member');
   const send = async (event: SubmitEvent) => {
     event.preventDefault();
-    const add = [...new Set(names.split(/[\s,;]+/).filter((name) => name !== ''))];
+    if (isTyping) {
+      setPicking(takeList(picking));
+      return;
+    }
+    const add = picking.chosen.map(({ who }) => who);
     try {
       await onAdd({ add, as_managers: memberRole === 'manager' });
-      setNames('');
+      setPicking(NOBODY);
     } catch {
       // The error shows below; keep the names for correction.
     }
   };
   return (
     <form className="add-members" onSubmit={(event) => void send(event)}>
-      <Field
-        label={t('Add people or groups')}
-        placeholder="bob, ann@example.org, group/design"
-        value={names}
-        onChange={(event) => setNames(event.target.value)}
-        first="all"
-        autoCapitalize="none"
-        autoComplete="off"
-        spellCheck={false}
-        required
-      />
+      <RecipientField label={t('Add people or groups')} value={picking} onChange={setPicking} />
       <Choice label={t('As')} value={memberRole} choices={MEMBER_ROLES} onChoose={setMemberRole} />
-      <Button type="submit" variant="main" disabled={isBusy}>
-        {t('Add')}
+      <Button type="submit" variant="main" disabled={isBusy || (!isTyping && picking.chosen.length === 0)}>
+        {isTyping ? t('Choose') : t('Add')}
       </Button>
     </form>
   );

@@ -74,11 +74,11 @@ function Lines({ lines }: { lines: AuditLine[] }) {
               <Name>{who}</Name>
             </td>
             <td title={action}>{actionLabel(action)}</td>
-            <td>
-              <Name>{target}</Name>
+            <td title={`${target} ${detail}`}>
+              <Name>{withoutIds(target)}</Name>
               {detail && (
                 <span className="soft">
-                  <Name>{detail}</Name>
+                  <Name>{withoutIds(detail)}</Name>
                 </span>
               )}
             </td>
@@ -87,6 +87,11 @@ function Lines({ lines }: { lines: AuditLine[] }) {
       </tbody>
     </table>
   );
+}
+
+/** Folders appear by name. Their ids stay in the tooltip, the search and the export. */
+function withoutIds(text: string): string {
+  return text.replace(/\(id:\d+\)$|^id:\d+/, '').trim() || t('Folder');
 }
 
 function save(lines: readonly AuditLine[]) {

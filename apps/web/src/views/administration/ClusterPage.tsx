@@ -97,12 +97,22 @@ function Health({ problems, notes }: Pick<Overview, 'problems' | 'notes'>) {
         {notes.map((note) => (
           <li key={note} className="soft">
             <Info aria-hidden />
-            {note}
+            {translateNote(note)}
           </li>
         ))}
       </ul>
     </section>
   );
+}
+
+/** The server's notes are in English. This is the one that every single-node cluster shows. */
+function translateNote(note: string): string {
+  const count = /^one node holds all data: any (\d+) of its disks may fail, but not the node$/.exec(
+    note,
+  )?.[1];
+  return count
+    ? t('One node holds all data: any {count} of its disks may fail, but not the node.', { count })
+    : note;
 }
 
 function Totals({ overview: { nodes, profile, stored } }: { overview: Overview }) {

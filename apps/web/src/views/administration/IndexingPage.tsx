@@ -96,11 +96,11 @@ function Failures({ nodes }: { nodes: NodeJobReport[] }) {
         </Button>
       </header>
       <ul aria-label={title}>
-        {failures.map(({ ns, name, reason }, index) => (
+        {failures.map(({ name, reason }, index) => (
           <li key={index} className="rows-text">
             <Name>{name}</Name>
             <span className="soft">
-              <Name>{reason}</Name> · {t('Namespace {id}', { id: ns })}
+              <Name>{reason}</Name>
             </span>
           </li>
         ))}

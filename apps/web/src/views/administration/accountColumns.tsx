@@ -7,7 +7,8 @@ import { Menu, type Action } from '../../ui/Menu';
 import { Name } from '../../ui/Name';
 import { t } from '../../words/words';
 
-const STATES: Record<AccountLine['state'], string> = {
+const STATES: Record<AccountLine['state'] | 'new', string> = {
+  new: t('Not signed in yet'),
   active: t('Active'),
   disabled: t('Disabled'),
   deleted: t('Deleted'),
@@ -21,7 +22,7 @@ export function accountColumns(actionsOf: (accounts: AccountLine[]) => Action[])
       isSortable: true,
       cell: (account) => <Person {...account} />,
     },
-    { key: 'state', title: t('Status'), isSortable: true, cell: ({ state }) => <State state={state} /> },
+    { key: 'state', title: t('Status'), isSortable: true, cell: (account) => <State {...account} /> },
     {
       key: 'quota',
       title: t('Storage limit'),
@@ -50,11 +51,12 @@ export function accountColumns(actionsOf: (accounts: AccountLine[]) => Action[])
   ];
 }
 
-function State({ state }: Pick<AccountLine, 'state'>) {
-  return <span className={`account-state account-${state}`}>{STATES[state]}</span>;
+function State({ state, signed_in }: Pick<AccountLine, 'state' | 'signed_in'>) {
+  const shown = state === 'active' && !signed_in ? 'new' : state;
+  return <span className={`account-state account-${shown}`}>{STATES[shown]}</span>;
 }
 
-function Person({ login, name, email, state }: AccountLine) {
+function Person({ login, name, email, state, signed_in }: AccountLine) {
   const more = [name && login, email !== login && email].filter(Boolean).join(' · ');
   return (
     <span className="person">
@@ -65,7 +67,7 @@ function Person({ login, name, email, state }: AccountLine) {
         <Name>{name || login}</Name>
         {more && <span className="soft">{more}</span>}
       </span>
-      {state !== 'active' && <State state={state} />}
+      {state !== 'active' && <State state={state} signed_in={signed_in} />}
     </span>
   );
 }

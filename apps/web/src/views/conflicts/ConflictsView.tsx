@@ -1,18 +1,20 @@
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
-import { GitMerge } from 'lucide-react';
-import { useEffect } from 'react';
+import { Columns2, Download, GitMerge } from 'lucide-react';
+import { useEffect, useState, type ReactNode } from 'react';
 import { fetchConflicts, resolveConflict } from '../../api/conflicts';
-import { contentAddress } from '../../api/files';
 import type { ConflictSide, FileConflict, KeptSide } from '../../api/schema';
 import { nameOf } from '../../places/place';
+import { downloadFile } from '../../state/downloads';
 import { refreshFolders } from '../../state/folder';
 import { keys } from '../../state/keys';
 import { notify, notifyProblem } from '../../state/notices';
-import { formatFullTime, formatSize, quoted } from '../../text/text';
-import { Button } from '../../ui/Button';
+import { formatSize, quoted } from '../../text/text';
+import { Button, IconButton } from '../../ui/Button';
 import { Name } from '../../ui/Name';
 import { Empty, Failed, Loading } from '../../ui/States';
 import { t } from '../../words/words';
+import { formatDayAndClock } from '../history/moment';
+import { ConflictComparison } from './ConflictComparison';
 import './conflicts.css';
 
 /** Poll, because conflicts also arise in shared folders, which the live connection does not cover here. */
@@ -52,49 +54,70 @@ function ConflictCard({ conflict }: { conflict: FileConflict }) {
     onSettled: () =>
       Promise.all([client.invalidateQueries({ queryKey: keys.conflicts }), refreshFolders(client)]),
   });
+  const [isComparing, setComparing] = useState(false);
   const { path, device, mine, theirs } = conflict;
-  const choices: [KeptSide, string][] = [
-    ['mine', t('Keep mine')],
-    ['theirs', t('Keep theirs')],
-  ];
-  if (theirs) choices.push(['both', t('Keep both')]);
+  const keep = (side: KeptSide, label: string) => (
+    <Button disabled={isPending} onClick={() => mutate(side)}>
+      {label}
+    </Button>
+  );
   return (
     <li>
       <h2>
         <Name>{path}</Name>
       </h2>
-      <dl>
-        <dt>
-          <Name>{t('Mine, from {device}', { device })}</Name>
-        </dt>
-        <Side side={mine} name={nameOf(conflict)} label={t('Download mine')} />
-        <dt>{t('Theirs, the current file')}</dt>
-        {theirs ? (
-          <Side side={theirs} name={nameOf(conflict)} label={t('Download theirs')} />
-        ) : (
-          <dd className="soft">{t('Deleted')}</dd>
-        )}
-      </dl>
-      <div className="sync-conflict-choices">
-        {choices.map(([keep, label]) => (
-          <Button key={keep} disabled={isPending} onClick={() => mutate(keep)}>
-            {label}
-          </Button>
-        ))}
+      <div className="sync-conflict-sides">
+        <Side title={t('Current version')} side={theirs} name={nameOf(conflict)}>
+          {keep('theirs', theirs ? t('Keep this version') : t('Leave it deleted'))}
+        </Side>
+        <Side title={t('Version from {device}', { device })} side={mine} name={nameOf(conflict)}>
+          {keep('mine', t('Keep this version'))}
+        </Side>
       </div>
+      {theirs && (
+        <div className="sync-conflict-choices">
+          <Button onClick={() => setComparing(true)}>
+            <Columns2 aria-hidden />
+            {t('Compare')}
+          </Button>
+          {keep('both', t('Keep both'))}
+        </div>
+      )}
+      {theirs && isComparing && (
+        <ConflictComparison conflict={conflict} current={theirs} onClose={() => setComparing(false)} />
+      )}
     </li>
   );
 }
 
-function Side({ side, name, label }: { side: ConflictSide; name: string; label: string }) {
+interface SideProps {
+  title: string;
+  /** Absent if the file was deleted. */
+  side: ConflictSide | null | undefined;
+  name: string;
+  children: ReactNode;
+}
+
+function Side({ title, side, name, children }: SideProps) {
   return (
-    <dd>
-      <span className="soft">
-        {formatSize(side.size)} · {formatFullTime(side.modified)}
-      </span>{' '}
-      <a href={contentAddress(side, true, side.version, name)} download={name}>
-        {label}
-      </a>
-    </dd>
+    <div role="group" aria-label={title}>
+      <h3>
+        <Name>{title}</Name>
+      </h3>
+      <p className="soft">
+        {side ? `${formatDayAndClock(side.modified)} · ${formatSize(side.size)}` : t('Deleted')}
+      </p>
+      <div className="sync-conflict-choices">
+        {children}
+        {side && (
+          <IconButton
+            label={t('Download this version')}
+            onClick={() => downloadFile(side, name, side.version)}
+          >
+            <Download />
+          </IconButton>
+        )}
+      </div>
+    </div>
   );
 }

@@ -1,57 +1,79 @@
-import { ChevronDown, FileUp, FolderPlus, FolderUp, Upload } from 'lucide-react';
+import { ChevronDown, FilePlus, FileUp, FolderPlus, FolderUp, Plus, Upload } from 'lucide-react';
 import { useRef, type ChangeEvent, type RefObject } from 'react';
 import type { Place } from '../../places/place';
 import { usePaletteActions } from '../../state/offers';
 import { Button } from '../../ui/Button';
 import { Menu } from '../../ui/Menu';
 import { pickChosen } from '../../upload/pick';
-import { useUploads } from '../../upload/useUploads';
 import { t } from '../../words/words';
+import { useAddUploads } from '../uploads/useAddUploads';
 
 interface Add {
-  createFolder: () => void;
+  create: (what: 'create' | 'create-file') => void;
   onChosen: (event: ChangeEvent<HTMLInputElement>) => void;
   files: RefObject<HTMLInputElement | null>;
   folder: RefObject<HTMLInputElement | null>;
 }
 
 /** Actions that add content to a folder. */
-export function useAddActions(place: Place, createFolder: () => void): Add {
-  const { queue } = useUploads();
+export function useAddActions(place: Place, create: Add['create']): Add {
+  const addUploads = useAddUploads();
   const files = useRef<HTMLInputElement>(null);
   const folder = useRef<HTMLInputElement>(null);
   const onChosen = ({ target }: ChangeEvent<HTMLInputElement>) => {
-    queue.add(place, pickChosen(target.files ?? []));
+    addUploads(place, pickChosen(target.files ?? []));
     // Reset the input, so that the same file can be chosen again.
     target.value = '';
   };
-  return { createFolder, onChosen, files, folder };
+  return { create, onChosen, files, folder };
 }
 
 export function AddButtons({ add, canCreate }: { add: Add; canCreate: boolean }) {
-  const { files, folder, onChosen, createFolder } = add;
-  const actions = [
-    { label: t('Files'), icon: FileUp, run: () => files.current?.click() },
-    { label: t('A folder'), icon: FolderUp, run: () => folder.current?.click() },
+  const { files, folder, onChosen, create } = add;
+  const uploadFiles = { label: t('Files'), icon: FileUp, run: () => files.current?.click() };
+  const uploadFolder = { label: t('A folder'), icon: FolderUp, run: () => folder.current?.click() };
+  const actions = [uploadFiles, uploadFolder];
+  const newFolder = { label: t('New folder'), icon: FolderPlus, run: () => create('create') };
+  const newFile = { label: t('New text file'), icon: FilePlus, run: () => create('create-file') };
+  const creating = canCreate ? [newFolder, newFile] : [];
+  const uploading = [
+    { ...uploadFiles, label: t('Upload files') },
+    { ...uploadFolder, label: t('Upload a folder') },
   ];
-  const create = { label: t('New folder'), icon: FolderPlus, run: createFolder };
   usePaletteActions(t('Upload'), actions);
-  usePaletteActions('', canCreate ? [create] : []);
+  usePaletteActions('', creating);
   return (
     <>
       {canCreate && (
-        <Button onClick={create.run} aria-label={create.label}>
-          <FolderPlus aria-hidden />
-          <span className="wide-only">{create.label}</span>
-        </Button>
+        <>
+          <Button
+            className="wide-only pane-icon"
+            onClick={newFile.run}
+            aria-label={newFile.label}
+            title={newFile.label}
+          >
+            <FilePlus aria-hidden />
+          </Button>
+          <Button className="wide-only" onClick={newFolder.run}>
+            <FolderPlus aria-hidden />
+            {newFolder.label}
+          </Button>
+        </>
       )}
       <Menu actions={actions}>
-        <Button variant="main">
+        <Button variant="main" className={canCreate ? 'wide-only' : ''}>
           <Upload aria-hidden />
           {t('Upload')}
           <ChevronDown aria-hidden />
         </Button>
       </Menu>
+      {canCreate && (
+        <Menu actions={[...uploading, ...creating]}>
+          <Button variant="main" className="narrow-only" aria-label={t('Add')}>
+            <Plus aria-hidden />
+          </Button>
+        </Menu>
+      )}
       <input ref={files} type="file" multiple hidden onChange={onChosen} aria-label={t('Files to upload')} />
       <input
         ref={folder}

@@ -1,8 +1,11 @@
 import type { Entry } from '../../api/schema';
-import { childOf, type Place } from '../../places/place';
+import type { Place } from '../../places/place';
+import { goTo } from '../../places/router';
 import { useChanges } from '../../state/changes';
 import { quoted } from '../../text/text';
+import { DetailsPanel } from '../details/DetailsPanel';
 import { ActivityDialog } from '../history/ActivityDialog';
+import { markNew } from '../preview/text/drafts';
 import { ShareDialog } from '../sharing/ShareDialog';
 import { FolderChooser } from './FolderChooser';
 import { NameDialog } from './NameDialog';
@@ -11,33 +14,58 @@ import { counted, t } from '../../words/words';
 
 /** The dialog currently open. */
 export type FolderDialogRequest =
-  | { what: 'create' }
+  | { what: 'create' | 'create-file' }
   | { what: 'rename'; entry: Entry }
   | { what: 'move'; entries: readonly Entry[] }
   | { what: 'copy'; entries: readonly Entry[] }
   | { what: 'activity'; place: Place }
-  | { what: 'versions'; entry: Entry }
-  | { what: 'share'; place: Place; entry: Pick<Entry, 'name' | 'kind' | 'ns'> };
+  | { what: 'versions'; place: Place }
+  | { what: 'share' | 'details'; place: Place; entry: Pick<Entry, 'name' | 'kind' | 'ns'> };
 
 interface Props {
   folder: Place;
   dialog: FolderDialogRequest | undefined;
-  onClose: () => void;
-  onCreated: (id: string) => void;
+  /** Replaces the dialog with another, or closes it. */
+  onOpen: (dialog: FolderDialogRequest | undefined) => void;
+  onCreated?: (id: string) => void;
+  onRenamed?: (name: string) => void;
 }
 
-export function FolderDialogs({ folder, dialog, onClose, onCreated }: Props) {
+export function FolderDialogs({ folder, dialog, onOpen, onCreated, onRenamed }: Props) {
+  const onClose = () => onOpen(undefined);
   const changes = useChanges();
   switch (dialog?.what) {
     case undefined:
       return null;
     case 'create': {
-      const create = async (name: string) => onCreated(await changes.createFolder(folder, name));
+      const create = async (name: string) => {
+        const id = await changes.createFolder(folder, name);
+        onCreated?.(id);
+      };
       return <NameDialog title={t('New folder')} submit={t('Create')} onClose={onClose} onName={create} />;
+    }
+    case 'create-file': {
+      const create = async (name: string) => {
+        const place = await changes.createFile(folder, name);
+        markNew(place);
+        goTo({ view: 'preview', place });
+      };
+      return (
+        <NameDialog
+          title={t('New text file')}
+          submit={t('Create')}
+          proposal={`${t('Untitled')}.txt`}
+          onClose={onClose}
+          onName={create}
+        />
+      );
     }
     case 'rename': {
       const { entry } = dialog;
-      const rename = (name: string) => changes.rename(folder, entry, name);
+      const rename = async (name: string) => {
+        await changes.rename(folder, entry, name);
+        onRenamed?.(name);
+      };
       return (
         <NameDialog
           title={t('Rename')}
@@ -83,7 +111,9 @@ export function FolderDialogs({ folder, dialog, onClose, onCreated }: Props) {
     case 'activity':
       return <ActivityDialog place={dialog.place} onClose={onClose} />;
     case 'versions':
-      return <VersionsDialog file={childOf(folder, dialog.entry.name)} onClose={onClose} />;
+      return <VersionsDialog file={dialog.place} onClose={onClose} />;
+    case 'details':
+      return <DetailsPanel place={dialog.place} entry={dialog.entry} onOpen={onOpen} />;
     case 'share':
       return <ShareDialog place={dialog.place} entry={dialog.entry} onClose={onClose} />;
   }

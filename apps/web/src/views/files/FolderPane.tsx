@@ -2,7 +2,7 @@ import { FolderOpen, LayoutGrid, List, SearchX } from 'lucide-react';
 import { useMemo, useState, type KeyboardEvent, type ReactNode } from 'react';
 import { Problem } from '../../api/problem';
 import type { Entry, Role } from '../../api/schema';
-import { childOf, type Place } from '../../places/place';
+import { childOf, HOME, isSame, type Place } from '../../places/place';
 import { rightsOf } from '../../places/rights';
 import { goTo } from '../../places/router';
 import { NO_TERMS } from '../../places/terms';
@@ -17,14 +17,15 @@ import { Grid } from '../../ui/grid/Grid';
 import { Tiles } from '../../ui/grid/Tiles';
 import { Empty, Failed, Loading } from '../../ui/States';
 import { pickDropped } from '../../upload/pick';
-import { useUploads } from '../../upload/useUploads';
 import { counted, t } from '../../words/words';
+import { useAddUploads } from '../uploads/useAddUploads';
 import { AddButtons, useAddActions } from './AddButtons';
 import { columnsOf } from './columns';
 import { Crumbs, type Crumb } from './Crumbs';
 import { FilterField } from './FilterField';
 import { FolderDialogs, type FolderDialogRequest } from './FolderDialogs';
 import { SelectionBar } from './SelectionBar';
+import { SortMenu } from './SortMenu';
 import { Summary } from './Summary';
 import { Tile } from './Tile';
 import { dragProps, useDrop } from './useDrop';
@@ -40,7 +41,7 @@ interface Props {
   role: Role;
   start: readonly Crumb[];
   /** Extra toolbar buttons, shown next to the add buttons. */
-  tools?: ReactNode;
+  tools?: (hasSelection: boolean) => ReactNode;
   /** Shown beside the folder summary. */
   note?: ReactNode;
 }
@@ -50,15 +51,15 @@ export function FolderPane({ place, role, start, tools, note }: Props) {
   const rights = rightsOf(role);
   const folder = useFolder(place);
   const changes = useChanges();
-  const { queue } = useUploads();
-  const [order, orderBy] = useOrder();
+  const addUploads = useAddUploads();
+  const [order, orderBy, setOrder] = useOrder();
   const [picked, select] = useState(NO_SELECTION);
   const [dialog, openDialog] = useState<FolderDialogRequest>();
 
   const isAccessible = !isInaccessible(folder.error);
   const known = isAccessible ? folder.data?.entries : undefined;
   const entries = useMemo(() => sorted(known ?? [], order), [known, order]);
-  const { text, setText, shown } = useFilter(entries);
+  const { text, setText, shown, isOn } = useFilter(entries);
   const selection = useMemo(() => keep(picked, shown, idOf), [picked, shown]);
   const chosen = useMemo(() => shown.filter(({ id }) => selection.chosen.has(id)), [shown, selection]);
   const [layout, setLayout] = useLayout();
@@ -67,11 +68,11 @@ export function FolderPane({ place, role, start, tools, note }: Props) {
     chosen.length === 1 ? (chosen[0]?.name ?? '') : counted(chosen.length, 'item'),
     actionsOf(chosen),
   );
-  const add = useAddActions(place, () => openDialog({ what: 'create' }));
+  const add = useAddActions(place, (what) => openDialog({ what }));
   const dropProps = useDrop({
     canAdd: rights.canAdd,
     onFiles: (target, data) => {
-      pickDropped(data).then((files) => queue.add(target, files), notifyProblem);
+      pickDropped(data).then((files) => addUploads(target, files), notifyProblem);
     },
     onEntries: (from, moved, to) => void changes.move(from, moved, to),
   });
@@ -116,7 +117,7 @@ export function FolderPane({ place, role, start, tools, note }: Props) {
         <Crumbs place={place} start={start} linkProps={dropProps} />
         {(isAccessible || !rights.canSee) && (
           <div className="pane-tools">
-            {tools}
+            {tools?.(chosen.length > 0)}
             {rights.canAdd && <AddButtons add={add} canCreate={rights.canChange} />}
           </div>
         )}
@@ -137,14 +138,17 @@ export function FolderPane({ place, role, start, tools, note }: Props) {
             />
           ) : (
             <div className="pane-bar">
-              <Summary place={place} folder={folder.data} note={note} />
+              <Summary folder={folder.data} note={note} />
               {entries.length > 0 && <FilterField text={text} onText={setText} />}
+              {entries.length > 0 && <SortMenu order={order} onOrder={setOrder} />}
               {entries.length > 0 && <LayoutButtons layout={layout} onChoose={setLayout} />}
             </div>
           )}
           <Content
             {...folder}
             canAdd={rights.canAdd}
+            isHome={isSame(place, HOME)}
+            isEmpty={isOn ? entries.length === 0 : shown.length === 0}
             list={
               shown.length === 0 ? (
                 <Empty icon={<SearchX />} title={t('No matches found.')}>
@@ -156,7 +160,11 @@ export function FolderPane({ place, role, start, tools, note }: Props) {
                   </div>
                 </Empty>
               ) : layout === 'tiles' ? (
-                <Tiles {...list} tile={(entry) => <Tile folder={place} entry={entry} />} />
+                <Tiles
+                  {...list}
+                  compactCount={shown.findLastIndex(({ kind }) => kind === 'dir') + 1}
+                  tile={(entry) => <Tile folder={place} entry={entry} />}
+                />
               ) : (
                 <Grid
                   {...list}
@@ -173,7 +181,7 @@ export function FolderPane({ place, role, start, tools, note }: Props) {
       <FolderDialogs
         folder={place}
         dialog={dialog}
-        onClose={() => openDialog(undefined)}
+        onOpen={openDialog}
         onCreated={(id) => select(only(id))}
       />
     </section>
@@ -210,19 +218,26 @@ interface ContentProps {
   error: unknown;
   refetch: () => unknown;
   canAdd: boolean;
+  isHome: boolean;
+  isEmpty: boolean;
   list: ReactNode;
 }
 
 /** The list, or a loading, empty or error state. */
-function Content({ data, error, refetch, canAdd, list }: ContentProps) {
+function Content({ data, error, refetch, canAdd, isHome, isEmpty, list }: ContentProps) {
   // Hide cached contents once access is lost.
   if (error && (isInaccessible(error) || data === undefined))
     return <Failed error={error} onRetry={refetch} />;
   if (data === undefined) return <Loading />;
-  if (data.entries.length > 0) return list;
+  if (!isEmpty) return list;
   return (
     <Empty icon={<FolderOpen />} title={t('This folder is empty')}>
-      {canAdd && t('Drop files and folders here, or use the Upload button.')}
+      {canAdd && t('Drop files and folders here, or use the button above.')}
+      {isHome && (
+        <p>
+          {t('To keep a folder on your computer in sync, use the program:')} <code>cloudsync sync</code>
+        </p>
+      )}
     </Empty>
   );
 }

@@ -1,5 +1,5 @@
 import { useQuery } from '@tanstack/react-query';
-import { CalendarClock, EllipsisVertical, ScrollText, Share2 } from 'lucide-react';
+import { CalendarClock, EllipsisVertical, Info, ScrollText, Share2 } from 'lucide-react';
 import { useState } from 'react';
 import { fetchShared } from '../../api/sharing';
 import { withPath, nameOf, type Place } from '../../places/place';
@@ -12,9 +12,8 @@ import { usePaletteActions } from '../../state/offers';
 import { findTree } from '../../state/tree';
 import { Button, IconButton } from '../../ui/Button';
 import { Menu } from '../../ui/Menu';
-import { ActivityDialog } from '../history/ActivityDialog';
-import { ShareDialog } from '../sharing/ShareDialog';
 import type { Crumb } from './Crumbs';
+import { FolderDialogs, type FolderDialogRequest } from './FolderDialogs';
 import { FolderPane } from './FolderPane';
 import { t } from '../../words/words';
 
@@ -24,14 +23,24 @@ export function FolderView({ place }: { place: Place }) {
   const isTop = place.path === '/';
   const shared = useQuery({ queryKey: keys.shared, queryFn: fetchShared, enabled: !isOwn });
   const details = useDetails(place);
-  const [tree, share] = useState<Place>();
+  const [dialog, openDialog] = useState<FolderDialogRequest>();
   const top = shared.data?.find(({ ns }) => ns === place.ns);
   // Until the role loads, assume ownership at home and read-only access elsewhere.
   const role = details.data?.role ?? top?.role ?? (isOwn ? 'owner' : 'viewer');
   const canShare = rightsOf(role).canShare && !(isOwn && isTop);
-  const [isActivityShown, showActivity] = useState(false);
+  const name = isTop ? (top?.name ?? '') : nameOf(place);
+  const open = async (what: 'share' | 'details') => {
+    try {
+      const tree = await findTree(place);
+      const ns = tree.path === '/' ? tree.ns : undefined;
+      openDialog({ what, place, entry: { name: name || t('My files'), kind: 'dir', ns } });
+    } catch (error) {
+      notifyProblem(error);
+    }
+  };
   const more = [
-    { label: t('Activity'), icon: ScrollText, run: () => showActivity(true) },
+    { label: t('Details'), icon: Info, run: () => open('details') },
+    { label: t('Activity'), icon: ScrollText, run: () => openDialog({ what: 'activity', place }) },
     {
       label: t('Folder history'),
       icon: CalendarClock,
@@ -41,9 +50,8 @@ export function FolderView({ place }: { place: Place }) {
   const shareIt = {
     label: t('Share this folder'),
     icon: Share2,
-    run: () => void findTree(place).then(share, notifyProblem),
+    run: () => open('share'),
   };
-  const name = isTop ? (top?.name ?? '') : nameOf(place);
   usePaletteActions(name || t('My files'), canShare ? [shareIt, ...more] : more);
   const ns = details.data?.ns ?? (isTop ? place.ns : undefined);
   return (
@@ -59,30 +67,24 @@ export function FolderView({ place }: { place: Place }) {
             <ViewLink to={{ view: 'trash', place: { ns, path: '/' } }}>{t('Deleted files')}</ViewLink>
           )
         }
-        tools={
+        tools={(hasSelection) => (
           <>
-            <Menu actions={more}>
+            <Menu actions={canShare && hasSelection ? [shareIt, ...more] : more}>
               <IconButton label={t('More folder options')}>
                 <EllipsisVertical />
               </IconButton>
             </Menu>
-            {canShare && (
+            {/* A selection has its own Share button. */}
+            {canShare && !hasSelection && (
               <Button onClick={shareIt.run} aria-label={shareIt.label}>
                 <Share2 aria-hidden />
                 <span className="wide-only">{t('Share')}</span>
               </Button>
             )}
           </>
-        }
+        )}
       />
-      {isActivityShown && <ActivityDialog place={place} onClose={() => showActivity(false)} />}
-      {tree && (
-        <ShareDialog
-          place={place}
-          entry={{ name, kind: 'dir', ...(tree.path === '/' && tree.ns !== undefined && { ns: tree.ns }) }}
-          onClose={() => share(undefined)}
-        />
-      )}
+      <FolderDialogs folder={place} dialog={dialog} onOpen={openDialog} />
     </>
   );
 }

@@ -9,14 +9,16 @@ import { t } from '../../words/words';
 interface Props {
   title: string;
   submit: string;
+  /** The current name. Submitting it changes nothing. */
   name?: string;
+  proposal?: string;
   onClose: () => void;
   /** Throws if the name is rejected. */
   onName: (name: string) => Promise<void>;
 }
 
-export function NameDialog({ title, submit, name = '', onClose, onName }: Props) {
-  const [typed, setTyped] = useState(name);
+export function NameDialog({ title, submit, name = '', proposal = name, onClose, onName }: Props) {
+  const [typed, setTyped] = useState(proposal);
   const change = useMutation({ mutationFn: onName, onSuccess: onClose });
   const send = (event: SubmitEvent) => {
     event.preventDefault();

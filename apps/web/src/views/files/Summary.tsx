@@ -1,37 +1,32 @@
-import type { ReactNode } from 'react';
-import type { Place } from '../../places/place';
-import { useDetails, type Folder } from '../../state/folder';
+import { useMemo, type ReactNode } from 'react';
+import type { Folder } from '../../state/folder';
+import { isSystemFile } from '../../state/names';
 import { formatSize } from '../../text/text';
 import { counted, t } from '../../words/words';
 
 /** Folders up to this size load too quickly for a progress count. */
 const PROGRESS_THRESHOLD = 3000;
 
-/** A one-line summary of a folder. */
-export function Summary({
-  place,
-  folder,
-  note,
-}: {
-  place: Place;
-  folder: Folder | undefined;
-  note: ReactNode;
-}) {
-  const { data } = useDetails(place);
-  const parts: string[] = [];
-  if (folder && !folder.isComplete && folder.count > PROGRESS_THRESHOLD) {
-    parts.push(
-      t('Loading: {part} of {all}', { part: folder.entries.length, all: counted(folder.count, 'item') }),
-    );
-  } else if (data) {
-    const { dirs = 0, files = 0, bytes = 0 } = data;
-    if (dirs > 0) parts.push(counted(dirs, 'folder'));
-    if (files > 0) parts.push(counted(files, 'file'), formatSize(bytes));
-  }
+/** A one-line summary of a folder's rows. */
+export function Summary({ folder, note }: { folder: Folder | undefined; note: ReactNode }) {
+  const text = useMemo(() => folder && describe(folder), [folder]);
   return (
     <p className="summary soft">
-      <span>{parts.join(' · ')}</span>
+      <span>{text}</span>
       {note}
     </p>
   );
+}
+
+function describe({ entries, count, isComplete }: Folder): string {
+  if (!isComplete) {
+    if (count <= PROGRESS_THRESHOLD) return '';
+    return t('Loading: {part} of {all}', { part: entries.length, all: counted(count, 'item') });
+  }
+  const folderCount = entries.filter(({ kind }) => kind === 'dir').length;
+  const files = entries.filter((entry) => entry.kind !== 'dir' && !isSystemFile(entry));
+  const parts = folderCount > 0 ? [counted(folderCount, 'folder')] : [];
+  if (files.length > 0)
+    parts.push(counted(files.length, 'file'), formatSize(files.reduce((sum, { size }) => sum + size, 0)));
+  return parts.join(' · ');
 }

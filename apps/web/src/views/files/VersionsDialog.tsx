@@ -7,9 +7,9 @@ import { rightsOf } from '../../places/rights';
 import { useChanges } from '../../state/changes';
 import { useDetails } from '../../state/folder';
 import { keys } from '../../state/keys';
+import { quoted } from '../../text/text';
 import { Button } from '../../ui/Button';
 import { Dialog } from '../../ui/Dialog';
-import { Name } from '../../ui/Name';
 import { Failed, Loading, ProblemLine } from '../../ui/States';
 import { t } from '../../words/words';
 import { CompareDialog } from '../history/CompareDialog';
@@ -53,7 +53,7 @@ export function VersionsDialog({ file, onClose }: { file: Place; onClose: () => 
     );
   }
   return (
-    <Dialog title={<Name>{nameOf(file)}</Name>} onClose={onClose} isWide>
+    <Dialog title={t('Versions of {name}', { name: quoted(nameOf(file)) })} onClose={onClose} isWide>
       {versions.isPending && <Loading />}
       {versions.error && <Failed error={versions.error} onRetry={versions.refetch} />}
       <ProblemLine error={restore.error ?? pin.error} />

@@ -4,6 +4,7 @@ import {
   Download,
   FolderInput,
   History,
+  Info,
   Pencil,
   ScrollText,
   Share2,
@@ -11,12 +12,11 @@ import {
   StarOff,
   Trash2,
 } from 'lucide-react';
-import { contentAddress, zipAddress } from '../../api/files';
 import type { Entry } from '../../api/schema';
 import { childOf, nameOf, type Place } from '../../places/place';
 import type { Rights } from '../../places/rights';
 import { goTo } from '../../places/router';
-import { notifyProblem } from '../../state/notices';
+import { downloadArchive, downloadFile } from '../../state/downloads';
 import { useChanges } from '../../state/changes';
 import { useMarks } from '../../state/marks';
 import type { Action } from '../../ui/Menu';
@@ -71,10 +71,15 @@ export function useFolderActions(
         icon: isFavourite ? StarOff : Star,
         run: () => (isFavourite ? marks.remove(place) : marks.add({ ...entry, place })),
       }),
+      ...action(isOne && !isGuest && rights.canSee, {
+        label: t('Details'),
+        icon: Info,
+        run: () => openDialog({ what: 'details', place, entry }),
+      }),
       ...action(isOne && entry.kind === 'file' && !isGuest, {
         label: t('Versions'),
         icon: History,
-        run: () => openDialog({ what: 'versions', entry }),
+        run: () => openDialog({ what: 'versions', place }),
       }),
       ...action(isOne && !isGuest && rights.canSee, {
         label: t('Activity'),
@@ -98,25 +103,8 @@ export function useFolderActions(
 }
 
 /** Downloads a single file directly, and any other selection as an archive. */
-export function download(folder: Place, entries: readonly Entry[]) {
-  const [entry] = entries;
-  if (entries.length === 1 && entry?.kind === 'file') {
-    save(contentAddress(childOf(folder, entry.name), true));
-    return;
-  }
-  const name = entries.length === 1 && entry ? entry.name : nameOf(folder) || 'files';
-  const paths = entries.map((each) => childOf(folder, each.name).path);
-  try {
-    save(zipAddress(folder, paths, name));
-  } catch (error) {
-    notifyProblem(error);
-  }
-}
-
-/** Makes the browser download a URL. */
-export function save(address: string) {
-  const link = document.createElement('a');
-  link.href = address;
-  link.download = '';
-  link.click();
+function download(folder: Place, entries: readonly Entry[]): Promise<void> {
+  const only = entries.length === 1 ? entries[0] : undefined;
+  if (only?.kind === 'file') return downloadFile(childOf(folder, only.name), only.name);
+  return downloadArchive(folder, only?.name ?? (nameOf(folder) || 'files'), entries);
 }

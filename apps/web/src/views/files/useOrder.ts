@@ -5,16 +5,18 @@ const KEY = 'cloudsync.order';
 const BY_NAME: Order = { by: 'name', isDescending: false };
 
 /** The persisted sort order. Choosing the same column again reverses it. */
-export function useOrder(): [Order, (by: string) => void] {
+export function useOrder(): [Order, (by: string) => void, (order: Order) => void] {
   const [order, setOrder] = useState(read);
-  const orderBy = (by: string) => {
-    // Time and size sort descending by default.
-    const isDescending = by === order.by ? !order.isDescending : by !== 'name';
-    const next: Order = { by: by as SortKey, isDescending };
+  const choose = (next: Order) => {
     localStorage.setItem(KEY, JSON.stringify(next));
     setOrder(next);
   };
-  return [order, orderBy];
+  const orderBy = (by: string) => {
+    // Time and size sort descending by default.
+    const isDescending = by === order.by ? !order.isDescending : by !== 'name';
+    choose({ by: by as SortKey, isDescending });
+  };
+  return [order, orderBy, choose];
 }
 
 function read(): Order {

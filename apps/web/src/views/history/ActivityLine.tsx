@@ -13,7 +13,7 @@ import { currentPathOf, type ActivityItem } from './activity';
 import { formatClock } from './moment';
 import { Sentence } from './Sentence';
 
-const SENTENCES: Record<ActivityKind, Words> = {
+export const SENTENCES: Record<ActivityKind, Words> = {
   created: '{who} added {name}',
   changed: '{who} changed {name}',
   moved: '{who} moved {name}',

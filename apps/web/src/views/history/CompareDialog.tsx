@@ -1,23 +1,15 @@
-import { useQuery } from '@tanstack/react-query';
-import { ArrowRight, FileQuestion } from 'lucide-react';
-import { lazy, Suspense, useState } from 'react';
-import { fetchVersion } from '../../api/history';
+import { ArrowRight } from 'lucide-react';
+import { useState } from 'react';
 import type { FileVersion } from '../../api/schema';
 import { nameOf, type Place } from '../../places/place';
-import { keys } from '../../state/keys';
 import { Dialog } from '../../ui/Dialog';
 import { Name } from '../../ui/Name';
-import { Empty, Failed, Loading } from '../../ui/States';
 import { t } from '../../words/words';
 import { formatDayAndClock } from './moment';
 import { PictureComparison } from './PictureComparison';
-import { readText } from './readText';
 import { Switch } from './Switch';
+import { Texts } from './Texts';
 import './compare.css';
-
-/** The diff viewer loads on first use. */
-const TextComparison = lazy(() => import('./TextComparison'));
-const SIZE_MAX = 2_000_000;
 
 interface Props {
   file: Place;
@@ -36,6 +28,7 @@ export function CompareDialog({ file, mediaType, version, versions, onClose }: P
   const isPicture = mediaType.startsWith('image/');
   const [isSplit, setSplit] = useState(() => window.innerWidth > 900);
   const [older, newer] = other === 'current' ? [version, current] : [before, version];
+  const comparedOf = ({ version, size }: FileVersion) => ({ file, version, size });
   return (
     <Dialog title={<Name>{nameOf(file)}</Name>} onClose={onClose} isWide>
       <div className="compare-bar">
@@ -70,9 +63,9 @@ export function CompareDialog({ file, mediaType, version, versions, onClose }: P
             <Side version={newer} />
           </p>
           {isPicture ? (
-            <PictureComparison key={other} file={file} older={older.version} newer={newer.version} />
+            <PictureComparison key={other} older={comparedOf(older)} newer={comparedOf(newer)} />
           ) : (
-            <Texts key={other} file={file} older={older} newer={newer} isSplit={isSplit} />
+            <Texts key={other} older={comparedOf(older)} newer={comparedOf(newer)} isSplit={isSplit} />
           )}
         </>
       )}
@@ -85,44 +78,5 @@ function Side({ version: { committed, author } }: { version: FileVersion }) {
     <span>
       <strong>{formatDayAndClock(committed)}</strong> <span className="soft">{author}</span>
     </span>
-  );
-}
-
-interface TextsProps {
-  file: Place;
-  older: FileVersion;
-  newer: FileVersion;
-  isSplit: boolean;
-}
-
-function Texts({ file, older, newer, isSplit }: TextsProps) {
-  const isSmall = Math.max(older.size, newer.size) <= SIZE_MAX;
-  const texts = useQuery({
-    queryKey: keys.compared(file, older.version, newer.version),
-    queryFn: async ({ signal }) => {
-      const sides = [older, newer].map(({ version }) => fetchVersion(file, version, signal));
-      return (await Promise.all(sides)).map(readText);
-    },
-    enabled: isSmall,
-    staleTime: Infinity,
-    gcTime: 0,
-  });
-  if (texts.error) return <Failed error={texts.error} onRetry={texts.refetch} />;
-  if (isSmall && texts.data === undefined) return <Loading />;
-  const [before, after] = texts.data ?? [];
-  if (before === undefined || after === undefined) {
-    return (
-      <Empty icon={<FileQuestion />} title={t('These cannot be compared here')}>
-        {t(
-          'Only images and text files up to 2 MB are supported. Download both versions to compare them elsewhere.',
-        )}
-      </Empty>
-    );
-  }
-  if (before === after) return <p className="compare-same">{t('These versions are identical.')}</p>;
-  return (
-    <Suspense fallback={<Loading />}>
-      <TextComparison older={before} newer={after} isSplit={isSplit} />
-    </Suspense>
   );
 }

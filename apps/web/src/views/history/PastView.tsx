@@ -1,13 +1,13 @@
 import { useQuery } from '@tanstack/react-query';
 import { ScrollText, CalendarClock, Download, FolderOpen, RotateCcw, Undo2 } from 'lucide-react';
 import { useMemo, useState, type ReactNode } from 'react';
-import { contentAddress } from '../../api/files';
 import { Problem } from '../../api/problem';
 import { fetchShared } from '../../api/sharing';
 import type { Entry, PastFolder } from '../../api/schema';
 import { withPath, childOf, namesOf, type Place } from '../../places/place';
 import { rightsOf } from '../../places/rights';
 import { goTo } from '../../places/router';
+import { downloadFile } from '../../state/downloads';
 import { useDetails, useFolder } from '../../state/folder';
 import { keys } from '../../state/keys';
 import { keep, NO_SELECTION } from '../../state/selection';
@@ -19,7 +19,6 @@ import { Empty, Failed, Loading } from '../../ui/States';
 import { counted, t } from '../../words/words';
 import { Crumbs, type Crumb } from '../files/Crumbs';
 import { SelectionBar } from '../files/SelectionBar';
-import { save } from '../files/useFolderActions';
 import { useOrder } from '../files/useOrder';
 import { ActivityDialog } from './ActivityDialog';
 import { MomentBar } from './MomentBar';
@@ -151,7 +150,7 @@ function downloadOf(
   const [entry] = chosen;
   if (chosen.length !== 1 || entry?.kind !== 'file') return [];
   if (!['same', 'changed'].includes(sinceOf(entry) ?? '')) return [];
-  const run = () => save(contentAddress(childOf(folder, entry.name), true, entry.version));
+  const run = () => downloadFile(childOf(folder, entry.name), entry.name, entry.version);
   return [{ label: t('Download'), icon: Download, run }];
 }
 

@@ -1,16 +1,16 @@
 import { ImageOff } from 'lucide-react';
 import { useState, type CSSProperties } from 'react';
 import { contentAddress } from '../../api/files';
-import type { Place } from '../../places/place';
 import { Empty } from '../../ui/States';
 import { t } from '../../words/words';
+import type { Compared } from './Texts';
 
 /** Two overlaid images with a slider that moves the split. */
-export function PictureComparison({ file, older, newer }: { file: Place; older: number; newer: number }) {
+export function PictureComparison({ older, newer }: { older: Compared; newer: Compared }) {
   const [share, setShare] = useState(50);
   const [isBroken, setBroken] = useState(false);
   if (isBroken) return <Empty icon={<ImageOff />} title={t('This browser cannot show these images')} />;
-  const picture = (version: number, alt: string) => (
+  const picture = ({ file, version }: Compared, alt: string) => (
     <img src={contentAddress(file, false, version)} alt={alt} onError={() => setBroken(true)} />
   );
   return (

@@ -1,13 +1,12 @@
 import { Download, Columns2, Pin, PinOff, RotateCcw } from 'lucide-react';
 import { useState, type SubmitEvent } from 'react';
-import { contentAddress } from '../../api/files';
 import type { FileVersion } from '../../api/schema';
-import type { Place } from '../../places/place';
+import { nameOf, type Place } from '../../places/place';
+import { downloadFile } from '../../state/downloads';
 import { formatSize, initialOf } from '../../text/text';
 import { Button, IconButton } from '../../ui/Button';
 import { Name } from '../../ui/Name';
 import { t } from '../../words/words';
-import { save } from '../files/useFolderActions';
 import { formatDayAndClock, formatMoment } from './moment';
 import './versions.css';
 
@@ -34,6 +33,12 @@ export function VersionRow(props: Props) {
       </span>
       <VersionDetails version={version} isNewest={isNewest} />
       <div className="version-actions">
+        {canChange && !isNewest && (
+          <Button disabled={isBusy} onClick={onRestore} aria-label={t('Restore')} title={t('Restore')}>
+            <RotateCcw aria-hidden />
+            <span className="wide-only">{t('Restore')}</span>
+          </Button>
+        )}
         {onCompare && (
           <IconButton label={t('Compare')} onClick={onCompare}>
             <Columns2 />
@@ -60,16 +65,10 @@ export function VersionRow(props: Props) {
         )}
         <IconButton
           label={t('Download this version')}
-          onClick={() => save(contentAddress(file, true, version.version))}
+          onClick={() => downloadFile(file, nameOf(file), version.version)}
         >
           <Download />
         </IconButton>
-        {canChange && !isNewest && (
-          <Button disabled={isBusy} onClick={onRestore} aria-label={t('Restore')} title={t('Restore')}>
-            <RotateCcw aria-hidden />
-            <span className="wide-only">{t('Restore')}</span>
-          </Button>
-        )}
       </div>
       {isNaming && <PinForm onPin={onPin} onDone={() => setNaming(false)} />}
     </li>

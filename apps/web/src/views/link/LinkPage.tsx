@@ -1,13 +1,14 @@
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
 import { Download } from 'lucide-react';
 import { useEffect, useState } from 'react';
-import { contentAddress, apiBaseOf, zipAddress } from '../../api/files';
+import { contentAddress, apiBaseOf } from '../../api/files';
 import { Problem } from '../../api/problem';
 import { fetchLinkTarget, openLink } from '../../api/sharing';
-import type { Opened } from '../../api/schema';
+import type { Entry, Opened } from '../../api/schema';
 import { LiveContext, useLiveConnection } from '../../live/useWatch';
 import { parentOf, withPath, type Place } from '../../places/place';
 import { rightsOf } from '../../places/rights';
+import { downloadArchive, downloadFile } from '../../state/downloads';
 import { useDetails } from '../../state/folder';
 import { keys } from '../../state/keys';
 import { formatSize } from '../../text/text';
@@ -21,8 +22,10 @@ import { t } from '../../words/words';
 import { UploadsContext, useNewUploads } from '../../upload/useUploads';
 import { FolderPane } from '../files/FolderPane';
 import { Thumbnail } from '../files/Thumbnail';
-import { save } from '../files/useFolderActions';
+import { viewerOf } from '../preview/kind';
 import { PreviewView } from '../preview/lazy';
+import { MediaView } from '../preview/MediaView';
+import { Unreadable } from '../preview/Unreadable';
 import { OfflineBanner } from '../shell/OfflineBanner';
 import { useStrayDrops } from '../shell/Shell';
 import { ClosedGate, Gate } from '../sign-in/Gate';
@@ -68,7 +71,7 @@ function Password({ token, reason }: { token: string; reason: string }) {
   return (
     <Gate
       title={t('Someone shared this with you')}
-      note={`${reason[0]?.toUpperCase() ?? ''}${reason.slice(1).replace(/\.$/, '')}.`}
+      note={reason}
       submit={t('Open')}
       error={open.error}
       isBusy={open.isPending}
@@ -87,7 +90,7 @@ function SharedFolder({ place, target, file }: { place: Place; target: Opened; f
     () => void client.invalidateQueries({ queryKey: keys.link(place.link) }),
   );
   const start = [{ name: target.name, to: { view: 'folder', place: withPath(place, []) } as const }];
-  const downloadAll = () => save(zipAddress(place, [place.path], target.name));
+  const downloadAll = () => downloadArchive(place, target.name);
   return (
     <LiveContext value={live}>
       <UploadsContext value={useNewUploads()}>
@@ -103,11 +106,11 @@ function SharedFolder({ place, target, file }: { place: Place; target: Opened; f
               place={place}
               role={target.role}
               start={start}
-              tools={
+              tools={() =>
                 rightsOf(target.role).canSee && (
-                  <Button onClick={downloadAll}>
+                  <Button onClick={downloadAll} aria-label={t('Download all')}>
                     <Download aria-hidden />
-                    {t('Download all')}
+                    <span className="wide-only">{t('Download all')}</span>
                   </Button>
                 )
               }
@@ -128,7 +131,7 @@ function SharedFile({ place, target }: { place: Place; target: Opened }) {
     <main className="gate">
       <div className="gate-form link-file">
         {details.data ? (
-          <Thumbnail place={place} entry={details.data} isLarge />
+          <FileFace place={place} entry={{ ...details.data, name: target.name }} />
         ) : (
           <EntryIcon kind={target.kind} name={target.name} />
         )}
@@ -139,7 +142,7 @@ function SharedFile({ place, target }: { place: Place; target: Opened }) {
           {t('{who} shared this with you', { who: target.owner })}
           {details.data && ` · ${formatSize(details.data.size)}`}
         </p>
-        <Button variant="main" onClick={() => save(contentAddress(place, true))}>
+        <Button variant="main" onClick={() => downloadFile(place, target.name)}>
           <Download aria-hidden />
           {t('Download')}
         </Button>
@@ -148,6 +151,29 @@ function SharedFile({ place, target }: { place: Place; target: Opened }) {
         </a>
       </div>
       <p className="gate-foot">CloudSync</p>
+      <Notices />
     </main>
+  );
+}
+
+/** A player for video and audio, and a thumbnail for everything else. */
+function FileFace({ place, entry }: { place: Place; entry: Entry }) {
+  const [isUnreadable, setUnreadable] = useState(false);
+  const viewer = viewerOf(entry);
+  if (viewer !== 'video' && viewer !== 'audio') return <Thumbnail place={place} entry={entry} isLarge />;
+  if (isUnreadable) {
+    return (
+      <Unreadable place={place} onRetry={() => setUnreadable(false)}>
+        <p role="alert">{t('Your browser cannot show this kind of file.')}</p>
+      </Unreadable>
+    );
+  }
+  return (
+    <MediaView
+      place={place}
+      entry={entry}
+      isVideo={viewer === 'video'}
+      onUnreadable={() => setUnreadable(true)}
+    />
   );
 }

@@ -4,6 +4,7 @@ import {
   Clock,
   Folder,
   GitMerge,
+  Link2,
   LogOut,
   Search,
   Star,
@@ -42,6 +43,7 @@ interface Item {
 const PAGES: [string, LucideIcon, View][] = [
   [t('My files'), Folder, { view: 'folder', place: HOME }],
   [t('Shared with me'), Users, { view: 'shared' }],
+  [t('My links'), Link2, { view: 'links' }],
   [t('Recent'), Clock, { view: 'recent' }],
   [t('Favourites'), Star, { view: 'favourites' }],
   [t('Trash'), Trash2, { view: 'trash', place: HOME }],

@@ -14,7 +14,9 @@ interface Props {
 
 /** Plays video and audio with the browser's native player. */
 export function MediaView({ place, entry, isVideo, onUnreadable }: Props) {
-  const source = { src: contentAddress(place, false), controls: true, 'aria-label': entry.name };
+  // Through a link, loading counts as a download, so it waits for the play button.
+  const preload = place.link === undefined ? undefined : 'none';
+  const source = { preload, src: contentAddress(place, false), controls: true, 'aria-label': entry.name };
   // Through a link, a large poster would count as a second download.
   const poster = thumbnailAddress(place, entry, place.link === undefined ? 1024 : 256);
   if (isVideo)

@@ -1,13 +1,12 @@
 import { Download } from 'lucide-react';
-import { contentAddress } from '../../api/files';
 import type { Entry } from '../../api/schema';
 import type { Place } from '../../places/place';
+import { downloadFile } from '../../state/downloads';
 import { formatFullTime, formatSize } from '../../text/text';
 import { Button } from '../../ui/Button';
 import { EntryIcon } from '../../ui/Icons';
 import { Name } from '../../ui/Name';
 import { t } from '../../words/words';
-import { save } from '../files/useFolderActions';
 import './plain.css';
 
 /** The fallback for files without a preview: metadata and a download button. */
@@ -22,7 +21,7 @@ export function PlainFile({ place, entry, note }: { place: Place; entry: Entry; 
         {formatSize(entry.size)} · <time>{formatFullTime(entry.modified)}</time>
       </p>
       {note !== undefined && <p>{note}</p>}
-      <Button variant="main" onClick={() => save(contentAddress(place, true))}>
+      <Button variant="main" onClick={() => downloadFile(place, entry.name)}>
         <Download aria-hidden />
         {t('Download')}
       </Button>

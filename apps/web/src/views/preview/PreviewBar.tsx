@@ -1,13 +1,12 @@
 import { ChevronLeft, ChevronRight, Download, X } from 'lucide-react';
-import type { Ref } from 'react';
-import { contentAddress } from '../../api/files';
+import type { ReactNode, Ref } from 'react';
 import type { Entry } from '../../api/schema';
 import { nameOf, type Place } from '../../places/place';
+import { downloadFile } from '../../state/downloads';
 import { formatSize } from '../../text/text';
 import { IconButton } from '../../ui/Button';
 import { Name } from '../../ui/Name';
 import { t } from '../../words/words';
-import { save } from '../files/useFolderActions';
 import type { Siblings } from './useSiblings';
 import './bar.css';
 
@@ -19,10 +18,11 @@ interface Props {
   onLeave: () => void;
   /** The slot for the viewer's own buttons. */
   ref: Ref<HTMLDivElement>;
+  children: ReactNode;
 }
 
 /** The file's name, its position in the folder, and the actions common to all files. */
-export function PreviewBar({ place, entry, siblings, onShow, onLeave, ref }: Props) {
+export function PreviewBar({ place, entry, siblings, onShow, onLeave, ref, children }: Props) {
   const { index, count, previous, next } = siblings;
   const position = index < 0 || count === 1 ? '' : t('{index} of {count}', { index: index + 1, count });
   const size = entry && formatSize(entry.size);
@@ -38,9 +38,10 @@ export function PreviewBar({ place, entry, siblings, onShow, onLeave, ref }: Pro
         <p className="soft">{[position, size].filter(Boolean).join(' · ')}</p>
       </div>
       <div ref={ref} className="preview-tools" />
-      <IconButton label={t('Download this file')} onClick={() => save(contentAddress(place, true))}>
+      <IconButton label={t('Download this file')} onClick={() => downloadFile(place, nameOf(place))}>
         <Download />
       </IconButton>
+      {children}
       {count > 1 && (
         <div className="preview-steps">
           <IconButton label={t('Previous file')} aria-disabled={!previous} onClick={() => onShow(previous)}>

@@ -12,6 +12,7 @@ import { t } from '../../words/words';
 import { Frame } from './Frame';
 import { LeaveGuardContext, type LeaveGuard } from './leaving';
 import { viewerOf } from './kind';
+import { PreviewActions } from './PreviewActions';
 import { PreviewBar } from './PreviewBar';
 import { Viewer } from './Viewer';
 import { LostText } from './text/LostText';
@@ -45,14 +46,17 @@ export default function PreviewView({ place, role }: { place: Place; role?: Role
 
   return (
     <Frame label={nameOf(place)} isDark={viewer === 'picture' || viewer === 'video'} onLeave={leave}>
-      <PreviewBar
-        place={place}
-        entry={entry}
-        siblings={siblings}
-        onShow={show}
-        onLeave={leave}
-        ref={setSlot}
-      />
+      <PreviewBar place={place} entry={entry} siblings={siblings} onShow={show} onLeave={leave} ref={setSlot}>
+        {/* The editor would lose its file to a rename or a deletion. */}
+        {entry && !guard && (
+          <PreviewActions
+            place={place}
+            entry={entry}
+            rights={rights}
+            neighbour={siblings.next ?? siblings.previous}
+          />
+        )}
+      </PreviewBar>
       <div className="preview-stage" {...swipeProps}>
         <LeaveGuardContext value={setGuard}>
           <ToolsSlot value={slot}>

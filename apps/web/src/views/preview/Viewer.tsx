@@ -7,6 +7,7 @@ import { viewerOf } from './kind';
 import { MediaView } from './MediaView';
 import { PictureView } from './picture/PictureView';
 import { PlainFile } from './PlainFile';
+import { Unreadable } from './Unreadable';
 
 // The document and text viewers load on first use.
 const PdfView = lazy(() => import('./pdf/PdfView'));
@@ -24,7 +25,11 @@ export function Viewer({ place, entry, canChange }: Props) {
   const viewer = viewerOf(entry);
   const onUnreadable = () => setUnreadable(true);
   if (isUnreadable) {
-    return <PlainFile place={place} entry={entry} note={t('Your browser cannot show this kind of file.')} />;
+    return (
+      <Unreadable place={place} onRetry={() => setUnreadable(false)}>
+        <PlainFile place={place} entry={entry} note={t('Your browser cannot show this kind of file.')} />
+      </Unreadable>
+    );
   }
   switch (viewer) {
     case 'picture':

@@ -15,10 +15,10 @@ export function useKeys(keys: Record<string, () => void>) {
   }, []);
 }
 
-/** True if the focus is in an input, a player or a prompt. */
+/** True if the focus is in an input, a player, a menu or a prompt. */
 function isHandledByTarget(event: KeyboardEvent): boolean {
   const [target] = event.composedPath();
   if (!(target instanceof HTMLElement)) return false;
   const isTyping = target.isContentEditable || target.matches('input, select, textarea, video, audio');
-  return isTyping || target.closest('.dialog') !== null;
+  return isTyping || target.closest('.dialog, .menu') !== null;
 }

@@ -3,6 +3,7 @@ import { pictureAddress } from '../../api/thumbnails';
 import type { Entry } from '../../api/schema';
 import { parentOf, childOf, nameOf, type Place } from '../../places/place';
 import { useFolder } from '../../state/folder';
+import { isSystemFile } from '../../state/names';
 import { sorted } from '../../state/sorting';
 import { useOrder } from '../files/useOrder';
 import { viewerOf } from './kind';
@@ -22,7 +23,7 @@ export function useSiblings(place: Place): Siblings {
   const { data } = useFolder(folder);
   const [order] = useOrder();
   const files = useMemo(
-    () => sorted(data?.entries.filter(({ kind }) => kind === 'file') ?? [], order),
+    () => sorted(data?.entries.filter((entry) => entry.kind === 'file' && !isSystemFile(entry)) ?? [], order),
     [data, order],
   );
   const name = nameOf(place);

@@ -6,8 +6,7 @@ import { Choice } from '../../ui/Field';
 import { t } from '../../words/words';
 import { GRANTABLE_ROLES, ROLE_DESCRIPTIONS } from './roles';
 import { useDraft } from './useDraft';
-import { useKnownRecipients } from './useKnown';
-import { parseRecipients } from './recipients';
+import { takeList } from './recipients';
 import { RecipientField } from './RecipientField';
 
 interface Props {
@@ -18,32 +17,35 @@ interface Props {
   onInvite: (changes: { who: string; role: Role }[]) => Promise<string[]>;
 }
 
-/** Grants access to any number of users at once. Rejected names stay in the field. */
+/** Grants access to the recipients on display, and to no one else. Rejected names stay in the field. */
 export function Invite({ what, isBusy, onInvite }: Props) {
-  const [names, setNames] = useDraft(what);
+  const [picking, setPicking] = useDraft(what);
   const [role, setRole] = useState<Role>('editor');
-  const known = useKnownRecipients();
+  const isTyping = picking.text.trim() !== '';
   const send = async (event: SubmitEvent) => {
     event.preventDefault();
-    const people = parseRecipients(names);
-    if (people.length === 0) return;
+    if (isTyping) {
+      setPicking(takeList(picking));
+      return;
+    }
     try {
-      setNames((await onInvite(people.map((who) => ({ who, role })))).join(', '));
+      const refused = await onInvite(picking.chosen.map(({ who }) => ({ who, role })));
+      setPicking({ chosen: [], text: refused.join(', ') });
     } catch {
       // The error appears below, and the field keeps its value.
     }
   };
   return (
     <form className="invite" onSubmit={(event) => void send(event)}>
-      <RecipientField text={names} known={known} onType={setNames} />
+      <RecipientField label={t('Names')} value={picking} onChange={setPicking} />
       <Choice
         label={t('Permission')}
         value={role}
         choices={GRANTABLE_ROLES.map((each) => [each, ROLES[each]] as const)}
         onChoose={setRole}
       />
-      <Button type="submit" variant="main" disabled={isBusy}>
-        {t('Share')}
+      <Button type="submit" variant="main" disabled={isBusy || (!isTyping && picking.chosen.length === 0)}>
+        {isTyping ? t('Choose') : t('Share')}
       </Button>
       <p className="soft invite-meaning">{ROLE_DESCRIPTIONS[role]}</p>
     </form>

@@ -1,19 +1,19 @@
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
-import { Link2, Link2Off } from 'lucide-react';
+import { Link2 } from 'lucide-react';
 import { useState, type SubmitEvent } from 'react';
-import { createLink, fetchLinks, removeLink, type NewLink } from '../../api/sharing';
-import type { Link, Role } from '../../api/schema';
+import { createLink, fetchLinks, type NewLink } from '../../api/sharing';
+import type { Role } from '../../api/schema';
 import type { Place } from '../../places/place';
 import { ROLES } from '../../places/rights';
 import { refreshFolders } from '../../state/folder';
 import { keys } from '../../state/keys';
-import { formatTime } from '../../text/text';
-import { counted, t } from '../../words/words';
-import { Button, IconButton } from '../../ui/Button';
+import { t } from '../../words/words';
+import { Button } from '../../ui/Button';
 import { Choice, Field } from '../../ui/Field';
 import { ProblemLine } from '../../ui/States';
-import { LinkLog } from './LinkLog';
-import { ROLE_DESCRIPTIONS, roleInSentence } from './roles';
+import { toField } from '../history/moment';
+import { LinkRow } from './LinkRow';
+import { ROLE_DESCRIPTIONS } from './roles';
 import { NewAddress } from './NewAddress';
 
 const DAY = 24 * 60 * 60 * 1000;
@@ -23,23 +23,28 @@ const EXPIRY_CHOICES = [
   [String(7 * DAY), t('In a week')],
   [String(30 * DAY), t('In 30 days')],
   [String(365 * DAY), t('In a year')],
+  ['date', t('On a date')],
 ] as const;
 
 /** Share links, which grant access to anyone who holds them. */
 export function Links({ place, isFolder }: { place: Place; isFolder: boolean }) {
   const client = useQueryClient();
-  const queryKey = keys.links(place);
-  const links = useQuery({ queryKey, queryFn: () => fetchLinks(place) });
+  const links = useQuery({ queryKey: keys.links(place), queryFn: () => fetchLinks(place) });
   // Creating the first link turns the folder into a shared folder.
-  const refresh = () => Promise.all([client.invalidateQueries({ queryKey }), refreshFolders(client)]);
-  const remove = useMutation({ mutationFn: removeLink, onSuccess: refresh });
+  const refresh = () =>
+    Promise.all([client.invalidateQueries({ queryKey: keys.allLinks }), refreshFolders(client)]);
+
   const create = useMutation({ mutationFn: (link: NewLink) => createLink(place, link), onSuccess: refresh });
   const [isFormOpen, setFormOpen] = useState(false);
   return (
     <section className="sharing" aria-labelledby="links-title">
       <h3 id="links-title">{t('Links')}</h3>
-      {create.data && (
-        <NewAddress label={t('New link')} address={new URL(create.data.url, location.href).href} />
+      {create.data && links.data?.some(({ id }) => id === create.data.id) && (
+        <NewAddress
+          key={create.data.id}
+          label={t('New link')}
+          address={new URL(create.data.url, location.href).href}
+        />
       )}
       {isFormOpen ? (
         <NewLinkForm
@@ -55,40 +60,13 @@ export function Links({ place, isFolder }: { place: Place; isFolder: boolean }) 
           {t('Create a link')}
         </Button>
       )}
-      <ProblemLine error={links.error ?? remove.error} />
-      <ul className="rows" aria-label={t('Links')}>
+      <ProblemLine error={links.error} />
+      <ul className="rows sharing-list" aria-label={t('Links')}>
         {links.data?.map((link) => (
-          <li key={link.id}>
-            <LinkDetails link={link} />
-            <IconButton
-              label={t('Remove this link')}
-              disabled={remove.isPending}
-              onClick={() => remove.mutate(link.id)}
-            >
-              <Link2Off />
-            </IconButton>
-          </li>
+          <LinkRow key={link.id} link={link} />
         ))}
       </ul>
     </section>
-  );
-}
-
-function LinkDetails({ link }: { link: Link }) {
-  const { role, created, expires, has_password, download_limit, download_count } = link;
-  const downloads = counted(download_count, 'download');
-  const more = [
-    t('Created {time}', { time: formatTime(created) }),
-    expires === null ? t('never expires') : t('expires {time}', { time: formatTime(expires) }),
-    has_password ? t('password required') : t('no password'),
-    download_limit === null ? downloads : t('{downloads} of {limit}', { downloads, limit: download_limit }),
-  ];
-  return (
-    <div className="rows-text">
-      <span>{t('Anyone with the link {may}', { may: roleInSentence(role) })}</span>
-      <span className="soft">{more.join(' · ')}</span>
-      <LinkLog link={link} />
-    </div>
   );
 }
 
@@ -103,6 +81,8 @@ interface FormProps {
 function NewLinkForm({ isFolder, error, isBusy, onCancel, onCreate }: FormProps) {
   const [role, setRole] = useState<Role>('viewer');
   const [expiry, setExpiry] = useState<(typeof EXPIRY_CHOICES)[number][0]>('');
+  const [today] = useState(() => toField(Date.now()).slice(0, 10));
+  const [date, setDate] = useState('');
   const [password, setPassword] = useState('');
   const [limit, setLimit] = useState('');
   const roles: Role[] = isFolder ? ['viewer', 'uploader', 'editor'] : ['viewer'];
@@ -111,7 +91,7 @@ function NewLinkForm({ isFolder, error, isBusy, onCancel, onCreate }: FormProps)
     onCreate({
       role,
       ...(password !== '' && { password }),
-      ...(expiry !== '' && { valid_ms: Number(expiry) }),
+      ...(expiry !== '' && { valid_ms: expiry === 'date' ? timeUntilEndOf(date) : Number(expiry) }),
       ...(limit !== '' && { download_limit: Number(limit) }),
     });
   };
@@ -125,6 +105,20 @@ function NewLinkForm({ isFolder, error, isBusy, onCancel, onCreate }: FormProps)
       />
       <Choice label={t('Expires')} value={expiry} choices={EXPIRY_CHOICES} onChoose={setExpiry} />
       <p className="soft link-meaning">{ROLE_DESCRIPTIONS[role]}</p>
+      {expiry === 'date' && (
+        <div className="link-date">
+          <Field
+            label={t('Last day')}
+            type="date"
+            min={today}
+            max="9999-12-31"
+            value={date}
+            onChange={(event) => setDate(event.target.value)}
+            required
+          />
+        </div>
+      )}
+
       <Field
         label={t('Password (optional)')}
         type="password"
@@ -150,4 +144,9 @@ function NewLinkForm({ isFolder, error, isBusy, onCancel, onCreate }: FormProps)
       </div>
     </form>
   );
+}
+
+/** Milliseconds until a day ends in the local time zone. */
+function timeUntilEndOf(date: string): number {
+  return Math.max(1, new Date(`${date}T23:59:00`).getTime() - Date.now());
 }

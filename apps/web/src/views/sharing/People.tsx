@@ -1,6 +1,6 @@
 import { useState } from 'react';
 import type { Role } from '../../api/schema';
-import type { Place } from '../../places/place';
+import { parentOf, type Place } from '../../places/place';
 import { notify } from '../../state/notices';
 import { useSession } from '../../state/session';
 import { Failed, Loading, ProblemLine } from '../../ui/States';
@@ -10,11 +10,16 @@ import { PeopleList } from './PeopleList';
 import { ReasonsForm } from './Reasons';
 import { Invitee } from './Invitee';
 import { usePeople, type Refused, type RoleChange } from './usePeople';
+import { useReach } from './useReach';
 
 /** A folder's members and their roles. */
 export function People({ folder, initialNs }: { folder: Place; initialNs: string | undefined }) {
   const { login } = useSession();
   const { ns, access, change, close } = usePeople(folder, initialNs);
+  const above = useReach(parentOf(folder), folder.path !== '/' && access.data?.closed === false).data ?? [];
+  // The choice would only alarm where no one else can open the parent folder.
+  const hasHeirs = above.length > 1 || above.some(({ grants }) => grants.length > 0);
+  const isChoiceShown = access.data?.closed === true || hasHeirs || !close.isIdle;
   const [refused, setRefused] = useState<Refused[]>([]);
   const applyChanges = async (
     changes: RoleChange[],
@@ -72,7 +77,7 @@ export function People({ folder, initialNs }: { folder: Place; initialNs: string
       )}
       {access.error && <Failed error={access.error} onRetry={access.refetch} />}
       {access.isLoading && <Loading />}
-      {ns !== undefined && typeof access.data?.closed === 'boolean' && (
+      {ns !== undefined && access.data && isChoiceShown && (
         <label className="closed">
           <input
             type="checkbox"

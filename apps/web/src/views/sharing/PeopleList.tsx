@@ -1,7 +1,9 @@
 import { useState } from 'react';
 import type { Access, Role } from '../../api/schema';
 import { ROLES } from '../../places/rights';
+import { useSession } from '../../state/session';
 import { Field } from '../../ui/Field';
+import { Name } from '../../ui/Name';
 import { counted, t } from '../../words/words';
 import { Avatar } from './Avatar';
 import { Person } from './Person';
@@ -20,6 +22,8 @@ interface Props {
 /** Lists everyone with access, and their roles. */
 export function PeopleList({ owner, ns, access, isBusy, onRole }: Props) {
   const [searchText, setSearchText] = useState('');
+  const { login, name } = useSession();
+  const ownerName = owner === login ? t('{who} (you)', { who: name || login }) : owner;
   const grants = access?.grants ?? [];
   const found = grants.filter(({ who }) => who.toLowerCase().includes(searchText.trim().toLowerCase()));
   const shown = found.slice(0, SHOWN_COUNT_MAX);
@@ -33,10 +37,12 @@ export function PeopleList({ owner, ns, access, isBusy, onRole }: Props) {
           onChange={(event) => setSearchText(event.target.value)}
         />
       )}
-      <ul className="rows" aria-label={t('People with access')}>
+      <ul className="rows sharing-list" aria-label={t('People with access')}>
         <li>
-          <Avatar who={owner} />
-          <span className="rows-text">{owner}</span>
+          <Avatar who={ownerName} />
+          <span className="rows-text">
+            <Name>{ownerName}</Name>
+          </span>
           <span className="soft">{ROLES.owner}</span>
         </li>
         {ns !== undefined &&

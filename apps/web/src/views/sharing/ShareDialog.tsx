@@ -18,8 +18,10 @@ export function ShareDialog({ place, entry, onClose }: Props) {
   const isFolder = entry.kind === 'dir';
   return (
     <Dialog title={t('Share {name}', { name: quoted(entry.name) })} onClose={onClose} isWide>
-      {isFolder && <People folder={place} initialNs={entry.ns} />}
-      <Links place={place} isFolder={isFolder} />
+      <div className={isFolder ? 'share-columns' : undefined}>
+        {isFolder && <People folder={place} initialNs={entry.ns} />}
+        <Links place={place} isFolder={isFolder} />
+      </div>
       {!isFolder && (
         <p className="soft">
           {t('To give access to people with an account, share the folder that contains this file.')}

@@ -1,23 +1,37 @@
 import { expect, test } from 'vitest';
-import { complete, suggestionsFor, parseRecipients } from './recipients';
+import { matchRecipients, takeList } from './recipients';
 
-test('pasted lists of names are parsed', () => {
-  expect(parseRecipients('bob, ann@example.org;group/design\n bob')).toEqual([
-    'bob',
-    'ann@example.org',
-    'group/design',
-  ]);
-  expect(
-    parseRecipients('"Lee, Ann" <ann@example.org>, Bob Low <bob@example.org>;mailto:cy@example.org'),
-  ).toEqual(['ann@example.org', 'bob@example.org', 'cy@example.org']);
-  expect(parseRecipients(' ,; \n')).toEqual([]);
-  expect(parseRecipients('Ünal 山田')).toEqual(['Ünal', '山田']);
+test.each([
+  ['bob, ann@example.org;group/design\n bob', ['bob', 'ann@example.org', 'group/design'], ''],
+  [
+    '"Lee, Ann" <ann@example.org>, Bob Low <Bob@example.org>;mailto:cy@example.org',
+    ['ann@example.org', 'bob@example.org', 'cy@example.org'],
+    '',
+  ],
+  [' ,; \n', [], ''],
+  ['Ann Miller', [], 'Ann Miller'],
+  ['ann miller', [], 'ann miller'],
+  ['"ann, miller"', [], '"ann, miller"'],
+  ['Miller, Ann <am@example.org>', ['am@example.org'], 'Miller'],
+  ['bob\nAnn Miller\nÜnal 山田', ['bob'], 'Ann Miller, Ünal 山田'],
+])('only exact entries of %j are chosen', (text, logins, rest) => {
+  expect(takeList({ chosen: [], text })).toEqual({ chosen: logins.map((who) => ({ who })), text: rest });
 });
 
-test('groups and known people are suggested for the last word typed', () => {
-  const known = ['rob', 'bob', 'group/boat', 'ann'];
-  expect(suggestionsFor('ann, bo', known)).toEqual(['bob', 'group/boat']);
-  expect(suggestionsFor('bob, ob', known)).toEqual(['rob']);
-  expect(suggestionsFor('ann, ', known)).toEqual([]);
-  expect(complete('ann, bo', 'bob')).toBe('ann, bob, ');
+test.each([
+  ['Bo', ['bob', 'group/boat']],
+  ['ob', ['bob', 'rob']],
+  ['group/b', ['group/boat']],
+  ['ann', ['ann', 'am']],
+  ['Ann Muller', ['am']],
+  ['Müller, Ann', ['am']],
+  ['Ann Smith', []],
+  ['lee@', ['ann']],
+])('%j suggests %j', (text, logins) => {
+  const known = [
+    ...['rob', 'bob', 'group/boat'].map((who) => ({ who })),
+    { who: 'am', name: 'Ann Müller' },
+    { who: 'ann', name: 'Ann Lee', email: 'lee@example.org' },
+  ];
+  expect(matchRecipients(known, text).map(({ who }) => who)).toEqual(logins);
 });

@@ -1,46 +1,61 @@
-/** Parses users and groups from text that is typed, or pasted from a list or an email client. */
-export function parseRecipients(text: string): string[] {
-  const found = text
-    // `"Lee, Ann" <ann@example.org>`: the name may have a comma.
-    .replace(/"[^"]*"/g, ' ')
-    .split(/[,;\n\r]+/)
-    .flatMap((part) => {
-      const addresses = [...part.matchAll(/<([^<>\s]+)>/g)].map((match) => match[1] ?? '');
-      return addresses.length > 0 ? addresses : part.split(/\s+/);
-    })
-    .map((who) => who.replace(/^mailto:/i, ''))
-    .filter((who) => who !== '');
-  return [...new Map(found.map((who) => [who.toLowerCase(), who])).values()];
+import { foldForSearch } from '../../text/text';
+
+/** A person or group that can be given access. */
+export interface Recipient {
+  /** `bob`, or `group/design`. */
+  who: string;
+  name?: string;
+  email?: string;
+  /** Offered only because it was typed. No such account may exist. */
+  isTyped?: boolean;
 }
 
-/** Splits the input at the start of the last name. */
-function splitLast(text: string): [string, string] {
-  const start = /[^\s,;]*$/.exec(text)?.index ?? text.length;
-  return [text.slice(0, start), text.slice(start)];
+/** The state of the picker. */
+export interface Picking {
+  chosen: readonly Recipient[];
+  /** Typed text that names nobody yet. */
+  text: string;
 }
 
-const SUGGESTION_COUNT_MAX = 6;
+export const NOBODY: Picking = { chosen: [], text: '' };
 
-/** Completions for the last name in the input. */
-export function suggestionsFor(text: string, known: readonly string[]): string[] {
-  const [before, typed] = splitLast(text);
-  const searchText = typed.toLowerCase();
-  if (searchText === '') return [];
-  const named = new Set(parseRecipients(before).map((who) => who.toLowerCase()));
-  const rank = (who: string) =>
-    who
-      .replace(/^group\//, '')
-      .toLowerCase()
-      .startsWith(searchText)
-      ? 0
-      : 1;
-  return known
-    .filter((who) => who.toLowerCase().includes(searchText) && !named.has(who.toLowerCase()))
-    .sort((a, b) => rank(a) - rank(b) || a.localeCompare(b))
-    .slice(0, SUGGESTION_COUNT_MAX);
+/** Usernames have no capitals or spaces, which tells them from people's names. */
+const USERNAME = /^(group\/)?[a-z0-9][a-z0-9._@+-]*$/;
+
+/** The username, group or email address that a text spells out; `undefined` for anything else. */
+export function exactRecipient(text: string): string | undefined {
+  const bare = (/^[^<>]*<([^<>\s]+)>$/.exec(text.trim())?.[1] ?? text.trim()).replace(/^mailto:/i, '');
+  const who = bare.includes('@') ? bare.toLowerCase() : bare;
+  return USERNAME.test(who) ? who : undefined;
 }
 
-/** Replaces the last name with a completion, ready for the next name. */
-export function complete(text: string, who: string): string {
-  return `${splitLast(text)[0]}${who}, `;
+/** Chooses the exact entries of a typed or pasted list. All others stay in the text. */
+export function takeList({ chosen, text }: Picking): Picking {
+  // `"Lee, Ann" <ann@example.org>`: a quoted name may have a comma.
+  const parts = (text.match(/(?:"[^"]*"|[^,;\n\r])+/g) ?? []).map((part) => part.trim());
+  const exact = parts.flatMap((part) => exactRecipient(part) ?? []).map((who) => ({ who }));
+  const rest = parts.filter((part) => part !== '' && exactRecipient(part) === undefined);
+  return { chosen: withRecipients(chosen, exact), text: rest.join(', ') };
+}
+
+/** Appends those who are not in the list yet. */
+export function withRecipients(list: readonly Recipient[], more: readonly Recipient[]): Recipient[] {
+  const all = new Map<string, Recipient>();
+  for (const each of [...list, ...more]) if (!all.has(each.who)) all.set(each.who, each);
+  return [...all.values()];
+}
+
+/** Those whose names contain every typed word, best match first. */
+export function matchRecipients(known: readonly Recipient[], text: string): Recipient[] {
+  const typed = foldForSearch(text.trim());
+  const words = typed.split(/[\s,]+/);
+  const ranked = known.flatMap((recipient) => {
+    const { who, name = '', email = '' } = recipient;
+    const names = [typed.includes('/') ? who : who.replace(/^group\//, ''), name, email].map(foldForSearch);
+    if (!words.every((word) => names.some((each) => each.includes(word)))) return [];
+    const rank = who === typed ? 0 : names.some((each) => each.startsWith(typed)) ? 1 : 2;
+    return [{ recipient, rank }];
+  });
+  ranked.sort((a, b) => a.rank - b.rank || a.recipient.who.localeCompare(b.recipient.who));
+  return ranked.map(({ recipient }) => recipient);
 }

@@ -2,13 +2,13 @@ import { useEffect, useState } from 'react';
 import { HOME } from '../../places/place';
 import { takeIncoming } from '../../state/offline';
 import { pickChosen } from '../../upload/pick';
-import { useUploads } from '../../upload/useUploads';
 import { counted, t } from '../../words/words';
 import { FolderChooser } from '../files/FolderChooser';
+import { useAddUploads } from '../uploads/useAddUploads';
 
 /** Asks where to store files shared from another app. */
 export function Incoming() {
-  const { queue } = useUploads();
+  const addUploads = useAddUploads();
   const [files, setFiles] = useState<File[]>([]);
   useEffect(() => {
     takeIncoming().then(setFiles, () => undefined);
@@ -21,7 +21,7 @@ export function Incoming() {
       start={HOME}
       canStay
       onClose={() => setFiles([])}
-      onChoose={(folder) => queue.add(folder, pickChosen(files))}
+      onChoose={(folder) => addUploads(folder, pickChosen(files))}
     />
   );
 }

@@ -17,6 +17,7 @@ import { MarksView } from '../marks/MarksView';
 import { PaletteKey } from '../palette/Palette';
 import { SearchView } from '../search/SearchView';
 import { useSearchKey } from '../search/useSearchKey';
+import { LinksView } from '../sharing/LinksView';
 import { SharedView } from '../sharing/SharedView';
 import { TrashView } from '../trash/TrashView';
 import { UploadPanel } from '../uploads/UploadPanel';
@@ -78,6 +79,8 @@ function CurrentView({ view }: { view: View }) {
       return <MarksView key={view.view} kind={view.view} />;
     case 'shared':
       return <SharedView />;
+    case 'links':
+      return <LinksView />;
     case 'trash':
       return <TrashView key={view.place.ns} tree={view.place} />;
     case 'conflicts':

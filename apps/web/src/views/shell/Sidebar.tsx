@@ -1,8 +1,10 @@
+import { useQuery } from '@tanstack/react-query';
 import {
   CircleUserRound,
   Clock,
   Folder,
   GitMerge,
+  Link2,
   LogOut,
   Search,
   ShieldCheck,
@@ -11,9 +13,11 @@ import {
   Users,
   type LucideIcon,
 } from 'lucide-react';
+import { fetchConflicts } from '../../api/conflicts';
 import { searchFrom, type View } from '../../places/address';
 import { HOME } from '../../places/place';
 import { goTo, ViewLink } from '../../places/router';
+import { keys } from '../../state/keys';
 import { useSession, useSignOut } from '../../state/session';
 import { Logo } from '../../ui/Icons';
 import { Menu } from '../../ui/Menu';
@@ -26,6 +30,8 @@ interface Link {
   label: string;
   icon: LucideIcon;
   isCurrent: (view: View) => boolean;
+  /** How many items await the user there. */
+  count?: number;
 }
 
 const isIn = (view: View, isOwn: boolean) =>
@@ -65,6 +71,16 @@ const LINKS: Link[] = [
   },
 ];
 
+const MY_LINKS: Link = {
+  to: { view: 'links' },
+  label: t('My links'),
+  icon: Link2,
+  isCurrent: (view) => view.view === 'links',
+};
+
+/** Listing conflicts visits every shared folder, so the count is refreshed rarely. */
+const CONFLICTS_PERIOD = 120_000;
+
 const CONFLICTS: Link = {
   to: { view: 'conflicts' },
   label: t('Conflicts'),
@@ -87,7 +103,18 @@ export function Sidebar({ view }: { view: View }) {
     icon: Search,
     isCurrent: (view) => view.view === 'search',
   };
-  const links = [search, ...LINKS, CONFLICTS, ...(is_admin ? [ADMINISTRATION] : [])];
+  const conflicts = useQuery({
+    queryKey: keys.conflicts,
+    queryFn: fetchConflicts,
+    staleTime: CONFLICTS_PERIOD,
+    refetchInterval: CONFLICTS_PERIOD,
+  });
+  const others = [
+    MY_LINKS,
+    { ...CONFLICTS, count: conflicts.data?.length },
+    ...(is_admin ? [ADMINISTRATION] : []),
+  ];
+  const links = [search, ...LINKS, ...others];
   return (
     <aside className="sidebar">
       <ViewLink className="sidebar-brand" to={{ view: 'folder', place: HOME }}>
@@ -95,20 +122,20 @@ export function Sidebar({ view }: { view: View }) {
         CloudSync
       </ViewLink>
       <nav aria-label="Main">
-        {links.map(({ to, label, icon: Icon, isCurrent }) => (
+        {links.map(({ to, label, icon: Icon, isCurrent, count = 0 }, index) => (
           <ViewLink
             key={label}
-            className="sidebar-link"
+            className={index < links.length - others.length ? 'sidebar-link' : 'sidebar-link sidebar-other'}
             to={to}
             aria-current={isCurrent(view) ? 'page' : undefined}
           >
             <Icon aria-hidden />
-            {label}
+            {label} {count > 0 && <span className="sidebar-count">{count}</span>}
           </ViewLink>
         ))}
       </nav>
       <Quota />
-      <UserMenu />
+      <UserMenu links={others} />
     </aside>
   );
 }
@@ -131,21 +158,24 @@ function Quota() {
   );
 }
 
-function UserMenu() {
-  const { name, login, is_admin } = useSession();
+function UserMenu({ links }: { links: readonly Link[] }) {
+  const { name, login } = useSession();
   const signOut = useSignOut();
-  const { to, ...administration } = ADMINISTRATION;
+
   const actions = [
     // Phones have no space for separate links.
-    { label: CONFLICTS.label, icon: CONFLICTS.icon, run: () => goTo(CONFLICTS.to) },
-    ...(is_admin ? [{ ...administration, run: () => goTo(to) }] : []),
+    ...links.map(({ to, label, icon, count }) => ({
+      label: count ? `${label} (${count})` : label,
+      icon,
+      run: () => goTo(to),
+    })),
     { label: t('Account'), icon: CircleUserRound, run: () => goTo({ view: 'account' }) },
     { label: t('Sign out'), icon: LogOut, run: signOut },
   ];
   const shown = name || login;
   return (
     <Menu actions={actions}>
-      <button type="button" className="me">
+      <button type="button" className="me" data-waiting={links.some(({ count }) => count) || undefined}>
         <span className="avatar" aria-hidden>
           {initialOf(shown)}
         </span>

@@ -5,14 +5,19 @@ import { keys } from '../../state/keys';
 import { PasswordField } from '../../ui/PasswordField';
 import { t } from '../../words/words';
 import { Gate } from './Gate';
+import { useNameQuestion } from './useNameQuestion';
 
 /** Replaces the initial password after the first sign-in. */
-export function ChoosePassword({ old }: { old: string }) {
+export function ChoosePassword({ old, hasName }: { old: string; hasName: boolean }) {
   const client = useQueryClient();
   const [initialPassword, setInitialPassword] = useState(old);
   const [chosen, setChosen] = useState('');
+  const name = useNameQuestion();
   const change = useMutation({
-    mutationFn: () => changePassword(initialPassword, chosen),
+    mutationFn: async () => {
+      await changePassword(initialPassword, chosen);
+      await name.save();
+    },
     onSuccess: () => client.invalidateQueries({ queryKey: keys.session }),
   });
   return (
@@ -38,6 +43,7 @@ export function ChoosePassword({ old }: { old: string }) {
         autoComplete="new-password"
         autoFocus
       />
+      {!hasName && name.field}
     </Gate>
   );
 }

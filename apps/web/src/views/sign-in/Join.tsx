@@ -8,6 +8,7 @@ import { keys } from '../../state/keys';
 import { PasswordField } from '../../ui/PasswordField';
 import { t } from '../../words/words';
 import { ClosedGate, Gate } from './Gate';
+import { useNameQuestion } from './useNameQuestion';
 
 /** Reads the login and initial password from the URL fragment (after `#`), which is never sent to servers. */
 function readInvitation(hash: string): { login: string; initialPassword: string } {
@@ -20,10 +21,12 @@ export function Join() {
   const client = useQueryClient();
   const [{ login, initialPassword }] = useState(() => readInvitation(location.hash));
   const [chosen, setChosen] = useState('');
+  const name = useNameQuestion();
   const join = useMutation({
     mutationFn: async () => {
       await signIn({ login, password: initialPassword });
       await changePassword(initialPassword, chosen);
+      await name.save();
     },
     onSuccess: async () => {
       client.clear();
@@ -65,6 +68,7 @@ export function Join() {
         autoComplete="new-password"
         autoFocus
       />
+      {name.field}
     </Gate>
   );
 }

@@ -51,20 +51,23 @@ export function SignIn({ expected = '', note, onSignedIn }: Props) {
       error={isCodeRequested && code === '' ? null : signInMutation.error}
       onSubmit={submit}
       after={
-        methods.data?.provider && (
-          <a
-            className="button button-plain"
-            href={providerAddress(location.pathname)}
-            // Do not navigate away from a page that is waiting for reauthentication.
-            target={expected === '' ? undefined : '_blank'}
-          >
-            {t('Sign in with your organisation')}
-          </a>
-        )
+        <>
+          {methods.data?.provider && (
+            <a
+              className="button button-plain"
+              href={providerAddress(location.pathname)}
+              // Do not navigate away from a page that is waiting for reauthentication.
+              target={expected === '' ? undefined : '_blank'}
+            >
+              {t('Sign in with your organisation')}
+            </a>
+          )}
+          <p className="gate-hint">{t('Forgot your password? An administrator can reset it.')}</p>
+        </>
       }
     >
       <Field
-        label={t('Name')}
+        label={t('Username')}
         value={login}
         onChange={(event) => setLogin(event.target.value)}
         autoComplete="username"

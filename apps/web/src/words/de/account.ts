@@ -100,23 +100,22 @@ export default {
     'Die sechs Ziffern aus deiner Authenticator-App oder einer deiner Ersatzcodes.',
   'Your files on your own disks': 'Deine Dateien auf deinen eigenen Festplatten',
   'Choose your password': 'Wähle dein Passwort',
-  'The password you signed in with was temporary.':
-    'Das, womit du dich angemeldet hast, war nur für das erste Mal.',
+  'The password you signed in with was temporary.': 'Du hast dich mit einem vorläufigen Passwort angemeldet.',
   'Temporary password': 'Erstes Passwort',
   'Save and continue': 'Speichern und weiter',
   Welcome: 'Willkommen',
   'Choose a password. You will sign in as {login}.':
     'Wähle ein Passwort. Danach meldest du dich als {login} an.',
-  'This link is incomplete': 'Da fehlt etwas',
+  'This link is incomplete': 'Dieser Link ist unvollständig',
   'Open the full invitation link, including everything after the #.':
     'Öffne die ganze Adresse deiner Einladung, mit allem hinter dem #.',
   'This invitation has already been used.': 'Diese Einladung wurde schon benutzt.',
   'Sign in with your own password': 'Melde dich mit deinem eigenen Passwort an',
 
   'Someone shared this with you': 'Jemand teilt das mit dir',
-  'Link unavailable': 'Dieser Link öffnet nichts',
+  'Link unavailable': 'Link nicht verfügbar',
   'This link has expired or does not exist. Ask the sender for a new one.':
-    'Entweder ist er beendet, oder es gab ihn nie. Lass dir einen neuen schicken.',
+    'Dieser Link ist abgelaufen oder existiert nicht. Lass dir einen neuen schicken.',
   '{who} shared this with you': '{who} teilt das mit dir',
   'Open in browser': 'Im Browser öffnen',
   'Download all': 'Alles herunterladen',
@@ -141,4 +140,7 @@ export default {
   '{who} made changes in this folder': '{who} hat in diesem Ordner etwas geändert',
   Someone: 'Jemand',
   'Shared folder': 'Geteilter Ordner',
+  'Forgot your password? An administrator can reset it.':
+    'Passwort vergessen? Die Verwaltung kann es zurücksetzen.',
+  'Your name (optional)': 'Dein Name (optional)',
 };

@@ -60,7 +60,7 @@ export default {
   'More options for {login}': 'Mehr zu {login}',
 
   'New user': 'Neue Person',
-  Username: 'Name zum Anmelden',
+  Username: 'Benutzername',
   'Lowercase letters, digits and - _ . @ +. Cannot be changed later.':
     'Kleine Buchstaben, Ziffern und - _ . @ +. Er bleibt für immer.',
   'Create account': 'Konto erstellen',
@@ -77,8 +77,8 @@ export default {
   'Maximum storage in GB': 'Speicherplatz in GB, höchstens',
   'Leave blank for no limit.': 'Leer heißt: keine Grenze.',
   'Storage limit updated.': 'Die Speichergrenze ist geändert.',
-  'Reset password': 'Neues erstes Passwort',
-  'Reset password for {who}?': 'Neues erstes Passwort für {who}?',
+  'Reset password': 'Passwort zurücksetzen',
+  'Reset password for {who}?': 'Passwort von {who} zurücksetzen?',
   'Their current password and authenticator codes will stop working. They will be signed out everywhere and asked to choose a new password at their next sign-in.':
     'Das alte Passwort endet, ebenso Codes aus einer Authenticator-App. Die Person wird überall abgemeldet und wählt beim Anmelden ein eigenes Passwort.',
   'Generate password': 'Neues Passwort erzeugen',
@@ -115,7 +115,7 @@ export default {
   Members: 'Mitglieder',
   Manager: 'Leitung',
   'Managers can add and remove members.': 'Die Leitung entscheidet, wer sonst noch darin ist.',
-  'Role for {who}': 'Was {who} ist',
+  'Role for {who}': 'Rolle von {who}',
   'This group has no members yet.': 'In dieser Gruppe ist noch niemand.',
   'Delete this group': 'Diese Gruppe löschen',
   'Members will lose any access they have only through this group. Their accounts are kept. This cannot be undone.':
@@ -129,11 +129,11 @@ export default {
     'Änderungen an Konten, Gruppen und Rechten erscheinen hier.',
   When: 'Wann',
   What: 'Was',
-  Details: 'Einzelheiten',
+  Details: 'Details',
   'Read files as an administrator': 'Hat als Verwaltung Dateien gelesen',
   'Changed folder permissions': 'Hat geändert, wer einen Ordner benutzen darf',
-  'Turned off inherited access to a folder': 'Hat einen Ordner für die Umgebung geschlossen',
-  'Turned on inherited access to a folder': 'Hat einen Ordner für die Umgebung geöffnet',
+  'Turned off inherited access to a folder': 'Hat den geerbten Zugriff auf einen Ordner ausgeschaltet',
+  'Turned on inherited access to a folder': 'Hat den geerbten Zugriff auf einen Ordner eingeschaltet',
   'Turned off 2FA': 'Hat Codes ausgeschaltet',
   'Turned on 2FA': 'Hat Codes eingeschaltet',
   'Created an account': 'Hat ein Konto erstellt',
@@ -172,4 +172,7 @@ export default {
   'Changed retention settings': 'Hat geändert, wie lange Dinge aufbewahrt werden',
   'Invited a new node': 'Hat einen neuen Knoten eingeladen',
   'Revoked a node invitation': 'Hat die Einladung eines Knotens zurückgezogen',
+  'Not signed in yet': 'Nie angemeldet',
+  'One node holds all data: any {count} of its disks may fail, but not the node.':
+    'Alle Daten liegen auf einem Knoten: {count} seiner Datenträger dürfen ausfallen, der Knoten selbst nicht.',
 };

@@ -45,7 +45,7 @@ export default {
   'Side by side': 'Nebeneinander',
   'These cannot be compared here': 'Diese lassen sich hier nicht vergleichen',
   'Only images and text files up to 2 MB are supported. Download both versions to compare them elsewhere.':
-    'Texte bis 2 MB und Bilder schon. Lade beide herunter, um sie woanders zu vergleichen.',
+    'Das geht nur mit Bildern und mit Texten bis 2 MB. Lade beide Versionen herunter, um sie anderswo zu vergleichen.',
   'These versions are identical.': 'Beide sind gleich.',
   Before: 'Vorher',
   After: 'Nachher',
@@ -79,4 +79,5 @@ export default {
   'Deleted items are kept here for a limited time.': 'Was du löschst, bleibt eine Weile hier.',
   // Shared with other areas
   Restore: 'Wiederherstellen',
+  'Versions of {name}': 'Versionen von {name}',
 };

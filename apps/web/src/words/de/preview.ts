@@ -35,8 +35,8 @@ export default {
     'Was du geschrieben und nicht gespeichert hast, ist noch in diesem Browser.',
   'Save it here again': 'Hier wieder speichern',
   'Recreates the file with your text.': 'Die Datei kommt mit deinem Text zurück.',
-  'Keep mine': 'Meins behalten',
-  'Use theirs': 'Das andere nehmen',
+  'Keep mine': 'Meine Fassung behalten',
+  'Use theirs': 'Andere Fassung übernehmen',
   'Saved a copy as {name}.': 'Daneben gespeichert als {name}.',
   copy: 'Kopie',
   'This file was converted to UTF-8 because its original encoding does not support some of the characters.':
@@ -44,6 +44,8 @@ export default {
   Page: 'Seite',
   'This document is password-protected': 'Dieses Dokument hat ein Passwort',
   'Document password': 'Passwort des Dokuments',
-  'Incorrect password. Try again.': 'Das ist nicht sein Passwort.',
+  'Incorrect password. Try again.': 'Das Passwort stimmt nicht. Versuche es noch einmal.',
   Open: 'Öffnen',
+  'More file options': 'Mehr zu dieser Datei',
+  'Open in a new tab to search or print': 'Zum Suchen oder Drucken in neuem Tab öffnen',
 };

@@ -56,6 +56,5 @@ export default {
   '{files} could not be read': '{files} nicht lesbar',
   Retry: 'Erneut versuchen',
   'The failed files are queued again.': 'Die fehlgeschlagenen Dateien werden erneut verarbeitet.',
-  'Namespace {id}': 'Namensraum {id}',
   '{count} more are not listed.': '{count} weitere sind nicht aufgeführt.',
 };

@@ -36,6 +36,6 @@ export default {
   'Nothing yet': 'Noch nichts',
   'Items you open in this browser appear here.': 'Was du in diesem Browser öffnest, erscheint hier.',
   'Remove from this list': 'Aus dieser Liste nehmen',
-  'Quick actions': 'Gehe zu oder tue',
+  'Quick actions': 'Schnellaktionen',
   'What are you looking for?': 'Was suchst du?',
 };

@@ -1,5 +1,5 @@
 import { useVirtualizer } from '@tanstack/react-virtual';
-import { ZoomIn, ZoomOut } from 'lucide-react';
+import { Printer, ZoomIn, ZoomOut } from 'lucide-react';
 import type { PDFDocumentProxy } from 'pdfjs-dist';
 import { useEffect, useLayoutEffect, useRef, useState } from 'react';
 import { contentAddress } from '../../../api/files';
@@ -24,9 +24,10 @@ interface Props {
 }
 
 export default function PdfView({ place, entry, onUnreadable }: Props) {
-  const state = useDocument(contentAddress(place, false, entry.version), onUnreadable);
+  const address = contentAddress(place, false, entry.version);
+  const state = useDocument(address, onUnreadable);
   if (state?.submitPassword) return <Password isWrong={state.isWrong} onPassword={state.submitPassword} />;
-  return state?.document ? <Pages name={entry.name} {...state} /> : <Loading />;
+  return state?.document ? <Pages name={entry.name} address={address} {...state} /> : <Loading />;
 }
 
 const [STEP, ZOOM_MIN, ZOOM_MAX] = [1.25, 0.25, 6];
@@ -36,13 +37,14 @@ const WIDTH_MAX = 900;
 
 interface PagesProps {
   name: string;
+  address: string;
   document: PDFDocumentProxy;
   /** The first page's size, assumed for other pages until they are rendered. */
   size: Size;
 }
 
 /** A vertical list of all pages. Only visible pages are rendered. */
-function Pages({ name, document, size }: PagesProps) {
+function Pages({ name, address, document, size }: PagesProps) {
   const box = useRef<HTMLDivElement>(null);
   const list = useRef<HTMLDivElement>(null);
   const [availableWidth, setAvailableWidth] = useState(0);
@@ -101,6 +103,16 @@ function Pages({ name, document, size }: PagesProps) {
         <IconButton label={t('Zoom in')} className="preview-wide" onClick={enlarge}>
           <ZoomIn />
         </IconButton>
+        <a
+          className="icon-button preview-wide"
+          href={address}
+          target="_blank"
+          rel="noopener"
+          title={t('Open in a new tab to search or print')}
+          aria-label={t('Open in a new tab to search or print')}
+        >
+          <Printer />
+        </a>
       </Tools>
       <div
         ref={list}

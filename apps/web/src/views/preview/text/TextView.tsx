@@ -1,5 +1,5 @@
 import { Pencil } from 'lucide-react';
-import { useState } from 'react';
+import { useEffect, useState } from 'react';
 import type { Entry } from '../../../api/schema';
 import type { Place } from '../../../places/place';
 import { formatSize } from '../../../text/text';
@@ -11,7 +11,7 @@ import { PlainFile } from '../PlainFile';
 import { Tools } from '../Tools';
 import { useKeys } from '../useKeys';
 import { CodePane } from './CodePane';
-import { readDraft, useDraftKey } from './drafts';
+import { isNew, markNew, readDraft, useDraftKey } from './drafts';
 import { EditPane } from './EditPane';
 import { MarkdownPane } from './MarkdownPane';
 import { TablePane } from './TablePane';
@@ -33,7 +33,8 @@ export default function TextView({ place, entry, viewer, canChange }: Props) {
   const draftKey = useDraftKey(place);
   const [draft, setDraft] = useState(() => readDraft(draftKey));
   /** Pin the version being edited, regardless of concurrent changes. */
-  const [edited, setEdited] = useState(draft && entry);
+  const [edited, setEdited] = useState(draft || isNew(place) ? entry : undefined);
+  useEffect(() => markNew(undefined), []);
   const isTooLarge = entry.size > SIZE_MAX && edited === undefined;
   const { data, error, refetch, isPlaceholderData } = useText(place, edited ?? entry, !isTooLarge);
   const canEdit = canChange && Boolean(data) && !isPlaceholderData && edited === undefined;

@@ -1,5 +1,5 @@
 import { use } from 'react';
-import type { Place } from '../../../places/place';
+import { isSame, type Place } from '../../../places/place';
 import { SessionContext } from '../../../state/session';
 
 /** Unsaved editor content. */
@@ -35,4 +35,15 @@ export function readDraft(key: string): Draft | undefined {
 
 export function dropDraft(key: string) {
   localStorage.removeItem(KEY_PREFIX + key);
+}
+
+/** The file that was just created, which opens in the editor. */
+let created: Place | undefined;
+
+export function markNew(file: Place | undefined) {
+  created = file;
+}
+
+export function isNew(file: Place): boolean {
+  return created !== undefined && isSame(created, file);
 }

@@ -1,0 +1,193 @@
+import { readFileSync } from 'node:fs';
+import { beforeEach, expect, test } from 'vitest';
+import type { Access } from '../src/api/schema';
+import { waitForHits } from './support/background';
+import { expectAccessible, screenshot, signIn } from './support/browser';
+import type { Person } from './support/cluster';
+import { logRequests } from './support/routes';
+import { png, webm } from './support/samples';
+import { cluster, page, reopen, setUpStage } from './support/stage';
+
+const PHONE = { width: 390, height: 844 };
+
+let ann: Person;
+
+setUpStage();
+beforeEach(async () => {
+  ann = await cluster.addPerson('ann', { name: 'Ann Lee' });
+  await ann.home.mkdir('/Plans/Garden');
+  await ann.home.write('/Plans/roof.txt', 'tiles');
+});
+
+const button = (name: string) => page.getByRole('button', { name, exact: true });
+const dialog = () => page.getByRole('dialog');
+
+async function openDialog(address = '/files/Plans') {
+  await ann.api.lendTo(page);
+  await page.goto(address);
+  await button('Share this folder').click();
+  await page.getByRole('list', { name: 'People with access' }).waitFor();
+}
+
+test('a name is never split into accounts, and nothing is granted before it is confirmed', async () => {
+  const { login } = await cluster.addAccount('lee');
+  const requests = logRequests(page);
+  await openDialog();
+  expect(await button('Share').isDisabled()).toBe(true);
+  await page.getByLabel('Names').fill(`${login} miller`);
+  await page.keyboard.press('Enter');
+  await button('Choose').click();
+  await page.getByText(`No match for “${login} miller”.`).waitFor();
+  expect(await page.getByRole('list', { name: 'Recipients' }).count()).toBe(0);
+  await screenshot(page, 'picker-unknown');
+  await page.getByLabel('Names').fill(login);
+  await page.keyboard.press('Enter');
+  await page.getByRole('list', { name: 'Recipients' }).getByText(login).waitFor();
+  await expectAccessible(page);
+  expect(requests.filter((line) => line.startsWith('POST'))).toEqual([]);
+  await button('Share').click();
+  await page.getByLabel(`Access level for ${login}`).waitFor();
+  const { ns } = await ann.home.entry('/Plans');
+  expect((await ann.api.get<Access>('/access', { ns })).grants).toMatchObject([
+    { who: login, role: 'editor' },
+  ]);
+});
+
+test('people from other shared folders are suggested, in either direction', async () => {
+  const bob = await cluster.addAccount('bob');
+  const bodo = await cluster.addPerson('bodo');
+  await ann.home.mkdir('/Work/Clients/Harbour');
+  await ann.home.share('/Work/Clients/Harbour', { [bob.login]: 'viewer' });
+  await bodo.home.mkdir('/Choir');
+  await bodo.home.share('/Choir', { [ann.login]: 'viewer' });
+  await waitForHits(ann.api, 'Harbour', 1);
+  await openDialog();
+  await page.getByLabel('Names').fill('Bo');
+  await page.getByRole('option', { name: bodo.login }).waitFor();
+  await screenshot(page, 'picker-suggestions');
+  await page.getByRole('option', { name: bob.login }).click();
+  expect(await page.locator('.chips .name').allTextContents()).toEqual([bob.login]);
+  await screenshot(page, 'picker-chips');
+  await page.keyboard.press('Backspace');
+  expect(await page.locator('.chips').count()).toBe(0);
+});
+
+test('the title and the links stay in view beside a long list of people', async () => {
+  const logins = Array.from({ length: 12 }, (_, number) => cluster.unique(`p${number}`));
+  await cluster.importAccounts(logins);
+  await ann.home.share('/Plans', Object.fromEntries(logins.map((login) => [login, 'editor'] as const)));
+  await ann.home.link('/Plans', 'viewer');
+  await openDialog();
+  await page.getByLabel('Access level for').last().waitFor();
+  for (const size of [{ width: 1240, height: 700 }, PHONE]) {
+    await page.setViewportSize(size);
+    await screenshot(page, `share-long-${size.width}`);
+    const link = await button('Remove this link').boundingBox();
+    expect((link?.y ?? Infinity) + (link?.height ?? 0)).toBeLessThan(size.height - 24);
+  }
+  await button('Create a link').click();
+  await button('Create link').scrollIntoViewIfNeeded();
+  expect((await button('Close').boundingBox())?.y).toBeGreaterThan(0);
+  await screenshot(page, 'share-scrolled');
+});
+
+test('inherited access is offered only below a shared folder', async () => {
+  const { login } = await cluster.addAccount('bob');
+  await ann.home.share('/Plans', { [login]: 'editor' });
+  const ns = await ann.home.share('/Plans/Garden', { [login]: 'viewer' });
+  const inherit = page.getByLabel('Everyone with access to the parent folder');
+  await openDialog('/files/Plans/Garden');
+  await inherit.click();
+  await expect.poll(async () => (await ann.api.get<Access>('/access', { ns })).closed).toBe(true);
+  const answered = page.waitForResponse('**/access?ns=home');
+  await openDialog();
+  await answered;
+  await page.getByLabel(`Access level for ${login}`).waitFor();
+  expect(await inherit.count()).toBe(0);
+});
+
+test('a link expires at the end of a chosen day, and all links are listed and removed on one page', async () => {
+  await ann.home.link('/Plans/roof.txt', 'viewer');
+  await openDialog();
+  await button('Create a link').click();
+  await page.getByLabel('Expires').selectOption('On a date');
+  const year = new Date().getFullYear() + 1;
+  await page.getByLabel('Last day').fill(`${year}-03-04`);
+  await screenshot(page, 'link-date');
+  await button('Create link').click();
+  await page.getByLabel('New link').waitFor();
+  await dialog().getByText(`expires 4 Mar ${year}`).waitFor();
+  await page.keyboard.press('Escape');
+  await page.getByRole('link', { name: 'My links' }).click();
+  const links = page.getByRole('list', { name: 'My links' });
+  await expect.poll(() => links.locator('strong').allTextContents()).toEqual(['Plans', 'roof.txt']);
+  await screenshot(page, 'my-links');
+  await button('Remove this link').first().click();
+  await expect.poll(() => links.locator('strong').allTextContents()).toEqual(['roof.txt']);
+  expect(await ann.home.links('/Plans')).toEqual([]);
+});
+
+test('there is one Share button at a time', async () => {
+  await ann.api.lendTo(page);
+  await page.goto('/files/Plans');
+  await page.getByRole('row', { name: /roof/ }).click();
+  await page.getByRole('button', { name: 'Share' }).click();
+  await page.getByRole('dialog', { name: 'Share “roof.txt”' }).waitFor();
+});
+
+test('a video link has a player, and only playing counts as a download', async () => {
+  await ann.home.write('/Ferry.webm', webm());
+  await page.goto(await ann.home.link('/Ferry.webm', 'viewer'));
+  const player = page.locator('video');
+  await player.waitFor();
+  await expectAccessible(page);
+  expect((await ann.home.links('/Ferry.webm'))[0]?.download_count).toBe(0);
+  await player.evaluate((video: HTMLVideoElement) => Object.assign(video, { muted: true }).play());
+  expect(await player.evaluate((video: HTMLVideoElement) => video.videoWidth)).toBe(320);
+  await screenshot(page, 'guest-video');
+  await page.setViewportSize(PHONE);
+  await screenshot(page, 'guest-video-phone');
+});
+
+test('a link allows its last download, and then says why downloads and previews fail', async () => {
+  await ann.home.write('/Plans/sun.png', png(300, 200));
+  await page.goto(await ann.home.link('/Plans', 'viewer', { download_limit: 1 }));
+  await page.getByRole('row', { name: /roof/ }).click();
+  const download = page.waitForEvent('download');
+  await button('Download').click();
+  expect((await download).suggestedFilename()).toBe('roof.txt');
+  expect(readFileSync(await (await download).path(), 'utf8')).toBe('tiles');
+  const reason = 'This link has reached its download limit.';
+  await button('Download all').click();
+  await page.getByRole('status').getByText(reason).waitFor();
+  await page.getByRole('link', { name: 'sun.png' }).click();
+  await page.getByRole('alert').getByText(reason).waitFor();
+  await screenshot(page, 'guest-limit');
+});
+
+test('a file link saves under the name of its file, or says that it was revoked', async () => {
+  await page.goto(await ann.home.link('/Plans/roof.txt', 'viewer'));
+  const download = page.waitForEvent('download');
+  await button('Download').click();
+  expect((await download).suggestedFilename()).toBe('roof.txt');
+  const [link] = await ann.home.links('/Plans/roof.txt');
+  await ann.api.send('DELETE', `/links/${link?.id ?? ''}`);
+  await button('Download').click();
+  await page.getByText('This link has expired.').waitFor();
+});
+
+test('the dialog fits a phone in German', async () => {
+  await ann.home.share('/Plans', { [(await cluster.addAccount('bob')).login]: 'uploader' });
+  await reopen({ locale: 'de-DE', viewport: PHONE, hasTouch: true, colorScheme: 'dark' });
+  await page.goto('/files/Plans');
+  await signIn(page, ann.login);
+  await page.getByRole('row', { name: /roof/ }).waitFor();
+  await screenshot(page, 'german-phone-folder');
+  expect((await page.locator('.crumbs a').boundingBox())?.width).toBeGreaterThan(24);
+  await button('Diesen Ordner teilen').click();
+  await page.getByLabel('Berechtigung für').waitFor();
+  await screenshot(page, 'german-phone-share');
+  await button('Link erstellen').click();
+  await screenshot(page, 'german-phone-link');
+  expect(await dialog().evaluate((shown) => shown.scrollWidth - shown.clientWidth)).toBe(0);
+});
