@@ -90,7 +90,7 @@ function SharedFolder({ place, target, file }: { place: Place; target: Opened; f
     () => void client.invalidateQueries({ queryKey: keys.link(place.link) }),
   );
   const start = [{ name: target.name, to: { view: 'folder', place: withPath(place, []) } as const }];
-  const downloadAll = () => downloadArchive(place, target.name);
+  const downloadAll = () => downloadArchive(place, target.name || 'files');
   return (
     <LiveContext value={live}>
       <UploadsContext value={useNewUploads()}>
