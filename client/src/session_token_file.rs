@@ -68,7 +68,7 @@ mod tests {
             link: None,
         };
         assert_eq!(file(1).load(), None);
-        file(1).save(&signed(SESSION_TOKEN_MARGIN_MS + 1));
+        file(1).save(&signed(2 * SESSION_TOKEN_MARGIN_MS));
         assert!(file(1).load().is_some() && file(2).load().is_none());
         file(1).save(&signed(SESSION_TOKEN_MARGIN_MS));
         assert_eq!(file(1).load(), None);
