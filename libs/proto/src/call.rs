@@ -5,8 +5,8 @@ use serde::de::DeserializeOwned;
 
 use crate::map::Role;
 use crate::{
-    accounts, audit, backup, block, buckets, catalog, certificates, cluster, disks, distance, edge, feed,
-    files, gc, groups, hooks, index, indexing, keys, layout, links, namespace, provider, push, quotas,
+    accounts, audit, backup, block, buckets, catalog, certificates, cluster, disks, distance, drive, edge,
+    feed, files, gc, groups, hooks, index, indexing, keys, layout, links, namespace, provider, push, quotas,
     regions, replication, restore, retention, revocations, search, shares, slot_moves, transfer, usage,
     verify,
 };
@@ -223,6 +223,10 @@ calls! {
     RemoveHook = 193, META => hooks::RemoveHook => ();
     CloseFolder = 194, META => shares::CloseFolder => shares::Told;
     ListRemoved = 195, META => namespace::ListRemoved => namespace::Listing;
+    ListVolumes = 196, META => drive::ListVolumes => drive::VolumePage;
+    ListDiscarded = 197, META => drive::ListDiscarded => drive::DiscardedPage;
+    Locate = 198, META => drive::Locate => drive::Located;
+    CheckMove = 199, META => drive::CheckMove => bool;
     FetchPush = 200, META => push::FetchPush => push::PushStatus;
     ChangePush = 201, META => push::ChangePush => ();
     FindSubscribers = 202, META => push::FindSubscribers => push::SubscriberList;

@@ -24,8 +24,8 @@ use crate::index::{Amendment, Exception, StoredChunk};
 use crate::keys::KeyRing;
 use crate::layout::LayoutChange;
 pub use crate::level::{
-    LEVEL_BUCKETS, LEVEL_ERROR_CODES, LEVEL_GC, LEVEL_NEWEST, LEVEL_NEXT, LEVEL_PEOPLE, LEVEL_PROVIDERS,
-    LEVEL_PUSH, LEVEL_REGIONS, LEVEL_RESTORE, LEVEL_SHARING,
+    LEVEL_BUCKETS, LEVEL_DRIVES, LEVEL_ERROR_CODES, LEVEL_GC, LEVEL_NEWEST, LEVEL_NEXT, LEVEL_PEOPLE,
+    LEVEL_PROVIDERS, LEVEL_PUSH, LEVEL_REGIONS, LEVEL_RESTORE, LEVEL_SHARING,
 };
 use crate::map::DiskState;
 use crate::namespace::{Op, WriteNamespace};

@@ -91,6 +91,9 @@ pub struct Place {
     pub name: Name,
 }
 
+/// The name under which clients keep their own files in a folder, such as the losing sides of conflicts.
+pub const HIDDEN_DIR: &str = ".cloudsync";
+
 impl Attributes {
     /// Default attributes with the given modification time.
     pub fn at(modified: Nanos) -> Self {

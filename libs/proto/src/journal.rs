@@ -70,20 +70,21 @@ pub enum Change {
         /// The replaced entry, now in the trash.
         replaced: Option<InodeId>,
     },
-    /// An entry went to the trash, with everything below it.
+    /// An entry went to the trash or to another namespace, with everything below it.
     Removed {
         /// The former parent directory.
         dir: InodeId,
         /// The entry before its removal.
         entry: Entry,
     },
-    /// An entry was restored from the trash, with its descendants.
+    /// An entry was restored from the trash or came from another namespace, with its descendants.
     Returned {
         /// The new parent directory.
         dir: InodeId,
         /// The entry after the change.
         entry: Entry,
-        /// Journal position of its removal.
+        /// Journal position of its removal, or [`MOVED_IN`](crate::drive::MOVED_IN) or
+        /// [`RESTORED_IN`](crate::drive::RESTORED_IN).
         removed: Seq,
     },
     /// A directory and its descendants left this namespace to become a namespace of their own.

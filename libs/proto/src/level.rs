@@ -18,10 +18,11 @@ pub const LEVEL_ERROR_CODES: FeatureLevel = LEVEL_SHARING;
 pub const LEVEL_PUSH: FeatureLevel = FeatureLevel(7);
 /// The level that adds regions, edges, layout changes and slot moves.
 pub const LEVEL_REGIONS: FeatureLevel = FeatureLevel(8);
-/// The level that keeps ids unique across a restore, and readmits what a backup does not know. A restore sets it; an
-/// upgrade alone does not.
+/// The level that keeps ids unique across a restore, and readmits what a backup does not know.
 pub const LEVEL_RESTORE: FeatureLevel = FeatureLevel(9);
+/// The level from which entries move between the namespaces of a drive, and shared folders go to the trash.
+pub const LEVEL_DRIVES: FeatureLevel = FeatureLevel(10);
 /// A future level, for testing mixed-version clusters.
-pub const LEVEL_NEXT: FeatureLevel = FeatureLevel(10);
+pub const LEVEL_NEXT: FeatureLevel = FeatureLevel(11);
 /// The newest feature level that this build supports.
-pub const LEVEL_NEWEST: FeatureLevel = if cfg!(feature = "next-level") { LEVEL_NEXT } else { LEVEL_RESTORE };
+pub const LEVEL_NEWEST: FeatureLevel = if cfg!(feature = "next-level") { LEVEL_NEXT } else { LEVEL_DRIVES };

@@ -17,6 +17,7 @@ pub mod command;
 mod coverage;
 pub mod disks;
 pub mod distance;
+pub mod drive;
 pub mod edge;
 mod entry;
 mod envelope;

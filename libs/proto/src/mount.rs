@@ -27,6 +27,11 @@ impl Entry {
     pub fn mount(&self) -> Option<NamespaceId> {
         (self.kind == Kind::Symlink).then(|| mounted(&self.target)).flatten()
     }
+
+    /// Whether people see a folder here: a directory or a mount.
+    pub fn is_folder(&self) -> bool {
+        self.is_dir() || self.mount().is_some()
+    }
 }
 
 #[cfg(test)]

@@ -6,9 +6,10 @@ use types::{
     ChunkId, Error, FeatureLevel, InodeId, Millis, Name, NamespaceId, Path, RequestId, Scope, Seq, VersionId,
 };
 
-pub use crate::entry::{Attributes, Contents, Entry, Kind, Place, Totals, check_link};
+use crate::drive::Leaving;
+pub use crate::entry::{Attributes, Contents, Entry, HIDDEN_DIR, Kind, Place, Totals, check_link};
 pub use crate::journal::{Change, JournalPage, ObjectAction, PullJournal, Record};
-use crate::level::{LEVEL_BUCKETS, LEVEL_GC, LEVEL_SHARING};
+use crate::level::{LEVEL_BUCKETS, LEVEL_DRIVES, LEVEL_GC, LEVEL_SHARING};
 pub use crate::mount::{mount_target, mounted};
 use crate::objects::ObjectOp;
 use crate::seal::{Receipt, Ticket};
@@ -154,6 +155,18 @@ pub enum Op {
         /// The target directory.
         dir: DirRef,
     },
+    /// Moves an entry here from another namespace, with its inode, versions and pins, if
+    /// [`CheckMove`](crate::drive::CheckMove) allows it. Level 10.
+    MoveFrom {
+        /// The namespace that it leaves.
+        from: NamespaceId,
+        /// The entry there.
+        source: Leaving,
+        /// The destination path. For a trash entry, missing directories are created.
+        target: Path,
+        /// As for `Rename`. A trash entry replaces nothing.
+        replace: Expect,
+    },
 }
 
 impl Op {
@@ -163,6 +176,7 @@ impl Op {
             Self::Object(_) => LEVEL_BUCKETS,
             Self::PinVersion { .. } => LEVEL_GC,
             Self::Share { .. } => LEVEL_SHARING,
+            Self::MoveFrom { .. } => LEVEL_DRIVES,
             _ => FeatureLevel::FIRST,
         }
     }
@@ -223,7 +237,7 @@ pub struct Done {
     pub version: Option<VersionId>,
     /// Position of its journal record; 0 for a no-op.
     pub seq: Seq,
-    /// The namespace that a directory has become.
+    /// The namespace that a directory has become, or else a shared folder that the change moved or put in the trash.
     pub namespace: Option<NamespaceId>,
 }
 

@@ -20,9 +20,9 @@ pub enum About {
 }
 
 impl About {
-    /// A slot has left the partition, so a replica that predates the move must not authorize anyone. It is
-    /// encoded as a device id that is never assigned, since storage nodes of older builds must be able to
-    /// decode it.
+    /// A slot has left the partition, or a shared folder its place, so a replica that predates the move must not
+    /// authorize anyone. It is encoded as a device id that is never assigned, since storage nodes of older builds
+    /// must be able to decode it.
     pub const SLOT_MOVE: Self = Self::Device(DeviceId(0));
 
     /// The subject of a change for `who`; `None` for an administrator, who is authorized by certificate

@@ -126,6 +126,16 @@ impl Path {
     pub fn is_within(&self, other: &Path) -> bool {
         self.0.starts_with(&other.0)
     }
+
+    /// What follows `top` in this path; `None` if it is not within `top`.
+    pub fn below(&self, top: &Path) -> Option<Path> {
+        self.names().strip_prefix(top.names()).and_then(|rest| Self::try_from(rest.to_vec()).ok())
+    }
+
+    /// This path followed by another; `Invalid` if that is too long.
+    pub fn concat(&self, rest: &Path) -> Result<Self> {
+        Self::try_from([self.names(), rest.names()].concat())
+    }
 }
 
 impl TryFrom<Vec<Name>> for Path {

@@ -322,6 +322,9 @@ fn the_common_level_is_that_of_the_oldest_build() {
     check(&[(0, 1, 2), (0, 3, 1)], 0, Some(1));
     // Nodes with other roles apply no log.
     check(&[(0, 1, 2), (0, 2, 1), (0, 3, 2)], 0, Some(2));
+    check(&[(0, 1, 10), (0, 2, 8), (0, 3, 10)], 0, Some(8));
+    check(&[(0, 1, 10), (0, 3, 10)], 0, Some(8));
+    check(&[(0, 1, 10), (0, 2, 10), (0, 3, 10)], 0, Some(10));
     check(&[(0, 1, 2), (5000, 3, 2)], 5000, None);
     check(&[(0, 1, 1), (0, 3, 2), (9, 1, 2)], 9, Some(2));
 }

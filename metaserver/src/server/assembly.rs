@@ -243,8 +243,14 @@ impl Data {
             Arc::new(Catalog::new(server.clone(), audit_log.clone(), quotas.clone(), revoker.clone()));
         let load = Arc::new(LoadMeter::new(server.clone()));
         let copies = Arc::new(RegionCopies::new(server.clone(), indexes.clone(), copier.clone()));
-        let writer =
-            Arc::new(Writer::new(server.clone(), keys.clone(), quotas.clone(), load.clone(), copies.clone()));
+        let writer = Arc::new(Writer::new(
+            server.clone(),
+            keys.clone(),
+            quotas.clone(),
+            load.clone(),
+            copies.clone(),
+            revoker.clone(),
+        ));
         Self {
             traffic: Arc::new(Traffic::new(server.clone(), map_changes.clone(), writer, down_out)),
             files: Files::new(server.clone(), keys.clone()),

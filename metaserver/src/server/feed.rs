@@ -7,8 +7,9 @@ use std::time::Duration;
 use access::{Action, Privilege, authorize};
 use env::mutant::Mutant;
 use net::Caller;
+use proto::drive::{KNOWS_ARRIVALS, MOVED_IN, RESTORED_IN};
 use proto::feed::{ChangedNamespaces, FollowPartition};
-use proto::namespace::{Freshness, JournalPage, PullJournal, View};
+use proto::namespace::{Change, Freshness, JournalPage, PullJournal, Record, View};
 use raft::{Group, State};
 use tree::Replica;
 use tree::namespace::{self, NamespaceMachine};
@@ -95,6 +96,9 @@ impl Feeds {
             if Mutant::JournalGap.is_planted() && journal.records.len() > 2 {
                 journal.records.remove(1);
             }
+            if limit != KNOWS_ARRIVALS {
+                stop_at_arrival(&mut journal);
+            }
             let waited = env::time::now() >= deadline;
             if !journal.records.is_empty() || journal.floor > after || waited {
                 return Ok(journal);
@@ -148,4 +152,16 @@ fn heads(state: &State, namespaces: &[NamespaceId]) -> Result<Vec<(NamespaceId, 
         Err(e) => Some(Err(e)),
     };
     namespaces.iter().filter_map(head).collect()
+}
+
+/// Older sync clients drop an entry if they learn of its arrival before its departure from another namespace. A floor
+/// makes them list the tree instead, and readers of history still get the records.
+fn stop_at_arrival(page: &mut JournalPage) {
+    let has_arrived =
+        |record: &Record| matches!(record.change, Change::Returned { removed: MOVED_IN | RESTORED_IN, .. });
+    match page.records.iter().position(has_arrived) {
+        Some(0) => page.floor = page.records[0].seq,
+        Some(index) => page.records.truncate(index),
+        None => {}
+    }
 }

@@ -18,6 +18,7 @@ use types::{Error, ErrorKind, Identity, InodeId, Millis, NamespaceId, NamespaceN
 
 use super::catalog::Catalog;
 use super::core::Metaserver;
+use super::guests::{self, link_of};
 use super::view::permit;
 use crate::limits::WORKER_LEASE;
 
@@ -116,6 +117,9 @@ impl Check {
     /// The namespace's head and whether its content may be read; `None` if it may not be seen.
     fn access(&self, state: &State, id: NamespaceId) -> Result<Option<(Head, bool)>> {
         let Some(head) = found(namespace::head(state, id))? else { return Ok(None) };
+        if namespace::trashed(state, id)?.is_some() {
+            return Ok(None);
+        }
         let may = |privilege| {
             permit(state, &self.caller, id, &head, privilege, self.now).map(|p| p.allowed.is_ok())
         };
@@ -139,8 +143,12 @@ impl Check {
 
     fn file(&self, state: &State, id: NamespaceId, inode: InodeId) -> Result<Option<VisibleFile>> {
         let is_nameable = authorize(self.caller.who(), Action::NameFile(Some(inode))).is_ok();
+        let link = link_of(&self.caller);
+        let is_followed = link.is_some_and(|link| link.is_file) && inode.slot() == id.slot();
+        let id = if is_followed { namespace::holder_of(state, inode)?.unwrap_or(id) } else { id };
         let Some((head, may_read)) = self.access(state, id)?.filter(|_| is_nameable) else { return Ok(None) };
         let file = found(namespace::locate(state, id, inode))?;
+        let file = file.filter(|(path, _)| link.is_none() || guests::check_path(path).is_ok());
         Ok(file.map(|(path, entry)| VisibleFile { path, entry, tenant: head.tenant, may_read }))
     }
 }

@@ -8,8 +8,9 @@ use chunk::manifest::{Content, Manifest};
 use net::Caller;
 use proto::files::{FileRef, ListFileVersions, OpenFile, StatFile};
 use proto::namespace::{
-    FetchNamespace, Found, InspectVersion, ListDir, ListRemoved, ListTrash, ListVersions, Listing,
+    FetchNamespace, Found, Freshness, InspectVersion, ListDir, ListRemoved, ListTrash, ListVersions, Listing,
     NamespaceStats, OpenVersion, Opened, RenewTickets, Stat, TicketsRenewed, Totals, TrashPage, Versions,
+    View,
 };
 use proto::seal::{Ticket, inspector};
 use proto::shares::{ListMounts, ListShared, MountList, SharedPage};
@@ -20,9 +21,10 @@ use types::limits::TICKET_RENEW_COUNT_MAX;
 use types::{ChunkId, ChunkKey, Error, ErrorKind, NamespaceId, Result, Scope, Seq};
 
 use super::core::Metaserver;
+use super::guests::{self, link_of};
 use super::index::check_count;
 use super::keys::ClusterKeys;
-use super::view::permit;
+use super::view::may;
 
 /// Reads namespaces, and issues tickets for their content.
 #[derive(Debug)]
@@ -38,6 +40,7 @@ impl Files {
 
     pub(super) async fn stat(&self, caller: &Caller, request: Stat) -> Result<Found> {
         let Stat { view, path } = request;
+        link_of(caller).map_or(Ok(()), |_| guests::check_path(&path))?;
         self.server
             .ask_namespace(caller, Privilege::See, view, move |state, seq| {
                 let (entry, contents) = namespace::stat(state, view.namespace, &path)?;
@@ -49,8 +52,12 @@ impl Files {
     pub(super) async fn stat_file(&self, caller: &Caller, request: StatFile) -> Result<Found> {
         let StatFile { view, file } = request;
         authorize_file(caller, &file)?;
+        let (view, has_link) = (self.follow_link(caller, view).await?, link_of(caller).is_some());
         self.server
             .ask_namespace(caller, Privilege::See, view, move |state, seq| {
+                if has_link {
+                    guests::check_file(state, view.namespace, &file)?;
+                }
                 let (entry, contents) = namespace::stat_file(state, view.namespace, &file)?;
                 Ok(Found { seq, entry, contents })
             })
@@ -58,8 +65,11 @@ impl Files {
     }
 
     pub(super) async fn list_dir(&self, caller: &Caller, request: ListDir) -> Result<Listing> {
-        let view = request.view;
-        let list = move |state: &State, _| namespace::list_dir(state, &request);
+        let (view, has_link) = (request.view, link_of(caller).is_some());
+        let list = move |state: &State, _| match has_link {
+            true => guests::list_dir(state, &request),
+            false => namespace::list_dir(state, &request),
+        };
         self.server.ask_namespace(caller, Privilege::See, view, list).await
     }
 
@@ -142,8 +152,11 @@ impl Files {
         reader: &str,
     ) -> Result<Opened> {
         let OpenFile { view, file, version } = request;
-        let has_link = caller.pass.as_ref().is_some_and(|pass| pass.bounds.opened.is_some());
+        let (view, has_link) = (self.follow_link(caller, view).await?, link_of(caller).is_some());
         let open = move |state: &State, seq| {
+            if has_link {
+                guests::check_file(state, view.namespace, &file)?;
+            }
             let scope = Scope::of(namespace::head(state, view.namespace)?.tenant);
             // Link holders can see only the current version.
             let wanted = version.filter(|_| !has_link);
@@ -157,6 +170,18 @@ impl Files {
             self.server.ask_namespace(caller, privilege, view, open).await?;
         let tickets = self.tickets_for(reader, view.namespace, scope, &manifest);
         Ok(Opened { seq, version, manifest, tickets })
+    }
+
+    /// For a file link, the namespace that its file is in now.
+    async fn follow_link(&self, caller: &Caller, view: View) -> Result<View> {
+        let Some(link) = link_of(caller).filter(|link| link.is_file) else { return Ok(view) };
+        if link.inode.slot() != view.namespace.slot() {
+            return Ok(view);
+        }
+        let group = self.server.group(self.server.partition_of(view.namespace))?;
+        let holder =
+            self.server.read_newest(&group, move |state| namespace::holder_of(state, link.inode)).await?;
+        Ok(View { namespace: holder.unwrap_or(view.namespace), freshness: Freshness::Linearizable })
     }
 
     /// A ticket for each chunk that a manifest lists directly.
@@ -250,10 +275,7 @@ impl Files {
         let (view, viewer, now) = (request.view, caller.clone(), self.server.env.clock.agreed());
         self.server
             .ask_namespace(caller, Privilege::See, view, move |state, _| {
-                let may_see = |id| {
-                    let head = namespace::head(state, id)?;
-                    Ok(permit(state, &viewer, id, &head, Privilege::See, now)?.allowed.is_ok())
-                };
+                let may_see = |id| may(state, &viewer, id, Privilege::See, now);
                 Ok(MountList { mounts: namespace::list_mounts(state, view.namespace, may_see)? })
             })
             .await

@@ -21,7 +21,8 @@ fn ability_for(op: &Op) -> Privilege {
         | Op::Remove { .. }
         | Op::RestoreVersion { .. }
         | Op::Undelete { .. }
-        | Op::RestoreRemoved { .. } => Privilege::Edit,
+        | Op::RestoreRemoved { .. }
+        | Op::MoveFrom { .. } => Privilege::Edit,
         Op::PinVersion { .. } | Op::Share { .. } => Privilege::Manage,
         Op::Split { .. } => Privilege::Own,
         Op::Object(op) => object_ability(op),

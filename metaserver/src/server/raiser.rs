@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use proto::command::{LEVEL_REGIONS, LEVEL_RESTORE, Logged};
+use proto::command::Logged;
 use proto::map::ROOT;
 use raft::Group;
 use tracing::info;
@@ -54,9 +54,7 @@ impl LevelRaiser {
         // Prevent joins between checking the nodes and raising the level.
         let _one = self.map_changes.pause().await;
         let Some(map) = root.read(|state| tree::root::map(state))? else { return Ok(()) };
-        let common = self.detector.common_level(&map);
-        // Only a restore needs its level, and reaching it would lock out storage nodes that are not updated yet.
-        match common.map(|level| if level == LEVEL_RESTORE { LEVEL_REGIONS } else { level }) {
+        match self.detector.common_level(&map) {
             Some(level) if level > root.read(|state| tree::level(state))? => self.raise(root, level).await,
             _ => Ok(()),
         }

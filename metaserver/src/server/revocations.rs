@@ -74,6 +74,13 @@ impl Revoker {
         changed
     }
 
+    /// Returns once no replica of the partition authorizes anyone from a state older than this node's. No session ends.
+    pub(super) async fn fence_replicas(&self, partition: PartitionId) -> Result<()> {
+        let (about, index) = (vec![About::SLOT_MOVE], self.server.group(partition)?.applied());
+        let changed = PeopleChanged { about, index, ..PeopleChanged::default() };
+        self.publish_revocations(partition, &changed).await.map(drop)
+    }
+
     /// Revokes the former owner's access and any inherited access on all nodes.
     pub(super) async fn revoke_former_access(
         &self,

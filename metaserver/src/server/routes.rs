@@ -6,6 +6,7 @@ use proto::Method;
 use proto::replication::PinLocal;
 
 use super::assembly::Services;
+use super::drives;
 use super::usage::list_manifests;
 use super::verify::list_stored;
 
@@ -99,6 +100,10 @@ fn data_routes(routes: Routes<Services>) -> Routes<Services> {
         .on(|s, caller, request| s.data.files.list_file_versions(caller, request).boxed())
         .on(|s, caller, request| s.data.files.list_mounts(caller, request).boxed())
         .on(|s, caller, request| s.data.files.list_shared(caller, request).boxed())
+        .on(|s, caller, request| drives::list_volumes(&s.base.server, caller, request).boxed())
+        .on(|s, caller, request| drives::list_discarded(&s.base.server, caller, request).boxed())
+        .on(|s, caller, request| drives::locate(&s.base.server, caller, request).boxed())
+        .on(|s, caller, request| drives::check_move(&s.base.server, caller, request).boxed())
         .on(|s, caller, request| s.data.indexing.renew_worker_lease(caller, request).boxed())
         .on(|s, caller, request| s.data.indexing.list_heads(caller, request).boxed())
         .on(|s, caller, request| s.data.indexing.open_checkpoints(caller, request).boxed())

@@ -13,10 +13,11 @@ use proto::namespace::{Freshness, View};
 use proto::shares::AccessGrant;
 use raft::{Group, State};
 use tokio::sync::watch;
-use tree::namespace::{self, Head};
+use tree::namespace::{self, Head, TrashedRow};
 use types::{Error, ErrorKind, Millis, NamespaceId, PartitionId, Principal, Result, Seq};
 
 use super::core::Metaserver;
+use super::guests::link_of;
 use super::served::served;
 use crate::limits::READ_CATCH_UP_MS_MAX;
 
@@ -209,6 +210,9 @@ pub(super) fn permit(
     privilege: Privilege,
     now: Millis,
 ) -> Result<Permit> {
+    if let Some(trashed) = namespace::trashed(state, namespace)? {
+        return permit_in_trash(state, caller, (namespace, head), &trashed, privilege, now);
+    }
     let decide = |owner: &str, grants: &[AccessGrant], above: &[NamespaceId]| {
         let facts = NamespaceFacts { namespace, owner, tenant: head.tenant, grants, above, now };
         authorize(caller.who(), Action::UseNamespace(privilege, facts))
@@ -240,6 +244,45 @@ pub(super) fn permit(
         allowed = Ok(());
     }
     Ok(Permit { allowed, is_shared: !grants.is_empty() || owner != head.owner })
+}
+
+/// A shared folder in the trash is open to its owner and to those who could restore it, but not to its members or links.
+fn permit_in_trash(
+    state: &dyn kv::Read,
+    caller: &Caller,
+    (namespace, head): (NamespaceId, &Head),
+    trashed: &TrashedRow,
+    privilege: Privilege,
+    now: Millis,
+) -> Result<Permit> {
+    if link_of(caller).is_some() {
+        return Ok(Permit {
+            allowed: Err(Error::not_found("what this link led to was deleted")),
+            is_shared: false,
+        });
+    }
+    let facts =
+        NamespaceFacts { namespace, owner: &head.owner, tenant: head.tenant, grants: &[], above: &[], now };
+    if authorize(caller.who(), Action::UseNamespace(privilege, facts)).is_ok() {
+        return Ok(Permit { allowed: Ok(()), is_shared: false });
+    }
+    let is_allowed = !trashed.is_closed && may(state, caller, trashed.holder, privilege, now)?;
+    let deleted = || Error::denied("this shared folder was deleted: ask its owner to restore it");
+    Ok(Permit { allowed: is_allowed.then_some(()).ok_or_else(deleted), is_shared: true })
+}
+
+/// Whether a namespace exists and the caller has a permission on it.
+pub(super) fn may(
+    state: &dyn kv::Read,
+    caller: &Caller,
+    namespace: NamespaceId,
+    privilege: Privilege,
+    now: Millis,
+) -> Result<bool> {
+    match namespace::head(state, namespace) {
+        Err(e) if e.kind() == ErrorKind::NotFound => Ok(false),
+        head => Ok(permit(state, caller, namespace, &head?, privilege, now)?.allowed.is_ok()),
+    }
 }
 
 /// Whether the user has mounted the namespace in one of their own in this partition.

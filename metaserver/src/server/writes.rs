@@ -16,14 +16,16 @@ use types::{ChunkKey, Error, ErrorCode, RequestId, Result, Scope};
 use super::audit::author;
 use super::copies::RegionCopies;
 use super::core::Metaserver;
+use super::guests::{self, link_of};
 use super::keys::ClusterKeys;
 use super::load::LoadMeter;
 use super::namespace::listed_chunks;
 use super::privilege::needed;
 use super::quotas::Quotas;
 use super::restore;
+use super::revocations::Revoker;
 use super::served::served;
-use super::view::permit;
+use super::view;
 
 /// Turns a batch of operations into a command.
 #[derive(Debug)]
@@ -33,6 +35,7 @@ pub(super) struct Writer {
     quotas: Arc<Quotas>,
     load: Arc<LoadMeter>,
     copies: Arc<RegionCopies>,
+    revoker: Arc<Revoker>,
 }
 
 impl Writer {
@@ -42,8 +45,9 @@ impl Writer {
         quotas: Arc<Quotas>,
         load: Arc<LoadMeter>,
         copies: Arc<RegionCopies>,
+        revoker: Arc<Revoker>,
     ) -> Self {
-        Self { server, keys, quotas, load, copies }
+        Self { server, keys, quotas, load, copies, revoker }
     }
 
     pub(super) async fn write_namespace(&self, caller: &Caller, write: WriteNamespace) -> Result<Written> {
@@ -76,8 +80,15 @@ impl Writer {
         #[cfg(feature = "next-level")]
         let namespace = write.namespace;
         let (slot, more) = (write.namespace.slot(), added_bytes(&write.ops));
+        let are_shares =
+            Vec::from_iter(write.ops.iter().map(|op| matches!(op, Op::Share { .. } | Op::Split { .. })));
         let command = NamespaceCommand::Write { author, write };
         let written: Written = self.quotas.propose_with_quota(slot, &head.owner, more, command).await?;
+        let mut done = written.results.iter().zip(are_shares);
+        if done.any(|(done, is_share)| !is_share && done.as_ref().is_ok_and(|done| done.namespace.is_some()))
+        {
+            self.revoker.fence_replicas(partition).await?;
+        }
         self.load.count_commits(slot, written.results.len() as u32);
         #[cfg(feature = "next-level")]
         self.mark(partition, namespace).await;
@@ -92,8 +103,22 @@ impl Writer {
         let query = |state: &State| {
             let state = &served(state);
             let head = namespace::head(state, namespace)?;
-            let permit = permit(state, caller, namespace, &head, privilege, now)?;
-            permit.allowed.map(|()| (head, permit.is_shared))
+            let permit = view::permit(state, caller, namespace, &head, privilege, now)?;
+            permit.allowed?;
+            let mut is_shared = permit.is_shared;
+            for op in &write.ops {
+                link_of(caller).map_or(Ok(()), |_| guests::check_change(state, namespace, op))?;
+                // The state machine refuses a source in another slot.
+                if let Op::MoveFrom { from, .. } = op
+                    && from.slot() == namespace.slot()
+                {
+                    let source =
+                        view::permit(state, caller, *from, &namespace::head(state, *from)?, privilege, now)?;
+                    source.allowed?;
+                    is_shared |= source.is_shared;
+                }
+            }
+            Ok((head, is_shared))
         };
         // For an owner, any applied state that includes their latest permission change will do.
         let is_current = group.applied() >= self.server.rights_index(caller, group.id());
@@ -167,9 +192,11 @@ impl Writer {
 /// Upper bound on the bytes that the operations add. Copies and restores can have any size.
 fn added_bytes(ops: &[Op]) -> u64 {
     let bytes = |op: &Op| match op {
-        Op::Copy { .. } | Op::RestoreVersion { .. } | Op::Undelete { .. } | Op::RestoreRemoved { .. } => {
-            u64::MAX
-        }
+        Op::Copy { .. }
+        | Op::RestoreVersion { .. }
+        | Op::Undelete { .. }
+        | Op::RestoreRemoved { .. }
+        | Op::MoveFrom { .. } => u64::MAX,
         op => op.content().map_or(0, |(manifest, _)| manifest.size),
     };
     ops.iter().map(bytes).fold(0, u64::saturating_add)

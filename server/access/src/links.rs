@@ -8,11 +8,13 @@ use crate::subject::AuthSubject;
 
 /// Methods for folder links. Excludes the journal, trash and old versions, which reveal authors and deleted
 /// data.
-const FOLDER_LINK_METHODS: [Method; 17] = [
+const FOLDER_LINK_METHODS: [Method; 19] = [
     Method::WriteNamespace,
     Method::Stat,
     Method::StatFile,
     Method::ListDir,
+    Method::ListVolumes,
+    Method::CheckMove,
     Method::OpenVersion,
     Method::OpenFile,
     Method::FetchNamespace,

@@ -71,7 +71,11 @@ pub fn may(who: AuthSubject<'_>, privilege: Privilege, facts: &NamespaceFacts<'_
     let NamespaceFacts { namespace, owner, grants, above, now, .. } = *facts;
     let bounds = who.pass.map(|pass| &pass.bounds);
     let is_within_bounds = bounds.is_none_or(|bounds| {
-        let is_named = |id: &NamespaceId| *id == namespace || above.contains(id);
+        // A file link is bound to its file (`links.rs`), which may have moved within the slot.
+        let is_file = bounds.opened.is_some_and(|target| target.is_file);
+        let is_named = |id: &NamespaceId| {
+            *id == namespace || above.contains(id) || (is_file && id.slot() == namespace.slot())
+        };
         bounds.role.is_none_or(|role| allows(role, privilege))
             && (bounds.namespaces.is_empty() || bounds.namespaces.iter().any(is_named))
     });

@@ -98,6 +98,8 @@ pub const MEMBERSHIP_COUNT_MAX: usize = 200;
 pub const ACCESS_COUNT_MAX: usize = 10_000;
 /// Maximum number of shared folders searched for in a user's home.
 pub const MOUNT_COUNT_MAX: usize = 30_000;
+/// Approximate size of a page of a drive's mounts in bytes: about 10,000 with ordinary paths, and well within a frame.
+pub const VOLUME_PAGE_SIZE_MAX: usize = 2 << 20;
 /// Entries per page of accounts.
 pub const ACCOUNT_PAGE_COUNT_MAX: usize = 500;
 /// Entries per page of groups, or of members.

@@ -10,6 +10,7 @@ mod catalog;
 mod clean;
 mod content;
 mod custody;
+mod drive;
 mod fence;
 mod golden;
 mod key;
@@ -37,6 +38,7 @@ pub mod tests;
 pub use catalog::{find_namespace, list_heads, list_namespaces};
 pub use content::{ContentPage, audit_page, content_page, path_of_row};
 pub use custody::moved_slots;
+pub use drive::{holder_of, list_discarded, list_volumes, locate_in_drive};
 pub use fence::gc_fence;
 pub(crate) use key::of_id_floor as id_floor_key;
 pub use listing::{list_dir, list_removed};
@@ -65,7 +67,10 @@ pub use retention::{
     overdue, retention,
 };
 pub use served::ServedSlots;
+pub use sharing::row::TrashedRow;
+pub use sharing::trashed::trashed;
 pub use sharing::{
     direct_mounts, folder_name, inherited_principals, is_shared, list_mounts, list_shared, namespaces_above,
 };
 pub use stored::list_stored;
+pub use tree::can_move;

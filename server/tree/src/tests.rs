@@ -7,8 +7,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use bytes::Bytes;
 use kv::{Batch, Durability, Kv, MemKv, Order, Overlay, Read, Visit};
 use proto::command::{
-    LEVEL_BUCKETS, LEVEL_GC, LEVEL_NEWEST, LEVEL_PEOPLE, LEVEL_PROVIDERS, LEVEL_PUSH, LEVEL_REGIONS,
-    LEVEL_RESTORE, LEVEL_SHARING, Logged, NamespaceCommand, Stamped,
+    LEVEL_BUCKETS, LEVEL_DRIVES, LEVEL_GC, LEVEL_NEWEST, LEVEL_PEOPLE, LEVEL_PROVIDERS, LEVEL_PUSH,
+    LEVEL_REGIONS, LEVEL_RESTORE, LEVEL_SHARING, Logged, NamespaceCommand, Stamped,
 };
 use proto::map::PartitionKind;
 use types::{Error, FeatureLevel, Millis, NamespaceName, PartitionId, Result, TenantId};
@@ -328,9 +328,10 @@ fn levels_keep_their_numbers() {
         LEVEL_PUSH,
         LEVEL_REGIONS,
         LEVEL_RESTORE,
+        LEVEL_DRIVES,
     ];
-    assert_eq!(levels, [2, 3, 4, 5, 6, 7, 8, 9].map(FeatureLevel));
-    assert_eq!(LEVEL_NEWEST.0, 9 + u32::from(cfg!(feature = "next-level")), "only the next build has more");
+    assert_eq!(levels, [2, 3, 4, 5, 6, 7, 8, 9, 10].map(FeatureLevel));
+    assert_eq!(LEVEL_NEWEST.0, 10 + u32::from(cfg!(feature = "next-level")), "only the next build has more");
 }
 
 #[cfg(feature = "next-level")]

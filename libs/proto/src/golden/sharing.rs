@@ -5,6 +5,7 @@ use types::{DeviceId, Login, PartitionId, Principal};
 use super::people::people;
 use super::*;
 use crate::accounts::{DeviceToken, Invite, Proof, SignIn, SignedIn};
+use crate::drive::Leaving;
 use crate::feed::{ChangedNamespaces, FollowPartition};
 use crate::files::{FileRef, ListFileVersions, OpenFile, StatFile};
 use crate::hooks::{CreateHook, HookChange, HookCreated, HookInfo, HookList, ListHooks, RemoveHook};
@@ -51,6 +52,21 @@ fn sharing_commands_are_frozen() {
         create_hook 0101060000000100010408757365722f616e6e01000a0000010f01000968747470733a2f2f61ac02
         remove_hook 0101060000000100010408757365722f616e6e01000a0000010f0101ac02
         hook_told 0101060000000100010408757365722f616e6e01000a0000010f0102ac0205
+    "#]].assert_eq(&lines.concat());
+}
+
+#[test]
+fn drive_commands_are_frozen() {
+    let path = Path::parse("/a").unwrap();
+    let move_from = |source| {
+        let op = Op::MoveFrom { from: NamespaceId(2), source, target: path.clone(), replace: Expect::Absent };
+        let write = WriteNamespace { ops: vec![op], ..write() };
+        command("move_from", NamespaceCommand::Write { author: "user/ann".into(), write })
+    };
+    let lines = [move_from(Leaving::Entry(path.clone(), Expect::Any)), move_from(Leaving::Removed(Seq(300)))];
+    expect![[r#"
+        move_from 01010a0000000100010108757365722f616e6e01100101010101010101010101010101010101010d02000101610001016101
+        move_from 01010a0000000100010108757365722f616e6e01100101010101010101010101010101010101010d0201ac0201016101
     "#]].assert_eq(&lines.concat());
 }
 

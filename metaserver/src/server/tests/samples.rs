@@ -23,6 +23,7 @@ use proto::cluster::{
     ConfirmJoin, FetchDigest, FetchStatus, FinishSync, RegisterDisks, RegisterStore, RemoveNode,
 };
 use proto::disks::{ListLost, RemoveDisk};
+use proto::drive::{CheckMove, ListDiscarded, ListVolumes, Locate};
 use proto::feed::FollowPartition;
 use proto::files::{FileRef, ListFileVersions, OpenFile, StatFile};
 use proto::gc::{Collect, ControlGc, ExplainChunk, GcStep, Mark};
@@ -181,6 +182,10 @@ fn sharing_requests() -> Vec<Request> {
         of(OpenFile { view, file: file.clone(), version: None }),
         of(ListFileVersions { view, file, before: None, limit: 1 }),
         of(ListMounts { view }),
+        of(ListVolumes { view, under: p("/"), with_history: true, after: None }),
+        of(ListDiscarded { view, drive: ANN_HOME, before: None, until: None, limit: 1 }),
+        of(Locate { view, inode: types::InodeId(1) }),
+        of(CheckMove { source: ANN_HOME, target: ANN_HOME }),
         of(proto::transfer::OpenFiles { view, files: Vec::new() }),
         of(ListShared { partition: PartitionId(3), after: None }),
         of(CreateLink { target, password: None, valid_ms: None, name: "l".into(), download_limit: None }),

@@ -11,6 +11,7 @@ use super::people::quota_lease;
 use super::read::{below, client_read, first_in_table, namespace_row, page};
 use super::retention::must_not_be_held;
 use super::row::NamespaceRow;
+use super::sharing::trashed::counted_bytes;
 use super::{key, people, sharing};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
@@ -53,7 +54,7 @@ pub fn create(
 pub fn set_owner(draft: &mut Draft<'_>, id: NamespaceId, owner: String) -> Result<(), Failure> {
     let row = namespace_row(draft, id)?;
     if row.owner != owner {
-        let bytes = below(draft, row.root)?.contents.totals.bytes;
+        let bytes = counted_bytes(draft, id, &row)?;
         quota_lease::charge(draft, id.slot(), &owner, bytes)?;
         quota_lease::credit(draft, id.slot(), &row.owner, bytes)?;
         sharing::detach(draft, id, row.root)?;
@@ -77,7 +78,8 @@ pub fn delete(draft: &mut Draft<'_>, id: NamespaceId, force: bool) -> Result<(),
     if let Ok(name) = NamespaceName::parse(&row.name) {
         draft.delete(key::of_name(name_slot(&name), &name));
     }
-    quota_lease::credit(draft, id.slot(), &row.owner, contents.totals.bytes)?;
+    let bytes = counted_bytes(draft, id, &row)?;
+    quota_lease::credit(draft, id.slot(), &row.owner, bytes)?;
     let deleted = Some(draft.at.time);
     draft.put(key::of_namespace(id), &NamespaceRow { deleted, ..row });
     Ok(())

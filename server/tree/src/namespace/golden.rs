@@ -103,6 +103,7 @@ fn namespaces(slot: Slot) -> Vec<GoldenRow> {
         dirent: dirent(),
         time: Millis(300),
         author: "user/ann".into(),
+        above: Vec::new(),
     };
     let done = Done { inode, version: Some(VersionId(2)), seq: Seq(300), namespace: Some(id) };
     let written = Written { seq: Seq(300), results: vec![Ok(done), Err(Error::conflict("c"))] };

@@ -50,6 +50,8 @@ pub mod table {
     pub const HOOK: u8 = b'N';
     pub const SUBSCRIPTION: u8 = b'A';
     pub const REPLICATION: u8 = b'I';
+    pub const TRASHED: u8 = b'5';
+    pub const TRASHED_BY: u8 = b'6';
     /// Partition-wide; sorts after all slots.
     pub const LISTED: u8 = b'P';
     /// Partition-wide; sorts after all slots.
@@ -155,7 +157,10 @@ pub fn owner_of(key: &[u8]) -> Option<NamespaceId> {
 /// The namespace in a grant's key; `None` for other keys.
 pub fn shared_of(key: &[u8]) -> Option<NamespaceId> {
     let (slot, table, rest) = split(key)?;
-    let count = rest.first_chunk().filter(|_| table == table::ACCESS).map(|bytes| number(*bytes))?;
+    let count = rest
+        .first_chunk()
+        .filter(|_| [table::ACCESS, table::TRASHED].contains(&table))
+        .map(|bytes| number(*bytes))?;
     Some(NamespaceId::new(slot, count))
 }
 

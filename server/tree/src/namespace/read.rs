@@ -261,7 +261,7 @@ pub fn list_trash(
             let row: RemovedRow = decode(value)?;
             let path = Path::parse(&row.path).map_err(|e| damaged::<RemovedRow>(e.message()))?;
             if path.is_within(under) {
-                removed.push(describe_removed(state, seq, &path, row)?);
+                removed.push(describe_removed(state, seq, row)?);
             }
             Ok(())
         })?;
@@ -269,14 +269,14 @@ pub fn list_trash(
     })
 }
 
-fn describe_removed(state: &dyn Read, seq: Seq, path: &Path, row: RemovedRow) -> Result<Removed, Halt> {
+pub(super) fn describe_removed(state: &dyn Read, seq: Seq, row: RemovedRow) -> Result<Removed, Halt> {
     let contents = match row.dirent.kind {
         Kind::Dir => Some(below(state, row.dirent.inode)?.contents),
         Kind::File | Kind::Symlink => None,
     };
-    let name = path.names().last().map_or("", Name::as_str);
     let RemovedRow { path, dirent, time, author, .. } = row;
-    Ok(Removed { seq, path: path.clone(), entry: dirent.entry(name), time, author, contents })
+    let entry = dirent.entry(path.rsplit('/').next().unwrap_or_default());
+    Ok(Removed { seq, path, entry, time, author, contents })
 }
 
 /// The row of the root directory, which no directory lists.

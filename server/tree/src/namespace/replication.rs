@@ -62,6 +62,15 @@ pub(super) fn inherit(draft: &mut Draft<'_>, parent: NamespaceId, child: Namespa
     Ok(())
 }
 
+/// Whether content can leave one namespace for another without being left short of copies: the copier follows versions,
+/// not moves.
+pub(super) fn can_move(state: &dyn Read, source: NamespaceId, target: NamespaceId) -> Result<bool, Failure> {
+    let Some(row) = load::<Replication>(state, &key_of(source))? else { return Ok(true) };
+    let target: Option<Replication> = load(state, &key_of(target))?;
+    Ok(target.is_some_and(|target| target.policy == ContentPolicy::OneRegion)
+        || row.cursor == Some(namespace_row(state, source)?.seq))
+}
+
 /// A namespace's lag; `None` if it is deleted, or region-safe with nothing left to copy.
 pub fn lag(state: &dyn Read, namespace: NamespaceId) -> Result<Option<Lag>> {
     client_read(|| {

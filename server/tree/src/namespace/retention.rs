@@ -22,6 +22,7 @@ use super::key::{of_namespace, of_record, of_removed, of_removed_path, of_versio
 use super::read::{client_read, namespace_row, resolve_file, root_above};
 use super::released::release;
 use super::row::{NamespaceRow, RemovedRow, VersionRow, bad_key};
+use super::sharing::trashed;
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse, split_refusal};
 use crate::limits::{JOURNAL_CUT_COUNT, VERSION_PIN_COUNT_MAX};
@@ -166,6 +167,12 @@ fn purge_removed(draft: &mut Draft<'_>, namespace: NamespaceId, seq: Seq) -> Res
     let Some(removed) = load::<RemovedRow>(draft, &at)? else {
         return refuse(Error::not_found(format!("the trash has no entry removed at position {seq}")));
     };
+    let folders = trashed::held_by(draft, namespace, Some(seq))?;
+    folders.iter().try_for_each(|(id, ..)| must_not_be_held(draft, *id))?;
+    for (id, row, found) in folders {
+        queue_erase(draft, key::PendingErase::Inode(row.root));
+        trashed::purge(draft, id, row, found)?;
+    }
     draft.delete(at);
     draft.delete(of_removed_path(namespace, &removed.path, seq));
     queue_erase(draft, key::PendingErase::Inode(removed.dirent.inode));
@@ -174,10 +181,14 @@ fn purge_removed(draft: &mut Draft<'_>, namespace: NamespaceId, seq: Seq) -> Res
 
 fn purge_deleted(draft: &mut Draft<'_>, namespace: NamespaceId) -> Result<(), Failure> {
     let row: Option<NamespaceRow> = load(draft, &of_namespace(namespace))?;
-    let Some(row) = row.filter(|row| row.deleted.is_some()) else {
+    let is_spent = trashed::is_spent(draft, namespace)?;
+    let Some(row) = row.filter(|row| row.deleted.is_some() || is_spent) else {
         return refuse(Error::conflict(format!("namespace {namespace} was not deleted")));
     };
     must_not_be_held(draft, namespace)?;
+    if row.deleted.is_none() {
+        draft.put(of_namespace(namespace), &NamespaceRow { deleted: Some(draft.at.time), ..row.clone() });
+    }
     queue_erase(draft, key::PendingErase::Namespace(namespace));
     queue_erase(draft, key::PendingErase::Inode(row.root));
     Ok(())

@@ -4,11 +4,12 @@
 mod next;
 
 use chunk::manifest::{Manifest, content_root};
-use proto::namespace::{Attributes, Contents, Done, Entry, Kind, Record, Version, Written};
+use proto::command::LEVEL_DRIVES;
+use proto::namespace::{Attributes, Contents, Done, Entry, Kind, Record, Version, Written, mounted};
 use serde::{Deserialize, Serialize};
 use types::{
-    ChunkId, Error, ErrorKind, FeatureLevel, GcEpoch, InodeId, Millis, NamespaceId, Result, Seq, TenantId,
-    VersionId,
+    ChunkId, Error, ErrorKind, FeatureLevel, GcEpoch, InodeId, Millis, NamespaceId, Path, Result, Seq,
+    TenantId, VersionId,
 };
 
 use super::key::{self, table};
@@ -83,6 +84,11 @@ pub struct DirentRow {
 }
 
 impl DirentRow {
+    /// The namespace that this entry mounts, if any.
+    pub fn mount(&self) -> Option<NamespaceId> {
+        mounted(&self.target).filter(|_| self.kind == Kind::Symlink)
+    }
+
     /// A directory created at the given time.
     pub fn dir(inode: InodeId, changed: Millis, attributes: Attributes) -> Self {
         Self {
@@ -247,6 +253,32 @@ pub struct RemovedRow {
     pub time: Millis,
     /// The identity that removed it, in text form.
     pub author: String,
+    /// The path of its namespace in each enclosing one at that time, nearest first. Since version 2.
+    pub above: Vec<(NamespaceId, Path)>,
+}
+
+impl Row for RemovedRow {
+    const NAME: &'static str = "trash";
+    const VERSION: u8 = 2;
+
+    fn version_at(level: FeatureLevel) -> u8 {
+        if level < LEVEL_DRIVES { 1 } else { 2 }
+    }
+
+    fn to_plain(&self, version: u8) -> Vec<u8> {
+        match version {
+            1 => proto::encode_plain(&(self.dir, &self.path, &self.dirent, self.time, &self.author)),
+            _ => proto::encode_plain(self),
+        }
+    }
+
+    fn from_plain(version: u8, plain: &[u8]) -> Result<Self> {
+        if version > 1 {
+            return proto::decode_plain(plain);
+        }
+        let (dir, path, dirent, time, author) = proto::decode_plain(plain)?;
+        Ok(Self { dir, path, dirent, time, author, above: Vec::new() })
+    }
 }
 
 /// A cached response.
@@ -287,7 +319,6 @@ rows! {
     "directory entries" = DirentRow;
     "inodes" = InodeRow;
     "journal" = Record;
-    "trash" = RemovedRow;
     "trash by path" = Pointer;
     "answers by age" = AnswerRow;
     "remembered answers" = AnswersRow;

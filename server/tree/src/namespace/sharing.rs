@@ -6,7 +6,9 @@
 
 mod golden;
 pub(super) mod key;
+pub(super) mod nesting;
 pub(super) mod row;
+pub(super) mod trashed;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -77,6 +79,7 @@ pub fn inherited_principals(state: &dyn Read, namespace: NamespaceId) -> Result<
 pub(super) fn detach(draft: &mut Draft<'_>, namespace: NamespaceId, root: InodeId) -> Result<(), Halt> {
     if let Some(row) = load::<RootRow>(draft, &key::of_root(root))?
         && row.mount.is_some()
+        && trashed::row_of(draft, namespace)?.is_none()
     {
         let name = name_of(draft, &row)?;
         draft.put(key::of_root(root), &RootRow { name, ..RootRow::of(namespace) });
@@ -114,6 +117,9 @@ pub fn list_shared(state: &dyn Read, who: &[Principal], after: Option<NamespaceI
     let ReachPage { namespaces, next } = list_reach(state, who, after)?;
     let mut folders = Vec::new();
     for ReachedNamespace { id, name, owner, roles } in namespaces {
+        if trashed::trashed(state, id)?.is_some() {
+            continue;
+        }
         let grant_count = client_read(|| Ok(load(state, &of_access_count(id))?.unwrap_or(0)))?;
         let folder = folder_name(state, id)?;
         // Skip private namespaces.
@@ -135,7 +141,7 @@ pub fn list_mounts(
     let mounts = client_read(|| {
         let root = namespace_row(state, namespace)?.root;
         let mut found = Vec::new();
-        for (target, mount) in mounts_created_in(state, namespace)? {
+        for (target, mount) in mounts_created_in(state, namespace, MOUNT_COUNT_MAX)? {
             found.extend(mount_path(state, root, (target, mount))?.map(|route| (target, route)));
         }
         Ok(found)
@@ -171,7 +177,7 @@ pub fn direct_mounts(
         }
         let mut found: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for origin in origins {
-            for (target, mount) in mounts_created_in(state, origin)? {
+            for (target, mount) in mounts_created_in(state, origin, MOUNT_COUNT_MAX)? {
                 let root = root_above(state, mount)?;
                 let Some((root, id)) = root.and_then(|root| roots.get_key_value(&root)) else { continue };
                 found
@@ -188,10 +194,11 @@ pub fn direct_mounts(
 fn mounts_created_in(
     state: &dyn Read,
     namespace: NamespaceId,
-) -> Result<Vec<(NamespaceId, InodeId)>, Failure> {
+    limit: usize,
+) -> Result<Vec<(NamespaceId, InodeId)>, Halt> {
     let (start, end) = key::mounts(namespace);
     let mut known = Vec::new();
-    scan_page(state, (&start, &end, Order::Forward), MOUNT_COUNT_MAX, |key, _| {
+    scan_page(state, (&start, &end, Order::Forward), limit, |key, _| {
         known.push(key::mount_of(key).ok_or_else(bad_key::<Pointer>)?);
         Ok(())
     })?;

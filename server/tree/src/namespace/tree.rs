@@ -2,8 +2,10 @@
 //!
 //! Owns: one parent, no cycles, unique names (I-TREE), no silent overwrite (I-CAS), a record per change (I-JRN).
 
+mod across;
 mod content;
 mod files;
+mod nested;
 mod objects;
 mod place;
 mod share;
@@ -21,9 +23,12 @@ use super::objects::row::BucketRow;
 use super::people::row::QuotaLeaseRow;
 use super::read::{below, namespace_row, not_a_directory};
 use super::row::{Below, DirentRow, InodeRow, NamespaceRow, VersionContent};
+use super::sharing::nesting::MountBelow;
+use super::sharing::trashed;
 use super::{fence, key, people};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
+pub use across::can_move;
 use sums::Sums;
 #[cfg(test)]
 pub use sums::hash_of;
@@ -50,6 +55,8 @@ pub struct Tree<'a, 'b> {
     bucket: Option<BucketRow>,
     /// Each version whose number jumped in this batch: its file, its number, and the number that it would have had.
     jumps: Vec<(InodeId, VersionId, VersionId)>,
+    /// All mounts below the root, kept from one removal to the next.
+    mounts: Option<Vec<MountBelow>>,
     clean: &'a CleanNamespaces,
 }
 
@@ -59,14 +66,14 @@ struct BatchLease {
     is_home: bool,
     /// Bytes that the namespace held when it was opened.
     opened: u64,
-    /// Bytes split into new namespaces, which still count against the owner.
-    split_off: u64,
+    /// The wrapping change in the bytes of the owner's other namespaces.
+    elsewhere: u64,
 }
 
 impl BatchLease {
     /// The lease row for the given namespace size.
     fn at(&self, held: u64) -> QuotaLeaseRow {
-        let used = self.row.used.wrapping_add(held).wrapping_add(self.split_off).wrapping_sub(self.opened);
+        let used = self.row.used.wrapping_add(held).wrapping_add(self.elsewhere).wrapping_sub(self.opened);
         QuotaLeaseRow { used, ..self.row }
     }
 }
@@ -80,11 +87,12 @@ impl<'a, 'b> Tree<'a, 'b> {
         clean: &'a CleanNamespaces,
     ) -> Result<Self, Failure> {
         let row = namespace_row(state, namespace)?;
+        trashed::must_be_live(state, namespace)?;
         let (opened, time, sums) = (row.seq, state.at.time, Sums::default());
         let lease = match people::quota_lease::of_owner(state, namespace.slot(), &row.owner)? {
             Some((lease, is_home)) => {
                 let opened = below(state, row.root)?.contents.totals.bytes;
-                Some(BatchLease { row: lease, is_home, opened, split_off: 0 })
+                Some(BatchLease { row: lease, is_home, opened, elsewhere: 0 })
             }
             None => None,
         };
@@ -105,6 +113,7 @@ impl<'a, 'b> Tree<'a, 'b> {
             lease,
             bucket,
             jumps: Vec::new(),
+            mounts: None,
             clean,
         })
     }
@@ -149,6 +158,9 @@ impl<'a, 'b> Tree<'a, 'b> {
             fence::check(self.state, receipts)?;
         }
         self.check_mount(&op)?;
+        if !matches!(op, Op::Remove { .. }) {
+            self.mounts = None;
+        }
         match op {
             Op::Object(op) => match self.bucket {
                 Some(bucket) => self.change_object(bucket, *op),
@@ -168,7 +180,8 @@ impl<'a, 'b> Tree<'a, 'b> {
             Op::Remove { path, expect, recursive } => self.remove(&path, expect, recursive),
             Op::RestoreVersion { path, expect, version } => self.restore_version(&path, expect, version),
             Op::Undelete { path } => self.undelete(&path),
-            Op::RestoreRemoved { removed, target } => self.restore_removed(removed, target),
+            Op::RestoreRemoved { removed, target } => self.restore_removed(self.namespace, removed, target),
+            Op::MoveFrom { from, source, target, replace } => self.move_from(from, source, target, replace),
             Op::Split { path, expect } => self.split(&path, expect),
             Op::Share { dir } => self.share(dir),
             Op::PinVersion { path, version, pin } => self.pin_version(&path, version, pin),
@@ -235,14 +248,11 @@ impl<'a, 'b> Tree<'a, 'b> {
         let old = self.dirent(to.dir, &to.name)?;
         check_expect(target, replace, old.as_ref())?;
         if let Some(old) = &old {
-            self.check_replaced(target, row.kind, old)?;
+            self.check_replaced(target, &row, old)?;
         }
         self.check_path_limits(&row, target)?;
         self.sums.flush(self.state)?;
-        if let Some(old) = &old {
-            let below = self.unlink(&to, old)?;
-            self.discard(&to, target, old, below)?;
-        }
+        let namespace = old.as_ref().map(|old| self.discard(&to, target, old)).transpose()?.flatten();
         let below = self.unlink(&from, &row)?;
         let row = DirentRow { changed: self.time, ..row };
         self.link(&to, &row, below);
@@ -250,14 +260,14 @@ impl<'a, 'b> Tree<'a, 'b> {
         let entry = row.clone().entry(to.name.as_str());
         let change = Change::Moved { source: from, source_path: source.to_string(), dir, entry, replaced };
         self.record(row.inode, target, change);
-        self.last_dir = None;
-        Ok(self.done(&row, self.row.seq))
+        (self.last_dir, self.mounts) = (None, None);
+        Ok(Done { namespace, ..self.done(&row, self.row.seq) })
     }
 
     /// A directory may replace only an empty directory, and a non-directory only a non-directory.
-    fn check_replaced(&self, target: &Path, kind: Kind, old: &DirentRow) -> Result<(), Failure> {
-        match (kind, old.kind) {
-            (Kind::Dir, Kind::Dir) if self.is_empty(old.inode)? => Ok(()),
+    fn check_replaced(&self, target: &Path, new: &DirentRow, old: &DirentRow) -> Result<(), Failure> {
+        match (self.visible_kind(new), self.visible_kind(old)) {
+            (Kind::Dir, Kind::Dir) if self.is_empty_folder(old)? => Ok(()),
             (Kind::Dir, Kind::Dir) => refuse(Error::exists(format!(
                 "{target} is a directory that is not empty: move its contents, or choose another name"
             ))),
@@ -333,7 +343,7 @@ impl<'a, 'b> Tree<'a, 'b> {
     }
 
     fn done(&self, row: &DirentRow, seq: Seq) -> Done {
-        let version = (row.kind != Kind::Dir).then_some(row.version);
+        let version = (self.visible_kind(row) != Kind::Dir).then_some(row.version);
         Done { inode: row.inode, version, seq, namespace: None }
     }
 }

@@ -127,21 +127,23 @@ fn users_share_and_unshare_a_folder() {
             (1, "photos", &[p("/ann")][..])
         );
 
-        // Removing the mount leaves its target intact.
+        // Access ends while the folder is in the trash, on every node.
         change(&home, Op::Remove { path: path.clone(), expect: Expect::Any, recursive: false }).await;
-        assert_eq!((ann.finds("/a/photos/f").await, bob.finds("/ann/f").await), (Ok(false), Ok(true)));
+        assert_eq!(ann.finds("/a/photos/f").await, Ok(false));
+        let is_shut_out = async || {
+            for (node, namespace) in world.ids().into_iter().flat_map(|node| [(node, shared), (node, inner)])
+            {
+                let request = Request::of(&FetchNamespace { view: view(namespace) }, Bytes::new());
+                let result = bob.cluster.call_node(node, request, Duration::from_secs(5)).await;
+                assert!(result.is_err(), "node {node} admits a former member to {namespace}");
+            }
+        };
+        is_shut_out().await;
         change(&home, Op::Undelete { path }).await;
-        assert_eq!(ann.finds("/a/photos/f").await, Ok(true));
+        assert_eq!((ann.finds("/a/photos/f").await, bob.finds("/ann/f").await), (Ok(true), Ok(true)));
 
         set_role(&ann.cluster, shared, "bob", None).await;
-        for (node, namespace) in world.ids().into_iter().flat_map(|node| [(node, shared), (node, inner)]) {
-            let question = FetchNamespace { view: view(namespace) };
-            let result = bob
-                .cluster
-                .call_node(node, Request::of(&question, Bytes::new()), Duration::from_secs(5))
-                .await;
-            assert!(result.is_err(), "node {node} admits a revoked user to {namespace}");
-        }
+        is_shut_out().await;
         assert_eq!(ann.finds("/a/photos/f").await, Ok(true));
     });
 }

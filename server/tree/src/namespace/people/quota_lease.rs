@@ -16,8 +16,9 @@ use super::key;
 use super::row::QuotaLeaseRow;
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse, split_refusal};
-use crate::namespace::read::{below, client_read, namespace_row};
+use crate::namespace::read::{client_read, namespace_row};
 use crate::namespace::row::{Pointer, bad_key};
+use crate::namespace::sharing::trashed::counted_bytes;
 use crate::row::{load, scan_page};
 
 /// Exceeds the total number of slots.
@@ -154,7 +155,7 @@ fn used_bytes(state: &dyn Read, slot: Slot, login: &Login) -> Result<u64, Halt> 
         if let Ok(row) = split_refusal(namespace_row(state, id))?
             && row.owner == owner
         {
-            bytes += below(state, row.root)?.contents.totals.bytes;
+            bytes += counted_bytes(state, id, &row)?;
         }
     }
     Ok(bytes)

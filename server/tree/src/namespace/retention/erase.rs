@@ -14,10 +14,11 @@ use crate::namespace::people::key::{last_name, last_number, of_hooked, of_reach}
 use crate::namespace::released::release;
 use crate::namespace::row::{DirentRow, NamespaceRow, Pointer, RemovedRow, VersionRow, bad_key};
 use crate::namespace::sharing::key::of_root;
+use crate::namespace::sharing::trashed;
 use crate::row::{decode, load, scan_page};
 
 /// Namespace tables whose rows need no further cleanup.
-const PLAIN: [u8; 10] = [
+const PLAIN: [u8; 11] = [
     table::JOURNAL,
     table::TRASH_PATH,
     table::BODY,
@@ -28,6 +29,7 @@ const PLAIN: [u8; 10] = [
     table::ACCESS_COUNT,
     table::QUOTA,
     table::MOUNT,
+    table::TRASHED_BY,
 ];
 
 /// Queues an unreachable item for [`erase`].
@@ -132,6 +134,9 @@ fn erase_namespace(
         if let Some(row) = row {
             draft.delete(of_reach(&row.owner, id));
             draft.delete(of_root(row.root));
+        }
+        if let Some(row) = trashed::row_of(draft, id)? {
+            trashed::unmark(draft, id, &row);
         }
         draft.delete(key::of_retention(id));
         draft.delete(crate::namespace::replication::key_of(id));

@@ -18,6 +18,7 @@ use crate::namespace::catalog::next_after;
 use crate::namespace::key::{self, table};
 use crate::namespace::read::{client_read, first_in_table, root_above};
 use crate::namespace::row::{NamespaceRow, Pointer, RemovedRow, VersionRow, bad_key};
+use crate::namespace::sharing::trashed;
 use crate::row::{decode, load, scan_page};
 
 /// Parameters of a retention scan.
@@ -217,6 +218,10 @@ pub fn overdue(
                 if terms.is_over(deleted, policy.trash_ms) && !is_queued {
                     commands.push(RetentionCommand::PurgeDeleted(id));
                 }
+                continue;
+            }
+            if trashed::is_spent(state, id)? {
+                commands.push(RetentionCommand::PurgeDeleted(id));
                 continue;
             }
             let old = removed(state, terms, (id, &policy), None)?;

@@ -3,18 +3,21 @@
 
 use expect_test::expect;
 use proptest::prelude::*;
+use proto::command::LEVEL_DRIVES;
 use proto::links::{LinkAction, LinkTarget, LinkUse};
+use proto::namespace::Attributes;
 use proto::push::PushSubscription;
 use proto::shares::AccessRole;
-use types::{DeviceId, InodeId, Login, Millis, NamespaceId, Slot};
+use types::{DeviceId, InodeId, Login, Millis, NamespaceId, Path, Seq, Slot};
 
 use super::key;
-use super::row::RootRow;
+use super::row::{RootRow, TrashedRow};
 use crate::golden::{self, GoldenRow, row};
 use crate::namespace::NamespaceMachine;
 use crate::namespace::people::SharedLinkRow;
 use crate::namespace::people::key::{of_link_uses, of_shared_link, of_shared_link_of, of_subscription};
-use crate::namespace::row::Pointer;
+use crate::namespace::row::{DirentRow, Pointer, RemovedRow};
+use crate::row::{decode, encode};
 
 fn rows() -> Vec<GoldenRow> {
     let slot = Slot::new(0x0102).unwrap();
@@ -71,6 +74,33 @@ fn shared_folder_rows_are_frozen() {
             push subscription: 007d41616e6e000102000000000005 = 010100016502040507070707070707070707070707070707010163
         "#]],
     );
+}
+
+#[test]
+fn drive_rows_are_frozen() {
+    let (slot, path) = (Slot::new(0x0102).unwrap(), Path::parse("/a").unwrap());
+    let (id, holder, mount) = (NamespaceId::new(slot, 7), NamespaceId::new(slot, 1), InodeId(300));
+    let removed = Seq(9);
+    let trashed =
+        TrashedRow { holder, removed, mount, path: path.clone(), is_closed: true, is_purged: false };
+    let rows = [
+        row("shared folder in the trash", key::of_trashed(id), &trashed),
+        row("its index", key::of_trashed_by(holder, removed, id), &Pointer),
+    ];
+    golden::check::<NamespaceMachine>(
+        &rows,
+        expect![[r#"
+        shared folder in the trash: 010235000000000007 = 01010081808080808080810109ac020101610100
+        its index: 01023600000000000100000000000000090102000000000007 = 010100
+    "#]],
+    );
+    let dirent = DirentRow::dir(mount, Millis(1), Attributes::default());
+    let above = vec![(holder, path)];
+    let removed =
+        RemovedRow { dir: mount, path: "/b".into(), dirent, time: Millis(2), author: "a".into(), above };
+    let bytes = encode(&removed, LEVEL_DRIVES);
+    assert_eq!(decode(&bytes), Ok(removed));
+    expect!["020100ac02022f62ac02000001002000000000000000000000000000000000000000000000000000000000000000000000000000000002016101818080808080808101010161"].assert_eq(&format!("{bytes:x}"));
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Row keys for shared folders.
 
-use types::{InodeId, NamespaceId};
+use types::{InodeId, NamespaceId, Seq};
 
 use crate::namespace::key::{inode, namespace, rows_of, split, table};
 
@@ -25,4 +25,27 @@ pub fn mount_of(key: &[u8]) -> Option<(NamespaceId, InodeId)> {
     let (_, _, rest) = split(key)?;
     let (target, mount) = rest.get(6..)?.split_at_checked(8)?;
     Some((NamespaceId(number(target)?), InodeId(number(mount)?)))
+}
+
+/// Key of a [`TrashedRow`](super::row::TrashedRow).
+pub fn of_trashed(id: NamespaceId) -> Vec<u8> {
+    namespace(id, table::TRASHED, &[])
+}
+
+/// Index key for a shared folder that went to the trash of `holder` with the entry removed at a position.
+pub fn of_trashed_by(holder: NamespaceId, removed: Seq, id: NamespaceId) -> Vec<u8> {
+    namespace(holder, table::TRASHED_BY, &[&removed.0.to_be_bytes(), &id.0.to_be_bytes()])
+}
+
+/// Index key range for the shared folders in a namespace's trash, or in one entry of it.
+pub fn trashed_by(holder: NamespaceId, removed: Option<Seq>) -> (Vec<u8>, Vec<u8>) {
+    let removed = removed.map(|seq| seq.0.to_be_bytes());
+    let start = namespace(holder, table::TRASHED_BY, &[removed.as_ref().map_or(&[], |seq| &seq[..])]);
+    let end = kv::prefix_end(&start);
+    (start, end)
+}
+
+/// The shared folder in such an index key.
+pub fn trashed_of(key: &[u8]) -> Option<NamespaceId> {
+    key.last_chunk().map(|bytes| NamespaceId(u64::from_be_bytes(*bytes)))
 }

@@ -2,7 +2,7 @@
 
 use kv::Read;
 use serde::{Deserialize, Serialize};
-use types::{FeatureLevel, InodeId, NamespaceId, Result};
+use types::{FeatureLevel, InodeId, NamespaceId, Path, Result, Seq};
 
 use super::key::of_root;
 use crate::failure::Halt;
@@ -36,15 +36,34 @@ impl RootRow {
     }
 }
 
+/// A shared folder that is in the trash, itself or with a folder above it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TrashedRow {
+    /// The namespace whose trash it is in.
+    pub holder: NamespaceId,
+    /// The position of the removal there.
+    pub removed: Seq,
+    /// The mount that sharing left in its place.
+    pub mount: InodeId,
+    /// Its last path in the holder.
+    pub path: Path,
+    /// It inherited no access from the holder.
+    pub is_closed: bool,
+    /// Its files are gone for good, and only its own trash is left.
+    pub is_purged: bool,
+}
+
 rows! {
     "roots" = RootRow;
+    "shared folders in the trash" = TrashedRow;
 }
 
 /// The canonical encoding of a row at this feature level; `None` for other tables.
 pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Option<Result<Vec<u8>, Halt>> {
     let canonical = match table_of(key)? {
         table::ROOT => canonical::<RootRow>,
-        table::MOUNT => canonical::<Pointer>,
+        table::TRASHED => canonical::<TrashedRow>,
+        table::MOUNT | table::TRASHED_BY => canonical::<Pointer>,
         _ => return None,
     };
     Some(canonical(value, level))

@@ -11,7 +11,7 @@ use super::*;
 const HOME: &str = "~ann";
 
 /// A home with `/a/b/f` and `/g`.
-fn home() -> Bench {
+pub(super) fn home() -> Bench {
     let mut bench = Bench::new();
     bench.raise();
     let mut row = crate::namespace::read::namespace_row(&bench.kv, NS).unwrap();
@@ -25,17 +25,17 @@ fn home() -> Bench {
     bench
 }
 
-fn share(path: &str) -> Op {
+pub(super) fn share(path: &str) -> Op {
     Op::Share { dir: DirRef::Path(p(path)) }
 }
 
 impl Bench {
     #[track_caller]
-    fn shared(&mut self, path: &str) -> NamespaceId {
+    pub(super) fn shared(&mut self, path: &str) -> NamespaceId {
         self.one(share(path)).unwrap().namespace.unwrap()
     }
 
-    fn within(&mut self, namespace: NamespaceId, op: Op) -> Result<proto::namespace::Done> {
+    pub(super) fn within(&mut self, namespace: NamespaceId, op: Op) -> Result<proto::namespace::Done> {
         self.requests += 1;
         let write = WriteNamespace {
             namespace,
@@ -51,7 +51,7 @@ impl Bench {
         mounts.into_iter().map(|(id, path)| (id, path.to_string())).collect()
     }
 
-    fn above(&self, namespace: NamespaceId) -> Vec<NamespaceId> {
+    pub(super) fn above(&self, namespace: NamespaceId) -> Vec<NamespaceId> {
         namespaces_above(&self.kv, namespace).unwrap()
     }
 }

@@ -69,7 +69,7 @@ impl Tree<'_, '_> {
             }
         };
         self.record(inode, path, change);
-        Ok(self.done(&row, self.row.seq))
+        Ok(Done { version: Some(version), ..self.done(&row, self.row.seq) })
     }
 
     /// A batch that commits twice to a file counts on consecutive version numbers.

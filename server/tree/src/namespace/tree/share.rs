@@ -8,7 +8,7 @@ use types::limits::MOUNT_DEPTH_MAX;
 use types::{Error, InodeId, NamespaceId, Path, Result, Seq};
 
 use super::Tree;
-use crate::failure::{Failure, refuse};
+use crate::failure::{Failure, Halt, refuse};
 use crate::namespace::key;
 use crate::namespace::new::next_namespace;
 use crate::namespace::row::{DirentRow, InodeRow, NamespaceRow, Pointer, VersionContent};
@@ -42,7 +42,7 @@ impl Tree<'_, '_> {
             return self.share_root();
         }
         let (at, row) = self.expect_entry(&path, Expect::Any)?;
-        if let Some(id) = mounted(&row.target).filter(|_| row.kind == Kind::Symlink) {
+        if let Some(id) = row.mount() {
             return Ok(Done { namespace: Some(id), ..self.done(&row, Seq(0)) });
         }
         if sharing::above(self.state, self.namespace)?.len() + 1 >= MOUNT_DEPTH_MAX {
@@ -61,11 +61,16 @@ impl Tree<'_, '_> {
         )?;
         let name = at.name.as_str().to_owned();
         self.put_root_row(row.inode, RootRow { mount: Some(mount.inode), name, ..RootRow::of(id) });
-        if load::<RootRow>(self.state, &of_root(self.row.root))?.is_none() {
-            let own = RootRow::of(self.namespace);
-            self.put_root_row(self.row.root, own);
-        }
+        self.ensure_root_row()?;
         Ok(Done { namespace: Some(id), ..self.done(&row, self.row.seq) })
+    }
+
+    /// Makes this namespace known by its root, so that it can be found from any entry in it.
+    pub(super) fn ensure_root_row(&mut self) -> Result<(), Halt> {
+        if load::<RootRow>(self.state, &of_root(self.row.root))?.is_none() {
+            self.put_root_row(self.row.root, RootRow::of(self.namespace));
+        }
+        Ok(())
     }
 
     /// A whole home cannot be shared: doing so by accident would expose all current and future files.
@@ -106,9 +111,7 @@ impl Tree<'_, '_> {
         }
         self.sums.flush(self.state)?;
         let below = self.unlink(at, row)?;
-        if let (Some(lease), Some(below)) = (&mut self.lease, &below) {
-            lease.split_off += below.contents.totals.bytes;
-        }
+        self.count_elsewhere(below.map_or(0, |below| below.contents.totals.bytes));
         let root = InodeRow { parent: row.inode, name: String::new(), kind: Kind::Dir, below };
         self.state.put(key::of_inode(row.inode), &root);
         let id = next_namespace(self.state, row.inode.slot())?;
@@ -141,6 +144,9 @@ impl Tree<'_, '_> {
         let Some(id) = mounted(target).filter(|_| self.state.at.level >= LEVEL_SHARING) else {
             return Ok(());
         };
+        if id.slot() == self.namespace.slot() {
+            sharing::trashed::must_be_live(self.state, id)?;
+        }
         if !self.is_home() || id == self.namespace {
             return refuse(Error::invalid(format!(
                 "{path} would be a shared folder inside another: it can be mounted only in a home"
@@ -151,7 +157,7 @@ impl Tree<'_, '_> {
 
     /// Indexes a mount by its target.
     pub(super) fn index_mount(&mut self, row: &DirentRow) {
-        let target = mounted(&row.target).filter(|_| row.kind == Kind::Symlink);
+        let target = row.mount();
         if let Some(target) = target.filter(|_| self.state.at.level >= LEVEL_SHARING) {
             self.state.put(of_mount(self.namespace, target, row.inode), &Pointer);
         }

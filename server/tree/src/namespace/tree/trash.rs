@@ -1,13 +1,16 @@
 //! Moves entries to the trash and restores them.
 
+use proto::drive::RESTORED_IN;
 use proto::namespace::{Attributes, Change, Done, Expect, Kind, Place};
-use types::{Error, Nanos, Path, Result, Seq};
+use types::{Error, NamespaceId, Nanos, Path, Result, Seq};
 
 use super::Tree;
 use crate::failure::{Failure, Halt, refuse};
 use crate::namespace::key;
-use crate::namespace::read::not_a_directory;
-use crate::namespace::row::{Below, DirentRow, InodeRow, Pointer, RemovedRow, trash_of};
+use crate::namespace::read::{below, not_a_directory};
+use crate::namespace::row::{DirentRow, InodeRow, Pointer, RemovedRow, trash_of};
+use crate::namespace::sharing::row::TrashedRow;
+use crate::namespace::sharing::trashed;
 use crate::row::{damaged, first_key, load};
 
 impl Tree<'_, '_> {
@@ -17,31 +20,31 @@ impl Tree<'_, '_> {
             return refuse(Error::invalid(format!("{path} is not empty: remove it recursively (-r)")));
         }
         self.sums.flush(self.state)?;
-        let below = self.unlink(&at, &row)?;
-        self.discard(&at, path, &row, below)?;
+        let namespace = self.discard(&at, path, &row)?;
         let entry = row.clone().entry(at.name.as_str());
         self.record(row.inode, path, Change::Removed { dir: at.dir, entry });
         self.last_dir = None;
-        Ok(self.done(&row, self.row.seq))
+        Ok(Done { namespace, ..self.done(&row, self.row.seq) })
     }
 
-    /// Puts a just-unlinked entry into the trash, keyed by the next journal position.
+    /// Moves an entry to the trash, keyed by the next journal position. Returns a shared folder that went with it.
     pub(super) fn discard(
         &mut self,
         at: &Place,
         path: &Path,
         row: &DirentRow,
-        below: Option<Below>,
-    ) -> Result<(), Halt> {
+    ) -> Result<Option<NamespaceId>, Halt> {
+        let shared = self.suspend(path, row)?;
+        let below = self.unlink(at, row)?;
         let (seq, path) = (self.row.seq.next(), path.to_string());
         let name = at.name.as_str().to_owned();
         let inode = InodeRow { parent: trash_of(row.inode), name, kind: row.kind, below };
         self.state.put(key::of_inode(row.inode), &inode);
         self.state.put(key::of_removed_path(self.namespace, &path, seq), &Pointer);
-        let author = self.author.to_owned();
-        let removed = RemovedRow { dir: at.dir, path, dirent: row.clone(), time: self.time, author };
+        let (author, above) = (self.author.to_owned(), self.paths_above()?);
+        let removed = RemovedRow { dir: at.dir, path, dirent: row.clone(), time: self.time, author, above };
         self.state.put(key::of_removed(self.namespace, seq), &removed);
-        Ok(())
+        Ok(shared)
     }
 
     pub(super) fn undelete(&mut self, path: &Path) -> Result<Done, Failure> {
@@ -53,15 +56,21 @@ impl Tree<'_, '_> {
             return refuse(Error::not_found(format!("the trash has no entry removed from {path}")));
         };
         let removed = self
-            .removed(seq)?
+            .removed(self.namespace, seq)?
             .ok_or_else(|| damaged::<RemovedRow>("the path index points to a missing entry"))?;
         self.check_path_limits(&removed.dirent, path)?;
-        self.check_fits(&removed.dirent)?;
-        self.restore_entry(seq, removed, &at, path)
+        self.check_fits((self.namespace, seq), &removed.dirent)?;
+        self.restore_entry((self.namespace, seq), removed, &at, path)
     }
 
-    pub(super) fn restore_removed(&mut self, seq: Seq, target: Option<Path>) -> Result<Done, Failure> {
-        let Some(removed) = self.removed(seq)? else {
+    /// Restores an entry from the trash of `from`.
+    pub(super) fn restore_removed(
+        &mut self,
+        from: NamespaceId,
+        seq: Seq,
+        target: Option<Path>,
+    ) -> Result<Done, Failure> {
+        let Some(removed) = self.removed(from, seq)? else {
             return refuse(Error::not_found(format!(
                 "the trash has no entry removed at position {seq}: list it again"
             )));
@@ -71,7 +80,14 @@ impl Tree<'_, '_> {
             None => self.restore_path(&removed)?,
         };
         self.check_path_limits(&removed.dirent, &path)?;
-        self.check_fits(&removed.dirent)?;
+        self.check_fits((from, seq), &removed.dirent)?;
+        if from != self.namespace {
+            let folders = trashed::held_by(self.state, from, Some(seq))?;
+            let depth = |(_, _, inner): &(_, _, TrashedRow)| {
+                folders.iter().filter(|(_, _, outer)| inner.path.is_within(&outer.path)).count()
+            };
+            self.check_nesting(&removed.dirent, folders.iter().map(depth).max().unwrap_or(0), &path)?;
+        }
         if let Some((parent, _)) = path.split_last() {
             // Check before creating anything.
             self.check_dirs(&parent)?;
@@ -81,7 +97,7 @@ impl Tree<'_, '_> {
             self.mkdir(&parent, true, Attributes::at(Nanos::from(self.time)))?;
         }
         let at = self.place(&path)?;
-        self.restore_entry(seq, removed, &at, &path)
+        self.restore_entry((from, seq), removed, &at, &path)
     }
 
     /// The restore path: in the original parent, wherever it is now, if it still exists.
@@ -95,7 +111,7 @@ impl Tree<'_, '_> {
 
     fn restore_entry(
         &mut self,
-        seq: Seq,
+        (from, seq): (NamespaceId, Seq),
         removed: RemovedRow,
         at: &Place,
         path: &Path,
@@ -103,27 +119,40 @@ impl Tree<'_, '_> {
         self.sums.flush(self.state)?;
         let below = self.inode(removed.dirent.inode)?.below;
         let row = DirentRow { changed: self.time, ..removed.dirent };
-        self.state.delete(key::of_removed(self.namespace, seq));
-        self.state.delete(key::of_removed_path(self.namespace, &removed.path, seq));
+        self.state.delete(key::of_removed(from, seq));
+        self.state.delete(key::of_removed_path(from, &removed.path, seq));
         self.link(at, &row, below);
+        self.resume(from, seq)?;
+        if from != self.namespace {
+            self.adopt(from, path, &row)?;
+        }
+        let removed = if from == self.namespace { seq } else { RESTORED_IN };
         let entry = row.clone().entry(at.name.as_str());
-        self.record(row.inode, path, Change::Returned { dir: at.dir, entry, removed: seq });
+        self.record(row.inode, path, Change::Returned { dir: at.dir, entry, removed });
         self.last_dir = None;
         Ok(self.done(&row, self.row.seq))
     }
 
     /// The trash does not count against the quota, so a restore must fit.
-    fn check_fits(&self, row: &DirentRow) -> Result<(), Failure> {
-        let bytes = match self.inode(row.inode)?.below {
-            Some(below) => below.contents.totals.bytes,
-            None if row.kind == Kind::File => row.size,
-            None => 0,
-        };
+    fn check_fits(&self, (from, seq): (NamespaceId, Seq), row: &DirentRow) -> Result<(), Failure> {
+        let mut bytes = self.bytes_of(row)?;
+        for (_, folder, _) in trashed::held_by(self.state, from, Some(seq))? {
+            bytes += below(self.state, folder.root)?.contents.totals.bytes;
+        }
         self.check_quota(bytes, 0)
     }
 
-    fn removed(&self, seq: Seq) -> Result<Option<RemovedRow>, Halt> {
-        load(self.state, &key::of_removed(self.namespace, seq))
+    /// The size of a file, or of the files below a directory in its own namespace.
+    pub(super) fn bytes_of(&self, row: &DirentRow) -> Result<u64, Halt> {
+        Ok(match self.inode(row.inode)?.below {
+            Some(below) => below.contents.totals.bytes,
+            None if row.kind == Kind::File => row.size,
+            None => 0,
+        })
+    }
+
+    fn removed(&self, from: NamespaceId, seq: Seq) -> Result<Option<RemovedRow>, Halt> {
+        load(self.state, &key::of_removed(from, seq))
     }
 
     fn check_free(&self, at: &Place, path: &Path) -> Result<(), Failure> {

@@ -1,0 +1,72 @@
+//! Requests that span a namespace and the shared folders nested in it. Each of those is authorized on its own.
+
+use access::Privilege;
+use net::Caller;
+use proto::drive::{CheckMove, DiscardedPage, ListDiscarded, ListVolumes, Locate, Located, VolumePage};
+use proto::namespace::{Freshness, View};
+use raft::State;
+use tree::namespace;
+use types::{NamespaceId, Result};
+
+use super::core::Metaserver;
+use super::guests::link_of;
+use super::view::may;
+
+/// Decides which further namespaces a read may reveal.
+type MaySee<'a> = &'a dyn Fn(NamespaceId) -> Result<bool>;
+
+async fn read<T: Send + 'static>(
+    server: &Metaserver,
+    caller: &Caller,
+    view: View,
+    question: impl Fn(&State, MaySee<'_>) -> Result<T> + Send + Sync + 'static,
+) -> Result<T> {
+    let (viewer, now) = (caller.clone(), server.env.clock.agreed());
+    let question =
+        move |state: &State, _| question(state, &|id| may(state, &viewer, id, Privilege::See, now));
+    server.ask_namespace(caller, Privilege::See, view, question).await
+}
+
+pub(super) async fn list_volumes(
+    server: &Metaserver,
+    caller: &Caller,
+    request: ListVolumes,
+) -> Result<VolumePage> {
+    let request = ListVolumes { with_history: request.with_history && link_of(caller).is_none(), ..request };
+    read(server, caller, request.view, move |state, may_see| {
+        namespace::list_volumes(state, &request, may_see)
+    })
+    .await
+}
+
+pub(super) async fn list_discarded(
+    server: &Metaserver,
+    caller: &Caller,
+    request: ListDiscarded,
+) -> Result<DiscardedPage> {
+    read(server, caller, request.view, move |state, may_see| {
+        namespace::list_discarded(state, &request, may_see)
+    })
+    .await
+}
+
+pub(super) async fn locate(server: &Metaserver, caller: &Caller, request: Locate) -> Result<Located> {
+    let Locate { view, inode } = request;
+    read(server, caller, view, move |state, may_see| {
+        namespace::locate_in_drive(state, view.namespace, inode, may_see)
+    })
+    .await
+}
+
+pub(super) async fn check_move(server: &Metaserver, caller: &Caller, request: CheckMove) -> Result<bool> {
+    let CheckMove { source, target } = request;
+    let (mover, now) = (caller.clone(), server.env.clock.agreed());
+    let check = move |state: &State, _| {
+        Ok(source.slot() == target.slot()
+            && may(state, &mover, source, Privilege::Edit, now)?
+            && may(state, &mover, target, Privilege::Edit, now)?
+            && namespace::can_move(state, source, target)?)
+    };
+    let view = View { namespace: source, freshness: Freshness::Linearizable };
+    server.ask_namespace(caller, Privilege::See, view, check).await
+}

@@ -1,0 +1,200 @@
+//! Reads that span a namespace and the shared folders nested in it, from one state.
+
+use std::collections::BTreeSet;
+
+use kv::{Order, Read};
+use proto::drive::{
+    Discarded, DiscardedPage, DriveMount, ListDiscarded, ListVolumes, Located, VolumeHistory, VolumePage,
+    VolumeStats,
+};
+use proto::namespace::Record;
+use types::limits::TRASH_PAGE_COUNT_MAX;
+use types::{Error, InodeId, Millis, NamespaceId, Path, Result, Seq};
+
+use super::key;
+use super::read::{below, client_read, describe_removed, namespace_row, page, tree_row};
+use super::row::{NamespaceRow, RemovedRow, bad_key};
+use super::sharing::key::of_root;
+use super::sharing::nesting::{enclosing, mounts_below, origins, position};
+use super::sharing::row::RootRow;
+use super::sharing::{folder_name, trashed};
+use crate::failure::{Failure, Halt, refuse};
+use crate::limits::VOLUME_PAGE_SIZE_MAX;
+use crate::row::{decode, first_key, load, scan_page};
+
+/// Whether the caller may see a namespace.
+pub type MaySee<'a> = &'a dyn Fn(NamespaceId) -> Result<bool>;
+
+/// Lists the mounts of a drive. Nothing inside a shared folder that the caller may not see is listed.
+pub fn list_volumes(state: &dyn Read, request: &ListVolumes, may_see: MaySee<'_>) -> Result<VolumePage> {
+    let ListVolumes { view, under, with_history, after } = request;
+    let id = view.namespace;
+    let describe = |id, row: &NamespaceRow| client_read(|| Ok(volume(state, id, row, *with_history)?));
+    let row = client_read(|| tree_row(state, id))?;
+    let found =
+        client_read(|| Ok(mounts_below(state, (id, row.root), under, &origins(state, id, row.root)?)?))?;
+    let (mut mounts, mut visible, mut holders) = (Vec::new(), BTreeSet::from([id]), vec![(id, Path::root())]);
+    for mount in found {
+        // A path too long to address from here is still reachable from its own folder.
+        let Some(path) = Path::try_from(mount.names).ok().filter(|_| visible.contains(&mount.holder)) else {
+            continue;
+        };
+        let mut volume = None;
+        if let Some(nested) = mount.nested
+            && may_see(mount.target)?
+        {
+            volume = Some(describe(mount.target, &nested.row)?);
+            visible.insert(mount.target);
+            holders.push((mount.target, path.clone()));
+        }
+        mounts.push(DriveMount { inode: mount.inode, target: mount.target, path, trashed: None, volume });
+    }
+    while let Some((holder, above)) = holders.pop().filter(|_| *with_history) {
+        for (target, row, found) in client_read(|| Ok(trashed::held_by(state, holder, None)?))? {
+            if let Ok(path) = above.concat(&found.path)
+                && may_see(target)?
+            {
+                let (trashed, volume) = (Some((holder, found.removed)), Some(describe(target, &row)?));
+                holders.push((target, path.clone()));
+                mounts.push(DriveMount { inode: found.mount, target, path, trashed, volume });
+            }
+        }
+    }
+    let next = cut_page(&mut mounts, *after);
+    Ok(VolumePage { top: describe(id, &row)?, mounts, next })
+}
+
+/// Keeps the page that follows a cursor, and returns the next cursor.
+fn cut_page(mounts: &mut Vec<DriveMount>, after: Option<InodeId>) -> Option<InodeId> {
+    mounts.retain(|mount| Some(mount.inode) > after);
+    mounts.sort_by_key(|mount| mount.inode);
+    let mut size = 0;
+    let end = mounts.iter().position(|mount| {
+        size += size_of::<DriveMount>() + mount.path.to_string().len();
+        size > VOLUME_PAGE_SIZE_MAX
+    })?;
+    mounts.truncate(end);
+    mounts.last().map(|last| last.inode)
+}
+
+fn volume(
+    state: &dyn Read,
+    id: NamespaceId,
+    row: &NamespaceRow,
+    with_history: bool,
+) -> Result<VolumeStats, Halt> {
+    let mut history = VolumeHistory::default();
+    if with_history {
+        let last: Option<Record> = load(state, &key::of_record(id, row.seq))?;
+        let (start, end) = key::removed_before(id, None);
+        let (changed, has_trash) =
+            (last.map_or(row.created, |last| last.time), first_key(state, &start, &end)?.is_some());
+        history = VolumeHistory { floor: row.floor, head: row.seq, changed, has_trash };
+    }
+    Ok(VolumeStats { root: row.root, contents: below(state, row.root)?.contents, history })
+}
+
+/// A page of a volume's trash.
+pub fn list_discarded(
+    state: &dyn Read,
+    request: &ListDiscarded,
+    may_see: MaySee<'_>,
+) -> Result<DiscardedPage> {
+    let ListDiscarded { view, drive, before, until, limit } = *request;
+    let id = view.namespace;
+    let (rows, more) = client_read(|| {
+        let end = before.unwrap_or(tree_row(state, id)?.seq.next());
+        let end = until.map_or(Ok(end), |time| end_at(state, id, end, time))?;
+        Ok(removed_before(state, id, end, page(limit, TRASH_PAGE_COUNT_MAX))?)
+    })?;
+    let next = rows.last().map(|(seq, _)| *seq).filter(|_| more);
+    let (mut entries, mut visible) = (Vec::new(), BTreeSet::new());
+    for (seq, mut row) in rows {
+        let mut volume_path = None;
+        for (outer, path) in std::mem::take(&mut row.above) {
+            if !visible.contains(&outer) && !may_see(outer)? {
+                break;
+            }
+            visible.insert(outer);
+            volume_path = volume_path.or((outer == drive).then_some(path));
+        }
+        let dir = row.dir;
+        entries.push(Discarded {
+            removed: client_read(|| Ok(describe_removed(state, seq, row)?))?,
+            dir,
+            volume_path,
+        });
+    }
+    Ok(DiscardedPage { entries, next })
+}
+
+/// Up to `limit` trash entries before a position, and whether more follow.
+fn removed_before(
+    state: &dyn Read,
+    id: NamespaceId,
+    end: Seq,
+    limit: usize,
+) -> Result<(Vec<(Seq, RemovedRow)>, bool), Halt> {
+    let (start, end) = key::removed_before(id, Some(end));
+    let mut rows = Vec::new();
+    let more = scan_page(state, (&start, &end, Order::Forward), limit, |key, value| {
+        rows.push((key::removed_of(key).ok_or_else(bad_key::<RemovedRow>)?, decode(value)?));
+        Ok(())
+    })?;
+    Ok((rows, more))
+}
+
+/// The last position up to `end` before which nothing was removed after a time.
+fn end_at(state: &dyn Read, id: NamespaceId, end: Seq, time: Millis) -> Result<Seq, Halt> {
+    let (mut low, mut high) = (0, end.0);
+    while low < high {
+        let middle = low + (high - low).div_ceil(2);
+        match removed_before(state, id, Seq(middle), 1)?.0.pop() {
+            Some((seq, row)) if row.time > time => high = seq.0,
+            _ => low = middle,
+        }
+    }
+    Ok(Seq(high))
+}
+
+/// The namespace that holds an entry now; `None` if it is in the trash, or in one that has never had to do with sharing.
+pub fn holder_of(state: &dyn Read, inode: InodeId) -> Result<Option<NamespaceId>> {
+    client_read(|| {
+        let Some((root, _)) = position(state, inode)? else { return Ok(None) };
+        Ok(load::<RootRow>(state, &of_root(root))?.map(|row| row.namespace))
+    })
+}
+
+/// Finds an entry in a drive, or elsewhere in its slot.
+pub fn locate_in_drive(
+    state: &dyn Read,
+    drive: NamespaceId,
+    inode: InodeId,
+    may_see: MaySee<'_>,
+) -> Result<Located> {
+    let missing = || Error::not_found("it no longer exists, or you have no access to it");
+    let (namespace, root, names) = client_read(|| -> Result<_, Failure> {
+        let top = namespace_row(state, drive)?.root;
+        let found = if inode.slot() == drive.slot() { position(state, inode)? } else { None };
+        let Some((root, names)) = found else { return refuse(missing()) };
+        let other = load::<RootRow>(state, &of_root(root))?.map(|row| row.namespace);
+        let namespace = if root == top { Some(drive) } else { other };
+        Ok((namespace.ok_or_else(|| Failure::Refused(missing()))?, root, names))
+    })?;
+    if !may_see(namespace)? {
+        return Err(missing());
+    }
+    let mut above = (namespace == drive).then(Vec::new);
+    for (outer, names) in client_read(|| Ok(enclosing(state, root)?))? {
+        if above.is_some() || !may_see(outer)? {
+            break;
+        }
+        above = (outer == drive).then_some(names);
+    }
+    let name = match names.last() {
+        Some(name) => name.to_string(),
+        None => folder_name(state, namespace)?.unwrap_or_default(),
+    };
+    let path = above.and_then(|above| Path::try_from([above, names].concat()).ok());
+    Ok(Located { namespace, path, name })
+}
