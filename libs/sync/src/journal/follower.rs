@@ -76,6 +76,8 @@ pub(super) struct Follower {
     pub needs_open: bool,
     pub unlisted: BTreeSet<ItemId>,
     pub listing: BTreeMap<ItemId, DirListing>,
+    /// The directories among those whose known subdirectories need no listing.
+    pub shallow: BTreeSet<ItemId>,
     /// The newest known position.
     pub head: Seq,
     /// The refreshes that were requested, and the latest that was answered.
@@ -95,6 +97,7 @@ impl Follower {
             position,
             unlisted: BTreeSet::new(),
             listing: BTreeMap::new(),
+            shallow: BTreeSet::new(),
             refreshes: (1, 0),
             outstanding: BTreeMap::new(),
             error: None,
@@ -119,8 +122,17 @@ impl Follower {
     /// Schedules a directory to be listed before any further record is applied.
     pub(super) fn list(&mut self, dir: ItemId) {
         self.unlisted.insert(dir);
+        self.shallow.remove(&dir);
         self.position.is_listed = false;
         self.refresh();
+    }
+
+    /// Schedules a directory to be listed again, because another follower disagrees about one of its entries.
+    pub(super) fn recheck(&mut self, dir: ItemId) {
+        let is_due = self.unlisted.contains(&dir) || self.listing.contains_key(&dir);
+        let is_shallow = !is_due || self.shallow.contains(&dir);
+        self.list(dir);
+        self.shallow.extend(is_shallow.then_some(dir));
     }
 
     /// Starts over with a full listing.

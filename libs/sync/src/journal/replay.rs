@@ -53,10 +53,13 @@ impl Replay<'_> {
         if dir != self.top && !self.owns(dir)? {
             return Ok(());
         }
+        let is_shallow = self.follower().shallow.contains(&dir);
         for entry in &page.entries {
+            let is_current = is_shallow && self.own_item(entry.inode)?.is_some();
+            self.recheck_other_holder(entry.inode)?;
             let Some(id) = self.put(dir, entry)? else { continue };
             listing.seen.insert(id);
-            if entry.is_dir() {
+            if entry.is_dir() && !is_current {
                 self.follower().list(id);
             }
         }
@@ -175,11 +178,28 @@ impl Replay<'_> {
         let was_there =
             known.map_or(Ok(false), |id| Ok::<_, Error>(self.store.item(id)?.remote.is_some()))?;
         if was_there && self.own_item(entry.inode)?.is_none() {
-            return Ok(()); // It has been shared since, and that namespace's follower knows better.
+            // Another follower has it, and either journal may be the older news. A listing decides.
+            self.follower().recheck(dir);
+            return Ok(());
         }
         if let Some(id) = self.put(dir, entry)?.filter(|_| entry.is_dir() && may_have_contents && !was_there)
         {
             self.follower().list(id);
+        }
+        Ok(())
+    }
+
+    /// Before a listing takes an entry from another follower, which may have seen it arrive since, makes that one look
+    /// again.
+    fn recheck_other_holder(&mut self, inode: InodeId) -> Result<()> {
+        if self.followers.len() > 1
+            && let Some(id) = self.store.with_remote_inode(inode)?
+            && let Some(dir) = self.store.item(id)?.remote.as_ref().map(|node| node.at.parent)
+        {
+            let holder = self.store.enclosing_mount(dir)?;
+            if let Some(follower) = self.followers.get_mut(&holder).filter(|_| holder != self.top) {
+                follower.recheck(dir);
+            }
         }
         Ok(())
     }
