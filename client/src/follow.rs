@@ -36,7 +36,8 @@ impl Namespace {
         Ok((namespace, parent.join(name.clone())?))
     }
 
-    async fn first_mount(&self, path: &Path) -> Result<Option<(NamespaceId, Path)>> {
+    /// The first mount on a path, and the rest of the path.
+    pub(crate) async fn first_mount(&self, path: &Path) -> Result<Option<(NamespaceId, Path)>> {
         if path.is_root() {
             return Ok(None);
         }

@@ -205,3 +205,12 @@ pub const VERIFY_READ_COUNT_MAX: usize = 16;
 pub const VERIFY_ROUND_COUNT: usize = 2;
 /// Number of chunks that a verification remembers, so as not to read them again: about 15 MB.
 pub const VERIFY_MEMORY_COUNT_MAX: usize = 1 << 18;
+
+/// Number of directories or volumes that a drive reads at once.
+pub const DRIVE_READ_COUNT_MAX: usize = 32;
+/// Number of files that are copied at once.
+pub const COPY_FILE_COUNT_MAX: usize = 16;
+/// How long before an emptied folder its entries may have been deleted, and still be one row with it in the trash.
+pub const TRASH_TREE_MS_MAX: u64 = 3_600_000;
+/// The longest pause within such a deletion. What the same person deleted before it was a decision of its own.
+pub const TRASH_TREE_PAUSE_MS_MAX: u64 = 120_000;

@@ -1,12 +1,13 @@
 //! Lists a whole tree into memory, for display.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use futures::stream::{self, StreamExt, TryStreamExt};
 use proto::namespace::{Entry, Kind};
-use types::{ErrorKind, Name, NamespaceId, Path, Result};
+use types::{ErrorKind, Name, Path, Result};
 
-use crate::mounts::mount_of;
+use crate::drive::Drive;
 use crate::namespace::Namespace;
 
 /// Number of directories listed concurrently.
@@ -49,28 +50,14 @@ pub async fn list_tree(namespace: &Namespace, top: &Path) -> Result<BTreeMap<Pat
 /// Lists a tree including its shared folders. One that the caller can no longer access appears as a bare
 /// mount.
 pub async fn list_whole_tree(namespace: &Namespace, top: &Path) -> Result<BTreeMap<Path, Entry>> {
-    let mut found = list_tree(namespace, top).await?;
-    // Track the namespaces leading to each path, to detect cycles.
-    let mut waiting: Vec<(Path, Vec<NamespaceId>)> = Vec::new();
-    let mounts = |found: &BTreeMap<Path, Entry>, above: &[NamespaceId]| -> Vec<(Path, Vec<NamespaceId>)> {
-        let all = found.iter().filter_map(|(path, entry)| Some((path, mount_of(entry)?)));
-        let others = all.filter(|(_, id)| !above.contains(id));
-        others.map(|(path, id)| (path.clone(), above.iter().copied().chain([id]).collect())).collect()
-    };
-    waiting.extend(mounts(&found, &[namespace.id()]));
-    while let Some((mount_path, above)) = waiting.pop() {
-        let behind = namespace.for_namespace(*above.last().expect("a mount has at least one namespace"));
-        let listed = match list_tree(&behind, &Path::root()).await {
-            Err(e) if matches!(e.kind(), ErrorKind::Denied | ErrorKind::NotFound) => continue,
-            listed => listed?,
-        };
-        let mut below = BTreeMap::new();
-        for (path, entry) in listed.into_iter().filter(|(path, _)| !path.is_root()) {
-            let names: Vec<Name> = mount_path.names().iter().chain(path.names()).cloned().collect();
-            below.insert(Path::try_from(names)?, entry);
-        }
-        waiting.extend(mounts(&below, &above));
-        found.extend(below);
-    }
-    Ok(found)
+    let namespace = Arc::new(namespace.for_namespace(namespace.id()));
+    let drive = Drive::of(namespace);
+    let Some(top) = drive.stat(top).await? else { return Ok(BTreeMap::new()) };
+    Ok(drive
+        .walk(top)
+        .collect()
+        .await?
+        .into_iter()
+        .map(|entry| (entry.path.clone(), entry.stored().clone()))
+        .collect())
 }

@@ -1,6 +1,6 @@
 //! Moves a file or folder between namespaces without moving data.
 //!
-//! Owns: the order of steps: copy to a temporary name beside the target, rename atomically, then remove the
+//! Owns: the order of steps where one command cannot do it: copy to a temporary name beside the target, rename atomically, then remove the
 //! source. After an interruption at any point, at least one location holds a complete copy.
 //! Knows nothing of: the caller's identity.
 
@@ -8,25 +8,57 @@ use std::collections::BTreeMap;
 
 use env::mutant::Mutant;
 use futures::stream::{self, StreamExt, TryStreamExt};
+use proto::drive::{CheckMove, Leaving};
 use proto::namespace::{Done, Entry, Expect, Kind, Mode, Op};
 use types::limits::BATCH_OP_COUNT_MAX;
-use types::{Error, ErrorKind, Name, Path, Result};
+use types::{Error, ErrorKind, Name, Path, Result, VersionId};
 
 use crate::blocks::Blocks;
+use crate::limits::COPY_FILE_COUNT_MAX;
 use crate::listing::list_tree;
 use crate::mounts::mount_of;
 use crate::namespace::Namespace;
 
-/// Number of files copied concurrently.
-const FILES_IN_FLIGHT: usize = 16;
 /// Name prefix of an incomplete copy.
 const MOVING: &str = ".moving-";
 
 impl Namespace {
-    /// Moves an entry from `source` to `target`, provided that the target matches `replace`. The original
-    /// goes to the trash of `source`. A concurrent change returns `Conflict` and leaves the original in
-    /// place; if it came at the last step, the copy remains too.
+    /// Moves an entry from `source` to `target`, provided that the target matches `replace`. Files keep their versions
+    /// and pins.
+    ///
+    /// Between namespaces of different owners or slots, the entry is copied and the original goes to the trash of
+    /// `source`. A concurrent change then returns `Conflict` and leaves the original in place; if it came at the last
+    /// step, the copy remains too.
     pub async fn move_from(
+        &self,
+        blocks: &Blocks,
+        (source, path): (&Self, &Path),
+        (target, replace): (&Path, Expect),
+    ) -> Result<Done> {
+        if !self.can_take_from(source).await? {
+            return self.move_by_copy(blocks, (source, path), (target, replace)).await;
+        }
+        let (leaving, target) = (Leaving::Entry(path.clone(), Expect::Any), target.clone());
+        let done =
+            self.apply_one(Op::MoveFrom { from: source.id(), source: leaving, target, replace }).await?;
+        source.catch_up().await;
+        Ok(done)
+    }
+
+    /// Whether entries can move here from `source` in one command.
+    pub(crate) async fn can_take_from(&self, source: &Self) -> Result<bool> {
+        let (source, target) = (source.id(), self.id());
+        if source.slot() != target.slot() {
+            return Ok(false);
+        }
+        match self.cluster().ask(source.slot(), &CheckMove { source, target }).await {
+            // An older cluster does not know the request.
+            Err(e) if !e.is_transient() => Ok(false),
+            answer => answer,
+        }
+    }
+
+    pub(crate) async fn move_by_copy(
         &self,
         blocks: &Blocks,
         (source, path): (&Self, &Path),
@@ -38,11 +70,14 @@ impl Namespace {
         let top = &before.entry;
         if let Some((shared, _)) = moved.iter().find(|(_, entry)| mount_of(entry).is_some()) {
             return Err(Error::invalid(format!(
-                "{shared} is a shared folder and cannot be moved there: move the other entries separately"
+                "{shared} is a shared folder, and its members could not follow it there: copy it instead"
             )));
         }
         let remove_original = || self.remove_original((source, path), top, (target, replace));
-        if top.kind != Kind::Dir && replace == Expect::Absent {
+        if top.kind != Kind::Dir
+            && replace == Expect::Absent
+            && !self.takes_history(source, path, top).await?
+        {
             let from = (source, path, Some(top.version));
             let done = self.copy_from(blocks, from, (target, replace)).await?;
             return remove_original().await.map(|()| done);
@@ -142,19 +177,58 @@ impl Namespace {
                     let attributes = entry.attributes.clone();
                     dirs.push(Op::Mkdir { path: destination(path)?, parents: false, attributes });
                 }
-                Kind::File | Kind::Symlink => files.push((path.clone(), entry.version, destination(path)?)),
+                Kind::File | Kind::Symlink => files.push((path.clone(), entry.clone(), destination(path)?)),
             }
         }
         // Parents sort before their children.
         for batch in dirs.chunks(BATCH_OP_COUNT_MAX) {
             self.apply_all(Mode::PerItem, batch.to_vec()).await?.into_iter().collect::<Result<Vec<_>>>()?;
         }
-        let copies = stream::iter(files).map(|(path, version, destination)| async move {
-            self.copy_from(blocks, (source, &path, Some(version)), (&destination, Expect::Absent))
-                .await
-                .map(drop)
+        let copies = stream::iter(files).map(|(path, entry, destination)| async move {
+            self.copy_versions(blocks, (source, &path, &entry), &destination).await
         });
-        copies.buffer_unordered(FILES_IN_FLIGHT).try_collect().await
+        copies.buffer_unordered(COPY_FILE_COUNT_MAX).try_collect().await
+    }
+
+    /// Whether a file has old versions or pins to bring along. A caller who may only add files brings none.
+    async fn takes_history(&self, source: &Self, path: &Path, file: &Entry) -> Result<bool> {
+        let has_history = file.version > VersionId(1) || !or_none(source.list_pins(path).await)?.is_empty();
+        Ok(has_history && or_none(self.stat(&Path::root()).await)?.is_some())
+    }
+
+    /// Copies a file's versions up to the one in `file`, oldest first, and pins them if the caller may.
+    async fn copy_versions(
+        &self,
+        blocks: &Blocks,
+        (source, path, file): (&Self, &Path, &Entry),
+        target: &Path,
+    ) -> Result<()> {
+        let mut versions = vec![file.version];
+        while let Some(before) = versions.last().copied().filter(|oldest| *oldest > VersionId(1)) {
+            let older = or_none(source.list_versions(path, Some(before)).await.map(|page| page.versions))?;
+            if older.is_empty() {
+                break;
+            }
+            versions.extend(older.into_iter().map(|version| version.id));
+        }
+        let (pins, mut expect) = (or_none(source.list_pins(path).await)?, Expect::Absent);
+        for version in versions.into_iter().rev() {
+            let done = match self.copy_from(blocks, (source, path, Some(version)), (target, expect)).await {
+                // Retention has just removed it.
+                Err(e) if e.kind() == ErrorKind::NotFound && version != file.version => continue,
+                done => done?,
+            };
+            expect = Expect::Inode(done.inode);
+            if let Some(pin) = pins.iter().find(|pin| pin.version == version) {
+                let op = Op::PinVersion {
+                    path: target.clone(),
+                    version: done.version,
+                    pin: Some(pin.name.clone()),
+                };
+                or_none(self.apply_one(op).await.map(drop))?;
+            }
+        }
+        Ok(())
     }
 
     async fn apply_one(&self, op: Op) -> Result<Done> {
@@ -168,4 +242,9 @@ fn expect(entry: &Entry) -> Expect {
         Kind::Dir => Expect::Inode(entry.inode),
         Kind::File | Kind::Symlink => Expect::Version(entry.inode, entry.version),
     }
+}
+
+/// Treats what the caller may not see or do as nothing.
+fn or_none<T: Default>(result: Result<T>) -> Result<T> {
+    result.or_else(|e| if e.kind() == ErrorKind::Denied { Ok(T::default()) } else { Err(e) })
 }

@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use proto::Call;
+use proto::drive::KNOWS_ARRIVALS;
 use proto::files::{FileRef, ListFileVersions, OpenFile, StatFile};
 use proto::namespace::{
     DirRef, Done, Entry, FetchNamespace, Found, Freshness, InspectVersion, JournalPage, ListDir, ListRemoved,
@@ -15,8 +16,8 @@ use proto::retention::{ListPins, VersionPin};
 use proto::usage::{ListManifests, ManifestPage, ManifestPlace, Top};
 use tokio::sync::OnceCell;
 use types::limits::{
-    BATCH_OP_COUNT_MAX, HISTORY_PAGE_COUNT_MAX, JOURNAL_PAGE_COUNT_MAX, LEADER_ATTEMPT_TIMEOUT,
-    LEADER_WAIT_TIMEOUT, LIST_PAGE_COUNT_MAX, MIB, TRASH_PAGE_COUNT_MAX,
+    BATCH_OP_COUNT_MAX, HISTORY_PAGE_COUNT_MAX, LEADER_ATTEMPT_TIMEOUT, LEADER_WAIT_TIMEOUT,
+    LIST_PAGE_COUNT_MAX, MIB, TRASH_PAGE_COUNT_MAX,
 };
 use types::{Error, ErrorKind, NamespaceId, NamespaceName, Path, RequestId, Result, Scope, Seq, VersionId};
 
@@ -80,7 +81,7 @@ impl Namespace {
         Self { stale: self.stale.clone(), ..Self::of(self.cluster.clone(), id) }
     }
 
-    pub(crate) fn cluster(&self) -> &Cluster {
+    pub(crate) fn cluster(&self) -> &Arc<Cluster> {
         &self.cluster
     }
 
@@ -276,8 +277,7 @@ impl Namespace {
     /// The changes after a position; waits up to `wait` for the first.
     pub async fn pull_journal(&self, after: Seq, wait: Duration) -> Result<JournalPage> {
         let wait_ms = u32::try_from(wait.as_millis()).unwrap_or(u32::MAX);
-        let limit = JOURNAL_PAGE_COUNT_MAX as u32;
-        let question = PullJournal { namespace: self.id, after, limit, wait_ms };
+        let question = PullJournal { namespace: self.id, after, limit: KNOWS_ARRIVALS, wait_ms };
         let attempt = wait + LEADER_ATTEMPT_TIMEOUT;
         let deadline = self.cluster.deadline() + wait;
         let page = self.cluster.ask_until(self.id.slot(), &question, attempt, deadline).await?;
@@ -372,6 +372,11 @@ impl Namespace {
             }
             (answer, _) => answer,
         }
+    }
+
+    /// Makes later reads reflect a change that went through another handle, if the leader can be asked.
+    pub(crate) async fn catch_up(&self) {
+        let _ = self.fetch_namespace().await;
     }
 
     /// Makes later reads reflect at least this position.

@@ -1,77 +1,95 @@
-//! Point-in-time views of a namespace: lists folders as they were and restores their contents.
+//! Point-in-time views of a drive: lists folders as they were and restores their contents.
 //!
 //! Owns: keeping the request count low. A listing is the current tree with the journal undone. A restore uses
 //! old versions and the trash, so no data moves.
 
 mod journal;
+mod one_tree;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
 use futures::{StreamExt, TryStreamExt, stream};
 use proto::files::FileRef;
-use proto::namespace::{Attributes, DirRef, Entry, Expect, Listing, Op, OrderBy, PageToken};
+use proto::namespace::{Attributes, DirRef, Entry, Expect, Op, OrderBy, Record};
 use proto::usage::{ManifestPlace, Top};
 use types::limits::LIST_PAGE_COUNT_MAX;
-use types::{Error, InodeId, Millis, Name, Path, Result, Seq, VersionId};
+use types::{Error, InodeId, Millis, Name, NamespaceId, Path, Result, Seq, VersionId};
 
-use crate::limits::{PAST_ENTRY_COUNT_MAX, PAST_LOOKUP_COUNT_MAX, PAST_RECORD_COUNT_MAX};
+use crate::drive::{Drive, DriveVolume, Event, Volumes, join_moves};
+use crate::limits::{
+    DRIVE_READ_COUNT_MAX, PAST_ENTRY_COUNT_MAX, PAST_LOOKUP_COUNT_MAX, PAST_RECORD_COUNT_MAX,
+};
 use crate::namespace::Namespace;
-use journal::{EntryLocation, PastEntry, RecentChanges};
+use journal::{Above, EntryLocation, PastEntry, RecentChanges};
 
-/// A point-in-time view of a namespace.
+/// A point-in-time view of a drive.
 #[derive(Debug)]
 pub struct Past {
-    namespace: Arc<Namespace>,
-    root: InodeId,
+    drive: Drive,
+    volumes: Volumes,
+    /// The last record that was read in each volume.
+    cursors: BTreeMap<NamespaceId, Seq>,
+    /// The records since that time as one journal, in which a mount is its directory and positions are the drive's ids.
     since: RecentChanges,
     /// Position of the last change included.
     seq: Seq,
 }
 
 impl Past {
-    /// Opens the view at a given time. `NotFound` if the journal no longer reaches back that far; `Invalid`
-    /// if too much has changed since.
+    /// Opens the view of a namespace and its nested shared folders at a given time. `NotFound` if a journal no longer
+    /// reaches back that far; `Invalid` if too much has changed since.
     pub async fn open(namespace: Arc<Namespace>, time: Millis) -> Result<Self> {
-        let stats = namespace.fetch_namespace().await?;
-        let seq = last_until(&namespace, time, (stats.floor, stats.seq)).await?;
-        if stats.seq.0 - seq.0 > PAST_RECORD_COUNT_MAX {
-            return Err(Error::invalid(format!(
-                "more than {PAST_RECORD_COUNT_MAX} changes were made since then: choose a later time"
-            )));
-        }
-        let mut past = Self { namespace, root: stats.root, since: RecentChanges::default(), seq };
-        past.catch_up(stats.seq).await?;
-        Ok(past)
+        Ok(Drive::of(namespace).past(&Path::root(), time).await?.0)
     }
 
-    /// Position of the last change included.
+    /// Position of the last change included, in the journal at the drive's top.
     pub fn seq(&self) -> Seq {
         self.seq
     }
 
-    /// Reads the journal up to a position.
-    async fn catch_up(&mut self, seq: Seq) -> Result<()> {
-        while self.since.last().unwrap_or(self.seq) < seq {
-            let after = self.since.last().unwrap_or(self.seq);
-            let page = self.namespace.pull_journal(after, Duration::ZERO).await?;
-            if page.records.is_empty() || self.since.len() as u64 > 2 * PAST_RECORD_COUNT_MAX {
-                return Err(Error::unavailable("the journal cannot be read to its end: try again"));
+    /// Reads the journals up to the volumes' heads.
+    async fn catch_up(&mut self) -> Result<()> {
+        let mut events = Vec::new();
+        for volume in self.volumes.iter() {
+            let (cursor, namespace) =
+                (self.cursors.entry(volume.id).or_default(), self.drive.handle(volume.id));
+            while *cursor < volume.history.head {
+                let page = namespace.pull_journal(*cursor, Duration::ZERO).await?;
+                let records = Vec::from_iter(
+                    page.records.into_iter().filter(|record| record.seq <= volume.history.head),
+                );
+                let is_bounded = (self.since.len() + events.len()) as u64 <= 2 * PAST_RECORD_COUNT_MAX;
+                let last = records.last().filter(|_| is_bounded);
+                *cursor = last
+                    .ok_or_else(|| Error::unavailable("the journal cannot be read to its end: try again"))?
+                    .seq;
+                events.extend(records.into_iter().map(|record| Event { volume: volume.id, record }));
             }
-            self.since.add(page.records)?;
         }
-        Ok(())
+        let records =
+            join_moves(one_tree::in_order(events)).into_iter().filter_map(|Event { volume, record }| {
+                let seq = Seq(self.drive.id_of(volume, record.seq));
+                one_tree::without_mounts(Record { seq, ..record }, volume, &self.volumes)
+            });
+        self.since.add(records.collect())
     }
 
     /// Lists a folder as it was, by name; `NotFound` if it did not exist.
     pub async fn list(&mut self, path: &Path) -> Result<Vec<Entry>> {
         let dir = self.find_dir(path).await?;
-        self.list_dir(dir).await
+        let entries = self.list_dir(dir).await?;
+        Ok(entries.into_iter().map(|entry| one_tree::as_stored(entry, &self.volumes)).collect())
+    }
+
+    fn root(&self) -> InodeId {
+        self.volumes.top().root
     }
 
     async fn find_dir(&mut self, path: &Path) -> Result<InodeId> {
-        let mut dir = self.root;
+        let mut dir = self.root();
         for name in path.names() {
             let entries = self.past_entries(dir).await?;
             let found = entries.into_iter().find_map(|(known, previous)| match previous {
@@ -102,10 +120,18 @@ impl Past {
         })
     }
 
-    async fn past_entries(&mut self, dir: InodeId) -> Result<std::collections::BTreeMap<String, PastEntry>> {
+    async fn past_entries(&mut self, dir: InodeId) -> Result<BTreeMap<String, PastEntry>> {
         let (mut now, mut after, mut seq) = (Vec::new(), None, Seq(0));
+        let (volume, removed) = self.holder(dir).await?;
         loop {
-            let page = self.list_now(dir, after).await?;
+            let page = match &removed {
+                Some((removed, path)) => volume.list_removed(*removed, path, after).await?,
+                None => {
+                    volume
+                        .list(DirRef::Inode(dir), (OrderBy::Name, false), after, LIST_PAGE_COUNT_MAX as u32)
+                        .await?
+                }
+            };
             seq = seq.max(page.seq);
             now.extend(page.entries);
             after = page.next;
@@ -113,7 +139,12 @@ impl Past {
                 break;
             }
         }
-        self.catch_up(seq).await?;
+        if self.cursors.get(&volume.id()).is_none_or(|cursor| *cursor < seq) {
+            self.drive.top().catch_up().await;
+            self.volumes = self.drive.volumes().await?;
+            self.catch_up().await?;
+        }
+        let now = now.into_iter().map(|entry| one_tree::as_seen(entry, &self.volumes)).collect();
         let previous = self.since.undo(dir, now);
         for (name, previous) in &previous {
             if let PastEntry::Known(entry) | PastEntry::Older(entry, _) = previous {
@@ -123,27 +154,40 @@ impl Past {
         Ok(previous)
     }
 
-    async fn list_now(&self, dir: InodeId, after: Option<PageToken>) -> Result<Listing> {
-        match self.since.find(self.root, dir) {
-            EntryLocation::Trash(removed, path) => self.namespace.list_removed(removed, &path, after).await,
-            EntryLocation::Tree(_) => {
-                let order = (OrderBy::Name, false);
-                self.namespace.list(DirRef::Inode(dir), order, after, LIST_PAGE_COUNT_MAX as u32).await
+    /// The volume that holds an entry now. If it is in the trash there, also its removal and its path below that.
+    async fn holder(&self, inode: InodeId) -> Result<(Arc<Namespace>, Option<(Seq, Path)>)> {
+        let by_root = |root| self.volumes.iter().find(|volume| volume.root == root).map(|volume| volume.id);
+        let id = match self.since.top_of(inode, |dir| by_root(dir).is_some()) {
+            Above::Trash(id, path) => {
+                let (volume, seq) = self.position(id)?;
+                return Ok((volume, Some((seq, path))));
             }
-        }
+            Above::Root(root, _) => by_root(root),
+            Above::Unknown if self.volumes.is_plain() => None,
+            Above::Unknown => self.drive.locate(inode).await?.map(|found| found.namespace),
+        };
+        Ok((self.drive.handle(id.unwrap_or(self.volumes.top().id)), None))
+    }
+
+    /// The volume and position of a record in `since`.
+    fn position(&self, id: Seq) -> Result<(Arc<Namespace>, Seq)> {
+        let found = self.volumes.named_by(id.0, self.volumes.top().id).next();
+        let (volume, seq) = found.ok_or_else(|| Error::not_found("its shared folder no longer exists"))?;
+        Ok((self.drive.handle(volume.id), seq))
     }
 
     /// A file's entry as of an older version.
     async fn older(&self, entry: Entry, version: VersionId) -> Result<Entry> {
         let before = Some(VersionId(version.0 + 1));
         let older = Entry { version, ..entry };
-        if let EntryLocation::Trash(removed, path) = self.since.find(self.root, older.inode) {
+        let (volume, removed) = self.holder(older.inode).await?;
+        if let Some((removed, path)) = removed {
             let from = ManifestPlace { path, before };
-            let page = self.namespace.list_manifests(&Top::Removed(removed), Some(&from)).await?;
+            let page = volume.list_manifests(&Top::Removed(removed), Some(&from)).await?;
             let size = page.versions.first().filter(|found| found.version == version);
             return Ok(Entry { size: size.map_or(older.size, |found| found.manifest.size), ..older });
         }
-        let page = self.namespace.list_file_versions(&FileRef::Inode(older.inode), before).await?;
+        let page = volume.list_file_versions(&FileRef::Inode(older.inode), before).await?;
         // If retention has removed that version, fall back to the newest.
         Ok(match page.versions.into_iter().next().filter(|found| found.id == version) {
             Some(found) => Entry {
@@ -158,9 +202,10 @@ impl Past {
     }
 
     /// The entry that a change moved to the trash.
-    async fn removed_at(&self, seq: Seq) -> Result<Option<Entry>> {
-        let page = self.namespace.list_trash_at(seq).await?;
-        Ok(page.removed.into_iter().find(|removed| removed.seq == seq).map(|removed| removed.entry))
+    async fn removed_at(&self, id: Seq) -> Result<Option<Entry>> {
+        let (volume, seq) = self.position(id)?;
+        let found = volume.list_trash_at(seq).await?.removed.into_iter().find(|removed| removed.seq == seq);
+        Ok(found.map(|removed| one_tree::as_seen(removed.entry, &self.volumes)))
     }
 
     /// Recursively restores the named entries of a folder to their past content. Newer entries are kept,
@@ -192,11 +237,10 @@ impl Past {
             *left = left.checked_sub(1).ok_or_else(|| {
                 Error::invalid(format!("more than {PAST_ENTRY_COUNT_MAX} entries: restore fewer at once"))
             })?;
-            match self.since.find(self.root, entry.inode) {
+            match self.since.find(self.root(), entry.inode) {
                 EntryLocation::Trash(removed, path) if path.is_root() => {
                     self.clear_target(&target, &entry).await?;
-                    let target = Some(target.clone());
-                    self.apply(Op::RestoreRemoved { removed, target }).await?;
+                    self.drive.restore(removed.0, Some(target.clone())).await?;
                     self.since.bring_back(dir, &entry.name, entry.inode);
                 }
                 EntryLocation::Trash(..) => {
@@ -222,8 +266,8 @@ impl Past {
                 }
                 return Ok(());
             }
-            let now = self.namespace.stat(&target).await?;
-            if now.is_some_and(|now| now.version == entry.version) {
+            let now = self.drive.stat(&target).await?;
+            if now.is_some_and(|now| now.stored().version == entry.version) {
                 return Ok(());
             }
             self.apply(Op::RestoreVersion { path: target, expect: Expect::Any, version: entry.version }).await
@@ -232,9 +276,9 @@ impl Past {
 
     /// Moves any file that now has the name to the trash.
     async fn clear_target(&self, target: &Path, entry: &Entry) -> Result<()> {
-        match self.namespace.stat(target).await? {
+        match self.drive.stat(target).await? {
             None => Ok(()),
-            Some(now) if now.is_dir() || entry.is_dir() => {
+            Some(now) if now.stored().is_folder() || entry.is_dir() => {
                 Err(Error::exists(format!("another entry is now at {target}: move it away first")))
             }
             Some(_) => {
@@ -250,12 +294,51 @@ impl Past {
     }
 
     async fn apply(&self, op: Op) -> Result<()> {
-        self.namespace.apply(op, size_of::<Op>()).await.map(drop)
+        self.drive.apply(op).await.map(drop)
     }
 }
 
-/// Finds the last retained journal record at or before a time.
-async fn last_until(namespace: &Namespace, time: Millis, (floor, head): (Seq, Seq)) -> Result<Seq> {
+impl Drive {
+    /// The drive that a path belongs to as it was at a time, and the path there.
+    pub async fn past(&self, path: &Path, time: Millis) -> Result<(Past, Path)> {
+        let (drive, volumes, path) = self.owner_of(path).await?;
+        let starts = stream::iter(volumes.iter().cloned().collect::<Vec<_>>()).map(
+            |DriveVolume { id, history, .. }| {
+                let namespace = drive.handle(id);
+                async move {
+                    if history.changed <= time {
+                        return Ok((id, history.head));
+                    }
+                    match last_until(&namespace, time, (history.floor, history.head)).await? {
+                        seq if seq == history.floor && seq > Seq(0) => Err(Error::not_found(
+                            "history does not reach back to that time: choose a later one",
+                        )),
+                        seq => Ok((id, seq)),
+                    }
+                }
+            },
+        );
+        let cursors: BTreeMap<NamespaceId, Seq> = starts.buffered(DRIVE_READ_COUNT_MAX).try_collect().await?;
+        if volumes.iter().map(|volume| volume.history.head.0 - cursors[&volume.id].0).sum::<u64>()
+            > PAST_RECORD_COUNT_MAX
+        {
+            return Err(Error::invalid(format!(
+                "more than {PAST_RECORD_COUNT_MAX} changes were made since then: choose a later time"
+            )));
+        }
+        let seq = cursors[&volumes.top().id];
+        let mut past = Past { drive, volumes, cursors, since: RecentChanges::default(), seq };
+        past.catch_up().await?;
+        Ok((past, path))
+    }
+}
+
+/// Finds the last retained journal record at or before a time, or else the floor.
+pub(crate) async fn last_until(
+    namespace: &Namespace,
+    time: Millis,
+    (floor, head): (Seq, Seq),
+) -> Result<Seq> {
     let (mut low, mut high) = (floor, head);
     // Invariant: records up to `low` are at or before that time, and records after `high` are later.
     while low < high {
@@ -265,9 +348,6 @@ async fn last_until(namespace: &Namespace, time: Millis, (floor, head): (Seq, Se
             Some(_) => high = Seq(middle.0 - 1),
             None => low = middle,
         }
-    }
-    if low == floor && floor > Seq(0) {
-        return Err(Error::not_found("history does not reach back to that time: choose a later one"));
     }
     Ok(low)
 }

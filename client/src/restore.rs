@@ -3,56 +3,46 @@
 //! Owns: restoring a file that was removed with an ancestor while leaving the rest in the trash.
 //! Knows nothing of: trash retention.
 
-use proto::namespace::{Attributes, Done, Expect, Mode, Op, Removed};
+use std::sync::Arc;
+
+use proto::namespace::{Attributes, Done, Entry, Expect, Op};
 use types::{Error, ErrorKind, Name, Nanos, Path, Result, Seq};
 
+use crate::drive::Drive;
 use crate::namespace::Namespace;
 
 impl Namespace {
     /// Restores the entry last removed from a path, directly or with an ancestor. `NotFound` if it is not in
     /// the trash; `Exists` if the path is taken.
     pub async fn bring_back(&self, path: &Path) -> Result<Done> {
-        let undelete = Op::Undelete { path: path.clone() };
-        let missing = match self.apply(undelete, size_of::<Op>()).await {
-            Err(e) if e.kind() == ErrorKind::NotFound => e,
-            done => return done,
-        };
-        for removed in self.find_in_trash(path).await? {
-            let dir = Path::parse(&removed.path)?;
-            if dir == *path {
-                // Its parent directory is gone too; this recreates it.
-                let back = Op::RestoreRemoved { removed: removed.seq, target: Some(dir) };
-                return self.apply(back, size_of::<Op>()).await;
-            }
-            let is_occupied = self.stat(&dir).await?.is_some();
-            let state = (is_occupied, Nanos::from(self.env().clock.wall()));
-            let ops = extraction_ops(path, &dir, removed.seq, state, self.spare_names(&dir)?);
-            match self.apply_all(Mode::Atomic, ops).await {
-                // The path was not in that trash entry.
-                Err(e) if e.kind() == ErrorKind::NotFound => {}
-                done => {
-                    let last = done?.pop();
-                    return last.ok_or_else(|| Error::internal("the batch returned no results"))?;
-                }
-            }
-        }
-        Err(missing)
+        let done = Drive::of(Arc::new(self.for_namespace(self.id()))).bring_back(path).await?;
+        self.catch_up().await;
+        Ok(done)
     }
 
-    /// Trash entries for this path or its ancestors, most recent first.
-    async fn find_in_trash(&self, path: &Path) -> Result<Vec<Removed>> {
-        let top = Path::try_from(path.names().iter().take(1).cloned().collect::<Vec<Name>>())?;
-        let (mut found, mut before) = (Vec::new(), None);
+    /// An entry of a directory in the trash; `dir` is relative to the entry that was removed.
+    pub(crate) async fn find_removed(&self, removed: Seq, dir: &Path, name: &Name) -> Result<Option<Entry>> {
+        let mut after = None;
         loop {
-            let page = self.list_trash(&top, before).await?;
-            let is_above =
-                |removed: &Removed| Path::parse(&removed.path).is_ok_and(|dir| path.is_within(&dir));
-            found.extend(page.removed.into_iter().filter(is_above));
-            before = page.next;
-            if before.is_none() {
-                return Ok(found);
+            let page = self.list_removed(removed, dir, after).await?;
+            let found = page.entries.into_iter().find(|entry| entry.name.as_str() >= name.as_str());
+            if found.is_some() || page.next.is_none() {
+                return Ok(found.filter(|entry| entry.name == name.as_str()));
             }
+            after = page.next;
         }
+    }
+
+    /// The changes that take `path` out of the directory that was removed from `dir`.
+    pub(crate) fn extraction(
+        &self,
+        path: &Path,
+        dir: &Path,
+        removed: Seq,
+        is_occupied: bool,
+    ) -> Result<Vec<Op>> {
+        let state = (is_occupied, Nanos::from(self.env().clock.wall()));
+        Ok(extraction_ops(path, dir, removed, state, self.spare_names(dir)?))
     }
 
     /// Two unused sibling names of a directory, for temporary use within a batch.
@@ -62,6 +52,15 @@ impl Namespace {
         let name = |what: &str| above.join(Name::parse(&format!(".cloudsync-{what}-{number:016x}"))?);
         Ok([name("held")?, name("back")?])
     }
+}
+
+/// The last result of an atomic batch, or the refusal that stopped it.
+pub(crate) fn outcome(results: Vec<Result<Done>>) -> Result<Done> {
+    // The other changes of a refused batch are reported as conflicts.
+    let cause = results
+        .iter()
+        .find(|done| done.as_ref().is_err_and(|e| e.kind() != ErrorKind::Conflict || e.code().is_some()));
+    cause.or(results.last()).cloned().unwrap_or_else(|| Err(Error::internal("the batch returned no results")))
 }
 
 /// Atomically extracts one entry from a trashed directory by restoring the directory and trashing the rest

@@ -2,7 +2,7 @@
 //!
 //! Owns: exact totals for the files examined. Never reveals whether other users have the same chunks.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -13,6 +13,7 @@ use proto::usage::{ListedManifest, Top};
 use types::{ChunkId, Error, Path, Result, VersionId};
 
 use crate::blocks::{Blocks, Wanted};
+use crate::drive::Drive;
 use crate::namespace::Namespace;
 
 /// Bytes below a path, each chunk counted once.
@@ -34,20 +35,30 @@ const NEWEST: Holders = 1;
 const OLD: Holders = 2;
 const TRASH: Holders = 4;
 
-/// Totals the usage below a path, including its trash. `Denied` without read access.
+/// Totals the usage below a path, including its shared folders and its trash. `Denied` without read access.
 pub async fn usage(blocks: &Blocks, namespace: &Namespace, path: &Path) -> Result<Usage> {
+    let drive = Drive::of(Arc::new(namespace.for_namespace(namespace.id())));
+    let (drive, volumes, path) = drive.owner_of(path).await?;
     let mut tally: Tally<'_, Holders> = Tally::new(blocks);
     let holder = |listed: &ListedManifest| if listed.is_newest { NEWEST } else { OLD };
-    tally.add_all(namespace, Top::Path(path.clone()), holder).await?;
-    let mut before = None;
-    loop {
-        let page = namespace.list_trash(path, before).await?;
-        for removed in &page.removed {
-            tally.add_all(namespace, Top::Removed(removed.seq), |_| TRASH).await?;
+    let (first, inner) = drive.resolve(&path).await?;
+    tally.add_all(&first, Top::Path(inner), holder).await?;
+    let (whole, mut removed) = (Top::Path(Path::root()), BTreeSet::new());
+    for row in drive.trash(&path, None, usize::MAX).await?.rows.iter().filter(|row| !row.is_received) {
+        for part in row.parts.iter().chain([row]) {
+            tally.add_all(&drive.handle(part.volume), Top::Removed(part.removed.seq), |_| TRASH).await?;
+            removed.insert((part.volume, part.removed.seq));
         }
-        before = page.next;
-        if before.is_none() {
-            break;
+    }
+    for volume in volumes.iter().filter(|volume| volume.id != first.id()) {
+        match volume.trashed {
+            None if volume.path.is_within(&path) => {
+                tally.add_all(&drive.handle(volume.id), whole.clone(), holder).await?
+            }
+            Some(with) if removed.contains(&with) => {
+                tally.add_all(&drive.handle(volume.id), whole.clone(), |_| TRASH).await?
+            }
+            _ => {}
         }
     }
     let sum = |predicate: fn(Holders) -> bool| tally.sum(|holders| predicate(*holders));

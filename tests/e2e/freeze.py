@@ -4,8 +4,9 @@
 
 It writes NAME.tar.xz, and NAME.json with what must be read back. The directory contains inline, chunked, versioned and
 pre-1970 files; directories, links and copies; trash entries; namespaces, one of them split off; rotated keys; a content
-policy; a moved slot; an account with a group, a retention policy, a pinned version and an S3 object; a shared folder,
-links, a conflict, a search index, a synced folder and a mount. The cluster has been restored from a backup.
+policy; a moved slot; an account with a group, a retention policy, a pinned version and an S3 object; a shared folder
+and one in the trash, links, a conflict, a search index, a synced folder and a mount. The cluster has been restored from
+a backup.
 
 CLOUDSYNC_BIN selects the program that writes it. It needs FUSE. See docs/internals/formats/README.md.
 """
@@ -153,6 +154,16 @@ class Freezer:
         laptop("link", "create", "/photos", "--role", "uploader", "--out", "devices/uploader.cred")
         eventually(lambda: "/from-bob/AnnualReport.md" in carl("find", "lighthouse"))
 
+    def add_deleted_share(self, laptop: Program) -> None:
+        """A shared folder in the trash, with a file that was moved into it and a trash of its own."""
+        laptop("mkdir", "/trip")
+        laptop("share", "/trip", "carl")
+        for name in ("moved", "removed"):
+            laptop("put", "-", f"/{name}", stdin=content(name))
+            laptop("mv", f"/{name}", "/trip")
+        laptop("rm", "/trip/removed")
+        laptop("rm", "-r", "/trip")
+
     def add_mount(self, laptop: Program) -> None:
         laptop("mkdir", "/drive")
         for name in ("read", "changed", "renamed", "removed"):
@@ -187,6 +198,7 @@ class Freezer:
         laptop = self.sign_in("bob", "laptop")
         self.add_synced_folder(laptop, self.sign_in("bob", "desktop"))
         self.add_shared_folder(laptop, self.sign_in("carl", "carl"))
+        self.add_deleted_share(laptop)
         self.add_mount(laptop)
         eventually(self.is_indexed)
         manifest = inspector.describe()
@@ -196,6 +208,7 @@ class Freezer:
         settings = devices / "laptop.sync.toml"
         settings.write_text(settings.read_text().replace(str(self.work), "WORK"))
         return manifest | {
+            "has_drives": True,
             "listen": self.cluster.listen,
             "made_by": self.admin("--version").text.strip(),
             "line": self.cluster.accounts["ann"].cluster,

@@ -13,7 +13,7 @@ import pytest
 import freeze
 from harness import eventually
 from harness.frozen_node import FROZEN, FrozenNode, content, fixed_ports
-from harness.frozen_state import TREE_ASPECTS, Inspector, changes
+from harness.frozen_state import TREE_ASPECTS, Inspector, changes, count_shared_folders
 
 NAMES = sorted(archive.name.removesuffix(".tar.xz") for archive in FROZEN.glob("*.tar.xz"))
 
@@ -45,6 +45,9 @@ def check_frozen(cluster, directory, name):
     assert manifest, f"{name} has a manifest"
     with tarfile.open(directory / f"{name}.tar.xz") as archive:
         archive.extractall(work, filter="tar")
+    if not manifest.get("has_drives"):
+        for tree in manifest["trees"].values():
+            count_shared_folders(tree)
     line = manifest.get("line", "")
     aspects = [*TREE_ASPECTS, "namespaces", "keys"]
     aspects += ["people", "fields", "metrics"] if line else []
@@ -63,8 +66,11 @@ def check_frozen(cluster, directory, name):
     assert inspector.read_versions(versions, "/new/copies") == versions, "every version of every file is intact"
     if node.devices.exists():
         check_sharing(node)
+        check_one_drive(node)
         check_synced_folder(node)
         check_mount(node)
+    if manifest.get("has_drives"):
+        check_deleted_share(node)
 
     chunked, inline = os.urandom(150_000), os.urandom(2500)
     (work / "chunked").write_bytes(chunked)
@@ -116,6 +122,24 @@ def check_sharing(node):
     found = eventually(lambda: "/from-bob/AnnualReport.md" in carl("find", "lighthouse"))
     assert found, "and content in a shared folder"
     assert eventually(lambda: "/photos/three" in laptop("find", "three")), "and a new file"
+
+
+def check_one_drive(node):
+    laptop, carl, viewer = map(node.device, ("laptop", "carl", "viewer"))
+    inode = laptop.json("stat", "/photos/one")["inode"]
+    assert laptop.json("mv", "/photos/one", "/one")["inode"] == inode, "a file leaves an old shared folder as it is"
+    laptop("rm", "-r", "/photos")
+    assert not any((carl.attempt("ls", "/from-bob"), viewer.attempt("ls", "/"))), "deleting the folder ends access"
+    laptop("restore", "/photos")
+    assert has(viewer, "/two", "two"), "and restoring it brings access back"
+
+
+def check_deleted_share(node):
+    laptop, carl = map(node.device, ("laptop", "carl"))
+    assert "trip" not in carl("shared"), "a shared folder in the trash stays closed"
+    assert all(laptop("restore", path) for path in ("/trip", "/trip/removed"))
+    assert all(has(laptop, f"/trip/{name}", name) for name in ("moved", "removed")), "it is restored whole"
+    assert "trip" in carl("shared")
 
 
 def adopt(folder):

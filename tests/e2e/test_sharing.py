@@ -76,9 +76,11 @@ def test_a_subfolder_is_shared_and_revoked_separately(cluster, work, ann, bob):
     assert "is not a directory" in ann.refusal("share", "/my/photos/large", "carl"), "a file cannot be shared"
     assert "an entire home" in ann.refusal("share", "/", "carl"), "an entire home cannot be shared"
 
-    assert "other users are unaffected" in ann("rm", "/my/photos"), "ann removes the folder from her home"
-    assert bob("cat", "/from ann/large").stdout == LARGE, "bob keeps his access"
+    assert "use -r" in ann.refusal("rm", "/my/photos"), "it is a folder like any other"
+    assert ann("rm", "-r", "/my/photos"), "ann deletes the folder"
+    assert "was deleted" in bob.refusal("cat", "/from ann/large"), "which ends bob's access"
     assert ann("restore", "/my/photos"), "ann restores the folder"
+    assert bob("cat", "/from ann/large").stdout == LARGE, "bob has his access back"
     assert ann("cat", "/my/photos/large").stdout == LARGE, "ann can read it again"
 
     ann("link", "create", "/my/photos/large")

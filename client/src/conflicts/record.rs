@@ -9,7 +9,7 @@ use types::limits::NAME_SIZE_MAX;
 use types::{Error, InodeId, Millis, Name, NamespaceId, Path, Result};
 
 /// The directory at the root of a namespace that holds sync's own data. It is never synced.
-pub const HIDDEN_DIR: &str = ".cloudsync";
+pub const HIDDEN_DIR: &str = proto::namespace::HIDDEN_DIR;
 
 const PATH_ATTRIBUTE: &str = "cloudsync.conflict.path";
 const DEVICE_ATTRIBUTE: &str = "cloudsync.conflict.device";

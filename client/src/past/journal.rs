@@ -28,6 +28,15 @@ pub enum EntryLocation {
     Trash(Seq, Path),
 }
 
+/// What an entry lies below, with its path from there.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Above {
+    Root(InodeId, Option<Path>),
+    Trash(Seq, Path),
+    /// No record mentions one of the directories above it.
+    Unknown,
+}
+
 /// The changes since a point in time, used to reconstruct the tree at that time.
 #[derive(Clone, Debug, Default)]
 pub struct RecentChanges {
@@ -73,11 +82,6 @@ impl RecentChanges {
         Ok(())
     }
 
-    /// Position of the last record; `None` before the first.
-    pub fn last(&self) -> Option<Seq> {
-        self.records.last().map(|record| record.seq)
-    }
-
     /// Number of records.
     pub fn len(&self) -> usize {
         self.records.len()
@@ -100,20 +104,29 @@ impl RecentChanges {
 
     /// Finds an entry's current location in the tree rooted at `root`.
     pub fn find(&self, root: InodeId, inode: InodeId) -> EntryLocation {
+        match self.top_of(inode, |dir| dir == root) {
+            Above::Trash(removed, path) => EntryLocation::Trash(removed, path),
+            Above::Root(_, path) => EntryLocation::Tree(path),
+            Above::Unknown => EntryLocation::Tree(None),
+        }
+    }
+
+    /// Climbs from an entry to the first directory that `is_root` or is in the trash.
+    pub fn top_of(&self, inode: InodeId, is_root: impl Fn(InodeId) -> bool) -> Above {
         let (mut at, mut names) = (inode, Vec::new());
         // Bound the walk: more steps than entries would mean a cycle.
         for _ in 0..=self.locations.len() {
-            if let Some(removed) = self.gone.get(&at) {
-                return EntryLocation::Trash(*removed, path_of(names).unwrap_or_default());
+            if is_root(at) {
+                return Above::Root(at, path_of(names));
             }
-            if at == root {
-                return EntryLocation::Tree(path_of(names));
+            if let Some(removed) = self.gone.get(&at) {
+                return Above::Trash(*removed, path_of(names).unwrap_or_default());
             }
             let Some((dir, name)) = self.locations.get(&at) else { break };
             names.push(name.as_str());
             at = *dir;
         }
-        EntryLocation::Tree(None)
+        Above::Unknown
     }
 
     /// Computes a directory's past entries from its current ones.

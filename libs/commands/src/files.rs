@@ -48,11 +48,6 @@ async fn follow(session: &Session, path: &Path) -> Result<(Arc<Namespace>, Path)
     session.namespace().await?.follow(path).await
 }
 
-/// Like [`follow`], but does not follow a final shared folder, so that it can be moved, removed or restored.
-async fn follow_to_entry(session: &Session, path: &Path) -> Result<(Arc<Namespace>, Path)> {
-    session.namespace().await?.follow_to_entry(path).await
-}
-
 /// Rebases `found` from the resolved path `at` onto the `requested` path.
 fn rebase(requested: &Path, at: &Path, found: &Path) -> Result<Path> {
     let relative = &found.names()[at.names().len().min(found.names().len())..];

@@ -6,8 +6,8 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use client::{
-    Blocks, Cluster, ClusterLine, Connection, CredentialFile, EdgeLink, HostName, KnownNodes, LanPeers,
-    Namespace, StoredCredentials, entry_points, line,
+    Blocks, Cluster, ClusterLine, Connection, CredentialFile, Drive, EdgeLink, HostName, KnownNodes,
+    LanPeers, Namespace, StoredCredentials, entry_points, line,
 };
 use env::Env;
 use net::{ClientConfig, Counters, Trust};
@@ -151,6 +151,11 @@ impl Session {
             Some(was_stale) => namespace.accept_stale(was_stale.clone()),
             None => namespace,
         }))
+    }
+
+    /// The command's namespace with everything that is mounted in it.
+    pub async fn drive(&self) -> Result<Drive> {
+        Ok(Drive::new(self.namespace().await?, self.blocks()))
     }
 
     /// The id of the command's namespace.

@@ -29,7 +29,7 @@ use crate::state::StateDir;
 pub(crate) use calls::{AttributeChange, InodeStat};
 
 #[derive(Debug)]
-pub(crate) struct Drive {
+pub(crate) struct MountedDrive {
     env: Env,
     /// This computer's name in conflict records.
     device: String,
@@ -48,7 +48,7 @@ pub(crate) struct Drive {
     is_draining: AtomicBool,
 }
 
-impl Drive {
+impl MountedDrive {
     pub fn new(
         env: Env,
         origin: Arc<MountOrigin>,

@@ -21,7 +21,7 @@ use tokio::runtime::Handle;
 use types::Nanos;
 use types::limits::NAME_SIZE_MAX;
 
-use crate::drive::{AttributeChange, Drive, InodeStat};
+use crate::drive::{AttributeChange, InodeStat, MountedDrive};
 use crate::fault::{CallError, CallResult};
 use crate::inode::{Dentry, Ino, InodeBody};
 use crate::limits::KERNEL_CACHE_TIME;
@@ -36,7 +36,7 @@ type DirEntries = Arc<Vec<(Ino, Kind, String)>>;
 
 #[derive(Clone, Debug)]
 pub(crate) struct FuseShell {
-    drive: Arc<Drive>,
+    drive: Arc<MountedDrive>,
     /// The mounted directory.
     root: Ino,
     runtime: Handle,
@@ -60,7 +60,7 @@ macro_rules! serve {
 }
 
 impl FuseShell {
-    pub fn new(drive: Arc<Drive>, root: Ino) -> Self {
+    pub fn new(drive: Arc<MountedDrive>, root: Ino) -> Self {
         Self { drive, root, runtime: Handle::current(), dirs: Arc::default() }
     }
 

@@ -14,7 +14,7 @@ use tokio::sync::watch;
 use types::{Error, Path, Result, printable};
 
 use crate::cache::ChunkCache;
-use crate::drive::Drive;
+use crate::drive::MountedDrive;
 use crate::fuse::FuseShell;
 use crate::inode::{Ino, TOP};
 use crate::origin::{MountConnector, MountOrigin};
@@ -44,7 +44,7 @@ pub struct MountConfig {
 /// A mounted file system.
 #[derive(Debug)]
 pub struct Mount {
-    drive: Arc<Drive>,
+    drive: Arc<MountedDrive>,
     unmounter: SessionUnmounter,
     ended: watch::Receiver<bool>,
     tasks: JoinSet<()>,
@@ -113,7 +113,7 @@ pub fn state_name(authority: &str, namespace: &str, dir: &LocalPath) -> String {
     types::hex(&chunk_id(key.as_bytes()).0[..8])
 }
 
-async fn open_drive(env: &Env, config: &MountConfig, connect: MountConnector) -> Result<Drive> {
+async fn open_drive(env: &Env, config: &MountConfig, connect: MountConnector) -> Result<MountedDrive> {
     let (disk, MountConfig { state_dir, authority, cache_size, .. }) = (env.disk.clone(), config.clone());
     let opened = blocking(move || {
         let state = StateDir::open(disk.clone(), &state_dir, chunk_id(authority.trim().as_bytes()))?;
@@ -141,7 +141,7 @@ async fn open_drive(env: &Env, config: &MountConfig, connect: MountConnector) ->
         }
         (Err(error), _) => return Err(error),
     };
-    Ok(Drive::new(env.clone(), origin.clone(), ChunkReader::new(origin, cache), state, overlay))
+    Ok(MountedDrive::new(env.clone(), origin.clone(), ChunkReader::new(origin, cache), state, overlay))
 }
 
 fn attach(env: &Env, shell: FuseShell, config: &MountConfig) -> Result<Session<FuseShell>> {
@@ -183,7 +183,7 @@ fn mount_point_names(env: &Env, dir: &LocalPath) -> io::Result<Vec<OsString>> {
 }
 
 /// Tells the kernel what has changed elsewhere. The kernel may first wait for a request, so nothing is held meanwhile.
-async fn invalidate(drive: Arc<Drive>, shell: FuseShell, notifier: Notifier) {
+async fn invalidate(drive: Arc<MountedDrive>, shell: FuseShell, notifier: Notifier) {
     let mut changes = drive.watch();
     while changes.changed().await.is_ok() {
         let invalid = drive.with(|overlay| overlay.take_invalidations());

@@ -6,25 +6,30 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use axum::body::Body;
-use axum::extract::RawQuery;
+use axum::extract::{RawQuery, State};
 use axum::response::Response;
 use bytes::Bytes;
+use client::drive::{DriveEntry, EntryKind};
+use client::{Blocks, Drive};
 use futures::stream::{self, StreamExt};
-use proto::namespace::{Entry, Kind};
 use serde::Deserialize;
 use tokio::sync::mpsc;
-use types::{Error, Name, Path, Result};
+use types::{Error, Path, Result};
 use utoipa::IntoParams;
 
+use crate::app::App;
 use crate::content::{attachment, bytes_of};
-use crate::limits::{ARCHIVE_ENTRY_COUNT_MAX, ARCHIVE_QUEUE_COUNT_MAX};
-use crate::person::{Person, Space};
-use crate::problem::{self, Problem};
+use crate::entries::modified;
+use crate::limits::{ARCHIVE_ENTRY_COUNT_MAX, ARCHIVE_FORM_SIZE_MAX, ARCHIVE_QUEUE_COUNT_MAX};
+use crate::place::folder_name;
+use crate::problem::{self, Problem, Reason};
 use crate::visitor::Visitor;
 use format::Writer;
 
 /// The default archive name.
 const NAME: &str = "cloudsync.zip";
+/// The folder in an archive of a whole home.
+const TOP_NAME: &str = "files";
 
 /// The entries to download.
 #[derive(Deserialize, IntoParams)]
@@ -44,8 +49,32 @@ struct Selection {
     get, path = "/zip", tag = "files", params(Selection),
     responses((status = 200, description = "The archive", content_type = "application/zip", body = Vec<u8>), Problem)
 )]
-pub async fn download(visitor: Visitor, RawQuery(query): RawQuery) -> problem::Result<Response> {
-    let pairs = form_urlencoded::parse(query.as_deref().unwrap_or_default().as_bytes());
+pub async fn download(
+    State(app): State<Arc<App>>,
+    visitor: Visitor,
+    RawQuery(query): RawQuery,
+) -> problem::Result<Response> {
+    respond(&app, visitor, query.unwrap_or_default().as_bytes()).await
+}
+
+/// Downloads a selection that is too long for a URL. The form has the parameters of `GET /zip`.
+#[utoipa::path(
+    post, path = "/zip", tag = "files",
+    request_body(content = String, content_type = "application/x-www-form-urlencoded"),
+    responses((status = 200, description = "The archive", content_type = "application/zip", body = Vec<u8>), Problem)
+)]
+pub async fn download_posted(
+    State(app): State<Arc<App>>,
+    visitor: Visitor,
+    form: Body,
+) -> problem::Result<Response> {
+    let too_long =
+        |_| Problem::new(Reason::TooLarge, "too many items for one archive: download their folder instead");
+    respond(&app, visitor, &axum::body::to_bytes(form, ARCHIVE_FORM_SIZE_MAX).await.map_err(too_long)?).await
+}
+
+async fn respond(app: &App, visitor: Visitor, form: &[u8]) -> problem::Result<Response> {
+    let pairs = form_urlencoded::parse(form);
     let (mut ns, mut name, mut paths) = (None, NAME.to_owned(), Vec::new());
     for (key, value) in pairs {
         match &*key {
@@ -55,35 +84,41 @@ pub async fn download(visitor: Visitor, RawQuery(query): RawQuery) -> problem::R
             _ => {}
         }
     }
-    let mut selection = Vec::new();
+    let (drive, mut selection) = (visitor.drive(ns.as_deref())?, Vec::new());
     for path in &paths {
-        let (space, path) = visitor.find(ns.as_deref(), Some(path)).await?;
-        let entry = space.namespace.stat(&path).await?;
-        let entry = entry.ok_or_else(|| Problem::not_found(format!("{path} does not exist")))?;
-        selection.push(SelectedEntry { space, path, entry });
+        let entry = drive.entry(&Path::parse(path)?).await?;
+        if entry.kind() == EntryKind::Folder {
+            // A shared folder that cannot be entered must not look empty.
+            let (volume, inner) = drive.resolve(&entry.path).await?;
+            volume.stat(&inner).await?;
+        }
+        let name = match entry.path.split_last() {
+            Some((_, name)) => name.to_string(),
+            None => folder_name(app, drive.top().id(), entry.stored().inode).await,
+        };
+        selection.push((if name.is_empty() { TOP_NAME.to_owned() } else { name }, entry));
     }
     if selection.is_empty() {
         return Err(Problem::invalid("name at least one 'path'"));
     }
     let more = if paths.len() > 1 { format!(" and {} more", paths.len() - 1) } else { String::new() };
-    visitor.begin_download(&format!("{}{more}", paths[0]), 0).await?;
+    visitor.begin_download(&format!("{}{more}", paths[0]), false).await?;
     let (sender, mut receiver) = mpsc::channel(ARCHIVE_QUEUE_COUNT_MAX);
-    let archive =
-        Archive { person: visitor.person.clone(), writer: Writer::default(), names: BTreeSet::new(), sender };
+    let archive = Archive {
+        drive,
+        blocks: visitor.blocks().clone(),
+        writer: Writer::default(),
+        names: BTreeSet::new(),
+        sender,
+    };
     env::task::spawn(archive.run(selection));
     let bytes = stream::poll_fn(move |context| receiver.poll_recv(context));
     Ok(attachment(&name, "application/zip", Body::from_stream(bytes)))
 }
 
-/// A selected top-level entry.
-struct SelectedEntry {
-    space: Arc<Space>,
-    path: Path,
-    entry: Entry,
-}
-
 struct Archive {
-    person: Arc<Person>,
+    drive: Drive,
+    blocks: Arc<Blocks>,
     writer: Writer,
     /// Top-level names in use. Entries from different folders may collide.
     names: BTreeSet<String>,
@@ -91,9 +126,9 @@ struct Archive {
 }
 
 impl Archive {
-    async fn run(mut self, selection: Vec<SelectedEntry>) {
-        for selected in selection {
-            if let Err(e) = self.add_tree(selected).await {
+    async fn run(mut self, selection: Vec<(String, DriveEntry)>) {
+        for (name, entry) in selection {
+            if let Err(e) = self.add_tree(&name, entry).await {
                 // Abort the connection, so that a partial archive does not look complete.
                 let _ = self.sender.send(Err(e)).await;
                 return;
@@ -111,43 +146,38 @@ impl Archive {
     }
 
     /// Adds an entry recursively.
-    async fn add_tree(&mut self, SelectedEntry { space, path, entry }: SelectedEntry) -> Result<()> {
-        let name = self.unique_name(path.split_last().map_or("files", |(_, name)| name.as_str()));
-        let mut stack = vec![(path, name, entry)];
-        let mut count = 0;
-        while let Some((path, name, entry)) = stack.pop() {
+    async fn add_tree(&mut self, name: &str, top: DriveEntry) -> Result<()> {
+        let (top_name, depth) = (self.unique_name(name), top.path.names().len());
+        let (mut walk, mut count) = (self.drive.walk(top).without_hidden(), 0);
+        while let Some(entry) = walk.next().await? {
             count += 1;
             if count > ARCHIVE_ENTRY_COUNT_MAX {
                 return Err(Error::invalid(format!(
                     "an archive can have at most {ARCHIVE_ENTRY_COUNT_MAX} entries"
                 )));
             }
-            let modified = entry.attributes.modified.0.div_euclid(1_000_000_000);
-            match entry.kind {
-                Kind::Dir => {
+            let below = entry.path.names()[depth..].iter().map(|name| sanitize(name.as_str()));
+            let name = Vec::from_iter(std::iter::once(top_name.clone()).chain(below)).join("/");
+            let modified = modified(entry.stored()).div_euclid(1000);
+            match entry.kind() {
+                EntryKind::Folder => {
                     let head = self.writer.folder(&name, modified);
                     self.send(head).await?;
-                    let mut children = space.namespace.list_whole_dir(&path).await?;
-                    children.reverse(); // The stack pops from the end.
-                    for entry in children {
-                        let name = format!("{name}/{}", sanitize(&entry.name));
-                        stack.push((path.join(Name::parse(&entry.name)?)?, name, entry));
-                    }
                 }
-                Kind::File => self.add_file(&space, &path, &name, modified).await?,
+                EntryKind::File => self.add_file(&entry, &name, modified).await?,
                 // Skip symlinks, whose targets are meaningless elsewhere.
-                Kind::Symlink => {}
+                EntryKind::Symlink => {}
             }
         }
         Ok(())
     }
 
-    async fn add_file(&mut self, space: &Space, path: &Path, name: &str, modified: i64) -> Result<()> {
-        let opened = space.namespace.open_version(path, None).await?;
+    async fn add_file(&mut self, entry: &DriveEntry, name: &str, modified: i64) -> Result<()> {
+        let opened = entry.volume.open_version(&entry.inner_path, None).await?;
         let size = opened.version.size;
         let (head, mut file) = self.writer.begin(name, modified, size);
         self.send(head).await?;
-        let mut bytes = bytes_of(self.person.blocks().clone(), opened, 0..size).await?.boxed();
+        let mut bytes = bytes_of(self.blocks.clone(), opened, 0..size).await?.boxed();
         while let Some(bytes) = bytes.next().await {
             let encoded = self.writer.add(&mut file, &bytes?);
             self.send(encoded).await?;

@@ -112,7 +112,7 @@ pub async fn read(
     response.headers_mut().insert(header::CONTENT_LENGTH, HeaderValue::from(range.end - range.start));
     if method != Method::HEAD {
         let path = if path.is_root() { format!("/{name}") } else { path.to_string() };
-        visitor.begin_download(&path, range.start).await?;
+        visitor.begin_download(&path, span.is_some()).await?;
         let (blocks, edges) = (visitor.blocks().clone(), &app.config.edges);
         *response.body_mut() = match edges.wants_plan(&headers) {
             Some(challenge) => {

@@ -1,6 +1,9 @@
 //! Folder listings and entry details.
 
+use std::sync::Arc;
+
 use axum::Json;
+use axum::extract::State;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use proto::namespace::{DirRef, Kind as EntryKind, OrderBy, PageToken};
@@ -10,10 +13,11 @@ use serde::{Deserialize, Serialize};
 use types::{ChunkId, FileFormat, Name, NamespaceId, Nanos, Principal};
 use utoipa::{IntoParams, ToSchema};
 
+use crate::app::App;
 use crate::input::QueryParams;
 use crate::limits::{WEB_ENTRY_COUNT_DEFAULT, WEB_ENTRY_COUNT_MAX, WEB_PLACEHOLDER_TIMEOUT};
 use crate::person::Person;
-use crate::place::Place;
+use crate::place::{Place, folder_name, read_path};
 use crate::problem::{Problem, Result};
 use crate::visitor::Visitor;
 
@@ -88,7 +92,7 @@ impl From<proto::namespace::Entry> for Entry {
             kind,
             size: if mount.is_some() { 0 } else { entry.size },
             modified: modified(&entry),
-            version: entry.version.0,
+            version: if mount.is_some() { 0 } else { entry.version.0 },
             media_type: media_type(&entry.name, &entry.attributes.media_type),
             etag: if mount.is_some() { String::new() } else { etag(&entry.content_root) },
             shared: mount.is_some(),
@@ -277,14 +281,28 @@ pub struct Details {
 
 /// Returns an entry's details.
 #[utoipa::path(get, path = "/entry", tag = "files", params(Place), responses((status = 200, body = Details), Problem))]
-pub async fn show(visitor: Visitor, QueryParams(place): QueryParams<Place>) -> Result<Json<Details>> {
-    let (space, path) = visitor.find(place.ns.as_deref(), place.path.as_deref()).await?;
+pub async fn show(
+    State(app): State<Arc<App>>,
+    visitor: Visitor,
+    QueryParams(place): QueryParams<Place>,
+) -> Result<Json<Details>> {
+    let (drive, path) = (visitor.drive(place.ns.as_deref())?, read_path(place.path.as_deref())?);
+    let (space, inner) = visitor.find(place.ns.as_deref(), place.path.as_deref()).await?;
     let namespace = space.namespace.id();
     // The root of a shared folder or of another user's namespace.
-    let mounted = (path.is_root() && namespace != visitor.home).then(|| namespace.to_string());
-    let found = visitor.describe_file(&space, path).await?;
-    let found = found
-        .ok_or_else(|| Problem::not_found(format!("{} does not exist", place.path.unwrap_or_default())))?;
+    let mounted = (inner.is_root() && namespace != visitor.home).then(|| namespace.to_string());
+    let found = visitor.describe_file(&space, inner.clone()).await?;
+    let mut found = found.ok_or_else(|| Problem::not_found(format!("{path} does not exist")))?;
+    if let Some(own) = found.contents {
+        found.contents = Some(drive.totals(namespace, &inner, own).await?);
+        if inner.is_root() && !path.is_root() {
+            let mount = drive.entry(&path).await?.stored().clone();
+            (found.entry.name, found.entry.changed, found.entry.attributes) =
+                (mount.name, mount.changed, mount.attributes);
+        } else if inner.is_root() && (mounted.is_some() || visitor.link_target.is_some()) {
+            found.entry.name = folder_name(&app, namespace, found.entry.inode).await;
+        }
+    }
     let role = visitor.role_in(namespace).await?;
     let of = |read: fn(&proto::namespace::Contents) -> u64| found.contents.as_ref().map(read);
     Ok(Json(Details {

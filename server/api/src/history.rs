@@ -1,13 +1,12 @@
-//! File versions and the trash.
+//! File versions.
 
 use std::collections::BTreeMap;
 
 use axum::Json;
 use serde::{Deserialize, Serialize};
-use types::{Seq, VersionId};
+use types::VersionId;
 use utoipa::{IntoParams, ToSchema};
 
-use crate::entries::{Entry, Kind};
 use crate::input::QueryParams;
 use crate::problem::{Problem, Result};
 use crate::visitor::Visitor;
@@ -17,11 +16,11 @@ use crate::visitor::Visitor;
 #[into_params(parameter_in = Query)]
 pub struct Before {
     /// Namespace id. Defaults to `home`, the caller's own files.
-    ns: Option<String>,
+    pub ns: Option<String>,
     /// Absolute path.
-    path: Option<String>,
+    pub path: Option<String>,
     /// Continue before this version or trash id.
-    before: Option<u64>,
+    pub before: Option<u64>,
 }
 
 /// A version of a file.
@@ -30,7 +29,7 @@ pub struct FileVersion {
     version: u64,
     size: u64,
     /// Client-supplied modification time, in milliseconds since 1970.
-    modified: u64,
+    modified: i64,
     /// When the version was committed.
     committed: u64,
     author: String,
@@ -58,7 +57,7 @@ pub async fn versions(visitor: Visitor, QueryParams(params): QueryParams<Before>
     let version = |version: proto::namespace::Version| FileVersion {
         version: version.id.0,
         size: version.size,
-        modified: version.attributes.modified.millis().0,
+        modified: version.attributes.modified.0.div_euclid(1_000_000),
         committed: version.committed.0,
         author: login_of(&version.author),
         pin: pins.remove(&version.id),
@@ -69,50 +68,4 @@ pub async fn versions(visitor: Visitor, QueryParams(params): QueryParams<Before>
 /// Strips the identity prefix from a user's name.
 pub fn login_of(identity: &str) -> String {
     identity.strip_prefix("user/").unwrap_or(identity).to_owned()
-}
-
-/// A trash entry.
-#[derive(Clone, Debug, Serialize, ToSchema)]
-pub struct Removed {
-    /// The trash id, for restoring it.
-    removed: u64,
-    /// The original path.
-    path: String,
-    kind: Kind,
-    size: u64,
-    /// Deletion time.
-    time: u64,
-    /// The user who removed it.
-    by: String,
-}
-
-/// A page of the trash.
-#[derive(Clone, Debug, Serialize, ToSchema)]
-pub struct TrashListing {
-    /// Most recently deleted first.
-    removed: Vec<Removed>,
-    /// More results follow.
-    more: bool,
-}
-
-/// Lists the trash below a folder, most recent first.
-#[utoipa::path(get, path = "/trash", tag = "files", params(Before), responses((status = 200, body = TrashListing), Problem))]
-pub async fn trash(visitor: Visitor, QueryParams(params): QueryParams<Before>) -> Result<Json<TrashListing>> {
-    let (space, path) = visitor.find(params.ns.as_deref(), params.path.as_deref()).await?;
-    let page = space.namespace.list_trash(&path, params.before.map(Seq)).await?;
-    let removed = |removed: proto::namespace::Removed| {
-        let size = removed.contents.map_or(removed.entry.size, |contents| contents.totals.bytes);
-        Removed {
-            removed: removed.seq.0,
-            kind: Entry::from(removed.entry).kind(),
-            path: removed.path,
-            size,
-            time: removed.time.0,
-            by: login_of(&removed.author),
-        }
-    };
-    Ok(Json(TrashListing {
-        more: page.next.is_some(),
-        removed: page.removed.into_iter().map(removed).collect(),
-    }))
 }

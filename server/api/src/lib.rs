@@ -45,6 +45,7 @@ mod sharing;
 mod site;
 mod sub_path;
 mod thumbnails;
+mod trash;
 mod uploads;
 mod usage;
 mod visitor;

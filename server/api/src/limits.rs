@@ -66,12 +66,12 @@ pub const LIVE_SEND_TIMEOUT: Duration = Duration::from_secs(10);
 pub const LIVE_RETRY_PAUSE: Duration = Duration::from_secs(1);
 /// Maximum number of entries in an archive, whose listing stays in memory until the end.
 pub const ARCHIVE_ENTRY_COUNT_MAX: usize = 200_000;
+/// Size of the form that lists an archive's selection: about 20,000 ordinary paths.
+pub const ARCHIVE_FORM_SIZE_MAX: usize = 1024 * KIB;
 /// Maximum number of archive buffers queued for the client.
 pub const ARCHIVE_QUEUE_COUNT_MAX: usize = 4;
 /// Number of activity events per page.
 pub const ACTIVITY_PAGE_COUNT: usize = 100;
-/// Maximum number of journal pages scanned per activity page.
-pub const ACTIVITY_SCAN_COUNT_MAX: usize = 5;
 /// Read buffer size of a live connection. Browsers send only short messages.
 pub const LIVE_BUFFER_SIZE: usize = 2 * KIB;
 

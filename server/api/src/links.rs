@@ -22,7 +22,7 @@ use crate::history::login_of;
 use crate::input::{JsonBody, QueryParams};
 use crate::link_key::{LINK_PREFIX, authenticate, cookie_name, link_problem, read_token};
 use crate::origin::{is_secure, public_url_of};
-use crate::place::Place;
+use crate::place::{Place, folder_name};
 use crate::problem::{Problem, Result};
 use crate::visitor::Visitor;
 
@@ -116,10 +116,8 @@ pub async fn list(visitor: Visitor, QueryParams(place): QueryParams<Place>) -> R
     let mut links = visitor.cluster.list_links(&visitor.login).await?;
     if place.path.is_some() {
         let (space, path) = visitor.find(place.ns.as_deref(), place.path.as_deref()).await?;
-        let (namespace, entry) = (space.namespace.id(), space.namespace.stat(&path).await?);
-        links.retain(|link| {
-            link.namespace == namespace && entry.as_ref().is_some_and(|entry| entry.inode == link.inode)
-        });
+        let entry = space.namespace.stat(&path).await?;
+        links.retain(|link| entry.as_ref().is_some_and(|entry| entry.inode == link.inode));
     }
     let link = |link: proto::links::LinkInfo| Link {
         id: link.id.to_string(),
@@ -213,14 +211,15 @@ pub async fn show(
     let person = authenticate(&app, peer, &headers, &token).await?;
     let role = person.link_target.map_or(Role::Viewer, |target| target.role.into());
     let owner = login_of(person.login.as_str());
-    // An upload-only link leads to a folder that its guests may not look at.
-    if role == Role::Uploader {
-        return Ok(Json(Opened { name: String::new(), kind: Kind::Dir, role, owner }));
+    let space = person.space(person.home);
+    if person.link_target.is_some_and(|target| !target.is_file) {
+        // The guest of an upload-only link may ask for this much.
+        let name = folder_name(&app, person.home, space.namespace.fetch_namespace().await?.root).await;
+        return Ok(Json(Opened { name, kind: Kind::Dir, role, owner }));
     }
-    let found = person.describe_file(&person.space(person.home), types::Path::root()).await?;
-    let entry = found.ok_or_else(|| Problem::not_found("the target of this link no longer exists"))?.entry;
-    let kind = if entry.is_dir() { Kind::Dir } else { Kind::File };
-    Ok(Json(Opened { name: entry.name, kind, role, owner }))
+    let found = person.describe_file(&space, types::Path::root()).await?;
+    let entry = found.ok_or_else(|| Problem::not_found("what this link led to was deleted"))?.entry;
+    Ok(Json(Opened { name: entry.name, kind: Kind::File, role, owner }))
 }
 
 /// A link's password.

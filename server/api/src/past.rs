@@ -1,19 +1,16 @@
 //! Point-in-time folder views and activity history.
 
-use std::time::Duration;
-
 use axum::Json;
-use client::Past;
 use proto::namespace::Change;
 use serde::{Deserialize, Serialize};
-use types::limits::JOURNAL_PAGE_COUNT_MAX;
-use types::{Millis, Name, Path, Seq};
+use types::{Millis, Name, Path};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::entries::Entry;
 use crate::history::login_of;
 use crate::input::{JsonBody, QueryParams};
-use crate::limits::{ACTIVITY_PAGE_COUNT, ACTIVITY_SCAN_COUNT_MAX};
+use crate::limits::ACTIVITY_PAGE_COUNT;
+use crate::place::read_path;
 use crate::problem::{Problem, Result};
 use crate::visitor::Visitor;
 
@@ -47,8 +44,8 @@ pub async fn list(
     QueryParams(params): QueryParams<PastParameters>,
 ) -> Result<Json<PastFolder>> {
     let PastParameters { ns, path, time } = params;
-    let (space, path) = visitor.find(ns.as_deref(), path.as_deref()).await?;
-    let mut past = Past::open(space.namespace.clone(), Millis(time)).await?;
+    let (mut past, path) =
+        visitor.drive(ns.as_deref())?.past(&read_path(path.as_deref())?, Millis(time)).await?;
     let entries = past.list(&path).await?.into_iter().map(Entry::from).collect();
     Ok(Json(PastFolder { seq: past.seq().0, entries }))
 }
@@ -95,8 +92,7 @@ pub async fn restore(
 ) -> Result<Json<RestoreResults>> {
     let RestoreParameters { ns, path, time, names } = params;
     let names = names.iter().map(|name| Name::parse(name)).collect::<types::Result<Vec<Name>>>()?;
-    let (space, path) = visitor.find(ns.as_deref(), Some(&path)).await?;
-    let mut past = Past::open(space.namespace.clone(), Millis(time)).await?;
+    let (mut past, path) = visitor.drive(ns.as_deref())?.past(&Path::parse(&path)?, Millis(time)).await?;
     let done = past.restore(&path, &names).await?;
     let result =
         |done: types::Result<()>| RestoreResult { ok: done.is_ok(), problem: done.err().map(Problem::from) };
@@ -169,31 +165,15 @@ pub async fn activity(
     visitor: Visitor,
     QueryParams(params): QueryParams<ActivityParameters>,
 ) -> Result<Json<Activities>> {
-    let (space, path) = visitor.find(params.ns.as_deref(), params.path.as_deref()).await?;
-    let stats = space.namespace.fetch_namespace().await?;
-    let mut end = params.before.map_or(stats.seq, |before| Seq(before.saturating_sub(1)).min(stats.seq));
-    let mut activities = Vec::new();
-    for _ in 0..ACTIVITY_SCAN_COUNT_MAX {
-        if end <= stats.floor || activities.len() >= ACTIVITY_PAGE_COUNT {
-            break;
-        }
-        let start = Seq(end.0.saturating_sub(JOURNAL_PAGE_COUNT_MAX as u64)).max(stats.floor);
-        let page = space.namespace.pull_journal(start, Duration::ZERO).await?;
-        let records = page.records.into_iter().filter(|record| record.seq <= end);
-        let found: Vec<Activity> = records.filter_map(|record| to_activity(record, &path)).collect();
-        activities.extend(found.into_iter().rev());
-        end = start;
-    }
-    if activities.len() > ACTIVITY_PAGE_COUNT {
-        activities.truncate(ACTIVITY_PAGE_COUNT);
-        end = Seq(activities.last().map_or(end.0, |last| last.seq - 1));
-    }
-    let next = (end > stats.floor).then_some(end.0 + 1);
-    Ok(Json(Activities { activities, next }))
+    let (drive, path) = (visitor.drive(params.ns.as_deref())?, read_path(params.path.as_deref())?);
+    let page = drive.activity(&path, params.before, ACTIVITY_PAGE_COUNT).await?;
+    Ok(Json(Activities {
+        activities: page.activities.into_iter().filter_map(to_activity).collect(),
+        next: page.next,
+    }))
 }
 
-/// Converts a journal record to an event, if it is at or below the path.
-fn to_activity(record: proto::namespace::Record, under: &Path) -> Option<Activity> {
+fn to_activity(client::drive::Activity { id, record }: client::drive::Activity) -> Option<Activity> {
     let (what, from) = match record.change {
         Change::Created { .. } => (ActivityKind::Created, None),
         Change::Versioned { .. } => (ActivityKind::Changed, None),
@@ -203,10 +183,8 @@ fn to_activity(record: proto::namespace::Record, under: &Path) -> Option<Activit
         Change::Split { .. } => (ActivityKind::Shared, None),
         Change::Attributed { .. } | Change::Base { .. } | Change::Object { .. } => return None,
     };
-    let is_within = |path: &str| Path::parse(path).is_ok_and(|path| path.is_within(under));
-    let is_relevant = is_within(&record.path) || from.as_deref().is_some_and(is_within);
-    is_relevant.then(|| Activity {
-        seq: record.seq.0,
+    Some(Activity {
+        seq: id,
         time: record.time.0,
         who: login_of(&record.author),
         what,

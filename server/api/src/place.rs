@@ -2,14 +2,18 @@
 
 use std::sync::Arc;
 
+use client::Drive;
+use proto::drive::Locate;
 use proto::files::FileRef;
-use proto::namespace::Found;
+use proto::namespace::{Found, Freshness, View};
 use serde::Deserialize;
-use types::{NamespaceId, Path};
+use types::{InodeId, NamespaceId, Path};
 use utoipa::IntoParams;
 
+use crate::app::App;
 use crate::person::{Person, Space};
 use crate::problem::{Problem, Result};
+use crate::visitor::Visitor;
 
 /// Alias for the caller's home namespace.
 const HOME: &str = "home";
@@ -29,15 +33,8 @@ pub struct Place {
 impl Person {
     /// Resolves a location, following shared folders into their namespaces.
     pub async fn find(&self, ns: Option<&str>, path: Option<&str>) -> Result<(Arc<Space>, Path)> {
-        let path = Path::parse(path.unwrap_or("/"))?;
+        let path = read_path(path)?;
         let (namespace, path) = self.space(self.namespace(ns)?).namespace.follow(&path).await?;
-        Ok((self.space(namespace.id()), path))
-    }
-
-    /// Resolves an entry's location without following a final mount.
-    pub async fn find_entry(&self, ns: Option<&str>, path: &str) -> Result<(Arc<Space>, Path)> {
-        let path = Path::parse(path)?;
-        let (namespace, path) = self.space(self.namespace(ns)?).namespace.follow_to_entry(&path).await?;
         Ok((self.space(namespace.id()), path))
     }
 
@@ -59,4 +56,31 @@ impl Person {
             }
         }
     }
+}
+
+impl Visitor {
+    /// The drive whose top is the namespace that a request names.
+    pub fn drive(&self, ns: Option<&str>) -> Result<Drive> {
+        let person = self.person.clone();
+        Ok(Drive::with_handles(self.namespace(ns)?, self.blocks().clone(), move |id| {
+            person.space(id).namespace.clone()
+        }))
+    }
+}
+
+/// A request's path, which defaults to the top.
+pub fn read_path(path: Option<&str>) -> Result<Path> {
+    Ok(Path::parse(path.unwrap_or("/"))?)
+}
+
+/// The name of a shared folder; empty for any other namespace. The node asks, since a guest may not, so the caller must
+/// have been checked.
+pub async fn folder_name(app: &App, namespace: NamespaceId, root: InodeId) -> String {
+    let view = View { namespace, freshness: Freshness::Linearizable };
+    app.config
+        .cluster
+        .ask(namespace.slot(), &Locate { view, inode: root })
+        .await
+        .map(|found| found.name)
+        .unwrap_or_default()
 }

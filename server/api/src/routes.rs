@@ -19,7 +19,7 @@ use crate::sub_path::SubPath;
 use crate::{
     account, accounts, archive, changes, conflicts, content, devices, entries, groups, history, hooks,
     invitations, jobs, keys, links, live, maintenance, overview, past, provider, push, search, session,
-    sharing, thumbnails, uploads, usage, whole,
+    sharing, thumbnails, trash, uploads, usage, whole,
 };
 
 /// The operations that need no token.
@@ -84,18 +84,18 @@ fn api() -> OpenApiRouter<Arc<App>> {
         .routes(routes!(uploads::describe, uploads::begin))
         .routes(routes!(uploads::status, uploads::append, uploads::terminate))
         .routes(routes!(uploads::copy))
-        .routes(routes!(archive::download))
+        .routes(routes!(archive::download, archive::download_posted))
         .routes(routes!(search::find))
         .routes(routes!(thumbnails::read))
         .routes(routes!(usage::show))
         .routes(routes!(history::versions))
-        .routes(routes!(history::trash))
+        .routes(routes!(trash::list, trash::empty))
         .routes(routes!(conflicts::list, conflicts::resolve))
         .routes(routes!(past::list, past::restore))
         .routes(routes!(past::activity))
         .routes(routes!(sharing::shared))
         .routes(routes!(sharing::leave))
-        .routes(routes!(sharing::share))
+        .routes(routes!(sharing::share, sharing::own))
         .routes(routes!(links::create, links::list))
         .routes(routes!(links::log, links::remove))
         .routes(routes!(links::show, links::open))

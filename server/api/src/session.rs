@@ -6,13 +6,13 @@ use std::sync::atomic::Ordering;
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
-use client::line;
+use client::{Drive, line};
 use http::{HeaderMap, StatusCode, header};
 use net::HttpPeer;
 use proto::accounts::{AccountChange, Proof};
 use proto::quotas::FetchQuota;
 use serde::{Deserialize, Serialize};
-use types::{ErrorKind, Login};
+use types::{ErrorKind, Login, Path};
 use utoipa::ToSchema;
 
 use crate::app::App;
@@ -128,8 +128,9 @@ pub async fn change_password(
 impl Person {
     async fn describe(&self, app: &App) -> Result<Session> {
         let account = self.cluster.fetch_account(&self.login).await?;
+        let drive = Drive::new(self.space(self.home).namespace.clone(), self.blocks().clone());
         let stored =
-            async || Ok::<_, Problem>(self.space(self.home).namespace.fetch_namespace().await?.totals.bytes);
+            async || Ok::<_, Problem>(drive.contents(&Path::root()).await?.unwrap_or_default().totals.bytes);
         let used = match account.quota {
             None => stored().await?,
             Some(quota) => {

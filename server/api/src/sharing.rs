@@ -1,5 +1,7 @@
 //! Shared folders and access control.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use axum::Json;
 use axum::extract::Path;
 use client::SharedWithMe;
@@ -35,12 +37,20 @@ pub struct Shared {
     namespaces: Vec<SharedFolder>,
 }
 
-/// Lists the folders shared with you.
+/// Lists the folders shared with you, and those of your own that are not in your home.
 #[utoipa::path(get, path = "/shared", tag = "sharing", responses((status = 200, body = Shared), Problem))]
 pub async fn shared(visitor: Visitor) -> Result<Json<Shared>> {
     let own = Principal::User(visitor.login.clone()).to_string();
     let found = visitor.cluster.list_shared(visitor.home).await?;
-    let others = found.into_iter().filter(|found| found.folder.owner != own);
+    let is_missing = |found: &SharedWithMe| found.folder.owner == own && found.places.is_empty();
+    let mut nested = BTreeSet::new();
+    if found.iter().any(is_missing) {
+        nested.extend(visitor.drive(None)?.shared_folders().await?.into_iter().map(|folder| folder.id));
+    }
+    let is_listed = |found: &SharedWithMe| {
+        found.folder.owner != own || (is_missing(found) && !nested.contains(&found.folder.id))
+    };
+    let others = found.into_iter().filter(is_listed);
     let folder = |SharedWithMe { folder, places }| {
         let role = folder.roles.iter().map(|(_, role)| *role).max()?;
         Some(SharedFolder {
@@ -52,6 +62,50 @@ pub async fn shared(visitor: Visitor) -> Result<Json<Shared>> {
         })
     };
     Ok(Json(Shared { namespaces: others.filter_map(folder).collect() }))
+}
+
+/// A folder that you have shared or linked.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct OwnShare {
+    /// Id of its namespace.
+    ns: String,
+    name: String,
+    /// Its path in your home; `null` if it is not there, because it was given to you, or removed without ending access.
+    #[schema(required = true)]
+    path: Option<String>,
+    /// Number of people and groups that it is shared with.
+    members: u64,
+    /// Number of your links to it.
+    links: u64,
+}
+
+/// The caller's own shared folders.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct OwnShares {
+    shares: Vec<OwnShare>,
+}
+
+/// Lists your own shared folders, except those in the trash.
+#[utoipa::path(get, path = "/shares", tag = "sharing", responses((status = 200, body = OwnShares), Problem))]
+pub async fn own(visitor: Visitor) -> Result<Json<OwnShares>> {
+    let owner = Principal::User(visitor.login.clone()).to_string();
+    let nested = visitor.drive(None)?.shared_folders().await?;
+    let paths = BTreeMap::from_iter(nested.into_iter().map(|folder| (folder.id, folder.path)));
+    let mut links = BTreeMap::new();
+    for link in visitor.cluster.list_links(&visitor.login).await?.iter().filter(|link| !link.is_file) {
+        *links.entry(link.namespace).or_default() += 1;
+    }
+    let share = |SharedWithMe { folder, places }| OwnShare {
+        ns: folder.id.to_string(),
+        path: paths.get(&folder.id).or(places.first()).map(ToString::to_string),
+        members: folder.grant_count,
+        links: links.get(&folder.id).copied().unwrap_or(0),
+        name: folder.name,
+    };
+    let found = visitor.cluster.list_shared(visitor.home).await?;
+    Ok(Json(OwnShares {
+        shares: found.into_iter().filter(|found| found.folder.owner == owner).map(share).collect(),
+    }))
 }
 
 /// The folder to share.

@@ -5,7 +5,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::input::QueryParams;
-use crate::place::Place;
+use crate::place::{Place, read_path};
 use crate::problem::{Problem, Result};
 use crate::visitor::Visitor;
 
@@ -26,7 +26,8 @@ pub struct Usage {
 /// files.
 #[utoipa::path(get, path = "/usage", tag = "files", params(Place), responses((status = 200, body = Usage), Problem))]
 pub async fn show(visitor: Visitor, QueryParams(place): QueryParams<Place>) -> Result<Json<Usage>> {
-    let (space, path) = visitor.find(place.ns.as_deref(), place.path.as_deref()).await?;
+    let (space, path) =
+        (visitor.space(visitor.namespace(place.ns.as_deref())?), read_path(place.path.as_deref())?);
     let client::Usage { newest, old, trash, purgeable } =
         client::usage(visitor.blocks(), &space.namespace, &path).await?;
     Ok(Json(Usage { newest, old, trash, purgeable }))

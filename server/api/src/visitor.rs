@@ -69,9 +69,10 @@ impl Visitor {
         self.app.session_claims(&self.person).is_some_and(|claims| claims.is_administrator())
     }
 
-    /// Counts a link download that starts at this offset, rejecting it over the limit.
-    pub async fn begin_download(&self, path: &str, start: u64) -> Result<()> {
-        self.count_download(path, start > 0).await
+    /// Counts a link download, rejecting it over the limit. Players and download managers fetch a file in ranges, so a
+    /// range continues this visitor's recent download.
+    pub async fn begin_download(&self, path: &str, is_range: bool) -> Result<()> {
+        self.count_download(path, is_range).await
     }
 
     /// Counts a large rendering as a link download, unless this visitor has just downloaded or viewed the file.

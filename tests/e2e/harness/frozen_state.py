@@ -186,6 +186,20 @@ def _differences(want: object, now: object, where: str) -> Iterator[str]:
         yield f"{where} is {now!r} instead of {want!r}"
 
 
+def count_shared_folders(tree: dict[str, Any]) -> None:
+    """Corrects the totals that older builds reported: they counted a shared folder as one file, without its content."""
+    own = {change["path"] for change in tree["journal"].values() if change["action"] == "split"}
+    for mount in (path for path, entry in tree["entries"].items() if entry["kind"] == "shared"):
+        below = [entry for path, entry in tree["entries"].items() if mount in own and path.startswith(f"{mount}/")]
+        size, dirs = sum(entry["size"] for entry in below), sum(entry["kind"] == "dir" for entry in below)
+        for path, totals in tree["totals"].items():
+            if mount.startswith(f"{path.rstrip('/')}/"):
+                more = {"files": len(below) - dirs - 1, "dirs": dirs + 1, "bytes": size, "unique_bytes": size}
+                totals.update({key: totals[key] + value for key, value in more.items()})
+                # An estimate from the bytes.
+                totals.pop("disk_bytes", None)
+
+
 def changes(want: dict[str, Any], now: dict[str, Any], aspect: str) -> list[str]:
     """What `now` lacks of an aspect of `want`. A later version may add information but not change it."""
     if aspect in TREE_ASPECTS:

@@ -1,8 +1,10 @@
 //! `admin region`: regions, content policies and evacuation.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use client::health::{disk_report, leader, may_vote_on_files, missing_chunks};
+use client::{Drive, Namespace};
 use commands::args::AdminRegion;
 use commands::exit::{self, Exit, Failure};
 use commands::output::{Outcome, Table, size};
@@ -34,7 +36,11 @@ pub async fn run(session: &Session, status: &ClusterStatus, command: AdminRegion
         }
         AdminRegion::Policy { target, policy } => {
             let id = session.find(&target).await?;
+            let drive = Drive::new(Arc::new(Namespace::of(session.cluster.clone(), id)), session.blocks());
             session.cluster.set_content_policy(id, policy).await?;
+            for folder in drive.shared_folders().await? {
+                session.cluster.set_content_policy(folder.id, policy).await?;
+            }
             let rest = match policy {
                 ContentPolicy::OneRegion => "",
                 _ => ": `cloudsync admin region lag` shows whether its content has a second copy",

@@ -1,72 +1,43 @@
 //! `mkdir`, `mv`, `cp`, `ln` and `rm`.
 
-use std::sync::Arc;
-
-use client::{Namespace, list_tree, mount_of};
-use futures::stream::{self, StreamExt};
-use proto::namespace::{Attributes, Done, Expect, Kind, Mode, NewContent, Op};
+use client::Drive;
+use client::drive::EntryKind;
+use proto::namespace::{Attributes, Entry, Expect, NewContent, Op};
 use proto::retention::RetentionFound;
 use serde_json::{Value, json};
-use types::limits::BATCH_OP_COUNT_MAX;
 use types::{Error, Millis, Name, Nanos, Path, VersionId, escape_control_chars, printable};
 
-use super::{follow, follow_to_entry, rebase, resolve_target};
 use crate::args::{PathList, Remote};
 use crate::exit::{Exit, Failure, Result};
 use crate::output::{Outcome, size, time};
 use crate::session::Session;
 
-/// Maximum number of concurrent file copies between namespaces.
-const FILES_IN_FLIGHT: usize = 16;
-
 /// Creates a directory.
 pub async fn mkdir(session: &Session, path: &Path, parents: bool) -> Result<Outcome> {
-    let (namespace, at) = follow(session, path).await?;
-    let op = Op::Mkdir { path: at, parents, attributes: attributes(session) };
-    let done = change(&namespace, op).await?;
+    let op = Op::Mkdir { path: path.clone(), parents, attributes: attributes(session) };
+    let done = session.drive().await?.apply(op).await?;
     Ok(Outcome::ok("", json!({ "path": path.to_string(), "inode": done.inode.0 })))
-}
-
-/// A destination's namespace, resolved path and requested path.
-struct Destination<'a> {
-    namespace: Arc<Namespace>,
-    at: Remote,
-    requested: &'a Path,
-}
-
-impl Destination<'_> {
-    /// The resolved and requested destination paths for `name`.
-    async fn resolve_target(&self, name: &Name) -> types::Result<(Path, Path)> {
-        let target = resolve_target(&self.namespace, &self.at, name).await?;
-        let shown_path = rebase(self.requested, &self.at.path, &target)?;
-        Ok((target, shown_path))
-    }
 }
 
 /// Renames entries, or moves them into an existing directory. With `force`, an existing target goes to the trash;
 /// otherwise it is an error.
 pub async fn mv(session: &Session, paths: &PathList<Remote>, force: bool) -> Result<Outcome> {
-    let into = destination(session, paths).await?;
+    let drive = session.drive().await?;
+    let into = destination(&drive, paths).await?;
     let mut done = Vec::new();
     for source in &paths.sources {
-        done.push(move_one(session, &source.path, &into, force).await);
+        done.push(move_one(&drive, &source.path, &into, force).await);
     }
     combine(done)
 }
 
-async fn move_one(session: &Session, source: &Path, into: &Destination<'_>, force: bool) -> Result<Outcome> {
+async fn move_one(drive: &Drive, source: &Path, into: &Remote, force: bool) -> Result<Outcome> {
     let (_, name) = source
         .split_last()
         .ok_or_else(|| Failure::from(Error::invalid("/ cannot be moved: move its contents instead")))?;
-    let (namespace, from) = follow_to_entry(session, source).await?;
-    let (target, shown_path) = into.resolve_target(name).await?;
-    let replace = if force { Expect::Any } else { Expect::Absent };
-    let done = if namespace.id() == into.namespace.id() {
-        change(&namespace, Op::Rename { source: from, expect: Expect::Any, target, replace }).await?
-    } else {
-        into.namespace.move_from(&session.blocks(), (&namespace, &from), (&target, replace)).await?
-    };
-    Ok(Outcome::ok("", json!({ "path": shown_path.to_string(), "inode": done.inode.0 })))
+    let target = target_of(into, name)?;
+    let done = drive.rename(source, &target, if force { Expect::Any } else { Expect::Absent }).await?;
+    Ok(Outcome::ok("", json!({ "path": target.to_string(), "inode": done.inode.0 })))
 }
 
 /// Copies files and links, and directories if `recursive`.
@@ -76,103 +47,59 @@ pub async fn cp(
     version: Option<VersionId>,
     recursive: bool,
 ) -> Result<Outcome> {
-    let into = destination(session, paths).await?;
+    let drive = session.drive().await?;
+    let into = destination(&drive, paths).await?;
     let mut done = Vec::new();
     for source in &paths.sources {
-        done.push(copy_one(session, &source.path, &into, (version, recursive)).await);
+        done.push(copy_one(&drive, &source.path, &into, (version, recursive)).await);
     }
     combine(done)
 }
 
 async fn copy_one(
-    session: &Session,
+    drive: &Drive,
     source: &Path,
-    into: &Destination<'_>,
+    into: &Remote,
     (version, recursive): (Option<VersionId>, bool),
 ) -> Result<Outcome> {
     let (_, name) = source.split_last().ok_or_else(|| Error::invalid("/ cannot be copied"))?;
-    let (from, at) = follow(session, source).await?;
-    let (target, shown_path) = into.resolve_target(name).await?;
-    let is_dir = from.stat(&at).await?.is_some_and(|found| found.kind == Kind::Dir);
-    if !is_dir {
-        let expect = Expect::Absent;
-        let done = if from.id() == into.namespace.id() {
-            change(&from, Op::Copy { source: at, version, target, expect }).await?
-        } else {
-            into.namespace.copy_from(&session.blocks(), (&from, &at, version), (&target, expect)).await?
-        };
-        return Ok(Outcome::ok("", json!({ "path": shown_path.to_string(), "inode": done.inode.0 })));
-    }
+    let target = target_of(into, name)?;
+    let shown = target.to_string();
+    let Some(folder) = drive.stat(source).await?.filter(|found| found.kind() == EntryKind::Folder) else {
+        let done =
+            drive.apply(Op::Copy { source: source.clone(), version, target, expect: Expect::Absent }).await?;
+        return Ok(Outcome::ok("", json!({ "path": shown, "inode": done.inode.0 })));
+    };
     if !recursive {
         let text = format!("{source} is a directory: to copy all of it, use -r");
         return Err(Failure::from(Error::invalid(text)));
     }
-    if from.id() == into.namespace.id() && target.is_within(&at) {
-        let text = format!("{source} cannot be copied into itself ({shown_path})");
-        return Err(Failure::from(Error::invalid(text)));
-    }
-    copy_tree(session, (&from, &at), (&into.namespace, &target), &shown_path).await
-}
-
-/// Creates each directory before its contents.
-async fn copy_tree(
-    session: &Session,
-    (from, source): (&Namespace, &Path),
-    (to, target): (&Namespace, &Path),
-    shown_path: &Path,
-) -> Result<Outcome> {
-    if to.stat(target).await?.is_some() {
-        return Err(Failure::from(Error::exists(format!("{shown_path} exists: choose another name"))));
-    }
-    let (mut ops, mut files) = (Vec::new(), Vec::new());
-    for (path, entry) in list_tree(from, source).await? {
-        let copy = rebase(target, source, &path)?;
-        match entry.kind {
-            Kind::Dir => ops.push(Op::Mkdir { path: copy, parents: false, attributes: entry.attributes }),
-            _ if from.id() != to.id() => files.push((path, copy)),
-            _ => ops.push(Op::Copy { source: path, version: None, target: copy, expect: Expect::Absent }),
-        }
-    }
-    let (mut copied, mut warnings) = (0, Vec::new());
-    let mut count = |result: types::Result<Done>| match result {
-        Ok(_) => copied += 1,
-        Err(e) => warnings.push(e.message().to_owned()),
-    };
-    while !ops.is_empty() {
-        let next: Vec<Op> = ops.drain(..ops.len().min(BATCH_OP_COUNT_MAX)).collect();
-        to.apply_all(Mode::PerItem, next).await?.into_iter().for_each(&mut count);
-    }
-    let blocks = session.blocks();
-    let copies =
-        files.iter().map(|(path, copy)| to.copy_from(&blocks, (from, path, None), (copy, Expect::Absent)));
-    let mut copies = stream::iter(copies).buffer_unordered(FILES_IN_FLIGHT);
-    while let Some(done) = copies.next().await {
-        count(done);
-    }
-    let json = json!({ "path": shown_path.to_string(), "entries": copied, "failures": warnings });
+    let copied = drive.copy_folder(folder, drive, &target).await?;
+    let warnings = Vec::from_iter(copied.failures.iter().map(|e| e.message().to_owned()));
+    let json = json!({ "path": shown, "entries": copied.count, "failures": warnings });
     let exit = if warnings.is_empty() { Exit::Ok } else { Exit::Error };
     Ok(Outcome { text: String::new(), json, warnings, exit })
 }
 
-/// Resolves the destination. Multiple sources require an existing directory.
-async fn destination<'a>(session: &Session, paths: &'a PathList<Remote>) -> Result<Destination<'a>> {
-    let PathList { sources, target } = paths;
-    let (namespace, at) = follow(session, &target.path).await?;
-    let into = Destination { namespace, at: Remote { path: at, ..target.clone() }, requested: &target.path };
-    if sources.len() == 1 {
-        return Ok(into);
-    }
-    match into.namespace.look_for(&into.at.path).await? {
-        Some(found) if found.kind != Kind::Dir => {
-            let text = format!("{} is not a directory: multiple sources require one", target.path);
-            Err(Failure::from(Error::exists(text)))
+/// The destination, marked as a directory if it is one. Multiple sources require an existing directory.
+async fn destination(drive: &Drive, PathList { sources, target }: &PathList<Remote>) -> Result<Remote> {
+    let (namespace, at) = drive.resolve(&target.path).await?;
+    let found = namespace.look_for(&at).await?;
+    let is_dir = at.is_root() || found.as_ref().is_some_and(Entry::is_dir);
+    match found {
+        _ if is_dir || sources.len() == 1 => Ok(Remote { is_dir: is_dir || target.is_dir, ..target.clone() }),
+        Some(_) => {
+            Err(Error::exists(format!("{} is not a directory: multiple sources require one", target.path))
+                .into())
         }
-        None if !into.at.path.is_root() => {
-            let text = format!("there is no directory {}: create it first", target.path);
-            Err(Failure::from(Error::not_found(text)))
+        None => {
+            Err(Error::not_found(format!("there is no directory {}: create it first", target.path)).into())
         }
-        _ => Ok(Destination { at: Remote { is_dir: true, ..into.at }, ..into }),
     }
+}
+
+fn target_of(into: &Remote, name: &Name) -> types::Result<Path> {
+    if into.is_dir { into.path.join(name.clone()) } else { Ok(into.path.clone()) }
 }
 
 /// Combines per-source results. A failure is reported without affecting the other sources.
@@ -197,11 +124,9 @@ pub(super) fn combine(mut done: Vec<Result<Outcome>>) -> Result<Outcome> {
 
 /// Creates a symbolic link.
 pub async fn ln(session: &Session, text: &str, path: &Path) -> Result<Outcome> {
-    let (namespace, at) = follow_to_entry(session, path).await?;
-    let attributes = attributes(session);
-    let content = NewContent::Symlink { target: text.to_owned() };
-    let op = Op::CommitVersion { path: at, expect: Expect::Absent, content, attributes };
-    let done = change(&namespace, op).await?;
+    let (content, attributes) = (NewContent::Symlink { target: text.to_owned() }, attributes(session));
+    let op = Op::CommitVersion { path: path.clone(), expect: Expect::Absent, content, attributes };
+    let done = session.drive().await?.apply(op).await?;
     Ok(Outcome::ok("", json!({ "path": path.to_string(), "inode": done.inode.0 })))
 }
 
@@ -218,19 +143,23 @@ async fn remove_one(session: &Session, path: &Path, recursive: bool) -> Result<O
     if path.is_root() {
         return Err(Failure::refused("/ cannot be removed: remove its contents instead"));
     }
-    let (namespace, at) = follow_to_entry(session, path).await?;
-    let found = namespace.describe(&at).await?;
-    let found = found.ok_or_else(|| Error::not_found(format!("{path} does not exist")))?;
-    let (entry, contents) = (found.entry, found.contents);
-    if entry.kind == Kind::Dir && !recursive && contents.is_some_and(|contents| contents.entries > 0) {
+    let drive = session.drive().await?;
+    let found = drive.entry(path).await?;
+    let entry = found.stored();
+    let is_own = match entry.mount() {
+        Some(id) => drive.is_nested(&found, id).await?,
+        None => entry.is_dir(),
+    };
+    let contents = if is_own { drive.contents(path).await? } else { None };
+    if !recursive && contents.is_some_and(|contents| contents.entries > 0) {
         return Err(Failure::refused(format!(
             "{path} is a non-empty directory: to remove it with its contents, use -r"
         )));
     }
     let done =
-        change(&namespace, Op::Remove { path: at, expect: Expect::Inode(entry.inode), recursive }).await?;
+        drive.apply(Op::Remove { path: path.clone(), expect: Expect::Inode(entry.inode), recursive }).await?;
     let shown = printable(path.to_string());
-    if let Some(shared) = mount_of(&entry) {
+    if let Some(shared) = entry.mount().filter(|_| done.namespace.is_none()) {
         let text = format!(
             "removed {shown} from here only; its contents and other users are unaffected; to bring it back: cloudsync restore {}",
             quoted(path)
@@ -240,13 +169,18 @@ async fn remove_one(session: &Session, path: &Path, recursive: bool) -> Result<O
         return Ok(Outcome::ok(text, json));
     }
     let bytes = contents.map_or(entry.size, |contents| contents.totals.bytes);
-    let (frees, free_ms) = match session.cluster.fetch_retention(namespace.id()).await {
-        Ok(found) => freed(bytes, &found, session.env.clock.wall()),
+    let (frees, free_ms) = match session.cluster.fetch_retention(found.volume.id()).await {
+        Ok(policy) => freed(bytes, &policy, session.env.clock.wall()),
         Err(_) => (String::new(), None), // The removal itself succeeded.
     };
     let text = format!("removed {shown}; to bring it back: cloudsync restore {}{frees}", quoted(path));
-    let json = json!({ "path": path.to_string(), "inode": done.inode.0, "bytes": bytes, "free_ms": free_ms });
-    Ok(Outcome::ok(text, json))
+    let mut json =
+        json!({ "path": path.to_string(), "inode": done.inode.0, "bytes": bytes, "free_ms": free_ms });
+    if let Some(shared) = entry.mount() {
+        json["namespace"] = shared.0.into();
+    }
+    let ended = format!("what was shared in {shown} is closed to its members and links until it is restored");
+    Ok(Outcome { warnings: Vec::from_iter(done.namespace.map(|_| ended)), ..Outcome::ok(text, json) })
 }
 
 /// How much space a removal will free and when, as text and as a timestamp.
@@ -271,12 +205,6 @@ fn freed(bytes: u64, found: &RetentionFound, now: Millis) -> (String, Option<u64
 /// Attributes for a new entry.
 fn attributes(session: &Session) -> Attributes {
     Attributes::at(Nanos::from(session.env.clock.wall()))
-}
-
-/// Sends a single change as its own request.
-pub(super) async fn change(namespace: &Namespace, op: Op) -> types::Result<Done> {
-    let size = size_of::<Op>();
-    namespace.apply(op, size).await
 }
 
 /// A path quoted for a shell.

@@ -39,7 +39,7 @@ fn report(results: &SearchResults) -> Outcome {
 /// The path, and below it the matching passage.
 fn hit_text(hit: &SearchHit) -> String {
     let mut text = printable(hit.location.as_ref().unwrap_or(&hit.path).to_string());
-    if (hit.entry.is_dir() || hit.entry.mount().is_some()) && !text.ends_with('/') {
+    if hit.entry.is_folder() && !text.ends_with('/') {
         text.push('/');
     }
     // Writing to a string cannot fail.

@@ -1,16 +1,15 @@
 //! `ls` and `du`: directory listings and usage.
 
-use std::sync::Arc;
 use std::time::Duration;
 
-use client::{Namespace, Past, Usage, list_whole_tree, mount_of};
+use client::{Namespace, Usage, mount_of};
 use proto::index::IndexStats;
-use proto::namespace::{Contents, DirRef, Entry, Kind, OrderBy};
+use proto::namespace::{DirRef, Entry, Kind, OrderBy};
 use serde_json::json;
 use types::limits::LIST_PAGE_COUNT_MAX;
 use types::{Error, ErrorKind, Millis, Name, Path, Result, printable};
 
-use super::{SHARED, entry, entry_json, follow, follow_to_entry, kind_word, rebase};
+use super::{SHARED, entry, entry_json, kind_word};
 use crate::args::SortBy;
 use crate::output::{Outcome, Table, describe, file_time, size, write_out};
 use crate::session::Session;
@@ -34,26 +33,23 @@ pub struct ListOptions {
 
 /// Lists a directory, or shows a file.
 pub async fn ls(session: &Session, path: &Path, list_options: ListOptions) -> Result<Outcome> {
-    let (namespace, at) = follow(session, path).await?;
-    let listed = if let Some(ago) = list_options.ago {
-        let entries = past(session, &namespace, ago).await?.list(&at).await?;
-        let named = |entry: Entry| Ok((at.join(Name::parse(&entry.name)?)?, entry));
-        entries.into_iter().map(named).collect::<Result<_>>()?
-    } else if list_options.recursive {
-        let mut found = list_whole_tree(&namespace, &at).await?;
-        if found.is_empty() {
-            return Err(Error::not_found(format!("{path} does not exist")));
-        }
-        if found.get(&at).is_some_and(Entry::is_dir) {
-            found.remove(&at);
-        }
-        found.into_iter().collect()
+    let drive = session.drive().await?;
+    let listed: Vec<(Path, Entry)> = if let Some(ago) = list_options.ago {
+        let (mut past, at) = drive.past(path, time_ago(session, ago)).await?;
+        let named = |entry: Entry| Ok((path.join(Name::parse(&entry.name)?)?, entry));
+        past.list(&at).await?.into_iter().map(named).collect::<Result<_>>()?
     } else {
+        let (namespace, at) = drive.resolve(path).await?;
         let top = entry(&namespace, &at).await.map_err(|e| if at == *path { e } else { e.context(path) })?;
-        if top.is_dir() { list_dir(&namespace, &at, list_options).await? } else { vec![(at.clone(), top)] }
+        if !top.is_dir() {
+            vec![(path.clone(), top)]
+        } else if list_options.recursive {
+            let found = drive.walk(drive.entry(path).await?).collect().await?;
+            found.into_iter().skip(1).map(|entry| (entry.path.clone(), entry.stored().clone())).collect()
+        } else {
+            list_dir((&namespace, &at), path, list_options).await?
+        }
     };
-    let seen = listed.into_iter().map(|(found, entry)| Ok((rebase(path, &at, &found)?, entry)));
-    let listed: Vec<(Path, Entry)> = seen.collect::<Result<_>>()?;
     if list_options.null {
         let names = listed.iter().map(|(at, entry)| format!("{}\0", relative_name(path, at, entry)));
         write_out(names.collect::<String>().as_bytes())?;
@@ -62,25 +58,23 @@ pub async fn ls(session: &Session, path: &Path, list_options: ListOptions) -> Re
     Ok(listing(path, &listed, list_options.long))
 }
 
-/// A view of the namespace from `ago` in the past.
-async fn past(session: &Session, namespace: &Arc<Namespace>, ago: Duration) -> Result<Past> {
-    let now = session.env.clock.wall();
-    Past::open(namespace.clone(), Millis(now.0.saturating_sub(ago.as_millis() as u64))).await
+fn time_ago(session: &Session, ago: Duration) -> Millis {
+    Millis(session.env.clock.wall().0.saturating_sub(ago.as_millis() as u64))
 }
 
 /// Restores a path to its state from `ago` in the past.
 pub async fn rewind(session: &Session, path: &Path, ago: Duration) -> Result<Outcome> {
-    let (namespace, at) = follow_to_entry(session, path).await?;
     let (parent, name) =
-        at.split_last().ok_or_else(|| Error::invalid("specify a path other than / to restore"))?;
-    let done = past(session, &namespace, ago).await?.restore(&parent, std::slice::from_ref(name)).await?;
+        path.split_last().ok_or_else(|| Error::invalid("specify a path other than / to restore"))?;
+    let (mut past, parent) = session.drive().await?.past(&parent, time_ago(session, ago)).await?;
+    let done = past.restore(&parent, std::slice::from_ref(name)).await?;
     done.into_iter().collect::<Result<Vec<()>>>()?;
     let text = format!("restored {} to its earlier state", printable(path.to_string()));
     Ok(Outcome::ok(text, json!({ "path": path.to_string() })))
 }
 
 async fn list_dir(
-    namespace: &Namespace,
+    (namespace, at): (&Namespace, &Path),
     path: &Path,
     list_options: ListOptions,
 ) -> Result<Vec<(Path, Entry)>> {
@@ -92,7 +86,7 @@ async fn list_dir(
     let mut listed = Vec::new();
     let mut after = None;
     loop {
-        let (dir, limit) = (DirRef::Path(path.clone()), LIST_PAGE_COUNT_MAX as u32);
+        let (dir, limit) = (DirRef::Path(at.clone()), LIST_PAGE_COUNT_MAX as u32);
         let page = namespace.list(dir, (order, list_options.reverse), after, limit).await?;
         for entry in page.entries {
             listed.push((path.join(Name::parse(&entry.name)?)?, entry));
@@ -136,7 +130,7 @@ fn relative_name(top: &Path, path: &Path, entry: &Entry) -> String {
     let relative = &path.names()[top.names().len().min(path.names().len() - 1)..];
     let relative: Vec<&str> = relative.iter().map(Name::as_str).collect();
     let mut name = relative.join("/");
-    if entry.is_dir() || mount_of(entry).is_some() {
+    if entry.is_folder() {
         name.push('/');
     }
     name
@@ -144,7 +138,8 @@ fn relative_name(top: &Path, path: &Path, entry: &Entry) -> String {
 
 /// Shows logical size, space held by old versions and the trash, and disk usage.
 pub async fn du(session: &Session, path: &Path, is_quick: bool) -> Result<Outcome> {
-    let (namespace, at) = follow(session, path).await?;
+    let drive = session.drive().await?;
+    let (namespace, at) = drive.resolve(path).await?;
     let blocks = session.blocks();
     let stats = blocks.stats().await?;
     let found = match namespace.describe(&at).await {
@@ -156,12 +151,15 @@ pub async fn du(session: &Session, path: &Path, is_quick: bool) -> Result<Outcom
         found => found?.ok_or_else(|| Error::not_found(format!("{path} does not exist")))?,
     };
     let (files, dirs, bytes) = match found.contents {
-        Some(Contents { totals, .. }) => (totals.files, totals.dirs, totals.bytes),
+        Some(own) => {
+            let totals = drive.totals(namespace.id(), &at, own).await?.totals;
+            (totals.files, totals.dirs, totals.bytes)
+        }
         None => (1, 0, found.entry.size),
     };
     let usage = match is_quick {
         true => None,
-        false => match client::usage(&blocks, &namespace, &at).await {
+        false => match client::usage(&blocks, drive.top(), path).await {
             // An older server describes an object bucket as a folder.
             Ok(Usage { newest: 0, .. }) if bytes > 0 => None,
             Ok(usage) => Some(usage),

@@ -2,8 +2,8 @@
 
 use proto::retention::{Retention, RetentionChange, RetentionPreview};
 use serde_json::{Value, json};
-use types::counted;
 use types::limits::AUTOSAVE_SPAN;
+use types::{NamespaceId, counted};
 
 use crate::args::{PolicyArgs, PolicyCommand};
 use crate::exit::{self, Failure};
@@ -27,7 +27,10 @@ pub async fn run(session: &Session, command: PolicyCommand) -> exit::Result<Outc
             let found = cluster.fetch_retention(namespace).await?;
             let is_modified = policy != PolicyArgs::default();
             let modified = is_modified.then(|| policy.change(found.own.unwrap_or(found.cluster)));
-            Ok(preview_outcome(&cluster.preview_retention(namespace, modified).await?))
+            let nested = session.drive().await?.shared_folders().await?.into_iter().map(|folder| folder.id);
+            Ok(preview_outcome(
+                &preview_all(session, &Vec::from_iter(nested.chain([namespace])), modified).await?,
+            ))
         }
         PolicyCommand::Set { policy, cluster: true, yes, .. } => {
             let policy = policy.change(cluster.fetch_cluster_retention().await?);
@@ -49,8 +52,15 @@ pub async fn run(session: &Session, command: PolicyCommand) -> exit::Result<Outc
                 false => Some(policy.change(found.own.unwrap_or(found.cluster))),
             };
             let (after, is_held) = (own.unwrap_or(found.cluster), hold || (found.is_held && !release));
+            let mut namespaces = vec![(namespace, found)];
+            for folder in session.drive().await?.shared_folders().await? {
+                namespaces.push((folder.id, cluster.fetch_retention(folder.id).await?));
+            }
+            // A shared folder follows its parent, unless it was given a policy of its own.
+            let following =
+                Vec::from_iter(namespaces.iter().filter(|(_, its)| its.own == found.own).map(|(id, _)| *id));
             if !yes && !is_held && (own != found.own || release) {
-                let preview = cluster.preview_retention(namespace, Some(after)).await?;
+                let preview = preview_all(session, &following, Some(after)).await?;
                 if preview.versions + preview.removed > 0 {
                     return Err(Failure::refused(format!(
                         "this {}: add --yes to do it",
@@ -59,18 +69,35 @@ pub async fn run(session: &Session, command: PolicyCommand) -> exit::Result<Outc
                 }
             }
             // Set a hold before changing the policy, and release it afterwards.
-            if hold {
-                cluster.set_retention(namespace, RetentionChange::Hold(true)).await?;
-            }
-            if own != found.own {
-                cluster.set_retention(namespace, RetentionChange::Policy(own)).await?;
-            }
-            if release {
-                cluster.set_retention(namespace, RetentionChange::Hold(false)).await?;
+            for (id, _) in namespaces {
+                if hold {
+                    cluster.set_retention(id, RetentionChange::Hold(true)).await?;
+                }
+                if own != found.own && following.contains(&id) {
+                    cluster.set_retention(id, RetentionChange::Policy(own)).await?;
+                }
+                if release {
+                    cluster.set_retention(id, RetentionChange::Hold(false)).await?;
+                }
             }
             Ok(policy_outcome(&after, Some((own.is_some(), is_held))))
         }
     }
+}
+
+/// What a policy would purge in all of these namespaces.
+async fn preview_all(
+    session: &Session,
+    namespaces: &[NamespaceId],
+    policy: Option<Retention>,
+) -> types::Result<RetentionPreview> {
+    let mut sum = RetentionPreview::default();
+    for id in namespaces {
+        let one = session.cluster.preview_retention(*id, policy).await?;
+        (sum.versions, sum.files) = (sum.versions + one.versions, sum.files + one.files);
+        (sum.bytes, sum.removed) = (sum.bytes + one.bytes, sum.removed + one.removed);
+    }
+    Ok(sum)
 }
 
 /// Formats a policy and, for a namespace, whether it is inherited or on hold.

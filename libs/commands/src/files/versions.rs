@@ -7,8 +7,7 @@ use proto::retention::VersionPin;
 use serde_json::{Value, json};
 use types::{Error, ErrorKind, Path, Result, VersionId, printable};
 
-use super::change::change;
-use super::{follow, follow_to_entry};
+use super::follow;
 use crate::output::{Outcome, Table, size, time};
 use crate::session::Session;
 
@@ -83,9 +82,9 @@ pub async fn pin(
     version: Option<VersionId>,
     name: Option<String>,
 ) -> Result<Outcome> {
-    let (namespace, at) = follow(session, path).await?;
     let what = if name.is_some() { "stays" } else { "follows the retention policy" };
-    let done = change(&namespace, Op::PinVersion { path: at, version, pin: name }).await?;
+    let done =
+        session.drive().await?.apply(Op::PinVersion { path: path.clone(), version, pin: name }).await?;
     let version = done.version.unwrap_or_default();
     let text = format!("version {version} of {} {what}", printable(path.to_string()));
     Ok(Outcome::ok(text, json!({ "path": path.to_string(), "version": version.0 })))
@@ -93,13 +92,12 @@ pub async fn pin(
 
 /// Restores an old version or a deleted entry.
 pub async fn restore(session: &Session, path: &Path, version: Option<VersionId>) -> Result<Outcome> {
-    let (namespace, at) = follow_to_entry(session, path).await?;
+    let drive = session.drive().await?;
     let done = match version {
         Some(version) => {
-            let op = Op::RestoreVersion { path: at, expect: Expect::Any, version };
-            change(&namespace, op).await?
+            drive.apply(Op::RestoreVersion { path: path.clone(), expect: Expect::Any, version }).await?
         }
-        None => namespace.bring_back(&at).await.map_err(|e| explain_existing_path(path, e))?,
+        None => drive.bring_back(path).await.map_err(|e| explain_existing_path(path, e))?,
     };
     let shown = printable(path.to_string());
     let text = match (version, done.version) {

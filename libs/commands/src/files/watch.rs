@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use client::Namespace;
+use proto::drive::{MOVED_IN, RESTORED_IN};
 use proto::namespace::{Change, Entry, Kind, ObjectAction, Record};
 use serde_json::{Value, json};
 use types::limits::JOURNAL_WAIT_MS_MAX;
@@ -114,6 +115,7 @@ fn action(change: &Change) -> (&'static str, Option<&Entry>) {
         Change::Attributed { entry, .. } => ("attributes", Some(entry)),
         Change::Moved { entry, .. } => ("moved", Some(entry)),
         Change::Removed { entry, .. } => ("removed", Some(entry)),
+        Change::Returned { entry, removed: MOVED_IN, .. } => ("created", Some(entry)),
         Change::Returned { entry, .. } => ("restored", Some(entry)),
         Change::Split { entry, .. } => ("split", Some(entry)),
         Change::Base { .. } => ("begun", None),
@@ -171,6 +173,7 @@ fn record_json(record: &Record, word: &str, entry: Option<&Entry>) -> Value {
             json["replaced"] = replaced.map(|inode| inode.0).into();
         }
         Change::Versioned { base, .. } => json["base"] = base.0.into(),
+        Change::Returned { removed: MOVED_IN | RESTORED_IN, .. } => {}
         Change::Returned { removed, .. } => json["removed_at"] = removed.0.into(),
         Change::Split { namespace, .. } => json["namespace"] = namespace.0.into(),
         Change::Object { version, size, etag, .. } => {

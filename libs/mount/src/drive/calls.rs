@@ -9,7 +9,7 @@ use proto::namespace::Kind;
 use types::Nanos;
 use types::limits::{CHUNK_SIZE_MAX, FILE_SIZE_MAX};
 
-use super::Drive;
+use super::MountedDrive;
 use crate::fault::{CallError, CallResult};
 use crate::inode::{Dentry, Ino, InodeBody, SpoolId, StoredVersion};
 use crate::limits::SEQUENTIAL_GAP_MAX;
@@ -33,7 +33,7 @@ pub(crate) struct AttributeChange {
     pub modified: Option<Option<Nanos>>,
 }
 
-impl Drive {
+impl MountedDrive {
     pub fn stat(&self, ino: Ino) -> CallResult<InodeStat> {
         self.with(|overlay| {
             let inode = overlay.inode(ino)?;
@@ -272,7 +272,7 @@ impl Drive {
     }
 }
 
-fn read_spool(drive: &Drive, id: SpoolId, offset: u64, end: u64) -> io::Result<Vec<u8>> {
+fn read_spool(drive: &MountedDrive, id: SpoolId, offset: u64, end: u64) -> io::Result<Vec<u8>> {
     let file = drive.state.open_spool(id, OpenMode::Read)?;
     let mut bytes = vec![0; end.min(file.len()?).saturating_sub(offset) as usize];
     let mut done = 0;

@@ -11,12 +11,12 @@ use proto::namespace::{DirRef, OrderBy, Record};
 use types::limits::LIST_PAGE_COUNT_MAX;
 use types::{Error, ErrorKind, InodeId, Result, Seq};
 
-use super::Drive;
+use super::MountedDrive;
 use crate::inode::Ino;
 use crate::limits::{INODE_COUNT_MAX, JOURNAL_WAIT, LISTING_ATTEMPT_COUNT_MAX, retry_time};
 use crate::overlay::DirSnapshot;
 
-impl Drive {
+impl MountedDrive {
     /// Returns once the entries of `dir` are known. Makes no request if they already are.
     pub async fn list(&self, dir: Ino) -> Result<()> {
         for _ in 0..LISTING_ATTEMPT_COUNT_MAX {

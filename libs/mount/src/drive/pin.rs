@@ -6,7 +6,7 @@ use std::sync::Arc;
 use env::time::{sleep, timeout};
 use types::{Error, Name, Path, Result};
 
-use super::Drive;
+use super::MountedDrive;
 use crate::inode::{Dentry, Ino, InodeBody, MountInode};
 use crate::limits::{PIN_PAUSE, retry_time};
 use crate::overlay::Overlay;
@@ -23,7 +23,7 @@ struct PinPass {
     error: Option<Error>,
 }
 
-impl Drive {
+impl MountedDrive {
     /// The entry at a path below `from`, through shared folders.
     pub async fn resolve(&self, from: Ino, path: &Path) -> Result<Ino> {
         let mut ino = from;

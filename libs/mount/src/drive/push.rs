@@ -15,14 +15,14 @@ use env::time::{now, sleep, timeout, timeout_at};
 use proto::namespace::{Mode, Op};
 use types::{Error, ErrorKind, InodeId, NamespaceId, Path, Result, Seq};
 
-use super::Drive;
+use super::MountedDrive;
 use crate::fault::CallError;
 use crate::inode::{Dentry, Ino, InodeBody, MountInode, Prepared};
 use crate::limits::{DRAIN_TIMEOUT, ROUND_PAUSE, STORE_COUNT_MAX, TRASH_SEARCH_PAGE_COUNT_MAX, retry_time};
 use crate::names::moved_aside;
 use crate::overlay::{LostEdit, PushStep};
 
-impl Drive {
+impl MountedDrive {
     /// Sends local changes as they become due. Never returns.
     pub async fn push(self: Arc<Self>) {
         let (mut changes, mut transfers, mut failures) = (self.watch(), JoinSet::new(), 0);

@@ -11,7 +11,7 @@ use env::time::sleep;
 use proto::namespace::{Entry, Kind};
 use types::{ChunkId, Error, InodeId, NamespaceId, Nanos, Path, Seq};
 
-use super::{AttributeChange, Drive};
+use super::{AttributeChange, MountedDrive};
 use crate::cache::ChunkCache;
 use crate::fault::CallError;
 use crate::inode::{Dentry, Ino, Prepared, TOP};
@@ -23,7 +23,7 @@ use crate::state::StateDir;
 const TEXT: &[u8] = b"text";
 
 /// An offline drive with one file, whose content is `TEXT` and is cached. The cache holds ten files.
-fn drive_with_file() -> (Arc<Drive>, Ino) {
+fn drive_with_file() -> (Arc<MountedDrive>, Ino) {
     let env = Env::simulated(1);
     let state = StateDir::open(env.disk.clone(), "/state".as_ref(), ChunkId::default()).unwrap();
     let cache = ChunkCache::open(env.disk.clone(), "/cache".into(), 10 * cache::BLOCK_SIZE).unwrap();
@@ -37,7 +37,7 @@ fn drive_with_file() -> (Arc<Drive>, Ino) {
     let ino = overlay.lookup(&Dentry { dir: TOP, name: "file".into() }).unwrap();
     let origin =
         Arc::new(MountOrigin::new(Box::new(|| Box::pin(async { Err(Error::unavailable("offline")) }))));
-    (Arc::new(Drive::new(env, origin.clone(), ChunkReader::new(origin, cache), state, overlay)), ino)
+    (Arc::new(MountedDrive::new(env, origin.clone(), ChunkReader::new(origin, cache), state, overlay)), ino)
 }
 
 async fn settle() {

@@ -1,0 +1,122 @@
+//! A person's drive: one tree of folders, whichever of them are shared (I-DRIVE).
+//!
+//! Owns: crossing mounts, so that no caller has to. Every path here starts at the drive's top.
+//! Knows nothing of: permissions, which each namespace checks; terminals, HTTP.
+//!
+//! A *volume* is one namespace of the drive. The top and the shared folders nested in it make up its totals, history
+//! and usage. A folder that was received from someone else is walked and shows in the trash, but is a drive of its own.
+
+mod activity;
+mod change;
+mod copy;
+mod events;
+mod paths;
+mod restore;
+mod trash;
+mod volumes;
+mod walk;
+
+use proto::drive::{Locate, Located};
+use proto::namespace::Contents;
+use types::limits::MOUNT_DEPTH_MAX;
+use types::{Error, ErrorKind, InodeId, NamespaceId, Path, Result};
+
+pub use activity::{Activity, ActivityPage};
+pub use change::Routed;
+pub use copy::Copied;
+pub(crate) use events::{Event, join_moves};
+pub use paths::Drive;
+use paths::reword;
+pub use restore::TrashRestorer;
+pub use trash::{TrashPage, TrashRow};
+pub(crate) use volumes::{DriveVolume, Volumes};
+pub use walk::{DriveEntry, EntryKind, Walk};
+
+/// A shared folder at the place where it was shared, or has been moved to since.
+#[derive(Clone, Debug)]
+pub struct NestedFolder {
+    /// The namespace that holds its content.
+    pub id: NamespaceId,
+    /// Its path in the drive; in the trash, its last one.
+    pub path: Path,
+    /// Whether it is in the trash, itself or with a folder above it.
+    pub is_trashed: bool,
+}
+
+impl Drive {
+    /// The entry at a path; `None` if there is none.
+    pub async fn stat(&self, path: &Path) -> Result<Option<DriveEntry>> {
+        let (namespace, at) = self.resolve_entry(path).await?;
+        let found = namespace.stat(&at).await.map_err(|e| reword(e, &at, path))?;
+        Ok(found.map(|stored| DriveEntry::new(path.clone(), (namespace, at), stored)))
+    }
+
+    /// Like [`Drive::stat`], but `NotFound` if there is none.
+    pub async fn entry(&self, path: &Path) -> Result<DriveEntry> {
+        self.stat(path).await?.ok_or_else(|| Error::not_found(format!("{path} does not exist")))
+    }
+
+    /// Adds what the nested shared folders hold to the totals of a directory in a volume. The digest stays its own.
+    pub async fn totals(&self, volume: NamespaceId, dir: &Path, own: Contents) -> Result<Contents> {
+        if own.totals.files == 0 {
+            return Ok(own);
+        }
+        let mounts = self.at(volume).list_mounts(dir, false).await?.map(|page| page.mounts);
+        Ok(volumes::add_mounts(own, mounts.iter().flatten()))
+    }
+
+    /// The shared folders nested below the top, also those in the trash.
+    pub async fn shared_folders(&self) -> Result<Vec<NestedFolder>> {
+        let volumes = self.volumes().await?;
+        let folder = |volume: &DriveVolume| NestedFolder {
+            id: volume.id,
+            path: volume.path.clone(),
+            is_trashed: volume.trashed.is_some(),
+        };
+        Ok(volumes.iter().skip(1).map(folder).collect())
+    }
+
+    /// Whether a mount is the shared folder's own place, rather than a reference to a folder that is elsewhere.
+    pub async fn is_nested(&self, mount: &DriveEntry, target: NamespaceId) -> Result<bool> {
+        let found = self.at(mount.volume.id()).list_mounts(&mount.inner_path, false).await?;
+        Ok(found
+            .iter()
+            .flat_map(|page| &page.mounts)
+            .any(|found| found.target == target && found.volume.is_some()))
+    }
+
+    /// An entry's totals with those of its shared folders; `None` unless it is a folder.
+    pub async fn contents(&self, path: &Path) -> Result<Option<Contents>> {
+        let (volume, inner) = self.resolve(path).await?;
+        let found = volume.describe(&inner).await.map_err(|e| reword(e, &inner, path))?;
+        match found.ok_or_else(|| Error::not_found(format!("{path} does not exist")))?.contents {
+            Some(own) => self.totals(volume.id(), &inner, own).await.map(Some),
+            None => Ok(None),
+        }
+    }
+
+    /// Finds an entry by its id; `None` if it is in the trash or out of reach.
+    pub async fn locate(&self, inode: InodeId) -> Result<Option<Located>> {
+        match self.top.read(|view| Locate { view, inode }).await {
+            // An older cluster does not know the request.
+            Err(e) if matches!(e.kind(), ErrorKind::NotFound | ErrorKind::Invalid) => Ok(None),
+            found => found.map(Some),
+        }
+    }
+
+    /// The drive that a path belongs to, with its volumes and the path there: this one, or a received folder's.
+    pub(crate) async fn owner_of(&self, path: &Path) -> Result<(Self, Volumes, Path)> {
+        let (mut drive, mut rest) = (self.clone(), path.clone());
+        let mut volumes = drive.volumes().await?;
+        let (mut namespace, mut at) = (self.top.clone(), path.clone());
+        for _ in 0..MOUNT_DEPTH_MAX {
+            let Some((id, below)) = namespace.first_mount(&at).await? else { break };
+            (namespace, at) = (self.handle(id), below);
+            if volumes.get(id).is_none_or(|volume| rest.below(&volume.path).as_ref() != Some(&at)) {
+                (drive, rest) = (self.at(id), at.clone());
+                volumes = drive.volumes().await?;
+            }
+        }
+        Ok((drive, volumes, rest))
+    }
+}

@@ -1,0 +1,185 @@
+//! Sends a change to the volume that it concerns.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use proto::drive::Leaving;
+use proto::namespace::{DirRef, Done, Expect, Mode, Op};
+use types::limits::BATCH_OP_COUNT_MAX;
+use types::{Error, Path, RequestId, Result};
+
+use super::paths::{Drive, reword};
+use crate::namespace::Namespace;
+
+/// A change in the terms of its volume.
+#[derive(Clone, Debug)]
+pub struct Routed {
+    /// The volume that applies it.
+    pub volume: Arc<Namespace>,
+    op: Op,
+    /// The volume that its source is in, if that is another and the content has to be copied from there.
+    copies_from: Option<Arc<Namespace>>,
+    /// Each path in the volume with its path in the drive, for errors.
+    paths: Vec<(Path, Path)>,
+}
+
+impl Routed {
+    pub(super) fn new(volume: Arc<Namespace>, op: Op, paths: Vec<(Path, Path)>) -> Self {
+        Self { volume, op, copies_from: None, paths }
+    }
+
+    /// Whether two changes can be one request.
+    pub fn can_join(&self, other: &Self) -> bool {
+        self.copies_from.is_none() && other.copies_from.is_none() && self.volume.id() == other.volume.id()
+    }
+
+    /// The paths in the drive at which it may put or take away a folder.
+    pub fn rearranges(&self) -> impl Iterator<Item = &Path> {
+        let is_move = matches!(
+            self.op,
+            Op::Rename { .. }
+                | Op::MoveFrom { .. }
+                | Op::Remove { .. }
+                | Op::RestoreRemoved { .. }
+                | Op::Undelete { .. }
+        );
+        self.paths.iter().filter(move |_| is_move).map(|(_, path)| path)
+    }
+
+    /// Whether an earlier change could make it belong to another volume.
+    pub fn depends_on(&self, earlier: &Self) -> bool {
+        let is_below = |top: &Path| self.paths.iter().any(|(_, path)| path.is_within(top));
+        earlier.rearranges().any(is_below)
+    }
+}
+
+impl Drive {
+    /// Applies one change whose paths are the drive's.
+    pub async fn apply(&self, op: Op) -> Result<Done> {
+        self.send_one(self.route(op, self).await?).await
+    }
+
+    pub(super) async fn send_one(&self, change: Routed) -> Result<Done> {
+        self.send(vec![change], Mode::Atomic, None).await?.remove(0)
+    }
+
+    /// Translates a change. The target of a move or a copy is a path of `to`.
+    pub async fn route(&self, mut op: Op, to: &Drive) -> Result<Routed> {
+        let (source, target) = match &mut op {
+            Op::Rename { source, target, .. } | Op::Copy { source, target, .. } => (source, target),
+            // An existing shared folder is a directory that exists.
+            Op::Mkdir { path, .. } | Op::Share { dir: DirRef::Path(path) } => {
+                let (volume, inner) = self.resolve(path).await?;
+                let (paths, is_there) =
+                    (vec![(inner.clone(), path.clone())], inner.is_root() && !path.is_root());
+                let shown = std::mem::replace(path, inner);
+                if is_there && matches!(op, Op::Mkdir { parents: false, .. }) {
+                    return Err(Error::exists(format!("{shown} already exists")));
+                }
+                return Ok(Routed::new(volume, op, paths));
+            }
+            Op::CommitVersion { path, .. }
+            | Op::SetAttributes { path, .. }
+            | Op::Remove { path, .. }
+            | Op::RestoreVersion { path, .. }
+            | Op::Undelete { path }
+            | Op::Split { path, .. }
+            | Op::PinVersion { path, .. } => {
+                let (volume, inner) = self.resolve_entry(path).await?;
+                let paths = vec![(inner.clone(), std::mem::replace(path, inner))];
+                return Ok(Routed::new(volume, op, paths));
+            }
+            Op::RestoreRemoved { .. } | Op::MoveFrom { .. } | Op::Object(_) | Op::Share { .. } => {
+                return Ok(Routed::new(self.top.clone(), op, Vec::new()));
+            }
+        };
+        let is_inside = self.top.id() == to.top.id() && target.is_within(source) && target != source;
+        let ((from, inner_source), (volume, inner_target)) =
+            (self.resolve_entry(source).await?, to.resolve_entry(target).await?);
+        let paths = vec![
+            (inner_source.clone(), std::mem::replace(source, inner_source)),
+            (inner_target.clone(), std::mem::replace(target, inner_target)),
+        ];
+        if from.id() == volume.id() {
+            return Ok(Routed::new(volume, op, paths));
+        }
+        if is_inside && matches!(op, Op::Rename { .. }) {
+            return Err(Error::invalid(format!(
+                "{} cannot be moved into itself ({})",
+                paths[0].1, paths[1].1
+            )));
+        }
+        match op {
+            Op::Rename { source, expect, target, replace } if volume.can_take_from(&from).await? => {
+                let op =
+                    Op::MoveFrom { from: from.id(), source: Leaving::Entry(source, expect), target, replace };
+                Ok(Routed::new(volume, op, paths))
+            }
+            op => Ok(Routed { copies_from: Some(from), ..Routed::new(volume, op, paths) }),
+        }
+    }
+
+    /// Applies changes that [`Routed::can_join`]. A retry with the same `request` gets the first response.
+    pub async fn send(
+        &self,
+        changes: Vec<Routed>,
+        mode: Mode,
+        request: Option<RequestId>,
+    ) -> Result<Vec<Result<Done>>> {
+        let Some(first) = changes.first() else { return Ok(Vec::new()) };
+        assert!(changes[1..].iter().all(|change| change.can_join(first)), "one request goes to one volume");
+        let results = match (&first.copies_from, &first.op) {
+            (Some(from), Op::Rename { source, target, replace, .. }) => {
+                vec![first.volume.move_by_copy(&self.blocks, (from, source), (target, *replace)).await]
+            }
+            (Some(from), Op::Copy { source, version, target, expect }) => {
+                vec![first.volume.copy_from(&self.blocks, (from, source, *version), (target, *expect)).await]
+            }
+            _ => {
+                first
+                    .volume
+                    .apply_all_as(request, mode, changes.iter().map(|change| change.op.clone()).collect())
+                    .await?
+            }
+        };
+        let mut sources = BTreeMap::new();
+        for change in &changes {
+            if let Op::MoveFrom { from, .. } = change.op {
+                sources.insert(from, self.handle(from));
+            }
+        }
+        for source in sources.values() {
+            source.catch_up().await;
+        }
+        let explain =
+            |change: &Routed, e| change.paths.iter().fold(e, |e, (inner, path)| reword(e, inner, path));
+        Ok(changes.iter().zip(results).map(|(change, done)| done.map_err(|e| explain(change, e))).collect())
+    }
+
+    /// Applies independent changes in order, in few requests.
+    pub(super) async fn send_all(&self, mut changes: Vec<Routed>) -> Result<Vec<Result<Done>>> {
+        let mut results = Vec::with_capacity(changes.len());
+        changes.reverse();
+        while let Some(first) = changes.pop() {
+            let mut batch = vec![first];
+            while batch.len() < BATCH_OP_COUNT_MAX
+                && let Some(next) = changes.pop_if(|next| next.can_join(&batch[0]))
+            {
+                batch.push(next);
+            }
+            results.extend(self.send(batch, Mode::PerItem, None).await?);
+        }
+        Ok(results)
+    }
+
+    /// Moves an entry. A file keeps its versions and pins, wherever it goes.
+    pub async fn rename(&self, source: &Path, target: &Path, replace: Expect) -> Result<Done> {
+        self.apply(Op::Rename {
+            source: source.clone(),
+            expect: Expect::Any,
+            target: target.clone(),
+            replace,
+        })
+        .await
+    }
+}

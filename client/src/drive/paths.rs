@@ -1,0 +1,101 @@
+//! Finds the volume that a path of a drive leads to.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
+
+use types::limits::MOUNT_DEPTH_MAX;
+use types::{Error, NamespaceId, Path, Result};
+
+use crate::blocks::Blocks;
+use crate::namespace::Namespace;
+
+/// Supplies the handle of a namespace.
+type Handles = Arc<dyn Fn(NamespaceId) -> Arc<Namespace> + Send + Sync>;
+
+/// A namespace and everything that is mounted in it. Clones share their handles.
+#[derive(Clone)]
+pub struct Drive {
+    pub(super) top: Arc<Namespace>,
+    pub(super) blocks: Arc<Blocks>,
+    handles: Handles,
+}
+
+impl std::fmt::Debug for Drive {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Drive").field("top", &self.top.id()).finish()
+    }
+}
+
+impl Drive {
+    /// The drive whose top is a namespace's root.
+    pub fn new(top: Arc<Namespace>, blocks: Arc<Blocks>) -> Self {
+        let (first, known) = (top.clone(), Mutex::new(BTreeMap::from([(top.id(), top.clone())])));
+        Self::with_handles(top.id(), blocks, move |id| {
+            let mut known = known.lock().expect("lock poisoned");
+            known.entry(id).or_insert_with(|| Arc::new(first.for_namespace(id))).clone()
+        })
+    }
+
+    /// A drive that uses the caller's handles, so that reads through those see its changes.
+    pub fn with_handles(
+        top: NamespaceId,
+        blocks: Arc<Blocks>,
+        handles: impl Fn(NamespaceId) -> Arc<Namespace> + Send + Sync + 'static,
+    ) -> Self {
+        Self { top: handles(top), blocks, handles: Arc::new(handles) }
+    }
+
+    /// A drive for a caller that has only a namespace.
+    pub(crate) fn of(top: Arc<Namespace>) -> Self {
+        let blocks = Arc::new(Blocks::new(top.cluster().clone()));
+        Self::new(top, blocks)
+    }
+
+    /// The namespace at the top.
+    pub fn top(&self) -> &Arc<Namespace> {
+        &self.top
+    }
+
+    pub(crate) fn handle(&self, id: NamespaceId) -> Arc<Namespace> {
+        (self.handles)(id)
+    }
+
+    /// The drive whose top is one of this drive's volumes.
+    pub(super) fn at(&self, id: NamespaceId) -> Self {
+        Self { top: self.handle(id), ..self.clone() }
+    }
+
+    /// The volume that holds what is at a path, and the path there. A shared folder is the root of its own.
+    pub async fn resolve(&self, path: &Path) -> Result<(Arc<Namespace>, Path)> {
+        let (mut namespace, mut at) = (self.top.clone(), path.clone());
+        for _ in 0..MOUNT_DEPTH_MAX {
+            match namespace.first_mount(&at).await? {
+                Some((id, rest)) => (namespace, at) = (self.handle(id), rest),
+                None => return Ok((namespace, at)),
+            }
+        }
+        Err(Error::invalid(format!("{path} leads through more than {MOUNT_DEPTH_MAX} shared folders")))
+    }
+
+    /// The volume of the folder that lists a path, and the path there.
+    pub async fn resolve_entry(&self, path: &Path) -> Result<(Arc<Namespace>, Path)> {
+        let Some((parent, name)) = path.split_last() else { return Ok((self.top.clone(), path.clone())) };
+        let (namespace, parent) = self.resolve(&parent).await?;
+        Ok((namespace, parent.join(name.clone())?))
+    }
+}
+
+/// The part of a path that precedes its end, `rest`.
+pub(super) fn above(path: &Path, rest: &Path) -> Path {
+    let count = path.names().len().saturating_sub(rest.names().len());
+    Path::try_from(path.names()[..count].to_vec()).expect("a prefix of a valid path is valid")
+}
+
+/// Names a path in an error as the caller did, instead of as its volume does.
+pub(super) fn reword(error: Error, inner: &Path, path: &Path) -> Error {
+    if inner == path || inner.is_root() {
+        return error;
+    }
+    let message = format!(" {} ", error.message()).replacen(&format!(" {inner} "), &format!(" {path} "), 1);
+    error.reworded(message.trim().to_owned())
+}

@@ -1,0 +1,273 @@
+"""What sharing means for members, guests and synced devices when folders are moved, deleted and restored."""
+
+import dataclasses
+import io
+import os
+import urllib.parse
+import uuid
+import zipfile
+
+import pytest
+
+from harness import binary, eventually
+from harness.devices import agree, synced_pair
+from harness.trees import write
+from harness.twins import Person
+from harness.web_api import Browser, expect, link_prefix
+
+OLD_BIN = os.environ.get("OLD_BIN")
+
+
+@pytest.fixture(scope="module")
+def ann(module_cluster):
+    module_cluster.up()
+    return Person.join(module_cluster, "ann")
+
+
+@pytest.fixture(scope="module")
+def bob(module_cluster, ann):
+    return Person.join(module_cluster, "bob")
+
+
+@pytest.fixture(scope="module")
+def eve(module_cluster, ann):
+    return Person.join(module_cluster, "eve")
+
+
+@pytest.fixture
+def guest(ann):
+    return Browser(ann.web.url)
+
+
+@pytest.fixture
+def top(ann):
+    """A new folder of ann's with the file `team/notes`."""
+    top = f"/{uuid.uuid4().hex}"
+    ann.web.mkdir(f"{top}/team")
+    expect(ann.web.put(f"{top}/team/notes", b"first"), 200)
+    return top
+
+
+def share(owner, path, who, role="editor"):
+    ns = expect(owner.web.post("/shares", {"path": path}), 200).json()["ns"]
+    granted = owner.web.post("/access", {"ns": ns, "changes": [{"who": who, "role": role}]})
+    assert granted.json()["results"] == [{"ok": True}]
+    return ns
+
+
+def link(owner, path, role="viewer"):
+    return link_prefix(expect(owner.web.post("/links", {"path": path, "role": role}), 200).json()["url"])
+
+
+def done(person, change, **more):
+    (result,) = person.web.change(change, **more)
+    assert result["ok"], result
+    return result
+
+
+def received(person):
+    return [folder["ns"] for folder in person.web.query("/shared")["namespaces"]]
+
+
+def archived(response):
+    return zipfile.ZipFile(io.BytesIO(expect(response, 200).body)).namelist()
+
+
+def test_access_ends_in_the_trash_and_returns_with_the_folder(ann, bob, guest, top):
+    ns = share(ann, f"{top}/team", "bob")
+    links = [link(ann, f"{top}/team"), link(ann, f"{top}/team", "uploader"), link(ann, f"{top}/team/notes")]
+    used = ann.web.query("/session")["used"]
+    assert "closed to its members and links" in ann.cli("rm", "-r", top).output
+    assert [guest.request("GET", prefix).status for prefix in links] == [404] * 3
+    assert bob.ask("/entries", ns=ns) == "denied"
+    expect(bob.web.request("PUT", f"/content?ns={ns}&path=/late", b"late"), 403)
+    assert ns not in received(bob)
+    assert ann.web.query("/session")["used"] == used - 5, "the trash does not count against the quota"
+
+    assert ann.cli("restore", top)
+    assert [guest.query(prefix)["name"] for prefix in links] == ["team", "team", "notes"]
+    assert bob.web.names("/", ns=ns) == ["notes"]
+    assert ann.web.query("/session")["used"] == used
+
+
+def test_emptying_the_trash_ends_a_shared_folder_for_good(ann, bob, top):
+    ns = share(ann, f"{top}/team", "bob")
+    expect(ann.web.put(f"{top}/team/poem.txt", b"quinquireme"), 200)
+    assert eventually(lambda: "poem.txt" in ann.cli("find", "quinquireme"))
+    done(ann, {"op": "remove", "path": f"{top}/team"})
+    assert "poem.txt" not in ann.cli.attempt("find", "quinquireme").text
+    assert expect(ann.web.request("DELETE", f"/trash?path={top}"), 200).json() == {"count": 1, "problems": []}
+    assert ann.trash(top) == []
+    assert bob.ask("/entries", ns=ns) in ("denied", "not_found")
+    assert ann.ask("/content", ns=ns, path="/notes") == "not_found"
+
+
+def test_a_member_who_deletes_a_received_folder_only_leaves_it(ann, bob, top):
+    ns = share(ann, f"{top}/team", "bob", "manager")
+    done(bob, {"op": "mount", "path": top, "shared": ns})
+    done(bob, {"op": "remove", "path": f"{top}/notes"})
+    (row,) = bob.trash(top)
+    assert (row["path"], row["size"]) == (f"{top}/notes", 5)
+    expect(bob.web.request("DELETE", "/trash"), 200)
+    (row,) = (row for row in bob.trash() if row["received"])
+    done(bob, {"op": "restore_removed", "removed": row["removed"]})
+    assert "from here only" in bob.cli("rm", top)
+    assert ann.web.names(f"{top}/team") == bob.web.names("/", ns=ns) == ["notes"]
+
+
+def test_an_editor_cannot_end_a_folder_that_is_closed_to_him(ann, bob, eve, top):
+    outer, inner = share(ann, top, "bob"), share(ann, f"{top}/team", "eve")
+    expect(ann.web.post("/access", {"ns": inner, "changes": [], "closed": True}), 200)
+    done(ann, {"op": "copy", "path": f"{top}/team/notes", "to": f"{top}/team/secret"})
+    done(ann, {"op": "remove", "path": f"{top}/team/secret"})
+    assert bob.web.query("/trash", ns=outer)["removed"] == []
+    assert bob.web.query("/entry", ns=outer)["bytes"] == 0
+    assert "notes" not in str(bob.web.query("/activity", ns=outer)["activities"][:2])
+    assert archived(bob.web.request("GET", f"/zip?ns={outer}&path=/")) == [f"{top[1:]}/", f"{top[1:]}/team/"]
+    (refused,) = bob.web.change({"op": "move", "path": "/team/notes", "to": "/taken"}, ns=outer)
+    assert not refused["ok"]
+    done(bob, {"op": "remove", "path": "/team"}, ns=outer)
+    assert eve.web.names("/", ns=inner) == ["notes"]
+    (listed,) = (one for one in ann.web.query("/shares")["shares"] if one["ns"] == inner)
+    assert (listed["path"], listed["members"]) == (None, 1), "its owner can still find it"
+
+
+def test_a_file_keeps_its_versions_when_it_moves_to_another_owner(ann, bob, top):
+    ns = share(ann, f"{top}/team", "bob", "manager")
+    for content in (b"one", b"two!", b"three"):
+        expect(bob.web.put(top, content), 200)
+    done(bob, {"op": "pin", "path": top, "version": 2, "name": "sent"})
+    done(bob, {"op": "move", "path": top, "to": "/draft", "to_ns": ns})
+    versions = ann.web.query("/versions", path=f"{top}/team/draft")["versions"]
+    assert [(one["size"], one["pin"]) for one in versions] == [(5, None), (4, "sent"), (3, None)]
+
+
+def test_a_move_needs_no_free_quota(module_cluster, ann):
+    full = Person.join(module_cluster, "full")
+    full.web.mkdir("/team")
+    expect(full.web.put("/large", bytes(1000)), 200)
+    share(full, "/team", "ann")
+    assert module_cluster.admin("admin", "user", "quota", "full", "500B")
+    done(full, {"op": "move", "path": "/large", "to": "/team/large"})
+    removed = done(full, {"op": "remove", "path": "/team"})["removed"]
+    (refused,) = full.web.change({"op": "restore_removed", "removed": removed})
+    assert "quota" in refused["problem"]["detail"], "a restore has to fit"
+
+
+def test_a_hold_covers_shared_folders_and_moves(module_cluster, ann):
+    held = Person.join(module_cluster, "held")
+    held.web.mkdir("/team")
+    expect(held.web.put("/team/minutes", b"kept"), 200)
+    share(held, "/team", "ann")
+    assert held.cli("policy", "set", "--hold")
+    done(held, {"op": "remove", "path": "/team/minutes"})
+    assert "on hold" in held.cli.refusal("trash", "empty", "--yes")
+
+
+def test_a_link_reaches_only_the_present(ann, guest, top):
+    expect(ann.web.put(f"{top}/team/notes", b"second"), 200)
+    prefix = link(ann, f"{top}/team", "editor")
+    expect(ann.web.put(f"{top}/team/gone", b"gone"), 200)
+    done(ann, {"op": "remove", "path": f"{top}/team/gone"})
+    changes = [
+        {"op": "copy", "path": "/notes", "to": "/old", "version": 1},
+        {"op": "restore_version", "path": "/notes", "version": 1},
+        *({"op": "restore_removed", "removed": number} for number in range(1, 6)),
+    ]
+    for change in changes:
+        answer = guest.post(f"{prefix}/changes", {"changes": [change]})
+        assert answer.status == 403 or not answer.json()["results"][0]["ok"], change
+    assert ann.web.names(f"{top}/team") == ["notes"]
+    assert ann.web.get(f"{top}/team/notes").body == b"second"
+    current = {"op": "copy", "path": "/notes", "to": "/copy"}
+    assert guest.post(f"{prefix}/changes", {"changes": [current]}).json()["results"][0]["ok"]
+
+
+def test_conflict_records_stay_out_of_links_and_archives(ann, bob, guest, top):
+    ns = share(ann, f"{top}/team", "bob")
+    prefix, record = link(ann, f"{top}/team", "editor"), "/.cloudsync/conflicts/draft"
+    ann.web.mkdir(f"{top}/team/.cloudsync/conflicts")
+    expect(ann.web.put(f"{top}/team{record}", b"the losing side"), 200)
+    listing = guest.query(f"{prefix}/entries", limit=1)
+    assert ([entry["name"] for entry in listing["entries"]], listing["count"]) == (["notes"], 1)
+    for endpoint in ("content", "entry", "zip"):
+        expect(guest.request("GET", f"{prefix}/{endpoint}?path={record}"), 404)
+    for op in ("move", "copy"):
+        answer = guest.post(f"{prefix}/changes", {"changes": [{"op": op, "path": record, "to": "/out"}]})
+        assert answer.status == 403 or not answer.json()["results"][0]["ok"], op
+    assert archived(guest.request("GET", f"{prefix}/zip?path=/")) == ["team/", "team/notes"]
+    assert archived(ann.web.request("GET", f"/zip?path={top}/team")) == ["team/", "team/notes"]
+    assert expect(bob.web.request("GET", f"/content?ns={ns}&path={record}"), 200), "members' devices read them"
+
+
+def test_a_player_that_probes_a_file_uses_one_download(ann, guest, top):
+    made = ann.web.post("/links", {"path": f"{top}/team/notes", "role": "viewer", "download_limit": 1})
+    content = f"{link_prefix(made.json()['url'])}/content?path=/"
+    assert [guest.request("GET", content, range=span).body for span in ("bytes=0-1", "bytes=0-")] == [b"fi", b"first"]
+    expect(guest.request("GET", content), 403)
+
+
+def test_a_long_selection_is_posted(ann, top):
+    form = urllib.parse.urlencode([("path", f"{top}/team/notes")] * 400).encode()
+    names = archived(ann.web.request("POST", "/zip", form, content_type="application/x-www-form-urlencoded"))
+    assert len(set(names)) == 400
+
+
+def test_pages_of_the_trash_and_the_activity_have_everything_once(ann, top):
+    share(ann, f"{top}/team", "bob")
+    paths = [f"{top}{'/team' * (number // 150 % 2)}/{number}" for number in range(1200)]
+    for op in ("mkdir", "remove"):
+        for start in range(0, len(paths), 400):
+            assert all(one["ok"] for one in ann.web.change(*({"op": op, "path": path} for path in paths[start:][:400])))
+    first = ann.web.query("/trash", path=top)
+    second = ann.web.query("/trash", path=top, before=first["removed"][-1]["removed"])
+    assert (first["more"], second["more"]) == (True, False)
+    assert sorted(row["path"] for row in first["removed"] + second["removed"]) == sorted(paths)
+    removed, page = [], {"next": None}
+    while page := ann.web.query("/activity", path=top, **({"before": page["next"]} if page["next"] else {})):
+        removed += [one["path"] for one in page["activities"] if one["what"] == "removed"]
+        if not page["next"]:
+            break
+    assert sorted(removed) == sorted(paths)
+
+
+@pytest.mark.parametrize("build", [binary(), *([OLD_BIN] if OLD_BIN else [])], ids=["this", "old"][: 1 + bool(OLD_BIN)])
+def test_synced_devices_follow_moves_across_shared_folders(cluster, build):
+    """With OLD_BIN, also a device that runs that release."""
+    a, b = synced_pair(cluster)
+    b.cloudsync = dataclasses.replace(b.cloudsync, command=(str(build), *b.cloudsync.command[1:]))
+    ann = cluster.sign_in("ann")
+    for name in ("team/keep", "other/keep", "loose", "photos/2024/one", "photos/two"):
+        write(a.folder / name, name)
+    assert agree(a, b)
+    cluster.create_account("bob")
+    assert all(ann("share", f"/box/{name}", "bob") for name in ("team", "other"))
+    assert agree(a, b)
+    for moves in (
+        [("loose", "team/loose"), ("photos", "team/photos")],
+        [("team/loose", "other/loose"), ("other/loose", "loose"), ("team/photos", "other/photos")],
+        [("other", "team/other"), ("team/other/photos/2024", "2024"), ("loose", "team/other/loose")],
+    ):
+        assert b.quit()
+        assert all(ann("mv", f"/box/{source}", f"/box/{target}") for source, target in moves)
+        b.launch()
+        assert agree(a, b)
+        stored = sorted(entry["path"] for entry in ann.json("ls", "-R", "/box") if entry["kind"] == "file")
+        files = (path for path in b.folder.rglob("*") if path.is_file() and ".cloudsync" not in path.parts)
+        assert sorted(f"/box/{path.relative_to(b.folder)}" for path in files) == stored
+        assert len(stored) == 5
+
+
+def test_a_tree_that_sync_deleted_is_one_row_and_comes_back_whole(cluster, sandbox):
+    a, b = synced_pair(cluster)
+    ann = cluster.sign_in("ann")
+    for number in range(40):
+        write(a.folder / f"photos/{number % 3}/{number}.jpg", str(number))
+    assert agree(a, b)
+    sandbox.run("cp", "-r", a.folder / "photos", "expected")
+    sandbox.run("rm", "-r", a.folder / "photos")
+    assert agree(a, b)
+    assert [(row["path"], row["files"]) for row in ann.json("trash", "list")] == [("/box/photos", 40)]
+    assert ann("restore", "/box/photos")
+    assert agree(a, b)
+    assert sandbox.run("diff", "-r", "expected", b.folder / "photos")
