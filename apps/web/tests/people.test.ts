@@ -243,8 +243,7 @@ test('a link with a password opens in a private window, until it is removed', as
   await guest.getByText(/this link has (ended|expired)/i).waitFor();
 });
 
-// A link makes its folder the root of a namespace, and `GET /link/{token}` gives that root's empty name.
-test.fails('the page of a link and its archive are named after the folder', async () => {
+test('the page of a link and its archive are named after the folder', async () => {
   await page.goto(await owner.home.link('/Plans', 'editor'));
   await page.getByRole('row', { name: /roof.txt/ }).waitFor();
   const download = page.waitForEvent('download');

@@ -2,15 +2,21 @@ import type { Place } from '../places/place';
 import { t } from '../words/words';
 import { Problem, toProblem } from './problem';
 import { API, callApi, withQuery } from './request';
-import type { Change, Details, Entry, Listing, Outcome, TrashListing, Versions } from './schema';
+import type { Change, Details, Emptied, Entry, Listing, Outcome, TrashListing, Versions } from './schema';
+
+/** Where a download comes from. */
+export interface Source {
+  address: string;
+  form?: URLSearchParams | undefined;
+}
 
 const FIRST_ENTRY_COUNT = 100;
 /** Maximum number of entries per response. */
 const ENTRY_COUNT_MAX = 1000;
 /** Maximum number of changes per request. */
 const CHANGE_COUNT_MAX = 500;
-/** Longer URLs are rejected in transit. */
-const ADDRESS_SIZE_MAX = 60_000;
+/** Proxies reject longer URLs: by default, nginx takes a request line of 8 kB. */
+const ADDRESS_SIZE_MAX = 4000;
 /** Sync keeps conflict records here. They have their own screen. */
 const SYNC_DIR = '.cloudsync';
 
@@ -79,11 +85,17 @@ export function uploadAddress(place: Place, modified: number): string {
   return withQuery(`${apiBaseOf(place)}/content`, { ns: place.ns, path: place.path, modified });
 }
 
-/** The URL of a ZIP archive of these paths. Throws if it would be too long. */
-export function zipAddress(place: Place, paths: readonly string[], name: string): string {
-  const address = withQuery(`${apiBaseOf(place)}/zip`, { ns: place.ns, path: paths, name: `${name}.zip` });
-  if (address.length <= ADDRESS_SIZE_MAX) return address;
-  throw toProblem(t('Too many items for one archive. Select fewer, or download the whole folder.'));
+/** The request for a ZIP archive of these paths: a URL, and a form to post if the selection does not fit in it. */
+export function zipRequest(place: Place, paths: readonly string[], name: string): Source {
+  const base = `${apiBaseOf(place)}/zip`;
+  const address = withQuery(base, { ns: place.ns, path: paths, name: `${name}.zip` });
+  if (address.length <= ADDRESS_SIZE_MAX) return { address };
+  return { address: base, form: new URLSearchParams(address.slice(base.length)) };
+}
+
+export function emptyTrash(place: Place): Promise<Emptied> {
+  const { ns, path } = place;
+  return callApi('delete', '/trash', { params: { query: { ns, path } } });
 }
 
 export function fetchVersions(place: Place, before?: number): Promise<Versions> {

@@ -21,13 +21,20 @@ const DETAILS: [RegExp, Words][] = [
   [/^(?<name>\/.+) is a file, not a directory/s, '{name} is a file, not a folder.'],
   [/^\/.+ cannot be (moved|copied) into itself/s, 'A folder cannot be put inside itself.'],
   [
-    /^(?<name>\/.+) is a shared folder and cannot be moved/s,
+    /^(?<name>\/.+) is a shared folder, and its members/s,
     '{name} is a shared folder and cannot be moved there.',
   ],
   [/^(path|name) .* is longer than|^paths? (of|below) /s, 'This name is too long. Choose a shorter one.'],
   [
     /^(path|name) .* (is a relative reference|contains a NUL byte|is empty)$/s,
     'This name is not allowed. Choose another.',
+  ],
+  [/^this shared folder was deleted/, 'This folder was deleted. Ask its owner to restore it.'],
+  [/^what this link led to was deleted/, 'What this link led to was deleted. Ask the sender.'],
+  [/ is on hold: /, 'Nothing here can be deleted forever while it is on hold.'],
+  [
+    / cannot be restored to .* in another shared folder/s,
+    'This cannot be restored there. Restore it to another folder, then move it.',
   ],
   [/^wrong name or password/, 'Incorrect username or password.'],
   [/^the old password is wrong/, 'Your current password is incorrect.'],

@@ -10,12 +10,17 @@ import type {
   LinkParameters,
   NewAddress,
   Opened,
+  OwnShare,
   RoleChange,
   SharedFolder,
 } from './schema';
 
 export async function fetchShared(): Promise<SharedFolder[]> {
   return (await callApi('get', '/shared')).namespaces;
+}
+
+export async function fetchOwnShares(): Promise<OwnShare[]> {
+  return (await callApi('get', '/shares')).shares;
 }
 
 /** Converts a folder into a shared folder and returns its namespace. */

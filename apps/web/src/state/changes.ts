@@ -1,15 +1,17 @@
 import { useQueryClient, type QueryClient } from '@tanstack/react-query';
 import { useMemo } from 'react';
-import { makeChange, makeChanges } from '../api/files';
+import { isFolder, makeChange, makeChanges } from '../api/files';
+import { fetchOwnShares } from '../api/sharing';
 import { Problem, toProblem } from '../api/problem';
-import type { Change, Entry, Outcome, Removed } from '../api/schema';
+import type { Change, Entry, Outcome, OwnShare, Removed, SharedFolder } from '../api/schema';
 import { storeBytes } from '../api/text';
-import { childOf, nameOf, type Place } from '../places/place';
+import { childOf, HOME, nameOf, type Place } from '../places/place';
 import { quoted } from '../text/text';
 import { counted, t } from '../words/words';
 import { patchFolder, refreshFolders } from './folder';
 import { Spellings } from './names';
 import { notify, notifyProblem } from './notices';
+import { confirm } from './questions';
 import { findTree } from './tree';
 import { copyName } from '../upload/names';
 
@@ -76,7 +78,7 @@ export class Changes {
     });
   }
 
-  /** Copies files to a folder, which may be in another tree. If a name is taken, the copy is numbered. */
+  /** Copies entries to a folder, which may be in another tree. If a name is taken, the copy is numbered. */
   async copy(folder: Place, files: readonly Entry[], target: Place) {
     const to_ns = target.ns ?? 'home';
     const spelled = await spellIn(target, files);
@@ -98,6 +100,7 @@ export class Changes {
 
   /** Moves entries to the trash. Returns whether any went there. */
   async remove(folder: Place, entries: readonly Entry[]): Promise<boolean> {
+    if (!(await confirmEndOfAccess(folder, entries))) return false;
     const change = ({ name }: Entry): Change => ({ op: 'remove', path: childOf(folder, name).path });
     const gone = await this.#each(folder, entries, change);
     if (gone.length === 0) return false;
@@ -109,8 +112,21 @@ export class Changes {
           .then(throwFirst),
       );
     const text = t('{what} moved to the trash.', { what: describeEntries(gone.map(([entry]) => entry)) });
-    notify(text, { label: t('Undo'), run: undo });
+    // A link does not reach the trash.
+    notify(text, folder.link === undefined ? { label: t('Undo'), run: undo } : undefined);
     return true;
+  }
+
+  /** Adds a shared folder to the user's own files. If its name is taken, it is numbered. */
+  async addToHome({ ns, name }: SharedFolder) {
+    for (let number = 1; ; number++) {
+      const { path } = childOf(HOME, number === 1 ? name : `${name} (${number})`);
+      const outcomes = await makeChanges(HOME, [{ op: 'mount', path, shared: ns }]);
+      if (outcomes[0]?.problem?.code === 'exists' && number < COPIES_MAX) continue;
+      throwFirst(outcomes);
+      notify(t('{name} is in My files.', { name: quoted(nameOf({ path })) }));
+      return refreshFolders(this.#client);
+    }
   }
 
   /** Restores an entry from the trash, into `folder` if given. */
@@ -158,6 +174,32 @@ export class Changes {
     }
     await refreshFolders(this.#client);
   }
+}
+
+/** Asks before deleting folders that the user has shared or linked, since that ends access to them. */
+async function confirmEndOfAccess(folder: Place, entries: readonly Entry[]): Promise<boolean> {
+  const paths = entries.filter(isFolder).map(({ name }) => `${childOf(folder, name).path}/`);
+  if (paths.length === 0 || folder.ns !== undefined || folder.link !== undefined) return true;
+  let shares;
+  try {
+    shares = await fetchOwnShares();
+  } catch (error) {
+    notifyProblem(error);
+    return false;
+  }
+  const isDeleted = ({ path }: OwnShare) => path !== null && paths.some((top) => `${path}/`.startsWith(top));
+  const ending = shares.filter((share) => share.members + share.links > 0 && isDeleted(share));
+  const [first] = ending;
+  if (first === undefined) return true;
+  const what = ending.length === 1 ? quoted(first.name) : counted(ending.length, 'folder');
+  return confirm({
+    title: t('Delete {what}?', { what: describeEntries(entries) }),
+    text: t(
+      'Everyone else will lose access to {what}, and links will stop working. Restoring from the trash brings both back.',
+      { what },
+    ),
+    submit: t('Delete'),
+  });
 }
 
 /** How a folder spells the names of entries that are about to arrive. */

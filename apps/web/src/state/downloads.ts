@@ -1,5 +1,5 @@
 /** Downloads. A browser reports a refused download without a reason, or not at all, so the page asks first. */
-import { contentAddress, fetchEntry, zipAddress } from '../api/files';
+import { contentAddress, fetchEntry, zipRequest, type Source } from '../api/files';
 import { offline, Problem } from '../api/problem';
 import { send } from '../api/request';
 import type { Entry } from '../api/schema';
@@ -20,7 +20,7 @@ const MEASURED_COUNT_MAX = 20;
 /** `name` is the name to save the file under. */
 export function downloadFile(file: Place, name: string, version?: number): Promise<void> {
   const address = contentAddress(file, true, version, name);
-  return deliver(file, address, name, () => measure(file)).catch(notifyProblem);
+  return deliver(file, { address }, name, () => measure(file)).catch(notifyProblem);
 }
 
 /** Downloads entries of a folder as one archive, or else the whole folder. */
@@ -34,17 +34,17 @@ export async function downloadArchive(folder: Place, name: string, entries?: rea
   };
   try {
     const paths = (entries ? placesOf(entries) : [folder]).map(({ path }) => path);
-    await deliver(folder, zipAddress(folder, paths, name), `${name}.zip`, findSize);
+    await deliver(folder, zipRequest(folder, paths, name), `${name}.zip`, findSize);
   } catch (error) {
     notifyProblem(error);
   }
 }
 
 /** Throws the reason why the server refuses to send this content, if it does. */
-export async function checkContent(address: string): Promise<void> {
+export async function checkContent(address: string, form?: URLSearchParams): Promise<void> {
   try {
     // A range that skips the first byte continues a link's download instead of counting another.
-    const response = await send(new Request(address, { headers: { Range: 'bytes=1-1' }, cache: 'no-store' }));
+    const response = await send(requestOf({ address, form }, { Range: 'bytes=1-1' }));
     await response.body?.cancel();
   } catch (error) {
     const isTooShort = error instanceof Problem && error.status === 416;
@@ -59,18 +59,18 @@ export function saveBlob(name: string, blob: Blob) {
   setTimeout(() => URL.revokeObjectURL(address), 60_000);
 }
 
-async function deliver(place: Place, address: string, name: string, findSize: () => Promise<number>) {
+async function deliver(place: Place, source: Source, name: string, findSize: () => Promise<number>) {
   if (place.link === undefined) {
-    await checkContent(address);
-    save(address);
+    await checkContent(source.address, source.form);
+    start(source);
     return;
   }
   const size = await findSize();
   if (size > FETCHED_SIZE_MAX) {
-    save(address);
+    start(source);
     return;
   }
-  const response = await send(new Request(address, { cache: 'no-store' }));
+  const response = await send(requestOf(source));
   if (size > SILENT_SIZE_MAX) notify(t('Downloading {name}…', { name: quoted(name) }));
   const blob = await response.blob().catch(() => {
     throw offline();
@@ -81,6 +81,29 @@ async function deliver(place: Place, address: string, name: string, findSize: ()
 async function measure(place: Place): Promise<number> {
   const { size, bytes } = await fetchEntry(place);
   return bytes ?? size;
+}
+
+function requestOf({ address, form }: Source, headers: HeadersInit = {}): Request {
+  return new Request(address, { headers, cache: 'no-store', ...(form && { method: 'POST', body: form }) });
+}
+
+/** Leaves a download to the browser. */
+function start({ address, form }: Source) {
+  if (form === undefined) {
+    save(address);
+    return;
+  }
+  const element = Object.assign(document.createElement('form'), {
+    method: 'post',
+    action: address,
+    hidden: true,
+  });
+  for (const [name, value] of form) {
+    element.append(Object.assign(document.createElement('input'), { type: 'hidden', name, value }));
+  }
+  document.body.append(element);
+  element.submit();
+  element.remove();
 }
 
 function save(address: string, name = '') {

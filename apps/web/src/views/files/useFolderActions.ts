@@ -61,7 +61,7 @@ export function useFolderActions(
         icon: FolderInput,
         run: () => openDialog({ what: 'move', entries }),
       }),
-      ...action(rights.canChange && entries.every(({ kind }) => kind === 'file'), {
+      ...action(rights.canChange && entries.every(({ kind }) => kind !== 'link'), {
         label: t('Copy'),
         icon: Copy,
         run: () => openDialog({ what: 'copy', entries }),

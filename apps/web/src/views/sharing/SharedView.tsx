@@ -1,10 +1,12 @@
 import { useQuery } from '@tanstack/react-query';
-import { LogOut, Users } from 'lucide-react';
+import { FolderPlus, LogOut, Users } from 'lucide-react';
 import { useEffect, useState } from 'react';
 import { fetchShared } from '../../api/sharing';
 import type { SharedFolder } from '../../api/schema';
 import { ViewLink } from '../../places/router';
+import { useChanges } from '../../state/changes';
 import { keys } from '../../state/keys';
+import { notifyProblem } from '../../state/notices';
 import { IconButton } from '../../ui/Button';
 import { EntryIcon } from '../../ui/Icons';
 import { Name } from '../../ui/Name';
@@ -21,6 +23,8 @@ const PERIOD = 5000;
 export function SharedView() {
   const shared = useQuery({ queryKey: keys.shared, queryFn: fetchShared, refetchInterval: PERIOD });
   const [leaving, setLeaving] = useState<SharedFolder>();
+  const changes = useChanges();
+  const add = (folder: SharedFolder) => changes.addToHome(folder).then(() => shared.refetch(), notifyProblem);
   useEffect(() => {
     document.title = `${t('Shared with me')} – CloudSync`;
   }, []);
@@ -46,9 +50,19 @@ export function SharedView() {
                 </span>
               </span>
             </ViewLink>
-            <IconButton label={t('Leave {name}', { name: folder.name })} onClick={() => setLeaving(folder)}>
-              <LogOut />
-            </IconButton>
+            {folder.places.length === 0 && (
+              <IconButton
+                label={t('Add {name} to My files', { name: folder.name })}
+                onClick={() => void add(folder)}
+              >
+                <FolderPlus />
+              </IconButton>
+            )}
+            {folder.role !== 'owner' && (
+              <IconButton label={t('Leave {name}', { name: folder.name })} onClick={() => setLeaving(folder)}>
+                <LogOut />
+              </IconButton>
+            )}
           </li>
         ))}
       </ul>

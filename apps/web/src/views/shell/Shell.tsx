@@ -6,6 +6,7 @@ import { parentOf } from '../../places/place';
 import { useView } from '../../places/router';
 import type { View } from '../../places/address';
 import { keys } from '../../state/keys';
+import { Confirmation } from '../../ui/Confirmation';
 import { Notices } from '../../ui/Notices';
 import { Loading } from '../../ui/States';
 import { UploadsContext, useNewUploads } from '../../upload/useUploads';
@@ -55,6 +56,7 @@ export function Shell() {
           <UploadPanel />
           <PaletteKey />
           <Incoming />
+          <Confirmation />
           <Notices />
         </div>
       </UploadsContext>

@@ -1,14 +1,16 @@
-import { useInfiniteQuery } from '@tanstack/react-query';
+import { useInfiniteQuery, useQuery } from '@tanstack/react-query';
 import { FolderInput, RotateCcw, Trash2 } from 'lucide-react';
 import { useEffect, useMemo, useState } from 'react';
-import { fetchTrash } from '../../api/files';
+import { emptyTrash, fetchEntry, fetchTrash, makeChanges } from '../../api/files';
 import { Problem } from '../../api/problem';
-import type { Removed } from '../../api/schema';
+import type { Problem as ProblemBody, Removed } from '../../api/schema';
 import { useWatch } from '../../live/useWatch';
 import { parentOf, nameOf, type Place } from '../../places/place';
+import { rightsOf } from '../../places/rights';
 import { useChanges } from '../../state/changes';
 import { keys } from '../../state/keys';
 import { notifyProblem } from '../../state/notices';
+import { confirm } from '../../state/questions';
 import { keep, NO_SELECTION } from '../../state/selection';
 import { formatFullTime, formatSize, formatTime, quoted } from '../../text/text';
 import { Button } from '../../ui/Button';
@@ -16,10 +18,12 @@ import { Grid, type Column } from '../../ui/grid/Grid';
 import { EntryIcon } from '../../ui/Icons';
 import { Name } from '../../ui/Name';
 import { Empty, Failed, Loading } from '../../ui/States';
-import { t } from '../../words/words';
+import { counted, t } from '../../words/words';
 import { FolderChooser } from '../files/FolderChooser';
 import { SelectionBar } from '../files/SelectionBar';
 import './trash.css';
+
+const DAY = 86_400_000;
 
 const COLUMNS: Column<Removed>[] = [
   { key: 'name', title: t('Name'), cell: (removed) => <NameCell removed={removed} /> },
@@ -44,6 +48,12 @@ export function TrashView({ tree }: { tree: Place }) {
     getNextPageParam: ({ removed, more }) => (more ? removed.at(-1)?.removed : undefined),
   });
   const { refetch } = trash;
+  const top = useQuery({ queryKey: keys.details(tree), queryFn: () => fetchEntry(tree) }).data;
+  const canPurge = top !== undefined && rightsOf(top.role).canShare;
+  const keptMs = trash.data?.pages[0]?.kept_ms;
+  const kept = keptMs
+    ? t('Deleted items are kept for {days}.', { days: counted(Math.ceil(keptMs / DAY), 'day') })
+    : t('Deleted items are kept until the trash is emptied.');
   const seq = useWatch(tree)?.seq;
   useEffect(() => {
     if (seq !== undefined) void refetch();
@@ -66,27 +76,54 @@ export function TrashView({ tree }: { tree: Place }) {
       }
     }
   };
+  const purge = async (what: string, work: () => Promise<ProblemBody | undefined>) => {
+    const question = { title: t('Delete {what} forever?', { what }), text: t('This cannot be undone.') };
+    if (!(await confirm({ ...question, submit: t('Delete forever') }))) return;
+    try {
+      const problem = await work();
+      if (problem) throw new Problem(problem);
+    } catch (error) {
+      notifyProblem(error);
+    }
+    await refetch();
+  };
+  const purgeChosen = () => {
+    const what =
+      chosen.length === 1 && chosen[0] ? quoted(nameOf(chosen[0])) : counted(chosen.length, 'item');
+    return purge(what, async () => {
+      const outcomes = await makeChanges(
+        tree,
+        chosen.map(({ removed }) => ({ op: 'purge', removed })),
+      );
+      return outcomes.find(({ ok }) => !ok)?.problem;
+    });
+  };
+  const empty = () => purge(t('everything in the trash'), async () => (await emptyTrash(tree)).problems[0]);
   const actions = [
     { label: t('Restore'), icon: RotateCcw, run: () => restore(chosen) },
     ...(chosen.length === 1
       ? [{ label: t('Restore to…'), icon: FolderInput, run: () => setDisplaced(chosen[0]) }]
       : []),
+    ...(canPurge ? [{ label: t('Delete forever'), icon: Trash2, isDangerous: true, run: purgeChosen }] : []),
   ];
   return (
     <section className="pane">
       <header className="pane-head">
-        <h1>{tree.ns === undefined ? t('Trash') : t('Shared folder trash')}</h1>
+        <h1>{top?.name ? t('Trash of {name}', { name: quoted(top.name) }) : t('Trash')}</h1>
+        {canPurge && all.some(({ received }) => !received) && (
+          <Button onClick={() => void empty()}>{t('Empty trash')}</Button>
+        )}
       </header>
       {chosen.length > 0 ? (
         <SelectionBar count={chosen.length} actions={actions} onClear={() => select(NO_SELECTION)} />
       ) : (
-        <p className="pane-bar soft">{all.length > 0 && t('Select items to restore.')}</p>
+        <p className="pane-bar soft">{all.length > 0 && `${t('Select items to restore.')} ${kept}`}</p>
       )}
       {trash.isPending && <Loading />}
       {trash.error && !trash.data && <Failed error={trash.error} onRetry={trash.refetch} />}
       {trash.data && all.length === 0 && (
         <Empty icon={<Trash2 />} title={t('The trash is empty')}>
-          {t('Deleted items are kept here for a limited time.')}
+          {kept}
         </Empty>
       )}
       {all.length > 0 && (

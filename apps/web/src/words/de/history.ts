@@ -73,10 +73,20 @@ export default {
   'Restore to…': 'Wiederherstellen nach …',
   'Restore {name} to': '{name} wiederherstellen nach',
   'Restore here': 'Hier wiederherstellen',
-  'Shared folder trash': 'Papierkorb eines geteilten Ordners',
+  'Trash of {name}': 'Papierkorb von {name}',
+  'Empty trash': 'Papierkorb leeren',
+  'Delete forever': 'Endgültig löschen',
+  'Delete {what} forever?': '{what} endgültig löschen?',
+  'everything in the trash': 'Alles im Papierkorb',
+  'This cannot be undone.': 'Das lässt sich nicht rückgängig machen.',
+  'Delete {what}?': '{what} löschen?',
+  'Everyone else will lose access to {what}, and links will stop working. Restoring from the trash brings both back.':
+    'Alle anderen verlieren den Zugriff auf {what}, und Links funktionieren nicht mehr. Beides kehrt beim Wiederherstellen zurück.',
   'Select items to restore.': 'Wähle aus, was du zurückhaben möchtest.',
   'The trash is empty': 'Der Papierkorb ist leer',
-  'Deleted items are kept here for a limited time.': 'Was du löschst, bleibt eine Weile hier.',
+  'Deleted items are kept for {days}.': 'Was du löschst, bleibt {days} hier.',
+  'Deleted items are kept until the trash is emptied.':
+    'Was du löschst, bleibt hier, bis du den Papierkorb leerst.',
   // Shared with other areas
   Restore: 'Wiederherstellen',
   'Versions of {name}': 'Versionen von {name}',

@@ -2,6 +2,7 @@
 export const nouns = {
   account: ['Konto', 'Konten'],
   change: ['Änderung', 'Änderungen'],
+  day: ['Tag', 'Tage'],
   disk: ['Datenträger', 'Datenträger'],
   download: ['Download', 'Downloads'],
   file: ['Datei', 'Dateien'],

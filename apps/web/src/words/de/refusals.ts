@@ -1,4 +1,12 @@
 export default {
+  'This folder was deleted. Ask its owner to restore it.':
+    'Dieser Ordner wurde gelöscht. Wer ihn geteilt hat, kann ihn wiederherstellen.',
+  'What this link led to was deleted. Ask the sender.':
+    'Das Ziel dieses Links wurde gelöscht. Frag die Person, die ihn geschickt hat.',
+  'Nothing here can be deleted forever while it is on hold.':
+    'Solange die Löschsperre gilt, lässt sich hier nichts endgültig löschen.',
+  'This cannot be restored there. Restore it to another folder, then move it.':
+    'Dorthin lässt sich das nicht wiederherstellen. Wähle einen anderen Ordner und verschiebe es danach.',
   'Incorrect username or password.': 'Der Name oder das Passwort stimmt nicht.',
   'Your current password is incorrect.': 'Das bisherige Passwort stimmt nicht.',
   'Passwords must be at least {least} characters.': 'Das Passwort muss mindestens {least} Zeichen lang sein.',
@@ -47,8 +55,6 @@ export default {
   'Something went wrong on the server. Try again, or tell an administrator.':
     'Auf dem Server ist etwas schiefgegangen. Versuche es noch einmal oder sage der Verwaltung Bescheid.',
   'The server returned an empty response.': 'Die Antwort des Servers ist leer.',
-  'Too many items for one archive. Select fewer, or download the whole folder.':
-    'Das ist zu viel für ein Archiv. Lade den ganzen Ordner herunter oder weniger auf einmal.',
   'Something else is now called {name}. Rename or move it first.':
     'Inzwischen heißt ein anderes Element {name}. Benenne es zuerst um oder verschiebe es.',
   '{name} is a folder. Choose another name.': '{name} ist ein Ordner. Wähle einen anderen Namen.',

@@ -70,6 +70,8 @@ export default {
   // Shared with me
   'Folders that others share with you appear here.': 'Hier erscheinen Ordner, die andere mit dir teilen.',
   'Shared folders': 'Geteilte Ordner',
+  'Add {name} to My files': '{name} zu „Meine Dateien“ hinzufügen',
+  '{name} is in My files.': '{name} liegt jetzt unter „Meine Dateien“.',
   'Leave {name}': '{name} verlassen',
   'Leave {name}?': '{name} verlassen?',
   'You will lose access to this folder. Nothing in it will be deleted, and {owner} can share it with you again.':

@@ -1,0 +1,76 @@
+import { readFile } from 'node:fs/promises';
+import { beforeEach, expect, test } from 'vitest';
+import { expectAccessible, screenshot, signIn } from './support/browser';
+import type { Person } from './support/cluster';
+import { cluster, page, setUpStage } from './support/stage';
+
+let ann: Person;
+let bob: Person;
+
+setUpStage();
+beforeEach(async () => {
+  [ann, bob] = [await cluster.addPerson('ann'), await cluster.addPerson('bob')];
+  await ann.home.mkdir('/Work/Team');
+  await ann.home.write('/Work/Team/plan.txt', 'tiles');
+  await ann.home.share('/Work/Team', { [bob.login]: 'editor' });
+});
+
+const row = (name: RegExp) => page.getByRole('row', { name });
+
+async function open(address: string, person = ann) {
+  await page.goto(address);
+  await signIn(page, person.login);
+}
+
+test('a file that is deleted in a shared folder is in the one trash, and can be deleted forever', async () => {
+  await open('/files/Work/Team');
+  await row(/plan/).click();
+  await page.keyboard.press('Delete');
+  await page.getByText('“plan.txt” moved to the trash.').waitFor();
+  await page.getByRole('link', { name: 'Trash' }).click();
+  await page.getByText('Deleted items are kept for 30 days.').waitFor();
+  await row(/plan.*\/Work\/Team/).click();
+  await page.getByRole('button', { name: 'Delete forever' }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Delete forever' }).click();
+  await page.getByText('The trash is empty').waitFor();
+});
+
+test('deleting a folder with a shared one in it asks first, and the trash can be emptied', async () => {
+  await open('/files');
+  await row(/Work/).click();
+  await page.keyboard.press('Delete');
+  await page.getByText('Everyone else will lose access to “Team”').waitFor();
+  await screenshot(page, 'end-of-access');
+  await expectAccessible(page);
+  await page.getByRole('button', { name: 'Cancel' }).click();
+  expect(await ann.home.names('/')).toEqual(['Work']);
+  await row(/Work/).press('Delete');
+  await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click();
+  await page.getByText('“Work” moved to the trash.').waitFor();
+  await page.getByRole('link', { name: 'Trash' }).click();
+  await row(/Work.*5 B/).waitFor();
+  await screenshot(page, 'one-trash');
+  await page.getByRole('button', { name: 'Empty trash' }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Delete forever' }).click();
+  await page.getByText('The trash is empty').waitFor();
+});
+
+test('a received folder is added to My files', async () => {
+  await bob.home.mkdir('/Team');
+  await open('/shared', bob);
+  await page.getByRole('button', { name: 'Add Team to My files' }).click();
+  await page.getByText('“Team (2)” is in My files.').waitFor();
+  expect(await bob.home.text('/Team (2)/plan.txt')).toBe('tiles');
+});
+
+test('a selection that is too long for a URL is downloaded, with the shared folder in it', async () => {
+  const names = Array.from({ length: 40 }, (_, number) => `${number}`.padEnd(240, 'x'));
+  await Promise.all(names.map((name) => ann.home.write(`/Work/${name}`, '')));
+  await open('/files/Work');
+  await row(/Team/).click();
+  await page.keyboard.press('Control+a');
+  const download = page.waitForEvent('download');
+  await page.getByRole('button', { name: 'Download' }).click();
+  const archive = await readFile(await (await download).path(), 'latin1');
+  expect([...names, 'Team/plan.txt'].filter((name) => !archive.includes(name))).toEqual([]);
+});
