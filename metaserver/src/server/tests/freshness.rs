@@ -165,6 +165,10 @@ fn check_data_responses(table: &str) {
         OpenFile StaleEpoch
         ListFileVersions StaleEpoch
         ListMounts StaleEpoch
+        ListVolumes StaleEpoch
+        ListDiscarded StaleEpoch
+        Locate StaleEpoch
+        CheckMove StaleEpoch
         OpenFiles StaleEpoch
         ListShared Invalid
         CreateLink Denied
