@@ -38,7 +38,7 @@ async function enterHousehold(isChanging = false): Promise<Household & { server:
   return { server, ...household };
 }
 
-for (const screen of SCREENS) test(screen.name, { fails: screen.isFaulty }, () => visit(screen));
+for (const screen of SCREENS) test(screen.name, () => visit(screen));
 
 async function visit({ name, address, isPublic, isChanging, near, prepare, show }: Screen) {
   const scene = await enterHousehold(isChanging);

@@ -24,8 +24,6 @@ export interface Screen {
   near?: string;
   /** Showing it changes the cluster, so it needs one of its own. */
   isChanging?: true;
-  /** A fault of the product makes its test fail. */
-  isFaulty?: true;
   /** Runs before the page loads. */
   prepare?: (page: Page, household: Household) => Promise<unknown>;
   /** Navigates to the screen and waits for its content. */
@@ -246,8 +244,6 @@ export const SCREENS: Screen[] = [
     name: 'guest',
     caption: 'The guest view of a link',
     address: ({ photosLink }) => photosLink,
-    // The heading is empty, because `GET /link/{token}` gives no name for a folder.
-    isFaulty: true,
     isPublic: true,
     show: (page) => row(page, /Harbour/).waitFor(),
   },
