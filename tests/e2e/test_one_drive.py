@@ -122,7 +122,8 @@ def test_an_editor_cannot_end_a_folder_that_is_closed_to_him(ann, bob, eve, top)
     done(ann, {"op": "remove", "path": f"{top}/team/secret"})
     assert bob.web.query("/trash", ns=outer)["removed"] == []
     assert bob.web.query("/entry", ns=outer)["bytes"] == 0
-    assert "notes" not in str(bob.web.query("/activity", ns=outer)["activities"][:2])
+    assert "secret" in str(ann.web.query("/activity", ns=outer))
+    assert "secret" not in str(bob.web.query("/activity", ns=outer))
     assert archived(bob.web.request("GET", f"/zip?ns={outer}&path=/")) == [f"{top[1:]}/", f"{top[1:]}/team/"]
     (refused,) = bob.web.change({"op": "move", "path": "/team/notes", "to": "/taken"}, ns=outer)
     assert not refused["ok"]
