@@ -7,6 +7,7 @@
 //! dependencies in its constructor. `assembly` creates them, and `routes` gives each request to one.
 
 mod accounts;
+mod addresses;
 mod assembly;
 mod audit;
 mod backup;
@@ -19,6 +20,7 @@ mod copies;
 mod core;
 mod detector;
 mod digest;
+mod directory;
 mod drives;
 mod entry;
 mod expiry;
@@ -34,6 +36,7 @@ mod keys;
 mod layout;
 mod level;
 mod load;
+mod marks;
 mod mover;
 mod namespace;
 mod objects;
@@ -55,6 +58,7 @@ mod sharing;
 mod sign_in;
 mod slots;
 mod status;
+mod tenure;
 mod traffic;
 mod upkeep;
 mod usage;

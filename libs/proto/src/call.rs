@@ -5,10 +5,10 @@ use serde::de::DeserializeOwned;
 
 use crate::map::Role;
 use crate::{
-    accounts, audit, backup, block, buckets, catalog, certificates, cluster, disks, distance, drive, edge,
-    feed, files, gc, groups, hooks, index, indexing, keys, layout, links, namespace, provider, push, quotas,
-    regions, replication, restore, retention, revocations, search, shares, slot_moves, transfer, usage,
-    verify,
+    accounts, audit, backup, block, buckets, catalog, certificates, cluster, directory, disks, distance,
+    drive, edge, feed, files, gc, groups, hooks, index, indexing, keys, layout, links, marks, namespace,
+    provider, push, quotas, regions, replication, restore, retention, revocations, search, shares,
+    slot_moves, transfer, usage, verify,
 };
 
 /// A request from one process to another.
@@ -280,6 +280,18 @@ calls! {
     OpenCheckpoints = 282, META => indexing::OpenCheckpoints => Option<types::NamespaceId>;
     CheckNamespaces = 283, META => indexing::CheckNamespaces => Vec<Option<indexing::VisibleNamespace>>;
     CheckFiles = 284, META => indexing::CheckFiles => Vec<Option<indexing::VisibleFile>>;
+
+    FindPeople = 290, META => directory::FindPeople => Vec<directory::PersonCard>;
+    ProveAddress = 291, META => directory::ProveAddress => Option<directory::Letter>;
+    FetchMarks = 292, META => marks::FetchMarks => marks::Marks;
+    ChangeMarks = 293, META => marks::ChangeMarks => ();
+    CreateLinkWith = 294, META => links::CreateLinkWith => links::LinkCreated;
+    FindLinks = 295, META => links::FindLinks => Vec<links::LinkDetails>;
+    CollectLinks = 296, META => links::CollectLinks => Vec<links::LinkDetails>;
+    ChangeLink = 297, META => links::ChangeLink => accounts::DeviceToken;
+    FetchTenures = 298, META => links::FetchTenures => Vec<Option<types::Millis>>;
+    DateMemberships = 299, META => groups::DateMemberships => Vec<(types::GroupName, types::Millis)>;
+    WriteTogether = 300, META => drive::WriteTogether => Vec<namespace::Written>;
 }
 
 const META: Option<Role> = Some(Role::Meta);

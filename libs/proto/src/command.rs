@@ -25,7 +25,7 @@ use crate::keys::KeyRing;
 use crate::layout::LayoutChange;
 pub use crate::level::{
     LEVEL_BUCKETS, LEVEL_DRIVES, LEVEL_ERROR_CODES, LEVEL_GC, LEVEL_NEWEST, LEVEL_NEXT, LEVEL_PEOPLE,
-    LEVEL_PROVIDERS, LEVEL_PUSH, LEVEL_REGIONS, LEVEL_RESTORE, LEVEL_SHARING,
+    LEVEL_PROVIDERS, LEVEL_PUSH, LEVEL_REGIONS, LEVEL_RESTORE, LEVEL_SHARING, LEVEL_TEAMS,
 };
 use crate::map::DiskState;
 use crate::namespace::{Op, WriteNamespace};
@@ -391,6 +391,20 @@ pub enum NamespaceCommand {
     Replication(NamespaceId, ReplicationChange),
     /// A step of a slot move. Level 8.
     Transfer(SlotCommand),
+    /// A write by somebody who may only add files. Names that are taken get a number instead of an error. Level 11.
+    Deposit {
+        /// Identity of the caller, as text.
+        author: String,
+        /// The changes, as the caller sent them.
+        write: WriteNamespace,
+    },
+    /// Writes to several namespaces of one slot, all or none. Level 11.
+    WriteTogether {
+        /// Identity of the caller, as text.
+        author: String,
+        /// At least one, applied in order.
+        writes: Vec<WriteNamespace>,
+    },
     /// A no-op that requires the next feature level.
     #[cfg(feature = "next-level")]
     Mark {
@@ -466,6 +480,7 @@ impl Command for NamespaceCommand {
             Self::People(command) => command.change.level(),
             Self::Retention(_) => LEVEL_GC,
             Self::Replication(..) | Self::Transfer(_) => LEVEL_REGIONS,
+            Self::Deposit { .. } | Self::WriteTogether { .. } => LEVEL_TEAMS,
             #[cfg(feature = "next-level")]
             Self::Mark { .. } => LEVEL_NEXT,
         }

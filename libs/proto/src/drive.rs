@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use types::{InodeId, Millis, NamespaceId, Path, Seq};
 
 use crate::entry::Contents;
-use crate::namespace::{Expect, View};
+use crate::namespace::{Expect, View, WriteNamespace};
 use crate::trash::Removed;
 
 /// `removed` in the record of an entry that was moved here from another namespace.
@@ -31,6 +31,14 @@ pub struct CheckMove {
     pub source: NamespaceId,
     /// The namespace that they would enter.
     pub target: NamespaceId,
+}
+
+/// Applies atomic writes to namespaces of one slot and owner, all or none. The response ends with the first write that
+/// was refused.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WriteTogether {
+    /// In order, each with a request id of its own.
+    pub writes: Vec<WriteNamespace>,
 }
 
 /// Lists the mounts below a path, also those inside nested shared folders.

@@ -12,6 +12,7 @@ mod retention;
 mod search;
 mod sharing;
 mod slot_moves;
+mod teams;
 mod transfer;
 
 use std::fmt::Write;

@@ -171,3 +171,7 @@ pub struct GroupsFound {
 pub fn logins(who: &[Principal]) -> impl Iterator<Item = &Login> {
     who.iter().filter_map(|who| if let Principal::User(login) = who { Some(login) } else { None })
 }
+
+/// Asks since when a principal has been in each of its groups without a break. Nodes only.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DateMemberships(pub FindMemberships);

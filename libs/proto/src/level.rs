@@ -22,7 +22,9 @@ pub const LEVEL_REGIONS: FeatureLevel = FeatureLevel(8);
 pub const LEVEL_RESTORE: FeatureLevel = FeatureLevel(9);
 /// The level from which entries move between the namespaces of a drive, and shared folders go to the trash.
 pub const LEVEL_DRIVES: FeatureLevel = FeatureLevel(10);
+/// The level that adds the directory, proved addresses, links' terms, marks, and two kinds of write.
+pub const LEVEL_TEAMS: FeatureLevel = FeatureLevel(11);
 /// A future level, for testing mixed-version clusters.
-pub const LEVEL_NEXT: FeatureLevel = FeatureLevel(11);
+pub const LEVEL_NEXT: FeatureLevel = FeatureLevel(12);
 /// The newest feature level that this build supports.
-pub const LEVEL_NEWEST: FeatureLevel = if cfg!(feature = "next-level") { LEVEL_NEXT } else { LEVEL_DRIVES };
+pub const LEVEL_NEWEST: FeatureLevel = if cfg!(feature = "next-level") { LEVEL_NEXT } else { LEVEL_TEAMS };

@@ -5,9 +5,10 @@ use std::fmt;
 use std::net::IpAddr;
 
 use serde::{Deserialize, Serialize};
-use types::{DeviceId, InodeId, Login, Millis, NamespaceId};
+use types::{DeviceId, InodeId, Login, Millis, NamespaceId, PartitionId, Slot};
 
-use crate::accounts::DeviceToken;
+use crate::accounts::{DeviceToken, login_slot};
+use crate::seal::ClusterSecret;
 use crate::shares::AccessRole;
 pub use crate::shares::LinkTarget;
 
@@ -131,4 +132,130 @@ pub struct ListLinkUses {
 pub struct LinkUses {
     /// The most recent accesses, oldest first.
     pub uses: Vec<LinkUse>,
+}
+
+/// What a link says to its guests, and whom it is for.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LinkTerms {
+    /// Shown on its page; may be empty.
+    pub message: String,
+    /// The only person who may open it, while signed in. This is how a single file is shared.
+    pub recipient: Option<Login>,
+}
+
+/// Like [`CreateLink`], with terms.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CreateLinkWith(pub CreateLink, pub LinkTerms);
+
+/// A set of links.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum LinkScope {
+    /// One link.
+    Id(DeviceId),
+    /// Those that a person has made.
+    Creator(Login),
+    /// Those that are for a person.
+    Recipient(Login),
+    /// Those to anything in a namespace, and in the shared folders nested in it.
+    Namespace(NamespaceId),
+    /// Those to a file, or to a namespace's root.
+    Item(NamespaceId, InodeId),
+}
+
+impl LinkScope {
+    /// The slot that decides who may list them.
+    pub fn slot(&self) -> Slot {
+        match self {
+            Self::Id(id) => id.slot(),
+            Self::Creator(login) | Self::Recipient(login) => login_slot(login),
+            Self::Namespace(id) | Self::Item(id, _) => id.slot(),
+        }
+    }
+}
+
+/// Lists links, in creation order. For their creator, their recipient, and the managers of their target.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FindLinks(pub LinkScope);
+
+/// Lists the links that a partition stores, by the targets that they were made for. Nodes only.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CollectLinks {
+    /// The target partition.
+    pub partition: PartitionId,
+    /// A namespace stands only for itself here.
+    pub scopes: Vec<LinkScope>,
+}
+
+/// A link, with what is needed to hand it on.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LinkDetails {
+    /// Its target and restrictions.
+    pub info: LinkInfo,
+    /// Its creator.
+    pub by: Login,
+    /// Its message and recipient.
+    pub terms: LinkTerms,
+    /// `None` if it was made by an older release and never changed, or for an administrator.
+    pub token: Option<DeviceToken>,
+    /// It works while its creator has managed the target without a break since this time.
+    pub granted: Option<Millis>,
+    /// It does not work, because they have not.
+    pub is_lapsed: bool,
+}
+
+impl LinkInfo {
+    /// What it opens.
+    pub fn target(&self) -> LinkTarget {
+        let Self { namespace, inode, is_file, role, .. } = *self;
+        LinkTarget { namespace, inode, is_file, role }
+    }
+}
+
+/// Changes a link and returns its token. For its creator and the managers of its target.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ChangeLink {
+    /// The target link.
+    pub link: DeviceId,
+    /// The change to apply.
+    pub edit: LinkEdit,
+}
+
+/// New values for a link. `None` keeps a value, and `Some(None)` clears it.
+#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LinkEdit {
+    /// The link holder's role.
+    pub role: Option<AccessRole>,
+    /// The password; in a command, its hash.
+    pub password: Option<Option<String>>,
+    /// Not valid after this time.
+    pub expires: Option<Option<Millis>>,
+    /// Maximum number of downloads.
+    pub download_limit: Option<Option<u32>>,
+    /// Shown on its page.
+    pub message: Option<String>,
+    /// The copy that has taken its target's place. The caller and the creator must both manage it.
+    pub target: Option<(NamespaceId, InodeId)>,
+}
+
+impl fmt::Debug for LinkEdit {
+    /// Omits the password.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "LinkEdit({:?}, {:?}, {:?})", self.role, self.expires, self.target)
+    }
+}
+
+/// Asks since when each person has managed a target without a break; `None` if they do not. Nodes only.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FetchTenures {
+    /// The slot of all the targets.
+    pub slot: Slot,
+    /// The people and their targets.
+    pub managers: Vec<(Login, LinkTarget)>,
+}
+
+impl ClusterSecret {
+    /// A link's secret, which the stored salt does not reveal.
+    pub fn link_secret(&self, salt: u128) -> [u8; 32] {
+        self.derive(b"link", &salt.to_le_bytes())
+    }
 }

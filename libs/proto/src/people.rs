@@ -11,8 +11,9 @@ use crate::accounts::{AccountState, DeviceKind};
 use crate::audit::Actor;
 use crate::groups::GroupChange;
 use crate::hooks::HookChange;
-use crate::level::{LEVEL_BUCKETS, LEVEL_PEOPLE, LEVEL_PROVIDERS, LEVEL_PUSH, LEVEL_SHARING};
-use crate::links::UseLink;
+use crate::level::{LEVEL_BUCKETS, LEVEL_PEOPLE, LEVEL_PROVIDERS, LEVEL_PUSH, LEVEL_SHARING, LEVEL_TEAMS};
+use crate::links::{LinkEdit, LinkTerms, UseLink};
+use crate::marks::ChangeMarks;
 use crate::provider::ProviderChange;
 use crate::push::ChangePush;
 use crate::quotas::QuotaLeaseStep;
@@ -137,6 +138,46 @@ pub enum PeopleChange {
     },
     /// Changes a device's Web Push subscription. Level 7.
     ChangePush(ChangePush),
+    /// Creates an account that is pending until its login is proved as an address. Level 11.
+    InviteAccount {
+        /// The new account.
+        account: NewAccount,
+        /// The inviter.
+        by: Login,
+    },
+    /// Enters an account from before level 11 in the directory, and indexes its links. Level 11.
+    IndexAccount {
+        /// The account's login name.
+        login: Login,
+        /// Whether its email address counts.
+        is_email_proved: bool,
+    },
+    /// Creates a shared link whose secret can be derived again. Level 11.
+    AddLinkWith {
+        /// The link's creator.
+        login: Login,
+        /// The link's target and restrictions.
+        link: NewSharedLink,
+        /// Its message and recipient.
+        terms: LinkTerms,
+        /// Its secret is derived from this.
+        salt: u128,
+        /// Since when the creator has managed the target.
+        granted: Millis,
+    },
+    /// Changes a shared link. Level 11.
+    EditLink {
+        /// The target link.
+        link: DeviceId,
+        /// The change to apply.
+        edit: LinkEdit,
+        /// Used if the link has none yet.
+        salt: u128,
+        /// Since when the creator has managed a new target.
+        granted: Millis,
+    },
+    /// Changes an account's marks. Level 11.
+    ChangeMarks(ChangeMarks),
 }
 
 impl PeopleChange {
@@ -150,6 +191,16 @@ impl PeopleChange {
                 LEVEL_SHARING
             }
             Self::AddDevice { device, .. } if device.kind == DeviceKind::Key => LEVEL_BUCKETS,
+            Self::InviteAccount { .. }
+            | Self::IndexAccount { .. }
+            | Self::AddLinkWith { .. }
+            | Self::EditLink { .. }
+            | Self::ChangeMarks(_) => LEVEL_TEAMS,
+            Self::EditAccount { edits, .. }
+                if edits.iter().any(|edit| matches!(edit, AccountEdit::Prove(_) | AccountEdit::Reclaim)) =>
+            {
+                LEVEL_TEAMS
+            }
             _ => LEVEL_PEOPLE,
         }
     }
@@ -204,6 +255,10 @@ pub enum AccountEdit {
     UseCode(CodeUsed),
     /// Records a failed password attempt.
     CountFailure,
+    /// Records that an address belongs to the account's owner. Level 11.
+    Prove(String),
+    /// Takes from a pending account whatever could let its inviter back in. Level 11.
+    Reclaim,
 }
 
 /// Two-factor authentication state.

@@ -30,7 +30,7 @@ pub use id::{
     RevocationId, Scope, SecretId, Seq, Serial, StoreUuid, TenantId, TokenId, VersionId,
 };
 pub use identity::Identity;
-pub use name::{Name, NamespaceName, Path};
+pub use name::{Name, NamespaceName, Path, numbered};
 pub use object::{ObjectKey, ObjectVersion};
 pub use people::{GroupName, Login, Principal};
 pub use profile::Profile;

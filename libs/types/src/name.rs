@@ -219,6 +219,18 @@ fn shorten(text: &str) -> String {
     }
 }
 
+/// `report.txt` becomes `report (2).txt`, shortened if it would be too long.
+pub fn numbered(name: &str, number: u64) -> String {
+    let suffix = format!(" ({number})");
+    let dot = name.rfind('.').filter(|at| *at > 0 && name.len() - at + suffix.len() < NAME_SIZE_MAX);
+    let (stem, extension) = name.split_at(dot.unwrap_or(name.len()));
+    let mut end = stem.len().min(NAME_SIZE_MAX - suffix.len() - extension.len());
+    while !stem.is_char_boundary(end) {
+        end -= 1;
+    }
+    format!("{}{suffix}{extension}", &stem[..end])
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -261,5 +273,15 @@ mod tests {
         assert!(path("/a/b").is_within(&path("/a")));
         assert!(path("/a").is_within(&Path::root()));
         assert!(!path("/ab").is_within(&path("/a")));
+    }
+
+    #[test]
+    fn numbered_names_keep_their_extension_and_stay_valid() {
+        assert_eq!(numbered("report.txt", 2), "report (2).txt");
+        assert_eq!(numbered(".profile", 3), ".profile (3)");
+        assert!(numbered(&format!("{}.md", "é".repeat(126)), 2).ends_with("é (2).md"));
+        for name in [format!("{}.txt", "é".repeat(125)), format!("a.{}", "x".repeat(253))] {
+            Name::parse(&numbered(&name, 10)).unwrap();
+        }
     }
 }

@@ -12,6 +12,7 @@ use proto::accounts::{
     ListAccounts, ListDevices, PrepareCodes, RemoveDevice, login_slot,
 };
 use proto::audit::Actor;
+use proto::command::LEVEL_TEAMS;
 use proto::people::{AccountEdit, CodeUsed, Codes, NewAccount, NewDevice, PeopleChange};
 use proto::revocations::About;
 use raft::State;
@@ -25,6 +26,7 @@ use super::keys::ClusterKeys;
 use super::people;
 use super::quotas::Quotas;
 use super::revocations::Revoker;
+use super::sharing::authorize_for_link;
 use super::sign_in::{SignIns, check_label, code_purpose};
 use crate::limits::ACCOUNT_GRACE_MS;
 use crate::passwords::{Passwords, code_used, readable, recovery_codes};
@@ -58,10 +60,15 @@ impl Accounts {
         request: CreateAccount,
     ) -> Result<AccountCreated> {
         authorize(caller.who(), Action::AdministerCluster)?;
-        self.add_account(actor(caller), request).await
+        self.add_account(actor(caller), request, None).await
     }
 
-    async fn add_account(&self, by: Actor, request: CreateAccount) -> Result<AccountCreated> {
+    async fn add_account(
+        &self,
+        by: Actor,
+        request: CreateAccount,
+        inviter: Option<Login>,
+    ) -> Result<AccountCreated> {
         let CreateAccount { login, tenant, name, email, password, quota } = request;
         check_label(&name)?;
         check_label(&email)?;
@@ -71,7 +78,13 @@ impl Accounts {
         let password = self.passwords.hash(text, self.server.env.random.bytes()).await?;
         let partition = self.server.login_partition(&login);
         let new = NewAccount { login, tenant, name, email, password, quota };
-        let changed = self.server.change_people(partition, by, PeopleChange::CreateAccount(new)).await?;
+        let change = match inviter {
+            Some(by) if self.server.has_level(partition, LEVEL_TEAMS)? => {
+                PeopleChange::InviteAccount { account: new, by }
+            }
+            _ => PeopleChange::CreateAccount(new),
+        };
+        let changed = self.server.change_people(partition, by, change).await?;
         let home = changed.home.ok_or_else(|| Error::internal("an account was created without a home"))?;
         Ok(AccountCreated { home, password: generated, alike: changed.alike })
     }
@@ -84,7 +97,7 @@ impl Accounts {
         let tenant = tenant.ok_or_else(|| Error::not_found(format!("there is no account {by}")))?;
         let (name, email) = (String::new(), login.to_string());
         let request = CreateAccount { login, tenant, name, email, password: None, quota: None };
-        self.add_account(Actor { who: format!("user/{by}"), from: None }, request).await
+        self.add_account(Actor { who: format!("user/{by}"), from: None }, request, Some(by)).await
     }
 
     pub(super) async fn fetch_account(&self, caller: &Caller, request: FetchAccount) -> Result<AccountInfo> {
@@ -160,10 +173,21 @@ impl Accounts {
         match change {
             AccountChange::Describe { name, email } => {
                 name.iter().chain(&email).try_for_each(|text| check_label(text))?;
-                Ok((vec![AccountEdit::Describe { name, email }], Vec::new()))
+                // A form sends the address with every change, so only a new one is the administrator's word.
+                let known = people::account(&self.server, partition, login).await?.info.email;
+                let may_vouch = is_admin && self.server.has_level(partition, LEVEL_TEAMS)?;
+                let proof =
+                    email.clone().filter(|email| may_vouch && *email != known).map(AccountEdit::Prove);
+                Ok(([AccountEdit::Describe { name, email }].into_iter().chain(proof).collect(), Vec::new()))
             }
             AccountChange::SetQuota(limit) => require_admin(vec![AccountEdit::SetQuota(limit)]),
-            AccountChange::Disable => require_admin(vec![AccountEdit::SetState(AccountState::Disabled)]),
+            AccountChange::Disable => match people::account(&self.server, partition, login).await?.info.state
+            {
+                AccountState::Deleted(_) if is_admin => Err(Error::conflict(format!(
+                    "{login} is deleted and cannot sign in: enable the account to keep it"
+                ))),
+                _ => require_admin(vec![AccountEdit::SetState(AccountState::Disabled)]),
+            },
             AccountChange::Enable => require_admin(vec![AccountEdit::SetState(AccountState::Active)]),
             AccountChange::Delete => {
                 let until = self.server.env.clock.wall().plus(ACCOUNT_GRACE_MS);
@@ -325,8 +349,11 @@ impl Accounts {
         request: RemoveDevice,
     ) -> Result<AccountChanged> {
         let RemoveDevice { login, device } = request;
-        authorize(caller.who(), Action::ActForAccount(&login))?;
         let (partition, slot) = (self.server.login_partition(&login), login_slot(&login));
+        match device.filter(|id| id.slot() == slot) {
+            Some(id) => authorize_for_link(&self.server, caller, (&login, id), true).await?,
+            None => authorize(caller.who(), Action::ActForAccount(&login))?,
+        }
         let gone = device.filter(|id| id.slot() == slot).map(About::Device);
         let remove = PeopleChange::RemoveDevice { login, device };
         let changed = self.server.change_people(partition, actor(caller), remove).await;

@@ -15,6 +15,7 @@ use tokio::sync::watch;
 use types::Result;
 
 use super::accounts::Accounts;
+use super::addresses::Addresses;
 use super::audit::AuditLog;
 use super::backup::BackupSource;
 use super::backup_scheduler::BackupScheduler;
@@ -26,6 +27,7 @@ use super::copies::RegionCopies;
 use super::core::{CoreConfig, Metaserver};
 use super::detector::FailureDetector;
 use super::digest::Digests;
+use super::directory::index_old_accounts;
 use super::entry::Enrollment;
 use super::expiry::ObjectExpiry;
 use super::feed::Feeds;
@@ -124,6 +126,7 @@ impl Services {
         spawn(people.webhooks.clone().deliver_hooks());
         spawn(people.notifier.clone().run_notifications());
         spawn(data.traffic.clone().run());
+        spawn(index_old_accounts(base.server.clone()));
     }
 }
 
@@ -230,6 +233,7 @@ pub(super) struct Data {
     pub load: Arc<LoadMeter>,
     pub copies: Arc<RegionCopies>,
     pub traffic: Arc<Traffic>,
+    pub writer: Arc<Writer>,
     pub files: Files,
     pub buckets: Buckets,
     pub indexing: Indexing,
@@ -252,7 +256,8 @@ impl Data {
             revoker.clone(),
         ));
         Self {
-            traffic: Arc::new(Traffic::new(server.clone(), map_changes.clone(), writer, down_out)),
+            traffic: Arc::new(Traffic::new(server.clone(), map_changes.clone(), writer.clone(), down_out)),
+            writer,
             files: Files::new(server.clone(), keys.clone()),
             buckets: Buckets::new(server.clone(), audit_log.clone(), keys.clone(), quotas.clone()),
             indexing: Indexing::new(server.clone(), catalog.clone()),
@@ -274,6 +279,7 @@ impl Data {
 pub(super) struct People {
     pub sign_ins: Arc<SignIns>,
     pub accounts: Accounts,
+    pub addresses: Addresses,
     pub share_links: ShareLinks,
     pub shares: Shares,
     pub announcer: Announcer,
@@ -302,7 +308,8 @@ impl People {
                 passwords.clone(),
                 sign_ins.clone(),
             ),
-            share_links: ShareLinks::new(server.clone(), passwords),
+            addresses: Addresses::new(server.clone(), revoker.clone(), passwords.clone()),
+            share_links: ShareLinks::new(server.clone(), revoker.clone(), passwords),
             shares: Shares::new(server.clone(), revoker.clone(), push_backlog.clone()),
             announcer: Announcer::new(server.clone()),
             webhooks: Arc::new(Webhooks::new(server.clone(), web)),

@@ -212,6 +212,11 @@ impl Metaserver {
         }
     }
 
+    /// Whether a partition has reached a feature level.
+    pub(super) fn has_level(&self, partition: PartitionId, level: FeatureLevel) -> Result<bool> {
+        Ok(self.group(partition)?.read(|state| tree::level(state))? >= level)
+    }
+
     /// Replicates a command and returns the result of `apply`. All proposals go through here. `Invalid` if
     /// the partition's feature level is too low.
     pub(super) async fn propose<C: Command, T: DeserializeOwned>(
@@ -222,7 +227,7 @@ impl Metaserver {
         let group = self.group(partition)?;
         let needed = command.level();
         // Every partition is at the first level at least.
-        if needed > FeatureLevel::FIRST && needed > group.read(|state| tree::level(state))? {
+        if needed > FeatureLevel::FIRST && !self.has_level(partition, needed)? {
             let missing =
                 format!("this needs feature level {needed}, which partition {partition} has not reached");
             return Err(match needed <= self.level_max {

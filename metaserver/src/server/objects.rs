@@ -12,8 +12,8 @@ use proto::catalog::{NamespaceFound, name_slot};
 use proto::command::NamespaceCommand;
 use proto::namespace::{Freshness, View};
 use raft::State;
-use tree::namespace;
-use types::{ChunkKey, ErrorKind, Result, Scope, TenantId};
+use tree::namespace::{self, Unfolded};
+use types::{ChunkKey, ErrorKind, Result, Scope, Seq, TenantId};
 
 use super::audit::AuditLog;
 use super::core::Metaserver;
@@ -21,6 +21,7 @@ use super::keys::ClusterKeys;
 use super::namespace::listed_chunks;
 use super::quotas::Quotas;
 use super::served::served;
+use super::view::may;
 
 /// Creates buckets and reads their objects.
 #[derive(Debug)]
@@ -90,13 +91,30 @@ impl Buckets {
         Ok(())
     }
 
+    /// Reads a bucket as if none of its folders were shared (I-DRIVE). A node asks for those whom the bucket's policy
+    /// admits, and a closed folder is closed to them too.
+    async fn read_unfolded<T: Send + 'static>(
+        &self,
+        caller: &Caller,
+        privilege: Privilege,
+        view: View,
+        read: impl Fn(&dyn kv::Read, Seq) -> Result<T> + Send + Sync + 'static,
+    ) -> Result<T> {
+        let (reader, now) = (caller.clone(), self.server.env.clock.agreed());
+        let read = move |state: &State, seq| {
+            let may_enter = |id| Ok(!reader.identity.is_node() && may(state, &reader, id, privilege, now)?);
+            read(&Unfolded { state, may_enter: &may_enter }, seq)
+        };
+        self.server.ask_namespace(caller, privilege, view, read).await
+    }
+
     pub(super) async fn open_object(&self, caller: &Caller, request: OpenObject) -> Result<ObjectOpened> {
         let view = request.view;
-        let open = move |state: &State, seq| {
+        let open = move |state: &dyn kv::Read, seq| {
             let scope = Scope::of(namespace::head(state, view.namespace)?.tenant);
             Ok((scope, namespace::open_object(state, &request, seq)?))
         };
-        let (scope, mut opened) = self.server.ask_namespace(caller, Privilege::Read, view, open).await?;
+        let (scope, mut opened) = self.read_unfolded(caller, Privilege::Read, view, open).await?;
         let (reader, now) = (caller.reader(), self.server.env.clock.agreed());
         for piece in &mut opened.pieces {
             let chunks = listed_chunks(&piece.manifest).into_iter();
@@ -110,8 +128,8 @@ impl Buckets {
 
     pub(super) async fn list_objects(&self, caller: &Caller, request: ListObjects) -> Result<ObjectPage> {
         let view = request.view;
-        let list = move |state: &State, seq| namespace::list_objects(state, &request, seq);
-        self.server.ask_namespace(caller, Privilege::See, view, list).await
+        let list = move |state: &dyn kv::Read, seq| namespace::list_objects(state, &request, seq);
+        self.read_unfolded(caller, Privilege::See, view, list).await
     }
 
     pub(super) async fn list_checksums(
@@ -120,8 +138,8 @@ impl Buckets {
         request: ListChecksums,
     ) -> Result<ChecksumPage> {
         let view = request.0.view;
-        let list = move |state: &State, seq| namespace::list_checksums(state, &request.0, seq);
-        self.server.ask_namespace(caller, Privilege::See, view, list).await
+        let list = move |state: &dyn kv::Read, seq| namespace::list_checksums(state, &request.0, seq);
+        self.read_unfolded(caller, Privilege::See, view, list).await
     }
 
     pub(super) async fn list_uploads(&self, caller: &Caller, request: ListUploads) -> Result<UploadPage> {

@@ -73,7 +73,7 @@ async fn find_unknown(
         }
     }
     let mut unknown = BTreeMap::new();
-    let missing = |what: &str| Error::not_found(format!("there is no {what} in tenant {tenant}"));
+    let missing = |what: &str| Error::not_found(format!("there is no {what} in this organisation"));
     let pending = by_partition.into_iter().map(async |(partition, logins)| {
         let found =
             server.ask_partition(partition, &FindAccounts { partition, logins: logins.clone() }).await?;

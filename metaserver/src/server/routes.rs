@@ -6,9 +6,9 @@ use proto::Method;
 use proto::replication::PinLocal;
 
 use super::assembly::Services;
-use super::drives;
 use super::usage::list_manifests;
 use super::verify::list_stored;
+use super::{directory, drives, marks, tenure};
 
 /// All methods that a metaserver serves.
 pub(super) fn routes() -> Routes<Services> {
@@ -114,6 +114,7 @@ fn data_routes(routes: Routes<Services>) -> Routes<Services> {
         .on(|s, caller, request| s.data.replicator.list_lag(caller, request).boxed())
         .on(|s, caller, request| s.data.replicator.list_stranded(caller, request).boxed())
         .on_with_body(|s, caller, request, origin| s.data.traffic.write_from(caller, request, origin).boxed())
+        .on(|s, caller, request| s.data.writer.write_together(caller, request).boxed())
         .on(|s, caller, request| s.data.traffic.report_traffic(caller, request).boxed())
         .on(|s, caller, request| list_stored(&s.base.server, &s.base.keys, caller, request).boxed())
         .on(|s, caller, request| list_manifests(&s.base.server, caller, request).boxed())
@@ -139,6 +140,16 @@ fn people_routes(routes: Routes<Services>) -> Routes<Services> {
         .on(|s, caller, request| s.people.notifier.change_push(caller, request).boxed())
         .on(|s, caller, request| s.people.notifier.find_subscribers(caller, request).boxed())
         .on(|s, caller, request| s.people.share_links.create_link(caller, request).boxed())
+        .on(|s, caller, request| s.people.addresses.prove(caller, request).boxed())
+        .on(|s, caller, request| directory::find_people(&s.base.server, caller, request).boxed())
+        .on(|s, caller, request| marks::fetch_marks(&s.base.server, caller, request).boxed())
+        .on(|s, caller, request| marks::change_marks(&s.base.server, caller, request).boxed())
+        .on(|s, caller, request| tenure::fetch_tenures(&s.base.server, caller, request).boxed())
+        .on(|s, caller, request| tenure::date_memberships(&s.base.server, caller, request).boxed())
+        .on(|s, caller, request| s.people.share_links.create_link_with(caller, request).boxed())
+        .on(|s, caller, request| s.people.share_links.find_links(caller, request).boxed())
+        .on(|s, caller, request| s.people.share_links.collect_links(caller, request).boxed())
+        .on(|s, caller, request| s.people.share_links.change_link(caller, request).boxed())
         .on(|s, caller, request| s.people.share_links.list_links(caller, request).boxed())
         .on(|s, caller, request| s.people.share_links.use_link(caller, request).boxed())
         .on(|s, caller, request| s.people.share_links.list_link_uses(caller, request).boxed())

@@ -1,61 +1,137 @@
 //! Requests about share links.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use access::{Action, authorize};
+use access::{Action, Privilege, authorize};
 use net::Caller;
-use proto::accounts::DeviceToken;
-use proto::links::{CreateLink, LinkCreated, LinkInfo, LinkList, LinkUses, ListLinkUses, ListLinks, UseLink};
+use proto::accounts::{DeviceToken, login_slot};
+use proto::command::LEVEL_TEAMS;
+use proto::links::{
+    ChangeLink, CollectLinks, CreateLink, CreateLinkWith, FindLinks, LinkCreated, LinkDetails, LinkInfo,
+    LinkList, LinkScope, LinkTarget, LinkTerms, LinkUses, ListLinkUses, ListLinks, UseLink,
+};
+use proto::map::PartitionKind;
 use proto::people::{NewSharedLink, PeopleChange};
 use proto::shares::AccessRole;
 use raft::State;
-use tree::namespace;
-use types::{Error, Result};
+use tree::namespace::{self, LinkTermsRow};
+use types::limits::LINK_MESSAGE_SIZE_MAX;
+use types::{DeviceId, Error, ErrorKind, Login, Millis, NamespaceId, PartitionId, Principal, Result};
 
 use super::audit::actor;
 use super::core::Metaserver;
+use super::revocations::Revoker;
 use super::sign_in::check_label;
+use super::tenure::{holder, tenure, tenures};
+use super::{people, view};
+use crate::limits::FOUND_LINK_COUNT_MAX;
 use crate::passwords::Passwords;
 
-/// Creates share links and records their use.
+/// Creates, finds and changes share links, and records their use.
 #[derive(Debug)]
 pub(super) struct ShareLinks {
     server: Arc<Metaserver>,
+    revoker: Arc<Revoker>,
     passwords: Arc<Passwords>,
 }
 
 impl ShareLinks {
-    pub(super) fn new(server: Arc<Metaserver>, passwords: Arc<Passwords>) -> Self {
-        Self { server, passwords }
+    pub(super) fn new(server: Arc<Metaserver>, revoker: Arc<Revoker>, passwords: Arc<Passwords>) -> Self {
+        Self { server, revoker, passwords }
     }
 
     pub(super) async fn create_link(&self, caller: &Caller, request: CreateLink) -> Result<LinkCreated> {
+        self.create_link_with(caller, CreateLinkWith(request, LinkTerms::default())).await
+    }
+
+    pub(super) async fn create_link_with(
+        &self,
+        caller: &Caller,
+        request: CreateLinkWith,
+    ) -> Result<LinkCreated> {
         let pass = caller
             .pass
             .as_ref()
             .ok_or_else(|| Error::denied("only user accounts have links: sign in first"))?;
         authorize(caller.who(), Action::ActForAccount(&pass.login))?;
-        let CreateLink { target, password, valid_ms, name, download_limit } = request;
+        let CreateLinkWith(CreateLink { target, password, valid_ms, name, download_limit }, terms) = request;
         check_label(&name)?;
-        if !matches!(target.role, AccessRole::Viewer | AccessRole::Uploader | AccessRole::Editor) {
-            return Err(Error::invalid("a link's role must be viewer, uploader or editor"));
+        check_role(target.role)?;
+        check_message(&terms.message)?;
+        if let Some(recipient) = &terms.recipient {
+            if !target.is_file {
+                return Err(Error::invalid(
+                    "only a file is shared this way: give access to a folder instead",
+                ));
+            }
+            let unknown =
+                people::unknown(&self.server, pass.tenant, &[Principal::User(recipient.clone())]).await?;
+            unknown.into_values().next().map_or(Ok(()), Err)?;
         }
-        let password = match password {
-            Some(password) => Some(self.passwords.hash(password, self.server.env.random.bytes()).await?),
-            None => None,
-        };
-        let secret: [u8; 32] = self.server.env.random.bytes();
+        let (password, salt) = (self.hash(password).await?, self.new_salt());
+        let secret = self.server.secret.link_secret(salt);
         let hash = *blake3::hash(&secret).as_bytes();
         let expires = valid_ms.map(|ms| self.server.env.clock.wall().plus(ms));
-        let login = pass.login.clone();
-        let partition = self.server.login_partition(&login);
+        let (login, partition) = (pass.login.clone(), self.server.login_partition(&pass.login));
         let link = NewSharedLink { hash, target, password, name, expires, download_limit };
-        let changed = self
-            .server
-            .change_people(partition, actor(caller), PeopleChange::AddLink { login, link })
-            .await?;
+        let change = if self.server.has_level(partition, LEVEL_TEAMS)? {
+            let granted = tenure(&self.server, &login, target).await?.unwrap_or_default();
+            PeopleChange::AddLinkWith { login, link, terms, salt, granted }
+        } else if terms == LinkTerms::default() {
+            PeopleChange::AddLink { login, link }
+        } else {
+            return Err(Error::invalid("messages and shared files work once all nodes are updated"));
+        };
+        let changed = self.server.change_people(partition, actor(caller), change).await?;
         let id = changed.device.ok_or_else(|| Error::internal("a link was created without an id"))?;
         Ok(LinkCreated { token: DeviceToken { id, secret } })
+    }
+
+    pub(super) async fn change_link(&self, caller: &Caller, request: ChangeLink) -> Result<DeviceToken> {
+        let ChangeLink { link: id, mut edit } = request;
+        let pass = caller
+            .pass
+            .as_ref()
+            .ok_or_else(|| Error::denied("only user accounts have links: sign in first"))?;
+        authorize(caller.who(), Action::ActForAccount(&pass.login))?;
+        let link = load(&self.server, id).await?;
+        if link.by != pass.login && !is_managed_by(&self.server, caller, &link).await? {
+            return Err(no_link(id));
+        }
+        edit.role.map_or(Ok(()), check_role)?;
+        edit.message.as_deref().map_or(Ok(()), check_message)?;
+        if link.info.is_file && edit.role.is_some_and(|role| role != AccessRole::Viewer) {
+            return Err(Error::invalid("a link to a file is read-only: create a link to its folder instead"));
+        }
+        let mut granted = Millis(0);
+        if let Some((namespace, inode)) = edit.target {
+            let (old, new) = (link.info.target(), LinkTarget { namespace, inode, ..link.info.target() });
+            let asked = vec![(link.by.clone(), old), (link.by.clone(), new), (pass.login.clone(), new)];
+            granted = match tenures(&self.server, asked).await?[..] {
+                [before, Some(since), Some(_)] if !has_lapsed(link.granted, before) => since,
+                _ => return Err(Error::denied("a link can lead only to what its creator manages")),
+            };
+        }
+        if let Some(password) = edit.password {
+            edit.password = Some(self.hash(password).await?);
+        }
+        let partition = self.server.map().tree_partition(id.slot());
+        let change = PeopleChange::EditLink { link: id, edit, salt: self.new_salt(), granted };
+        let changed = self.server.change_people(partition, actor(caller), change).await?;
+        self.revoker.publish_revocations(partition, &changed).await?;
+        load(&self.server, id).await?.token.ok_or_else(|| Error::internal("a changed link has no secret"))
+    }
+
+    async fn hash(&self, password: Option<String>) -> Result<Option<String>> {
+        match password {
+            Some(password) => self.passwords.hash(password, self.server.env.random.bytes()).await.map(Some),
+            None => Ok(None),
+        }
+    }
+
+    fn new_salt(&self) -> u128 {
+        u128::from_le_bytes(self.server.env.random.bytes())
     }
 
     pub(super) async fn list_links(&self, caller: &Caller, request: ListLinks) -> Result<LinkList> {
@@ -69,6 +145,93 @@ impl ShareLinks {
         Ok(LinkList { links })
     }
 
+    pub(super) async fn find_links(
+        &self,
+        caller: &Caller,
+        FindLinks(scope): FindLinks,
+    ) -> Result<Vec<LinkDetails>> {
+        let (server, login) = (&*self.server, caller.pass.as_ref().map(|pass| &pass.login));
+        let mut may_open = true;
+        let mut links = match &scope {
+            LinkScope::Id(id) => {
+                login.map_or(Ok(()), |login| authorize(caller.who(), Action::ActForAccount(login)))?;
+                let link = load(server, *id).await?;
+                may_open = caller.identity.is_node() || is_concerned(server, caller, &link).await?;
+                if !may_open && authorize(caller.who(), Action::AdministerCluster).is_err() {
+                    return Err(no_link(*id));
+                }
+                vec![link]
+            }
+            LinkScope::Creator(person) | LinkScope::Recipient(person) => {
+                authorize(caller.who(), Action::ActForAccount(person))?;
+                may_open = login == Some(person);
+                match scope {
+                    LinkScope::Creator(_) => {
+                        collect(server, server.login_partition(person), vec![scope.clone()]).await?
+                    }
+                    _ => collect_everywhere(server, vec![scope.clone()]).await?,
+                }
+            }
+            LinkScope::Namespace(id) | LinkScope::Item(id, _) => {
+                self.find_managed(caller, *id, scope.clone()).await?
+            }
+        };
+        let since =
+            tenures(server, links.iter().map(|link| (link.by.clone(), link.info.target())).collect()).await?;
+        for (link, since) in links.iter_mut().zip(since) {
+            link.is_lapsed = has_lapsed(link.granted, since);
+            link.token = link.token.filter(|_| may_open);
+        }
+        links.sort_by_key(|link| (link.info.created, link.info.id));
+        Ok(links)
+    }
+
+    /// The links whose targets are in or below a namespace now, as far as the caller manages them.
+    async fn find_managed(
+        &self,
+        caller: &Caller,
+        id: NamespaceId,
+        scope: LinkScope,
+    ) -> Result<Vec<LinkDetails>> {
+        let server = &*self.server;
+        server.authorize_newest(caller, id, Privilege::Manage).await?;
+        let group = server.group(server.partition_of(id))?;
+        let scopes = match scope {
+            LinkScope::Item(..) => vec![scope],
+            // A file's link is indexed under the namespace that it was made in.
+            _ => {
+                let drive = server
+                    .read_newest(&group, move |state: &State| namespace::drive_around(state, id))
+                    .await?;
+                drive.into_iter().map(LinkScope::Namespace).collect()
+            }
+        };
+        let mut links = collect_everywhere(server, scopes).await?;
+        links.retain(|link| link.info.namespace.slot() == id.slot());
+        let (caller, now) = (caller.clone(), server.env.clock.agreed());
+        let keep = move |state: &State| {
+            let mut kept = Vec::new();
+            for link in links {
+                let at = holder(state, link.info.target())?;
+                let is_below = at == id || namespace::is_nested_in(state, at, id)?;
+                if is_below && view::may(state, &caller, at, Privilege::Manage, now)? {
+                    kept.push(link);
+                }
+            }
+            Ok(kept)
+        };
+        server.read_newest(&group, keep).await
+    }
+
+    pub(super) async fn collect_links(
+        &self,
+        caller: &Caller,
+        request: CollectLinks,
+    ) -> Result<Vec<LinkDetails>> {
+        authorize(caller.who(), Action::ActAsNode)?;
+        collect(&self.server, request.partition, request.scopes).await
+    }
+
     /// Records or rejects an imminent link access.
     pub(super) async fn use_link(&self, caller: &Caller, request: UseLink) -> Result<()> {
         authorize(caller.who(), Action::ActAsNode)?;
@@ -78,9 +241,105 @@ impl ShareLinks {
 
     pub(super) async fn list_link_uses(&self, caller: &Caller, request: ListLinkUses) -> Result<LinkUses> {
         let ListLinkUses { login, link } = request;
-        authorize(caller.who(), Action::ActForAccount(&login))?;
+        authorize_for_link(&self.server, caller, (&login, link), false).await?;
         let group = self.server.group(self.server.login_partition(&login))?;
         let list = move |state: &State| namespace::list_link_uses(state, &login, link);
         Ok(LinkUses { uses: self.server.read_newest(&group, list).await? })
+    }
+}
+
+/// Allows those who act for the creator's account and the managers of the link's target, and perhaps its recipient.
+pub(super) async fn authorize_for_link(
+    server: &Metaserver,
+    caller: &Caller,
+    (creator, id): (&Login, DeviceId),
+    allows_recipient: bool,
+) -> Result<()> {
+    let Err(denied) = authorize(caller.who(), Action::ActForAccount(creator)) else { return Ok(()) };
+    let is_person = |login| authorize(caller.who(), Action::ActForAccount(login)).is_ok();
+    let Some(login) = caller.pass.as_ref().map(|pass| &pass.login).filter(|login| is_person(login)) else {
+        return Err(denied);
+    };
+    if id.slot() != login_slot(creator) {
+        return Err(denied);
+    }
+    let link = match load(server, id).await {
+        Err(e) if e.kind() == ErrorKind::NotFound => return Err(denied),
+        link => link?,
+    };
+    let is_recipient = allows_recipient && link.terms.recipient.as_ref() == Some(login);
+    if link.by == *creator && (is_recipient || is_managed_by(server, caller, &link).await?) {
+        Ok(())
+    } else {
+        Err(denied)
+    }
+}
+
+/// Whether a link no longer works, given since when its creator has managed its target.
+pub(super) fn has_lapsed(granted: Option<Millis>, since: Option<Millis>) -> bool {
+    since.is_none_or(|since| granted.is_some_and(|granted| since > granted))
+}
+
+async fn is_concerned(server: &Metaserver, caller: &Caller, link: &LinkDetails) -> Result<bool> {
+    let is_party = |login: &Login| link.by == *login || link.terms.recipient.as_ref() == Some(login);
+    Ok(caller.pass.as_ref().is_some_and(|pass| is_party(&pass.login))
+        || is_managed_by(server, caller, link).await?)
+}
+
+async fn is_managed_by(server: &Metaserver, caller: &Caller, link: &LinkDetails) -> Result<bool> {
+    let Some(pass) = &caller.pass else { return Ok(false) };
+    Ok(tenure(server, &pass.login, link.info.target()).await?.is_some())
+}
+
+/// A link of a partition that this node leads.
+async fn load(server: &Metaserver, id: DeviceId) -> Result<LinkDetails> {
+    let partition = server.map().tree_partition(id.slot());
+    collect(server, partition, vec![LinkScope::Id(id)]).await?.pop().ok_or_else(|| no_link(id))
+}
+
+async fn collect(
+    server: &Metaserver,
+    partition: PartitionId,
+    scopes: Vec<LinkScope>,
+) -> Result<Vec<LinkDetails>> {
+    let read = move |state: &State| namespace::collect_links(state, &scopes);
+    let describe = |(info, by, more): (LinkInfo, Login, Option<LinkTermsRow>)| {
+        let granted = more.as_ref().map(|more| more.granted);
+        let LinkTermsRow { terms, salt, .. } = more.unwrap_or_default();
+        let token = salt.map(|salt| DeviceToken { id: info.id, secret: server.secret.link_secret(salt) });
+        LinkDetails { info, by, terms, token, granted, is_lapsed: false }
+    };
+    Ok(server.read_newest(&server.tree_group(partition)?, read).await?.into_iter().map(describe).collect())
+}
+
+/// Links are stored with their creators, who may be in any partition.
+async fn collect_everywhere(server: &Metaserver, scopes: Vec<LinkScope>) -> Result<Vec<LinkDetails>> {
+    let partitions = Vec::from_iter(server.map().of_kind(PartitionKind::Tree));
+    let ask = async |partition| {
+        server.ask_partition(partition, &CollectLinks { partition, scopes: scopes.clone() }).await
+    };
+    let found = futures::future::try_join_all(partitions.into_iter().map(ask)).await?;
+    // A slot that moves meanwhile may answer twice.
+    let links = BTreeMap::from_iter(found.into_iter().flatten().map(|link| (link.info.id, link)));
+    Ok(links.into_values().take(FOUND_LINK_COUNT_MAX).collect())
+}
+
+fn no_link(id: DeviceId) -> Error {
+    Error::not_found(format!("there is no link {id}"))
+}
+
+fn check_role(role: AccessRole) -> Result<()> {
+    match role {
+        AccessRole::Viewer | AccessRole::Uploader | AccessRole::Editor => Ok(()),
+        _ => Err(Error::invalid("a link's role must be viewer, uploader or editor")),
+    }
+}
+
+fn check_message(message: &str) -> Result<()> {
+    match message.len() <= LINK_MESSAGE_SIZE_MAX {
+        true => Ok(()),
+        false => {
+            Err(Error::invalid(format!("a link's message must have at most {LINK_MESSAGE_SIZE_MAX} bytes")))
+        }
     }
 }

@@ -1,17 +1,21 @@
 //! Commits writes to a namespace: authorizes them, checks their receipts, and encrypts inline content.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use access::Privilege;
 use chunk::manifest::Manifest;
 use env::mutant::Mutant;
 use net::Caller;
-use proto::command::NamespaceCommand;
-use proto::namespace::{Expect, Op, WriteNamespace, Written};
+use proto::command::{LEVEL_TEAMS, NamespaceCommand};
+use proto::drive::WriteTogether;
+use proto::namespace::{Expect, Mode, Op, WriteNamespace, Written};
 use proto::replication::Coverage;
 use proto::seal::Receipt;
 use raft::{Group, State};
 use tree::namespace::{self, Head};
-use types::{ChunkKey, Error, ErrorCode, RequestId, Result, Scope};
+use types::limits::BATCH_OP_COUNT_MAX;
+use types::{ChunkKey, Error, ErrorCode, NamespaceId, RequestId, Result, Scope};
 
 use super::audit::author;
 use super::copies::RegionCopies;
@@ -26,6 +30,14 @@ use super::restore;
 use super::revocations::Revoker;
 use super::served::served;
 use super::view;
+
+/// A write that may be proposed.
+struct Prepared {
+    write: WriteNamespace,
+    owner: String,
+    /// The caller may only add files.
+    is_deposit: bool,
+}
 
 /// Turns a batch of operations into a command.
 #[derive(Debug)]
@@ -52,6 +64,54 @@ impl Writer {
 
     pub(super) async fn write_namespace(&self, caller: &Caller, write: WriteNamespace) -> Result<Written> {
         tracing::trace!(target: "commit", "received");
+        let Prepared { write, owner, is_deposit } = self.prepare(caller, write).await?;
+        let (namespace, more, shares) = (write.namespace, added_bytes(&write.ops), are_shares(&write));
+        let author = author(caller);
+        let command =
+            match is_deposit && self.server.has_level(self.server.partition_of(namespace), LEVEL_TEAMS)? {
+                true => NamespaceCommand::Deposit { author, write },
+                false => NamespaceCommand::Write { author, write },
+            };
+        let written: Written =
+            self.quotas.propose_with_quota(namespace.slot(), &owner, more, command).await?;
+        self.finish(namespace, &written, shares).await?;
+        tracing::trace!(target: "commit", "answered");
+        Ok(written)
+    }
+
+    pub(super) async fn write_together(
+        &self,
+        caller: &Caller,
+        request: WriteTogether,
+    ) -> Result<Vec<Written>> {
+        let count: usize = request.writes.iter().map(|write| write.ops.len().max(1)).sum();
+        let slots = BTreeSet::from_iter(request.writes.iter().map(|write| write.namespace.slot()));
+        let apart = || Error::invalid("changes to folders of different owners cannot be applied atomically");
+        let (&[slot], true) = (&Vec::from_iter(slots)[..], count <= BATCH_OP_COUNT_MAX) else {
+            return Err(apart());
+        };
+        let (mut writes, mut owners) = (Vec::new(), BTreeSet::new());
+        for write in request.writes {
+            let prepared = self.prepare(caller, WriteNamespace { mode: Mode::Atomic, ..write }).await?;
+            if prepared.is_deposit {
+                return Err(Error::denied("you may only add files there: send one change at a time"));
+            }
+            owners.insert(prepared.owner);
+            writes.push(prepared.write);
+        }
+        let owner = owners.pop_first().filter(|_| owners.is_empty()).ok_or_else(apart)?;
+        let more = writes.iter().map(|write| added_bytes(&write.ops)).fold(0, u64::saturating_add);
+        let parts = Vec::from_iter(writes.iter().map(|write| (write.namespace, are_shares(write))));
+        let command = NamespaceCommand::WriteTogether { author: author(caller), writes };
+        let written: Vec<Written> = self.quotas.propose_with_quota(slot, &owner, more, command).await?;
+        for ((namespace, shares), written) in parts.into_iter().zip(&written) {
+            self.finish(namespace, written, shares).await?;
+        }
+        Ok(written)
+    }
+
+    /// Authorizes a write, checks its content and encrypts what is inline.
+    async fn prepare(&self, caller: &Caller, write: WriteNamespace) -> Result<Prepared> {
         let partition = self.server.partition_of(write.namespace);
         let group = self.server.group(partition)?;
         if !group.is_leader() {
@@ -60,7 +120,7 @@ impl Writer {
                 self.server.node
             )));
         }
-        let head = self.permit_write(caller, &group, &write).await?;
+        let (head, is_deposit) = self.permit_write(caller, &group, &write).await?;
         let scope = Scope::of(head.tenant);
         let mut content = Vec::new();
         for op in &write.ops {
@@ -76,28 +136,30 @@ impl Writer {
         self.copies.ensure_copies(&group, write.namespace, content).await?;
         let mut write = self.mutate(write);
         self.keys.seal_content(&mut write, head.tenant)?;
-        let author = author(caller);
-        #[cfg(feature = "next-level")]
-        let namespace = write.namespace;
-        let (slot, more) = (write.namespace.slot(), added_bytes(&write.ops));
-        let are_shares =
-            Vec::from_iter(write.ops.iter().map(|op| matches!(op, Op::Share { .. } | Op::Split { .. })));
-        let command = NamespaceCommand::Write { author, write };
-        let written: Written = self.quotas.propose_with_quota(slot, &head.owner, more, command).await?;
+        Ok(Prepared { write, owner: head.owner, is_deposit })
+    }
+
+    /// Returns once no replica lets anyone into a shared folder that the write has deleted or moved.
+    async fn finish(&self, namespace: NamespaceId, written: &Written, are_shares: Vec<bool>) -> Result<()> {
+        let partition = self.server.partition_of(namespace);
         let mut done = written.results.iter().zip(are_shares);
         if done.any(|(done, is_share)| !is_share && done.as_ref().is_ok_and(|done| done.namespace.is_some()))
         {
             self.revoker.fence_replicas(partition).await?;
         }
-        self.load.count_commits(slot, written.results.len() as u32);
+        self.load.count_commits(namespace.slot(), written.results.len() as u32);
         #[cfg(feature = "next-level")]
         self.mark(partition, namespace).await;
-        tracing::trace!(target: "commit", "answered");
-        Ok(written)
+        Ok(())
     }
 
-    /// Authorizes a write and returns the namespace's head.
-    async fn permit_write(&self, caller: &Caller, group: &Group, write: &WriteNamespace) -> Result<Head> {
+    /// Authorizes a write and returns the namespace's head, and whether the caller may only add files.
+    async fn permit_write(
+        &self,
+        caller: &Caller,
+        group: &Group,
+        write: &WriteNamespace,
+    ) -> Result<(Head, bool)> {
         let (namespace, privilege, now) =
             (write.namespace, needed(&write.ops), self.server.env.clock.agreed());
         let query = |state: &State| {
@@ -118,7 +180,12 @@ impl Writer {
                     is_shared |= source.is_shared;
                 }
             }
-            Ok((head, is_shared))
+            let may_be_blind =
+                is_shared || caller.pass.as_ref().is_some_and(|pass| pass.bounds.role.is_some());
+            let is_deposit = privilege == Privilege::Add
+                && may_be_blind
+                && !view::may(state, caller, namespace, Privilege::See, now)?;
+            Ok(((head, is_deposit), is_shared))
         };
         // For an owner, any applied state that includes their latest permission change will do.
         let is_current = group.applied() >= self.server.rights_index(caller, group.id());
@@ -134,7 +201,7 @@ impl Writer {
     /// Proposes a next-level command after a write. Its rejection at a lower level does not affect the
     /// writer.
     #[cfg(feature = "next-level")]
-    async fn mark(&self, partition: types::PartitionId, namespace: types::NamespaceId) {
+    async fn mark(&self, partition: types::PartitionId, namespace: NamespaceId) {
         let marked: Result<()> = self.server.propose(partition, NamespaceCommand::Mark { namespace }).await;
         if let Err(e) = marked {
             tracing::debug!(%partition, "could not mark a write: {e}");
@@ -187,6 +254,10 @@ impl Writer {
         }
         Ok(all)
     }
+}
+
+fn are_shares(write: &WriteNamespace) -> Vec<bool> {
+    write.ops.iter().map(|op| matches!(op, Op::Share { .. } | Op::Split { .. })).collect()
 }
 
 /// Upper bound on the bytes that the operations add. Copies and restores can have any size.

@@ -8,8 +8,9 @@ use crate::subject::AuthSubject;
 
 /// Methods for folder links. Excludes the journal, trash and old versions, which reveal authors and deleted
 /// data.
-const FOLDER_LINK_METHODS: [Method; 19] = [
+const FOLDER_LINK_METHODS: [Method; 20] = [
     Method::WriteNamespace,
+    Method::WriteTogether,
     Method::Stat,
     Method::StatFile,
     Method::ListDir,

@@ -88,6 +88,16 @@ pub const PART_CLEAR_COUNT: usize = 64;
 
 /// Maximum number of devices and tokens per account.
 pub const DEVICE_COUNT_MAX: usize = 200;
+/// Maximum number of directory entries that one search reads. A longer word narrows it.
+pub const DIRECTORY_SCAN_COUNT_MAX: usize = 2_000;
+/// Number of recent items that are remembered.
+pub const RECENT_COUNT_MAX: usize = 50;
+/// Number of folders, and of files, that are remembered as noticed. Any others stay new.
+pub const NOTICED_COUNT_MAX: usize = 10_000;
+/// Maximum number of links that a partition returns at once: at 2 kB each, they fit a message.
+pub const COLLECTED_LINK_COUNT_MAX: usize = 2_000;
+/// Numbers up to this are tried in turn for a deposited file whose name is taken.
+pub const DEPOSIT_NUMBER_MAX: u64 = 100;
 /// Maximum number of shared links per account.
 pub const SHARED_LINK_COUNT_MAX: usize = 1_000;
 /// Number of accesses recorded per link.

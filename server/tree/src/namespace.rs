@@ -38,7 +38,7 @@ pub mod tests;
 pub use catalog::{find_namespace, list_heads, list_namespaces};
 pub use content::{ContentPage, audit_page, content_page, path_of_row};
 pub use custody::moved_slots;
-pub use drive::{holder_of, list_discarded, list_volumes, locate_in_drive};
+pub use drive::{drive_around, holder_of, is_nested_in, list_discarded, list_volumes, locate_in_drive};
 pub use fence::gc_fence;
 pub(crate) use key::of_id_floor as id_floor_key;
 pub use listing::{list_dir, list_removed};
@@ -49,11 +49,12 @@ pub use objects::{
     next_expiring, open_object,
 };
 pub use people::{
-    Account, Device, DueHook, HookId, LinkRow, QuotaLeaseRow, SharedLinkRow, account, allotted, are_members,
-    device, due_hooks, find_groups, find_subject, find_subscribers, find_tenant, grants, is_manager, link,
-    list_access, list_accounts, list_audit_events, list_devices, list_groups, list_hooks, list_link_uses,
-    list_links, list_members, list_reach, memberships, push_subscription, quota_lease, remaining_quota,
-    shared_link,
+    Account, Device, DueHook, HookId, LinkRow, LinkTermsRow, QuotaLeaseRow, SharedLinkRow, StandingRow,
+    account, allotted, are_members, collect_links, device, due_hooks, find_groups, find_people, find_subject,
+    find_subscribers, find_tenant, grants, is_manager, link, link_terms, list_access, list_accounts,
+    list_audit_events, list_devices, list_groups, list_hooks, list_link_uses, list_links, list_members,
+    list_reach, marks, membership_dates, memberships, push_subscription, quota_lease, remaining_quota,
+    shared_link, standing,
 };
 pub use read::{
     Head, changed, fetch_namespace, head, list_file_versions, list_trash, list_versions, locate, open_file,
@@ -69,6 +70,7 @@ pub use retention::{
 pub use served::ServedSlots;
 pub use sharing::row::TrashedRow;
 pub use sharing::trashed::trashed;
+pub use sharing::unfolded::Unfolded;
 pub use sharing::{
     direct_mounts, folder_name, inherited_principals, is_shared, list_mounts, list_shared, namespaces_above,
 };

@@ -8,6 +8,13 @@ pub const DAY_MS: u64 = 24 * 3600 * 1000;
 /// Maximum length of a display name or device name.
 pub const LABEL_SIZE_MAX: usize = 255;
 
+/// Maximum length of a link's message, in bytes.
+pub const LINK_MESSAGE_SIZE_MAX: usize = 1_000;
+/// Maximum number of people that a search suggests.
+pub const SUGGESTION_COUNT_MAX: usize = 20;
+/// Maximum number of favourites. They are one row, and all are looked up for their page.
+pub const FAVOURITE_COUNT_MAX: usize = 500;
+
 /// Lifetime of a session token. Hourly renewal is cheap, and revocations cover changes in between.
 pub const SESSION_TOKEN_MS_MAX: u64 = 3600 * 1000;
 /// Maximum nesting depth of shared folders. Accessing the innermost checks every level.

@@ -8,14 +8,16 @@ use proto::links::LinkTarget;
 use proto::session_token::DeviceBounds;
 use proto::shares::AccessRole;
 use raft::State;
-use tree::namespace;
+use tree::namespace::{self, LinkTermsRow, SharedLinkRow};
 use types::{DeviceId, Error, ErrorKind, PartitionId, Result};
 
 use super::{Authenticated, SignIns};
+use crate::server::sharing::has_lapsed;
+use crate::server::tenure::tenure;
 
 impl SignIns {
-    /// Verifies a link's secret and any password. A link with a download limit works only through a front end
-    /// that counts downloads.
+    /// Verifies a link's secret and any password. A link with a download limit or a recipient works only
+    /// through a front end, which checks those.
     pub(super) async fn check_link(
         &self,
         partition: PartitionId,
@@ -25,23 +27,31 @@ impl SignIns {
         from: Option<IpAddr>,
     ) -> Result<Authenticated> {
         let group = self.server.group(partition)?;
-        let link =
-            self.server.read_newest(&group, move |state: &State| namespace::shared_link(state, id)).await;
+        let read =
+            move |state: &State| Ok((namespace::shared_link(state, id)?, namespace::link_terms(state, id)?));
         let now = self.server.env.clock.agreed();
-        let is_good = |link: &namespace::SharedLinkRow| {
-            blake3::hash(&secret) == link.hash && link.expires.is_none_or(|expires| now <= expires)
+        let is_good = |link: &SharedLinkRow, more: Option<&LinkTermsRow>| {
+            let second = more.and_then(|more| more.salt).map(|salt| self.server.secret.link_secret(salt));
+            let hash = blake3::hash(&secret);
+            (hash == link.hash || second.is_some_and(|second| hash == blake3::hash(&second)))
+                && link.expires.is_none_or(|expires| now <= expires)
         };
-        let link = match link {
-            Ok(link) if is_good(&link) => link,
+        let ended = || Error::denied("this link has expired or was revoked: ask the sender for a new one");
+        let (link, more) = match self.server.read_newest(&group, read).await {
+            Ok((link, more)) if is_good(&link, more.as_ref()) => (link, more),
             Err(e) if e.kind() != ErrorKind::NotFound => return Err(e),
-            _ => {
-                return Err(Error::denied(
-                    "this link has expired or was revoked: ask the sender for a new one",
-                ));
-            }
+            _ => return Err(ended()),
         };
+        if let Some(more) = &more
+            && has_lapsed(Some(more.granted), tenure(&self.server, &link.login, link.target).await?)
+        {
+            return Err(ended());
+        }
         if link.download_limit.is_some() && !is_counted {
             return Err(Error::denied("downloads of this link are counted: open it in a browser"));
+        }
+        if more.is_some_and(|more| more.terms.recipient.is_some()) && !is_counted {
+            return Err(Error::denied("this file is shared with one person: open it in a browser"));
         }
         if let Some(hash) = link.password {
             self.check_link_password(id, hash, password, from).await?;

@@ -199,6 +199,17 @@ fn check_data_responses(table: &str) {
         OpenCheckpoints StaleEpoch
         CheckNamespaces StaleEpoch
         CheckFiles StaleEpoch
+        FindPeople Invalid
+        ProveAddress StaleEpoch
+        FetchMarks Denied
+        ChangeMarks Denied
+        CreateLinkWith Denied
+        FindLinks StaleEpoch
+        CollectLinks Invalid
+        ChangeLink Denied
+        FetchTenures StaleEpoch
+        DateMemberships StaleEpoch
+        WriteTogether StaleEpoch
     "#]]
     .assert_eq(table);
 }

@@ -22,22 +22,29 @@ use proto::certificates::{
 use proto::cluster::{
     ConfirmJoin, FetchDigest, FetchStatus, FinishSync, RegisterDisks, RegisterStore, RemoveNode,
 };
+use proto::directory::{FindPeople, LetterPurpose, PeopleQuery, ProofStep, ProveAddress};
 use proto::disks::{ListLost, RemoveDisk};
-use proto::drive::{CheckMove, ListDiscarded, ListVolumes, Locate};
+use proto::drive::{CheckMove, ListDiscarded, ListVolumes, Locate, WriteTogether};
 use proto::feed::FollowPartition;
 use proto::files::{FileRef, ListFileVersions, OpenFile, StatFile};
 use proto::gc::{Collect, ControlGc, ExplainChunk, GcStep, Mark};
-use proto::groups::{ChangeGroup, FindGroups, FindMemberships, GroupChange, ListGroups, ListMembers};
+use proto::groups::{
+    ChangeGroup, DateMemberships, FindGroups, FindMemberships, GroupChange, ListGroups, ListMembers,
+};
 use proto::hooks::{CreateHook, ListHooks, RemoveHook};
 use proto::index::{Amend, FetchFilter, FetchIndexStats, ListChunks, LookUp, Pin, Register};
 use proto::indexing::{CheckFiles, CheckNamespaces, ListHeads, OpenCheckpoints, RenewWorkerLease, Requestor};
 use proto::keys::{CreateTenant, DestroyKeys, FetchKeys, ListKeys, RotateKeys};
 use proto::layout::ControlLayout;
-use proto::links::{CreateLink, LinkAction, LinkTarget, ListLinkUses, ListLinks, UseLink};
+use proto::links::{
+    ChangeLink, CollectLinks, CreateLink, CreateLinkWith, FetchTenures, FindLinks, LinkAction, LinkEdit,
+    LinkScope, LinkTarget, LinkTerms, ListLinkUses, ListLinks, UseLink,
+};
 use proto::map::Role;
+use proto::marks::{ChangeMarks, FetchMarks, MarkChange};
 use proto::namespace::{
     FetchNamespace, InspectVersion, ListRemoved, ListTrash, ListVersions, Mode, OpenVersion, PullJournal,
-    RenewTickets, Stat,
+    RenewTickets, Stat, WriteNamespace,
 };
 use proto::provider::{FindSubject, FollowProvider, Subject};
 use proto::push::{ChangePush, FetchPush, FindSubscribers, PushChange, Subscriber};
@@ -64,7 +71,7 @@ use proto::verify::ListStored;
 use proto::{Call, Method};
 use types::{
     ChunkId, DeviceId, DiskId, DiskUuid, Epoch, GcEpoch, GroupName, InodeId, Login, NamespaceName, NodeId,
-    ObjectKey, PartitionId, Principal, RevocationId, Scope, Seq, TenantId, TokenId, VersionId,
+    ObjectKey, PartitionId, Principal, RequestId, RevocationId, Scope, Seq, TenantId, TokenId, VersionId,
 };
 
 use super::fixtures::{
@@ -139,6 +146,7 @@ pub async fn sample_requests(world: &World) -> Vec<Request> {
     .chain(bucket_requests())
     .chain(retention_requests())
     .chain(sharing_requests())
+    .chain(team_requests())
     .collect()
 }
 
@@ -232,6 +240,29 @@ fn sharing_requests() -> Vec<Request> {
             requestor: Requestor::new((&ann(), None)),
             files: Vec::new(),
         }),
+    ]
+}
+
+/// Requests about the directory, marks and the terms of links.
+fn team_requests() -> Vec<Request> {
+    let (login, partition) = (Login::parse("ann").unwrap(), PartitionId(3));
+    let target =
+        LinkTarget { namespace: ANN_HOME, inode: types::InodeId(1), is_file: true, role: AccessRole::Viewer };
+    let link = CreateLink { target, password: None, valid_ms: None, name: "l".into(), download_limit: None };
+    let write =
+        WriteNamespace { namespace: ANN_HOME, request: RequestId([7; 16]), mode: Mode::Atomic, ops: vec![] };
+    vec![
+        of(FindPeople { partition, tenant: None, query: PeopleQuery::Words("a".into()) }),
+        of(ProveAddress { login: login.clone(), step: ProofStep::Issue(LetterPurpose::Reset, 1) }),
+        of(FetchMarks { login: login.clone() }),
+        of(ChangeMarks { login: login.clone(), change: MarkChange::Disfavour(vec![]) }),
+        of(CreateLinkWith(link, LinkTerms::default())),
+        of(FindLinks(LinkScope::Item(ANN_HOME, target.inode))),
+        of(CollectLinks { partition, scopes: vec![] }),
+        of(ChangeLink { link: DeviceId(1), edit: LinkEdit::default() }),
+        of(FetchTenures { slot: ANN_HOME.slot(), managers: vec![] }),
+        of(DateMemberships(FindMemberships { tenant: TenantId::FIRST, who: Principal::User(login) })),
+        of(WriteTogether { writes: vec![write] }),
     ]
 }
 

@@ -9,13 +9,13 @@ use serde::{Deserialize, Serialize};
 use types::{Error, FeatureLevel, Login, Slot};
 
 use super::key::{split, table, table_of};
-use super::people::key::{hook_of, last_name, reached};
+use super::people::key::{device_of, hook_of, last_name, reached};
 use super::row::Pointer;
 use crate::failure::{Failure, Halt, refuse};
 use crate::row::{PARTITION, canonical, decode, load, rows, scan_page};
 
 /// The partition-wide tables whose rows move with a slot, in key order.
-pub const INDEXES: [u8; 3] = [table::HOOKED, table::LISTED, table::REACH];
+pub const INDEXES: [u8; 5] = [table::DIRECTORY, table::LINKED, table::HOOKED, table::LISTED, table::REACH];
 
 /// What a partition may do with a slot.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -96,7 +96,8 @@ pub fn slot_of(key: &[u8]) -> Option<Slot> {
     }
     match table_of(key)? {
         table::HOOKED => Some(hook_of(key)?.0.slot()),
-        table::LISTED => Some(login_slot(&Login::parse(last_name(key)?).ok()?)),
+        table::LINKED => Some(device_of(key)?.slot()),
+        table::LISTED | table::DIRECTORY => Some(login_slot(&Login::parse(last_name(key)?).ok()?)),
         table::REACH => Some(reached(key)?.slot()),
         _ => None,
     }

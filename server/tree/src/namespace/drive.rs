@@ -157,6 +157,24 @@ fn end_at(state: &dyn Read, id: NamespaceId, end: Seq, time: Millis) -> Result<S
     Ok(Seq(high))
 }
 
+/// All namespaces of the drive that a namespace is part of, whoever may see them.
+pub fn drive_around(state: &dyn Read, id: NamespaceId) -> Result<Vec<NamespaceId>> {
+    client_read(|| {
+        let top = enclosing(state, namespace_row(state, id)?.root)?.last().map_or(id, |(top, _)| *top);
+        let mounts = mounts_below(state, (top, namespace_row(state, top)?.root), &Path::root(), &[top])?;
+        let nested = mounts.into_iter().filter(|mount| mount.nested.is_some()).map(|mount| mount.target);
+        Ok(nested.chain([top]).collect())
+    })
+}
+
+/// Whether a shared folder is nested in a namespace, at any depth.
+pub fn is_nested_in(state: &dyn Read, inner: NamespaceId, outer: NamespaceId) -> Result<bool> {
+    client_read(|| {
+        let Some(row) = load::<NamespaceRow>(state, &key::of_namespace(inner))? else { return Ok(false) };
+        Ok(enclosing(state, row.root)?.iter().any(|(id, _)| *id == outer))
+    })
+}
+
 /// The namespace that holds an entry now; `None` if it is in the trash, or in one that has never had to do with sharing.
 pub fn holder_of(state: &dyn Read, inode: InodeId) -> Result<Option<NamespaceId>> {
     client_read(|| {

@@ -52,6 +52,13 @@ pub mod table {
     pub const REPLICATION: u8 = b'I';
     pub const TRASHED: u8 = b'5';
     pub const TRASHED_BY: u8 = b'6';
+    pub const STANDING: u8 = b'7';
+    pub const LINK_TERMS: u8 = b'8';
+    pub const MARKS: u8 = b'9';
+    /// Partition-wide; sorts after all slots.
+    pub const DIRECTORY: u8 = b'+';
+    /// Partition-wide; sorts after all slots.
+    pub const LINKED: u8 = b'-';
     /// Partition-wide; sorts after all slots.
     pub const LISTED: u8 = b'P';
     /// Partition-wide; sorts after all slots.

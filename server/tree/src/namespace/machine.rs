@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use kv::Read;
 use proto::command::NamespaceCommand;
-use proto::namespace::{Done, Mode, WriteNamespace, Written};
+use proto::namespace::{Done, Mode, Op, WriteNamespace, Written};
 use types::limits::BATCH_OP_COUNT_MAX;
 use types::{Error, ErrorCode, FeatureLevel, Result};
 
@@ -17,6 +17,9 @@ use crate::answer;
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse, split_refusal};
 use crate::replica::Machine;
+
+/// How a write applies each of its changes.
+type Apply = fn(&mut Tree<'_, '_>, Op) -> Result<Done, Failure>;
 
 /// The state machine of one tree partition.
 #[derive(Debug, Default)]
@@ -33,24 +36,55 @@ impl NamespaceMachine {
         self
     }
 
-    fn write(&self, draft: &mut Draft<'_>, author: &str, mut write: WriteNamespace) -> Result<Bytes, Halt> {
+    fn write(
+        &self,
+        draft: &mut Draft<'_>,
+        author: &str,
+        mut write: WriteNamespace,
+        apply: Apply,
+    ) -> Result<Result<Written>, Halt> {
         let cache_key = CacheKey::new(author, &mut write);
         match split_refusal(cache_key.look_up(draft))? {
             Ok(None) => {}
-            Ok(Some(before)) => return Ok(answer::encode(&before)),
-            Err(e) => return Ok(answer::encode::<Written>(&Err(e))),
+            Ok(Some(before)) => return Ok(before),
+            Err(e) => return Ok(Err(e)),
         }
         let count = write.ops.len();
-        let written = split_refusal(self.write_new(draft, author, write))?;
+        let written = split_refusal(self.write_new(draft, author, write, apply))?;
         if written.as_ref().is_err_and(is_lease_exhausted) {
-            return Ok(answer::encode(&written));
+            return Ok(written);
         }
         assert!(
             written.as_ref().map_or(true, |written| written.results.len() == count),
             "a batch has one answer per change"
         );
         cache_key.remember(draft, self.limits, &written)?;
-        Ok(answer::encode(&written))
+        Ok(written)
+    }
+
+    /// Stops at the first refusal, and then keeps nothing.
+    fn write_together(
+        &self,
+        draft: &mut Draft<'_>,
+        author: &str,
+        writes: Vec<WriteNamespace>,
+    ) -> Result<Result<Vec<Written>>, Halt> {
+        let mut answers = Vec::new();
+        for write in writes {
+            let mut attempt = draft.attempt();
+            let written = self.write(&mut attempt, author, write, |tree, op| tree.apply(op))?;
+            let changes = attempt.into_changes();
+            draft.absorb(changes);
+            let is_done = written.as_ref().is_ok_and(|written| written.results.iter().all(Result::is_ok));
+            answers.push(written);
+            if !is_done {
+                draft.clear();
+                // The orphaned parts that the earlier writes removed are back.
+                self.clean.clear();
+                break;
+            }
+        }
+        Ok(answers.into_iter().collect())
     }
 
     fn write_new(
@@ -58,6 +92,7 @@ impl NamespaceMachine {
         draft: &mut Draft<'_>,
         author: &str,
         write: WriteNamespace,
+        apply: Apply,
     ) -> Result<Written, Failure> {
         let count = write.ops.len();
         if count > BATCH_OP_COUNT_MAX {
@@ -72,7 +107,7 @@ impl NamespaceMachine {
         let mut results = Vec::with_capacity(count);
         let mut refusal = None;
         for op in write.ops {
-            match split_refusal(tree.apply(op))? {
+            match split_refusal(apply(&mut tree, op))? {
                 Err(error) if is_atomic || is_lease_exhausted(&error) => {
                     refusal = Some(error);
                     break;
@@ -102,7 +137,15 @@ impl NamespaceMachine {
             NamespaceCommand::Delete { namespace, force } => {
                 answer::of(catalog::delete(draft, namespace, force))
             }
-            NamespaceCommand::Write { author, write } => self.write(draft, &author, write),
+            NamespaceCommand::Write { author, write } => {
+                Ok(answer::encode(&self.write(draft, &author, write, |tree, op| tree.apply(op))?))
+            }
+            NamespaceCommand::Deposit { author, write } => {
+                Ok(answer::encode(&self.write(draft, &author, write, |tree, op| tree.deposit(op))?))
+            }
+            NamespaceCommand::WriteTogether { author, writes } => {
+                Ok(answer::encode(&self.write_together(draft, &author, writes)?))
+            }
             NamespaceCommand::CreateBucket { name, owner, tenant, changes } => {
                 answer::of(objects::create_bucket(draft, &name, owner, tenant, changes))
             }

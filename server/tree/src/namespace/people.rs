@@ -8,10 +8,12 @@ pub(super) mod access;
 mod account;
 mod device;
 mod device_id;
+mod directory;
 mod group;
 mod hook;
 pub(super) mod key;
 mod link;
+mod marks;
 mod provider;
 mod push;
 pub(super) mod quota_lease;
@@ -22,10 +24,11 @@ mod tests;
 
 use kv::{Order, Read};
 use proto::audit::{AuditEvent, AuditPage};
+use proto::command::LEVEL_TEAMS;
 use proto::hooks::HookChange;
-use proto::people::{PeopleChange, PeopleChanged, PeopleCommand};
-use types::Result;
+use proto::people::{NewSharedLink, PeopleChange, PeopleChanged, PeopleCommand};
 use types::limits::AUDIT_PAGE_COUNT_MAX;
+use types::{Login, NamespaceId, Result};
 
 use super::read::{client_read, namespace_row};
 use super::sharing;
@@ -37,15 +40,19 @@ pub(super) use access::{copy_access, move_reach};
 pub use access::{grants, list_access, list_reach, quota, remaining_quota};
 pub use account::{Account, account, find_tenant, list_accounts};
 pub use device::{Device, device, list_devices};
-pub use group::{are_members, find_groups, is_manager, list_groups, list_members, memberships};
+pub use directory::{find_people, standing};
+pub use group::{
+    are_members, find_groups, is_manager, list_groups, list_members, membership_dates, memberships,
+};
 pub use hook::{DueHook, HookId, due_hooks, list_hooks};
 pub use link::LinkRow;
+pub use marks::marks;
 pub use provider::{find_subject, link};
 pub use push::{find_subscribers, push_subscription};
 pub use quota_lease::{allotted, quota_lease};
 use row::AuditRangeRow;
-pub use row::{QuotaLeaseRow, SharedLinkRow};
-pub use shared_link::{list_link_uses, list_links, shared_link};
+pub use row::{LinkTermsRow, QuotaLeaseRow, SharedLinkRow, StandingRow};
+pub use shared_link::{collect_links, link_terms, list_link_uses, list_links, shared_link};
 
 /// Applies a command and audits it. Rejected commands are not audited.
 pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<PeopleChanged, Failure> {
@@ -57,7 +64,11 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
     let (changed, event) = match change {
         PeopleChange::CreateAccount(new) => {
             let event = ("account.create".to_owned(), new.login.to_string(), String::new());
-            (account::create(&mut attempt, new)?, event)
+            (account::create(&mut attempt, new, None)?, event)
+        }
+        PeopleChange::InviteAccount { account, by } => {
+            let event = ("account.create".to_owned(), account.login.to_string(), String::new());
+            (account::create(&mut attempt, account, Some(by))?, event)
         }
         PeopleChange::EditAccount { login, action, edits } => {
             let changed = account::edit(&mut attempt, &login, edits)?;
@@ -70,6 +81,8 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
         PeopleChange::UseDevice(_)
         | PeopleChange::UseLink(_)
         | PeopleChange::Allot { .. }
+        | PeopleChange::IndexAccount { .. }
+        | PeopleChange::ChangeMarks(_)
         | PeopleChange::ChangePush(_) => {
             unreachable!("it was applied above")
         }
@@ -90,11 +103,14 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
             (device::expire(&mut attempt, &login, device, expires)?, event)
         }
         PeopleChange::AddLink { login, link } => {
-            let detail = format!("id:{} {}", link.target.namespace, link.name);
-            (
-                shared_link::add(&mut attempt, &login, link)?,
-                ("link.create".to_owned(), login.to_string(), detail),
-            )
+            add_link(&mut attempt, &login, link, LinkTermsRow::default())?
+        }
+        PeopleChange::AddLinkWith { login, link, terms, salt, granted } => {
+            add_link(&mut attempt, &login, link, LinkTermsRow { terms, salt: Some(salt), granted })?
+        }
+        PeopleChange::EditLink { link, edit, salt, granted } => {
+            let event = ("link.change".to_owned(), link.to_string(), String::new());
+            (shared_link::edit(&mut attempt, link, edit, (salt, granted))?, event)
         }
         PeopleChange::RemoveDevice { login, device } => {
             let detail = device.map_or("all".to_owned(), |id| id.to_string());
@@ -108,7 +124,7 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
             (group::change(&mut attempt, tenant, &group, change, &by)?, event)
         }
         PeopleChange::ChangeAccess { namespace, changes, until, partly } => {
-            let name = namespace_row(&attempt, namespace)?.name;
+            let name = audited_name(&attempt, namespace)?;
             let event =
                 ("access.change".to_owned(), format!("{name} (id:{namespace})"), access::detail(&changes));
             let changed = access::change(&mut attempt, namespace, changes, until, &by)?;
@@ -139,6 +155,25 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
     Ok(PeopleChanged { index, ..changed })
 }
 
+/// Creates a link, and returns its audit action, target and detail too.
+fn add_link(
+    draft: &mut Draft<'_>,
+    login: &Login,
+    link: NewSharedLink,
+    more: LinkTermsRow,
+) -> Result<(PeopleChanged, (String, String, String)), Failure> {
+    let event =
+        ("link.create".to_owned(), login.to_string(), format!("id:{} {}", link.target.namespace, link.name));
+    Ok((shared_link::add(draft, login, link, more)?, event))
+}
+
+/// What the audit log calls a namespace.
+fn audited_name(draft: &Draft<'_>, namespace: NamespaceId) -> Result<String, Failure> {
+    let row = namespace_row(draft, namespace)?;
+    let folder = if draft.at.level >= LEVEL_TEAMS { sharing::name_at(draft, row.root)? } else { None };
+    Ok(folder.unwrap_or(row.name))
+}
+
 /// Applies changes that are not audited because they are too frequent or internal. Returns any other change.
 fn apply_unaudited(
     draft: &mut Draft<'_>,
@@ -154,6 +189,10 @@ fn apply_unaudited(
             hook::change(draft, namespace, change, by)?;
         }
         PeopleChange::ChangePush(request) => push::change(draft, request)?,
+        PeopleChange::IndexAccount { login, is_email_proved } => {
+            drop(account::index(draft, &login, is_email_proved)?)
+        }
+        PeopleChange::ChangeMarks(request) => marks::change(draft, request)?,
         other => return Ok(Some(other)),
     }
     Ok(None)

@@ -9,6 +9,7 @@ pub(super) mod key;
 pub(super) mod nesting;
 pub(super) mod row;
 pub(super) mod trashed;
+pub(super) mod unfolded;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,6 +20,7 @@ use types::limits::{MOUNT_DEPTH_MAX, PATH_DEPTH_MAX};
 use types::{Error, InodeId, Name, NamespaceId, Path, Principal, Result};
 
 use super::key::{of_dirent, of_inode};
+use super::objects::bucket_of;
 use super::people::key::of_access_count;
 use super::people::{list_access, list_reach};
 use super::read::{client_read, namespace_row, root_above};
@@ -100,11 +102,12 @@ pub(super) fn close(draft: &mut Draft<'_>, request: CloseFolder) -> Result<(), F
 
 /// A shared folder's mount name, or else its name when it was shared; `None` if it never was a folder.
 pub fn folder_name(state: &dyn Read, namespace: NamespaceId) -> Result<Option<String>> {
-    client_read(|| {
-        let root = namespace_row(state, namespace)?.root;
-        let Some(row) = load::<RootRow>(state, &key::of_root(root))? else { return Ok(None) };
-        Ok(Some(name_of(state, &row)?).filter(|name| !name.is_empty()))
-    })
+    client_read(|| Ok(name_at(state, namespace_row(state, namespace)?.root)?))
+}
+
+pub(super) fn name_at(state: &dyn Read, root: InodeId) -> Result<Option<String>, Halt> {
+    let Some(row) = load::<RootRow>(state, &key::of_root(root))? else { return Ok(None) };
+    Ok(Some(name_of(state, &row)?).filter(|name| !name.is_empty()))
 }
 
 fn name_of(state: &dyn Read, row: &RootRow) -> Result<String, Halt> {
@@ -122,8 +125,11 @@ pub fn list_shared(state: &dyn Read, who: &[Principal], after: Option<NamespaceI
         }
         let grant_count = client_read(|| Ok(load(state, &of_access_count(id))?.unwrap_or(0)))?;
         let folder = folder_name(state, id)?;
-        // Skip private namespaces.
-        if grant_count > 0 || folder.is_some() {
+        // A user has no other way to find a namespace that an administrator has made for them.
+        let is_beside_home = owner.starts_with("user/")
+            && !name.starts_with('~')
+            && client_read(|| Ok(bucket_of(state, id)?))?.is_none();
+        if grant_count > 0 || folder.is_some() || is_beside_home {
             let name = folder.unwrap_or(name);
             folders.push(SharedFolder { id, name, owner, roles, grant_count });
         }

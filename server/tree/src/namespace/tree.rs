@@ -4,6 +4,7 @@
 
 mod across;
 mod content;
+mod deposit;
 mod files;
 mod nested;
 mod objects;

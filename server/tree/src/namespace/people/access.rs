@@ -1,7 +1,7 @@
 //! Namespace grants and quotas.
 
 use kv::{Order, Read};
-use proto::command::LEVEL_PEOPLE;
+use proto::command::{LEVEL_PEOPLE, LEVEL_TEAMS};
 use proto::people::PeopleChanged;
 use proto::revocations::About;
 use proto::shares::{AccessGrant, AccessList, AccessRole, ReachPage, ReachedNamespace};
@@ -125,6 +125,12 @@ pub(super) fn change(
     Ok(changed)
 }
 
+/// Ends all grants on a namespace, and returns whose permissions have changed.
+pub(super) fn revoke_all(draft: &mut Draft<'_>, namespace: NamespaceId) -> Result<Vec<About>, Failure> {
+    let changes = all(draft, namespace)?.into_iter().map(|grant| (grant.who, None)).collect();
+    Ok(change(draft, namespace, changes, None, "")?.about)
+}
+
 /// Returns true if a revocation must be published. That includes a missing grant, which an earlier attempt
 /// may have removed without publishing.
 fn revoke(
@@ -167,8 +173,13 @@ fn grant(
         *count += 1;
         add_reach(draft, &who.to_string(), namespace);
     }
-    let reduces_access = old.is_some_and(|old| old.role != new.role || new.until.is_some());
-    draft.put(key, &new);
+    let reduces_access = old.as_ref().is_some_and(|old| old.role != new.role || new.until.is_some());
+    // A manager's links last as long as the grant does, so renewing it must not make it a new one.
+    let is_renewal =
+        |old: &AccessRow| old.role == new.role && old.until.is_none_or(|until| new.since <= until);
+    let since =
+        old.filter(|old| draft.at.level >= LEVEL_TEAMS && is_renewal(old)).map_or(new.since, |old| old.since);
+    draft.put(key, &AccessRow { since, ..new });
     Ok(reduces_access)
 }
 

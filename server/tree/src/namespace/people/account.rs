@@ -2,14 +2,14 @@
 
 use kv::{Order, Read};
 use proto::accounts::{AccountInfo, AccountPage, AccountState, login_slot};
-use proto::command::LEVEL_PROVIDERS;
+use proto::command::{LEVEL_PROVIDERS, LEVEL_TEAMS};
 use proto::people::{AccountEdit, NewAccount, PeopleChanged};
 use proto::revocations::About;
 use types::{Error, Login, Millis, NamespaceId, Result, TenantId};
 
 use super::access::quota;
-use super::row::{AccountRow, QuotaLeaseRow};
-use super::{device, key, quota_lease};
+use super::row::{AccountRow, QuotaLeaseRow, StandingRow};
+use super::{access, device, directory, key, link, quota_lease, shared_link};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
 use crate::limits::ACCOUNT_PAGE_COUNT_MAX;
@@ -90,7 +90,11 @@ fn describe(state: &dyn Read, login: &Login, row: AccountRow) -> Result<AccountI
     })
 }
 
-pub(super) fn create(draft: &mut Draft<'_>, new: NewAccount) -> Result<PeopleChanged, Failure> {
+pub(super) fn create(
+    draft: &mut Draft<'_>,
+    new: NewAccount,
+    invited_by: Option<Login>,
+) -> Result<PeopleChanged, Failure> {
     let NewAccount { login, tenant, name, email, password, quota } = new;
     if load::<AccountRow>(draft, &key::of_account(&login))?.is_some() {
         return refuse(Error::exists(format!(
@@ -124,7 +128,33 @@ pub(super) fn create(draft: &mut Draft<'_>, new: NewAccount) -> Result<PeopleCha
     };
     draft.put(key::of_account(&login), &row);
     draft.put(key::of_listed(&login), &Pointer);
+    if draft.at.level >= LEVEL_TEAMS {
+        // An administrator's word counts. A provider's does only for the address that it signs people in by.
+        let is_by_provider = row.password.is_empty();
+        let is_proved =
+            invited_by.is_none() && (!is_by_provider || row.email.eq_ignore_ascii_case(login.as_str()));
+        let proved = if is_proved { row.email.to_ascii_lowercase() } else { String::new() };
+        let standing = StandingRow { proved, is_pending: invited_by.is_some(), invited_by };
+        directory::enter(draft, &login, None, (&row, &standing));
+    }
     Ok(PeopleChanged { home: Some(home), alike, ..PeopleChanged::default() })
+}
+
+/// Enters an account from before level 11 in the directory, and indexes its links. Returns its standing.
+pub(super) fn index(
+    draft: &mut Draft<'_>,
+    login: &Login,
+    is_email_proved: bool,
+) -> Result<StandingRow, Failure> {
+    if let Some(standing) = load(draft, &key::of_standing(login))? {
+        return Ok(standing);
+    }
+    let row = AccountRow::find(draft, login)?;
+    let proved = if is_email_proved { row.email.to_ascii_lowercase() } else { String::new() };
+    let standing = StandingRow { proved, ..StandingRow::default() };
+    directory::enter(draft, login, None, (&row, &standing));
+    shared_link::index_all(draft, login)?;
+    Ok(standing)
 }
 
 /// Sets the quota across everything the account owns. Below the required feature level it covers only the
@@ -148,6 +178,14 @@ pub(super) fn edit(
     edits: Vec<AccountEdit>,
 ) -> Result<PeopleChanged, Failure> {
     let mut row = AccountRow::find(draft, login)?;
+    let concerns_directory = |edit: &AccountEdit| {
+        matches!(edit, AccountEdit::Describe { .. } | AccountEdit::Prove(_) | AccountEdit::Reclaim)
+    };
+    let before = match draft.at.level >= LEVEL_TEAMS && edits.iter().any(concerns_directory) {
+        true => Some((row.clone(), index(draft, login, false)?)),
+        false => None,
+    };
+    let mut standing = before.as_ref().map(|(_, standing)| standing.clone()).unwrap_or_default();
     let mut changed = PeopleChanged::default();
     for edit in edits {
         match edit {
@@ -178,7 +216,19 @@ pub(super) fn edit(
             AccountEdit::CountFailure => {
                 (row.failures, row.failed) = (row.failures.saturating_add(1), draft.at.time);
             }
+            AccountEdit::Prove(address) => {
+                standing.proved = address.to_ascii_lowercase();
+                standing.is_pending &= standing.proved != login.as_str();
+            }
+            AccountEdit::Reclaim => {
+                (row.codes, row.email) = (None, login.to_string());
+                draft.delete(link::of_link(login));
+                changed.about.extend(access::revoke_all(draft, row.home)?);
+            }
         }
+    }
+    if let Some((account, old)) = &before {
+        directory::enter(draft, login, Some((account, old)), (&row, &standing));
     }
     draft.put(key::of_account(login), &row);
     changed.about.dedup();

@@ -1,12 +1,13 @@
 //! Nested groups. A tenant's groups share one slot, so cycles can be detected within a single command.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use kv::{Order, Read};
+use proto::command::LEVEL_TEAMS;
 use proto::groups::{GroupChange, GroupInfo, GroupMember, GroupPage, MemberPage, Membership};
 use proto::people::PeopleChanged;
 use proto::revocations::About;
-use types::{Error, GroupName, Principal, Result, TenantId, counted};
+use types::{Error, GroupName, Millis, Principal, Result, TenantId, counted};
 
 use super::key;
 use super::row::{GroupRow, MemberRow};
@@ -20,6 +21,30 @@ use crate::row::{decode, load, scan_page};
 /// A principal's direct and indirect groups.
 pub fn memberships(state: &dyn Read, tenant: TenantId, who: &Principal) -> Result<Vec<Membership>> {
     client_read(|| Ok(above(state, tenant, who)?))
+}
+
+/// Since when a principal has been in each of its groups without a break, by whichever way is oldest.
+pub fn membership_dates(
+    state: &dyn Read,
+    tenant: TenantId,
+    who: &Principal,
+) -> Result<Vec<(GroupName, Millis)>> {
+    client_read(|| {
+        let (mut dates, mut waiting) = (BTreeMap::new(), BTreeSet::from([(Millis(0), who.clone())]));
+        while let Some((since, member)) = waiting.pop_first().filter(|_| dates.len() < MEMBERSHIP_COUNT_MAX) {
+            if let Principal::Group(group) = &member {
+                if dates.contains_key(group) || find_group(state, tenant, group)?.is_none() {
+                    continue;
+                }
+                dates.insert(group.clone(), since);
+            }
+            for group in direct(state, tenant, &member)? {
+                let row: Option<MemberRow> = load(state, &key::of_member(tenant, &group, &member))?;
+                waiting.extend(row.map(|row| (since.max(row.since), Principal::Group(group))));
+            }
+        }
+        Ok(dates.into_iter().collect())
+    })
 }
 
 /// Searches upwards breadth-first, so each group is reported with its shortest path.
@@ -252,8 +277,10 @@ fn add(
         }
     }
     let key = key::of_member(tenant, group, who);
-    let is_new = load::<MemberRow>(draft, &key)?.is_none();
-    draft.put(key, row);
+    let old: Option<MemberRow> = load(draft, &key)?;
+    let is_new = old.is_none();
+    let since = old.filter(|_| draft.at.level >= LEVEL_TEAMS).map_or(row.since, |old| old.since);
+    draft.put(key, &MemberRow { since, ..row.clone() });
     draft.put(key::of_member_of(tenant, who, group), &Pointer);
     Ok(i64::from(is_new))
 }

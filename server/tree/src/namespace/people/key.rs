@@ -3,6 +3,7 @@
 
 use proto::accounts::login_slot;
 use proto::groups::group_slot;
+use proto::links::LinkScope;
 use types::{DeviceId, GroupName, Login, NamespaceId, Principal, Slot, TenantId};
 
 use crate::namespace::key::{key, rows_of, table};
@@ -39,6 +40,31 @@ pub fn listed(after: Option<&Login>) -> (Vec<u8>, Vec<u8>) {
     let prefix = [&PARTITION[..], &[table::LISTED, 0]].concat();
     let start = after.map_or_else(|| prefix.clone(), |after| [&of_listed(after)[..], END].concat());
     (start, kv::prefix_end(&prefix))
+}
+
+/// Key of a [`StandingRow`](super::row::StandingRow).
+pub fn of_standing(login: &Login) -> Vec<u8> {
+    key(login_slot(login), table::STANDING, &[login.as_str().as_bytes()])
+}
+
+/// Index key prefix of the accounts with a word in their name that starts like this.
+pub fn word_prefix(tenant: TenantId, word: &str) -> Vec<u8> {
+    [&PARTITION[..], &[table::DIRECTORY, b'w'], &tenant.0.to_be_bytes(), word.as_bytes()].concat()
+}
+
+/// Index key prefix of the accounts that have proved an address.
+pub fn address_prefix(address: &str) -> Vec<u8> {
+    [&PARTITION[..], &[table::DIRECTORY, b'@'], address.as_bytes()].concat()
+}
+
+/// Index key of an account under one of those prefixes; without a login, where its keys start.
+pub fn of_entry(prefix: &[u8], login: Option<&Login>) -> Vec<u8> {
+    [prefix, END, login.map_or("", Login::as_str).as_bytes()].concat()
+}
+
+/// Key of an account's marks.
+pub fn of_marks(login: &Login) -> Vec<u8> {
+    key(login_slot(login), table::MARKS, &[login.as_str().as_bytes()])
 }
 
 /// Key of a [`DeviceRow`](super::row::DeviceRow).
@@ -83,6 +109,23 @@ pub fn device_of(key: &[u8]) -> Option<DeviceId> {
 /// Key of a [`SharedLinkRow`](super::row::SharedLinkRow).
 pub fn of_shared_link(id: DeviceId) -> Vec<u8> {
     key(id.slot(), table::SHARED_LINK, &[&id.0.to_be_bytes()[2..]])
+}
+
+/// Key of a [`LinkTermsRow`](super::row::LinkTermsRow).
+pub fn of_link_terms(id: DeviceId) -> Vec<u8> {
+    key(id.slot(), table::LINK_TERMS, &[&id.0.to_be_bytes()[2..]])
+}
+
+/// The index key prefix of a set of links. The link's id follows.
+pub fn linked(scope: &LinkScope) -> Vec<u8> {
+    let index = |kind: u8, rest: &[u8]| [&PARTITION[..], &[table::LINKED, kind], rest].concat();
+    match scope {
+        LinkScope::Id(id) => of_shared_link(*id),
+        LinkScope::Creator(login) => shared_links_of(login).0,
+        LinkScope::Recipient(login) => index(b'r', &[login.as_str().as_bytes(), END].concat()),
+        LinkScope::Namespace(id) => index(b'n', &id.0.to_be_bytes()),
+        LinkScope::Item(_, inode) => index(b'i', &inode.0.to_be_bytes()),
+    }
 }
 
 /// Key of a link's access log.

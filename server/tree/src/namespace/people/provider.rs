@@ -57,7 +57,7 @@ pub(super) fn change(draft: &mut Draft<'_>, change: ProviderChange, by: &str) ->
             // An empty hash matches no password.
             let (password, quota) = (String::new(), None);
             let new = NewAccount { login: login.clone(), tenant, name, email, password, quota };
-            let created = account::create(draft, new)?;
+            let created = account::create(draft, new, None)?;
             draft.put(of_link(&login), &LinkRow { subject: Some(subject.clone()), open: Millis(0) });
             Ok((created, Some(("account.create", login.to_string(), subject.id))))
         }

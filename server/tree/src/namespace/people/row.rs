@@ -3,7 +3,8 @@
 use kv::Read;
 use proto::accounts::{AccountState, DeviceKind};
 use proto::audit::AuditEvent;
-use proto::links::LinkUse;
+use proto::links::{LinkTerms, LinkUse};
+use proto::marks::Marks;
 use proto::people::{CodeUsed, Codes};
 use proto::push::PushSubscription;
 use proto::quotas::QuotaLease;
@@ -78,6 +79,17 @@ impl AccountRow {
     }
 }
 
+/// What is known about an account's addresses. An account without this row is not in the directory yet.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StandingRow {
+    /// The last address that was proved, in lower case; empty if none was.
+    pub proved: String,
+    /// Who created the account by an invitation.
+    pub invited_by: Option<Login>,
+    /// The login is an address that has not been proved.
+    pub is_pending: bool,
+}
+
 /// A device or token.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DeviceRow {
@@ -122,6 +134,17 @@ pub struct SharedLinkRow {
     pub download_limit: Option<u32>,
     /// Downloads so far.
     pub download_count: u32,
+}
+
+/// The rest of a shared link, from level 11.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LinkTermsRow {
+    /// Its message and recipient.
+    pub terms: LinkTerms,
+    /// What its secret is derived from. An older link gets one as a second secret when it is changed.
+    pub salt: Option<u128>,
+    /// It works while its creator has managed the target without a break since this time.
+    pub granted: Millis,
 }
 
 /// A group, or a tombstone that reserves its name.
@@ -191,6 +214,9 @@ pub struct AuditRangeRow {
 
 rows! {
     "accounts" = AccountRow;
+    "standing" = StandingRow;
+    "marks" = Marks;
+    "terms of links" = LinkTermsRow;
     "devices" = DeviceRow;
     "shared links" = SharedLinkRow;
     "uses of links" = Vec<LinkUse>;
@@ -207,6 +233,9 @@ rows! {
 pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Option<Result<Vec<u8>, Halt>> {
     let canonical = match table_of(key)? {
         table::ACCOUNT => canonical::<AccountRow>,
+        table::STANDING => canonical::<StandingRow>,
+        table::MARKS => canonical::<Marks>,
+        table::LINK_TERMS => canonical::<LinkTermsRow>,
         table::DEVICE => canonical::<DeviceRow>,
         table::GROUP => canonical::<GroupRow>,
         table::MEMBER => canonical::<MemberRow>,
@@ -217,6 +246,8 @@ pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Option<Res
         | table::LISTED
         | table::REACH
         | table::SHARED_LINK_OF
+        | table::DIRECTORY
+        | table::LINKED
         | table::HOOKED => canonical::<Pointer>,
         table::QUOTA_LEASE => canonical::<QuotaLeaseRow>,
         table::ALLOTTED => canonical::<QuotaLease>,

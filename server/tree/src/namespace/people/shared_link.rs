@@ -2,17 +2,18 @@
 
 use kv::{Order, Read};
 use proto::accounts::{AccountState, login_slot};
-use proto::links::{LinkAction, LinkInfo, LinkTarget, LinkUse, UseLink};
+use proto::command::LEVEL_TEAMS;
+use proto::links::{LinkAction, LinkEdit, LinkInfo, LinkScope, LinkTarget, LinkUse, UseLink};
 use proto::people::{NewSharedLink, PeopleChanged};
 use proto::revocations::About;
-use types::{DeviceId, Error, Login, Result};
+use types::{DeviceId, Error, Login, Millis, Result};
 
 use super::device_id::next_device;
 use super::key;
-use super::row::{AccountRow, SharedLinkRow};
+use super::row::{AccountRow, LinkTermsRow, SharedLinkRow};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
-use crate::limits::{LINK_USE_COUNT_MAX, SHARED_LINK_COUNT_MAX};
+use crate::limits::{COLLECTED_LINK_COUNT_MAX, LINK_USE_COUNT_MAX, SHARED_LINK_COUNT_MAX};
 use crate::namespace::read::client_read;
 use crate::namespace::row::{Pointer, bad_key};
 use crate::row::{load, scan_page};
@@ -37,6 +38,35 @@ pub fn list_links(state: &dyn Read, login: &Login) -> Result<Vec<LinkInfo>> {
     })
 }
 
+/// A link's terms; `None` if it has not been indexed yet.
+pub fn link_terms(state: &dyn Read, id: DeviceId) -> Result<Option<LinkTermsRow>> {
+    client_read(|| Ok(load(state, &key::of_link_terms(id))?))
+}
+
+/// This partition's links in any of the scopes, each with its creator and terms.
+pub fn collect_links(
+    state: &dyn Read,
+    scopes: &[LinkScope],
+) -> Result<Vec<(LinkInfo, Login, Option<LinkTermsRow>)>> {
+    client_read(|| {
+        let mut ids = Vec::new();
+        for scope in scopes {
+            if let LinkScope::Id(id) = scope {
+                ids.push(*id);
+            } else {
+                ids.extend(ids_in(state, scope, COLLECTED_LINK_COUNT_MAX)?);
+            }
+        }
+        let mut links = Vec::new();
+        for id in ids.into_iter().take(COLLECTED_LINK_COUNT_MAX) {
+            let Some(row) = load::<SharedLinkRow>(state, &key::of_shared_link(id))? else { continue };
+            let login = row.login.clone();
+            links.push((describe(id, row), login, load(state, &key::of_link_terms(id))?));
+        }
+        Ok(links)
+    })
+}
+
 fn describe(id: DeviceId, row: SharedLinkRow) -> LinkInfo {
     let SharedLinkRow { target, password, name, created, expires, download_limit, download_count, .. } = row;
     let LinkTarget { namespace, inode, is_file, role } = target;
@@ -56,19 +86,84 @@ fn describe(id: DeviceId, row: SharedLinkRow) -> LinkInfo {
 }
 
 fn ids(state: &dyn Read, login: &Login) -> Result<Vec<DeviceId>, Halt> {
-    let (start, end) = key::shared_links_of(login);
-    let mut ids = Vec::new();
-    scan_page(state, (&start, &end, Order::Forward), SHARED_LINK_COUNT_MAX, |key, _| {
+    ids_in(state, &LinkScope::Creator(login.clone()), SHARED_LINK_COUNT_MAX)
+}
+
+fn ids_in(state: &dyn Read, scope: &LinkScope, limit: usize) -> Result<Vec<DeviceId>, Halt> {
+    let (start, mut ids) = (key::linked(scope), Vec::new());
+    scan_page(state, (&start, &kv::prefix_end(&start), Order::Forward), limit, |key, _| {
         ids.push(key::device_of(key).ok_or_else(bad_key::<Pointer>)?);
         Ok(())
     })?;
     Ok(ids)
 }
 
+fn index_keys(id: DeviceId, target: LinkTarget, more: &LinkTermsRow) -> Vec<Vec<u8>> {
+    let scopes = [LinkScope::Namespace(target.namespace), LinkScope::Item(target.namespace, target.inode)];
+    let scopes = scopes.into_iter().chain(more.terms.recipient.clone().map(LinkScope::Recipient));
+    scopes.map(|scope| [&key::linked(&scope)[..], &id.0.to_be_bytes()].concat()).collect()
+}
+
+fn index(draft: &mut Draft<'_>, id: DeviceId, target: LinkTarget, more: &LinkTermsRow) {
+    draft.put(key::of_link_terms(id), more);
+    index_keys(id, target, more).iter().for_each(|key| draft.put(key, &Pointer));
+}
+
+/// Takes a link out of the index and returns its terms.
+fn unindex(draft: &mut Draft<'_>, id: DeviceId, target: LinkTarget) -> Result<Option<LinkTermsRow>, Halt> {
+    let more: Option<LinkTermsRow> = load(draft, &key::of_link_terms(id))?;
+    if let Some(more) = &more {
+        draft.delete(key::of_link_terms(id));
+        index_keys(id, target, more).iter().for_each(|key| draft.delete(key));
+    }
+    Ok(more)
+}
+
+/// Indexes a user's links from before level 11. Those that work now keep working.
+pub(super) fn index_all(draft: &mut Draft<'_>, login: &Login) -> Result<(), Halt> {
+    for id in ids(draft, login)? {
+        if let Some(row) = load::<SharedLinkRow>(draft, &key::of_shared_link(id))?
+            && load::<LinkTermsRow>(draft, &key::of_link_terms(id))?.is_none()
+        {
+            index(draft, id, row.target, &LinkTermsRow { granted: draft.at.time, ..LinkTermsRow::default() });
+        }
+    }
+    Ok(())
+}
+
+/// Changes a link. Its sessions must sign in again.
+pub(super) fn edit(
+    draft: &mut Draft<'_>,
+    id: DeviceId,
+    edit: LinkEdit,
+    (salt, granted): (u128, Millis),
+) -> Result<PeopleChanged, Failure> {
+    let Some(mut row) = load::<SharedLinkRow>(draft, &key::of_shared_link(id))? else {
+        return refuse(Error::not_found(format!("there is no link {id}")));
+    };
+    let new = LinkTermsRow { granted: draft.at.time, ..LinkTermsRow::default() };
+    let mut more = unindex(draft, id, row.target)?.unwrap_or(new);
+    let LinkEdit { role, password, expires, download_limit, message, target } = edit;
+    row.target.role = role.unwrap_or(row.target.role);
+    row.password = password.unwrap_or(row.password);
+    row.expires = expires.unwrap_or(row.expires);
+    row.download_limit = download_limit.unwrap_or(row.download_limit);
+    more.terms.message = message.unwrap_or(more.terms.message);
+    more.salt = more.salt.or(Some(salt));
+    if let Some(target) = target {
+        (row.target.namespace, row.target.inode) = target;
+        more.granted = granted.max(draft.at.time);
+    }
+    draft.put(key::of_shared_link(id), &row);
+    index(draft, id, row.target, &more);
+    Ok(PeopleChanged { about: vec![About::Device(id)], ..PeopleChanged::default() })
+}
+
 pub(super) fn add(
     draft: &mut Draft<'_>,
     login: &Login,
     link: NewSharedLink,
+    more: LinkTermsRow,
 ) -> Result<PeopleChanged, Failure> {
     if AccountRow::find(draft, login)?.state != AccountState::Active {
         return refuse(Error::denied(format!("the account {login} is disabled: ask an administrator")));
@@ -93,6 +188,9 @@ pub(super) fn add(
     };
     draft.put(key::of_shared_link(id), &row);
     draft.put(key::of_shared_link_of(login, id), &Pointer);
+    if draft.at.level >= LEVEL_TEAMS {
+        index(draft, id, target, &LinkTermsRow { granted: more.granted.max(draft.at.time), ..more });
+    }
     Ok(PeopleChanged { device: Some(id), ..PeopleChanged::default() })
 }
 
@@ -130,9 +228,8 @@ pub fn list_link_uses(state: &dyn Read, login: &Login, id: DeviceId) -> Result<V
 /// Revokes a link; `None` unless it belongs to this user.
 pub(super) fn remove(draft: &mut Draft<'_>, login: &Login, id: DeviceId) -> Result<Option<About>, Halt> {
     let row: Option<SharedLinkRow> = load(draft, &key::of_shared_link(id))?;
-    if row.is_none_or(|row| row.login != *login) {
-        return Ok(None);
-    }
+    let Some(row) = row.filter(|row| row.login == *login) else { return Ok(None) };
+    unindex(draft, id, row.target)?;
     draft.delete(key::of_shared_link(id));
     draft.delete(key::of_link_uses(id));
     draft.delete(key::of_shared_link_of(login, id));

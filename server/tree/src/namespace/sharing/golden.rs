@@ -4,7 +4,8 @@
 use expect_test::expect;
 use proptest::prelude::*;
 use proto::command::LEVEL_DRIVES;
-use proto::links::{LinkAction, LinkTarget, LinkUse};
+use proto::links::{LinkAction, LinkScope, LinkTarget, LinkTerms, LinkUse};
+use proto::marks::{Marks, Noticed};
 use proto::namespace::Attributes;
 use proto::push::PushSubscription;
 use proto::shares::AccessRole;
@@ -14,8 +15,8 @@ use super::key;
 use super::row::{RootRow, TrashedRow};
 use crate::golden::{self, GoldenRow, row};
 use crate::namespace::NamespaceMachine;
-use crate::namespace::people::SharedLinkRow;
 use crate::namespace::people::key::{of_link_uses, of_shared_link, of_shared_link_of, of_subscription};
+use crate::namespace::people::{LinkTermsRow, SharedLinkRow, StandingRow, key as people_key};
 use crate::namespace::row::{DirentRow, Pointer, RemovedRow};
 use crate::row::{decode, encode};
 
@@ -101,6 +102,45 @@ fn drive_rows_are_frozen() {
     let bytes = encode(&removed, LEVEL_DRIVES);
     assert_eq!(decode(&bytes), Ok(removed));
     expect!["020100ac02022f62ac02000001002000000000000000000000000000000000000000000000000000000000000000000000000000000002016101818080808080808101010161"].assert_eq(&format!("{bytes:x}"));
+}
+
+#[test]
+fn team_rows_are_frozen() {
+    let (slot, login) = (Slot::new(0x0102).unwrap(), Login::parse("ann").unwrap());
+    let (inode, id, link) = (InodeId::new(slot, 5), NamespaceId::new(slot, 7), DeviceId::new(slot, 5));
+    let standing = StandingRow { proved: "a@b".into(), invited_by: Some(login.clone()), is_pending: true };
+    let terms = LinkTerms { message: "m".into(), recipient: Some(login.clone()) };
+    let noticed = Noticed { folders: vec![id], files: vec![link] };
+    let marks = Marks { favourites: vec![inode], recent: vec![(inode, Millis(5))], noticed };
+    let linked = |scope| [people_key::linked(&scope), link.0.to_be_bytes().to_vec()].concat();
+    let entry = |prefix: Vec<u8>| people_key::of_entry(&prefix, Some(&login));
+    let rows = [
+        row("standing", people_key::of_standing(&login), &standing),
+        row("word", entry(people_key::word_prefix(types::TenantId(1), "an")), &Pointer),
+        row("address", entry(people_key::address_prefix("a@b")), &Pointer),
+        row("marks", people_key::of_marks(&login), &marks),
+        row(
+            "terms",
+            people_key::of_link_terms(link),
+            &LinkTermsRow { terms, salt: Some(300), granted: Millis(5) },
+        ),
+        row("link by namespace", linked(LinkScope::Namespace(id)), &Pointer),
+        row("link by item", linked(LinkScope::Item(id, inode)), &Pointer),
+        row("link by recipient", linked(LinkScope::Recipient(login.clone())), &Pointer),
+    ];
+    golden::check::<NamespaceMachine>(
+        &rows,
+        expect![[r#"
+        standing: 007d37616e6e = 010100036140620103616e6e01
+        word: ffff2b7700000001616e00616e6e = 010100
+        address: ffff2b4061406200616e6e = 010100
+        marks: 007d39616e6e = 0101000185808080808080810101858080808080808101050187808080808080810101858080808080808101
+        terms: 010238000000000005 = 010100016d0103616e6e01ac0205
+        link by namespace: ffff2d6e01020000000000070102000000000005 = 010100
+        link by item: ffff2d6901020000000000050102000000000005 = 010100
+        link by recipient: ffff2d72616e6e000102000000000005 = 010100
+    "#]],
+    );
 }
 
 #[test]

@@ -39,7 +39,8 @@ fn slot_of(command: &NamespaceCommand) -> Option<Slot> {
     use NamespaceCommand as C;
     use RetentionCommand as R;
     Some(match command {
-        C::Write { write, .. } => write.namespace.slot(),
+        C::Write { write, .. } | C::Deposit { write, .. } => write.namespace.slot(),
+        C::WriteTogether { writes, .. } => writes.first()?.namespace.slot(),
         C::Create { name, .. } | C::CreateBucket { name, .. } => name_slot(name),
         C::SetOwner { namespace, .. }
         | C::Delete { namespace, .. }
@@ -60,19 +61,22 @@ fn slot_of_people(change: &PeopleChange) -> Option<Slot> {
     use ProviderChange as P;
     use QuotaLeaseStep as Q;
     Some(match change {
-        C::CreateAccount(new) => login_slot(&new.login),
+        C::CreateAccount(new) | C::InviteAccount { account: new, .. } => login_slot(&new.login),
         C::EditAccount { login, .. }
         | C::AddDevice { login, .. }
         | C::RemoveDevice { login, .. }
         | C::ExpireDevice { login, .. }
         | C::AddLink { login, .. }
+        | C::AddLinkWith { login, .. }
+        | C::IndexAccount { login, .. }
         | C::Allot { login, step: Q::Give { .. } | Q::Settle(_), .. }
         | C::Provider(P::Expect { login, .. } | P::Link { login, .. } | P::Create { login, .. }) => {
             login_slot(login)
         }
         C::Allot { slot, step: Q::Take(_) | Q::Return { .. }, .. } => *slot,
         C::ChangePush(request) => login_slot(&request.subscriber.login),
-        C::UseDevice(device) => device.slot(),
+        C::ChangeMarks(request) => login_slot(&request.login),
+        C::UseDevice(device) | C::EditLink { link: device, .. } => device.slot(),
         C::UseLink(used) => used.link.slot(),
         C::Provider(P::Remember { subject, .. }) => subject.slot(),
         C::ChangeGroup { tenant, .. } | C::Provider(P::Follow { tenant, .. }) => group_slot(*tenant),
