@@ -3,6 +3,8 @@
 //! Reads are linearizable: each sees every write acknowledged before it began. Applications that share a
 //! bucket rely on this.
 
+mod nested;
+
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -67,6 +69,8 @@ pub struct Bucket {
     pub(crate) blocks: Arc<Blocks>,
     namespace: Arc<Namespace>,
     uploader: Uploader,
+    /// It acts for those whom the bucket's policy admits, not for its own caller.
+    is_for_others: bool,
 }
 
 impl Bucket {
@@ -75,7 +79,12 @@ impl Bucket {
         let namespace = Arc::new(Namespace::of(cluster.clone(), id));
         let progress = Arc::new(Progress::default());
         let uploader = Uploader::new(cluster.clone(), namespace.clone(), blocks.clone(), progress);
-        Self { cluster, blocks, namespace, uploader }
+        Self { cluster, blocks, namespace, uploader, is_for_others: false }
+    }
+
+    /// A handle that changes nothing in closed shared folders, whatever its caller may do.
+    pub fn for_others(self) -> Self {
+        Self { is_for_others: true, ..self }
     }
 
     /// Checks that the bucket exists before any data is uploaded.
@@ -121,24 +130,35 @@ impl Bucket {
     /// Applies one change.
     pub async fn apply(&self, op: ObjectOp) -> Result<Done> {
         let size = OP_SIZE + op.content().map_or(0, weight);
-        self.namespace.apply(Op::Object(Box::new(op)), size).await
+        let done = self.namespace.apply(Op::Object(Box::new(op.clone())), size).await;
+        self.or_nested(done, op).await
     }
 
     /// Applies up to `BATCH_OP_COUNT_MAX` independent operations in one request.
     pub async fn apply_all(&self, ops: Vec<ObjectOp>) -> Result<Vec<Result<Done>>> {
-        let ops = ops.into_iter().map(|op| Op::Object(Box::new(op))).collect();
-        self.namespace.apply_all(Mode::PerItem, ops).await
+        let changes = ops.iter().map(|op| Op::Object(Box::new(op.clone()))).collect();
+        let mut results = Vec::new();
+        for (done, op) in self.namespace.apply_all(Mode::PerItem, changes).await?.into_iter().zip(ops) {
+            results.push(self.or_nested(done, op).await);
+        }
+        Ok(results)
     }
 
     /// Atomically ends an upload and stores an object in its place, so the two never count against the quota
     /// together.
     pub async fn store_uploaded(&self, upload: VersionId, put: ObjectOp) -> Result<Done> {
         let abort = ObjectOp::AbortUpload { key: put.key().clone(), upload };
-        let ops = [abort, put].map(|op| Op::Object(Box::new(op))).into();
+        let ops = [abort.clone(), put.clone()].map(|op| Op::Object(Box::new(op))).into();
         let [aborted, stored] = <[_; 2]>::try_from(self.namespace.apply_all(Mode::Atomic, ops).await?)
             .map_err(|_| Error::internal("expected two results for two operations"))?;
         // If the upload is missing, the second operation did not run.
-        aborted.err().filter(|e| e.kind() == ErrorKind::NotFound).map_or(stored, Err)
+        aborted.err().filter(|e| e.kind() == ErrorKind::NotFound).map_or(Ok(()), Err)?;
+        if stored.is_ok() {
+            return stored;
+        }
+        // Uploads stay in the bucket's own namespace, wherever their key leads.
+        let done = self.or_nested(stored, put).await?;
+        self.apply(abort).await.map(|_| done)
     }
 
     async fn ask<Q: Call>(&self, question: impl FnOnce(View) -> Q) -> Result<Q::Answer> {

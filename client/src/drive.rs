@@ -16,11 +16,13 @@ mod trash;
 mod volumes;
 mod walk;
 
-use proto::drive::{Locate, Located};
+use futures::stream::{self, StreamExt, TryStreamExt};
+use proto::drive::{DriveMount, Locate, Located};
 use proto::namespace::Contents;
 use types::limits::MOUNT_DEPTH_MAX;
-use types::{Error, ErrorKind, InodeId, NamespaceId, Path, Result};
+use types::{Error, ErrorKind, InodeId, Name, NamespaceId, Path, Result};
 
+use crate::limits::DRIVE_READ_COUNT_MAX;
 pub use activity::{Activity, ActivityPage};
 pub use change::Routed;
 pub use copy::Copied;
@@ -39,8 +41,6 @@ pub struct NestedFolder {
     pub id: NamespaceId,
     /// Its path in the drive; in the trash, its last one.
     pub path: Path,
-    /// Whether it is in the trash, itself or with a folder above it.
-    pub is_trashed: bool,
 }
 
 impl Drive {
@@ -68,21 +68,17 @@ impl Drive {
     /// The shared folders nested below the top, also those in the trash.
     pub async fn shared_folders(&self) -> Result<Vec<NestedFolder>> {
         let volumes = self.volumes().await?;
-        let folder = |volume: &DriveVolume| NestedFolder {
-            id: volume.id,
-            path: volume.path.clone(),
-            is_trashed: volume.trashed.is_some(),
-        };
+        let folder = |volume: &DriveVolume| NestedFolder { id: volume.id, path: volume.path.clone() };
         Ok(volumes.iter().skip(1).map(folder).collect())
     }
 
     /// Whether a mount is the shared folder's own place, rather than a reference to a folder that is elsewhere.
     pub async fn is_nested(&self, mount: &DriveEntry, target: NamespaceId) -> Result<bool> {
-        let found = self.at(mount.volume.id()).list_mounts(&mount.inner_path, false).await?;
-        Ok(found
+        Ok(self
+            .nested_below(mount.volume.id(), &mount.inner_path)
+            .await?
             .iter()
-            .flat_map(|page| &page.mounts)
-            .any(|found| found.target == target && found.volume.is_some()))
+            .any(|found| found.target == target))
     }
 
     /// An entry's totals with those of its shared folders; `None` unless it is a folder.
@@ -95,6 +91,39 @@ impl Drive {
         }
     }
 
+    /// The bytes at any depth below each of a folder's subfolders; `None` for a name that is no folder, or out of reach.
+    pub async fn sizes(&self, dir: &Path, names: Vec<Name>) -> Result<Vec<Option<u64>>> {
+        let (volume, inner) = self.resolve(dir).await?;
+        let mounts = self
+            .at(volume.id())
+            .list_mounts(&inner, false)
+            .await?
+            .map(|page| page.mounts)
+            .unwrap_or_default();
+        let (volume, inner, mounts) = (&volume, &inner, &mounts);
+        let size = move |name: Name| async move {
+            let path = inner.join(name.clone())?;
+            let below = || mounts.iter().filter(|mount| mount.path.is_within(&path));
+            let contents = match below().find(|mount| mount.path == path).map(|mount| mount.volume) {
+                Some(None) => self.contents(&dir.join(name)?).await.ok().flatten(),
+                Some(Some(_)) => Some(volumes::add_mounts(Contents::default(), below())),
+                None => {
+                    let own = volume.describe(&path).await?.and_then(|found| found.contents);
+                    own.map(|own| volumes::add_mounts(own, below()))
+                }
+            };
+            Ok(contents.map(|contents| contents.totals.bytes))
+        };
+        stream::iter(names).map(size).buffered(DRIVE_READ_COUNT_MAX).try_collect().await
+    }
+
+    /// The shared folders that are nested at or below a path of a volume.
+    pub async fn nested_below(&self, volume: NamespaceId, path: &Path) -> Result<Vec<DriveMount>> {
+        let mounts =
+            self.at(volume).list_mounts(path, false).await?.map(|page| page.mounts).unwrap_or_default();
+        Ok(mounts.into_iter().filter(|mount| mount.volume.is_some()).collect())
+    }
+
     /// Finds an entry by its id; `None` if it is in the trash or out of reach.
     pub async fn locate(&self, inode: InodeId) -> Result<Option<Located>> {
         match self.top.read(|view| Locate { view, inode }).await {
@@ -105,7 +134,7 @@ impl Drive {
     }
 
     /// The drive that a path belongs to, with its volumes and the path there: this one, or a received folder's.
-    pub(crate) async fn owner_of(&self, path: &Path) -> Result<(Self, Volumes, Path)> {
+    pub(crate) async fn drive_of(&self, path: &Path) -> Result<(Self, Volumes, Path)> {
         let (mut drive, mut rest) = (self.clone(), path.clone());
         let mut volumes = drive.volumes().await?;
         let (mut namespace, mut at) = (self.top.clone(), path.clone());

@@ -73,6 +73,8 @@ pub const SESSION_TOKEN_MARGIN_MS: u64 = 60_000;
 pub const MOUNT_MEMORY_COUNT_MAX: usize = 1_000;
 /// Maximum number of session tokens tried per request; permissions may change again during renewal.
 pub const SESSION_TOKEN_ATTEMPT_COUNT: usize = 4;
+/// Pause before a front end asks all meta nodes again, while none of them leads.
+pub const SIGN_IN_RETRY_PAUSE: Duration = Duration::from_millis(100);
 
 /// A file that changes while it is read is read at most this many times. If it changes during all of them, it
 /// is still being written.

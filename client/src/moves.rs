@@ -4,7 +4,7 @@
 //! source. After an interruption at any point, at least one location holds a complete copy.
 //! Knows nothing of: the caller's identity.
 
-use std::collections::BTreeMap;
+mod cargo;
 
 use env::mutant::Mutant;
 use futures::stream::{self, StreamExt, TryStreamExt};
@@ -15,9 +15,8 @@ use types::{Error, ErrorKind, Name, Path, Result, VersionId};
 
 use crate::blocks::Blocks;
 use crate::limits::COPY_FILE_COUNT_MAX;
-use crate::listing::list_tree;
-use crate::mounts::mount_of;
 use crate::namespace::Namespace;
+use cargo::{Cargo, or_none};
 
 /// Name prefix of an incomplete copy.
 const MOVING: &str = ".moving-";
@@ -64,26 +63,28 @@ impl Namespace {
         (source, path): (&Self, &Path),
         (target, replace): (&Path, Expect),
     ) -> Result<Done> {
-        let missing = || Error::not_found(format!("{path} does not exist"));
-        let before = source.describe(path).await?.ok_or_else(missing)?;
-        let moved = list_tree(source, path).await?;
-        let top = &before.entry;
-        if let Some((shared, _)) = moved.iter().find(|(_, entry)| mount_of(entry).is_some()) {
-            return Err(Error::invalid(format!(
-                "{shared} is a shared folder, and its members could not follow it there: copy it instead"
-            )));
-        }
+        let cargo = Cargo::survey(source, path).await?;
+        let done = self.carry(blocks, (source, path), &cargo, (target, replace)).await?;
+        let left = format!("{path} was moved to {target}, but not all of its links and members followed");
+        cargo.share_again(self, target).await.map(|()| done).map_err(|e| e.context(left))
+    }
+
+    async fn carry(
+        &self,
+        blocks: &Blocks,
+        (source, path): (&Self, &Path),
+        cargo: &Cargo,
+        (target, replace): (&Path, Expect),
+    ) -> Result<Done> {
+        let top = &cargo.top;
         let remove_original = || self.remove_original((source, path), top, (target, replace));
-        if top.kind != Kind::Dir
-            && replace == Expect::Absent
-            && !self.takes_history(source, path, top).await?
-        {
+        if !top.is_folder() && replace == Expect::Absent && !self.takes_history(source, path, top).await? {
             let from = (source, path, Some(top.version));
             let done = self.copy_from(blocks, from, (target, replace)).await?;
             return remove_original().await.map(|()| done);
         }
-        let temporary = self.copy_to_temporary(blocks, (source, path), &moved, (target, replace)).await?;
-        if source.describe(path).await?.and_then(|now| now.contents) != before.contents {
+        let temporary = self.copy_to_temporary(blocks, cargo, (target, replace)).await?;
+        if cargo.has_changed().await? {
             self.discard(temporary).await;
             return Err(Error::conflict(format!(
                 "{path} changed during the copy and was not moved: move it again"
@@ -122,8 +123,7 @@ impl Namespace {
     async fn copy_to_temporary(
         &self,
         blocks: &Blocks,
-        (source, top): (&Self, &Path),
-        moved: &BTreeMap<Path, Entry>,
+        cargo: &Cargo,
         (target, replace): (&Path, Expect),
     ) -> Result<Path> {
         if replace == Expect::Absent && self.stat(target).await?.is_some() {
@@ -132,7 +132,7 @@ impl Namespace {
         let (parent, _) = target.split_last().ok_or_else(|| Error::exists("/ is there already"))?;
         let name = format!("{MOVING}{:016x}", self.env().random.u64());
         let temporary = parent.join(Name::parse(&name)?)?;
-        match self.copy_all(blocks, (source, top), moved, &temporary).await {
+        match self.copy_all(blocks, cargo, &temporary).await {
             Ok(()) => Ok(temporary),
             Err(e) => {
                 self.discard(temporary).await;
@@ -159,33 +159,23 @@ impl Namespace {
         let _ = self.apply_one(Op::Remove { path: temporary, expect: Expect::Any, recursive: true }).await;
     }
 
-    async fn copy_all(
-        &self,
-        blocks: &Blocks,
-        (source, top): (&Self, &Path),
-        moved: &BTreeMap<Path, Entry>,
-        temporary: &Path,
-    ) -> Result<()> {
-        let destination = |path: &Path| {
-            let below = &path.names()[top.names().len()..];
-            Path::try_from(temporary.names().iter().chain(below).cloned().collect::<Vec<_>>())
-        };
+    async fn copy_all(&self, blocks: &Blocks, cargo: &Cargo, temporary: &Path) -> Result<()> {
         let (mut dirs, mut files) = (Vec::new(), Vec::new());
-        for (path, entry) in moved {
-            match entry.kind {
-                Kind::Dir => {
-                    let attributes = entry.attributes.clone();
-                    dirs.push(Op::Mkdir { path: destination(path)?, parents: false, attributes });
+        for (below, piece) in &cargo.pieces {
+            let path = temporary.concat(below)?;
+            match piece.entry.is_folder() {
+                true => {
+                    dirs.push(Op::Mkdir { path, parents: false, attributes: piece.entry.attributes.clone() })
                 }
-                Kind::File | Kind::Symlink => files.push((path.clone(), entry.clone(), destination(path)?)),
+                false => files.push((piece.clone(), path)),
             }
         }
         // Parents sort before their children.
         for batch in dirs.chunks(BATCH_OP_COUNT_MAX) {
             self.apply_all(Mode::PerItem, batch.to_vec()).await?.into_iter().collect::<Result<Vec<_>>>()?;
         }
-        let copies = stream::iter(files).map(|(path, entry, destination)| async move {
-            self.copy_versions(blocks, (source, &path, &entry), &destination).await
+        let copies = stream::iter(files).map(|(piece, destination)| async move {
+            self.copy_versions(blocks, (&piece.volume, &piece.path, &piece.entry), &destination).await
         });
         copies.buffer_unordered(COPY_FILE_COUNT_MAX).try_collect().await
     }
@@ -242,9 +232,4 @@ fn expect(entry: &Entry) -> Expect {
         Kind::Dir => Expect::Inode(entry.inode),
         Kind::File | Kind::Symlink => Expect::Version(entry.inode, entry.version),
     }
-}
-
-/// Treats what the caller may not see or do as nothing.
-fn or_none<T: Default>(result: Result<T>) -> Result<T> {
-    result.or_else(|e| if e.kind() == ErrorKind::Denied { Ok(T::default()) } else { Err(e) })
 }

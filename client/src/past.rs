@@ -301,7 +301,7 @@ impl Past {
 impl Drive {
     /// The drive that a path belongs to as it was at a time, and the path there.
     pub async fn past(&self, path: &Path, time: Millis) -> Result<(Past, Path)> {
-        let (drive, volumes, path) = self.owner_of(path).await?;
+        let (drive, volumes, path) = self.drive_of(path).await?;
         let starts = stream::iter(volumes.iter().cloned().collect::<Vec<_>>()).map(
             |DriveVolume { id, history, .. }| {
                 let namespace = drive.handle(id);

@@ -25,11 +25,11 @@ use crate::cluster::Cluster;
 
 impl Cluster {
     /// Sends a change that completes only once all nodes have seen it.
-    async fn change<Q: Call>(&self, slot: Slot, question: &Q) -> Result<Q::Answer> {
+    pub(crate) async fn change<Q: Call>(&self, slot: Slot, question: &Q) -> Result<Q::Answer> {
         self.ask_until(slot, question, RIGHTS_ATTEMPT_TIMEOUT, self.deadline()).await
     }
 
-    fn trees(&self) -> Vec<PartitionId> {
+    pub(crate) fn trees(&self) -> Vec<PartitionId> {
         self.map().of_kind(PartitionKind::Tree).collect()
     }
 

@@ -4,12 +4,15 @@ use std::collections::BTreeMap;
 
 use proto::accounts::{DeviceToken, login_slot};
 use proto::files::FileRef;
-use proto::links::{CreateLink, LinkInfo, LinkTarget, LinkUse, ListLinkUses, ListLinks, UseLink};
+use proto::links::{
+    ChangeLink, CreateLink, CreateLinkWith, FindLinks, LinkDetails, LinkEdit, LinkInfo, LinkScope,
+    LinkTarget, LinkTerms, LinkUse, ListLinkUses, ListLinks, UseLink,
+};
 use proto::map::PartitionKind;
 use proto::namespace::{DirRef, Freshness, View};
 use proto::shares::{AccessRole, ListMounts, ListShared, SharedFolder};
 use std::sync::Arc;
-use types::{DeviceId, Error, InodeId, Login, NamespaceId, PartitionId, Path, Result};
+use types::{DeviceId, Error, ErrorKind, InodeId, Login, NamespaceId, PartitionId, Path, Result};
 
 use crate::cluster::Cluster;
 use crate::mounts::mount_of;
@@ -77,14 +80,72 @@ impl Cluster {
         Ok(found.into_iter().map(with_places).collect())
     }
 
-    /// Creates a link to a file or folder whose access the caller manages. The secret is returned only once.
+    /// Creates a link to a file or folder whose access the caller manages.
     pub async fn create_link(self: &Arc<Self>, login: &Login, new: NewLink) -> Result<DeviceToken> {
+        self.create_link_with(login, new, LinkTerms::default()).await
+    }
+
+    /// Like [`Cluster::create_link`], with a message or for one person.
+    pub async fn create_link_with(
+        self: &Arc<Self>,
+        login: &Login,
+        new: NewLink,
+        terms: LinkTerms,
+    ) -> Result<DeviceToken> {
         let NewLink { namespace, inode, role, password, valid_ms, name, download_limit } = new;
         let target = self.link_target(namespace, inode, role).await?;
         // Fail early: a link created by a non-manager would grant nothing.
         self.list_access(target.namespace).await?;
-        let question = CreateLink { target, password, valid_ms, name, download_limit };
-        Ok(self.ask(login_slot(login), &question).await?.token)
+        let (slot, question) =
+            (login_slot(login), CreateLink { target, password, valid_ms, name, download_limit });
+        // An older cluster knows only the plain request.
+        let created = match terms == LinkTerms::default() {
+            true => self.ask(slot, &question).await?,
+            false => self.ask(slot, &CreateLinkWith(question, terms)).await?,
+        };
+        Ok(created.token)
+    }
+
+    /// Lists links with their tokens, in creation order. A cluster that is too old for this finds none.
+    pub async fn find_links(&self, scope: LinkScope) -> Result<Vec<LinkDetails>> {
+        match (self.ask(scope.slot(), &FindLinks(scope.clone())).await, scope) {
+            (Err(e), LinkScope::Creator(by)) if e.kind() == ErrorKind::Invalid => {
+                let (terms, token, granted, is_lapsed) = (LinkTerms::default(), None, None, false);
+                let describe = |info| LinkDetails {
+                    info,
+                    by: by.clone(),
+                    terms: terms.clone(),
+                    token,
+                    granted,
+                    is_lapsed,
+                };
+                Ok(self.list_links(&by).await?.into_iter().map(describe).collect())
+            }
+            (Err(e), _) if e.kind() == ErrorKind::Invalid => Ok(Vec::new()),
+            (found, _) => found,
+        }
+    }
+
+    /// A person's links, and everybody's that still work and lead into a namespace of theirs.
+    pub async fn find_own_links(&self, login: &Login, namespace: NamespaceId) -> Result<Vec<LinkDetails>> {
+        let mut links = self.find_links(LinkScope::Creator(login.clone())).await?;
+        let others = self.find_links(LinkScope::Namespace(namespace)).await?;
+        links.extend(others.into_iter().filter(|link| link.by != *login && !link.is_lapsed));
+        links.sort_by_key(|link| link.info.created);
+        Ok(links)
+    }
+
+    /// Whose link it is, for revoking it or reading its log; `own` if the caller cannot see it.
+    pub async fn link_creator(&self, link: DeviceId, own: &Login) -> Result<Login> {
+        match self.find_links(LinkScope::Id(link)).await {
+            Err(e) if e.kind() != ErrorKind::NotFound => Err(e),
+            found => Ok(found.unwrap_or_default().pop().map_or_else(|| own.clone(), |link| link.by)),
+        }
+    }
+
+    /// Changes a link and returns its token. A link of an older release gets a second one, which can be listed.
+    pub async fn change_link(&self, link: DeviceId, edit: LinkEdit) -> Result<DeviceToken> {
+        self.change(link.slot(), &ChangeLink { link, edit }).await
     }
 
     async fn link_target(

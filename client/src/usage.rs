@@ -38,7 +38,7 @@ const TRASH: Holders = 4;
 /// Totals the usage below a path, including its shared folders and its trash. `Denied` without read access.
 pub async fn usage(blocks: &Blocks, namespace: &Namespace, path: &Path) -> Result<Usage> {
     let drive = Drive::of(Arc::new(namespace.for_namespace(namespace.id())));
-    let (drive, volumes, path) = drive.owner_of(path).await?;
+    let (drive, volumes, path) = drive.drive_of(path).await?;
     let mut tally: Tally<'_, Holders> = Tally::new(blocks);
     let holder = |listed: &ListedManifest| if listed.is_newest { NEWEST } else { OLD };
     let (first, inner) = drive.resolve(&path).await?;

@@ -16,12 +16,12 @@ use proto::Method;
 use proto::accounts::{Proof, SignIn, SignedIn};
 use proto::map::Role;
 use proto::session_token::AskFor;
-use types::limits::GATEWAY_DEADLINE;
+use types::limits::{GATEWAY_DEADLINE, LEADER_WAIT_TIMEOUT};
 use types::{ErrorCode, ErrorKind, Millis, Result};
 
 use crate::browser::BrowserSignIn;
 use crate::cluster::Cluster;
-use crate::limits::SESSION_TOKEN_ATTEMPT_COUNT;
+use crate::limits::{SESSION_TOKEN_ATTEMPT_COUNT, SIGN_IN_RETRY_PAUSE};
 use crate::sign_in::{ask_in_turn, sign_in_timeout};
 
 impl Cluster {
@@ -29,7 +29,16 @@ impl Cluster {
     pub async fn admit(&self, proof: Proof, from: Option<IpAddr>) -> Result<SignedIn> {
         let timeout = sign_in_timeout(&proof);
         let question = SignIn { proof, from };
-        ask_in_turn(&*self.dial, &self.metas(), self.transport(), &question, timeout).await
+        let deadline = env::time::now() + LEADER_WAIT_TIMEOUT;
+        loop {
+            match ask_in_turn(&*self.dial, &self.metas(), self.transport(), &question, timeout).await {
+                // The account's partition is changing its leader.
+                Err(e) if e.kind() == ErrorKind::StaleEpoch && env::time::now() < deadline => {
+                    env::time::sleep(SIGN_IN_RETRY_PAUSE).await;
+                }
+                answer => return answer,
+            }
+        }
     }
 
     /// The identity provider's authorization URL for a browser at this node's front end.

@@ -45,7 +45,7 @@ struct Reader<'a> {
 impl Drive {
     /// The changes at or below a path that precede the one with the id `before`. A page ends soon after `limit` of them.
     pub async fn activity(&self, under: &Path, before: Option<u64>, limit: usize) -> Result<ActivityPage> {
-        let (drive, volumes, rest) = self.owner_of(under).await?;
+        let (drive, volumes, rest) = self.drive_of(under).await?;
         let (top, is_plain) = (above(under, &rest), volumes.is_plain());
         let mut cursor = None;
         for (volume, seq) in before.iter().flat_map(|id| volumes.named_by(*id, self.top.id())) {

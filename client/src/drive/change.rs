@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use proto::drive::Leaving;
-use proto::namespace::{DirRef, Done, Expect, Mode, Op};
+use proto::drive::{Leaving, WriteTogether};
+use proto::namespace::{DirRef, Done, Expect, Mode, Op, WriteNamespace};
 use types::limits::BATCH_OP_COUNT_MAX;
 use types::{Error, Path, RequestId, Result};
 
@@ -34,7 +34,7 @@ impl Routed {
     }
 
     /// The paths in the drive at which it may put or take away a folder.
-    pub fn rearranges(&self) -> impl Iterator<Item = &Path> {
+    fn rearranges(&self) -> impl Iterator<Item = &Path> {
         let is_move = matches!(
             self.op,
             Op::Rename { .. }
@@ -142,8 +142,13 @@ impl Drive {
                     .await?
             }
         };
+        Ok(self.answer(&changes, results).await)
+    }
+
+    /// Makes later reads reflect the changes, and words their errors in the drive's terms.
+    async fn answer(&self, changes: &[Routed], results: Vec<Result<Done>>) -> Vec<Result<Done>> {
         let mut sources = BTreeMap::new();
-        for change in &changes {
+        for change in changes {
             if let Op::MoveFrom { from, .. } = change.op {
                 sources.insert(from, self.handle(from));
             }
@@ -153,7 +158,47 @@ impl Drive {
         }
         let explain =
             |change: &Routed, e| change.paths.iter().fold(e, |e, (inner, path)| reword(e, inner, path));
-        Ok(changes.iter().zip(results).map(|(change, done)| done.map_err(|e| explain(change, e))).collect())
+        changes.iter().zip(results).map(|(change, done)| done.map_err(|e| explain(change, e))).collect()
+    }
+
+    /// Applies changes to any of one owner's volumes, all or none.
+    pub async fn send_together(
+        &self,
+        changes: Vec<Routed>,
+        request: Option<RequestId>,
+    ) -> Result<Vec<Result<Done>>> {
+        let runs = Vec::from_iter(changes.chunk_by(Routed::can_join));
+        if runs.len() <= 1 {
+            return self.send(changes, Mode::Atomic, request).await;
+        }
+        if changes.iter().any(|change| change.copies_from.is_some()) {
+            return Err(Error::invalid(
+                "copies between shared folders, and moves to other owners, cannot be applied atomically",
+            ));
+        }
+        let cluster = self.top.cluster();
+        let first =
+            u128::from_le_bytes(request.map_or_else(|| cluster.env.random.bytes(), |request| request.0));
+        let write = |(number, run): (u128, &&[Routed])| WriteNamespace {
+            namespace: run[0].volume.id(),
+            request: RequestId((first ^ number).to_le_bytes()),
+            mode: Mode::Atomic,
+            ops: run.iter().map(|change| change.op.clone()).collect(),
+        };
+        let writes = (0..).zip(&runs).map(write).collect();
+        let written = cluster.ask(runs[0][0].volume.id().slot(), &WriteTogether { writes }).await?;
+        if written.iter().flat_map(|written| &written.results).all(Result::is_ok) {
+            runs.iter().zip(&written).for_each(|(run, written)| run[0].volume.see(written.seq));
+            return Ok(self
+                .answer(&changes, written.into_iter().flat_map(|written| written.results).collect())
+                .await);
+        }
+        let undone = || Err(Error::conflict("not done, because another change of the batch was refused"));
+        let results =
+            written.into_iter().flat_map(|written| written.results).map(|done| done.and_then(|_| undone()));
+        Ok(self
+            .answer(&changes, results.chain(std::iter::repeat_with(undone)).take(changes.len()).collect())
+            .await)
     }
 
     /// Applies independent changes in order, in few requests.
@@ -172,7 +217,7 @@ impl Drive {
         Ok(results)
     }
 
-    /// Moves an entry. A file keeps its versions and pins, wherever it goes.
+    /// Moves an entry. A file keeps its versions, and its pins and links where the caller may make those.
     pub async fn rename(&self, source: &Path, target: &Path, replace: Expect) -> Result<Done> {
         self.apply(Op::Rename {
             source: source.clone(),

@@ -72,7 +72,7 @@ impl Drive {
 
     /// The drives whose trash may hold something from below a path: its own, and the received folders below it.
     pub(super) async fn trash_sources(&self, under: &Path) -> Result<Vec<Source>> {
-        let (_, volumes, rest) = self.owner_of(under).await?;
+        let (_, volumes, rest) = self.drive_of(under).await?;
         let first = Source { top: above(under, &rest), volumes, is_received: false };
         self.with_received(first, under).await
     }

@@ -5,12 +5,13 @@ mod file;
 use std::collections::HashMap;
 use std::io::IsTerminal as _;
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
 use env::disk::RealDisk;
 use env::time::Instant;
 use tracing::callsite::Identifier;
-use tracing::{Event, Metadata, Subscriber};
+use tracing::{Event, Level, Metadata, Subscriber};
 use tracing_subscriber::fmt::writer::BoxMakeWriter;
 use tracing_subscriber::layer::{Context, Filter, Layer as _, SubscriberExt as _};
 use tracing_subscriber::util::SubscriberInitExt as _;
@@ -22,6 +23,8 @@ use file::LogFile;
 
 /// This library warns on every failed heartbeat of every group.
 const NOISY_LIBRARY: &str = "openraft";
+
+static IS_QUIET: AtomicBool = AtomicBool::new(false);
 
 /// Logging options for servers.
 #[derive(Clone, Debug, Default, clap::Args)]
@@ -53,6 +56,18 @@ pub fn serve(logging: &Logging) -> Result<()> {
         }
     })?;
     Ok(())
+}
+
+/// Like [`serve`], but until [`end_quiet`] only warnings are shown, unless logging has been configured.
+pub fn serve_quietly(logging: &Logging) -> Result<()> {
+    let is_default = logging.log_file.is_none() && logging.log_format == LogFormat::Text;
+    IS_QUIET.store(is_default && std::env::var_os("CLOUDSYNC_LOG").is_none(), Ordering::Relaxed);
+    serve(logging)
+}
+
+/// Shows all messages from now on.
+pub fn end_quiet() {
+    IS_QUIET.store(false, Ordering::Relaxed);
 }
 
 /// Starts logging with the `CLOUDSYNC_LOG` filter (`RUST_LOG` syntax). Returns the log file, if any.
@@ -100,6 +115,9 @@ impl<S: Subscriber> Filter<S> for RateLimiter {
 
     fn event_enabled(&self, event: &Event<'_>, _: &Context<'_, S>) -> bool {
         let metadata = event.metadata();
+        if IS_QUIET.load(Ordering::Relaxed) && *metadata.level() > Level::WARN {
+            return false;
+        }
         !metadata.target().starts_with(NOISY_LIBRARY) || self.is_due(metadata.callsite(), env::time::now())
     }
 }

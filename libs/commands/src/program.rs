@@ -31,7 +31,8 @@ pub fn main(
     let (format, namespace) = (cli.global.format, cli.global.namespace.clone());
     let resolved = cli.global.resolved.clone();
     let (started, blocking_count) = match &cli.command {
-        Command::Up { logging, .. } | Command::Node { logging, .. } | Command::Edge { logging, .. } => {
+        Command::Up { logging, .. } => (log::serve_quietly(logging), BLOCKING_THREAD_COUNT_MAX),
+        Command::Node { logging, .. } | Command::Edge { logging, .. } => {
             (log::serve(logging), BLOCKING_THREAD_COUNT_MAX)
         }
         Command::Mount { logging, .. } => (log::serve(logging), BLOCKING_THREAD_COUNT_MAX),

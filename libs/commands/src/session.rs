@@ -122,6 +122,17 @@ impl Session {
         }
     }
 
+    /// The people that logins and email addresses stand for. Refuses somebody else's unconfirmed invitation.
+    pub async fn grantees(&self, names: Vec<Principal>) -> Result<Vec<Principal>> {
+        let (own, found) = (self.principal()?, self.cluster.find_addressees(names).await?);
+        found.into_iter().map(|addressee| addressee?.confirmed_for(&own)).collect()
+    }
+
+    /// Like [`Session::grantees`], for taking something away.
+    pub async fn members(&self, names: Vec<Principal>) -> Result<Vec<Principal>> {
+        self.cluster.find_addressees(names).await?.into_iter().map(|addressee| Ok(addressee?.who)).collect()
+    }
+
     /// A readable description of the command's namespace.
     pub fn described(&self, owner: Option<&str>) -> String {
         let name = &self.name;

@@ -294,6 +294,12 @@ pub enum AdminUser {
         #[arg(value_parser = login)]
         login: Login,
     },
+    /// Confirm an account's email address, and that an invited account belongs to the person who was invited
+    Confirm {
+        /// Login name
+        #[arg(value_parser = login)]
+        login: Login,
+    },
     /// Enable a disabled account
     Enable {
         /// Login name

@@ -16,7 +16,7 @@ pub struct ShareRequest {
     /// Folder to share
     #[arg(value_parser = remote())]
     pub path: Remote,
-    /// Login names, or group/NAME
+    /// Login names, confirmed email addresses, or group/NAME
     #[arg(required = true, value_parser = principal)]
     pub who: Vec<Principal>,
     /// Role to grant
@@ -94,7 +94,7 @@ pub enum WebhookCommand {
 /// Commands of `link`.
 #[derive(Clone, Debug, Subcommand)]
 pub enum LinkCommand {
-    /// Create a link that opens a file or folder without an account
+    /// Create a link that opens a file or folder without an account, at /s/TOKEN in the web app
     Create {
         /// File or folder to link to
         #[arg(value_parser = remote())]
@@ -121,7 +121,7 @@ pub enum LinkCommand {
         #[arg(long, value_name = "FILE", conflicts_with_all = ["password", "password_stdin"])]
         out: Option<PathBuf>,
     },
-    /// List your links
+    /// List your links, and everybody's to your files
     List,
     /// Show a link's recent uses
     Log {

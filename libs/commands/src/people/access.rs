@@ -37,6 +37,7 @@ pub async fn access(session: &Session, command: AccessCommand) -> exit::Result<O
             Ok(Outcome::ok(table.render(), json!({ "owner": access.owner, "grants": grants })))
         }
         AccessCommand::Grant { role, who, valid, partly } => {
+            let who = session.grantees(who).await?;
             let changes = who.iter().map(|who| (who.clone(), Some(role.into()))).collect();
             let valid_ms = valid.map(|valid| valid.as_millis() as u64);
             let changed =
@@ -46,6 +47,7 @@ pub async fn access(session: &Session, command: AccessCommand) -> exit::Result<O
             report_results(&who, &changed.results, changed.told, &what, partly)
         }
         AccessCommand::Revoke { who, partly } => {
+            let who = session.members(who).await?;
             let changes = who.iter().map(|who| (who.clone(), None)).collect();
             let change = ChangeAccess { namespace, changes, valid_ms: None, partly };
             let changed = cluster.change_access(change).await?;
@@ -57,8 +59,9 @@ pub async fn access(session: &Session, command: AccessCommand) -> exit::Result<O
                 let text = format!("this would give namespace {namespace} to {owner}: add --yes to do it");
                 return Err(Failure::refused(text));
             }
-            cluster.set_owner(namespace, format!("user/{owner}")).await?;
-            let json = json!({ "namespace": namespace.0, "owner": format!("user/{owner}") });
+            let heir = session.grantees(vec![Principal::User(owner.clone())]).await?.remove(0).to_string();
+            cluster.set_owner(namespace, heir.clone()).await?;
+            let json = json!({ "namespace": namespace.0, "owner": heir });
             Ok(Outcome::ok(format!("it belongs to {owner} now"), json))
         }
         AccessCommand::Close => {

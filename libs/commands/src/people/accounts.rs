@@ -56,6 +56,13 @@ pub async fn user(session: &Session, command: AdminUser) -> exit::Result<Outcome
         AdminUser::Disable { login } => {
             change(&login, AccountChange::Disable, format!("{login} cannot sign in any more")).await
         }
+        AdminUser::Confirm { login } => {
+            cluster.prove_address(&login, proto::directory::ProofStep::Vouch).await?;
+            Ok(Outcome::ok(
+                format!("the address of {login} is confirmed"),
+                json!({ "login": login.as_str() }),
+            ))
+        }
         AdminUser::Enable { login } => {
             change(&login, AccountChange::Enable, format!("{login} can sign in again")).await
         }

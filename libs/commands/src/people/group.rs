@@ -62,10 +62,12 @@ pub async fn group(session: &Session, command: GroupCommand) -> exit::Result<Out
             Ok(Outcome::ok(format!("deleted group {group}"), enforcement_json(told)))
         }
         GroupCommand::Add { group, who, manager } => {
+            let who = session.grantees(who).await?;
             let change = GroupChange::Add { members: who.clone(), as_managers: manager };
             outcome(&who, cluster.change_group(tenant, &group, change).await?, "is in it")
         }
         GroupCommand::Remove { group, who } => {
+            let who = session.members(who).await?;
             let change = GroupChange::Remove(who.clone());
             outcome(&who, cluster.change_group(tenant, &group, change).await?, "is no longer a member")
         }

@@ -2,13 +2,13 @@
 
 use client::NewLink;
 use client::line::token_line;
-use proto::links::{LinkAction, LinkInfo, LinkUse};
+use proto::links::{LinkAction, LinkDetails, LinkInfo, LinkUse};
 use serde_json::{Value, json};
-use types::{DeviceId, Error};
+use types::{DeviceId, Error, Login};
 
 use super::ask::{prompt_hidden, read_password};
 use super::device::remove;
-use crate::args::{LinkCommand, PasswordArgs};
+use crate::args::{LinkCommand, NamespaceRef, PasswordArgs};
 use crate::exit;
 use crate::output::{Outcome, Table, time};
 use crate::session::Session;
@@ -17,11 +17,18 @@ use crate::session::Session;
 pub async fn link(session: &Session, command: LinkCommand) -> exit::Result<Outcome> {
     let login = session.login()?.clone();
     let (path, role, valid, name, out, password, download_limit) = match command {
-        LinkCommand::List => return Ok(listing(&session.cluster.list_links(&login).await?)),
-        LinkCommand::Log { id } => {
-            return Ok(log(&session.cluster.list_link_uses(&login, DeviceId(id)).await?));
+        LinkCommand::List => {
+            let home = session.find(&NamespaceRef::Home(login.clone())).await?;
+            return Ok(listing(&session.cluster.find_own_links(&login, home).await?, &login));
         }
-        LinkCommand::Remove { id } => return remove(session, &login, Some(DeviceId(id))).await,
+        LinkCommand::Log { id } => {
+            let creator = session.cluster.link_creator(DeviceId(id), &login).await?;
+            return Ok(log(&session.cluster.list_link_uses(&creator, DeviceId(id)).await?));
+        }
+        LinkCommand::Remove { id } => {
+            let creator = session.cluster.link_creator(DeviceId(id), &login).await?;
+            return remove(session, &creator, Some(DeviceId(id))).await;
+        }
         LinkCommand::Create { path, role, valid, downloads, password, password_stdin, name, out } => {
             let password = match (password_stdin, password) {
                 (true, _) => Some(read_password(PasswordArgs { password_stdin }, "")?),
@@ -54,9 +61,10 @@ pub async fn link(session: &Session, command: LinkCommand) -> exit::Result<Outco
     Ok(Outcome::ok(format!("wrote {shown}"), json!({ "credentials": shown, "link": id.0 })))
 }
 
-fn listing(links: &[LinkInfo]) -> Outcome {
-    let mut table = Table::new(&["id", "name", "opens", "as", "password", "downloads", "since", "ends"]);
-    for link in links {
+fn listing(links: &[LinkDetails], own: &Login) -> Outcome {
+    let mut table =
+        Table::new(&["id", "name", "opens", "as", "password", "downloads", "since", "ends", "by", "for"]);
+    for LinkDetails { info: link, by, terms, is_lapsed, .. } in links {
         table.row([
             link.id.to_string(),
             link.name.clone(),
@@ -69,12 +77,22 @@ fn listing(links: &[LinkInfo]) -> Outcome {
                 (count, Some(limit)) => format!("{count} of {limit}"),
             },
             time(link.created),
-            link.expires.map(time).unwrap_or_default(),
+            if *is_lapsed { "ended".to_owned() } else { link.expires.map(time).unwrap_or_default() },
+            if by == own { String::new() } else { by.to_string() },
+            terms.recipient.as_ref().map(Login::to_string).unwrap_or_default(),
         ]);
     }
+    let json = |link: &LinkDetails| {
+        let mut json = link_json(&link.info);
+        json["by"] = link.by.as_str().into();
+        json["for"] = link.terms.recipient.as_ref().map(Login::as_str).into();
+        json["token"] = link.token.as_ref().map(token_line).into();
+        json["is_lapsed"] = link.is_lapsed.into();
+        json
+    };
     Outcome::ok(
-        table.without_empty(&["password", "downloads", "ends"]).render(),
-        links.iter().map(link_json).collect(),
+        table.without_empty(&["password", "downloads", "ends", "by", "for"]).render(),
+        links.iter().map(json).collect(),
     )
 }
 

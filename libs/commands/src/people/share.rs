@@ -18,6 +18,7 @@ const ACCESS_CHECK_COUNT_MAX: usize = 20;
 /// Shares a folder in place.
 pub async fn share(session: &Session, request: ShareRequest) -> exit::Result<Outcome> {
     let ShareRequest { path, who, role, valid, partly, only } = request;
+    let who = session.grantees(who).await?;
     let namespace = session.namespace().await?.share(DirRef::Path(path.path.clone())).await?;
     let role = AccessRole::from(role);
     let changes = who.iter().map(|who| (who.clone(), Some(role))).collect();
@@ -35,7 +36,8 @@ pub async fn share(session: &Session, request: ShareRequest) -> exit::Result<Out
 
 /// Revokes access for the named principals, or for everyone but the owner.
 pub async fn unshare(session: &Session, request: UnshareRequest) -> exit::Result<Outcome> {
-    let UnshareRequest { path, mut who } = request;
+    let UnshareRequest { path, who } = request;
+    let mut who = session.members(who).await?;
     let (path, shown) = (path.path.clone(), printable(path.path.to_string()));
     let (namespace, at) = session.namespace().await?.follow(&path).await?;
     if !at.is_root() || path.is_root() {

@@ -1,0 +1,126 @@
+//! Finds people by name and address, and keeps each person's marks.
+
+use std::collections::BTreeMap;
+
+use futures::future::try_join_all;
+use proto::accounts::login_slot;
+use proto::directory::{FindPeople, Letter, PeopleQuery, PersonCard, ProofStep, ProveAddress};
+use proto::marks::{ChangeMarks, FetchMarks, MarkChange, Marks};
+use types::limits::ACCESS_CHANGE_COUNT_MAX;
+use types::{Error, ErrorKind, Login, PartitionId, Principal, Result, TenantId};
+
+use crate::cluster::Cluster;
+
+/// Whom a name or an email address stands for.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Addressee {
+    /// The user or group.
+    pub who: Principal,
+    /// Set while this is an invited account whose address nobody has proved. The inviter may hold it.
+    pub inviter: Option<Login>,
+}
+
+impl Addressee {
+    /// The principal, unless `asker` would share with somebody else's unconfirmed invitation.
+    pub fn confirmed_for(self, asker: &Principal) -> Result<Principal> {
+        match (self.inviter, &self.who) {
+            (Some(by), Principal::User(login)) if *asker != Principal::User(by.clone()) => {
+                Err(Error::conflict(format!(
+                    "{login} was invited by {by} and has not confirmed that address, so {by} may be able to sign in with it: \
+                 wait until they confirm it, or ask an administrator to"
+                )))
+            }
+            _ => Ok(self.who),
+        }
+    }
+}
+
+impl Cluster {
+    /// Finds people, in the order of their logins. A cluster that is too old for this finds nobody.
+    pub async fn find_people(&self, tenant: Option<TenantId>, query: PeopleQuery) -> Result<Vec<PersonCard>> {
+        let found = net::rerouted(self.watch_map(), || self.find_people_once(tenant, &query)).await;
+        let found =
+            found.or_else(|e| if e.kind() == ErrorKind::Invalid { Ok(Vec::new()) } else { Err(e) })?;
+        Ok(BTreeMap::from_iter(found.into_iter().map(|card| (card.login.clone(), card)))
+            .into_values()
+            .collect())
+    }
+
+    async fn find_people_once(
+        &self,
+        tenant: Option<TenantId>,
+        query: &PeopleQuery,
+    ) -> Result<Vec<PersonCard>> {
+        let mut questions = Vec::new();
+        if let PeopleQuery::Logins(logins) = query {
+            let mut by_partition = BTreeMap::<PartitionId, Vec<Login>>::new();
+            for login in logins {
+                by_partition
+                    .entry(self.map().tree_partition(login_slot(login)))
+                    .or_default()
+                    .push(login.clone());
+            }
+            for (partition, logins) in by_partition {
+                let query = |logins: &[Login]| PeopleQuery::Logins(logins.to_vec());
+                let question = |logins| FindPeople { partition, tenant, query: query(logins) };
+                questions.extend(logins.chunks(ACCESS_CHANGE_COUNT_MAX).map(question));
+            }
+        } else {
+            let question = |partition| FindPeople { partition, tenant, query: query.clone() };
+            questions.extend(self.trees().into_iter().map(question));
+        }
+        let answers =
+            try_join_all(questions.iter().map(|question| self.ask(question.partition, question))).await?;
+        Ok(answers.into_iter().flatten().collect())
+    }
+
+    /// Looks up the names that are email addresses. One that nobody has as their login stands for the person who has
+    /// proved it; if nobody has, it stays as it is.
+    pub async fn find_addressees(&self, names: Vec<Principal>) -> Result<Vec<Result<Addressee>>> {
+        let address = |who: &Principal| match who {
+            Principal::User(login) if login.as_str().contains('@') => Some(login.clone()),
+            _ => None,
+        };
+        let accounts =
+            self.find_people(None, PeopleQuery::Logins(names.iter().filter_map(address).collect())).await?;
+        let mut found = Vec::new();
+        for who in names {
+            let Some(address) = address(&who) else {
+                found.push(Ok(Addressee { who, inviter: None }));
+                continue;
+            };
+            let cards = match accounts.iter().find(|card| card.login == address) {
+                Some(card) => vec![card.clone()],
+                None => self.find_people(None, PeopleQuery::Address(address.to_string())).await?,
+            };
+            found.push(match &cards[..] {
+                [] => Ok(Addressee { who, inviter: None }),
+                [card] => Ok(Addressee {
+                    who: Principal::User(card.login.clone()),
+                    inviter: card.invited_by.clone().filter(|_| card.is_pending),
+                }),
+                [first, second, ..] => Err(Error::conflict(format!(
+                    "{address} belongs to both {} and {}: name one of them",
+                    first.login, second.login
+                ))),
+            });
+        }
+        Ok(found)
+    }
+
+    /// Takes a step in proving an account's email address.
+    pub async fn prove_address(&self, login: &Login, step: ProofStep) -> Result<Option<Letter>> {
+        self.change(login_slot(login), &ProveAddress { login: login.clone(), step }).await
+    }
+
+    /// A person's favourites, recent items and noticed shares. A cluster that is too old for them has none.
+    pub async fn fetch_marks(&self, login: &Login) -> Result<Marks> {
+        let found = self.ask(login_slot(login), &FetchMarks { login: login.clone() }).await;
+        found.or_else(|e| if e.kind() == ErrorKind::Invalid { Ok(Marks::default()) } else { Err(e) })
+    }
+
+    /// Changes them.
+    pub async fn change_marks(&self, login: &Login, change: MarkChange) -> Result<()> {
+        self.ask(login_slot(login), &ChangeMarks { login: login.clone(), change }).await
+    }
+}

@@ -1,0 +1,153 @@
+//! What a move by copying takes along: the entries, also those in shared folders, and their members and links.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use proto::drive::ListVolumes;
+use proto::links::{LinkDetails, LinkEdit, LinkScope};
+use proto::namespace::{Contents, DirRef, Entry};
+use proto::shares::{AccessGrant, ChangeAccess};
+use types::{Error, ErrorKind, InodeId, NamespaceId, Path, Result};
+
+use crate::listing::list_tree;
+use crate::namespace::Namespace;
+
+/// An entry where it is now.
+#[derive(Clone, Debug)]
+pub struct Piece {
+    pub volume: Arc<Namespace>,
+    pub path: Path,
+    pub entry: Entry,
+}
+
+/// A shared folder among the entries.
+#[derive(Debug)]
+struct Folder {
+    id: NamespaceId,
+    below: Path,
+    grants: Vec<AccessGrant>,
+}
+
+/// A file or folder that is about to be moved. All its paths start at that entry.
+#[derive(Debug)]
+pub struct Cargo {
+    pub top: Entry,
+    pub pieces: BTreeMap<Path, Piece>,
+    /// The totals of each part before it was listed.
+    totals: Vec<(Arc<Namespace>, Path, Option<Contents>)>,
+    folders: Vec<Folder>,
+    links: Vec<(LinkDetails, Path)>,
+}
+
+impl Cargo {
+    pub async fn survey(source: &Namespace, top: &Path) -> Result<Self> {
+        let source = Arc::new(source.for_namespace(source.id()));
+        let missing = || Error::not_found(format!("{top} does not exist"));
+        let entry = source.stat(top).await?.ok_or_else(missing)?;
+        let (pieces, totals, folders, links) = Default::default();
+        let mut cargo = Self { top: entry, pieces, totals, folders, links };
+        let mut parts = vec![(source.clone(), top.clone(), Path::root())];
+        while let Some((volume, start, above)) = parts.pop() {
+            cargo.totals.push((
+                volume.clone(),
+                start.clone(),
+                volume.describe(&start).await?.ok_or_else(missing)?.contents,
+            ));
+            for (path, entry) in list_tree(&volume, &start).await? {
+                let below = above.concat(&path.below(&start).ok_or_else(missing)?)?;
+                if let Some(id) = entry.mount() {
+                    let grants = members_of(&volume, (&path, id), &top.concat(&below)?).await?;
+                    cargo.folders.push(Folder { id, below: below.clone(), grants });
+                    parts.push((Arc::new(volume.for_namespace(id)), Path::root(), below.clone()));
+                }
+                // A shared folder's attributes are its mount's.
+                cargo.pieces.entry(below).or_insert(Piece { volume: volume.clone(), path, entry });
+            }
+        }
+        let scope = match cargo.top.is_folder() {
+            true => LinkScope::Namespace(source.id()),
+            false => LinkScope::Item(source.id(), cargo.top.inode),
+        };
+        let files = BTreeMap::from_iter(cargo.pieces.iter().map(|(below, piece)| (piece.entry.inode, below)));
+        for link in or_none(source.cluster().find_links(scope).await)? {
+            let folder = cargo
+                .folders
+                .iter()
+                .find(|folder| folder.id == link.info.namespace)
+                .map(|folder| &folder.below);
+            let below = if link.info.is_file { files.get(&link.info.inode).copied() } else { folder };
+            cargo.links.extend(below.map(|below| (link, below.clone())));
+        }
+        Ok(cargo)
+    }
+
+    pub async fn has_changed(&self) -> Result<bool> {
+        for (volume, path, before) in &self.totals {
+            if volume.describe(path).await?.and_then(|now| now.contents) != *before {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Gives the copy the members and links of the original, as far as the caller may share there.
+    pub async fn share_again(&self, destination: &Namespace, top: &Path) -> Result<()> {
+        let destination = Arc::new(destination.for_namespace(destination.id()));
+        let cluster = destination.cluster();
+        for Folder { below, grants, .. } in self.folders.iter().filter(|folder| !folder.grants.is_empty()) {
+            let shared = destination.share(DirRef::Path(top.concat(below)?)).await;
+            let Some(namespace) = or_none(shared.map(Some))? else { continue };
+            let now = cluster.env.clock.wall();
+            for run in grants.chunk_by(|a, b| a.until == b.until) {
+                let changes = run.iter().map(|grant| (grant.who.clone(), Some(grant.role))).collect();
+                let valid_ms = run[0].until.map(|until| until.since(now));
+                cluster.change_access(ChangeAccess { namespace, changes, valid_ms, partly: true }).await?;
+            }
+        }
+        for (link, below) in &self.links {
+            let retarget = async {
+                let target = Some(target_at(&destination, &top.concat(below)?, link.info.is_file).await?);
+                cluster.change_link(link.info.id, LinkEdit { target, ..LinkEdit::default() }).await.map(drop)
+            };
+            or_none(retarget.await)?;
+        }
+        Ok(())
+    }
+}
+
+/// The grants on a shared folder that is nested at a path, if the caller may see them. Refuses any other mount.
+async fn members_of(
+    volume: &Namespace,
+    (path, id): (&Path, NamespaceId),
+    shown: &Path,
+) -> Result<Vec<AccessGrant>> {
+    let refusal =
+        |what| Error::invalid(format!("{shown} {what}, so it cannot go to another owner: move it out first"));
+    let under = path.clone();
+    let page = volume
+        .read(|view| ListVolumes { view, under: under.clone(), with_history: false, after: None })
+        .await?;
+    let is_listed = page.mounts.iter().any(|mount| mount.target == id && mount.volume.is_some());
+    if !is_listed {
+        return Err(refusal("is somebody else's shared folder"));
+    }
+    match or_none(volume.cluster().list_access(id).await.map(Some))? {
+        Some(access) if access.is_closed == Some(true) => Err(refusal("is closed to the people around it")),
+        access => Ok(access.map(|access| access.grants).unwrap_or_default()),
+    }
+}
+
+async fn target_at(top: &Arc<Namespace>, path: &Path, is_file: bool) -> Result<(NamespaceId, InodeId)> {
+    if !is_file {
+        top.share(DirRef::Path(path.clone())).await?;
+    }
+    let (volume, inner) = top.follow(path).await?;
+    let entry =
+        volume.stat(&inner).await?.ok_or_else(|| Error::not_found(format!("{path} does not exist")))?;
+    Ok((volume.id(), entry.inode))
+}
+
+/// Treats what the caller may not see or do as nothing.
+pub fn or_none<T: Default>(result: Result<T>) -> Result<T> {
+    result.or_else(|e| if e.kind() == ErrorKind::Denied { Ok(T::default()) } else { Err(e) })
+}
