@@ -4,6 +4,7 @@
 //! `pin` fills the cache.
 
 mod calls;
+mod cross;
 mod follow;
 mod pin;
 mod push;

@@ -266,8 +266,11 @@ impl Filesystem for FuseShell {
         serve!(shell = self, reply, shell.drive.sync(shell.ino(ino)).await, () => reply.ok());
     }
 
-    fn opendir(&self, _: &Request, _: INodeNo, _: OpenFlags, reply: ReplyOpen) {
-        reply.opened(self.keep_dir(Arc::default()), FopenFlags::empty());
+    fn opendir(&self, _: &Request, ino: INodeNo, _: OpenFlags, reply: ReplyOpen) {
+        match self.drive.check_dir(self.ino(ino)) {
+            Ok(()) => reply.opened(self.keep_dir(Arc::default()), FopenFlags::empty()),
+            Err(error) => reply.error(Errno::from_i32(error.0)),
+        }
     }
 
     fn readdir(&self, _: &Request, ino: INodeNo, handle: FileHandle, offset: u64, reply: ReplyDirectory) {

@@ -24,6 +24,8 @@ pub const PIN_PAUSE: Duration = Duration::from_millis(500);
 pub const JOURNAL_WAIT: Duration = Duration::from_secs(50);
 /// How long an unmount keeps uploading without progress.
 pub const DRAIN_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long a move between shared folders waits for the cluster and for earlier changes, before the program copies instead.
+pub const CROSSING_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long the kernel may keep names and attributes. Changes invalidate them sooner, and expiry causes no request.
 pub const KERNEL_CACHE_TIME: Duration = Duration::from_secs(600);
 

@@ -1,7 +1,6 @@
 //! Names with a special meaning. Pure.
 
 use types::InodeId;
-use types::limits::NAME_SIZE_MAX;
 
 /// The directory at the root of a namespace that holds CloudSync's own data.
 pub const RESERVED: &str = ".cloudsync";
@@ -26,17 +25,6 @@ pub fn moved_aside(inode: InodeId) -> String {
     format!(".cloudsync-move-{inode}")
 }
 
-/// `report (2).txt` for `report.txt`, shortened if necessary.
-pub fn numbered(name: &str, number: u64) -> String {
-    let dot = name.rfind('.').filter(|dot| *dot > 0 && name.len() - dot <= 16).unwrap_or(name.len());
-    let tail = format!(" ({number}){}", &name[dot..]);
-    let mut end = dot.min(NAME_SIZE_MAX - tail.len());
-    while !name.is_char_boundary(end) {
-        end -= 1;
-    }
-    format!("{}{tail}", &name[..end])
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -49,12 +37,5 @@ mod tests {
         for name in ["a.txt", "Cargo.lock", "part", "a.parts", "a~"] {
             assert!(!stays_local(name), "{name}");
         }
-    }
-
-    #[test]
-    fn numbered_names_keep_their_extension_and_fit() {
-        assert_eq!(["a.txt", ".rc", "a"].map(|name| numbered(name, 2)), ["a (2).txt", ".rc (2)", "a (2)"]);
-        let long = numbered(&format!("{}.md", "é".repeat(126)), 2);
-        assert!(long.len() <= NAME_SIZE_MAX && long.ends_with("é (2).md"), "{long}");
     }
 }

@@ -18,12 +18,11 @@ use std::time::Duration;
 
 use proto::namespace::{Attributes, Kind};
 use serde::{Deserialize, Serialize};
-use types::{InodeId, NamespaceId, Nanos};
+use types::{InodeId, NamespaceId, Nanos, numbered};
 
 use crate::inode::{Binding, Dentry, Ino, InodeBody, Live, MountInode, MountVolume, SpoolId};
 use crate::inode::{StoredVersion, TOP, Upstream};
-use crate::names::numbered;
-pub(crate) use plan::{LostEdit, PushStep};
+pub(crate) use plan::{Crossing, LostEdit, PushStep};
 pub(crate) use remote::DirSnapshot;
 
 /// Something that the kernel has cached and must drop.

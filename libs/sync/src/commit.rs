@@ -15,6 +15,8 @@ use crate::limits::{COMMIT_COUNT_MAX, COMMIT_OP_COUNT_MAX, COMMIT_SIZE_MAX};
 pub enum BatchPurpose {
     /// One independent operation per item.
     Changes,
+    /// One item's move from another namespace.
+    Crossing,
     /// One file's local version and the merge, atomically.
     Merge,
     /// A conflict record for one file's local content, which lost the conflict.
@@ -129,7 +131,8 @@ impl Batch {
 fn paths_of(op: &Op) -> Vec<&Path> {
     match op {
         Op::Rename { source, target, .. } => vec![source, target],
-        Op::Mkdir { path, .. }
+        Op::MoveFrom { target: path, .. }
+        | Op::Mkdir { path, .. }
         | Op::CommitVersion { path, .. }
         | Op::SetAttributes { path, .. }
         | Op::Remove { path, .. } => vec![path],

@@ -10,7 +10,7 @@ mod guards;
 mod push;
 mod report;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -113,6 +113,8 @@ pub struct Engine {
     staged: Vec<ItemId>,
     /// Number of consecutive reads of each file that a concurrent writer has torn.
     torn_reads: BTreeMap<ItemId, u32>,
+    /// The items that the cluster has refused to move to another namespace.
+    uncrossable: BTreeSet<ItemId>,
     small_reads: SmallReads,
     holds_large: bool,
     is_starting: bool,
@@ -160,6 +162,7 @@ impl Engine {
             prepared: BTreeMap::new(),
             staged: Vec::new(),
             torn_reads: BTreeMap::new(),
+            uncrossable: BTreeSet::new(),
             small_reads: SmallReads::default(),
             holds_large: false,
             is_starting: true,

@@ -3,7 +3,6 @@
 use std::borrow::Cow;
 
 use env::mutant::Mutant;
-use types::limits::NAME_SIZE_MAX;
 use unicode_normalization::UnicodeNormalization;
 
 /// The naming rules of a local file system. The cluster compares bytes.
@@ -81,18 +80,6 @@ pub fn loose_key(name: &str) -> String {
     NameRules { ignores_case: true, ignores_form: true, is_windows: false }.key(name).into_owned()
 }
 
-/// `report (2).txt`, shortened to a valid length.
-pub fn numbered(name: &str, number: u32) -> String {
-    let suffix = format!(" ({number})");
-    let dot = name.rfind('.').filter(|at| *at > 0 && name.len() - at + suffix.len() < NAME_SIZE_MAX);
-    let (stem, extension) = name.split_at(dot.unwrap_or(name.len()));
-    let mut end = stem.len().min(NAME_SIZE_MAX - suffix.len() - extension.len());
-    while !stem.is_char_boundary(end) {
-        end -= 1;
-    }
-    format!("{}{suffix}{extension}", &stem[..end])
-}
-
 fn is_windows_device(name: &str) -> bool {
     let stem = name.split('.').next().unwrap_or(name).trim_end_matches(' ').to_ascii_uppercase();
     let is_port = |prefix| {
@@ -134,15 +121,6 @@ mod tests {
         }
         for name in ["console", "com10", ".hidden", "a\u{f061}", "\u{f02f}"] {
             assert_eq!((&*WINDOWS.to_disk(name), &*WINDOWS.to_cluster(name)), (name, name));
-        }
-    }
-
-    #[test]
-    fn numbered_names_keep_their_extension_and_stay_valid() {
-        assert_eq!(numbered("report.txt", 2), "report (2).txt");
-        assert_eq!(numbered(".profile", 3), ".profile (3)");
-        for name in [format!("{}.txt", "é".repeat(125)), format!("a.{}", "x".repeat(253))] {
-            types::Name::parse(&numbered(&name, 10)).unwrap();
         }
     }
 }

@@ -20,7 +20,7 @@ pub enum Rewrite {
     ReviveTree(Side),
     /// Abandons a local move, so that the item returns to its place in the cluster.
     Yield,
-    /// Turns a local move into a copy and a deletion, because the cluster cannot rename between namespaces.
+    /// Turns a local move into a copy and a deletion, for namespaces between which the cluster cannot move it.
     Detach,
 }
 

@@ -4,14 +4,14 @@ use std::io;
 use std::sync::Arc;
 
 use env::{File, OpenMode, Space};
-use libc::{EFBIG, EINVAL, EISDIR};
+use libc::{EFBIG, EINVAL, EISDIR, ESTALE, EXDEV};
 use proto::namespace::Kind;
 use types::Nanos;
 use types::limits::{CHUNK_SIZE_MAX, FILE_SIZE_MAX};
 
 use super::MountedDrive;
 use crate::fault::{CallError, CallResult};
-use crate::inode::{Dentry, Ino, InodeBody, SpoolId, StoredVersion};
+use crate::inode::{Dentry, Ino, InodeBody, SpoolId, StoredVersion, TOP};
 use crate::limits::SEQUENTIAL_GAP_MAX;
 
 /// What `stat` shows.
@@ -46,7 +46,7 @@ impl MountedDrive {
     }
 
     pub async fn lookup(&self, at: Dentry) -> CallResult<InodeStat> {
-        self.list(at.dir).await?;
+        self.enter_dir(at.dir).await?;
         self.stat(self.with(|overlay| overlay.lookup(&at))?)
     }
 
@@ -73,7 +73,7 @@ impl MountedDrive {
         body: InodeBody,
         mode: Option<u16>,
     ) -> CallResult<InodeStat> {
-        self.list(at.dir).await?;
+        self.enter_dir(at.dir).await?;
         let ino = self.change(|overlay| overlay.create(at, body, mode))?;
         self.save(false).await?;
         self.stat(ino)
@@ -81,7 +81,7 @@ impl MountedDrive {
 
     /// Creates a file and opens it for writing.
     pub async fn create(self: &Arc<Self>, at: Dentry, mode: u16) -> CallResult<InodeStat> {
-        self.list(at.dir).await?;
+        self.enter_dir(at.dir).await?;
         let id = self.with(|overlay| overlay.new_spool_id());
         self.on_disk(move |drive| drive.state.open_spool(id, OpenMode::CreateNew)).await?;
         let created = self.with(|overlay| {
@@ -103,9 +103,12 @@ impl MountedDrive {
     }
 
     pub async fn rename(self: &Arc<Self>, source: Dentry, target: Dentry, replaces: bool) -> CallResult<()> {
-        self.list(source.dir).await?;
+        self.enter_dir(source.dir).await?;
         self.list_with_entry(&target).await?;
-        self.change(|overlay| overlay.rename(&source, target, replaces))?;
+        match self.change(|overlay| overlay.rename(&source, target.clone(), replaces)) {
+            Err(CallError(EXDEV)) => Box::pin(self.move_across(&source, &target)).await?,
+            renamed => renamed?,
+        }
         Ok(self.save(false).await?)
     }
 
@@ -257,9 +260,20 @@ impl MountedDrive {
         let _ = self.on_disk(remove).await; // The next start clears any leftover file.
     }
 
+    /// `ESTALE` for a directory that has left its place makes the kernel look its path up again.
+    pub fn check_dir(&self, dir: Ino) -> CallResult<()> {
+        let is_placed = self.with(|overlay| overlay.get(dir).is_some_and(|inode| inode.at.is_some()));
+        if is_placed || dir == TOP { Ok(()) } else { Err(CallError(ESTALE)) }
+    }
+
+    async fn enter_dir(&self, dir: Ino) -> CallResult<()> {
+        self.check_dir(dir)?;
+        Ok(self.list(dir).await?)
+    }
+
     /// Lists a directory, and the entry too if it is one, to know whether that is empty.
     async fn list_with_entry(&self, at: &Dentry) -> CallResult<()> {
-        self.list(at.dir).await?;
+        self.enter_dir(at.dir).await?;
         let is_dir = |ino: &Ino| self.body(*ino) == Ok(InodeBody::Dir);
         if let Some(dir) = self.with(|overlay| overlay.find(at)).filter(is_dir) {
             self.list(dir).await?;

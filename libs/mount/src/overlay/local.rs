@@ -135,7 +135,7 @@ impl Overlay {
         Ok(())
     }
 
-    /// Returns `EXDEV` across namespaces, which makes `mv` copy instead.
+    /// Returns `EXDEV` across namespaces, where only the cluster can move an entry.
     pub fn rename(&mut self, source: &Dentry, target: Dentry, replaces: bool) -> CallResult<()> {
         let ino = self.find(source).ok_or(CallError(ENOENT))?;
         self.check_name(&target)?;

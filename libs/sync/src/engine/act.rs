@@ -108,6 +108,7 @@ impl Engine {
         self.schedule.succeed(id);
         self.prepared.remove(&id);
         self.torn_reads.remove(&id);
+        self.uncrossable.remove(&id);
         self.deletions.approved.remove(&id);
         self.set_sent(id, None)
     }
@@ -163,6 +164,7 @@ impl Engine {
             self.commit().map_err(|_| Error::unavailable("the folder's state cannot be saved"))?;
         }
         match step {
+            Step::Rewrite(Rewrite::Detach) if !self.uncrossable.remove(&id) => self.push_crossing(id, &item),
             Step::Rewrite(rewrite) => Ok(rewrite.apply(&mut self.store, id)?),
             Step::Read => self.read(id, &item),
             Step::Reconcile => self.reconcile(id, &item),

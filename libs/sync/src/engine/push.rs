@@ -4,6 +4,7 @@ use chunk::manifest::content_root;
 use client::{StoredFile, conflicts};
 use env::mutant::Mutant;
 use futures::future::FutureExt;
+use proto::drive::Leaving;
 use proto::namespace::{Attributes, Done, Expect, Kind, NewContent, Op};
 use types::{Error, ErrorKind, NamespaceId, Path, Result, Seq};
 
@@ -65,6 +66,25 @@ impl Engine {
             replace: Expect::Absent,
         };
         self.push(namespace, id, (!is_edit).then_some(Sent::Move(to)), op)
+    }
+
+    /// Moves the item to another namespace, with its history. If the cluster refuses, it is detached instead.
+    pub(super) fn push_crossing(&mut self, id: ItemId, item: &Item) -> StepResult {
+        let to = item.node(Side::Local)?.at.clone();
+        let ((from, source), (namespace, target)) =
+            (self.locate(&item.node(Side::Remote)?.at)?, self.locate(&to)?);
+        if from.slot() != namespace.slot() {
+            return Ok(Rewrite::Detach.apply(&mut self.store, id)?);
+        }
+        let is_overtaking = self.commits.is_using(from, &source) || self.commits.is_using(namespace, &target);
+        if is_overtaking || !self.commits.has_capacity(namespace) {
+            return Err(StepFailure::Held(WaitReason::Commit));
+        }
+        let source = Leaving::Entry(source, Expect::Inode(item.remote_entry()?.inode));
+        self.set_sent(id, Some(Sent::Move(to)))?;
+        let op = Op::MoveFrom { from, source, target, replace: Expect::Absent };
+        self.commits.add(namespace, id, BatchPurpose::Crossing, vec![op]);
+        Ok(())
     }
 
     /// Never recursive, so that it cannot delete an edit that this device has not seen.
@@ -159,8 +179,14 @@ impl Engine {
     }
 
     pub(super) fn committed(&mut self, number: u64, results: Result<Vec<Result<Done>>>) -> Result<()> {
+        let is_crossing =
+            self.commits.batch(number).is_some_and(|batch| batch.purpose == BatchPurpose::Crossing);
         let results = match results {
             Ok(results) => results,
+            // The caller may not change both namespaces, or the cluster is too old.
+            Err(error) if is_crossing && matches!(error.kind(), ErrorKind::Denied | ErrorKind::Invalid) => {
+                vec![Err(error)]
+            }
             Err(error) => {
                 // It may have been applied, so `sent` stays and the journal decides.
                 if !matches!(error.kind(), ErrorKind::Denied | ErrorKind::Invalid | ErrorKind::Conflict) {
@@ -179,12 +205,16 @@ impl Engine {
         for (id, outcome) in items.into_iter().zip(outcomes) {
             if let Err(error) = outcome {
                 self.set_sent(id, None)?;
-                self.refused(id, &error)?;
+                if is_crossing {
+                    self.uncrossable.insert(id);
+                } else {
+                    self.refused(id, &error)?;
+                }
                 continue;
             }
             self.schedule.succeed(id);
             match &purpose {
-                BatchPurpose::Changes => {}
+                BatchPurpose::Changes | BatchPurpose::Crossing => {}
                 BatchPurpose::Merge => self.merge_count += 1,
                 BatchPurpose::Conflict(mine) => {
                     self.conflict_count += 1;

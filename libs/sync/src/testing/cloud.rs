@@ -333,6 +333,9 @@ impl Remote for Link {
     }
 
     async fn write(&self, namespace: NamespaceId, mode: Mode, mut ops: Vec<Op>) -> Result<Vec<Result<Done>>> {
+        if matches!(ops[..], [Op::MoveFrom { .. }]) {
+            return Ok(vec![Err(Error::invalid("the model's shared folder has another owner"))]);
+        }
         for op in ops.iter_mut().filter(|_| namespace == SHARED) {
             let (Op::Remove { path, .. } | Op::CommitVersion { path, .. }) = op else {
                 panic!("the model's shared folder does not support {op:?}")
