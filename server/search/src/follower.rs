@@ -1,6 +1,7 @@
 //! Keeps one bucket's indexes current. It is their only writer.
 
 mod contents;
+mod inherit;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -252,8 +253,10 @@ impl BucketFollower {
                 active.extend((!tail.is_caught_up() && !batch.has_objects(id)).then_some(id));
             }
         }
-        let shards = shards.clone();
+        let (shards, cache) = (shards.clone(), self.context.jobs.deriver.cache.clone());
+        let listed = BTreeSet::from_iter(taken.iter().copied().filter(|id| !self.is_followed(*id)));
         let commit = move || {
+            inherit::take_over_texts(&shards, &cache, batch.files_in(&listed))?;
             let mut changes = batch.commit(&shards.names)?;
             changes.added = unindexed(&shards, changes.added)?;
             Ok(changes)
@@ -279,13 +282,15 @@ impl BucketFollower {
         taken
     }
 
+    /// Whether a namespace's first listing is complete.
+    fn is_followed(&self, id: NamespaceId) -> bool {
+        self.bucket.state().positions.get(&id).is_some_and(|at| at.cursor().is_some())
+    }
+
     /// Publishes a name index commit, and queues its new content.
     fn note(&mut self, changes: NameChanges, taken: &BTreeSet<NamespaceId>, started: Instant) {
         let NameChanges { positions, added, released, has_cleared } = changes;
-        let was_followed = |file: &SourceFile| {
-            self.bucket.state().positions.get(&file.namespace).is_some_and(|at| at.cursor().is_some())
-        };
-        let (new, old) = added.into_iter().partition(was_followed);
+        let (new, old) = added.into_iter().partition(|file| self.is_followed(file.namespace));
         self.context.jobs.index(&self.bucket, new, JobLane::New);
         self.context.jobs.index(&self.bucket, old, JobLane::Backfill);
         self.released.extend(released);

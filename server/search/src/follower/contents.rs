@@ -21,7 +21,10 @@ impl BucketFollower {
             let mut state = self.bucket.state();
             (std::mem::take(&mut state.finished), std::mem::take(&mut state.needs_retry))
         };
-        if finished.is_empty() && self.released.is_empty() && !needs_retry {
+        // A folder that has just been shared takes over the texts that its parent has released.
+        let is_listing =
+            self.tails.keys().any(|id| !self.is_followed(*id) && !self.deferred.contains_key(id));
+        if finished.is_empty() && (is_listing || self.released.is_empty()) && !needs_retry {
             return Ok(());
         }
         self.contents_due = env::time::now() + TEXT_COMMIT_PERIOD;
@@ -31,8 +34,8 @@ impl BucketFollower {
             self.bucket.state().behind.entry(job.namespace).or_insert((Seq(0), env::time::now()));
         }
         let (shards, tenant) = (shards.clone(), self.bucket.id.tenant);
-        let (mut released, cache) =
-            (std::mem::take(&mut self.released), self.context.jobs.deriver.cache.clone());
+        let mut released = if is_listing { BTreeSet::new() } else { std::mem::take(&mut self.released) };
+        let cache = self.context.jobs.deriver.cache.clone();
         let commit = move || {
             let (names, contents) = (shards.names.searcher(), shards.contents.searcher());
             let file = |key| -> Result<Option<SourceFile>> {

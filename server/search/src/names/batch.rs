@@ -94,6 +94,13 @@ impl NameBatch {
         self.positions.get(&namespace) == Some(&Some(Position::Objects))
     }
 
+    /// The files that have been added to these namespaces.
+    pub fn files_in(&self, namespaces: &BTreeSet<NamespaceId>) -> Vec<SourceFile> {
+        let added =
+            self.entries.iter().filter(|(key, (old, _))| old.is_none() && namespaces.contains(&key.0));
+        added.filter_map(|(_, (_, new))| new.as_ref()?.source(self.tenant)).collect()
+    }
+
     /// Writes the batch to the index from which its searcher came.
     pub fn commit(self, shard: &Shard) -> Result<NameChanges> {
         let Self { searcher, tenant, mut entries, cleared, positions, .. } = self;
