@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use client::{ADMIN_FILE, Cluster, CredentialFile, StoredCredentials};
+use client::{ADMIN_FILE, Cluster, CredentialFile, Namespace, StoredCredentials};
 use commands::args::{ListenAddress, UpArgs};
 use commands::credentials::issue;
 use commands::exit::{self, Failure};
@@ -19,13 +19,14 @@ use proto::accounts::CreateAccount;
 use proto::cluster::FetchMap;
 use proto::groups::{ADMINISTRATORS, GroupChange};
 use proto::map::ROOT;
+use proto::namespace::{Attributes, Expect, NewContent, Op, mount_target};
 use proto::shares::{AccessRole, ChangeAccess};
 use serde_json::json;
 use tracing::{info, warn};
 use types::limits::{
     LEADER_ATTEMPT_TIMEOUT, NODE_REQUEST_DEADLINE, PERSON_CERTIFICATE_VALIDITY, STOP_TIMEOUT,
 };
-use types::{Error, ErrorKind, GroupName, Login, NamespaceName, Principal, Result, TenantId};
+use types::{Error, ErrorKind, GroupName, Login, NamespaceId, NamespaceName, Principal, Result, TenantId};
 
 use crate::limits::{DESCRIPTOR_COUNT_MIN, DESCRIPTOR_COUNT_PER_DISK};
 
@@ -33,6 +34,8 @@ use crate::limits::{DESCRIPTOR_COUNT_MIN, DESCRIPTOR_COUNT_PER_DISK};
 const FIRST_LOGIN: &str = "me";
 /// Where the command line stores files in a new cluster.
 const ADMIN_NAMESPACE: &str = "home";
+/// Where the first account sees them.
+const ADMIN_MOUNT: &str = "/Command line";
 
 /// Prints next steps and runs a single-process cluster until stopped.
 pub async fn up(env: Env, args: UpArgs) -> exit::Result<Outcome> {
@@ -69,12 +72,14 @@ pub async fn up(env: Env, args: UpArgs) -> exit::Result<Outcome> {
             data.display()
         );
     }
-    let first = if created && node.web_address().is_some() { first_account(&env, &data).await } else { None };
+    let first =
+        if created && node.web_address().is_some() { first_account(&env, &node, &data).await } else { None };
     let banner = match refusal(&node).await {
         Some(e) => format!("This node runs, but its cluster refuses it: {e}. Its log says what to do.\n"),
         None => startup_banner(&node, &config, &data, created, first),
     };
     write_out(banner.as_bytes())?;
+    commands::log::end_quiet();
     serve(node, stop).await?;
     Ok(Outcome::default())
 }
@@ -91,7 +96,7 @@ async fn refusal(node: &Node) -> Option<Error> {
 }
 
 /// Creates the first web account, shares the CLI's files with it, and returns its login and password.
-async fn first_account(env: &Env, data: &Path) -> Option<(Login, String)> {
+async fn first_account(env: &Env, node: &Node, data: &Path) -> Option<(Login, String)> {
     let create = async {
         let file = CredentialFile::load(&*env.disk, &data.join(ADMIN_FILE))?;
         let cluster = file.connect(env, ClientConfig::default(), NODE_REQUEST_DEADLINE).await?.cluster;
@@ -106,7 +111,7 @@ async fn first_account(env: &Env, data: &Path) -> Option<(Login, String)> {
         };
         let created = cluster.create_account(new).await?;
         // The password can be shown only once, so return it even if the remaining steps fail.
-        if let Err(e) = share_files(&cluster, &login).await {
+        if let Err(e) = share_files(&cluster, node, &login, created.home).await {
             warn!("could not share the command line's files with {login}: {e}");
         }
         if let Err(e) = make_administrator(&cluster, &login).await {
@@ -128,12 +133,17 @@ async fn make_administrator(cluster: &Cluster, login: &Login) -> Result<()> {
     cluster.change_group(TenantId::FIRST, &group, add).await.map(drop)
 }
 
-/// Gives a user access to the administrator's files.
-async fn share_files(cluster: &Cluster, login: &Login) -> Result<()> {
+/// Gives a user access to the administrator's files, and mounts them in the user's home.
+async fn share_files(cluster: &Cluster, node: &Node, login: &Login, home: NamespaceId) -> Result<()> {
     let namespace = cluster.find_namespace(&NamespaceName::parse(ADMIN_NAMESPACE)?).await?;
     let changes = vec![(Principal::User(login.clone()), Some(AccessRole::Editor))];
     cluster.change_access(ChangeAccess { namespace, changes, valid_ms: None, partly: false }).await?;
-    Ok(())
+    let content = NewContent::Symlink { target: mount_target(namespace) };
+    let (path, attributes) =
+        (types::Path::parse(ADMIN_MOUNT)?, Attributes::at(cluster.env.clock.wall().into()));
+    let mount = Op::CommitVersion { path, expect: Expect::Absent, content, attributes };
+    // An administrator may not write to other people's homes.
+    Namespace::of(node.cluster().clone(), home).apply(mount, 0).await.map(drop)
 }
 
 /// Whether the parent directory is otherwise empty, which suggests an unmounted disk.

@@ -4,9 +4,12 @@ use std::sync::Arc;
 
 use axum::extract::{Path, State};
 use axum::{Extension, Json};
+use client::{Blocks, Drive, Namespace};
+use futures::stream::{self, StreamExt};
 use http::HeaderMap;
 use net::HttpPeer;
 use proto::accounts::{AccountChange, AccountInfo, AccountState, CreateAccount};
+use proto::directory::ProofStep;
 use proto::map::PartitionKind;
 use serde::{Deserialize, Serialize};
 use types::{Login, PartitionId, TenantId};
@@ -15,7 +18,9 @@ use utoipa::{IntoParams, ToSchema};
 use crate::app::App;
 use crate::history::login_of;
 use crate::input::{JsonBody, QueryParams};
+use crate::limits::WEB_LOOKUP_IN_FLIGHT_MAX;
 use crate::origin::public_url_of;
+use crate::people::Cards;
 use crate::problem::{Problem, Result};
 use crate::visitor::Visitor;
 
@@ -48,11 +53,27 @@ pub struct AccountLine {
     /// Time of the last password sign-in.
     #[schema(required = true)]
     signed_in: Option<u64>,
+    /// Bytes in the account's own files; `null` if they cannot be read now.
+    #[schema(required = true)]
+    used: Option<u64>,
+    /// The inviter's login, while the person has not confirmed the address that is their login.
+    #[schema(required = true)]
+    invited_by: Option<String>,
+    /// The address has been proved, or was set by an administrator.
+    is_email_confirmed: bool,
 }
 
-impl From<AccountInfo> for AccountLine {
-    fn from(info: AccountInfo) -> Self {
+impl AccountLine {
+    /// The node asks for the size, since a web administrator may not look into other people's files.
+    async fn of(app: &App, cards: &Cards, info: AccountInfo) -> Self {
+        let cluster = &app.config.cluster;
+        let home = Arc::new(Namespace::of(cluster.clone(), info.home));
+        let contents =
+            Drive::new(home, Arc::new(Blocks::new(cluster.clone()))).contents(&types::Path::root()).await;
         Self {
+            used: contents.ok().flatten().map(|contents| contents.totals.bytes),
+            invited_by: cards.inviter(info.login.as_str()).map(Login::to_string),
+            is_email_confirmed: cards.card(info.login.as_str()).is_some_and(|card| card.is_email_proved),
             login: info.login.to_string(),
             name: info.name,
             email: info.email,
@@ -89,6 +110,7 @@ pub struct Accounts {
 /// Lists accounts, each page sorted by name. Administrators only.
 #[utoipa::path(get, path = "/accounts", tag = "administration", params(After), responses((status = 200, body = Accounts), Problem))]
 pub async fn list(
+    State(app): State<Arc<App>>,
     visitor: Visitor,
     QueryParams(After { after }): QueryParams<After>,
 ) -> Result<Json<Accounts>> {
@@ -112,7 +134,9 @@ pub async fn list(
         Some(login) => Some(format!("{partition}/{login}")),
         None => partitions.next().map(|next| format!("{next}/")),
     };
-    Ok(Json(Accounts { accounts: page.accounts.into_iter().map(AccountLine::from).collect(), next }))
+    let cards = Cards::load(&app, page.accounts.iter().map(|info| info.login.to_string()).collect()).await?;
+    let lines = stream::iter(page.accounts).map(|info| AccountLine::of(&app, &cards, info));
+    Ok(Json(Accounts { accounts: lines.buffered(WEB_LOOKUP_IN_FLIGHT_MAX).collect().await, next }))
 }
 
 /// Parameters for a new account.
@@ -179,6 +203,8 @@ pub enum AccountStep {
     Delete,
     /// Generates a new password, disables two-factor authentication and signs out all devices.
     Reset,
+    /// Confirms the email address, and that a pending account belongs to the person who was invited.
+    Confirm,
     /// Sets the quota.
     Quota {
         /// Quota in bytes; `null` for unlimited.
@@ -219,6 +245,10 @@ pub async fn change(
         AccountStep::Enable => AccountChange::Enable,
         AccountStep::Delete => AccountChange::Delete,
         AccountStep::Reset => AccountChange::Reset,
+        AccountStep::Confirm => {
+            visitor.cluster.prove_address(&Login::parse(&login)?, ProofStep::Vouch).await?;
+            return Ok(Json(AccountStepDone { password: None, sessions: 0 }));
+        }
         AccountStep::Quota { limit } => AccountChange::SetQuota(limit),
         AccountStep::Describe { name, email } => AccountChange::Describe { name, email },
     };

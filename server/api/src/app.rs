@@ -1,6 +1,6 @@
 //! State shared by all requests: the cluster, sessions and change subscriptions.
 
-use std::net::IpAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
 use client::{Cluster, Keeper};
@@ -10,10 +10,11 @@ use net::{HttpCounters, RevocationCache};
 use proto::session_token::SessionToken;
 use tokio::sync::Semaphore;
 
+use crate::brand::Brand;
 use crate::follower::Follower;
-use crate::inviters::InvitationLimiter;
-use crate::limits::LIVE_CLIENT_COUNT_MAX;
+use crate::limits::{INVITATION_COUNT_MAX, LETTER_COUNT_MAX, LIVE_CLIENT_COUNT_MAX};
 use crate::mail::Mailer;
+use crate::mail_limiter::MailLimiter;
 use crate::person::{Person, SessionCache};
 use crate::recent_downloads::RecentDownloads;
 use crate::uploads::UploadLocks;
@@ -61,6 +62,12 @@ pub struct Config {
     pub proxies: Vec<IpAddr>,
     /// Allows any user to invite others.
     pub can_invite: bool,
+    /// Lets users find each other by the beginnings of their names.
+    pub can_browse_people: bool,
+    /// The organisation's name and logo.
+    pub brand: Brand,
+    /// The hosting node's address in the cluster map.
+    pub node_address: SocketAddr,
     /// The S3 endpoint, if enabled.
     pub s3: Option<S3Endpoint>,
     /// The mailer, if configured.
@@ -82,8 +89,10 @@ pub struct App {
     pub upload_locks: UploadLocks,
     /// Recent downloads through shared links.
     pub recent_downloads: RecentDownloads,
-    /// The invitation rate limiter.
-    pub inviters: InvitationLimiter,
+    /// Limits invitations, by inviter.
+    pub invitations: MailLimiter,
+    /// Limits password resets and confirmations, by addressee.
+    pub letters: MailLimiter,
     /// Limits the number of live connections.
     pub live: Arc<Semaphore>,
 }
@@ -94,8 +103,26 @@ impl App {
         let follower = Follower::new(config.cluster.clone());
         let keeper = Keeper::new(config.cluster.clone());
         let live = Arc::new(Semaphore::new(LIVE_CLIENT_COUNT_MAX));
-        let (limiter, upload_locks, recent_downloads, inviters) = Default::default();
-        Self { config, sessions, limiter, follower, keeper, upload_locks, recent_downloads, inviters, live }
+        let (limiter, upload_locks, recent_downloads) = Default::default();
+        let (invitations, letters) =
+            (MailLimiter::new(INVITATION_COUNT_MAX), MailLimiter::new(LETTER_COUNT_MAX));
+        Self {
+            config,
+            sessions,
+            limiter,
+            follower,
+            keeper,
+            upload_locks,
+            recent_downloads,
+            invitations,
+            letters,
+            live,
+        }
+    }
+
+    /// The mailer and the public URL. Emails name only a configured URL, since a request's host is untrusted.
+    pub fn mail(&self) -> Option<(&Mailer, &str)> {
+        Some((self.config.mailer.as_ref()?, self.config.address.as_deref()?.trim_end_matches('/')))
     }
 
     /// A user's session claims; `None` if the token can no longer be verified here.

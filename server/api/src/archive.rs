@@ -21,7 +21,7 @@ use crate::app::App;
 use crate::content::{attachment, bytes_of};
 use crate::entries::modified;
 use crate::limits::{ARCHIVE_ENTRY_COUNT_MAX, ARCHIVE_FORM_SIZE_MAX, ARCHIVE_QUEUE_COUNT_MAX};
-use crate::place::folder_name;
+use crate::place::name_of;
 use crate::problem::{self, Problem, Reason};
 use crate::visitor::Visitor;
 use format::Writer;
@@ -94,7 +94,7 @@ async fn respond(app: &App, visitor: Visitor, form: &[u8]) -> problem::Result<Re
         }
         let name = match entry.path.split_last() {
             Some((_, name)) => name.to_string(),
-            None => folder_name(app, drive.top().id(), entry.stored().inode).await,
+            None => name_of(app, drive.top().id(), entry.stored().inode).await.unwrap_or_default(),
         };
         selection.push((if name.is_empty() { TOP_NAME.to_owned() } else { name }, entry));
     }

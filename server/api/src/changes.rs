@@ -105,10 +105,10 @@ pub async fn apply(
     let is_atomic = mode == BatchMode::All && changes.len() > 1;
     for (index, change) in changes.into_iter().enumerate() {
         let mut step = planner.plan(change.clone()).await;
-        if is_atomic && (!batch.takes(&step) || matches!(step, Ok(Step::Alone(_)))) {
+        if is_atomic && !matches!(step, Ok(Step::Routed(..))) {
             step?;
             return Err(Problem::invalid(
-                "changes to whole folders or in different shared folders cannot be applied atomically",
+                "copies of folders, restores of trees and purges cannot be applied atomically",
             ));
         }
         if !batch.takes(&step) {
@@ -146,7 +146,7 @@ impl Batch<'_> {
     fn takes(&self, step: &Result<Step>) -> bool {
         match step {
             Ok(Step::Routed(routed, _)) => self.pending.iter().all(|(_, earlier, _)| {
-                routed.can_join(earlier) && (self.mode == BatchMode::All || !routed.depends_on(earlier))
+                self.mode == BatchMode::All || (routed.can_join(earlier) && !routed.depends_on(earlier))
             }),
             _ => self.pending.is_empty(),
         }
@@ -154,16 +154,20 @@ impl Batch<'_> {
 
     async fn send(&mut self) -> Result<()> {
         let (pending, drive) = (std::mem::take(&mut self.pending), self.drive);
-        let Some(volume) = pending.first().map(|(_, routed, _)| routed.volume.id()) else { return Ok(()) };
+        if pending.is_empty() {
+            return Ok(());
+        }
         let request = self.key.map(|key| request_id_of(self.person, key, self.sent));
         self.sent += 1;
-        let mode = if self.mode == BatchMode::All { Mode::Atomic } else { Mode::PerItem };
-        let done =
-            drive.send(pending.iter().map(|(_, routed, _)| routed.clone()).collect(), mode, request).await?;
-        for ((index, _, is_removal), done) in pending.into_iter().zip(done) {
+        let changes = pending.iter().map(|(_, routed, _)| routed.clone()).collect();
+        let done = match self.mode {
+            BatchMode::All => drive.send_together(changes, request).await?,
+            BatchMode::Each => drive.send(changes, Mode::PerItem, request).await?,
+        };
+        for ((index, routed, is_removal), done) in pending.into_iter().zip(done) {
             let seq = done.as_ref().ok().map(|done| done.seq);
             self.seq = self.seq.max(seq.unwrap_or_default());
-            let removed = seq.filter(|_| is_removal).map(|seq| drive.id_of(volume, seq));
+            let removed = seq.filter(|_| is_removal).map(|seq| drive.id_of(routed.volume.id(), seq));
             self.results[index] = outcome(done.map(Some).map_err(Problem::from), removed);
         }
         Ok(())

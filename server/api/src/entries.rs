@@ -1,5 +1,6 @@
 //! Folder listings and entry details.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use axum::Json;
@@ -17,7 +18,7 @@ use crate::app::App;
 use crate::input::QueryParams;
 use crate::limits::{WEB_ENTRY_COUNT_DEFAULT, WEB_ENTRY_COUNT_MAX, WEB_PLACEHOLDER_TIMEOUT};
 use crate::person::Person;
-use crate::place::{Place, folder_name, read_path};
+use crate::place::{Place, name_of, read_path};
 use crate::problem::{Problem, Result};
 use crate::visitor::Visitor;
 
@@ -46,7 +47,7 @@ pub struct Entry {
     pub modified: i64,
     /// The newest version; 0 for a folder.
     version: u64,
-    media_type: String,
+    pub media_type: String,
     /// Identifies the content; empty for a folder.
     etag: String,
     /// Whether this is a shared folder with its own namespace.
@@ -193,7 +194,18 @@ pub async fn list(visitor: Visitor, QueryParams(page): QueryParams<Page>) -> Res
     };
     let after = page.after.as_deref().map(read_token).transpose()?;
     let limit = page.limit.unwrap_or(WEB_ENTRY_COUNT_DEFAULT).clamp(1, WEB_ENTRY_COUNT_MAX);
-    let listing = space.namespace.list(DirRef::Path(path), (order, page.descending), after, limit).await?;
+    let mut listing =
+        space.namespace.list(DirRef::Path(path.clone()), (order, page.descending), after, limit).await?;
+    if listing.entries.iter().any(|entry| entry.mount().is_some()) {
+        // A folder keeps its id when it is shared: that of its root, not of its mount.
+        let nested = visitor.drive_at(space.namespace.id()).nested_below(space.namespace.id(), &path).await?;
+        let roots =
+            BTreeMap::from_iter(nested.iter().filter_map(|mount| Some((mount.inode, mount.volume?.root))));
+        listing
+            .entries
+            .iter_mut()
+            .for_each(|entry| entry.inode = *roots.get(&entry.inode).unwrap_or(&entry.inode));
+    }
     let entries = visitor.with_pictures(space.namespace.id(), listing.entries).await;
     Ok(Json(Listing {
         seq: listing.seq.0,
@@ -300,7 +312,7 @@ pub async fn show(
             (found.entry.name, found.entry.changed, found.entry.attributes) =
                 (mount.name, mount.changed, mount.attributes);
         } else if inner.is_root() && (mounted.is_some() || visitor.link_target.is_some()) {
-            found.entry.name = folder_name(&app, namespace, found.entry.inode).await;
+            found.entry.name = name_of(&app, namespace, found.entry.inode).await.unwrap_or_default();
         }
     }
     let role = visitor.role_in(namespace).await?;

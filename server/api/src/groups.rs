@@ -139,7 +139,7 @@ pub async fn change(
     let (name, tenant) = (GroupName::parse(&name)?, visitor.tenant());
     let read = |who: &Vec<String>| who.iter().map(|who| read_principal(who)).collect::<Result<Vec<_>>>();
     let (members, removed, as_managers) = (read(&payload.add)?, read(&payload.remove)?, payload.as_managers);
-    let mut results = Vec::new();
+    let (members, mut results) = (visitor.accept_all(members, false).await?, Vec::new());
     let changes = [
         Some(GroupChange::Add { members, as_managers }).filter(|_| !payload.add.is_empty()),
         Some(GroupChange::Remove(removed)).filter(|_| !payload.remove.is_empty()),

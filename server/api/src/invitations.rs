@@ -6,14 +6,17 @@ use axum::extract::State;
 use axum::{Extension, Json};
 use http::HeaderMap;
 use net::HttpPeer;
+use proto::directory::{LetterPurpose, PeopleQuery, ProofStep};
 use serde::{Deserialize, Serialize};
 use types::Login;
 use utoipa::ToSchema;
 
 use crate::app::App;
 use crate::input::JsonBody;
+use crate::limits::{CONFIRMATION_LETTER_TIME, INVITATION_COUNT_MAX};
 use crate::mail::read_address;
 use crate::origin::public_url_of;
+use crate::people::Cards;
 use crate::problem::{Problem, Reason, Result};
 use crate::visitor::Visitor;
 
@@ -30,7 +33,7 @@ pub struct Invited {
     /// The login name to share with.
     login: String,
     /// A URL for choosing a password, returned only once. Until it is used, anyone who has it can sign in as
-    /// this user.
+    /// this user, so it leaves the account pending.
     url: String,
     /// Whether the URL was emailed. If not, send it yourself.
     is_sent: bool,
@@ -57,22 +60,36 @@ pub async fn invite(
     let email = email.trim();
     read_address(email)?;
     let login = Login::parse(email)?;
-    app.inviters.count(&visitor.login)?;
+    if let Some(known) =
+        visitor.cluster.find_people(None, PeopleQuery::Address(email.to_owned())).await?.first()
+    {
+        let text = format!("{email} already belongs to {}: share with them instead", known.login);
+        return Err(Problem::new(Reason::Exists, text));
+    }
+    if !app.invitations.admit(&visitor.login) {
+        let text = format!("you have invited {INVITATION_COUNT_MAX} people today: try again tomorrow");
+        return Err(Problem::new(Reason::Busy, text));
+    }
     let password = app.config.cluster.invite(&login, &visitor.login).await?;
-    let address = public_url_of(app.config.address.as_deref(), peer, &headers);
-    let url = format!("{address}/join#{login}:{password}");
-    let text = format!(
-        "{by} invites you to share files on {address}.\n\nOpen this address and choose a password:\n\n  {url}\n\n\
-         From then on you sign in as {login}.\n",
-        by = visitor.login
-    );
-    // Email only the configured public URL, since a request's host is untrusted.
-    let is_sent = match app.config.mailer.as_ref().filter(|_| app.config.address.is_some()) {
-        Some(mailer) => {
-            let sent = mailer.send(email, &format!("{} invites you", visitor.login), text).await;
-            sent.inspect_err(|e| tracing::warn!("an invitation was not sent: {e}")).is_ok()
-        }
-        None => false,
-    };
+    let url =
+        format!("{}/join#{login}:{password}", public_url_of(app.config.address.as_deref(), peer, &headers));
+    let sent = send(&app, &visitor.login, &login, &url).await;
+    let is_sent =
+        sent.inspect_err(|problem| tracing::warn!(?problem, "an invitation was not sent")).unwrap_or(false);
     Ok(Json(Invited { login: login.to_string(), url, is_sent }))
+}
+
+/// Mails an invitation, if emails can be sent. Only the email has the token that proves the address.
+async fn send(app: &App, by: &Login, login: &Login, url: &str) -> Result<bool> {
+    let Some((mailer, address)) = app.mail() else { return Ok(false) };
+    let issue = ProofStep::Issue(LetterPurpose::Reset, CONFIRMATION_LETTER_TIME.as_millis() as u64);
+    let letter = app.config.cluster.prove_address(login, issue).await.ok().flatten();
+    let token = letter.map(|letter| format!(":{}", letter.token)).unwrap_or_default();
+    let by = Cards::load(app, vec![by.to_string()]).await?.name(by.as_str());
+    let text = format!(
+        "{by} invites you to share files on {address}.\n\nOpen this address and choose a password:\n\n  {url}{token}\n\n\
+         From then on you sign in as {login}.\n"
+    );
+    mailer.send(login.as_str(), &format!("{by} invites you"), text).await?;
+    Ok(true)
 }

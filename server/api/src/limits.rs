@@ -46,8 +46,20 @@ pub const LIVE_CLIENT_COUNT_MAX: usize = 20_000;
 pub const LIVE_WATCH_COUNT_MAX: usize = 32;
 /// Maximum number of invitations per user and period.
 pub const INVITATION_COUNT_MAX: usize = 50;
-/// See [`INVITATION_COUNT_MAX`].
-pub const INVITATION_PERIOD: Duration = Duration::from_secs(24 * 3600);
+/// Maximum number of password resets and confirmations that are mailed per account and period.
+pub const LETTER_COUNT_MAX: usize = 10;
+/// The period of both limits.
+pub const MAIL_PERIOD: Duration = Duration::from_secs(24 * 3600);
+/// How long a mailed link can reset a password.
+pub const RESET_LETTER_TIME: Duration = Duration::from_secs(3600);
+/// How long a mailed link can confirm an address or an invitation.
+pub const CONFIRMATION_LETTER_TIME: Duration = Duration::from_secs(30 * 24 * 3600);
+/// Maximum number of people or folders that one request asks about.
+pub const WEB_LOOKUP_COUNT_MAX: usize = 200;
+/// Number of lookups that one request has in flight.
+pub const WEB_LOOKUP_IN_FLIGHT_MAX: usize = 16;
+/// Maximum size of the organisation's logo, which is kept in memory.
+pub const LOGO_SIZE_MAX: usize = MIB;
 /// Timeout for handing an email to the mail server.
 pub const MAIL_TIMEOUT: Duration = Duration::from_secs(20);
 /// Window in which further reads through a shared link count as the same download.

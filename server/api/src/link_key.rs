@@ -11,7 +11,8 @@ use http::request::Parts;
 use http::{HeaderMap, Uri};
 use net::HttpPeer;
 use proto::accounts::{DeviceToken, Proof};
-use types::ErrorKind;
+use proto::links::LinkScope;
+use types::{ErrorKind, Login};
 
 use crate::app::App;
 use crate::cookie;
@@ -23,13 +24,14 @@ pub const BASE: &str = "/api/v1";
 /// The path prefix of link requests.
 pub const LINK_PREFIX: &str = "/api/v1/link/";
 /// The endpoints available through a link.
-const LINK_ENDPOINTS: [&str; 10] = [
+const LINK_ENDPOINTS: [&str; 11] = [
     "entry",
     "entries",
     "content",
     "content/pieces",
     "content/batch",
     "thumbnail",
+    "sizes",
     "zip",
     "changes",
     "live",
@@ -80,8 +82,53 @@ pub async fn authenticate(
         cookie::value_in(headers, &cookie_name(&token)).and_then(|value| URL_SAFE_NO_PAD.decode(value).ok());
     let password = value.and_then(|value| String::from_utf8(value).ok());
     let has_password = password.is_some();
-    let found = app.sessions.find(Proof::Link { token, password, is_counted: true }, peer.address.ip()).await;
-    found.map_err(|e| link_problem(e, has_password))
+    let (proof, from) = (Proof::Link { token, password, is_counted: true }, peer.address.ip());
+    // The link may have been given another role, target or password.
+    let is_outdated = |guest: &Person| {
+        app.session_claims(guest).is_none_or(|claims| {
+            app.config.revocation_cache.check(&claims).is_err() || claims.bounds.opened != guest.link_target
+        })
+    };
+    app.config.revocation_cache.freshen(Default::default()).await?;
+    app.sessions.forget_if(&proof, is_outdated);
+    let guest = app.sessions.find(proof, from).await.map_err(|e| link_problem(e, has_password))?;
+    if let Some(recipient) = recipient_of(app, &guest).await? {
+        let person = signed_in(app, peer, headers).await?;
+        // The session may be cached although it has ended.
+        person.cluster.fetch_account(&person.login).await?;
+        if person.login != *recipient && person.login != guest.login {
+            return Err(Problem::new(
+                Reason::Denied,
+                "this file is shared with somebody else: ask the sender for access",
+            ));
+        }
+    }
+    Ok(guest)
+}
+
+async fn recipient_of<'a>(app: &App, guest: &'a Person) -> Result<Option<&'a Login>> {
+    let find = async || {
+        if guest.link_target.is_none_or(|target| !target.is_file) {
+            return Ok::<_, Problem>(None);
+        }
+        Ok(app
+            .config
+            .cluster
+            .find_links(LinkScope::Id(guest.device))
+            .await?
+            .pop()
+            .and_then(|link| link.terms.recipient))
+    };
+    Ok(guest.recipient.get_or_try_init(find).await?.as_ref())
+}
+
+/// The person whose cookie or token a request has.
+pub async fn signed_in(app: &App, peer: HttpPeer, headers: &HeaderMap) -> Result<Arc<Person>> {
+    let token = cookie::token_in(headers, &app.cookie_name()).ok_or_else(Problem::sign_in)?;
+    app.sessions.find(Proof::Token(token), peer.address.ip()).await.map_err(|e| match e.kind() {
+        ErrorKind::Denied | ErrorKind::NotFound => Problem::sign_in(),
+        _ => e.into(),
+    })
 }
 
 /// Explains a rejected link. If no password is needed or none was tried, the link has expired or been
@@ -98,7 +145,10 @@ pub fn link_problem(error: types::Error, has_password: bool) -> Problem {
 }
 
 pub fn read_token(text: &str) -> Result<DeviceToken> {
-    line::from_line("", text).map_err(|_| Problem::not_found("this link is incomplete: copy the whole URL"))
+    // The command line prints a link's token with a prefix.
+    line::from_line("", text)
+        .or_else(|_| line::token_of(text))
+        .map_err(|_| Problem::not_found("this link is incomplete: copy the whole URL"))
 }
 
 pub fn cookie_name(token: &DeviceToken) -> String {

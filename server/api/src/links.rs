@@ -1,28 +1,25 @@
-//! Creates, lists and opens shared links.
+//! Creates, lists and changes shared links.
 
 use std::sync::Arc;
 
 use axum::extract::{Path, State};
-use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
-use base64::Engine;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use client::{NewLink, line};
-use http::{HeaderMap, HeaderValue, StatusCode, header};
+use http::{HeaderMap, StatusCode};
 use net::HttpPeer;
-use proto::accounts::Proof;
-use proto::links::{LinkAction, LinkUse};
-use serde::{Deserialize, Serialize};
-use types::DeviceId;
+use proto::accounts::DeviceToken;
+use proto::links::{LinkAction, LinkDetails, LinkEdit, LinkScope, LinkTerms, LinkUse};
+use serde::{Deserialize, Deserializer, Serialize};
+use types::{DeviceId, ErrorKind, Login, Millis, Principal};
 use utoipa::ToSchema;
 
 use crate::app::App;
-use crate::entries::{Kind, Role};
-use crate::history::login_of;
+use crate::entries::Role;
 use crate::input::{JsonBody, QueryParams};
-use crate::link_key::{LINK_PREFIX, authenticate, cookie_name, link_problem, read_token};
-use crate::origin::{is_secure, public_url_of};
-use crate::place::{Place, folder_name};
+use crate::items::{ItemFinder, ItemPlace};
+use crate::origin::public_url_of;
+use crate::people::{Cards, NamedPerson};
+use crate::place::Place;
 use crate::problem::{Problem, Result};
 use crate::visitor::Visitor;
 
@@ -41,13 +38,20 @@ pub struct LinkParameters {
     valid_ms: Option<u64>,
     /// Maximum number of downloads.
     download_limit: Option<u32>,
+    /// Shown on the link's page; at most 1,000 bytes.
+    #[serde(default)]
+    message: String,
+    /// Shares a file with this login or confirmed address: the link opens only for that person.
+    with: Option<String>,
+    /// Accepts a person whom somebody else has invited, and who has not confirmed their address.
+    #[serde(default)]
+    allow_unconfirmed: bool,
 }
 
-/// A new link.
+/// A link's address.
 #[derive(Serialize, ToSchema)]
 pub struct NewAddress {
     id: String,
-    /// Returned only once.
     url: String,
 }
 
@@ -76,16 +80,26 @@ pub async fn create(
         name,
         download_limit: params.download_limit,
     };
-    let token = visitor.cluster.create_link(&visitor.login, new).await?;
-    let url = format!(
-        "{}/s/{}",
-        public_url_of(app.config.address.as_deref(), peer, &headers),
-        line::to_line("", &token)
-    );
+    let with = params
+        .with
+        .iter()
+        .map(|who| Login::parse(who.trim()).map(Principal::User))
+        .collect::<types::Result<_>>()?;
+    let recipient = match visitor.accept_all(with, params.allow_unconfirmed).await?.pop() {
+        Some(Principal::User(login)) => Some(login),
+        _ => None,
+    };
+    let terms = LinkTerms { message: params.message, recipient };
+    let token = visitor.cluster.create_link_with(&visitor.login, new, terms).await?;
+    let url = link_url(&public_url_of(app.config.address.as_deref(), peer, &headers), &token);
     Ok(Json(NewAddress { id: token.id.to_string(), url }))
 }
 
-/// A link that you created.
+pub fn link_url(base: &str, token: &DeviceToken) -> String {
+    format!("{base}/s/{}", line::to_line("", token))
+}
+
+/// A link.
 #[derive(Serialize, ToSchema)]
 pub struct Link {
     id: String,
@@ -102,34 +116,133 @@ pub struct Link {
     download_limit: Option<u32>,
     /// Number of downloads so far.
     download_count: u32,
+    /// `null` for a link from an older release, until it is changed.
+    #[schema(required = true)]
+    url: Option<String>,
+    message: String,
+    /// Its creator.
+    by: NamedPerson,
+    /// The only person that it opens for.
+    #[schema(required = true)]
+    with: Option<NamedPerson>,
+    is_file: bool,
+    /// Its target's id.
+    item: String,
+    /// Where its target is now; `null` in the trash or out of reach.
+    #[schema(required = true)]
+    place: Option<ItemPlace>,
+    /// It no longer works, because its creator has stopped managing its target.
+    is_lapsed: bool,
 }
 
-/// The links that you created.
+/// Links, oldest first.
 #[derive(Serialize, ToSchema)]
 pub struct Links {
     links: Vec<Link>,
 }
 
-/// Lists your links to a file or folder, or all your links if no path is given.
+/// Lists everybody's links to a file or folder that you manage. Without a path, lists your own links and all that lead
+/// into your files.
 #[utoipa::path(get, path = "/links", tag = "sharing", params(Place), responses((status = 200, body = Links), Problem))]
-pub async fn list(visitor: Visitor, QueryParams(place): QueryParams<Place>) -> Result<Json<Links>> {
-    let mut links = visitor.cluster.list_links(&visitor.login).await?;
-    if place.path.is_some() {
-        let (space, path) = visitor.find(place.ns.as_deref(), place.path.as_deref()).await?;
-        let entry = space.namespace.stat(&path).await?;
-        links.retain(|link| entry.as_ref().is_some_and(|entry| entry.inode == link.inode));
-    }
-    let link = |link: proto::links::LinkInfo| Link {
-        id: link.id.to_string(),
-        path: link.name,
-        role: link.role.into(),
-        created: link.created.0,
-        expires: link.expires.map(|expires| expires.0),
-        has_password: link.has_password,
-        download_limit: link.download_limit,
-        download_count: link.download_count,
+pub async fn list(
+    State(app): State<Arc<App>>,
+    Extension(peer): Extension<HttpPeer>,
+    headers: HeaderMap,
+    visitor: Visitor,
+    QueryParams(place): QueryParams<Place>,
+) -> Result<Json<Links>> {
+    let links = match place.path {
+        Some(_) => links_to(&visitor, &place).await?,
+        None => visitor.cluster.find_own_links(&visitor.login, visitor.home).await?,
     };
-    Ok(Json(Links { links: links.into_iter().map(link).collect() }))
+    let people =
+        links.iter().flat_map(|link| link.terms.recipient.iter().chain([&link.by])).map(Login::to_string);
+    let cards = Cards::load(&app, people.collect()).await?;
+    let places = ItemFinder::new(&visitor).places(links.iter().map(|link| link.info.inode).collect()).await?;
+    let base = public_url_of(app.config.address.as_deref(), peer, &headers);
+    let link = |(LinkDetails { info, by, terms, token, is_lapsed, .. }, place)| Link {
+        id: info.id.to_string(),
+        path: info.name,
+        role: info.role.into(),
+        created: info.created.0,
+        expires: info.expires.map(|expires| expires.0),
+        has_password: info.has_password,
+        download_limit: info.download_limit,
+        download_count: info.download_count,
+        url: token.map(|token| link_url(&base, &token)),
+        message: terms.message,
+        by: cards.person(by.as_str()),
+        with: terms.recipient.map(|login| cards.person(login.as_str())),
+        is_file: info.is_file,
+        item: info.inode.to_string(),
+        place,
+        is_lapsed,
+    };
+    Ok(Json(Links { links: links.into_iter().zip(places).map(link).collect() }))
+}
+
+async fn links_to(visitor: &Visitor, place: &Place) -> Result<Vec<LinkDetails>> {
+    let (space, path) = visitor.find(place.ns.as_deref(), place.path.as_deref()).await?;
+    let Some(entry) = space.namespace.stat(&path).await? else { return Ok(Vec::new()) };
+    let mut links = match visitor.cluster.find_links(LinkScope::Item(space.namespace.id(), entry.inode)).await
+    {
+        Err(e) if e.kind() == ErrorKind::Denied => Vec::new(),
+        links => links?,
+    };
+    if links.is_empty() {
+        // Those of a former manager, or of a cluster that is being upgraded.
+        links = visitor.cluster.find_links(LinkScope::Creator(visitor.login.clone())).await?;
+    }
+    links.retain(|link| link.info.inode == entry.inode && (link.by == visitor.login || !link.is_lapsed));
+    Ok(links)
+}
+
+/// New settings for a link. A field that is left out keeps its value, and `null` clears it.
+#[derive(Deserialize, ToSchema)]
+pub struct LinkChanges {
+    role: Option<Role>,
+    #[serde(default, deserialize_with = "present")]
+    #[schema(value_type = Option<String>)]
+    password: Option<Option<String>>,
+    /// Not valid after this time, in milliseconds since 1970.
+    #[serde(default, deserialize_with = "present")]
+    #[schema(value_type = Option<u64>)]
+    expires: Option<Option<u64>>,
+    #[serde(default, deserialize_with = "present")]
+    #[schema(value_type = Option<u32>)]
+    download_limit: Option<Option<u32>>,
+    message: Option<String>,
+}
+
+/// Tells `null` from a missing field.
+fn present<'de, T: Deserialize<'de>, D: Deserializer<'de>>(deserializer: D) -> Result<Option<T>, D::Error> {
+    T::deserialize(deserializer).map(Some)
+}
+
+/// Changes a link; its address stays. A link from an older release gets a second address, which can be listed.
+#[utoipa::path(
+    patch, path = "/links/{id}", tag = "sharing", request_body = LinkChanges,
+    params(("id" = String, Path, description = "Link id")), responses((status = 200, body = NewAddress), Problem)
+)]
+pub async fn change(
+    State(app): State<Arc<App>>,
+    Extension(peer): Extension<HttpPeer>,
+    headers: HeaderMap,
+    visitor: Visitor,
+    Path(id): Path<String>,
+    JsonBody(changes): JsonBody<LinkChanges>,
+) -> Result<Json<NewAddress>> {
+    let edit = LinkEdit {
+        role: changes.role.map(Into::into),
+        password: changes.password.map(|password| password.filter(|password| !password.is_empty())),
+        expires: changes.expires.map(|expires| expires.map(Millis)),
+        download_limit: changes.download_limit,
+        message: changes.message,
+        target: None,
+    };
+    let token = visitor.cluster.change_link(read_id(&id)?, edit).await?;
+    let url = link_url(&public_url_of(app.config.address.as_deref(), peer, &headers), &token);
+    Ok(Json(NewAddress { id, url }))
 }
 
 /// A recorded link access.
@@ -152,13 +265,15 @@ pub struct LinkLog {
     uses: Vec<LinkAccess>,
 }
 
-/// Lists recent accesses through one of your links.
+/// Lists recent accesses through a link. For its creator and the managers of its target.
 #[utoipa::path(
     get, path = "/links/{id}", tag = "sharing", params(("id" = String, Path, description = "Link id")),
     responses((status = 200, body = LinkLog), Problem)
 )]
 pub async fn log(visitor: Visitor, Path(id): Path<String>) -> Result<Json<LinkLog>> {
-    let uses = visitor.cluster.list_link_uses(&visitor.login, read_id(&id)?).await?;
+    let id = read_id(&id)?;
+    let uses =
+        visitor.cluster.list_link_uses(&visitor.cluster.link_creator(id, &visitor.login).await?, id).await?;
     let to_entry = |LinkUse { time, action, path, from }| LinkAccess {
         time: time.0,
         action: match action {
@@ -175,81 +290,13 @@ fn read_id(text: &str) -> Result<DeviceId> {
     text.parse().map(DeviceId).map_err(|_| Problem::not_found(format!("there is no link {text:?}")))
 }
 
-/// Revokes a link.
+/// Revokes a link. For its creator, the managers of its target, and the person that it is for.
 #[utoipa::path(
     delete, path = "/links/{id}", tag = "sharing", params(("id" = String, Path, description = "Link id")),
     responses((status = 204, description = "The link was revoked"), Problem)
 )]
 pub async fn remove(visitor: Visitor, Path(id): Path<String>) -> Result<StatusCode> {
-    visitor.cluster.remove_device(&visitor.login, Some(read_id(&id)?)).await?;
+    let id = read_id(&id)?;
+    visitor.cluster.remove_device(&visitor.cluster.link_creator(id, &visitor.login).await?, Some(id)).await?;
     Ok(StatusCode::NO_CONTENT)
-}
-
-/// A link's target.
-#[derive(Serialize, ToSchema)]
-pub struct Opened {
-    name: String,
-    kind: Kind,
-    role: Role,
-    /// The link's creator.
-    owner: String,
-}
-
-/// Describes a link's target. Fails with `wrong_password` until any password has been supplied. The endpoints
-/// `entry`, `entries`, `content`, `thumbnail`, `zip`, `changes` and `live` are available below the link's URL,
-/// with `/` as its target.
-#[utoipa::path(
-    get, path = "/link/{token}", tag = "links", params(("token" = String, Path, description = "Last part of the link's address")),
-    responses((status = 200, body = Opened), Problem)
-)]
-pub async fn show(
-    State(app): State<Arc<App>>,
-    Extension(peer): Extension<HttpPeer>,
-    headers: HeaderMap,
-    Path(token): Path<String>,
-) -> Result<Json<Opened>> {
-    let person = authenticate(&app, peer, &headers, &token).await?;
-    let role = person.link_target.map_or(Role::Viewer, |target| target.role.into());
-    let owner = login_of(person.login.as_str());
-    let space = person.space(person.home);
-    if person.link_target.is_some_and(|target| !target.is_file) {
-        // The guest of an upload-only link may ask for this much.
-        let name = folder_name(&app, person.home, space.namespace.fetch_namespace().await?.root).await;
-        return Ok(Json(Opened { name, kind: Kind::Dir, role, owner }));
-    }
-    let found = person.describe_file(&space, types::Path::root()).await?;
-    let entry = found.ok_or_else(|| Problem::not_found("what this link led to was deleted"))?.entry;
-    Ok(Json(Opened { name: entry.name, kind: Kind::File, role, owner }))
-}
-
-/// A link's password.
-#[derive(Deserialize, ToSchema)]
-pub struct LinkPassword {
-    password: String,
-}
-
-/// Submits a link's password. A cookie keeps it until the browser closes.
-#[utoipa::path(
-    post, path = "/link/{token}", tag = "links", request_body = LinkPassword,
-    params(("token" = String, Path, description = "Last part of the link's address")),
-    responses((status = 204, description = "The link is open"), Problem)
-)]
-pub async fn open(
-    State(app): State<Arc<App>>,
-    Extension(peer): Extension<HttpPeer>,
-    headers: HeaderMap,
-    Path(text): Path<String>,
-    JsonBody(LinkPassword { password }): JsonBody<LinkPassword>,
-) -> Result<Response> {
-    let token = read_token(&text)?;
-    let proof = Proof::Link { token, password: Some(password.clone()), is_counted: true };
-    app.sessions.find(proof, peer.address.ip()).await.map_err(|e| link_problem(e, true))?;
-    let value = URL_SAFE_NO_PAD.encode(password);
-    let secure = if is_secure(peer, &headers) { "; Secure" } else { "" };
-    let cookie = format!(
-        "{}={value}; Path={LINK_PREFIX}{text}; HttpOnly; SameSite=Strict{secure}",
-        cookie_name(&token)
-    );
-    let cookie = HeaderValue::from_str(&cookie).map_err(|_| Problem::invalid("the password is malformed"))?;
-    Ok((StatusCode::NO_CONTENT, [(header::SET_COOKIE, cookie)]).into_response())
 }

@@ -1,4 +1,4 @@
-//! Sends invitation emails through the configured mail server.
+//! Sends emails through the configured mail server.
 
 use std::fmt;
 

@@ -21,6 +21,8 @@ pub struct DiskView {
     id: String,
     /// Its path on the node.
     path: String,
+    /// The same for directories on one file system, as far as the node that answers can tell.
+    device: String,
     /// The current problem; `null` if healthy.
     #[schema(required = true)]
     problem: Option<String>,
@@ -94,7 +96,7 @@ pub async fn show(State(app): State<Arc<App>>, visitor: Visitor) -> Result<Json<
     Ok(Json(Overview {
         cluster: map.cluster.to_string(),
         profile: map.profile.to_string(),
-        nodes: map.nodes.keys().map(|id| node(&status, *id)).collect(),
+        nodes: map.nodes.keys().map(|id| node(&app, &status, *id)).collect(),
         problems: health.problems,
         notes: health.notes,
         chunks: chunks.chunks,
@@ -103,10 +105,19 @@ pub async fn show(State(app): State<Arc<App>>, visitor: Visitor) -> Result<Json<
     }))
 }
 
-fn node(status: &ClusterStatus, id: NodeId) -> NodeView {
+fn node(app: &App, status: &ClusterStatus, id: NodeId) -> NodeView {
     let (map, info) = (&status.map, &status.map.nodes[&id]);
     let last = status.nodes.get(&id).and_then(|node| node.last.as_ref());
     let problem = node_problem(status, id);
+    let mut disks = Vec::from_iter(disks_of(map, id).map(|disk| self::disk(status, disk)));
+    for disk in
+        disks.iter_mut().filter(|disk| info.native == app.config.node_address && disk.problem.is_none())
+    {
+        // With the trailing dot, a link to a directory is followed.
+        if let Ok(found) = app.config.env.disk.metadata(&std::path::Path::new(&disk.path).join(".")) {
+            disk.device = format!("{id}/{}", found.device);
+        }
+    }
     NodeView {
         id: id.to_string(),
         address: info.native.to_string(),
@@ -115,7 +126,7 @@ fn node(status: &ClusterStatus, id: NodeId) -> NodeView {
         is_meta: info.roles.contains(&NodeRole::Meta),
         is_up: problem.is_none(),
         problem,
-        disks: disks_of(map, id).map(|disk| self::disk(status, disk)).collect(),
+        disks,
         received: last.map_or(0, |last| last.bytes_received),
         sent: last.map_or(0, |last| last.bytes_sent),
     }
@@ -129,6 +140,7 @@ fn disk(status: &ClusterStatus, id: DiskId) -> DiskView {
     let report = disk_report(status, id).cloned().unwrap_or_default();
     DiskView {
         id: id.to_string(),
+        device: id.to_string(),
         problem: disk_problem(status, id),
         path: report.path,
         used: report.used_bytes,

@@ -11,6 +11,7 @@ use client::{Blocks, Cluster, Namespace, Progress, Uploader, UserSession};
 use front::{Cache, Sessions};
 use proto::accounts::{DeviceToken, Proof, SignedIn};
 use proto::links::LinkTarget;
+use tokio::sync::OnceCell;
 use types::{DeviceId, Error, ErrorKind, Login, NamespaceId};
 
 use crate::limits::{WEB_SESSION_COUNT_MAX, WEB_SESSION_SPACE_COUNT_MAX};
@@ -36,6 +37,8 @@ pub struct Person {
     pub device: DeviceId,
     /// The link's target, for a link session.
     pub link_target: Option<LinkTarget>,
+    /// The only person that the link is for, once that has been looked up.
+    pub recipient: OnceCell<Option<Login>>,
     pub user_session: Arc<UserSession>,
     pub cluster: Arc<Cluster>,
     blocks: OnceLock<Arc<Blocks>>,
@@ -85,6 +88,14 @@ impl SessionCache {
         found
     }
 
+    /// Drops a cached session, so that it signs in again.
+    pub fn forget_if(&self, proof: &Proof, is_outdated: impl FnOnce(&Person) -> bool) {
+        let key = key_of(proof);
+        if self.sessions.get(&key).is_some_and(|person| is_outdated(&person)) {
+            self.sessions.remove(&key);
+        }
+    }
+
     /// Whether a previously valid token has expired or been revoked.
     pub fn is_signed_out(&self, token: &DeviceToken) -> bool {
         self.sessions
@@ -113,6 +124,7 @@ impl Person {
             is_temporary: AtomicBool::new(is_temporary),
             device,
             link_target,
+            recipient: OnceCell::new(),
             user_session,
             cluster,
             blocks: OnceLock::new(),

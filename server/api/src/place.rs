@@ -16,7 +16,7 @@ use crate::problem::{Problem, Result};
 use crate::visitor::Visitor;
 
 /// Alias for the caller's home namespace.
-const HOME: &str = "home";
+pub const HOME: &str = "home";
 
 /// A location in a namespace.
 #[derive(Clone, Debug, Default, Deserialize, IntoParams)]
@@ -61,10 +61,12 @@ impl Person {
 impl Visitor {
     /// The drive whose top is the namespace that a request names.
     pub fn drive(&self, ns: Option<&str>) -> Result<Drive> {
+        Ok(self.drive_at(self.namespace(ns)?))
+    }
+
+    pub fn drive_at(&self, top: NamespaceId) -> Drive {
         let person = self.person.clone();
-        Ok(Drive::with_handles(self.namespace(ns)?, self.blocks().clone(), move |id| {
-            person.space(id).namespace.clone()
-        }))
+        Drive::with_handles(top, self.blocks().clone(), move |id| person.space(id).namespace.clone())
     }
 }
 
@@ -73,14 +75,9 @@ pub fn read_path(path: Option<&str>) -> Result<Path> {
     Ok(Path::parse(path.unwrap_or("/"))?)
 }
 
-/// The name of a shared folder; empty for any other namespace. The node asks, since a guest may not, so the caller must
-/// have been checked.
-pub async fn folder_name(app: &App, namespace: NamespaceId, root: InodeId) -> String {
+/// An entry's name, or a shared folder's; `None` if it is in the trash. The node asks, since a guest may not, so the caller
+/// must have been checked.
+pub async fn name_of(app: &App, namespace: NamespaceId, inode: InodeId) -> Option<String> {
     let view = View { namespace, freshness: Freshness::Linearizable };
-    app.config
-        .cluster
-        .ask(namespace.slot(), &Locate { view, inode: root })
-        .await
-        .map(|found| found.name)
-        .unwrap_or_default()
+    app.config.cluster.ask(namespace.slot(), &Locate { view, inode }).await.ok().map(|found| found.name)
 }

@@ -40,6 +40,8 @@ pub enum Reason {
     Busy,
     /// A required component is unavailable; try again.
     Unavailable,
+    /// The person was invited by somebody else and has not confirmed their address.
+    Unconfirmed,
     /// An internal server error.
     Internal,
 }
@@ -50,7 +52,7 @@ impl Reason {
             Self::SignInNeeded | Self::WrongPassword | Self::CodeNeeded => StatusCode::UNAUTHORIZED,
             Self::Denied => StatusCode::FORBIDDEN,
             Self::NotFound => StatusCode::NOT_FOUND,
-            Self::Exists | Self::Conflict => StatusCode::CONFLICT,
+            Self::Exists | Self::Conflict | Self::Unconfirmed => StatusCode::CONFLICT,
             Self::Changed => StatusCode::PRECONDITION_FAILED,
             Self::Invalid => StatusCode::BAD_REQUEST,
             Self::TooLarge => StatusCode::PAYLOAD_TOO_LARGE,
@@ -75,6 +77,7 @@ impl Reason {
             Self::NoRoom => "Not enough storage",
             Self::Busy => "Busy",
             Self::Unavailable => "Not available at the moment",
+            Self::Unconfirmed => "Not confirmed yet",
             Self::Internal => "Internal error",
         }
     }

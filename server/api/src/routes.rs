@@ -17,13 +17,17 @@ use crate::link_key::BASE;
 use crate::problem::Problem;
 use crate::sub_path::SubPath;
 use crate::{
-    account, accounts, archive, changes, conflicts, content, devices, entries, groups, history, hooks,
-    invitations, jobs, keys, links, live, maintenance, overview, past, provider, push, search, session,
-    sharing, thumbnails, trash, uploads, usage, whole,
+    account, accounts, addresses, archive, brand, changes, conflicts, content, devices, entries, groups,
+    history, hooks, invitations, items, jobs, keys, link_page, links, live, maintenance, marks, overview,
+    past, people, provider, push, search, session, shared, sharing, thumbnails, trash, uploads, usage, whole,
 };
 
 /// The operations that need no token.
-const ANONYMOUS_OPERATIONS: [&str; 7] = [
+const ANONYMOUS_OPERATIONS: [&str; 11] = [
+    "get_site",
+    "get_site_logo",
+    "post_password_forgot",
+    "post_password_reset",
     "post_session",
     "get_sign_in",
     "get_sign_in_provider",
@@ -65,6 +69,12 @@ fn api() -> OpenApiRouter<Arc<App>> {
     let routes = OpenApiRouter::new()
         .routes(routes!(session::show, session::sign_in, session::sign_out))
         .routes(routes!(session::change_password))
+        .routes(routes!(addresses::forgot))
+        .routes(routes!(addresses::reset))
+        .routes(routes!(addresses::send_confirmation))
+        .routes(routes!(addresses::confirm))
+        .routes(routes!(brand::show))
+        .routes(routes!(brand::logo))
         .routes(routes!(provider::methods))
         .routes(routes!(provider::start))
         .routes(routes!(provider::callback))
@@ -93,12 +103,17 @@ fn api() -> OpenApiRouter<Arc<App>> {
         .routes(routes!(conflicts::list, conflicts::resolve))
         .routes(routes!(past::list, past::restore))
         .routes(routes!(past::activity))
-        .routes(routes!(sharing::shared))
-        .routes(routes!(sharing::leave))
-        .routes(routes!(sharing::share, sharing::own))
+        .routes(routes!(items::show))
+        .routes(routes!(items::sizes))
+        .routes(routes!(marks::list, marks::change))
+        .routes(routes!(people::find))
+        .routes(routes!(shared::list))
+        .routes(routes!(shared::notice))
+        .routes(routes!(shared::leave))
+        .routes(routes!(sharing::share, shared::own))
         .routes(routes!(links::create, links::list))
-        .routes(routes!(links::log, links::remove))
-        .routes(routes!(links::show, links::open))
+        .routes(routes!(links::log, links::change, links::remove))
+        .routes(routes!(link_page::show, link_page::open))
         .routes(routes!(invitations::invite))
         .routes(routes!(sharing::access, sharing::change_access))
         .routes(routes!(sharing::explain))

@@ -19,6 +19,7 @@ use crate::app::App;
 use crate::cookie;
 use crate::input::JsonBody;
 use crate::origin::is_secure;
+use crate::people::{Cards, NamedPerson};
 use crate::person::Person;
 use crate::problem::{Problem, Reason, Result};
 use crate::visitor::Visitor;
@@ -38,6 +39,11 @@ pub struct Session {
     login: String,
     name: String,
     email: String,
+    /// The address has been proved, or was set by an administrator.
+    is_email_confirmed: bool,
+    /// Who invited you, until you have confirmed the address that is your login.
+    #[schema(required = true)]
+    invited_by: Option<NamedPerson>,
     /// Id of the home namespace.
     home: String,
     /// The password is temporary and must be changed first.
@@ -141,8 +147,12 @@ impl Person {
                 }
             }
         };
+        let login = self.login.to_string();
+        let cards = Cards::load(app, vec![login.clone()]).await?;
         Ok(Session {
-            login: self.login.to_string(),
+            is_email_confirmed: cards.card(&login).is_some_and(|card| card.is_email_proved),
+            invited_by: cards.inviter(&login).map(|by| cards.person(by.as_str())),
+            login,
             name: account.name,
             email: account.email,
             home: self.home.to_string(),

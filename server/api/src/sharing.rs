@@ -1,112 +1,22 @@
-//! Shared folders and access control.
+//! Sharing a folder, and who has access to it.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use axum::Json;
-use axum::extract::Path;
-use client::SharedWithMe;
-use http::StatusCode;
+use axum::extract::State;
 use proto::namespace::DirRef;
 use proto::shares::ChangeAccess;
 use serde::{Deserialize, Serialize};
 use types::{GroupName, Principal};
 use utoipa::{IntoParams, ToSchema};
 
+use crate::app::App;
 use crate::entries::Role;
 use crate::history::login_of;
 use crate::input::{JsonBody, QueryParams};
+use crate::people::{Cards, NamedPerson};
 use crate::problem::{Problem, Result};
 use crate::visitor::Visitor;
-
-/// A shared folder.
-#[derive(Clone, Debug, Serialize, ToSchema)]
-pub struct SharedFolder {
-    /// Id of its namespace.
-    ns: String,
-    name: String,
-    owner: String,
-    /// Your role there.
-    role: Role,
-    /// Its mount points in your home, if any.
-    places: Vec<String>,
-}
-
-/// Folders shared with the caller.
-#[derive(Clone, Debug, Serialize, ToSchema)]
-pub struct Shared {
-    namespaces: Vec<SharedFolder>,
-}
-
-/// Lists the folders shared with you, and those of your own that are not in your home.
-#[utoipa::path(get, path = "/shared", tag = "sharing", responses((status = 200, body = Shared), Problem))]
-pub async fn shared(visitor: Visitor) -> Result<Json<Shared>> {
-    let own = Principal::User(visitor.login.clone()).to_string();
-    let found = visitor.cluster.list_shared(visitor.home).await?;
-    let is_missing = |found: &SharedWithMe| found.folder.owner == own && found.places.is_empty();
-    let mut nested = BTreeSet::new();
-    if found.iter().any(is_missing) {
-        nested.extend(visitor.drive(None)?.shared_folders().await?.into_iter().map(|folder| folder.id));
-    }
-    let is_listed = |found: &SharedWithMe| {
-        found.folder.owner != own || (is_missing(found) && !nested.contains(&found.folder.id))
-    };
-    let others = found.into_iter().filter(is_listed);
-    let folder = |SharedWithMe { folder, places }| {
-        let role = folder.roles.iter().map(|(_, role)| *role).max()?;
-        Some(SharedFolder {
-            ns: folder.id.to_string(),
-            name: folder.name,
-            owner: login_of(&folder.owner),
-            role: role.into(),
-            places: places.iter().map(ToString::to_string).collect(),
-        })
-    };
-    Ok(Json(Shared { namespaces: others.filter_map(folder).collect() }))
-}
-
-/// A folder that you have shared or linked.
-#[derive(Clone, Debug, Serialize, ToSchema)]
-pub struct OwnShare {
-    /// Id of its namespace.
-    ns: String,
-    name: String,
-    /// Its path in your home; `null` if it is not there, because it was given to you, or removed without ending access.
-    #[schema(required = true)]
-    path: Option<String>,
-    /// Number of people and groups that it is shared with.
-    members: u64,
-    /// Number of your links to it.
-    links: u64,
-}
-
-/// The caller's own shared folders.
-#[derive(Clone, Debug, Serialize, ToSchema)]
-pub struct OwnShares {
-    shares: Vec<OwnShare>,
-}
-
-/// Lists your own shared folders, except those in the trash.
-#[utoipa::path(get, path = "/shares", tag = "sharing", responses((status = 200, body = OwnShares), Problem))]
-pub async fn own(visitor: Visitor) -> Result<Json<OwnShares>> {
-    let owner = Principal::User(visitor.login.clone()).to_string();
-    let nested = visitor.drive(None)?.shared_folders().await?;
-    let paths = BTreeMap::from_iter(nested.into_iter().map(|folder| (folder.id, folder.path)));
-    let mut links = BTreeMap::new();
-    for link in visitor.cluster.list_links(&visitor.login).await?.iter().filter(|link| !link.is_file) {
-        *links.entry(link.namespace).or_default() += 1;
-    }
-    let share = |SharedWithMe { folder, places }| OwnShare {
-        ns: folder.id.to_string(),
-        path: paths.get(&folder.id).or(places.first()).map(ToString::to_string),
-        members: folder.grant_count,
-        links: links.get(&folder.id).copied().unwrap_or(0),
-        name: folder.name,
-    };
-    let found = visitor.cluster.list_shared(visitor.home).await?;
-    Ok(Json(OwnShares {
-        shares: found.into_iter().filter(|found| found.folder.owner == owner).map(share).collect(),
-    }))
-}
 
 /// The folder to share.
 #[derive(Clone, Debug, Deserialize, ToSchema)]
@@ -148,6 +58,11 @@ pub struct NamespaceParameter {
 pub struct AccessLine {
     /// `bob`, or `group/design`.
     who: String,
+    /// A person's display name; may be empty.
+    name: String,
+    /// The inviter's name, while the person has not confirmed the address that is their login.
+    #[schema(required = true)]
+    invited_by: Option<String>,
     role: Role,
     /// Start time, in milliseconds since 1970.
     since: u64,
@@ -159,6 +74,8 @@ pub struct AccessLine {
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct Access {
     owner: String,
+    /// The owner's display name, or else their login.
+    owner_name: String,
     grants: Vec<AccessLine>,
     /// For a nested shared folder, whether inherited access is disabled.
     #[schema(required = true)]
@@ -171,24 +88,31 @@ pub struct Access {
     responses((status = 200, body = Access), Problem)
 )]
 pub async fn access(
+    State(app): State<Arc<App>>,
     visitor: Visitor,
     QueryParams(params): QueryParams<NamespaceParameter>,
 ) -> Result<Json<Access>> {
     let list = visitor.cluster.list_access(visitor.namespace(params.ns.as_deref())?).await?;
-    let grant = |grant: proto::shares::AccessGrant| AccessLine {
-        who: login_of(&grant.who.to_string()),
-        role: grant.role.into(),
-        since: grant.since.0,
-        until: grant.until.map(|until| until.0),
+    let people = list.grants.iter().map(|grant| grant.who.to_string()).chain([list.owner.clone()]);
+    let cards = Cards::load(&app, people.collect()).await?;
+    let grant = |grant: proto::shares::AccessGrant| {
+        let NamedPerson { login: who, name, invited_by } = cards.person(&grant.who.to_string());
+        let (since, until) = (grant.since.0, grant.until.map(|until| until.0));
+        AccessLine { who, name, invited_by, role: grant.role.into(), since, until }
     };
     let grants = list.grants.into_iter().map(grant).collect();
-    Ok(Json(Access { owner: login_of(&list.owner), grants, closed: list.is_closed }))
+    Ok(Json(Access {
+        owner: login_of(&list.owner),
+        owner_name: cards.name(&list.owner),
+        grants,
+        closed: list.is_closed,
+    }))
 }
 
 /// A principal's new role.
 #[derive(Clone, Debug, Deserialize, ToSchema)]
 pub struct RoleChange {
-    /// `bob`, or `group/design`.
+    /// `bob`, a confirmed email address, or `group/design`.
     who: String,
     /// `null` revokes access.
     role: Option<Role>,
@@ -204,6 +128,9 @@ pub struct AccessChanges {
     valid_ms: Option<u64>,
     /// Disables (`true`) or re-enables access inherited from parent folders.
     closed: Option<bool>,
+    /// Also grants to people whom somebody else has invited, and who have not confirmed their address.
+    #[serde(default)]
+    allow_unconfirmed: bool,
 }
 
 /// The result of one change.
@@ -241,11 +168,23 @@ pub async fn change_access(
     JsonBody(payload): JsonBody<AccessChanges>,
 ) -> Result<Json<AccessChanged>> {
     let namespace = visitor.namespace(payload.ns.as_deref())?;
+    let read = Vec::from_iter(payload.changes.iter().map(|change| read_principal(&change.who)));
+    let mut addressees =
+        visitor.cluster.find_addressees(read.iter().flatten().cloned().collect()).await?.into_iter();
+    let mut members = Vec::new();
+    if addressees.as_slice().iter().flatten().any(|addressee| addressee.inviter.is_some()) {
+        let access = visitor.cluster.list_access(namespace).await;
+        members.extend(access.into_iter().flat_map(|access| access.grants).map(|grant| grant.who));
+    }
     let (mut results, mut changes, mut indexes) = (Vec::new(), Vec::new(), Vec::new());
-    for (index, RoleChange { who, role }) in payload.changes.into_iter().enumerate() {
-        let read = read_principal(&who);
-        results.push(AccessOutcome { ok: false, problem: read.as_ref().err().cloned() });
-        if let Ok(who) = read {
+    for (index, (read, RoleChange { role, .. })) in read.into_iter().zip(payload.changes).enumerate() {
+        let who = read.and_then(|_| {
+            let addressee = addressees.next().expect("one for each name that was read")?;
+            let is_allowed = payload.allow_unconfirmed || role.is_none() || members.contains(&addressee.who);
+            visitor.accept(addressee, is_allowed)
+        });
+        results.push(AccessOutcome { ok: false, problem: who.as_ref().err().cloned() });
+        if let Ok(who) = who {
             indexes.push(index);
             changes.push((who, role.map(Into::into)));
         }
@@ -261,20 +200,6 @@ pub async fn change_access(
         results[index] = done.into();
     }
     Ok(Json(AccessChanged { results, sessions }))
-}
-
-/// Leaves a folder shared with you. Access through a group is unaffected.
-#[utoipa::path(
-    delete, path = "/shared/{ns}", tag = "sharing", params(("ns" = String, Path, description = "Namespace id of the shared folder")),
-    responses((status = 204, description = "The folder is no longer shared with you"), Problem)
-)]
-pub async fn leave(visitor: Visitor, Path(ns): Path<String>) -> Result<StatusCode> {
-    let namespace = visitor.namespace(Some(&ns))?;
-    let changes = vec![(Principal::User(visitor.login.clone()), None)];
-    let request = ChangeAccess { namespace, changes, valid_ms: None, partly: false };
-    let changed = visitor.cluster.change_access(request).await?;
-    changed.results.into_iter().collect::<types::Result<Vec<()>>>()?;
-    Ok(StatusCode::NO_CONTENT)
 }
 
 /// The principal whose access to explain.

@@ -8,14 +8,12 @@ use axum::extract::FromRequestParts;
 use front::{LimitKey, Permit};
 use http::request::Parts;
 use net::HttpPeer;
-use proto::accounts::Proof;
 use proto::links::{LinkAction, UseLink};
-use types::{ErrorKind, TenantId};
+use types::TenantId;
 
 use crate::app::App;
-use crate::cookie;
 use crate::limits::LINK_USE_PATH_SIZE_MAX;
-use crate::link_key::LinkKey;
+use crate::link_key::{LinkKey, signed_in};
 use crate::person::Person;
 use crate::problem::{Problem, Reason, Result};
 
@@ -41,15 +39,7 @@ impl FromRequestParts<Arc<App>> for Visitor {
         let peer = *head.extensions.get::<HttpPeer>().ok_or_else(Problem::sign_in)?;
         let person = match head.extensions.get::<LinkKey>().cloned() {
             Some(key) => key.session(app, peer, &head.headers).await?,
-            None => {
-                let token =
-                    cookie::token_in(&head.headers, &app.cookie_name()).ok_or_else(Problem::sign_in)?;
-                let found = app.sessions.find(Proof::Token(token), peer.address.ip()).await;
-                found.map_err(|e| match e.kind() {
-                    ErrorKind::Denied | ErrorKind::NotFound => Problem::sign_in(),
-                    _ => e.into(),
-                })?
-            }
+            None => signed_in(app, peer, &head.headers).await?,
         };
         let permit = app.limiter.take(LimitKey::Session(person.device)).map_err(|_| {
             Problem::new(Reason::Busy, "you have too many requests in progress: wait for some to finish")

@@ -150,10 +150,9 @@ impl Session {
             return Ok(bucket);
         }
         let found = self.cluster.fetch_bucket(name).await?;
-        let bucket = Arc::new(Bucket::of(self.cluster.clone(), self.blocks.clone(), found.id));
-        {
-            self.buckets.insert(name.clone(), bucket.clone());
-        }
+        let bucket = Bucket::of(self.cluster.clone(), self.blocks.clone(), found.id);
+        let bucket = Arc::new(if self.login.is_none() { bucket.for_others() } else { bucket });
+        self.buckets.insert(name.clone(), bucket.clone());
         Ok(bucket)
     }
 }

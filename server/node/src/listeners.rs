@@ -80,7 +80,7 @@ impl Listeners {
             domain: Some(config.s3.domain.clone()).filter(|domain| !domain.is_empty()),
             region: config.s3.region.clone(),
         });
-        let config = &config.web;
+        let (node_address, config) = (config.announced(config.native), &config.web);
         let address = Some(config.address.clone()).filter(|address| !address.is_empty());
         let settings = api::Config {
             env: env.clone(),
@@ -90,6 +90,9 @@ impl Listeners {
             has_provider,
             address,
             can_invite: config.invite,
+            can_browse_people: config.browse_people,
+            brand: config.brand(env)?,
+            node_address,
             s3,
             mailer,
             proxies: config.proxies.clone(),

@@ -156,6 +156,12 @@ pub struct WebConfig {
     pub push_services: Vec<String>,
     /// Allows any user to invite others.
     pub invite: bool,
+    /// Lets users find each other by the beginnings of their names.
+    pub browse_people: bool,
+    /// The organisation's name.
+    pub name: String,
+    /// The organisation's logo.
+    pub logo_file: Option<PathBuf>,
     /// Trusted reverse proxies, whose forwarded client addresses are accepted.
     pub proxies: Vec<IpAddr>,
 }

@@ -162,9 +162,9 @@ fn the_web_listener_configuration_is_read() {
         key_file: Some(PathBuf::from("/etc/web.key")),
         hook_ca_file: None,
         hook_networks: vec!["10.1.0.0/16".parse().unwrap()],
-        push_services: WebConfig::default().push_services,
         invite: true,
         proxies: vec!["10.0.0.2".parse().unwrap()],
+        ..WebConfig::default()
     };
     assert_eq!(config.web, want);
     assert_eq!(load(&config.to_toml(), &[]), Ok(config));

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use api::{Brand, Logo};
 use env::Env;
 use metaserver::PushConfig;
 use net::{Reach, Web, WebClient};
@@ -83,6 +84,28 @@ pub(super) const WEB_KEYS: &[Key] = &[
         show: |config| toml::Value::Boolean(config.web.invite),
     },
     Key {
+        name: "web.browse_people",
+        allowed: "true to let users find each other by parts of their names, or false for whole logins and addresses only",
+        set: |config, raw| store(&mut config.web.browse_people, raw.flag()),
+        show: |config| toml::Value::Boolean(config.web.browse_people),
+    },
+    Key {
+        name: "web.name",
+        allowed: "a name of 1 to 100 bytes, such as \"Example Files\"",
+        set: |config, raw| {
+            let is_good =
+                |text: &str| (1..=100).contains(&text.trim().len()) && !text.contains(char::is_control);
+            store(&mut config.web.name, raw.word(is_good))
+        },
+        show: |config| text(&config.web.name),
+    },
+    Key {
+        name: "web.logo_file",
+        allowed: "the path of a PNG, JPEG, WebP or SVG file, or \"\"",
+        set: |config, raw| store(&mut config.web.logo_file, raw.optional_path()),
+        show: |config| path_text(&config.web.logo_file),
+    },
+    Key {
         name: "web.proxies",
         allowed: "a list of proxy IP addresses, such as \"10.0.0.2\"",
         set: |config, raw| store(&mut config.web.proxies, raw.addresses()),
@@ -109,6 +132,9 @@ impl Default for WebConfig {
             hook_networks: Vec::new(),
             push_services: PUSH_SERVICES.map(String::from).into(),
             invite: false,
+            browse_people: true,
+            name: "CloudSync".to_owned(),
+            logo_file: None,
             proxies: Vec::new(),
         }
     }
@@ -117,7 +143,21 @@ impl Default for WebConfig {
 impl WebConfig {
     /// The file paths in this table.
     pub(super) fn paths(&mut self) -> impl Iterator<Item = &mut PathBuf> {
-        self.certificate_file.iter_mut().chain(&mut self.key_file).chain(&mut self.hook_ca_file)
+        self.certificate_file
+            .iter_mut()
+            .chain(&mut self.key_file)
+            .chain(&mut self.hook_ca_file)
+            .chain(&mut self.logo_file)
+    }
+
+    /// Reads the logo.
+    pub(crate) fn brand(&self, env: &Env) -> Result<Brand> {
+        let read = |path: &PathBuf| {
+            let logo =
+                env.disk.read(path).map_err(Error::from).and_then(|bytes| Logo::new(path, bytes.into()));
+            logo.map_err(|e| e.context(format!("key `web.logo_file`: {}", path.display())))
+        };
+        Ok(Brand { name: self.name.clone(), logo: self.logo_file.as_ref().map(read).transpose()? })
     }
 
     /// The HTTPS-only client for webhooks.
