@@ -5,8 +5,8 @@
 It writes NAME.tar.xz, and NAME.json with what must be read back. The directory contains inline, chunked, versioned and
 pre-1970 files; directories, links and copies; trash entries; namespaces, one of them split off; rotated keys; a content
 policy; a moved slot; an account with a group, a retention policy, a pinned version and an S3 object; a shared folder
-and one in the trash, links, a conflict, a search index, a synced folder and a mount. The cluster has been restored from
-a backup.
+and one in the trash, links, a file shared with one person, marks, a conflict, a search index, a synced folder and a
+mount. The cluster has been restored from a backup.
 
 CLOUDSYNC_BIN selects the program that writes it. It needs FUSE. See docs/internals/formats/README.md.
 """
@@ -29,6 +29,7 @@ from typing import Any
 from harness import Cluster, Program, Sandbox, eventually
 from harness.frozen_node import FROZEN, FrozenNode, content, fixed_ports
 from harness.frozen_state import Inspector
+from harness.web_api import expect
 
 MODIFIED = "2026-01-02T03:04:05.678901234Z"
 
@@ -164,6 +165,15 @@ class Freezer:
         laptop("rm", "/trip/removed")
         laptop("rm", "-r", "/trip")
 
+    def add_marks_and_terms(self, laptop: Program) -> None:
+        """Bob marks a file, and shares it with carl with a message."""
+        laptop("put", "-", "/memo", stdin=content("memo"))
+        web = self.node.browser("laptop")
+        for op in ("favourite", "open"):
+            expect(web.post("/marks", {"op": op, "path": "/memo"}), 204)
+        expect(web.post("/links", {"path": "/memo", "role": "viewer", "with": "carl", "message": "Read me"}), 200)
+        expect(self.node.browser("carl").post("/shared/seen", {}), 204)
+
     def add_mount(self, laptop: Program) -> None:
         laptop("mkdir", "/drive")
         for name in ("read", "changed", "renamed", "removed"):
@@ -199,6 +209,7 @@ class Freezer:
         self.add_synced_folder(laptop, self.sign_in("bob", "desktop"))
         self.add_shared_folder(laptop, self.sign_in("carl", "carl"))
         self.add_deleted_share(laptop)
+        self.add_marks_and_terms(laptop)
         self.add_mount(laptop)
         eventually(self.is_indexed)
         manifest = inspector.describe()
@@ -209,6 +220,7 @@ class Freezer:
         settings.write_text(settings.read_text().replace(str(self.work), "WORK"))
         return manifest | {
             "has_drives": True,
+            "has_marks": True,
             "listen": self.cluster.listen,
             "made_by": self.admin("--version").text.strip(),
             "line": self.cluster.accounts["ann"].cluster,

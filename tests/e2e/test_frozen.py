@@ -14,6 +14,7 @@ import freeze
 from harness import eventually
 from harness.frozen_node import FROZEN, FrozenNode, content, fixed_ports
 from harness.frozen_state import TREE_ASPECTS, Inspector, changes, count_shared_folders
+from harness.web_api import link_prefix
 
 NAMES = sorted(archive.name.removesuffix(".tar.xz") for archive in FROZEN.glob("*.tar.xz"))
 
@@ -66,11 +67,14 @@ def check_frozen(cluster, directory, name):
     assert inspector.read_versions(versions, "/new/copies") == versions, "every version of every file is intact"
     if node.devices.exists():
         check_sharing(node)
+        check_directory(node)
         check_one_drive(node)
         check_synced_folder(node)
         check_mount(node)
     if manifest.get("has_drives"):
         check_deleted_share(node)
+    if manifest.get("has_marks"):
+        check_marks_and_terms(node)
 
     chunked, inline = os.urandom(150_000), os.urandom(2500)
     (work / "chunked").write_bytes(chunked)
@@ -122,6 +126,22 @@ def check_sharing(node):
     found = eventually(lambda: "/from-bob/AnnualReport.md" in carl("find", "lighthouse"))
     assert found, "and content in a shared folder"
     assert eventually(lambda: "/photos/three" in laptop("find", "three")), "and a new file"
+
+
+def check_directory(node):
+    bob = node.browser("laptop")
+    found = eventually(lambda: bob.query("/people", q="ann@example.org")["people"])
+    assert [person["login"] for person in found] == ["ann"], "an address that an administrator set still counts"
+    assert eventually(lambda: len(bob.query("/links", path="/photos")["links"]) == 2), "old links are listed"
+
+
+def check_marks_and_terms(node):
+    bob, carl = map(node.browser, ("laptop", "carl"))
+    assert [[item["path"] for item in items] for items in bob.query("/marks").values()] == [["/memo"]] * 2
+    (file,) = carl.query("/shared")["files"]
+    assert (file["name"], file["is_new"]) == ("memo", False), "a shared file stays shared, and noticed"
+    assert carl.query(link_prefix(file["url"]))["message"] == "Read me"
+    assert bob.request("GET", link_prefix(file["url"])).status == 403, "it opens only for its recipient"
 
 
 def check_one_drive(node):

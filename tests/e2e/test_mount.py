@@ -128,6 +128,23 @@ def test_a_folder_is_shared_while_it_is_mounted(cluster, admin, a, b, sandbox):
     assert shows(a.path / "team/note", "one"), "and arrives there"
 
 
+def test_a_move_between_shared_folders_keeps_the_files(cluster, admin, a):
+    cluster.create_account("bob")
+    admin("share", "/team", "bob")
+    note, medium = (admin.json("stat", path)["inode"] for path in ("/docs/note", "/pinned/deep/medium"))
+    assert (a.path / "pinned/deep/medium").read_bytes() == MEDIUM
+    (a.path / "docs/note").write_text("two")
+    (a.path / "team/new").mkdir()
+    (a.path / "docs/note").rename(a.path / "team/new/note")
+    assert (a.path / "team/new/note").read_text() == "two"
+    (a.path / "pinned/deep").rename(a.path / "team/deep")
+    assert (names(a.path / "team/deep"), names(a.path / "pinned")) == ("medium", "small")
+    (a.path / "team/deep/added").write_text("added")
+    assert (a.path / "team/deep/medium").read_bytes() == MEDIUM
+    assert [admin.json("stat", path)["inode"] for path in ("/team/new/note", "/team/deep/medium")] == [note, medium]
+    assert stored(admin, "/team/deep/added", "added")
+
+
 def test_a_mount_ends_cleanly(admin, a, b, sandbox):
     (a.path / "docs/last").write_text("last")
     assert a.stop() == 0, "SIGTERM unmounts"

@@ -12,7 +12,7 @@ import pytest
 from harness import binary, eventually
 from harness.devices import agree, synced_pair
 from harness.trees import write
-from harness.twins import Person
+from harness.twins import Person, done, link, share
 from harness.web_api import Browser, expect, link_prefix
 
 OLD_BIN = os.environ.get("OLD_BIN")
@@ -46,23 +46,6 @@ def top(ann):
     ann.web.mkdir(f"{top}/team")
     expect(ann.web.put(f"{top}/team/notes", b"first"), 200)
     return top
-
-
-def share(owner, path, who, role="editor"):
-    ns = expect(owner.web.post("/shares", {"path": path}), 200).json()["ns"]
-    granted = owner.web.post("/access", {"ns": ns, "changes": [{"who": who, "role": role}]})
-    assert granted.json()["results"] == [{"ok": True}]
-    return ns
-
-
-def link(owner, path, role="viewer"):
-    return link_prefix(expect(owner.web.post("/links", {"path": path, "role": role}), 200).json()["url"])
-
-
-def done(person, change, **more):
-    (result,) = person.web.change(change, **more)
-    assert result["ok"], result
-    return result
 
 
 def received(person):
@@ -272,3 +255,105 @@ def test_a_tree_that_sync_deleted_is_one_row_and_comes_back_whole(cluster, sandb
     assert ann("restore", "/box/photos")
     assert agree(a, b)
     assert sandbox.run("diff", "-r", "expected", b.folder / "photos")
+
+
+def test_an_atomic_batch_spans_shared_folders(ann, bob, top):
+    share(ann, f"{top}/team", "bob")
+    changes = [
+        {"op": "mkdir", "path": f"{top}/new"},
+        {"op": "mkdir", "path": f"{top}/team/new"},
+        {"op": "move", "path": f"{top}/team/notes", "to": f"{top}/new/notes"},
+    ]
+    refused = ann.web.change(*changes, {"op": "remove", "path": f"{top}/team/missing"}, mode="all")
+    assert [one["problem"]["code"] for one in refused] == ["conflict"] * 3 + ["not_found"]
+    assert (ann.web.names(top), ann.web.names(f"{top}/team")) == (["team"], ["notes"])
+    first, again = (ann.web.post("/changes", {"changes": changes, "mode": "all"}, idempotency_key=top) for _ in "12")
+    assert first.json() == again.json()
+    assert (ann.web.names(f"{top}/new"), ann.web.names(f"{top}/team")) == (["notes"], ["new"])
+
+
+@pytest.mark.parametrize("role", ["manager", "editor"])
+def test_a_folder_with_shared_folders_moves_to_another_owner(ann, bob, eve, guest, top, role):
+    """Its members and links follow only if the mover may share there."""
+    bob.web.mkdir(top)
+    destination = share(bob, top, "ann", role)
+    expect(ann.web.put(f"{top}/team/notes", b"second"), 200)
+    share(ann, f"{top}/team", "eve", "viewer")
+    links = [link(ann, f"{top}/team"), link(ann, f"{top}/team/notes")]
+    assert all(guest.query(prefix) for prefix in links)
+    before = received(eve)
+    done(ann, {"op": "move", "path": top, "to": "/moved", "to_ns": destination})
+    assert [one["size"] for one in bob.web.query("/versions", path=f"{top}/moved/team/notes")["versions"]] == [6, 5]
+    expect(bob.web.put(f"{top}/moved/team/notes", b"third"), 200)
+    answers = [guest.request("GET", f"{prefix}/content?path=/notes") for prefix in links]
+    new = [eve.web.names("/", ns=ns) for ns in received(eve) if ns not in before]
+    if role == "manager":
+        assert ([answer.body for answer in answers], new) == ([b"third"] * 2, [["notes"]])
+    else:
+        assert ([answer.status for answer in answers], new) == ([404] * 2, [])
+
+
+def test_folder_sizes_include_shared_folders(ann, bob, top):
+    ann.web.mkdir(f"{top}/outer/inner")
+    expect(ann.web.put(f"{top}/outer/inner/file", bytes(20)), 200)
+    request = {"path": top, "names": ["team", "outer", "missing"]}
+    for path in (f"{top}/team", f"{top}/outer/inner", f"{top}/outer"):
+        assert ann.web.post("/sizes", request).json() == {"sizes": [5, 20, None]}
+        share(ann, path, "bob")
+    assert ann.web.post("/sizes", request).json() == {"sizes": [5, 20, None]}
+
+
+def test_a_namespace_beside_the_home_is_listed_and_searched(module_cluster, ann):
+    module_cluster.admin("admin", "namespace", "create", "solo", "--owner", "user/ann")
+    ann.cli("--namespace", "solo", "put", "-", "/alone.txt", stdin="hermitage")
+    assert "solo" in [folder["name"] for folder in ann.web.query("/shared")["namespaces"]]
+    assert eventually(lambda: "alone.txt" in ann.cli("find", "hermitage"))
+
+
+def test_a_folder_stays_searchable_when_it_is_shared(ann, bob, top, work):
+    for number in range(300):
+        write(work / f"texts/{number}.txt", f"marzipan {number}")
+    ann.cli("put", work / "texts", f"{top}/team")
+
+    def hit_count():
+        return len(ann.web.query("/search", q="marzipan", limit=1000)["hits"])
+
+    def name_count():
+        return len(ann.web.query("/search", q="txt", path=f"{top}/team", fields="names", limit=1000)["hits"])
+
+    assert eventually(lambda: hit_count() == 300)
+    share(ann, f"{top}/team", "bob")
+    assert eventually(lambda: name_count() == 300, longest_pause=0.01)
+    assert hit_count() == 300, "the texts are there as soon as the names are"
+
+
+def test_a_move_made_by_sync_keeps_the_file(cluster):
+    a, b = synced_pair(cluster)
+    ann, bob = cluster.sign_in("ann"), cluster.user("bob")
+    for name in ("team/keep", "other/keep", "loose", "photos/2024/one", "photos/two"):
+        write(a.folder / name, name)
+    assert agree(a, b)
+    assert all(ann("share", f"/box/{name}", "bob") for name in ("team", "other"))
+    bob("mkdir", "/his")
+    ann("shared", "add", f"id:{bob.json('share', '/his', 'ann', '--role', 'editor')['namespace']}", "/box/his")
+    assert agree(a, b)
+
+    def inodes():
+        return sorted(entry["inode"] for entry in ann.json("ls", "-R", "/box") if entry["kind"] == "file")
+
+    before = inodes()
+    for moves in (
+        [("loose", "team/loose"), ("photos", "team/photos")],
+        [("team/loose", "other/renamed"), ("team/photos/2024", "2024")],
+        [("other", "team/other"), ("2024", "team/other/2024")],
+    ):
+        a.sync("pause")
+        for source, target in moves:
+            (a.folder / source).rename(a.folder / target)
+        write(a.folder / "team/photos/two", str(moves))
+        a.sync("resume")
+        assert agree(a, b)
+        assert (inodes(), a.conflicts()) == (before, []), moves
+    (a.folder / "team/photos").rename(a.folder / "his/photos")
+    assert agree(a, b)
+    assert bob("cat", "/his/photos/two").text == str(moves), "to another owner, it is copied"

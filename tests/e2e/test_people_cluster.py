@@ -101,7 +101,7 @@ def test_tenants_share_nothing(cluster, ann):
     assert stored, "mia stores the same file as ann"
     assert stored["bytes_sent"] >= len(CONTENT), "it is not deduplicated across tenants"
     refusal = ann.refusal("access", "grant", "viewer", "mia")
-    assert "there is no account mia in tenant 1" in refusal, "the first tenant cannot grant mia access"
+    assert "there is no account mia in this organisation" in refusal, "the first tenant cannot grant mia access"
     assert cluster.admin("group", "create", "design"), "the first tenant creates a group"
     assert mia.json("group", "list") == [], "mia sees no groups"
 

@@ -65,6 +65,56 @@ def test_folders_are_buckets_too(module_cluster, s3_owners, s3):
     assert team("cat", "/new/deep/k").text == "by S3", "an object stored through S3 is visible as a file"
 
 
+def test_a_folder_bucket_is_the_same_with_shared_folders(module_cluster, s3_owners, gateway, s3):
+    def use(bucket, shared):
+        module_cluster.admin("admin", "namespace", "create", bucket, "--owner", "user/ann")
+        ann = s3_owners.ann.with_options("--namespace", bucket)
+        for key in ("a/one", "a/b/two", "a-", "empty/", "z"):
+            s3.put_object(Bucket=bucket, Key=key, Body=b"" if key.endswith("/") else key.encode())
+        assert all(ann("share", path, "bob") for path in shared)
+        s3.put_object(Bucket=bucket, Key="a/b/", Body=b"")
+        s3.put_object(Bucket=bucket, Key="a/b/new/three", Body=b"3", Metadata={"x": "1"})
+        s3.put_object_tagging(Bucket=bucket, Key="a/one", Tagging={"TagSet": [{"Key": "k", "Value": "v"}]})
+        s3.copy_object(Bucket=bucket, Key="a/b/copy", CopySource={"Bucket": bucket, "Key": "a/one"})
+        upload = begin_upload(s3, bucket, "a/b/parts")
+        complete(s3, upload, s3.upload_part(**upload, PartNumber=1, Body=b"part"))
+        s3.rename_object(Bucket=bucket, Key="a/z", RenameSource=f"/{bucket}/z")
+        s3.rename_object(Bucket=bucket, Key="a/b/2", RenameSource=f"/{bucket}/a/b/two")
+        s3.delete_objects(Bucket=bucket, Delete={"Objects": [{"Key": "a/one"}, {"Key": "a/b/none"}]})
+        page = s3.list_objects_v2(Bucket=bucket, Prefix="a/", Delimiter="/")
+        listed = all_keys(s3, bucket, PaginationConfig={"PageSize": 2})
+        return [
+            [(key, read(s3, bucket, key)) for key in listed],
+            (keys(page), page["CommonPrefixes"]),
+            s3.head_object(Bucket=bucket, Key="a/b/new/three")["Metadata"],
+            refusal(s3.put_object, Bucket=bucket, Key="a/b/2", Body=b"", IfNoneMatch="*"),
+            refusal(s3.get_object, Bucket=bucket, Key="a/one"),
+            s3.list_multipart_uploads(Bucket=bucket).get("Uploads"),
+        ]
+
+    plain = use("plain", [])
+    assert len(plain[0]) == 7
+    assert use("sharing", ["/a/b", "/a", "/empty"]) == plain
+
+
+def test_a_bucket_policy_does_not_open_a_closed_folder(module_cluster, s3_owners, s3, other_s3):
+    module_cluster.admin("admin", "namespace", "create", "office", "--owner", "user/ann")
+    module_cluster.create_account("carl")
+    ann = s3_owners.ann.with_options("--namespace", "office")
+    for folder, options in (("open", []), ("pay", ["--only"])):
+        s3.put_object(Bucket="office", Key=f"{folder}/file", Body=b"x")
+        ann("share", f"/{folder}", "carl", *options)
+    resources = ["arn:aws:s3:::office", "arn:aws:s3:::office/*"]
+    statement = {"Effect": "Allow", "Principal": {"AWS": "arn:aws:iam::any:user/bob"}, "Action": "s3:*"}
+    policy = {"Version": "2012-10-17", "Statement": [{**statement, "Resource": resources}]}
+    s3.put_bucket_policy(Bucket="office", Policy=json.dumps(policy))
+    other_s3.put_object(Bucket="office", Key="open/new", Body=b"y")
+    assert 403 in refusal(other_s3.put_object, Bucket="office", Key="pay/new", Body=b"y")
+    assert refusal(other_s3.get_object, Bucket="office", Key="pay/file")
+    assert all_keys(other_s3, "office") == ["open/file", "open/new"]
+    assert all_keys(s3, "office") == ["open/file", "open/new", "pay/file"]
+
+
 def test_websites_are_served_under_their_own_domain(gateway, s3, bucket):
     def put_website(rule):
         site = {"IndexDocument": {"Suffix": "index.html"}, "ErrorDocument": {"Key": "oops"}, "RoutingRules": [rule]}

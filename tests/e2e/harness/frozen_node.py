@@ -12,6 +12,7 @@ from harness import network
 from harness.cluster import Cluster
 from harness.mounts import Mount
 from harness.programs import ROOT, Argument, Process, Program, Result
+from harness.web_api import Browser, token_in
 
 FROZEN = ROOT / "tests/frozen"
 
@@ -37,15 +38,20 @@ class FrozenNode:
         # Of the laptop's /drive.
         self.mount = Mount(self.device("laptop"), "drive")
         self.mount.state = self.devices / "mount.state"
-        self._s3 = f"{listen.rpartition(':')[0]}:7480"
+        host = listen.rpartition(":")[0]
+        self._s3, self._web = f"{host}:7480", f"{host}:7490"
 
     def start(self, *, serves_s3: bool = True) -> Process:
         # Frozen directories name their disks by relative paths.
         self.cluster.data = Path("data")
-        return self.cluster.up(*(("--s3", self._s3) if serves_s3 else ()))
+        return self.cluster.up("--web", self._web, *(("--s3", self._s3) if serves_s3 else ()))
 
     def device(self, name: str) -> Program:
         return self.cluster.acting_as(f"devices/{name}")
+
+    def browser(self, name: str) -> Browser:
+        """The web API, with a device's token."""
+        return Browser(self.cluster.web, authorization=f"Bearer {token_in(self.devices / f'{name}.cred')}")
 
     def s3(self, key: str, path: str, *options: Argument) -> Result:
         signing = ("--aws-sigv4", "aws:amz:us-east-1:s3", "--user", key, "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD")

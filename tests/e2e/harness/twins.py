@@ -2,6 +2,7 @@
 
 import io
 import random
+import re
 import time
 import urllib.parse
 import zipfile
@@ -38,8 +39,8 @@ class Person:
     cli: Program
 
     @classmethod
-    def join(cls, cluster: Cluster, login: str) -> "Person":
-        account = cluster.create_account(login, "--quota", "1GB")
+    def join(cls, cluster: Cluster, login: str, *options: str) -> "Person":
+        account = cluster.create_account(login, "--quota", "1GB", *options)
         web = sign_in(Browser(cluster.web), login, account.password)
         cluster.accounts[login] = replace(account, password=PASSWORD)
         return cls(web, cluster.sign_in(login))
@@ -49,8 +50,8 @@ class Person:
         response = self.web.request("GET", f"{endpoint}?{urllib.parse.urlencode(parameters)}")
         return response.json() if response.status == 200 else str(response.json()["code"])
 
-    def change(self, *changes: Json) -> list[tuple[Any, ...]]:
-        results = self.web.change(*changes)
+    def change(self, *changes: Json, **more: str) -> list[tuple[Any, ...]]:
+        results = self.web.change(*changes, **more)
         return [(done["ok"], done.get("version"), done.get("problem", {}).get("code")) for done in results]
 
     def run(self, *command: str) -> int:
@@ -59,6 +60,26 @@ class Person:
     def trash(self, path: str = "/") -> list[Json]:
         rows: list[Json] = self.web.query("/trash", path=path)["removed"]
         return sorted(rows, key=lambda row: (row["path"], row["kind"], row["size"]))
+
+
+def share(owner: Person, path: str, who: str, role: str | None = "editor") -> str:
+    """Returns the folder's namespace."""
+    ns: str = expect(owner.web.post("/shares", {"path": path}), 200).json()["ns"]
+    granted = owner.web.post("/access", {"ns": ns, "changes": [{"who": who, "role": role}]})
+    assert granted.json()["results"] == [{"ok": True}], granted
+    return ns
+
+
+def link(owner: Person, path: str, role: str = "viewer") -> str:
+    """Returns the path below which the API serves the new link."""
+    return link_prefix(expect(owner.web.post("/links", {"path": path, "role": role}), 200).json()["url"])
+
+
+def done(person: Person, change: Json, **more: str) -> Json:
+    """Makes a change that must succeed."""
+    (result,) = person.web.change(change, **more)
+    assert result["ok"], result
+    return result
 
 
 class Twins:
@@ -94,6 +115,7 @@ class Twins:
             self.pin: 1,
             self.rewind: 1,
             self.several: 1,
+            self.all_or_none: 1,
             self.purge: 8 if self.row_count > ROW_COUNT_MAX else 1,
         }
         self.random.choices(list(weights), list(weights.values()))[0]()
@@ -175,6 +197,14 @@ class Twins:
         ]
         self.do(str(changes), lambda person: person.change(*changes))
 
+    def all_or_none(self) -> None:
+        changes: list[Json] = [
+            {"op": "mkdir", "path": self.somewhere()},
+            {"op": "move", "path": self.existing("file"), "to": self.somewhere()},
+            {"op": "remove", "path": self.existing("file")},
+        ]
+        self.do(f"all of {changes}", lambda person: person.change(*changes, mode="all"))
+
     def with_row(self, what: str, operation: Callable[[Person, Json], object]) -> None:
         """Takes the same row of both trashes. Rows that look alike are left alone."""
         rows = [only(row, "path", "kind", "size") for row in self.plain.trash()]
@@ -231,8 +261,7 @@ class Twins:
     def share(self, role: str | None = "editor") -> None:
         if (path := self.folder()) != "/":
             self.log.append(f"share {path} as {role}")
-            ns = expect(self.shared.web.post("/shares", {"path": path}), 200).json()["ns"]
-            expect(self.shared.web.post("/access", {"ns": ns, "changes": [{"who": self.member, "role": role}]}), 200)
+            share(self.shared, path, self.member, role)
 
     def unshare(self) -> None:
         self.share(None)
@@ -240,11 +269,10 @@ class Twins:
     def link(self) -> None:
         if (path := self.existing()) in self.tree:
             self.log.append(f"link {path}")
-            made = expect(self.shared.web.post("/links", {"path": path, "role": "viewer"}), 200).json()
-            self.links[self.tree[path]["id"]] = link_prefix(made["url"])
+            self.links[self.tree[path]["id"]] = link(self.shared, path)
             if len(self.links) > ROW_COUNT_MAX:
                 del self.links[next(iter(self.links))]
-                oldest = min(self.shared.web.query("/links")["links"], key=lambda link: link["created"])
+                oldest = min(self.shared.web.query("/links")["links"], key=lambda one: one["created"])
                 expect(self.shared.web.request("DELETE", f"/links/{oldest['id']}"), 204)
 
     # Comparisons
@@ -289,6 +317,8 @@ class Twins:
         path = self.folder()
         fields = ("name", "kind", "entries", "files", "dirs", "bytes")
         self.same(f"the totals of {path}", lambda person: only(person.web.query("/entry", path=path), *fields))
+        sizes = {"path": path, "names": list(NAMES)}
+        self.same(f"the sizes in {path}", lambda person: person.web.post("/sizes", sizes).json())
         self.same("the storage used", lambda person: person.web.query("/session")["used"])
 
     def compare_usage(self) -> None:
@@ -329,7 +359,9 @@ class Twins:
 
         def recent(person: Person) -> object:
             found = [one for one in person.web.query("/activity")["activities"] if one["time"] > self.moments[0]]
-            found = [(one["what"], one["path"].rpartition("/")[2]) for one in found if one["what"] != "shared"]
+            # The temporary names of a restore end in a random number.
+            found = [(one["what"], re.sub(r"^.*/|-[0-9a-f]{16}$", "", one["path"])) for one in found]
+            found = [one for one in found if one[0] != "shared"]
             return sorted(found) if len(found) < 50 else "many"
 
         self.same("the activity", recent)
