@@ -11,6 +11,7 @@ from pathlib import Path
 
 import browser
 import builds
+import drive
 import files
 import find
 import s3
@@ -23,6 +24,7 @@ DRIVERS = {
     "files": files.run,
     "sync": sync.run,
     "sync-scale": sync.run_at_scale,
+    "drive": drive.run,
     "find": find.run,
     "thumbnails": thumbnails.run,
     "s3": s3.run,
