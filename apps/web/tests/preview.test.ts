@@ -180,6 +180,40 @@ test('Markdown is rendered without active content', async () => {
   expect(await page.title()).toBe('walk.md – CloudSync');
 });
 
+test('a search finds text on pages that are not rendered', async () => {
+  const pages = Array.from({ length: 60 }, (_, at) =>
+    [19, 49].includes(at) ? 'Mooring fee' : `Page ${at + 1}`,
+  );
+  await put('a report.pdf', pdf(pages), 'application/pdf');
+  await open('a report.pdf');
+  await view().getByText('Page 1', { exact: true }).waitFor();
+  const shownPage = () => view().getByRole('textbox', { name: 'Page', exact: true }).inputValue();
+  const markedText = () =>
+    page.evaluate(() => {
+      const box = document.querySelector('mark[data-current]')?.getBoundingClientRect();
+      return box && document.elementFromPoint(box.x + box.width / 2, box.y + box.height / 2)?.textContent;
+    });
+  await page.keyboard.press('Control+f');
+  await view().getByRole('textbox', { name: 'Find in this document' }).fill('mooring');
+  for (const [position, number] of [
+    ['1 of 2', '20'],
+    ['2 of 2', '50'],
+    ['1 of 2', '20'],
+  ] as const) {
+    await view().getByRole('search').getByText(position).waitFor();
+    await expect.poll(shownPage).toBe(number);
+    await expect.poll(markedText).toBe('Mooring fee');
+    await screenshot(page, 'pdf-find');
+    await page.keyboard.press('Enter');
+  }
+  await expectAccessible(page);
+  await page.keyboard.type('s');
+  await view().getByText('No matches found.').waitFor();
+  await page.keyboard.press('Escape');
+  await view().getByRole('search').waitFor({ state: 'detached' });
+  expect(page.url()).toContain('/look/');
+});
+
 test('a document is read page by page', async () => {
   await put(
     'a report.pdf',

@@ -47,5 +47,9 @@ export default {
   'Incorrect password. Try again.': 'Das Passwort stimmt nicht. Versuche es noch einmal.',
   Open: 'Öffnen',
   'More file options': 'Mehr zu dieser Datei',
-  'Open in a new tab to search or print': 'Zum Suchen oder Drucken in neuem Tab öffnen',
+  'Open in a new tab to print': 'Zum Drucken in neuem Tab öffnen',
+  'Find in this document': 'In diesem Dokument suchen',
+  'Previous match': 'Vorheriger Treffer',
+  'Next match': 'Nächster Treffer',
+  'Close search': 'Suche schließen',
 };

@@ -1,5 +1,7 @@
 import { TextLayer, type PDFDocumentProxy, type PDFPageProxy } from 'pdfjs-dist';
 import { useEffect, useEffectEvent, useRef, useState, type CSSProperties } from 'react';
+import type { Match } from './FindBar';
+import { markAll } from './marks';
 
 /** The maximum canvas size in some browsers. */
 const PIXELS_MAX = 16_000_000;
@@ -16,12 +18,18 @@ interface Props {
   size: Size;
   /** Called when the page's actual size differs from the estimate. */
   onSize: (size: Size) => void;
+  /** The current match of a search, on whichever page. */
+  match: Match | undefined;
+  /** Called with the current match's mark, each time that it is drawn. */
+  onMarked: (mark: HTMLElement) => void;
 }
 
 /** One page: a canvas under a text layer for selection and screen readers. */
-export function PdfPage({ document, number, scale, size, onSize }: Props) {
+export function PdfPage({ document, number, scale, size, onSize, match, onMarked }: Props) {
   const canvasHost = useRef<HTMLDivElement>(null);
   const textLayer = useRef<HTMLDivElement>(null);
+  const markHost = useRef<HTMLDivElement>(null);
+  const [hasText, setHasText] = useState(false);
   const [page, setPage] = useState<PDFPageProxy>();
   const show = useEffectEvent((found: PDFPageProxy) => {
     const { width, height } = found.getViewport({ scale: 1 });
@@ -65,12 +73,26 @@ export function PdfPage({ document, number, scale, size, onSize }: Props) {
       container,
       viewport: page.getViewport({ scale: 1 }),
     });
-    layer.render().catch(() => undefined);
+    layer.render().then(
+      () => setHasText(true),
+      () => undefined,
+    );
     return () => {
       layer.cancel();
       container.replaceChildren();
     };
   }, [page]);
+
+  const reportMark = useEffectEvent(onMarked);
+  useEffect(() => {
+    const [layer, host] = [textLayer.current, markHost.current];
+    if (!hasText || match === undefined || layer === null || host === null) return undefined;
+    for (const mark of markAll(layer, match.query, match.page === number - 1 ? match.index : undefined))
+      host.append(mark);
+    const current = host.querySelector<HTMLElement>('[data-current]');
+    if (current !== null) reportMark(current);
+    return () => host.replaceChildren();
+  }, [hasText, match, number]);
 
   const style: CSSProperties & { '--total-scale-factor': number } = {
     width: size.width * scale,
@@ -80,6 +102,7 @@ export function PdfPage({ document, number, scale, size, onSize }: Props) {
   return (
     <div className="pdf-page" style={style}>
       <div ref={canvasHost} />
+      <div ref={markHost} className="pdf-marks" aria-hidden />
       <div ref={textLayer} className="pdf-text-layer" />
     </div>
   );

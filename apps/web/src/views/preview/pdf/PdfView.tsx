@@ -1,7 +1,7 @@
 import { useVirtualizer } from '@tanstack/react-virtual';
-import { Printer, ZoomIn, ZoomOut } from 'lucide-react';
+import { Printer, Search, ZoomIn, ZoomOut } from 'lucide-react';
 import type { PDFDocumentProxy } from 'pdfjs-dist';
-import { useEffect, useLayoutEffect, useRef, useState } from 'react';
+import { useEffect, useEffectEvent, useLayoutEffect, useRef, useState } from 'react';
 import { contentAddress } from '../../../api/files';
 import type { Entry } from '../../../api/schema';
 import type { Place } from '../../../places/place';
@@ -10,6 +10,7 @@ import { Loading } from '../../../ui/States';
 import { t } from '../../../words/words';
 import { Tools } from '../Tools';
 import { useKeys } from '../useKeys';
+import { FindBar, type Match } from './FindBar';
 import { PageNumber } from './PageNumber';
 import { Password } from './Password';
 import { PdfPage, type Size } from './PdfPage';
@@ -80,57 +81,106 @@ function Pages({ name, address, document, size }: PagesProps) {
   const reduce = () => zoomBy(1 / STEP);
   useKeys({ '+': enlarge, '=': enlarge, '-': reduce, '0': () => setZoom(1) });
 
+  const findField = useRef<HTMLInputElement>(null);
+  const [isFinding, setFinding] = useState(false);
+  const [match, setMatch] = useState<Match>();
+  /** A match is scrolled to once, not whenever its page comes back into view. */
+  const isRevealed = useRef(false);
+  const find = () => {
+    setFinding(true);
+    findField.current?.select();
+  };
+  useFindKey(find);
+  const showMatch = (next: Match | undefined) => {
+    isRevealed.current = false;
+    setMatch(next && { ...next });
+    const isRendered = pages.getVirtualItems().some(({ index }) => index === next?.page);
+    const [offset] = (next && pages.getOffsetForIndex(next.page, 'start')) ?? [];
+    if (!isRendered && offset !== undefined) box.current?.scrollTo({ top: offset });
+  };
+  const reveal = (mark: HTMLElement) => {
+    if (!isRevealed.current) mark.scrollIntoView({ block: 'center', inline: 'nearest' });
+    isRevealed.current = true;
+  };
+  const endFinding = () => {
+    setFinding(false);
+    setMatch(undefined);
+    box.current?.focus();
+  };
+
   const middle = (pages.scrollOffset ?? 0) + (box.current?.clientHeight ?? 0) / 2;
   const current = pages.getVirtualItems().findLast(({ start }) => start <= middle)?.index ?? 0;
   return (
-    <div
-      ref={box}
-      className="pdf"
-      role="document"
-      tabIndex={0}
-      aria-label={name}
-      data-moves={zoom > 1 || undefined}
-    >
-      <Tools>
-        <PageNumber
-          page={current + 1}
-          count={document.numPages}
-          onPage={(page) => pages.scrollToIndex(page - 1, { align: 'start' })}
-        />
-        <IconButton label={t('Zoom out')} className="preview-wide" onClick={reduce}>
-          <ZoomOut />
-        </IconButton>
-        <IconButton label={t('Zoom in')} className="preview-wide" onClick={enlarge}>
-          <ZoomIn />
-        </IconButton>
-        <a
-          className="icon-button preview-wide"
-          href={address}
-          target="_blank"
-          rel="noopener"
-          title={t('Open in a new tab to search or print')}
-          aria-label={t('Open in a new tab to search or print')}
-        >
-          <Printer />
-        </a>
-      </Tools>
+    <>
+      {isFinding && <FindBar ref={findField} document={document} onMatch={showMatch} onClose={endFinding} />}
       <div
-        ref={list}
-        className="pdf-pages"
-        style={{ height: pages.getTotalSize(), minWidth: size.width * scale }}
+        ref={box}
+        className="pdf"
+        role="document"
+        tabIndex={0}
+        aria-label={name}
+        data-moves={zoom > 1 || undefined}
       >
-        {pages.getVirtualItems().map(({ index, start }) => (
-          <div key={index} className="pdf-place" style={{ transform: `translateY(${start}px)` }}>
-            <PdfPage
-              document={document}
-              number={index + 1}
-              scale={scale}
-              size={sizes.get(index) ?? size}
-              onSize={(found) => setSizes((known) => new Map(known).set(index, found))}
-            />
-          </div>
-        ))}
+        <Tools>
+          <PageNumber
+            page={current + 1}
+            count={document.numPages}
+            onPage={(page) => pages.scrollToIndex(page - 1, { align: 'start' })}
+          />
+          <IconButton label={t('Find in this document')} onClick={find}>
+            <Search />
+          </IconButton>
+          <IconButton label={t('Zoom out')} className="preview-wide" onClick={reduce}>
+            <ZoomOut />
+          </IconButton>
+          <IconButton label={t('Zoom in')} className="preview-wide" onClick={enlarge}>
+            <ZoomIn />
+          </IconButton>
+          <a
+            className="icon-button preview-wide"
+            href={address}
+            target="_blank"
+            rel="noopener"
+            title={t('Open in a new tab to print')}
+            aria-label={t('Open in a new tab to print')}
+          >
+            <Printer />
+          </a>
+        </Tools>
+        <div
+          ref={list}
+          className="pdf-pages"
+          style={{ height: pages.getTotalSize(), minWidth: size.width * scale }}
+        >
+          {pages.getVirtualItems().map(({ index, start }) => (
+            <div key={index} className="pdf-place" style={{ transform: `translateY(${start}px)` }}>
+              <PdfPage
+                document={document}
+                number={index + 1}
+                scale={scale}
+                size={sizes.get(index) ?? size}
+                match={match}
+                onMarked={reveal}
+                onSize={(found) => setSizes((known) => new Map(known).set(index, found))}
+              />
+            </div>
+          ))}
+        </div>
       </div>
-    </div>
+    </>
   );
+}
+
+/** Takes over the browser's search shortcut, except in a dialog. */
+function useFindKey(find: () => void) {
+  const onKey = useEffectEvent((event: KeyboardEvent) => {
+    if (event.key.toLowerCase() !== 'f' || !(event.ctrlKey || event.metaKey) || event.altKey) return;
+    if (event.target instanceof Element && event.target.closest('.dialog') !== null) return;
+    event.preventDefault();
+    find();
+  });
+  useEffect(() => {
+    window.addEventListener('keydown', onKey);
+    return () => window.removeEventListener('keydown', onKey);
+  }, []);
 }
