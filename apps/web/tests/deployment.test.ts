@@ -2,10 +2,11 @@
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { signIn } from './support/browser';
+import { Nginx } from './support/nginx';
 import { pdf } from './support/pdf';
-import { cluster, files, page, setUpStage, startOwnCluster } from './support/stage';
+import { cluster, files, page, reopen, setUpStage, startOwnCluster } from './support/stage';
 
 setUpStage();
 
@@ -49,6 +50,36 @@ test.for(['with 413', 'by closing the connection'])(
     }
   },
 );
+
+test("the editor saves through a proxy that limits requests, and still notices somebody else's change", async () => {
+  const nginx = await Nginx.prepare();
+  onTestFinished(() => nginx.remove());
+  await nginx.start(cluster, (site) => site.replace('client_max_body_size 0', 'client_max_body_size 100k'));
+  await reopen({ baseURL: nginx.address, ignoreHTTPSErrors: true });
+  const { login, home } = await cluster.addPerson('ann');
+  const text = randomBytes(150_000).toString('hex').replace(/.{60}/g, '$&\n');
+  await home.write('/log.txt', text);
+  await page.goto('/look/files/log.txt');
+  await signIn(page, login);
+  await page.getByRole('button', { name: 'Edit' }).click();
+  const save = async (typed: string) => {
+    await page.getByRole('textbox', { name: /log/ }).press('Control+Home');
+    await page.keyboard.type(typed);
+    await page.getByRole('button', { name: 'Save', exact: true }).click();
+  };
+  for (const typed of ['two ', 'one ']) {
+    await save(typed);
+    await page.getByText('Saved', { exact: true }).waitFor();
+  }
+  expect(await home.text('/log.txt')).toBe(`one two ${text}`);
+  await home.write('/log.txt', 'theirs');
+  await save('zero ');
+  await page.getByRole('dialog', { name: 'Someone else has changed this file' }).waitFor();
+  expect(await home.text('/log.txt')).toBe('theirs');
+  await page.getByRole('button', { name: 'Save mine as a copy' }).click();
+  await page.getByRole('dialog', { name: 'log (copy).txt' }).waitFor();
+  expect(await home.text('/log (copy).txt')).toBe(`zero one two ${text}`);
+});
 
 test('changes appear where WebSocket is blocked', async () => {
   // A path at which the server refuses the handshake.

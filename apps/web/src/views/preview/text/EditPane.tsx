@@ -1,7 +1,7 @@
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { useCallback, useEffect, useEffectEvent, useRef, useState } from 'react';
 import { Problem } from '../../../api/problem';
-import { fetchBytes, storeBytes, type Condition } from '../../../api/text';
+import { fetchBytes, type Condition } from '../../../api/text';
 import type { Entry } from '../../../api/schema';
 import { parentOf, type Place } from '../../../places/place';
 import { goTo } from '../../../places/router';
@@ -20,6 +20,7 @@ import { storeCopy } from './copy';
 import type { Draft } from './drafts';
 import { decode, type Decoded } from './encoding';
 import { EditSession } from './EditSession';
+import { saveBytes } from './save';
 import { Unsaved } from './Unsaved';
 import './edit.css';
 
@@ -68,7 +69,7 @@ export function EditPane({ place, entry, original, draftKey, draft, onEnd }: Pro
       const text = editSession.current;
       if (text === undefined) return;
       const { doc, decoded, bytes, isConverted } = text.read();
-      const stored = await storeBytes(
+      const stored = await saveBytes(
         place,
         bytes,
         entry.media_type,

@@ -1,12 +1,12 @@
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
-import { storeBytes } from '../../../api/text';
 import type { Place } from '../../../places/place';
 import { refreshFolders } from '../../../state/folder';
 import { Button } from '../../../ui/Button';
 import { ProblemLine } from '../../../ui/States';
 import { t } from '../../../words/words';
 import { dropDraft, readDraft, useDraftKey } from './drafts';
+import { saveBytes } from './save';
 
 /** Offers the user's draft when the file being edited no longer exists. */
 export function LostText({ place }: { place: Place }) {
@@ -15,7 +15,7 @@ export function LostText({ place }: { place: Place }) {
   const [draft] = useState(() => readDraft(key));
   const save = useMutation({
     mutationFn: async (text: string) => {
-      await storeBytes(place, new TextEncoder().encode(text), '', 'new');
+      await saveBytes(place, new TextEncoder().encode(text), '', 'new');
       dropDraft(key);
       await refreshFolders(client);
     },

@@ -1,7 +1,7 @@
 import { Problem } from '../../../api/problem';
-import { storeBytes } from '../../../api/text';
 import { parentOf, childOf, nameOf, type Place } from '../../../places/place';
 import { t } from '../../../words/words';
+import { saveBytes } from './save';
 
 const TRIES_MAX = 50;
 
@@ -15,7 +15,7 @@ export async function storeCopy(
     const name = copyName(nameOf(file), number);
     const place = childOf(parentOf(file), name);
     try {
-      await storeBytes(place, bytes, mediaType, 'new');
+      await saveBytes(place, bytes, mediaType, 'new');
       return { name, place };
     } catch (error) {
       const isTaken = error instanceof Problem && error.code === 'exists';
