@@ -1,3 +1,4 @@
+import { statfsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import type { Page } from 'playwright-core';
 import { expect, test } from 'vitest';
@@ -76,6 +77,20 @@ test('the cluster overview shows problems and pending work', async () => {
   await expectAccessible(dark);
 });
 
+test('directories on one drive count as one, both for space and for failures', async () => {
+  await addAdministrator();
+  await open('cluster');
+  await page.getByText('the failure of a single drive can lose files').waitFor();
+  await page.getByText('are directories on the same drive').waitFor();
+  expect(await page.getByRole('progressbar', { name: /^Disks? / }).count()).toBe(1);
+  const { blocks, bsize } = statfsSync(cluster.program.directory);
+  const size = await page.getByRole('progressbar', { name: 'Total disk usage' }).getAttribute('max');
+  const driveSize = await page.getByRole('progressbar', { name: '(one drive)' }).getAttribute('max');
+  expect(size).toBe(driveSize);
+  expect(Number(size)).toBeLessThanOrEqual(blocks * bsize);
+  await screenshot(page, 'cluster-one-drive');
+});
+
 test('the cluster page groups nodes by region and shows the background jobs', async () => {
   await addAdministrator();
   await showThreeNodes(page, (overview) => {
@@ -147,6 +162,35 @@ test('an account is created, given a quota, reset, disabled and enabled again', 
   expect(await stateOf('mira')).toBe('deleted');
 });
 
+test('people show their used space, and pending invitations and addresses can be confirmed', async () => {
+  await addAdministrator();
+  const bob = await cluster.addPerson('bob');
+  await bob.home.write('/film', Buffer.alloc(2_500_000));
+  await bob.api.post('/profile', { email: `${bob.login}@example.org` });
+  const invitee = `${cluster.unique('carol')}@example.org`;
+  await bob.api.post('/invitations', { email: invitee });
+  const confirm = async (name: string) => {
+    await row(name).click();
+    await page.getByRole('toolbar').getByRole('button', { name: 'Confirm' }).click();
+    await screenshot(page, 'confirm-account');
+    await page.getByRole('dialog').getByRole('button', { name: 'Confirm' }).click();
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
+  };
+  await open('people');
+  await page.getByLabel('Search people').fill(cluster.unique(''));
+  await row(/not confirmed.*Active 2.5 MB/).waitFor();
+  await row(`invited by ${bob.login} Invitation pending`).waitFor();
+  await screenshot(page, 'people-pending');
+  await expectAccessible(page);
+  await confirm('(not confirmed)');
+  await page.getByLabel('Status', { exact: true }).selectOption('Invitation pending');
+  await page.getByText('1 account', { exact: true }).waitFor();
+  await confirm(invitee);
+  await page.getByText('No people found').waitFor();
+  const both = (await cluster.accounts()).filter(({ login }) => [bob.login, invitee].includes(login));
+  expect(both).toMatchObject(Array(2).fill({ invited_by: null, is_email_confirmed: true }));
+});
+
 test('people are found by any part of their names, and several are changed at once', async () => {
   await startOffice();
   await cluster.importAccounts(Array.from({ length: 99 }, (_, number) => `guest-${number}`));
@@ -168,8 +212,7 @@ test('people are found by any part of their names, and several are changed at on
   expect((await cluster.accounts()).filter(({ state }) => state === 'disabled').length).toBe(10);
 });
 
-// The server lets `disable` replace the state `deleted`, which cancels the deletion without a word.
-test.fails('an account that another administrator has just deleted stays deleted', async () => {
+test('an account that another administrator has just deleted stays deleted', async () => {
   await addAdministrator();
   const { login } = await cluster.addAccount('guest');
   await open('people');
@@ -178,9 +221,8 @@ test.fails('an account that another administrator has just deleted stays deleted
   await row(login).click();
   await page.getByRole('toolbar').getByRole('button', { name: 'Disable' }).click();
   await cluster.admin.post(`/accounts/${login}`, { change: 'delete' });
-  const answered = page.waitForResponse(`**/accounts/${login}`);
   await page.getByRole('dialog').getByRole('button', { name: 'Disable' }).click();
-  await answered;
+  await page.getByRole('dialog').getByRole('alert').waitFor();
   expect(await stateOf(login)).toBe('deleted');
 });
 
@@ -258,7 +300,7 @@ test('the audit log can be searched and exported as CSV', async () => {
   await screenshot(page, 'audit');
   await expectAccessible(page);
   const text = await saveOnlyMatch('folder bob');
-  expect(await row('bob=editor').textContent()).not.toContain(ns);
+  expect(await row('bob: Can edit').textContent()).not.toContain(ns);
   expect(text).toMatch(new RegExp(`ann,127.0.0.1,access.change,.*\\(id:${ns}\\),user/bob=editor`));
   expect(text.trimEnd().split('\n').length).toBe(2);
   // A spreadsheet must not take a name for a formula.
@@ -272,14 +314,16 @@ test('the audit log can be searched and exported as CSV', async () => {
   await expectAccessible(page);
 });
 
-// The server takes the name from the namespace, and that of a shared folder has none: " (id:12)".
-test.fails('the audit log names the folder that was shared', async () => {
+test('the audit log names the folder that was shared', async () => {
   await addAdministrator();
   const bob = await cluster.addAccount('bob');
   await ann.home.mkdir('/Plans');
-  await ann.home.share('/Plans', { [bob.login]: 'editor' });
+  const ns = await ann.home.share('/Plans', { [bob.login]: 'editor' });
+  await ann.home.link('/Plans', 'viewer');
   await open('audit');
-  expect(await row(`user/${bob.login}=editor`).textContent()).toContain('Plans');
+  expect(await row(`${bob.login}: Can edit`).textContent()).toContain('Plans');
+  expect(await row(`${ann.login} Created a link`).textContent()).toContain('Plans');
+  expect(await page.getByRole('table').innerHTML()).not.toMatch(new RegExp(`id:\\d|\\b${ns}\\b`));
 });
 
 test('a user who is not an administrator sees a notice', async () => {

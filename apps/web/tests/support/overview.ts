@@ -17,7 +17,7 @@ export function showThreeNodes(page: Page, change: (overview: Overview) => void)
         ...{ id: String(index + 1), address: `10.0.0.${index + 1}:7400`, zone, received },
         disks: node.disks
           .slice(2 * index, 2 * index + 2)
-          .map((disk) => ({ ...disk, path: `/srv/disk${disk.id}` })),
+          .map((disk) => ({ ...disk, path: `/srv/disk${disk.id}`, device: disk.id })),
       })),
     );
     const overview = { ...real, nodes, notes: [] };

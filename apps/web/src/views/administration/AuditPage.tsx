@@ -13,6 +13,7 @@ import { saveText } from '../account/saveText';
 import { QueryResult } from './QueryResult';
 import { csvOf } from './csv';
 import { actionLabel } from './actionLabels';
+import { describeDetail, describeTarget } from './auditText';
 import { Search } from './Search';
 import { matchesSearch } from './search';
 import './audit.css';
@@ -30,7 +31,15 @@ export function AuditPage() {
   const [search, setSearch] = useState('');
   const searchText = useDeferredValue(search);
   const isShown = ({ who, from, action, target, detail }: AuditLine) =>
-    matchesSearch(searchText, [who, from ?? '', actionLabel(action), action, target, detail]);
+    matchesSearch(searchText, [
+      who,
+      from ?? '',
+      actionLabel(action),
+      action,
+      target,
+      detail,
+      describeDetail(action, detail),
+    ]);
   const lines = audit.data?.filter(isShown) ?? [];
   return (
     <div className="administration-page">
@@ -74,14 +83,7 @@ function Lines({ lines }: { lines: AuditLine[] }) {
               <Name>{who}</Name>
             </td>
             <td title={action}>{actionLabel(action)}</td>
-            <td title={`${target} ${detail}`}>
-              <Name>{withoutIds(target)}</Name>
-              {detail && (
-                <span className="soft">
-                  <Name>{withoutIds(detail)}</Name>
-                </span>
-              )}
-            </td>
+            <Details target={describeTarget(target)} detail={describeDetail(action, detail)} />
           </tr>
         ))}
       </tbody>
@@ -89,9 +91,17 @@ function Lines({ lines }: { lines: AuditLine[] }) {
   );
 }
 
-/** Folders appear by name. Their ids stay in the tooltip, the search and the export. */
-function withoutIds(text: string): string {
-  return text.replace(/\(id:\d+\)$|^id:\d+/, '').trim() || t('Folder');
+function Details({ target, detail }: { target: string; detail: string }) {
+  return (
+    <td title={`${target} ${detail}`}>
+      <Name>{target}</Name>
+      {detail && (
+        <span className="soft">
+          <Name>{detail}</Name>
+        </span>
+      )}
+    </td>
+  );
 }
 
 function save(lines: readonly AuditLine[]) {

@@ -2,11 +2,12 @@ import { useQuery } from '@tanstack/react-query';
 import { CircleAlert, CircleCheck, Info } from 'lucide-react';
 import { useState } from 'react';
 import { fetchCluster } from '../../api/administration';
-import type { DiskView, NodeView, Overview } from '../../api/schema';
+import type { NodeView, Overview } from '../../api/schema';
 import { keys } from '../../state/keys';
 import { formatSize } from '../../text/text';
 import { counted, t } from '../../words/words';
 import { QueryResult } from './QueryResult';
+import { countSpareDrives, drivesOf } from './drives';
 import { Jobs } from './Jobs';
 import { NodeCard } from './NodeCard';
 import { trafficHistory, type Sample, type Traffic } from './traffic';
@@ -79,7 +80,7 @@ function Zones({ nodes: all, traffic }: { nodes: NodeView[]; traffic: Map<string
 }
 
 /** Problems and their remedies, as reported by the server. */
-function Health({ problems, notes }: Pick<Overview, 'problems' | 'notes'>) {
+function Health({ problems, notes, nodes }: Overview) {
   const isHealthy = problems.length === 0;
   const Icon = isHealthy ? CircleCheck : CircleAlert;
   return (
@@ -94,10 +95,10 @@ function Health({ problems, notes }: Pick<Overview, 'problems' | 'notes'>) {
         {problems.map((problem) => (
           <li key={problem}>{problem}</li>
         ))}
-        {notes.map((note) => (
+        {describeNotes(notes, nodes).map((note) => (
           <li key={note} className="soft">
             <Info aria-hidden />
-            {translateNote(note)}
+            {note}
           </li>
         ))}
       </ul>
@@ -105,20 +106,33 @@ function Health({ problems, notes }: Pick<Overview, 'problems' | 'notes'>) {
   );
 }
 
-/** The server's notes are in English. This is the one that every single-node cluster shows. */
-function translateNote(note: string): string {
-  const count = /^one node holds all data: any (\d+) of its disks may fail, but not the node$/.exec(
-    note,
-  )?.[1];
-  return count
-    ? t('One node holds all data: any {count} of its disks may fail, but not the node.', { count })
-    : note;
+/** The note that every single-node cluster shows. The server's notes are in English, and count directories. */
+const ONE_NODE = /^one node holds all data: any (\d+) of its disks may fail, but not the node$/;
+
+function describeNotes(notes: readonly string[], nodes: readonly NodeView[]): string[] {
+  const sharing = nodes.filter((node) => drivesOf(node).length < node.disks.length);
+  const describe = (note: string) => {
+    const spare = ONE_NODE.exec(note)?.[1];
+    if (spare === undefined) return note;
+    const count = countSpareDrives(nodes.flatMap(drivesOf), Number(spare));
+    return count > 0
+      ? t('One node holds all data: any {count} of its drives may fail, but not the node.', { count })
+      : t(
+          'One node holds all data, and the failure of a single drive can lose files. Keep a backup elsewhere.',
+        );
+  };
+  const warn = ({ id }: NodeView) =>
+    t('Some disks of node {id} are directories on the same drive. They share its space and fail together.', {
+      id,
+    });
+  return [...sharing.map(warn), ...notes.map(describe)];
 }
 
 function Totals({ overview: { nodes, profile, stored } }: { overview: Overview }) {
   const disks = nodes.flatMap((node) => node.disks);
-  const sum = (of: (disk: DiskView) => number) => disks.reduce((total, disk) => total + of(disk), 0);
-  const [used, free] = [sum((disk) => disk.used), sum((disk) => disk.free)];
+  const drives = nodes.flatMap(drivesOf);
+  const sum = (of: 'used' | 'free') => drives.reduce((total, drive) => total + drive[of], 0);
+  const [used, free] = [sum('used'), sum('free')];
   const up = nodes.filter((node) => node.is_up).length;
   const good = disks.filter((disk) => !disk.problem).length;
   return (

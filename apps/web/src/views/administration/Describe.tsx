@@ -11,13 +11,18 @@ export function Describe({ account, onClose }: { account: AccountLine; onClose: 
   const [email, setEmail] = useState(account.email);
   const change = useStep([account], onClose);
   const profile = { name: name.trim(), email: email.trim() };
+  // An address that an administrator sets counts as confirmed.
+  const changed = {
+    ...profile,
+    ...(profile.email !== account.email && { is_email_confirmed: profile.email !== '' }),
+  };
   return (
     <ConfirmDialog
       title={t('Name and email for {who}', { who: quoted(account.login) })}
       submit={t('Save')}
       isBusy={change.isPending}
       error={change.error}
-      onSubmit={() => change.mutate({ step: { change: 'describe', ...profile }, changed: profile })}
+      onSubmit={() => change.mutate({ step: { change: 'describe', ...profile }, changed })}
       onClose={onClose}
     >
       <Field

@@ -1,7 +1,8 @@
 import { ArrowDown, ArrowUp } from 'lucide-react';
-import type { DiskView, NodeView } from '../../api/schema';
+import type { NodeView } from '../../api/schema';
 import { formatSize } from '../../text/text';
 import { t } from '../../words/words';
+import { drivesOf, type Drive } from './drives';
 import type { Traffic } from './traffic';
 
 /** A node and its disks. Problem descriptions appear above all cards. */
@@ -31,8 +32,8 @@ export function NodeCard({ node, history }: { node: NodeView; history: Traffic[]
       <Sparkline values={is_up ? history.map(({ received, sent }) => received + sent) : []} />
       {disks.length === 0 && <p className="soft">{t('No disks')}</p>}
       <ul className="disks">
-        {disks.map((disk) => (
-          <DiskBar key={disk.id} disk={disk} />
+        {drivesOf(node).map((drive) => (
+          <DriveBar key={drive.disks[0]?.id} {...drive} />
         ))}
       </ul>
     </li>
@@ -62,11 +63,13 @@ function Rate({ icon: Icon, label, bytes }: { icon: typeof ArrowDown; label: str
   );
 }
 
-function DiskBar({ disk: { id, path, problem, used, free } }: { disk: DiskView }) {
-  const name = t('Disk {id}', { id });
+function DriveBar({ disks, used, free }: Drive) {
+  const id = disks.map((disk) => disk.id).join(', ');
+  const name = disks.length === 1 ? t('Disk {id}', { id }) : t('Disks {ids} (one drive)', { ids: id });
+  const problem = disks.find((disk) => disk.problem)?.problem;
   const size = used + free;
   return (
-    <li className="disk" title={problem ?? path}>
+    <li className="disk" title={problem ?? disks.map(({ path }) => path).join('\n')}>
       <span>{name}</span>
       <span className={problem ? 'disk-problem' : 'soft'}>
         {problem ? t('Problem') : t('{size} free', { size: formatSize(free) })}

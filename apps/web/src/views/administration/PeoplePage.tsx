@@ -12,7 +12,7 @@ import { accountColumns } from './accountColumns';
 import { AccountDialog, type AccountDialogRequest } from './AccountDialog';
 import { QueryResult } from './QueryResult';
 import { NewPerson } from './NewPerson';
-import { sortAccounts, type AccountOrder } from './order';
+import { isPending, sortAccounts, type AccountOrder } from './order';
 import { Search } from './Search';
 import { matchesSearch } from './search';
 import { LOAD_COUNT, useAccounts } from './useAccounts';
@@ -22,6 +22,7 @@ import './people.css';
 const STATES = [
   ['present', t('All except deleted')],
   ['active', t('Active')],
+  ['pending', t('Invitation pending')],
   ['disabled', t('Disabled')],
   ['deleted', t('Deleted')],
 ] as const;
@@ -41,9 +42,8 @@ export function PeoplePage() {
 
   const searchText = useDeferredValue(search);
   const rows = useMemo(() => {
-    const isShown = ({ login, name, email, state }: AccountLine) =>
-      (stateFilter === 'present' ? state !== 'deleted' : state === stateFilter) &&
-      matchesSearch(searchText, [login, name, email]);
+    const isShown = (account: AccountLine) =>
+      isIn(stateFilter, account) && matchesSearch(searchText, [account.login, account.name, account.email]);
     return sortAccounts((accounts ?? []).filter(isShown), order);
   }, [accounts, searchText, stateFilter, order]);
   const chosen = rows.filter(({ login }) => selection.chosen.has(login));
@@ -120,6 +120,11 @@ export function PeoplePage() {
       {dialog && <AccountDialog dialog={dialog} onClose={() => openDialog(undefined)} />}
     </div>
   );
+}
+
+function isIn(filter: StateFilter, account: AccountLine): boolean {
+  if (filter === 'present') return account.state !== 'deleted';
+  return filter === (isPending(account) ? 'pending' : account.state);
 }
 
 function loginOf({ login }: AccountLine): string {

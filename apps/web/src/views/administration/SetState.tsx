@@ -5,10 +5,10 @@ import { counted, t, type Words } from '../../words/words';
 import { ConfirmDialog } from '../account/ConfirmDialog';
 import { useStep } from './useStep';
 
-export type StateStep = 'disable' | 'enable' | 'delete';
+export type StateStep = 'confirm' | 'disable' | 'enable' | 'delete';
 
 interface Step {
-  state: AccountLine['state'];
+  changed: Partial<AccountLine>;
   title: Words;
   what: string;
   submit: string;
@@ -16,8 +16,17 @@ interface Step {
 }
 
 const STEPS: Record<StateStep, Step> = {
+  confirm: {
+    changed: { invited_by: null, is_email_confirmed: true },
+    title: 'Confirm {who}?',
+    what: t(
+      'Whatever is shared with their address will go to this account. Confirm only if you know that the owner of the address uses it: whoever sent an invitation could have accepted it too.',
+    ),
+    submit: t('Confirm'),
+    done: 'Confirmed {who}.',
+  },
   disable: {
-    state: 'disabled',
+    changed: { state: 'disabled' },
     title: 'Disable {who}?',
     what: t(
       'They will be signed out everywhere immediately and cannot sign back in. Their files and shares are kept.',
@@ -26,14 +35,14 @@ const STEPS: Record<StateStep, Step> = {
     done: 'Disabled {who}.',
   },
   enable: {
-    state: 'active',
+    changed: { state: 'active' },
     title: 'Enable {who}?',
     what: t('They will be able to sign in again with the same access as before.'),
     submit: t('Enable'),
     done: 'Enabled {who}.',
   },
   delete: {
-    state: 'deleted',
+    changed: { state: 'deleted' },
     title: 'Delete {who}?',
     what: t(
       'They will be signed out everywhere immediately. You can re-enable the account for 30 days, after which it is permanently deleted. The username cannot be reused.',
@@ -43,7 +52,7 @@ const STEPS: Record<StateStep, Step> = {
   },
 };
 
-/** Confirms blocking or re-enabling an account. */
+/** Asks before changing the state of accounts. */
 export function SetState({
   step,
   accounts,
@@ -53,7 +62,7 @@ export function SetState({
   accounts: AccountLine[];
   onClose: () => void;
 }) {
-  const { state, title, what, submit, done } = STEPS[step];
+  const { changed, title, what, submit, done } = STEPS[step];
   const who = describeAccounts(accounts);
   const change = useStep(accounts, () => {
     notify(t(done, { who }));
@@ -66,7 +75,7 @@ export function SetState({
       isDangerous={step === 'delete'}
       isBusy={change.isPending}
       error={change.error}
-      onSubmit={() => change.mutate({ step: { change: step }, changed: { state } })}
+      onSubmit={() => change.mutate({ step: { change: step }, changed })}
       onClose={onClose}
     >
       <p>{what}</p>

@@ -6,8 +6,10 @@ import type { Column } from '../../ui/grid/Grid';
 import { Menu, type Action } from '../../ui/Menu';
 import { Name } from '../../ui/Name';
 import { t } from '../../words/words';
+import { isPending } from './order';
 
-const STATES: Record<AccountLine['state'] | 'new', string> = {
+const STATES: Record<AccountLine['state'] | 'new' | 'pending', string> = {
+  pending: t('Invitation pending'),
   new: t('Not signed in yet'),
   active: t('Active'),
   disabled: t('Disabled'),
@@ -23,6 +25,12 @@ export function accountColumns(actionsOf: (accounts: AccountLine[]) => Action[])
       cell: (account) => <Person {...account} />,
     },
     { key: 'state', title: t('Status'), isSortable: true, cell: (account) => <State {...account} /> },
+    {
+      key: 'used',
+      title: t('Used'),
+      isSortable: true,
+      cell: ({ used }) => (typeof used === 'number' ? formatSize(used) : '–'),
+    },
     {
       key: 'quota',
       title: t('Storage limit'),
@@ -51,13 +59,17 @@ export function accountColumns(actionsOf: (accounts: AccountLine[]) => Action[])
   ];
 }
 
-function State({ state, signed_in }: Pick<AccountLine, 'state' | 'signed_in'>) {
-  const shown = state === 'active' && !signed_in ? 'new' : state;
+function State(account: AccountLine) {
+  const { state, signed_in } = account;
+  const shown = isPending(account) ? 'pending' : state === 'active' && !signed_in ? 'new' : state;
   return <span className={`account-state account-${shown}`}>{STATES[shown]}</span>;
 }
 
-function Person({ login, name, email, state, signed_in }: AccountLine) {
-  const more = [name && login, email !== login && email].filter(Boolean).join(' · ');
+function Person(account: AccountLine) {
+  const { login, name, email, is_email_confirmed, invited_by, state } = account;
+  const address = is_email_confirmed ? email : t('{email} (not confirmed)', { email });
+  const inviter = invited_by && t('invited by {inviter}', { inviter: invited_by });
+  const more = [name && login, email && email !== login && address, inviter].filter(Boolean).join(' · ');
   return (
     <span className="person">
       <span className="avatar" aria-hidden>
@@ -67,7 +79,7 @@ function Person({ login, name, email, state, signed_in }: AccountLine) {
         <Name>{name || login}</Name>
         {more && <span className="soft">{more}</span>}
       </span>
-      {state !== 'active' && <State state={state} signed_in={signed_in} />}
+      {(state !== 'active' || isPending(account)) && <State {...account} />}
     </span>
   );
 }

@@ -4,9 +4,15 @@ export type AccountOrder = { by: string; isDescending: boolean };
 
 const VALUES: Record<string, (account: AccountLine) => number> = {
   quota: ({ quota }) => quota ?? Infinity,
+  used: ({ used }) => used ?? 0,
   signedIn: ({ signed_in }) => signed_in ?? 0,
-  state: ({ state }) => ['active', 'disabled', 'deleted'].indexOf(state),
+  state: (account) => (isPending(account) ? -1 : ['active', 'disabled', 'deleted'].indexOf(account.state)),
 };
+
+/** Whether the person was invited, and has not proved that the address is theirs. */
+export function isPending({ state, invited_by }: AccountLine): boolean {
+  return state === 'active' && Boolean(invited_by);
+}
 
 /** Sorts by the chosen column, then by login. */
 export function sortAccounts(

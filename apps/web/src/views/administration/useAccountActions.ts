@@ -1,4 +1,4 @@
-import { Database, KeyRound, Pencil, Trash2, UserCheck, UserX } from 'lucide-react';
+import { BadgeCheck, Database, KeyRound, Pencil, Trash2, UserCheck, UserX } from 'lucide-react';
 import type { AccountLine } from '../../api/schema';
 import { useSession } from '../../state/session';
 import type { Action } from '../../ui/Menu';
@@ -14,7 +14,13 @@ export function useAccountActions(
     const [account] = accounts;
     if (account === undefined) return [];
     const others = accounts.filter((each) => each.login !== login);
+    const unconfirmed = accounts.filter(isUnconfirmed);
     const actions: (Action | false)[] = [
+      unconfirmed.length > 0 && {
+        label: t('Confirm'),
+        icon: BadgeCheck,
+        run: () => openDialog({ what: 'confirm', accounts: unconfirmed }),
+      },
       accounts.length === 1 && {
         label: t('Name and email'),
         icon: Pencil,
@@ -48,4 +54,8 @@ export function useAccountActions(
     ];
     return actions.filter((action) => action !== false);
   };
+}
+
+function isUnconfirmed({ state, invited_by, email, is_email_confirmed }: AccountLine): boolean {
+  return state === 'active' && (Boolean(invited_by) || (email !== '' && !is_email_confirmed));
 }

@@ -173,6 +173,22 @@ export default {
   'Invited a new node': 'Hat einen neuen Knoten eingeladen',
   'Revoked a node invitation': 'Hat die Einladung eines Knotens zurückgezogen',
   'Not signed in yet': 'Nie angemeldet',
-  'One node holds all data: any {count} of its disks may fail, but not the node.':
-    'Alle Daten liegen auf einem Knoten: {count} seiner Datenträger dürfen ausfallen, der Knoten selbst nicht.',
+  Used: 'Belegt',
+  'Invitation pending': 'Einladung offen',
+  '{email} (not confirmed)': '{email} (nicht bestätigt)',
+  'invited by {inviter}': 'eingeladen von {inviter}',
+  Confirm: 'Bestätigen',
+  'Confirm {who}?': '{who} bestätigen?',
+  'Confirmed {who}.': 'Bestätigt: {who}.',
+  'Confirmed an account': 'Hat ein Konto bestätigt',
+  'Whatever is shared with their address will go to this account. Confirm only if you know that the owner of the address uses it: whoever sent an invitation could have accepted it too.':
+    'Was mit dieser Adresse geteilt wird, geht dann an dieses Konto. Bestätige nur, wenn du weißt, dass die richtige Person es benutzt: Wer eingeladen hat, könnte die Einladung auch selbst angenommen haben.',
+  'One node holds all data: any {count} of its drives may fail, but not the node.':
+    'Alle Daten liegen auf einem Knoten. Von seinen Laufwerken dürfen höchstens {count} ausfallen, der Knoten selbst nicht.',
+  'One node holds all data, and the failure of a single drive can lose files. Keep a backup elsewhere.':
+    'Alle Daten liegen auf einem Knoten, und schon der Ausfall eines Laufwerks kann Dateien kosten. Bewahre anderswo eine Sicherung auf.',
+  'Some disks of node {id} are directories on the same drive. They share its space and fail together.':
+    'Mehrere Datenträger von Knoten {id} sind Verzeichnisse auf demselben Laufwerk. Sie teilen sich seinen Platz und fallen gemeinsam aus.',
+  'Disks {ids} (one drive)': 'Datenträger {ids} (ein Laufwerk)',
+  'Access removed': 'Zugriff entzogen',
 };
