@@ -279,6 +279,40 @@ test('old versions and deleted files can be restored', async () => {
   expect(await home.versions('/Plans/notes.md')).toHaveLength(3);
 });
 
+test('folders show their size, which follows changes, sorts them, and is known to guests', async () => {
+  await home.mkdir('/Plans/Beds');
+  await home.write('/Plans/Beds/north', Buffer.alloc(3000));
+  await home.write('/Recipes/soup', Buffer.alloc(20_000));
+  const link = await home.link('/Plans', 'viewer');
+  await open();
+  for (const name of ['Photos 0 B', 'Plans 3 kB', 'Recipes 20 kB']) await row(name).waitFor();
+  await home.write('/Photos/pier', Buffer.alloc(7000));
+  await row('Photos 7 kB').waitFor();
+  await page.getByRole('button', { name: 'Sort', exact: true }).click();
+  await page.getByText('Largest first').click();
+  const names = async () => (await page.getByRole('grid').getByRole('link').allTextContents()).slice(0, 3);
+  await expect.poll(names).toEqual(['Recipes', 'Photos', 'Plans']);
+  await page.goto(link);
+  await row('Beds 3 kB').waitFor();
+});
+
+test('only the folders that are shown are measured', async () => {
+  await home.mkdir(...Array.from({ length: 300 }, (_, number) => `/Plans/day ${number}`));
+  await home.write('/Plans/day 299/notes', 'rain');
+  const measured = new Set<string>();
+  page.on('request', (request) => {
+    if (!request.url().endsWith('/sizes')) return;
+    for (const name of (request.postDataJSON() as { names: string[] }).names) measured.add(name);
+  });
+  await open('/files/Plans');
+  await row('day 0 0 B').waitFor();
+  await page.getByText('300 folders').waitFor();
+  await page.getByRole('grid').press('End');
+  await row('day 299 4 B').waitFor();
+  expect(measured).not.toContain('day 150');
+  expect(measured.size).toBeLessThan(80);
+});
+
 test('a hundred thousand files load at once, and one key jumps to the last', async () => {
   await home.mkdir('/Many');
   await home.write('/Many/photo.jpg', '');

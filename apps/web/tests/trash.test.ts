@@ -3,6 +3,7 @@ import { beforeEach, expect, test } from 'vitest';
 import { expectAccessible, screenshot, signIn } from './support/browser';
 import type { Person } from './support/cluster';
 import { cluster, page, setUpStage } from './support/stage';
+import { Tree } from './support/tree';
 
 let ann: Person;
 let bob: Person;
@@ -53,6 +54,35 @@ test('deleting a folder with a shared one in it asks first, and the trash can be
   await page.getByRole('button', { name: 'Empty trash' }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Delete forever' }).click();
   await page.getByText('The trash is empty').waitFor();
+});
+
+test('deleting a linked file asks first', async () => {
+  await ann.home.write('/Work/offer.txt', 'ten');
+  await ann.home.link('/Work/offer.txt', 'viewer');
+  await ann.home.move('/Work/offer.txt', '/Work/final.txt');
+  await open('/files/Work');
+  await row(/final/).click();
+  await page.keyboard.press('Delete');
+  await page.getByText('Everyone else will lose access to “final.txt”').waitFor();
+});
+
+test("in somebody else's folder, deleting asks first only for what has members or links", async () => {
+  const ns = await ann.home.share('/Work/Team', { [bob.login]: 'manager' });
+  await ann.home.mkdir('/Work/Team/Drafts', '/Work/Team/Press', '/Work/Team/Old/Prices');
+  await ann.home.share('/Work/Team/Press', { [(await cluster.addAccount('mira')).login]: 'viewer' });
+  await ann.home.link('/Work/Team/plan.txt', 'viewer');
+  await new Tree(bob.api, ns).link('/Old/Prices', 'viewer');
+  await open(`/shared/${ns}`, bob);
+  for (const [name, exposed] of Object.entries({ Press: 'Press', plan: 'plan.txt', Old: 'Prices' })) {
+    await row(new RegExp(name)).click();
+    await page.keyboard.press('Delete');
+    await page.getByText(`Everyone else will lose access to “${exposed}”`).waitFor();
+    await page.getByRole('button', { name: 'Cancel' }).click();
+  }
+  await row(/Drafts/).click();
+  await page.keyboard.press('Delete');
+  await page.getByText('“Drafts” moved to the trash.').waitFor();
+  expect(await ann.home.names('/Work/Team')).toEqual(['Old', 'Press', 'plan.txt']);
 });
 
 test('a received folder is added to My files', async () => {

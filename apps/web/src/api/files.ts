@@ -45,6 +45,12 @@ export function fetchEntry(place: Place, signal?: AbortSignal): Promise<Details>
   return callApi('get', '/entry', { baseUrl: apiBaseOf(place), params: { query: { ns, path } }, signal });
 }
 
+/** The bytes at any depth in some subfolders of a folder; `null` for one that cannot be read. */
+export async function fetchSizes(folder: Place, names: string[]): Promise<(number | null)[]> {
+  const { ns, path } = folder;
+  return (await callApi('post', '/sizes', { baseUrl: apiBaseOf(folder), body: { ns, path, names } })).sizes;
+}
+
 /** Applies changes in the namespace of `place`. Each succeeds or fails independently. */
 export async function makeChanges(place: Place, changes: readonly Change[]): Promise<Outcome[]> {
   const results: Outcome[] = [];

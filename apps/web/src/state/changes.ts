@@ -1,13 +1,13 @@
 import { useQueryClient, type QueryClient } from '@tanstack/react-query';
 import { useMemo } from 'react';
-import { isFolder, makeChange, makeChanges } from '../api/files';
-import { fetchOwnShares } from '../api/sharing';
+import { makeChange, makeChanges } from '../api/files';
 import { Problem, toProblem } from '../api/problem';
-import type { Change, Entry, Outcome, OwnShare, Removed, SharedFolder } from '../api/schema';
+import type { Change, Entry, Outcome, Removed, SharedFolder } from '../api/schema';
 import { storeBytes } from '../api/text';
 import { childOf, HOME, nameOf, type Place } from '../places/place';
 import { quoted } from '../text/text';
 import { counted, t } from '../words/words';
+import { findExposed } from './exposure';
 import { patchFolder, refreshFolders } from './folder';
 import { Spellings } from './names';
 import { notify, notifyProblem } from './notices';
@@ -176,22 +176,18 @@ export class Changes {
   }
 }
 
-/** Asks before deleting folders that the user has shared or linked, since that ends access to them. */
+/** Asks before deleting what is shared or linked, since that ends access to it. */
 async function confirmEndOfAccess(folder: Place, entries: readonly Entry[]): Promise<boolean> {
-  const paths = entries.filter(isFolder).map(({ name }) => `${childOf(folder, name).path}/`);
-  if (paths.length === 0 || folder.ns !== undefined || folder.link !== undefined) return true;
-  let shares;
+  let names;
   try {
-    shares = await fetchOwnShares();
+    names = await findExposed(folder, entries);
   } catch (error) {
     notifyProblem(error);
     return false;
   }
-  const isDeleted = ({ path }: OwnShare) => path !== null && paths.some((top) => `${path}/`.startsWith(top));
-  const ending = shares.filter((share) => share.members + share.links > 0 && isDeleted(share));
-  const [first] = ending;
+  const [first] = names;
   if (first === undefined) return true;
-  const what = ending.length === 1 ? quoted(first.name) : counted(ending.length, 'folder');
+  const what = names.length === 1 ? quoted(first) : counted(names.length, 'item');
   return confirm({
     title: t('Delete {what}?', { what: describeEntries(entries) }),
     text: t(

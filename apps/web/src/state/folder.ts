@@ -5,6 +5,7 @@ import type { Entry } from '../api/schema';
 import { useWatch } from '../live/useWatch';
 import type { Place } from '../places/place';
 import { keys } from './keys';
+import { refreshSizes } from './sizes';
 
 export interface Folder {
   /** The journal position of this state. Later states have higher numbers. */
@@ -51,6 +52,7 @@ function useRefetchOnUpdate(
     if (update.seq === undefined || update.seq > (data?.seq ?? 0)) void refetch();
     // Permissions may have changed even if no file has.
     void client.invalidateQueries({ queryKey: keys.allDetails });
+    refreshSizes(client);
   }, [update, data, isFetching, refetch, client]);
 }
 
@@ -101,6 +103,7 @@ export function patchFolder(
 
 /** Refetches all displayed folder data. */
 export function refreshFolders(client: QueryClient): Promise<unknown> {
+  refreshSizes(client);
   const stale = [keys.allFolders, keys.allDetails, keys.session, keys.allTrash];
   return Promise.all(stale.map((queryKey) => client.invalidateQueries({ queryKey })));
 }

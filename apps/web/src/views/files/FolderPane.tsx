@@ -11,6 +11,7 @@ import { useFolder } from '../../state/folder';
 import { notifyProblem } from '../../state/notices';
 import { usePaletteActions } from '../../state/offers';
 import { keep, NO_SELECTION, only } from '../../state/selection';
+import { useSizedEntries } from '../../state/sizes';
 import { sorted } from '../../state/sorting';
 import { Button, IconButton } from '../../ui/Button';
 import { Grid } from '../../ui/grid/Grid';
@@ -57,7 +58,7 @@ export function FolderPane({ place, role, start, tools, note }: Props) {
   const [dialog, openDialog] = useState<FolderDialogRequest>();
 
   const isAccessible = !isInaccessible(folder.error);
-  const known = isAccessible ? folder.data?.entries : undefined;
+  const known = useSizedEntries(place, isAccessible ? folder.data?.entries : undefined, order.by === 'size');
   const entries = useMemo(() => sorted(known ?? [], order), [known, order]);
   const { text, setText, shown, isOn } = useFilter(entries);
   const selection = useMemo(() => keep(picked, shown, idOf), [picked, shown]);

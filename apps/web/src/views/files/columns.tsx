@@ -2,6 +2,7 @@ import type { MouseEvent } from 'react';
 import type { Entry } from '../../api/schema';
 import { childOf, type Place } from '../../places/place';
 import { isPlainClick, ViewLink } from '../../places/router';
+import { useFolderSize } from '../../state/sizes';
 import { formatFullTime, formatSize, formatTime } from '../../text/text';
 import type { Column } from '../../ui/grid/Grid';
 import { MoreButton } from '../../ui/Menu';
@@ -22,7 +23,7 @@ export function columnsOf(folder: Place): Column<Entry>[] {
       key: 'size',
       title: t('Size'),
       isSortable: true,
-      cell: (entry) => (entry.kind === 'file' ? formatSize(entry.size) : null),
+      cell: (entry) => <Size folder={folder} entry={entry} />,
     },
     {
       key: 'modified',
@@ -40,9 +41,8 @@ export function columnsOf(folder: Place): Column<Entry>[] {
 }
 
 function NameCell({ folder, entry }: { folder: Place; entry: Entry }) {
-  const { name, kind, size, modified } = entry;
+  const { name, kind, modified } = entry;
   const place = childOf(folder, name);
-  const more = kind === 'file' ? `${formatSize(size)} · ${formatTime(modified)}` : formatTime(modified);
   return (
     <span className="entry-name">
       <Thumbnail place={place} entry={entry} />
@@ -68,10 +68,23 @@ function NameCell({ folder, entry }: { folder: Place; entry: Entry }) {
           </ViewLink>
         )}
         {kind === 'link' && <Name>{name}</Name>}
-        <span className="entry-more">{more}</span>
+        <span className="entry-more">
+          <Size folder={folder} entry={entry} after=" · " />
+          {formatTime(modified)}
+        </span>
       </span>
     </span>
   );
+}
+
+function Size({ folder, entry, after = '' }: { folder: Place; entry: Entry; after?: string }) {
+  if (entry.kind === 'dir') return <FolderSize folder={folder} name={entry.name} after={after} />;
+  return entry.kind === 'file' && formatSize(entry.size) + after;
+}
+
+function FolderSize({ folder, name, after }: { folder: Place; name: string; after: string }) {
+  const size = useFolderSize(folder, name);
+  return size !== undefined && formatSize(size) + after;
 }
 
 /** With a modifier key, a click on the name selects the row. */
