@@ -111,10 +111,7 @@ test('Bob finds text and a picture that Ann has shared', async () => {
   expect(await bob.locator('.hit mark').allTextContents()).toEqual(['sunset']);
   await bob.locator('.hit img[src^="blob:"]').waitFor();
   await screenshot(bob, 'smoke search');
-  await bob
-    .getByRole('link', { name: `Shared by ${accounts.ann.login}` })
-    .first()
-    .click();
+  await bob.getByRole('link', { name: 'Shared by Ann Lee' }).first().click();
   await row(bob, 'diary.txt').waitFor();
 });
 
@@ -186,6 +183,9 @@ test('revoked access ends at once', async () => {
   expect(await row(bob, 'day 1').count()).toBe(0);
   // Bob's selection must be cleared too.
   expect(await bob.getByRole('button', { name: 'Delete' }).count()).toBe(0);
-  await bob.getByRole('link', { name: 'Shared', exact: true }).first().click();
+  await bob
+    .getByRole('link', { name: /^Shared/ })
+    .first()
+    .click();
   await bob.getByText('Nothing yet').waitFor();
 });

@@ -196,7 +196,7 @@ test('everything is shown in German to German readers', async () => {
   await german.getByRole('row', { name: /plan.md.*Seitdem geändert/ }).waitFor();
   await screenshot(german, 'past-german');
   await german.getByRole('button', { name: 'Aktivität' }).click();
-  await german.getByText(`${ann.login} hat seeds.csv gelöscht`).waitFor();
+  await german.getByText('Ann Lee hat seeds.csv gelöscht').waitFor();
   await screenshot(german, 'activity-german');
   await german.goto('/trash');
   await german.getByText('Wähle aus, was du zurückhaben möchtest.').waitFor();

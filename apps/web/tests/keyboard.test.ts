@@ -69,7 +69,7 @@ test('share', async () => {
   await press('Enter');
   await page.getByRole('list', { name: 'Recipients' }).getByText(bob).waitFor();
   await press('Enter');
-  await page.getByRole('combobox', { name: `Access level for ${bob}` }).waitFor();
+  await page.getByRole('combobox', { name: 'Access level for Bob' }).waitFor();
   await press('Escape');
   await expect.poll(() => page.getByRole('dialog').count()).toBe(0);
 });

@@ -8,6 +8,7 @@ import {
   FileText,
   FileVideo,
   Link2,
+  Presentation,
   type LucideIcon,
 } from 'lucide-react';
 import { fileTypeOf, type FileCategory } from '../api/file-types';
@@ -51,7 +52,7 @@ const ICONS: Record<FileCategory, [LucideIcon, string]> = {
   spreadsheet: [FileSpreadsheet, 'sheet'],
   code: [FileCode, 'code'],
   document: [FileText, 'text'],
-  presentation: [FileText, 'text'],
+  presentation: [Presentation, 'text'],
   pdf: [FileText, 'text'],
   other: [File, 'other'],
 };

@@ -12,6 +12,7 @@ import { counted, t, type Words } from '../../words/words';
 import { currentPathOf, type ActivityItem } from './activity';
 import { formatClock } from './moment';
 import { Sentence } from './Sentence';
+import { useName } from './useName';
 
 export const SENTENCES: Record<ActivityKind, Words> = {
   created: '{who} added {name}',
@@ -32,7 +33,8 @@ interface Props {
 
 /** `Mira changed notes.md`. For several items, shows a count that expands to a list. */
 export function ActivityLine(props: Props) {
-  const { who, what, activities } = props.item;
+  const { what, activities } = props.item;
+  const who = useName(props.item.who);
   const [isOpen, setOpen] = useState(false);
   const [last] = activities;
   const names = new Set(activities.map(({ path }) => path));
@@ -79,7 +81,8 @@ export function ActivityLine(props: Props) {
 type LineProps = Props & { activity: Activity };
 
 function Line(props: LineProps) {
-  const { who, what } = props.activity;
+  const { what } = props.activity;
+  const who = useName(props.activity.who);
   return (
     <div className="event">
       <Avatar who={who} />

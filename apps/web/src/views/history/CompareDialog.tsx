@@ -9,6 +9,7 @@ import { formatDayAndClock } from './moment';
 import { PictureComparison } from './PictureComparison';
 import { Switch } from './Switch';
 import { Texts } from './Texts';
+import { useName } from './useName';
 import './compare.css';
 
 interface Props {
@@ -74,9 +75,10 @@ export function CompareDialog({ file, mediaType, version, versions, onClose }: P
 }
 
 function Side({ version: { committed, author } }: { version: FileVersion }) {
+  const name = useName(author);
   return (
     <span>
-      <strong>{formatDayAndClock(committed)}</strong> <span className="soft">{author}</span>
+      <strong>{formatDayAndClock(committed)}</strong> <span className="soft">{name}</span>
     </span>
   );
 }

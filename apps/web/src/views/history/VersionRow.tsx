@@ -8,6 +8,7 @@ import { Button, IconButton } from '../../ui/Button';
 import { Name } from '../../ui/Name';
 import { t } from '../../words/words';
 import { formatDayAndClock, formatMoment } from './moment';
+import { useName } from './useName';
 import './versions.css';
 
 interface Props {
@@ -25,11 +26,12 @@ interface Props {
 
 export function VersionRow(props: Props) {
   const { file, version, isNewest, canChange, isBusy, onRestore, onPin, onCompare } = props;
+  const author = useName(version.author);
   const [isNaming, setNaming] = useState(false);
   return (
     <li>
       <span className="avatar" aria-hidden>
-        {initialOf(version.author)}
+        {initialOf(author)}
       </span>
       <VersionDetails version={version} isNewest={isNewest} />
       <div className="version-actions">
@@ -76,7 +78,8 @@ export function VersionRow(props: Props) {
 }
 
 function VersionDetails({ version, isNewest }: { version: FileVersion; isNewest: boolean }) {
-  const { committed, author, size, pin } = version;
+  const { committed, size, pin } = version;
+  const author = useName(version.author);
   return (
     <div className="rows-text">
       <time title={formatMoment(committed)}>{formatDayAndClock(committed)}</time>

@@ -60,6 +60,7 @@ export function Filters({ terms, folder, onChange }: Props) {
   const owners = new Set(
     [terms.owner, ...shared.map(({ owner }) => owner)].filter((who) => who && who !== login),
   );
+  const nameOfOwner = (who: string) => shared.find(({ owner }) => owner === who)?.owner_name || who;
   const folderName = nameOf(folder) || (shared.find(({ ns }) => ns === folder.ns)?.name ?? t('My files'));
   const choice = (name: keyof Terms, label: string, choices: (readonly [string, string])[]) => (
     <div data-set={terms[name] !== '' || undefined}>
@@ -88,7 +89,7 @@ export function Filters({ terms, folder, onChange }: Props) {
       {choice('owner', t('Owner'), [
         ['', t('Any owner')],
         [login, t('Owned by me')],
-        ...[...owners].sort().map((who) => [who, who] as const),
+        ...[...owners].sort().map((who) => [who, nameOfOwner(who)] as const),
       ])}
       {fixed('time')}
       {fixed('size')}

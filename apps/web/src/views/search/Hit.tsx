@@ -5,12 +5,14 @@ import { formatFullTime, formatSize, formatTime, BIDI_AND_CONTROLS } from '../..
 import { Name } from '../../ui/Name';
 import { t } from '../../words/words';
 import { Thumbnail } from '../files/Thumbnail';
+import { useName } from '../history/useName';
 
 /** A search result: its name, its folder and the passage that matches. */
 export function Hit({ hit: { ns, path, entry, owner, snippet } }: { hit: FileMatch }) {
   const place: Place = ns === undefined ? { path } : { ns, path };
   const folder = { view: 'folder', place: parentOf(place) } as const;
-  const start = ns === undefined ? t('My files') : t('Shared by {who}', { who: owner });
+  const who = useName(owner);
+  const start = ns === undefined ? t('My files') : t('Shared by {who}', { who });
   const view = entry.kind === 'dir' ? 'folder' : 'preview';
   return (
     <li className="hit">
