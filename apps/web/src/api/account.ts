@@ -44,6 +44,24 @@ export function changePassword(old: string, chosen: string): Promise<void> {
   return callApi('post', '/password', { body: { old, new: chosen } });
 }
 
+/** Asks for a link by email. The answer is the same whether or not the account exists. */
+export function requestReset(login: string): Promise<void> {
+  return callApi('post', '/password/forgot', { body: { login } });
+}
+
+/** Sets a password with a token from an email, and signs out everywhere. */
+export function resetPassword(login: string, token: string, password: string): Promise<void> {
+  return callApi('post', '/password/reset', { body: { login, token, password } });
+}
+
+export function sendConfirmation(): Promise<void> {
+  return callApi('post', '/email/send');
+}
+
+export function confirmEmail(token: string): Promise<void> {
+  return callApi('post', '/email/confirm', { body: { token } });
+}
+
 export async function fetchDevices(): Promise<Device[]> {
   return (await callApi('get', '/devices')).devices;
 }

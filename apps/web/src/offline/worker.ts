@@ -18,7 +18,7 @@ const INCOMING_CACHE = 'incoming';
 const ASSET_COUNT_MAX = 400;
 const RESPONSE_COUNT_MAX = 300;
 const RESPONSE_SIZE_MAX = 2_000_000;
-const CACHED_ENDPOINTS = /^\/api\/v1\/(session|entries|entry|shared|trash|versions)$/;
+const CACHED_ENDPOINTS = /^\/api\/v1\/(site|session|entries|entry|marks|shared|trash|versions)$/;
 
 worker.addEventListener('install', (event) => {
   event.waitUntil(worker.skipWaiting());

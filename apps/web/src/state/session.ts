@@ -1,11 +1,14 @@
-import { useQuery, useQueryClient } from '@tanstack/react-query';
+import { useQuery, useQueryClient, type Query } from '@tanstack/react-query';
 import { createContext, use } from 'react';
 import { fetchSession, signOut } from '../api/account';
 import type { Session } from '../api/schema';
+import type { View } from '../places/address';
+import { replaceView } from '../places/router';
 import { keys } from './keys';
 import { notifyProblem } from './notices';
 import { clearCachedResponses } from './offline';
 import { forgetPush } from './push';
+import { SITE_KEY } from './site';
 
 /** `isExpired` means that the page is waiting for the user to sign in again. */
 type CachedSession = Session & { isExpired?: boolean };
@@ -48,6 +51,22 @@ export function useSignOut() {
     void forgetPush();
     await clearCachedResponses();
     client.setQueryData(keys.session, null);
-    client.removeQueries({ predicate: ({ queryKey }) => queryKey[0] !== keys.session[0] });
+    client.removeQueries({ predicate: isUserQuery });
+  };
+}
+
+/** Whether a query holds a user's data, which the next user must not see. */
+export function isUserQuery({ queryKey: [first] }: Query): boolean {
+  return first !== keys.session[0] && first !== SITE_KEY;
+}
+
+/** Returns a function that continues as the user who has just signed in. */
+export function useEnter() {
+  const client = useQueryClient();
+  return async (view: View) => {
+    client.removeQueries({ predicate: isUserQuery });
+    await client.resetQueries({ queryKey: keys.session });
+    // The address holds a secret, which must not stay in the history.
+    replaceView(view);
   };
 }

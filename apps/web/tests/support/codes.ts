@@ -1,4 +1,6 @@
 import { createHmac } from 'node:crypto';
+import type { Authenticator } from '../../src/api/schema';
+import type { Api } from './api';
 
 const BASE32 = 'ABCDEFGHIJKLMNOPQRSTUVWXYZ234567';
 const STEP_MS = 30_000;
@@ -17,4 +19,10 @@ export function authenticator(secret: string): () => string {
     const number = hash.readUInt32BE(hash.readUInt8(19) & 0xf) & 0x7fffffff;
     return String(number % 1e6).padStart(6, '0');
   };
+}
+
+/** Turns on two-factor authentication, and returns the recovery codes. */
+export async function turnOnCodes(api: Api): Promise<string[]> {
+  const { secret, sealed } = await api.post<Authenticator>('/codes/new');
+  return (await api.post<{ codes: string[] }>('/codes', { code: authenticator(secret)(), sealed })).codes;
 }

@@ -1,6 +1,6 @@
-import { useEffect } from 'react';
 import { BASE } from '../../places/base';
 import { useSession } from '../../state/session';
+import { useTitle } from '../../state/site';
 import { Name } from '../../ui/Name';
 import { t } from '../../words/words';
 import { Codes } from './Codes';
@@ -17,9 +17,7 @@ import './account.css';
 /** The account settings page. */
 export function AccountView() {
   const { login, name } = useSession();
-  useEffect(() => {
-    document.title = `${t('Account')} – CloudSync`;
-  }, []);
+  useTitle(t('Account'));
   return (
     <div className="page account">
       <h1>

@@ -1,9 +1,10 @@
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { useState, type SubmitEvent } from 'react';
-import { changeProfile } from '../../api/account';
+import { changeProfile, sendConfirmation } from '../../api/account';
 import { keys } from '../../state/keys';
 import { notify } from '../../state/notices';
 import { useSession } from '../../state/session';
+import { useSite } from '../../state/site';
 import { Button } from '../../ui/Button';
 import { Field } from '../../ui/Field';
 import { ProblemLine } from '../../ui/States';
@@ -13,17 +14,23 @@ import { Section } from './Section';
 export function Profile() {
   const client = useQueryClient();
   const session = useSession();
+  const { can_send_mail } = useSite();
   const [name, setName] = useState(session.name);
   const [email, setEmail] = useState(session.email);
   const profile = { name: name.trim(), email: email.trim() };
   const isChanged = profile.name !== session.name || profile.email !== session.email;
+  const confirmation = useMutation({ mutationFn: sendConfirmation });
   const change = useMutation({
     mutationFn: () => changeProfile(profile),
-    onSuccess: async () => {
+    onMutate: () => ({ isNewAddress: profile.email !== session.email }),
+    onSuccess: async (_result, _variables, { isNewAddress }) => {
+      if (isNewAddress) confirmation.reset();
       await client.invalidateQueries({ queryKey: keys.session });
       notify(t('Profile saved.'));
+      if (isNewAddress && profile.email !== '' && can_send_mail) confirmation.mutate();
     },
   });
+  const hasAddress = session.email !== '' && profile.email === session.email;
   const send = (event: SubmitEvent) => {
     event.preventDefault();
     change.mutate();
@@ -46,7 +53,20 @@ export function Profile() {
           value={email}
           onChange={(event) => setEmail(event.target.value)}
           autoComplete="email"
+          note={hasAddress && describeAddress(session.is_email_confirmed, can_send_mail)}
         />
+        {hasAddress && !session.is_email_confirmed && can_send_mail && (
+          <>
+            <Button disabled={confirmation.isPending} onClick={() => confirmation.mutate()}>
+              {t('Send a confirmation link')}
+            </Button>
+            <p role="status" hidden={!confirmation.isSuccess}>
+              {confirmation.isSuccess &&
+                t('A link was sent to {email}. Open it to confirm the address.', { email: session.email })}
+            </p>
+            <ProblemLine error={confirmation.error} />
+          </>
+        )}
         <ProblemLine error={change.error} />
         <Button type="submit" disabled={change.isPending || !isChanged}>
           {t('Save')}
@@ -54,4 +74,11 @@ export function Profile() {
       </form>
     </Section>
   );
+}
+
+function describeAddress(isConfirmed: boolean, canSendMail: boolean): string {
+  if (isConfirmed) return t('Confirmed. Others can find you by this address.');
+  return canSendMail
+    ? t('Not confirmed yet. Until it is, nobody finds you by it, and it cannot reset your password.')
+    : t('Not confirmed yet. Ask an administrator to confirm it, so that others can find you by it.');
 }

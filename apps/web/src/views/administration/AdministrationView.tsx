@@ -1,8 +1,9 @@
 import { ShieldCheck } from 'lucide-react';
-import { useEffect, type ComponentType } from 'react';
+import { type ComponentType } from 'react';
 import { ADMINISTRATION_PAGES, type AdministrationPage } from '../../places/address';
 import { ViewLink } from '../../places/router';
 import { useSession } from '../../state/session';
+import { useTitle } from '../../state/site';
 import { Empty } from '../../ui/States';
 import { t } from '../../words/words';
 import { AuditPage } from './AuditPage';
@@ -24,9 +25,7 @@ const PAGES: Record<AdministrationPage, [label: string, page: ComponentType]> = 
 export default function AdministrationView({ page }: { page: AdministrationPage }) {
   const { is_admin } = useSession();
   const [label, Page] = PAGES[page];
-  useEffect(() => {
-    document.title = `${label} – CloudSync`;
-  }, [label]);
+  useTitle(label);
   if (!is_admin) {
     return (
       <Empty icon={<ShieldCheck />} title={t('Administrators only')}>

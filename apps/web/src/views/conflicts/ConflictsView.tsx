@@ -1,6 +1,6 @@
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
 import { Columns2, Download, GitMerge } from 'lucide-react';
-import { useEffect, useState, type ReactNode } from 'react';
+import { useState, type ReactNode } from 'react';
 import { fetchConflicts, resolveConflict } from '../../api/conflicts';
 import type { ConflictSide, FileConflict, KeptSide } from '../../api/schema';
 import { nameOf } from '../../places/place';
@@ -8,6 +8,7 @@ import { downloadFile } from '../../state/downloads';
 import { refreshFolders } from '../../state/folder';
 import { keys } from '../../state/keys';
 import { notify, notifyProblem } from '../../state/notices';
+import { useTitle } from '../../state/site';
 import { formatSize, quoted } from '../../text/text';
 import { Button, IconButton } from '../../ui/Button';
 import { Name } from '../../ui/Name';
@@ -23,9 +24,7 @@ const PERIOD = 10_000;
 /** Edits that sync could not merge. */
 export function ConflictsView() {
   const conflicts = useQuery({ queryKey: keys.conflicts, queryFn: fetchConflicts, refetchInterval: PERIOD });
-  useEffect(() => {
-    document.title = `${t('Conflicts')} – CloudSync`;
-  }, []);
+  useTitle(t('Conflicts'));
   return (
     <div className="page">
       <h1>{t('Conflicts')}</h1>

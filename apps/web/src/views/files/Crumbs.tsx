@@ -1,8 +1,9 @@
 import { ChevronRight } from 'lucide-react';
-import { Fragment, useEffect, type HTMLAttributes } from 'react';
+import { Fragment, type HTMLAttributes } from 'react';
 import type { View } from '../../places/address';
 import { withPath, namesOf, type Place } from '../../places/place';
 import { ViewLink } from '../../places/router';
+import { useTitle } from '../../state/site';
 import { Name } from '../../ui/Name';
 import { t } from '../../words/words';
 import './crumbs.css';
@@ -28,9 +29,7 @@ export function Crumbs({ place, start, linkProps }: Props) {
   });
   const all = [...start, ...trail];
   const last = all.at(-1)?.name ?? '';
-  useEffect(() => {
-    document.title = `${last} – CloudSync`;
-  }, [last]);
+  useTitle(last);
   return (
     <nav className="crumbs" aria-label={t('Path')}>
       {all.slice(0, -1).map(({ name, to }, depth) => (

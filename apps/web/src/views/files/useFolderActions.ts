@@ -18,7 +18,7 @@ import type { Rights } from '../../places/rights';
 import { goTo } from '../../places/router';
 import { downloadArchive, downloadFile } from '../../state/downloads';
 import { useChanges } from '../../state/changes';
-import { useMarks } from '../../state/marks';
+import { useFavourites } from '../../state/marks';
 import type { Action } from '../../ui/Menu';
 import type { FolderDialogRequest } from './FolderDialogs';
 import { t } from '../../words/words';
@@ -30,14 +30,14 @@ export function useFolderActions(
   openDialog: (dialog: FolderDialogRequest) => void,
 ) {
   const changes = useChanges();
-  const { marks } = useMarks('favourites');
+  const favourites = useFavourites();
   return (entries: readonly Entry[]): Action[] => {
     const [entry] = entries;
     if (entry === undefined) return [];
     const isOne = entries.length === 1;
     const isGuest = folder.link !== undefined;
     const place = childOf(folder, entry.name);
-    const isFavourite = isOne && !isGuest && marks.has(place);
+    const isFavourite = isOne && !isGuest && favourites.has(entry);
     const action = (isOffered: boolean, offered: Action) => (isOffered ? [offered] : []);
     return [
       ...action(rights.canSee, {
@@ -69,7 +69,7 @@ export function useFolderActions(
       ...action(isOne && !isGuest, {
         label: isFavourite ? t('Unfavourite') : t('Favourite'),
         icon: isFavourite ? StarOff : Star,
-        run: () => (isFavourite ? marks.remove(place) : marks.add({ ...entry, place })),
+        run: () => favourites.set(place, !isFavourite),
       }),
       ...action(isOne && !isGuest && rights.canSee, {
         label: t('Details'),

@@ -1,5 +1,5 @@
 import { FileX } from 'lucide-react';
-import { useEffect, useState, type ReactNode } from 'react';
+import { useState, type ReactNode } from 'react';
 import { Problem } from '../../api/problem';
 import type { Entry, Role } from '../../api/schema';
 import type { View } from '../../places/address';
@@ -7,6 +7,7 @@ import { parentOf, childOf, nameOf, type Place } from '../../places/place';
 import { rightsOf } from '../../places/rights';
 import { goTo } from '../../places/router';
 import { useDetails } from '../../state/folder';
+import { useTitle } from '../../state/site';
 import { Empty, Failed, Loading } from '../../ui/States';
 import { t } from '../../words/words';
 import { Frame } from './Frame';
@@ -90,14 +91,4 @@ function Content({ place, error, onRetry, children }: ContentProps) {
   }
   if (error && (code === 'denied' || !children)) return <Failed error={error} onRetry={onRetry} />;
   return children ?? <Loading />;
-}
-
-function useTitle(name: string) {
-  useEffect(() => {
-    const before = document.title;
-    document.title = `${name} – CloudSync`;
-    return () => {
-      document.title = before;
-    };
-  }, [name]);
 }

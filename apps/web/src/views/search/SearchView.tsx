@@ -7,6 +7,7 @@ import type { Place } from '../../places/place';
 import { replaceView } from '../../places/router';
 import { hasFilter, writeTerms, type Terms } from '../../places/terms';
 import { keys } from '../../state/keys';
+import { useTitle } from '../../state/site';
 import { Button } from '../../ui/Button';
 import { Empty, Failed, Loading } from '../../ui/States';
 import { counted, t } from '../../words/words';
@@ -35,9 +36,7 @@ export function SearchView({ terms, folder }: { terms: Terms; folder: Place }) {
     const timer = draft === undefined ? undefined : setTimeout(() => onPause(), TYPING_PAUSE);
     return () => clearTimeout(timer);
   }, [draft]);
-  useEffect(() => {
-    document.title = `${t('Search')} – CloudSync`;
-  }, []);
+  useTitle(t('Search'));
   const { matches, showMore } = useMatches(terms, folder);
   const found = matches.error ? undefined : matches.data;
   return (

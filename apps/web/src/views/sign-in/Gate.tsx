@@ -1,6 +1,7 @@
 import { useId, type ReactNode, type SubmitEvent } from 'react';
+import { useTitle } from '../../state/site';
+import { Brand } from '../../ui/Brand';
 import { Button } from '../../ui/Button';
-import { Logo } from '../../ui/Icons';
 import { ProblemLine } from '../../ui/States';
 import { t } from '../../words/words';
 import { LanguageChoice } from '../account/LanguageChoice';
@@ -20,6 +21,7 @@ interface Props {
 /** The layout of the sign-in pages: one prompt, one button. */
 export function Gate({ title, note, error, isBusy, submit, onSubmit, children, after }: Props) {
   const id = useId();
+  useTitle(title);
   const send = (event: SubmitEvent) => {
     event.preventDefault();
     onSubmit();
@@ -44,6 +46,7 @@ export function Gate({ title, note, error, isBusy, submit, onSubmit, children, a
 
 /** Replaces the form with an explanation when access is not possible. */
 export function ClosedGate({ title, children }: { title: string; children: ReactNode }) {
+  useTitle(title);
   return (
     <main className="gate">
       <div className="gate-form">
@@ -53,15 +56,6 @@ export function ClosedGate({ title, children }: { title: string; children: React
       </div>
       <Foot />
     </main>
-  );
-}
-
-function Brand() {
-  return (
-    <header>
-      <Logo />
-      <span className="gate-brand">CloudSync</span>
-    </header>
   );
 }
 

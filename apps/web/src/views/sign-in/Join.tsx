@@ -1,65 +1,86 @@
-import { useMutation, useQueryClient } from '@tanstack/react-query';
+import { useMutation, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { BASE } from '../../places/base';
-import { changePassword, signIn } from '../../api/account';
-import { Problem } from '../../api/problem';
-import { goTo } from '../../places/router';
-import { keys } from '../../state/keys';
+import { useEnter } from '../../state/session';
+import { EntryIcon } from '../../ui/Icons';
+import { Name } from '../../ui/Name';
 import { PasswordField } from '../../ui/PasswordField';
+import { Loading } from '../../ui/States';
 import { t } from '../../words/words';
 import { ClosedGate, Gate } from './Gate';
+import { accept, fetchGreeting, type Greeting, type Invitation } from './invitation';
+import { isSpent, readSecret } from './secret';
 import { useNameQuestion } from './useNameQuestion';
 
-/** Reads the login and initial password from the URL fragment (after `#`), which is never sent to servers. */
-function readInvitation(hash: string): { login: string; initialPassword: string } {
-  const at = hash.lastIndexOf(':');
-  return { login: hash.slice(1, at), initialPassword: hash.slice(at + 1) };
-}
+const FOLDER_COUNT_MAX = 4;
 
 /** The invitation page: the invitee chooses a password and is signed in. */
 export function Join() {
-  const client = useQueryClient();
-  const [{ login, initialPassword }] = useState(() => readInvitation(location.hash));
+  const [[login = '', password = '', token = '']] = useState(readSecret);
+  if (login !== '' && password !== '') return <Welcome invitation={{ login, password, token }} />;
+  return (
+    <ClosedGate title={t('This link is incomplete')}>
+      <p>{t('Open the full invitation link, including everything after the #.')}</p>
+      <a href={`${BASE}/`}>{t('Sign in with your own password')}</a>
+    </ClosedGate>
+  );
+}
+
+function Welcome({ invitation }: { invitation: Invitation }) {
+  const { login } = invitation;
+  const enter = useEnter();
   const [chosen, setChosen] = useState('');
   const name = useNameQuestion();
+  const greeting = useQuery({
+    queryKey: ['greeting', login],
+    // The form works without it.
+    queryFn: () => fetchGreeting(invitation).catch((): Greeting => ({})),
+    staleTime: 'static',
+  });
   const join = useMutation({
     mutationFn: async () => {
-      await signIn({ login, password: initialPassword });
-      await changePassword(initialPassword, chosen);
+      await accept(invitation, chosen);
       await name.save();
-    },
-    onSuccess: async () => {
-      client.clear();
-      await client.invalidateQueries({ queryKey: keys.session });
-      goTo({ view: 'shared' });
+      await enter({ view: 'shared' });
     },
   });
-  if (login === '' || initialPassword === '') {
+  if (greeting.data === undefined) return <Loading />;
+  const { isUsed, otherLogin, inviter, hasName, folders = [] } = greeting.data;
+  if (isUsed || isSpent(join.error)) {
     return (
-      <ClosedGate title={t('This link is incomplete')}>
-        <p>{t('Open the full invitation link, including everything after the #.')}</p>
+      <ClosedGate title={t('This link no longer works')}>
+        <p role="alert">{t('This invitation has already been used or has expired.')}</p>
         <a href={`${BASE}/`}>{t('Sign in with your own password')}</a>
       </ClosedGate>
     );
   }
-  const isUsed = join.error instanceof Problem && join.error.code === 'wrong_password';
   return (
     <Gate
-      title={t('Welcome')}
+      title={inviter ? t('{who} invited you', { who: inviter }) : t('Welcome')}
       note={t('Choose a password. You will sign in as {login}.', { login })}
       submit={t('Save and continue')}
       isBusy={join.isPending}
-      error={isUsed ? null : join.error}
+      error={join.error}
       onSubmit={() => join.mutate()}
-      after={
-        isUsed && (
-          <p role="alert">
-            {t('This invitation has already been used.')}{' '}
-            <a href={`${BASE}/`}>{t('Sign in with your own password')}</a>
-          </p>
-        )
-      }
     >
+      {otherLogin && (
+        <p>
+          {t('You are signed in as {login}. Continuing switches to the new account.', { login: otherLogin })}
+        </p>
+      )}
+      {folders.length > 0 && (
+        <ul className="gate-folders" aria-label={t('Waiting for you')}>
+          {folders.slice(0, FOLDER_COUNT_MAX).map(({ ns, name }) => (
+            <li key={ns}>
+              <EntryIcon kind="dir" shared />
+              <Name>{name}</Name>
+            </li>
+          ))}
+          {folders.length > FOLDER_COUNT_MAX && (
+            <li>{t('and {count} more', { count: folders.length - FOLDER_COUNT_MAX })}</li>
+          )}
+        </ul>
+      )}
       <input type="hidden" name="username" value={login} autoComplete="username" />
       <PasswordField
         label={t('New password')}
@@ -68,7 +89,7 @@ export function Join() {
         autoComplete="new-password"
         autoFocus
       />
-      {name.field}
+      {!hasName && name.field}
     </Gate>
   );
 }

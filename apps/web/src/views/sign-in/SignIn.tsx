@@ -1,11 +1,14 @@
-import { useMutation, useQuery, useQueryClient, type Query } from '@tanstack/react-query';
+import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
 import { fetchSignInMethods, providerAddress, signIn } from '../../api/account';
 import { Problem } from '../../api/problem';
 import { keys } from '../../state/keys';
+import { isUserQuery } from '../../state/session';
+import { useSite } from '../../state/site';
 import { Field } from '../../ui/Field';
 import { PasswordField } from '../../ui/PasswordField';
 import { t } from '../../words/words';
+import { Forgot } from './Forgot';
 import { Gate } from './Gate';
 
 interface Props {
@@ -20,6 +23,8 @@ export function SignIn({ expected = '', note, onSignedIn }: Props) {
   const [login, setLogin] = useState(expected);
   const [password, setPassword] = useState('');
   const [code, setCode] = useState('');
+  const [isForgotten, setForgotten] = useState(false);
+  const { can_send_mail } = useSite();
   const methods = useQuery({ queryKey: keys.signInMethods, queryFn: fetchSignInMethods, retry: false });
   const signInMutation = useMutation({
     mutationFn: signIn,
@@ -42,6 +47,7 @@ export function SignIn({ expected = '', note, onSignedIn }: Props) {
     const credentials = { login: login.trim(), password };
     signInMutation.mutate(isCodeNeeded ? { ...credentials, code: code.trim() } : credentials);
   };
+  if (isForgotten) return <Forgot typed={login} onBack={() => setForgotten(false)} />;
   return (
     <Gate
       title={t('Sign in')}
@@ -55,14 +61,20 @@ export function SignIn({ expected = '', note, onSignedIn }: Props) {
           {methods.data?.provider && (
             <a
               className="button button-plain"
-              href={providerAddress(location.pathname)}
+              href={providerAddress(location.pathname + location.search)}
               // Do not navigate away from a page that is waiting for reauthentication.
               target={expected === '' ? undefined : '_blank'}
             >
               {t('Sign in with your organisation')}
             </a>
           )}
-          <p className="gate-hint">{t('Forgot your password? An administrator can reset it.')}</p>
+          {can_send_mail ? (
+            <button type="button" className="gate-link" onClick={() => setForgotten(true)}>
+              {t('Forgot your password?')}
+            </button>
+          ) : (
+            <p className="gate-hint">{t('Forgot your password? An administrator can reset it.')}</p>
+          )}
         </>
       }
     >
@@ -90,8 +102,4 @@ export function SignIn({ expected = '', note, onSignedIn }: Props) {
       )}
     </Gate>
   );
-}
-
-function isUserQuery({ queryKey }: Query): boolean {
-  return queryKey[0] !== keys.session[0];
 }

@@ -12,6 +12,7 @@ import { keys } from '../../state/keys';
 import { notifyProblem } from '../../state/notices';
 import { confirm } from '../../state/questions';
 import { keep, NO_SELECTION } from '../../state/selection';
+import { useTitle } from '../../state/site';
 import { formatFullTime, formatSize, formatTime, quoted } from '../../text/text';
 import { Button } from '../../ui/Button';
 import { Grid, type Column } from '../../ui/grid/Grid';
@@ -21,6 +22,7 @@ import { Empty, Failed, Loading } from '../../ui/States';
 import { counted, t } from '../../words/words';
 import { FolderChooser } from '../files/FolderChooser';
 import { SelectionBar } from '../files/SelectionBar';
+import { useName } from '../history/useName';
 import './trash.css';
 
 const DAY = 86_400_000;
@@ -33,7 +35,7 @@ const COLUMNS: Column<Removed>[] = [
     title: t('Deleted'),
     cell: ({ time }) => <time title={formatFullTime(time)}>{formatTime(time)}</time>,
   },
-  { key: 'by', title: t('By'), cell: ({ by }) => by },
+  { key: 'by', title: t('By'), cell: ({ by }) => <Deleter login={by} /> },
 ];
 
 /** Deleted entries, newest first. They are restored to their original path, or elsewhere if it is taken. */
@@ -58,9 +60,7 @@ export function TrashView({ tree }: { tree: Place }) {
   useEffect(() => {
     if (seq !== undefined) void refetch();
   }, [seq, refetch]);
-  useEffect(() => {
-    document.title = `${t('Trash')} – CloudSync`;
-  }, []);
+  useTitle(t('Trash'));
   const all = useMemo(() => trash.data?.pages.flatMap(({ removed }) => removed) ?? [], [trash.data]);
   const selection = useMemo(() => keep(picked, all, idOf), [picked, all]);
   const chosen = all.filter((removed) => selection.chosen.has(idOf(removed)));
@@ -161,6 +161,10 @@ export function TrashView({ tree }: { tree: Place }) {
 
 function idOf({ removed, path }: Removed): string {
   return `${removed} ${path}`;
+}
+
+function Deleter({ login }: { login: string }) {
+  return <Name>{useName(login)}</Name>;
 }
 
 function NameCell({ removed }: { removed: Removed }) {

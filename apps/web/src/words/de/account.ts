@@ -109,7 +109,8 @@ export default {
   'This link is incomplete': 'Dieser Link ist unvollständig',
   'Open the full invitation link, including everything after the #.':
     'Öffne die ganze Adresse deiner Einladung, mit allem hinter dem #.',
-  'This invitation has already been used.': 'Diese Einladung wurde schon benutzt.',
+  'This invitation has already been used or has expired.':
+    'Diese Einladung wurde schon benutzt oder ist abgelaufen.',
   'Sign in with your own password': 'Melde dich mit deinem eigenen Passwort an',
 
   'Someone shared this with you': 'Jemand teilt das mit dir',
@@ -143,4 +144,44 @@ export default {
   'Forgot your password? An administrator can reset it.':
     'Passwort vergessen? Die Verwaltung kann es zurücksetzen.',
   'Your name (optional)': 'Dein Name (optional)',
+  'Forgot your password?': 'Passwort vergessen?',
+  'Enter your username or email address to get a link for choosing a new one.':
+    'Gib deinen Benutzernamen oder deine E-Mail-Adresse ein. Du bekommst dann einen Link, mit dem du ein neues wählst.',
+  'Username or email': 'Benutzername oder E-Mail',
+  'Email me a link': 'Link anfordern',
+  'Back to sign-in': 'Zurück zur Anmeldung',
+  'Check your email': 'Sieh in dein Postfach',
+  'If {login} belongs to an account with a confirmed address, you will get a link that works for one hour.':
+    'Wenn {login} zu einem Konto mit bestätigter Adresse gehört, bekommst du einen Link, der eine Stunde gilt.',
+  'If nothing arrives, look in your spam folder or ask an administrator.':
+    'Kommt nichts an, sieh im Spam-Ordner nach oder wende dich an die Verwaltung.',
+  'Choose a new password': 'Wähle ein neues Passwort',
+  'This changes the password of {login} and signs that account out everywhere.':
+    'Damit änderst du das Passwort von {login} und meldest das Konto überall ab.',
+  'Your password has been changed.': 'Dein Passwort ist geändert.',
+  'This link no longer works': 'Dieser Link gilt nicht mehr',
+  'It has been used or has expired. You can ask for a new one.':
+    'Er wurde schon benutzt oder ist abgelaufen. Du kannst einen neuen anfordern.',
+  'Get a new link': 'Neuen Link anfordern',
+  'Open the full link from the email, including everything after the #.':
+    'Öffne den ganzen Link aus der E-Mail, mit allem hinter dem #.',
+  'Address confirmed': 'Adresse bestätigt',
+  'Others can now find you by {email}, and you can reset your password with it.':
+    'Andere finden dich jetzt unter {email}, und du kannst damit dein Passwort zurücksetzen.',
+  'It has expired, or was meant for another account than {login}. Send a new one from your account page.':
+    'Er ist abgelaufen oder war nicht für {login} bestimmt. Auf deiner Kontoseite kannst du einen neuen anfordern.',
+  'Go to your account': 'Zu deinem Konto',
+  '{who} invited you': '{who} hat dich eingeladen',
+  'Waiting for you': 'Das wartet auf dich',
+  'and {count} more': 'und {count} weitere',
+  'You are signed in as {login}. Continuing switches to the new account.':
+    'Du bist als {login} angemeldet. Wenn du fortfährst, wechselst du zum neuen Konto.',
+  'Send a confirmation link': 'Bestätigungslink senden',
+  'A link was sent to {email}. Open it to confirm the address.':
+    'Ein Link wurde an {email} gesendet. Öffne ihn, um die Adresse zu bestätigen.',
+  'Confirmed. Others can find you by this address.': 'Bestätigt. Andere finden dich unter dieser Adresse.',
+  'Not confirmed yet. Until it is, nobody finds you by it, and it cannot reset your password.':
+    'Noch nicht bestätigt. Bis dahin findet dich niemand unter dieser Adresse, und du kannst damit dein Passwort nicht zurücksetzen.',
+  'Not confirmed yet. Ask an administrator to confirm it, so that others can find you by it.':
+    'Noch nicht bestätigt. Bitte die Verwaltung darum, damit dich andere unter dieser Adresse finden.',
 };

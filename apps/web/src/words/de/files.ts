@@ -97,7 +97,6 @@ export default {
   '{count} more so far': 'bisher {count} weitere',
   'Upload {files} to': '{files} hochladen nach',
   'Upload here': 'Hierher hochladen',
-  'Downloading {name}…': '{name} wird heruntergeladen…',
   'New text file': 'Neue Textdatei',
   Untitled: 'Unbenannt',
   'Upload files': 'Dateien hochladen',

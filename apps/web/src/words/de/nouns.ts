@@ -11,7 +11,6 @@ export const nouns = {
   member: ['Mitglied', 'Mitglieder'],
   name: ['Name', 'Namen'],
   node: ['Knoten', 'Knoten'],
-  'open connection': ['offene Verbindung', 'offene Verbindungen'],
   other: ['weitere', 'weitere'],
   person: ['Person', 'Personen'],
   problem: ['Problem', 'Probleme'],
