@@ -41,6 +41,9 @@ test('the other views have URLs too', () => {
     '/trash/35',
     '/account',
     '/join',
+    '/reset',
+    '/confirm',
+    '/item/12',
     '/s/token',
     '/recent',
     '/administration/people',
@@ -48,8 +51,15 @@ test('the other views have URLs too', () => {
     expect(addressOf(viewOf(address))).toBe(address);
   }
   expect(viewOf('/')).toEqual({ view: 'folder', place: { path: '/' } });
-  for (const address of ['/%ff', '/s', '/else', '/look', '/past/x/files', '/administration/else'])
+  for (const address of ['/%ff', '/s', '/else', '/look', '/item', '/past/x/files', '/administration/else'])
     expect(viewOf(address)).toEqual({ view: 'nothing' });
+});
+
+test('an id beside a path names the item, except through a link', () => {
+  const view = viewOf('/look/files/a.txt', '?id=12');
+  expect(view).toEqual({ view: 'item', id: '12', guess: { view: 'preview', place: { path: '/a.txt' } } });
+  expect(addressOf(view)).toBe('/look/files/a.txt?id=12');
+  expect(viewOf('/s/token', '?id=12')).toEqual(viewOf('/s/token'));
 });
 
 test('a search keeps its words, filters and folder in the URL', () => {

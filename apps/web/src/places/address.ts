@@ -1,3 +1,4 @@
+import type { Kind } from '../api/schema';
 import { BASE } from './base';
 import { withPath, HOME, isSame, namesOf, type Place } from './place';
 import { NO_TERMS, readTerms, writeTerms, type Terms } from './terms';
@@ -5,11 +6,14 @@ import { NO_TERMS, readTerms, writeTerms, type Terms } from './terms';
 export const ADMINISTRATION_PAGES = ['cluster', 'jobs', 'people', 'groups', 'audit'] as const;
 export type AdministrationPage = (typeof ADMINISTRATION_PAGES)[number];
 
+/** A folder, or a file in its folder. */
+export type PlaceView = { view: 'folder'; place: Place } | { view: 'preview'; place: Place };
+
 /** The view that a URL selects. */
 export type View =
-  | { view: 'folder'; place: Place }
-  /** A file in its folder. */
-  | { view: 'preview'; place: Place }
+  | PlaceView
+  /** An item wherever it is now. `guess` is where it was for whoever made the URL. */
+  | { view: 'item'; id: string; guess?: PlaceView }
   /** A folder as it was at a time, in milliseconds since 1970. */
   | { view: 'past'; place: Place; time: number }
   /** `folder` is the folder that the search can be limited to. */
@@ -23,7 +27,13 @@ export type View =
   | { view: 'account' }
   | { view: 'administration'; page: AdministrationPage }
   | { view: 'join' }
+  | { view: 'reset' }
+  | { view: 'confirm' }
   | { view: 'nothing' };
+
+export function viewOfItem(place: Place, kind: Kind): PlaceView {
+  return { view: kind === 'dir' ? 'folder' : 'preview', place };
+}
 
 /** The search to open from a view. */
 export function searchFrom(view: View): Extract<View, { view: 'search' }> {
@@ -38,6 +48,8 @@ export function addressOf(view: View): string {
       return join(addressOfPlace(view.place));
     case 'preview':
       return join(['look', ...addressOfPlace(view.place)]);
+    case 'item':
+      return view.guess ? addressOf(view.guess) + idQuery(view.id) : join(['item', view.id]);
     case 'past':
       return join(['past', String(view.time), ...addressOfPlace(view.place)]);
     case 'search':
@@ -56,6 +68,10 @@ export function addressOf(view: View): string {
   }
 }
 
+export function idQuery(id: string): string {
+  return `?id=${encodeURIComponent(id)}`;
+}
+
 function addressOfPlace(place: Place): string[] {
   const { link, ns } = place;
   const start = link !== undefined ? ['s', link] : ns !== undefined ? ['shared', ns] : ['files'];
@@ -64,6 +80,13 @@ function addressOfPlace(place: Place): string[] {
 
 /** Parses a URL into a view. `query` includes the leading `?`. */
 export function viewOf(pathname: string, query = ''): View {
+  const view = viewOfPath(pathname, query);
+  const id = new URLSearchParams(query).get('id');
+  const isPlace = view.view === 'folder' || view.view === 'preview';
+  return id && isPlace && view.place.link === undefined ? { view: 'item', id, guess: view } : view;
+}
+
+function viewOfPath(pathname: string, query: string): View {
   const names = split(`${pathname}/`.startsWith(`${BASE}/`) ? pathname.slice(BASE.length) : pathname);
   if (names === null) return { view: 'nothing' };
   const [start, first, ...rest] = names;
@@ -75,6 +98,8 @@ export function viewOf(pathname: string, query = ''): View {
       const file = placeOf(names.slice(1));
       return file === undefined ? { view: 'nothing' } : { view: 'preview', place: file };
     }
+    case 'item':
+      return first === undefined ? { view: 'nothing' } : { view: 'item', id: first };
     case 'past': {
       const [folder, time] = [placeOf(rest), Number(first)];
       return folder === undefined || !Number.isSafeInteger(time)
@@ -94,11 +119,13 @@ export function viewOf(pathname: string, query = ''): View {
       return page === undefined ? { view: 'nothing' } : { view: 'administration', page };
     }
     case 'account':
+    case 'confirm':
     case 'conflicts':
     case 'favourites':
     case 'join':
     case 'links':
     case 'recent':
+    case 'reset':
       return { view: start };
     case 'shared':
       return place === undefined ? { view: 'shared' } : { view: 'folder', place };

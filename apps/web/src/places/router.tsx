@@ -1,5 +1,5 @@
 import { useMemo, useSyncExternalStore, type ComponentProps, type MouseEvent } from 'react';
-import { addressOf, viewOf, type View } from './address';
+import { addressOf, idQuery, viewOf, type View } from './address';
 
 const listeners = new Set<() => void>();
 
@@ -12,10 +12,23 @@ function subscribe(listener: () => void) {
   };
 }
 
+/** Marks the history entries whose id this page has added. Unlike one from elsewhere, it needs no lookup. */
+const THIS_PAGE = performance.timeOrigin;
+
+function currentQuery(): string {
+  return history.state === THIS_PAGE ? '' : location.search;
+}
+
+/** Adds the id of the item on display to the address, so that it works for others and after a rename. */
+export function showItemId(id: string) {
+  history.replaceState(THIS_PAGE, '', location.pathname + idQuery(id) + location.hash);
+  for (const listener of listeners) listener();
+}
+
 /** Navigates to a view, adding a history entry. */
 export function goTo(view: View) {
   const address = addressOf(view);
-  if (address !== location.pathname + location.search) history.pushState(null, '', address);
+  if (address !== location.pathname + currentQuery()) history.pushState(null, '', address);
   for (const listener of listeners) listener();
 }
 
@@ -28,7 +41,7 @@ export function replaceView(view: View) {
 /** The view that the current URL selects. */
 export function useView(): View {
   const pathname = useSyncExternalStore(subscribe, () => location.pathname);
-  const query = useSyncExternalStore(subscribe, () => location.search);
+  const query = useSyncExternalStore(subscribe, currentQuery);
   return useMemo(() => viewOf(pathname, query), [pathname, query]);
 }
 

@@ -19,6 +19,10 @@ export const keys = {
   refusal: (address: string) => ['refusal', address],
   search: (search: string, limit: number) => ['search', search, limit],
   conflicts: ['conflicts'],
+  item: (id: string, guess: Place | undefined) => ['item', id, guess],
+  allMarks: ['marks'],
+  marks: ['marks', 'lists'],
+  favourites: ['marks', 'favourite-ids'],
 
   versions: ({ ns, path }: Place) => ['versions', ns, path],
   compared: (older: string, newer: string) => ['compared', older, newer],
@@ -30,12 +34,13 @@ export const keys = {
   steps: ({ ns, path }: Place, seq: number | undefined) => ['past', 'steps', ns, path, seq],
 
   shared: ['shared'],
-  allAccess: ['access'],
+  /** Invalidated along with `shared`. */
+  received: ['shared', 'with-files'],
   access: (ns: string | undefined) => ['access', ns],
   allReasons: (ns: string) => ['reasons', ns],
   reasons: (ns: string, who: string) => ['reasons', ns, who],
-  directory: ['directory'],
-  recipients: (text: string) => ['recipients', text],
+  people: (logins: readonly string[]) => ['people', logins],
+  foundPeople: (text: string) => ['found-people', text],
   reach: ({ ns, path }: Place) => ['reach', ns, path],
   allLinks: ['links'],
   links: ({ ns, path }: Place) => ['links', ns, path],
@@ -47,6 +52,7 @@ export const keys = {
   groups: ['groups'],
   /** Invalidated along with `groups`. */
   groupNames: ['groups', 'names'],
+  groupChoices: ['groups', 'choices'],
   members: (group: string) => ['members', group],
   audit: ['audit'],
   cluster: ['cluster'],

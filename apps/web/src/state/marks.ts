@@ -1,81 +1,82 @@
-import { use, useMemo, useSyncExternalStore } from 'react';
-import type { Kind } from '../api/schema';
-import { isSame, type Place } from '../places/place';
-import { SessionContext } from './session';
-
-/** A starred or recently opened file or folder. */
-export interface Mark {
-  place: Place;
-  name: string;
-  kind: Kind;
-  /** When it was starred or last opened. */
-  time: number;
-}
+/** Favourites and recent items. The server keeps them by id, so they follow renames and reach every device. */
+import { useQuery, useQueryClient, type QueryClient } from '@tanstack/react-query';
+import { use, useEffect } from 'react';
+import { changeMark, fetchMarks } from '../api/items';
+import { toProblem } from '../api/problem';
+import type { Entry } from '../api/schema';
+import type { Place } from '../places/place';
+import { keys } from './keys';
+import { notifyProblem } from './notices';
+import { SessionContext, useSession } from './session';
 
 export type MarkKind = 'favourites' | 'recent';
 
-const RECENT_COUNT_MAX = 50;
+/** The server looks up every marked item, which is too much work for each folder that is opened. */
+const FAVOURITES_STALE_TIME = 60_000;
 
-const listeners = new Set<() => void>();
+export function useMarks() {
+  return useQuery({ queryKey: keys.marks, queryFn: fetchMarks });
+}
 
-function subscribe(listener: () => void) {
-  listeners.add(listener);
-  window.addEventListener('storage', listener);
-  return () => {
-    listeners.delete(listener);
-    window.removeEventListener('storage', listener);
+/** The user's favourites, for menus. Link guests have none. */
+export function useFavourites() {
+  const client = useQueryClient();
+  const { data } = useQuery({
+    queryKey: keys.favourites,
+    queryFn: async () => (await fetchMarks()).favourites.map(({ id }) => id),
+    enabled: use(SessionContext) !== undefined,
+    staleTime: FAVOURITES_STALE_TIME,
+  });
+  return {
+    has: ({ id }: Pick<Entry, 'id'>) => data?.includes(id) === true,
+    set: (place: Place, isFavourite: boolean) =>
+      changeMark(isFavourite ? 'favourite' : 'unfavourite', place).then(
+        () => refresh(client, keys.allMarks),
+        notifyProblem,
+      ),
   };
 }
 
-/** One user's marks, stored in this browser. */
-export class Marks {
-  readonly #key: string;
-
-  /** `home` is the user's home id, which separates users and clusters. */
-  constructor(kind: MarkKind, home: string) {
-    this.#key = `cloudsync.${kind}.${home}`;
-  }
-
-  /** The stored text, which is stable until something changes. */
-  readonly text = () => localStorage.getItem(this.#key) ?? '[]';
-
-  read(): Mark[] {
-    try {
-      const known = JSON.parse(this.text()) as unknown;
-      return Array.isArray(known) ? (known as Mark[]) : [];
-    } catch {
-      return [];
-    }
-  }
-
-  #write(marks: Mark[]) {
-    localStorage.setItem(this.#key, JSON.stringify(marks));
-    for (const listener of listeners) listener();
-  }
-
-  has(place: Place): boolean {
-    return this.read().some((mark) => isSame(mark.place, place));
-  }
-
-  /** Adds a mark at the front of the list. */
-  add(mark: Omit<Mark, 'time'>) {
-    const others = this.read().filter(({ place }) => !isSame(place, mark.place));
-    this.#write([{ ...mark, time: Date.now() }, ...others].slice(0, RECENT_COUNT_MAX * 4));
-  }
-
-  remove(place: Place) {
-    this.#write(this.read().filter((mark) => !isSame(mark.place, place)));
-  }
+/** Puts an item at the top of the recent ones. The user did not ask for this, so a failure is not reported. */
+export function markOpened(client: QueryClient, place: Place) {
+  changeMark('open', place).then(
+    () => refresh(client, keys.marks),
+    () => undefined,
+  );
 }
 
-/** The user's marks of one kind. Link guests have none. */
-export function useMarks(kind: MarkKind): { marks: Marks; all: Mark[] } {
-  const home = use(SessionContext)?.home ?? 'nobody';
-  const marks = useMemo(() => new Marks(kind, home), [kind, home]);
-  const text = useSyncExternalStore(subscribe, marks.text);
-  const all = useMemo(() => {
-    const known = text === '' ? [] : marks.read();
-    return kind === 'recent' ? known.slice(0, RECENT_COUNT_MAX) : known;
-  }, [text, marks, kind]);
-  return { marks, all };
+/** Invalidating alone would keep the answer to a first request that is still on its way. */
+async function refresh(client: QueryClient, queryKey: readonly string[]) {
+  await client.cancelQueries({ queryKey });
+  await client.invalidateQueries({ queryKey });
+}
+
+/** Moves the marks that earlier releases kept in this browser to the server. */
+export function useStoredMarks() {
+  const client = useQueryClient();
+  const { home } = useSession();
+  useEffect(() => {
+    const carry = async (kind: MarkKind) => {
+      if (await carryOver(kind, `cloudsync.${kind}.${home}`)) await refresh(client, keys.allMarks);
+    };
+    for (const kind of ['favourites', 'recent'] as const) carry(kind).catch(() => undefined);
+  }, [client, home]);
+}
+
+/** Returns whether anything was stored. What the server cannot take now stays for the next visit. */
+async function carryOver(kind: MarkKind, key: string): Promise<boolean> {
+  const text = localStorage.getItem(key);
+  if (text === null) return false;
+  // Newest first. More recent items were stored than shown.
+  const stored = (JSON.parse(text) as { place: Place }[]).slice(0, kind === 'recent' ? 50 : undefined);
+  for (let mark = stored.pop(); mark !== undefined; mark = stored.pop()) {
+    try {
+      await changeMark(kind === 'recent' ? 'open' : 'favourite', mark.place);
+    } catch (error) {
+      if (!['not_found', 'denied', 'invalid'].includes(toProblem(error).code)) return true;
+    }
+    localStorage.setItem(key, JSON.stringify(stored));
+  }
+  localStorage.removeItem(key);
+  return true;
 }

@@ -1,14 +1,17 @@
-import { Clock, Star, X } from 'lucide-react';
-import { useEffect } from 'react';
-import { parentOf, namesOf, type Place } from '../../places/place';
+import { Clock, Star, StarOff } from 'lucide-react';
+import { placeOf } from '../../api/items';
+import type { Item } from '../../api/schema';
+import { viewOfItem } from '../../places/address';
 import { ViewLink } from '../../places/router';
-import { useMarks, type Mark, type MarkKind } from '../../state/marks';
+import { useFavourites, useMarks, type MarkKind } from '../../state/marks';
+import { useTitle } from '../../state/site';
 import { formatFullTime, formatTime } from '../../text/text';
 import { IconButton } from '../../ui/Button';
 import { EntryIcon } from '../../ui/Icons';
 import { Name } from '../../ui/Name';
-import { Empty } from '../../ui/States';
+import { Empty, Failed, Loading } from '../../ui/States';
 import { t } from '../../words/words';
+import { Whereabouts } from './Whereabouts';
 import './marks.css';
 
 const TEXTS = {
@@ -22,32 +25,37 @@ const TEXTS = {
     title: t('Recent'),
     icon: <Clock />,
     nothing: t('Nothing yet'),
-    advice: t('Items you open in this browser appear here.'),
+    advice: t('Files and folders that you open appear here.'),
   },
 };
 
 /** The user's starred or recently opened items. */
 export function MarksView({ kind }: { kind: MarkKind }) {
-  const { marks, all } = useMarks(kind);
+  const { data, error, refetch } = useMarks();
+  const favourites = useFavourites();
   const { title, icon, nothing, advice } = TEXTS[kind];
-  useEffect(() => {
-    document.title = `${title} – CloudSync`;
-  }, [title]);
+  useTitle(title);
   return (
     <div className="page">
       <h1>{title}</h1>
-      {all.length === 0 && (
+      {data === undefined && (error ? <Failed error={error} onRetry={refetch} /> : <Loading />)}
+      {data?.[kind].length === 0 && (
         <Empty icon={icon} title={nothing}>
           {advice}
         </Empty>
       )}
       <ul className="marks" aria-label={title}>
-        {all.map((mark) => (
-          <li key={JSON.stringify(mark.place)}>
-            <Line mark={mark} isRecent={kind === 'recent'} />
-            <IconButton label={t('Remove from this list')} onClick={() => marks.remove(mark.place)}>
-              <X />
-            </IconButton>
+        {data?.[kind].map((item) => (
+          <li key={item.id}>
+            <Line item={item} />
+            {kind === 'favourites' && (
+              <IconButton
+                label={t('Remove from this list')}
+                onClick={() => favourites.set(placeOf(item), false)}
+              >
+                <StarOff />
+              </IconButton>
+            )}
           </li>
         ))}
       </ul>
@@ -55,23 +63,16 @@ export function MarksView({ kind }: { kind: MarkKind }) {
   );
 }
 
-function Line({ mark: { place, name, kind, time }, isRecent }: { mark: Mark; isRecent: boolean }) {
+function Line({ item }: { item: Item & { opened?: number } }) {
+  const { name, kind, opened } = item;
   return (
-    <ViewLink to={{ view: kind === 'dir' ? 'folder' : 'preview', place }}>
+    <ViewLink to={viewOfItem(placeOf(item), kind)}>
       <EntryIcon kind={kind} name={name} />
       <span className="rows-text">
         <Name>{name}</Name>
-        <span className="soft">
-          <Name>{parentPathOf(place)}</Name>
-        </span>
+        <Whereabouts place={placeOf(item)} />
       </span>
-      {isRecent && <time title={formatFullTime(time)}>{formatTime(time)}</time>}
+      {opened !== undefined && <time title={formatFullTime(opened)}>{formatTime(opened)}</time>}
     </ViewLink>
   );
-}
-
-/** The item's parent folders. */
-function parentPathOf(place: Place): string {
-  const start = place.ns === undefined ? t('My files') : t('Shared with me');
-  return [start, ...namesOf(parentOf(place))].join(' / ');
 }

@@ -13,6 +13,7 @@ import {
   type LucideIcon,
 } from 'lucide-react';
 import { useEffect, useId, useMemo, useState, type KeyboardEvent, type ReactNode } from 'react';
+import { placeOf } from '../../api/items';
 import { childOf, HOME, namesOf, parentOf, type Place } from '../../places/place';
 import { goTo, useView } from '../../places/router';
 import { searchFrom, type View } from '../../places/address';
@@ -138,8 +139,7 @@ function Palette({ onClose }: { onClose: () => void }) {
 function useItems(): Item[] {
   const client = useQueryClient();
   const view = useView();
-  const favourites = useMarks('favourites').all;
-  const recent = useMarks('recent').all;
+  const marks = useMarks().data;
   const signOut = useSignOut();
   return useMemo(() => {
     const folder =
@@ -161,14 +161,16 @@ function useItems(): Item[] {
           return { key: `do ${label} ${what}`, text: label, hint: what, icon: <Icon aria-hidden />, run };
         }),
       ),
-      ...[...favourites, ...recent].map((mark) => entryItem(mark.place, mark.name, mark.kind)),
+      ...[...(marks?.favourites ?? []), ...(marks?.recent ?? [])].map((item) =>
+        entryItem(placeOf(item), item.name, item.kind),
+      ),
       ...(folder && listing
         ? listing.entries.map((each) => entryItem(childOf(folder, each.name), each.name, each.kind))
         : []),
       { key: 'sign out', text: t('Sign out'), icon: <LogOut aria-hidden />, run: signOut },
     ];
     return [...new Map(all.toReversed().map((item) => [item.key, item])).values()].reverse();
-  }, [client, view, favourites, recent, signOut]);
+  }, [client, view, marks, signOut]);
 }
 
 /** The item that runs a full search for the typed text. */

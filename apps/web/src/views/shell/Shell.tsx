@@ -6,6 +6,7 @@ import { parentOf } from '../../places/place';
 import { useView } from '../../places/router';
 import type { View } from '../../places/address';
 import { keys } from '../../state/keys';
+import { useStoredMarks } from '../../state/marks';
 import { Confirmation } from '../../ui/Confirmation';
 import { Notices } from '../../ui/Notices';
 import { Loading } from '../../ui/States';
@@ -23,6 +24,7 @@ import { SharedView } from '../sharing/SharedView';
 import { TrashView } from '../trash/TrashView';
 import { UploadPanel } from '../uploads/UploadPanel';
 import { Incoming } from './Incoming';
+import { ItemView } from './ItemView';
 import { OfflineBanner } from './OfflineBanner';
 import { Nothing } from './Nothing';
 import { Sidebar } from './Sidebar';
@@ -40,6 +42,7 @@ export function Shell() {
   useStrayDrops();
   const view = useView();
   useVisits(view);
+  useStoredMarks();
   useSearchKey(view);
   return (
     <LiveContext value={live}>
@@ -70,6 +73,8 @@ function CurrentView({ view }: { view: View }) {
       return <FolderView place={view.place} />;
     case 'preview': // The folder stays mounted beneath the preview.
       return <FolderView place={parentOf(view.place)} />;
+    case 'item':
+      return <ItemView id={view.id} guess={view.guess} />;
     case 'past':
       return <PastView place={view.place} time={view.time} />;
     case 'administration':
@@ -89,7 +94,9 @@ function CurrentView({ view }: { view: View }) {
       return <ConflictsView />;
     case 'account':
       return <AccountView />;
-    case 'join': // Shown only before sign-in.
+    case 'join': // These have pages of their own.
+    case 'reset':
+    case 'confirm':
     case 'nothing':
       return <Nothing />;
   }

@@ -6,6 +6,7 @@ import {
   GitMerge,
   Link2,
   LogOut,
+  MonitorDown,
   Search,
   ShieldCheck,
   Star,
@@ -13,16 +14,19 @@ import {
   Users,
   type LucideIcon,
 } from 'lucide-react';
+import { useState } from 'react';
 import { fetchConflicts } from '../../api/conflicts';
 import { searchFrom, type View } from '../../places/address';
 import { HOME } from '../../places/place';
 import { goTo, ViewLink } from '../../places/router';
 import { keys } from '../../state/keys';
 import { useSession, useSignOut } from '../../state/session';
-import { Logo } from '../../ui/Icons';
+import { Brand } from '../../ui/Brand';
 import { Menu } from '../../ui/Menu';
 import { formatSize, initialOf } from '../../text/text';
 import { t } from '../../words/words';
+import { useShareNotices } from '../sharing/useReceived';
+import { SyncDialog } from './SyncDialog';
 import './sidebar.css';
 
 interface Link {
@@ -114,12 +118,14 @@ export function Sidebar({ view }: { view: View }) {
     { ...CONFLICTS, count: conflicts.data?.length },
     ...(is_admin ? [ADMINISTRATION] : []),
   ];
-  const links = [search, ...LINKS, ...others];
+  const unseen = useShareNotices(view.view === 'shared');
+  const main = LINKS.map((link) => (link.to.view === 'shared' ? { ...link, count: unseen } : link));
+  const links = [search, ...main, ...others];
+  const [isSyncShown, setSyncShown] = useState(false);
   return (
     <aside className="sidebar">
       <ViewLink className="sidebar-brand" to={{ view: 'folder', place: HOME }}>
-        <Logo />
-        CloudSync
+        <Brand />
       </ViewLink>
       <nav aria-label="Main">
         {links.map(({ to, label, icon: Icon, isCurrent, count = 0 }, index) => (
@@ -134,6 +140,11 @@ export function Sidebar({ view }: { view: View }) {
           </ViewLink>
         ))}
       </nav>
+      <button type="button" className="sidebar-sync" onClick={() => setSyncShown(true)}>
+        <MonitorDown aria-hidden />
+        {t('Sync with your computer')}
+      </button>
+      {isSyncShown && <SyncDialog onClose={() => setSyncShown(false)} />}
       <Quota />
       <UserMenu links={others} />
     </aside>

@@ -1,18 +1,21 @@
-import { useQuery } from '@tanstack/react-query';
+import { useQuery, useQueryClient } from '@tanstack/react-query';
 import { useEffect } from 'react';
 import type { View } from '../../places/address';
-import { HOME, nameOf } from '../../places/place';
+import { HOME, isSame } from '../../places/place';
+import { showItemId } from '../../places/router';
 import { detailsQuery } from '../../state/folder';
-import { useMarks } from '../../state/marks';
+import { markOpened } from '../../state/marks';
 
-/** Records recently opened files and folders, once they have loaded. */
+/** Once a file or folder has loaded, puts its id in the address bar and lists it as recent. */
 export function useVisits(view: View) {
-  const { marks } = useMarks('recent');
-  const isPlace = view.view === 'preview' || (view.view === 'folder' && view.place.path !== '/');
-  const place = isPlace ? view.place : HOME;
-  const { isSuccess } = useQuery({ ...detailsQuery(place), enabled: isPlace });
-  const kind = view.view === 'preview' ? 'file' : 'dir';
+  const client = useQueryClient();
+  const isItem = (view.view === 'preview' || view.view === 'folder') && !isSame(view.place, HOME);
+  const place = isItem ? view.place : HOME;
+  const { data, isSuccess } = useQuery({ ...detailsQuery(place), enabled: isItem });
+  const id = isItem && isSuccess ? data.id : undefined;
   useEffect(() => {
-    if (isPlace && isSuccess) marks.add({ place, name: nameOf(place), kind });
-  }, [marks, place, kind, isPlace, isSuccess]);
+    if (id === undefined) return;
+    showItemId(id);
+    markOpened(client, place);
+  }, [client, place, id]);
 }
