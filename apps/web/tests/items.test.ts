@@ -38,7 +38,7 @@ async function enterName(name: string) {
 }
 
 test('the details show size, inherited access, versions and activity', async () => {
-  const [bob, cy] = [await cluster.addAccount('bob'), await cluster.addAccount('cy')];
+  const [bob, cy] = [await cluster.addAccount('bob'), await cluster.addAccount('cy', { name: 'Cy Young' })];
   await home.share('/Plans/Garden', { [cy.login]: 'editor' });
   await home.share('/Plans', { [bob.login]: 'viewer' });
   await home.link('/Plans', 'viewer');
@@ -53,11 +53,11 @@ test('the details show size, inherited access, versions and activity', async () 
     .poll(() => region('Who has access').getByRole('listitem').allTextContents())
     .toEqual([
       'Ann Lee (you) Owner',
-      `${cy.login} Can edit`,
+      'Cy Young Can edit',
       `${bob.login} Can view`,
       'Anyone with the link to “Plans” Can view',
     ]);
-  await region('Activity').getByText(`${ann.login} changed beds.txt`).waitFor();
+  await region('Activity').getByText('Ann Lee changed beds.txt').waitFor();
   await expect.poll(() => region('Versions').getByRole('listitem').count()).toBe(2);
   await screenshot(page, 'details');
   await expectAccessible(page);
@@ -172,5 +172,5 @@ test('a folder that failed to load is not listed as recent', async () => {
   await page.goto('/files/Missing');
   await page.getByText('“Missing” does not exist').waitFor();
   await page.getByRole('link', { name: 'Recent' }).click();
-  await page.getByText('Items you open in this browser appear here.').waitFor();
+  await page.getByText('Files and folders that you open appear here.').waitFor();
 });

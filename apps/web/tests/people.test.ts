@@ -131,7 +131,7 @@ test(
     await ann.getByText('Does someone else have access?').click();
     await ann.getByLabel('Who', { exact: true }).fill('cy');
     await ann.keyboard.press('Enter');
-    await ann.getByText('Through the group design, added by ann: can edit').waitFor();
+    await ann.getByText('Through the group design, added by Ann Lee: can edit').waitFor();
     await screenshot(ann, 'share-why');
     await ann.setViewportSize({ width: 390, height: 844 });
     await ann.getByRole('button', { name: /^design/ }).click();
@@ -146,7 +146,7 @@ test('typed text is restored after signing in', async () => {
   await ann.getByRole('button', { name: 'Share' }).click();
   await ann.getByLabel('Names').fill(`${login}, carol@example.org`);
   await ann.keyboard.press('Enter');
-  await signOutDuringNext(ann, /^POST /, live, owner.api);
+  await signOutDuringNext(ann, /^POST \/shares/, live, owner.api);
   await ann.getByRole('dialog').getByRole('button', { name: 'Share' }).click();
   await signIn(ann, owner.login);
   await ann.locator('input[type=password]').waitFor({ state: 'detached' });
@@ -194,9 +194,7 @@ test('a new user is invited, chooses a password, and finds the share', async () 
   await expect(Api.signIn(cluster.address, email, 'carol likes long words')).resolves.toBeDefined();
   const again = await openPage(browser, cluster.address);
   await again.goto(address);
-  await again.getByLabel('New password').fill('a second time');
-  await again.keyboard.press('Enter');
-  await again.getByText('This invitation has already been used.').waitFor();
+  await again.getByText('This invitation has already been used or has expired.').waitFor();
 });
 
 test('a link with a password opens in a private window, until it is removed', async () => {

@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { beforeEach, expect, test } from 'vitest';
 import type { Access } from '../src/api/schema';
-import { waitForHits } from './support/background';
 import { expectAccessible, screenshot, signIn } from './support/browser';
 import type { Person } from './support/cluster';
 import { logRequests } from './support/routes';
 import { png, webm } from './support/samples';
+import { shareWith } from './support/sharing';
 import { cluster, page, reopen, setUpStage } from './support/stage';
 
 const PHONE = { width: 390, height: 844 };
@@ -44,7 +44,7 @@ test('a name is never split into accounts, and nothing is granted before it is c
   await page.keyboard.press('Enter');
   await page.getByRole('list', { name: 'Recipients' }).getByText(login).waitFor();
   await expectAccessible(page);
-  expect(requests.filter((line) => line.startsWith('POST'))).toEqual([]);
+  expect(requests.filter((line) => /^POST (?!\/marks)/.test(line))).toEqual([]);
   await button('Share').click();
   await page.getByLabel(`Access level for ${login}`).waitFor();
   const { ns } = await ann.home.entry('/Plans');
@@ -53,23 +53,74 @@ test('a name is never split into accounts, and nothing is granted before it is c
   ]);
 });
 
-test('people from other shared folders are suggested, in either direction', async () => {
-  const bob = await cluster.addAccount('bob');
-  const bodo = await cluster.addPerson('bodo');
-  await ann.home.mkdir('/Work/Clients/Harbour');
-  await ann.home.share('/Work/Clients/Harbour', { [bob.login]: 'viewer' });
-  await bodo.home.mkdir('/Choir');
-  await bodo.home.share('/Choir', { [ann.login]: 'viewer' });
-  await waitForHits(ann.api, 'Harbour', 1);
+test('people are found by name or confirmed address, and listed by name', async () => {
+  const [family, email] = [cluster.unique('Ray').replace('-', ''), `${cluster.unique('fay')}@example.org`];
+  const bob = await cluster.addAccount('bob', { name: `Bob ${family}` });
+  const fay = await cluster.addAccount('f', { name: `Fay ${family}`, email });
   await openDialog();
-  await page.getByLabel('Names').fill('Bo');
-  await page.getByRole('option', { name: bodo.login }).waitFor();
+  await page.getByLabel('Names').fill(family.toLowerCase());
+  await page.getByRole('option', { name: `Fay ${family}` }).waitFor();
   await screenshot(page, 'picker-suggestions');
-  await page.getByRole('option', { name: bob.login }).click();
-  expect(await page.locator('.chips .name').allTextContents()).toEqual([bob.login]);
+  await page.getByRole('option', { name: `Bob ${family}` }).click();
+  expect(await page.locator('.chips .name').allTextContents()).toEqual([`Bob ${family}`]);
   await screenshot(page, 'picker-chips');
   await page.keyboard.press('Backspace');
   expect(await page.locator('.chips').count()).toBe(0);
+  await shareWith(page, `${bob.login}, ${email}`);
+  await page.getByLabel(`Access level for Fay ${family}`).waitFor();
+  expect(await button('Invite').count()).toBe(0);
+  const { ns } = await ann.home.entry('/Plans');
+  const { grants } = await ann.api.get<Access>('/access', { ns });
+  expect(grants.map(({ who }) => who).sort()).toEqual([bob.login, fay.login]);
+});
+
+test('sharing with someone whom another person invited takes a second step', async () => {
+  const bob = await cluster.addPerson('bob', { name: 'Bob Ray' });
+  const email = `${cluster.unique('newhire')}@example.org`;
+  await bob.api.post('/invitations', { email });
+  await openDialog();
+  await page.getByLabel('Names').fill(email);
+  await page.getByRole('option', { name: 'Invited by Bob Ray, pending' }).click();
+  await button('Share').click();
+  await page.getByText(`Bob Ray invited ${email}`).waitFor();
+  await screenshot(page, 'share-unconfirmed');
+  await expectAccessible(page);
+  const { ns } = await ann.home.entry('/Plans');
+  expect((await ann.api.get<Access>('/access', { ns })).grants).toEqual([]);
+  await button('Share anyway').click();
+  await page.getByRole('list', { name: 'People with access' }).getByText('Invited by Bob Ray').waitFor();
+  expect((await ann.api.get<Access>('/access', { ns })).grants).toMatchObject([{ who: email }]);
+});
+
+test('a new share is announced on an open page, and counted until it has been seen', async () => {
+  const bob = await cluster.addPerson('bob', { name: 'Bob Ray' });
+  await bob.home.mkdir('/Choir');
+  await ann.api.lendTo(page);
+  const listed = page.waitForResponse('**/v1/shared');
+  await page.goto('/files');
+  await listed;
+  await bob.home.share('/Choir', { [ann.login]: 'viewer' });
+  await page.getByText('Bob Ray shared “Choir” with you.').waitFor();
+  await screenshot(page, 'share-notice');
+  await page.reload();
+  const counted = page.getByRole('link', { name: 'Shared 1' });
+  await counted.waitFor();
+  expect(await page.getByText('Bob Ray shared').count()).toBe(0);
+  await counted.click();
+  await page.getByRole('link', { name: 'Choir New Bob Ray' }).waitFor();
+  await screenshot(page, 'shared-new');
+  await expectAccessible(page);
+  await expect.poll(() => ann.api.get('/shared')).toMatchObject({ namespaces: [{ is_new: false }] });
+  await page.getByRole('link', { name: 'My files' }).click();
+  await page.getByRole('link', { name: 'Shared', exact: true }).waitFor();
+});
+
+test('the sidebar says how to sync', async () => {
+  await ann.api.lendTo(page);
+  await page.goto('/files');
+  await button('Sync with your computer').click();
+  await dialog().getByText(`cloudsync login ${ann.login}`).waitFor();
+  await screenshot(page, 'sync');
 });
 
 test('the title and the links stay in view beside a long list of people', async () => {
@@ -84,6 +135,7 @@ test('the title and the links stay in view beside a long list of people', async 
     await screenshot(page, `share-long-${size.width}`);
     const link = await button('Remove this link').boundingBox();
     expect((link?.y ?? Infinity) + (link?.height ?? 0)).toBeLessThan(size.height - 24);
+    expect(await dialog().evaluate((shown) => shown.scrollHeight - shown.clientHeight)).toBe(0);
   }
   await button('Create a link').click();
   await button('Create link').scrollIntoViewIfNeeded();

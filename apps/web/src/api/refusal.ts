@@ -3,6 +3,8 @@ import { t, type Words } from '../words/words';
 import type { ProblemDocument } from './problem';
 import type { Reason } from './schema';
 
+export const USED_UP = 'This link has reached its download limit. Contact the sender.';
+
 /**
  * Errors that are more specific than their code. `name` captures a path, `who` a login and `…Size` a number of
  * bytes. The first match wins, and paths come first because they may contain any words.
@@ -60,7 +62,7 @@ const DETAILS: [RegExp, Words][] = [
   ],
   [/^this link (asks for|has) a password/, 'This link requires a password.'],
   [/link has (ended|expired)/, 'This link has expired. Ask the sender for a new one.'],
-  [/reached its download limit/, 'This link has reached its download limit. Contact the sender.'],
+  [/reached its download limit/, USED_UP],
   [/^this link is incomplete/, 'This link is incomplete. Copy the whole address.'],
   [/ may not look into /, 'You do not have access to this folder. Ask its owner for access.'],
   [/^invitations are disabled/, 'Only administrators can invite people. Ask one to create the account.'],
@@ -95,6 +97,7 @@ const CODES: Record<Reason, Words> = {
   wrong_password: 'Incorrect password.',
   code_needed: 'This account also requires a verification code.',
   denied: 'You do not have permission to do that. Ask the folder owner or an administrator.',
+  unconfirmed: 'This person has not confirmed their email address yet.',
   not_found: 'This item does not exist or has been removed.',
   exists: 'This name is already in use. Choose another.',
   conflict: 'This conflicts with the current state. Check for changes and try again.',

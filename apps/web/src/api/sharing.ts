@@ -7,16 +7,27 @@ import type {
   Invited,
   Link,
   LinkAccess,
+  LinkChange,
   LinkParameters,
   NewAddress,
   Opened,
   OwnShare,
   RoleChange,
+  Shared,
   SharedFolder,
 } from './schema';
 
+/** The folders and single files that others share with the user. */
+export function fetchReceived(): Promise<Shared> {
+  return callApi('get', '/shared');
+}
+
 export async function fetchShared(): Promise<SharedFolder[]> {
-  return (await callApi('get', '/shared')).namespaces;
+  return (await fetchReceived()).namespaces;
+}
+
+export function markSharedSeen(): Promise<void> {
+  return callApi('post', '/shared/seen');
 }
 
 export async function fetchOwnShares(): Promise<OwnShare[]> {
@@ -32,8 +43,14 @@ export function fetchAccess(ns: string): Promise<Access> {
   return callApi('get', '/access', { params: { query: { ns } } });
 }
 
-export function changeAccess(ns: string, changes: RoleChange[]): Promise<AccessChanged> {
-  return callApi('post', '/access', { body: { ns, changes } });
+export function changeAccess(
+  ns: string,
+  changes: readonly RoleChange[],
+  allowUnconfirmed: boolean,
+): Promise<AccessChanged> {
+  return callApi('post', '/access', {
+    body: { ns, changes: [...changes], allow_unconfirmed: allowUnconfirmed },
+  });
 }
 
 /** Disables or re-enables access inherited from parent folders. */
@@ -43,12 +60,16 @@ export function closeFolder(ns: string, closed: boolean): Promise<AccessChanged>
 
 export type NewLink = Omit<LinkParameters, 'ns' | 'path'>;
 
-/** Creates a link. Its URL is returned only once. */
 export function createLink(place: Place, link: NewLink): Promise<NewAddress> {
   return callApi('post', '/links', { body: { ns: place.ns, path: place.path, ...link } });
 }
 
-/** The user's links to one item, or all of them. */
+/** What is absent stays, and `null` clears. Any change gives an older link an address that can be copied. */
+export function changeLink(id: string, change: LinkChange): Promise<NewAddress> {
+  return callApi('patch', '/links/{id}', { params: { path: { id } }, body: change });
+}
+
+/** Everybody's links to one item; without one, the user's links and all that lead to the user's files. */
 export async function fetchLinks({ ns, path }: Partial<Place> = {}): Promise<Link[]> {
   return (await callApi('get', '/links', { params: { query: { ns, path } } })).links;
 }

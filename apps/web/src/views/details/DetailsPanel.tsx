@@ -20,6 +20,8 @@ import { SENTENCES } from '../history/ActivityLine';
 import { formatDayAndClock, formatMoment } from '../history/moment';
 import { Sentence } from '../history/Sentence';
 import { GROUP } from '../sharing/Avatar';
+import { CopyItemAddress } from '../sharing/CopyButton';
+import { nameOfPerson, useNames } from '../sharing/useNames';
 import { useReach } from '../sharing/useReach';
 import './details.css';
 
@@ -49,6 +51,7 @@ export function DetailsPanel({ place, entry, onOpen }: Props) {
           <Section title={t('Who has access')}>
             <AccessLines place={place} folder={isFolder ? place : parentOf(place)} role={data.role} />
             {canShare && more(t('Manage access'), { what: 'share', place, entry })}
+            {!isSame(place, HOME) && <CopyItemAddress id={data.id} />}
           </Section>
           {entry.kind === 'file' && (
             <Section title={t('Versions')}>
@@ -113,8 +116,8 @@ function AccessLines({ place, folder, role }: { place: Place; folder: Place; rol
     queryFn: () => fetchLinksAbove(place),
     enabled: canShare,
   });
-  const lines = (reach.data ?? []).flatMap(({ owner, grants }) => [
-    { who: owner, role: 'owner' as const },
+  const lines = (reach.data ?? []).flatMap(({ owner, owner_name, grants }) => [
+    { who: owner, name: owner_name, role: 'owner' as const },
     ...grants,
   ]);
   const others = [...Map.groupBy(lines, ({ who }) => who)].filter(([who]) => who !== login);
@@ -127,7 +130,11 @@ function AccessLines({ place, folder, role }: { place: Place; folder: Place; rol
         </Line>
         {shown.map(([who, grants]) => (
           <Line key={who} note={[...new Set(grants.map((grant) => ROLES[grant.role]))].join(', ')}>
-            {GROUP.test(who) ? t('Group {name}', { name: who.replace(GROUP, '') }) : who}
+            {GROUP.test(who) ? (
+              t('Group {name}', { name: who.replace(GROUP, '') })
+            ) : (
+              <Name>{grants[0]?.name || who}</Name>
+            )}
           </Line>
         ))}
         {others.length > shown.length && (
@@ -135,7 +142,13 @@ function AccessLines({ place, folder, role }: { place: Place; folder: Place; rol
         )}
         {links.data?.slice(0, LINE_COUNT_MAX).map((link) => (
           <Line key={link.id} note={ROLES[link.role]}>
-            {t('Anyone with the link to {name}', { name: quoted(link.path) })}
+            {link.with ? (
+              <Name>{nameOfPerson(link.with)}</Name>
+            ) : (
+              t('Anyone with the link to {name}', {
+                name: quoted((link.place && nameOf(link.place)) || link.path),
+              })
+            )}
           </Line>
         ))}
       </ul>
@@ -146,7 +159,7 @@ function AccessLines({ place, folder, role }: { place: Place; folder: Place; rol
   );
 }
 
-/** The user's links to an item and to the folders around it, nearest first. */
+/** The links to an item and to the folders around it, nearest first. */
 async function fetchLinksAbove(place: Place): Promise<Link[]> {
   const names = namesOf(place);
   const links: Link[] = [];
@@ -160,11 +173,12 @@ function VersionLines({ place }: { place: Place }) {
     queryKey: keys.latestVersions(place),
     queryFn: () => fetchVersions(place),
   });
+  const nameOfLogin = useNames(data?.versions.slice(0, LINE_COUNT_MAX).map(({ author }) => author) ?? []);
   if (data === undefined) return error ? <ProblemLine error={error} /> : <Loading />;
   return (
     <ul>
       {data.versions.slice(0, LINE_COUNT_MAX).map(({ version, committed, author, size }) => (
-        <Line key={version} note={`${author} · ${formatSize(size)}`}>
+        <Line key={version} note={`${nameOfLogin(author)} · ${formatSize(size)}`}>
           {formatDayAndClock(committed)}
         </Line>
       ))}
@@ -177,6 +191,7 @@ function ActivityLines({ place, name }: { place: Place; name: string }) {
     queryKey: keys.latestActivity(place),
     queryFn: ({ signal }) => fetchActivity(place, undefined, signal),
   });
+  const nameOfLogin = useNames(data?.activities.slice(0, LINE_COUNT_MAX).map(({ who }) => who) ?? []);
   if (data === undefined) return error ? <ProblemLine error={error} /> : <Loading />;
   if (data.activities.length === 0) return <p className="soft">{t('No activity yet')}</p>;
   return (
@@ -185,7 +200,7 @@ function ActivityLines({ place, name }: { place: Place; name: string }) {
         <Line key={`${seq} ${path}`} note={formatTime(time)}>
           <Sentence
             words={SENTENCES[what]}
-            parts={{ who: <b>{who}</b>, name: <Name>{nameOf({ path }) || name}</Name> }}
+            parts={{ who: <b>{nameOfLogin(who)}</b>, name: <Name>{nameOf({ path }) || name}</Name> }}
           />
         </Line>
       ))}

@@ -1,5 +1,6 @@
 import { useMutation } from '@tanstack/react-query';
 import { UserPlus } from 'lucide-react';
+import { toProblem } from '../../api/problem';
 import { invite } from '../../api/sharing';
 import { Button } from '../../ui/Button';
 import { ProblemLine } from '../../ui/States';
@@ -17,16 +18,29 @@ export function Invitee({ email, onInvited }: Props) {
   const invitation = useMutation({
     mutationFn: async () => {
       const invited = await invite(email);
-      await onInvited(invited.login);
-      return invited;
+      // The invitation cannot be made again, so it must be shown even if sharing fails.
+      return { ...invited, problem: await onInvited(invited.login).then(() => undefined, toProblem) };
     },
   });
-  if (invitation.data?.is_sent) {
-    return <p role="status">{t('An invitation is on its way to {email}.', { email })}</p>;
+  const { data, error } = invitation;
+  if (data !== undefined) {
+    return (
+      <>
+        {data.is_sent ? (
+          <p role="status">{t('An invitation is on its way to {email}.', { email })}</p>
+        ) : (
+          <NewAddress
+            label={t('Send this to {email}', { email })}
+            address={data.url}
+            note={t('Copy it now. It will not be shown again.')}
+          />
+        )}
+        <ProblemLine error={data.problem} />
+      </>
+    );
   }
-  if (invitation.data !== undefined) {
-    return <NewAddress label={t('Send this to {email}', { email })} address={invitation.data.url} />;
-  }
+  if (error && toProblem(error).code === 'exists')
+    return <p role="alert">{t('{email} already belongs to an account. Find it by name.', { email })}</p>;
   return (
     <div className="stranger">
       <span>{t('{email} does not have an account.', { email })}</span>
@@ -34,7 +48,7 @@ export function Invitee({ email, onInvited }: Props) {
         <UserPlus aria-hidden />
         {t('Invite')}
       </Button>
-      <ProblemLine error={invitation.error} />
+      <ProblemLine error={error} />
     </div>
   );
 }

@@ -1,6 +1,6 @@
 import { useMutation, useQueryClient } from '@tanstack/react-query';
-import { fetchShared, leaveFolder } from '../../api/sharing';
-import type { SharedFolder } from '../../api/schema';
+import { fetchReceived, leaveFolder, removeLink } from '../../api/sharing';
+import type { SharedFile, SharedFolder } from '../../api/schema';
 import { keys } from '../../state/keys';
 import { notify } from '../../state/notices';
 import { quoted } from '../../text/text';
@@ -9,20 +9,20 @@ import { Dialog } from '../../ui/Dialog';
 import { ProblemLine } from '../../ui/States';
 import { t } from '../../words/words';
 
-/** Confirms leaving a shared folder, which the user cannot undo. */
-export function LeaveDialog({ folder, onClose }: { folder: SharedFolder; onClose: () => void }) {
+/** Confirms leaving a shared folder or file, which the user cannot undo. */
+export function LeaveDialog({ item, onClose }: { item: SharedFolder | SharedFile; onClose: () => void }) {
   const client = useQueryClient();
-  const { ns, owner } = folder;
-  const name = quoted(folder.name);
+  const isFolder = 'role' in item;
+  const [name, owner] = [quoted(item.name), item.owner_name || item.owner];
   const leave = useMutation({
     mutationFn: async () => {
-      await leaveFolder(ns);
-      const shared = await fetchShared();
-      client.setQueryData(keys.shared, shared);
-      return shared;
+      await (isFolder ? leaveFolder(item.ns) : removeLink(item.id));
+      const received = await fetchReceived();
+      client.setQueryData(keys.received, received);
+      client.setQueryData(keys.shared, received.namespaces);
+      return isFolder && received.namespaces.some(({ ns }) => ns === item.ns);
     },
-    onSuccess: (shared) => {
-      const isStillIn = shared.some((each) => each.ns === ns);
+    onSuccess: (isStillIn) => {
       notify(
         isStillIn
           ? t('You still have access to {name} through one of your groups.', { name })
@@ -35,7 +35,9 @@ export function LeaveDialog({ folder, onClose }: { folder: SharedFolder; onClose
     <Dialog title={t('Leave {name}?', { name })} onClose={onClose}>
       <p>
         {t(
-          'You will lose access to this folder. Nothing in it will be deleted, and {owner} can share it with you again.',
+          isFolder
+            ? 'You will lose access to this folder. Nothing in it will be deleted, and {owner} can share it with you again.'
+            : 'You will lose access to this file. It will not be deleted, and {owner} can share it with you again.',
           { owner },
         )}
       </p>

@@ -1,51 +1,108 @@
 import { useMutation, useQueryClient } from '@tanstack/react-query';
-import { Link2Off } from 'lucide-react';
-import { useState } from 'react';
+import { Link2Off, Pencil } from 'lucide-react';
+import { useState, type ReactNode } from 'react';
 import type { Link } from '../../api/schema';
-import { removeLink } from '../../api/sharing';
+import { changeLink, removeLink } from '../../api/sharing';
 import { keys } from '../../state/keys';
+import { useSession } from '../../state/session';
 import { formatTime } from '../../text/text';
-import { IconButton } from '../../ui/Button';
-import { Name } from '../../ui/Name';
+import { Button, IconButton } from '../../ui/Button';
 import { ProblemLine } from '../../ui/States';
 import { counted, t } from '../../words/words';
+import { CopyButton } from './CopyButton';
 import { LinkLog } from './LinkLog';
 import { roleInSentence } from './roles';
+import { nameOfPerson } from './useNames';
 
-/** A link's settings and use. `isNamed` also shows what it leads to. */
-export function LinkRow({ link, isNamed = false }: { link: Link; isNamed?: boolean }) {
+export function useRemoveLink({ id }: Link) {
   const client = useQueryClient();
-  const [now] = useState(Date.now);
-  const remove = useMutation({
-    mutationFn: () => removeLink(link.id),
+  return useMutation({
+    mutationFn: () => removeLink(id),
     onSuccess: () => client.invalidateQueries({ queryKey: keys.allLinks }),
   });
-  const { path, role, created, expires, has_password, download_limit, download_count } = link;
-  const downloads = counted(download_count, 'download');
-  const more = [
-    t('Created {time}', { time: formatTime(created) }),
-    expires === null
-      ? t('never expires')
-      : t(expires < now ? 'expired {time}' : 'expires {time}', { time: formatTime(expires) }),
-    has_password ? t('password required') : t('no password'),
-    download_limit === null ? downloads : t('{downloads} of {limit}', { downloads, limit: download_limit }),
-  ];
+}
+
+/** A link's settings and use. `children` say what it leads to. */
+export function LinkRow({
+  link,
+  onEdit,
+  children,
+}: {
+  link: Link;
+  onEdit: () => void;
+  children?: ReactNode;
+}) {
+  const { login } = useSession();
+  const [now] = useState(Date.now);
+  const remove = useRemoveLink(link);
   return (
     <li className="link-row">
       <div className="rows-text">
-        {isNamed && (
-          <strong>
-            <Name>{path || t('Shared folder')}</Name>
-          </strong>
+        {children}
+        <span>
+          {link.with
+            ? t('Shared with {who}', { who: nameOfPerson(link.with) })
+            : t('Anyone with the link {may}', { may: roleInSentence(link.role) })}
+        </span>
+        <span className="soft">{factsOf(link, login, now).join(' · ')}</span>
+        {link.is_lapsed && (
+          <span className="soft">
+            {t('This link no longer works, because your right to share this item ended.')}
+          </span>
         )}
-        <span>{t('Anyone with the link {may}', { may: roleInSentence(role) })}</span>
-        <span className="soft">{more.join(' · ')}</span>
-        <LinkLog link={link} />
+        {!link.is_lapsed && link.url === null && <NoAddress link={link} />}
+        {!link.is_lapsed && <LinkLog link={link} />}
         <ProblemLine error={remove.error} />
       </div>
-      <IconButton label={t('Remove this link')} disabled={remove.isPending} onClick={() => remove.mutate()}>
-        <Link2Off />
-      </IconButton>
+      <div className="link-actions">
+        {!link.is_lapsed && link.url !== null && (
+          <CopyButton address={link.url} label={t('Copy this link')} look="icon" />
+        )}
+        {!link.is_lapsed && link.with === null && (
+          <IconButton label={t('Edit this link')} onClick={onEdit}>
+            <Pencil />
+          </IconButton>
+        )}
+        <IconButton label={t('Remove this link')} disabled={remove.isPending} onClick={() => remove.mutate()}>
+          <Link2Off />
+        </IconButton>
+      </div>
     </li>
+  );
+}
+
+function factsOf(link: Link, login: string, now: number): string[] {
+  const { by, created, expires, download_limit: limit } = link;
+  const [time, downloads] = [formatTime(created), counted(link.download_count, 'download')];
+  const use = limit === null ? downloads : t('{downloads} of {limit}', { downloads, limit });
+  return [
+    by.login === login
+      ? t('Created {time}', { time })
+      : t('Created by {who}, {time}', { who: nameOfPerson(by), time }),
+    expires === null
+      ? t('never expires')
+      : t(expires < now ? 'expired {time}' : 'expires {time}', { time: formatTime(expires) }),
+    ...(link.has_password ? [t('password required')] : []),
+    ...(link.role === 'uploader' ? [] : [use]),
+  ];
+}
+
+/** Earlier releases did not keep a link's address. */
+function NoAddress({ link }: { link: Link }) {
+  const client = useQueryClient();
+  const renew = useMutation({
+    mutationFn: () => changeLink(link.id, {}),
+    onSuccess: () => client.invalidateQueries({ queryKey: keys.allLinks }),
+  });
+  return (
+    <div className="link-older">
+      <span className="soft">
+        {t('This older link cannot be copied again. It keeps working if you add a second address.')}
+      </span>
+      <Button disabled={renew.isPending} onClick={() => renew.mutate()}>
+        {t('Add an address to copy')}
+      </Button>
+      <ProblemLine error={renew.error} />
+    </div>
   );
 }

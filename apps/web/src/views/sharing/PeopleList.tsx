@@ -1,7 +1,8 @@
 import { useState } from 'react';
-import type { Access, Role } from '../../api/schema';
+import type { Access, AccessLine, Role } from '../../api/schema';
 import { ROLES } from '../../places/rights';
 import { useSession } from '../../state/session';
+import { foldForSearch } from '../../text/text';
 import { Field } from '../../ui/Field';
 import { Name } from '../../ui/Name';
 import { counted, t } from '../../words/words';
@@ -12,20 +13,22 @@ import { Person } from './Person';
 const SHOWN_COUNT_MAX = 30;
 
 interface Props {
-  owner: string;
   ns: string | undefined;
   access: Access | undefined;
   isBusy: boolean;
-  onRole: (who: string, role: Role | null) => void;
+  onRole: (grant: AccessLine, role: Role | null) => void;
 }
 
 /** Lists everyone with access, and their roles. */
-export function PeopleList({ owner, ns, access, isBusy, onRole }: Props) {
+export function PeopleList({ ns, access, isBusy, onRole }: Props) {
   const [searchText, setSearchText] = useState('');
   const { login, name } = useSession();
-  const ownerName = owner === login ? t('{who} (you)', { who: name || login }) : owner;
+  const isOwn = access === undefined || access.owner === login;
+  const ownerName = isOwn ? t('{who} (you)', { who: name || login }) : access.owner_name || access.owner;
   const grants = access?.grants ?? [];
-  const found = grants.filter(({ who }) => who.toLowerCase().includes(searchText.trim().toLowerCase()));
+  const found = grants.filter((grant) =>
+    foldForSearch(`${grant.name} ${grant.who}`).includes(foldForSearch(searchText.trim())),
+  );
   const shown = found.slice(0, SHOWN_COUNT_MAX);
   return (
     <>
@@ -52,7 +55,7 @@ export function PeopleList({ owner, ns, access, isBusy, onRole }: Props) {
               ns={ns}
               grant={grant}
               isBusy={isBusy}
-              onRole={(role) => onRole(grant.who, role)}
+              onRole={(role) => onRole(grant, role)}
             />
           ))}
       </ul>

@@ -5,10 +5,12 @@ import { ROLES } from '../../places/rights';
 import { formatTime } from '../../text/text';
 import { IconButton } from '../../ui/Button';
 import { Choice } from '../../ui/Field';
+import { Name } from '../../ui/Name';
 import { t } from '../../words/words';
 import { Avatar, GROUP } from './Avatar';
 import { Reasons } from './Reasons';
 import { GRANTABLE_ROLES } from './roles';
+import { notesOn } from './useNames';
 
 interface Props {
   ns: string;
@@ -19,16 +21,19 @@ interface Props {
 }
 
 /** One member and their role, with the reason for their access on demand. */
-export function Person({ ns, grant: { who, role, until }, isBusy, onRole }: Props) {
+export function Person({ ns, grant, isBusy, onRole }: Props) {
+  const { role, until } = grant;
+  const isGroup = GROUP.test(grant.who);
+  const who = isGroup ? grant.who.replace(GROUP, '') : grant.name || grant.who;
   const [isOpen, setOpen] = useState(false);
   const roles = GRANTABLE_ROLES.includes(role) ? GRANTABLE_ROLES : [...GRANTABLE_ROLES, role];
   const more = [
-    ...(GROUP.test(who) ? [t('Group')] : []),
+    ...(isGroup ? [t('Group')] : notesOn(grant.who, grant.name, grant.invited_by)),
     ...(until === null ? [] : [t('Until {time}', { time: formatTime(until) })]),
   ];
   return (
     <li className="person">
-      <Avatar who={who} />
+      <Avatar who={isGroup ? grant.who : who} />
       <button
         type="button"
         className="rows-text person-name"
@@ -37,7 +42,7 @@ export function Person({ ns, grant: { who, role, until }, isBusy, onRole }: Prop
         onClick={() => setOpen(!isOpen)}
       >
         <span>
-          {who.replace(GROUP, '')}
+          <Name>{who}</Name>
           <ChevronDown aria-hidden />
         </span>
         {more.length > 0 && <span className="soft">{more.join(' · ')}</span>}
@@ -55,7 +60,7 @@ export function Person({ ns, grant: { who, role, until }, isBusy, onRole }: Prop
           <UserMinus />
         </IconButton>
       </span>
-      {isOpen && <Reasons ns={ns} who={who} />}
+      {isOpen && <Reasons ns={ns} who={grant.who} />}
     </li>
   );
 }

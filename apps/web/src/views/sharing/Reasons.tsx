@@ -1,5 +1,6 @@
 import { useQuery } from '@tanstack/react-query';
 import { useState, type SubmitEvent } from 'react';
+import { findPeople } from '../../api/people';
 import { fetchReasons } from '../../api/sharing';
 import type { AccessReason } from '../../api/schema';
 import { keys } from '../../state/keys';
@@ -10,18 +11,24 @@ import { Loading, ProblemLine } from '../../ui/States';
 import { t } from '../../words/words';
 import { GROUP } from './Avatar';
 import { roleInSentence } from './roles';
+import { nameOfPerson, useNames } from './useNames';
+
+const MATCH_COUNT_MAX = 3;
 
 /** Explains a user's access: who granted it, or through which groups. */
 export function Reasons({ ns, who }: { ns: string; who: string }) {
   const reasons = useQuery({ queryKey: keys.reasons(ns, who), queryFn: () => fetchReasons(ns, who) });
+  const nameOf = useNames([who, ...(reasons.data ?? []).map(({ by }) => by)]);
   if (reasons.isPending) return <Loading />;
   return (
     <div className="reasons">
       <ProblemLine error={reasons.error} />
-      {reasons.data?.length === 0 && <p>{t('{who} has no access.', { who })}</p>}
+      {reasons.data?.length === 0 && <p>{t('{who} has no access.', { who: nameOf(who) })}</p>}
       <ul>
         {reasons.data?.map((reason) => (
-          <li key={`${reason.who} ${reason.role}`}>{describeReason(reason, who)}</li>
+          <li key={`${reason.who} ${reason.role}`}>
+            {describeReason({ ...reason, by: nameOf(reason.by) }, who)}
+          </li>
         ))}
       </ul>
     </div>
@@ -67,7 +74,23 @@ export function ReasonsForm({ ns }: { ns: string }) {
         />
         <Button type="submit">{t('Check')}</Button>
       </form>
-      {who !== '' && <Reasons ns={ns} who={who} />}
+      {who !== '' && <Matches ns={ns} text={who} />}
     </details>
   );
+}
+
+function Matches({ ns, text }: { ns: string; text: string }) {
+  const { data, isPending } = useQuery({
+    queryKey: keys.foundPeople(text),
+    queryFn: ({ signal }) => findPeople(text, signal),
+  });
+  if (isPending) return <Loading />;
+  if (!data?.length) return <Reasons ns={ns} who={text} />;
+  const exact = data.filter(({ login }) => login === text);
+  return (exact.length > 0 ? exact : data.slice(0, MATCH_COUNT_MAX)).map((person) => (
+    <div key={person.login}>
+      <b>{nameOfPerson(person)}</b>
+      <Reasons ns={ns} who={person.login} />
+    </div>
+  ));
 }

@@ -1,33 +1,34 @@
-import { useQuery, useQueryClient } from '@tanstack/react-query';
 import { X } from 'lucide-react';
 import { useId, useRef, useState, type ClipboardEvent, type KeyboardEvent } from 'react';
-import { keys } from '../../state/keys';
-import { useSession } from '../../state/session';
 import { quoted } from '../../text/text';
 import { Name } from '../../ui/Name';
+import { ProblemLine } from '../../ui/States';
 import { counted, t } from '../../words/words';
 import { Avatar, GROUP } from './Avatar';
-import { findRecipients } from './directory';
-import { exactRecipient, takeList, withRecipients, type Picking, type Recipient } from './recipients';
+import { takeList, withRecipients, type Picking, type Recipient } from './recipients';
+import { notesOn, useAccountsOf } from './useNames';
+import { useSuggestions } from './useSuggestions';
 import './recipients.css';
-
-const SUGGESTION_COUNT_MAX = 6;
 
 interface Props {
   label: string;
   value: Picking;
   onChange: (value: Picking) => void;
+  hasGroups?: boolean;
 }
 
 /** Picks people and groups. A typed name becomes a recipient only if it is exact or chosen from the list. */
-export function RecipientField({ label, value, onChange }: Props) {
+export function RecipientField({ label, value, onChange, hasGroups = true }: Props) {
   const { chosen, text } = value;
   const id = useId();
   const input = useRef<HTMLInputElement>(null);
   const [isOpen, setOpen] = useState(false);
-  const [active, setActive] = useState(0);
-  const { found, isUnknown } = useSuggestions(value);
+  const [moved, setActive] = useState<number>();
+  const { found, isOutdated, isUnknown, error } = useSuggestions(value, hasGroups);
   const suggestions = isOpen ? found : [];
+  // Enter must not take a suggestion for an earlier text, or one whose address merely starts like the typed one.
+  const isLonger = text.includes('@') && found[0]?.who.slice(0, -1).startsWith(text.trim().toLowerCase());
+  const active = isOutdated ? -1 : (moved ?? (isLonger ? -1 : 0));
   const choose = (recipient: Recipient) =>
     onChange({ chosen: withRecipients(chosen, [recipient]), text: '' });
   const remove = (recipient: Recipient | undefined) => {
@@ -37,11 +38,11 @@ export function RecipientField({ label, value, onChange }: Props) {
   const onKeyDown = (event: KeyboardEvent) => {
     const suggestion = suggestions[active];
     if (event.key === 'Backspace' && text === '' && !event.repeat) remove(chosen.at(-1));
-    else if (suggestion === undefined || event.nativeEvent.isComposing) return;
+    else if (suggestions.length === 0 || event.nativeEvent.isComposing) return;
     else if (event.key === 'ArrowDown') setActive((active + 1) % suggestions.length);
-    else if (event.key === 'ArrowUp') setActive((active + suggestions.length - 1) % suggestions.length);
+    else if (event.key === 'ArrowUp') setActive((active < 1 ? suggestions.length : active) - 1);
     else if (event.key === 'Escape') setOpen(false);
-    else if (event.key === 'Enter') choose(suggestion);
+    else if (event.key === 'Enter' && suggestion !== undefined) choose(suggestion);
     else return;
     event.preventDefault();
   };
@@ -66,14 +67,14 @@ export function RecipientField({ label, value, onChange }: Props) {
           aria-expanded={suggestions.length > 0}
           aria-controls={`${id}-offers`}
           aria-autocomplete="list"
-          aria-activedescendant={suggestions.length > 0 ? `${id}-${active}` : undefined}
+          aria-activedescendant={suggestions[active] ? `${id}-${active}` : undefined}
           aria-describedby={`${id}-note`}
-          placeholder={t('Name, group or email')}
+          placeholder={hasGroups ? t('Name, group or email') : t('Name or email')}
           value={text}
           onChange={(event) => {
             onChange({ chosen, text: event.target.value });
             setOpen(true);
-            setActive(0);
+            setActive(undefined);
           }}
           onKeyDown={onKeyDown}
           onPaste={onPaste}
@@ -86,48 +87,28 @@ export function RecipientField({ label, value, onChange }: Props) {
         <Suggestions id={id} suggestions={suggestions} active={active} onChoose={choose} />
       </div>
       <p id={`${id}-note`} className="field-note" role="status">
-        {isUnknown
+        {isUnknown && !error
           ? t('No match for {name}. Enter their exact username or email address.', {
               name: quoted(text.trim()),
             })
           : chosen.length > 0 && t('{names} chosen', { names: counted(chosen.length, 'name') })}
       </p>
+      <ProblemLine error={error} />
     </div>
   );
 }
 
-/** `isUnknown` if the text neither matches anyone nor spells out a recipient. */
-function useSuggestions({ chosen, text }: Picking): { found: Recipient[]; isUnknown: boolean } {
-  const client = useQueryClient();
-  const session = useSession();
-  const isTyped = text.trim() !== '';
-  const { data = [], isPending } = useQuery({
-    queryKey: keys.recipients(text),
-    queryFn: () => findRecipients(client, session, text),
-    enabled: isTyped,
-    gcTime: 0,
-  });
-  const taken = new Set(chosen.map(({ who }) => who));
-  const found = data.filter(({ who }) => !taken.has(who)).slice(0, SUGGESTION_COUNT_MAX);
-  const who = exactRecipient(text);
-  // `bob` must stay within reach when only `bobby` is known.
-  const typed = found.length > 0 && who !== undefined ? [{ who, isTyped: true }] : [];
-  const isExact = takeList({ chosen: [], text }).chosen.length > 0;
-  return {
-    found: withRecipients(found, typed),
-    isUnknown: isTyped && !isPending && data.length === 0 && !isExact,
-  };
-}
-
 function Chips({ chosen, onRemove }: { chosen: readonly Recipient[]; onRemove: (who: Recipient) => void }) {
+  // A typed login shows whose it is before they get access.
+  const people = useAccountsOf(chosen.filter(({ name }) => name === undefined).map(({ who }) => who));
   return (
     <ul className="chips" aria-label={t('Recipients')}>
       {chosen.map((recipient) => (
         <li key={recipient.who}>
-          <RecipientText {...recipient} />
+          <RecipientText {...people.find(({ login }) => login === recipient.who)} {...recipient} />
           <button
             type="button"
-            aria-label={t('Leave out {who}', { who: recipient.who })}
+            aria-label={t('Leave out {who}', { who: recipient.name || recipient.who })}
             onClick={() => onRemove(recipient)}
           >
             <X aria-hidden />
@@ -159,16 +140,17 @@ function Suggestions({ id, suggestions, active, onChoose }: SuggestionsProps) {
           onClick={() => onChoose(recipient)}
         >
           <Avatar who={recipient.name || recipient.who} />
-          <RecipientText {...recipient} />
-          {recipient.isTyped && <span className="soft">{t('As typed')}</span>}
+          <span className="rows-text">
+            <RecipientText {...recipient} />
+          </span>
         </li>
       ))}
     </ul>
   );
 }
 
-function RecipientText({ who, name }: Recipient) {
-  const more = GROUP.test(who) ? t('Group') : name && who;
+function RecipientText({ who, name, invited_by }: Recipient) {
+  const more = GROUP.test(who) ? t('Group') : notesOn(who, name, invited_by).join(' · ');
   return (
     <>
       <Name>{name || who.replace(GROUP, '')}</Name> {more && <span className="soft">{more}</span>}

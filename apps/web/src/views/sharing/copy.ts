@@ -4,9 +4,15 @@ export async function copyText(text: string): Promise<boolean> {
     await navigator.clipboard.writeText(text);
     return true;
   } catch {
-    const field = document.querySelector<HTMLInputElement>('input[readonly]');
-    field?.select();
+    const focused = document.activeElement;
+    const field = Object.assign(document.createElement('input'), { className: 'unseen', value: text });
+    // Everything outside the topmost dialog is inert.
+    ([...document.querySelectorAll('dialog[open]')].at(-1) ?? document.body).append(field);
+    field.select();
     // eslint-disable-next-line @typescript-eslint/no-deprecated -- plain HTTP has no other clipboard API
-    return field?.value === text && document.execCommand('copy');
+    const isCopied = document.execCommand('copy');
+    field.remove();
+    if (focused instanceof HTMLElement) focused.focus();
+    return isCopied;
   }
 }

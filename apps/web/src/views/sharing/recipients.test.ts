@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { matchRecipients, takeList } from './recipients';
+import { rankRecipients, takeList } from './recipients';
 
 test.each([
   ['bob, ann@example.org;group/design\n bob', ['bob', 'ann@example.org', 'group/design'], ''],
@@ -19,19 +19,13 @@ test.each([
 });
 
 test.each([
-  ['Bo', ['bob', 'group/boat']],
-  ['ob', ['bob', 'rob']],
-  ['group/b', ['group/boat']],
-  ['ann', ['ann', 'am']],
-  ['Ann Muller', ['am']],
-  ['Müller, Ann', ['am']],
-  ['Ann Smith', []],
-  ['lee@', ['ann']],
-])('%j suggests %j', (text, logins) => {
-  const known = [
-    ...['rob', 'bob', 'group/boat'].map((who) => ({ who })),
-    { who: 'am', name: 'Ann Müller' },
-    { who: 'ann', name: 'Ann Lee', email: 'lee@example.org' },
-  ];
-  expect(matchRecipients(known, text).map(({ who }) => who)).toEqual(logins);
+  ['Bo', ['bobby', 'bob'], ['bobby', 'bob', 'group/boat-club']],
+  ['bob', ['bobby', 'bob'], ['bob', 'bobby']],
+  ['club', [], ['group/boat-club']],
+  ['group/d', [], ['group/design']],
+  ['gro', [], []],
+])('%j with the people %j suggests %j', (text, logins, suggested) => {
+  const people = logins.map((login) => ({ login, name: '', invited_by: null }));
+  const groups = [{ name: 'boat-club' }, { name: 'design' }];
+  expect(rankRecipients(people, groups, text).map(({ who }) => who)).toEqual(suggested);
 });

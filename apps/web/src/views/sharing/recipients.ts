@@ -1,3 +1,4 @@
+import type { Group, Person } from '../../api/schema';
 import { foldForSearch } from '../../text/text';
 
 /** A person or group that can be given access. */
@@ -5,9 +6,8 @@ export interface Recipient {
   /** `bob`, or `group/design`. */
   who: string;
   name?: string;
-  email?: string;
-  /** Offered only because it was typed. No such account may exist. */
-  isTyped?: boolean;
+  /** Who invited them, while they have not confirmed their address. */
+  invited_by?: string | null;
 }
 
 /** The state of the picker. */
@@ -45,17 +45,18 @@ export function withRecipients(list: readonly Recipient[], more: readonly Recipi
   return [...all.values()];
 }
 
-/** Those whose names contain every typed word, best match first. */
-export function matchRecipients(known: readonly Recipient[], text: string): Recipient[] {
-  const typed = foldForSearch(text.trim());
-  const words = typed.split(/[\s,]+/);
-  const ranked = known.flatMap((recipient) => {
-    const { who, name = '', email = '' } = recipient;
-    const names = [typed.includes('/') ? who : who.replace(/^group\//, ''), name, email].map(foldForSearch);
-    if (!words.every((word) => names.some((each) => each.includes(word)))) return [];
-    const rank = who === typed ? 0 : names.some((each) => each.startsWith(typed)) ? 1 : 2;
-    return [{ recipient, rank }];
-  });
-  ranked.sort((a, b) => a.rank - b.rank || a.recipient.who.localeCompare(b.recipient.who));
-  return ranked.map(({ recipient }) => recipient);
+/** The people that the server found, then the groups with a word that starts with the text. An exact name is first. */
+export function rankRecipients(
+  people: readonly Person[],
+  groups: readonly Pick<Group, 'name'>[],
+  text: string,
+): Recipient[] {
+  const typed = foldForSearch(text);
+  const start = typed.replace(/^group\//, '');
+  const isMatch = (name: string) => [name, ...name.split(/[-_.]/)].some((word) => word.startsWith(start));
+  const all = [
+    ...people.map(({ login, ...person }) => ({ who: login, ...person })),
+    ...groups.filter(({ name }) => isMatch(name)).map(({ name }) => ({ who: `group/${name}` })),
+  ];
+  return all.toSorted((a, b) => Number(b.who === typed) - Number(a.who === typed));
 }

@@ -2,20 +2,10 @@ import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
 import { useState } from 'react';
 import { Problem } from '../../api/problem';
 import { changeAccess, closeFolder, fetchAccess, makeShareable } from '../../api/sharing';
-import type * as schema from '../../api/schema';
 import type { Place } from '../../places/place';
 import { refreshFolders } from '../../state/folder';
 import { keys } from '../../state/keys';
-
-/** A `null` role revokes access. */
-export type RoleChange = Required<schema.RoleChange>;
-
-/** A rejected grant. */
-export interface Refused extends RoleChange {
-  reason: string;
-  /** An email address without an account, which can be invited. */
-  isInvitable: boolean;
-}
+import { useGrants } from './useGrants';
 
 /** A folder's members. The first grant turns it into a shared folder. */
 export function usePeople(folder: Place, initialNs: string | undefined) {
@@ -25,29 +15,19 @@ export function usePeople(folder: Place, initialNs: string | undefined) {
     queryKey: keys.access(ns),
     queryFn: () => fetchAccess(ns ?? ''),
     enabled: ns !== undefined,
-    // Stay cached, to suggest these users for other folders.
-    gcTime: Infinity,
   });
-  const change = useMutation({
-    mutationFn: async (changes: RoleChange[]) => {
-      const shared = ns ?? (await makeShareable(folder));
-      // Order matters: an earlier request would not see the change.
-      const { results, sessions } = await changeAccess(shared, changes).finally(() => setNs(shared));
-      await client.invalidateQueries({ queryKey: keys.access(shared) });
-      void client.invalidateQueries({ queryKey: keys.allReasons(shared) });
-      void refreshFolders(client);
-      const refused = changes.flatMap((requested, index): Refused[] => {
-        const problem = results[index]?.problem;
-        if (problem === undefined) return [];
-        const isInvitable = requested.who.includes('@') && problem.code === 'not_found';
-        return [{ ...requested, reason: new Problem(problem).message, isInvitable }];
-      });
-      return { refused, sessions };
-    },
+  const grants = useGrants(async (changes, allowUnconfirmed) => {
+    const shared = ns ?? (await makeShareable(folder));
+    // Order matters: an earlier request would not see the change.
+    const { results } = await changeAccess(shared, changes, allowUnconfirmed).finally(() => setNs(shared));
+    await client.invalidateQueries({ queryKey: keys.access(shared) });
+    void client.invalidateQueries({ queryKey: keys.allReasons(shared) });
+    void refreshFolders(client);
+    return results.map(({ problem }) => problem && new Problem(problem));
   });
   const close = useMutation({
     mutationFn: ({ ns, closed }: { ns: string; closed: boolean }) => closeFolder(ns, closed),
     onSuccess: () => client.invalidateQueries({ queryKey: keys.access(ns) }),
   });
-  return { ns, access, change, close };
+  return { ns, access, grants, close };
 }

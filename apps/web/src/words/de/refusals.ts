@@ -33,6 +33,8 @@ export default {
   '{name} does not exist or has been removed.': '{name} gibt es nicht oder nicht mehr.',
 
   'You are signed out. Sign in again.': 'Du bist abgemeldet. Melde dich wieder an.',
+  'This person has not confirmed their email address yet.':
+    'Diese Person hat ihre E-Mail-Adresse noch nicht bestätigt.',
   'Incorrect password.': 'Dieses Passwort stimmt nicht.',
   'This account also requires a verification code.': 'Dieses Konto verlangt zusätzlich einen Code.',
   'You do not have permission to do that. Ask the folder owner or an administrator.':

@@ -24,7 +24,6 @@ export default {
   'Access level for {who}': 'Berechtigung für {who}',
   'Remove {who}': '{who} entfernen',
   '{who} no longer has access.': '{who} hat keinen Zugriff mehr.',
-  '{connections} closed.': '{connections} beendet.',
   'Until {time}': 'Bis {time}',
   'Why {who} has access': 'Warum {who} Zugriff hat',
   '{who} has no access.': '{who} hat keinen Zugriff.',
@@ -36,6 +35,13 @@ export default {
   // Invitations
   '{email} does not have an account.': '{email} hat hier kein Konto.',
   Invite: 'Einladen',
+  '{email} already belongs to an account. Find it by name.':
+    '{email} gehört schon zu einem Konto. Suche es über den Namen.',
+  'Invited by {who}, pending': 'Von {who} eingeladen, unbestätigt',
+  '{inviter} invited {who}, who has not confirmed this address. Whoever sent the invitation may be able to sign in as them and see what you share.':
+    '{inviter} hat {who} eingeladen, die Adresse ist aber noch unbestätigt. Wer die Einladung verschickt hat, kann sich möglicherweise mit diesem Konto anmelden und sehen, was du teilst.',
+  'Do not share': 'Nicht teilen',
+  'Share anyway': 'Trotzdem teilen',
   'An invitation is on its way to {email}.': 'Eine Einladung an {email} ist unterwegs.',
   'Send this to {email}': 'Schicke das an {email}',
   'Copy it now. It will not be shown again.': 'Kopiere den Link jetzt. Er wird nur einmal angezeigt.',
@@ -55,7 +61,6 @@ export default {
   'never expires': 'läuft nie ab',
   'expires {time}': 'läuft ab: {time}',
   'password required': 'mit Passwort',
-  'no password': 'ohne Passwort',
   '{downloads} of {limit}': '{downloads} von {limit}',
   'Anyone with the link': 'Alle mit dem Link',
   'Anyone with the link {may}': 'Wer den Link hat, {may}',
@@ -65,10 +70,63 @@ export default {
   'Link activity': 'Link-Aktivität',
   Downloaded: 'Heruntergeladen:',
   'Nothing yet.': 'Noch nichts.',
-  'To give access to people with an account, share the folder that contains this file.':
-    'Um Personen mit Konto Zugriff zu geben, teile den Ordner, in dem diese Datei liegt.',
+  'Edit link': 'Link bearbeiten',
+  'Edit this link': 'Diesen Link bearbeiten',
+  'Copy this link': 'Diesen Link kopieren',
+  'Copy this address': 'Kopiere diese Adresse',
+  'Copy link for people with access': 'Link für Personen mit Zugriff kopieren',
+  'Created by {who}, {time}': 'Erstellt von {who}: {time}',
+  'Shared with {who}': 'Geteilt mit {who}',
+  Unchanged: 'Unverändert',
+  'Remove the password': 'Passwort entfernen',
+  'Message (optional)': 'Nachricht (optional)',
+  'This message is too long. Shorten it.': 'Diese Nachricht ist zu lang. Kürze sie.',
+  'A link works for anyone who has it, without an account.':
+    'Ein Link funktioniert für alle, die ihn haben, auch ohne Konto.',
+  'This older link cannot be copied again. It keeps working if you add a second address.':
+    'Dieser ältere Link lässt sich nicht noch einmal kopieren. Er bleibt gültig, wenn du eine zweite Adresse hinzufügst.',
+  'Add an address to copy': 'Adresse zum Kopieren hinzufügen',
+  'In the trash or deleted, so the link does not work':
+    'Im Papierkorb oder gelöscht, daher funktioniert der Link nicht',
+  'No downloads are left. Ask {who} for more.': 'Alle Downloads sind aufgebraucht. Bitte {who} um weitere.',
+  'This link no longer works, because your right to share this item ended.':
+    'Dieser Link funktioniert nicht mehr, weil dir das Recht zum Teilen entzogen wurde.',
+  // File requests
+  'Request files': 'Dateien anfordern',
+  'Say which files you need': 'Schreib, welche Dateien du brauchst',
+  '{who} asks you for files': '{who} bittet dich um Dateien',
+  'Your name': 'Dein Name',
+  'It is added to the names of your files.': 'Er wird den Namen deiner Dateien vorangestellt.',
+  'Enter your name to start the upload.': 'Gib deinen Namen ein, um das Hochladen zu starten.',
+  'Upload {items}': '{items} hochladen',
+  'Drop files and folders here': 'Ziehe Dateien und Ordner hierher',
+  'Choose files': 'Dateien auswählen',
+  'Choose a folder': 'Ordner auswählen',
+  'Other visitors of this page cannot see your files.':
+    'Andere, die diese Seite besuchen, sehen deine Dateien nicht.',
+  // Single files
+  'Name or email': 'Name oder E-Mail-Adresse',
+  'They sign in to open and download this file.':
+    'Nach dem Anmelden können sie die Datei öffnen und herunterladen.',
+  'Everyone with access to its folder can open it too.':
+    'Wer Zugriff auf den Ordner hat, kann sie ebenfalls öffnen.',
+  'Groups can be given folders, but not single files.':
+    'Mit Gruppen lassen sich nur Ordner teilen, keine einzelnen Dateien.',
+  'Sign in to open the file that was shared with you.':
+    'Melde dich an, um die mit dir geteilte Datei zu öffnen.',
+  'Shared with somebody else': 'Mit jemand anderem geteilt',
+  'This link opens only for the person it was made for. Ask the sender to share the file with you.':
+    'Dieser Link gilt nur für eine bestimmte Person. Bitte darum, dass die Datei auch mit dir geteilt wird.',
+  'Sign in with another account': 'Mit einem anderen Konto anmelden',
   // Shared with me
-  'Folders that others share with you appear here.': 'Hier erscheinen Ordner, die andere mit dir teilen.',
+  'Folders and files that others share with you appear here.':
+    'Hier erscheinen Ordner und Dateien, die andere mit dir teilen.',
+  '{who} shared {name} with you.': '{who} hat {name} mit dir geteilt.',
+  '{items} were shared with you.': '{items} wurden mit dir geteilt.',
+  New: 'Neu',
+  'Shared files': 'Geteilte Dateien',
+  'You will lose access to this file. It will not be deleted, and {owner} can share it with you again.':
+    'Du siehst die Datei dann nicht mehr. Sie wird nicht gelöscht, und {owner} kann sie wieder mit dir teilen.',
   'Shared folders': 'Geteilte Ordner',
   'Add {name} to My files': '{name} zu „Meine Dateien“ hinzufügen',
   '{name} is in My files.': '{name} liegt jetzt unter „Meine Dateien“.',
@@ -85,7 +143,6 @@ export default {
   '{names} chosen': '{names} ausgewählt',
   Recipients: 'Empfänger',
   'Leave out {who}': '{who} abwählen',
-  'As typed': 'Wie eingegeben',
   '{who} (you)': '{who} (du)',
   'On a date': 'An einem Datum',
   'Last day': 'Letzter Tag',

@@ -1,0 +1,54 @@
+import { Button } from '../../ui/Button';
+import { t } from '../../words/words';
+import { Invitee } from './Invitee';
+import { remedyFor, type Grants, type Refused } from './useGrants';
+import { useAccountsOf } from './useNames';
+
+/** Those who were not given access, each with the reason or the step that is missing. */
+export function Refusals({ grants }: { grants: Grants }) {
+  if (grants.refused.length === 0) return null;
+  const describe = (refused: Refused) => {
+    const { who, role, problem } = refused;
+    switch (remedyFor(refused)) {
+      case 'invite':
+        return <Invitee email={who} onInvited={(login) => grants.applyToInvited({ who: login, role })} />;
+      case 'confirm':
+        return <Unconfirmed refused={refused} grants={grants} />;
+      case undefined:
+        return (
+          <>
+            <b>{who}</b> <span className="soft">{problem.message}</span>
+          </>
+        );
+    }
+  };
+  return (
+    <ul className="refusals" aria-label={t('Not added')} aria-live="polite">
+      {grants.refused.map((refused) => (
+        <li key={refused.who}>{describe(refused)}</li>
+      ))}
+    </ul>
+  );
+}
+
+function Unconfirmed({ refused: { who, role }, grants }: { refused: Refused; grants: Grants }) {
+  const inviter = useAccountsOf([who])[0]?.invited_by ?? t('Someone');
+  return (
+    <div className="stranger">
+      <p>
+        {t(
+          '{inviter} invited {who}, who has not confirmed this address. Whoever sent the invitation may be able to sign in as them and see what you share.',
+          { who, inviter },
+        )}
+      </p>
+      <Button onClick={() => grants.dismiss(who)}>{t('Do not share')}</Button>
+      <Button
+        variant="danger"
+        disabled={grants.isBusy}
+        onClick={() => void grants.apply([{ who, role }], true).catch(() => undefined)}
+      >
+        {t('Share anyway')}
+      </Button>
+    </div>
+  );
+}

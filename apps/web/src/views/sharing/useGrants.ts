@@ -1,0 +1,55 @@
+import { useMutation } from '@tanstack/react-query';
+import { useState } from 'react';
+import type { Problem } from '../../api/problem';
+import type * as schema from '../../api/schema';
+
+/** A `null` role revokes access. */
+export type RoleChange = Required<schema.RoleChange>;
+
+export interface Refused extends RoleChange {
+  problem: Problem;
+}
+
+/** Applies changes and returns each one's error, if any. Throws if none could be submitted. */
+export type SendChanges = (
+  changes: readonly RoleChange[],
+  allowUnconfirmed: boolean,
+) => Promise<(Problem | undefined)[]>;
+
+export type Grants = ReturnType<typeof useGrants>;
+
+/** The second step that can overcome a refusal. */
+export function remedyFor({ who, problem }: Refused): 'invite' | 'confirm' | undefined {
+  if (problem.code === 'unconfirmed') return 'confirm';
+  return problem.code === 'not_found' && who.includes('@') && !who.includes('/') ? 'invite' : undefined;
+}
+
+/** Changes who has access, and keeps the refusals that the user has yet to deal with. */
+export function useGrants(send: SendChanges) {
+  const [refused, setRefused] = useState<Refused[]>([]);
+  const mutation = useMutation({
+    mutationFn: async (asked: { changes: readonly RoleChange[]; allowUnconfirmed: boolean }) => {
+      const problems = await send(asked.changes, asked.allowUnconfirmed);
+      return asked.changes.flatMap((change, index): Refused[] => {
+        const problem = problems[index];
+        return problem === undefined ? [] : [{ ...change, problem }];
+      });
+    },
+  });
+  const apply = async (changes: readonly RoleChange[], allowUnconfirmed = false) => {
+    const fresh = await mutation.mutateAsync({ changes, allowUnconfirmed });
+    const requested = new Set(changes.map(({ who }) => who));
+    setRefused((before) => [
+      ...before.filter((each) => remedyFor(each) && !requested.has(each.who)),
+      ...fresh,
+    ]);
+    return fresh;
+  };
+  /** Leaves the refusals as they are, since one of them now shows the invitation. */
+  const applyToInvited = async (change: RoleChange) => {
+    const [problem] = await send([change], false);
+    if (problem !== undefined) throw problem;
+  };
+  const dismiss = (who: string) => setRefused((before) => before.filter((each) => each.who !== who));
+  return { refused, apply, applyToInvited, dismiss, isBusy: mutation.isPending, error: mutation.error };
+}
