@@ -120,14 +120,14 @@ test('an upload-only link opens and takes files', async () => {
   const opened = page.waitForResponse(`**${link.replace('/s/', '/link/')}`);
   await page.goto(link);
   expect((await opened).status()).toBe(200);
-  await page.getByText('You can add files here').waitFor();
+  await page.getByLabel('Your name').fill('Cy');
   // One file and several take different requests.
   await dropPaths(page, write('one'));
   await page.getByText('1 file uploaded').waitFor();
   await page.getByRole('button', { name: 'Close' }).click();
   await dropPaths(page, write('two', 'three'));
   await page.getByText('2 files uploaded').waitFor();
-  expect(await textsOf(['inbox/one', 'inbox/two', 'inbox/three'])).toEqual([
+  expect(await textsOf(['inbox/Cy - one', 'inbox/Cy - two', 'inbox/Cy - three'])).toEqual([
     'new one',
     'new two',
     'new three',

@@ -1,43 +1,23 @@
 /** Downloads. A browser reports a refused download without a reason, or not at all, so the page asks first. */
 import { contentAddress, fetchEntry, zipRequest, type Source } from '../api/files';
-import { offline, Problem } from '../api/problem';
+import { Problem } from '../api/problem';
+import { USED_UP } from '../api/refusal';
 import { send } from '../api/request';
 import type { Entry } from '../api/schema';
+import { fetchLinkTarget } from '../api/sharing';
 import { childOf, type Place } from '../places/place';
-import { quoted } from '../text/text';
 import { t } from '../words/words';
-import { notify, notifyProblem } from './notices';
-
-/**
- * Through a link, a trial request would count as a download. So the page fetches the content itself, up to a
- * size that fits in memory and needs no progress bar.
- */
-const FETCHED_SIZE_MAX = 32_000_000;
-const SILENT_SIZE_MAX = 1_000_000;
-/** Each selected folder takes a request to measure. */
-const MEASURED_COUNT_MAX = 20;
+import { notifyProblem } from './notices';
 
 /** `name` is the name to save the file under. */
 export function downloadFile(file: Place, name: string, version?: number): Promise<void> {
-  const address = contentAddress(file, true, version, name);
-  return deliver(file, { address }, name, () => measure(file)).catch(notifyProblem);
+  return deliver(file, { address: contentAddress(file, true, version, name) }).catch(notifyProblem);
 }
 
 /** Downloads entries of a folder as one archive, or else the whole folder. */
-export async function downloadArchive(folder: Place, name: string, entries?: readonly Entry[]) {
-  const placesOf = (some: readonly Entry[]) => some.map((entry) => childOf(folder, entry.name));
-  const findSize = async () => {
-    const folders = entries ? placesOf(entries.filter(({ kind }) => kind === 'dir')) : [folder];
-    if (folders.length > MEASURED_COUNT_MAX) return Infinity;
-    const sizes = [...(await Promise.all(folders.map(measure))), ...(entries ?? []).map(({ size }) => size)];
-    return sizes.reduce((sum, size) => sum + size, 0);
-  };
-  try {
-    const paths = (entries ? placesOf(entries) : [folder]).map(({ path }) => path);
-    await deliver(folder, zipRequest(folder, paths, name), `${name}.zip`, findSize);
-  } catch (error) {
-    notifyProblem(error);
-  }
+export function downloadArchive(folder: Place, name: string, entries?: readonly Entry[]): Promise<void> {
+  const paths = entries?.map((entry) => childOf(folder, entry.name).path) ?? [folder.path];
+  return deliver(folder, zipRequest(folder, paths, name)).catch(notifyProblem);
 }
 
 /** Throws the reason why the server refuses to send this content, if it does. */
@@ -59,31 +39,18 @@ export function saveBlob(name: string, blob: Blob) {
   setTimeout(() => URL.revokeObjectURL(address), 60_000);
 }
 
-async function deliver(place: Place, source: Source, name: string, findSize: () => Promise<number>) {
+async function deliver(place: Place, source: Source) {
   if (place.link === undefined) {
     await checkContent(source.address, source.form);
-    start(source);
-    return;
+  } else {
+    // A trial request would count as a download.
+    if ((await fetchLinkTarget(place.link)).downloads_left === 0) throw new Error(t(USED_UP));
+    await fetchEntry(place);
   }
-  const size = await findSize();
-  if (size > FETCHED_SIZE_MAX) {
-    start(source);
-    return;
-  }
-  const response = await send(requestOf(source));
-  if (size > SILENT_SIZE_MAX) notify(t('Downloading {name}…', { name: quoted(name) }));
-  const blob = await response.blob().catch(() => {
-    throw offline();
-  });
-  saveBlob(name, blob);
+  start(source);
 }
 
-async function measure(place: Place): Promise<number> {
-  const { size, bytes } = await fetchEntry(place);
-  return bytes ?? size;
-}
-
-function requestOf({ address, form }: Source, headers: HeadersInit = {}): Request {
+function requestOf({ address, form }: Source, headers: HeadersInit): Request {
   return new Request(address, { headers, cache: 'no-store', ...(form && { method: 'POST', body: form }) });
 }
 

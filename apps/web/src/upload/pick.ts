@@ -30,7 +30,7 @@ async function walk(entry: FileSystemEntry, parents: string[]): Promise<Picked> 
   return merge(await Promise.all(entries.map((child) => walk(child, names))));
 }
 
-function merge(picked: Picked[]): Picked {
+export function merge(picked: Picked[]): Picked {
   return {
     files: picked.flatMap(({ files }) => files),
     folders: picked.flatMap(({ folders }) => folders),

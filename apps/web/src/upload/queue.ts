@@ -56,6 +56,8 @@ export interface Sending {
   to: Place;
   /** Must not overwrite an existing file. */
   isNew: boolean;
+  /** Replaces only this version. */
+  etag?: string;
   begun: UploadAttempt;
 }
 

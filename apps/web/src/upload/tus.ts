@@ -27,7 +27,7 @@ export function transportOf(
   onSent: (bytes: number) => void,
   signal: AbortSignal,
 ): UploadTransport {
-  const { file, to, isNew } = sending;
+  const { file, to, isNew, etag } = sending;
   /** Reusable data from the old version. Without it, everything is sent. */
   let previousPromise: Promise<PreviousVersion | undefined> | undefined;
   return {
@@ -39,7 +39,12 @@ export function transportOf(
         filetype: file.type,
         replace: String(!isNew),
       };
-      const headers = { ...VERSION, 'Upload-Length': String(file.size), 'Upload-Metadata': encode(metadata) };
+      const headers = {
+        ...VERSION,
+        'Upload-Length': String(file.size),
+        'Upload-Metadata': encode(metadata),
+        ...(etag && { 'If-Match': `"${etag}"` }),
+      };
       const response = await post({ method: 'POST', address: `${apiBaseOf(to)}/uploads`, headers, signal });
       return response.getResponseHeader('Location') ?? '';
     },

@@ -1,62 +1,99 @@
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
 import { Download } from 'lucide-react';
 import { useEffect, useState } from 'react';
-import { contentAddress, apiBaseOf } from '../../api/files';
-import { Problem } from '../../api/problem';
+import { apiBaseOf } from '../../api/files';
+import { toProblem } from '../../api/problem';
 import { fetchLinkTarget, openLink } from '../../api/sharing';
-import type { Entry, Opened } from '../../api/schema';
+import type { Opened } from '../../api/schema';
 import { LiveContext, useLiveConnection } from '../../live/useWatch';
 import { parentOf, withPath, type Place } from '../../places/place';
-import { rightsOf } from '../../places/rights';
-import { downloadArchive, downloadFile } from '../../state/downloads';
-import { useDetails } from '../../state/folder';
+import { downloadArchive } from '../../state/downloads';
 import { keys } from '../../state/keys';
-import { formatSize } from '../../text/text';
+import { useSignOut } from '../../state/session';
+import { useTitle } from '../../state/site';
+import { Brand } from '../../ui/Brand';
 import { Button } from '../../ui/Button';
 import { PasswordField } from '../../ui/PasswordField';
-import { EntryIcon, Logo } from '../../ui/Icons';
-import { Name } from '../../ui/Name';
 import { Notices } from '../../ui/Notices';
 import { Failed, Loading } from '../../ui/States';
 import { t } from '../../words/words';
 import { UploadsContext, useNewUploads } from '../../upload/useUploads';
 import { FolderPane } from '../files/FolderPane';
-import { Thumbnail } from '../files/Thumbnail';
-import { viewerOf } from '../preview/kind';
 import { PreviewView } from '../preview/lazy';
-import { MediaView } from '../preview/MediaView';
-import { Unreadable } from '../preview/Unreadable';
 import { OfflineBanner } from '../shell/OfflineBanner';
 import { useStrayDrops } from '../shell/Shell';
+import { SignedIn } from '../shell/SignedIn';
 import { ClosedGate, Gate } from '../sign-in/Gate';
 import { UploadPanel } from '../uploads/UploadPanel';
+import { FilePage } from './FilePage';
+import { LinkNotes, senderOf } from './LinkNotes';
+import { RequestPage } from './RequestPage';
 import './link.css';
 
-/** The page for a share link's visitor, with or without an account. */
-export function LinkPage({ token, place, isOpen }: { token: string; place: Place; isOpen: boolean }) {
-  const target = useQuery({ queryKey: keys.link(token), queryFn: () => fetchLinkTarget(token) });
+interface Props {
+  token: string;
+  place: Place;
+  isOpen: boolean;
+}
+
+/** The page for a share link's visitor. Only a link that was made for one person needs an account. */
+export function LinkPage(props: Props) {
+  const [isPersonal, setPersonal] = useState(false);
+  const page = <Target {...props} onPersonal={setPersonal} />;
+  return isPersonal ? (
+    <SignedIn note={t('Sign in to open the file that was shared with you.')}>{page}</SignedIn>
+  ) : (
+    page
+  );
+}
+
+function Target({ token, place, isOpen, onPersonal }: Props & { onPersonal: (isPersonal: true) => void }) {
+  const { data, error, refetch } = useQuery({
+    queryKey: keys.link(token),
+    queryFn: () => fetchLinkTarget(token),
+  });
+  const code = error && toProblem(error).code;
   useEffect(() => {
-    document.title = `${target.data?.name ?? t('Shared')} – CloudSync`;
-  }, [target.data]);
-  if (target.error instanceof Problem && target.error.code === 'wrong_password')
-    return <Password token={token} reason={target.error.message} />;
-  if (target.error instanceof Problem && target.error.code === 'not_found') {
+    if (code === 'sign_in_needed' || code === 'denied') onPersonal(true);
+  }, [code, onPersonal]);
+  if (error && code === 'wrong_password') return <Password token={token} reason={error.message} />;
+  if (code === 'denied') return <SomebodyElse />;
+  if (code === 'not_found') {
     return (
       <ClosedGate title={t('Link unavailable')}>
         <p>{t('This link has expired or does not exist. Ask the sender for a new one.')}</p>
       </ClosedGate>
     );
   }
-  if (target.error) return <Failed error={target.error} onRetry={target.refetch} />;
-  if (target.data === undefined) return <Loading />;
-  return target.data.kind === 'dir' ? (
+  // A page that has loaded must outlast a lost connection, or its uploads would end.
+  if (error && (data === undefined || !toProblem(error).isTransient))
+    return <Failed error={error} onRetry={refetch} />;
+  return data === undefined ? <Loading /> : <Opening place={place} target={data} isOpen={isOpen} />;
+}
+
+function Opening({ place, target, isOpen }: { place: Place; target: Opened; isOpen: boolean }) {
+  useTitle(target.name);
+  if (target.kind !== 'dir') return <FilePage place={withPath(place, [])} target={target} />;
+  if (target.role === 'uploader') return <RequestPage place={withPath(place, [])} target={target} />;
+  return (
     <SharedFolder
       place={isOpen ? parentOf(place) : place}
-      target={target.data}
+      target={target}
       file={isOpen ? place : undefined}
     />
-  ) : (
-    <SharedFile place={withPath(place, [])} target={target.data} />
+  );
+}
+
+function SomebodyElse() {
+  const signOut = useSignOut();
+  return (
+    <ClosedGate title={t('Shared with somebody else')}>
+      <p>
+        {t('This link opens only for the person it was made for. Ask the sender to share the file with you.')}
+      </p>
+      <Button onClick={signOut}>{t('Sign in with another account')}</Button>
+      <Notices />
+    </ClosedGate>
   );
 }
 
@@ -96,8 +133,9 @@ function SharedFolder({ place, target, file }: { place: Place; target: Opened; f
       <UploadsContext value={useNewUploads()}>
         <div className="link-page">
           <header className="link-head">
-            <Logo />
-            <p>{t('{who} shared this with you', { who: target.owner })}</p>
+            <Brand />
+            <p>{t('{who} shared this with you', { who: senderOf(target) })}</p>
+            <LinkNotes target={target} />
           </header>
           <main className="shell-main">
             <OfflineBanner />
@@ -106,14 +144,12 @@ function SharedFolder({ place, target, file }: { place: Place; target: Opened; f
               place={place}
               role={target.role}
               start={start}
-              tools={() =>
-                rightsOf(target.role).canSee && (
-                  <Button onClick={downloadAll} aria-label={t('Download all')}>
-                    <Download aria-hidden />
-                    <span className="wide-only">{t('Download all')}</span>
-                  </Button>
-                )
-              }
+              tools={() => (
+                <Button onClick={downloadAll} aria-label={t('Download all')}>
+                  <Download aria-hidden />
+                  <span className="wide-only">{t('Download all')}</span>
+                </Button>
+              )}
             />
           </main>
           {file && <PreviewView place={file} role={target.role} />}
@@ -122,58 +158,5 @@ function SharedFolder({ place, target, file }: { place: Place; target: Opened; f
         </div>
       </UploadsContext>
     </LiveContext>
-  );
-}
-
-function SharedFile({ place, target }: { place: Place; target: Opened }) {
-  const details = useDetails(place);
-  return (
-    <main className="gate">
-      <div className="gate-form link-file">
-        {details.data ? (
-          <FileFace place={place} entry={{ ...details.data, name: target.name }} />
-        ) : (
-          <EntryIcon kind={target.kind} name={target.name} />
-        )}
-        <h1>
-          <Name>{target.name}</Name>
-        </h1>
-        <p className="soft">
-          {t('{who} shared this with you', { who: target.owner })}
-          {details.data && ` · ${formatSize(details.data.size)}`}
-        </p>
-        <Button variant="main" onClick={() => downloadFile(place, target.name)}>
-          <Download aria-hidden />
-          {t('Download')}
-        </Button>
-        <a className="button button-plain" href={contentAddress(place, false)} target="_blank" rel="noopener">
-          {t('Open in browser')}
-        </a>
-      </div>
-      <p className="gate-foot">CloudSync</p>
-      <Notices />
-    </main>
-  );
-}
-
-/** A player for video and audio, and a thumbnail for everything else. */
-function FileFace({ place, entry }: { place: Place; entry: Entry }) {
-  const [isUnreadable, setUnreadable] = useState(false);
-  const viewer = viewerOf(entry);
-  if (viewer !== 'video' && viewer !== 'audio') return <Thumbnail place={place} entry={entry} isLarge />;
-  if (isUnreadable) {
-    return (
-      <Unreadable place={place} onRetry={() => setUnreadable(false)}>
-        <p role="alert">{t('Your browser cannot show this kind of file.')}</p>
-      </Unreadable>
-    );
-  }
-  return (
-    <MediaView
-      place={place}
-      entry={entry}
-      isVideo={viewer === 'video'}
-      onUnreadable={() => setUnreadable(true)}
-    />
   );
 }

@@ -7,7 +7,6 @@ import { counted, t } from '../../words/words';
 import { Button, IconButton } from '../../ui/Button';
 import { EntryIcon } from '../../ui/Icons';
 import { Name } from '../../ui/Name';
-import { pickChosen } from '../../upload/pick';
 import type { Upload } from '../../upload/queue';
 import { useUploads, useUploadsView } from '../../upload/useUploads';
 import { TakenName } from './TakenName';
@@ -152,20 +151,20 @@ function List({ uploads, onCancel }: { uploads: readonly Upload[]; onCancel: (up
 function ChooseAgain({ upload: { folder, names } }: { upload: Upload }) {
   const { queue } = useUploads();
   const input = useRef<HTMLInputElement>(null);
-  const name = quoted(names.at(-1) ?? '');
+  const stored = names.at(-1) ?? '';
+  const name = quoted(stored);
+  const resume = (file: File | undefined) => {
+    if (file === undefined) return;
+    // A file request puts the sender's name in front.
+    const files = [{ names: [stored.endsWith(` - ${file.name}`) ? stored : file.name], file }];
+    queue.add(childOf(folder, ...names.slice(0, -1)), { files, folders: [] });
+  };
   return (
     <>
       <Button aria-label={t('Choose {name} again', { name })} onClick={() => input.current?.click()}>
         {t('Choose')}
       </Button>
-      <input
-        ref={input}
-        type="file"
-        hidden
-        onChange={({ target }) =>
-          queue.add(childOf(folder, ...names.slice(0, -1)), pickChosen(target.files ?? []))
-        }
-      />
+      <input ref={input} type="file" hidden onChange={({ target }) => resume(target.files?.[0])} />
     </>
   );
 }
