@@ -56,6 +56,28 @@ test('deleting a folder with a shared one in it asks first, and the trash can be
   await page.getByText('The trash is empty').waitFor();
 });
 
+test('the trash includes received folders that are not in My files', async () => {
+  await bob.home.write('/own.txt', 'mine');
+  await bob.home.remove('/own.txt');
+  await ann.home.remove('/Work/Team/plan.txt');
+  await open('/trash', bob);
+  await row(/plan.txt Shared with me \/ Team/).click();
+  expect(await page.getByRole('row').allTextContents()).toEqual([
+    expect.any(String),
+    expect.stringContaining('plan.txt'),
+    expect.stringContaining('own.txt'),
+  ]);
+  await screenshot(page, 'trash-received');
+  expect(await page.getByRole('button', { name: 'Delete forever' }).count()).toBe(0);
+  await page.getByRole('button', { name: 'Empty trash' }).click();
+  await page.getByText('What was deleted from the folders of others stays.').waitFor();
+  await page.getByRole('dialog').getByRole('button', { name: 'Delete forever' }).click();
+  await row(/own.txt/).waitFor({ state: 'detached' });
+  await page.getByRole('button', { name: 'Restore', exact: true }).click();
+  await page.getByText('The trash is empty').waitFor();
+  expect(await ann.home.text('/Work/Team/plan.txt')).toBe('tiles');
+});
+
 test('deleting a linked file asks first', async () => {
   await ann.home.write('/Work/offer.txt', 'ten');
   await ann.home.link('/Work/offer.txt', 'viewer');

@@ -1,11 +1,10 @@
-import { useInfiniteQuery, useQuery } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import { FolderInput, RotateCcw, Trash2 } from 'lucide-react';
-import { useEffect, useMemo, useState } from 'react';
-import { emptyTrash, fetchEntry, fetchTrash, makeChanges } from '../../api/files';
+import { useMemo, useState } from 'react';
+import { emptyTrash, fetchEntry, makeChanges } from '../../api/files';
 import { Problem } from '../../api/problem';
-import type { Problem as ProblemBody, Removed } from '../../api/schema';
-import { useWatch } from '../../live/useWatch';
-import { parentOf, nameOf, type Place } from '../../places/place';
+import type { Problem as ProblemBody } from '../../api/schema';
+import { parentOf, nameOf, namesOf, type Place } from '../../places/place';
 import { rightsOf } from '../../places/rights';
 import { useChanges } from '../../state/changes';
 import { keys } from '../../state/keys';
@@ -23,11 +22,13 @@ import { counted, t } from '../../words/words';
 import { FolderChooser } from '../files/FolderChooser';
 import { SelectionBar } from '../files/SelectionBar';
 import { useName } from '../history/useName';
+import type { TrashRow } from './merge';
+import { useTrash } from './useTrash';
 import './trash.css';
 
 const DAY = 86_400_000;
 
-const COLUMNS: Column<Removed>[] = [
+const COLUMNS: Column<TrashRow>[] = [
   { key: 'name', title: t('Name'), cell: (removed) => <NameCell removed={removed} /> },
   { key: 'size', title: t('Size'), cell: ({ size }) => formatSize(size) },
   {
@@ -42,33 +43,22 @@ const COLUMNS: Column<Removed>[] = [
 export function TrashView({ tree }: { tree: Place }) {
   const changes = useChanges();
   const [picked, select] = useState(NO_SELECTION);
-  const [displaced, setDisplaced] = useState<Removed>();
-  const trash = useInfiniteQuery({
-    queryKey: keys.trash(tree.ns),
-    queryFn: ({ pageParam }) => fetchTrash(tree, pageParam),
-    initialPageParam: undefined as number | undefined,
-    getNextPageParam: ({ removed, more }) => (more ? removed.at(-1)?.removed : undefined),
-  });
-  const { refetch } = trash;
+  const [displaced, setDisplaced] = useState<TrashRow>();
+  const trash = useTrash(tree);
+  const { rows: all, keptMs, refetch } = trash;
   const top = useQuery({ queryKey: keys.details(tree), queryFn: () => fetchEntry(tree) }).data;
   const canPurge = top !== undefined && rightsOf(top.role).canShare;
-  const keptMs = trash.data?.pages[0]?.kept_ms;
   const kept = keptMs
     ? t('Deleted items are kept for {days}.', { days: counted(Math.ceil(keptMs / DAY), 'day') })
     : t('Deleted items are kept until the trash is emptied.');
-  const seq = useWatch(tree)?.seq;
-  useEffect(() => {
-    if (seq !== undefined) void refetch();
-  }, [seq, refetch]);
   useTitle(t('Trash'));
-  const all = useMemo(() => trash.data?.pages.flatMap(({ removed }) => removed) ?? [], [trash.data]);
   const selection = useMemo(() => keep(picked, all, idOf), [picked, all]);
   const chosen = all.filter((removed) => selection.chosen.has(idOf(removed)));
 
-  const restore = async (some: readonly Removed[]) => {
+  const restore = async (some: readonly TrashRow[]) => {
     for (const removed of some) {
       try {
-        await changes.restoreRemoved(tree, removed);
+        await changes.restoreRemoved(removed.source.tree, removed);
       } catch (error) {
         const needsDestination = error instanceof Problem && ['exists', 'not_found'].includes(error.code);
         if (needsDestination && some.length === 1) setDisplaced(removed);
@@ -76,8 +66,11 @@ export function TrashView({ tree }: { tree: Place }) {
       }
     }
   };
-  const purge = async (what: string, work: () => Promise<ProblemBody | undefined>) => {
-    const question = { title: t('Delete {what} forever?', { what }), text: t('This cannot be undone.') };
+  const purge = async (what: string, work: () => Promise<ProblemBody | undefined>, note = '') => {
+    const question = {
+      title: t('Delete {what} forever?', { what }),
+      text: `${t('This cannot be undone.')} ${note}`,
+    };
     if (!(await confirm({ ...question, submit: t('Delete forever') }))) return;
     try {
       const problem = await work();
@@ -91,26 +84,38 @@ export function TrashView({ tree }: { tree: Place }) {
     const what =
       chosen.length === 1 && chosen[0] ? quoted(nameOf(chosen[0])) : counted(chosen.length, 'item');
     return purge(what, async () => {
-      const outcomes = await makeChanges(
-        tree,
-        chosen.map(({ removed }) => ({ op: 'purge', removed })),
-      );
+      const outcomes = [];
+      for (const [ns, rows] of Map.groupBy(chosen, ({ source }) => source.tree.ns))
+        outcomes.push(
+          ...(await makeChanges(
+            { ...tree, ...(ns && { ns }) },
+            rows.map(({ removed }) => ({ op: 'purge', removed })),
+          )),
+        );
       return outcomes.find(({ ok }) => !ok)?.problem;
     });
   };
-  const empty = () => purge(t('everything in the trash'), async () => (await emptyTrash(tree)).problems[0]);
+  const empty = () =>
+    purge(
+      t('everything in the trash'),
+      async () => (await emptyTrash(tree)).problems[0],
+      all.some(isReceived) ? t('What was deleted from the folders of others stays.') : '',
+    );
+  const canPurgeChosen = chosen.every(({ source }) => source.canPurge ?? canPurge);
   const actions = [
     { label: t('Restore'), icon: RotateCcw, run: () => restore(chosen) },
     ...(chosen.length === 1
       ? [{ label: t('Restore to…'), icon: FolderInput, run: () => setDisplaced(chosen[0]) }]
       : []),
-    ...(canPurge ? [{ label: t('Delete forever'), icon: Trash2, isDangerous: true, run: purgeChosen }] : []),
+    ...(canPurgeChosen
+      ? [{ label: t('Delete forever'), icon: Trash2, isDangerous: true, run: purgeChosen }]
+      : []),
   ];
   return (
     <section className="pane">
       <header className="pane-head">
         <h1>{top?.name ? t('Trash of {name}', { name: quoted(top.name) }) : t('Trash')}</h1>
-        {canPurge && all.some(({ received }) => !received) && (
+        {canPurge && !all.every(isReceived) && (
           <Button onClick={() => void empty()}>{t('Empty trash')}</Button>
         )}
       </header>
@@ -119,9 +124,9 @@ export function TrashView({ tree }: { tree: Place }) {
       ) : (
         <p className="pane-bar soft">{all.length > 0 && `${t('Select items to restore.')} ${kept}`}</p>
       )}
-      {trash.isPending && <Loading />}
-      {trash.error && !trash.data && <Failed error={trash.error} onRetry={trash.refetch} />}
-      {trash.data && all.length === 0 && (
+      {trash.isLoading && all.length === 0 && <Loading />}
+      {trash.error && <Failed error={trash.error} onRetry={refetch} />}
+      {!trash.isLoading && !trash.error && all.length === 0 && (
         <Empty icon={<Trash2 />} title={t('The trash is empty')}>
           {kept}
         </Empty>
@@ -140,8 +145,8 @@ export function TrashView({ tree }: { tree: Place }) {
           actions={chosen.length > 0 ? actions : []}
         />
       )}
-      {trash.hasNextPage && (
-        <Button disabled={trash.isFetchingNextPage} onClick={() => void trash.fetchNextPage()}>
+      {trash.hasMore && (
+        <Button disabled={trash.isLoadingMore} onClick={() => void trash.loadMore()}>
           {t('Show earlier')}
         </Button>
       )}
@@ -149,27 +154,37 @@ export function TrashView({ tree }: { tree: Place }) {
         <FolderChooser
           title={t('Restore {name} to', { name: quoted(nameOf({ path: displaced.path })) })}
           submit={t('Restore here')}
-          start={{ ...tree, path: '/' }}
+          start={displaced.source.tree}
           canStay
           onClose={() => setDisplaced(undefined)}
-          onChoose={(folder) => changes.restoreRemoved(tree, displaced, folder).catch(notifyProblem)}
+          onChoose={(folder) =>
+            changes.restoreRemoved(displaced.source.tree, displaced, folder).catch(notifyProblem)
+          }
         />
       )}
     </section>
   );
 }
 
-function idOf({ removed, path }: Removed): string {
-  return `${removed} ${path}`;
+function idOf({ source, removed, path }: TrashRow): string {
+  return `${source.tree.ns ?? ''} ${removed} ${path}`;
+}
+
+function isReceived({ received, source }: TrashRow): boolean {
+  return received || source.name !== undefined;
 }
 
 function Deleter({ login }: { login: string }) {
   return <Name>{useName(login)}</Name>;
 }
 
-function NameCell({ removed }: { removed: Removed }) {
-  const { path, kind } = removed;
-  const folder = parentOf({ path }).path;
+function NameCell({ removed }: { removed: TrashRow }) {
+  const { path, kind, source } = removed;
+  const parent = parentOf({ path });
+  const folder =
+    source.name === undefined
+      ? parent.path
+      : [t('Shared with me'), source.name, ...namesOf(parent)].join(' / ');
   return (
     <span className="entry-name">
       <EntryIcon kind={kind} name={path} />

@@ -125,4 +125,6 @@ export default {
   'Leave it deleted': 'Gelöscht lassen',
   Folder: 'Ordner',
   'Anyone with the link to {name}': 'Alle mit dem Link zu {name}',
+  'What was deleted from the folders of others stays.':
+    'Was aus den Ordnern anderer gelöscht wurde, bleibt erhalten.',
 };

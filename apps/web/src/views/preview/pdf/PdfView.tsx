@@ -1,5 +1,5 @@
 import { useVirtualizer } from '@tanstack/react-virtual';
-import { Printer, Search, ZoomIn, ZoomOut } from 'lucide-react';
+import { Printer, TextSearch, ZoomIn, ZoomOut } from 'lucide-react';
 import type { PDFDocumentProxy } from 'pdfjs-dist';
 import { useEffect, useEffectEvent, useLayoutEffect, useRef, useState } from 'react';
 import { contentAddress } from '../../../api/files';
@@ -128,7 +128,7 @@ function Pages({ name, address, document, size }: PagesProps) {
             onPage={(page) => pages.scrollToIndex(page - 1, { align: 'start' })}
           />
           <IconButton label={t('Find in this document')} onClick={find}>
-            <Search />
+            <TextSearch />
           </IconButton>
           <IconButton label={t('Zoom out')} className="preview-wide" onClick={reduce}>
             <ZoomOut />
