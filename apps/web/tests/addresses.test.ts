@@ -106,6 +106,13 @@ test('favourites and recent items follow a rename, and reach another browser', a
   await expect.poll(() => marks('Favourites', other).count()).toBe(1);
 });
 
+test('an item is removed from the recent ones', async () => {
+  await addressBarOf('/files/Plans');
+  await page.getByRole('link', { name: 'Recent' }).click();
+  await page.getByRole('button', { name: 'Remove from this list' }).click();
+  await page.getByText('Files and folders that you open appear here.').waitFor();
+});
+
 test('the marks that a browser has stored are carried over once', async () => {
   const { home } = await ann.api.session();
   await page.goto('/favourites');

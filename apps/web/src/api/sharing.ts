@@ -7,7 +7,7 @@ import type {
   Invited,
   Link,
   LinkAccess,
-  LinkChange,
+  LinkChanges,
   LinkParameters,
   NewAddress,
   Opened,
@@ -65,7 +65,7 @@ export function createLink(place: Place, link: NewLink): Promise<NewAddress> {
 }
 
 /** What is absent stays, and `null` clears. Any change gives an older link an address that can be copied. */
-export function changeLink(id: string, change: LinkChange): Promise<NewAddress> {
+export function changeLink(id: string, change: LinkChanges): Promise<NewAddress> {
   return callApi('patch', '/links/{id}', { params: { path: { id } }, body: change });
 }
 

@@ -14,7 +14,6 @@ export const keys = {
   allDetails: ['details'],
   details: ({ link, ns, path }: Place) => ['details', link, ns, path],
   allTrash: ['trash'],
-  trash: (ns: string | undefined) => ['trash', ns],
   text: ({ link, ns, path }: Place, version: number) => ['text', link, ns, path, version],
   refusal: (address: string) => ['refusal', address],
   search: (search: string, limit: number) => ['search', search, limit],

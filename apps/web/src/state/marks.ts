@@ -3,7 +3,7 @@ import { useQuery, useQueryClient, type QueryClient } from '@tanstack/react-quer
 import { use, useEffect } from 'react';
 import { changeMark, fetchMarks } from '../api/items';
 import { toProblem } from '../api/problem';
-import type { Entry } from '../api/schema';
+import type { Entry, MarkOperation } from '../api/schema';
 import type { Place } from '../places/place';
 import { keys } from './keys';
 import { notifyProblem } from './notices';
@@ -30,11 +30,16 @@ export function useFavourites() {
   return {
     has: ({ id }: Pick<Entry, 'id'>) => data?.includes(id) === true,
     set: (place: Place, isFavourite: boolean) =>
-      changeMark(isFavourite ? 'favourite' : 'unfavourite', place).then(
-        () => refresh(client, keys.allMarks),
-        notifyProblem,
-      ),
+      mark(client, isFavourite ? 'favourite' : 'unfavourite', place),
   };
+}
+
+export function removeMark(client: QueryClient, kind: MarkKind, place: Place): Promise<void> {
+  return mark(client, kind === 'recent' ? 'forget' : 'unfavourite', place);
+}
+
+function mark(client: QueryClient, op: MarkOperation, place: Place): Promise<void> {
+  return changeMark(op, place).then(() => refresh(client, keys.allMarks), notifyProblem);
 }
 
 /** Puts an item at the top of the recent ones. The user did not ask for this, so a failure is not reported. */
@@ -69,9 +74,9 @@ async function carryOver(kind: MarkKind, key: string): Promise<boolean> {
   if (text === null) return false;
   // Newest first. More recent items were stored than shown.
   const stored = (JSON.parse(text) as { place: Place }[]).slice(0, kind === 'recent' ? 50 : undefined);
-  for (let mark = stored.pop(); mark !== undefined; mark = stored.pop()) {
+  for (let oldest = stored.pop(); oldest !== undefined; oldest = stored.pop()) {
     try {
-      await changeMark(kind === 'recent' ? 'open' : 'favourite', mark.place);
+      await changeMark(kind === 'recent' ? 'open' : 'favourite', oldest.place);
     } catch (error) {
       if (!['not_found', 'denied', 'invalid'].includes(toProblem(error).code)) return true;
     }

@@ -1,9 +1,10 @@
-import { Clock, Star, StarOff } from 'lucide-react';
+import { useQueryClient } from '@tanstack/react-query';
+import { Clock, Star, X } from 'lucide-react';
 import { placeOf } from '../../api/items';
 import type { Item } from '../../api/schema';
 import { viewOfItem } from '../../places/address';
 import { ViewLink } from '../../places/router';
-import { useFavourites, useMarks, type MarkKind } from '../../state/marks';
+import { removeMark, useMarks, type MarkKind } from '../../state/marks';
 import { useTitle } from '../../state/site';
 import { formatFullTime, formatTime } from '../../text/text';
 import { IconButton } from '../../ui/Button';
@@ -32,7 +33,7 @@ const TEXTS = {
 /** The user's starred or recently opened items. */
 export function MarksView({ kind }: { kind: MarkKind }) {
   const { data, error, refetch } = useMarks();
-  const favourites = useFavourites();
+  const client = useQueryClient();
   const { title, icon, nothing, advice } = TEXTS[kind];
   useTitle(title);
   return (
@@ -48,14 +49,12 @@ export function MarksView({ kind }: { kind: MarkKind }) {
         {data?.[kind].map((item) => (
           <li key={item.id}>
             <Line item={item} />
-            {kind === 'favourites' && (
-              <IconButton
-                label={t('Remove from this list')}
-                onClick={() => favourites.set(placeOf(item), false)}
-              >
-                <StarOff />
-              </IconButton>
-            )}
+            <IconButton
+              label={t('Remove from this list')}
+              onClick={() => removeMark(client, kind, placeOf(item))}
+            >
+              <X />
+            </IconButton>
           </li>
         ))}
       </ul>

@@ -43,7 +43,7 @@ export function FilePeople({ file }: { file: Place }) {
   );
 }
 
-function Recipient({ link, person }: { link: schema.Link; person: schema.Person }) {
+function Recipient({ link, person }: { link: schema.Link; person: schema.NamedPerson }) {
   const remove = useRemoveLink(link);
   const who = nameOfPerson(person);
   return (

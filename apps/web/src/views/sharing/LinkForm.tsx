@@ -1,6 +1,6 @@
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { useEffect, useId, useRef, useState, type SubmitEvent } from 'react';
-import type { Link, LinkChange, Role } from '../../api/schema';
+import type { Link, LinkChanges, Role } from '../../api/schema';
 import { changeLink } from '../../api/sharing';
 import { ROLES } from '../../places/rights';
 import { keys } from '../../state/keys';
@@ -26,7 +26,7 @@ const EXPIRY_CHOICES = [
 export function EditLink({ link, onClose }: { link: Link; onClose: () => void }) {
   const client = useQueryClient();
   const change = useMutation({
-    mutationFn: (settings: LinkChange) => changeLink(link.id, settings),
+    mutationFn: (settings: LinkChanges) => changeLink(link.id, settings),
     onSuccess: () => client.invalidateQueries({ queryKey: keys.allLinks }),
   });
   return (
@@ -50,7 +50,7 @@ interface Props {
   isBusy: boolean;
   onCancel: () => void;
   /** An untouched password or expiry is left out. */
-  onSubmit: (settings: LinkChange) => void;
+  onSubmit: (settings: LinkChanges) => void;
 }
 
 export function LinkForm({ isFolder, start, submit, error, isBusy, onCancel, onSubmit }: Props) {

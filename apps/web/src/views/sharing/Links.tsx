@@ -1,7 +1,7 @@
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
 import { Inbox, Link2 } from 'lucide-react';
 import { useState } from 'react';
-import type { Link, LinkChange, Role } from '../../api/schema';
+import type { Link, LinkChanges, Role } from '../../api/schema';
 import { createLink, fetchLinks } from '../../api/sharing';
 import type { Place } from '../../places/place';
 import { refreshFolders } from '../../state/folder';
@@ -20,7 +20,7 @@ export function Links({ place, isFolder }: { place: Place; isFolder: boolean }) 
   const [form, setForm] = useState<{ role: Role } | { link: Link }>();
   const close = () => setForm(undefined);
   const create = useMutation({
-    mutationFn: ({ role, expires, message, ...rest }: LinkChange) =>
+    mutationFn: ({ role, expires, message, ...rest }: LinkChanges) =>
       createLink(place, {
         ...rest,
         role: role ?? 'viewer',

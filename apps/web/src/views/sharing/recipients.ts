@@ -1,4 +1,4 @@
-import type { Group, Person } from '../../api/schema';
+import type { Group, NamedPerson } from '../../api/schema';
 import { foldForSearch } from '../../text/text';
 
 /** A person or group that can be given access. */
@@ -47,7 +47,7 @@ export function withRecipients(list: readonly Recipient[], more: readonly Recipi
 
 /** The people that the server found, then the groups with a word that starts with the text. An exact name is first. */
 export function rankRecipients(
-  people: readonly Person[],
+  people: readonly NamedPerson[],
   groups: readonly Pick<Group, 'name'>[],
   text: string,
 ): Recipient[] {

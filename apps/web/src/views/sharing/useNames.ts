@@ -1,6 +1,6 @@
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { fetchPeople } from '../../api/people';
-import type { Person } from '../../api/schema';
+import type { NamedPerson } from '../../api/schema';
 import { keys } from '../../state/keys';
 import { t } from '../../words/words';
 
@@ -8,7 +8,7 @@ import { t } from '../../words/words';
 const LOGIN_COUNT_MAX = 100;
 
 /** The accounts that have these logins. */
-export function useAccountsOf(logins: readonly string[]): readonly Person[] {
+export function useAccountsOf(logins: readonly string[]): readonly NamedPerson[] {
   const wanted = [...new Set(logins)].filter((login) => /^[\w.@+-]+$/.test(login)).slice(0, LOGIN_COUNT_MAX);
   const { data = [] } = useQuery({
     queryKey: keys.people(wanted),
@@ -26,7 +26,7 @@ export function useNames(logins: readonly string[]): (login: string) => string {
   return (login) => people.find((person) => person.login === login)?.name || login;
 }
 
-export function nameOfPerson({ name, login }: Person): string {
+export function nameOfPerson({ name, login }: NamedPerson): string {
   return name || login;
 }
 
