@@ -144,7 +144,7 @@ test('a new address counts once the mailed link is opened by its account', async
   mailbox.isRefusing = true;
   await page.getByLabel('Email').fill(address);
   await page.keyboard.press('Enter');
-  await page.getByRole('region', { name: 'Profile' }).getByRole('alert').waitFor();
+  await page.getByText('The email could not be sent.').waitFor();
   await screenshot(page, 'address-refused');
   expect(await page.getByText('A link was sent').count()).toBe(0);
   mailbox.isRefusing = false;
@@ -195,7 +195,11 @@ test('an inviter who accepts their own invitation loses the account to the owner
 
   await page.context().clearCookies();
   await follow((await mailbox.next(login)).link);
+  await button('Get a new link').click();
+  await button('Email me a link').click();
+  await follow((await mailbox.next(login)).link);
   await choosePassword(CHOSEN);
-  await page.getByRole('link', { name: /Regatta/ }).waitFor();
+  await page.getByText('This folder is empty').waitFor();
+  expect(await (await Api.of(page)).session()).toMatchObject({ login, invited_by: null });
   await expect(usurped.session()).rejects.toThrow('sign_in_needed');
 });

@@ -52,6 +52,6 @@ async function findForeign(folder: Place, entries: readonly Entry[], isManager: 
   return looked.filter((_, index) => found[index]).map(({ name }) => name);
 }
 
-function isLive({ expires }: Link): boolean {
-  return (expires ?? Infinity) > Date.now();
+function isLive({ expires, is_lapsed }: Link): boolean {
+  return !is_lapsed && (expires ?? Infinity) > Date.now();
 }

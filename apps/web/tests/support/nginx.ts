@@ -5,7 +5,7 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { expect } from 'vitest';
+import { vi } from 'vitest';
 import type { Cluster } from './cluster';
 import { findFreePorts } from './ports';
 
@@ -58,7 +58,7 @@ export class Nginx {
     this.#process = spawn(join(cwd, 'package/usr/sbin/nginx'), words, {
       stdio: ['ignore', 'ignore', 'inherit'],
     });
-    await expect.poll(() => this.#isListening(), { message: 'nginx listens' }).toBe(true);
+    await vi.waitUntil(() => this.#isListening(), { timeout: 30_000 });
   }
 
   async remove() {

@@ -1,6 +1,7 @@
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { useState, type SubmitEvent } from 'react';
 import { changeProfile, sendConfirmation } from '../../api/account';
+import { toProblem } from '../../api/problem';
 import { keys } from '../../state/keys';
 import { notify } from '../../state/notices';
 import { useSession } from '../../state/session';
@@ -64,7 +65,7 @@ export function Profile() {
               {confirmation.isSuccess &&
                 t('A link was sent to {email}. Open it to confirm the address.', { email: session.email })}
             </p>
-            <ProblemLine error={confirmation.error} />
+            <ProblemLine error={confirmation.error && describeFailure(confirmation.error)} />
           </>
         )}
         <ProblemLine error={change.error} />
@@ -74,6 +75,11 @@ export function Profile() {
       </form>
     </Section>
   );
+}
+
+function describeFailure(error: Error): Error | string {
+  if (toProblem(error).code !== 'unavailable') return error;
+  return t('The email could not be sent. Check the address, or ask an administrator.');
 }
 
 function describeAddress(isConfirmed: boolean, canSendMail: boolean): string {

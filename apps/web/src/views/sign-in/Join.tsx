@@ -1,12 +1,16 @@
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { BASE } from '../../places/base';
+import { replaceView } from '../../places/router';
 import { useEnter } from '../../state/session';
+import { useSite } from '../../state/site';
+import { Button } from '../../ui/Button';
 import { EntryIcon } from '../../ui/Icons';
 import { Name } from '../../ui/Name';
 import { PasswordField } from '../../ui/PasswordField';
 import { Loading } from '../../ui/States';
 import { t } from '../../words/words';
+import { Forgot } from './Forgot';
 import { ClosedGate, Gate } from './Gate';
 import { accept, fetchGreeting, type Greeting, type Invitation } from './invitation';
 import { isSpent, readSecret } from './secret';
@@ -30,6 +34,8 @@ function Welcome({ invitation }: { invitation: Invitation }) {
   const { login } = invitation;
   const enter = useEnter();
   const [chosen, setChosen] = useState('');
+  const [isAskingAgain, setAskingAgain] = useState(false);
+  const { can_send_mail } = useSite();
   const name = useNameQuestion();
   const greeting = useQuery({
     queryKey: ['greeting', login],
@@ -46,10 +52,12 @@ function Welcome({ invitation }: { invitation: Invitation }) {
   });
   if (greeting.data === undefined) return <Loading />;
   const { isUsed, otherLogin, inviter, hasName, folders = [] } = greeting.data;
+  if (isAskingAgain) return <Forgot typed={login} onBack={() => replaceView({ view: 'shared' })} />;
   if (isUsed || isSpent(join.error)) {
     return (
       <ClosedGate title={t('This link no longer works')}>
         <p role="alert">{t('This invitation has already been used or has expired.')}</p>
+        {can_send_mail && <Button onClick={() => setAskingAgain(true)}>{t('Get a new link')}</Button>}
         <a href={`${BASE}/`}>{t('Sign in with your own password')}</a>
       </ClosedGate>
     );

@@ -54,7 +54,7 @@ export function Reset() {
   }
   return (
     <Gate
-      title={t('Choose a new password')}
+      title={t('Choose your password')}
       note={t('This changes the password of {login} and signs that account out everywhere.', { login })}
       submit={t('Save and continue')}
       isBusy={reset.isPending}

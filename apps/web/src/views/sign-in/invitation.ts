@@ -20,20 +20,19 @@ export interface Greeting {
 }
 
 /** Signs in with the temporary password, to learn who invites to what. */
-export async function fetchGreeting({ login, password, token }: Invitation): Promise<Greeting> {
+export async function fetchGreeting({ login, password }: Invitation): Promise<Greeting> {
   let session = await fetchSession();
   // An inviter who tries the link must not lose their own session by merely opening it.
   if (session !== null && session.login !== login) return { otherLogin: session.login };
   try {
     session ??= await signIn({ login, password });
   } catch (error) {
-    // The token outranks the password, which the inviter may have changed.
-    if (isSpent(error)) return { isUsed: token === '' };
+    if (isSpent(error)) return { isUsed: true };
     throw error;
   }
   const { is_temporary, invited_by, name } = session;
   return {
-    isUsed: !is_temporary && (token === '' || !invited_by),
+    isUsed: !is_temporary,
     inviter: invited_by ? invited_by.name || invited_by.login : undefined,
     hasName: name !== '',
     folders: await fetchShared(),

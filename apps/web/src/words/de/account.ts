@@ -155,7 +155,6 @@ export default {
     'Wenn {login} zu einem Konto mit bestätigter Adresse gehört, bekommst du einen Link, der eine Stunde gilt.',
   'If nothing arrives, look in your spam folder or ask an administrator.':
     'Kommt nichts an, sieh im Spam-Ordner nach oder wende dich an die Verwaltung.',
-  'Choose a new password': 'Wähle ein neues Passwort',
   'This changes the password of {login} and signs that account out everywhere.':
     'Damit änderst du das Passwort von {login} und meldest das Konto überall ab.',
   'Your password has been changed.': 'Dein Passwort ist geändert.',
@@ -184,4 +183,6 @@ export default {
     'Noch nicht bestätigt. Bis dahin findet dich niemand unter dieser Adresse, und du kannst damit dein Passwort nicht zurücksetzen.',
   'Not confirmed yet. Ask an administrator to confirm it, so that others can find you by it.':
     'Noch nicht bestätigt. Bitte die Verwaltung darum, damit dich andere unter dieser Adresse finden.',
+  'The email could not be sent. Check the address, or ask an administrator.':
+    'Die E-Mail konnte nicht gesendet werden. Prüfe die Adresse oder wende dich an die Verwaltung.',
 };
