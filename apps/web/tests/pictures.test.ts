@@ -1,9 +1,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { beforeAll, expect, inject, test } from 'vitest';
+import { beforeAll, expect, inject, onTestFinished, test } from 'vitest';
 import { expectAccessible, screenshot, VISUAL_RULES } from './support/browser';
 import { Cluster } from './support/cluster';
 import { fillHousehold, type Household } from './support/household';
+import { Mailbox } from './support/mail';
 import { SCREENS, type Screen } from './support/screens';
 import { Server } from './support/server';
 import { browser, cluster, files, moveTo, page, setUpStage, startOwnCluster } from './support/stage';
@@ -32,7 +33,17 @@ beforeAll(async () => {
   household = await fillHousehold(new Cluster(server.access));
 });
 
-async function enterHousehold(isChanging = false): Promise<Household & { server: Server }> {
+async function enterHousehold({ isChanging, hasMail }: Screen): Promise<Household & { server: Server }> {
+  if (hasMail) {
+    const mailbox = await Mailbox.start();
+    onTestFinished(() => mailbox.stop());
+    const config = join(files, 'up.toml');
+    writeFileSync(
+      config,
+      `[web]\naddress = "http://localhost"\nname = "Harbour Boat Club"\n${mailbox.settings}`,
+    );
+    return { server: await startOwnCluster('--config', config), ...(await fillHousehold(cluster)) };
+  }
   if (isChanging) return { server: await startOwnCluster(), ...(await fillHousehold(cluster)) };
   await moveTo(new Cluster(server.access));
   return { server, ...household };
@@ -40,8 +51,9 @@ async function enterHousehold(isChanging = false): Promise<Household & { server:
 
 for (const screen of SCREENS) test(screen.name, () => visit(screen));
 
-async function visit({ name, address, isPublic, isChanging, near, prepare, show }: Screen) {
-  const scene = await enterHousehold(isChanging);
+async function visit(screen: Screen) {
+  const { name, address, isPublic, near, prepare, show } = screen;
+  const scene = await enterHousehold(screen);
   if (isPublic === undefined) await scene.ann.api.lendTo(page);
   await prepare?.(page, scene);
   await page.goto(typeof address === 'string' ? address : address(scene));

@@ -15,6 +15,9 @@ export interface Household {
   invitation: string;
   /** The page of a link to Ann's photos. */
   photosLink: string;
+  /** The pages of Mira's request for files, and of a file that she has shared with Ann alone. */
+  requestLink: string;
+  fileLink: string;
   /** A time before `garden.md` was changed and `seeds.csv` was deleted. */
   earlier: number;
 }
@@ -87,10 +90,17 @@ export async function fillHousehold(cluster: Cluster): Promise<Household> {
   }
   await bob.home.write('/IMG_0412.png', png(300, 200).subarray(0, 200));
   const { url } = await ann.api.post<Invited>('/invitations', { email: 'carol@example.org' });
+  await ann.home.share('/Recipes', { 'carol@example.org': 'viewer' });
   const photosLink = await ann.home.link('/Photos', 'viewer');
+  const message = 'Please send your photos of the regatta by Friday.';
+  const requestLink = await mira.home.link('/Boat club', 'uploader', { message });
+  await mira.home.write('/Finish line.png', png(1080, 720, 40));
+  const fileLink = await mira.home.link('/Finish line.png', 'viewer', { with: 'ann' });
+  await ann.api.post('/shared/seen');
+  for (const path of ['/Photos', '/Plans/garden.md']) await ann.api.post('/marks', { op: 'favourite', path });
   await waitForHits(ann.api, 'harbour', 2);
   await waitForFailedFiles(cluster.admin, 1);
-  return { ann, homeForMira, invitation: url, photosLink, earlier };
+  return { ann, homeForMira, invitation: url, photosLink, requestLink, fileLink, earlier };
 }
 
 async function fillAdministration(cluster: Cluster) {

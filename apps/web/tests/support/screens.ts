@@ -24,6 +24,8 @@ export interface Screen {
   near?: string;
   /** Showing it changes the cluster, so it needs one of its own. */
   isChanging?: true;
+  /** It needs a cluster of its own that has a name and sends mail. */
+  hasMail?: true;
   /** Runs before the page loads. */
   prepare?: (page: Page, household: Household) => Promise<unknown>;
   /** Navigates to the screen and waits for its content. */
@@ -50,17 +52,35 @@ export const SCREENS: Screen[] = [
     show: (page) => page.getByLabel('Password').waitFor(),
   },
   {
+    name: 'forgot',
+    caption: "A forgotten password, under the organisation's name",
+    address: '/',
+    isPublic: true,
+    hasMail: true,
+    show: async (page) => {
+      await button(page, 'Forgot your password?').click();
+      await page.getByLabel('Username or email').fill('ann@example.org');
+    },
+  },
+  {
+    name: 'reset',
+    caption: 'A new password, from the link in an email',
+    address: '/reset#ann:token',
+    isPublic: true,
+    show: (page) => page.getByLabel('New password').waitFor(),
+  },
+  {
     name: 'join',
     caption: 'Join with an invitation',
     address: ({ invitation }) => invitation,
     isPublic: true,
-    show: (page) => page.getByLabel('New password').waitFor(),
+    show: (page) => text(page, 'Ann Lee invited you'),
   },
   {
     name: 'list',
     caption: 'A folder',
     address: '/',
-    show: (page) => row(page, /Boats/).waitFor(),
+    show: (page) => row(page, /Photos.*B/).waitFor(),
   },
   {
     name: 'tiles',
@@ -145,9 +165,13 @@ export const SCREENS: Screen[] = [
   },
   {
     name: 'pdf',
-    caption: 'A document',
+    caption: 'Searching a document',
     address: `/look/files/${encodeURIComponent('Letter to the council.pdf')}`,
-    show: (page) => text(page, 'Dear council,'),
+    show: async (page) => {
+      await button(page, 'Find in this document').click();
+      await page.keyboard.type('council');
+      await page.locator('mark[data-current]').waitFor();
+    },
   },
   {
     name: 'conflict',
@@ -204,7 +228,7 @@ export const SCREENS: Screen[] = [
     show: async (page) => {
       await button(page, 'More folder options').click();
       await page.getByRole('menuitem', { name: 'Activity' }).click();
-      await page.getByText('mira added 5 items').click();
+      await page.getByText('Mira Okafor added 5 items').click();
       await text(page, 'sketch 3.png');
     },
   },
@@ -229,6 +253,16 @@ export const SCREENS: Screen[] = [
     },
   },
   {
+    name: 'picker',
+    caption: 'Choosing people to share with',
+    address: '/files/Plans',
+    show: async (page) => {
+      await button(page, 'Share').click();
+      await page.getByLabel('Names').fill('M');
+      await page.getByRole('option', { name: 'Jörg Müller' }).waitFor();
+    },
+  },
+  {
     name: 'link',
     caption: 'A link for people without an account',
     address: '/files/Plans',
@@ -248,6 +282,25 @@ export const SCREENS: Screen[] = [
     show: (page) => row(page, /Harbour/).waitFor(),
   },
   {
+    name: 'request',
+    caption: 'A request for files',
+    address: ({ requestLink }) => requestLink,
+    isPublic: true,
+    show: (page) => text(page, 'Mira Okafor asks you for files'),
+  },
+  {
+    name: 'file',
+    caption: 'A single file that is shared with you',
+    address: ({ fileLink }) => fileLink,
+    show: (page) => page.getByRole('img', { name: 'Finish line' }).waitFor(),
+  },
+  {
+    name: 'favourites',
+    caption: 'Favourites',
+    address: '/favourites',
+    show: (page) => text(page, 'garden.md'),
+  },
+  {
     name: 'links',
     caption: 'All your links',
     address: '/links',
@@ -255,7 +308,7 @@ export const SCREENS: Screen[] = [
   },
   {
     name: 'shared',
-    caption: 'Folders shared with you',
+    caption: 'Folders and files shared with you',
     address: '/shared',
     show: (page) => text(page, 'Choir'),
   },
