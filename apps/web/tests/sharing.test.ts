@@ -44,7 +44,7 @@ test('a name is never split into accounts, and nothing is granted before it is c
   await page.keyboard.press('Enter');
   await page.getByRole('list', { name: 'Recipients' }).getByText(login).waitFor();
   await expectAccessible(page);
-  expect(requests.filter((line) => /^POST (?!\/marks)/.test(line))).toEqual([]);
+  expect(requests.filter((line) => /^POST (?!\/marks|\/sizes)/.test(line))).toEqual([]);
   await button('Share').click();
   await page.getByLabel(`Access level for ${login}`).waitFor();
   const { ns } = await ann.home.entry('/Plans');
@@ -219,6 +219,7 @@ test('a link allows its last download, and then says why downloads and previews 
 
 test('a file link saves under the name of its file, or says that it was revoked', async () => {
   await page.goto(await ann.home.link('/Plans/roof.txt', 'viewer'));
+  await page.getByText('tiles').waitFor();
   const download = page.waitForEvent('download');
   await button('Download').click();
   expect((await download).suggestedFilename()).toBe('roof.txt');

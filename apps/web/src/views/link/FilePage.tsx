@@ -48,7 +48,11 @@ export function FilePage({ place, target }: { place: Place; target: Opened }) {
         </p>
         <LinkNotes target={target} />
         <div className="link-file-buttons">
-          <Button variant="main" onClick={() => downloadFile(place, target.name)}>
+          <Button
+            variant="main"
+            disabled={target.downloads_left === 0}
+            onClick={() => downloadFile(place, target.name)}
+          >
             <Download aria-hidden />
             {t('Download')}
           </Button>

@@ -84,6 +84,19 @@ export function LinkForm({ isFolder, start, submit, error, isBusy, onCancel, onS
       />
       <Choice label={t('Expires')} value={expiry} choices={EXPIRY_CHOICES} onChoose={setExpiry} />
       {isFolder && <p className="soft link-meaning">{ROLE_DESCRIPTIONS[role]}</p>}
+      {expiry === 'date' && (
+        <div className="link-fields">
+          <Field
+            label={t('Last day')}
+            type="date"
+            min={today}
+            max="9999-12-31"
+            value={date}
+            onChange={(event) => setDate(event.target.value)}
+            required
+          />
+        </div>
+      )}
       <div className="link-fields">
         <Field
           label={start.has_password ? t('New password') : t('Password (optional)')}
@@ -102,17 +115,6 @@ export function LinkForm({ isFolder, start, submit, error, isBusy, onCancel, onS
             max={1_000_000}
             value={limit}
             onChange={(event) => setLimit(event.target.value)}
-          />
-        )}
-        {expiry === 'date' && (
-          <Field
-            label={t('Last day')}
-            type="date"
-            min={today}
-            max="9999-12-31"
-            value={date}
-            onChange={(event) => setDate(event.target.value)}
-            required
           />
         )}
       </div>
