@@ -3,6 +3,7 @@ import { beforeEach, expect, test } from 'vitest';
 import { expectAccessible, screenshot, signIn } from './support/browser';
 import type { Person } from './support/cluster';
 import { cluster, page, setUpStage } from './support/stage';
+import { Tree } from './support/tree';
 
 let ann: Person;
 let bob: Person;
@@ -53,6 +54,57 @@ test('deleting a folder with a shared one in it asks first, and the trash can be
   await page.getByRole('button', { name: 'Empty trash' }).click();
   await page.getByRole('dialog').getByRole('button', { name: 'Delete forever' }).click();
   await page.getByText('The trash is empty').waitFor();
+});
+
+test('the trash includes received folders that are not in My files', async () => {
+  await bob.home.write('/own.txt', 'mine');
+  await bob.home.remove('/own.txt');
+  await ann.home.remove('/Work/Team/plan.txt');
+  await open('/trash', bob);
+  await row(/plan.txt Shared with me \/ Team/).click();
+  expect(await page.getByRole('row').allTextContents()).toEqual([
+    expect.any(String),
+    expect.stringContaining('plan.txt'),
+    expect.stringContaining('own.txt'),
+  ]);
+  await screenshot(page, 'trash-received');
+  expect(await page.getByRole('button', { name: 'Delete forever' }).count()).toBe(0);
+  await page.getByRole('button', { name: 'Empty trash' }).click();
+  await page.getByText('What was deleted from the folders of others stays.').waitFor();
+  await page.getByRole('dialog').getByRole('button', { name: 'Delete forever' }).click();
+  await row(/own.txt/).waitFor({ state: 'detached' });
+  await page.getByRole('button', { name: 'Restore', exact: true }).click();
+  await page.getByText('The trash is empty').waitFor();
+  expect(await ann.home.text('/Work/Team/plan.txt')).toBe('tiles');
+});
+
+test('deleting a linked file asks first', async () => {
+  await ann.home.write('/Work/offer.txt', 'ten');
+  await ann.home.link('/Work/offer.txt', 'viewer');
+  await ann.home.move('/Work/offer.txt', '/Work/final.txt');
+  await open('/files/Work');
+  await row(/final/).click();
+  await page.keyboard.press('Delete');
+  await page.getByText('Everyone else will lose access to “final.txt”').waitFor();
+});
+
+test("in somebody else's folder, deleting asks first only for what has members or links", async () => {
+  const ns = await ann.home.share('/Work/Team', { [bob.login]: 'manager' });
+  await ann.home.mkdir('/Work/Team/Drafts', '/Work/Team/Press', '/Work/Team/Old/Prices');
+  await ann.home.share('/Work/Team/Press', { [(await cluster.addAccount('mira')).login]: 'viewer' });
+  await ann.home.link('/Work/Team/plan.txt', 'viewer');
+  await new Tree(bob.api, ns).link('/Old/Prices', 'viewer');
+  await open(`/shared/${ns}`, bob);
+  for (const [name, exposed] of Object.entries({ Press: 'Press', plan: 'plan.txt', Old: 'Prices' })) {
+    await row(new RegExp(name)).click();
+    await page.keyboard.press('Delete');
+    await page.getByText(`Everyone else will lose access to “${exposed}”`).waitFor();
+    await page.getByRole('button', { name: 'Cancel' }).click();
+  }
+  await row(/Drafts/).click();
+  await page.keyboard.press('Delete');
+  await page.getByText('“Drafts” moved to the trash.').waitFor();
+  expect(await ann.home.names('/Work/Team')).toEqual(['Old', 'Press', 'plan.txt']);
 });
 
 test('a received folder is added to My files', async () => {

@@ -97,7 +97,6 @@ export default {
   '{count} more so far': 'bisher {count} weitere',
   'Upload {files} to': '{files} hochladen nach',
   'Upload here': 'Hierher hochladen',
-  'Downloading {name}…': '{name} wird heruntergeladen…',
   'New text file': 'Neue Textdatei',
   Untitled: 'Unbenannt',
   'Upload files': 'Dateien hochladen',
@@ -126,4 +125,6 @@ export default {
   'Leave it deleted': 'Gelöscht lassen',
   Folder: 'Ordner',
   'Anyone with the link to {name}': 'Alle mit dem Link zu {name}',
+  'What was deleted from the folders of others stays.':
+    'Was aus den Ordnern anderer gelöscht wurde, bleibt erhalten.',
 };
