@@ -19,7 +19,7 @@ use crate::namespace::Namespace;
 use cargo::{Cargo, or_none};
 
 /// Name prefix of an incomplete copy.
-const MOVING: &str = ".moving-";
+pub(crate) const MOVING: &str = ".moving-";
 
 impl Namespace {
     /// Moves an entry from `source` to `target`, provided that the target matches `replace`. Files keep their versions

@@ -11,6 +11,11 @@ use types::{Error, ErrorKind, Name, Nanos, Path, Result, Seq};
 use crate::drive::Drive;
 use crate::namespace::Namespace;
 
+/// Name prefix of a directory that makes way for its namesake from the trash.
+pub(crate) const HELD: &str = ".cloudsync-held-";
+/// Name prefix of an entry on its way out of a directory in the trash.
+pub(crate) const BACK: &str = ".cloudsync-back-";
+
 impl Namespace {
     /// Restores the entry last removed from a path, directly or with an ancestor. `NotFound` if it is not in
     /// the trash; `Exists` if the path is taken.
@@ -49,8 +54,8 @@ impl Namespace {
     fn spare_names(&self, dir: &Path) -> Result<[Path; 2]> {
         let (above, _) = dir.split_last().ok_or_else(|| Error::internal("the root was removed"))?;
         let number = self.env().random.u64();
-        let name = |what: &str| above.join(Name::parse(&format!(".cloudsync-{what}-{number:016x}"))?);
-        Ok([name("held")?, name("back")?])
+        let name = |prefix: &str| above.join(Name::parse(&format!("{prefix}{number:016x}"))?);
+        Ok([name(HELD)?, name(BACK)?])
     }
 }
 

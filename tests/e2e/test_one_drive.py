@@ -98,7 +98,7 @@ def test_a_member_who_deletes_a_received_folder_only_leaves_it(ann, bob, top):
     assert ann.web.names(f"{top}/team") == bob.web.names("/", ns=ns) == ["notes"]
 
 
-def test_an_editor_cannot_end_a_folder_that_is_closed_to_him(ann, bob, eve, top):
+def test_an_editor_cannot_end_a_folder_that_is_closed_to_him(ann, bob, eve, guest, top):
     outer, inner = share(ann, top, "bob"), share(ann, f"{top}/team", "eve")
     expect(ann.web.post("/access", {"ns": inner, "changes": [], "closed": True}), 200)
     done(ann, {"op": "copy", "path": f"{top}/team/notes", "to": f"{top}/team/secret"})
@@ -110,7 +110,17 @@ def test_an_editor_cannot_end_a_folder_that_is_closed_to_him(ann, bob, eve, top)
     assert archived(bob.web.request("GET", f"/zip?ns={outer}&path=/")) == [f"{top[1:]}/", f"{top[1:]}/team/"]
     (refused,) = bob.web.change({"op": "move", "path": "/team/notes", "to": "/taken"}, ns=outer)
     assert not refused["ok"]
-    done(bob, {"op": "remove", "path": "/team"}, ns=outer)
+    done(bob, {"op": "mkdir", "path": "/above"}, ns=outer)
+    done(bob, {"op": "move", "path": "/team", "to": "/above/team"}, ns=outer)
+    for path in ("/above/team", "/above"):
+        removal = {"changes": [{"op": "remove", "path": path}]}
+        for answer in (
+            bob.web.post("/changes", removal | {"ns": outer}),
+            guest.post(f"{link(ann, top, 'editor')}/changes", removal),
+        ):
+            assert "the folder team is closed to you" in answer.text
+    share(ann, f"{top}/above/team", "bob")
+    done(bob, {"op": "remove", "path": "/above"}, ns=outer)
     assert eve.web.names("/", ns=inner) == ["notes"]
     (listed,) = (one for one in ann.web.query("/shares")["shares"] if one["ns"] == inner)
     assert (listed["path"], listed["members"]) == (None, 1), "its owner can still find it"
@@ -357,3 +367,21 @@ def test_a_move_made_by_sync_keeps_the_file(cluster):
     (a.folder / "team/photos").rename(a.folder / "his/photos")
     assert agree(a, b)
     assert bob("cat", "/his/photos/two").text == str(moves), "to another owner, it is copied"
+
+
+def test_activity_shows_no_temporary_names(ann, bob, top):
+    ns = share(ann, top, "bob")
+    for content in (b"one", b"two"):
+        expect(bob.web.put("/travelling", content), 200)
+    done(bob, {"op": "move", "path": "/travelling", "to": "/arrived", "to_ns": ns})
+    done(ann, {"op": "remove", "path": f"{top}/team"})
+    ann.web.mkdir(f"{top}/team")
+    ann.cli("restore", f"{top}/team/notes")
+    events = ann.web.query("/activity", path=top)["events"]
+    assert [(event["action"], event["path"].removeprefix(top)) for event in events[:4]] == [
+        ("restored", "/team/notes"),
+        ("created", "/team"),
+        ("removed", "/team"),
+        ("created", "/arrived"),
+    ]
+    assert ".moving" not in str(events)

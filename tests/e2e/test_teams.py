@@ -116,7 +116,7 @@ def test_people_are_found_by_name_and_by_a_proved_address(site, ann, bob, fay, t
     assert (found(ann, "bob"), found(ann, "other"), found(ann, "other@example.org")) == (["bob"], [], [])
 
 
-def test_an_address_counts_only_once_its_owner_has_proved_it(site, mailbox, ann, bob, team):
+def test_an_address_counts_only_once_its_owner_has_proved_it(site, mailbox, ann, bob, fay, team):
     eve, ns = Person.join(site, "eve"), namespace_of(ann, team)
     expect(eve.web.post("/profile", {"name": "Eve Adams", "email": "boss@example.org"}), 204)
     assert (found(ann, "adams"), found(ann, "boss@example.org")) == (["eve"], [])
@@ -130,6 +130,8 @@ def test_an_address_counts_only_once_its_owner_has_proved_it(site, mailbox, ann,
     expect(eve.web.post("/profile", {"email": "chief@example.org"}), 204)
     assert found(ann, "boss@example.org") == found(ann, "chief@example.org") == []
     expect(eve.web.post("/email/confirm", {"token": token}), 403)
+    expect(eve.web.post("/profile", {"email": "fay@example.org"}), 204)
+    expect(eve.web.post("/email/send", {}), 409, "exists")
 
 
 def test_an_inviter_who_uses_the_invitation_gets_nothing(site, mailbox, ann, bob, guest, team):
@@ -261,19 +263,22 @@ def test_a_removed_managers_links_stay_dead(site, ann, bob, guest, team, who):
         share(ann, team, "bob", "manager")
     expect(guest.request("GET", f"{prefix}/entries"), 404)
     assert links_of(ann, path=team) == []
-    assert [one["is_lapsed"] for one in links_of(bob, ns=ns, path="/")] == [True]
+    (dead,) = links_of(bob, ns=ns, path="/")
+    assert (dead["is_lapsed"], dead["path"]) == (True, team[1:])
+    expect(edit(ann, dead["id"]), 409)
     fresh = bob.web.post("/links", {"ns": ns, "path": "/", "role": "viewer"}).json()["url"]
     expect(guest.request("GET", f"{link_prefix(fresh)}/entries"), 200)
 
 
 def test_a_single_file_is_shared_with_one_person(ann, bob, fay, guest, team):
     request = {"path": f"{team}/notes", "role": "viewer", "with": "fay@example.org"}
-    made = expect(ann.web.post("/links", request), 200).json()
-    content = f"{link_prefix(made['url'])}/content?path=/"
+    _, made = (expect(ann.web.post("/links", request), 200).json() for _ in range(2))
+    content = f"{link_prefix(made['url'])}/content?path=/other"
     done(ann, {"op": "move", "path": f"{team}/notes", "to": f"{team}/minutes"})
     (file,) = fay.web.query("/shared")["files"]
     assert (file["name"], file["owner_name"], file["url"], file["is_new"]) == ("minutes", "Ann Lee", made["url"], True)
     assert fay.web.request("GET", content).body == b"first"
+    assert [use["path"] for use in ann.web.query(f"/links/{made['id']}")["uses"]] == ["/minutes"]
     expect(guest.request("GET", content), 401, "sign_in_needed")
     expect(bob.web.request("GET", content), 403)
     expect(edit(fay, made["id"]), 404)
@@ -284,6 +289,10 @@ def test_a_single_file_is_shared_with_one_person(ann, bob, fay, guest, team):
     expect(fay.web.post("/shared/seen", {}), 204)
     shared = fay.web.query("/shared")
     assert not any(one["is_new"] for one in shared["files"] + shared["namespaces"])
+    removed = done(ann, {"op": "remove", "path": team})["removed"]
+    assert fay.web.query("/shared")["files"] == []
+    done(ann, {"op": "restore_removed", "removed": removed})
+    assert len(fay.web.query("/shared")["files"]) == 1
     expect(fay.web.request("DELETE", f"/links/{made['id']}"), 204)
     assert fay.web.query("/shared")["files"] == []
 
@@ -310,6 +319,21 @@ def test_uploaders_learn_nothing(site, ann, bob, guest, team):
     names = ["notes", *(f"notes ({number})" for number in range(2, 6))]
     assert [ann.web.get(f"{team}/{name}").body for name in names] == [b"first", b"2", b"3", b"4", b"5"]
     assert {"missing", "new", "other (2)", "closed (2)"} < set(ann.web.names(team))
+
+
+def test_a_guest_is_refused_without_the_owners_name_or_figures(site, guest):
+    owner = Person.join(site, "cramped")
+    site.admin("admin", "user", "quota", "cramped", "10000")
+    owner.web.mkdir("/inbox")
+    prefix = link(owner, "/inbox", "uploader")
+    refusals = [
+        expect(guest.request("GET", f"{prefix}/entries"), 403),
+        expect(guest.request("PUT", f"{prefix}/content?path=/large", bytes(20_000)), 507),
+    ]
+    assert [refusal.json()["detail"] for refusal in refusals] == [
+        "this link may not look into this folder: ask its sender",
+        "this folder's owner has no room for it: tell the sender of this link",
+    ]
 
 
 def test_an_item_has_one_id_for_everybody_and_marks_follow_it(ann, bob, fay, team):

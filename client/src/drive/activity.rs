@@ -8,6 +8,7 @@ use proto::namespace::{Change, Record};
 use types::limits::JOURNAL_PAGE_COUNT_MAX;
 use types::{Error, Millis, NamespaceId, Path, Result, Seq};
 
+use super::events::without_detours;
 use super::paths::above;
 use super::{Drive, DriveVolume, Event, join_moves};
 use crate::past::last_until;
@@ -95,7 +96,10 @@ impl Drive {
         // Sharing a folder also records the creation of its mount.
         let is_mount = |event: &Event| matches!(&event.record.change, Change::Created { entry, .. } if entry.mount().is_some_and(|id| volumes.get(id).is_some()));
         events.retain(|event| !is_mount(event));
-        let found = join_moves(events).into_iter().rev().filter(|event| concerns(&event.record, under));
+        let found = without_detours(join_moves(events))
+            .into_iter()
+            .rev()
+            .filter(|event| concerns(&event.record, under));
         let activities = found
             .map(|Event { volume, record }| Activity { id: self.id_of(volume, record.seq), record })
             .collect();

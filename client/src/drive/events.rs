@@ -6,6 +6,9 @@ use proto::drive::MOVED_IN;
 use proto::namespace::{Change, Place, Record};
 use types::{Name, NamespaceId};
 
+use crate::moves::MOVING;
+use crate::restore::{BACK, HELD};
+
 /// A journal record with its volume.
 #[derive(Clone, Debug)]
 pub struct Event {
@@ -55,6 +58,42 @@ pub fn join_moves(events: Vec<Event>) -> Vec<Event> {
         events[index] = Some(Event { volume, record });
     }
     events.into_iter().flatten().collect()
+}
+
+/// Shows a move by copy, and a restore out of a deleted folder, as the one change that was asked for, without the steps
+/// that it took under temporary names. `events` are oldest first, and stay so.
+pub fn without_detours(events: Vec<Event>) -> Vec<Event> {
+    let mut kept: Vec<Event> = Vec::new();
+    let mut events = events.into_iter().peekable();
+    while let Some(Event { volume, mut record }) = events.next() {
+        if is_temporary(&record.path, BACK) {
+            // The folder was restored before this step, and is deleted again after it.
+            let is_step = |other: &Event| (other.volume, other.record.time) == (volume, record.time);
+            kept.pop_if(|last| is_step(last) && matches!(last.record.change, Change::Returned { .. }));
+            events.next_if(|next| is_step(next) && matches!(next.record.change, Change::Removed { .. }));
+        }
+        if [MOVING, HELD, BACK].iter().any(|prefix| is_temporary(&record.path, prefix)) {
+            continue;
+        }
+        record.change = match record.change {
+            Change::Moved { source_path, .. } if is_temporary(&source_path, HELD) => continue,
+            Change::Moved { source_path, dir, entry, .. } if is_temporary(&source_path, BACK) => {
+                Change::Returned { dir, entry, removed: record.seq }
+            }
+            Change::Moved { source_path, dir, entry, .. } if is_temporary(&source_path, MOVING) => {
+                Change::Created { dir, entry }
+            }
+            change => change,
+        };
+        kept.push(Event { volume, record });
+    }
+    kept
+}
+
+/// Whether a name in the path is the prefix and a random number.
+fn is_temporary(path: &str, prefix: &str) -> bool {
+    let mut numbers = path.split('/').filter_map(|name| name.strip_prefix(prefix));
+    numbers.any(|number| number.len() == 16 && number.bytes().all(|digit| digit.is_ascii_hexdigit()))
 }
 
 fn source_of(Event { record, .. }: Event) -> Option<(Place, String)> {

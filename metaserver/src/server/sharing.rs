@@ -99,6 +99,12 @@ impl ShareLinks {
         if link.by != pass.login && !is_managed_by(&self.server, caller, &link).await? {
             return Err(no_link(id));
         }
+        if edit.target.is_none() {
+            let now = tenures(&self.server, vec![(link.by.clone(), link.info.target())]).await?;
+            if has_lapsed(link.granted, now.into_iter().next().flatten()) {
+                return Err(Error::conflict("this link has ended: create a new one"));
+            }
+        }
         edit.role.map_or(Ok(()), check_role)?;
         edit.message.as_deref().map_or(Ok(()), check_message)?;
         if link.info.is_file && edit.role.is_some_and(|role| role != AccessRole::Viewer) {

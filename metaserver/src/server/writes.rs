@@ -15,7 +15,7 @@ use proto::seal::Receipt;
 use raft::{Group, State};
 use tree::namespace::{self, Head};
 use types::limits::BATCH_OP_COUNT_MAX;
-use types::{ChunkKey, Error, ErrorCode, NamespaceId, RequestId, Result, Scope};
+use types::{ChunkKey, Error, ErrorCode, Millis, NamespaceId, Path, RequestId, Result, Scope};
 
 use super::audit::author;
 use super::copies::RegionCopies;
@@ -170,6 +170,11 @@ impl Writer {
             let mut is_shared = permit.is_shared;
             for op in &write.ops {
                 link_of(caller).map_or(Ok(()), |_| guests::check_change(state, namespace, op))?;
+                if let Op::Remove { path, .. } = op
+                    && (permit.is_shared || link_of(caller).is_some())
+                {
+                    check_removal(state, caller, (namespace, path), now)?;
+                }
                 // The state machine refuses a source in another slot.
                 if let Op::MoveFrom { from, .. } = op
                     && from.slot() == namespace.slot()
@@ -254,6 +259,23 @@ impl Writer {
         }
         Ok(all)
     }
+}
+
+/// Nobody takes a folder out of its owner's files who may not change what is in it.
+fn check_removal(
+    state: &dyn kv::Read,
+    caller: &Caller,
+    (id, path): (NamespaceId, &Path),
+    now: Millis,
+) -> Result<()> {
+    for (closed, name) in namespace::closed_below(state, id, path)? {
+        if !view::may(state, caller, closed, Privilege::Edit, now)? {
+            return Err(Error::denied(format!(
+                "the folder {name} is closed to you: ask its owner to delete it"
+            )));
+        }
+    }
+    Ok(())
 }
 
 fn are_shares(write: &WriteNamespace) -> Vec<bool> {

@@ -90,14 +90,14 @@ pub fn authorize<'a>(who: impl Into<AuthSubject<'a>>, action: Action<'_>) -> Res
         }
         (Identity::User(_), _) => false,
     };
-    if allowed { Ok(()) } else { Err(Error::denied(refusal(who.identity, action))) }
+    if allowed { Ok(()) } else { Err(Error::denied(refusal(who, action))) }
 }
 
 /// The calling node; `Denied` for any other caller.
 pub fn acting_node(identity: &Identity) -> Result<NodeId> {
     match identity {
         Identity::Node(node) => Ok(*node),
-        _ => Err(Error::denied(refusal(identity, Action::ActAsNode))),
+        _ => Err(Error::denied(refusal(identity.into(), Action::ActAsNode))),
     }
 }
 
@@ -125,10 +125,21 @@ pub fn principals<'a>(who: impl Into<AuthSubject<'a>>) -> Vec<Principal> {
     own.into_iter().chain(groups).collect()
 }
 
-fn refusal(identity: &Identity, action: Action<'_>) -> String {
+fn refusal(who: AuthSubject<'_>, action: Action<'_>) -> String {
+    let identity = who.identity;
+    // A link acts in its creator's name.
+    if let (Some(_), Action::UseNamespace(privilege, _)) = (links::link_target(who), action) {
+        return format!("this link may not {} this folder: ask its sender", privilege.verb());
+    }
     let what = match action {
         _ if identity.is_edge() => "do that: an edge only fetches chunks for its readers".to_owned(),
         Action::ExchangeTickets => "read through an edge: sign in".to_owned(),
+        Action::UseNamespace(Privilege::Manage, _) if matches!(identity, Identity::User(_)) => {
+            "manage access to this folder, or delete from it for good: ask its owner".to_owned()
+        }
+        Action::UseNamespace(privilege, _) if matches!(identity, Identity::User(_)) => {
+            format!("{} this folder: ask its owner for access", privilege.verb())
+        }
         Action::UseNamespace(privilege, facts) => {
             let remedy = match identity {
                 Identity::Admin(_) => "ask its owner, or use `cloudsync admin break-glass`, which is audited",

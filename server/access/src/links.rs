@@ -35,7 +35,7 @@ const FOLDER_LINK_METHODS: [Method; 20] = [
 const FILE_LINK_METHODS: [Method; 5] =
     [Method::StatFile, Method::OpenFile, Method::FetchThumbnail, Method::RenewTickets, Method::SignIn];
 
-fn link_target(who: AuthSubject<'_>) -> Option<&LinkTarget> {
+pub(crate) fn link_target(who: AuthSubject<'_>) -> Option<&LinkTarget> {
     who.pass.and_then(|pass| pass.bounds.opened.as_ref())
 }
 

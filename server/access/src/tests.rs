@@ -227,7 +227,7 @@ fn a_refusal_names_the_caller_the_action_and_the_remedy() {
     expect![[r#"
         anonymous may not view the cluster: sign in, or present a cluster certificate
         node/2 may not act for node 1: only that node may
-        user/ann may not change files in namespace 7: ask its owner for access
+        user/ann may not change files in this folder: ask its owner for access
     "#]]
     .assert_eq(&text.concat());
 }

@@ -23,8 +23,7 @@ fn no_mail() -> Problem {
 #[utoipa::path(post, path = "/email/send", tag = "session", responses((status = 204, description = "Sent"), Problem))]
 pub async fn send_confirmation(State(app): State<Arc<App>>, visitor: Visitor) -> Result<StatusCode> {
     let ((mailer, url), login) = (app.mail().ok_or_else(no_mail)?, &visitor.login);
-    // A limited token may not.
-    visitor.cluster.fetch_account(login).await?;
+    must_own_address_alone(&visitor).await?;
     let issue = ProofStep::Issue(LetterPurpose::Confirm, CONFIRMATION_LETTER_TIME.as_millis() as u64);
     let letter = app.config.cluster.prove_address(login, issue).await?;
     let letter =
@@ -60,8 +59,22 @@ pub async fn confirm(
     visitor: Visitor,
     JsonBody(Confirmation { token }): JsonBody<Confirmation>,
 ) -> Result<StatusCode> {
+    must_own_address_alone(&visitor).await?;
     visitor.cluster.prove_address(&visitor.login, ProofStep::Confirm(token)).await?;
     Ok(StatusCode::NO_CONTENT)
+}
+
+/// An address that stood for two people could no longer be shared with. A limited token is refused too.
+async fn must_own_address_alone(visitor: &Visitor) -> Result<()> {
+    let address = visitor.cluster.fetch_account(&visitor.login).await?.email;
+    let holders = visitor.cluster.find_people(Some(visitor.tenant()), PeopleQuery::Address(address)).await?;
+    match holders.iter().all(|card| card.login == visitor.login) {
+        true => Ok(()),
+        false => Err(Problem::new(
+            Reason::Exists,
+            "this address belongs to another account: enter a different one",
+        )),
+    }
 }
 
 /// Whose password was forgotten.

@@ -71,9 +71,12 @@ pub async fn read(
     let mut name = path.split_last().map(|(_, name)| name.to_string()).unwrap_or_default();
     let version = params.version.map(VersionId);
     let opened = open(&visitor, &space, &path, version).await?;
-    if visitor.link_target.is_some_and(|target| target.is_file) {
+    let is_file_link = visitor.link_target.is_some_and(|target| target.is_file);
+    if is_file_link {
         name = visitor.describe_file(&space, path.clone()).await?.map_or(name, |found| found.entry.name);
     }
+    // A file link serves its file under any path.
+    let logged = if is_file_link { format!("/{name}") } else { path.to_string() };
     if let Some(requested) = &params.name {
         name = Name::parse(requested)?.into();
     }
@@ -111,8 +114,7 @@ pub async fn read(
     };
     response.headers_mut().insert(header::CONTENT_LENGTH, HeaderValue::from(range.end - range.start));
     if method != Method::HEAD {
-        let path = if path.is_root() { format!("/{name}") } else { path.to_string() };
-        visitor.begin_download(&path, span.is_some()).await?;
+        visitor.begin_download(&logged, span.is_some()).await?;
         let (blocks, edges) = (visitor.blocks().clone(), &app.config.edges);
         *response.body_mut() = match edges.wants_plan(&headers) {
             Some(challenge) => {

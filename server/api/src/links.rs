@@ -70,7 +70,15 @@ pub async fn create(
     let (space, path) = visitor.find(params.ns.as_deref(), Some(&params.path)).await?;
     let entry = space.namespace.stat(&path).await?;
     let entry = entry.ok_or_else(|| Problem::not_found(format!("{} does not exist", params.path)))?;
-    let name = params.path.trim_end_matches('/').rsplit('/').next().unwrap_or_default().to_owned();
+    let name = match params.path.rsplit('/').find(|name| !name.is_empty()) {
+        Some(name) => name.to_owned(),
+        None => visitor
+            .drive_at(space.namespace.id())
+            .locate(entry.inode)
+            .await?
+            .map(|found| found.name)
+            .unwrap_or_default(),
+    };
     let new = NewLink {
         namespace: space.namespace.id(),
         inode: entry.inode,
@@ -89,8 +97,17 @@ pub async fn create(
         Some(Principal::User(login)) => Some(login),
         _ => None,
     };
+    let earlier = match &recipient {
+        Some(login) if *login == visitor.login => return Err(Problem::invalid("you have this file already")),
+        Some(_) => visitor.cluster.find_links(LinkScope::Item(new.namespace, new.inode)).await?,
+        None => Vec::new(),
+    };
     let terms = LinkTerms { message: params.message, recipient };
-    let token = visitor.cluster.create_link_with(&visitor.login, new, terms).await?;
+    let token = visitor.cluster.create_link_with(&visitor.login, new, terms.clone()).await?;
+    // Like a grant, it replaces the person's earlier one.
+    for link in earlier.iter().filter(|link| link.terms.recipient == terms.recipient) {
+        visitor.cluster.remove_device(&link.by, Some(link.info.id)).await?;
+    }
     let url = link_url(&public_url_of(app.config.address.as_deref(), peer, &headers), &token);
     Ok(Json(NewAddress { id: token.id.to_string(), url }))
 }

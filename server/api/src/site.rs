@@ -47,11 +47,17 @@ impl Site {
         link_key::extract_key(&mut head);
         uploads::override_method(&mut head);
         head.extensions.insert(from);
-        let headers = head.headers.clone();
+        let (headers, is_guest) =
+            (head.headers.clone(), head.extensions.get::<link_key::LinkKey>().is_some());
         let response = self.router.clone().call(Request::from_parts(head, body)).await;
         let mut response = response.unwrap_or_else(|never| match never {});
         if response.extensions().get() == Some(&Reason::Denied) && self.is_signed_out(&headers) {
             response = Problem::sign_in().into_response();
+        }
+        // The figures would tell a guest what others have uploaded.
+        if is_guest && response.extensions().get() == Some(&Reason::NoRoom) {
+            let full = "this folder's owner has no room for it: tell the sender of this link";
+            response = Problem::new(Reason::NoRoom, full).into_response();
         }
         if response.extensions().get() == Some(&Reason::SignInNeeded) && headers.contains_key(header::COOKIE)
         {

@@ -38,7 +38,9 @@ pub mod tests;
 pub use catalog::{find_namespace, list_heads, list_namespaces};
 pub use content::{ContentPage, audit_page, content_page, path_of_row};
 pub use custody::moved_slots;
-pub use drive::{drive_around, holder_of, is_nested_in, list_discarded, list_volumes, locate_in_drive};
+pub use drive::{
+    closed_below, drive_around, holder_of, is_nested_in, list_discarded, list_volumes, locate_in_drive,
+};
 pub use fence::gc_fence;
 pub(crate) use key::of_id_floor as id_floor_key;
 pub use listing::{list_dir, list_removed};

@@ -1,6 +1,7 @@
 //! `share`, `unshare` and `shared`: shared folders.
 
 use client::SharedWithMe;
+use proto::links::LinkScope;
 use proto::namespace::{Attributes, DirRef, Expect, NewContent, Op, mount_target};
 use proto::shares::{AccessRole, ChangeAccess};
 use serde_json::{Value, json};
@@ -43,12 +44,18 @@ pub async fn unshare(session: &Session, request: UnshareRequest) -> exit::Result
     if !at.is_root() || path.is_root() {
         return Err(Error::not_found(format!("{shown} is not shared: see `cloudsync shared`")).into());
     }
-    let namespace = namespace.id();
+    let (namespace, mut open_links) = (namespace.id(), None);
     if who.is_empty() {
+        let links = session.cluster.find_links(LinkScope::Namespace(namespace)).await.unwrap_or_default();
+        let count = links.iter().filter(|link| !link.is_lapsed).count() as u64;
+        open_links = (count > 0)
+            .then(|| format!("{shown} still has {}: see `cloudsync link list`", counted(count, "link")));
         let access = session.cluster.list_access(namespace).await?;
         who = access.grants.into_iter().map(|grant| grant.who).collect();
         if who.is_empty() {
-            return Ok(Outcome::ok(format!("{shown} has no direct grants"), json!({ "done": 0 })));
+            let mut outcome = Outcome::ok(format!("{shown} has no direct grants"), json!({ "done": 0 }));
+            outcome.warnings.extend(open_links);
+            return Ok(outcome);
         }
     }
     let changes = who.iter().map(|who| (who.clone(), None)).collect();
@@ -57,6 +64,7 @@ pub async fn unshare(session: &Session, request: UnshareRequest) -> exit::Result
     let ended = counted(changed.told.connections.into(), "session");
     let what = format!("cannot use {shown} any more; {ended} ended");
     let mut outcome = report_results(&who, &changed.results, changed.told, &what, false)?;
+    outcome.warnings.extend(open_links);
     for who in who.iter().take(ACCESS_CHECK_COUNT_MAX) {
         let reasons = session.cluster.explain_access(namespace, who).await.unwrap_or_default();
         if let Some(reason) = reasons.first() {

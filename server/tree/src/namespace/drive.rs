@@ -9,10 +9,10 @@ use proto::drive::{
 };
 use proto::namespace::Record;
 use types::limits::TRASH_PAGE_COUNT_MAX;
-use types::{Error, InodeId, Millis, NamespaceId, Path, Result, Seq};
+use types::{Error, InodeId, Millis, Name, NamespaceId, Path, Result, Seq};
 
 use super::key;
-use super::read::{below, client_read, describe_removed, namespace_row, page, tree_row};
+use super::read::{below, client_read, describe_removed, namespace_row, page, stat, tree_row};
 use super::row::{NamespaceRow, RemovedRow, bad_key};
 use super::sharing::key::of_root;
 use super::sharing::nesting::{enclosing, mounts_below, origins, position};
@@ -62,6 +62,18 @@ pub fn list_volumes(state: &dyn Read, request: &ListVolumes, may_see: MaySee<'_>
     }
     let next = cut_page(&mut mounts, *after);
     Ok(VolumePage { top: describe(id, &row)?, mounts, next })
+}
+
+/// The closed shared folders at or below a path, with their names.
+pub fn closed_below(state: &dyn Read, id: NamespaceId, under: &Path) -> Result<Vec<(NamespaceId, Name)>> {
+    if !stat(state, id, under).is_ok_and(|(entry, _)| entry.is_folder()) {
+        return Ok(Vec::new());
+    }
+    let root = client_read(|| namespace_row(state, id))?.root;
+    let found = client_read(|| Ok(mounts_below(state, (id, root), under, &origins(state, id, root)?)?))?;
+    let closed =
+        found.into_iter().filter(|mount| mount.nested.as_ref().is_some_and(|nested| nested.is_closed));
+    Ok(closed.filter_map(|mut mount| Some((mount.target, mount.names.pop()?))).collect())
 }
 
 /// Keeps the page that follows a cursor, and returns the next cursor.
@@ -199,7 +211,7 @@ pub fn locate_in_drive(
         let namespace = if root == top { Some(drive) } else { other };
         Ok((namespace.ok_or_else(|| Failure::Refused(missing()))?, root, names))
     })?;
-    if !may_see(namespace)? {
+    if !may_see(namespace)? || trashed::trashed(state, drive)?.is_some() {
         return Err(missing());
     }
     let mut above = (namespace == drive).then(Vec::new);

@@ -100,7 +100,8 @@ impl Tree<'_, '_> {
     fn split_off(&mut self, path: &Path, at: &Place, row: &DirentRow) -> Result<NamespaceId, Failure> {
         if row.kind != Kind::Dir {
             return refuse(Error::invalid(format!(
-                "{path} is not a directory: only a directory can become a namespace"
+                "{} is not a directory: to share a file, create a link to it or use the web app",
+                at.name
             )));
         }
         if people::quota(self.state, self.namespace)?.is_some() {
