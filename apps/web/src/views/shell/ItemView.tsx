@@ -34,10 +34,13 @@ export function ItemView({ id, guess }: { id: string; guess: PlaceView | undefin
 function Unavailable() {
   useTitle(t('Not available'));
   return (
-    <Empty icon={<FileQuestion />} title={t('Not available')}>
-      <p>{t('This was deleted, or has not been shared with you. Ask the person who sent you the link.')}</p>
-      <ViewLink to={{ view: 'folder', place: HOME }}>{t('Go to your files')}</ViewLink>
-    </Empty>
+    <>
+      <h1 className="unseen">{t('Link unavailable')}</h1>
+      <Empty icon={<FileQuestion />} title={t('Not available')}>
+        <p>{t('This was deleted, or has not been shared with you. Ask the person who sent you the link.')}</p>
+        <ViewLink to={{ view: 'folder', place: HOME }}>{t('Go to your files')}</ViewLink>
+      </Empty>
+    </>
   );
 }
 
