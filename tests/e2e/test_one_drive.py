@@ -377,8 +377,8 @@ def test_activity_shows_no_temporary_names(ann, bob, top):
     done(ann, {"op": "remove", "path": f"{top}/team"})
     ann.web.mkdir(f"{top}/team")
     ann.cli("restore", f"{top}/team/notes")
-    events = ann.web.query("/activity", path=top)["events"]
-    assert [(event["action"], event["path"].removeprefix(top)) for event in events[:4]] == [
+    events = ann.web.query("/activity", path=top)["activities"]
+    assert [(event["what"], event["path"].removeprefix(top)) for event in events[:4]] == [
         ("restored", "/team/notes"),
         ("created", "/team"),
         ("removed", "/team"),

@@ -2,7 +2,6 @@
 
 import io
 import random
-import re
 import time
 import urllib.parse
 import zipfile
@@ -359,8 +358,7 @@ class Twins:
 
         def recent(person: Person) -> object:
             found = [one for one in person.web.query("/activity")["activities"] if one["time"] > self.moments[0]]
-            # The temporary names of a restore end in a random number.
-            found = [(one["what"], re.sub(r"^.*/|-[0-9a-f]{16}$", "", one["path"])) for one in found]
+            found = [(one["what"], one["path"].rpartition("/")[2]) for one in found]
             found = [one for one in found if one[0] != "shared"]
             return sorted(found) if len(found) < 50 else "many"
 
