@@ -83,7 +83,10 @@ function Lines({ lines }: { lines: AuditLine[] }) {
               <Name>{who}</Name>
             </td>
             <td title={action}>{actionLabel(action)}</td>
-            <Details target={describeTarget(target)} detail={describeDetail(action, detail)} />
+            <Details
+              target={target === who ? '' : describeTarget(target)}
+              detail={describeDetail(action, detail)}
+            />
           </tr>
         ))}
       </tbody>

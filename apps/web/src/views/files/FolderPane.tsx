@@ -43,12 +43,10 @@ interface Props {
   start: readonly Crumb[];
   /** Extra toolbar buttons, shown next to the add buttons. */
   tools?: (hasSelection: boolean) => ReactNode;
-  /** Shown beside the folder summary. */
-  note?: ReactNode;
 }
 
 /** A folder's listing, toolbar and actions. */
-export function FolderPane({ place, role, start, tools, note }: Props) {
+export function FolderPane({ place, role, start, tools }: Props) {
   const rights = rightsOf(role);
   const folder = useFolder(place);
   const changes = useChanges();
@@ -139,7 +137,7 @@ export function FolderPane({ place, role, start, tools, note }: Props) {
             />
           ) : (
             <div className="pane-bar">
-              <Summary folder={folder.data} note={note} />
+              <Summary folder={folder.data} />
               {entries.length > 0 && <FilterField text={text} onText={setText} />}
               {entries.length > 0 && <SortMenu order={order} onOrder={setOrder} />}
               {entries.length > 0 && <LayoutButtons layout={layout} onChoose={setLayout} />}

@@ -4,7 +4,7 @@ import { useState } from 'react';
 import { fetchShared } from '../../api/sharing';
 import { withPath, nameOf, type Place } from '../../places/place';
 import { rightsOf } from '../../places/rights';
-import { goTo, ViewLink } from '../../places/router';
+import { goTo } from '../../places/router';
 import { useDetails } from '../../state/folder';
 import { keys } from '../../state/keys';
 import { notifyProblem } from '../../state/notices';
@@ -53,7 +53,6 @@ export function FolderView({ place }: { place: Place }) {
     run: () => open('share'),
   };
   usePaletteActions(name || t('My files'), canShare ? [shareIt, ...more] : more);
-  const ns = details.data?.ns ?? (isTop ? place.ns : undefined);
   return (
     <>
       <FolderPane
@@ -61,12 +60,6 @@ export function FolderView({ place }: { place: Place }) {
         place={place}
         role={role}
         start={crumbsTo(place, top?.name ?? '…')}
-        note={
-          ns !== undefined &&
-          rightsOf(role).canChange && (
-            <ViewLink to={{ view: 'trash', place: { ns, path: '/' } }}>{t('Deleted files')}</ViewLink>
-          )
-        }
         tools={(hasSelection) => (
           <>
             <Menu actions={canShare && hasSelection ? [shareIt, ...more] : more}>

@@ -1,4 +1,4 @@
-import { useMemo, type ReactNode } from 'react';
+import { useMemo } from 'react';
 import type { Folder } from '../../state/folder';
 import { isSystemFile } from '../../state/names';
 import { formatSize } from '../../text/text';
@@ -8,12 +8,11 @@ import { counted, t } from '../../words/words';
 const PROGRESS_THRESHOLD = 3000;
 
 /** A one-line summary of a folder's rows. */
-export function Summary({ folder, note }: { folder: Folder | undefined; note: ReactNode }) {
+export function Summary({ folder }: { folder: Folder | undefined }) {
   const text = useMemo(() => folder && describe(folder), [folder]);
   return (
     <p className="summary soft">
       <span>{text}</span>
-      {note}
     </p>
   );
 }

@@ -23,7 +23,6 @@ export default {
   'Select all': 'Alles auswählen',
   'Clear selection': 'Auswahl aufheben',
   'Loading: {part} of {all}': 'Wird geladen: {part} von {all}',
-  'Deleted files': 'Gelöschte Dateien',
   'Share this folder': 'Diesen Ordner teilen',
   Share: 'Teilen',
   Path: 'Pfad',
