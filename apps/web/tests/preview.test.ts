@@ -193,6 +193,10 @@ test('a search finds text on pages that are not rendered', async () => {
       const box = document.querySelector('mark[data-current]')?.getBoundingClientRect();
       return box && document.elementFromPoint(box.x + box.width / 2, box.y + box.height / 2)?.textContent;
     });
+  // The text that can be selected and marked is as wide as the letters, which take a sixth of the page.
+  const widthOf = async (selector: string) =>
+    (await page.locator(selector).first().boundingBox())?.width ?? NaN;
+  expect((await widthOf('.pdf-text-layer span')) / (await widthOf('.pdf-page'))).toBeLessThan(0.25);
   await page.keyboard.press('Control+f');
   await view().getByRole('textbox', { name: 'Find in this document' }).fill('mooring');
   for (const [position, number] of [

@@ -71,7 +71,8 @@ export function PdfPage({ document, number, scale, size, onSize, match, onMarked
     const layer = new TextLayer({
       textContentSource: page.streamTextContent(),
       container,
-      viewport: page.getViewport({ scale: 1 }),
+      // The scale only affects measuring. At exactly 30 pixels, pdf.js measures with the wrong font.
+      viewport: page.getViewport({ scale: 1.001 }),
     });
     layer.render().then(
       () => setHasText(true),
