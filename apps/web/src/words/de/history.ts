@@ -90,4 +90,5 @@ export default {
   // Shared with other areas
   Restore: 'Wiederherstellen',
   'Versions of {name}': 'Versionen von {name}',
+  'A guest': 'Ein Gast',
 };
