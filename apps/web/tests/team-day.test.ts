@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import type { Page } from 'playwright-core';
-import { beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { openPage, screenshot, signIn } from './support/browser';
 import { Mailbox } from './support/mail';
 import { Nginx } from './support/nginx';
@@ -24,12 +24,6 @@ let offerLink: string;
 setUpStory();
 beforeAll(async () => {
   [mailbox, nginx] = await Promise.all([Mailbox.start(), Nginx.prepare()]);
-  return () => {
-    mailbox.stop();
-    return nginx.remove();
-  };
-});
-beforeAll(async () => {
   writeFileSync(join(files, 'up.toml'), nginx.settings + mailbox.settings);
   await startOwnCluster('--config', join(files, 'up.toml'));
   await nginx.start(cluster);
@@ -37,6 +31,10 @@ beforeAll(async () => {
   await cluster.addPerson('bob', { name: 'Bob Marsh', email: 'bob@example.org' });
   const open = () => openPage(browser, nginx.address, { ignoreHTTPSErrors: true });
   [ann, bob, carol, guest] = await Promise.all([open(), open(), open(), open()]);
+});
+afterAll(async () => {
+  mailbox.stop();
+  await nginx.remove();
 });
 
 const row = (page: Page, name: string | RegExp) => page.getByRole('row', { name });
