@@ -16,7 +16,7 @@ use proto::files::FileRef;
 use proto::namespace::{Attributes, DirRef, Entry, Expect, Op, OrderBy, Record};
 use proto::usage::{ManifestPlace, Top};
 use types::limits::LIST_PAGE_COUNT_MAX;
-use types::{Error, InodeId, Millis, Name, NamespaceId, Path, Result, Seq, VersionId};
+use types::{Error, ErrorKind, InodeId, Millis, Name, NamespaceId, Path, Result, Seq, VersionId};
 
 use crate::drive::{Drive, DriveVolume, Event, Volumes, join_moves};
 use crate::limits::{
@@ -125,7 +125,9 @@ impl Past {
         let (volume, removed) = self.holder(dir).await?;
         loop {
             let page = match &removed {
-                Some((removed, path)) => volume.list_removed(*removed, path, after).await?,
+                Some((removed, path)) => {
+                    volume.list_removed(*removed, path, after).await.map_err(out_of_reach)?
+                }
                 None => {
                     volume
                         .list(DirRef::Inode(dir), (OrderBy::Name, false), after, LIST_PAGE_COUNT_MAX as u32)
@@ -240,7 +242,7 @@ impl Past {
             match self.since.find(self.root(), entry.inode) {
                 EntryLocation::Trash(removed, path) if path.is_root() => {
                     self.clear_target(&target, &entry).await?;
-                    self.drive.restore(removed.0, Some(target.clone())).await?;
+                    self.drive.restore(removed.0, Some(target.clone())).await.map_err(out_of_reach)?;
                     self.since.bring_back(dir, &entry.name, entry.inode);
                 }
                 EntryLocation::Trash(..) => {
@@ -350,4 +352,14 @@ pub(crate) async fn last_until(
         }
     }
     Ok(low)
+}
+
+/// An entry that has left the drive looks as if it had been removed, but is not in its trash.
+fn out_of_reach(error: Error) -> Error {
+    match error.kind() {
+        ErrorKind::NotFound => error.reworded(
+            "it has since been moved out of this folder, or deleted for good: ask its owner".into(),
+        ),
+        _ => error,
+    }
 }

@@ -100,8 +100,8 @@ impl Cluster {
             (login_slot(login), CreateLink { target, password, valid_ms, name, download_limit });
         // An older cluster knows only the plain request.
         let created = match terms == LinkTerms::default() {
-            true => self.ask(slot, &question).await?,
-            false => self.ask(slot, &CreateLinkWith(question, terms)).await?,
+            true => self.change(slot, &question).await?,
+            false => self.change(slot, &CreateLinkWith(question, terms)).await?,
         };
         Ok(created.token)
     }

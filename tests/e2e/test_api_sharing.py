@@ -63,7 +63,8 @@ def test_grants_control_what_others_see(module_cluster, ann):
     assert [result["ok"] for result in granted.json()["results"]] == [True, False]
     assert ann.query("/access")["grants"][0]["who"] == "carl"
     shared = carl.query("/shared")["namespaces"]
-    assert shared == [{"ns": home, "name": "~ann", "owner": "ann", "role": "viewer", "places": []}]
+    owner = {"owner": "ann", "owner_name": "ann"}
+    assert shared == [{"ns": home, "name": "~ann", **owner, "role": "viewer", "places": [], "is_new": True}]
     assert "lost" in carl.names("/", ns=home)
     expect(carl.request("PUT", f"/content?ns={home}&path=/by-carl", b"x"), 403, "denied")
 

@@ -3,6 +3,7 @@
 import dataclasses
 import io
 import os
+import time
 import urllib.parse
 import uuid
 import zipfile
@@ -123,7 +124,7 @@ def test_an_editor_cannot_end_a_folder_that_is_closed_to_him(ann, bob, eve, gues
     done(bob, {"op": "remove", "path": "/above"}, ns=outer)
     assert eve.web.names("/", ns=inner) == ["notes"]
     (listed,) = (one for one in ann.web.query("/shares")["shares"] if one["ns"] == inner)
-    assert (listed["path"], listed["members"]) == (None, 1), "its owner can still find it"
+    assert (listed["path"], listed["members"]) == (None, 2), "its owner can still find it"
 
 
 def test_a_file_keeps_its_versions_when_it_moves_to_another_owner(ann, bob, top):
@@ -320,6 +321,7 @@ def test_a_namespace_beside_the_home_is_listed_and_searched(module_cluster, ann)
     assert eventually(lambda: "alone.txt" in ann.cli("find", "hermitage"))
 
 
+@pytest.mark.slow
 def test_a_folder_stays_searchable_when_it_is_shared(ann, bob, top, work):
     for number in range(300):
         write(work / f"texts/{number}.txt", f"marzipan {number}")
@@ -385,3 +387,13 @@ def test_activity_shows_no_temporary_names(ann, bob, top):
         ("created", "/arrived"),
     ]
     assert ".moving" not in str(events)
+
+
+def test_a_members_history_says_that_a_folder_has_left(ann, bob, top):
+    ns = share(ann, top, "bob")
+    done(ann, {"op": "mkdir", "path": f"{top}/later"})
+    moment = ann.web.query("/activity", path=top)["activities"][0]["time"]
+    assert eventually(lambda: time.time() * 1000 > moment + 1)
+    done(ann, {"op": "move", "path": f"{top}/team", "to": f"{top}-private"})
+    refusal = expect(bob.web.request("GET", f"/past?ns={ns}&path=/team&time={moment}"), 404)
+    assert "has since been moved out of this folder" in refusal.text

@@ -220,3 +220,11 @@ test('links and guest pages fit a phone in German', async () => {
   await screenshot(page, 'german-phone-link-edit');
   expect(await page.getByRole('dialog').evaluate((shown) => shown.scrollWidth - shown.clientWidth)).toBe(0);
 });
+
+test('a page that is open stops showing a folder when its owner deletes it', async () => {
+  const guest = await visit(await ann.home.link('/Plans', 'viewer'));
+  await guest.getByRole('row', { name: /roof/ }).waitFor();
+  await ann.home.remove('/Plans');
+  await guest.getByRole('alert').waitFor();
+  expect(await guest.getByRole('row', { name: /roof/ }).count()).toBe(0);
+});

@@ -33,7 +33,7 @@ impl Privilege {
             Self::Add => "add files to",
             Self::Edit => "change files in",
             Self::Manage => "manage access to",
-            Self::Own => "transfer or delete",
+            Self::Own => "transfer, close or delete",
         }
     }
 }

@@ -168,7 +168,7 @@ impl Live {
                 Event::Changed(index) => self.notify(index).await.is_none(),
                 Event::Repeat => {
                     repeat = now() + LIVE_REPEAT_PERIOD;
-                    self.notify_all().await.is_none()
+                    self.end_deleted_watches().await.is_none() || self.notify_all().await.is_none()
                 }
                 Event::Revoked => match self.renew_session().await {
                     Some(renewed) => {
@@ -245,6 +245,21 @@ impl Live {
                 Err(problem) => {
                     self.send(&ServerMessage::Gone { id: &wanted.id, code: problem.code() }).await?
                 }
+            }
+        }
+        Some(())
+    }
+
+    /// A shared folder's own journal does not record that it was deleted.
+    async fn end_deleted_watches(&mut self) -> Option<()> {
+        for watch in std::mem::take(&mut self.watches) {
+            let is_own = self.person.link_target.is_none() && watch.space.namespace.id() == self.person.home;
+            let problem = if is_own { None } else { resolve_watch(&self.person, &watch.wanted).await.err() };
+            match problem.map(|problem| problem.code()) {
+                Some(code @ (Reason::Denied | Reason::NotFound)) => {
+                    self.send(&ServerMessage::Gone { id: &watch.wanted.id, code }).await?
+                }
+                _ => self.watches.push(watch),
             }
         }
         Some(())

@@ -78,6 +78,11 @@ pub fn read_path(path: Option<&str>) -> Result<Path> {
 /// An entry's name, or a shared folder's; `None` if it is in the trash. The node asks, since a guest may not, so the caller
 /// must have been checked.
 pub async fn name_of(app: &App, namespace: NamespaceId, inode: InodeId) -> Option<String> {
-    let view = View { namespace, freshness: Freshness::Linearizable };
-    app.config.cluster.ask(namespace.slot(), &Locate { view, inode }).await.ok().map(|found| found.name)
+    let locate = |namespace: NamespaceId| async move {
+        let view = View { namespace, freshness: Freshness::Linearizable };
+        app.config.cluster.ask(namespace.slot(), &Locate { view, inode }).await.ok()
+    };
+    let found = locate(namespace).await?;
+    // It has entered a shared folder, which may be in the trash as a whole.
+    if found.namespace == namespace { Some(found.name) } else { Some(locate(found.namespace).await?.name) }
 }

@@ -115,7 +115,9 @@ impl BucketFollower {
         if env::time::now() >= self.contents_due {
             self.commit_contents(&shards).await?;
         }
-        self.compare(&shards).await?;
+        if !self.is_listing() {
+            self.compare(&shards).await?;
+        }
         let Some(pause) = pause else { return Ok(()) };
         env::time::sleep(pause).await;
         let has_work = {
@@ -285,6 +287,13 @@ impl BucketFollower {
     /// Whether a namespace's first listing is complete.
     fn is_followed(&self, id: NamespaceId) -> bool {
         self.bucket.state().positions.get(&id).is_some_and(|at| at.cursor().is_some())
+    }
+
+    /// Whether a new namespace is being listed. It may be a folder that has just been shared, so the texts that its parent
+    /// has released are kept until it has taken them over.
+    fn is_listing(&self) -> bool {
+        let behind = Vec::from_iter(self.bucket.state().behind.keys().copied());
+        behind.into_iter().any(|id| !self.is_followed(id) && !self.deferred.contains_key(&id))
     }
 
     /// Publishes a name index commit, and queues its new content.

@@ -21,9 +21,7 @@ impl BucketFollower {
             let mut state = self.bucket.state();
             (std::mem::take(&mut state.finished), std::mem::take(&mut state.needs_retry))
         };
-        // A folder that has just been shared takes over the texts that its parent has released.
-        let is_listing =
-            self.tails.keys().any(|id| !self.is_followed(*id) && !self.deferred.contains_key(id));
+        let is_listing = self.is_listing();
         if finished.is_empty() && (is_listing || self.released.is_empty()) && !needs_retry {
             return Ok(());
         }
