@@ -5,6 +5,8 @@ import type { Reason } from './schema';
 
 test.each<[Reason, string, string]>([
   ['denied', 'user/me may not look into namespace 4129: ask its owner for access', 'You do not have access'],
+  ['denied', 'the folder Pay is closed to you: ask its owner to delete it', 'no access to “Pay”.'],
+  ['conflict', 'this link has ended: create a new one', 'Create a new one.'],
   ['exists', '/Plans/Photos already exists', '“Photos” already exists.'],
   ['not_found', 'namespace 4129 does not exist', 'This item does not exist'],
   ['not_found', 'the target of this link no longer exists', 'This item does not exist'],

@@ -23,7 +23,8 @@ export function useAccountsOf(logins: readonly string[]): readonly NamedPerson[]
 /** Turns these logins into names. */
 export function useNames(logins: readonly string[]): (login: string) => string {
   const people = useAccountsOf(logins);
-  return (login) => people.find((person) => person.login === login)?.name || login;
+  return (login) =>
+    login.startsWith('link/') ? t('A guest') : people.find((person) => person.login === login)?.name || login;
 }
 
 export function nameOfPerson({ name, login }: NamedPerson): string {

@@ -35,6 +35,16 @@ export default {
   'You are signed out. Sign in again.': 'Du bist abgemeldet. Melde dich wieder an.',
   'This person has not confirmed their email address yet.':
     'Diese Person hat ihre E-Mail-Adresse noch nicht bestätigt.',
+  'This link has expired. Create a new one.': 'Dieser Link gilt nicht mehr. Erstelle einen neuen.',
+  'There is no room for this. Tell the person who sent you the link.':
+    'Dafür ist kein Platz. Sag der Person Bescheid, die dir den Link geschickt hat.',
+  'This link does not allow that. Ask the sender.':
+    'Das erlaubt dieser Link nicht. Frag die Person, die ihn geschickt hat.',
+  'You already have access to this file.': 'Du hast schon Zugriff auf diese Datei.',
+  'This address belongs to another account. Enter a different one.':
+    'Diese Adresse gehört zu einem anderen Konto. Gib eine andere ein.',
+  'You have no access to {name}. Ask its owner to delete it.':
+    'Auf {name} hast du keinen Zugriff. Bitte die Person, der der Ordner gehört, ihn zu löschen.',
   'Incorrect password.': 'Dieses Passwort stimmt nicht.',
   'This account also requires a verification code.': 'Dieses Konto verlangt zusätzlich einen Code.',
   'You do not have permission to do that. Ask the folder owner or an administrator.':
