@@ -115,9 +115,7 @@ impl BucketFollower {
         if env::time::now() >= self.contents_due {
             self.commit_contents(&shards).await?;
         }
-        if !self.is_listing() {
-            self.compare(&shards).await?;
-        }
+        self.compare(&shards).await?;
         let Some(pause) = pause else { return Ok(()) };
         env::time::sleep(pause).await;
         let has_work = {
