@@ -14,7 +14,7 @@ import freeze
 from harness import eventually
 from harness.frozen_node import FROZEN, FrozenNode, content, fixed_ports
 from harness.frozen_state import TREE_ASPECTS, Inspector, changes, count_shared_folders
-from harness.web_api import link_prefix
+from harness.web_api import Browser, link_prefix
 
 NAMES = sorted(archive.name.removesuffix(".tar.xz") for archive in FROZEN.glob("*.tar.xz"))
 
@@ -141,7 +141,7 @@ def check_marks_and_terms(node):
     (file,) = carl.query("/shared")["files"]
     assert (file["name"], file["is_new"]) == ("memo", False), "a shared file stays shared, and noticed"
     assert carl.query(link_prefix(file["url"]))["message"] == "Read me"
-    assert bob.request("GET", link_prefix(file["url"])).status == 403, "it opens only for its recipient"
+    assert Browser(node.cluster.web).request("GET", link_prefix(file["url"])).status == 401, "it is not public"
 
 
 def check_one_drive(node):

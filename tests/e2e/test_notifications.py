@@ -66,7 +66,7 @@ def test_an_invitation_is_mailed_and_works_once(cluster, sandbox, work, ann):
     message = email.message_from_bytes(saved.read_bytes())
     assert message["To"] == "Carol@example.org", "the email is addressed to carol"
     links = re.findall(r"http.*/join#.*", message.get_payload(decode=True).decode())
-    assert links == [invited["url"]], "the email contains the invitation URL"
+    assert [link.rpartition(":")[0] for link in links] == [invited["url"]], "the email has the URL, with a token"
 
     carol, first = Browser(url), invited["url"].rsplit(":", 1)[1]
     assert carol.open_session("carol@example.org", first).status == 200, "carol signs in"

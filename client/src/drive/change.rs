@@ -67,24 +67,20 @@ impl Drive {
     pub async fn route(&self, mut op: Op, to: &Drive) -> Result<Routed> {
         let (source, target) = match &mut op {
             Op::Rename { source, target, .. } | Op::Copy { source, target, .. } => (source, target),
-            // An existing shared folder is a directory that exists.
-            Op::Mkdir { path, .. } | Op::Share { dir: DirRef::Path(path) } => {
+            // These must find a directory where a shared folder is, not its mount.
+            Op::Mkdir { path, .. }
+            | Op::Share { dir: DirRef::Path(path) }
+            | Op::RestoreVersion { path, .. }
+            | Op::PinVersion { path, .. } => {
                 let (volume, inner) = self.resolve(path).await?;
-                let (paths, is_there) =
-                    (vec![(inner.clone(), path.clone())], inner.is_root() && !path.is_root());
-                let shown = std::mem::replace(path, inner);
-                if is_there && matches!(op, Op::Mkdir { parents: false, .. }) {
-                    return Err(Error::exists(format!("{shown} already exists")));
-                }
+                let paths = vec![(inner.clone(), std::mem::replace(path, inner))];
                 return Ok(Routed::new(volume, op, paths));
             }
             Op::CommitVersion { path, .. }
             | Op::SetAttributes { path, .. }
             | Op::Remove { path, .. }
-            | Op::RestoreVersion { path, .. }
             | Op::Undelete { path }
-            | Op::Split { path, .. }
-            | Op::PinVersion { path, .. } => {
+            | Op::Split { path, .. } => {
                 let (volume, inner) = self.resolve_entry(path).await?;
                 let paths = vec![(inner.clone(), std::mem::replace(path, inner))];
                 return Ok(Routed::new(volume, op, paths));

@@ -68,9 +68,15 @@ pub fn without_detours(events: Vec<Event>) -> Vec<Event> {
     while let Some(Event { volume, mut record }) = events.next() {
         if is_temporary(&record.path, BACK) {
             // The folder was restored before this step, and is deleted again after it.
-            let is_step = |other: &Event| (other.volume, other.record.time) == (volume, record.time);
-            kept.pop_if(|last| is_step(last) && matches!(last.record.change, Change::Returned { .. }));
-            events.next_if(|next| is_step(next) && matches!(next.record.change, Change::Removed { .. }));
+            let is_pair = |before: &Event, after: &Event| {
+                matches!(
+                    (&before.record.change, &after.record.change),
+                    (Change::Returned { .. }, Change::Removed { .. })
+                ) && before.record.inode == after.record.inode
+            };
+            if events.next_if(|after| kept.last().is_some_and(|before| is_pair(before, after))).is_some() {
+                kept.pop();
+            }
         }
         if [MOVING, HELD, BACK].iter().any(|prefix| is_temporary(&record.path, prefix)) {
             continue;

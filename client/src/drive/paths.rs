@@ -93,8 +93,15 @@ pub(super) fn above(path: &Path, rest: &Path) -> Path {
 
 /// Names a path in an error as the caller did, instead of as its volume does.
 pub(super) fn reword(error: Error, inner: &Path, path: &Path) -> Error {
-    if inner == path || inner.is_root() {
+    if inner == path {
         return error;
+    }
+    if inner.is_root() {
+        let text = error.message().strip_prefix("/ ").map(|rest| format!("{path} {rest}"));
+        return match text {
+            Some(text) => error.reworded(text),
+            None => error,
+        };
     }
     let message = format!(" {} ", error.message()).replacen(&format!(" {inner} "), &format!(" {path} "), 1);
     error.reworded(message.trim().to_owned())

@@ -73,14 +73,14 @@ pub async fn invite(
     let password = app.config.cluster.invite(&login, &visitor.login).await?;
     let url =
         format!("{}/join#{login}:{password}", public_url_of(app.config.address.as_deref(), peer, &headers));
-    let sent = send(&app, &visitor.login, &login, &url).await;
+    let sent = send(&app, &visitor.login, (&login, email), &url).await;
     let is_sent =
         sent.inspect_err(|problem| tracing::warn!(?problem, "an invitation was not sent")).unwrap_or(false);
     Ok(Json(Invited { login: login.to_string(), url, is_sent }))
 }
 
 /// Mails an invitation, if emails can be sent. Only the email has the token that proves the address.
-async fn send(app: &App, by: &Login, login: &Login, url: &str) -> Result<bool> {
+async fn send(app: &App, by: &Login, (login, email): (&Login, &str), url: &str) -> Result<bool> {
     let Some((mailer, address)) = app.mail() else { return Ok(false) };
     let issue = ProofStep::Issue(LetterPurpose::Reset, CONFIRMATION_LETTER_TIME.as_millis() as u64);
     let letter = app.config.cluster.prove_address(login, issue).await.ok().flatten();
@@ -90,6 +90,6 @@ async fn send(app: &App, by: &Login, login: &Login, url: &str) -> Result<bool> {
         "{by} invites you to share files on {address}.\n\nOpen this address and choose a password:\n\n  {url}{token}\n\n\
          From then on you sign in as {login}.\n"
     );
-    mailer.send(login.as_str(), &format!("{by} invites you"), text).await?;
+    mailer.send(email, &format!("{by} invites you"), text).await?;
     Ok(true)
 }
