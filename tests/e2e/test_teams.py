@@ -312,7 +312,8 @@ def test_uploaders_learn_nothing(site, ann, bob, guest, team):
         guest.post(f"{prefix}/changes", {"changes": [{"op": "mkdir", "path": path}]}).json()
         for path in ("/known", "/new", "/other")
     ]
-    assert made[0] == made[1] == made[2] and made[0]["results"][0]["ok"]
+    assert made[0] == made[1] == made[2]
+    assert made[0]["results"][0]["ok"]
     for path in ("/missing/a", "/closed/a"):
         expect(guest.request("PUT", f"{prefix}/content?path={path}", b"a"), 200)
 
@@ -392,7 +393,8 @@ def test_the_addresses_and_links_of_a_release_keep_working(cluster, sandbox):
 
     (listed,) = eventually(lambda: links_of(ann, path="/team"))
     assert eventually(lambda: found(ann, "miller") == found(ann, "fay@example.org") == ["fay"])
-    assert eventually(lambda: found(ann, "ev") == ["eve"]) and found(ann, "boss@example.org") == []
+    assert eventually(lambda: found(ann, "ev") == ["eve"])
+    assert found(ann, "boss@example.org") == []
     guest = Browser(cluster.web)
     assert listed["url"] is None
     new = link_prefix(expect(edit(ann, listed["id"]), 200).json()["url"])

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
 use types::limits::MOUNT_DEPTH_MAX;
-use types::{Error, NamespaceId, Path, Result};
+use types::{Error, ErrorKind, NamespaceId, Path, Result};
 
 use crate::blocks::Blocks;
 use crate::namespace::Namespace;
@@ -93,15 +93,11 @@ pub(super) fn above(path: &Path, rest: &Path) -> Path {
 
 /// Names a path in an error as the caller did, instead of as its volume does.
 pub(super) fn reword(error: Error, inner: &Path, path: &Path) -> Error {
-    if inner == path {
-        return error;
+    if inner.is_root() && inner != path && error.kind() == ErrorKind::Exists {
+        return error.reworded(format!("{path} already exists"));
     }
-    if inner.is_root() {
-        let text = error.message().strip_prefix("/ ").map(|rest| format!("{path} {rest}"));
-        return match text {
-            Some(text) => error.reworded(text),
-            None => error,
-        };
+    if inner == path || inner.is_root() {
+        return error;
     }
     let message = format!(" {} ", error.message()).replacen(&format!(" {inner} "), &format!(" {path} "), 1);
     error.reworded(message.trim().to_owned())

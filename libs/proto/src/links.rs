@@ -191,7 +191,7 @@ pub struct CollectLinks {
 pub struct LinkDetails {
     /// Its target and restrictions.
     pub info: LinkInfo,
-    /// Its creator.
+    /// The account in whose name it acts.
     pub by: Login,
     /// Its message and recipient.
     pub terms: LinkTerms,

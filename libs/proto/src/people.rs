@@ -142,7 +142,7 @@ pub enum PeopleChange {
     InviteAccount {
         /// The new account.
         account: NewAccount,
-        /// The inviter.
+        /// Who may know its initial password.
         by: Login,
     },
     /// Enters an account from before level 11 in the directory, and indexes its links. Level 11.

@@ -116,7 +116,7 @@ pub fn link_url(base: &str, token: &DeviceToken) -> String {
     format!("{base}/s/{}", line::to_line("", token))
 }
 
-/// A link.
+/// A link, with its settings and its present target.
 #[derive(Serialize, ToSchema)]
 pub struct Link {
     id: String,
@@ -137,7 +137,7 @@ pub struct Link {
     #[schema(required = true)]
     url: Option<String>,
     message: String,
-    /// Its creator.
+    /// The person in whose name it acts.
     by: NamedPerson,
     /// The only person that it opens for.
     #[schema(required = true)]
