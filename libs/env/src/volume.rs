@@ -3,6 +3,7 @@
 //! Owns: the calls that make this safe: file identity, renames that never overwrite, and change notification.
 //! All calls block. Only Linux is built and tested; the branches for other systems have never been run.
 
+mod kinds;
 mod real;
 mod watch;
 
@@ -33,10 +34,24 @@ pub trait Volume: Disk {
     fn exchange(&self, a: &Path, b: &Path) -> io::Result<()>;
     /// Starts change notification. `sink` is called from another thread until the watcher is dropped.
     fn watcher(&self, sink: HintSink) -> io::Result<Box<dyn Watcher>>;
+    /// Whether a program has the file open for writing, or mapped. False if that cannot be found out: on a network
+    /// file system, or for another user's file.
+    fn has_writer(&self, path: &Path) -> bool;
+    /// What the file system that holds `path` is known to guarantee.
+    fn guarantees(&self, path: &Path) -> io::Result<Guarantees>;
     /// Whether names must be valid on Windows.
     fn has_windows_names(&self) -> bool {
         cfg!(windows)
     }
+}
+
+/// What can be relied on in a file system.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Guarantees {
+    /// A [`FileId`] lasts as long as its file. FAT and many FUSE drivers number entries as they load them.
+    pub keeps_ids: bool,
+    /// Every change passes through this kernel, so a [`Watcher`] hears of it.
+    pub reports_changes: bool,
 }
 
 /// Receives the hints of a [`Watcher`].
@@ -52,10 +67,12 @@ pub trait Watcher: Send {
 /// A hint to rescan the file system. It guarantees nothing about the current state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Hint {
-    /// The entry was created, closed after writing, renamed or removed, or its attributes changed.
+    /// The entry was created, renamed or removed, or its attributes changed.
     Changed(PathBuf),
-    /// The file is being written; `Changed` follows when it is closed.
+    /// The file is being written; `Closed` follows.
     Writing(PathBuf),
+    /// A writer has closed the file. Writes through a mapping may have left no other trace, not even a timestamp.
+    Closed(PathBuf),
     /// Events were lost.
     Overflow,
 }

@@ -22,7 +22,9 @@ pub struct Hints {
 impl Hints {
     fn add(&mut self, hint: Hint) {
         match hint {
-            Hint::Changed(path) if self.paths.len() < HINT_COUNT_MAX => drop(self.paths.insert(path, false)),
+            Hint::Changed(path) | Hint::Closed(path) if self.paths.len() < HINT_COUNT_MAX => {
+                drop(self.paths.insert(path, false))
+            }
             Hint::Writing(path) if self.paths.len() < HINT_COUNT_MAX => drop(self.paths.insert(path, true)),
             _ => self.has_overflowed = true,
         }

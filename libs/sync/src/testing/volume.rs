@@ -8,7 +8,7 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use env::volume::{FileStatus, Hint, HintSink, Volume, Watcher};
+use env::volume::{FileStatus, Guarantees, Hint, HintSink, Volume, Watcher};
 use env::{Disk, File, FileKind, Metadata, OpenMode, Space};
 use types::Nanos;
 
@@ -224,6 +224,14 @@ impl Volume for SimVolume {
         files.sink = Some(sink);
         files.watched.clear();
         Ok(Box::new(self.clone()))
+    }
+
+    fn has_writer(&self, _: &Path) -> bool {
+        false
+    }
+
+    fn guarantees(&self, _: &Path) -> io::Result<Guarantees> {
+        Ok(Guarantees { keeps_ids: true, reports_changes: true })
     }
 
     fn has_windows_names(&self) -> bool {
