@@ -22,7 +22,7 @@ mod store;
 mod tree_nodes;
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use env::File;
 use types::{InodeId, Result, VersionId};
@@ -62,7 +62,6 @@ impl FileTransfers {
     ///
     /// `Conflict` if the file is shorter or the quota too small. The caller must check that the file did not change
     /// meanwhile, and store it again if the commit fails with `ReceiptIsOld`.
-    #[env::task::boxed]
     pub async fn store(
         &self,
         namespace: &Arc<Namespace>,
@@ -70,12 +69,24 @@ impl FileTransfers {
         size: u64,
         previous: Option<Previous>,
     ) -> Result<StoredFile> {
-        store::store(&self.0, namespace, file, size, previous).await
+        self.store_counting(namespace, file, size, previous, &AtomicU64::new(0)).await
+    }
+
+    /// Like [`FileTransfers::store`], and adds each part's size to `done` once the cluster has it.
+    #[env::task::boxed]
+    pub async fn store_counting(
+        &self,
+        namespace: &Arc<Namespace>,
+        file: Arc<dyn File>,
+        size: u64,
+        previous: Option<Previous>,
+        done: &AtomicU64,
+    ) -> Result<StoredFile> {
+        store::store(&self.0, namespace, file, size, previous, done).await
     }
 
     /// Writes a version into `target` and sets its length, without syncing it. Every chunk is verified, including those
     /// taken from `basis` or already in `target`, which is how an interrupted download resumes.
-    #[env::task::boxed]
     pub async fn fetch(
         &self,
         namespace: &Arc<Namespace>,
@@ -84,8 +95,21 @@ impl FileTransfers {
         basis: Option<Basis>,
         target: Arc<dyn File>,
     ) -> Result<Outline> {
+        self.fetch_counting(namespace, (inode, version), basis, target, &AtomicU64::new(0)).await
+    }
+
+    /// Like [`FileTransfers::fetch`], and adds each part's size to `done` once the target has it.
+    #[env::task::boxed]
+    pub async fn fetch_counting(
+        &self,
+        namespace: &Arc<Namespace>,
+        (inode, version): (InodeId, VersionId),
+        basis: Option<Basis>,
+        target: Arc<dyn File>,
+        done: &AtomicU64,
+    ) -> Result<Outline> {
         let opened = self.0.open(namespace, inode, version).await?;
-        fetch::fetch(&self.0, opened, basis, target).await
+        fetch::fetch(&self.0, opened, basis, target, done).await
     }
 
     /// The version's outline if the file has exactly its bytes, however it was chunked. Downloads no data chunks.

@@ -33,6 +33,11 @@ pub async fn list_conflicts(namespace: &Arc<Namespace>) -> Result<Vec<SyncConfli
     Ok(conflicts)
 }
 
+/// The number of conflicts that a namespace itself records for files below `top`, up to `CONFLICT_LIST_COUNT_MAX`.
+pub async fn count_conflicts(namespace: &Namespace, top: &Path) -> Result<usize> {
+    Ok(read_records(namespace).await?.iter().filter(|(label, _)| label.path.is_within(top)).count())
+}
+
 /// The conflicts and mounts of one namespace, which is mounted at `top`.
 async fn visit(
     namespace: Arc<Namespace>,
@@ -44,15 +49,21 @@ async fn visit(
     let mounts =
         mounts.into_iter().filter_map(|(id, path)| Some((id, join_paths(&top, &path).ok()?))).collect();
 
+    let conflicts = stream::iter(read_records(&namespace).await?)
+        .map(|(label, record)| describe(&namespace, &top, label.path, label.device, record));
+    Ok((conflicts.buffered(CONFLICT_READ_COUNT_MAX).try_collect().await?, mounts))
+}
+
+/// A namespace's records, labelled with the paths that their files have now.
+async fn read_records(namespace: &Namespace) -> Result<Vec<(RecordLabel, Entry)>> {
     let records = or_empty(namespace.list_whole_dir(&records_dir()).await)?;
     let records = records.into_iter().filter_map(|record| Some((RecordLabel::of(&record)?, record)));
-    let records: Vec<(RecordLabel, Entry)> = records.take(CONFLICT_LIST_COUNT_MAX).collect();
-    let moved = find_moved(&namespace, &records).await?;
-    let conflicts = stream::iter(records).map(|(label, record)| {
-        let path = moved.get(&label.inode).cloned().unwrap_or(label.path);
-        describe(&namespace, &top, path, label.device, record)
-    });
-    Ok((conflicts.buffered(CONFLICT_READ_COUNT_MAX).try_collect().await?, mounts))
+    let mut records: Vec<(RecordLabel, Entry)> = records.take(CONFLICT_LIST_COUNT_MAX).collect();
+    let moved = find_moved(namespace, &records).await?;
+    for (label, _) in &mut records {
+        label.path = moved.get(&label.inode).unwrap_or(&label.path).clone();
+    }
+    Ok(records)
 }
 
 async fn describe(

@@ -6,6 +6,7 @@
 use std::io;
 use std::ops::Range;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::{Bytes, BytesMut};
 use chunk::manifest::{ChunkRef, Content, Manifest};
@@ -47,13 +48,14 @@ pub(super) async fn fetch(
     opened: Opened,
     basis: Option<Basis>,
     target: Arc<dyn File>,
+    done: &AtomicU64,
 ) -> Result<Outline> {
     if !opened.version.target.is_empty() {
         return Err(Error::invalid("the version is a symbolic link, which has no content to download"));
     }
     let Content::Inline(bytes) = opened.manifest.content else {
         // Boxed, so that the many calls for inline files have small futures.
-        return Box::pin(fetch_chunked(context, opened, basis, target)).await;
+        return Box::pin(fetch_chunked(context, opened, basis, target, done)).await;
     };
     context.download_throttle.take(bytes.len()).await;
     let write = move || write_whole(&*target, &bytes, 0).and_then(|()| set_len(&*target, bytes.len() as u64));
@@ -89,6 +91,7 @@ async fn fetch_chunked(
     opened: Opened,
     basis: Option<Basis>,
     target: Arc<dyn File>,
+    done: &AtomicU64,
 ) -> Result<Outline> {
     let size = opened.manifest.size;
     let old = ChunkMap::new(match &basis {
@@ -109,7 +112,10 @@ async fn fetch_chunked(
     let mut download = FileFetch { context, remote, basis, old, target, stale_size: 0, writes, pace, odds };
     let template = download.basis.clone().filter(|_| is_edited_in_place(&download.old, &steps, size));
     download.stale_size = download.with_target(move |target| prefill(target, template)).await?;
-    let copy = |(chunk, offset, counterpart)| download.copy(chunk, offset, counterpart);
+    let copy = |(chunk, offset, counterpart): (ChunkRef, _, _)| {
+        let count = move |()| _ = done.fetch_add(chunk.size.into(), Ordering::Relaxed);
+        futures::TryFutureExt::map_ok(download.copy(chunk, offset, counterpart), count)
+    };
     let copies = stream::iter(steps).map(copy).buffer_unordered(DOWNLOAD_CHUNK_COUNT_MAX);
     let copied = copies.boxed().try_collect::<()>().await;
     // After an error the caller may reuse the target, so no write may still be in flight.

@@ -1,12 +1,17 @@
 //! The serialized chunk list of a local file.
 //!
 //! Owns: the format: version (1 byte), split rule (1), per chunk its id (32) and size (4, little-endian), and the first
-//! 8 bytes of the BLAKE3 of all that. An outline is only a hint, so an unreadable one counts as empty. Pure.
+//! 8 bytes of the BLAKE3 of all that. An outline is only a hint, so an unreadable one counts as empty.
+
+use std::io;
 
 use bytes::Bytes;
 use chunk::manifest::ChunkRef;
+use env::File;
 use types::ChunkId;
 use types::limits::CHUNK_SIZE_MAX;
+
+use super::reading::read_chunk;
 
 const VERSION: u8 = 1;
 const ENTRY_SIZE: usize = 36;
@@ -18,6 +23,21 @@ const CHECKSUM_SIZE: usize = 8;
 pub struct Outline(pub Bytes);
 
 impl Outline {
+    /// Whether a file has exactly the described content. False if the outline is empty. Blocking.
+    pub fn describes(&self, file: &dyn File) -> io::Result<bool> {
+        let (chunks, mut offset) = (self.chunks(), 0);
+        if chunks.is_empty() || chunks.iter().map(|chunk| u64::from(chunk.size)).sum::<u64>() != file.len()? {
+            return Ok(false);
+        }
+        for chunk in chunks {
+            if read_chunk(file, chunk, offset)?.is_none() {
+                return Ok(false);
+            }
+            offset += u64::from(chunk.size);
+        }
+        Ok(true)
+    }
+
     pub(super) fn of(rule: u8, chunks: &[ChunkRef]) -> Self {
         let mut bytes = vec![VERSION, rule];
         for chunk in chunks {

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use chunk::manifest::{ChunkRef, Manifest};
 use chunk::split::SplitRule;
@@ -53,13 +54,14 @@ pub(super) async fn store(
     file: Arc<dyn File>,
     size: u64,
     previous: Option<Previous>,
+    done: &AtomicU64,
 ) -> Result<StoredFile> {
     if size > FILE_SIZE_MAX {
         return Err(Error::invalid(format!("the file has {size} bytes; the limit is {FILE_SIZE_MAX}")));
     }
     if size > INLINE_SIZE_MAX as u64 {
         // Boxed, so that the many calls for inline files have small futures.
-        return Box::pin(store_chunked(context, namespace, file, size, previous)).await;
+        return Box::pin(store_chunked(context, namespace, file, size, previous, done)).await;
     }
     let read = move || read_exact(&*file, 0, size as usize).map_err(unreadable)?.ok_or_else(changed);
     let bytes = env::task::blocking(read).await?;
@@ -73,6 +75,7 @@ async fn store_chunked(
     file: Arc<dyn File>,
     size: u64,
     previous: Option<Previous>,
+    done: &AtomicU64,
 ) -> Result<StoredFile> {
     let hinted_rule = previous.as_ref().and_then(|previous| Some(previous.outline.parse()?.0));
     let (replaced_size, previous) = match previous {
@@ -98,7 +101,7 @@ async fn store_chunked(
     let old = tree.map_or(&nothing, |previous| &previous.map);
     let (output, scanned) = mpsc::channel(UPLOAD_QUEUE_COUNT_MAX);
     let scan = FileScan { context, file: &file, size, rule, old, output };
-    let ((), (chunks, receipts)) = futures::try_join!(scan.run(), store_scanned(&sender, scanned))?;
+    let ((), (chunks, receipts)) = futures::try_join!(scan.run(), store_scanned(&sender, scanned, done))?;
 
     let (outline, map) = (Outline::of(rule.id, &chunks), ChunkMap::new(chunks));
     let (content, receipts) =
@@ -127,6 +130,7 @@ async fn open_previous(
 async fn store_scanned(
     sender: &Arc<PatchSender>,
     mut scanned: mpsc::Receiver<Scanned>,
+    done: &AtomicU64,
 ) -> Result<(Vec<ChunkRef>, BTreeMap<ChunkId, Receipt>)> {
     let (mut chunks, mut receipts, mut started) = (Vec::new(), BTreeMap::new(), BTreeSet::new());
     let (mut alignment, mut in_flight) = (Alignment::default(), FuturesUnordered::new());
@@ -143,12 +147,15 @@ async fn store_scanned(
                     Some(Counterpart::Equal(_)) | None => None,
                 };
                 if let Scanned::Read(cut, permit) = next && started.insert(chunk.id) {
-                    in_flight.push(sender.store(cut, near).map_ok(move |receipt| (chunk.id, receipt, permit)));
+                    in_flight.push(sender.store(cut, near).map_ok(move |receipt| (chunk, receipt, permit)));
+                } else {
+                    done.fetch_add(chunk.size.into(), Ordering::Relaxed);
                 }
             }
             Some(stored) = in_flight.next() => {
-                let (id, receipt, _permit) = stored?;
-                receipts.insert(id, receipt);
+                let (chunk, receipt, _permit) = stored?;
+                done.fetch_add(chunk.size.into(), Ordering::Relaxed);
+                receipts.insert(chunk.id, receipt);
             }
             else => return Ok((chunks, receipts)),
         }
