@@ -10,8 +10,10 @@ use env::volume::FileStatus;
 use proto::namespace::Kind;
 use types::{Millis, Nanos, Result};
 
+use crate::database::live_side_file;
 use crate::failure::{StepFailure, StepResult};
 use crate::item::{Data, Fingerprint, Item, ItemId, Location, ROOT, Side, TreeNode};
+use crate::leftovers::is_disposable;
 use crate::limits::SINGLE_SYNC_COUNT_MAX;
 use crate::local::LocalFolder;
 use crate::rewrite::moved_locally;
@@ -80,6 +82,12 @@ impl Applier<'_> {
         let (volume, path) = (&self.folder.volume, self.free_path(&node.at)?);
         let expected = if item.kind == Kind::Dir {
             volume.create_dir(&path)?;
+            // The umask has decided its mode; a private directory stays private.
+            let (initial, allowed) =
+                (volume.stat(&path)?.mode, item.remote_entry()?.attributes.mode.unwrap_or(0o777));
+            if self.folder.has_modes && initial & 0o077 & !allowed != 0 {
+                volume.set_attributes(&path, Some(initial & (allowed | 0o7700)), None)?;
+            }
             Fingerprint::from(&volume.stat(&path)?)
         } else {
             let (staged, fingerprint) = self.stage(id, item, node, None)?;
@@ -91,9 +99,9 @@ impl Applier<'_> {
 
     /// Replaces the item's content with the cluster's.
     pub fn update(&mut self, id: ItemId, item: &Item, local: &TreeNode, remote: &TreeNode) -> StepResult {
-        let (volume, (path, old)) = (&self.folder.volume, self.unchanged(id, item)?);
+        let (volume, (path, old)) = (&self.folder.volume, self.dispensable(id, item)?);
         let (staged, new) = self.stage(id, item, remote, Some(old.mode))?;
-        let trashed = self.trash.place(self.folder, &path, old.size, self.now)?;
+        let trashed = self.trash.place(self.folder, &path, &old, self.now)?;
         // Swap with a path in the trash, so that both versions have a name at every moment.
         volume.rename_new(&staged, &trashed)?;
         let swap = || match volume.exchange(&trashed, &path) {
@@ -130,12 +138,25 @@ impl Applier<'_> {
         self.record(id, &path, Fingerprint::from(&old), TreeNode { is_executable, ..local.clone() })
     }
 
+    /// Sets a file's modification time. That could hide a concurrent write, so the file is hashed again.
+    pub fn retime(&mut self, id: ItemId, item: &Item, modified: Nanos) -> StepResult {
+        let (path, old) = self.unchanged(id, item)?;
+        self.folder.volume.set_attributes(&path, None, Some(modified))?;
+        let new = Fingerprint::from(&self.folder.volume.stat(&path)?);
+        let fingerprint = Some(new).filter(|new| new.is_same_file(&Fingerprint::from(&old)));
+        self.store.edit(id, |item| item.fingerprint = fingerprint.or(item.fingerprint))?;
+        Ok(self.store.doubt(id)?)
+    }
+
     /// Moves the item. It may be written meanwhile.
     pub fn rename(&mut self, id: ItemId, item: &Item, to: Location, is_edit: bool) -> StepResult {
         let (volume, source) = (&self.folder.volume, self.folder.path(self.store, id)?);
         let before = Fingerprint::from(&volume.stat(&source)?);
         if !item.fingerprint.is_some_and(|fingerprint| fingerprint.is_same_file(&before)) {
             return Err(StepFailure::Stale);
+        }
+        if item.kind == Kind::File {
+            check_database(self.folder, &source)?;
         }
         let target = self.free_path(&to)?;
         volume.rename_new(&source, &target)?;
@@ -149,25 +170,21 @@ impl Applier<'_> {
         })?)
     }
 
-    /// Deletes the item. A directory is deleted only if it is empty or holds only ignored entries.
-    pub fn delete(
-        &mut self,
-        id: ItemId,
-        item: &Item,
-        is_ignored: impl Fn(&str, &FileStatus) -> bool,
-    ) -> StepResult {
-        let (volume, (path, old)) = (&self.folder.volume, self.unchanged(id, item)?);
+    /// Deletes the item. A directory is deleted only if nothing but disposable files is left in it.
+    pub fn delete(&mut self, id: ItemId, item: &Item) -> StepResult {
+        let (volume, (path, old)) = (&self.folder.volume, self.dispensable(id, item)?);
         if item.kind == Kind::Dir {
-            for (name, status) in volume.list(&path)? {
-                if !name.to_str().is_some_and(|name| is_ignored(name, &status)) {
-                    return Err(StepFailure::Stale);
-                }
+            let entries = volume.list(&path)?;
+            if !entries.iter().all(|(name, status)| is_disposable(self.folder, &path.join(name), status)) {
+                return Err(StepFailure::Stale);
+            }
+            for (name, status) in entries {
                 let entry = path.join(name);
-                volume.rename_new(&entry, &self.trash.place(self.folder, &entry, status.size, self.now)?)?;
+                volume.rename_new(&entry, &self.trash.place(self.folder, &entry, &status, self.now)?)?;
             }
             volume.remove_dir(&path)?;
         } else {
-            let trashed = self.trash.place(self.folder, &path, old.size, self.now)?;
+            let trashed = self.trash.place(self.folder, &path, &old, self.now)?;
             volume.rename_new(&path, &trashed)?;
             if !self.was_unwritten(&trashed, &old)? {
                 volume.rename_new(&trashed, &path)?;
@@ -188,10 +205,24 @@ impl Applier<'_> {
         Ok((path, status))
     }
 
-    /// Whether the file that is now in the trash stayed unmodified between the check and the rename.
+    /// Like [`Applier::unchanged`], provided also that no program depends on the file.
+    fn dispensable(&self, id: ItemId, item: &Item) -> StepResult<(PathBuf, FileStatus)> {
+        let (path, status) = self.unchanged(id, item)?;
+        if item.kind == Kind::File {
+            check_unused(self.folder, &path)?;
+            if self.folder.is_coarse() && self.folder.is_within_tick(status.modified, self.now.into()) {
+                return Err(StepFailure::Stale);
+            }
+        }
+        Ok((path, status))
+    }
+
+    /// Whether the file that is now in the trash was neither written nor opened for writing since the check. The
+    /// writer comes first: once it has gone, its writes show.
     fn was_unwritten(&self, trashed: &Path, checked: &FileStatus) -> io::Result<bool> {
-        Ok(Fingerprint::from(&self.folder.volume.stat(trashed)?)
-            .is_unwritten_since(&Fingerprint::from(checked)))
+        let volume = &self.folder.volume;
+        Ok(!volume.has_writer(trashed)
+            && Fingerprint::from(&volume.stat(trashed)?).is_unwritten_since(&Fingerprint::from(checked)))
     }
 
     /// The path of a location, provided that its directory is the one that was scanned, and not a link that has
@@ -217,7 +248,14 @@ impl Applier<'_> {
             if volume.exists(&staged) {
                 volume.remove_file(&staged)?;
             }
-            volume.symlink(Path::new(target), &staged)?;
+            volume.symlink(Path::new(target), &staged).map_err(|error| match error.kind() {
+                // FAT's drivers answer `EPERM` or `ENOSYS`.
+                io::ErrorKind::Unsupported | io::ErrorKind::PermissionDenied => StepFailure::Blocked(
+                    "this disk cannot hold symbolic links: delete the link, or exclude its directory"
+                        .to_owned(),
+                ),
+                _ => error.into(),
+            })?;
         } else {
             // The umask has decided a new file's mode; a private file stays private.
             let allowed = entry.attributes.mode.unwrap_or(0o777) | 0o700;
@@ -247,6 +285,23 @@ impl Applier<'_> {
             item.base = item.agreed_base();
         })?)
     }
+}
+
+/// Fails while a program has the file open for writing, or it is an incomplete database.
+pub fn check_unused(folder: &LocalFolder, path: &Path) -> StepResult {
+    check_database(folder, path)?;
+    if folder.volume.has_writer(path) {
+        let text =
+            "it was changed elsewhere, but a program here has it open for writing: close it to continue";
+        return Err(StepFailure::Blocked(text.to_owned()));
+    }
+    Ok(())
+}
+
+/// Fails while the file is a database that is incomplete without a side file.
+pub fn check_database(folder: &LocalFolder, path: &Path) -> StepResult {
+    let text = "the database is in use or was not closed: it is synced once its program has closed it";
+    live_side_file(&*folder.volume, path).map_or(Ok(()), |_| Err(StepFailure::Blocked(text.to_owned())))
 }
 
 /// Sets the executable bits that match the read bits, or clears them all.

@@ -1,14 +1,15 @@
-//! Gathers changes into commit requests, and tracks them until they appear in the journal. Pure.
+//! Gathers changes into commit requests, and tracks them until they appear in the journal.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound::{Excluded, Unbounded};
 
-use proto::namespace::{Mode, Op};
+use proto::namespace::{Done, Expect, Mode, Op};
 use types::limits::KIB;
-use types::{NamespaceId, Path, Seq};
+use types::{InodeId, NamespaceId, Path, Result, Seq};
 
 use crate::item::{Data, ItemId};
 use crate::limits::{COMMIT_COUNT_MAX, COMMIT_OP_COUNT_MAX, COMMIT_SIZE_MAX};
+use crate::remote::Remote;
 
 /// The purpose of a commit request.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -21,6 +22,18 @@ pub enum BatchPurpose {
     Merge,
     /// A conflict record for one file's local content, which lost the conflict.
     Conflict(Data),
+}
+
+/// The directories that a request puts entries into, with the inodes that their paths must lead to.
+type Parents = BTreeMap<Path, InodeId>;
+
+/// A request that is ready to be sent.
+#[derive(Debug)]
+pub struct Request {
+    namespace: NamespaceId,
+    mode: Mode,
+    parents: Parents,
+    ops: Vec<Op>,
 }
 
 /// One commit request.
@@ -38,6 +51,7 @@ pub struct Batch {
     ops: Vec<Op>,
     /// The paths that its operations name.
     paths: BTreeSet<Path>,
+    parents: Parents,
     size: usize,
 }
 
@@ -76,30 +90,40 @@ impl Commits {
             .any(|batch| batch.namespace == namespace && batch.seq.is_none() && is_below(batch))
     }
 
-    /// Adds an item's operations.
-    pub fn add(&mut self, namespace: NamespaceId, id: ItemId, purpose: BatchPurpose, ops: Vec<Op>) {
+    /// Adds an item's operations. `parent` is the directory that gets a new entry, if one does.
+    pub fn add(
+        &mut self,
+        namespace: NamespaceId,
+        id: ItemId,
+        purpose: BatchPurpose,
+        ops: Vec<Op>,
+        parent: Option<(Path, InodeId)>,
+    ) {
         let open =
             self.batches.iter().find(|(_, batch)| purpose == BatchPurpose::Changes && batch.takes(namespace));
         let number = open.map_or(self.count + 1, |(number, _)| *number);
         self.count = self.count.max(number);
-        let (items, paths) = Default::default();
-        let new = Batch { namespace, purpose, items, seq: None, ops: Vec::new(), paths, size: 0 };
+        let (items, paths, parents) = Default::default();
+        let new = Batch { namespace, purpose, items, seq: None, ops: Vec::new(), paths, parents, size: 0 };
         let batch = self.batches.entry(number).or_insert(new);
         batch.size += ops.iter().map(size_of_op).sum::<usize>();
         batch.paths.extend(ops.iter().flat_map(paths_of).cloned());
+        batch.parents.extend(parent);
         batch.ops.extend(ops);
         batch.items.push(id);
         self.busy.insert(id);
     }
 
     /// Removes and returns the operations that have not been sent, with their request's number.
-    pub fn take_unsent(&mut self) -> Vec<(u64, NamespaceId, Mode, Vec<Op>)> {
+    pub fn take_unsent(&mut self) -> Vec<(u64, Request)> {
         let unsent = self.batches.iter_mut().filter(|(_, batch)| !batch.ops.is_empty());
-        let mode =
-            |batch: &Batch| if batch.purpose == BatchPurpose::Changes { Mode::PerItem } else { Mode::Atomic };
-        unsent
-            .map(|(number, batch)| (*number, batch.namespace, mode(batch), std::mem::take(&mut batch.ops)))
-            .collect()
+        let request = |batch: &mut Batch| Request {
+            namespace: batch.namespace,
+            mode: if batch.purpose == BatchPurpose::Changes { Mode::PerItem } else { Mode::Atomic },
+            parents: std::mem::take(&mut batch.parents),
+            ops: std::mem::take(&mut batch.ops),
+        };
+        unsent.map(|(number, batch)| (*number, request(batch))).collect()
     }
 
     /// The request with this number.
@@ -123,8 +147,39 @@ impl Commits {
 
 impl Batch {
     fn takes(&self, namespace: NamespaceId) -> bool {
-        let has_capacity = (1..COMMIT_OP_COUNT_MAX).contains(&self.ops.len()) && self.size < COMMIT_SIZE_MAX;
+        // The next operation may bring a parent, whose check is an operation too.
+        let count = self.ops.len() + self.parents.len();
+        let has_capacity = (1..COMMIT_OP_COUNT_MAX - 1).contains(&count) && self.size < COMMIT_SIZE_MAX;
         has_capacity && self.namespace == namespace && self.purpose == BatchPurpose::Changes
+    }
+}
+
+impl Request {
+    /// Sends the operations and returns a result for each.
+    ///
+    /// Operations name paths, and another device may just have given a directory's path to a different one. So they go
+    /// in one atomic batch with a check of each parent's inode: a rename onto itself, which changes nothing.
+    pub async fn send(self, remote: &dyn Remote) -> Result<Vec<Result<Done>>> {
+        let Self { namespace, mode, parents, ops } = self;
+        let check = |(path, inode): (Path, InodeId)| Op::Rename {
+            source: path.clone(),
+            expect: Expect::Inode(inode),
+            target: path,
+            replace: Expect::Absent,
+        };
+        let checks: Vec<Op> = parents.into_iter().map(check).collect();
+        if checks.is_empty() {
+            return remote.write(namespace, mode, ops).await;
+        }
+        let results = remote.write(namespace, Mode::Atomic, [&checks[..], &ops].concat()).await?;
+        if results.iter().all(Result::is_ok) {
+            return Ok(results.into_iter().skip(checks.len()).collect());
+        }
+        // If the parents are as expected, one refused operation must not hold up the others.
+        match remote.write(namespace, Mode::PerItem, checks).await?.into_iter().find_map(Result::err) {
+            Some(error) => Ok(vec![Err(error); ops.len()]),
+            None => remote.write(namespace, mode, ops).await,
+        }
     }
 }
 

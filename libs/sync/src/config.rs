@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use serde::{Deserialize, Serialize};
 use types::{NamespaceId, Path};
 
 /// Binds a local directory to a directory in the cluster.
@@ -19,8 +20,27 @@ pub struct FolderConfig {
     pub machine: String,
     /// Keeps the local side of a conflict as a file beside the original, instead of in the conflict list.
     pub conflict_copies: bool,
+    /// Merges edits to different lines of a text file.
+    pub merges: bool,
+    /// Which side may be changed.
+    pub direction: Direction,
+    /// Directories, relative to the folder, that the first sync excludes before it downloads anything.
+    pub excluded_at_first: Vec<String>,
     /// Starts paused.
     pub is_paused: bool,
     /// Overrides the location of the SQLite database, which is otherwise inside the folder. For simulations.
     pub database: Option<PathBuf>,
+}
+
+/// The way in which a folder's changes travel.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Direction {
+    /// Each side follows the other.
+    #[default]
+    Both,
+    /// The local files are never changed.
+    Upload,
+    /// The cluster's files are never changed.
+    Download,
 }

@@ -6,14 +6,15 @@ use env::time::Instant;
 
 use crate::item::ItemId;
 use crate::limits::{DELETION_DELAY, DELETION_DELAY_MAX};
+use crate::status::Guard;
 
 /// The state of deletions on their way to the cluster.
 #[derive(Debug)]
 pub struct Deletions {
-    /// The items that may be deleted.
+    /// The items that may be deleted or emptied.
     pub approved: BTreeSet<ItemId>,
-    /// The user has been asked.
-    pub is_guarded: bool,
+    /// What the user has been asked.
+    pub guard: Option<Guard>,
     /// Number of held items that were not counted when the guard was raised, such as directories.
     pub uncounted: usize,
     /// When the first and the latest of the held items vanished.
@@ -23,7 +24,7 @@ pub struct Deletions {
 impl Deletions {
     /// Treats startup as a deletion, since the first scan may find some.
     pub fn new(now: Instant) -> Self {
-        Self { approved: BTreeSet::new(), is_guarded: false, uncounted: 0, times: (None, now) }
+        Self { approved: BTreeSet::new(), guard: None, uncounted: 0, times: (None, now) }
     }
 
     /// Notes that something has vanished.
@@ -39,6 +40,6 @@ impl Deletions {
 
     /// Notes that no deletion is held any more.
     pub fn reset(&mut self) {
-        (self.is_guarded, self.times.0) = (false, None);
+        (self.guard, self.times.0) = (None, None);
     }
 }

@@ -5,8 +5,13 @@
 //! Knows nothing of: tasks and timers, which `folder` runs. Blocking.
 
 mod act;
+mod conflicts;
 mod content;
+mod doubts;
 mod guards;
+mod holds;
+mod housekeeping;
+mod one_way;
 mod push;
 mod report;
 
@@ -23,25 +28,28 @@ use proto::namespace::{Attributes, Done};
 use tokio::sync::oneshot;
 use types::{NamespaceId, Result};
 
+use self::doubts::Doubts;
+use self::holds::Holds;
+use crate::activity::{ActivityLog, RunningTransfer};
 use crate::apply::Unsynced;
 use crate::commit::Commits;
 use crate::config::FolderConfig;
 use crate::deletions::Deletions;
 use crate::failure::{EngineStop, StepResult};
 use crate::hints::{Debouncer, Hints};
-use crate::item::{ItemId, ROOT};
+use crate::item::{ItemId, ROOT, Side};
 use crate::journal::{Journal, Query, QueryId, Reply};
-use crate::limits::{RECONNECT_DELAY_MAX, TRASH_GROWTH_SIZE, TRASH_PURGE_PERIOD, UNWATCHED_SCAN_PERIOD};
+use crate::limits::{PROGRESS_PERIOD, RECONNECT_DELAY_MAX};
 use crate::local::LocalFolder;
-use crate::open::open;
+use crate::open::{FIRST_SYNC, FirstSync, open};
 use crate::remote::Remote;
 use crate::scan::Scanner;
 use crate::schedule::{Schedule, WaitReason, backoff};
 use crate::small_reads::SmallReads;
-use crate::status::{ActiveTransfer, Explanation, FolderStatus, Guard, GuardAnswer};
+use crate::status::{Explanation, FolderStatus, Guard, GuardAnswer};
 use crate::store::Store;
 use crate::transfer::Prepared;
-use crate::trash::{LocalTrash, purge};
+use crate::trash::LocalTrash;
 
 /// The setting that lists the items whose downloads may have been put in place since the last commit.
 const DOWNLOADS: &str = "downloads";
@@ -49,8 +57,12 @@ const DOWNLOADS: &str = "downloads";
 /// Something that the engine has to react to.
 #[derive(Debug)]
 pub enum Event {
-    /// Its timer has fired, or housekeeping has finished.
+    /// Its timer has fired.
     Timer,
+    /// The trash was purged, except for these files, which were written after they came there.
+    Purged(Vec<PathBuf>),
+    /// The cluster has counted the conflicts of a follower.
+    Counted(ItemId, Result<usize>),
     /// Anything may have changed, on either side.
     Refresh,
     /// The watcher has reported.
@@ -106,7 +118,7 @@ pub struct Engine {
     trash: LocalTrash,
     unsynced: Unsynced,
     /// The running transfers.
-    transfers: BTreeMap<ItemId, ActiveTransfer>,
+    transfers: BTreeMap<ItemId, RunningTransfer>,
     /// The results of finished transfers, until they are used.
     prepared: BTreeMap<ItemId, Prepared>,
     /// Small downloads that are not durable yet.
@@ -115,6 +127,18 @@ pub struct Engine {
     torn_reads: BTreeMap<ItemId, u32>,
     /// The items that the cluster has refused to move to another namespace.
     uncrossable: BTreeSet<ItemId>,
+    /// The files whose time alone may have changed, and where.
+    retimed: BTreeMap<ItemId, Side>,
+    /// The number of open conflicts, by follower.
+    open_conflicts: BTreeMap<ItemId, u64>,
+    /// The followers whose conflicts are being counted.
+    counting: BTreeSet<ItemId>,
+    /// See [`Event::Purged`]. Relative to the folder.
+    late_writes: Vec<String>,
+    doubts: Doubts,
+    holds: Holds,
+    activity: ActivityLog,
+    first_sync: FirstSync,
     small_reads: SmallReads,
     holds_large: bool,
     is_starting: bool,
@@ -127,7 +151,6 @@ pub struct Engine {
     merge_count: u64,
     jobs: Vec<BoxFuture<'static, Event>>,
     now: Instant,
-    next_scan: Option<Instant>,
     next_purge: Instant,
 }
 
@@ -141,13 +164,16 @@ impl Engine {
         sink: HintSink,
         restores: bool,
     ) -> Result<Self, EngineStop> {
-        let (folder, store) = open(volume, &config, restores)?;
+        let (folder, mut store) = open(volume, &config, restores)?;
         let (dirty, mut schedule, now) = (store.dirty()?, Schedule::default(), env::time::now());
         schedule.wake(&dirty);
-        Ok(Self {
+        let doubts = Doubts::load(&store, env.clock.wall().into())?;
+        let mut engine = Self {
             journal: Journal::load(&store, &dirty, config.namespace, &config.path)?,
             unsynced: Unsynced::after_interruption(&store, &dirty)?,
-            scanner: Scanner::new(folder.volume.watcher(sink)),
+            scanner: Scanner::new(folder.volume.watcher(sink), doubts.watched_until),
+            trash: LocalTrash::open(&mut store, env.clock.wall())?,
+            first_sync: store.setting(FIRST_SYNC)?.unwrap_or_default(),
             env,
             remote,
             config,
@@ -157,12 +183,18 @@ impl Engine {
             debouncer: Debouncer::default(),
             commits: Commits::default(),
             deletions: Deletions::new(now),
-            trash: LocalTrash::default(),
             transfers: BTreeMap::new(),
             prepared: BTreeMap::new(),
             staged: Vec::new(),
             torn_reads: BTreeMap::new(),
             uncrossable: BTreeSet::new(),
+            retimed: BTreeMap::new(),
+            open_conflicts: BTreeMap::new(),
+            counting: BTreeSet::new(),
+            late_writes: Vec::new(),
+            doubts,
+            holds: Holds::default(),
+            activity: ActivityLog::default(),
             small_reads: SmallReads::default(),
             holds_large: false,
             is_starting: true,
@@ -173,9 +205,10 @@ impl Engine {
             merge_count: 0,
             jobs: Vec::new(),
             now,
-            next_scan: None,
             next_purge: now,
-        })
+        };
+        engine.note_rule_files(&dirty)?;
+        Ok(engine)
     }
 
     /// Handles events and does a bounded amount of work. After an error, the engine must be dropped.
@@ -208,9 +241,10 @@ impl Engine {
         let queries = self.journal.queries(&self.store, now)?;
         queries.into_iter().for_each(|(id, namespace, query)| self.ask(id, namespace, query));
         self.send_commits();
+        self.count_conflicts();
         let is_idle = self.is_idle();
-        self.run_housekeeping(is_idle);
-        self.is_quiescent = is_idle && self.schedule.len() == 0 && self.next_scan.is_none();
+        self.run_housekeeping(is_idle)?;
+        self.is_quiescent = is_idle && self.schedule.len() == 0;
         Ok(Output {
             jobs: std::mem::take(&mut self.jobs),
             wake: self.next_due(),
@@ -223,7 +257,10 @@ impl Engine {
     fn handle(&mut self, event: Event) -> Result<Option<Request>, EngineStop> {
         match event {
             Event::Timer => {}
+            Event::Purged(paths) => self.purged(&paths),
+            Event::Counted(top, count) => self.counted(top, count),
             Event::Refresh => {
+                self.check_open_files(true)?;
                 self.scanner.trees.insert(ROOT);
                 self.journal.refresh();
                 self.retry_now();
@@ -231,7 +268,9 @@ impl Engine {
             Event::Hints(hints) => {
                 if hints.has_overflowed && !Mutant::OverflowIgnored.is_planted() {
                     self.scanner.trees.insert(ROOT);
+                    self.scanner.gap.get_or_insert(self.doubts.watched_until);
                 }
+                self.wake_blocked(|dir| hints.concern(dir));
                 self.debouncer.add(self.now, hints);
             }
             Event::HoldLarge(holds) => self.holds_large = holds,
@@ -264,6 +303,11 @@ impl Engine {
         let changed = self.store.take_changed();
         self.has_remote_changes |= !changed.is_empty();
         self.schedule.wake_changed(&changed);
+        self.note_rule_files(&changed)?;
+        self.wake_blocked(|_| !changed.is_empty());
+        for id in self.journal.retimed.drain(..) {
+            self.retimed.entry(id).or_insert(Side::Remote);
+        }
         if self.journal.errors().count() < failing {
             self.schedule.retry_now();
         }
@@ -273,29 +317,12 @@ impl Engine {
         Ok(())
     }
 
-    fn scan(&mut self) -> Result<()> {
-        if self.next_scan.take_if(|due| *due <= self.now).is_some() {
-            self.scanner.trees.insert(ROOT);
-        }
-        let hints: Vec<PathBuf> = self.debouncer.take_due(self.now);
-        if hints.is_empty() && self.scanner.trees.is_empty() {
-            return Ok(());
-        }
-        if self.scanner.scan(&self.folder, &mut self.store, hints, self.env.clock.wall().into())? {
-            self.deletions.observe(env::time::now());
-        }
-        self.schedule.wake_changed(&self.store.take_changed());
-        if self.scanner.unwatched.is_some() {
-            self.next_scan.get_or_insert(env::time::now() + UNWATCHED_SCAN_PERIOD);
-        }
-        Ok(())
-    }
-
     /// Makes the disk durable, then the state.
     fn commit(&mut self) -> Result<(), EngineStop> {
         self.unsynced.sync(&self.folder, &self.store)?;
         self.check_presence()?;
         self.journal.save(&mut self.store)?;
+        self.save_doubts()?;
         let running = self.transfers.iter().filter(|(_, transfer)| !transfer.is_upload).map(|(id, _)| id);
         let staged =
             self.prepared.iter().filter(|(_, done)| matches!(done, Prepared::Download(..))).map(|(id, _)| id);
@@ -328,48 +355,30 @@ impl Engine {
         self.jobs.push(reply.map(move |reply| Event::Reply(id, reply)).boxed());
     }
 
-    /// Clears the staging directory and purges the trash. Failures are only logged: the next attempt may work.
-    fn run_housekeeping(&mut self, is_idle: bool) {
-        let is_unused = is_idle && self.schedule.len() == 0 && self.journal.is_settled();
-        if is_unused && std::mem::take(&mut self.has_leftovers) {
-            self.prepared.clear();
-            if let Err(error) = self.folder.clear_staging() {
-                tracing::warn!(%error, "cannot clear the staging directory");
-            }
-        }
-        if self.now >= self.next_purge || self.trash.growth >= TRASH_GROWTH_SIZE {
-            (self.next_purge, self.trash.growth) = (self.now + TRASH_PURGE_PERIOD, 0);
-            let (folder, now) = (self.folder.clone(), self.env.clock.wall());
-            let purged = env::task::blocking(move || Ok(purge(&folder, now, 0)?)).map(|purged| {
-                if let Err(error) = purged {
-                    tracing::warn!(%error, "cannot purge the trash");
-                }
-                Event::Timer
-            });
-            self.jobs.push(purged.boxed());
-        }
-    }
-
     fn is_idle(&self) -> bool {
         if self.journal.is_offline() {
             return true;
         }
         let is_working = self.schedule.has_work(true) || self.commits.len() > 0 || !self.transfers.is_empty();
+        let is_working = is_working || !self.counting.is_empty();
         let is_scanning = !self.scanner.trees.is_empty() || self.debouncer.next_due(self.now).is_some();
-        let is_deleting = !self.schedule.held(WaitReason::Deletion).is_empty() && !self.deletions.is_guarded;
+        let is_deleting =
+            !self.schedule.held(WaitReason::Deletion).is_empty() && self.deletions.guard.is_none();
         self.journal.is_idle()
             && !(is_working || is_scanning || is_deleting || self.schedule.has_quiet_delays())
     }
 
     fn next_due(&self) -> Option<Instant> {
-        let is_planning = self.journal.is_settled();
+        let is_planning = self.journal.is_settled() && self.first_sync != FirstSync::Choosing;
         let has_work =
             !self.scanner.trees.is_empty() || (is_planning && self.schedule.has_work(self.takes_backlog()));
         let planning = [self.schedule.next_due(), self.deletions_due()].into_iter().filter(|_| is_planning);
         let others = [
             self.debouncer.next_due(self.now),
             self.journal.next_due(),
-            self.next_scan,
+            self.doubts.next_scan,
+            self.doubts.next_check,
+            (self.transfer_counts()[1] > 0).then_some(self.now + PROGRESS_PERIOD),
             Some(self.next_purge),
         ];
         planning.chain(others).chain([has_work.then_some(self.now)]).flatten().min()

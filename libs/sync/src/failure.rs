@@ -6,6 +6,7 @@ use env::disk::Cause;
 use env::time::Instant;
 use types::{Error, ErrorKind};
 
+use crate::item::ItemId;
 use crate::schedule::WaitReason;
 use crate::status::Guard;
 
@@ -18,6 +19,10 @@ pub enum StepFailure {
     Later(Instant),
     /// The step can be taken once this is available.
     Held(WaitReason),
+    /// The step can be taken once this item has changed.
+    After(ItemId),
+    /// Taking the step would endanger data until a program or the user has acted. The text says how.
+    Blocked(String),
     /// It has failed, and is retried with growing delays.
     Failed(Error),
     /// The state cannot be read or written.

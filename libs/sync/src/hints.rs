@@ -1,6 +1,7 @@
 //! Collects the watcher's hints, and holds back files that are still being written.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Bound::{Included, Unbounded};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 
@@ -15,6 +16,8 @@ use crate::limits::{HINT_COUNT_MAX, WRITE_QUIET_TIME, WRITE_WAIT_MAX};
 pub struct Hints {
     /// Each path, and whether its latest hint says that it is being written.
     paths: BTreeMap<PathBuf, bool>,
+    /// The paths among them that a writer has closed.
+    closed: BTreeSet<PathBuf>,
     /// Events were lost, so everything must be scanned.
     pub has_overflowed: bool,
 }
@@ -22,13 +25,31 @@ pub struct Hints {
 impl Hints {
     fn add(&mut self, hint: Hint) {
         match hint {
-            Hint::Changed(path) | Hint::Closed(path) if self.paths.len() < HINT_COUNT_MAX => {
-                drop(self.paths.insert(path, false))
+            _ if self.paths.len() >= HINT_COUNT_MAX => self.has_overflowed = true,
+            Hint::Overflow => self.has_overflowed = true,
+            Hint::Changed(path) => _ = self.paths.insert(path, false),
+            Hint::Writing(path) => _ = self.paths.insert(path, true),
+            Hint::Closed(path) => {
+                self.closed.insert(path.clone());
+                self.paths.insert(path, false);
             }
-            Hint::Writing(path) if self.paths.len() < HINT_COUNT_MAX => drop(self.paths.insert(path, true)),
-            _ => self.has_overflowed = true,
         }
     }
+
+    /// Whether any hint is about `dir` or something below it.
+    pub fn concern(&self, dir: &Path) -> bool {
+        let next = self.paths.range::<Path, _>((Included(dir), Unbounded)).next();
+        self.has_overflowed || next.is_some_and(|(path, _)| path.starts_with(dir))
+    }
+}
+
+/// The paths that one scan looks at.
+#[derive(Debug, Default)]
+pub struct DuePaths {
+    /// All of them.
+    pub all: BTreeSet<PathBuf>,
+    /// Those that a writer has closed. They are hashed again, whatever their fingerprint says.
+    pub closed: BTreeSet<PathBuf>,
 }
 
 /// Passes hints from the watcher's thread to the engine's task.
@@ -61,7 +82,7 @@ impl Inbox {
 /// Decides when each hinted path is scanned. Pure.
 #[derive(Debug, Default)]
 pub struct Debouncer {
-    ready: Vec<PathBuf>,
+    ready: DuePaths,
     /// The first and the latest write to each open file.
     writing: BTreeMap<PathBuf, (Instant, Instant)>,
 }
@@ -69,35 +90,38 @@ pub struct Debouncer {
 impl Debouncer {
     /// Takes the hints that arrived at about `now`.
     pub fn add(&mut self, now: Instant, hints: Hints) {
+        self.ready.closed.extend(hints.closed);
         for (path, is_writing) in hints.paths {
             if is_writing {
                 self.writing.entry(path).or_insert((now, now)).1 = now;
             } else {
                 self.writing.remove(&path);
-                self.ready.push(path);
+                self.ready.all.insert(path);
             }
         }
     }
 
     /// Adds a path to the next scan.
     pub fn add_path(&mut self, path: PathBuf) {
-        self.ready.push(path);
+        self.ready.all.insert(path);
     }
 
     /// Removes and returns the paths that are due.
-    pub fn take_due(&mut self, now: Instant) -> Vec<PathBuf> {
+    pub fn take_due(&mut self, now: Instant) -> DuePaths {
         let mut paths = std::mem::take(&mut self.ready);
         self.writing.retain(|path, times| {
             let is_due = due(*times) <= now;
-            paths.extend(is_due.then(|| path.clone()));
+            paths.all.extend(is_due.then(|| path.clone()));
             !is_due
         });
+        // A file that is being written again keeps its mark until it is due.
+        self.ready.closed.extend(paths.closed.difference(&paths.all).cloned());
         paths
     }
 
     /// When the next path is due.
     pub fn next_due(&self, now: Instant) -> Option<Instant> {
-        if self.ready.is_empty() { self.writing.values().copied().map(due).min() } else { Some(now) }
+        if self.ready.all.is_empty() { self.writing.values().copied().map(due).min() } else { Some(now) }
     }
 
     /// When a file that is being written will be due.
@@ -128,12 +152,12 @@ mod tests {
         let at = |seconds| start + Duration::from_secs(seconds);
         let mut debouncer = Debouncer::default();
         debouncer.add(at(0), hints([Hint::Writing(path.clone())]));
-        assert_eq!((debouncer.take_due(at(1)).len(), debouncer.next_due(at(1))), (0, Some(at(2))));
+        assert_eq!((debouncer.take_due(at(1)).all.len(), debouncer.next_due(at(1))), (0, Some(at(2))));
         debouncer.add(at(1), hints([Hint::Writing(path.clone()), Hint::Changed(path.clone())]));
-        assert_eq!((debouncer.take_due(at(1)).len(), debouncer.next_due(at(1))), (1, None));
+        assert_eq!((debouncer.take_due(at(1)).all.len(), debouncer.next_due(at(1))), (1, None));
         let is_due = |second: &u64| {
             debouncer.add(at(*second), hints([Hint::Writing(path.clone())]));
-            !debouncer.take_due(at(*second)).is_empty()
+            !debouncer.take_due(at(*second)).all.is_empty()
         };
         assert_eq!((10..80).filter(is_due).collect::<Vec<_>>(), [40, 71]);
     }

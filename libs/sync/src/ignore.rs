@@ -1,5 +1,7 @@
 //! Which new local entries are left alone. As in git, an entry that is already synced stays synced.
 
+use std::sync::LazyLock;
+
 use client::IgnoreFiles;
 
 /// A file of patterns in `.gitignore` syntax, for its directory and those below. `put` reads the same files.
@@ -31,9 +33,17 @@ desktop.ini
 **/.git/objects/**/tmp_*
 ";
 
+static DEFAULT_RULES: LazyLock<IgnoreFiles> =
+    LazyLock::new(|| IgnoreFiles::default().with("", DEFAULTS).expect("the built-in patterns are valid"));
+
 /// The built-in rules, which an ignore file can override with `!`.
 pub fn default_rules() -> IgnoreFiles {
-    IgnoreFiles::default().with("", DEFAULTS).expect("the built-in patterns are valid")
+    DEFAULT_RULES.clone()
+}
+
+/// Whether the built-in rules match a file.
+pub fn is_junk(path: &str) -> bool {
+    !DEFAULT_RULES.takes(path, false)
 }
 
 #[cfg(test)]

@@ -153,6 +153,11 @@ impl Fingerprint {
         (self.inode, self.born) == (other.inode, other.born)
     }
 
+    /// Equality apart from the file's identity, for file systems that renumber their files.
+    pub fn looks_like(&self, other: &Fingerprint) -> bool {
+        Fingerprint { inode: other.inode, born: other.born, ..*self } == *other
+    }
+
     /// Equality apart from the change time, which our own renames advance.
     pub fn is_unwritten_since(&self, earlier: &Fingerprint) -> bool {
         Fingerprint { changed: earlier.changed, ..*self } == *earlier
@@ -252,6 +257,11 @@ impl Item {
     pub fn is_synced(&self) -> bool {
         let is_known = self.base.as_ref().is_none_or(|base| base.data != Data::Unknown);
         is_known && self.local == self.base && self.remote == self.base && self.sent.is_none()
+    }
+
+    /// Whether the cluster has never heard of it.
+    pub fn is_unsent(&self) -> bool {
+        self.base.is_none() && self.remote.is_none() && self.sent.is_none()
     }
 
     /// Whether the item can be forgotten.

@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 
 use env::time::Instant;
 use proto::namespace::{JournalPage, Listing};
-use types::{Error, ErrorKind, Name, NamespaceId, Path, Result, Seq};
+use types::{Error, ErrorKind, InodeId, Name, NamespaceId, Path, Result, Seq};
 
 use self::follower::{Follower, Purpose};
 pub use self::follower::{Position, Query};
@@ -46,6 +46,8 @@ pub struct Journal {
     followers: BTreeMap<ItemId, Follower>,
     /// The items that this device is creating, which have no inode to be recognised by yet.
     pub creating: BTreeMap<Location, ItemId>,
+    /// The files whose time has changed in the cluster while their content has not.
+    pub retimed: Vec<ItemId>,
     query_count: u64,
 }
 
@@ -61,7 +63,7 @@ impl Journal {
                 creating.insert(node.at.clone(), *id);
             }
         }
-        Ok(Self { followers, creating, query_count: 0 })
+        Ok(Self { followers, creating, retimed: Vec::new(), query_count: 0 })
     }
 
     /// Stores the positions, in the same transaction as the tree.
@@ -96,7 +98,8 @@ impl Journal {
         else {
             return Ok(());
         };
-        let mut replay = Replay { followers: &mut self.followers, creating: &mut self.creating, store, top };
+        let Self { followers, creating, retimed, .. } = self;
+        let mut replay = Replay { followers, creating, retimed, store, top };
         let reply = match reply {
             // A missing shared folder is reported separately and does not block anything else.
             Ok(Reply::Opened(None)) if top != ROOT => {
@@ -187,6 +190,36 @@ impl Journal {
     /// When a failing follower tries again.
     pub fn next_due(&self) -> Option<Instant> {
         self.followers.values().filter_map(|follower| follower.retry_at).min()
+    }
+
+    /// Whether a follower has this top item.
+    pub fn follows(&self, top: ItemId) -> bool {
+        self.followers.contains_key(&top)
+    }
+
+    /// The settled followers whose conflicts have to be counted and that are `wanted`. Each is returned once.
+    pub fn take_uncounted(&mut self, wanted: impl Fn(ItemId) -> bool) -> Vec<(ItemId, Position)> {
+        let due = self.followers.iter_mut().filter(|(top, follower)| follower.is_settled() && wanted(**top));
+        due.filter_map(|(top, follower)| {
+            std::mem::take(&mut follower.needs_count).then(|| (*top, follower.position.clone()))
+        })
+        .collect()
+    }
+
+    /// Has a follower's conflicts counted again once it has heard from the cluster.
+    pub fn recount(&mut self, top: ItemId) {
+        if let Some(follower) = self.followers.get_mut(&top) {
+            follower.needs_count = true;
+            follower.refresh();
+        }
+    }
+
+    /// The inode of a remote directory in the namespace that holds its entries.
+    pub fn inode_of(&self, store: &Store, dir: ItemId) -> Result<Option<InodeId>> {
+        match self.followers.get(&dir) {
+            Some(follower) => Ok(follower.position.inode),
+            None => Ok(store.item(dir)?.entry.as_ref().map(|entry| entry.inode)),
+        }
     }
 
     /// The namespace and path of a location in the remote tree. The inner error is a path over the limits.

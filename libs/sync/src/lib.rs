@@ -4,18 +4,22 @@
 //! checks every precondition at the last moment.
 //! Knows nothing of: the command line, credentials, chunk transfer.
 
+mod activity;
 mod apply;
 mod commit;
 mod config;
+mod database;
 mod deletions;
 mod digest;
 mod engine;
 mod failure;
 mod folder;
+mod git;
 mod hints;
 mod ignore;
 mod item;
 mod journal;
+mod leftovers;
 mod limits;
 mod local;
 mod merge;
@@ -36,9 +40,13 @@ mod transfer;
 mod trash;
 mod trees;
 
-pub use config::FolderConfig;
+pub use config::{Direction, FolderConfig};
 pub use folder::SyncedFolder;
 pub use ignore::IGNORE_FILE;
 pub use local::{STATE_DIR, prepare};
+pub use merge::merged_on;
 pub use remote::{ClusterRemote, Remote, RemoteRoot, VersionRef};
-pub use status::{ActiveTransfer, Explanation, FolderState, FolderStatus, Guard, GuardAnswer, SyncProblem};
+pub use status::{
+    ActiveTransfer, Activity, ActivityKind, Explanation, FolderState, FolderStatus, Guard, GuardAnswer,
+    SyncProblem,
+};

@@ -22,8 +22,22 @@ pub const COARSE_TICK: Duration = Duration::from_secs(2);
 pub const EMPTY_FILE_DELAY: Duration = Duration::from_millis(500);
 /// After this many reads torn by a concurrent writer, a file is uploaded if two reads agree.
 pub const TORN_READ_COUNT_MAX: u32 = 5;
-/// Scan period for a folder that cannot be watched.
-pub const UNWATCHED_SCAN_PERIOD: Duration = Duration::from_secs(60);
+/// Scan period for a folder whose changes may go unreported.
+pub const UNWATCHED_SCAN_PERIOD: Duration = Duration::from_secs(30);
+/// The pause after such a scan is at least this many times as long as the scan.
+pub const SCAN_PAUSE_FACTOR: u32 = 20;
+/// Scan period for a watched folder. A write through a hard link outside it, for one, causes no event.
+pub const WATCHED_SCAN_PERIOD: Duration = Duration::from_secs(6 * 3600);
+/// How often sync looks whether a file that it has read still has a writer.
+pub const WRITER_CHECK_PERIOD: Duration = Duration::from_secs(30);
+/// A clock is rarely set back further. FAT stores local time, so daylight saving time counts too.
+pub const CLOCK_SETBACK_MAX: Duration = Duration::from_secs(2 * 3600);
+/// Where inode numbers do not last, this many vanished entries are tried as the origin of a new one,
+pub const MOVE_CANDIDATE_COUNT_MAX: usize = 8;
+/// a directory is recognised by this many of its files,
+pub const MOVE_SAMPLE_COUNT_MAX: usize = 8;
+/// and files up to this size are hashed during the scan. Larger ones are hashed after it.
+pub const MOVE_HASH_SIZE_MAX: u64 = 16 * MIB as u64;
 /// The boot-time clock must gain this much on the monotonic one to count as a suspend.
 pub const SUSPEND_TIME_MIN: Duration = Duration::from_secs(2);
 
@@ -101,6 +115,12 @@ pub const CACHED_ITEM_COUNT_MAX: usize = 20_000;
 pub const PROBLEM_COUNT_MAX: usize = 100;
 /// Maximum number of transfers listed in the status.
 pub const SHOWN_TRANSFER_COUNT_MAX: usize = 8;
+/// How often the status shows the progress of large transfers.
+pub const PROGRESS_PERIOD: Duration = Duration::from_secs(1);
+/// Number of recent changes listed in the status.
+pub const ACTIVITY_COUNT_MAX: usize = 50;
+/// Number of files that a message names.
+pub const NAMED_FILE_COUNT_MAX: usize = 3;
 
 /// How long replaced and deleted files stay in the local trash.
 pub const TRASH_AGE_MAX: Duration = Duration::from_secs(30 * 24 * 3600);

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use env::FileKind;
 use env::time::Duration;
-use env::volume::Volume;
+use env::volume::{Guarantees, Volume};
 use types::{Error, Nanos, Result, printable};
 
 use crate::item::{Fingerprint, ItemId, Location, Side};
@@ -41,7 +41,9 @@ pub struct LocalFolder {
     pub has_modes: bool,
     /// Two writes within this time can leave the same timestamp.
     pub tick: Duration,
-    /// The state directory's fingerprint. A copy of the folder has a different one.
+    /// What can be relied on.
+    pub guarantees: Guarantees,
+    /// The state directory's fingerprint. A copy of the folder has a different one. Zero if inode numbers do not last.
     pub identity: Fingerprint,
     device: u64,
 }
@@ -49,7 +51,8 @@ pub struct LocalFolder {
 impl LocalFolder {
     /// Probes the file system. `None` if the state directory is missing.
     pub fn open(volume: Arc<dyn Volume>, root: &Path) -> io::Result<Option<Self>> {
-        let Some(identity) = identity(&*volume, root) else { return Ok(None) };
+        let Ok(guarantees) = volume.guarantees(root) else { return Ok(None) };
+        let Some(identity) = identity(&*volume, root, guarantees) else { return Ok(None) };
         let staging = root.join(STATE_DIR).join("staging");
         volume.create_dir_all(&staging)?;
         let probe = staging.join("Probe\u{e9}");
@@ -59,6 +62,7 @@ impl LocalFolder {
             ignores_case: finds("probe\u{e9}"),
             ignores_form: finds("Probee\u{301}"),
             is_windows: volume.has_windows_names(),
+            lacks_symbols: !takes_name(&*volume, &probe, "Probe?")?,
         };
         let keeps = |mode| {
             volume.set_attributes(&probe, Some(mode), None).is_ok()
@@ -71,12 +75,12 @@ impl LocalFolder {
         volume.remove_file(&probe)?;
         let device = volume.metadata(&staging)?.device;
         let tick = if is_fine { FINE_TICK } else { COARSE_TICK };
-        Ok(Some(Self { volume, root: root.to_owned(), rules, has_modes, tick, identity, device }))
+        Ok(Some(Self { volume, root: root.to_owned(), rules, has_modes, tick, guarantees, identity, device }))
     }
 
     /// Whether the folder that was opened is still there.
     pub fn is_present(&self) -> bool {
-        identity(&*self.volume, &self.root) == Some(self.identity)
+        identity(&*self.volume, &self.root, self.guarantees) == Some(self.identity)
     }
 
     /// Whether another file system is mounted here. Staging and trash cannot serve it, and unmounting it would
@@ -114,6 +118,11 @@ impl LocalFolder {
         self.tick == COARSE_TICK
     }
 
+    /// Whether a file can change and keep its fingerprint: there is no change time, or `stat` answers from a cache.
+    pub fn may_hide_edits(&self) -> bool {
+        self.is_coarse() || !self.guarantees.keeps_ids
+    }
+
     /// Whether a write at `now` could leave a timestamp at `time`.
     pub fn is_within_tick(&self, time: Nanos, now: Nanos) -> bool {
         u128::from(time.0.abs_diff(now.0)) <= self.tick.as_nanos()
@@ -129,7 +138,16 @@ impl LocalFolder {
     }
 }
 
-fn identity(volume: &dyn Volume, root: &Path) -> Option<Fingerprint> {
+fn identity(volume: &dyn Volume, root: &Path, guarantees: Guarantees) -> Option<Fingerprint> {
     let status = volume.stat(&root.join(STATE_DIR)).ok().filter(|status| status.kind == FileKind::Dir)?;
-    Some(Fingerprint::from(&status))
+    Some(if guarantees.keeps_ids { Fingerprint::from(&status) } else { Fingerprint::default() })
+}
+
+/// Whether the file `probe` can be given this name. Drivers refuse a name with `EINVAL` or `ENOENT`.
+fn takes_name(volume: &dyn Volume, probe: &Path, name: &str) -> io::Result<bool> {
+    let other = probe.with_file_name(name);
+    match volume.rename(probe, &other) {
+        Err(e) if matches!(e.kind(), io::ErrorKind::InvalidInput | io::ErrorKind::NotFound) => Ok(false),
+        renamed => renamed.and_then(|()| volume.rename(&other, probe)).map(|()| true),
+    }
 }

@@ -1,26 +1,99 @@
-//! Three-way merge of text files. Pure.
+//! Which files are merged, how, and the mark that a merge leaves in the history. Pure.
 
+use std::collections::BTreeSet;
+
+use bytes::Bytes;
+use proto::namespace::{Attributes, Version};
+use types::VersionId;
+
+use crate::git::{GitFile, git_file};
+use crate::ignore::IGNORE_FILE;
 use crate::limits::MERGE_LINE_COUNT_MAX;
 
-/// Formats in which a clean merge of lines can still be a broken file.
-const UNMERGEABLE_EXTENSIONS: [&str; 10] =
-    ["json", "ipynb", "lock", "xml", "svg", "rtf", "pdf", "ps", "eps", "asc"];
+/// Formats in which lines stand alone. In code or a table, a clean merge of lines can still be wrong.
+const PROSE_EXTENSIONS: [&str; 8] = ["txt", "text", "md", "markdown", "rst", "org", "adoc", "tex"];
 
-/// Whether files of this name may be merged line by line.
-pub fn is_mergeable(name: &str) -> bool {
-    let extension = name.rsplit_once('.').map_or("", |(_, extension)| extension);
-    !UNMERGEABLE_EXTENSIONS.iter().any(|known| known.eq_ignore_ascii_case(extension))
+/// Holds the merged version's number and the device. Some clients copy attributes to the next version.
+const MERGED_ATTRIBUTE: &str = "cloudsync.merged";
+
+/// How two edits of a file are combined.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Merge {
+    /// Edits to different lines both apply.
+    Lines,
+    /// The same, if the result is valid TOML.
+    Toml,
+    /// The same, and otherwise the result has every line of either side.
+    Union,
+    /// The cluster's side stays.
+    Theirs,
 }
 
-/// Combines two edits of `base`. `None` if they overlap or a side is too long or not text. Works on bytes, so any encoding
-/// with single-byte line ends is merged and preserved; UTF-16 is not.
-pub fn merge(base: &[u8], mine: &[u8], theirs: &[u8]) -> Option<Vec<u8>> {
+impl Merge {
+    /// How the file at `path` is merged, if at all. Ignore files and Git's own files are merged even without
+    /// `merges_text`, since dropping a side would upload secrets or lose commits.
+    pub fn of(path: &str, merges_text: bool) -> Option<Self> {
+        let name = path.rsplit('/').next().unwrap_or(path);
+        let extension = name.rsplit_once('.').map_or("", |(_, extension)| extension).to_ascii_lowercase();
+        match git_file(path) {
+            Some(GitFile::Log) => Some(Merge::Union),
+            Some(GitFile::Object | GitFile::Scratch) => Some(Merge::Theirs),
+            Some(GitFile::Branch | GitFile::Other) => None,
+            None if name == IGNORE_FILE => Some(Merge::Union),
+            None if merges_text && extension == "toml" => Some(Merge::Toml),
+            None => (merges_text && PROSE_EXTENSIONS.contains(&&*extension)).then_some(Merge::Lines),
+        }
+    }
+
+    /// Combines two edits of `base`; `None` if that is not safe.
+    pub fn apply(self, base: Option<&[u8]>, mine: &[u8], theirs: &[u8]) -> Option<Vec<u8>> {
+        let is_toml =
+            |bytes: &Vec<u8>| str::from_utf8(bytes).is_ok_and(|text| text.parse::<toml::Table>().is_ok());
+        match self {
+            Merge::Theirs => Some(theirs.to_vec()),
+            Merge::Lines => merge(base?, mine, theirs),
+            Merge::Toml => merge(base?, mine, theirs).filter(is_toml),
+            Merge::Union => base.and_then(|base| merge(base, mine, theirs)).or_else(|| unite(mine, theirs)),
+        }
+    }
+}
+
+/// Marks the attributes of the version that holds a merge.
+pub fn mark_merged(attributes: &mut Attributes, version: VersionId, device: &str) {
+    let device: String = device.chars().take(64).collect();
+    attributes.xattrs.insert(MERGED_ATTRIBUTE.to_owned(), Bytes::from(format!("{} {device}", version.0)));
+}
+
+/// The device that made this version by merging two edits.
+pub fn merged_on(version: &Version) -> Option<&str> {
+    let mark = str::from_utf8(version.attributes.xattrs.get(MERGED_ATTRIBUTE)?).ok()?;
+    mark.split_once(' ').filter(|(number, _)| number.parse() == Ok(version.id.0)).map(|(_, device)| device)
+}
+
+/// `None` if the edits overlap. Works on bytes, so any encoding with single-byte line ends is merged and preserved.
+fn merge(base: &[u8], mine: &[u8], theirs: &[u8]) -> Option<Vec<u8>> {
+    are_compatible(&[base, mine, theirs]).then(|| diffy::merge_bytes(base, mine, theirs).ok())?
+}
+
+/// Their lines, then those of mine that they lack.
+fn unite(mine: &[u8], theirs: &[u8]) -> Option<Vec<u8>> {
+    fn lines(text: &[u8]) -> impl Iterator<Item = &[u8]> {
+        let text = text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(text);
+        text.split(|byte| *byte == b'\n').map(<[u8]>::trim_ascii_end).filter(|line| !line.is_empty())
+    }
+    let (known, mut united) = (lines(theirs).collect::<BTreeSet<_>>(), theirs.to_vec());
+    united.extend(theirs.last().filter(|last| **last != b'\n').map(|_| b'\n'));
+    lines(mine).filter(|line| !known.contains(line)).for_each(|line| united.extend([line, b"\n"].concat()));
+    are_compatible(&[mine, theirs]).then_some(united)
+}
+
+/// Whether all are short texts, and not some in UTF-8 and some in a code page. UTF-16 does not count as text.
+fn are_compatible(sides: &[&[u8]]) -> bool {
     let is_text = |bytes: &[u8]| bytes.iter().all(|byte| *byte >= 0x20 || b"\t\n\r\x0c\x1b".contains(byte));
     let is_short = |bytes: &[u8]| bytes.iter().filter(|byte| **byte == b'\n').count() <= MERGE_LINE_COUNT_MAX;
-    if ![base, mine, theirs].into_iter().all(|bytes| is_text(bytes) && is_short(bytes)) {
-        return None;
-    }
-    diffy::merge_bytes(base, mine, theirs).ok()
+    let encodings: BTreeSet<bool> =
+        sides.iter().filter(|bytes| !bytes.is_ascii()).map(|bytes| str::from_utf8(bytes).is_ok()).collect();
+    encodings.len() <= 1 && sides.iter().all(|bytes| is_text(bytes) && is_short(bytes))
 }
 
 #[cfg(test)]
@@ -30,7 +103,8 @@ mod tests {
     #[test]
     fn only_disjoint_edits_of_text_merge() {
         type Case = ([&'static [u8]; 3], Option<&'static [u8]>);
-        let cases: [Case; 7] = [
+        let cases: [Case; 8] = [
+            ([b"a\nb\nc\n", b"\xe4\nb\nc\n", b"a\nb\n\xc3\xa4\n"], None),
             ([b"a\nb\nc\n", b"A\nb\nc\n", b"a\nb\nC\n"], Some(b"A\nb\nC\n")),
             ([b"a\r\nb\r\nc", b"A\r\nb\r\nc", b"a\r\nb\r\nC"], Some(b"A\r\nb\r\nC")),
             ([b"\xe4\nb\nc\n", b"\xc4\nb\nc\n", b"\xe4\nb\nC\n"], Some(b"\xc4\nb\nC\n")),
@@ -48,8 +122,26 @@ mod tests {
     }
 
     #[test]
-    fn structured_formats_are_not_merged() {
-        assert!(is_mergeable("notes.md") && is_mergeable("Makefile") && is_mergeable("json"));
-        assert!(!is_mergeable("package-lock.JSON") && !is_mergeable("Cargo.lock"));
+    fn only_listed_formats_are_merged() {
+        for path in ["Makefile", "txt", "a.rs", "a.csv", "a.json", "a.yaml", "Cargo.lock", ".git/a.txt"] {
+            assert_eq!(Merge::of(path, true), None, "{path}");
+        }
+        assert_eq!([Merge::of("d/notes.MD", true), Merge::of("notes.md", false)], [Some(Merge::Lines), None]);
+        assert_eq!(Merge::of("d/.cloudsyncignore", false), Some(Merge::Union));
+    }
+
+    #[test]
+    fn merged_toml_must_parse() {
+        let merge = |last: &str| {
+            let (base, mine) = ("a = 1\nb = 2\n", "port = 80\na = 1\nb = 2\n");
+            Merge::Toml.apply(Some(base.as_bytes()), mine.as_bytes(), format!("{base}{last}").as_bytes())
+        };
+        assert!(merge("host = 1\n").is_some() && merge("port = 443\n").is_none());
+    }
+
+    #[test]
+    fn a_union_keeps_every_line_once() {
+        let united = Merge::Union.apply(None, b"\xef\xbb\xbf.env\r\nraw/\r\n", b"raw/\n*.o");
+        assert_eq!(united.unwrap(), b"raw/\n*.o\n.env\n");
     }
 }

@@ -14,6 +14,8 @@ pub struct NameRules {
     pub ignores_form: bool,
     /// Names that Windows forbids are stored under an alias.
     pub is_windows: bool,
+    /// Only the characters that Windows forbids need an alias, as on FAT and exFAT under Linux.
+    pub lacks_symbols: bool,
 }
 
 /// Forbidden characters are shifted into the private use area by this much, as Cygwin and WSL do.
@@ -44,14 +46,14 @@ impl NameRules {
 
     /// The name on disk for a name in the cluster.
     pub fn to_disk(self, name: &str) -> Cow<'_, str> {
-        if !self.is_windows {
+        if !self.has_aliases() {
             return name.into();
         }
-        let is_device = is_windows_device(name);
+        let is_device = self.is_windows && is_windows_device(name);
         let alias = |(at, c): (usize, char)| {
             let is_forbidden = c < ' '
                 || "<>:\"\\|?*".contains(c)
-                || (at + 1 == name.len() && matches!(c, '.' | ' '))
+                || (self.is_windows && at + 1 == name.len() && matches!(c, '.' | ' '))
                 || (at == 0 && is_device);
             char::from_u32(c as u32 + ALIAS_OFFSET).filter(|_| is_forbidden).unwrap_or(c)
         };
@@ -65,10 +67,14 @@ impl NameRules {
             shifted.filter(|c| c.is_ascii() && !matches!(c, '/' | '\0')).unwrap_or(c)
         };
         let name: String =
-            if self.is_windows { listed.chars().map(original).collect() } else { listed.into() };
+            if self.has_aliases() { listed.chars().map(original).collect() } else { listed.into() };
         // Private use characters that we would not have written are the user's own.
         let name = if self.to_disk(&name) == listed { name } else { listed.to_owned() };
         if self.ignores_form { name.nfc().collect() } else { name }
+    }
+
+    fn has_aliases(self) -> bool {
+        self.is_windows || self.lacks_symbols
     }
 }
 
@@ -77,7 +83,7 @@ pub fn loose_key(name: &str) -> String {
     if name.is_ascii() {
         return name.to_ascii_lowercase();
     }
-    NameRules { ignores_case: true, ignores_form: true, is_windows: false }.key(name).into_owned()
+    NameRules { ignores_case: true, ignores_form: true, ..NameRules::default() }.key(name).into_owned()
 }
 
 fn is_windows_device(name: &str) -> bool {
@@ -93,7 +99,8 @@ fn is_windows_device(name: &str) -> bool {
 mod tests {
     use super::*;
 
-    const LINUX: NameRules = NameRules { ignores_case: false, ignores_form: false, is_windows: false };
+    const LINUX: NameRules =
+        NameRules { ignores_case: false, ignores_form: false, is_windows: false, lacks_symbols: false };
     const WINDOWS: NameRules = NameRules { ignores_case: true, is_windows: true, ..LINUX };
     const MAC: NameRules = NameRules { ignores_case: true, ignores_form: true, ..LINUX };
 
@@ -108,6 +115,14 @@ mod tests {
             assert_eq!([LINUX, WINDOWS, MAC].map(|rules| rules.collide(a, b)), want, "{a} {b}");
             assert_eq!(loose_key(a) == loose_key(b), want[2], "{a} {b}");
         }
+    }
+
+    #[test]
+    fn exfat_under_linux_needs_aliases_for_symbols_alone() {
+        let rules = NameRules { lacks_symbols: true, ..LINUX };
+        assert_eq!(rules.to_disk("a:b?"), WINDOWS.to_disk("a:b?"));
+        assert_eq!(rules.to_cluster(&rules.to_disk("a:b?")), "a:b?");
+        assert_eq!([rules.to_disk("aux.c"), rules.to_disk("dot.")], ["aux.c", "dot."]);
     }
 
     #[test]

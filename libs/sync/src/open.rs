@@ -5,6 +5,7 @@ use std::path::Path as LocalPath;
 use std::sync::Arc;
 
 use env::volume::Volume;
+use serde::{Deserialize, Serialize};
 use types::{Error, ErrorKind, NamespaceId, Path, Result, printable};
 
 use crate::config::FolderConfig;
@@ -18,6 +19,21 @@ use crate::trees::Trees;
 
 /// The setting that identifies the state's owner.
 const OWNER: &str = "owner";
+
+/// The setting that says how far the first sync has come.
+pub const FIRST_SYNC: &str = "first sync";
+
+/// The stages of a first sync.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum FirstSync {
+    /// The directories to leave out have not been looked up yet.
+    Choosing,
+    /// The sides are being combined. Of two differing files, both are kept.
+    Combining,
+    /// The folder has come to rest once.
+    #[default]
+    Done,
+}
 
 /// The state directory's fingerprint, the machine, and the remote directory.
 type StateOwner = (Fingerprint, String, (NamespaceId, Path));
@@ -39,9 +55,12 @@ pub fn open(
         (folder.identity, config.machine.clone(), (config.namespace, config.path.clone()));
     match store.setting::<StateOwner>(OWNER)? {
         Some(old) if restores || old.2 != owner.2 => forget_history(&mut store, restores)?,
-        Some(old) if old.0 != owner.0 => return Err(EngineStop::Guard(Guard::FolderRestored)),
+        Some(old) if old.0 != owner.0 && folder.guarantees.keeps_ids => {
+            return Err(EngineStop::Guard(Guard::FolderRestored));
+        }
         Some(old) if old.1 != owner.1 => return Err(EngineStop::Guard(Guard::MachineCloned)),
-        _ => {}
+        Some(_) => {}
+        None => store.set_setting(FIRST_SYNC, &FirstSync::Choosing)?,
     }
     store.set_setting(OWNER, &owner)?;
     store.commit()?;
@@ -72,5 +91,7 @@ fn forget_history(store: &mut Store, keeps_exclusions: bool) -> Result<()> {
         inodes.insert(store.item(id)?.remote_entry()?.inode);
     }
     store.clear(inodes)?;
+    let is_chosen = keeps_exclusions && store.setting(FIRST_SYNC)? != Some(FirstSync::Choosing);
+    store.set_setting(FIRST_SYNC, &if is_chosen { FirstSync::Combining } else { FirstSync::Choosing })?;
     store.set_setting(POSITIONS, &BTreeMap::<ItemId, Position>::new())
 }

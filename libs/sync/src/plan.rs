@@ -79,6 +79,8 @@ pub struct Planner<'a, T> {
     pub trees: &'a T,
     /// The local file system's rules.
     pub rules: NameRules,
+    /// If false, entries that only the cluster has are left there, as if they were excluded.
+    pub downloads: bool,
 }
 
 /// A plan before deadlocks are resolved.
@@ -153,13 +155,14 @@ impl<T: Trees> Planner<'_, T> {
             return Ok(Plan::Wait(*mount).into());
         }
         let is_excluded = item.is_excluded || above.iter().any(|(_, dir)| dir.is_excluded);
+        let is_left_out = is_excluded || !self.downloads;
         let plan = match (&item.base, above.first()) {
             (Some(_), _) if is_excluded => rewrite(id, Rewrite::Revive),
             // The user has not seen what is left out, so deleting its parent does not delete it.
-            (None, Some((parent, dir))) if is_excluded && is_deleted(dir) => {
+            (None, Some((parent, dir))) if is_left_out && is_deleted(dir) => {
                 rewrite(*parent, Rewrite::Revive)
             }
-            (None, _) if is_excluded => Plan::Idle,
+            (None, _) if is_left_out => Plan::Idle,
             (None, _) => return self.place(id, item, Side::Local, &remote.at),
             (Some(base), _) => self.deleted(id, item, Side::Remote, [remote, base])?,
         };
@@ -201,6 +204,13 @@ impl<T: Trees> Planner<'_, T> {
             Kind::Dir if !is_unmount => self.trees.children(side, id, 1)?.pop(),
             _ => None,
         };
+        // A child that is left out never changes, so it cannot be waited for.
+        if let Some(child) = child.filter(|_| side == Side::Remote)
+            && self.trees.item(child)?.base.is_none()
+            && (!self.downloads || self.trees.is_excluded(child)?)
+        {
+            return Ok(rewrite(id, Rewrite::Revive));
+        }
         Ok(child.map_or(Plan::Take(id, Step::Delete(side)), Plan::Wait))
     }
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;
+use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
@@ -56,23 +57,27 @@ pub trait Remote: Send + Sync + Debug {
     async fn write(&self, namespace: NamespaceId, mode: Mode, ops: Vec<Op>) -> Result<Vec<Result<Done>>>;
     /// A file's latest versions, newest first.
     async fn list_versions(&self, namespace: NamespaceId, inode: InodeId) -> Result<Vec<Version>>;
-    /// See [`FileTransfers::store`].
+    /// See [`FileTransfers::store_counting`].
     async fn store(
         &self,
         namespace: NamespaceId,
         file: Arc<dyn File>,
         size: u64,
         previous: Option<Previous>,
+        done: &AtomicU64,
     ) -> Result<StoredFile>;
-    /// See [`FileTransfers::fetch`].
+    /// See [`FileTransfers::fetch_counting`].
     async fn fetch(
         &self,
         version: VersionRef,
         basis: Option<Basis>,
         target: Arc<dyn File>,
+        done: &AtomicU64,
     ) -> Result<Outline>;
     /// See [`FileTransfers::compare`].
     async fn compare(&self, version: VersionRef, file: Arc<dyn File>) -> Result<Option<Outline>>;
+    /// See [`client::conflicts::count_conflicts`].
+    async fn count_conflicts(&self, namespace: NamespaceId, top: &Path) -> Result<usize>;
 }
 
 /// A real cluster. One instance serves all folders in a process.
@@ -151,8 +156,9 @@ impl Remote for ClusterRemote {
         file: Arc<dyn File>,
         size: u64,
         previous: Option<Previous>,
+        done: &AtomicU64,
     ) -> Result<StoredFile> {
-        self.transfers.store(&self.namespace(namespace), file, size, previous).await
+        self.transfers.store_counting(&self.namespace(namespace), file, size, previous, done).await
     }
 
     async fn fetch(
@@ -160,15 +166,20 @@ impl Remote for ClusterRemote {
         version: VersionRef,
         basis: Option<Basis>,
         target: Arc<dyn File>,
+        done: &AtomicU64,
     ) -> Result<Outline> {
         let (namespace, inode, version) = version;
         let written = *self.written.lock().expect("lock poisoned");
         self.transfers.set_in_use(written.is_some_and(|written| now() < written + IN_USE_TIME));
-        self.transfers.fetch(&self.namespace(namespace), inode, version, basis, target).await
+        self.transfers.fetch_counting(&self.namespace(namespace), (inode, version), basis, target, done).await
     }
 
     async fn compare(&self, version: VersionRef, file: Arc<dyn File>) -> Result<Option<Outline>> {
         let (namespace, inode, version) = version;
         self.transfers.compare(&self.namespace(namespace), inode, version, file).await
+    }
+
+    async fn count_conflicts(&self, namespace: NamespaceId, top: &Path) -> Result<usize> {
+        client::conflicts::count_conflicts(&self.namespace(namespace), top).await
     }
 }

@@ -5,17 +5,20 @@
 //! Knows nothing of: the cluster. Blocking.
 
 mod identify;
+mod renumbered;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use client::IgnoreFiles;
 use env::volume::{FileStatus, Watcher};
 use proto::namespace::Kind;
 use types::{Error, Nanos, Result, decode_text_file};
 
+use self::renumbered::Evidence;
+use crate::hints::DuePaths;
 use crate::ignore::{IGNORE_FILE, default_rules};
 use crate::item::{Fingerprint, Item, ItemId, Location, ROOT, Side, local_kind};
 use crate::limits::IGNORE_FILE_SIZE_MAX;
@@ -34,15 +37,20 @@ pub struct Scanner {
     pub trees: BTreeSet<ItemId>,
     /// Entries that cannot be synced, with the reason. An empty name stands for the directory itself.
     pub skipped: BTreeMap<Location, String>,
+    /// Set until the next scan if changes may have gone unreported since this time.
+    pub gap: Option<Nanos>,
+    /// The files whose time has changed while their size has not.
+    pub retimed: Vec<ItemId>,
     defaults: IgnoreFiles,
 }
 
 impl Scanner {
-    /// A scanner whose first scan covers the whole folder.
-    pub fn new(watcher: io::Result<Box<dyn Watcher>>) -> Self {
+    /// A scanner whose first scan covers the whole folder, which nobody has watched since `gap`.
+    pub fn new(watcher: io::Result<Box<dyn Watcher>>, gap: Nanos) -> Self {
         let unwatched = watcher.as_ref().err().map(cannot_watch);
         let (watcher, trees) = (watcher.ok(), BTreeSet::from([ROOT]));
-        Self { watcher, unwatched, trees, skipped: BTreeMap::new(), defaults: default_rules() }
+        let (skipped, retimed) = Default::default();
+        Self { watcher, unwatched, trees, skipped, gap: Some(gap), retimed, defaults: default_rules() }
     }
 
     /// Scans the hinted paths and the pending trees. Returns whether anything has vanished.
@@ -50,17 +58,18 @@ impl Scanner {
         &mut self,
         folder: &LocalFolder,
         store: &mut Store,
-        hints: Vec<PathBuf>,
+        hints: &DuePaths,
         now: Nanos,
     ) -> Result<bool> {
         let stack = std::mem::take(&mut self.trees).into_iter().collect::<Vec<_>>();
         let is_complete = stack.contains(&ROOT);
-        let (missing, rules) = Default::default();
-        let mut scan = Scan { scanner: self, folder, store, missing, stack, rules, now };
+        let ((missing, rules, evidence), gap) = (Default::default(), self.gap.take());
+        let mut scan =
+            Scan { scanner: self, folder, store, hints, gap, missing, stack, rules, evidence, now };
         if is_complete {
             scan.stack = vec![ROOT];
         } else {
-            scan.follow(hints)?;
+            scan.follow()?;
         }
         scan.finish()
     }
@@ -73,13 +82,23 @@ impl Scanner {
         store: &Store,
         dir: ItemId,
     ) -> Result<Result<(IgnoreFiles, String)>> {
+        self.rules_without(folder, store, dir, None)
+    }
+
+    /// The same, as if the directory at the path `dropped` had no ignore file.
+    pub fn rules_without(
+        &self,
+        folder: &LocalFolder,
+        store: &Store,
+        dir: ItemId,
+        dropped: Option<&Path>,
+    ) -> Result<Result<(IgnoreFiles, String)>> {
         let (mut rules, mut prefix, mut path) = (self.defaults.clone(), String::new(), folder.root.clone());
         let relative = store.path(Side::Local, dir)?;
         let mut names = relative.split('/').filter(|name| !name.is_empty());
         loop {
-            match read_ignore_file(folder, &path)
-                .and_then(|text| text.map(|text| rules.with(&prefix, &text)).transpose())
-            {
+            let text = if dropped == Some(&path) { Ok(None) } else { read_ignore_file(folder, &path) };
+            match text.and_then(|text| text.map(|text| rules.with(&prefix, &text)).transpose()) {
                 Ok(more) => rules = more.unwrap_or(rules),
                 Err(error) => return Ok(Err(error.context(format!("{prefix}{IGNORE_FILE}")))),
             }
@@ -95,6 +114,10 @@ struct Scan<'a> {
     scanner: &'a mut Scanner,
     folder: &'a LocalFolder,
     store: &'a mut Store,
+    hints: &'a DuePaths,
+    /// See [`Scanner::gap`].
+    gap: Option<Nanos>,
+    evidence: Evidence,
     /// The wall-clock time.
     now: Nanos,
     /// Items that are not where they were. They may still turn up elsewhere.
@@ -107,9 +130,10 @@ struct Scan<'a> {
 
 impl Scan<'_> {
     /// Examines the hinted entries, parents first, so that a directory's move is known before its contents.
-    fn follow(&mut self, hints: Vec<PathBuf>) -> Result<()> {
+    fn follow(&mut self) -> Result<()> {
         let mut dirs: BTreeMap<(usize, &Path), BTreeSet<OsString>> = BTreeMap::new();
-        for path in hints.iter().filter_map(|path| path.strip_prefix(&self.folder.root).ok()) {
+        let (hints, root) = (self.hints, &self.folder.root);
+        for path in hints.all.iter().filter_map(|path| path.strip_prefix(root).ok()) {
             match path.parent().zip(path.file_name()) {
                 Some((dir, name)) => {
                     _ = dirs.entry((dir.iter().count(), dir)).or_default().insert(name.into())
@@ -138,12 +162,16 @@ impl Scan<'_> {
             while let Some(dir) = self.stack.pop() {
                 self.examine_dir(dir, true)?;
             }
+            if self.place_new_dirs()? {
+                continue;
+            }
             // A moved directory is scanned after its move has been sent, unless it may hold what is missing.
             if self.missing.is_empty() || self.scanner.trees.is_empty() {
                 break;
             }
             self.stack.extend(std::mem::take(&mut self.scanner.trees));
         }
+        self.place_new_files()?;
         for id in &self.missing {
             if self.store.find(*id)?.is_some_and(|item| item.local.is_some()) {
                 remove_tree(self.store, Side::Local, *id)?;
@@ -259,5 +287,5 @@ fn cannot_watch(error: &io::Error) -> String {
         io::ErrorKind::QuotaExceeded => "raise the sysctl fs.inotify.max_user_watches".to_owned(),
         _ => error.to_string(),
     };
-    format!("the folder cannot be watched, so it is scanned once a minute: {advice}")
+    format!("the folder cannot be watched, so it is scanned periodically: {advice}")
 }

@@ -21,6 +21,8 @@ pub enum WaitReason {
     Deletion,
     /// The journal of a shared folder.
     Journal,
+    /// The objects of Git repositories, which must arrive before anything that names them.
+    GitObjects,
 }
 
 #[derive(Debug, Default)]
@@ -40,7 +42,7 @@ pub struct Schedule {
     waiting: BTreeSet<(ItemId, ItemId)>,
     /// The pairs in which the waiting item can be part of a deadlock.
     contested: BTreeSet<(ItemId, ItemId)>,
-    held: [BTreeSet<ItemId>; 5],
+    held: [BTreeSet<ItemId>; 6],
     retries: BTreeMap<ItemId, Retry>,
     timers: BTreeSet<(Instant, ItemId)>,
     /// Something has changed since the waiting items were last planned.
@@ -133,7 +135,8 @@ impl Schedule {
         retry.failures += 1;
         let is_race = matches!(error.kind(), ErrorKind::Conflict | ErrorKind::Exists | ErrorKind::NotFound);
         let is_quiet = (is_race || error.is_transient()) && error.code() != Some(ErrorCode::NoRoom);
-        retry.problem = (!is_quiet || retry.failures > QUIET_RETRY_COUNT_MAX).then(|| error.to_string());
+        retry.problem =
+            (!is_quiet || retry.failures > QUIET_RETRY_COUNT_MAX).then(|| error.message().to_owned());
         let due = now + backoff(retry.failures, RETRY_DELAY_MAX);
         self.set_due(id, Some(due));
     }

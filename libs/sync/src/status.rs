@@ -3,6 +3,7 @@
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
+use types::Millis;
 
 /// A snapshot of one folder.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -18,6 +19,9 @@ pub struct FolderStatus {
     pub held: u64,
     /// Number of conflicts that this device has recorded since it started.
     pub conflicts: u64,
+    /// Number of unresolved conflicts in the folder, from any device.
+    #[serde(default)]
+    pub open_conflicts: u64,
     /// Number of text files that this device has merged since it started.
     pub merged: u64,
     /// The first few entries that cannot be synced.
@@ -30,6 +34,9 @@ pub struct FolderStatus {
     pub error: Option<String>,
     /// Directories that this device leaves out, relative to the folder.
     pub excluded: Vec<String>,
+    /// The latest changes that this device has made on either side, newest first.
+    #[serde(default)]
+    pub recent: Vec<Activity>,
 }
 
 /// The summary of a folder's status.
@@ -60,6 +67,45 @@ pub struct ActiveTransfer {
     pub size: u64,
     /// False for a download.
     pub is_upload: bool,
+    /// How many of its bytes the other side has.
+    #[serde(default)]
+    pub done: u64,
+    /// An estimate from the speed so far.
+    #[serde(default)]
+    pub seconds_left: Option<u64>,
+}
+
+/// A change that sync has made.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Activity {
+    /// When it was done, by this device's clock.
+    pub time: Millis,
+    /// Relative to the folder.
+    pub path: String,
+    /// What was done.
+    pub kind: ActivityKind,
+}
+
+/// What sync has done to an entry.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum ActivityKind {
+    /// It was created or changed in the cluster.
+    Uploaded,
+    /// It was created or changed on this device.
+    Downloaded,
+    /// It was moved to this path, on either side.
+    Moved,
+    /// It was deleted on this device.
+    DeletedHere,
+    /// It was deleted in the cluster.
+    DeletedInCluster,
+    /// Two edits were merged.
+    Merged,
+    /// This device's edit went to the conflict list.
+    Conflict,
+    /// This device's content was saved under this path, beside the cluster's.
+    KeptBoth,
 }
 
 /// An entry that cannot be synced at the moment.
@@ -90,6 +136,23 @@ pub enum Guard {
         /// The number of vanished files.
         count: u64,
     },
+    /// Many files have lost all their content locally. Only these changes and deletions are held back.
+    MassEmptying {
+        /// The number of emptied and vanished files.
+        count: u64,
+    },
+    /// A symbolic link has taken the place of a directory. Only deletions and the link are held back.
+    ReplacedByLink {
+        /// Relative to the folder.
+        path: String,
+    },
+}
+
+impl Guard {
+    /// Whether [`GuardAnswer::Delete`] answers it.
+    pub fn takes_delete(&self) -> bool {
+        matches!(self, Guard::MassDeletion { .. } | Guard::MassEmptying { .. } | Guard::ReplacedByLink { .. })
+    }
 }
 
 /// The user's answer to a [`Guard`].
@@ -98,7 +161,7 @@ pub enum Guard {
 pub enum GuardAnswer {
     /// Combine the folder and the cluster as in a first sync: nothing is deleted, and missing files return.
     Restore,
-    /// Delete the vanished files in the cluster too. Answers only [`Guard::MassDeletion`].
+    /// Delete or empty the files in the cluster too. See [`Guard::takes_delete`].
     Delete,
 }
 
@@ -111,6 +174,10 @@ impl fmt::Display for Guard {
             Guard::RemoteMissing => f.write_str("the folder was removed or replaced in the cluster"),
             Guard::ClusterRestored => f.write_str("the cluster was restored from a backup"),
             Guard::MassDeletion { count } => write!(f, "{count} files have vanished from the folder"),
+            Guard::MassEmptying { count } => write!(f, "{count} files have lost all their content"),
+            Guard::ReplacedByLink { path } => {
+                write!(f, "the directory {path} was replaced by a link, and sync does not follow links")
+            }
         }
     }
 }

@@ -6,6 +6,7 @@
 use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
 
 use chunk::manifest::{Manifest, content_root};
 use client::{Basis, Outline, Previous, StoredFile};
@@ -18,7 +19,7 @@ use crate::digest::{digest, read_whole};
 use crate::failure::{StepFailure, StepResult};
 use crate::item::{Data, Fingerprint};
 use crate::limits::{MERGE_SIZE_MAX, SMALL_FILE_SIZE_MAX};
-use crate::merge::merge;
+use crate::merge::Merge;
 use crate::remote::{Remote, VersionRef};
 
 /// A local file, as it was scanned.
@@ -45,9 +46,15 @@ impl Source {
         if is_unchanged || Mutant::TornRead.is_planted() { Ok(()) } else { Err(StepFailure::Stale) }
     }
 
-    /// The content root.
-    pub fn digest(&self) -> StepResult<ChunkId> {
-        let root = digest(&*self.open()?, self.fingerprint.size)?;
+    /// The content root. If the file has one of the `known` contents, that root, however it was chunked.
+    pub fn digest(&self, known: &[(ChunkId, Outline)]) -> StepResult<ChunkId> {
+        let file = self.open()?;
+        for (root, outline) in known {
+            if outline.describes(&*file)? {
+                return self.check().map(|()| *root);
+            }
+        }
+        let root = digest(&*file, self.fingerprint.size)?;
         self.check().map(|()| root)
     }
 
@@ -87,11 +94,13 @@ pub enum Verdict {
     Merged(StoredFile, StoredFile),
     /// The local content, uploaded.
     Conflict(StoredFile),
+    /// They differ, and nothing was uploaded.
+    Different,
 }
 
 /// Hashes a file.
-pub async fn read(source: Source) -> StepResult<Prepared> {
-    Ok(Prepared::Digest(source.fingerprint, source.run(Source::digest).await?))
+pub async fn read(source: Source, known: Vec<(ChunkId, Outline)>) -> StepResult<Prepared> {
+    Ok(Prepared::Digest(source.fingerprint, blocking(move || source.digest(&known)).await?))
 }
 
 /// Reads a file that is small enough to be part of its commit.
@@ -105,9 +114,10 @@ pub async fn upload(
     namespace: NamespaceId,
     source: Source,
     previous: Option<Previous>,
+    done: Arc<AtomicU64>,
 ) -> StepResult<Prepared> {
     let file = source.run(Source::open).await?;
-    let stored = remote.store(namespace, file, source.fingerprint.size, previous).await;
+    let stored = remote.store(namespace, file, source.fingerprint.size, previous, &done).await;
     source.run(Source::check).await?;
     Ok(Prepared::Upload(Some(source.fingerprint), stored.map_err(StepFailure::Failed)?))
 }
@@ -119,6 +129,7 @@ pub async fn upload_prefix(
     namespace: NamespaceId,
     source: Source,
     previous: Option<Previous>,
+    done: Arc<AtomicU64>,
 ) -> StepResult<Prepared> {
     let size = source.fingerprint.size;
     let open = |source: &Source| match Fingerprint::from(&source.volume.stat(&source.path)?) {
@@ -130,7 +141,8 @@ pub async fn upload_prefix(
     let file = source.run(open).await?;
     let hash = |file: Arc<dyn File>| blocking(move || Ok(digest(&*file, size)?));
     let before = hash(file.clone()).await?;
-    let stored = remote.store(namespace, file.clone(), size, previous).await.map_err(StepFailure::Failed)?;
+    let stored =
+        remote.store(namespace, file.clone(), size, previous, &done).await.map_err(StepFailure::Failed)?;
     if hash(file).await? == before { Ok(Prepared::Upload(None, stored)) } else { Err(StepFailure::Stale) }
 }
 
@@ -155,6 +167,7 @@ pub async fn download(
     remote: Arc<dyn Remote>,
     spec: DownloadSpec,
     similar: Option<(PathBuf, Outline)>,
+    done: Arc<AtomicU64>,
 ) -> StepResult<Prepared> {
     let DownloadSpec { volume, staging, version, content, size } = spec;
     let (target, basis) = blocking(move || {
@@ -164,7 +177,7 @@ pub async fn download(
         Ok((volume.create(&staging)?, similar.and_then(basis)))
     })
     .await?;
-    let outline = remote.fetch(version, basis, target.clone()).await.map_err(StepFailure::Failed)?;
+    let outline = remote.fetch(version, basis, target.clone(), &done).await.map_err(StepFailure::Failed)?;
     if size > SMALL_FILE_SIZE_MAX {
         blocking(move || Ok(target.sync_data()?)).await?;
     }
@@ -182,8 +195,10 @@ pub struct Divergence {
     pub base: Data,
     /// The cluster's side.
     pub theirs: DownloadSpec,
-    /// Whether the file's name allows a merge.
-    pub is_mergeable: bool,
+    /// How the file may be merged.
+    pub merge: Option<Merge>,
+    /// False if the folder only downloads.
+    pub may_upload: bool,
 }
 
 /// Finds out whether two edits really conflict.
@@ -195,7 +210,7 @@ pub async fn reconcile(remote: Arc<dyn Remote>, divergence: Divergence) -> StepR
 }
 
 async fn judge(remote: &dyn Remote, divergence: &Divergence, file: Arc<dyn File>) -> StepResult<Verdict> {
-    let Divergence { source, mine, base, theirs, is_mergeable } = divergence;
+    let Divergence { source, mine, base, theirs, merge, may_upload } = divergence;
     let ((namespace, inode, version), size) = (theirs.version, source.fingerprint.size);
     if size == theirs.size
         && let Some(outline) =
@@ -213,23 +228,26 @@ async fn judge(remote: &dyn Remote, divergence: &Divergence, file: Arc<dyn File>
     {
         return Ok(Verdict::Outdated);
     }
+    if !may_upload {
+        return Ok(Verdict::Different);
+    }
+    let done = AtomicU64::new(0);
     let store = async |file, size| {
         let previous = Previous { inode, version, outline: Outline::default() };
-        remote.store(namespace, file, size, Some(previous)).await.map_err(StepFailure::Failed)
+        remote.store(namespace, file, size, Some(previous), &done).await.map_err(StepFailure::Failed)
     };
     let stored = store(file.clone(), size).await?;
-    let ancestor = ancestor.map(|at| &history[at]);
-    let Some(ancestor) =
-        ancestor.filter(|older| *is_mergeable && size.max(older.size).max(theirs.size) <= MERGE_SIZE_MAX)
-    else {
+    let ancestor =
+        ancestor.map(|at| (history[at].id, history[at].size)).filter(|(_, size)| *size <= MERGE_SIZE_MAX);
+    let Some(merge) = merge.filter(|_| size.max(theirs.size) <= MERGE_SIZE_MAX) else {
         return Ok(Verdict::Conflict(stored));
     };
     let (volume, staging) = (theirs.volume.clone(), theirs.staging.clone());
     let scratch = blocking(move || Ok(volume.create(&staging)?)).await?;
     let mut texts = Vec::new();
-    for (version, size) in [(ancestor.id, ancestor.size), (version, theirs.size)] {
+    for (version, size) in [(version, theirs.size)].into_iter().chain(ancestor) {
         remote
-            .fetch((namespace, inode, version), None, scratch.clone())
+            .fetch((namespace, inode, version), None, scratch.clone(), &done)
             .await
             .map_err(StepFailure::Failed)?;
         let scratch = scratch.clone();
@@ -241,7 +259,8 @@ async fn judge(remote: &dyn Remote, divergence: &Divergence, file: Arc<dyn File>
             target.write_at(&[&merged], 0)?;
             Ok(merged.len() as u64)
         };
-        Ok(merge(&texts[0], &read_whole(&*file, size)?, &texts[1]).map(write).transpose()?)
+        let base = texts.get(1).map(|text| &text[..]);
+        Ok(merge.apply(base, &read_whole(&*file, size)?, &texts[0]).map(write).transpose()?)
     });
     Ok(match merged.await? {
         Some(size) => Verdict::Merged(stored, store(scratch, size).await?),

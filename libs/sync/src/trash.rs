@@ -1,18 +1,24 @@
-//! The local trash: `.cloudsync/trash/<milliseconds>/<path>`. Blocking.
+//! The local trash: `.cloudsync/trash/<milliseconds>/<path>`. Only what the cluster also has is ever purged. Blocking.
 
 use std::io;
 use std::path::{Path, PathBuf};
 
 use env::FileKind;
-use env::volume::Volume;
-use types::Millis;
+use env::volume::{FileStatus, Volume};
+use types::{Millis, Result};
 
-use crate::limits::{TRASH_AGE_MAX, TRASH_SIZE_MAX};
+use crate::limits::{COARSE_TICK, TRASH_AGE_MAX, TRASH_SIZE_MAX};
 use crate::local::LocalFolder;
+use crate::store::Store;
+
+/// The setting that holds [`LocalTrash::spare_since`].
+const SPARE_SINCE: &str = "spare trash since";
 
 /// Allocates paths in the trash.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub struct LocalTrash {
+    /// Earlier batches may hold the only copy of an ignored file, which older releases put there.
+    pub spare_since: Millis,
     /// The number of the directory in use.
     batch: u64,
     /// Number of bytes added since the last purge.
@@ -20,19 +26,28 @@ pub struct LocalTrash {
 }
 
 impl LocalTrash {
+    /// Continues the folder's trash.
+    pub fn open(store: &mut Store, now: Millis) -> Result<Self> {
+        let spare_since = store.setting(SPARE_SINCE)?.unwrap_or(now);
+        store.set_setting(SPARE_SINCE, &spare_since)?;
+        Ok(Self { spare_since, batch: spare_since.0, growth: 0 })
+    }
+
     /// A free path for the entry at `path`, with its parents created.
     pub fn place(
         &mut self,
         folder: &LocalFolder,
         path: &Path,
-        size: u64,
+        status: &FileStatus,
         now: Millis,
     ) -> io::Result<PathBuf> {
         let relative = path.strip_prefix(&folder.root).map_err(io::Error::other)?;
-        self.growth += size;
+        self.growth += status.size;
         self.batch = self.batch.max(now.0);
+        // A file that is newer than its batch counts as written in the trash, and the clock may have been set back.
+        let mut number = self.batch.max(status.modified.min(status.changed).millis().0);
         loop {
-            let batch = folder.state("trash").join(self.batch.to_string());
+            let batch = folder.state("trash").join(number.to_string());
             let target = batch.join(relative);
             let is_dir =
                 |dir: &Path| folder.volume.stat(dir).map_or(true, |found| found.kind == FileKind::Dir);
@@ -42,22 +57,36 @@ impl LocalTrash {
                 folder.volume.create_dir_all(target.parent().unwrap_or(&batch))?;
                 return Ok(target);
             }
-            self.batch += 1;
+            (self.batch, number) = (self.batch + 1, number + 1);
         }
     }
 }
 
 /// Deletes expired batches, then the oldest of the rest until the trash is small enough and `needed` bytes
-/// are free.
-pub fn purge(folder: &LocalFolder, now: Millis, needed: u64) -> io::Result<()> {
+/// are free. Returns the files that were written after they came here, whose batches stay.
+pub fn purge(
+    folder: &LocalFolder,
+    spare_since: Millis,
+    now: Millis,
+    needed: u64,
+) -> io::Result<Vec<PathBuf>> {
     let (volume, trash) = (&*folder.volume, folder.state("trash"));
     if !volume.exists(&trash) {
-        return Ok(());
+        return Ok(Vec::new());
     }
-    let mut batches = Vec::new();
+    let (mut batches, mut written) = (Vec::new(), Vec::new());
     for (name, _) in volume.list(&trash)? {
-        if let Some(time) = name.to_str().and_then(|name| name.parse().ok()) {
-            batches.push((Millis(time), make_deletable(volume, trash.join(name))));
+        let time = name.to_str().and_then(|name| name.parse().ok()).map(Millis);
+        let Some(time) = time.filter(|time| *time >= spare_since) else { continue };
+        let (files, count) = (make_deletable(volume, trash.join(name)), written.len());
+        // A time in the future was copied from a device with a wrong clock.
+        let later = Millis(time.0 + COARSE_TICK.as_millis() as u64)..=now;
+        let is_written = |status: &FileStatus| {
+            later.contains(&status.modified.millis()) && status.changed >= status.modified
+        };
+        written.extend(files.iter().filter(|(_, status)| is_written(status)).map(|(path, _)| path.clone()));
+        if written.len() == count {
+            batches.push((time, files.iter().map(|(_, status)| status.size).sum()));
         }
     }
     batches.sort();
@@ -65,7 +94,7 @@ pub fn purge(folder: &LocalFolder, now: Millis, needed: u64) -> io::Result<()> {
     // One batch that cannot be deleted must not block the others.
     let removed: Vec<_> =
         expired.iter().map(|(time, _)| volume.remove_dir_all(&trash.join(time.0.to_string()))).collect();
-    removed.into_iter().collect()
+    removed.into_iter().collect::<io::Result<()>>().map(|()| written)
 }
 
 /// How many of the batches, given oldest first with their sizes, have to go.
@@ -82,13 +111,13 @@ fn expired_count(batches: &[(Millis, u64)], now: Millis, mut free: u64, needed: 
     batches.iter().take_while(has_to_go).count()
 }
 
-/// Makes every directory in a tree deletable, as far as possible, and returns the size of its files.
-fn make_deletable(volume: &dyn Volume, top: PathBuf) -> u64 {
-    let (mut dirs, mut size) = (vec![top], 0);
+/// Makes every directory in a tree deletable, as far as possible, and returns its files.
+fn make_deletable(volume: &dyn Volume, top: PathBuf) -> Vec<(PathBuf, FileStatus)> {
+    let (mut dirs, mut files) = (vec![top], Vec::new());
     while let Some(dir) = dirs.pop() {
         for (name, status) in volume.list(&dir).unwrap_or_default() {
             if status.kind != FileKind::Dir {
-                size += status.size;
+                files.push((dir.join(name), status));
             } else if status.mode & 0o700 == 0o700
                 || volume.set_attributes(&dir.join(&name), Some(0o700), None).is_ok()
             {
@@ -96,7 +125,7 @@ fn make_deletable(volume: &dyn Volume, top: PathBuf) -> u64 {
             }
         }
     }
-    size
+    files
 }
 
 #[cfg(test)]

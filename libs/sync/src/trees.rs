@@ -2,9 +2,10 @@
 
 use std::sync::Arc;
 
+use proto::namespace::Kind;
 use types::{Error, Result};
 
-use crate::item::{Item, ItemId, Location, ROOT, Side};
+use crate::item::{Data, Item, ItemId, Location, ROOT, Side};
 use crate::limits::DEPTH_MAX;
 use crate::names::NameRules;
 
@@ -33,6 +34,14 @@ pub trait Trees {
         let mut item = Arc::unwrap_or_clone(self.item(id)?);
         change(&mut item);
         self.put(id, item)
+    }
+
+    /// Forgets what a local file holds, so that it is hashed again.
+    fn doubt(&mut self, id: ItemId) -> Result<()> {
+        if self.find(id)?.is_none_or(|item| item.kind != Kind::File) {
+            return Ok(());
+        }
+        self.edit(id, |item| item.local.iter_mut().for_each(|node| node.data = Data::Unknown))
     }
 
     /// The items whose names collide with `at` under `rules`, an exact match first.

@@ -5,17 +5,19 @@ use types::{Error, Result};
 
 use super::{DOWNLOADS, Engine};
 use crate::apply::Applier;
+use crate::config::Direction;
 use crate::failure::{StepFailure, StepResult};
 use crate::item::{ItemId, ROOT, Sent, Side, TreeNode};
 use crate::limits::{LARGE_TRANSFER_COUNT_MAX, SMALL_TRANSFER_COUNT_MAX, STEP_ITEM_COUNT_MAX};
 use crate::plan::{Plan, Planner, Step};
 use crate::rewrite::Rewrite;
 use crate::schedule::WaitReason;
+use crate::status::ActivityKind;
 use crate::trees::Trees;
 
 impl Engine {
     pub(super) fn work(&mut self) -> Result<()> {
-        if !self.journal.is_settled() {
+        if !self.journal.is_settled() || !self.choose_directories()? {
             return Ok(());
         }
         for _ in 0..STEP_ITEM_COUNT_MAX {
@@ -66,12 +68,14 @@ impl Engine {
         if !self.schedule.has_work(true) && self.commits.len() == 0 {
             self.schedule.sweep();
         }
+        self.release_git_files();
         self.release_deletions()?;
         Ok(self.schedule.has_work(self.takes_backlog()))
     }
 
     pub(super) fn plan(&self, id: ItemId) -> Result<Plan> {
-        Planner { trees: &self.store, rules: self.folder.rules }.plan(id)
+        let downloads = self.config.direction != Direction::Upload;
+        Planner { trees: &self.store, rules: self.folder.rules, downloads }.plan(id)
     }
 
     fn process_item(&mut self, id: ItemId) -> Result<()> {
@@ -83,7 +87,10 @@ impl Engine {
             return Ok(());
         }
         match self.plan(id)? {
-            Plan::Idle => self.forget(id)?,
+            Plan::Idle => match self.sync_time(id) {
+                Ok(()) => self.forget(id)?,
+                Err(failure) => self.failed(id, id, failure)?,
+            },
             Plan::Wait(other) => {
                 self.schedule.succeed(id);
                 let item = self.store.item(id)?;
@@ -103,6 +110,22 @@ impl Engine {
         Ok(())
     }
 
+    /// Passes on a change of a file's time alone. Coarse times are not sent: FAT shifts them with the time zone.
+    fn sync_time(&mut self, id: ItemId) -> StepResult {
+        let Some(side) = self.retimed.get(&id).copied() else { return Ok(()) };
+        let Some(item) = self.store.find(id)?.filter(|item| item.is_synced()) else { return Ok(()) };
+        let (here, there) =
+            (item.fingerprint.unwrap_or_default().modified, item.remote_entry()?.attributes.modified);
+        match (side, self.config.direction) {
+            _ if self.folder.is_within_tick(here, there) => Ok(()),
+            (Side::Local, Direction::Both | Direction::Upload) if !self.folder.is_coarse() => {
+                self.push_time(id, &item, here)
+            }
+            (Side::Remote, Direction::Both | Direction::Download) => self.applier().retime(id, &item, there),
+            _ => Ok(()),
+        }
+    }
+
     /// Drops the state kept for an idle item.
     fn forget(&mut self, id: ItemId) -> Result<()> {
         self.schedule.succeed(id);
@@ -110,6 +133,9 @@ impl Engine {
         self.torn_reads.remove(&id);
         self.uncrossable.remove(&id);
         self.deletions.approved.remove(&id);
+        self.doubts.verified.remove(&id);
+        self.retimed.remove(&id);
+        self.holds.forget(id);
         self.set_sent(id, None)
     }
 
@@ -133,6 +159,8 @@ impl Engine {
             StepFailure::Later(due) => self.schedule.postpone(id, due),
             StepFailure::Held(shortage) => self.schedule.hold(id, shortage),
             StepFailure::Failed(error) => self.schedule.fail(id, self.now, &error),
+            StepFailure::After(other) => self.schedule.wait(id, other),
+            StepFailure::Blocked(text) => self.block(id, text)?,
             StepFailure::Fatal(error) => return Err(error),
             StepFailure::Stale => {
                 self.rescan(target)?;
@@ -158,6 +186,8 @@ impl Engine {
     fn take(&mut self, id: ItemId, step: Step) -> StepResult {
         let item = self.store.item(id)?;
         tracing::debug!(id = id.0, ?step, ?item, "taking a step");
+        let Some(step) = self.one_way(id, &item, step)? else { return Ok(()) };
+        self.check_holds(id, &item, &step)?;
         // Recovery needs the remote tree that a local change was made for. Downloads start only after a commit.
         let is_download = item.kind == Kind::File && matches!(step, Step::Create(_) | Step::Update(_));
         if self.has_remote_changes && step.side() == Some(Side::Local) && !is_download {
@@ -174,19 +204,11 @@ impl Engine {
             Step::Move { side: Side::Remote, to, is_edit } => self.push_move(id, &item, to, is_edit),
             Step::Create(Side::Local) | Step::Update(Side::Local) => self.pull_content(id, &item),
             Step::Chmod(Side::Local) => self.applier().chmod(id, &item, item.node(Side::Local)?),
-            Step::Move { side: Side::Local, to, is_edit } => self.applier().rename(id, &item, to, is_edit),
-            Step::Delete(Side::Local) => {
-                let rules = match item.kind {
-                    Kind::Dir => self.scanner.rules(&self.folder, &self.store, id)?.ok(),
-                    _ => None,
-                };
-                self.applier().delete(id, &item, |name, status| {
-                    let is_dir = status.kind == env::FileKind::Dir;
-                    rules
-                        .as_ref()
-                        .is_some_and(|(rules, prefix)| !rules.takes(&format!("{prefix}{name}"), is_dir))
-                })
+            Step::Move { side: Side::Local, to, is_edit } => {
+                self.applier().rename(id, &item, to, is_edit)?;
+                Ok(self.note_done(id, ActivityKind::Moved)?)
             }
+            Step::Delete(Side::Local) => self.pull_deletion(id, &item),
         }
     }
 

@@ -1,6 +1,8 @@
 //! Starts transfers and handles their results.
 
 use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
 
 use client::{Outline, Previous, StoredFile};
 use env::OpenMode;
@@ -11,16 +13,17 @@ use types::limits::INLINE_SIZE_MAX;
 use types::{ChunkId, NamespaceId, Result};
 
 use super::{Engine, Event};
+use crate::activity::RunningTransfer;
+use crate::database::{is_database, side_file};
 use crate::failure::{StepFailure, StepResult, disk_is_full};
 use crate::item::{Data, Fingerprint, Item, ItemId, Side};
 use crate::limits::{
     EMPTY_FILE_DELAY, FREE_SPACE_MIN, LARGE_TRANSFER_COUNT_MAX, SINGLE_SYNC_COUNT_MAX, SMALL_FILE_SIZE_MAX,
     SMALL_TRANSFER_COUNT_MAX, SPACE_RETRY_DELAY, TORN_READ_COUNT_MAX,
 };
-use crate::merge::is_mergeable;
 use crate::schedule::WaitReason;
-use crate::status::ActiveTransfer;
-use crate::transfer::{self, Divergence, DownloadSpec, Prepared, Source, Verdict, data_of};
+use crate::status::ActivityKind;
+use crate::transfer::{self, DownloadSpec, Prepared, Source, data_of};
 use crate::trash::purge;
 use crate::trees::Trees;
 
@@ -29,11 +32,19 @@ impl Engine {
     pub(super) fn read(&mut self, id: ItemId, item: &Item) -> StepResult {
         let source = self.source(id, item, false)?;
         if source.fingerprint.size <= INLINE_SIZE_MAX as u64
-            && let Some(root) = self.read_in_step(|| source.digest())?
+            && let Some(root) = self.read_in_step(|| source.digest(&[]))?
         {
             return Ok(self.record_content(id, source.fingerprint, Data::File(root))?);
         }
-        self.start(id, Side::Local, source.fingerprint.size, transfer::read(source).boxed())
+        let mut known = Vec::new();
+        for node in
+            [&item.base, &item.remote.clone().filter(|_| item.remote != item.base)].into_iter().flatten()
+        {
+            if let Data::File(content) = node.data {
+                known.push((content, self.store.outline(id, &content)?));
+            }
+        }
+        self.start(id, Side::Local, source.fingerprint.size, |_| transfer::read(source, known).boxed())
     }
 
     /// Reads an inline file, unless that is better left to a background job. A single saved file is always read at
@@ -67,7 +78,7 @@ impl Engine {
                 fingerprint,
             };
             // Any other file is left to the planner.
-            if source.digest().is_ok_and(|root| Data::File(root) == remote.data) {
+            if source.digest(&[]).is_ok_and(|root| Data::File(root) == remote.data) {
                 self.record_content(id, fingerprint, remote.data.clone())?;
             }
         }
@@ -90,12 +101,15 @@ impl Engine {
             return Ok(Some(stored));
         }
         let keeps_changing = self.torn_reads.get(&id).is_some_and(|count| *count >= TORN_READ_COUNT_MAX);
+        // Pages of a database that keeps changing may belong to different transactions.
+        let keeps_changing =
+            keeps_changing && !is_database(&*self.folder.volume, &self.folder.path(&self.store, id)?);
         let source = self.source(id, item, keeps_changing)?;
         let Fingerprint { size, modified, .. } = source.fingerprint;
         if size <= INLINE_SIZE_MAX as u64 && !keeps_changing {
             let Some(stored) = self.read_in_step(|| source.inline())? else {
                 return self
-                    .start(id, Side::Local, size, transfer::read_inline(source).boxed())
+                    .start(id, Side::Local, size, |_| transfer::read_inline(source).boxed())
                     .map(|()| None);
             };
             self.record_content(id, source.fingerprint, data_of(&stored))?;
@@ -116,9 +130,10 @@ impl Engine {
                 outline: self.store.outline(id, content)?,
             });
         }
-        let job = match keeps_changing {
-            true => transfer::upload_prefix(self.remote.clone(), namespace, source, previous).boxed(),
-            false => transfer::upload(self.remote.clone(), namespace, source, previous).boxed(),
+        let remote = self.remote.clone();
+        let job = |done| match keeps_changing {
+            true => transfer::upload_prefix(remote, namespace, source, previous, done).boxed(),
+            false => transfer::upload(remote, namespace, source, previous, done).boxed(),
         };
         self.start(id, Side::Local, size, job).map(|()| None)
     }
@@ -127,19 +142,31 @@ impl Engine {
     pub(super) fn pull_content(&mut self, id: ItemId, item: &Item) -> StepResult {
         let remote = item.node(Side::Remote)?;
         if let Data::File(content) = &remote.data {
-            match self.prepared.remove(&id) {
-                Some(Prepared::Download(staged, outline)) if staged == *content => {
-                    self.store.set_outline(id, content, &outline)?
-                }
-                _ => return self.download(id, item, content),
+            if !matches!(self.prepared.get(&id), Some(Prepared::Download(staged, _)) if staged == content) {
+                self.prepared.remove(&id);
+                return self.download(id, item, content);
+            }
+            let (path, staged) = (self.folder.path_at(&self.store, &remote.at), self.folder.staging(id));
+            if path.is_ok_and(|path| side_file(&*self.folder.volume, &path, &staged).is_some()) {
+                let text = "it is a side file of a database, and could damage this device's copy of that: close the \
+                    database where it is in use, or delete this file in the cluster";
+                return Err(StepFailure::Blocked(text.to_owned()));
+            }
+            if item.local.is_some() && !self.is_verified(id)? {
+                return Ok(());
             }
         }
+        let staged = self.prepared.remove(&id);
         match &item.local {
             Some(local) => self.applier().update(id, item, local, remote)?,
             None => self.applier().create(id, item, remote)?,
         }
+        if let Some(Prepared::Download(content, outline)) = staged {
+            self.store.set_outline(id, &content, &outline)?;
+        }
         self.schedule.succeed(id);
-        Ok(())
+        self.note_new_rules(item);
+        Ok(self.note_done(id, ActivityKind::Downloaded)?)
     }
 
     fn download(&mut self, id: ItemId, item: &Item, content: &ChunkId) -> StepResult {
@@ -159,19 +186,17 @@ impl Engine {
             return Err(StepFailure::Later(self.now + SPACE_RETRY_DELAY));
         }
         if free < needed {
-            purge(&self.folder, self.env.clock.wall(), needed)?;
+            purge(&self.folder, self.trash.spare_since, self.env.clock.wall(), needed)?;
             if volume.space(&self.folder.root)?.free < needed {
                 return Err(StepFailure::Failed(disk_is_full()));
             }
         }
         let similar =
             if spec.size > INLINE_SIZE_MAX as u64 { self.similar_file(id, item, content)? } else { None };
-        self.start(
-            id,
-            Side::Remote,
-            spec.size,
-            transfer::download(self.remote.clone(), spec, similar).boxed(),
-        )
+        let remote = self.remote.clone();
+        self.start(id, Side::Remote, spec.size, |done| {
+            transfer::download(remote, spec, similar, done).boxed()
+        })
     }
 
     /// A local copy of the content, or else the version being replaced.
@@ -185,7 +210,12 @@ impl Engine {
         Ok(Some((self.folder.path(&self.store, id)?, self.store.outline(id, content)?)))
     }
 
-    fn download_spec(&self, id: ItemId, item: &Item, content: &ChunkId) -> StepResult<DownloadSpec> {
+    pub(super) fn download_spec(
+        &self,
+        id: ItemId,
+        item: &Item,
+        content: &ChunkId,
+    ) -> StepResult<DownloadSpec> {
         let (entry, (namespace, _)) = (item.remote_entry()?, self.locate(&item.node(Side::Remote)?.at)?);
         let (volume, staging) = (self.folder.volume.clone(), self.folder.staging(id));
         Ok(DownloadSpec {
@@ -197,53 +227,13 @@ impl Engine {
         })
     }
 
-    /// Settles two edits of one item.
-    pub(super) fn reconcile(&mut self, id: ItemId, item: &Item) -> StepResult {
-        let (local, remote) = (item.node(Side::Local)?, item.node(Side::Remote)?);
-        let Data::File(theirs) = &remote.data else {
-            // If a link has two targets, the cluster's wins and the local one goes to the trash.
-            return Ok(self.mark_replaceable(id, local.data.clone())?);
-        };
-        match self.prepared.remove(&id) {
-            Some(Prepared::Verdict(fingerprint, content, verdict))
-                if Some(fingerprint) == item.fingerprint && content == *theirs =>
-            {
-                match *verdict {
-                    Verdict::Equal(outline) => {
-                        self.store.set_outline(id, theirs, &outline)?;
-                        Ok(self.record_content(id, fingerprint, remote.data.clone())?)
-                    }
-                    Verdict::Outdated => Ok(self.mark_replaceable(id, local.data.clone())?),
-                    Verdict::Merged(mine, merged) => {
-                        self.record_content(id, fingerprint, data_of(&mine))?;
-                        self.push_merge(id, item, mine, merged)
-                    }
-                    Verdict::Conflict(mine) => self.push_conflict(id, item, mine),
-                }
-            }
-            _ => {
-                let (source, theirs) = (self.source(id, item, false)?, self.download_spec(id, item, theirs)?);
-                let (size, mine) = (source.fingerprint.size, local.data.clone());
-                let base = item.base.as_ref().map_or(Data::Unknown, |base| base.data.clone());
-                let divergence =
-                    Divergence { source, mine, base, theirs, is_mergeable: is_mergeable(&remote.at.name) };
-                self.start(
-                    id,
-                    Side::Local,
-                    size,
-                    transfer::reconcile(self.remote.clone(), divergence).boxed(),
-                )
-            }
-        }
-    }
-
     /// Declares local content safe to replace with the cluster's.
     pub(super) fn mark_replaceable(&mut self, id: ItemId, data: Data) -> Result<()> {
         self.store.edit(id, |item| item.base.iter_mut().for_each(|base| base.data = data.clone()))
     }
 
     /// The local file, once it can be read safely: a write within the tick of its timestamps would go unnoticed.
-    fn source(&mut self, id: ItemId, item: &Item, keeps_changing: bool) -> StepResult<Source> {
+    pub(super) fn source(&mut self, id: ItemId, item: &Item, keeps_changing: bool) -> StepResult<Source> {
         let (path, fingerprint) = (self.folder.path(&self.store, id)?, item.fingerprint.unwrap_or_default());
         if let Some(due) = self.debouncer.writing_until(&path) {
             return Err(StepFailure::Later(due));
@@ -262,6 +252,7 @@ impl Engine {
         {
             return Err(StepFailure::Later(env::time::now() + EMPTY_FILE_DELAY));
         }
+        self.check_readable(id, &path)?;
         Ok(Source { volume: self.folder.volume.clone(), path, fingerprint })
     }
 
@@ -270,7 +261,7 @@ impl Engine {
     }
 
     /// Records the content of a local file, unless it has changed since it was read.
-    fn record_content(&mut self, id: ItemId, fingerprint: Fingerprint, data: Data) -> Result<()> {
+    pub(super) fn record_content(&mut self, id: ItemId, fingerprint: Fingerprint, data: Data) -> Result<()> {
         self.torn_reads.remove(&id);
         if self
             .store
@@ -305,17 +296,19 @@ impl Engine {
 
     /// Runs a transfer of the content on side `from`. If the item already has one, it is woken when that
     /// ends.
-    fn start(
+    pub(super) fn start(
         &mut self,
         id: ItemId,
         from: Side,
         size: u64,
-        job: BoxFuture<'static, StepResult<Prepared>>,
+        job: impl FnOnce(Arc<AtomicU64>) -> BoxFuture<'static, StepResult<Prepared>>,
     ) -> StepResult {
         self.check_slot(id, size)?;
         if !self.transfers.contains_key(&id) {
             let path = self.store.path(from, id)?;
-            self.transfers.insert(id, ActiveTransfer { path, size, is_upload: from == Side::Local });
+            let (done, is_upload) = (Arc::default(), from == Side::Local);
+            let job = job(Arc::clone(&done));
+            self.transfers.insert(id, RunningTransfer { path, size, is_upload, done, started: self.now });
             self.has_leftovers = true;
             self.jobs.push(job.map(move |result| Event::Prepared(id, result)).boxed());
         }
@@ -325,6 +318,7 @@ impl Engine {
     pub(super) fn transferred(&mut self, id: ItemId, result: StepResult<Prepared>) -> Result<()> {
         let size = self.transfers.remove(&id).map_or(0, |transfer| transfer.size);
         self.schedule.wake(&[id]);
+        self.recheck_after_transfer(id);
         let prepared = match result {
             Ok(prepared) => prepared,
             Err(failure) => {

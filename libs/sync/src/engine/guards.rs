@@ -1,4 +1,7 @@
-//! The guard that keeps a mass deletion on one machine from spreading to all others.
+//! The guard that keeps an accident on one machine from spreading to all others: a mass deletion, many files emptied at
+//! once, or a link in place of a directory.
+
+use std::collections::BTreeSet;
 
 use env::mutant::Mutant;
 use env::time::Instant;
@@ -6,18 +9,19 @@ use proto::namespace::Kind;
 use types::Result;
 
 use super::Engine;
-use crate::item::{Item, ItemId, Side};
+use crate::item::{Data, Item, ItemId, Side};
 use crate::limits::{MAJORITY_DELETION_COUNT, MASS_DELETION_COUNT};
 use crate::rewrite::Rewrite;
 use crate::schedule::WaitReason;
-use crate::status::GuardAnswer;
+use crate::status::{Guard, GuardAnswer};
 use crate::trees::Trees;
 
 impl Engine {
     /// When the held deletions are checked. They can be counted only once everything has been planned.
     pub(super) fn deletions_due(&self) -> Option<Instant> {
         let is_counted = !self.schedule.has_work(true) && self.scanner.trees.is_empty();
-        let is_waiting = !self.deletions.is_guarded && !self.schedule.held(WaitReason::Deletion).is_empty();
+        let is_waiting =
+            self.deletions.guard.is_none() && !self.schedule.held(WaitReason::Deletion).is_empty();
         (is_counted && is_waiting).then(|| self.deletions.due())
     }
 
@@ -29,24 +33,57 @@ impl Engine {
         if self.deletions_due().is_none_or(|due| due > self.now) {
             return Ok(());
         }
-        let count = self.vanished_files()?;
-        let is_majority = count >= MAJORITY_DELETION_COUNT && self.store.file_count(2 * count)? < 2 * count;
-        if (count >= MASS_DELETION_COUNT || is_majority) && !Mutant::MassDeleteUnguarded.is_planted() {
-            self.deletions.is_guarded = true;
-            self.deletions.uncounted = self.schedule.held(WaitReason::Deletion).len() - count;
-            return Ok(());
-        }
-        self.answer_deletions(GuardAnswer::Delete)
+        self.deletions.guard = self.find_accident()?.filter(|_| !Mutant::MassDeleteUnguarded.is_planted());
+        if self.deletions.guard.is_some() { Ok(()) } else { self.answer_deletions(GuardAnswer::Delete) }
     }
 
-    /// The number of held deletions, without directories and Git's housekeeping.
-    fn vanished_files(&self) -> Result<usize> {
-        let mut count = 0;
-        for id in self.schedule.held(WaitReason::Deletion) {
-            let is_file = self.store.find(*id)?.is_some_and(|item| item.kind != Kind::Dir);
-            count += usize::from(is_file && !self.is_in_git_directory(*id)?);
+    /// The question that the held changes raise. Directories and Git's housekeeping do not count.
+    fn find_accident(&mut self) -> Result<Option<Guard>> {
+        let (held, mut dirs) = (self.schedule.held(WaitReason::Deletion), BTreeSet::new());
+        let (mut count, mut emptied_count) = (0, 0);
+        for id in held {
+            let Some(item) = self.store.find(*id)?.filter(|item| item.remote.is_some()) else { continue };
+            if item.kind != Kind::Dir && !self.is_in_git_directory(*id)? {
+                dirs.insert(item.node(Side::Remote)?.at.parent);
+                (count, emptied_count) = (count + 1, emptied_count + usize::from(item.local.is_some()));
+            }
         }
-        Ok(count)
+        self.deletions.uncounted = held.len() - count;
+        if let Some(id) = self.replaced_by_link(dirs)? {
+            return Ok(Some(Guard::ReplacedByLink { path: self.store.path(Side::Remote, id)? }));
+        }
+        let is_majority = count >= MAJORITY_DELETION_COUNT && self.store.file_count(2 * count)? < 2 * count;
+        Ok((count >= MASS_DELETION_COUNT || is_majority).then_some(match 2 * emptied_count > count {
+            true => Guard::MassEmptying { count: count as u64 },
+            false => Guard::MassDeletion { count: count as u64 },
+        }))
+    }
+
+    /// A vanished directory among these or above them whose name now belongs to a link.
+    fn replaced_by_link(&self, dirs: BTreeSet<ItemId>) -> Result<Option<ItemId>> {
+        for dir in dirs {
+            let lineage = self.store.lineage(Side::Remote, dir)?;
+            let Some((id, top)) = lineage.iter().take_while(|(_, item)| item.local.is_none()).last() else {
+                continue;
+            };
+            let occupants =
+                self.store.occupants(Side::Local, &top.node(Side::Remote)?.at, self.folder.rules)?;
+            if occupants.iter().any(|(_, item)| item.kind == Kind::Symlink) {
+                return Ok(Some(*id));
+            }
+        }
+        Ok(None)
+    }
+
+    /// The guard as the status shows it. More files may have vanished since it was raised.
+    pub(super) fn deletion_guard(&self) -> Option<Guard> {
+        let count =
+            self.schedule.held(WaitReason::Deletion).len().saturating_sub(self.deletions.uncounted) as u64;
+        self.deletions.guard.clone().map(|guard| match guard {
+            Guard::MassDeletion { .. } => Guard::MassDeletion { count },
+            Guard::MassEmptying { .. } => Guard::MassEmptying { count },
+            other => other,
+        })
     }
 
     /// Whether the item was in a `.git` that still exists. `git gc` packs thousands of files there without being asked.
@@ -56,21 +93,28 @@ impl Engine {
     }
 
     pub(super) fn answer_mass_deletion(&mut self, answer: GuardAnswer) -> Result<()> {
-        if self.deletions.is_guarded { self.answer_deletions(answer) } else { Ok(()) }
+        if self.deletions.guard.is_some() { self.answer_deletions(answer) } else { Ok(()) }
     }
 
     fn answer_deletions(&mut self, answer: GuardAnswer) -> Result<()> {
-        for id in self.schedule.held(WaitReason::Deletion) {
-            match answer {
-                GuardAnswer::Delete => _ = self.deletions.approved.insert(*id),
-                GuardAnswer::Restore if self.store.find(*id)?.is_some_and(|item| item.local.is_none()) => {
-                    Rewrite::ReviveTree(Side::Remote).apply(&mut self.store, *id)?;
+        for id in self.schedule.held(WaitReason::Deletion).clone() {
+            match (answer, self.store.find(id)?.map(|item| item.local.clone())) {
+                (GuardAnswer::Delete, _) => _ = self.deletions.approved.insert(id),
+                (GuardAnswer::Restore, Some(None)) => self.restore_deleted(id)?,
+                (GuardAnswer::Restore, Some(Some(emptied))) if emptied.data != Data::Unknown => {
+                    self.mark_replaceable(id, emptied.data)?;
                 }
-                GuardAnswer::Restore => {}
+                (GuardAnswer::Restore, _) => {}
             }
         }
         self.deletions.reset();
         self.schedule.release(WaitReason::Deletion, usize::MAX);
+        self.schedule.wake(&self.store.take_changed());
         Ok(())
+    }
+
+    /// Downloads a deleted entry again.
+    pub(super) fn restore_deleted(&mut self, id: ItemId) -> Result<()> {
+        Rewrite::ReviveTree(Side::Remote).apply(&mut self.store, id)
     }
 }

@@ -1,12 +1,12 @@
 //! Sends local changes to the cluster. Every operation names the entry and version that it expects (I-CAS).
 
 use chunk::manifest::content_root;
-use client::{StoredFile, conflicts};
+use client::StoredFile;
 use env::mutant::Mutant;
 use futures::future::FutureExt;
 use proto::drive::Leaving;
 use proto::namespace::{Attributes, Done, Expect, Kind, NewContent, Op};
-use types::{Error, ErrorKind, NamespaceId, Path, Result, Seq};
+use types::{Error, ErrorKind, InodeId, NamespaceId, Nanos, Path, Result, Seq};
 
 use super::{Engine, Event};
 use crate::commit::BatchPurpose;
@@ -15,6 +15,7 @@ use crate::item::{Data, Item, ItemId, Location, Sent, Side, TreeNode};
 use crate::limits::COMMIT_OP_COUNT_MAX;
 use crate::rewrite::Rewrite;
 use crate::schedule::WaitReason;
+use crate::status::ActivityKind;
 use crate::transfer::data_of;
 use crate::trees::Trees;
 
@@ -26,6 +27,13 @@ impl Engine {
         // The name's previous holder may still be on its way into the remote tree.
         if self.journal.creating.get(&local.at).is_some_and(|other| self.commits.is_busy(*other)) {
             return Err(StepFailure::Held(WaitReason::Commit));
+        }
+        if Self::is_emptied(item) && !self.deletions.approved.contains(&id) {
+            if local.data == Data::Unknown {
+                return self.read(id, item);
+            }
+            self.deletions.observe(self.now);
+            return Err(StepFailure::Held(WaitReason::Deletion));
         }
         let (expect, attributes) = (expect(item), self.attributes(id, item)?);
         let is_executable = attributes.executable;
@@ -45,7 +53,18 @@ impl Engine {
             Some(_) => Sent::Update(data, item.changed_mode()),
             None => Sent::Create(TreeNode { at: local.at.clone(), data, is_executable }),
         };
-        self.push(namespace, id, Some(sent), op)
+        self.push(namespace, id, Some(sent), op, item.remote.is_none().then_some(&local.at))
+    }
+
+    fn is_emptied(item: &Item) -> bool {
+        let had_content = item.remote.is_some() && item.entry.as_ref().is_some_and(|entry| entry.size > 0);
+        item.kind == Kind::File && had_content && item.fingerprint.is_some_and(|now| now.size == 0)
+    }
+
+    pub(super) fn push_time(&mut self, id: ItemId, item: &Item, modified: Nanos) -> StepResult {
+        let (namespace, path) = self.target(&item.node(Side::Remote)?.at)?;
+        let attributes = Attributes { modified, ..item.remote_entry()?.attributes.clone() };
+        self.push(namespace, id, None, Op::SetAttributes { path, expect: expect(item), attributes }, None)
     }
 
     pub(super) fn push_mode(&mut self, id: ItemId, item: &Item) -> StepResult {
@@ -53,7 +72,13 @@ impl Engine {
         let Attributes { mode, executable, .. } = self.attributes(id, item)?;
         let attributes = Attributes { mode, executable, ..item.remote_entry()?.attributes.clone() };
         let sent = Sent::Update(item.node(Side::Remote)?.data.clone(), item.changed_mode());
-        self.push(namespace, id, Some(sent), Op::SetAttributes { path, expect: expect(item), attributes })
+        self.push(
+            namespace,
+            id,
+            Some(sent),
+            Op::SetAttributes { path, expect: expect(item), attributes },
+            None,
+        )
     }
 
     pub(super) fn push_move(&mut self, id: ItemId, item: &Item, to: Location, is_edit: bool) -> StepResult {
@@ -65,7 +90,7 @@ impl Engine {
             target,
             replace: Expect::Absent,
         };
-        self.push(namespace, id, (!is_edit).then_some(Sent::Move(to)), op)
+        self.push(namespace, id, (!is_edit).then(|| Sent::Move(to.clone())), op, Some(&to))
     }
 
     /// Moves the item to another namespace, with its history. If the cluster refuses, it is detached instead.
@@ -81,9 +106,11 @@ impl Engine {
             return Err(StepFailure::Held(WaitReason::Commit));
         }
         let source = Leaving::Entry(source, Expect::Inode(item.remote_entry()?.inode));
+        let parent = self.parent_of(&to)?;
         self.set_sent(id, Some(Sent::Move(to)))?;
         let op = Op::MoveFrom { from, source, target, replace: Expect::Absent };
-        self.commits.add(namespace, id, BatchPurpose::Crossing, vec![op]);
+        self.commits.add(namespace, id, BatchPurpose::Crossing, vec![op], parent);
+        self.note_sending(id, ActivityKind::Moved)?;
         Ok(())
     }
 
@@ -95,52 +122,43 @@ impl Engine {
         let (namespace, path) = self.target(&item.node(Side::Remote)?.at)?;
         // If the file is put back from now on, it is a new one, which this deletion does not concern.
         self.store.edit(id, |item| item.fingerprint = None)?;
-        self.push(namespace, id, None, Op::Remove { path, expect: expect(item), recursive: false })
+        self.push(namespace, id, None, Op::Remove { path, expect: expect(item), recursive: false }, None)
     }
 
-    /// Commits the local edit and then the merge, so that both sides stay in the history.
-    pub(super) fn push_merge(
+    /// `arrives` is the location that gets a new entry, if one does.
+    fn push(
         &mut self,
+        namespace: NamespaceId,
         id: ItemId,
-        item: &Item,
-        mine: StoredFile,
-        merged: StoredFile,
+        sent: Option<Sent>,
+        op: Op,
+        arrives: Option<&Location>,
     ) -> StepResult {
-        let (entry, (namespace, path)) = (item.remote_entry()?, self.locate(&item.node(Side::Remote)?.at)?);
-        let attributes = self.attributes(id, item)?;
-        self.set_sent(id, Some(Sent::Update(data_of(&mine), item.changed_mode())))?;
-        let now = Attributes { modified: self.env.clock.wall().into(), ..attributes.clone() };
-        let first = commit(path.clone(), expect(item), mine, attributes);
-        let second = commit(path, Expect::Version(entry.inode, entry.version.next()), merged, now);
-        self.commits.add(namespace, id, BatchPurpose::Merge, vec![first, second]);
-        Ok(())
-    }
-
-    /// Puts the local edit into the conflict list, or beside the file.
-    pub(super) fn push_conflict(&mut self, id: ItemId, item: &Item, mine: StoredFile) -> StepResult {
-        let (at, attributes) = (&item.node(Side::Remote)?.at, self.attributes(id, item)?);
-        let (namespace, path) = self.locate(at)?;
-        let ops = if self.config.conflict_copies {
-            // Use the file's own timestamp, so that a retry gets the same name.
-            let name = conflicts::copy_name(&at.name, &self.config.device, attributes.modified.millis());
-            vec![commit(self.locate(&Location { parent: at.parent, name })?.1, Expect::Any, mine, attributes)]
-        } else {
-            let (inode, StoredFile { manifest, receipts, .. }) = (item.remote_entry()?.inode, mine);
-            conflicts::record_ops(inode, &path, &self.config.device, manifest, receipts, attributes)
-                .map_err(StepFailure::Failed)?
-        };
-        self.commits.add(namespace, id, BatchPurpose::Conflict(item.node(Side::Local)?.data.clone()), ops);
-        Ok(())
-    }
-
-    fn push(&mut self, namespace: NamespaceId, id: ItemId, sent: Option<Sent>, op: Op) -> StepResult {
         if let Op::Mkdir { path, .. } | Op::Rename { target: path, .. } = &op
             && self.commits.is_using(namespace, path)
         {
             return Err(StepFailure::Held(WaitReason::Commit));
         }
+        let parent = arrives.map(|at| self.parent_of(at)).transpose()?.flatten();
+        let kind = match op {
+            Op::Remove { .. } => ActivityKind::DeletedInCluster,
+            Op::Rename { .. } => ActivityKind::Moved,
+            _ => ActivityKind::Uploaded,
+        };
         self.set_sent(id, sent)?;
-        self.commits.add(namespace, id, BatchPurpose::Changes, vec![op]);
+        self.commits.add(namespace, id, BatchPurpose::Changes, vec![op], parent);
+        Ok(self.note_sending(id, kind)?)
+    }
+
+    /// The path and inode of a location's directory. `None` for the root of a namespace, which cannot be exchanged.
+    pub(super) fn parent_of(&self, at: &Location) -> StepResult<Option<(Path, InodeId)>> {
+        let path = self.locate(at)?.1.split_last().map(|(dir, _)| dir).filter(|dir| !dir.is_root());
+        Ok(path.zip(self.journal.inode_of(&self.store, at.parent)?))
+    }
+
+    pub(super) fn note_sending(&mut self, id: ItemId, kind: ActivityKind) -> Result<()> {
+        let path = self.shown_path(id)?;
+        self.activity.expect(id, path, kind);
         Ok(())
     }
 
@@ -159,7 +177,7 @@ impl Engine {
     }
 
     /// The attributes to send. The executable bit is the cluster's unless it was changed here.
-    fn attributes(&self, id: ItemId, item: &Item) -> StepResult<Attributes> {
+    pub(super) fn attributes(&self, id: ItemId, item: &Item) -> StepResult<Attributes> {
         let local = item.node(Side::Local)?;
         let status = self.folder.volume.stat(&self.folder.path(&self.store, id)?)?;
         let executable = item.changed_mode().unwrap_or(item.remote.as_ref().unwrap_or(local).is_executable);
@@ -170,11 +188,9 @@ impl Engine {
     }
 
     pub(super) fn send_commits(&mut self) {
-        for (number, namespace, mode, ops) in self.commits.take_unsent() {
+        for (number, request) in self.commits.take_unsent() {
             let remote = self.remote.clone();
-            self.jobs.push(
-                async move { Event::Committed(number, remote.write(namespace, mode, ops).await) }.boxed(),
-            );
+            self.jobs.push(async move { Event::Committed(number, request.send(&*remote).await) }.boxed());
         }
     }
 
@@ -213,6 +229,7 @@ impl Engine {
                 continue;
             }
             self.schedule.succeed(id);
+            self.activity.confirm(id, self.env.clock.wall());
             match &purpose {
                 BatchPurpose::Changes | BatchPurpose::Crossing => {}
                 BatchPurpose::Merge => self.merge_count += 1,
@@ -238,15 +255,25 @@ impl Engine {
     fn refused(&mut self, id: ItemId, error: &Error) -> Result<()> {
         let is_deletion = self.store.find(id)?.is_some_and(|item| item.local.is_none());
         if is_deletion && error.kind() == ErrorKind::Denied && error.code().is_none() {
-            return Rewrite::ReviveTree(Side::Remote).apply(&mut self.store, id);
+            return self.restore_deleted(id);
         }
-        self.schedule.fail(id, self.now, error);
+        match error.kind() {
+            ErrorKind::Denied if error.code().is_none() => {
+                let text = "you may not change files in this folder, so your change is only on this device: move \
+                    the file elsewhere to keep it, or ask the owner for edit rights";
+                self.schedule.fail(id, self.now, &error.clone().reworded(text.to_owned()));
+            }
+            _ => self.schedule.fail(id, self.now, error),
+        }
         Ok(())
     }
 
     fn finish_commit(&mut self, number: u64) -> Vec<ItemId> {
         let items = self.commits.finish(number);
-        items.iter().for_each(|id| _ = self.deletions.approved.remove(id));
+        for id in &items {
+            self.deletions.approved.remove(id);
+            self.activity.abandon(*id);
+        }
         self.schedule.wake(&items);
         let count = if self.commits.len() == 0 { usize::MAX } else { COMMIT_OP_COUNT_MAX };
         self.schedule.release(WaitReason::Commit, count);
@@ -254,7 +281,7 @@ impl Engine {
     }
 }
 
-fn expect(item: &Item) -> Expect {
+pub(super) fn expect(item: &Item) -> Expect {
     match item.entry.as_ref().filter(|_| item.remote.is_some()) {
         _ if Mutant::BlindCommit.is_planted() => Expect::Any,
         None => Expect::Absent,
@@ -263,7 +290,7 @@ fn expect(item: &Item) -> Expect {
     }
 }
 
-fn commit(path: Path, expect: Expect, stored: StoredFile, attributes: Attributes) -> Op {
+pub(super) fn commit(path: Path, expect: Expect, stored: StoredFile, attributes: Attributes) -> Op {
     let content = NewContent::File { manifest: stored.manifest, receipts: stored.receipts };
     Op::CommitVersion { path, expect, content, attributes }
 }

@@ -4,13 +4,18 @@ use proto::namespace::Kind;
 use types::{Error, Result};
 
 use super::{Engine, Request};
+use crate::config::Direction;
+use crate::database::{live_side_file, side_file};
+use crate::ignore::IGNORE_FILE;
 use crate::item::{ItemId, Location, ROOT, Side};
+use crate::leftovers::listed;
 use crate::limits::{PROBLEM_COUNT_MAX, SHOWN_TRANSFER_COUNT_MAX};
 use crate::local::STATE_DIR;
+use crate::open::{FIRST_SYNC, FirstSync};
 use crate::plan::{Plan, Step};
 use crate::rewrite::Rewrite;
 use crate::schedule::WaitReason;
-use crate::status::{Explanation, FolderState, FolderStatus, Guard, SyncProblem};
+use crate::status::{Activity, ActivityKind, Explanation, FolderState, FolderStatus, SyncProblem};
 use crate::trees::Trees;
 
 impl Engine {
@@ -24,16 +29,18 @@ impl Engine {
         let items = self.schedule.problems().map(|(id, message)| (id, "", message));
         let skipped = self.scanner.skipped.iter().map(|(at, message)| (at.parent, &*at.name, &**message));
         let unwatched = self.scanner.unwatched.iter().map(|message| (ROOT, "", &**message));
-        let mut all = unwatched.chain(mounts).chain(items).chain(skipped);
+        let late =
+            self.late_writes.iter().filter(|path| self.folder.volume.exists(&self.folder.root.join(path)));
+        let text =
+            "a program wrote to it after sync had replaced it, so this is the only copy: move or delete it";
+        let late = late.map(|path| (ROOT, &**path, text));
+        let mut all = unwatched.chain(mounts).chain(items).chain(skipped).chain(late);
         let problem = |(id, name, message): (ItemId, &str, &str)| {
             let path = [&*self.shown_path(id)?, name].join("/").trim_matches('/').to_owned();
             Ok(SyncProblem { path, message: message.to_owned() })
         };
         let problems = all.by_ref().take(PROBLEM_COUNT_MAX).map(problem).collect::<Result<Vec<_>>>()?;
-        let guard = self
-            .deletions
-            .is_guarded
-            .then(|| self.schedule.held(WaitReason::Deletion).len().saturating_sub(self.deletions.uncounted));
+        let guard = self.deletion_guard();
         let mut transfers: Vec<_> = self.transfers.values().collect();
         transfers.sort_by_key(|transfer| std::cmp::Reverse(transfer.size));
         let pending = self.schedule.len() + self.commits.len() + transfers.len();
@@ -47,13 +54,19 @@ impl Engine {
                 _ => FolderState::Syncing,
             },
             pending: pending as u64,
-            transfers: transfers.into_iter().take(SHOWN_TRANSFER_COUNT_MAX).cloned().collect(),
+            transfers: transfers
+                .into_iter()
+                .take(SHOWN_TRANSFER_COUNT_MAX)
+                .map(|one| one.at(self.now))
+                .collect(),
             held: self.schedule.held(WaitReason::LargeTransfer).len() as u64,
             conflicts: self.conflict_count,
+            open_conflicts: self.open_conflicts.values().sum(),
+            recent: self.activity.recent(),
             merged: self.merge_count,
             problem_count: (problems.len() + all.count()) as u64,
             problems,
-            guard: guard.map(|count| Guard::MassDeletion { count: count as u64 }),
+            guard,
             error: error.map(Error::to_string),
             excluded: self
                 .store
@@ -73,6 +86,37 @@ impl Engine {
         Ok(())
     }
 
+    /// Lists a change that was made on this device.
+    pub(super) fn note_done(&mut self, id: ItemId, kind: ActivityKind) -> Result<()> {
+        self.shown_path(id).map(|path| self.note_path(path, kind))
+    }
+
+    pub(super) fn note_path(&mut self, path: String, kind: ActivityKind) {
+        self.activity.add(Activity { time: self.env.clock.wall(), path, kind });
+    }
+
+    /// Applies the exclusions of a new folder once the cluster's tree is known. False until then.
+    pub(super) fn choose_directories(&mut self) -> Result<bool> {
+        if self.first_sync != FirstSync::Choosing {
+            return Ok(true);
+        }
+        if !self.config.excluded_at_first.is_empty() && !self.journal.is_idle() {
+            return Ok(false);
+        }
+        for path in self.config.excluded_at_first.clone() {
+            if let Err(error) = self.exclude(&path, true)? {
+                // Going on would download what the user has tried to leave out.
+                return Err(error.context("nothing was synced: add the folder again with another --exclude"));
+            }
+        }
+        self.advance_first_sync(FirstSync::Combining).map(|()| true)
+    }
+
+    pub(super) fn advance_first_sync(&mut self, stage: FirstSync) -> Result<()> {
+        self.first_sync = stage;
+        self.store.set_setting(FIRST_SYNC, &stage)
+    }
+
     fn exclude(&mut self, path: &str, is_excluded: bool) -> Result<Result<()>> {
         let id = match self.walk(Side::Remote, path)? {
             (ROOT, None) => {
@@ -86,6 +130,21 @@ impl Engine {
             return Ok(Err(Error::invalid(format!(
                 "{path} is inside an excluded directory: include that one"
             ))));
+        }
+        if is_excluded && self.config.direction == Direction::Upload {
+            return Ok(Err(Error::invalid(format!(
+                "this folder only uploads: add {path} to {IGNORE_FILE} instead"
+            ))));
+        }
+        if is_excluded && self.store.item(id)?.local.is_some() {
+            let kept = self.only_copies(id, |_| Ok(false))?;
+            if !kept.is_empty() {
+                let text = format!(
+                    "{path} holds files that were never uploaded ({}): move or delete them first",
+                    listed(&kept)
+                );
+                return Ok(Err(Error::conflict(text)));
+            }
         }
         let below = self.store.subtree(Side::Remote, id)?;
         // An entry that vanished while it was excluded does not count as deleted.
@@ -117,6 +176,14 @@ impl Engine {
         {
             return Ok(Explanation::not_synced(message));
         }
+        if id != ROOT && self.store.item(id)?.local.is_some() {
+            let side = live_side_file(&*self.folder.volume, &self.folder.path(&self.store, id)?);
+            if side.is_some() {
+                return Ok(Explanation::not_synced(
+                    "the database's latest changes wait until its program has closed it",
+                ));
+            }
+        }
         if id == ROOT || self.store.item(id)?.is_synced() {
             return Ok(Explanation { is_synced: true, reason: "it matches the cluster".to_owned() });
         }
@@ -125,11 +192,13 @@ impl Engine {
         }
         let is_held = |hold| self.schedule.held(hold).contains(&id);
         let reason = match self.plan(id)? {
-            _ if is_held(WaitReason::Deletion) && self.deletions.is_guarded => {
-                "so many files have vanished that their deletion needs your answer"
+            _ if is_held(WaitReason::Deletion) && self.deletions.guard.is_some() => {
+                "the change looks like an accident and needs your answer"
             }
             _ if is_held(WaitReason::LargeTransfer) && self.holds_large => "large transfers are on hold",
             Plan::Idle if self.store.is_excluded(id)? => "it is excluded on this device",
+            _ if is_held(WaitReason::GitObjects) => "it is waiting for Git's objects",
+            Plan::Idle if self.config.direction == Direction::Upload => "this folder only uploads",
             Plan::Wait(other) => {
                 return Ok(Explanation::not_synced(format!("it is waiting for {}", self.shown_path(other)?)));
             }
@@ -151,11 +220,15 @@ impl Engine {
         if let Some(message) = self.scanner.skipped.get(&at).or(self.scanner.skipped.get(&directory)) {
             return Ok(Explanation::not_synced(message));
         }
-        let Ok(status) = self.folder.volume.stat(&self.folder.path_at(&self.store, &at)?) else {
+        let path = self.folder.path_at(&self.store, &at)?;
+        let Ok(status) = self.folder.volume.stat(&path) else {
             return Ok(Explanation::not_synced("it exists neither here nor in the cluster"));
         };
         Ok(Explanation::not_synced(match self.scanner.rules(&self.folder, &self.store, at.parent)? {
             _ if at.name == STATE_DIR => format!("{STATE_DIR} holds the folder's own state"),
+            _ if side_file(&*self.folder.volume, &path, &path).is_some() => {
+                "the side files of a database are not synced".to_owned()
+            }
             Ok((rules, prefix))
                 if !rules.takes(&format!("{prefix}{}", at.name), status.kind == env::FileKind::Dir) =>
             {
@@ -178,7 +251,7 @@ impl Engine {
         Ok((id, None))
     }
 
-    fn shown_path(&self, id: ItemId) -> Result<String> {
+    pub(super) fn shown_path(&self, id: ItemId) -> Result<String> {
         match self.store.find(id)? {
             Some(item) => self.store.path(if item.local.is_some() { Side::Local } else { Side::Remote }, id),
             None => Ok(String::new()),

@@ -84,6 +84,8 @@ pub(super) struct Follower {
     pub refreshes: (u64, u64),
     /// The reply to a query that was removed from here is ignored.
     pub outstanding: BTreeMap<u64, Purpose>,
+    /// The conflict records may have changed since they were counted.
+    pub needs_count: bool,
     pub error: Option<Error>,
     pub retry_at: Option<Instant>,
     failures: u32,
@@ -100,6 +102,7 @@ impl Follower {
             shallow: BTreeSet::new(),
             refreshes: (1, 0),
             outstanding: BTreeMap::new(),
+            needs_count: true,
             error: None,
             retry_at: None,
             failures: 0,

@@ -21,6 +21,7 @@ use crate::trees::Trees;
 pub(super) struct Replay<'a> {
     pub followers: &'a mut BTreeMap<ItemId, Follower>,
     pub creating: &'a mut BTreeMap<Location, ItemId>,
+    pub retimed: &'a mut Vec<ItemId>,
     pub store: &'a mut Store,
     pub top: ItemId,
 }
@@ -108,6 +109,9 @@ impl Replay<'_> {
                 break;
             }
             self.apply(record, next)?;
+            let is_hidden = |path: &str| path.split('/').nth(1) == Some(STATE_DIR);
+            self.follower().needs_count |= is_hidden(&record.path)
+                || matches!(&record.change, Change::Moved { source_path, .. } if is_hidden(source_path));
             let position = &mut self.follower().position;
             (position.cursor, position.time) = (record.seq, Some(record.time));
         }
@@ -239,7 +243,10 @@ impl Replay<'_> {
         let mut item = self.store.find(id)?.map_or_else(|| Item::new(kind_of(entry)), |item| (*item).clone());
         let is_moved_dir =
             item.kind == Kind::Dir && item.remote.as_ref().is_some_and(|old| old.at.parent != dir);
-        item.entry = Some(RemoteEntry::from(entry));
+        let has_same_content = item.remote.as_ref().is_some_and(|old| old.data == node.data);
+        let old = item.entry.replace(RemoteEntry::from(entry));
+        let is_retimed = old.is_some_and(|old| old.attributes.modified != entry.attributes.modified);
+        self.retimed.extend((item.kind == Kind::File && has_same_content && is_retimed).then_some(id));
         item.is_excluded |= self.store.take_exclusion(entry.inode)?;
         item.sent.take_if(|_| Mutant::OwnCommitForgotten.is_planted());
         item.observe_remote(node);

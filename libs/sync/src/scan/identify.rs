@@ -7,18 +7,20 @@ use std::path::Path;
 use env::mutant::Mutant;
 use env::volume::FileStatus;
 use proto::namespace::{Kind, mounted};
-use types::{Name, Result};
+use types::{Name, Nanos, Result};
 
 use super::{Scan, is_file_of};
+use crate::database::{SideFile, side_file};
 use crate::item::{Data, Fingerprint, Item, ItemId, Location, Side, TreeNode, local_kind};
+use crate::limits::CLOCK_SETBACK_MAX;
 use crate::local::STATE_DIR;
 use crate::trees::Trees;
 
 /// An entry that is not the file last seen under its name.
-struct Arrival {
-    at: Location,
-    status: FileStatus,
-    kind: Kind,
+pub(super) struct Arrival {
+    pub at: Location,
+    pub status: FileStatus,
+    pub kind: Kind,
     /// The item that had this name and kind.
     predecessor: Option<(ItemId, Fingerprint)>,
 }
@@ -66,8 +68,18 @@ impl Scan<'_> {
                 }
                 continue;
             }
+            let is_new = old.as_ref().is_none_or(|(_, item)| item.is_unsent());
+            if is_new && self.is_left_out(&at, &path.join(&listed), kind, old.is_some())? {
+                self.missing.extend(old.map(|(id, _)| id));
+                continue;
+            }
             match old {
-                Some((id, item)) if is_file_of(&item, &status) => {
+                Some((id, item))
+                    if !self.folder.guarantees.keeps_ids && self.keeps_path(id, &item, &status)? =>
+                {
+                    self.observe_by_path((id, item), at, (path, &listed), &status, is_deep)?;
+                }
+                Some((id, item)) if self.folder.guarantees.keeps_ids && is_file_of(&item, &status) => {
                     self.stack.extend((is_deep && kind == Kind::Dir).then_some(id));
                     self.observe(id, item, at, path, &status)?;
                 }
@@ -81,7 +93,41 @@ impl Scan<'_> {
             }
         }
         self.missing.extend(known.into_values().map(|(id, _)| id));
-        self.identify(path, arrivals)
+        if self.folder.guarantees.keeps_ids {
+            return self.identify(path, arrivals);
+        }
+        for arrival in arrivals {
+            let is_wanted = self.is_wanted(&arrival)?;
+            if is_wanted || matches!(self.rules, Some((_, Err(_)))) {
+                self.evidence.defer(arrival, path, is_wanted);
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether an entry that the cluster has not heard of stays out of the tree: a database's side file, or one that
+    /// `is_known` from before the rules that ignore it.
+    fn is_left_out(&mut self, at: &Location, path: &Path, kind: Kind, is_known: bool) -> Result<bool> {
+        if let Some(side) = side_file(&*self.folder.volume, path, path) {
+            if side == SideFile::Live && !self.is_database_ignored(at)? {
+                let text = "it holds changes of a database that is in use or was not closed: they are synced \
+                    once its program has closed the database";
+                self.scanner.skipped.insert(at.clone(), text.to_owned());
+            }
+            return Ok(true);
+        }
+        // Under a bad ignore file a directory stays, since synced files may have been moved into it.
+        Ok(is_known
+            && self.is_ignored(at, kind == Kind::Dir)?
+            && (kind != Kind::Dir || matches!(self.rules, Some((_, Ok(_)))))
+            && self.store.occupants(Side::Remote, at, self.folder.rules)?.is_empty())
+    }
+
+    fn is_database_ignored(&mut self, side: &Location) -> Result<bool> {
+        let name = side.name.rsplit_once('-').map_or("", |(database, _)| database).to_owned();
+        let at = Location { parent: side.parent, name };
+        Ok(self.store.occupants(Side::Local, &at, self.folder.rules)?.is_empty()
+            && self.is_ignored(&at, false)?)
     }
 
     /// A file that replaces another is a save of that file, even if the old one lives on as a backup. Only in a
@@ -156,13 +202,15 @@ impl Scan<'_> {
         Ok(is_ignored)
     }
 
-    fn claim(&mut self, id: ItemId, arrival: Arrival, path: &Path, is_moved: bool) -> Result<()> {
+    pub(super) fn claim(&mut self, id: ItemId, arrival: Arrival, path: &Path, is_moved: bool) -> Result<()> {
         let Arrival { at, status, kind, .. } = arrival;
         let item = self.store.find(id)?.map_or_else(|| Item::new(kind), |item| (*item).clone());
         self.missing.remove(&id);
         self.rules.take_if(|_| kind == Kind::Dir && is_moved);
         match kind {
-            Kind::Dir if is_moved && item.local.is_some() => _ = self.scanner.trees.insert(id),
+            Kind::Dir if is_moved && item.local.is_some() && self.folder.guarantees.keeps_ids => {
+                self.scanner.trees.insert(id);
+            }
             Kind::Dir => self.stack.push(id),
             _ => {}
         }
@@ -170,7 +218,7 @@ impl Scan<'_> {
     }
 
     /// Records an item's place and status. `path` is its directory's path.
-    fn observe(
+    pub(super) fn observe(
         &mut self,
         id: ItemId,
         item: Item,
@@ -179,14 +227,18 @@ impl Scan<'_> {
         status: &FileStatus,
     ) -> Result<()> {
         let (rules, fingerprint, old) = (self.folder.rules, Fingerprint::from(status), item.local.as_ref());
-        let is_unchanged = item.fingerprint == Some(fingerprint)
-            || (Mutant::SizeOnlyStamp.is_planted()
-                && item.fingerprint.is_some_and(|old| old.size == fingerprint.size));
-        // No file is read within its tick, so the clock has been set back and has reached that time again.
-        let is_unchanged = is_unchanged
-            && !(self.folder.is_coarse()
-                && item.kind == Kind::File
-                && self.folder.is_within_tick(fingerprint.modified, self.now));
+        let is_same = |old: Fingerprint| match self.folder.guarantees.keeps_ids {
+            _ if Mutant::SizeOnlyStamp.is_planted() => old.size == fingerprint.size,
+            true => old == fingerprint,
+            false => old.looks_like(&fingerprint),
+        };
+        let is_unchanged = item.fingerprint.is_some_and(is_same)
+            && !(item.kind == Kind::File && self.may_hide_edit(&at, path, &fingerprint));
+        let is_retimed =
+            |old: Fingerprint| old.size == fingerprint.size && old.modified != fingerprint.modified;
+        if item.kind == Kind::File && item.base.is_some() && item.fingerprint.is_some_and(is_retimed) {
+            self.scanner.retimed.push(id);
+        }
         let is_at = |old: &&Location| old.parent == at.parent && rules.is_spelling_of(&at.name, &old.name);
         let place = old.map(|old| &old.at).filter(is_at);
         let is_executable = match self.folder.has_modes {
@@ -219,5 +271,20 @@ impl Scan<'_> {
         };
         let local = Some(TreeNode { at: place.cloned().unwrap_or(at), data, is_executable });
         self.store.put(id, Item { local, fingerprint: Some(fingerprint), ..item })
+    }
+
+    /// Whether a file may have been written although its fingerprint is the same.
+    fn may_hide_edit(&self, at: &Location, dir: &Path, fingerprint: &Fingerprint) -> bool {
+        let closed = &self.hints.closed;
+        if !closed.is_empty() && closed.contains(&dir.join(&*self.folder.rules.to_disk(&at.name))) {
+            return true;
+        }
+        // No file is read within its tick, so the clock has been set back and has reached that time again: now, or
+        // while nobody was watching.
+        let may_recur = |gap: Nanos| {
+            fingerprint.modified.0 >= gap.0.min(self.now.0) - CLOCK_SETBACK_MAX.as_nanos() as i64
+        };
+        self.folder.is_coarse()
+            && (self.folder.is_within_tick(fingerprint.modified, self.now) || self.gap.is_some_and(may_recur))
     }
 }

@@ -146,9 +146,14 @@ impl Tree {
                 }
                 _ => Ok(Done { inode: TOP, version: None, seq: Seq(0), namespace: None }),
             },
-            Op::Mkdir { path, .. } => {
+            Op::Mkdir { path, attributes, .. } => {
                 let (dir, name, _) = self.expect(&path, Expect::Absent)?;
-                Ok(self.record(&path, dir, Entry::new(&name, new, Kind::Dir), created))
+                Ok(self.record(
+                    &path,
+                    dir,
+                    Entry { attributes, ..Entry::new(&name, new, Kind::Dir) },
+                    created,
+                ))
             }
             Op::CommitVersion { path, expect, content, attributes } => {
                 self.commit(&path, expect, content, attributes)
@@ -159,6 +164,10 @@ impl Tree {
                     dir,
                     entry,
                 }))
+            }
+            Op::Rename { source, expect, target, .. } if source == target => {
+                self.expect(&source, expect)?;
+                Ok(Done { inode: TOP, version: None, seq: Seq(0), namespace: None })
             }
             Op::Rename { source, expect, target, replace } => {
                 let (from, entry) = self.take(&source, expect)?;
@@ -333,8 +342,8 @@ impl Remote for Link {
     }
 
     async fn write(&self, namespace: NamespaceId, mode: Mode, mut ops: Vec<Op>) -> Result<Vec<Result<Done>>> {
-        if matches!(ops[..], [Op::MoveFrom { .. }]) {
-            return Ok(vec![Err(Error::invalid("the model's shared folder has another owner"))]);
+        if matches!(ops[..], [.., Op::MoveFrom { .. }]) {
+            return Ok(vec![Err(Error::invalid("the model's shared folder has another owner")); ops.len()]);
         }
         for op in ops.iter_mut().filter(|_| namespace == SHARED) {
             let (Op::Remove { path, .. } | Op::CommitVersion { path, .. }) = op else {
@@ -359,6 +368,7 @@ impl Remote for Link {
         file: Arc<dyn File>,
         size: u64,
         _: Option<Previous>,
+        _: &AtomicU64,
     ) -> Result<StoredFile> {
         self.call(|_| Ok(self.transfer_count.fetch_add(1, Ordering::Relaxed))).await?;
         let bytes = read_whole(&*file, size).map_err(|_| Error::conflict("the file is shorter"))?;
@@ -367,7 +377,13 @@ impl Remote for Link {
             .await
     }
 
-    async fn fetch(&self, version: VersionRef, _: Option<Basis>, target: Arc<dyn File>) -> Result<Outline> {
+    async fn fetch(
+        &self,
+        version: VersionRef,
+        _: Option<Basis>,
+        target: Arc<dyn File>,
+        _: &AtomicU64,
+    ) -> Result<Outline> {
         let bytes = self.call(|tree| tree.content(version)).await?;
         self.transfer_count.fetch_add(1, Ordering::Relaxed);
         target.write_at(&[&bytes], 0)?;
@@ -378,5 +394,10 @@ impl Remote for Link {
     async fn compare(&self, version: VersionRef, file: Arc<dyn File>) -> Result<Option<Outline>> {
         let bytes = self.call(|tree| tree.content(version)).await?;
         Ok((read_whole(&*file, file.len()?)? == bytes).then(Outline::default))
+    }
+
+    async fn count_conflicts(&self, namespace: NamespaceId, _: &Path) -> Result<usize> {
+        let records = within(namespace, &Path::parse("/.cloudsync/conflicts")?);
+        self.call(|tree| Ok(tree.find(&records).map_or(0, |dir| tree.children(dir.inode).count()))).await
     }
 }

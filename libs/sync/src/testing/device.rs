@@ -15,7 +15,7 @@ use super::files::{Files, Personality};
 use super::user::{FOLDER, entries};
 use super::volume::SimVolume;
 use crate::limits::SIM_KILL_TIME;
-use crate::{FolderConfig, FolderStatus, Remote, SyncedFolder, prepare};
+use crate::{Direction, FolderConfig, FolderStatus, Remote, SyncedFolder, prepare};
 
 /// The kind and bytes of each entry, by its path as the cluster spells it.
 pub(super) type Snapshot = BTreeMap<String, (FileKind, Vec<u8>)>;
@@ -50,6 +50,9 @@ impl SimDevice {
             device: format!("{personality:?}"),
             machine: seed.to_string(),
             conflict_copies: false,
+            merges: true,
+            direction: Direction::Both,
+            excluded_at_first: Vec::new(),
             is_paused: false,
             database: Some(database.clone().into()),
         };
@@ -99,6 +102,7 @@ impl SimDevice {
             ignores_case: false,
             ignores_form: files.personality == Personality::Hfs,
             is_windows: files.personality == Personality::Ntfs,
+            lacks_symbols: false,
         };
         let entry = |(path, inode): (std::path::PathBuf, u64)| {
             let names: Vec<_> =

@@ -5,7 +5,7 @@ use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
 use env::volume::{FileId, FileStatus, Hint, HintSink};
-use env::{Clock, FileKind};
+use env::{Clock, FileKind, Random};
 use types::Nanos;
 use unicode_normalization::UnicodeNormalization;
 
@@ -18,7 +18,7 @@ pub enum Personality {
     Ntfs,
     /// Ignores case, and stores names decomposed.
     Hfs,
-    /// Ignores case; has two-second timestamps, no permissions and no atomic exchange.
+    /// Ignores case; has two-second timestamps, no permissions, no atomic exchange and no lasting inode numbers.
     Fat,
 }
 
@@ -46,14 +46,16 @@ pub(super) struct Files {
     pub watched: BTreeSet<u64>,
     /// Events are dropped, as by a full queue.
     pub drops_events: bool,
-    /// The inodes whose modification time was ahead of the clock after a jump.
-    pub postdated: BTreeSet<u64>,
+    /// The inodes that a program has open for writing.
+    pub writers: BTreeSet<u64>,
+    /// Changes made by users cause no events, as on a network share.
+    pub is_remote: bool,
     clock: Clock,
 }
 
 impl Files {
     pub(super) fn new(personality: Personality, clock: Clock) -> Self {
-        let (inodes, entries, watched, postdated) = Default::default();
+        let (inodes, entries, watched, writers) = Default::default();
         let mut files = Self {
             personality,
             inodes,
@@ -62,7 +64,8 @@ impl Files {
             sink: None,
             watched,
             drops_events: false,
-            postdated,
+            writers,
+            is_remote: false,
             clock,
         };
         files.allocate(FileKind::Dir, Vec::new());
@@ -82,26 +85,21 @@ impl Files {
         self.round(Nanos(now - now % 4_000_000))
     }
 
-    /// Call it after the clock has jumped.
-    pub(super) fn note_postdated(&mut self) {
-        let now = self.now();
-        let is_ahead = |(_, inode): &(&u64, &SimInode)| inode.status.modified >= now;
-        self.postdated.extend(self.inodes.iter().filter(is_ahead).map(|(number, _)| *number));
-    }
-
-    /// Whether a write would get the file's old timestamp only because the clock was set back. On FAT, nothing but an
-    /// event reveals such a write.
-    pub(super) fn would_repeat_time(&self, inode: u64) -> bool {
-        self.personality == Personality::Fat
-            && self.postdated.contains(&inode)
-            && self.inodes[&inode].status.modified == self.now()
+    /// Unmounts and mounts the disk. FAT then numbers its entries anew, so a file may get the number of another.
+    pub(super) fn remount(&mut self, random: &Random) {
+        if self.personality == Personality::Fat {
+            let mut numbers: Vec<u64> = self.inodes.keys().copied().collect();
+            for inode in self.inodes.values_mut() {
+                inode.status.id.inode = numbers.swap_remove(random.below(numbers.len() as u64) as usize);
+            }
+        }
     }
 
     fn allocate(&mut self, kind: FileKind, bytes: Vec<u8>) -> u64 {
         let (inode, now) = (self.inodes.len() as u64 + TOP, self.now());
         let mode = if kind == FileKind::File && self.personality != Personality::Fat { 0o644 } else { 0o755 };
         let status = FileStatus {
-            id: FileId { inode, born: now },
+            id: FileId { inode, born: if self.personality == Personality::Fat { Nanos(0) } else { now } },
             kind,
             size: bytes.len() as u64,
             modified: now,
@@ -162,7 +160,8 @@ impl Files {
             .parent()
             .and_then(|dir| self.lookup(dir).ok())
             .is_some_and(|dir| self.watched.contains(&dir));
-        if let Some(sink) = self.sink.as_ref().filter(|_| is_watched && !self.drops_events) {
+        if let Some(sink) = self.sink.as_ref().filter(|_| is_watched && !self.drops_events && !self.is_remote)
+        {
             sink(hint(path.to_owned()));
         }
     }

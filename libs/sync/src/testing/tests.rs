@@ -4,7 +4,11 @@ mod accidents;
 mod cases;
 mod conformance;
 mod guards;
+mod one_way;
+mod only_copies;
 mod pair;
+mod programs;
+mod weak_disks;
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -63,12 +67,6 @@ fn one_writer_is_copied_exactly() {
 #[test]
 fn concurrent_writers_converge_and_lose_nothing() {
     run_seeds(Writers::All);
-}
-
-/// In this run, a swap of two directories can overtake the upload of a file into one of them.
-#[test]
-fn an_upload_lands_in_its_directory_while_directories_are_swapped() {
-    assert_eq!(run(700, Writers::One).0, [""; 0]);
 }
 
 #[test]

@@ -67,14 +67,9 @@ pub(super) fn write(files: &mut Files, path: &Path, bytes: Vec<u8>) -> io::Resul
     if files.inode(inode).status.kind != FileKind::File {
         return Err(io::ErrorKind::IsADirectory.into());
     }
-    // A documented limit (docs/guide/sync.md): sync misses this write if it also misses the event.
-    if files.would_repeat_time(inode) {
-        return Err(io::ErrorKind::WouldBlock.into());
-    }
-    files.postdated.remove(&inode);
     (files.inode(inode).bytes, files.inode(inode).is_durable) = (bytes, true);
     files.touch(inode, true);
-    files.hint(path, Hint::Changed);
+    files.hint(path, Hint::Closed);
     Ok(())
 }
 

@@ -226,12 +226,16 @@ impl Volume for SimVolume {
         Ok(Box::new(self.clone()))
     }
 
-    fn has_writer(&self, _: &Path) -> bool {
-        false
+    fn has_writer(&self, path: &Path) -> bool {
+        self.call(|files| Ok(files.writers.contains(&files.lookup(path)?))).unwrap_or(false)
     }
 
-    fn guarantees(&self, _: &Path) -> io::Result<Guarantees> {
-        Ok(Guarantees { keeps_ids: true, reports_changes: true })
+    fn guarantees(&self, path: &Path) -> io::Result<Guarantees> {
+        self.call(|files| {
+            files.lookup(path)?;
+            let keeps_ids = files.personality != Personality::Fat && !files.is_remote;
+            Ok(Guarantees { keeps_ids, reports_changes: !files.is_remote })
+        })
     }
 
     fn has_windows_names(&self) -> bool {

@@ -16,7 +16,7 @@ use super::user::{FOLDER, User, is_intact, tokens};
 use super::volume::SimVolume;
 use crate::digest::read_whole;
 use crate::limits::SIM_POLL_PERIOD;
-use crate::{FolderState, Remote, STATE_DIR};
+use crate::{FolderState, GuardAnswer, Remote, STATE_DIR};
 
 /// Which devices have a user.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -66,7 +66,10 @@ impl SyncWorld {
         let device = &mut self.devices[at];
         let volume = device.volume.clone();
         match random.below(40) {
-            0 => device.kill().await,
+            0 => {
+                device.kill().await;
+                volume.machine().files.remount(&random);
+            }
             1 => {
                 device.kill().await;
                 volume.machine().files.lose_power();
@@ -74,10 +77,7 @@ impl SyncWorld {
             2 => _ = volume.machine().calls_left.get_or_insert(random.below(60)),
             3 => device.owner().into_iter().for_each(|owner| owner.suspend()),
             4 => volume.machine().files.drops_events = true,
-            5 => {
-                device.env.clock.jump(random.below(200_000) as i64 - 100_000);
-                volume.machine().files.note_postdated();
-            }
+            5 => device.env.clock.jump(random.below(200_000) as i64 - 100_000),
             6 | 7 if self.writers == Writers::All => {
                 let (user, mut calls_left) =
                     (User { is_racing: true, ..self.user.clone() }, Some(random.below(40)));
@@ -101,6 +101,12 @@ impl SyncWorld {
         let mut synced_count = 0;
         for _ in 0..400 {
             sleep(SIM_POLL_PERIOD).await;
+            // Replacing a directory by a link is one of the user's operations.
+            for device in
+                self.devices.iter().filter(|device| device.status().guard.is_some_and(|it| it.takes_delete()))
+            {
+                device.folder().resume(Some(GuardAnswer::Delete)).await;
+            }
             let is_synced = self.devices.iter().all(|device| device.status().state == FolderState::Synced);
             synced_count = if is_synced { synced_count + 1 } else { 0 };
             if synced_count == 3 {
@@ -193,7 +199,9 @@ impl SyncWorld {
     async fn read(&self, entry: &Entry, version: VersionId) -> Result<Vec<u8>> {
         let volume = SimVolume::new(Files::new(Personality::Ext4, self.devices[0].env.clock.clone()));
         let file = volume.create(LocalPath::new("/file"))?;
-        self.observer.fetch((self.namespace, entry.inode, version), None, file.clone()).await?;
+        self.observer
+            .fetch((self.namespace, entry.inode, version), None, file.clone(), &Default::default())
+            .await?;
         Ok(read_whole(&*file, file.len()?)?.into())
     }
 }

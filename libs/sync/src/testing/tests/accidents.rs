@@ -138,3 +138,24 @@ fn a_disk_that_fills_during_a_download_keeps_the_file_and_drops_the_partial_one(
         pair.expect("f:new").await;
     });
 }
+
+#[test]
+fn an_upload_lands_in_its_directory_whenever_another_device_swaps_two() {
+    for delay in 0..150 {
+        with_pair(Ext4, async |pair| {
+            ["d", "e"].iter().for_each(|dir| pair.a.mkdir(dir));
+            pair.a.write("d/old", "1");
+            settle().await;
+            pair.a.write("d/new", "2");
+            sleep(Duration::from_millis(delay)).await;
+            let rename = |(source, target): (&str, &str)| {
+                let [source, target] =
+                    [source, target].map(|name| Path::parse(&format!("/synced/{name}")).unwrap());
+                Op::Rename { source, expect: Expect::Any, target, replace: Expect::Absent }
+            };
+            let ops = [("d", "t"), ("e", "d"), ("t", "e")].map(rename).into();
+            pair.cloud.link(0).write(pair.a.config.namespace, Mode::Atomic, ops).await.unwrap();
+            pair.expect("d/ e/ e/new:2 e/old:1").await;
+        });
+    }
+}

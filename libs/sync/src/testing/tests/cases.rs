@@ -7,9 +7,9 @@ use env::time::{Duration, sleep};
 use env::volume::Hint;
 
 use super::pair::{path, settle, with_pair};
-use crate::FolderState;
 use crate::testing::Personality::{Ext4, Fat, Hfs, Ntfs};
 use crate::testing::user::write;
+use crate::{FolderState, merged_on};
 
 #[test]
 fn a_renamed_directory_is_one_record_and_an_idle_device_does_nothing() {
@@ -57,20 +57,28 @@ fn every_way_of_saving_makes_one_version_of_the_same_file() {
 #[test]
 fn disjoint_edits_merge_and_overlapping_ones_are_listed() {
     with_pair(Ext4, async |pair| {
-        pair.a.write("f", "a\nb\nc\n");
+        pair.a.write("f.txt", "a\nb\nc\n");
         settle().await;
         for (a, b, want) in
-            [("A\nb\nc\n", "a\nb\nC\n", "f:A\nb\nC\n"), ("X\nb\nC\n", "Y\nb\nC\n", "f:X\nb\nC\n")]
+            [("A\nb\nc\n", "a\nb\nC\n", "f.txt:A\nb\nC\n"), ("X\nb\nC\n", "Y\nb\nC\n", "f.txt:X\nb\nC\n")]
         {
             pair.links[1].is_down.store(true, Ordering::Relaxed);
-            pair.a.write("f", a);
-            pair.b.write("f", b);
+            pair.a.write("f.txt", a);
+            pair.b.write("f.txt", b);
             settle().await;
             assert_eq!(pair.b.status().state, FolderState::Offline);
             pair.links[1].is_down.store(false, Ordering::Relaxed);
             pair.expect(want).await;
         }
-        assert_eq!((pair.b.status().merged, pair.b.status().conflicts, pair.version_count("f")), (1, 1, 5));
+        assert_eq!(
+            (pair.b.status().merged, pair.b.status().conflicts, pair.version_count("f.txt")),
+            (1, 1, 5)
+        );
+        assert_eq!([pair.a.status().open_conflicts, pair.b.status().open_conflicts], [1, 1]);
+        let tree = pair.cloud.tree();
+        let merges: Vec<_> =
+            tree.versions.values().flatten().filter_map(|it| Some((it.id.0, merged_on(it)?))).collect();
+        assert_eq!(merges, [(4, "Ext4")]);
     });
 }
 

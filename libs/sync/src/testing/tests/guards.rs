@@ -161,3 +161,50 @@ fn a_full_disk_stops_only_downloads() {
         pair.expect("down:1 up:2").await;
     });
 }
+
+#[test]
+fn emptying_many_files_waits_for_an_answer_but_emptying_one_does_not() {
+    for (answer, content) in [(GuardAnswer::Restore, "1"), (GuardAnswer::Delete, "")] {
+        with_pair(Ext4, async |pair| {
+            let write_all = |text| (0..60).for_each(|number| pair.a.write(&number.to_string(), text));
+            write_all("1");
+            pair.a.write("one", "1");
+            settle().await;
+            pair.a.write("one", "");
+            settle().await;
+            assert!(pair.b.listing().ends_with("one:"));
+            write_all("");
+            settle().await;
+            assert_eq!(pair.a.status().guard, Some(Guard::MassEmptying { count: 60 }));
+            assert_eq!(pair.b.listing().matches(":1").count(), 60);
+            pair.a.folder().resume(Some(answer)).await;
+            settle().await;
+            for device in [&pair.a, &pair.b] {
+                assert_eq!(
+                    device.snapshot().values().filter(|(_, bytes)| bytes == content.as_bytes()).count(),
+                    60 + usize::from(content.is_empty())
+                );
+            }
+        });
+    }
+}
+
+#[test]
+fn a_link_in_place_of_a_directory_waits_for_an_answer() {
+    for (answer, want) in
+        [(GuardAnswer::Restore, "d/ d (2):/other d/e/ d/e/f:1"), (GuardAnswer::Delete, "d:/other")]
+    {
+        with_pair(Ext4, async |pair| {
+            ["d", "d/e"].iter().for_each(|dir| pair.a.mkdir(dir));
+            pair.a.write("d/e/f", "1");
+            settle().await;
+            pair.a.remove("d");
+            pair.a.user(|files| files.create(&path("d"), env::FileKind::Symlink, "/other".into()));
+            settle().await;
+            assert_eq!(pair.a.status().guard, Some(Guard::ReplacedByLink { path: "d".into() }));
+            assert_eq!(pair.b.listing(), "d/ d/e/ d/e/f:1");
+            pair.a.folder().resume(Some(answer)).await;
+            pair.expect(want).await;
+        });
+    }
+}

@@ -2,9 +2,11 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use env::FileKind;
 use env::time::{Duration, sleep};
+use env::volume::Hint;
 use types::NamespaceId;
 
 use crate::testing::cloud::{Cloud, Link};
@@ -56,6 +58,22 @@ impl Pair {
         self.cloud.tree().journal.len()
     }
 
+    /// Lets `change` happen while b is cut off, so that a's part reaches the cluster first.
+    pub async fn diverge(&self, change: impl FnOnce()) {
+        self.links[1].is_down.store(true, Ordering::Relaxed);
+        change();
+        settle().await;
+        self.links[1].is_down.store(false, Ordering::Relaxed);
+        settle().await;
+    }
+
+    /// Replaces b by a device that has never synced, and is not started.
+    pub async fn renew_b(&mut self) {
+        self.b.kill().await;
+        let personality = self.b.volume.machine().files.personality;
+        self.b = SimDevice::new(2, personality, self.links[1].connect(), NamespaceId(1));
+    }
+
     /// Waits, and checks both folders.
     pub async fn expect(&self, want: &str) {
         settle().await;
@@ -92,6 +110,32 @@ impl SimDevice {
 
     pub(super) fn remove(&self, relative: &str) {
         self.user(|files| files.remove(&path(relative)));
+    }
+
+    /// Opens a file for writing and returns its inode.
+    pub(super) fn open(&self, relative: &str) -> u64 {
+        self.user(|files| files.lookup(&path(relative)).inspect(|inode| _ = files.writers.insert(*inode)))
+    }
+
+    pub(super) fn close(&self, relative: &str) {
+        let files = &mut self.volume.machine().files;
+        files.writers.clear();
+        files.hint(&path(relative), Hint::Closed);
+    }
+
+    /// Changes a file's bytes without an event or a new timestamp.
+    pub(super) fn write_unseen(&self, relative: &str, text: &str) {
+        self.user(|files| files.lookup(&path(relative)).map(|inode| files.inode(inode).bytes = text.into()));
+    }
+
+    /// `path: message` for each problem, one per line.
+    pub(super) fn problems(&self) -> String {
+        self.status()
+            .problems
+            .iter()
+            .map(|problem| format!("{}: {}\n", problem.path, problem.message))
+            .collect::<Vec<_>>()
+            .concat()
     }
 
     /// `dir/ dir/file:text`

@@ -1,0 +1,98 @@
+//! Recognises SQLite's side files, which are valid only beside the very database file that they were written for.
+//!
+//! They never travel. A database travels only while it is complete without them (I-SYNC). Blocking.
+
+use std::path::{Path, PathBuf};
+
+use env::volume::Volume;
+use env::{FileKind, OpenMode};
+
+/// The side files that hold data. `-shm` is only an index of `-wal`.
+const LOG_SUFFIXES: [&str; 2] = ["-wal", "-journal"];
+const INDEX_SUFFIX: &str = "-shm";
+
+const DATABASE_MAGIC: &[u8] = b"SQLite format 3\0";
+/// How a write-ahead log, a rollback journal and an index begin, even if the database is encrypted.
+const SIDE_MAGICS: [&[u8]; 4] =
+    [b"\x37\x7f\x06\x82", b"\x37\x7f\x06\x83", b"\xd9\xd5\x05\xf9\x20\xa1\x63\xd7", b"\x18\xe2\x2d\x00"];
+
+/// What a side file holds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SideFile {
+    /// Nothing that the database needs.
+    Spent,
+    /// Transactions that the database lacks, or what is needed to undo half of one.
+    Live,
+}
+
+/// Whether the file at `content` would be a side file under the name `path`.
+pub fn side_file(volume: &dyn Volume, path: &Path, content: &Path) -> Option<SideFile> {
+    let name = path.file_name()?.to_str()?;
+    let mut suffixes = LOG_SUFFIXES.into_iter().chain([INDEX_SUFFIX]);
+    let database = path.with_file_name(suffixes.find_map(|suffix| name.strip_suffix(suffix))?);
+    let head = head(volume, content)?;
+    let is_blank = head.iter().all(|byte| *byte == 0);
+    let is_side_file = SIDE_MAGICS.iter().any(|magic| head.starts_with(magic))
+        || (is_blank && self::head(volume, &database).is_some())
+        || is_database(volume, &database);
+    let is_spent = is_blank || name.ends_with(INDEX_SUFFIX);
+    is_side_file.then_some(if is_spent { SideFile::Spent } else { SideFile::Live })
+}
+
+/// The side file without which the file at `path` is incomplete.
+pub fn live_side_file(volume: &dyn Volume, path: &Path) -> Option<PathBuf> {
+    let with = |suffix| {
+        let mut name = path.as_os_str().to_owned();
+        name.push(suffix);
+        PathBuf::from(name)
+    };
+    LOG_SUFFIXES.into_iter().map(with).find(|side| side_file(volume, side, side) == Some(SideFile::Live))
+}
+
+/// Whether the file is an unencrypted SQLite database.
+pub fn is_database(volume: &dyn Volume, path: &Path) -> bool {
+    head(volume, path).is_some_and(|head| head == DATABASE_MAGIC)
+}
+
+/// The first bytes of a readable file.
+fn head(volume: &dyn Volume, path: &Path) -> Option<Vec<u8>> {
+    let status = volume.stat(path).ok().filter(|status| status.kind == FileKind::File)?;
+    let mut head = vec![0; status.size.min(DATABASE_MAGIC.len() as u64) as usize];
+    volume.open(path, OpenMode::ReadEntry).ok()?.read_exact_at(&mut head, 0).ok().map(|()| head)
+}
+
+#[cfg(test)]
+mod tests {
+    use env::testing::temp_dir;
+    use rusqlite::Connection;
+
+    use super::*;
+
+    #[test]
+    fn a_real_database_is_complete_only_between_transactions_and_after_its_checkpoint() {
+        let (dir, volume) = (temp_dir(), env::volume::real());
+        let kind = |name: &str| side_file(&*volume, &dir.join(name), &dir.join(name));
+        let is_complete = || live_side_file(&*volume, &dir.join("n")).is_none();
+        let database = Connection::open(dir.join("n")).unwrap();
+        database
+            .execute_batch("PRAGMA journal_mode = PERSIST; PRAGMA cache_size = 1; CREATE TABLE t (x)")
+            .unwrap();
+        assert_eq!((kind("n-journal"), is_complete()), (Some(SideFile::Spent), true));
+        database.execute_batch("BEGIN; INSERT INTO t VALUES (zeroblob(1000000))").unwrap();
+        assert_eq!((kind("n-journal"), is_complete()), (Some(SideFile::Live), false));
+        database.execute_batch("COMMIT; PRAGMA journal_mode = WAL; INSERT INTO t VALUES (1)").unwrap();
+        assert_eq!([kind("n-wal"), kind("n-shm")], [Some(SideFile::Live), Some(SideFile::Spent)]);
+        assert!(!is_complete());
+        drop(database);
+        assert!(is_complete());
+    }
+
+    #[test]
+    fn a_diary_is_no_side_file() {
+        let (dir, volume) = (temp_dir(), env::volume::real());
+        for name in ["travel", "travel-journal"] {
+            volume.create(&dir.join(name)).unwrap().write_at(&[b"Day one"], 0).unwrap();
+        }
+        assert_eq!(side_file(&*volume, &dir.join("travel-journal"), &dir.join("travel-journal")), None);
+    }
+}

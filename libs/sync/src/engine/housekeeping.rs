@@ -1,0 +1,47 @@
+//! What the engine does when it has come to rest, or from time to time.
+
+use std::path::PathBuf;
+
+use futures::future::FutureExt;
+use types::Result;
+
+use super::{Engine, Event};
+use crate::limits::{TRASH_GROWTH_SIZE, TRASH_PURGE_PERIOD};
+use crate::open::FirstSync;
+use crate::schedule::WaitReason;
+use crate::trash::purge;
+
+impl Engine {
+    /// Ends the first sync, clears the staging directory and purges the trash. Failures on the disk are only logged:
+    /// the next attempt may work.
+    pub(super) fn run_housekeeping(&mut self, is_idle: bool) -> Result<()> {
+        let is_at_rest = is_idle && self.journal.is_settled();
+        let is_combined = is_at_rest && self.schedule.held(WaitReason::LargeTransfer).is_empty();
+        if is_combined && self.first_sync == FirstSync::Combining {
+            self.advance_first_sync(FirstSync::Done)?;
+            self.store.commit()?;
+        }
+        if is_at_rest && self.schedule.len() == 0 && std::mem::take(&mut self.has_leftovers) {
+            self.prepared.clear();
+            if let Err(error) = self.folder.clear_staging() {
+                tracing::warn!(%error, "cannot clear the staging directory");
+            }
+        }
+        if self.now >= self.next_purge || self.trash.growth >= TRASH_GROWTH_SIZE {
+            (self.next_purge, self.trash.growth) = (self.now + TRASH_PURGE_PERIOD, 0);
+            let (folder, since, now) = (self.folder.clone(), self.trash.spare_since, self.env.clock.wall());
+            let purged = env::task::blocking(move || Ok(purge(&folder, since, now, 0)?)).map(|purged| {
+                purged
+                    .inspect_err(|error| tracing::warn!(%error, "cannot purge the trash"))
+                    .map_or(Event::Timer, Event::Purged)
+            });
+            self.jobs.push(purged.boxed());
+        }
+        Ok(())
+    }
+
+    pub(super) fn purged(&mut self, written: &[PathBuf]) {
+        let relative = written.iter().filter_map(|path| path.strip_prefix(&self.folder.root).ok());
+        self.late_writes = relative.map(|path| path.to_string_lossy().into_owned()).collect();
+    }
+}
