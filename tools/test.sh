@@ -51,8 +51,9 @@ core() {
     step test-build nice -n 15 cargo test --locked --quiet --workspace --all-targets --no-run
     # Clippy has compiled the tests (tools/rustc.sh), and cargo repeats the warnings of whatever it has cached.
     step lints sh -c '! grep -h -A1 "^warning" "$@"' - "$logs/build.log" "$logs/test-build.log"
-    step tests nice -n 15 "${tests[@]}" --locked --workspace --tests
+    # Beside the clusters, tests that wait in real time would starve.
     wait
+    step tests "${tests[@]}" --locked --workspace --tests
 }
 
 rest() {

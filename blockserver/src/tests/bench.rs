@@ -206,11 +206,10 @@ impl Bench {
         });
     }
 
-    /// Waits until `done`, in real time: the disks have their own threads, which a simulated clock would not
-    /// wait for.
-    pub async fn until(&self, done: impl Fn() -> bool) {
+    /// Waits until `done`, for at most a simulated minute.
+    pub async fn until(&self, done: impl AsyncFn() -> bool) {
         for _ in 0..3000 {
-            if done() {
+            if done().await {
                 return;
             }
             env::time::sleep(Duration::from_millis(20)).await;

@@ -19,69 +19,82 @@ fn restore_stale_table(bench: &Bench) {
 }
 
 /// Whether each disk of the table has its shard of a striped chunk.
-fn is_in_place(bench: &Bench, bytes: &Bytes) -> bool {
+async fn is_in_place(bench: &Bench, bytes: &Bytes) -> bool {
     let chunk = chunk::chunk_id(bytes).within(SCOPE);
     let generation = bench.fake.index.lock().unwrap()[&chunk].stored.generation;
-    (0..6).all(|slot| {
+    for slot in 0..6 {
         let disk = bench.server(u64::from(slot) + 3).disks.get(&DiskId(u32::from(slot) + 3)).unwrap();
-        futures::executor::block_on(disk.get_shard(chunk, Some(slot), Some(generation), None)).is_ok()
-    })
+        if disk.get_shard(chunk, Some(slot), Some(generation), None).await.is_err() {
+            return false;
+        }
+    }
+    true
 }
 
-#[tokio::test]
-async fn moved_shards_are_read_at_once_and_brought_back() {
-    let (bench, chunks) = (Bench::new(), samples());
-    for bytes in &chunks {
-        bench.put(1, bytes).await.unwrap();
-    }
-    restore_stale_table(&bench);
-    for bytes in &chunks {
-        assert_eq!(bench.get(8, chunk::chunk_id(bytes)).await.unwrap(), *bytes);
-    }
-    bench.until(|| is_in_place(&bench, &chunks[3])).await;
-}
-
-#[tokio::test]
-async fn a_chunk_that_is_found_again_gets_all_its_shards_back() {
-    let (bench, bytes) = (Bench::new(), noise(41, 300_000));
-    bench.put(1, &bytes).await.unwrap();
-    // The disks have compared their slots and given the chunk up, while the disks with its shards were unknown.
-    restore_stale_table(&bench);
-    bench.change_map(|map| {
-        map.table.as_mut().unwrap().pgs[0].iter_mut().for_each(|slot| *slot = PgSlot::serving(slot.disk))
+#[test]
+fn moved_shards_are_read_at_once_and_brought_back() {
+    run_simulated(1, async {
+        let (bench, chunks) = (Bench::new(), samples());
+        for bytes in &chunks {
+            bench.put(1, bytes).await.unwrap();
+        }
+        restore_stale_table(&bench);
+        for bytes in &chunks {
+            assert_eq!(bench.get(8, chunk::chunk_id(bytes)).await.unwrap(), *bytes);
+        }
+        bench.until(async || is_in_place(&bench, &chunks[3]).await).await;
     });
-    bench.fake.index.lock().unwrap().values_mut().for_each(|known| known.state = ChunkState::Lost);
-    let first = Task { pg: PgId(0), slot: 0, disk: DiskId(3), since: Epoch(0) };
-    bench.server(3).reconcile(first).await.unwrap();
-    assert_eq!(bench.state_of(&bytes), ChunkState::Live);
-    for node in 4..=8 {
-        bench.server(node).restore_displaced().await.unwrap();
-    }
-    assert!(is_in_place(&bench, &bytes) && bench.exceptions().is_empty());
 }
 
-#[tokio::test]
-async fn a_chunk_that_was_uploaded_again_after_the_backup_is_recovered() {
-    let (bench, bytes) = (Bench::new(), noise(42, 300_000));
-    bench.put(1, &bytes).await.unwrap();
-    let collected = types::Generation::new(GcEpoch(0), 7);
-    bench.fake.index.lock().unwrap().values_mut().for_each(|known| known.stored.generation = collected);
-    restore_stale_table(&bench);
-    bench.until(|| is_in_place(&bench, &bytes) && bench.state_of(&bytes) == ChunkState::Live).await;
+#[test]
+fn a_chunk_that_is_found_again_gets_all_its_shards_back() {
+    run_simulated(1, async {
+        let (bench, bytes) = (Bench::new(), noise(41, 300_000));
+        bench.put(1, &bytes).await.unwrap();
+        // The disks have compared their slots and given the chunk up, while the disks with its shards were unknown.
+        restore_stale_table(&bench);
+        bench.change_map(|map| {
+            map.table.as_mut().unwrap().pgs[0].iter_mut().for_each(|slot| *slot = PgSlot::serving(slot.disk))
+        });
+        bench.fake.index.lock().unwrap().values_mut().for_each(|known| known.state = ChunkState::Lost);
+        let first = Task { pg: PgId(0), slot: 0, disk: DiskId(3), since: Epoch(0) };
+        bench.server(3).reconcile(first).await.unwrap();
+        assert_eq!(bench.state_of(&bytes), ChunkState::Live);
+        for node in 4..=8 {
+            bench.server(node).restore_displaced().await.unwrap();
+        }
+        assert!(is_in_place(&bench, &bytes).await && bench.exceptions().is_empty());
+    });
 }
 
-#[tokio::test]
-async fn only_an_administrator_verifies_and_data_never_passes_for_a_node() {
-    let (bench, bytes) = (Bench::new(), noise(43, 300_000));
-    bench.put(1, &bytes).await.unwrap();
-    let (chunk, server) = (chunk::chunk_id(&bytes).within(SCOPE), bench.server(1));
-    let verify = async |who, kind| {
-        server.verify_chunk(&caller(who), VerifyChunk { chunk, kind }).await.map_err(|e| e.kind())
-    };
-    let admin = || Identity::Admin("admin".into());
-    assert_eq!(verify(admin(), ChunkKind::Data).await, Ok(Vec::new()));
-    assert_eq!(verify(admin(), ChunkKind::ManifestNode).await, Err(ErrorKind::Corrupt));
-    assert_eq!(verify(alice(), ChunkKind::Data).await, Err(ErrorKind::Denied));
-    bench.offline(&[2, 3, 4]);
-    assert_eq!(verify(admin(), ChunkKind::Data).await, Err(ErrorKind::Unavailable));
+#[test]
+fn a_chunk_that_was_uploaded_again_after_the_backup_is_recovered() {
+    run_simulated(1, async {
+        let (bench, bytes) = (Bench::new(), noise(42, 300_000));
+        bench.put(1, &bytes).await.unwrap();
+        let collected = types::Generation::new(GcEpoch(0), 7);
+        bench.fake.index.lock().unwrap().values_mut().for_each(|known| known.stored.generation = collected);
+        restore_stale_table(&bench);
+        bench
+            .until(async || is_in_place(&bench, &bytes).await && bench.state_of(&bytes) == ChunkState::Live)
+            .await;
+    });
+}
+
+#[test]
+fn only_an_administrator_verifies_and_data_never_passes_for_a_node() {
+    run_simulated(1, async {
+        let (bench, bytes) = (Bench::new(), noise(43, 300_000));
+        bench.put(1, &bytes).await.unwrap();
+        let (chunk, server) = (chunk::chunk_id(&bytes).within(SCOPE), bench.server(1));
+        let verify = async |who, kind| {
+            server.verify_chunk(&caller(who), VerifyChunk { chunk, kind }).await.map_err(|e| e.kind())
+        };
+        let admin = || Identity::Admin("admin".into());
+        assert_eq!(verify(admin(), ChunkKind::Data).await, Ok(Vec::new()));
+        assert_eq!(verify(admin(), ChunkKind::ManifestNode).await, Err(ErrorKind::Corrupt));
+        assert_eq!(verify(alice(), ChunkKind::Data).await, Err(ErrorKind::Denied));
+        bench.offline(&[2, 3, 4]);
+        assert_eq!(verify(admin(), ChunkKind::Data).await, Err(ErrorKind::Unavailable));
+    });
 }
