@@ -13,7 +13,7 @@ use proto::index::{ChunkState, Holder};
 use proto::map::ClusterMap;
 use segments::DiskStore;
 use tracing::debug;
-use types::{DiskId, PgId, Result};
+use types::{ChunkId, DiskId, PgId, Result};
 
 use crate::limits::{GC_PART_COST, GC_PART_COUNT, HEAL_PERIOD};
 use crate::server::Blockserver;
@@ -32,33 +32,64 @@ pub(crate) async fn run(server: Weak<Blockserver>) {
         if open != disks {
             (clean, disks) = (BTreeMap::new(), open);
         }
-        for (pg, slots) in (0..map.pg_count).map(PgId).zip(map.placement_groups()) {
+        let groups = || (0..map.pg_count).map(PgId).zip(map.placement_groups());
+        let mut due = BTreeSet::new();
+        for (pg, slots) in groups() {
             if clean.get(&pg) == Some(slots) {
                 continue;
             }
             clean.remove(&pg);
-            if !slots.iter().all(|slot| slot.state == SlotState::Serving && map.is_readable(slot.disk)) {
-                continue;
+            if slots.iter().all(|slot| slot.state == SlotState::Serving && map.is_readable(slot.disk)) {
+                due.insert(pg);
             }
-            let mut is_clean = true;
-            for id in disks.iter().filter(|id| !map.will_not_write(**id)) {
-                // A pass is long, and a closed disk cannot be opened again while anything holds it.
-                let Some(disk) = server.disks.get(id) else {
-                    is_clean = false;
-                    continue;
-                };
-                if let Err(e) = server.delete_strays(&map, (*id, &disk), pg).await {
-                    debug!(disk = %id, pg = pg.0, "cannot delete stray shards yet: {e}");
-                    is_clean = false;
-                }
-            }
-            clean.extend(is_clean.then(|| (pg, slots.clone())));
         }
+        let mut failed = BTreeSet::new();
+        for id in disks.iter().filter(|id| !map.will_not_write(**id)) {
+            failed.extend(server.clear_groups(&map, *id, &due).await);
+        }
+        let cleared = groups().filter(|(pg, _)| due.contains(pg) && !failed.contains(pg));
+        clean.extend(cleared.map(|(pg, slots)| (pg, slots.clone())));
     }
 }
 
+/// The first group from `start` on in which a disk holds a shard.
+async fn next_held(map: &ClusterMap, disk: &DiskStore, start: PgId) -> Result<Option<PgId>> {
+    let found = disk.list_shards(start.range(map.pg_count).0, ChunkId([0xff; 32]), None, 1).await?;
+    Ok(found.first().map(|(key, _)| map.pg(&key.chunk.id)))
+}
+
 impl Blockserver {
-    pub(crate) async fn delete_strays(
+    /// Deletes a disk's strays in some groups, and returns those to try again. Groups in which it holds nothing cost no read.
+    pub(crate) async fn clear_groups(
+        &self,
+        map: &ClusterMap,
+        id: DiskId,
+        groups: &BTreeSet<PgId>,
+    ) -> Vec<PgId> {
+        let (mut failed, mut next) = (Vec::new(), groups.first().copied());
+        while let Some(pg) = next {
+            // A pass is long, and a closed disk cannot be opened again while anything holds it.
+            let Some(disk) = self.disks.get(&id) else { break };
+            match next_held(map, &disk, pg).await {
+                Ok(Some(held)) if held == pg => {
+                    if let Err(e) = self.delete_strays(map, (id, &disk), pg).await {
+                        debug!(disk = %id, pg = pg.0, "cannot delete stray shards yet: {e}");
+                        failed.push(pg);
+                    }
+                    next = groups.range(PgId(pg.0 + 1)..).next().copied();
+                }
+                Ok(held) => next = held.and_then(|held| groups.range(held..).next().copied()),
+                Err(e) => {
+                    debug!(disk = %id, "cannot look for stray shards yet: {e}");
+                    break;
+                }
+            }
+        }
+        failed.extend(next.into_iter().flat_map(|pg| groups.range(pg..)));
+        failed
+    }
+
+    async fn delete_strays(
         &self,
         map: &ClusterMap,
         (id, disk): (DiskId, &DiskStore),

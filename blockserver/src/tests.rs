@@ -48,6 +48,7 @@ mod bench;
 mod repair;
 mod restore;
 mod sealed;
+mod strays;
 mod transfer;
 
 const SCOPE: Scope = Scope::FIRST;
