@@ -397,3 +397,39 @@ def test_a_members_history_says_that_a_folder_has_left(ann, bob, top):
     done(ann, {"op": "move", "path": f"{top}/team", "to": f"{top}-private"})
     refusal = expect(bob.web.request("GET", f"/past?ns={ns}&path=/team&time={moment}"), 404)
     assert "has since been moved out of this folder" in refusal.text
+
+
+def test_errors_name_the_whole_path(ann, bob, top, work):
+    team = f"{top}/team"
+    write(work / "tree/notes/inner", "text")
+    ann.web.mkdir(f"{team}/sub")
+    commands = [
+        *((command, f"{team}/x") for command in ("cat", "stat", "ls", "history", "du", "rm")),
+        *((command, f"{team}/notes/x") for command in ("cat", "stat", "du", "mkdir")),
+        ("cat", team),
+        ("get", f"{team}/notes", work / "old", "--version", "9"),
+        ("mkdir", f"{team}/x/y"),
+        ("mv", f"{team}/notes", f"{team}/x/y"),
+        ("mv", f"{team}/sub", f"{team}/sub/x"),
+        ("put", work / "tree/notes/inner", f"{team}/notes/x"),
+        ("put", work / "tree", f"{team}/notes/x"),
+        ("put", "-", f"{team}/sub"),
+    ]
+
+    def errors():
+        refusals = [ann.cli.attempt(*command, stdin="") for command in commands]
+        assert not any(refusals), refusals
+        answers = [
+            *(ann.web.request("GET", f"/{to}?path={team}/x") for to in ("content", "entries", "entry", "versions")),
+            ann.web.request("GET", f"/entries/all?path={team}/notes"),
+            ann.web.put(f"{team}/sub", b""),
+            ann.web.put(f"{team}/notes/x", b""),
+        ]
+        (moved,) = ann.web.change({"op": "move", "path": f"{team}/notes", "to": f"{team}/x/y"})
+        problems = [*(answer.json() for answer in answers), moved["problem"]]
+        return [refusal.stderr.decode() for refusal in refusals] + [problem["detail"] for problem in problems]
+
+    plain = errors()
+    assert [error for error in plain if team not in error] == []
+    share(ann, team, "bob")
+    assert errors() == plain

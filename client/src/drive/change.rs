@@ -8,7 +8,7 @@ use proto::namespace::{DirRef, Done, Expect, Mode, Op, WriteNamespace};
 use types::limits::BATCH_OP_COUNT_MAX;
 use types::{Error, Path, RequestId, Result};
 
-use super::paths::{Drive, reword};
+use super::paths::{Drive, reword_all};
 use crate::namespace::Namespace;
 
 /// A change in the terms of its volume.
@@ -152,9 +152,11 @@ impl Drive {
         for source in sources.values() {
             source.catch_up().await;
         }
-        let explain =
-            |change: &Routed, e| change.paths.iter().fold(e, |e, (inner, path)| reword(e, inner, path));
-        changes.iter().zip(results).map(|(change, done)| done.map_err(|e| explain(change, e))).collect()
+        changes
+            .iter()
+            .zip(results)
+            .map(|(change, done)| done.map_err(|e| reword_all(e, &change.paths)))
+            .collect()
     }
 
     /// Applies changes to any of one owner's volumes, all or none.

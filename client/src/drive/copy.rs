@@ -4,7 +4,7 @@ use futures::stream::{self, StreamExt};
 use proto::namespace::{Done, Expect, Op};
 use types::{Error, Path, Result};
 
-use super::{Drive, DriveEntry, EntryKind, Routed};
+use super::{Drive, DriveEntry, EntryKind, Routed, reword};
 use crate::limits::COPY_FILE_COUNT_MAX;
 
 /// The result of copying a folder.
@@ -26,12 +26,14 @@ impl Drive {
             return Err(Error::invalid(format!("{top} cannot be copied into itself ({target})")));
         }
         let (volume, inner) = to.resolve_entry(target).await?;
-        if volume.look_for(&inner).await?.is_some() {
+        if volume.look_for(&inner).await.map_err(|e| reword(e, &inner, target))?.is_some() {
             return Err(Error::exists(format!("{target} exists: choose another name")));
         }
         let (mut local, mut others) = (Vec::new(), Vec::new());
         for entry in self.walk(source).without_hidden().collect().await? {
-            let path = inner.concat(&entry.path.below(&top).expect("a walk stays below its top"))?;
+            let below = entry.path.below(&top).expect("a walk stays below its top");
+            let path = inner.concat(&below)?;
+            let paths = vec![(path.clone(), target.concat(&below)?)];
             let op = match entry.kind() {
                 EntryKind::Folder => {
                     Op::Mkdir { path, parents: false, attributes: entry.stored().attributes.clone() }
@@ -44,7 +46,7 @@ impl Drive {
                     continue;
                 }
             };
-            local.push(Routed::new(volume.clone(), op, Vec::new()));
+            local.push(Routed::new(volume.clone(), op, paths));
         }
         let top = self.send_one(local.remove(0)).await?;
         let mut results = self.send_all(local).await?;

@@ -91,14 +91,49 @@ pub(super) fn above(path: &Path, rest: &Path) -> Path {
     Path::try_from(path.names()[..count].to_vec()).expect("a prefix of a valid path is valid")
 }
 
-/// Names a path in an error as the caller did, instead of as its volume does.
-pub(super) fn reword(error: Error, inner: &Path, path: &Path) -> Error {
-    if inner.is_root() && inner != path && error.kind() == ErrorKind::Exists {
-        return error.reworded(format!("{path} already exists"));
+/// Names a path in an error as the caller did, instead of as its volume does. So too the folders above it.
+pub fn reword(error: Error, inner: &Path, path: &Path) -> Error {
+    reword_all(error, &[(inner.clone(), path.clone())])
+}
+
+/// Like [`reword`], for a change's source and target: each path in its volume, with its path in the drive.
+pub(super) fn reword_all(error: Error, paths: &[(Path, Path)]) -> Error {
+    let mut paths = paths.to_vec();
+    // If both have the same path in their volumes, the first is meant, but only a target can be in the way.
+    if error.kind() == ErrorKind::Exists {
+        paths.reverse();
+        if let Some((_, path)) = paths.first().filter(|(inner, path)| inner.is_root() && inner != path) {
+            return error.reworded(format!("{path} already exists"));
+        }
     }
-    if inner == path || inner.is_root() {
-        return error;
+    let parents = |(inner, path): &(Path, Path)| {
+        Some((inner.split_last()?.0, path.split_last()?.0)).filter(|(inner, _)| !inner.is_root())
+    };
+    let above = paths.iter().rev().flat_map(|pair| std::iter::successors(parents(pair), parents));
+    let whole = paths.iter().map(|(_, path)| (path.clone(), path.clone()));
+    let names = paths.iter().cloned().chain(above).chain(whole);
+    let names = Vec::from_iter(names.map(|(inner, path)| (inner.to_string(), path.to_string())));
+    let message = replace_words(error.message(), &names);
+    error.reworded(message)
+}
+
+/// Replaces whole words in one pass. The longest match wins, and among equals the first.
+fn replace_words(text: &str, words: &[(String, String)]) -> String {
+    let (mut done, mut rest) = (String::new(), text);
+    while !rest.is_empty() {
+        let is_next = |(old, _): &&(String, String)| {
+            let after = rest.strip_prefix(old.as_str());
+            after.is_some_and(|after| after.is_empty() || after.starts_with([' ', ')', ':', ',', ';']))
+        };
+        let (size, word) = match words.iter().rev().filter(is_next).max_by_key(|(old, _)| old.len()) {
+            Some((old, new)) => (old.len(), new.as_str()),
+            None => {
+                let size = rest.find([' ', '(']).map_or(rest.len(), |at| at + 1);
+                (size, &rest[..size])
+            }
+        };
+        done.push_str(word);
+        rest = &rest[size..];
     }
-    let message = format!(" {} ", error.message()).replacen(&format!(" {inner} "), &format!(" {path} "), 1);
-    error.reworded(message.trim().to_owned())
+    done
 }

@@ -29,6 +29,7 @@ pub use watch::{Watch, watch};
 use std::path::Path as LocalPath;
 use std::sync::Arc;
 
+use client::drive::reword;
 use client::{Change, Item, Namespace, TreeReport, mount_of};
 use env::Disk;
 use proto::namespace::{Entry, Kind};
@@ -46,6 +47,16 @@ const FAILURES_PER_REASON: usize = 20;
 /// Resolves a path, following shared folders.
 async fn follow(session: &Session, path: &Path) -> Result<(Arc<Namespace>, Path)> {
     session.namespace().await?.follow(path).await
+}
+
+/// Does something in the namespace that a path leads to. Its errors name the path as it was typed.
+async fn within<T>(
+    session: &Session,
+    path: &Path,
+    work: impl AsyncFnOnce(Arc<Namespace>, &Path) -> Result<T>,
+) -> Result<T> {
+    let (namespace, at) = follow(session, path).await?;
+    work(namespace, &at).await.map_err(|e| reword(e, &at, path))
 }
 
 /// Rebases `found` from the resolved path `at` onto the `requested` path.

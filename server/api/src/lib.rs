@@ -15,6 +15,7 @@ mod content;
 mod cookie;
 mod devices;
 mod entries;
+mod followed;
 mod follower;
 mod groups;
 mod history;

@@ -300,6 +300,7 @@ impl Live {
 async fn resolve_watch(person: &Person, wanted: &WatchRequest) -> Result<Arc<Space>> {
     let (space, path) = person.find(wanted.ns.as_deref(), wanted.path.as_deref()).await?;
     let found = space.namespace.stat(&path).await?;
-    found.ok_or_else(|| Problem::not_found(format!("{path} does not exist")))?;
+    let sent = wanted.path.as_deref().unwrap_or("/");
+    found.ok_or_else(|| Problem::not_found(format!("{sent} does not exist")))?;
     Ok(space)
 }

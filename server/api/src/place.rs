@@ -59,6 +59,13 @@ impl Person {
 }
 
 impl Visitor {
+    /// Like [`Person::find`], and the request's error will name the path as it was sent.
+    pub async fn find(&self, ns: Option<&str>, path: Option<&str>) -> Result<(Arc<Space>, Path)> {
+        let (space, inner) = self.person.find(ns, path).await?;
+        self.followed.note(&inner, read_path(path)?);
+        Ok((space, inner))
+    }
+
     /// The drive whose top is the namespace that a request names.
     pub fn drive(&self, ns: Option<&str>) -> Result<Drive> {
         Ok(self.drive_at(self.namespace(ns)?))

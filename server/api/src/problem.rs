@@ -2,9 +2,10 @@
 
 use axum::Json;
 use axum::response::{IntoResponse, Response};
+use client::drive::reword;
 use http::{HeaderValue, StatusCode, header};
 use serde::Serialize;
-use types::{Advice, Error, ErrorCode, ErrorKind};
+use types::{Advice, Error, ErrorCode, ErrorKind, Path};
 use utoipa::ToSchema;
 
 /// A handler's result.
@@ -123,6 +124,12 @@ impl Problem {
         Self { status: status.as_u16(), ..self }
     }
 
+    /// Names a path as the request did, instead of as its shared folder does.
+    pub fn naming(self, inner: &Path, path: &Path) -> Self {
+        let detail = reword(Error::invalid(self.detail), inner, path).message().to_owned();
+        Self { detail, ..self }
+    }
+
     pub fn code(&self) -> Reason {
         self.code
     }
@@ -160,7 +167,8 @@ impl IntoResponse for Problem {
         let status = StatusCode::from_u16(self.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
         let retry = self.retry_after_ms.map(|ms| HeaderValue::from(ms.div_ceil(1000).max(1)));
         let code = self.code;
-        let mut response = (status, Json(self)).into_response();
+        let mut response = (status, Json(&self)).into_response();
+        response.extensions_mut().insert(self);
         response.extensions_mut().insert(code);
         let headers = response.headers_mut();
         headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("application/problem+json"));

@@ -171,6 +171,7 @@ pub fn router(app: Arc<App>, sub_path: &SubPath) -> Router {
     document.servers = sub_path.text().map(|prefix| vec![Server::new(prefix)]);
     let text = document.to_json().unwrap_or_default();
     let show = move || std::future::ready(([(http::header::CONTENT_TYPE, "application/json")], text.clone()));
+    let router = router.layer(axum::middleware::from_fn(crate::followed::name_whole_path));
     router.route(&format!("{BASE}/openapi.json"), axum::routing::get(show)).with_state(app)
 }
 

@@ -12,6 +12,7 @@ use proto::links::{LinkAction, UseLink};
 use types::TenantId;
 
 use crate::app::App;
+use crate::followed::Followed;
 use crate::limits::LINK_USE_PATH_SIZE_MAX;
 use crate::link_key::{LinkKey, signed_in};
 use crate::person::Person;
@@ -20,6 +21,7 @@ use crate::problem::{Problem, Reason, Result};
 /// The caller of a request in progress.
 pub struct Visitor {
     pub person: Arc<Person>,
+    pub followed: Followed,
     app: Arc<App>,
     from: IpAddr,
     _permit: Permit,
@@ -44,7 +46,8 @@ impl FromRequestParts<Arc<App>> for Visitor {
         let permit = app.limiter.take(LimitKey::Session(person.device)).map_err(|_| {
             Problem::new(Reason::Busy, "you have too many requests in progress: wait for some to finish")
         })?;
-        Ok(Self { person, app: app.clone(), from: peer.address.ip(), _permit: permit })
+        let followed = head.extensions.get().cloned().unwrap_or_default();
+        Ok(Self { person, followed, app: app.clone(), from: peer.address.ip(), _permit: permit })
     }
 }
 

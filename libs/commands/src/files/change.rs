@@ -2,6 +2,7 @@
 
 use client::Drive;
 use client::drive::EntryKind;
+use client::drive::reword;
 use proto::namespace::{Attributes, Entry, Expect, NewContent, Op};
 use proto::retention::RetentionFound;
 use serde_json::{Value, json};
@@ -84,7 +85,7 @@ async fn copy_one(
 /// The destination, marked as a directory if it is one. Multiple sources require an existing directory.
 async fn destination(drive: &Drive, PathList { sources, target }: &PathList<Remote>) -> Result<Remote> {
     let (namespace, at) = drive.resolve(&target.path).await?;
-    let found = namespace.look_for(&at).await?;
+    let found = namespace.look_for(&at).await.map_err(|e| reword(e, &at, &target.path))?;
     let is_dir = at.is_root() || found.as_ref().is_some_and(Entry::is_dir);
     match found {
         _ if is_dir || sources.len() == 1 => Ok(Remote { is_dir: is_dir || target.is_dir, ..target.clone() }),

@@ -3,6 +3,7 @@
 use std::path::{Path as LocalPath, PathBuf};
 use std::sync::Arc;
 
+use client::drive::reword;
 use client::{Change, Downloader, Progress, TransferOptions, TreeReport};
 use proto::namespace::{Entry, Version};
 use types::{Error, Name, Path, Result, VersionId, counted, printable};
@@ -35,10 +36,12 @@ pub async fn get(session: &Session, fetch: Fetch, dest: &LocalPath) -> exit::Res
     }
     let (start, is_dry) = (env::time::now(), options.dry_run);
     let (requested, (namespace, path)) = (path.clone(), follow(session, &path).await?);
-    let found = namespace.describe(&path).await?;
+    let as_typed = |e| reword(e, &path, &requested);
+    let found = namespace.describe(&path).await.map_err(as_typed)?;
     let mut found = found.ok_or_else(|| Error::not_found(format!("{requested} does not exist")))?;
     if version.is_some() {
-        found.entry = old_entry(found.entry, namespace.open_version(&path, version).await?.version);
+        found.entry =
+            old_entry(found.entry, namespace.open_version(&path, version).await.map_err(as_typed)?.version);
     }
     let local_path = if found.entry.is_dir() {
         dest.to_owned()

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use client::drive::reword;
 use client::{Namespace, Usage, mount_of};
 use proto::index::IndexStats;
 use proto::namespace::{DirRef, Entry, Kind, OrderBy};
@@ -40,7 +41,7 @@ pub async fn ls(session: &Session, path: &Path, list_options: ListOptions) -> Re
         past.list(&at).await?.into_iter().map(named).collect::<Result<_>>()?
     } else {
         let (namespace, at) = drive.resolve(path).await?;
-        let top = entry(&namespace, &at).await.map_err(|e| if at == *path { e } else { e.context(path) })?;
+        let top = entry(&namespace, &at).await.map_err(|e| reword(e, &at, path))?;
         if !top.is_dir() {
             vec![(path.clone(), top)]
         } else if list_options.recursive {
@@ -148,7 +149,9 @@ pub async fn du(session: &Session, path: &Path, is_quick: bool) -> Result<Outcom
             let totals = namespace.fetch_namespace().await?.totals;
             return Ok(usage_outcome(path, (totals.files, totals.dirs, totals.bytes), None, &stats));
         }
-        found => found?.ok_or_else(|| Error::not_found(format!("{path} does not exist")))?,
+        found => found
+            .map_err(|e| reword(e, &at, path))?
+            .ok_or_else(|| Error::not_found(format!("{path} does not exist")))?,
     };
     let (files, dirs, bytes) = match found.contents {
         Some(own) => {

@@ -4,6 +4,7 @@ use std::path::{Path as LocalPath, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use client::drive::reword;
 use client::{Namespace, Progress, TransferOptions, TreeReport, Uploader};
 use proto::namespace::{Attributes, Kind, Op};
 use types::{Error, Name, Nanos, Path, Result, counted, printable};
@@ -25,6 +26,8 @@ pub async fn put(
     let start = env::time::now();
     let (namespace, at) = follow(session, &requested.path).await?;
     let target = &Remote { path: at, ..requested.clone() };
+    let as_typed = |e| reword(e, &target.path, &requested.path);
+    let typed = |path: &Path| rebase(&requested.path, &target.path, path);
     let progress = Arc::new(Progress::default());
     let uploader =
         Uploader::new(session.cluster.clone(), namespace.clone(), session.blocks(), progress.clone());
@@ -32,16 +35,16 @@ pub async fn put(
     let mut report = match &sources[..] {
         [source] if is_input(source) => {
             let _bar = Bar::start(0, 0, progress);
-            stdin::store(session, (&namespace, &uploader), target, options.dry_run).await?
+            stdin::store(session, (&namespace, &uploader), target, options.dry_run).await.map_err(as_typed)?
         }
         [source] => {
             let name = entry_name(&*session.env.disk, source)?;
             let path = match &name {
-                Some(name) => resolve_target(&namespace, target, name).await?,
+                Some(name) => resolve_target(&namespace, target, name).await.map_err(as_typed)?,
                 None => target.path.clone(),
             };
             let _bar = Bar::start(0, 0, progress.clone());
-            let mut report = store(&uploader, &progress, (source, &path), options).await?;
+            let mut report = store(&uploader, &progress, (source, &path, &typed(&path)?), options).await?;
             // If the only file fails, the command fails.
             if name.is_some()
                 && let Some((_, error)) = report.failures.pop()
@@ -56,12 +59,12 @@ pub async fn put(
             )));
         }
         several => {
-            let into = directory(session, &namespace, target, options).await?;
+            let into = directory(session, &namespace, target, options).await.map_err(as_typed)?;
             let (_bar, mut report) = (Bar::start(0, 0, progress.clone()), TreeReport::default());
             for source in several {
                 let path = source_name(source).and_then(|name| into.join(name));
                 let stored = match path {
-                    Ok(path) => store(&uploader, &progress, (source, &path), options).await,
+                    Ok(path) => store(&uploader, &progress, (source, &path, &typed(&path)?), options).await,
                     Err(e) => Err(e),
                 };
                 match stored {
@@ -93,23 +96,33 @@ fn was_source_empty(report: &TreeReport) -> bool {
     report.removed > 0 && report.files + report.links == 0 && report.dirs <= 1 && report.failures.is_empty()
 }
 
-/// Uploads one source. A missing source does not stop the others.
+/// Uploads one source to a path of the namespace, which errors call `typed`. A missing source does not stop the others.
 async fn store(
     uploader: &Uploader,
     progress: &Progress,
-    (source, path): (&LocalPath, &Path),
+    (source, path, typed): (&LocalPath, &Path, &Path),
     options: &TransferOptions,
 ) -> Result<TreeReport> {
-    uploader.upload_tree(source, path, options).await.map_err(|e| {
+    let mut report = uploader.upload_tree(source, path, options).await.map_err(|e| {
         match progress.files_done.load(Ordering::Relaxed) {
             done @ 1.. if e.is_transient() => {
                 let stored = counted(done, "file");
                 let text = format!("{}; {stored} stored so far; run the same command to resume", e.message());
                 e.reworded(text)
             }
-            _ => e,
+            // An error that begins with the source is about that.
+            _ if e.message().starts_with(&format!("{}: ", printable(source))) => e,
+            _ => reword(e, path, typed),
         }
-    })
+    })?;
+    for (local, error) in &mut report.failures {
+        let below = local.strip_prefix(source).ok().and_then(LocalPath::to_str).unwrap_or_default();
+        let below = Path::parse(&format!("/{below}")).unwrap_or_default();
+        if let (Ok(path), Ok(typed)) = (path.concat(&below), typed.concat(&below)) {
+            *error = reword(error.clone(), &path, &typed);
+        }
+    }
+    Ok(report)
 }
 
 /// The destination directory for multiple sources, created if missing.

@@ -5,15 +5,14 @@ use futures::StreamExt;
 use proto::namespace::{Entry, Kind};
 use types::{Name, Path, Result, VersionId};
 
-use super::{entry, entry_json, follow, kind_word};
+use super::{entry, entry_json, kind_word, within};
 use crate::args::ByteRange;
 use crate::output::{Outcome, describe, file_time, size, write_out};
 use crate::session::Session;
 
 /// Shows an entry's metadata.
 pub async fn stat(session: &Session, path: &Path) -> Result<Outcome> {
-    let (namespace, at) = follow(session, path).await?;
-    let entry = entry(&namespace, &at).await?;
+    let entry = within(session, path, async |namespace, at| entry(&namespace, at).await).await?;
     // A shared folder's root takes the name of its mount.
     let name = path.names().last().map(Name::to_string).unwrap_or_default();
     Ok(description(path, &Entry { name, ..entry }))
@@ -43,8 +42,8 @@ pub async fn cat(
     version: Option<VersionId>,
     range: Option<ByteRange>,
 ) -> Result<Outcome> {
-    let (namespace, at) = follow(session, path).await?;
-    let opened = namespace.open_version(&at, version).await?;
+    let opened =
+        within(session, path, async |namespace, at| namespace.open_version(at, version).await).await?;
     let range =
         range.map_or(0..u64::MAX, |r| r.first..r.last.map_or(u64::MAX, |last| last.saturating_add(1)));
     let download = Download::open(session.blocks(), opened, range.clone()).await?;

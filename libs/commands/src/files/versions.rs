@@ -1,13 +1,15 @@
 //! `history`, `pin` and `restore`: file versions.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
+use client::Namespace;
 use proto::namespace::{Expect, Op, Version};
 use proto::retention::VersionPin;
 use serde_json::{Value, json};
 use types::{Error, ErrorKind, Path, Result, VersionId, printable};
 
-use super::follow;
+use super::within;
 use crate::output::{Outcome, Table, size, time};
 use crate::session::Session;
 
@@ -16,11 +18,14 @@ const CONTENT_WIDTH: usize = 12;
 
 /// Lists all versions of a file, newest first.
 pub async fn history(session: &Session, path: &Path) -> Result<Outcome> {
-    let (namespace, path) = follow(session, path).await?;
-    let pins = namespace.list_pins(&path).await?;
+    within(session, path, async |namespace, at| history_in(session, namespace, at).await).await
+}
+
+async fn history_in(session: &Session, namespace: Arc<Namespace>, path: &Path) -> Result<Outcome> {
+    let pins = namespace.list_pins(path).await?;
     let mut versions: Vec<Version> = Vec::new();
     loop {
-        let page = namespace.list_versions(&path, versions.last().map(|v| v.id)).await?;
+        let page = namespace.list_versions(path, versions.last().map(|v| v.id)).await?;
         let more = page.more && !page.versions.is_empty();
         versions.extend(page.versions);
         if !more {
@@ -28,7 +33,7 @@ pub async fn history(session: &Session, path: &Path) -> Result<Outcome> {
         }
     }
     // Permission to list names does not reveal a file's chunks.
-    let own = client::own_bytes(&session.blocks(), &namespace, &path).await;
+    let own = client::own_bytes(&session.blocks(), &namespace, path).await;
     let own = own.or_else(|e| if e.kind() == ErrorKind::Denied { Ok(BTreeMap::new()) } else { Err(e) })?;
     Ok(listing(&versions, &pins, &own))
 }

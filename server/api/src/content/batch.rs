@@ -6,13 +6,14 @@ use bytes::{Buf, Bytes, BytesMut};
 use client::has_bytes;
 use futures::stream::{self, BoxStream, StreamExt, TryStreamExt};
 use serde::{Deserialize, Serialize};
-use types::Error;
+use types::{Error, Path};
 use utoipa::ToSchema;
 
 use super::{UploadMetadata, put_bytes, upload_bytes};
 use crate::limits::{
     WEB_BATCH_FILE_COUNT_MAX, WEB_BATCH_FILE_SIZE_MAX, WEB_BATCH_IN_FLIGHT_MAX, WEB_JSON_SIZE_MAX,
 };
+use crate::person::Space;
 use crate::problem::{Problem, Reason, Result};
 use crate::visitor::Visitor;
 
@@ -117,8 +118,18 @@ fn check(files: &[BatchFile]) -> Result<()> {
 }
 
 async fn store(visitor: &Visitor, ns: Option<&str>, file: BatchFile, bytes: Bytes) -> Result<StoredFile> {
-    let (space, path) = visitor.find(ns, Some(&file.path)).await?;
-    let existing = space.namespace.look_for(&path).await?;
+    let (space, path) = visitor.person.find(ns, Some(&file.path)).await?;
+    let sent = Path::parse(&file.path)?;
+    store_at(visitor, (&space, &path), file, bytes).await.map_err(|problem| problem.naming(&path, &sent))
+}
+
+async fn store_at(
+    visitor: &Visitor,
+    (space, path): (&Space, &Path),
+    file: BatchFile,
+    bytes: Bytes,
+) -> Result<StoredFile> {
+    let existing = space.namespace.look_for(path).await?;
     let size = bytes.len() as u64;
     let version = match existing {
         Some(existing) if !file.replace => {
@@ -131,7 +142,7 @@ async fn store(visitor: &Visitor, ns: Option<&str>, file: BatchFile, bytes: Byte
         existing => {
             let declared =
                 UploadMetadata { modified: file.modified, media_type: &file.media_type, size: Some(size) };
-            put_bytes(visitor, (&space, &path), existing, declared, stream::iter([Ok(bytes)])).await?.version
+            put_bytes(visitor, (space, path), existing, declared, stream::iter([Ok(bytes)])).await?.version
         }
     };
     Ok(StoredFile { ok: true, version: Some(version.0), problem: None })
