@@ -433,3 +433,13 @@ def test_errors_name_the_whole_path(ann, bob, top, work):
     assert [error for error in plain if team not in error] == []
     share(ann, team, "bob")
     assert errors() == plain
+
+
+def test_an_atomic_batch_does_not_move_a_folder_into_itself(ann, bob, top):
+    changes = [{"op": "mkdir", "path": f"{top}/team/new"}, {"op": "move", "path": top, "to": f"{top}/team/inside"}]
+    plain = ann.web.change(*changes, mode="all")
+    assert [one["problem"]["code"] for one in plain] == ["conflict", "invalid"]
+    share(ann, f"{top}/team", "bob")
+    refused = ann.web.change(*changes, mode="all")
+    assert (refused[0]["problem"]["code"], refused[1]) == ("conflict", plain[1])
+    assert ann.web.names(f"{top}/team") == ["notes"]

@@ -65,6 +65,7 @@ impl Drive {
 
     /// Translates a change. The target of a move or a copy is a path of `to`.
     pub async fn route(&self, mut op: Op, to: &Drive) -> Result<Routed> {
+        let is_move = matches!(op, Op::Rename { .. });
         let (source, target) = match &mut op {
             Op::Rename { source, target, .. } | Op::Copy { source, target, .. } => (source, target),
             // These must find a directory where a shared folder is, not its mount.
@@ -89,21 +90,20 @@ impl Drive {
                 return Ok(Routed::new(self.top.clone(), op, Vec::new()));
             }
         };
-        let is_inside = self.top.id() == to.top.id() && target.is_within(source) && target != source;
-        let ((from, inner_source), (volume, inner_target)) =
-            (self.resolve_entry(source).await?, to.resolve_entry(target).await?);
+        let (from, inner_source) = self.resolve_entry(source).await?;
+        let (volume, inner_target) = match target.below(source) {
+            // The source's volume refuses a move into itself, like any other change of a batch.
+            Some(rest) if is_move && self.top.id() == to.top.id() => {
+                (from.clone(), inner_source.concat(&rest)?)
+            }
+            _ => to.resolve_entry(target).await?,
+        };
         let paths = vec![
             (inner_source.clone(), std::mem::replace(source, inner_source)),
             (inner_target.clone(), std::mem::replace(target, inner_target)),
         ];
         if from.id() == volume.id() {
             return Ok(Routed::new(volume, op, paths));
-        }
-        if is_inside && matches!(op, Op::Rename { .. }) {
-            return Err(Error::invalid(format!(
-                "{} cannot be moved into itself ({})",
-                paths[0].1, paths[1].1
-            )));
         }
         match op {
             Op::Rename { source, expect, target, replace } if volume.can_take_from(&from).await? => {
