@@ -5,6 +5,7 @@
 
 mod journal;
 mod one_tree;
+mod purged;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -30,6 +31,8 @@ use journal::{Above, EntryLocation, PastEntry, RecentChanges};
 pub struct Past {
     drive: Drive,
     volumes: Volumes,
+    /// The volumes that were deleted for good, each with its former root.
+    purged: BTreeMap<NamespaceId, InodeId>,
     /// The last record that was read in each volume.
     cursors: BTreeMap<NamespaceId, Seq>,
     /// The records since that time as one journal, in which a mount is its directory and positions are the drive's ids.
@@ -52,6 +55,7 @@ impl Past {
 
     /// Reads the journals up to the volumes' heads.
     async fn catch_up(&mut self) -> Result<()> {
+        self.note_purged().await?;
         let mut events = Vec::new();
         for volume in self.volumes.iter() {
             let (cursor, namespace) =
@@ -158,7 +162,10 @@ impl Past {
 
     /// The volume that holds an entry now. If it is in the trash there, also its removal and its path below that.
     async fn holder(&self, inode: InodeId) -> Result<(Arc<Namespace>, Option<(Seq, Path)>)> {
-        let by_root = |root| self.volumes.iter().find(|volume| volume.root == root).map(|volume| volume.id);
+        let by_root = |root| {
+            let found = self.volumes.iter().find(|volume| volume.root == root);
+            found.map(|volume| volume.id).filter(|id| !self.purged.contains_key(id))
+        };
         let id = match self.since.top_of(inode, |dir| by_root(dir).is_some()) {
             Above::Trash(id, path) => {
                 let (volume, seq) = self.position(id)?;
@@ -329,7 +336,8 @@ impl Drive {
             )));
         }
         let seq = cursors[&volumes.top().id];
-        let mut past = Past { drive, volumes, cursors, since: RecentChanges::default(), seq };
+        let mut past =
+            Past { drive, volumes, purged: BTreeMap::new(), cursors, since: RecentChanges::default(), seq };
         past.catch_up().await?;
         Ok((past, path))
     }

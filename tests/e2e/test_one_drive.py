@@ -443,3 +443,36 @@ def test_an_atomic_batch_does_not_move_a_folder_into_itself(ann, bob, top):
     refused = ann.web.change(*changes, mode="all")
     assert (refused[0]["problem"]["code"], refused[1]) == ("conflict", plain[1])
     assert ann.web.names(f"{top}/team") == ["notes"]
+
+
+@pytest.mark.parametrize("ending", ["purge", "restore_removed"])
+def test_the_past_of_a_shared_folder_that_left_the_trash_is_a_folders(ann, bob, top, ending):
+    def story(home, is_shared):
+        moments = []
+
+        def step(change):
+            result = done(ann, change)
+            moments.append(moment := int(time.time() * 1000))
+            assert eventually(lambda: time.time() * 1000 > moment + 1)
+            return result
+
+        step({"op": "mkdir", "path": home})
+        step({"op": "mkdir", "path": f"{home}/draft/sub", "parents": True})
+        step({"op": "move", "path": f"{home}/draft", "to": f"{home}/team"})
+        if is_shared:
+            share(ann, f"{home}/team", "bob")
+        step({"op": "copy", "path": f"{top}/team/notes", "to": f"{home}/team/sub/notes"})
+        step({"op": "mkdir", "path": f"{home}/team/old"})
+        step({"op": "remove", "path": f"{home}/team/old"})
+        removed = step({"op": "remove", "path": f"{home}/team"})["removed"]
+        step({"op": ending, "removed": removed})
+        answers = [
+            ann.ask("/past", path=home + path, time=moment)
+            for moment in moments
+            for path in ("", "/draft", "/team", "/team/sub")
+        ]
+        return [one if isinstance(one, str) else [entry["name"] for entry in one["entries"]] for one in answers]
+
+    plain = story(f"{top}/plain", False)
+    assert (plain[0], plain[4], plain[8]) == ([], ["draft"], ["team"])
+    assert story(f"{top}/shared", True) == plain

@@ -52,6 +52,13 @@ impl Volumes {
         if id == self.top.id { Some(&self.top) } else { nested() }
     }
 
+    /// Knows a nested volume by another root.
+    pub fn set_root(&mut self, id: NamespaceId, root: InodeId) {
+        self.nested.iter_mut().filter(|volume| volume.id == id).for_each(|volume| volume.root = root);
+        let mounts = self.mounts.iter_mut().filter(|mount| mount.target == id);
+        mounts.filter_map(|mount| mount.volume.as_mut()).for_each(|volume| volume.root = root);
+    }
+
     /// Whether the top is the only volume.
     pub fn is_plain(&self) -> bool {
         self.nested.is_empty()
