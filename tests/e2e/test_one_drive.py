@@ -476,3 +476,18 @@ def test_the_past_of_a_shared_folder_that_left_the_trash_is_a_folders(ann, bob, 
     plain = story(f"{top}/plain", False)
     assert (plain[0], plain[4], plain[8]) == ([], ["draft"], ["team"])
     assert story(f"{top}/shared", True) == plain
+
+
+def test_a_region_policy_reaches_shared_folders(module_cluster, ann):
+    local = Person.join(module_cluster, "local")
+    local.web.mkdir("/team")
+    module_cluster.admin("admin", "region", "policy", "~local", "one-region")
+    ns = int(share(local, "/team", "ann"))
+
+    def policy():
+        rows = module_cluster.report("region", "lag")
+        return next((row["policy"] for row in rows if row["namespace"] == ns), "region-safe")
+
+    assert policy() == "one-region"
+    module_cluster.admin("admin", "region", "policy", "~local", "region-safe")
+    assert policy() == "region-safe"
