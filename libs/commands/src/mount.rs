@@ -1,33 +1,47 @@
-//! Runs a mount until it is stopped.
+//! Runs a mount until it is stopped, or reports on its unsent changes.
 
-use std::path::{PathBuf, absolute};
+mod control;
+mod status;
+
+use std::io;
+use std::path::{Path as LocalPath, PathBuf, absolute};
 
 use ::mount::{CACHE_SIZE_MIN, Mount, MountConfig, MountConnection, MountConnector, state_name};
 use env::supervisor::{self, SupervisorEvent};
 use env::{Env, Stop, task};
 use serde_json::json;
-use types::{Error, Path, counted, printable};
+use types::{Error, Path, printable};
 
 use crate::args::{Global, MountArgs};
 use crate::credentials;
 use crate::exit::{Exit, Failure, Result};
-use crate::limits::UNMOUNT_TIMEOUT;
+use crate::limits::{MOUNT_CACHE_SIZE, UNMOUNT_TIMEOUT};
 use crate::output::{Outcome, size};
 use crate::service::notify;
 use crate::session::Session;
 
 /// Prints a line once the file system is mounted, and another when it is unmounted.
 pub async fn run(env: &Env, global: &Global, args: MountArgs) -> Result<Outcome> {
+    if asks_for_status(env, &args) {
+        return status::run(env, global, args).await;
+    }
+    if args.status.is_given() {
+        return Err(usage("the options of `cloudsync mount status` cannot be combined with mounting".into()));
+    }
     let global = &crate::lan::join(env, global, &args.lan).await?;
     let config = configure(env, global, args)?;
     let why = "exiting anyway; unsent changes are uploaded at the next start";
     let mut stop = Stop::listen(UNMOUNT_TIMEOUT, why).map_err(Error::from)?;
     let mut mount = Mount::start(env, config.clone(), connector(env, global)).await?;
+    match control::listen(env, &config.state_dir) {
+        Ok(listener) => drop(task::spawn(control::serve(listener, mount.control()))),
+        Err(error) => tracing::warn!("`cloudsync mount status` will work only after unmounting: {error}"),
+    }
     let (dir, state) = (printable(&config.dir), printable(&config.state_dir));
     let remote = config.remote.to_string();
     let event = |name, pending| json!({ "event": name, "dir": dir, "remote": remote, "state": state, "pending": pending });
     let text = format!("Mounted {} at {dir}; state in {state}.", printable(&remote));
-    let printed = Outcome::ok(text, event("mounted", mount.pending_count())).print(global.format);
+    let printed = Outcome::ok(text, event("mounted", mount.pending_count() as u64)).print(global.format);
     if printed.is_ok() {
         notify(SupervisorEvent::Ready);
         task::spawn(supervisor::send_keepalives());
@@ -37,49 +51,66 @@ pub async fn run(env: &Env, global: &Global, args: MountArgs) -> Result<Outcome>
         }
     }
     notify(SupervisorEvent::Stopping);
-    let pending = mount.stop().await?;
+    let unsent = mount.stop().await?;
     printed?;
-    let mut outcome = Outcome::ok(format!("Unmounted {dir}."), event("unmounted", pending));
-    if pending > 0 {
-        let changes = counted(pending as u64, "change");
-        outcome.warnings.push(format!("{changes} not uploaded yet, kept in {state}: mount again to upload"));
-        outcome.exit = Exit::Error;
+    let mut outcome = Outcome::ok(format!("Unmounted {dir}."), event("unmounted", unsent.pending));
+    if unsent.pending > 0 {
+        (outcome.warnings, outcome.exit) = (status::advice(&unsent, &config.state_dir, false), Exit::Error);
     }
     Ok(outcome)
 }
 
+/// `status` is a mount point if the options say so, or if it is an empty directory or the mount of a killed process.
+fn asks_for_status(env: &Env, args: &MountArgs) -> bool {
+    let is_mount_point = || match env.disk.read_dir(&args.dir) {
+        Ok(names) => names.is_empty(),
+        Err(error) => error.kind() == io::ErrorKind::NotConnected,
+    };
+    args.dir.as_os_str() == "status"
+        && !args.has_mount_option()
+        && (args.status.is_given() || !is_mount_point())
+}
+
 fn configure(env: &Env, global: &Global, args: MountArgs) -> Result<MountConfig> {
-    let usage = |text: String| Failure::usage(Error::invalid(text));
-    if args.cache_size < CACHE_SIZE_MIN {
+    let cache_size = args.cache_size.unwrap_or(MOUNT_CACHE_SIZE);
+    if cache_size < CACHE_SIZE_MIN {
         return Err(usage(format!("--cache-size must be at least {}", size(CACHE_SIZE_MIN))));
     }
-    let (remote, mut pins) = (args.remote.path, Vec::new());
+    let (remote, mut pins) = (args.folder().map_err(Failure::usage)?, Vec::new());
     for pin in args.pin {
         let inside = pin.path.names().strip_prefix(remote.names());
         let inside = inside.ok_or_else(|| usage(format!("--pin {} is not inside {remote}", pin.path)))?;
         pins.push(Path::try_from(inside.to_vec())?);
     }
-    let credentials = credentials::load(env, global, &credentials::path(env, global, false))?;
-    let authority = credentials.file.cluster_line()?.authority;
-    // Resolving links would fail on the mount point of a killed process.
-    let dir: PathBuf = absolute(&args.dir).map_err(Error::from)?.components().collect();
+    let (authority, dir) = (authority(env, global)?, mount_point(&args.dir)?);
     let state_dir = match args.state {
         Some(dir) => absolute(dir).map_err(Error::from)?,
-        None => {
-            let home =
-                credentials::state_dir().ok_or_else(|| usage("HOME is not set: pass --state".into()))?;
-            home.join("mounts").join(state_name(&authority, &global.namespace.to_string(), &dir))
-        }
+        None => default_state_dir(env, global, &dir)?,
     };
-    Ok(MountConfig {
-        dir,
-        remote,
-        state_dir,
-        authority,
-        cache_size: args.cache_size,
-        pins,
-        is_read_only: args.read_only,
-    })
+    let (is_read_only, guards_deletions) = (args.read_only, !args.no_deletion_guard);
+    Ok(MountConfig { dir, remote, state_dir, authority, cache_size, pins, is_read_only, guards_deletions })
+}
+
+/// Resolves no links, which would fail on the mount point of a killed process.
+fn mount_point(dir: &LocalPath) -> Result<PathBuf> {
+    Ok(absolute(dir).map_err(Error::from)?.components().collect())
+}
+
+fn authority(env: &Env, global: &Global) -> Result<String> {
+    let credentials = credentials::load(env, global, &credentials::path(env, global, false))?;
+    Ok(credentials.file.cluster_line()?.authority)
+}
+
+fn default_state_dir(env: &Env, global: &Global, dir: &LocalPath) -> Result<PathBuf> {
+    Ok(mounts_dir()?.join(state_name(&authority(env, global)?, &global.namespace.to_string(), dir)))
+}
+
+fn mounts_dir() -> Result<PathBuf> {
+    Ok(credentials::state_dir().ok_or_else(|| usage("HOME is not set: pass --state".into()))?.join("mounts"))
+}
+
+fn usage(text: String) -> Failure {
+    Failure::usage(Error::invalid(text))
 }
 
 fn connector(env: &Env, global: &Global) -> MountConnector {
@@ -89,7 +120,8 @@ fn connector(env: &Env, global: &Global) -> MountConnector {
         Box::pin(async move {
             let session = Session::open(&env, &global, false).await?;
             let (namespace, blocks) = (session.namespace_id().await?, session.blocks());
-            Ok(MountConnection { cluster: session.cluster, blocks, namespace })
+            let login = session.login().ok().cloned();
+            Ok(MountConnection { cluster: session.cluster, blocks, namespace, login })
         })
     })
 }

@@ -4,7 +4,7 @@
 //! Knows nothing of: the sync engine (the `sync` crate).
 
 mod conflicts;
-mod control;
+pub(crate) mod control;
 mod daemon;
 mod folders;
 mod merge_tool;

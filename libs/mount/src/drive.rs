@@ -1,8 +1,9 @@
 //! The running file system, without the kernel: the overlay with its disk and its connection.
 //!
-//! Owns: locking and saving the overlay. `calls` serves programs, `follow` reads the cluster, `push` writes to it and
-//! `pin` fills the cache.
+//! Owns: locking and saving the overlay. `calls` serves programs, `follow` reads the cluster, `push` writes to it,
+//! `allowance` asks it for rights and quota, and `pin` fills the cache.
 
+mod allowance;
 mod calls;
 mod cross;
 mod follow;
@@ -11,7 +12,7 @@ mod push;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex};
@@ -20,13 +21,15 @@ use env::Env;
 use env::task::blocking;
 use env::time::{Instant, now};
 use tokio::sync::watch;
-use types::Nanos;
+use types::{Nanos, Result};
 
 use crate::inode::Ino;
 use crate::origin::MountOrigin;
 use crate::overlay::Overlay;
 use crate::reader::ChunkReader;
 use crate::state::StateDir;
+use crate::status::{self, MountRequest, MountStatus};
+use allowance::Allowance;
 pub(crate) use calls::{AttributeChange, InodeStat};
 
 #[derive(Debug)]
@@ -46,6 +49,7 @@ pub(crate) struct MountedDrive {
     /// Signals that the cluster's tree has changed.
     remote_changes: watch::Sender<()>,
     pinned_dirs: Mutex<BTreeSet<Ino>>,
+    allowances: Mutex<BTreeMap<Ino, Allowance>>,
     is_draining: AtomicBool,
 }
 
@@ -57,7 +61,7 @@ impl MountedDrive {
         state: StateDir,
         overlay: Overlay,
     ) -> Self {
-        let (changes, remote_changes, pinned_dirs, is_draining) = Default::default();
+        let (changes, remote_changes, pinned_dirs, allowances, is_draining) = Default::default();
         let (device, started) = (env::process::host_name(), now());
         let (reader, overlay) = (Arc::new(reader), Mutex::new(overlay));
         Self {
@@ -72,6 +76,7 @@ impl MountedDrive {
             changes,
             remote_changes,
             pinned_dirs,
+            allowances,
             is_draining,
         }
     }
@@ -100,6 +105,29 @@ impl MountedDrive {
             drive.state.save(is_durable, |is_full| drive.with(|overlay| overlay.take_delta(is_full)))
         })
         .await
+    }
+
+    /// Saves the guard's and the cluster's decisions, if they have changed.
+    pub async fn save_verdicts(self: &Arc<Self>) -> io::Result<()> {
+        self.on_disk(|drive| {
+            drive.state.save_verdicts(|| drive.with(|overlay| StateDir::encode_verdicts(overlay)))
+        })
+        .await
+    }
+
+    /// Records where the state directory is mounted.
+    pub async fn save_mount_point(self: &Arc<Self>, dir: std::path::PathBuf) -> io::Result<()> {
+        self.on_disk(move |drive| drive.state.save_mount_point(&dir)).await
+    }
+
+    /// Serves a request of `cloudsync mount status`.
+    pub async fn serve(self: &Arc<Self>, request: MountRequest) -> Result<MountStatus> {
+        let drive = self.clone();
+        self.with(|_| ()); // Sets the overlay's time.
+        let status =
+            blocking(move || status::serve(&drive.env.disk, &drive.state, &drive.overlay, &request)).await;
+        self.changes.send_replace(());
+        status
     }
 
     /// Runs blocking work and keeps its `errno`.

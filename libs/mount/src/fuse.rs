@@ -230,7 +230,7 @@ impl Filesystem for FuseShell {
     /// Cached pages stay valid, because a version from elsewhere is a new inode.
     fn open(&self, _: &Request, ino: INodeNo, flags: OpenFlags, _: bool, reply: ReplyOpen) {
         let writes = flags.acc_mode() != OpenAccMode::O_RDONLY;
-        serve!(shell = self, reply, shell.drive.with(|overlay| overlay.open(shell.ino(ino), writes)),
+        serve!(shell = self, reply, shell.drive.open(shell.ino(ino), writes).await,
             () => reply.opened(FileHandle(writes.into()), FopenFlags::FOPEN_KEEP_CACHE));
     }
 
@@ -267,10 +267,13 @@ impl Filesystem for FuseShell {
     }
 
     fn opendir(&self, _: &Request, ino: INodeNo, _: OpenFlags, reply: ReplyOpen) {
-        match self.drive.check_dir(self.ino(ino)) {
-            Ok(()) => reply.opened(self.keep_dir(Arc::default()), FopenFlags::empty()),
-            Err(error) => reply.error(Errno::from_i32(error.0)),
+        let _runtime_guard = self.runtime.enter();
+        if let Err(error) = self.drive.check_dir(self.ino(ino)) {
+            return reply.error(Errno::from_i32(error.0));
         }
+        let handle = self.keep_dir(Arc::default());
+        self.drive.with(|overlay| overlay.open_dir(handle.0, self.ino(ino)));
+        reply.opened(handle, FopenFlags::empty());
     }
 
     fn readdir(&self, _: &Request, ino: INodeNo, handle: FileHandle, offset: u64, reply: ReplyDirectory) {
@@ -279,6 +282,10 @@ impl Filesystem for FuseShell {
     }
 
     fn releasedir(&self, _: &Request, _: INodeNo, handle: FileHandle, _: OpenFlags, reply: ReplyEmpty) {
+        let _runtime_guard = self.runtime.enter();
+        if self.drive.with(|overlay| overlay.close_dir(handle.0)) {
+            self.drive.change(|_| ());
+        }
         self.dirs().remove(&handle.0);
         reply.ok();
     }
@@ -287,8 +294,8 @@ impl Filesystem for FuseShell {
         self.fsync(request, ino, handle, is_data, reply);
     }
 
-    fn statfs(&self, _: &Request, _: INodeNo, reply: ReplyStatfs) {
-        serve!(shell = self, reply, shell.drive.space().await, space => {
+    fn statfs(&self, _: &Request, ino: INodeNo, reply: ReplyStatfs) {
+        serve!(shell = self, reply, shell.drive.space(shell.ino(ino)).await, space => {
             let [total, free] = [space.total, space.free].map(|size| size / u64::from(BLOCK_SIZE));
             reply.statfs(total, free, free, 0, 0, BLOCK_SIZE, NAME_SIZE_MAX as u32, BLOCK_SIZE);
         });

@@ -205,11 +205,17 @@ impl MountInode {
         match (&self.at, self.remote()) {
             _ if self.binding.sent.is_some() => true,
             (None, remote) => remote.is_some(),
-            (Some(at), None) => !(matches!(self.body, InodeBody::Spooled(_)) && stays_local(&at.name)),
+            (Some(_), None) => !self.stays_local(),
             (Some(at), Some(remote)) => {
                 *at != remote.at || self.is_edited() || self.attributes != remote.entry.attributes
             }
         }
+    }
+
+    /// Whether it is a new file that is not uploaded because of its name.
+    pub fn stays_local(&self) -> bool {
+        let is_new = self.remote().is_none() && matches!(self.body, InodeBody::Spooled(_));
+        is_new && self.at.as_ref().is_some_and(|at| stays_local(&at.name))
     }
 
     /// Whether it matches `entry`, apart from a file's content.

@@ -8,6 +8,28 @@ use types::limits::{BATCH_OP_COUNT_MAX, CHUNK_SIZE_MAX, JOURNAL_WAIT_MS_MAX, KIB
 pub const SETTLE_TIME: Duration = Duration::from_millis(250);
 /// How long a rename or removal waits, because an editor may be about to write the name again.
 pub const VACATE_TIME: Duration = Duration::from_secs(1);
+/// The user's own deletions are judged after this long, even if more keep coming. As in sync.
+pub const DELETION_DELAY_MAX: Duration = Duration::from_secs(30);
+/// Deletions in a received folder wait until there has been none for this long, since the folder itself may go next.
+pub const RECEIVED_DELETION_DELAY: Duration = Duration::from_secs(5);
+/// The user is asked before this many files are deleted in the cluster, as in sync,
+pub const MASS_DELETION_COUNT: usize = 1000;
+/// or this many if they are more than half of the folder.
+pub const MAJORITY_DELETION_COUNT: usize = 50;
+/// The pause between passes over the waiting deletions.
+pub const REVIEW_PAUSE: Duration = Duration::from_millis(250);
+/// How long calls rely on the rights and quota that the cluster last reported.
+pub const ALLOWANCE_TIME: Duration = Duration::from_secs(1);
+/// How long a call waits for that report, before it goes on as if offline.
+pub const ALLOWANCE_TIMEOUT: Duration = Duration::from_secs(2);
+/// How long calls do not wait again after that. The poll usually asks sooner.
+pub const ALLOWANCE_OFFLINE_TIME: Duration = Duration::from_secs(30);
+/// The pause between polls for the rights in all entered volumes.
+pub const ALLOWANCE_POLL_PAUSE: Duration = Duration::from_secs(15);
+/// How much more quota is asked for than a write needs, so that the next writes need no request.
+pub const QUOTA_STEP_SIZE: u64 = 64 * MIB as u64;
+/// Maximum number of changes that a status lists. Even with the longest paths, they fit into a control message.
+pub const SHOWN_CHANGE_COUNT_MAX: usize = 1000;
 /// How long a name that looks temporary waits. Most such files are gone by then.
 pub const TEMPORARY_TIME: Duration = Duration::from_secs(5);
 /// How long renames may block each other before one entry is moved out of the way.

@@ -13,7 +13,7 @@ use proto::files::FileRef;
 use proto::namespace::Opened;
 use tokio::sync::OnceCell;
 use types::limits::CHUNK_SIZE_MAX;
-use types::{NamespaceId, Result};
+use types::{Login, NamespaceId, Result};
 
 use crate::inode::StoredVersion;
 use crate::limits::{DOWNLOAD_COUNT_MAX, PAGE_CHUNK_COUNT, PAGE_SIZE};
@@ -27,6 +27,8 @@ pub struct MountConnection {
     pub blocks: Arc<Blocks>,
     /// The namespace that the mounted path starts in.
     pub namespace: NamespaceId,
+    /// The user whose quota `df` shows, if a user is signed in.
+    pub login: Option<Login>,
 }
 
 /// Connects to the cluster. Called until it succeeds.

@@ -2,14 +2,18 @@
 //!
 //! Owns: the entries and their indexes. `local` applies system calls, `remote` applies listings and journal records,
 //! and `plan` derives what to send from the difference. Nothing is queued, so a restart only plans again.
+//! `guard` holds deletions back, `rights` knows what may be written, and `unsent` lists what has not been sent.
 //! Knows nothing of: the kernel, disks, connections. Pure.
 
+mod guard;
 mod local;
 mod plan;
 mod remote;
+mod rights;
 #[cfg(test)]
 mod tests;
 mod trim;
+mod unsent;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::successors;
@@ -22,7 +26,9 @@ use types::{InodeId, NamespaceId, Nanos, numbered};
 
 use crate::inode::{Binding, Dentry, Ino, InodeBody, Live, MountInode, MountVolume, SpoolId};
 use crate::inode::{StoredVersion, TOP, Upstream};
-pub(crate) use plan::{Crossing, LostEdit, PushStep};
+use guard::DeletionGuard;
+pub(crate) use guard::Verdicts;
+pub(crate) use plan::{Crossing, LostEdit, PushRound, PushStep};
 pub(crate) use remote::DirSnapshot;
 
 /// Something that the kernel has cached and must drop.
@@ -56,6 +62,8 @@ pub(crate) struct Overlay {
     unsaved: BTreeSet<Ino>,
     garbage: Vec<SpoolId>,
     invalid: BTreeSet<Invalidation>,
+    verdicts: Verdicts,
+    guard: DeletionGuard,
     wall: Nanos,
     now: Duration,
 }
@@ -132,10 +140,14 @@ impl Overlay {
 
     /// The path that programs see, for messages.
     pub fn describe(&self, ino: Ino) -> String {
+        types::printable(self.shown_path(ino))
+    }
+
+    fn shown_path(&self, ino: Ino) -> String {
         let place =
             |ino| self.get(ino).and_then(|inode| inode.at.as_ref().or_else(|| Some(&inode.remote()?.at)));
         let places = successors(place(ino), |at| place(at.dir)).take(types::limits::PATH_DEPTH_MAX);
-        types::printable(places.fold(String::new(), |path, at| format!("/{}{path}", at.name)))
+        places.fold(String::new(), |path, at| format!("/{}{path}", at.name))
     }
 
     pub fn new_spool_id(&mut self) -> SpoolId {

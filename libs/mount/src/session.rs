@@ -21,6 +21,7 @@ use crate::origin::{MountConnector, MountOrigin};
 use crate::overlay::{Invalidation, Overlay};
 use crate::reader::ChunkReader;
 use crate::state::StateDir;
+use crate::status::{MountRequest, MountStatus, summarize};
 
 /// What to mount, and where.
 #[derive(Clone, Debug)]
@@ -39,6 +40,19 @@ pub struct MountConfig {
     pub pins: Vec<Path>,
     /// Refuses all changes.
     pub is_read_only: bool,
+    /// Holds mass deletions back until the user confirms them.
+    pub guards_deletions: bool,
+}
+
+/// Serves `cloudsync mount status` for a running mount.
+#[derive(Clone, Debug)]
+pub struct MountControl(Arc<MountedDrive>);
+
+impl MountControl {
+    /// Carries out the request, and reports what is unsent afterwards.
+    pub async fn serve(&self, request: MountRequest) -> Result<MountStatus> {
+        self.0.serve(request).await
+    }
 }
 
 /// A mounted file system.
@@ -64,7 +78,10 @@ impl Mount {
             return Err(Error::invalid(format!("{} is not a directory", config.remote)));
         }
         drive.with(|overlay| overlay.update_live(root, |live| live.lookups += 1));
+        drive.with(|overlay| overlay.configure_guard(root, config.guards_deletions));
         drive.save(true).await?;
+        drive.save_verdicts().await?;
+        drive.save_mount_point(config.dir.clone()).await?;
         let shell = FuseShell::new(drive.clone(), root);
         let (env, attached, settings) = (env.clone(), shell.clone(), config.clone());
         let mut session = blocking(move || attach(&env, attached, &settings)).await?;
@@ -72,6 +89,7 @@ impl Mount {
         tasks.spawn(invalidate(drive.clone(), shell, session.notifier()));
         tasks.spawn(drive.clone().follow());
         tasks.spawn(drive.clone().push());
+        tasks.spawn(drive.clone().poll_rights());
         if !config.pins.is_empty() {
             tasks.spawn(drive.clone().pin(root, config.pins));
         }
@@ -87,7 +105,12 @@ impl Mount {
 
     /// The number of entries with changes that are not in the cluster yet.
     pub fn pending_count(&self) -> usize {
-        self.drive.with(|overlay| overlay.pending_count())
+        self.drive.with(|overlay| overlay.unsent().len())
+    }
+
+    /// A handle that stays usable while the mount stops.
+    pub fn control(&self) -> MountControl {
+        MountControl(self.drive.clone())
     }
 
     /// Waits until something else unmounts the file system.
@@ -95,15 +118,16 @@ impl Mount {
         let _ = self.ended.wait_for(|ended| *ended).await; // A closed channel means the same.
     }
 
-    /// Unmounts and uploads what it can. Returns the number of changed entries that remain for the next start.
-    pub async fn stop(mut self) -> Result<usize> {
+    /// Unmounts and uploads what it can. Returns what remains for the next start.
+    pub async fn stop(mut self) -> Result<MountStatus> {
         if !*self.ended.borrow() {
             blocking(move || Ok(self.unmounter.unmount()?)).await?;
         }
         self.drive.drain().await;
         self.tasks.shutdown().await;
         self.drive.save(true).await?;
-        Ok(self.drive.with(|overlay| overlay.pending_count()))
+        self.drive.save_verdicts().await?;
+        Ok(self.drive.with(|overlay| summarize(overlay, &[])))
     }
 }
 

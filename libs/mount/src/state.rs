@@ -2,22 +2,32 @@
 //!
 //! Owns: the rule that a spool file is deleted only after the log has durably stopped referring to it.
 
+use std::ffi::OsString;
 use std::io;
+use std::os::unix::ffi::{OsStrExt, OsStringExt};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use env::{Disk, File, OpenMode};
+use env::{Disk, Env, File, OpenMode};
 use types::{ChunkId, Error, Result, printable};
 
 use crate::inode::SpoolId;
 use crate::limits::{LOG_FRAME_ROW_COUNT, LOG_SLACK_SIZE};
-use crate::overlay::{Overlay, StateDelta};
+use crate::overlay::{Overlay, StateDelta, Verdicts};
 
 const MAGIC: &[u8; 8] = b"CSMOUNT\x01";
 /// File that holds the [`types::Epoch::history`] of the journal cursors; absent until the first restore.
 const HISTORY_FILE: &str = "history";
+const VERDICTS_MAGIC: &[u8; 8] = b"CSVERDI\x01";
+const VERDICTS_FILE: &str = "verdicts";
+const MOUNT_POINT_FILE: &str = "mountpoint";
 const CHECKSUM_SIZE: usize = 8;
+
+/// Where a state directory was mounted last, if it says so.
+pub fn last_mount_point(env: &Env, state_dir: &Path) -> Option<PathBuf> {
+    env.disk.read(&state_dir.join(MOUNT_POINT_FILE)).ok().map(|bytes| OsString::from_vec(bytes).into())
+}
 
 /// A state directory, locked for this process.
 #[derive(Debug)]
@@ -29,6 +39,8 @@ pub(crate) struct StateDir {
     /// The history of the overlay's cursors.
     history: AtomicU64,
     log: Mutex<StateLog>,
+    /// The content of the verdicts file, once it has been written.
+    verdicts: Mutex<Vec<u8>>,
     _lock: Arc<dyn File>,
 }
 
@@ -57,7 +69,47 @@ impl StateDir {
         let stored = disk.read(&dir.join(HISTORY_FILE)).ok().and_then(|bytes| bytes.try_into().ok());
         let history = stored.map_or(0, u64::from_le_bytes);
         let log = Mutex::new(StateLog { history, ..StateLog::default() });
-        Ok(Self { disk, dir: dir.to_owned(), cluster, history: history.into(), log, _lock: lock })
+        let (dir, verdicts) = (dir.to_owned(), Mutex::default());
+        Ok(Self { disk, dir, cluster, history: history.into(), log, verdicts, _lock: lock })
+    }
+
+    /// Opens the state of whichever cluster it belongs to.
+    pub fn open_existing(disk: Arc<dyn Disk>, dir: &Path) -> Result<Self> {
+        let (mut magic, mut cluster) = ([0; MAGIC.len()], ChunkId::default());
+        let read = disk.open(&dir.join("log"), OpenMode::Read).and_then(|log| {
+            log.read_exact_at(&mut magic, 0)?;
+            log.read_exact_at(&mut cluster.0, MAGIC.len() as u64)
+        });
+        match read {
+            Err(e) if e.kind() != io::ErrorKind::NotFound => Err(e.into()),
+            Ok(()) if magic == *MAGIC => Self::open(disk, dir, cluster),
+            _ => Err(Error::invalid("it is not the state directory of a mount of this version")),
+        }
+    }
+
+    pub fn save_mount_point(&self, dir: &Path) -> io::Result<()> {
+        self.disk.write_atomic(&self.dir.join(MOUNT_POINT_FILE), dir.as_os_str().as_bytes())
+    }
+
+    pub fn encode_verdicts(overlay: &Overlay) -> Vec<u8> {
+        [&VERDICTS_MAGIC[..], &encode(overlay.verdicts())].concat()
+    }
+
+    /// Durably saves the result of [`Self::encode_verdicts`], if it has changed.
+    pub fn save_verdicts(&self, take: impl FnOnce() -> Vec<u8>) -> io::Result<()> {
+        let mut saved = self.verdicts.lock().expect("lock poisoned");
+        let bytes = take();
+        if bytes != *saved {
+            self.disk.write_atomic(&self.dir.join(VERDICTS_FILE), &bytes)?;
+            *saved = bytes;
+        }
+        Ok(())
+    }
+
+    /// Without them, the guard and the cluster decide again.
+    fn load_verdicts(&self) -> Option<Verdicts> {
+        let bytes = self.disk.read(&self.dir.join(VERDICTS_FILE)).ok()?;
+        postcard::from_bytes(split_frame(bytes.strip_prefix(VERDICTS_MAGIC)?)?.0).ok()
     }
 
     /// The [`types::Epoch::history`] that the journal cursors belong to.
@@ -83,10 +135,14 @@ impl StateDir {
                 sizes.insert(id, self.disk.metadata(&self.spool_path(id))?.size);
             }
         }
-        let overlay = (!deltas.is_empty()).then(|| Overlay::restore(deltas, |id| sizes.get(&id).copied()));
+        let mut overlay =
+            (!deltas.is_empty()).then(|| Overlay::restore(deltas, |id| sizes.get(&id).copied()));
         let used = overlay.as_ref().map(Overlay::spool_ids).unwrap_or_default();
         for id in sizes.into_keys().filter(|id| !used.contains(id)) {
             if is_intact { self.disk.remove_file(&self.spool_path(id))? } else { self.rescue(id)? }
+        }
+        if let Some(overlay) = &mut overlay {
+            overlay.resume(self.load_verdicts().unwrap_or_default());
         }
         Ok(overlay)
     }
@@ -176,8 +232,8 @@ impl StateDir {
     }
 }
 
-fn encode(delta: &StateDelta) -> Vec<u8> {
-    let body = postcard::to_stdvec(delta).expect("serializing to memory cannot fail");
+fn encode(value: &impl serde::Serialize) -> Vec<u8> {
+    let body = postcard::to_stdvec(value).expect("serializing to memory cannot fail");
     let size = u32::try_from(body.len()).expect("a frame is far below 4 GiB");
     [&size.to_le_bytes()[..], &chunk::chunk_id(&body).0[..CHECKSUM_SIZE], &body].concat()
 }
@@ -243,6 +299,21 @@ mod tests {
         assert_eq!(types::hex(state.disk.read(&dir.join("log")).unwrap()), frozen);
         let overlay = state.load().unwrap().unwrap();
         assert_eq!(overlay.get(overlay.find(&at("b")).unwrap()).unwrap().size(), 4);
+    }
+
+    #[test]
+    fn verdicts_are_frozen_and_optional() {
+        let dir = temp_dir();
+        let (state, mut overlay) = two_files(&dir);
+        overlay.set_read_only(TOP, true);
+        overlay.set_refusal(overlay.find(&at("a")).unwrap(), Some("no".into()));
+        state.save_verdicts(|| StateDir::encode_verdicts(&overlay)).unwrap();
+        let bytes = state.disk.read(&dir.join(VERDICTS_FILE)).unwrap();
+        expect_test::expect![""].assert_eq(&types::hex(&bytes));
+        assert!(state.load().unwrap().unwrap().is_read_only(TOP));
+        state.disk.write_atomic(&dir.join(VERDICTS_FILE), &bytes[..bytes.len() - 1]).unwrap();
+        let overlay = state.load().unwrap().unwrap();
+        assert_eq!((overlay.is_read_only(TOP), overlay.pending_count()), (false, 2));
     }
 
     #[test]

@@ -2,6 +2,7 @@
 
 import signal
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -39,6 +40,11 @@ class Mount:
 
     def stop(self, number: int = signal.SIGTERM) -> int:
         return self.process.stop(number)
+
+    def status(self, *arguments: Argument) -> Any:
+        """What `cloudsync mount status` reports for it, whether or not it is running."""
+        [status] = self.cloudsync.json("mount", "status", "--state", self.state, *arguments)["mounts"]
+        return status
 
     def _detach(self) -> None:
         if f" {self.path} " in Path("/proc/self/mounts").read_text():

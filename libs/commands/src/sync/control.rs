@@ -93,13 +93,13 @@ where
     let _ = time::timeout(SYNC_CONTROL_TIMEOUT, send(&mut stream, &answer)).await; // The client may be gone.
 }
 
-async fn send(stream: &mut UnixStream, message: &impl Serialize) -> Result<()> {
+pub(crate) async fn send(stream: &mut UnixStream, message: &impl Serialize) -> Result<()> {
     let mut line = serde_json::to_vec(message).map_err(|e| Error::invalid(e.to_string()))?;
     line.push(b'\n');
     Ok(stream.write_all(&line).await?)
 }
 
-async fn receive<T: DeserializeOwned>(stream: &mut UnixStream) -> Result<T> {
+pub(crate) async fn receive<T: DeserializeOwned>(stream: &mut UnixStream) -> Result<T> {
     let mut line = Vec::new();
     BufReader::new(stream.take(SYNC_CONTROL_SIZE_MAX)).read_until(b'\n', &mut line).await?;
     if line.is_empty() {

@@ -3,7 +3,7 @@
 use std::io;
 use std::sync::Arc;
 
-use env::{File, OpenMode, Space};
+use env::{File, OpenMode};
 use libc::{EFBIG, EINVAL, EISDIR, ESTALE, EXDEV};
 use proto::namespace::Kind;
 use types::Nanos;
@@ -40,6 +40,8 @@ impl MountedDrive {
             let (kind, attributes) = (inode.kind(), &inode.attributes);
             let usual = if kind == Kind::Dir || attributes.executable { 0o755 } else { 0o644 };
             let mode = if kind == Kind::Symlink { 0o777 } else { attributes.mode.unwrap_or(usual) };
+            let is_locked = kind != Kind::Symlink && overlay.looks_read_only(ino);
+            let mode = if is_locked { mode & !0o222 } else { mode };
             let modified = inode.live.changed.unwrap_or(attributes.modified);
             Ok(InodeStat { ino, kind, size: inode.size(), mode, modified })
         })
@@ -74,6 +76,7 @@ impl MountedDrive {
         mode: Option<u16>,
     ) -> CallResult<InodeStat> {
         self.enter_dir(at.dir).await?;
+        self.permit(at.dir, 0).await?;
         let ino = self.change(|overlay| overlay.create(at, body, mode))?;
         self.save(false).await?;
         self.stat(ino)
@@ -82,6 +85,7 @@ impl MountedDrive {
     /// Creates a file and opens it for writing.
     pub async fn create(self: &Arc<Self>, at: Dentry, mode: u16) -> CallResult<InodeStat> {
         self.enter_dir(at.dir).await?;
+        self.permit(at.dir, 0).await?;
         let id = self.with(|overlay| overlay.new_spool_id());
         self.on_disk(move |drive| drive.state.open_spool(id, OpenMode::CreateNew)).await?;
         let created = self.with(|overlay| {
@@ -96,8 +100,16 @@ impl MountedDrive {
         self.stat(ino)
     }
 
+    pub async fn open(&self, ino: Ino, writes: bool) -> CallResult<()> {
+        if writes {
+            self.permit_edit(ino, 0).await?;
+        }
+        self.with(|overlay| overlay.open(ino, writes))
+    }
+
     pub async fn unlink(self: &Arc<Self>, at: Dentry, is_dir: bool) -> CallResult<()> {
         self.list_with_entry(&at).await?;
+        self.permit(at.dir, 0).await?;
         self.change(|overlay| overlay.unlink(&at, is_dir))?;
         Ok(self.save(false).await?)
     }
@@ -105,6 +117,8 @@ impl MountedDrive {
     pub async fn rename(self: &Arc<Self>, source: Dentry, target: Dentry, replaces: bool) -> CallResult<()> {
         self.enter_dir(source.dir).await?;
         self.list_with_entry(&target).await?;
+        self.permit(source.dir, 0).await?;
+        self.permit(target.dir, 0).await?;
         match self.change(|overlay| overlay.rename(&source, target.clone(), replaces)) {
             Err(CallError(EXDEV)) => Box::pin(self.move_across(&source, &target)).await?,
             renamed => renamed?,
@@ -141,6 +155,7 @@ impl MountedDrive {
 
     pub async fn write(self: &Arc<Self>, ino: Ino, offset: u64, bytes: Vec<u8>) -> CallResult<()> {
         let end = checked_size(offset.saturating_add(bytes.len() as u64))?;
+        self.permit_edit(ino, end).await?;
         let id = self.spool(ino, u64::MAX).await?;
         self.edit_spool(ino, id, move |file| file.write_at(&[&bytes], offset), |size| size.max(end)).await
     }
@@ -150,6 +165,7 @@ impl MountedDrive {
         ino: Ino,
         change: AttributeChange,
     ) -> CallResult<InodeStat> {
+        self.permit_edit(ino, checked_size(change.size.unwrap_or(0))?).await?;
         if let Some(size) = change.size {
             self.with(|overlay| overlay.open(ino, true))?;
             let truncated = self.truncate(ino, size).await;
@@ -179,11 +195,6 @@ impl MountedDrive {
             self.with(|overlay| overlay.update_live(ino, |live| live.synced = live.synced.max(stamp)));
         }
         Ok(self.save(true).await?)
-    }
-
-    /// The size and free space of the spool's disk, which limit how much can be written at once.
-    pub async fn space(self: &Arc<Self>) -> CallResult<Space> {
-        Ok(self.on_disk(|drive| drive.state.space()).await?)
     }
 
     /// Returns a file's spool file. If it has none, makes one from the first `keep` bytes of its content.
@@ -226,7 +237,7 @@ impl MountedDrive {
     }
 
     async fn truncate(self: &Arc<Self>, ino: Ino, size: u64) -> CallResult<()> {
-        let id = self.spool(ino, checked_size(size)?).await?;
+        let id = self.spool(ino, size).await?;
         self.edit_spool(ino, id, move |file| file.set_len(size), |_| size).await
     }
 

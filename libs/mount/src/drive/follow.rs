@@ -144,7 +144,10 @@ impl MountedDrive {
     /// Takes one step towards listing a directory.
     async fn list_one(&self, dir: Ino) -> Result<()> {
         let Some((volume, id)) = self.with(|overlay| overlay.address(dir)) else { return Ok(()) };
-        let Some(id) = id else { return self.enter(volume, None).await };
+        let Some(id) = id else {
+            // The entries must look read-only from their first listing on.
+            return tokio::join!(self.enter(volume, None), self.examine(volume)).0;
+        };
         let (mut snapshot, newest) = match self.read_listing(volume, id).await {
             Err(e) if e.kind() == ErrorKind::NotFound => {
                 self.catch_up(volume).await?;

@@ -20,7 +20,7 @@ use crate::fault::CallError;
 use crate::inode::{Dentry, Ino, InodeBody, MountInode, Prepared};
 use crate::limits::{DRAIN_TIMEOUT, ROUND_PAUSE, STORE_COUNT_MAX, TRASH_SEARCH_PAGE_COUNT_MAX, retry_time};
 use crate::names::moved_aside;
-use crate::overlay::{LostEdit, PushStep};
+use crate::overlay::{LostEdit, PushRound, PushStep};
 
 impl MountedDrive {
     /// Sends local changes as they become due. Never returns.
@@ -58,7 +58,7 @@ impl MountedDrive {
         self.change(|overlay| overlay.release_all());
         let (mut left, mut deadline) = (usize::MAX, now());
         loop {
-            let count = self.with(|overlay| overlay.pending_count());
+            let count = self.with(|overlay| overlay.sendable_count());
             if count < left {
                 (left, deadline) = (count, now() + DRAIN_TIMEOUT);
             }
@@ -71,11 +71,11 @@ impl MountedDrive {
     /// Returns how long to sleep unless something changes.
     async fn round(self: &Arc<Self>, transfers: &mut JoinSet<()>) -> Result<Option<Duration>> {
         let confirmed = self.confirm().await;
-        let is_urgent = self.is_draining.load(Ordering::Relaxed);
-        let round = self.with(|overlay| overlay.plan(STORE_COUNT_MAX - transfers.len(), is_urgent));
+        let round = self.plan(STORE_COUNT_MAX - transfers.len());
         // An intent must be durable before its change is sent.
         let saved = self.save(true).await;
-        let wait = if round.steps.is_empty() { round.wait } else { Some(Duration::ZERO) };
+        let is_idle = round.steps.is_empty() && round.uncounted.is_empty();
+        let wait = if is_idle { round.wait } else { Some(Duration::ZERO) };
         let (mut batches, mut unlistable) = (BTreeMap::<Ino, Vec<(Ino, Op)>>::new(), BTreeSet::new());
         for (ino, step) in round.steps {
             match step {
@@ -96,7 +96,32 @@ impl MountedDrive {
         for (volume, batch) in batches {
             self.send(volume, batch).await;
         }
+        self.save_verdicts().await?;
+        for (group, dir) in round.uncounted {
+            let count = match self.count_files(dir).await {
+                Err(error) if error.is_transient() => return Err(error),
+                // Without a number, the user is asked.
+                count => count.unwrap_or(0),
+            };
+            self.with(|overlay| overlay.counted(group, count));
+        }
         confirmed.map(|()| wait)
+    }
+
+    fn plan(&self, transfers: usize) -> PushRound {
+        let is_urgent = self.is_draining.load(Ordering::Relaxed);
+        let (round, is_newly_held) = self.with(|overlay| {
+            let held_count = overlay.held_group_count();
+            (overlay.plan(transfers, is_urgent), overlay.held_group_count() > held_count)
+        });
+        if is_newly_held {
+            tracing::warn!(
+                "deletions are held back until you confirm or undo them: see `cloudsync mount status`"
+            );
+            // An unmount does not wait for them.
+            self.changes.send_replace(());
+        }
+        round
     }
 
     /// Reads the outcome of the sent changes from the journal.
@@ -129,11 +154,18 @@ impl MountedDrive {
 
     fn finished(&self, ino: Ino, result: Result<()>) {
         self.with(|overlay| {
-            let Err(error) = result else { return overlay.update_live(ino, |live| live.failures = 0) };
+            let Err(error) = result else {
+                overlay.set_refusal(ino, None);
+                return overlay.update_live(ino, |live| live.failures = 0);
+            };
             // A lost race is resolved by the journal, so it is logged only if it persists.
             let is_race =
                 matches!(error.kind(), ErrorKind::Conflict | ErrorKind::Exists | ErrorKind::NotFound);
-            if overlay.failed(ino) == if is_race { 3 } else { 0 } {
+            let (failures, tolerated) = (overlay.failed(ino), if is_race { 3 } else { 0 });
+            if failures >= tolerated && !error.is_transient() {
+                overlay.set_refusal(ino, Some(error.message().to_owned()));
+            }
+            if failures == tolerated {
                 tracing::warn!("cannot send the change to {}: {error}", overlay.describe(ino));
             }
         });

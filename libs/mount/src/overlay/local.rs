@@ -163,6 +163,7 @@ impl Overlay {
 
     fn vacated(&mut self, ino: Ino) {
         self.delay(ino);
+        self.observe_deletion(ino);
         if let Some(at) = self.remote(ino).map(|remote| remote.at.clone()) {
             self.inherit(&at);
         }

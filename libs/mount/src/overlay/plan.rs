@@ -9,6 +9,7 @@ use proto::namespace::{Attributes, Expect, Kind, NewContent, Op};
 use proto::seal::Receipt;
 use types::{InodeId, Name, NamespaceId, Path};
 
+use super::guard::Review;
 use super::{Overlay, entries_in};
 use crate::inode::{Dentry, Ino, InodeBody, Intent, MountInode, Prepared, StoredVersion, TOP, Upstream};
 use crate::limits::{DEADLOCK_TIME, ROUND_OP_COUNT_MAX, retry_time};
@@ -59,6 +60,8 @@ pub(crate) struct PushRound {
     pub steps: Vec<(Ino, PushStep)>,
     /// How long until a postponed change is due.
     pub wait: Option<Duration>,
+    /// As in [`Review`].
+    pub uncounted: Vec<(Ino, Ino)>,
 }
 
 impl Overlay {
@@ -66,8 +69,9 @@ impl Overlay {
     /// times.
     pub fn plan(&mut self, mut transfers: usize, is_urgent: bool) -> PushRound {
         let (unconfirmed, copied) = (self.unconfirmed(), self.copy_sources());
-        let (mut round, mut blocked) = (PushRound::default(), Vec::new());
-        for &ino in &self.pending {
+        let Review { wait, uncounted } = self.review(is_urgent);
+        let (mut round, mut blocked) = (PushRound { steps: Vec::new(), wait, uncounted }, Vec::new());
+        for &ino in self.pending.iter().filter(|ino| !self.is_unjudged(**ino)) {
             let MountInode { live, binding, .. } = &self.inodes[&ino];
             let due = if is_urgent { live.retry } else { live.due.max(live.retry) };
             if due > self.now {
@@ -276,14 +280,16 @@ impl Overlay {
 
     fn removal_step(&self, ino: Ino, copied: &BTreeSet<InodeId>) -> Option<PushStep> {
         let (inode, remote) = (&self.inodes[&ino], self.remote(ino)?);
-        if inode.kind() == Kind::Dir && !inode.is_listed {
+        // A received folder goes as a whole, which only takes it out of the user's files.
+        let recursive = inode.volume.is_some_and(|volume| volume.position.is_none());
+        if inode.kind() == Kind::Dir && !inode.is_listed && !recursive {
             return Some(PushStep::List(ino));
         }
         let is_read = inode.live.opens > 0 || copied.contains(&remote.entry.inode);
         if is_read || entries_in(&self.stored, ino).next().is_some() {
             return None;
         }
-        let op = Op::Remove { path: self.path(&remote.at)?, expect: expect(remote), recursive: false };
+        let op = Op::Remove { path: self.path(&remote.at)?, expect: expect(remote), recursive };
         send(op, intent_at(remote, remote.at.clone()))
     }
 
@@ -346,7 +352,7 @@ impl Overlay {
     }
 
     /// The path of a name in the cluster; `None` while its directory is not there.
-    fn path(&self, at: &Dentry) -> Option<Path> {
+    pub(super) fn path(&self, at: &Dentry) -> Option<Path> {
         let (mut names, mut dir) = (vec![Name::parse(&at.name).ok()?], at.dir);
         while dir != TOP && self.volume(dir).is_none() {
             let above = &self.remote(dir)?.at;

@@ -259,6 +259,7 @@ impl Overlay {
             inode.volume = Some(MountVolume { namespace, position: Some((remote.entry.inode, Seq(1))) });
             (remote.entry, inode.attributes) = (link.clone(), link.attributes.clone());
         });
+        self.set_nested(ino, true);
         let mut below = self.stored_children(ino);
         while let Some(child) = below.pop() {
             self.edit(child, |inode| {

@@ -1,0 +1,196 @@
+//! `cloudsync mount status`: finds state directories, and words what is unsent in them.
+
+use std::path::{Path, PathBuf, absolute};
+
+use ::mount::{MountRequest, MountStatus, UnsentAction, UnsentChange, UnsentKind, UnsentReason};
+use ::mount::{inspect_state, last_mount_point};
+use env::Env;
+use serde_json::json;
+use types::{Error, counted, printable};
+
+use super::{control, default_state_dir, mount_point, mounts_dir};
+use crate::args::{Global, MountArgs};
+use crate::exit::{Exit, Failure, Result};
+use crate::limits::MOUNT_NAMED_COUNT_MAX;
+use crate::output::{Outcome, Table, size};
+
+pub async fn run(env: &Env, global: &Global, args: MountArgs) -> Result<Outcome> {
+    let dir = args.remote.as_ref().map(|dir| mount_point(dir.as_ref())).transpose()?;
+    let options = args.status;
+    let request = MountRequest {
+        only: options.only.iter().map(|only| only.path.to_string()).collect(),
+        export: options.export.as_ref().map(absolute).transpose().map_err(Error::from)?,
+        action: options.action(),
+    };
+    let states = match args.state {
+        Some(state) => vec![absolute(state).map_err(Error::from)?],
+        None => find_states(env, global, dir.as_deref())?,
+    };
+    if states.len() != 1 && (request.export.is_some() || request.action.is_some()) {
+        return Err(Failure::usage(Error::invalid("name the mount: give its mount point or its --state")));
+    }
+    let (mut outcome, mut texts, mut mounts) = (Outcome::ok("", json!(null)), Vec::new(), Vec::new());
+    for state in &states {
+        let dir = last_mount_point(env, state).or_else(|| dir.clone());
+        let answer = query(env, state, dir.as_deref(), &request).await;
+        let (status, is_running) = match answer.map_err(|e| e.context(printable(state))) {
+            Ok(answer) => answer,
+            Err(error) if states.len() == 1 => return Err(error.into()),
+            Err(error) => {
+                outcome.warnings.push(error.message().to_owned());
+                outcome.exit = outcome.exit.max(Exit::Error);
+                continue;
+            }
+        };
+        let name = printable(dir.as_ref().unwrap_or(state));
+        texts.push(describe(&name, state, &status, is_running, &request));
+        if options.strict && status.pending > 0 {
+            outcome.exit = outcome.exit.max(if status.held > 0 { Exit::Unsafe } else { Exit::Error });
+        }
+        let mut mount = json!(status);
+        mount["dir"] = json!(dir.map(printable));
+        (mount["state"], mount["running"]) = (json!(printable(state)), json!(is_running));
+        mounts.push(mount);
+    }
+    if states.is_empty() {
+        texts.push("No mounts found. For one that was given --state, pass that here too.".to_owned());
+    }
+    Ok(Outcome { text: texts.join("\n\n"), json: json!({ "mounts": mounts }), ..outcome })
+}
+
+/// One line for each kind of unsent change, which says what to do about it.
+pub fn advice(status: &MountStatus, state: &Path, is_running: bool) -> Vec<String> {
+    let command = format!("cloudsync mount status --state {}", quoted(state));
+    let rescue = format!("`{command} --export DIR` saves copies, and `--drop` discards the changes");
+    let named = |reason, count: u64| {
+        let paths = status.changes.iter().filter(|change| change.reason == reason);
+        let paths: Vec<_> = paths.take(MOUNT_NAMED_COUNT_MAX).map(|change| printable(&change.path)).collect();
+        paths.join(", ") + if count > paths.len() as u64 { ", ..." } else { "" }
+    };
+    let mut lines = Vec::new();
+    if status.refused > 0 {
+        let (changes, paths) =
+            (counted(status.refused, "change"), named(UnsentReason::Refused, status.refused));
+        lines.push(format!("{changes} refused by the cluster ({paths}): {rescue}"));
+    }
+    if status.local_name > 0 {
+        let files = counted(status.local_name, "file");
+        let paths = named(UnsentReason::LocalName, status.local_name);
+        lines.push(format!("{files} with a temporary name, not uploaded until renamed ({paths}): {rescue}"));
+    }
+    if status.held > 0 {
+        let then = if is_running { "" } else { " and mount again" };
+        lines.push(format!(
+            "{} held back: to confirm, run `{command} --delete`{then}; to undo, use `--restore`. \
+             Scripts can mount with --no-deletion-guard",
+            counted(status.held, "deletion")
+        ));
+    }
+    if status.waiting > 0 && !is_running {
+        let changes = counted(status.waiting, "change");
+        lines
+            .push(format!("{changes} not uploaded yet, kept in {}: mount again to upload", printable(state)));
+    }
+    lines
+}
+
+/// The status, and whether the mount is running.
+async fn query(
+    env: &Env,
+    state: &Path,
+    dir: Option<&Path>,
+    request: &MountRequest,
+) -> types::Result<(MountStatus, bool)> {
+    let is_inside =
+        |export: &PathBuf| export.starts_with(state) || dir.is_some_and(|dir| export.starts_with(dir));
+    if request.export.as_ref().is_some_and(is_inside) {
+        return Err(Error::invalid("export to a directory outside the mount and its state directory"));
+    }
+    Ok(match control::ask(env, state, request).await? {
+        Some(status) => (status, true),
+        None => (inspect_state(env, state.to_owned(), request.clone()).await?, false),
+    })
+}
+
+/// The state directories in the default place: those of one mount point, or all.
+fn find_states(env: &Env, global: &Global, dir: Option<&Path>) -> Result<Vec<PathBuf>> {
+    let home = mounts_dir()?;
+    let names =
+        if env.disk.exists(&home) { env.disk.read_dir(&home).map_err(Error::from)? } else { Vec::new() };
+    let mut states: Vec<PathBuf> = names.into_iter().map(|name| home.join(name)).collect();
+    states.retain(|state| env.disk.exists(&state.join("log")));
+    states.sort();
+    let Some(dir) = dir else { return Ok(states) };
+    // The state that `cloudsync mount` would use comes first. Without credentials, the mount point has to do.
+    if let Some(own) = default_state_dir(env, global, dir).ok().filter(|own| states.contains(own)) {
+        return Ok(vec![own]);
+    }
+    states.retain(|state| last_mount_point(env, state).is_some_and(|last| last == dir));
+    if states.is_empty() {
+        let text =
+            format!("no mount is known at {}: if it was given --state, pass that here too", printable(dir));
+        return Err(Error::not_found(text).into());
+    }
+    Ok(states)
+}
+
+fn describe(
+    name: &str,
+    state: &Path,
+    status: &MountStatus,
+    is_running: bool,
+    request: &MountRequest,
+) -> String {
+    let mut lines = Vec::new();
+    if let Some(dir) = &request.export {
+        lines.push(format!("Exported {} to {}.", counted(status.exported, "file"), printable(dir)));
+    }
+    lines.extend(request.action.map(|action| match action {
+        UnsentAction::Delete => format!("Confirmed {}.", counted(status.affected, "deletion")),
+        UnsentAction::Restore => format!("Undid {}.", counted(status.affected, "deletion")),
+        UnsentAction::Drop => format!("Dropped {}.", counted(status.affected, "change")),
+    }));
+    let running = if is_running { "mounted" } else { "not mounted" };
+    let scope = if request.only.is_empty() { "" } else { " in the given paths" };
+    lines.push(format!("{name}: {running}, {}{scope}", counted(status.pending, "unsent change")));
+    if status.pending > 0 {
+        let mut table = Table::new(&["PATH", "CHANGE", "SIZE", "REASON"]);
+        status.changes.iter().for_each(|change| table.row(cells(change)));
+        lines.push(table.render().trim_end().to_owned());
+    }
+    let unlisted = status.pending - status.changes.len() as u64;
+    lines.extend((unlisted > 0).then(|| format!("and {unlisted} more; --only narrows the list")));
+    lines.extend(advice(status, state, is_running));
+    lines.join("\n")
+}
+
+fn cells(change: &UnsentChange) -> [String; 4] {
+    let kind = match change.change {
+        UnsentKind::Created => "created",
+        UnsentKind::Edited => "edited",
+        UnsentKind::Moved => "moved",
+        UnsentKind::Attributes => "attributes",
+        UnsentKind::Deleted => "deleted",
+    };
+    let reason = match change.reason {
+        UnsentReason::Refused => "refused",
+        UnsentReason::LocalName => "local-only name",
+        UnsentReason::Held => "held",
+        UnsentReason::Waiting => "waiting",
+    };
+    let detail =
+        if change.detail.is_empty() { String::new() } else { format!(": {}", printable(&change.detail)) };
+    [
+        printable(&change.path),
+        kind.to_owned(),
+        change.size.map(size).unwrap_or_default(),
+        format!("{reason}{detail}"),
+    ]
+}
+
+/// A path as one word for a shell.
+fn quoted(path: &Path) -> String {
+    let text = printable(path);
+    let is_plain = text.chars().all(|c| c.is_alphanumeric() || "/._-".contains(c));
+    if is_plain { text } else { format!("'{}'", text.replace('\'', r"'\''")) }
+}

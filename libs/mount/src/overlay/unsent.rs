@@ -1,0 +1,79 @@
+//! Lists what exists only on this computer, and drops it on request.
+
+use std::cmp::Reverse;
+
+use proto::namespace::Kind;
+
+use super::guard::Hold;
+use super::{Overlay, spool_of};
+use crate::inode::{Ino, MountInode};
+use crate::status::{UnsentChange, UnsentKind, UnsentReason};
+
+impl Overlay {
+    /// The entries with changes that the cluster does not have, including files that stay local by name.
+    pub fn unsent(&self) -> Vec<Ino> {
+        let is_unsent = |inode: &MountInode| inode.is_pending() || inode.stays_local();
+        self.inodes.iter().filter(|(_, inode)| is_unsent(inode)).map(|(ino, _)| *ino).collect()
+    }
+
+    /// The number of changes that can be sent without the user.
+    pub fn sendable_count(&self) -> usize {
+        self.pending.iter().filter(|ino| self.hold(**ino).is_none()).count()
+    }
+
+    /// Records why the cluster refused an entry's change, or that it no longer does.
+    pub fn set_refusal(&mut self, ino: Ino, message: Option<String>) {
+        match message {
+            Some(message) => self.verdicts.refused.insert(ino, message),
+            None => self.verdicts.refused.remove(&ino),
+        };
+    }
+
+    /// Describes an entry of [`Self::unsent`].
+    pub fn unsent_change(&self, ino: Ino) -> UnsentChange {
+        let inode = &self.inodes[&ino];
+        let change = match (&inode.at, inode.remote()) {
+            (None, _) => UnsentKind::Deleted,
+            (_, None) => UnsentKind::Created,
+            _ if inode.is_edited() => UnsentKind::Edited,
+            (Some(at), Some(remote)) if *at != remote.at => UnsentKind::Moved,
+            _ => UnsentKind::Attributes,
+        };
+        let volume = inode.at.as_ref().and_then(|at| self.volume_of(at.dir));
+        let (reason, detail) = match (self.hold(ino), self.verdicts.refused.get(&ino)) {
+            (Some(Hold::Mass), _) => (UnsentReason::Held, "many files were deleted at once"),
+            (Some(Hold::Received), _) => {
+                (UnsentReason::Held, "this would delete it for every member of the shared folder")
+            }
+            _ if inode.stays_local() => (UnsentReason::LocalName, "rename it to upload it"),
+            _ if volume.is_some_and(|volume| self.is_read_only(volume)) => {
+                (UnsentReason::Refused, "you may no longer change this folder")
+            }
+            (_, Some(message)) => (UnsentReason::Refused, message.as_str()),
+            _ if inode.live.writers > 0 => (UnsentReason::Waiting, "a program has it open"),
+            _ => (UnsentReason::Waiting, ""),
+        };
+        let size = spool_of(inode).filter(|_| inode.at.is_some()).map(|_| inode.size());
+        UnsentChange { path: self.shown_path(ino), change, reason, detail: detail.to_owned(), size }
+    }
+
+    /// Shows the cluster's state instead of these entries' changes. Files that are open for writing are left alone.
+    pub fn drop_changes(&mut self, mut inos: Vec<Ino>) {
+        // New files free their names first, and a new directory goes last, once its entries have left it.
+        inos.sort_by_cached_key(|ino| {
+            let (is_stored, is_dir) = (self.remote(*ino).is_some(), self.inodes[ino].kind() == Kind::Dir);
+            (is_dir && !is_stored, is_stored, Reverse(self.ancestors(*ino).count()))
+        });
+        for ino in inos {
+            let Some(inode) = self.get(ino).filter(|inode| inode.live.writers == 0) else { continue };
+            let stored_at = inode.remote().map(|remote| remote.at.clone());
+            if inode.is_edited() || stored_at.is_none() && self.children(ino).next().is_none() {
+                self.discard(ino);
+            }
+            if let Some(&holder) = stored_at.and_then(|at| self.stored.get(&at)) {
+                self.undo(holder);
+            }
+            self.settle(ino);
+        }
+    }
+}
