@@ -125,7 +125,7 @@ def test_a_mass_deletion_waits_for_an_answer(ann, sandbox, work):
     assert eventually(lambda: mount.status()["held"] == 61), "most of the files are not deleted unasked"
     assert ann.attempt("mount", "status", "--state", mount.state, "--strict").code == 4
     mount.status("--restore")
-    assert len(os.listdir(mount.path / "many")) == 60, "they come back"
+    assert len(list((mount.path / "many").iterdir())) == 60, "they come back"
 
     sandbox.run("rm", "-r", "m/many")
     assert (mount.stop(), len(names(ann, "/many"))) == (1, 60), "a script that unmounts at once fails"
@@ -215,7 +215,7 @@ def test_files_that_stay_local_are_named_and_can_be_rescued(ann, work):
 @pytest.mark.slow
 def test_mounts_are_found_by_their_mount_point_even_if_it_is_called_status(ann, work):
     Mount(ann, "probe").start().stop()
-    assert ann.json("mount", "status") == {"mounts": []}
+    assert ann.json("mount", "status") == {"mounts": [], "errors": []}
     (work / "status").mkdir()
     process = ann.spawn("mount", "status", "/team")
     try:

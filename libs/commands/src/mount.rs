@@ -56,6 +56,7 @@ pub async fn run(env: &Env, global: &Global, args: MountArgs) -> Result<Outcome>
     let mut outcome = Outcome::ok(format!("Unmounted {dir}."), event("unmounted", unsent.pending));
     if unsent.pending > 0 {
         (outcome.warnings, outcome.exit) = (status::advice(&unsent, &config.state_dir, false), Exit::Error);
+        outcome.json["advice"] = json!(outcome.warnings);
     }
     Ok(outcome)
 }

@@ -309,7 +309,8 @@ mod tests {
         overlay.set_refusal(overlay.find(&at("a")).unwrap(), Some("no".into()));
         state.save_verdicts(|| StateDir::encode_verdicts(&overlay)).unwrap();
         let bytes = state.disk.read(&dir.join(VERDICTS_FILE)).unwrap();
-        expect_test::expect![""].assert_eq(&types::hex(&bytes));
+        expect_test::expect!["43535645524449010a00000094cfdba2ff40f7fe00000104026e6f000102"]
+            .assert_eq(&types::hex(&bytes));
         assert!(state.load().unwrap().unwrap().is_read_only(TOP));
         state.disk.write_atomic(&dir.join(VERDICTS_FILE), &bytes[..bytes.len() - 1]).unwrap();
         let overlay = state.load().unwrap().unwrap();

@@ -55,7 +55,8 @@ pub async fn run(env: &Env, global: &Global, args: MountArgs) -> Result<Outcome>
     if states.is_empty() {
         texts.push("No mounts found. For one that was given --state, pass that here too.".to_owned());
     }
-    Ok(Outcome { text: texts.join("\n\n"), json: json!({ "mounts": mounts }), ..outcome })
+    let json = json!({ "mounts": mounts, "errors": outcome.warnings });
+    Ok(Outcome { text: texts.join("\n\n"), json, ..outcome })
 }
 
 /// One line for each kind of unsent change, which says what to do about it.
