@@ -54,7 +54,9 @@ pub use several::PathList;
 pub use sharing::{LinkCommand, ShareRequest, SharedCommand, UnshareRequest, WebhookCommand};
 pub use slots::{AdminSlot, SlotRef};
 pub use support::{BundleRequest, Support};
-pub use sync::{ConflictMode, FolderBinding, LimitArgs, ResolveArgs, Switch, SyncArgs, SyncCommand};
+pub use sync::{
+    ConflictMode, FolderBinding, LimitArgs, ResolveArgs, Switch, SyncArgs, SyncCommand, SyncDirection,
+};
 
 use crate::log::Logging;
 use crate::output::Format;
@@ -65,8 +67,8 @@ use examples::{
 use people::login;
 pub use transfer::TransferArgs;
 pub use up::UpArgs;
-pub use values::{ListenAddress, NamespaceRef, Remote};
-use values::{duration, namespace_ref, remote, version};
+pub use values::{ListenAddress, NamespaceRef, Remote, RemoteOrLocal};
+use values::{duration, namespace_ref, remote, remote_or_local, version};
 
 /// Scripts rely on these; see [`crate::exit::Exit`].
 const EXIT_CODES: &str = "\
@@ -266,9 +268,9 @@ pub enum Command {
     Find(Box<FindArgs>),
     /// Show the metadata of a file or directory
     Stat {
-        /// File or directory to show
-        #[arg(value_parser = remote())]
-        path: Remote,
+        /// File or directory to show, in the cluster or in a synced folder
+        #[arg(value_parser = remote_or_local())]
+        path: RemoteOrLocal,
         /// Freshness options.
         #[command(flatten)]
         read: ReadArgs,
@@ -321,9 +323,9 @@ pub enum Command {
     /// List the versions of a file, newest first
     #[command(after_help = HISTORY_HELP)]
     History {
-        /// File to show
-        #[arg(value_parser = remote())]
-        path: Remote,
+        /// File to show, in the cluster or in a synced folder
+        #[arg(value_parser = remote_or_local())]
+        path: RemoteOrLocal,
         /// Freshness options.
         #[command(flatten)]
         read: ReadArgs,
@@ -337,9 +339,9 @@ pub enum Command {
         /// Restore the path and its contents as they were this long ago, such as 2h; newer entries are kept
         #[arg(long, value_parser = duration, conflicts_with = "version")]
         ago: Option<Duration>,
-        /// Path of the file or deleted entry
-        #[arg(value_parser = remote())]
-        path: Remote,
+        /// Path of the file or deleted entry, in the cluster or in a synced folder
+        #[arg(value_parser = remote_or_local())]
+        path: RemoteOrLocal,
     },
     /// Copy files and directories without transferring content
     #[command(after_help = CP_HELP, override_usage = "cloudsync cp [OPTIONS] <SRC>... <DST>")]

@@ -42,19 +42,20 @@ async fn dispatch(invocation: &Invocation, command: Command) -> exit::Result<Out
             files::ls(&reader(read).await?, &path.path, list_options).await?
         }
         Command::Find(args) => files::find(&session().await?, *args).await?,
-        Command::Stat { path, read } => files::stat(&reader(read).await?, &path.path).await?,
+        Command::Stat { path, read } => sync::at_path(&reader(read).await?, &path, files::stat).await?,
         Command::Cat { version, range, path, read } => {
             files::cat(&reader(read).await?, &path.path, version, range).await?
         }
         Command::Mkdir { parents, path } => files::mkdir(&session().await?, &path.path, parents).await?,
         Command::Mv { force, paths } => files::mv(&session().await?, &paths, force).await?,
         Command::Rm { recursive, paths } => files::rm(&session().await?, &paths, recursive).await?,
-        Command::History { path, read } => files::history(&reader(read).await?, &path.path).await?,
+        Command::History { path, read } => sync::at_path(&reader(read).await?, &path, files::history).await?,
         Command::Restore { version, ago: None, path } => {
-            files::restore(&session().await?, &path.path, version).await?
+            sync::at_path(&session().await?, &path, async |s, path| files::restore(s, path, version).await)
+                .await?
         }
         Command::Restore { ago: Some(ago), path, .. } => {
-            files::rewind(&session().await?, &path.path, ago).await?
+            sync::at_path(&session().await?, &path, async |s, path| files::rewind(s, path, ago).await).await?
         }
         Command::Cp { recursive, version, paths } => {
             files::cp(&session().await?, &paths, version, recursive).await?

@@ -37,6 +37,8 @@ const DAY_SECONDS: u64 = 24 * 3600;
 
 /// Maximum number of synced folders per identity. Each has its own database and watcher.
 pub const SYNC_FOLDER_COUNT_MAX: usize = 64;
+/// Maximum number of `--exclude` directories per folder. They are kept in the settings file.
+pub const SYNC_EXCLUDE_COUNT_MAX: usize = 1000;
 /// Maximum size of the sync settings file.
 pub const SYNC_SETTINGS_SIZE_MAX: u64 = MIB as u64;
 /// The lowest bandwidth limit, in bytes per second.
@@ -61,3 +63,5 @@ pub const SYNC_BATTERY_PERIOD: Duration = Duration::from_secs(60);
 pub const SYNC_DISPLAY_PAUSE: Duration = Duration::from_millis(500);
 /// Maximum number of tray menu clicks waiting to be handled.
 pub const SYNC_CLICK_COUNT_MAX: usize = 8;
+/// How long a one-time address of the status page is valid: enough for a browser to start.
+pub const SYNC_TICKET_LIFE: Duration = Duration::from_secs(60);

@@ -22,7 +22,7 @@ use crate::output::Format;
 const HOME: &str = "home";
 
 /// A cluster connection and the command's namespace.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Session {
     /// This machine's clock, file system and random source.
     pub env: Env,
@@ -101,6 +101,16 @@ impl Session {
     /// Lets a read-only command fall back to stale reads, setting `was_stale` if it does.
     pub fn accept_stale(self, was_stale: &Arc<AtomicBool>) -> Self {
         Self { stale: Some(was_stale.clone()), ..self }
+    }
+
+    /// The same connection, for paths in another namespace.
+    pub fn in_namespace(&self, id: NamespaceId) -> Self {
+        Self { name: NamespaceRef::Id(id), resolved: Arc::default(), ..self.clone() }
+    }
+
+    /// Whether `--namespace` has its default.
+    pub fn has_default_namespace(&self) -> bool {
+        matches!(&self.name, NamespaceRef::Name(name) if name.as_str() == HOME)
     }
 
     /// The signed-in user's login; `Invalid` if there is none.

@@ -7,6 +7,7 @@ mod conflicts;
 pub(crate) mod control;
 mod daemon;
 mod folders;
+mod local_path;
 mod merge_tool;
 mod page;
 mod power;
@@ -14,7 +15,9 @@ mod profile;
 mod report;
 mod serve;
 mod settings;
+mod sign_in;
 mod tray;
+mod uplink;
 
 use std::path::{Path, PathBuf};
 
@@ -29,8 +32,9 @@ use crate::log::{self, Logging};
 use crate::output::Outcome;
 use crate::session::Session;
 use control::{ControlRequest, START_HINT, ask, ask_if_running};
-use profile::{SyncProfile, resolved, resolved_dir};
-use report::{DaemonReport, limits_outcome};
+pub use local_path::at_path;
+use profile::{SyncProfile, resolved_dir};
+use report::{DaemonReport, StatusView, limits_outcome};
 use serve::DaemonOptions;
 
 /// Starts logging. Only the commands that run until they are stopped log by default.
@@ -56,7 +60,8 @@ pub async fn run(env: &Env, global: &Global, args: SyncArgs) -> exit::Result<Out
         (Some(dir), None) => {
             let profile = SyncProfile::open(env, global)?;
             let dir = folders::add(&profile, global, &dir, args.binding).await?.dir;
-            Ok(foreground(&profile, global, dir, args.once).await?)
+            let view = StatusView { waits: args.once, is_strict: args.strict, has_recent: false };
+            Ok(foreground(&profile, global, dir, view).await?)
         }
         _ => usage("give either a directory or a command: see `cloudsync sync --help`".to_owned()),
     }
@@ -67,24 +72,27 @@ async fn run_command(profile: &SyncProfile, global: &Global, command: SyncComman
         SyncCommand::Daemon { page, no_tray, lan, .. } => {
             let global = &crate::lan::join(&profile.env, global, &lan).await?;
             let page = page.map_or(Some(page::ANY_PORT), |page| page.0);
-            serve::run(profile, global, DaemonOptions { only: None, page, has_tray: !no_tray, once: false })
+            serve::run(profile, global, DaemonOptions { only: None, page, has_tray: !no_tray, once: None })
                 .await
         }
         SyncCommand::Add { dir, binding } => {
             let folder = folders::add(profile, global, &dir, binding).await?;
             let is_running = reload(profile, Some(folder.dir.clone())).await?;
             let next = if is_running { String::new() } else { format!("\nTo start syncing, {START_HINT}.") };
-            Ok(Outcome::ok(format!("added {}{next}", report::binding(&folder)), json!(folder)))
+            Ok(Outcome::ok(format!("added {}{next}", report::binding(&folder)), report::folder_json(&folder)))
         }
         SyncCommand::Remove { dir } => {
             let folder = profile.edit(|settings| settings.remove(&resolved_dir(&dir)?)).await?;
             reload(profile, None).await?;
             folders::forget(&*profile.env.disk, &folder.dir)?;
             let text = format!("{} is no longer synced; no files were deleted", printable(&folder.dir));
-            Ok(Outcome::ok(text, json!(folder)))
+            Ok(Outcome::ok(text, report::folder_json(&folder)))
         }
         SyncCommand::List => Ok(report::list_outcome(&profile.load()?.folders)),
-        SyncCommand::Status { dir, wait } => status(profile, folder_of(profile, dir.as_deref())?, wait).await,
+        SyncCommand::Status { dir, wait, strict, recent } => {
+            let view = StatusView { waits: wait, is_strict: strict, has_recent: recent };
+            status(profile, folder_of(profile, dir.as_deref())?, view).await
+        }
         SyncCommand::Pause { dir } => {
             let dir = folder_of(profile, dir.as_deref())?;
             let dirs = profile.edit(|settings| Ok(settings.set_paused(dir.as_deref(), true))).await?;
@@ -113,13 +121,23 @@ async fn run_command(profile: &SyncProfile, global: &Global, command: SyncComman
 }
 
 /// Syncs one folder in this process, or hands it to the daemon if one is running.
-async fn foreground(profile: &SyncProfile, global: &Global, dir: PathBuf, once: bool) -> Result<Outcome> {
+async fn foreground(
+    profile: &SyncProfile,
+    global: &Global,
+    dir: PathBuf,
+    view: StatusView,
+) -> Result<Outcome> {
+    let once = view.waits;
     if !reload(profile, Some(dir.clone())).await? {
         let page = (!once).then_some(page::ANY_PORT);
-        return serve::run(profile, global, DaemonOptions { only: Some(dir), page, has_tray: !once, once })
-            .await;
+        return serve::run(
+            profile,
+            global,
+            DaemonOptions { only: Some(dir), page, has_tray: !once, once: once.then_some(view) },
+        )
+        .await;
     }
-    let mut outcome = status(profile, Some(dir), once).await?;
+    let mut outcome = status(profile, Some(dir), view).await?;
     if !once {
         outcome.text.insert_str(0, "Sync is already running and has taken over this folder.\n");
     }
@@ -131,9 +149,9 @@ async fn reload(profile: &SyncProfile, start: Option<PathBuf>) -> Result<bool> {
     Ok(ask_if_running::<()>(profile, &ControlRequest::Reload { start }).await?.is_some())
 }
 
-async fn status(profile: &SyncProfile, dir: Option<PathBuf>, wait: bool) -> Result<Outcome> {
-    let report: DaemonReport = ask(profile, &ControlRequest::Status { dir, wait }).await?;
-    Ok(report.outcome(wait))
+async fn status(profile: &SyncProfile, dir: Option<PathBuf>, view: StatusView) -> Result<Outcome> {
+    let report: DaemonReport = ask(profile, &ControlRequest::Status { dir, wait: view.waits }).await?;
+    Ok(report.outcome(view))
 }
 
 async fn resume(profile: &SyncProfile, dir: Option<PathBuf>, answer: Option<GuardAnswer>) -> Result<Outcome> {
@@ -168,7 +186,11 @@ async fn set_excluded(profile: &SyncProfile, path: &Path, is_excluded: bool) -> 
         return Err(Error::invalid("a whole folder cannot be excluded: pause or remove it"));
     }
     let json = json!({ "dir": dir, "path": inner, "excluded": is_excluded });
-    ask::<()>(profile, &ControlRequest::Exclude { dir, path: inner, is_excluded }).await?;
+    ask::<()>(profile, &ControlRequest::Exclude { dir: dir.clone(), path: inner.clone(), is_excluded })
+        .await?;
+    if !is_excluded && profile.edit(|settings| Ok(settings.forget_exclusion(&dir, &inner))).await? {
+        reload(profile, None).await?;
+    }
     let verb = if is_excluded { "excluded" } else { "included" };
     Ok(Outcome::ok(format!("{verb} {}", printable(path)), json))
 }
@@ -178,15 +200,9 @@ fn folder_of(profile: &SyncProfile, path: Option<&Path>) -> Result<Option<PathBu
     path.map(|path| Ok(locate(profile, path)?.0)).transpose()
 }
 
-/// The synced folder that contains `path`, and the path relative to it. A final link is followed only if it is
-/// outside every folder, since links inside are synced as links.
+/// The synced folder that contains `path`, and the path relative to it.
 fn locate(profile: &SyncProfile, path: &Path) -> Result<(PathBuf, String)> {
-    let settings = profile.load()?;
-    let (folder, inner) = settings
-        .containing_folder(&resolved(path)?)
-        .or_else(|_| settings.containing_folder(&resolved_dir(path)?))?;
-    let not_text = || Error::invalid(format!("{} is not UTF-8: rename it to sync it", printable(path)));
-    Ok((folder.dir.clone(), inner.to_str().ok_or_else(not_text)?.to_owned()))
+    local_path::locate(&profile.load()?, path).map(|(folder, inner)| (folder.dir.clone(), inner))
 }
 
 fn dirs_outcome(verb: &str, dirs: &[PathBuf]) -> Outcome {

@@ -84,6 +84,7 @@ Examples:
 pub const HISTORY_HELP: &str = "\
 Examples:
   cloudsync history /notes.txt
+  cloudsync history ~/CloudSync/notes.txt
   cloudsync cat --version 7 /notes.txt";
 
 /// The end of `cloudsync restore --help`.

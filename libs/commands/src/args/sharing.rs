@@ -8,14 +8,14 @@ use proto::shares::AccessRole;
 use types::Principal;
 
 use super::people::{RoleName, principal};
-use super::values::{NamespaceRef, Remote, duration, namespace_ref, remote};
+use super::values::{NamespaceRef, Remote, RemoteOrLocal, duration, namespace_ref, remote, remote_or_local};
 
 /// Arguments of `share`.
 #[derive(Clone, Debug, Args)]
 pub struct ShareRequest {
-    /// Folder to share
-    #[arg(value_parser = remote())]
-    pub path: Remote,
+    /// Folder to share, in the cluster or in a synced folder
+    #[arg(value_parser = remote_or_local())]
+    pub path: RemoteOrLocal,
     /// Login names, confirmed email addresses, or group/NAME
     #[arg(required = true, value_parser = principal)]
     pub who: Vec<Principal>,
@@ -96,9 +96,9 @@ pub enum WebhookCommand {
 pub enum LinkCommand {
     /// Create a link that opens a file or folder without an account, at /s/TOKEN in the web app
     Create {
-        /// File or folder to link to
-        #[arg(value_parser = remote())]
-        path: Remote,
+        /// File or folder to link to, in the cluster or in a synced folder
+        #[arg(value_parser = remote_or_local())]
+        path: RemoteOrLocal,
         /// Role that a folder link grants
         #[arg(long, value_enum, default_value_t)]
         role: LinkRole,

@@ -20,7 +20,8 @@ A .cloudsyncignore file excludes entries, using .gitignore syntax.
 
 Examples:
   cloudsync sync ~/CloudSync
-  cloudsync sync --once ~/photos /photos
+  cloudsync sync ~/CloudSync --exclude videos --exclude work/archive
+  cloudsync sync --once ~/photos /photos --direction upload
   cloudsync sync status";
 
 const RESUME_HELP: &str = "\
@@ -61,6 +62,9 @@ pub struct SyncArgs {
     /// guard needs an answer
     #[arg(long, requires = "dir")]
     pub once: bool,
+    /// With --once, also exit with 1 while a conflict is unresolved
+    #[arg(long, requires = "once")]
+    pub strict: bool,
     /// LAN peers.
     #[command(flatten)]
     pub lan: LanArgs,
@@ -78,6 +82,26 @@ pub struct FolderBinding {
     /// Where the losing edit of a conflict goes; defaults to `list`
     #[arg(long, value_enum, value_name = "MODE", requires = "dir")]
     pub conflicts: Option<ConflictMode>,
+    /// Merge edits to different lines of a plain text file; defaults to `on`
+    #[arg(long, value_enum, value_name = "on|off", hide_possible_values = true, requires = "dir")]
+    pub merge: Option<Switch>,
+    /// Which way changes travel; defaults to `both`
+    #[arg(long, value_enum, value_name = "WAY", requires = "dir")]
+    pub direction: Option<SyncDirection>,
+    /// Leave out this directory, relative to the folder, from the first sync on; may be repeated
+    #[arg(long, value_name = "DIR", requires = "dir")]
+    pub exclude: Vec<PathBuf>,
+}
+
+/// Which way a folder's changes travel.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum SyncDirection {
+    /// Each side follows the other
+    Both,
+    /// The cluster follows this device, whose files are never changed
+    Upload,
+    /// This device follows the cluster, whose files are never changed
+    Download,
 }
 
 /// Where the losing edit of a conflict goes.
@@ -138,6 +162,13 @@ pub enum SyncCommand {
         /// First sync everything that has changed so far; exit codes as for `sync --once`
         #[arg(long)]
         wait: bool,
+        /// Exit with 1 if a conflict is unresolved or a file is held back or unsent, and with 4 if a safety guard
+        /// needs an answer
+        #[arg(long)]
+        strict: bool,
+        /// Also list the latest changes
+        #[arg(long)]
+        recent: bool,
     },
     /// Pause syncing, also across restarts
     Pause {
@@ -152,7 +183,7 @@ pub enum SyncCommand {
         /// Answer a guard by merging both sides: nothing is deleted, and missing files are restored
         #[arg(long, requires = "dir")]
         restore: bool,
-        /// Answer the mass deletion guard by deleting the files in the cluster too
+        /// Answer a guard about deleted or emptied files by making the same change in the cluster
         #[arg(long, requires = "dir", conflicts_with = "restore")]
         delete: bool,
     },

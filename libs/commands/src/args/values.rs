@@ -3,6 +3,7 @@
 use std::ffi::{OsStr, OsString};
 use std::fmt;
 use std::net::SocketAddr;
+use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::builder::{OsStringValueParser, TypedValueParser};
@@ -141,6 +142,24 @@ pub fn remote() -> impl TypedValueParser<Value = Remote> {
 pub fn parse_remote(text: &OsStr) -> types::Result<Remote> {
     let text = text.to_str().ok_or_else(|| Error::invalid(format!("path {text:?} is not UTF-8")))?;
     Ok(Remote { path: Path::parse(text)?, is_dir: text.ends_with('/') })
+}
+
+/// A path in the cluster, or a local one in a synced folder.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RemoteOrLocal {
+    /// What it means in the cluster; `None` for a relative path.
+    pub remote: Option<Path>,
+    /// The argument as it was given.
+    pub local: PathBuf,
+}
+
+/// Parses a remote path or a relative local one. An absolute local path looks like a remote one.
+pub fn remote_or_local() -> impl TypedValueParser<Value = RemoteOrLocal> {
+    OsStringValueParser::new().try_map(|text: OsString| {
+        let is_relative = text.to_str().is_some_and(|text| !text.is_empty() && !text.starts_with('/'));
+        let remote = (!is_relative).then(|| parse_remote(&text)).transpose().map_err(message)?;
+        Ok::<_, String>(RemoteOrLocal { remote: remote.map(|remote| remote.path), local: text.into() })
+    })
 }
 
 /// Parses a redundancy profile, such as 4+2.

@@ -40,8 +40,17 @@ async fn history_in(session: &Session, namespace: Arc<Namespace>, path: &Path) -
 
 fn listing(versions: &[Version], pins: &[VersionPin], own: &BTreeMap<VersionId, u64>) -> Outcome {
     let pins: BTreeMap<VersionId, &str> = pins.iter().map(|pin| (pin.version, &pin.name[..])).collect();
-    let mut table =
-        Table::new(&[">version", "committed", ">size", ">own", "author", ">base", "content", "pinned"]);
+    let mut table = Table::new(&[
+        ">version",
+        "committed",
+        ">size",
+        ">own",
+        "author",
+        ">base",
+        "content",
+        "pinned",
+        "merged on",
+    ]);
     for version in versions {
         table.row([
             version.id.to_string(),
@@ -54,10 +63,11 @@ fn listing(versions: &[Version], pins: &[VersionPin], own: &BTreeMap<VersionId, 
             pins.get(&version.id)
                 .map(|name| if name.is_empty() { "yes" } else { name }.to_owned())
                 .unwrap_or_default(),
+            sync::merged_on(version).unwrap_or_default().to_owned(),
         ]);
     }
     Outcome::ok(
-        table.without_empty(&["base", "own", "pinned"]).render(),
+        table.without_empty(&["base", "own", "pinned", "merged on"]).render(),
         versions
             .iter()
             .map(|version| version_json(version, pins.get(&version.id), own.get(&version.id)))
@@ -77,6 +87,7 @@ fn version_json(version: &Version, pin: Option<&&str>, own: Option<&u64>) -> Val
         "own_bytes": own,
         "content": version.content_root.to_string(),
         "pin": pin,
+        "merged_on": sync::merged_on(version),
     })
 }
 

@@ -12,6 +12,7 @@ use crate::args::{LinkCommand, NamespaceRef, PasswordArgs};
 use crate::exit;
 use crate::output::{Outcome, Table, time};
 use crate::session::Session;
+use crate::sync::at_path;
 
 /// Runs a `link` subcommand for the current user.
 pub async fn link(session: &Session, command: LinkCommand) -> exit::Result<Outcome> {
@@ -35,12 +36,16 @@ pub async fn link(session: &Session, command: LinkCommand) -> exit::Result<Outco
                 (false, true) => Some(prompt_hidden("Link password: ")?),
                 (false, false) => None,
             };
-            (path.path, role, valid, name, out, password, downloads)
+            (path, role, valid, name, out, password, downloads)
         }
     };
-    let (namespace, at) = session.namespace().await?.follow(&path).await?;
-    let entry = namespace.stat(&at).await?;
-    let entry = entry.ok_or_else(|| Error::not_found(format!("{path} does not exist")))?;
+    let found = at_path(session, &path, async |session, path| {
+        let (namespace, at) = session.namespace().await?.follow(path).await?;
+        let entry = namespace.stat(&at).await?;
+        let entry = entry.ok_or_else(|| Error::not_found(format!("{path} does not exist")))?;
+        Ok((namespace, entry, path.clone()))
+    });
+    let (namespace, entry, path) = found.await?;
     let new = NewLink {
         namespace: namespace.id(),
         inode: entry.inode,

@@ -12,6 +12,7 @@ use crate::args::{ShareRequest, SharedCommand, UnshareRequest};
 use crate::exit;
 use crate::output::{Outcome, Table};
 use crate::session::Session;
+use crate::sync::at_path;
 
 /// Maximum number of revoked users who are individually checked for remaining access.
 const ACCESS_CHECK_COUNT_MAX: usize = 20;
@@ -20,7 +21,10 @@ const ACCESS_CHECK_COUNT_MAX: usize = 20;
 pub async fn share(session: &Session, request: ShareRequest) -> exit::Result<Outcome> {
     let ShareRequest { path, who, role, valid, partly, only } = request;
     let who = session.grantees(who).await?;
-    let namespace = session.namespace().await?.share(DirRef::Path(path.path.clone())).await?;
+    let shared = at_path(session, &path, async |session, path| {
+        Ok((session.namespace().await?.share(DirRef::Path(path.clone())).await?, path.clone()))
+    });
+    let (namespace, path) = shared.await?;
     let role = AccessRole::from(role);
     let changes = who.iter().map(|who| (who.clone(), Some(role))).collect();
     let valid_ms = valid.map(|valid| valid.as_millis() as u64);
@@ -29,7 +33,7 @@ pub async fn share(session: &Session, request: ShareRequest) -> exit::Result<Out
     if only {
         session.cluster.close_folder(namespace, true).await?;
     }
-    let what = format!("can use {} as {role}", printable(path.path.to_string()));
+    let what = format!("can use {} as {role}", printable(path.to_string()));
     let mut outcome = report_results(&who, &changed.results, changed.told, &what, partly)?;
     outcome.json["namespace"] = namespace.0.into();
     Ok(outcome)

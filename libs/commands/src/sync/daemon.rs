@@ -1,15 +1,12 @@
 //! Runs one identity's synced folders.
 //!
-//! Owns: connecting to the cluster, and starting and stopping folders so that they match the settings file.
+//! Owns: when to connect, and starting and stopping folders so that they match the settings file and the sign-in.
 //! Knows nothing of: sockets, signals, status display.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
-use ::sync::{ClusterRemote, FolderConfig, FolderState, FolderStatus, Guard, GuardAnswer, SyncedFolder};
-use client::FileTransfers;
-use env::Env;
+use ::sync::{FolderState, FolderStatus, GuardAnswer, SyncedFolder};
 use futures::future::{self, FutureExt};
 use tokio::sync::{Mutex, watch};
 use types::{Error, Result, printable};
@@ -18,18 +15,15 @@ use super::power::is_on_battery;
 use super::profile::SyncProfile;
 use super::report::{DaemonReport, FolderReport};
 use super::settings::{FolderEntry, SyncLimits};
+use super::uplink::Uplink;
 use crate::args::Global;
-use crate::session::Session;
-
-/// Overrides the machine's id, for containers that get a new one at every start.
-const MACHINE_VARIABLE: &str = "CLOUDSYNC_MACHINE_ID";
 
 /// Runs the folders in a settings file.
 pub struct SyncDaemon {
     pub profile: SyncProfile,
     global: Global,
-    /// Held during a connection attempt, which must not block other requests.
-    connecting: Mutex<()>,
+    /// The credential file as of the latest connection attempt. Held during one, which must not block other requests.
+    connecting: Mutex<Vec<u8>>,
     /// Held while folders are started or stopped.
     inputs: Mutex<DaemonInputs>,
     roster: watch::Sender<FolderRoster>,
@@ -44,13 +38,6 @@ struct DaemonInputs {
     is_stopped: bool,
 }
 
-struct Uplink {
-    remote: Arc<ClusterRemote>,
-    transfers: Arc<FileTransfers>,
-    cluster: String,
-    device: String,
-}
-
 /// The folders as last started, each with its handle or the reason why it has none.
 #[derive(Clone, Default)]
 struct FolderRoster {
@@ -61,27 +48,33 @@ struct FolderRoster {
 impl SyncDaemon {
     /// Creates a daemon for one folder or for all. Nothing runs until [`Self::connect`] succeeds.
     pub fn new(profile: &SyncProfile, global: &Global, only: Option<PathBuf>) -> Self {
-        let uplink = Err(Error::unavailable("connecting to the cluster"));
+        let uplink = Err(connecting());
         let inputs = DaemonInputs { only: only.map(|dir| [dir].into()), uplink, is_stopped: false };
         Self {
             profile: profile.clone(),
             global: Global { credentials: Some(profile.credentials.clone()), ..global.clone() },
-            connecting: Mutex::new(()),
+            connecting: Mutex::default(),
             inputs: Mutex::new(inputs),
             roster: watch::Sender::default(),
         }
     }
 
-    /// Makes one attempt to connect, unless already connected, and starts the folders.
+    /// Makes one attempt to connect, unless already connected with the current credentials, and starts the folders.
     pub async fn connect(&self) -> Result<()> {
-        let _connecting = self.connecting.lock().await;
-        if self.inputs.lock().await.uplink.is_ok() {
+        let mut used = self.connecting.lock().await;
+        // Without a file there is nothing to connect with, and the cluster tells the folders of a sign-out.
+        let current = self.profile.env.disk.read(&self.profile.credentials).unwrap_or_else(|_| used.clone());
+        if current == *used && self.inputs.lock().await.uplink.is_ok() {
             return Ok(());
         }
         let uplink = Uplink::open(&self.profile.env, &self.global).await;
         let connected = uplink.as_ref().map(drop).map_err(Error::clone);
         let mut inputs = self.inputs.lock().await;
-        inputs.uplink = uplink;
+        future::join_all(self.handles(None).iter().map(SyncedFolder::stop)).await;
+        self.roster.send_modify(|roster| {
+            roster.folders.iter_mut().for_each(|(_, folder)| *folder = Err(connecting()))
+        });
+        (inputs.uplink, *used) = (uplink, current);
         self.apply(&inputs).await.and(connected)
     }
 
@@ -134,7 +127,7 @@ impl SyncDaemon {
                 (None, _) => {
                     return Err(Error::invalid(format!("no guard is waiting in {}", printable(dir))));
                 }
-                (Some(Guard::MassDeletion { .. }), _) | (Some(_), GuardAnswer::Restore) => {}
+                (Some(guard), _) if answer == GuardAnswer::Restore || guard.takes_delete() => {}
                 (Some(guard), _) => {
                     return Err(Error::invalid(format!("{guard}: --delete does not answer that")));
                 }
@@ -244,6 +237,10 @@ impl SyncDaemon {
     }
 }
 
+fn connecting() -> Error {
+    Error::unavailable("connecting to the cluster")
+}
+
 /// Returns once the status shows the change, so that the caller's next command sees it.
 async fn set_paused(folder: &SyncedFolder, is_paused: bool) {
     let mut status = folder.status();
@@ -265,57 +262,4 @@ fn report(entry: &FolderEntry, folder: &Result<SyncedFolder>) -> FolderReport {
         Err(e) => stopped(FolderState::Attention, Some(e.message().to_owned())),
     };
     FolderReport { dir: entry.dir.clone(), remote: entry.remote.clone(), status }
-}
-
-impl Uplink {
-    async fn open(env: &Env, global: &Global) -> Result<Self> {
-        let session = Session::open(env, global, false).await?;
-        let transfers = Arc::new(FileTransfers::new(session.cluster.clone(), session.blocks()));
-        Ok(Self {
-            remote: Arc::new(ClusterRemote::new(session.cluster.clone(), transfers.clone())),
-            transfers,
-            cluster: session.cluster.map().cluster.to_string(),
-            device: device_name(&session).await.unwrap_or_else(env::process::host_name),
-        })
-    }
-
-    fn set_limits(&self, limits: SyncLimits) {
-        self.transfers.set_limits(limits.upload, limits.download);
-    }
-
-    /// Starts a folder in the paused state.
-    fn start(&self, env: &Env, entry: &FolderEntry) -> Result<SyncedFolder> {
-        if entry.cluster != self.cluster {
-            return Err(Error::invalid(
-                "this folder belongs to another cluster: sign in there, or remove the folder and add it again",
-            ));
-        }
-        let (namespace, path) = entry.remote_location()?;
-        let config = FolderConfig {
-            root: entry.dir.clone(),
-            namespace,
-            path,
-            device: self.device.clone(),
-            machine: machine_id(env),
-            conflict_copies: entry.conflicted_copies,
-            is_paused: true,
-            database: None,
-        };
-        Ok(SyncedFolder::start(env.clone(), env::volume::real(), self.remote.clone(), config))
-    }
-}
-
-/// The name that this device was given at sign-in.
-async fn device_name(session: &Session) -> Option<String> {
-    let (id, login) = (session.device()?, session.login().ok()?);
-    let devices = session.cluster.list_devices(login).await.ok()?;
-    devices.into_iter().find(|device| device.id == id).map(|device| device.name)
-}
-
-fn machine_id(env: &Env) -> String {
-    let stored = || {
-        Some(String::from_utf8_lossy(&env.disk.read(Path::new("/etc/machine-id")).ok()?).trim().to_owned())
-    };
-    let id = std::env::var(MACHINE_VARIABLE).ok().or_else(stored);
-    id.filter(|id| !id.is_empty()).unwrap_or_else(env::process::host_name)
 }

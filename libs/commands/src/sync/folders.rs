@@ -1,14 +1,15 @@
 //! Adds a folder to the settings, and cleans up after a removed one.
 
 use std::io;
-use std::path::{Path as LocalPath, PathBuf};
+use std::path::{Component, Path as LocalPath, PathBuf};
 
+use ::sync::Direction;
 use env::Disk;
 use types::{Error, Path, Result, printable};
 
 use super::profile::{SyncProfile, resolved_dir};
 use super::settings::FolderEntry;
-use crate::args::{ConflictMode, FolderBinding, Global};
+use crate::args::{ConflictMode, FolderBinding, Global, Switch, SyncDirection};
 use crate::session::Session;
 
 /// The prefix of the engine's database files.
@@ -23,10 +24,11 @@ pub async fn add(
 ) -> Result<FolderEntry> {
     let (dir, remote) = (resolved_dir(dir)?, binding.remote.map(|remote| remote.path));
     let known = profile.load()?.folders.into_iter().find(|folder| folder.dir == dir);
-    let wanted = match known {
+    let mut wanted = match known {
         Some(known) => FolderEntry { remote: remote.map_or(known.remote, |path| path.to_string()), ..known },
         None => bind(profile, global, dir, remote.unwrap_or_default()).await?,
     };
+    add_exclusions(&*profile.env.disk, &mut wanted, &binding.exclude)?;
     let edit = profile.edit(|settings| {
         let is_new = settings.insert(&wanted)?;
         // Never create it for a known folder: a missing state directory is how sync detects an unmounted
@@ -40,9 +42,42 @@ pub async fn add(
         if let Some(mode) = binding.conflicts {
             folder.conflicted_copies = mode == ConflictMode::Copies;
         }
+        if let Some(switch) = binding.merge {
+            folder.never_merge = switch == Switch::Off;
+        }
+        folder.direction = match binding.direction {
+            None => folder.direction,
+            Some(SyncDirection::Both) => Direction::Both,
+            Some(SyncDirection::Upload) => Direction::Upload,
+            Some(SyncDirection::Download) => Direction::Download,
+        };
+        folder.excluded_at_first.clone_from(&wanted.excluded_at_first);
         Ok(folder.clone())
     });
     edit.await
+}
+
+/// The same command may be repeated, but a further directory would have no effect once the first sync has begun.
+fn add_exclusions(disk: &dyn Disk, folder: &mut FolderEntry, paths: &[PathBuf]) -> Result<()> {
+    for path in paths {
+        let full = if path.is_absolute() { resolved_dir(path)? } else { path.clone() };
+        let names = full.strip_prefix(&folder.dir).unwrap_or(&full).components();
+        let inner: PathBuf = names.filter(|name| *name != Component::CurDir).collect();
+        let not_text = || Error::invalid(format!("{} is not UTF-8", printable(path)));
+        let inner = inner.to_str().ok_or_else(not_text)?.to_owned();
+        if folder.excluded_at_first.contains(&inner) {
+            continue;
+        }
+        if disk.exists(&folder.dir.join(::sync::STATE_DIR).join(DATABASE)) {
+            return Err(Error::invalid(format!(
+                "{} has been synced before: use `cloudsync sync exclude` on {}",
+                printable(&folder.dir),
+                printable(folder.dir.join(&inner))
+            )));
+        }
+        folder.excluded_at_first.push(inner);
+    }
+    Ok(())
 }
 
 /// Removes a folder's database, so that adding it again is a first sync. The local trash stays.
@@ -84,5 +119,8 @@ async fn bind(profile: &SyncProfile, global: &Global, dir: PathBuf, remote: Path
         remote: remote.to_string(),
         paused: false,
         conflicted_copies: false,
+        never_merge: false,
+        direction: Direction::Both,
+        excluded_at_first: Vec::new(),
     })
 }

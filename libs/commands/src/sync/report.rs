@@ -2,14 +2,14 @@
 
 use std::path::PathBuf;
 
-use ::sync::{FolderState, FolderStatus, Guard};
+use ::sync::{ActiveTransfer, ActivityKind, Direction, FolderState, FolderStatus, Guard};
 use serde::{Deserialize, Serialize};
-use serde_json::json;
-use types::printable;
+use serde_json::{Value, json};
+use types::{counted, printable};
 
 use super::settings::{FolderEntry, SyncLimits};
 use crate::exit::Exit;
-use crate::output::{Outcome, Table, describe, size};
+use crate::output::{Outcome, Table, describe, size, span, time};
 
 /// The status of the daemon's folders.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -29,9 +29,20 @@ pub struct FolderReport {
     pub status: FolderStatus,
 }
 
+/// What a command wants to know about the status.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct StatusView {
+    /// Sync has done what it can, so the exit code says whether everything is synced.
+    pub waits: bool,
+    /// The exit code says so in any case, and an open conflict counts against it.
+    pub is_strict: bool,
+    /// The text lists the latest changes.
+    pub has_recent: bool,
+}
+
 impl DaemonReport {
-    /// With `is_final`, the exit code says whether everything is synced.
-    pub fn outcome(&self, is_final: bool) -> Outcome {
+    /// The result of `sync status` and `sync --once`.
+    pub fn outcome(&self, view: StatusView) -> Outcome {
         let mut text = String::new();
         for folder in &self.folders {
             text += &format!(
@@ -40,13 +51,21 @@ impl DaemonReport {
                 printable(&folder.remote),
                 folder.summary()
             );
-            text.extend(folder.details().iter().map(|line| format!("  {}\n", printable(line))));
+            let recent = if view.has_recent { folder.recent() } else { Vec::new() };
+            text.extend(
+                folder.details().iter().chain(&recent).map(|line| format!("  {}\n", printable(line))),
+            );
         }
         if self.folders.is_empty() {
             text += NO_FOLDERS;
         }
         text.extend(self.page.iter().map(|url| format!("Status page: {url}\n")));
-        let exit = self.folders.iter().map(FolderReport::exit).max().filter(|_| is_final);
+        let exit = self
+            .folders
+            .iter()
+            .map(|folder| folder.exit(view.is_strict))
+            .max()
+            .filter(|_| view.waits || view.is_strict);
         Outcome { exit: exit.unwrap_or_default(), ..Outcome::ok(text, json!(self)) }
     }
 }
@@ -54,7 +73,7 @@ impl DaemonReport {
 impl FolderReport {
     /// The state in a few words.
     pub fn summary(&self) -> String {
-        match (self.status.state, self.status.pending) {
+        let state = match (self.status.state, self.status.pending) {
             (FolderState::Starting, _) => "scanning".to_owned(),
             (FolderState::Syncing, 0) => "syncing".to_owned(),
             (FolderState::Syncing, pending) => format!("syncing, {pending} left"),
@@ -62,7 +81,16 @@ impl FolderReport {
             (FolderState::Paused, _) => "paused".to_owned(),
             (FolderState::Offline, _) => "offline".to_owned(),
             (FolderState::Attention, _) => "needs attention".to_owned(),
+        };
+        match self.status.open_conflicts {
+            0 => state,
+            count => format!("{state}, {} to resolve", counted(count, "conflict")),
         }
+    }
+
+    /// Whether something waits for the user.
+    pub fn needs_attention(&self) -> bool {
+        self.status.state == FolderState::Attention || self.status.open_conflicts > 0
     }
 
     /// One line per noteworthy fact. Names are not escaped.
@@ -73,26 +101,47 @@ impl FolderReport {
             lines.push(guard.to_string());
             lines.extend(advice(guard).iter().map(|line| line.replace("DIR", &self.quoted_dir())));
         }
-        lines.extend(status.transfers.iter().map(|transfer| {
-            let verb = if transfer.is_upload { "uploading" } else { "downloading" };
-            format!("{verb} {} ({})", transfer.path, size(transfer.size))
-        }));
+        if status.open_conflicts > 0 {
+            lines.push("to list the conflicts: cloudsync sync conflicts".to_owned());
+        }
+        lines.extend(status.transfers.iter().map(progress));
         lines.extend(status.problems.iter().map(|problem| format!("{}: {}", problem.path, problem.message)));
         for (count, what) in [
             (status.problem_count.saturating_sub(status.problems.len() as u64), "further problems"),
             (status.held, "large transfers waiting"),
             (status.merged, "files merged since the start"),
-            (status.conflicts, "conflicts since the start (see `cloudsync sync conflicts`)"),
+            (status.conflicts, "conflicts since the start"),
         ] {
             lines.extend((count > 0).then(|| format!("{what}: {count}")));
+        }
+        // These changed a file in a way that nobody asked for, so they are shown unasked.
+        for change in status
+            .recent
+            .iter()
+            .filter(|change| matches!(change.kind, ActivityKind::Merged | ActivityKind::KeptBoth))
+        {
+            let line = format!("{}: {}", activity(change.kind), change.path);
+            if !lines.contains(&line) {
+                lines.push(line);
+            }
         }
         lines.extend(status.excluded.iter().map(|path| format!("excluded: {path}")));
         lines
     }
 
-    fn exit(&self) -> Exit {
+    /// One line per change, newest first. Names are not escaped.
+    pub fn recent(&self) -> Vec<String> {
+        let changes = self.status.recent.iter();
+        changes
+            .map(|change| format!("{}  {}: {}", time(change.time), activity(change.kind), change.path))
+            .collect()
+    }
+
+    fn exit(&self, is_strict: bool) -> Exit {
+        let FolderStatus { open_conflicts, pending, held, problem_count, .. } = self.status;
         match &self.status {
             FolderStatus { guard: Some(_), .. } => Exit::Unsafe,
+            _ if is_strict && [open_conflicts, pending, held, problem_count] != [0; 4] => Exit::Error,
             FolderStatus { state: FolderState::Synced, .. } => Exit::Ok,
             _ => Exit::Error,
         }
@@ -108,6 +157,26 @@ impl FolderReport {
     }
 }
 
+fn progress(transfer: &ActiveTransfer) -> String {
+    let verb = if transfer.is_upload { "uploading" } else { "downloading" };
+    let percent = u128::from(transfer.done.min(transfer.size)) * 100 / u128::from(transfer.size.max(1));
+    let left = transfer.seconds_left.map(|seconds| format!(", {} left", span(seconds))).unwrap_or_default();
+    format!("{verb} {} ({percent}% of {}{left})", transfer.path, size(transfer.size))
+}
+
+fn activity(kind: ActivityKind) -> &'static str {
+    match kind {
+        ActivityKind::Uploaded => "uploaded",
+        ActivityKind::Downloaded => "downloaded",
+        ActivityKind::Moved => "moved to",
+        ActivityKind::DeletedHere => "deleted here",
+        ActivityKind::DeletedInCluster => "deleted in the cluster",
+        ActivityKind::Merged => "merged",
+        ActivityKind::Conflict => "in conflict",
+        ActivityKind::KeptBoth => "both kept, this device's as",
+    }
+}
+
 fn advice(guard: &Guard) -> &'static [&'static str] {
     match guard {
         Guard::FolderMissing => &[
@@ -117,6 +186,14 @@ fn advice(guard: &Guard) -> &'static [&'static str] {
         Guard::MassDeletion { .. } => &[
             "to bring them back: cloudsync sync resume --restore DIR",
             "to delete them everywhere: cloudsync sync resume --delete DIR",
+        ],
+        Guard::MassEmptying { .. } => &[
+            "to bring their content back: cloudsync sync resume --restore DIR",
+            "to empty them everywhere: cloudsync sync resume --delete DIR",
+        ],
+        Guard::ReplacedByLink { .. } => &[
+            "to bring the directory back: cloudsync sync resume --restore DIR",
+            "to delete its files everywhere and sync the link: cloudsync sync resume --delete DIR",
         ],
         _ => &[
             "to combine both sides, deleting nothing: cloudsync sync resume --restore DIR",
@@ -132,21 +209,50 @@ pub fn binding(folder: &FolderEntry) -> String {
     format!("{} <-> {}", printable(&folder.dir), printable(&folder.remote))
 }
 
+/// A folder's settings, including those that have their default.
+pub fn folder_json(folder: &FolderEntry) -> Value {
+    let mut json = json!(folder);
+    json["never_merge"] = json!(folder.never_merge);
+    json["direction"] = json!(folder.direction);
+    json["excluded_at_first"] = json!(folder.excluded_at_first);
+    json
+}
+
 /// The result of `sync list`.
 pub fn list_outcome(folders: &[FolderEntry]) -> Outcome {
-    let mut table = Table::new(&["folder", "remote", "namespace", "conflicts", "state"]);
+    let mut table = Table::new(&[
+        "folder",
+        "remote",
+        "namespace",
+        "conflicts",
+        "merge",
+        "direction",
+        "excluded at first",
+        "state",
+    ]);
     for folder in folders {
         table.row([
             folder.dir.to_string_lossy().into_owned(),
             folder.remote.clone(),
             format!("id:{}", folder.namespace),
             if folder.conflicted_copies { "copies" } else { "list" }.to_owned(),
+            if folder.never_merge { "off" } else { "on" }.to_owned(),
+            match folder.direction {
+                Direction::Both => "both",
+                Direction::Upload => "upload",
+                Direction::Download => "download",
+            }
+            .to_owned(),
+            folder.excluded_at_first.join(", "),
             if folder.paused { "paused" } else { "" }.to_owned(),
         ]);
     }
-    let text =
-        if folders.is_empty() { NO_FOLDERS.to_owned() } else { table.without_empty(&["state"]).render() };
-    Outcome::ok(text, json!(folders))
+    let text = if folders.is_empty() {
+        NO_FOLDERS.to_owned()
+    } else {
+        table.without_empty(&["excluded at first", "state"]).render()
+    };
+    Outcome::ok(text, folders.iter().map(folder_json).collect())
 }
 
 /// The result of `sync limit`.
@@ -164,7 +270,7 @@ pub fn limits_outcome(limits: SyncLimits) -> Outcome {
 
 #[cfg(test)]
 mod tests {
-    use ::sync::SyncProblem;
+    use ::sync::{Activity, SyncProblem};
     use expect_test::expect;
 
     use super::*;
@@ -173,6 +279,37 @@ mod tests {
         let status = FolderStatus { state, guard, ..FolderStatus::default() };
         let folder = FolderReport { dir: "/ann's files".into(), remote: "/".to_owned(), status };
         DaemonReport { folders: vec![folder], ..DaemonReport::default() }
+    }
+
+    fn exit(report: &DaemonReport, waits: bool, is_strict: bool) -> Exit {
+        report.outcome(StatusView { waits, is_strict, has_recent: false }).exit
+    }
+
+    #[test]
+    fn conflicts_progress_and_merges_are_shown() {
+        let mut report = report(FolderState::Synced, None);
+        let status = &mut report.folders[0].status;
+        let transfer = |size, done, seconds_left| ActiveTransfer {
+            path: "film".to_owned(),
+            size,
+            is_upload: true,
+            done,
+            seconds_left,
+        };
+        let change = |kind| Activity { time: types::Millis(0), path: "a.txt".to_owned(), kind };
+        status.open_conflicts = 2;
+        status.transfers = vec![transfer(4000, 1000, Some(180)), transfer(0, 0, None)];
+        status.recent =
+            [ActivityKind::Merged, ActivityKind::Uploaded, ActivityKind::Merged].map(change).into();
+        expect![[r#"
+            /ann's files <-> /: synced, 2 conflicts to resolve
+              to list the conflicts: cloudsync sync conflicts
+              uploading film (25% of 4.0 kB, 3 min left)
+              uploading film (0% of 0 B)
+              merged: a.txt
+        "#]]
+        .assert_eq(&report.outcome(StatusView::default()).text);
+        assert_eq!([exit(&report, true, false), exit(&report, true, true)], [Exit::Ok, Exit::Error]);
     }
 
     #[test]
@@ -188,7 +325,7 @@ mod tests {
               a\nb: permission denied
               further problems: 2
         "#]]
-        .assert_eq(&report.outcome(false).text);
+        .assert_eq(&report.outcome(StatusView::default()).text);
         assert_eq!(serde_json::from_value::<DaemonReport>(json!(report)).unwrap(), report);
     }
 
@@ -203,8 +340,8 @@ mod tests {
         ] {
             let report = report(state, guard);
             assert_eq!(
-                [report.outcome(true).exit, report.outcome(false).exit],
-                [want, Exit::Ok],
+                [exit(&report, true, false), exit(&report, false, true), exit(&report, false, false)],
+                [want, want, Exit::Ok],
                 "{state:?}"
             );
         }

@@ -18,13 +18,10 @@ use types::{Error, Result, printable};
 use super::control::{self, ControlRequest};
 use super::daemon::SyncDaemon;
 use super::profile::SyncProfile;
-use super::report::DaemonReport;
-use super::{page, tray};
+use super::report::{DaemonReport, StatusView};
+use super::{page, sign_in, tray};
 use crate::args::Global;
-use crate::limits::{
-    SYNC_BATTERY_PERIOD, SYNC_CONTROL_COUNT_MAX, SYNC_DISPLAY_PAUSE, SYNC_RETRY_PAUSE_MAX,
-    SYNC_RETRY_PAUSE_MIN,
-};
+use crate::limits::{SYNC_BATTERY_PERIOD, SYNC_CONTROL_COUNT_MAX, SYNC_DISPLAY_PAUSE, SYNC_RETRY_PAUSE_MIN};
 use crate::output::Outcome;
 use crate::service::notify;
 
@@ -36,8 +33,8 @@ pub struct DaemonOptions {
     /// The status page's address.
     pub page: Option<SocketAddr>,
     pub has_tray: bool,
-    /// Exit once nothing is left to do.
-    pub once: bool,
+    /// Exit once nothing is left to do, and report in this way.
+    pub once: Option<StatusView>,
 }
 
 /// Runs until SIGTERM or Ctrl-C. Fails if another daemon is running for the same credential file.
@@ -52,20 +49,24 @@ pub async fn run(profile: &SyncProfile, global: &Global, options: DaemonOptions)
         Some(address) => Some(page::start(daemon.clone(), address).await?),
         None => None,
     };
-    let url = page.as_ref().map(|(_, url)| url.clone());
+    let address = page.as_ref().map(|(_, address)| address.clone());
     let mut tasks = JoinSet::new();
-    tasks.spawn(accept(control::listen(profile)?, daemon.clone(), url.clone()));
+    tasks.spawn(accept(
+        control::listen(profile)?,
+        daemon.clone(),
+        address.as_ref().map(page::PageAddress::secret_url),
+    ));
     tasks.spawn(follow_power(daemon.clone()));
     if options.has_tray {
-        tasks.spawn(tray::show(daemon.clone(), url));
+        tasks.spawn(tray::show(daemon.clone(), address));
     }
-    let outcome = if options.once {
+    let outcome = if let Some(view) = options.once {
         tokio::select! {
-            report = daemon.flush(None) => Ok(report.outcome(true)),
+            report = daemon.flush(None) => Ok(report.outcome(view)),
             () = stop.requested() => Err(Error::unavailable("stopped: run the same command to continue")),
         }
     } else {
-        tasks.spawn(connect(daemon.clone()));
+        tasks.spawn(sign_in::follow(daemon.clone()));
         tasks.spawn(log_changes(daemon.clone()));
         info!("sync is running; `cloudsync sync status` shows its progress and the status page");
         notify(SupervisorEvent::Ready);
@@ -113,16 +114,6 @@ async fn handle(daemon: Arc<SyncDaemon>, page: Option<String>, request: ControlR
     })
 }
 
-/// Retries until the first connection succeeds. From then on, the client library reconnects by itself.
-async fn connect(daemon: Arc<SyncDaemon>) {
-    let mut pause = SYNC_RETRY_PAUSE_MIN;
-    while daemon.connect().await.is_err() {
-        // Jitter keeps devices from all reconnecting at once after a cluster outage.
-        time::sleep(pause / 2 + pause * daemon.profile.env.random.below(50) as u32 / 100).await;
-        pause = (pause * 2).min(SYNC_RETRY_PAUSE_MAX);
-    }
-}
-
 async fn follow_power(daemon: Arc<SyncDaemon>) {
     loop {
         daemon.battery_mode().await;
@@ -140,13 +131,18 @@ async fn log_changes(daemon: Arc<SyncDaemon>) {
         for folder in daemon.report(None).folders {
             let state = folder.status.state;
             let is_transitional = matches!(state, FolderState::Starting | FolderState::Syncing);
-            let summary = (state, folder.status.guard.clone(), folder.status.conflicts);
+            let summary = (
+                folder.summary(),
+                folder.status.guard.clone(),
+                folder.status.conflicts,
+                folder.status.merged,
+            );
             if is_transitional || logged.insert(folder.dir.clone(), summary.clone()) == Some(summary) {
                 continue;
             }
             let facts: Vec<String> = std::iter::once(folder.summary()).chain(folder.details()).collect();
             let line = format!("{}: {}", printable(&folder.dir), printable(facts.join("; ")));
-            if state == FolderState::Attention { warn!("{line}") } else { info!("{line}") }
+            if folder.needs_attention() { warn!("{line}") } else { info!("{line}") }
         }
         changed.await;
     }

@@ -5,10 +5,11 @@
 
 use std::path::{Path as LocalPath, PathBuf};
 
+use ::sync::Direction;
 use serde::{Deserialize, Serialize};
-use types::{Error, NamespaceId, Path, Result, printable};
+use types::{Error, Name, NamespaceId, Path, Result, printable};
 
-use crate::limits::{SYNC_FOLDER_COUNT_MAX, SYNC_RATE_MIN};
+use crate::limits::{SYNC_EXCLUDE_COUNT_MAX, SYNC_FOLDER_COUNT_MAX, SYNC_RATE_MIN};
 
 /// Everything that the `sync` commands configure.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -46,6 +47,18 @@ pub struct FolderEntry {
     pub paused: bool,
     #[serde(default)]
     pub conflicted_copies: bool,
+    // The remaining keys are written only if they are set, so that an older client can still read the file.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub never_merge: bool,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub direction: Direction,
+    /// Directories, relative to the folder, that its first sync leaves out. From then on its database has the list.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub excluded_at_first: Vec<String>,
+}
+
+fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
 }
 
 impl SyncSettings {
@@ -109,6 +122,14 @@ impl SyncSettings {
         dirs
     }
 
+    /// Keeps a later first sync from leaving out a directory again. False if it was not left out.
+    pub fn forget_exclusion(&mut self, dir: &LocalPath, inner: &str) -> bool {
+        self.folders.iter_mut().filter(|folder| folder.dir == dir).any(|folder| {
+            let index = folder.excluded_at_first.iter().position(|path| path == inner);
+            index.map(|index| folder.excluded_at_first.remove(index)).is_some()
+        })
+    }
+
     fn check(&self) -> Result<()> {
         if self.folders.len() > SYNC_FOLDER_COUNT_MAX {
             return Err(Error::invalid(format!("at most {SYNC_FOLDER_COUNT_MAX} folders can be synced")));
@@ -134,6 +155,19 @@ impl FolderEntry {
     fn check(&self) -> Result<()> {
         if !self.dir.is_absolute() || self.dir.to_str().is_none() {
             return Err(Error::invalid("a folder's path must be absolute and UTF-8"));
+        }
+        if self.excluded_at_first.len() > SYNC_EXCLUDE_COUNT_MAX {
+            return Err(Error::invalid(format!(
+                "at most {SYNC_EXCLUDE_COUNT_MAX} directories can be excluded at first"
+            )));
+        }
+        for path in &self.excluded_at_first {
+            if path.split('/').any(|name| name == ::sync::STATE_DIR || Name::parse(name).is_err()) {
+                return Err(Error::invalid(format!(
+                    "'{}' cannot be excluded: name a directory inside the folder",
+                    printable(path)
+                )));
+            }
         }
         self.remote_location().map(drop)
     }
@@ -170,6 +204,14 @@ mod tests {
     }
 
     #[test]
+    fn options_are_saved_only_if_they_are_set() {
+        let options = "never_merge = true\ndirection = \"upload\"\nexcluded_at_first = [\"a/b\"]\n";
+        let saved = |text: &str| SyncSettings::parse(text).unwrap().to_text().unwrap();
+        assert!(saved(&folder("/a", "/")).ends_with("conflicted_copies = false\n"));
+        assert!(saved(&(folder("/a", "/") + options)).ends_with(options));
+    }
+
+    #[test]
     fn bad_settings_are_refused() {
         let many: String =
             (0..=SYNC_FOLDER_COUNT_MAX).map(|n| folder(&format!("/{n}"), &format!("/{n}"))).collect();
@@ -182,6 +224,12 @@ mod tests {
             (folder("/a", "x"), "must start with"),
             ("[limits]\nupload = 0".to_owned(), "at least"),
             ("colour = 1".to_owned(), "unknown field"),
+            (folder("/a", "/1") + "excluded_at_first = [\"../b\"]", "inside the folder"),
+            (folder("/a", "/1") + "excluded_at_first = [\"\"]", "inside the folder"),
+            (
+                folder("/a", "/1") + &format!("excluded_at_first = {:?}", ["b"; SYNC_EXCLUDE_COUNT_MAX + 1]),
+                "at most",
+            ),
             (many, "at most"),
         ] {
             let error = SyncSettings::parse(&text).unwrap_err();

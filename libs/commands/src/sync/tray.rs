@@ -14,7 +14,7 @@ use tracing::{info, warn};
 use types::{Result, printable};
 
 use super::daemon::SyncDaemon;
-use super::page::escaped;
+use super::page::{PageAddress, escaped};
 use super::report::FolderReport;
 use crate::limits::{SYNC_CLICK_COUNT_MAX, SYNC_DISPLAY_PAUSE};
 
@@ -28,21 +28,21 @@ enum TrayState {
     Attention,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 enum Click {
     OpenFolder(PathBuf),
-    OpenPage(String),
+    OpenPage(PageAddress),
     SetPaused(bool),
 }
 
 struct SyncTray {
     folders: Vec<FolderReport>,
-    page: Option<String>,
+    page: Option<PageAddress>,
     clicks: mpsc::Sender<Click>,
 }
 
 /// Shows the icon and keeps it current. Returns at once if there is no session bus.
-pub async fn show(daemon: Arc<SyncDaemon>, page: Option<String>) {
+pub async fn show(daemon: Arc<SyncDaemon>, page: Option<PageAddress>) {
     if std::env::var_os("DBUS_SESSION_BUS_ADDRESS").is_none_or(|address| address.is_empty()) {
         return;
     }
@@ -68,21 +68,15 @@ pub async fn show(daemon: Arc<SyncDaemon>, page: Option<String>) {
 }
 
 async fn perform(daemon: Arc<SyncDaemon>, click: Click) -> Result<()> {
-    let path = match click {
+    let target = match click {
         Click::SetPaused(is_paused) => return daemon.set_paused(is_paused).await,
-        Click::OpenFolder(dir) => dir,
-        // Other users can read a command's arguments, so the secret URL goes through a private file.
-        Click::OpenPage(url) => {
-            let path = daemon.profile.private_dir()?.join("status.html");
-            let redirect = format!("<!doctype html><meta http-equiv=\"refresh\" content=\"0;url={url}\">\n");
-            daemon.profile.env.disk.write_atomic(&path, redirect.as_bytes())?;
-            path
-        }
+        Click::OpenFolder(dir) => dir.into_os_string(),
+        Click::OpenPage(page) => page.one_time_url(&daemon.profile.env).into(),
     };
     // The opener may run for as long as the browser does, and must not delay the daemon's exit.
     task::thread("open", move || {
-        if !env::process::run_attached(&[OsString::from("xdg-open"), path.clone().into()]).unwrap_or(false) {
-            warn!("xdg-open could not open {}", printable(&path));
+        if !env::process::run_attached(&[OsString::from("xdg-open"), target.clone()]).unwrap_or(false) {
+            warn!("xdg-open could not open {}", printable(&target));
         }
     });
     Ok(())
@@ -90,6 +84,7 @@ async fn perform(daemon: Arc<SyncDaemon>, click: Click) -> Result<()> {
 
 fn state_of(folders: &[FolderReport]) -> TrayState {
     let states = folders.iter().map(|folder| match folder.status.state {
+        _ if folder.needs_attention() => TrayState::Attention,
         FolderState::Synced => TrayState::Synced,
         FolderState::Paused | FolderState::Offline => TrayState::Stopped,
         FolderState::Starting | FolderState::Syncing => TrayState::Syncing,
@@ -140,7 +135,7 @@ impl ksni::Tray for SyncTray {
         let folders =
             self.folders.iter().map(|folder| item(&line(folder), Click::OpenFolder(folder.dir.clone())));
         let mut items: Vec<MenuItem<Self>> = folders.chain([MenuItem::Separator]).collect();
-        items.extend(self.page.clone().map(|url| item("Open status page", Click::OpenPage(url))));
+        items.extend(self.page.clone().map(|page| item("Open status page", Click::OpenPage(page))));
         let is_paused = self.folders.iter().any(|folder| folder.status.state == FolderState::Paused);
         items.push(item(
             if is_paused { "Resume syncing" } else { "Pause syncing" },
