@@ -53,10 +53,12 @@ test: setup test-clients ## Run formats, lints, tidy, the Rust tests and the cor
 
 .PHONY: test-full
 test-full: test ## Also run all other end-to-end tests and the page tests, on the release build
+	@tools/setup.sh slow
 	tools/test.sh rest
 
 .PHONY: e2e
 e2e: setup test-clients ## Run end-to-end tests by name (ARGS='-k quota')
+	@tools/setup.sh slow
 	$(call cargo,build) --bins
 	$(PYTEST) -m 'not acceptance' $(ARGS)
 

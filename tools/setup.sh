@@ -3,6 +3,7 @@
 #
 #   tools/setup.sh               the build tools
 #   tools/setup.sh clients       also the test clients
+#   tools/setup.sh slow          also the programs and file systems of the slow tests
 #   tools/setup.sh acceptance    also the programs of the acceptance tests
 set -euo pipefail
 
@@ -16,7 +17,12 @@ if [ "${1:-}" = acceptance ]; then
     for program in debootstrap lintian s3fs vim; do
         command -v "$program" >/dev/null || missing+=("$program")
     done
-    command -v lowriter >/dev/null || missing+=(libreoffice-writer)
+fi
+if [ "${1:-}" = slow ] || [ "${1:-}" = acceptance ]; then
+    for pair in bindfs:bindfs git:git lowriter:libreoffice-writer mkfs.exfat:exfatprogs mkfs.ext4:e2fsprogs \
+        mkfs.xfs:xfsprogs mount.exfat-fuse:exfat-fuse ntfs-3g:ntfs-3g sqlite3:sqlite3; do
+        PATH=$PATH:/usr/sbin:/sbin command -v "${pair%:*}" >/dev/null || missing+=("${pair#*:}")
+    done
 fi
 if [ $# -gt 0 ]; then
     for client in openssl rclone restic s3cmd; do

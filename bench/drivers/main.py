@@ -24,6 +24,7 @@ DRIVERS = {
     "files": files.run,
     "sync": sync.run,
     "sync-scale": sync.run_at_scale,
+    "sync-rescan": sync.run_rescan,
     "drive": drive.run,
     "find": find.run,
     "thumbnails": thumbnails.run,

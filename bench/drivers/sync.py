@@ -6,8 +6,8 @@ but not the server's internal traffic: its daemons reach it over a virtual link,
 loopback.
 
 Variables, with their defaults: PEERS="cloudsync syncthing unison rsync", SYNC_RUNS=3, SYNC_FILES=10000, SYNC_MIB=1024,
-SYNC_EDITS=100, SCALE_FILES=1000000, SCALE_IDLE_SECONDS=60. SCALE_DROP_CACHES=yes empties the machine's page cache
-before the restart.
+SYNC_EDITS=100, SCALE_FILES=1000000, SCALE_IDLE_SECONDS=60, SCALE_DIRS=100000. SCALE_DROP_CACHES=yes empties the
+machine's page cache before the restart.
 """
 
 import math
@@ -23,10 +23,13 @@ from pathlib import Path
 from harness import Cluster, Process, Sandbox
 from harness.devices import Device
 from harness.network import Host, traffic
-from measuring import listens, memory_bytes, print_load, private_network, require, scratch, setting, until
+from measuring import listens, memory_bytes, print_load, private_network, require, scratch, setting, timed, until
 
 MIB = 1 << 20
 FILES, LARGE_MIB, EDITS = setting("SYNC_FILES", 10_000), setting("SYNC_MIB", 1024), setting("SYNC_EDITS", 100)
+
+# The goal for rescanning 100,000 unchanged directories.
+RESCAN_SECONDS_MAX = 5
 
 # The seconds and bytes of a run.
 Cost = tuple[float, int]
@@ -294,6 +297,23 @@ def scale(peer: CloudSync) -> None:
     print(f"memory {memory(daemon, 'VmRSS')}")
 
 
+def rescan(peer: CloudSync) -> None:
+    """Measures a full scan of an unchanged folder, which `status --wait` asks for, and the one at a start."""
+    count, device = setting("SCALE_DIRS", 100_000), peer.devices["a"]
+    for number in range(count):
+        # One in a hundred holds the others.
+        (peer.a / str(number // 100) / str(number % 100 or "")).mkdir()
+    daemon = peer.launch("a")
+    device.settle()
+    seconds = statistics.median(timed(device.settle) for _ in range(setting("SYNC_RUNS", 3)))
+    daemon.stop()
+    once = timed(peer.host.runs(device.sync), "--once", device.folder)
+    print(f"rescan of {count:,} unchanged directories: {seconds:.2f} s (limit {RESCAN_SECONDS_MAX} s),", end=" ")
+    print(f"with a start {once:.2f} s", flush=True)
+    if seconds > RESCAN_SECONDS_MAX:
+        sys.exit("bench: the rescan is slower than its limit")
+
+
 def run() -> None:
     kinds = {"cloudsync": CloudSync, "syncthing": Syncthing, "unison": Unison, "rsync": Rsync}
     names = os.environ.get("PEERS", "").split() or list(kinds)
@@ -314,3 +334,10 @@ def run_at_scale() -> None:
     print_load()
     with private_network(), scratch() as sandbox:
         scale(CloudSync(sandbox))
+
+
+def run_rescan() -> None:
+    """The time to rescan very many directories."""
+    print_load()
+    with private_network(), scratch() as sandbox:
+        rescan(CloudSync(sandbox))

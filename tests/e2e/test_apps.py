@@ -18,26 +18,13 @@ from harness.download_site import serve_downloads
 from harness.journal import changes
 from harness.mounts import Mount
 from harness.trees import write
+from harness.writers import Office
 
 ROUNDS = int(os.environ.get("ROUNDS", "20"))
 PROGRAMS = ("vim", "soffice", "git", "gcc", "make", "chromium", "fusermount3")
 DOCUMENTS = ("notes.txt", "report.odt")
 GIT_FILES = "code/.git/*"
 
-# It keeps the document open, and types and saves repeatedly.
-MACRO = """<?xml version="1.0" encoding="UTF-8"?>
-<script:module xmlns:script="http://openoffice.org/2000/script" script:name="Module1" script:language="StarBasic">
-Sub Edit
-    document = StarDesktop.loadComponentFromURL("{url}", "_blank", 0, Array())
-    For number = 1 To {rounds}
-        document.Text.insertString(document.Text.End, " Sentence " + CStr(number) + ".", False)
-        document.store()
-        Wait 1000
-    Next
-    document.close(True)
-End Sub
-</script:module>
-"""
 MAKEFILE = "program: $(patsubst %.c,%.o,$(wildcard *.c))\n\t$(CC) -o $@ $^\n"
 MAIN = '#include <stdio.h>\nint part{0}(void);\nint main(void) {{ printf("round %d\\n", part{0}()); }}\n'
 CHROMIUM_FLAGS = (
@@ -76,15 +63,10 @@ class Desk:
             self.arrives("notes.txt")
 
     def edit_with_office(self):
-        profile = self.work / "office"
-        office = self.sandbox.program(
-            "soffice", f"-env:UserInstallation={profile.as_uri()}", "--headless", "--norestore"
-        )
-        office("--convert-to", "odt", "--outdir", self.here, write(self.work / "report.txt", "A report.\n"))
+        office = Office(self.sandbox, self.work / "office")
+        office.create(self.here / "report.odt")
         self.arrives("report.odt")
-        macro = MACRO.format(url=(self.here / "report.odt").as_uri(), rounds=ROUNDS)
-        write(profile / "user/basic/Standard/Module1.xba", macro)
-        office("macro:///Standard.Module1.Edit")
+        assert office.edit(self.here / "report.odt", ROUNDS).wait() == 0
         self.arrives("report.odt")
         self.saves["report.odt"] += ROUNDS + 1
         with zipfile.ZipFile(self.there / "report.odt") as document:

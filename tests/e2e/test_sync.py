@@ -153,13 +153,6 @@ def test_a_device_limits_what_it_syncs(pair):
     assert agree(a, b), "they follow once it is unmetered"
 
 
-def guard(device):
-    """The description of the guard that has stopped a device."""
-    status = device.cloudsync.attempt("-o", "json", "sync", "status", "--wait")
-    assert status.code == 4, status
-    return str(status.json()["folders"][0]["guard"])
-
-
 def test_a_mass_deletion_needs_consent(pair, work):
     a, b = pair
     many = a.folder / "many"
@@ -169,13 +162,13 @@ def test_a_mass_deletion_needs_consent(pair, work):
     early = a.sync.refusal("resume", "--restore", a.folder)
     assert "no guard" in early, "resume --restore is refused if no guard has tripped"
     many.rename(work / "away")
-    assert "mass-deletion" in guard(a), "a mass deletion is held back"
+    assert "mass-deletion" in a.guard(), "a mass deletion is held back"
     assert a.cloudsync("cat", "/box/many/79").text == "79", "the cluster still has the files"
     a.sync("resume", "--restore", a.folder)
     agree(a, b)
     assert (many / "79").read_text() == "79", "--restore brings them back"
     shutil.rmtree(many)
-    assert "mass-deletion" in guard(a), "the next one is held back too"
+    assert "mass-deletion" in a.guard(), "the next one is held back too"
     a.sync("resume", "--delete", a.folder)
     agree(a, b)
     assert not (b.folder / "many").exists(), "--delete deletes them everywhere"
@@ -188,7 +181,7 @@ def test_a_missing_restored_or_cloned_folder_stops_sync(pair, sandbox, work):
     b.folder.mkdir()
     assert b.sync.attempt("--once", b.folder).code == 4, "an unmounted disk stops sync"
     assert b.launch(), "the daemon starts anyway"
-    assert "folder-missing" in guard(b), "it names the cause"
+    assert "folder-missing" in b.guard(), "it names the cause"
     assert "does not answer" in b.sync.refusal("resume", "--delete", b.folder), "--delete does not clear that guard"
     b.folder.rmdir()
     disk.rename(b.folder)
@@ -202,7 +195,7 @@ def test_a_missing_restored_or_cloned_folder_stops_sync(pair, sandbox, work):
     (work / "backup/small").unlink()
     (work / "backup").rename(b.folder)
     b.launch()
-    assert "folder-restored" in guard(b), "a restored backup stops sync"
+    assert "folder-restored" in b.guard(), "a restored backup stops sync"
     b.sync("resume", "--restore", b.folder)
     agree(a, b)
     assert (b.folder / "small").read_text() == "small", "--restore deletes nothing"
@@ -210,7 +203,7 @@ def test_a_missing_restored_or_cloned_folder_stops_sync(pair, sandbox, work):
     b.quit()
     b.cloudsync = b.cloudsync.with_env(CLOUDSYNC_MACHINE_ID="clone")
     b.launch()
-    assert "machine-cloned" in guard(b), "a cloned machine stops sync"
+    assert "machine-cloned" in b.guard(), "a cloned machine stops sync"
     b.sync("resume", "--restore", b.folder)
     assert agree(a, b), "--restore adopts it"
 
@@ -218,7 +211,7 @@ def test_a_missing_restored_or_cloned_folder_stops_sync(pair, sandbox, work):
 def test_local_files_outlast_their_remote_directory(pair):
     a, b = pair
     a.cloudsync("rm", "-r", "/box")
-    assert "remote-missing" in guard(a), "a removed remote directory stops sync"
+    assert "remote-missing" in a.guard(), "a removed remote directory stops sync"
     assert (a.folder / "small").read_text() == "small", "the local files stay"
     a.sync("resume", "--restore", a.folder)
     a.settle()

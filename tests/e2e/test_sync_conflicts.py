@@ -4,7 +4,8 @@ import urllib.parse
 
 import pytest
 
-from harness.devices import agree, diverging, synced_pair
+from harness import eventually
+from harness.devices import agree, diverging, exchange, new_pair, synced_pair
 from harness.trees import write
 from harness.web_api import Browser, expect, token_in
 
@@ -117,3 +118,76 @@ def test_conflicts_are_listed_and_resolved(cluster, pair, work):
     assert agree(a, b), "both devices edit a file again"
     [copy] = a.folder.glob("mine (conflict, b, *).bin")
     assert first_line(copy) == "b2 mine", "the losing side is a copy"
+
+
+@pytest.mark.slow
+def test_a_first_sync_keeps_both_of_two_differing_files(cluster):
+    a, b = new_pair(cluster)
+    write(a.folder / "thesis.txt", "old")
+    write(b.folder / "thesis.txt", "new")
+    a.once()
+    first = b.once()
+    [copy] = b.folder.glob("thesis (conflict, b, *).txt")
+    assert copy.name in first, "the command names the second file"
+    a.once()
+    for device in (a, b):
+        assert [(device.folder / name).read_text() for name in ("thesis.txt", copy.name)] == ["old", "new"]
+
+
+@pytest.mark.slow
+def test_a_conflict_shows_on_every_device_until_it_is_resolved(pair):
+    a, b = pair
+    edit_on_both(a, b, "one", "two")
+    b.quit()
+    assert b.sync.attempt("--once", "--strict", b.folder).code == 1, "--once --strict fails"
+    assert "synced, 2 conflicts to resolve" in b.once(), "without it, the conflicts are only reported"
+    b.launch()
+    for device in pair:
+        assert "synced, 2 conflicts to resolve" in device.settle(), "the status counts them, also after a restart"
+        assert device.sync.attempt("status", "--strict").code == 1
+    a.sync("resolve", "--theirs", "/box/one.bin")
+    assert eventually(lambda: b.status()["open_conflicts"] == 1), "the count follows another device's decision"
+    a.sync("resolve", "--mine", "/box/two.bin")
+    assert all(device.sync("status", "--wait", "--strict") for device in pair), "nothing is left"
+
+
+@pytest.mark.slow
+def test_only_safe_formats_are_merged_and_merges_are_named(cluster):
+    a, b = new_pair(cluster)
+    base = b"".join(b"key%d = 1\n" % number for number in range(9))
+    # What a puts first and b last.
+    edits = {
+        "notes.txt": (b"first\n", b"last\n"),
+        "fine.toml": (b"host = 1\n", b"port = 443\n"),
+        "c.toml": (b"port = 80\n", b"port = 443\n"),
+        "mixed.txt": ("café\n".encode("latin-1"), "café\n".encode()),
+        "rows.csv": (b"7,ann\n", b"7,ann\n"),
+        "code.py": (b"def renamed(): pass\n", b"original()\n"),
+    }
+    for name in edits:
+        write(a.folder / name, base)
+    exchange(a, b)
+    for name, (first, last) in edits.items():
+        write(a.folder / name, first + base)
+        write(b.folder / name, base + last)
+    a.once()
+    status = b.once()
+    merged = {"notes.txt", "fine.toml"}
+    for name, (first, last) in edits.items():
+        assert (b.folder / name).read_bytes() == first + base + (last if name in merged else b""), name
+        assert (f"merged: {name}" in status) == (name in merged), "the status names the merged files"
+    assert {conflict["path"] for conflict in b.conflicts()} == {f"/box/{name}" for name in edits.keys() - merged}
+    a.once()
+    write(a.folder / "notes.txt", base)
+    exchange(a, b)
+    marks = [version["merged_on"] for version in a.cloudsync.json("history", "/box/notes.txt")]
+    assert marks[:2] == [None, "b"], "the history marks the merge, and not the edit after it"
+    assert not any(marks[2:])
+    assert "merged on" in a.cloudsync("history", "/box/notes.txt").text.lower()
+
+    write(a.folder / "notes.txt", b"first\n" + base)
+    write(b.folder / "notes.txt", base + b"last\n")
+    a.once()
+    b.once("--merge", "off")
+    assert "/box/notes.txt" in [conflict["path"] for conflict in b.conflicts()], "--merge off lists the edit instead"
+    assert b.cloudsync.json("sync", "list")[0]["never_merge"], "the choice is saved"

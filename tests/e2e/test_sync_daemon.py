@@ -1,5 +1,6 @@
-"""The sync daemon itself: its status page, its tray icon, and a start without a cluster."""
+"""The sync daemon itself: its status page, its tray icon, a new sign-in, and a start without a cluster."""
 
+import os
 import re
 import shutil
 
@@ -33,14 +34,16 @@ def test_the_status_page_is_private(device, sandbox):
 
 
 @pytest.mark.skipif(not (shutil.which("dbus-daemon") and shutil.which("gdbus")), reason="it needs D-Bus")
-def test_the_tray_icon_shows_and_pauses_sync(device, sandbox, work):
+def test_the_tray_icon_shows_and_pauses_sync(cluster, device, sandbox, work):
     address = f"unix:path={work}/bus"
     # A bus of our own that can start no services.
     config = f"""<busconfig><type>session</type><listen>{address}</listen><policy context="default">
         <allow own="*"/><allow send_destination="*"/><allow receive_sender="*"/></policy></busconfig>"""
     sandbox.program("dbus-daemon").spawn("--config-file", write(work / "bus.conf", config), "--nofork")
     eventually((work / "bus").is_socket)
-    device.cloudsync = device.cloudsync.with_env(DBUS_SESSION_BUS_ADDRESS=address)
+    write(work / "bin/xdg-open", f'#!/bin/sh\necho "$1" >{work}/opened\n', 0o755)
+    path = f"{work}/bin:{os.environ['PATH']}"
+    device.cloudsync = device.cloudsync.with_env(DBUS_SESSION_BUS_ADDRESS=address, PATH=path)
     name = f"org.kde.StatusNotifierItem-{device.launch().pid}-1"
     tray = sandbox.program("gdbus", "call", "--address", address, "--dest", name, "--object-path")
     menu = tray.with_options("/MenuBar", "--method")
@@ -49,9 +52,28 @@ def test_the_tray_icon_shows_and_pauses_sync(device, sandbox, work):
         get = "org.freedesktop.DBus.Properties.Get"
         return tray("/StatusNotifierItem", "--method", get, "org.kde.StatusNotifierItem", "IconName")
 
+    def click(label):
+        [item] = re.findall(r"<\((\d+), \{[^}]*" + label, menu("com.canonical.dbusmenu.GetLayout", 0, 1, "[]").text)
+        return menu("com.canonical.dbusmenu.Event", item, "clicked", "<0>", 0)
+
     assert eventually(lambda: "emblem-default" in icon()), "the tray icon shows that all is synced"
-    [item] = re.findall(r"<\((\d+), \{[^}]*Pause syncing", menu("com.canonical.dbusmenu.GetLayout", 0, 1, "[]").text)
-    assert menu("com.canonical.dbusmenu.Event", item, "clicked", "<0>", 0), "its menu pauses sync"
+    click("Open status page")
+    url, curl = eventually(lambda: (work / "opened").read_text().strip()), sandbox.program("curl", "-sSL")
+    assert url.startswith("http://127.0.0.1:"), "the browser gets an address, not a file"
+    assert str(device.folder) in curl(url), "which leads to the page"
+    assert "404" in curl(url), "but only once"
+
+    other = Device.join(cluster, "ann", "b")
+    other.once()
+    write(device.folder / "plan", "a")
+    write(other.folder / "plan", "b")
+    device.settle()
+    other.once()
+    assert eventually(lambda: "dialog-warning" in icon()), "another device's conflict needs attention"
+    assert "1 conflict to resolve" in curl(device.cloudsync.json("sync", "status")["page"]), "the page shows it too"
+    device.sync("resolve", "--theirs", "/box/plan")
+    assert eventually(lambda: "emblem-default" in icon()), "until it is resolved"
+    assert click("Pause syncing"), "its menu pauses sync"
     assert eventually(lambda: "media-playback-pause" in icon()), "the icon shows the pause"
     device.quit()
 
@@ -64,4 +86,19 @@ def test_the_daemon_waits_for_its_cluster(cluster, device):
     cluster.up()
     is_synced = eventually(lambda: device.cloudsync("cat", "/box/offline").text == "offline")
     assert is_synced, "it syncs once the cluster is back"
+    device.quit()
+
+
+def test_signing_in_again_needs_no_restart(cluster, device):
+    device.launch()
+    device.settle()
+    device.cloudsync("logout")
+    other = cluster.sign_in("ann", "other")
+    write(device.folder / "unsent", "unsent")
+    device.daemon.wait_for("sign in again")
+    cluster.sign_in("ann")
+    assert eventually(lambda: other("cat", "/box/unsent").text == "unsent"), "the daemon continues unasked"
+    other("put", "-", "/box/new", stdin="new")
+    assert eventually(lambda: (device.folder / "new").read_text() == "new"), "in both directions"
+    assert device.sync("status", "--wait", "--strict")
     device.quit()

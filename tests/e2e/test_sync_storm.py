@@ -2,10 +2,14 @@
 
 All trees must end up equal, and no content may be lost. The seed fixes the random choices, but the timing of real
 processes differs from run to run. SEEDS and STEPS size the acceptance run.
+
+The same happens with one device on each kind of real file system, which is remounted, while real programs write.
+DISK_SEEDS, DISK_ROUNDS and DISK_STEPS size those runs.
 """
 
 import os
 import random
+import shutil
 import signal
 import time
 from collections import Counter
@@ -13,14 +17,19 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from harness import eventually, network
-from harness.devices import Device
-from harness.random_user import RandomUser, digest, digests, snapshot
+from harness import eventually, network, writers
+from harness.devices import Device, new_pair
+from harness.file_systems import KINDS, FileSystem
+from harness.random_user import PROGRAMS_DIR, RandomUser, digest, digests, snapshot
+from harness.trees import write
 
 REMOTE = "/storm"
 SETTLE_SECONDS = 180
 SEEDS = [int(seed) for seed in os.environ.get("SEEDS", "1 2 3").split()]
 STEPS = int(os.environ.get("STEPS", "3000"))
+DISK_SEEDS = [int(seed) for seed in os.environ.get("DISK_SEEDS", "1").split()]
+DISK_ROUNDS = int(os.environ.get("DISK_ROUNDS", "3"))
+DISK_STEPS = int(os.environ.get("DISK_STEPS", "200"))
 
 
 class Victim:
@@ -86,7 +95,7 @@ def storm(victims, users, nodes, rng, steps):
     return counts
 
 
-def have_converged(devices):
+def have_converged(devices, has_modes=True):
     """Every device reports that it is synced, and all trees are equal."""
     statuses = []
     for device in devices:
@@ -95,7 +104,7 @@ def have_converged(devices):
         if "mass-deletion" in str(statuses[-1].get("guard")):
             device.sync("resume", "--delete", device.folder)
     assert all(status.get("state") == "synced" for status in statuses), statuses
-    first, *others = (snapshot(device.folder) for device in devices)
+    first, *others = (snapshot(device.folder, has_modes) for device in devices)
     for other in others:
         assert other == first
     return True
@@ -135,7 +144,6 @@ def find_contents(devices, missing):
         "conflict list": lambda: versions(cloudsync, "/.cloudsync/conflicts", sizes()),
         "history": lambda: versions(cloudsync, REMOTE, sizes()),
         "cluster trash": cluster_trash,
-        "local trash": lambda: set().union(*(digests(device.folder / ".cloudsync/trash") for device in devices)),
     }
     return {name: sum(bool(missing.pop(content, None)) for content in contents()) for name, contents in places.items()}
 
@@ -180,3 +188,76 @@ def test_three_devices_converge_and_lose_nothing(is_isolated, cluster, work, nod
     missing = {content: origin for user in users for content, origin in user.expected.items()}
     print(len(missing), "contents must survive; found in:", find_contents(devices, missing))
     assert not missing, "no content is lost"
+
+
+def stored_databases(cloudsync):
+    """The content of every version of the database, and of every one in the conflict list."""
+    paths = [f"{REMOTE}/{PROGRAMS_DIR}/{writers.Database.name}"]
+    if cloudsync.attempt("stat", "/.cloudsync/conflicts"):
+        listed = cloudsync.json("ls", "-R", "/.cloudsync/conflicts")
+        paths += [entry["path"] for entry in listed if entry["kind"] == "file" and entry["size"] % 4096 == 0]
+    for path in paths:
+        for version in cloudsync.json("history", path):
+            content = cloudsync("cat", "--version", version["version"], path).stdout
+            if path == paths[0] or content.startswith(b"SQLite"):
+                yield content
+
+
+@pytest.mark.slow
+@pytest.mark.root
+@pytest.mark.timeout(3600)
+@pytest.mark.parametrize("seed", DISK_SEEDS)
+@pytest.mark.parametrize("kind", KINDS)
+def test_real_programs_on_real_file_systems_lose_nothing(cluster, sandbox, work, kind, seed):
+    disk, devices = FileSystem(sandbox, kind), new_pair(cluster)
+    a, b = devices
+    a.folder = disk.path / "a"
+    rng, has_modes = random.Random(seed), kind not in ("exfat", "ntfs")
+    users = [RandomUser(device.folder, random.Random(f"{seed} {device.name}"), kind != "exfat") for device in devices]
+    programs = [program(user) for user in users for program in (writers.Logger, writers.Mapper, writers.Database)]
+    committers = [writers.Committer(sandbox, user) for user in users]
+    offices = [writers.Office(sandbox, work / f"office-{device.name}") for device in devices]
+    documents = [device.folder / PROGRAMS_DIR / "report.odt" for device in devices]
+    victims = [Victim(device, number, is_isolated=False) for number, device in enumerate(devices)]
+    writers.create_files(sandbox, b.folder)
+    offices[1].create(documents[1])
+    shutil.copytree(offices[1].profile, offices[0].profile)
+    a.cloudsync("policy", "set", "--hold")
+    for victim in reversed(victims):
+        victim.device.sync("--once", victim.device.folder, REMOTE)
+        victim.start()
+
+    counts = Counter()
+    editors = [office.edit(document, 4) for office, document in zip(offices, documents, strict=True)]
+    for _ in range(DISK_ROUNDS):
+        counts += storm(victims, users * 4 + programs + committers, None, rng, DISK_STEPS)
+        for program in programs:
+            program.close()
+        assert [editor.wait() for editor in editors] == [0, 0], "LibreOffice saves on both devices"
+        victims[0].stop(rng.choice([signal.SIGTERM, signal.SIGKILL]))
+        disk.remount()
+        victims[0].start()
+    for user, office, document in zip(users, offices, documents, strict=True):
+        user.wrote(document, office.last_saved.read_bytes())
+    print("work and faults:", dict(counts))
+
+    assert eventually(lambda: have_converged(devices, has_modes), SETTLE_SECONDS), "both trees are equal"
+    for victim in victims:
+        victim.stop(signal.SIGTERM)
+    b.cloudsync("get", REMOTE, work / "copy")
+    assert snapshot(work / "copy") == snapshot(b.folder), "the cluster has the same tree"
+    missing = {content: origin for user in users for content, origin in user.expected.items()}
+    print(len(missing), "contents must survive; found in:", find_contents(devices, missing))
+    assert not missing, "no content is lost"
+
+    databases = [device.folder / PROGRAMS_DIR / writers.Database.name for device in devices]
+    databases += [write(work / f"{digest(content)}.db", content) for content in stored_databases(b.cloudsync)]
+    for database in databases:
+        assert sandbox.run("sqlite3", database, "PRAGMA integrity_check").text == "ok\n", "every database is intact"
+    subjects = set().union(*(committer.subjects for committer in committers))
+    print(len(databases), "databases are intact;", len(subjects), "commits must survive")
+    for committer in committers:
+        assert committer.subjects, "git commits on both devices"
+        assert committer.git("fsck", "--strict"), "the repository is intact"
+        kept = committer.git("log", "--all", "--reflog", "--format=%s").text.splitlines()
+        assert subjects - set(kept) == set(), "no commit is lost"

@@ -52,6 +52,22 @@ class Device:
         """Waits until the daemon has nothing left to do; fails if it has a problem."""
         return self.sync("status", "--wait")
 
+    def once(self, *options: Argument) -> Result:
+        """Syncs the folder with /box; fails if it has a problem."""
+        return self.sync("--once", self.folder, "/box", *options)
+
+    def problems(self) -> dict[str, str]:
+        """Syncs the folder, which must have problems, and returns their messages by path."""
+        result = self.cloudsync.attempt("-o", "json", "sync", "--once", self.folder)
+        assert result.code == 1, repr(result)
+        return {problem["path"]: problem["message"] for problem in result.json()["folders"][0]["problems"]}
+
+    def guard(self) -> str:
+        """The description of the guard that has stopped the daemon."""
+        status = self.cloudsync.attempt("-o", "json", "sync", "status", "--wait")
+        assert status.code == 4, repr(status)
+        return str(status.json()["folders"][0]["guard"])
+
     def status(self) -> Any:
         """The status of the first folder."""
         return self.cloudsync.json("sync", "status")["folders"][0]
@@ -81,12 +97,22 @@ def diverging(first: Device, second: Device) -> Iterator[None]:
     second.settle()
 
 
-def synced_pair(cluster: Cluster) -> tuple[Device, Device]:
-    """Starts a cluster, and the daemons of ann's devices a and b on the empty folder /box."""
+def new_pair(cluster: Cluster) -> tuple[Device, Device]:
+    """Starts a cluster, and signs in ann's devices a and b."""
     cluster.up()
     cluster.create_account("ann")
-    a, b = (Device.join(cluster, "ann", name) for name in "ab")
+    return Device.join(cluster, "ann", "a"), Device.join(cluster, "ann", "b")
+
+
+def exchange(*devices: Device) -> bool:
+    """Syncs the devices one after the other with /box. They need no daemon."""
+    return all(device.once() for device in devices)
+
+
+def synced_pair(cluster: Cluster) -> tuple[Device, Device]:
+    """Starts a cluster, and the daemons of ann's devices a and b on the empty folder /box."""
+    a, b = new_pair(cluster)
     for device in (a, b):
-        device.sync("--once", device.folder, "/box")
+        device.once()
         device.launch()
     return a, b

@@ -10,6 +10,8 @@ from pathlib import Path
 # Few names, so that devices collide often.
 FILE_NAMES = [f"{stem}.{kind}" for stem in "abcdef" for kind in ("txt", "bin")]
 DIR_NAMES = ["p", "q", "r", "s"]
+# Real programs work here, undisturbed by the random changes.
+PROGRAMS_DIR = "programs"
 
 
 def digest(content: bytes) -> str:
@@ -17,20 +19,23 @@ def digest(content: bytes) -> str:
     return hashlib.sha256(content).hexdigest()
 
 
-def walk(top: Path) -> Iterator[Path]:
-    """All entries below a directory except sync's own, in a stable order."""
+def walk(top: Path, *skipped: str) -> Iterator[Path]:
+    """All entries below a directory except sync's own and the skipped directories, in a stable order."""
     for parent, dirs, files in os.walk(top):
-        dirs[:] = sorted(name for name in dirs if name != ".cloudsync")
+        dirs[:] = sorted(name for name in dirs if name not in (".cloudsync", *skipped))
+        # FUSE gives such a name to a file that is deleted but still open.
+        files[:] = [name for name in files if not name.startswith(".fuse_hidden")]
         yield from (Path(parent, name) for name in [*dirs, *sorted(files)])
 
 
-def snapshot(top: Path) -> dict[str, str]:
+def snapshot(top: Path, has_modes: bool = True) -> dict[str, str]:
     """Everything about a tree that sync preserves, except times."""
 
     def describe(path: Path) -> str:
         if path.is_symlink():
             return f"link {path.readlink()}"
-        return "dir" if path.is_dir() else f"{digest(path.read_bytes())[:12]} {path.stat().st_mode & 0o100:o}"
+        mode = path.stat().st_mode & 0o100 if has_modes else 0
+        return "dir" if path.is_dir() else f"{digest(path.read_bytes())[:12]} {mode:o}"
 
     return {str(path.relative_to(top)): describe(path) for path in walk(top)}
 
@@ -43,10 +48,10 @@ def digests(top: Path) -> set[str]:
 class RandomUser:
     """Works in one folder, and records the contents that must survive."""
 
-    def __init__(self, root: Path, rng: random.Random) -> None:
+    def __init__(self, root: Path, rng: random.Random, makes_links: bool = True) -> None:
         self.root, self.name, self.rng = root, root.name, rng
         self.outside = root.with_name(f"{root.name}.deleted")
-        self.count = 0
+        self.count, self.link_weight = 0, 2 * makes_links
         # Content that this user wrote and has not overwritten or deleted since: the size and first path, by digest.
         self.expected: dict[str, tuple[int, Path]] = {}
 
@@ -54,7 +59,8 @@ class RandomUser:
         """Makes one random change. False if it was impossible, for example because sync had moved the file."""
         weights: dict[Callable[[], None], int] = {
             self.create: 20, self.edit: 25, self.save: 15, self.move: 12, self.swap: 3, self.delete: 8,
-            self.make_dir: 6, self.move_dir: 5, self.delete_dir: 1, self.link: 2, self.toggle_executable: 3,
+            self.make_dir: 6, self.move_dir: 5, self.delete_dir: 1, self.link: self.link_weight,
+            self.toggle_executable: 3,
         }  # fmt: skip
         try:
             self.rng.choices(list(weights), list(weights.values()))[0]()
@@ -64,11 +70,13 @@ class RandomUser:
 
     def file(self) -> Path:
         """A random file."""
-        return self.rng.choice([path for path in walk(self.root) if path.is_file() and not path.is_symlink()])
+        return self.rng.choice(
+            [path for path in walk(self.root, PROGRAMS_DIR) if path.is_file() and not path.is_symlink()]
+        )
 
     def dirs(self) -> list[Path]:
         """All directories below the root."""
-        return [path for path in walk(self.root) if path.is_dir()]
+        return [path for path in walk(self.root, PROGRAMS_DIR) if path.is_dir()]
 
     def free_path(self, names: list[str]) -> Path:
         """A random unused path."""

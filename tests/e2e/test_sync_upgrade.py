@@ -1,0 +1,63 @@
+"""A folder that a released client has synced continues under this one. OLD_BIN names the released build."""
+
+import os
+from pathlib import Path
+
+import pytest
+
+from harness.devices import Device
+from harness.journal import changes
+from harness.random_user import walk
+from harness.trees import write
+
+OLD_BIN = os.environ.get("OLD_BIN")
+
+pytestmark = [pytest.mark.acceptance, pytest.mark.skipif(not OLD_BIN, reason="OLD_BIN is not set")]
+
+
+def test_a_released_clients_folder_continues_without_a_new_transfer(cluster, sandbox):
+    cluster.up()
+    bob = cluster.user("bob")
+    bob("mkdir", "/team")
+    bob("put", "-", "/team/plan", stdin=os.urandom(50_000))
+    new_build, cluster.cloudsync = cluster.cloudsync, sandbox.program(Path(OLD_BIN).resolve())
+    old = Device(cluster.user("ann"), "a")
+    cluster.cloudsync = new_build
+    new = Device(cluster.acting_as("ann"), "a")
+    for name in ("docs/large", "docs/edited", "videos/film"):
+        write(old.folder / name, os.urandom(1_500_000))
+    write(old.folder / ".cloudsyncignore", "*.o\n")
+    write(old.folder / "main.o", "ignored")
+    write(old.folder / "run", "#!/bin/sh\n", 0o755)
+    (old.folder / "private").mkdir(0o700)
+    (old.folder / "link").symlink_to("run")
+    old.once()
+    namespace = bob.json("share", "/team", "ann", "--role", "editor")["namespace"]
+    old.cloudsync("shared", "add", f"id:{namespace}", "/box/team")
+    old.launch()
+    old.settle()
+    old.sync("exclude", old.folder / "videos")
+    old.settle()
+    old.quit()
+    write(old.folder / "docs/edited", "offline")
+
+    def local():
+        return {path: (path.lstat().st_ino, path.lstat().st_ctime_ns) for path in walk(new.folder)}
+
+    def journals():
+        return changes(new.cloudsync), changes(new.cloudsync.with_options("--namespace", f"id:{namespace}"))
+
+    files, (home, shared) = local(), journals()
+    assert new.folder / "team/plan" in files
+    new.launch()
+    assert new.sync("status", "--wait", "--strict"), "the state opens"
+    status = new.status()
+    assert status["excluded"] == ["videos"], "with its exclusion"
+    assert [(change["kind"], change["path"]) for change in status["recent"]] == [("uploaded", "docs/edited")]
+    assert local() == files, "no local file is touched"
+    home_now, shared_now = journals()
+    assert [change["path"] for change in home_now[len(home) :]] == ["/box/docs/edited"], "only the edit is sent"
+    assert shared_now == shared
+    assert new.cloudsync("cat", "/box/docs/edited").text == "offline"
+    new.quit()
+    assert old.sync("list"), "the released client can still read the settings"
