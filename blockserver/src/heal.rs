@@ -17,9 +17,10 @@ use proto::index::{ChunkState, KnownChunk};
 use proto::map::ClusterMap;
 use segments::DiskStore;
 use tracing::{debug, info, warn};
-use types::{ChunkId, DiskId, PgId, Result};
+use types::{DiskId, PgId, Result};
 
 use crate::limits::{AUDIT_PAUSE, BACKFILL_REPORT_PERIOD, HEAL_PERIOD, HEAL_PERIOD_MAX};
+use crate::orphans::EVERYTHING;
 use crate::reconcile::Reconciled;
 use crate::server::Blockserver;
 use crate::task::Task;
@@ -28,6 +29,8 @@ use crate::task::Task;
 const SLOTS_IN_FLIGHT: usize = 16;
 /// See [`SLOTS_IN_FLIGHT`].
 const SLOTS_PER_DISK: usize = 2;
+/// An index with more pages leaves few groups empty.
+const SMALL_INDEX_PAGE_COUNT: usize = 16;
 /// Number of damaged shards listed per batch.
 const PART_COUNT: usize = 256;
 /// Maximum number of concurrent index lookups for those shards.
@@ -185,10 +188,9 @@ impl Blockserver {
 
     /// Restores shards of this node's slots that the index lists as displaced or missing.
     pub(crate) async fn restore_displaced(&self) -> Result<Reconciled> {
-        let everything = (ChunkId([0; 32]), ChunkId([0xff; 32]));
         let (mut sum, mut after) = (Reconciled::default(), None);
         loop {
-            let page = self.links.list_chunks(everything, after, true, Default::default()).await?;
+            let page = self.links.list_chunks(EVERYTHING, after, true, Default::default()).await?;
             after = page.chunks.last().map(|known| known.stored.chunk);
             let map = self.current_map();
             let mut parts = Vec::new();
@@ -253,8 +255,10 @@ impl Blockserver {
             // Skip a disk whose index is still being rebuilt.
             let Ok(Some(doubt)) = disk.doubt().await else { continue };
             let mut is_reconciled = true;
-            for task in self.slots(&self.current_map(), SlotState::Serving) {
-                if task.disk == id {
+            let map = self.current_map();
+            let used = self.groups_in_use(&map).await;
+            for task in self.slots(&map, SlotState::Serving) {
+                if task.disk == id && used.as_ref().is_none_or(|used| used.contains(&task.pg)) {
                     is_reconciled &= self.reconcile_slot(task).await;
                 }
             }
@@ -262,6 +266,22 @@ impl Blockserver {
                 debug!(disk = %id, "the disk will be audited again: {e}");
             }
         }
+    }
+
+    /// The groups that have chunks; `None` unless the index is small and responds. That a disk holds nothing of a
+    /// group proves nothing: it may have lost everything.
+    pub(crate) async fn groups_in_use(&self, map: &ClusterMap) -> Option<BTreeSet<PgId>> {
+        let fence = map.placement_groups().flatten().map(|slot| slot.since).max()?;
+        let (mut used, mut after) = (BTreeSet::new(), None);
+        for _ in 0..SMALL_INDEX_PAGE_COUNT {
+            let page = self.links.list_chunks(EVERYTHING, after, false, fence).await.ok()?;
+            used.extend(page.chunks.iter().map(|known| map.pg(&known.stored.chunk.id)));
+            if !page.more {
+                return Some(used);
+            }
+            after = page.chunks.last().map(|known| known.stored.chunk);
+        }
+        None
     }
 
     /// Audits the next slot.

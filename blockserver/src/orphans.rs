@@ -18,7 +18,7 @@ use crate::server::Blockserver;
 
 /// Maximum number of concurrent deletions per disk.
 const DELETIONS_IN_FLIGHT: usize = 64;
-const EVERYTHING: (ChunkId, ChunkId) = (ChunkId([0; 32]), ChunkId([0xff; 32]));
+pub(crate) const EVERYTHING: (ChunkId, ChunkId) = (ChunkId([0; 32]), ChunkId([0xff; 32]));
 
 /// Deletes orphaned and stray shards and compacts disks when worthwhile, until the server is dropped.
 pub fn run_compaction(server: &Arc<Blockserver>) {

@@ -226,3 +226,20 @@ fn shards_that_no_chunk_needs_are_deleted() {
         }
     });
 }
+
+#[test]
+fn the_index_says_which_groups_to_audit() {
+    run_simulated(1, async {
+        let bench = Bench::new();
+        // This node's disk stays empty.
+        let (server, map) = (bench.server(7), first_map());
+        assert_eq!(server.groups_in_use(&map).await, Some(BTreeSet::new()));
+        for seed in 0..40 {
+            bench.put(1, &noise(seed, 100)).await.unwrap();
+            if seed == 4 {
+                assert_eq!(server.groups_in_use(&map).await, Some([PgId(0)].into()));
+            }
+        }
+        assert_eq!(server.groups_in_use(&map).await, None, "a large index is audited in full");
+    });
+}
