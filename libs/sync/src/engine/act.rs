@@ -93,6 +93,7 @@ impl Engine {
             },
             Plan::Wait(other) => {
                 self.schedule.succeed(id);
+                self.holds.forget(id);
                 let item = self.store.item(id)?;
                 match item.base.is_none() && item.destination().is_some_and(|at| at.parent == other) {
                     true => self.schedule.wait_for_parent(id, other),
