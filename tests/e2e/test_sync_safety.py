@@ -4,6 +4,7 @@ import mmap
 import os
 import shutil
 import stat
+import time
 
 import pytest
 
@@ -242,3 +243,19 @@ def test_a_viewer_is_told_why_an_edit_stays_local(cluster):
     assert "namespace" not in message, "no internal name is shown"
     assert "team" in message, "the shared folder is named"
     assert (bob.folder / "team/plan").read_text() == "bob"
+
+
+@pytest.mark.slow
+def test_everything_can_be_restored_to_a_time_before_an_accident(cluster):
+    cluster.up()
+    ann = cluster.user("ann")
+    ann("mkdir", "/d")
+    for path in ("/d/f", "/g"):
+        ann("put", "-", path, stdin="text")
+    before = time.time()
+    # The command takes a relative time, so it needs a gap to aim at.
+    eventually(lambda: time.time() > before + 15)
+    ann("put", "-", "/d/f", stdin="damaged")
+    ann("rm", "/g")
+    ann("restore", "--ago", f"{int(time.time() - before) - 1}s", "/")
+    assert [ann("cat", path).text for path in ("/d/f", "/g")] == ["text", "text"]

@@ -5,7 +5,7 @@ use std::time::Duration;
 use client::drive::reword;
 use client::{Namespace, Usage, mount_of};
 use proto::index::IndexStats;
-use proto::namespace::{DirRef, Entry, Kind, OrderBy};
+use proto::namespace::{DirRef, Entry, HIDDEN_DIR, Kind, OrderBy};
 use serde_json::json;
 use types::limits::LIST_PAGE_COUNT_MAX;
 use types::{Error, ErrorKind, Millis, Name, Path, Result, printable};
@@ -65,10 +65,18 @@ fn time_ago(session: &Session, ago: Duration) -> Millis {
 
 /// Restores a path to its state from `ago` in the past.
 pub async fn rewind(session: &Session, path: &Path, ago: Duration) -> Result<Outcome> {
-    let (parent, name) =
-        path.split_last().ok_or_else(|| Error::invalid("specify a path other than / to restore"))?;
-    let (mut past, parent) = session.drive().await?.past(&parent, time_ago(session, ago)).await?;
-    let done = past.restore(&parent, std::slice::from_ref(name)).await?;
+    let (parent, name) = path.split_last().unzip();
+    let drive = session.drive().await?;
+    let (mut past, parent) = drive.past(&parent.unwrap_or_default(), time_ago(session, ago)).await?;
+    let names = match name {
+        Some(name) => vec![name.clone()],
+        // Resolved conflicts stay resolved.
+        None => {
+            let entries = past.list(&parent).await?.into_iter().filter(|entry| entry.name != HIDDEN_DIR);
+            entries.map(|entry| Name::parse(&entry.name)).collect::<Result<_>>()?
+        }
+    };
+    let done = past.restore(&parent, &names).await?;
     done.into_iter().collect::<Result<Vec<()>>>()?;
     let text = format!("restored {} to its earlier state", printable(path.to_string()));
     Ok(Outcome::ok(text, json!({ "path": path.to_string() })))
