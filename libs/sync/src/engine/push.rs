@@ -6,12 +6,13 @@ use env::mutant::Mutant;
 use futures::future::FutureExt;
 use proto::drive::Leaving;
 use proto::namespace::{Attributes, Done, Expect, Kind, NewContent, Op};
+use proto::session_token::SIGN_IN_AGAIN;
 use types::{Error, ErrorKind, InodeId, NamespaceId, Nanos, Path, Result, Seq};
 
 use super::{Engine, Event};
 use crate::commit::BatchPurpose;
 use crate::failure::{StepFailure, StepResult};
-use crate::item::{Data, Item, ItemId, Location, Sent, Side, TreeNode};
+use crate::item::{Data, Item, ItemId, Location, ROOT, Sent, Side, TreeNode};
 use crate::limits::COMMIT_OP_COUNT_MAX;
 use crate::rewrite::Rewrite;
 use crate::schedule::WaitReason;
@@ -253,18 +254,23 @@ impl Engine {
 
     /// Schedules a retry. A deletion that is not allowed is undone, as in a read-only shared folder.
     fn refused(&mut self, id: ItemId, error: &Error) -> Result<()> {
-        let is_deletion = self.store.find(id)?.is_some_and(|item| item.local.is_none());
-        if is_deletion && error.kind() == ErrorKind::Denied && error.code().is_none() {
-            return self.restore_deleted(id);
-        }
-        match error.kind() {
-            ErrorKind::Denied if error.code().is_none() => {
-                let text = "you may not change files in this folder, so your change is only on this device: move \
-                    the file elsewhere to keep it, or ask the owner for edit rights";
-                self.schedule.fail(id, self.now, &error.clone().reworded(text.to_owned()));
-            }
-            _ => self.schedule.fail(id, self.now, error),
-        }
+        let lacks_rights = error.kind() == ErrorKind::Denied
+            && error.code().is_none()
+            && !error.message().contains(SIGN_IN_AGAIN);
+        let Some(item) = self.store.find(id)?.filter(|_| lacks_rights) else {
+            self.schedule.fail(id, self.now, error);
+            return Ok(());
+        };
+        let Some(local) = &item.local else { return self.restore_deleted(id) };
+        let folder = match self.store.enclosing_mount(local.at.parent)? {
+            ROOT => "this folder".to_owned(),
+            mount => self.store.path(Side::Remote, mount)?,
+        };
+        let text = format!(
+            "you may not change {folder}, so your change is only on this device: move the file elsewhere to keep \
+            it, or ask the owner for edit rights"
+        );
+        self.schedule.fail(id, self.now, &error.clone().reworded(text));
         Ok(())
     }
 
