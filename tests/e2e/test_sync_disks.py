@@ -68,3 +68,17 @@ def test_what_exfat_cannot_hold_is_renamed_or_explained(cluster):
     message = a.problems()["shortcut"]
     assert "link" in message, "a link is a problem that says so"
     assert "not implemented" not in message
+
+
+def test_a_viewer_is_told_of_names_that_exfat_confuses(cluster):
+    disk, a, _ = pair_on(cluster, "exfat")
+    bob = cluster.user("bob")
+    bob("mkdir", "/team")
+    for name in ("Case", "case"):
+        bob("put", "-", f"/team/{name}", stdin=name)
+    namespace = bob.json("share", "/team", "ann", "--role", "viewer")["namespace"]
+    a.once()
+    a.cloudsync("shared", "add", f"id:{namespace}", "/box/team")
+    [message] = a.problems().values()
+    assert "cannot tell its name from another" in message
+    assert len(list((disk.path / "a/team").iterdir())) == 1

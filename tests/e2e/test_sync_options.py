@@ -146,3 +146,12 @@ def test_commands_take_a_local_path_in_a_synced_folder(cluster, pair, work):
     assert inside.json("stat", file)["path"] == str(file), "and so is one that exists in the cluster"
     inside("rm", file)
     assert f"{file} is back" in inside("restore", file), "or in its trash"
+
+
+def test_a_link_cannot_be_synced_and_says_so(cluster, work):
+    cluster.up()
+    ann = cluster.user("ann")
+    ann("mkdir", "/team")
+    ann("link", "create", "/team", "--role", "editor", "--out", work / "link.cred")
+    guest = cluster.cloudsync.with_options("--credentials", work / "link.cred")
+    assert "cloudsync login" in guest.refusal("sync", "--once", work / "guest")

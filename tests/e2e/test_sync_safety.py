@@ -164,6 +164,25 @@ def test_two_offline_commits_both_stay_on_a_branch(cluster, sandbox):
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("packers", ["a", "b", "ab"])
+def test_a_commit_stays_on_a_branch_after_git_has_packed_its_tip(cluster, sandbox, packers):
+    devices = a, b = new_pair(cluster)
+    gits = {device.name: git(sandbox, device.folder / "code") for device in devices}
+    (a.folder / "code").mkdir(parents=True)
+    gits["a"]("init", "-q", "-b", "main")
+    gits["a"]("commit", "-qm", "start", "--allow-empty")
+    exchange(a, b)
+    for name, program in gits.items():
+        program("commit", "-qm", f"on {name}", "--allow-empty")
+    for name in packers:
+        gits[name]("gc", "-q")
+    exchange(a, b, a)
+    for program in gits.values():
+        assert program("fsck", "--strict", "--no-reflogs").output == "", "no commit is dangling"
+        assert sorted(program("branch", "--format=%(subject)").text.splitlines()) == ["on a", "on b"]
+
+
+@pytest.mark.slow
 def test_deleting_the_parent_of_an_excluded_directory_comes_to_rest(cluster):
     a, b = synced_pair(cluster)
     write(a.folder / "p/big/film", "film")
@@ -238,6 +257,9 @@ def test_a_viewer_is_told_why_an_edit_stays_local(cluster):
     bob.once()
     bob.cloudsync("shared", "add", f"id:{namespace}", "/box/team")
     bob.once()
+    (bob.folder / "team/plan").rename(bob.folder / "team/other")
+    bob.once()
+    assert [path.name for path in (bob.folder / "team").iterdir()] == ["plan"], "a rename is undone"
     write(bob.folder / "team/plan", "bob", 0o644)
     message = bob.problems()["team/plan"]
     assert "namespace" not in message, "no internal name is shown"

@@ -1,24 +1,25 @@
 //! Runs a mount until it is stopped, or reports on its unsent changes.
 
 mod control;
+mod places;
 mod status;
 
 use std::io;
-use std::path::{Path as LocalPath, PathBuf, absolute};
+use std::path::absolute;
 
-use ::mount::{CACHE_SIZE_MIN, Mount, MountConfig, MountConnection, MountConnector, state_name};
+use ::mount::{CACHE_SIZE_MIN, Mount, MountConfig, MountConnection, MountConnector};
 use env::supervisor::{self, SupervisorEvent};
 use env::{Env, Stop, task};
 use serde_json::json;
 use types::{Error, Path, printable};
 
 use crate::args::{Global, MountArgs};
-use crate::credentials;
 use crate::exit::{Exit, Failure, Result};
 use crate::limits::{MOUNT_CACHE_SIZE, UNMOUNT_TIMEOUT};
 use crate::output::{Outcome, size};
 use crate::service::notify;
 use crate::session::Session;
+use places::{authority, default_state_dir, mount_point};
 
 /// Prints a line once the file system is mounted, and another when it is unmounted.
 pub async fn run(env: &Env, global: &Global, args: MountArgs) -> Result<Outcome> {
@@ -93,23 +94,6 @@ fn configure(env: &Env, global: &Global, args: MountArgs) -> Result<MountConfig>
 }
 
 /// Resolves no links, which would fail on the mount point of a killed process.
-fn mount_point(dir: &LocalPath) -> Result<PathBuf> {
-    Ok(absolute(dir).map_err(Error::from)?.components().collect())
-}
-
-fn authority(env: &Env, global: &Global) -> Result<String> {
-    let credentials = credentials::load(env, global, &credentials::path(env, global, false))?;
-    Ok(credentials.file.cluster_line()?.authority)
-}
-
-fn default_state_dir(env: &Env, global: &Global, dir: &LocalPath) -> Result<PathBuf> {
-    Ok(mounts_dir()?.join(state_name(&authority(env, global)?, &global.namespace.to_string(), dir)))
-}
-
-fn mounts_dir() -> Result<PathBuf> {
-    Ok(credentials::state_dir().ok_or_else(|| usage("HOME is not set: pass --state".into()))?.join("mounts"))
-}
-
 fn usage(text: String) -> Failure {
     Failure::usage(Error::invalid(text))
 }

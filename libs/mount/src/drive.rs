@@ -23,13 +23,13 @@ use env::time::{Instant, now};
 use tokio::sync::watch;
 use types::{Nanos, Result};
 
+use crate::allowance::Allowance;
 use crate::inode::Ino;
 use crate::origin::MountOrigin;
 use crate::overlay::Overlay;
 use crate::reader::ChunkReader;
 use crate::state::StateDir;
 use crate::status::{self, MountRequest, MountStatus};
-use allowance::Allowance;
 pub(crate) use calls::{AttributeChange, InodeStat};
 
 #[derive(Debug)]

@@ -5,6 +5,7 @@
 //! the FUSE shell (`fuse`, `session`).
 //! Knows nothing of: credentials, terminals, synced folders.
 
+mod allowance;
 mod cache;
 mod drive;
 mod fault;

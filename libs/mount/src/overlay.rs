@@ -14,6 +14,7 @@ mod rights;
 mod tests;
 mod trim;
 mod unsent;
+mod verdicts;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::successors;
@@ -26,10 +27,10 @@ use types::{InodeId, NamespaceId, Nanos, numbered};
 
 use crate::inode::{Binding, Dentry, Ino, InodeBody, Live, MountInode, MountVolume, SpoolId};
 use crate::inode::{StoredVersion, TOP, Upstream};
-use guard::DeletionGuard;
-pub(crate) use guard::Verdicts;
 pub(crate) use plan::{Crossing, LostEdit, PushRound, PushStep};
 pub(crate) use remote::DirSnapshot;
+use verdicts::DeletionGuard;
+pub(crate) use verdicts::Verdicts;
 
 /// Something that the kernel has cached and must drop.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

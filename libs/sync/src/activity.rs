@@ -9,7 +9,7 @@ use types::Millis;
 
 use crate::item::ItemId;
 use crate::limits::{ACTIVITY_COUNT_MAX, PROGRESS_PERIOD};
-use crate::status::{ActiveTransfer, Activity, ActivityKind};
+use crate::status::{ActiveTransfer, ActivityKind, RecentChange};
 
 /// A transfer in the background.
 #[derive(Debug)]
@@ -46,16 +46,16 @@ impl RunningTransfer {
 /// The latest changes. One in the cluster is listed only once the cluster has confirmed it.
 #[derive(Debug, Default)]
 pub struct ActivityLog {
-    recent: VecDeque<Activity>,
+    recent: VecDeque<RecentChange>,
     expected: BTreeMap<ItemId, (String, ActivityKind)>,
 }
 
 impl ActivityLog {
     /// Lists a change.
-    pub fn add(&mut self, activity: Activity) {
+    pub fn add(&mut self, activity: RecentChange) {
         // A merge or a conflict ends in a download, which must not push it out of sight.
         if self.recent.len() == ACTIVITY_COUNT_MAX {
-            let is_routine = |old: &Activity| {
+            let is_routine = |old: &RecentChange| {
                 !matches!(old.kind, ActivityKind::Merged | ActivityKind::Conflict | ActivityKind::KeptBoth)
             };
             let older = self.recent.iter().rposition(is_routine).filter(|at| *at >= ACTIVITY_COUNT_MAX / 2);
@@ -72,7 +72,7 @@ impl ActivityLog {
     /// Lists the change that was sent for an item.
     pub fn confirm(&mut self, id: ItemId, time: Millis) {
         if let Some((path, kind)) = self.expected.remove(&id) {
-            self.add(Activity { time, path, kind });
+            self.add(RecentChange { time, path, kind });
         }
     }
 
@@ -82,7 +82,7 @@ impl ActivityLog {
     }
 
     /// Newest first.
-    pub fn recent(&self) -> Vec<Activity> {
+    pub fn recent(&self) -> Vec<RecentChange> {
         self.recent.iter().cloned().collect()
     }
 }
@@ -105,7 +105,7 @@ mod tests {
     fn routine_changes_do_not_push_out_a_merge() {
         let mut log = ActivityLog::default();
         let kinds = [ActivityKind::Merged].into_iter().chain([ActivityKind::Downloaded; 200]);
-        kinds.for_each(|kind| log.add(Activity { time: Millis(0), path: String::new(), kind }));
+        kinds.for_each(|kind| log.add(RecentChange { time: Millis(0), path: String::new(), kind }));
         assert_eq!(
             (log.recent().len(), log.recent().pop().unwrap().kind),
             (ACTIVITY_COUNT_MAX, ActivityKind::Merged)

@@ -81,7 +81,7 @@ impl Applier<'_> {
     pub fn create(&mut self, id: ItemId, item: &Item, node: &TreeNode) -> StepResult {
         let (volume, path) = (&self.folder.volume, self.free_path(&node.at)?);
         let expected = if item.kind == Kind::Dir {
-            volume.create_dir(&path)?;
+            volume.create_dir(&path).map_err(naming_failure)?;
             // The umask has decided its mode; a private directory stays private.
             let (initial, allowed) =
                 (volume.stat(&path)?.mode, item.remote_entry()?.attributes.mode.unwrap_or(0o777));
@@ -91,7 +91,7 @@ impl Applier<'_> {
             Fingerprint::from(&volume.stat(&path)?)
         } else {
             let (staged, fingerprint) = self.stage(id, item, node, None)?;
-            volume.rename_new(&staged, &path)?;
+            volume.rename_new(&staged, &path).map_err(naming_failure)?;
             fingerprint
         };
         self.record(id, &path, expected, node.clone())
@@ -302,6 +302,16 @@ pub fn check_unused(folder: &LocalFolder, path: &Path) -> StepResult {
 pub fn check_database(folder: &LocalFolder, path: &Path) -> StepResult {
     let text = "the database is in use or was not closed: it is synced once its program has closed it";
     live_side_file(&*folder.volume, path).map_or(Ok(()), |_| Err(StepFailure::Blocked(text.to_owned())))
+}
+
+/// Explains a file system's refusal of a name, such as `AUX` on NTFS.
+fn naming_failure(error: io::Error) -> StepFailure {
+    match error.kind() {
+        io::ErrorKind::InvalidInput | io::ErrorKind::InvalidFilename => StepFailure::Blocked(
+            "this disk does not allow that name: rename it, or exclude its directory".to_owned(),
+        ),
+        _ => error.into(),
+    }
 }
 
 /// Sets the executable bits that match the read bits, or clears them all.

@@ -5,6 +5,7 @@
 //! Knows nothing of: tasks and timers, which `folder` runs. Blocking.
 
 mod act;
+mod branches;
 mod conflicts;
 mod content;
 mod doubts;
@@ -28,15 +29,15 @@ use proto::namespace::{Attributes, Done};
 use tokio::sync::oneshot;
 use types::{NamespaceId, Result};
 
-use self::doubts::Doubts;
-use self::holds::Holds;
 use crate::activity::{ActivityLog, RunningTransfer};
 use crate::apply::Unsynced;
 use crate::commit::Commits;
 use crate::config::FolderConfig;
 use crate::deletions::Deletions;
+use crate::doubts::Doubts;
 use crate::failure::{EngineStop, StepResult};
 use crate::hints::{Debouncer, Hints};
+use crate::holds::{Holds, UNITED_LOGS};
 use crate::item::{ItemId, ROOT, Side};
 use crate::journal::{Journal, Query, QueryId, Reply};
 use crate::limits::{PROGRESS_PERIOD, RECONNECT_DELAY_MAX};
@@ -127,6 +128,8 @@ pub struct Engine {
     torn_reads: BTreeMap<ItemId, u32>,
     /// The items that the cluster has refused to move to another namespace.
     uncrossable: BTreeSet<ItemId>,
+    /// The items whose change was denied once, before the journal was asked whether this device is still signed in.
+    denied: BTreeSet<ItemId>,
     /// The files whose time alone may have changed, and where.
     retimed: BTreeMap<ItemId, Side>,
     /// The number of open conflicts, by follower.
@@ -135,6 +138,8 @@ pub struct Engine {
     counting: BTreeSet<ItemId>,
     /// See [`Event::Purged`]. Relative to the folder.
     late_writes: Vec<String>,
+    /// See [`UNITED_LOGS`].
+    united_logs: BTreeSet<ItemId>,
     doubts: Doubts,
     holds: Holds,
     activity: ActivityLog,
@@ -173,6 +178,7 @@ impl Engine {
             unsynced: Unsynced::after_interruption(&store, &dirty)?,
             scanner: Scanner::new(folder.volume.watcher(sink), doubts.watched_until),
             trash: LocalTrash::open(&mut store, env.clock.wall())?,
+            united_logs: store.setting(UNITED_LOGS)?.unwrap_or_default(),
             first_sync: store.setting(FIRST_SYNC)?.unwrap_or_default(),
             env,
             remote,
@@ -188,6 +194,7 @@ impl Engine {
             staged: Vec::new(),
             torn_reads: BTreeMap::new(),
             uncrossable: BTreeSet::new(),
+            denied: BTreeSet::new(),
             retimed: BTreeMap::new(),
             open_conflicts: BTreeMap::new(),
             counting: BTreeSet::new(),
@@ -237,6 +244,9 @@ impl Engine {
         // A scan of a folder that was just unmounted has seen nothing but deletions.
         self.check_presence()?;
         self.work()?;
+        if !self.united_logs.is_empty() && self.journal.is_settled() && self.is_idle() {
+            self.rescue_branches()?;
+        }
         self.commit()?;
         let queries = self.journal.queries(&self.store, now)?;
         queries.into_iter().for_each(|(id, namespace, query)| self.ask(id, namespace, query));

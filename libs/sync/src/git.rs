@@ -1,5 +1,7 @@
 //! The roles of the files in a `.git` directory. Pure.
 
+use std::collections::BTreeSet;
+
 use types::ChunkId;
 
 /// What a path inside a `.git` directory is to Git.
@@ -30,9 +32,9 @@ pub fn git_file(path: &str) -> Option<GitFile> {
         ["objects", ..] => GitFile::Object,
         ["refs", "heads", _, ..] => GitFile::Branch,
         ["logs", ..] => GitFile::Log,
-        ["refs", "remotes", ..] | ["index" | "HEAD" | "ORIG_HEAD" | "FETCH_HEAD" | "COMMIT_EDITMSG"] => {
-            GitFile::Scratch
-        }
+        ["refs", "remotes", ..]
+        | ["info", "refs"]
+        | ["index" | "HEAD" | "ORIG_HEAD" | "FETCH_HEAD" | "COMMIT_EDITMSG"] => GitFile::Scratch,
         _ => GitFile::Other,
     })
 }
@@ -44,10 +46,38 @@ pub fn rescue_branch(name: &str, device: &str, content: &ChunkId) -> String {
     format!("{name}-conflict-{device}-{}", &content.to_string()[..8])
 }
 
+/// The Git directory and the branch of a branch's reflog.
+pub fn branch_of_log(path: &str) -> Option<(&str, &str)> {
+    path.split_once("/logs/refs/heads/").filter(|_| git_file(path) == Some(GitFile::Log))
+}
+
+/// The two tips at which a united reflog ends, if it forks. A line says from which commit to which the branch moved.
+pub fn forked_tips(log: &str) -> Vec<&str> {
+    let is_id = |id: &str| matches!(id.len(), 40 | 64) && id.bytes().all(|byte| byte.is_ascii_hexdigit());
+    let moves = log.lines().filter_map(|line| line.split(' ').next().zip(line.split(' ').nth(1)));
+    let moves: Vec<_> = moves.filter(|(from, to)| from != to && is_id(to)).collect();
+    let mut seen: BTreeSet<&str> = moves.iter().map(|(from, _)| *from).collect();
+    let tips: Vec<_> = moves.iter().rev().map(|(_, to)| *to).filter(|to| seen.insert(to)).take(2).collect();
+    if tips.len() == 2 { tips } else { Vec::new() }
+}
+
 #[cfg(test)]
 mod tests {
     use super::GitFile::{Branch, Log, Object, Other, Scratch};
     use super::*;
+
+    #[test]
+    fn a_reflog_forks_only_where_two_moves_start_from_one_commit() {
+        let id = |digit: char| digit.to_string().repeat(40);
+        let tips = |moves: &[(char, char)]| {
+            let lines: Vec<_> =
+                moves.iter().map(|(from, to)| format!("{} {} Ann\n", id(*from), id(*to))).collect();
+            forked_tips(&lines.concat()).iter().map(|tip| &tip[..1]).collect::<String>()
+        };
+        assert_eq!(tips(&[('0', '1'), ('1', '2'), ('2', '1'), ('1', '3')]), "");
+        assert_eq!(tips(&[('0', '1'), ('1', 'a'), ('1', '2'), ('2', 'b')]), "ba");
+        assert_eq!(forked_tips("../x ../y\n../x ../z\n\n "), [""; 0]);
+    }
 
     #[test]
     fn files_are_known_by_their_place() {

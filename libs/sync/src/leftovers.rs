@@ -19,7 +19,7 @@ use crate::trees::Trees;
 /// An entry that is on disk but not in the local tree.
 #[derive(Debug)]
 pub struct Leftover {
-    /// Its directory.
+    /// A directory of the local tree.
     pub dir: ItemId,
     /// Its name as the cluster would spell it.
     pub name: String,

@@ -11,11 +11,13 @@ mod config;
 mod database;
 mod deletions;
 mod digest;
+mod doubts;
 mod engine;
 mod failure;
 mod folder;
 mod git;
 mod hints;
+mod holds;
 mod ignore;
 mod item;
 mod journal;
@@ -47,6 +49,6 @@ pub use local::{STATE_DIR, prepare};
 pub use merge::merged_on;
 pub use remote::{ClusterRemote, Remote, RemoteRoot, VersionRef};
 pub use status::{
-    ActiveTransfer, Activity, ActivityKind, Explanation, FolderState, FolderStatus, Guard, GuardAnswer,
+    ActiveTransfer, ActivityKind, Explanation, FolderState, FolderStatus, Guard, GuardAnswer, RecentChange,
     SyncProblem,
 };

@@ -4,6 +4,7 @@
 //! read successfully and it turned up nowhere else in the same scan.
 //! Knows nothing of: the cluster. Blocking.
 
+mod evidence;
 mod identify;
 mod renumbered;
 
@@ -17,7 +18,7 @@ use env::volume::{FileStatus, Watcher};
 use proto::namespace::Kind;
 use types::{Error, Nanos, Result, decode_text_file};
 
-use self::renumbered::Evidence;
+use self::evidence::Evidence;
 use crate::hints::DuePaths;
 use crate::ignore::{IGNORE_FILE, default_rules};
 use crate::item::{Fingerprint, Item, ItemId, Location, ROOT, Side, local_kind};

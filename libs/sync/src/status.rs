@@ -36,7 +36,7 @@ pub struct FolderStatus {
     pub excluded: Vec<String>,
     /// The latest changes that this device has made on either side, newest first.
     #[serde(default)]
-    pub recent: Vec<Activity>,
+    pub recent: Vec<RecentChange>,
 }
 
 /// The summary of a folder's status.
@@ -77,7 +77,7 @@ pub struct ActiveTransfer {
 
 /// A change that sync has made.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Activity {
+pub struct RecentChange {
     /// When it was done, by this device's clock.
     pub time: Millis,
     /// Relative to the folder.

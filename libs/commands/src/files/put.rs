@@ -110,8 +110,8 @@ async fn store(
                 let text = format!("{}; {stored} stored so far; run the same command to resume", e.message());
                 e.reworded(text)
             }
-            // An error that begins with the source is about that.
-            _ if e.message().starts_with(&format!("{}: ", printable(source))) => e,
+            // The error may be about the source, whose path would be taken for the target's.
+            _ if !path.is_root() && source.starts_with(path.to_string()) => e,
             _ => reword(e, path, typed),
         }
     })?;

@@ -8,7 +8,8 @@ use env::Env;
 use serde_json::json;
 use types::{Error, counted, printable};
 
-use super::{control, default_state_dir, mount_point, mounts_dir};
+use super::control;
+use super::places::{default_state_dir, mount_point, mounts_dir};
 use crate::args::{Global, MountArgs};
 use crate::exit::{Exit, Failure, Result};
 use crate::limits::MOUNT_NAMED_COUNT_MAX;

@@ -5,7 +5,8 @@ use std::path::{Component, Path as LocalPath, PathBuf};
 
 use ::sync::Direction;
 use env::Disk;
-use types::{Error, Path, Result, printable};
+use env::time::Duration;
+use types::{Error, ErrorKind, Path, Result, Seq, printable};
 
 use super::profile::{SyncProfile, resolved_dir};
 use super::settings::FolderEntry;
@@ -111,6 +112,11 @@ async fn bind(profile: &SyncProfile, global: &Global, dir: PathBuf, remote: Path
     let (holder, path) = namespace.follow(&remote).await?;
     if holder.stat(&path).await?.is_some_and(|entry| !entry.is_dir()) {
         return Err(Error::invalid(format!("{remote} is not a directory")));
+    }
+    if holder.pull_journal(Seq(0), Duration::ZERO).await.is_err_and(|e| e.kind() == ErrorKind::Denied) {
+        return Err(Error::denied(format!(
+            "you may not follow the changes in {remote}, as a link never can: sign in with `cloudsync login`"
+        )));
     }
     Ok(FolderEntry {
         dir,

@@ -270,7 +270,7 @@ pub fn limits_outcome(limits: SyncLimits) -> Outcome {
 
 #[cfg(test)]
 mod tests {
-    use ::sync::{Activity, SyncProblem};
+    use ::sync::{RecentChange, SyncProblem};
     use expect_test::expect;
 
     use super::*;
@@ -296,7 +296,7 @@ mod tests {
             done,
             seconds_left,
         };
-        let change = |kind| Activity { time: types::Millis(0), path: "a.txt".to_owned(), kind };
+        let change = |kind| RecentChange { time: types::Millis(0), path: "a.txt".to_owned(), kind };
         status.open_conflicts = 2;
         status.transfers = vec![transfer(4000, 1000, Some(180)), transfer(0, 0, None)];
         status.recent =

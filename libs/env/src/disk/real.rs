@@ -24,6 +24,32 @@ pub struct RealDisk;
 #[derive(Debug)]
 pub(crate) struct RealFile(pub(crate) fs::File);
 
+impl RealFile {
+    /// The kernel refuses a read lease on a file that has a writer. A granted one is returned at once.
+    #[cfg(target_os = "linux")]
+    pub(crate) fn is_lease_refused(&self) -> bool {
+        const F_SETSIG: libc::c_int = 10;
+        let control = |command, value: libc::c_int| {
+            // SAFETY: the descriptor is open, and these commands take an integer.
+            unsafe { libc::fcntl(self.0.as_raw_fd(), command, value) == 0 }
+        };
+        // A writer that arrives during the lease would send SIGIO, which kills. SIGURG is ignored.
+        if !control(F_SETSIG, libc::SIGURG) {
+            return false;
+        }
+        if control(libc::F_SETLEASE, libc::F_RDLCK) {
+            control(libc::F_SETLEASE, libc::F_UNLCK);
+            return false;
+        }
+        io::Error::last_os_error().kind() == io::ErrorKind::WouldBlock
+    }
+
+    #[cfg(not(target_os = "linux"))]
+    pub(crate) fn is_lease_refused(&self) -> bool {
+        false
+    }
+}
+
 impl Disk for RealDisk {
     fn open(&self, path: &Path, mode: OpenMode) -> io::Result<Arc<dyn File>> {
         let mut options = fs::OpenOptions::new();

@@ -3,13 +3,12 @@
 use std::ffi::OsString;
 use std::fs;
 use std::io;
-use std::os::fd::AsRawFd;
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::UNIX_EPOCH;
 
-use rustix::fs::{CWD, RenameFlags, fstatfs, renameat_with, statfs};
+use rustix::fs::{CWD, RenameFlags, StatFs, fstatfs, renameat_with, statfs};
 use rustix::io::Errno;
 use types::Nanos;
 
@@ -69,37 +68,15 @@ impl Volume for RealDisk {
 
     fn has_writer(&self, path: &Path) -> bool {
         let flags = libc::O_NOFOLLOW | libc::O_NONBLOCK;
-        fs::OpenOptions::new().read(true).custom_flags(flags).open(path).is_ok_and(|file| {
-            is_lease_refused(&file)
-                && fstatfs(&file).is_ok_and(|found| kinds::has_local_leases(found.f_type as u32))
+        fs::OpenOptions::new().read(true).custom_flags(flags).open(path).map(RealFile).is_ok_and(|file| {
+            let has_local_leases = |found: StatFs| kinds::has_local_leases(found.f_type as u32);
+            file.is_lease_refused() && fstatfs(&file.0).is_ok_and(has_local_leases)
         })
     }
 
     fn guarantees(&self, path: &Path) -> io::Result<Guarantees> {
         Ok(kinds::guarantees(statfs(path)?.f_type as u32))
     }
-}
-
-/// The kernel refuses a read lease on a file that has a writer. A granted one is returned at once.
-#[cfg(target_os = "linux")]
-fn is_lease_refused(file: &fs::File) -> bool {
-    const F_SETSIG: libc::c_int = 10;
-    // SAFETY: the descriptor is open, and these commands take an integer.
-    let control = |command, value: libc::c_int| unsafe { libc::fcntl(file.as_raw_fd(), command, value) } == 0;
-    // A writer that arrives during the lease would send SIGIO, which kills. SIGURG is ignored.
-    if !control(F_SETSIG, libc::SIGURG) {
-        return false;
-    }
-    if control(libc::F_SETLEASE, libc::F_RDLCK) {
-        control(libc::F_SETLEASE, libc::F_UNLCK);
-        return false;
-    }
-    io::Error::last_os_error().kind() == io::ErrorKind::WouldBlock
-}
-
-#[cfg(not(target_os = "linux"))]
-fn is_lease_refused(_: &fs::File) -> bool {
-    false
 }
 
 fn status(found: &fs::Metadata) -> FileStatus {

@@ -7,28 +7,17 @@ use std::sync::{Arc, MutexGuard};
 
 use client::Drive;
 use env::Space;
-use env::time::{Instant, now, sleep, timeout};
+use env::time::{now, sleep, timeout};
 use libc::{EACCES, EDQUOT};
 use proto::quotas::FetchQuota;
 use types::{ErrorKind, Path, Principal, Result};
 
 use super::MountedDrive;
+use crate::allowance::Allowance;
 use crate::fault::{CallError, CallResult};
 use crate::inode::{Ino, TOP};
 use crate::limits::{ALLOWANCE_OFFLINE_TIME, ALLOWANCE_POLL_PAUSE, ALLOWANCE_TIME};
 use crate::limits::{ALLOWANCE_TIMEOUT, QUOTA_STEP_SIZE};
-
-/// What is known about writing to one volume.
-#[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Allowance {
-    /// When the cluster has to be asked again.
-    expiry: Option<Instant>,
-    is_offline: bool,
-    /// The bytes that may still be added; `None` if there is no known limit.
-    room: Option<u64>,
-    /// What `df` showed last, and until when it may do so again.
-    space: Option<(Space, Instant)>,
-}
 
 impl MountedDrive {
     /// Refuses a change in `dir` that the cluster would refuse. Otherwise takes `growth` bytes from the quota.

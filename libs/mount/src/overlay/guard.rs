@@ -4,62 +4,16 @@
 //! folder last, so nothing in it is deleted while a program that entered at its top is still inside.
 //! Deletions are judged in groups: one per received folder, and one for the user's own files, whose key is `TOP`.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use proto::namespace::Kind;
-use serde::{Deserialize, Serialize};
 
 use super::Overlay;
+use super::verdicts::{Burst, HoldReason, Verdicts};
 use crate::inode::{Binding, Ino, TOP};
 use crate::limits::{DELETION_DELAY_MAX, MAJORITY_DELETION_COUNT, MASS_DELETION_COUNT};
 use crate::limits::{RECEIVED_DELETION_DELAY, REVIEW_PAUSE, VACATE_TIME};
-
-/// Why deletions wait for the user.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Hold {
-    /// There are many of them.
-    Mass,
-    /// They look like an unfinished removal of a received folder.
-    Received,
-}
-
-/// What the guard and the cluster have decided. It is saved beside the log (docs/internals/formats/mount.md).
-#[derive(Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Verdicts {
-    /// The deletions that may be sent.
-    pub(super) approved: BTreeSet<Ino>,
-    /// By group.
-    pub(super) held: BTreeMap<Ino, Hold>,
-    /// Why the cluster last refused an entry's change.
-    pub(super) refused: BTreeMap<Ino, String>,
-    /// The volumes that belong to the folder around them. Any other may be someone else's.
-    pub(super) nested: BTreeSet<Ino>,
-    pub(super) read_only: BTreeSet<Ino>,
-}
-
-/// The guard's state that is kept only in memory.
-#[derive(Debug, Default)]
-pub(super) struct DeletionGuard {
-    is_off: bool,
-    /// The mounted directory, once there is one.
-    root: Option<Ino>,
-    bursts: BTreeMap<Ino, Burst>,
-    /// By handle, the volumes in which an open directory continues a walk from the volume's top.
-    walks: BTreeMap<u64, Vec<Ino>>,
-    next_review: Duration,
-}
-
-/// The deletions of one group that have not been judged.
-#[derive(Clone, Copy, Debug, Default)]
-struct Burst {
-    first: Duration,
-    latest: Duration,
-    /// Some were made during a walk from the top of the received folder.
-    is_from_walk: bool,
-    /// The number of files that the cluster has in the group's folder.
-    file_count: Option<u64>,
-}
 
 /// What a review is waiting for.
 #[derive(Debug, Default)]
@@ -75,7 +29,7 @@ impl Overlay {
         self.verdicts = verdicts;
         self.volumes.clone().into_iter().for_each(|volume| self.leave(volume));
         for group in self.unjudged().into_keys().filter(|group| *group != TOP) {
-            self.verdicts.held.entry(group).or_insert(Hold::Received);
+            self.verdicts.held.entry(group).or_insert(HoldReason::Received);
         }
     }
 
@@ -86,7 +40,7 @@ impl Overlay {
     /// Sets the mounted directory, and whether finished bursts may be held for the user.
     pub fn configure_guard(&mut self, root: Ino, is_on: bool) {
         (self.guard.root, self.guard.is_off) = (Some(root), !is_on);
-        self.verdicts.held.retain(|_, hold| is_on || *hold != Hold::Mass);
+        self.verdicts.held.retain(|_, hold| is_on || *hold != HoldReason::Mass);
     }
 
     pub fn open_dir(&mut self, handle: u64, dir: Ino) {
@@ -112,7 +66,7 @@ impl Overlay {
     }
 
     /// Why a deletion waits for the user, if it does.
-    pub fn hold(&self, ino: Ino) -> Option<Hold> {
+    pub fn hold(&self, ino: Ino) -> Option<HoldReason> {
         let remote = self.remote(ino).filter(|_| !self.verdicts.held.is_empty() && self.is_unjudged(ino))?;
         self.verdicts.held.get(&self.group_of(remote.volume)).copied()
     }
@@ -143,7 +97,7 @@ impl Overlay {
             if self.verdicts.held.contains_key(&group) {
                 continue;
             } else if self.is_walked(group) {
-                self.verdicts.held.extend(is_last.then_some((group, Hold::Received)));
+                self.verdicts.held.extend(is_last.then_some((group, HoldReason::Received)));
             } else if !is_last && due > self.now {
                 review.wait = review.wait.into_iter().chain([due - self.now]).min();
             } else if !self.judge(group, burst, deletions) {
@@ -218,10 +172,10 @@ impl Overlay {
         let is_aimed_at_all = burst.is_from_walk || self.children(group).next().is_none();
         let hold = match burst.file_count {
             _ if self.guard.is_off => None,
-            _ if group != TOP && count > 1 && is_aimed_at_all => Some(Hold::Received),
-            _ if count >= MASS_DELETION_COUNT => Some(Hold::Mass),
+            _ if group != TOP && count > 1 && is_aimed_at_all => Some(HoldReason::Received),
+            _ if count >= MASS_DELETION_COUNT => Some(HoldReason::Mass),
             _ if count < MAJORITY_DELETION_COUNT => None,
-            Some(file_count) => (2 * count as u64 > file_count).then_some(Hold::Mass),
+            Some(file_count) => (2 * count as u64 > file_count).then_some(HoldReason::Mass),
             None => return false,
         };
         self.guard.bursts.remove(&group);

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use proto::namespace::Kind;
 
-use super::guard::Hold;
+use super::verdicts::HoldReason;
 use super::{Overlay, spool_of};
 use crate::inode::{Ino, MountInode};
 use crate::status::{UnsentChange, UnsentKind, UnsentReason};
@@ -41,8 +41,8 @@ impl Overlay {
         };
         let volume = inode.at.as_ref().and_then(|at| self.volume_of(at.dir));
         let (reason, detail) = match (self.hold(ino), self.verdicts.refused.get(&ino)) {
-            (Some(Hold::Mass), _) => (UnsentReason::Held, "many files were deleted at once"),
-            (Some(Hold::Received), _) => {
+            (Some(HoldReason::Mass), _) => (UnsentReason::Held, "many files were deleted at once"),
+            (Some(HoldReason::Received), _) => {
                 (UnsentReason::Held, "this would delete it for every member of the shared folder")
             }
             _ if inode.stays_local() => (UnsentReason::LocalName, "rename it to upload it"),

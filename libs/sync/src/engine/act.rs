@@ -135,6 +135,7 @@ impl Engine {
         self.uncrossable.remove(&id);
         self.deletions.approved.remove(&id);
         self.doubts.verified.remove(&id);
+        self.denied.remove(&id);
         self.retimed.remove(&id);
         self.holds.forget(id);
         self.set_sent(id, None)

@@ -80,7 +80,9 @@ impl Engine {
         let first = commit(path.clone(), expect(item), mine, attributes);
         let second = commit(path, Expect::Version(entry.inode, entry.version.next()), merged, now);
         self.commits.add(namespace, id, BatchPurpose::Merge, vec![first, second], None);
-        Ok(self.note_sending(id, ActivityKind::Merged)?)
+        self.note_united_log(id)?;
+        let is_gits = git_file(&self.store.path(Side::Remote, id)?).is_some();
+        Ok(self.note_sending(id, if is_gits { ActivityKind::Uploaded } else { ActivityKind::Merged })?)
     }
 
     /// Puts the local edit into the conflict list, or beside the file.

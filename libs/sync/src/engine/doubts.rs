@@ -1,52 +1,17 @@
 //! Finds the changes that events and timestamps do not show: by periodic scans, and by hashing files again (I-SYNC).
 
-use std::collections::BTreeSet;
 use std::path::Path;
 
-use env::time::Instant;
-use types::{Nanos, Result};
+use types::Result;
 
 use super::Engine;
 use crate::apply::check_database;
 use crate::database::side_file;
+use crate::doubts::{OPEN_FILES, WATCHED_UNTIL};
 use crate::failure::{StepFailure, StepResult};
 use crate::item::{ItemId, ROOT, Side};
 use crate::limits::{SCAN_PAUSE_FACTOR, UNWATCHED_SCAN_PERIOD, WATCHED_SCAN_PERIOD, WRITER_CHECK_PERIOD};
-use crate::store::Store;
 use crate::trees::Trees;
-
-/// The setting that holds [`Doubts::open_files`].
-const OPEN_FILES: &str = "open files";
-/// The setting that holds [`Doubts::watched_until`]. It is kept only where timestamps are coarse.
-const WATCHED_UNTIL: &str = "watched until";
-
-/// What the engine is not sure of.
-#[derive(Debug)]
-pub struct Doubts {
-    /// The files that had a writer when they were read. Through a mapping, it can write without a trace.
-    open_files: BTreeSet<ItemId>,
-    /// The files that have just been hashed in order to be replaced or deleted.
-    pub verified: BTreeSet<ItemId>,
-    /// When the folder was last known to be watched.
-    pub watched_until: Nanos,
-    /// When the whole folder is scanned next.
-    pub next_scan: Option<Instant>,
-    /// When the open files are checked next.
-    pub next_check: Option<Instant>,
-}
-
-impl Doubts {
-    /// Continues from the stored state.
-    pub fn load(store: &Store, wall: Nanos) -> Result<Self> {
-        Ok(Self {
-            open_files: store.setting(OPEN_FILES)?.unwrap_or_default(),
-            verified: BTreeSet::new(),
-            watched_until: store.setting(WATCHED_UNTIL)?.unwrap_or(wall),
-            next_scan: None,
-            next_check: None,
-        })
-    }
-}
 
 impl Engine {
     /// Scans what is due.

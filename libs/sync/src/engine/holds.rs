@@ -1,8 +1,7 @@
 //! Holds back the steps that would destroy an only copy, upload what is meant to be ignored, or pull a file from under
 //! a program (I-SYNC).
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use proto::namespace::Kind;
 use types::{Error, Result};
@@ -22,30 +21,6 @@ use crate::rewrite::Rewrite;
 use crate::schedule::WaitReason;
 use crate::status::ActivityKind;
 use crate::trees::Trees;
-
-/// What steps are waiting for.
-#[derive(Debug, Default)]
-pub struct Holds {
-    /// The items that wait for a program or the user, each with the directory in which that would show.
-    blocked: BTreeMap<ItemId, PathBuf>,
-    /// The ignore files that may be newer in the cluster.
-    rule_files: BTreeSet<ItemId>,
-    /// An ignore file has been downloaded since the last scan.
-    pub has_new_rules: bool,
-    /// The Git objects that have yet to reach the other side.
-    git_objects: BTreeSet<ItemId>,
-    /// The other files of Git that may proceed.
-    git_released: BTreeSet<ItemId>,
-}
-
-impl Holds {
-    /// Drops the state kept for an item.
-    pub fn forget(&mut self, id: ItemId) {
-        self.blocked.remove(&id);
-        self.git_objects.remove(&id);
-        self.git_released.remove(&id);
-    }
-}
 
 impl Engine {
     /// Fails if the step has to wait.

@@ -6,7 +6,6 @@ use env::mutant::Mutant;
 use futures::future::FutureExt;
 use proto::drive::Leaving;
 use proto::namespace::{Attributes, Done, Expect, Kind, NewContent, Op};
-use proto::session_token::SIGN_IN_AGAIN;
 use types::{Error, ErrorKind, InodeId, NamespaceId, Nanos, Path, Result, Seq};
 
 use super::{Engine, Event};
@@ -252,16 +251,31 @@ impl Engine {
         }
     }
 
-    /// Schedules a retry. A deletion that is not allowed is undone, as in a read-only shared folder.
+    /// Schedules a retry. A deletion or a move that is not allowed is undone, as in a read-only shared folder.
     fn refused(&mut self, id: ItemId, error: &Error) -> Result<()> {
-        let lacks_rights = error.kind() == ErrorKind::Denied
-            && error.code().is_none()
-            && !error.message().contains(SIGN_IN_AGAIN);
+        let lacks_rights = error.kind() == ErrorKind::Denied && error.code().is_none();
+        // A device that was signed out is denied too, but then nothing is planned again: it cannot read the journal.
+        if lacks_rights && !self.denied.remove(&id) {
+            self.denied.insert(id);
+            self.journal.refresh();
+            return Ok(());
+        }
         let Some(item) = self.store.find(id)?.filter(|_| lacks_rights) else {
             self.schedule.fail(id, self.now, error);
             return Ok(());
         };
-        let Some(local) = &item.local else { return self.restore_deleted(id) };
+        let local = match (&item.local, &item.remote, &item.base) {
+            (None, _, Some(_)) => return self.restore_deleted(id),
+            (Some(local), Some(remote), Some(base)) if local.at != base.at && remote.at == base.at => {
+                return Rewrite::Yield.apply(&mut self.store, id);
+            }
+            (Some(local), remote, _) if remote.as_ref().is_none_or(|remote| remote.at == local.at) => local,
+            _ => {
+                let text = "this disk cannot tell its name from another one, and you may not rename it: ask the owner to";
+                self.schedule.fail(id, self.now, &error.clone().reworded(text.to_owned()));
+                return Ok(());
+            }
+        };
         let folder = match self.store.enclosing_mount(local.at.parent)? {
             ROOT => "this folder".to_owned(),
             mount => self.store.path(Side::Remote, mount)?,

@@ -15,7 +15,7 @@ use crate::open::{FIRST_SYNC, FirstSync};
 use crate::plan::{Plan, Step};
 use crate::rewrite::Rewrite;
 use crate::schedule::WaitReason;
-use crate::status::{Activity, ActivityKind, Explanation, FolderState, FolderStatus, SyncProblem};
+use crate::status::{ActivityKind, Explanation, FolderState, FolderStatus, RecentChange, SyncProblem};
 use crate::trees::Trees;
 
 impl Engine {
@@ -92,7 +92,7 @@ impl Engine {
     }
 
     pub(super) fn note_path(&mut self, path: String, kind: ActivityKind) {
-        self.activity.add(Activity { time: self.env.clock.wall(), path, kind });
+        self.activity.add(RecentChange { time: self.env.clock.wall(), path, kind });
     }
 
     /// Applies the exclusions of a new folder once the cluster's tree is known. False until then.

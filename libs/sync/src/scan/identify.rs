@@ -9,21 +9,13 @@ use env::volume::FileStatus;
 use proto::namespace::{Kind, mounted};
 use types::{Name, Nanos, Result};
 
+use super::evidence::Arrival;
 use super::{Scan, is_file_of};
 use crate::database::{SideFile, side_file};
 use crate::item::{Data, Fingerprint, Item, ItemId, Location, Side, TreeNode, local_kind};
 use crate::limits::CLOCK_SETBACK_MAX;
 use crate::local::STATE_DIR;
 use crate::trees::Trees;
-
-/// An entry that is not the file last seen under its name.
-pub(super) struct Arrival {
-    pub at: Location,
-    pub status: FileStatus,
-    pub kind: Kind,
-    /// The item that had this name and kind.
-    predecessor: Option<(ItemId, Fingerprint)>,
-}
 
 impl Scan<'_> {
     /// Compares entries of a directory with the items that the same names referred to.

@@ -3,49 +3,20 @@
 //! An entry is the item that had its path. It has moved only if its content agrees with that of an item that has
 //! vanished, and a file that could be mistaken for another is hashed again.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeSet, VecDeque};
 use std::ffi::OsStr;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use env::volume::FileStatus;
 use proto::namespace::Kind;
-use types::{Nanos, Result};
+use types::Result;
 
-use super::identify::Arrival;
+use super::evidence::{Arrival, Look, Newcomer};
 use super::{Scan, is_file_of};
 use crate::item::{Data, Fingerprint, Item, ItemId, Location, Side, local_kind};
 use crate::limits::{MOVE_CANDIDATE_COUNT_MAX, MOVE_HASH_SIZE_MAX, MOVE_SAMPLE_COUNT_MAX};
 use crate::transfer::Source;
 use crate::trees::Trees;
-
-/// All that `stat` says about a file's content.
-type Look = (u64, Nanos);
-
-/// What one scan has collected.
-#[derive(Default)]
-pub(super) struct Evidence {
-    dirs: Vec<Newcomer>,
-    files: Vec<Newcomer>,
-    /// Directories that may be other ones than before, so that everything below them is hashed again.
-    distrusted: BTreeSet<ItemId>,
-    /// The first file of each look among those that may have traded places.
-    looks: BTreeMap<Look, ItemId>,
-}
-
-/// An entry at a new path. Its origin is decided once the scan knows what has vanished.
-struct Newcomer {
-    arrival: Arrival,
-    dir: PathBuf,
-    /// Whether it may be synced as a new item.
-    is_wanted: bool,
-}
-
-impl Evidence {
-    pub(super) fn defer(&mut self, arrival: Arrival, dir: &Path, is_wanted: bool) {
-        let list = if arrival.kind == Kind::Dir { &mut self.dirs } else { &mut self.files };
-        list.push(Newcomer { arrival, dir: dir.to_owned(), is_wanted });
-    }
-}
 
 impl Scan<'_> {
     /// Whether the entry at an item's path is that item.

@@ -152,3 +152,18 @@ fn the_trash_keeps_and_reports_a_file_that_was_written_there() {
         assert!(pair.b.problems().contains("/written: a program wrote to it"), "{}", pair.b.problems());
     });
 }
+
+#[test]
+fn a_new_file_in_an_excluded_directory_is_uploaded() {
+    with_pair(Ext4, async |pair| {
+        pair.a.mkdir("d");
+        settle().await;
+        pair.b.folder().set_excluded("d", true).await.unwrap();
+        settle().await;
+        pair.b.mkdir("d");
+        pair.b.write("d/later", "1");
+        assert_eq!(pair.b.folder().flush().await.state, Synced);
+        settle().await;
+        assert_eq!([pair.a.listing(), pair.b.listing()], ["d/ d/later:1", ""]);
+    });
+}
