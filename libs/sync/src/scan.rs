@@ -213,8 +213,10 @@ impl Scan<'_> {
 
     /// Compares a whole directory, and with `is_deep` queues its subdirectories.
     fn examine_dir(&mut self, dir: ItemId, is_deep: bool) -> Result<()> {
-        if !self.is_dir_in_place(dir)? {
-            return Ok(()); // Its parent's watch reports what has happened to it.
+        if dir != ROOT
+            && (self.missing.contains(&dir) || self.store.find(dir)?.is_none_or(|item| item.local.is_none()))
+        {
+            return Ok(());
         }
         let path = self.folder.path(self.store, dir)?;
         if is_deep {
@@ -232,7 +234,7 @@ impl Scan<'_> {
             self.scanner.skipped.remove(&at);
         }
         let found = self.folder.volume.list(&path);
-        // If it was moved during the listing, the entries may be another directory's.
+        // If it was moved, the entries may be another directory's. Its parent's watch reports what has happened to it.
         if !self.is_dir_in_place(dir)? {
             return Ok(());
         }

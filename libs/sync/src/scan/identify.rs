@@ -52,7 +52,10 @@ impl Scan<'_> {
                 }
             };
             let old = known.remove(&*rules.key(&at.name));
-            if kind == Kind::Dir && self.folder.is_mount_point(&path.join(&listed)) {
+            // A file system that is mounted over a directory shows the identity of its own root.
+            let is_same = self.folder.guarantees.keeps_ids
+                && old.as_ref().is_some_and(|(_, item)| is_file_of(item, &status));
+            if kind == Kind::Dir && !is_same && self.folder.is_mount_point(&path.join(&listed)) {
                 if !self.is_ignored(&at, true)? {
                     self.scanner
                         .skipped
@@ -71,7 +74,7 @@ impl Scan<'_> {
                 {
                     self.observe_by_path((id, item), at, (path, &listed), &status, is_deep)?;
                 }
-                Some((id, item)) if self.folder.guarantees.keeps_ids && is_file_of(&item, &status) => {
+                Some((id, item)) if is_same => {
                     self.stack.extend((is_deep && kind == Kind::Dir).then_some(id));
                     self.observe(id, item, at, path, &status)?;
                 }
