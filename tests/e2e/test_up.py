@@ -29,7 +29,9 @@ def test_mistakes_are_explained_without_a_cluster(cluster):
     listed = admin.attempt("ls", "/")
     assert "run `cloudsync up` here" in listed, "without credentials the error says what to do"
     assert listed.code == 1, "and the exit code is 1"
-    assert admin.attempt("stat", "relative/path").code == 2, "a bad path is a usage error"
+    for command in (["stat"], ["history"], ["restore"], ["link", "create"], ["ls"]):
+        assert admin.attempt(*command, "relative/path").code == 2, "a bad path is a usage error"
+    assert admin.attempt("share", "relative/path", "bob").code == 2, "also for a folder to share"
     assert admin.attempt("stat", "/a/../b").code == 2, "so is one with '..'"
     assert admin.attempt("stat", b"/a\xff").code == 2, "so is one that is not UTF-8"
     assert admin.attempt("stat", "").code == 2, "so is an empty one"

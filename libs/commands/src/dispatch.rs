@@ -5,7 +5,7 @@ use futures::future::LocalBoxFuture;
 use serde_json::{Value, json};
 use types::{Error, Seq};
 
-use crate::args::{Command, ReadArgs};
+use crate::args::{Command, LinkCommand, ReadArgs, ShareRequest};
 use crate::exit::{self, Failure};
 use crate::interrupt::until_stopped;
 use crate::invocation::Invocation;
@@ -22,6 +22,14 @@ async fn dispatch(invocation: &Invocation, command: Command) -> exit::Result<Out
     let Invocation { program, env, global, .. } = invocation;
     let session = async || invocation.session().await;
     let reader = async |read| invocation.reader(read).await;
+    if let Command::Stat { path, .. }
+    | Command::History { path, .. }
+    | Command::Restore { path, .. }
+    | Command::Share(ShareRequest { path, .. })
+    | Command::Link(LinkCommand::Create { path, .. }) = &command
+    {
+        sync::check_path(env, global, path)?;
+    }
     Ok(match command {
         Command::Mount { args, .. } => Box::pin(mount::run(env, global, args)).await?,
         Command::Sync(args) => Box::pin(sync::run(env, global, args)).await?,

@@ -32,7 +32,7 @@ use crate::log::{self, Logging};
 use crate::output::Outcome;
 use crate::session::Session;
 use control::{ControlRequest, START_HINT, ask, ask_if_running};
-pub use local_path::at_path;
+pub use local_path::{at_path, check_path};
 use profile::{SyncProfile, resolved_dir};
 use report::{DaemonReport, StatusView, limits_outcome};
 use serve::DaemonOptions;

@@ -2,13 +2,24 @@
 
 use std::path::Path as LocalPath;
 
+use env::Env;
 use types::{Error, ErrorKind, Name, NamespaceId, Path, Result, printable};
 
 use super::profile::{SyncProfile, resolved, resolved_dir};
 use super::settings::{FolderEntry, SyncSettings};
-use crate::args::RemoteOrLocal;
+use crate::args::{Global, RemoteOrLocal};
+use crate::credentials;
 use crate::exit::{self, Failure};
 use crate::session::Session;
+
+/// Refuses a relative path outside every synced folder. That is a usage error, so it needs no cluster and no credentials.
+pub fn check_path(env: &Env, global: &Global, path: &RemoteOrLocal) -> exit::Result<()> {
+    if path.remote.is_some() {
+        return Ok(());
+    }
+    let settings = load_settings(env, &credentials::path(env, global, false));
+    settings.and_then(|settings| locate(&settings, &path.local).map(drop)).map_err(neither)
+}
 
 /// Runs `act` on the entry that an argument names. An absolute path is a remote one first. It is taken as a local
 /// one only if `act` finds nothing there and no namespace was chosen.
@@ -24,12 +35,7 @@ pub async fn at_path<T>(
             }
             done => return Ok(done?),
         },
-        None => in_cluster(session, &path.local).map_err(|e| {
-            Failure::usage(Error::invalid(format!(
-                "a path in the cluster must start with '/', and {}",
-                e.message()
-            )))
-        })?,
+        None => in_cluster(session, &path.local).map_err(neither)?,
     };
     Ok(act(&session.in_namespace(namespace), &inner).await?)
 }
@@ -45,7 +51,7 @@ pub(super) fn locate<'a>(settings: &'a SyncSettings, path: &LocalPath) -> Result
 }
 
 fn in_cluster(session: &Session, path: &LocalPath) -> Result<(NamespaceId, Path)> {
-    let settings = SyncProfile { env: session.env.clone(), credentials: resolved(&session.path)? }.load()?;
+    let settings = load_settings(&session.env, &session.path)?;
     let (folder, inner) = locate(&settings, path)?;
     if folder.cluster != session.cluster.map().cluster.to_string() {
         return Err(Error::invalid(format!("{} is synced with another cluster", printable(&folder.dir))));
@@ -53,4 +59,13 @@ fn in_cluster(session: &Session, path: &LocalPath) -> Result<(NamespaceId, Path)
     let (namespace, top) = folder.remote_location()?;
     let path = inner.split_terminator('/').try_fold(top, |path, name| path.join(Name::parse(name)?))?;
     Ok((namespace, path))
+}
+
+fn load_settings(env: &Env, credentials: &LocalPath) -> Result<SyncSettings> {
+    SyncProfile { env: env.clone(), credentials: resolved(credentials)? }.load()
+}
+
+fn neither(not_local: Error) -> Failure {
+    let message = format!("a path in the cluster must start with '/', and {}", not_local.message());
+    Failure::usage(Error::invalid(message))
 }
