@@ -2,12 +2,15 @@ import { useQuery, useQueryClient, type Query } from '@tanstack/react-query';
 import { createContext, use } from 'react';
 import { fetchSession, signOut } from '../api/account';
 import type { Session } from '../api/schema';
+import { countUnsent, discardUnsent } from '../collab/unsent';
 import type { View } from '../places/address';
 import { replaceView } from '../places/router';
+import { counted, t } from '../words/words';
 import { keys } from './keys';
 import { notifyProblem } from './notices';
 import { clearCachedResponses } from './offline';
 import { forgetPush } from './push';
+import { confirm } from './questions';
 import { SITE_KEY } from './site';
 
 /** `isExpired` means that the page is waiting for the user to sign in again. */
@@ -42,6 +45,17 @@ export function useSession(): Session {
 export function useSignOut() {
   const client = useQueryClient();
   return async () => {
+    const login = client.getQueryData<Session | null>(keys.session)?.login ?? '';
+    const unsentCount = await countUnsent(login);
+    const question = {
+      title: t('Sign out and lose unsaved changes?'),
+      text: t(
+        'Your changes to {files} have not reached the server. Signing out removes them from this browser.',
+        { files: counted(unsentCount, 'file') },
+      ),
+      submit: t('Sign out'),
+    };
+    if (unsentCount > 0 && !(await confirm(question))) return;
     try {
       await signOut();
     } catch (error) {
@@ -49,6 +63,7 @@ export function useSignOut() {
       return;
     }
     void forgetPush();
+    await discardUnsent(login);
     await clearCachedResponses();
     client.setQueryData(keys.session, null);
     client.removeQueries({ predicate: isUserQuery });

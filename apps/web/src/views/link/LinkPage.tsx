@@ -5,6 +5,7 @@ import { apiBaseOf } from '../../api/files';
 import { toProblem } from '../../api/problem';
 import { fetchLinkTarget, openLink } from '../../api/sharing';
 import type { Opened } from '../../api/schema';
+import { ownerOf } from '../../collab/unsent';
 import { LiveContext, useLiveConnection } from '../../live/useWatch';
 import { parentOf, withPath, type Place } from '../../places/place';
 import { downloadArchive } from '../../state/downloads';
@@ -13,6 +14,7 @@ import { useSignOut } from '../../state/session';
 import { useTitle } from '../../state/site';
 import { Brand } from '../../ui/Brand';
 import { Button } from '../../ui/Button';
+import { Confirmation } from '../../ui/Confirmation';
 import { PasswordField } from '../../ui/PasswordField';
 import { Notices } from '../../ui/Notices';
 import { Failed, Loading } from '../../ui/States';
@@ -23,6 +25,7 @@ import { PreviewView } from '../preview/lazy';
 import { OfflineBanner } from '../shell/OfflineBanner';
 import { useStrayDrops } from '../shell/Shell';
 import { SignedIn } from '../shell/SignedIn';
+import { UnsentEdits } from '../shell/UnsentEdits';
 import { ClosedGate, Gate } from '../sign-in/Gate';
 import { UploadPanel } from '../uploads/UploadPanel';
 import { FilePage } from './FilePage';
@@ -43,7 +46,10 @@ export function LinkPage(props: Props) {
   return isPersonal ? (
     <SignedIn note={t('Sign in to open the file that was shared with you.')}>{page}</SignedIn>
   ) : (
-    page
+    <>
+      {page}
+      <UnsentEdits owner={ownerOf(undefined, props.token)} />
+    </>
   );
 }
 
@@ -92,6 +98,7 @@ function SomebodyElse() {
         {t('This link opens only for the person it was made for. Ask the sender to share the file with you.')}
       </p>
       <Button onClick={signOut}>{t('Sign in with another account')}</Button>
+      <Confirmation />
       <Notices />
     </ClosedGate>
   );

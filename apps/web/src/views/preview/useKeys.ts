@@ -15,6 +15,19 @@ export function useKeys(keys: Record<string, () => void>) {
   }, []);
 }
 
+/** Handles the usual save shortcut, wherever the focus is. */
+export function useSaveKey(save: () => void) {
+  const onKey = useEffectEvent((event: KeyboardEvent) => {
+    if (event.key.toLowerCase() !== 's' || !(event.ctrlKey || event.metaKey) || event.altKey) return;
+    event.preventDefault();
+    save();
+  });
+  useEffect(() => {
+    window.addEventListener('keydown', onKey);
+    return () => window.removeEventListener('keydown', onKey);
+  }, []);
+}
+
 /** True if the focus is in an input, a player, a menu or a prompt. */
 function isHandledByTarget(event: KeyboardEvent): boolean {
   const [target] = event.composedPath();

@@ -7,6 +7,7 @@ import { useView } from '../../places/router';
 import type { View } from '../../places/address';
 import { keys } from '../../state/keys';
 import { useStoredMarks } from '../../state/marks';
+import { useSession } from '../../state/session';
 import { Confirmation } from '../../ui/Confirmation';
 import { Notices } from '../../ui/Notices';
 import { Loading } from '../../ui/States';
@@ -28,6 +29,7 @@ import { ItemView } from './ItemView';
 import { OfflineBanner } from './OfflineBanner';
 import { Nothing } from './Nothing';
 import { Sidebar } from './Sidebar';
+import { UnsentEdits } from './UnsentEdits';
 import { useVisits } from './useVisits';
 import './shell.css';
 
@@ -39,6 +41,7 @@ const AdministrationView = lazy(() => import('../administration/AdministrationVi
 export function Shell() {
   const client = useQueryClient();
   const live = useLiveConnection(API, () => void client.invalidateQueries({ queryKey: keys.session }));
+  const { login } = useSession();
   useStrayDrops();
   const view = useView();
   useVisits(view);
@@ -59,6 +62,7 @@ export function Shell() {
           <UploadPanel />
           <PaletteKey />
           <Incoming />
+          <UnsentEdits owner={login} />
           <Confirmation />
           <Notices />
         </div>

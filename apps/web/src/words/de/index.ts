@@ -7,6 +7,7 @@ import refusals from './refusals';
 import search from './search';
 import sharing from './sharing';
 import shell from './shell';
+import together from './together';
 
 /** All UI strings with their German translations, in one list per area. */
 export default {
@@ -15,6 +16,7 @@ export default {
   ...search,
   ...sharing,
   ...preview,
+  ...together,
   ...history,
   ...account,
   ...administration,

@@ -3,7 +3,7 @@ import { useCallback, useEffect, useEffectEvent, useRef, useState } from 'react'
 import { Problem } from '../../../api/problem';
 import { fetchBytes, type Condition } from '../../../api/text';
 import type { Entry } from '../../../api/schema';
-import { parentOf, type Place } from '../../../places/place';
+import { nameOf, parentOf, type Place } from '../../../places/place';
 import { goTo } from '../../../places/router';
 import { fetchEntry } from '../../../api/files';
 import { patchFolder, refreshFolders } from '../../../state/folder';
@@ -15,6 +15,7 @@ import { ProblemLine } from '../../../ui/States';
 import { t } from '../../../words/words';
 import { useLeaveGuard } from '../leaving';
 import { Tools } from '../Tools';
+import { useSaveKey } from '../useKeys';
 import { Conflict } from './Conflict';
 import { storeCopy } from './copy';
 import type { Draft } from './drafts';
@@ -93,10 +94,10 @@ export function EditPane({ place, entry, original, draftKey, draft, onEnd }: Pro
     mutationFn: async () => {
       const text = editSession.current;
       if (text === undefined) return;
-      const { name, place: other } = await storeCopy(place, text.read().bytes, entry.media_type);
+      const other = await storeCopy(place, text.read().bytes, entry.media_type);
       text.discard();
       await refreshFolders(client);
-      notify(t('Saved a copy as {name}.', { name: quoted(name) }));
+      notify(t('Saved a copy as {name}.', { name: quoted(nameOf(other)) }));
       onEnd();
       goTo({ view: 'preview', place: other });
     },
@@ -183,17 +184,4 @@ export function EditPane({ place, entry, original, draftKey, draft, onEnd }: Pro
       )}
     </div>
   );
-}
-
-/** Handles the usual save shortcut, wherever the focus is. */
-function useSaveKey(save: () => void) {
-  const onKey = useEffectEvent((event: KeyboardEvent) => {
-    if (event.key.toLowerCase() !== 's' || !(event.ctrlKey || event.metaKey) || event.altKey) return;
-    event.preventDefault();
-    save();
-  });
-  useEffect(() => {
-    window.addEventListener('keydown', onKey);
-    return () => window.removeEventListener('keydown', onKey);
-  }, []);
 }

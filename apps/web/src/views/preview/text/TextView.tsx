@@ -1,25 +1,26 @@
-import { Pencil } from 'lucide-react';
-import { useEffect, useState } from 'react';
+import { useQueryClient } from '@tanstack/react-query';
+import { lazy, useEffect, useState } from 'react';
 import type { Entry } from '../../../api/schema';
+import type { Ending } from '../../../collab/closing';
 import type { Place } from '../../../places/place';
-import { formatSize } from '../../../text/text';
-import { IconButton } from '../../../ui/Button';
-import { Failed, Loading } from '../../../ui/States';
+import { refreshFolders } from '../../../state/folder';
 import { t } from '../../../words/words';
 import type { ViewerKind } from '../kind';
-import { PlainFile } from '../PlainFile';
-import { Tools } from '../Tools';
-import { useKeys } from '../useKeys';
-import { CodePane } from './CodePane';
 import { isNew, markNew, readDraft, useDraftKey } from './drafts';
-import { EditPane } from './EditPane';
-import { MarkdownPane } from './MarkdownPane';
-import { TablePane } from './TablePane';
-import { useText } from './useText';
+import { SIZE_MAX, StoredText } from './StoredText';
+import './edit.css';
 
-/** Larger files slow the browser down. */
-const SIZE_MAX = 5_000_000;
-const MARKDOWN_SIZE_MAX = 500_000;
+const LiveText = lazy(() => import('../live/LiveText'));
+
+const NOTES: Record<Ending, string> = {
+  unavailable: t(
+    'Live editing is unavailable; a proxy may be blocking it. You can still edit and save this file.',
+  ),
+  large: t('This file is too large to edit here. Download it to edit it.'),
+  binary: t('This file is not plain text, so it cannot be edited here.'),
+  deleted: t('It has been moved, renamed or deleted.'),
+  denied: t('You can no longer edit this file. Ask its owner for access.'),
+};
 
 interface Props {
   place: Place;
@@ -28,61 +29,50 @@ interface Props {
   canChange: boolean;
 }
 
-/** Shows a text file in the most suitable viewer, and lets the user edit it. */
-export default function TextView({ place, entry, viewer, canChange }: Props) {
+/** Shows a text file as a live document if that is possible, and otherwise as it is stored. */
+export default function TextView(props: Props) {
+  const { place, entry, viewer, canChange } = props;
+  const client = useQueryClient();
   const draftKey = useDraftKey(place);
-  const [draft, setDraft] = useState(() => readDraft(draftKey));
-  /** Pin the version being edited, regardless of concurrent changes. */
-  const [edited, setEdited] = useState(draft || isNew(place) ? entry : undefined);
+  const [staysStored] = useState(() => entry.size > SIZE_MAX || readDraft(draftKey) !== undefined);
+  const [isAsked, setAsked] = useState(isNew(place));
   useEffect(() => markNew(undefined), []);
-  const isTooLarge = entry.size > SIZE_MAX && edited === undefined;
-  const { data, error, refetch, isPlaceholderData } = useText(place, edited ?? entry, !isTooLarge);
-  const canEdit = canChange && Boolean(data) && !isPlaceholderData && edited === undefined;
-  const edit = () => setEdited(entry);
-  useKeys(canEdit ? { e: edit } : {});
-
-  if (isTooLarge) {
-    const note = t('Text files over {size} cannot be previewed.', { size: formatSize(SIZE_MAX) });
-    return <PlainFile place={place} entry={entry} note={note} />;
-  }
-  if (data === undefined) return error ? <Failed error={error} onRetry={refetch} /> : <Loading />;
-  if (data === null) return <PlainFile place={place} entry={entry} />;
-  if (edited !== undefined) {
-    const end = () => {
-      setDraft(undefined);
-      setEdited(undefined);
+  const [ended, setEnded] = useState<{ ending: Ending; etag: string }>();
+  // Another version may be smaller, or be text again.
+  const ending = ended?.ending === 'unavailable' || ended?.etag === entry.etag ? ended.ending : undefined;
+  const canBeLive = !staysStored && ending === undefined && (place.link === undefined || canChange);
+  if (canBeLive && (viewer !== 'table' || isAsked)) {
+    const end = (reason: Ending) => {
+      setEnded({ ending: reason, etag: entry.etag });
+      if (reason !== 'unavailable') void refreshFolders(client);
     };
+    const onDone = viewer === 'table' ? () => setAsked(false) : undefined;
+    const isMarkdown = viewer === 'markdown';
     return (
-      <EditPane place={place} entry={entry} original={data} draftKey={draftKey} draft={draft} onEnd={end} />
+      <LiveText
+        key={entry.id}
+        place={place}
+        entry={entry}
+        isMarkdown={isMarkdown}
+        takesFocus={isAsked}
+        onDone={onDone}
+        onEnd={end}
+      />
     );
   }
   return (
-    <>
-      {canEdit && (
-        <Tools>
-          <IconButton label={t('Edit')} aria-keyshortcuts="e" onClick={edit}>
-            <Pencil />
-          </IconButton>
-        </Tools>
+    <div className="stored-text">
+      {ending && canChange && (
+        <p className="edit-note" role="status">
+          {NOTES[ending]}
+        </p>
       )}
-      <ReadOnlyPane place={place} name={entry.name} text={data.text} viewer={viewer} />
-    </>
+      <StoredText
+        {...props}
+        canChange={canChange && (ending ?? 'unavailable') === 'unavailable'}
+        startsEditing={isAsked && ending === 'unavailable'}
+        onEdit={canBeLive ? () => setAsked(true) : undefined}
+      />
+    </div>
   );
-}
-
-function ReadOnlyPane({
-  place,
-  name,
-  text,
-  viewer,
-}: {
-  place: Place;
-  name: string;
-  text: string;
-  viewer: ViewerKind;
-}) {
-  if (viewer === 'markdown' && text.length <= MARKDOWN_SIZE_MAX)
-    return <MarkdownPane place={place} text={text} />;
-  if (viewer === 'table') return <TablePane name={name} text={text} />;
-  return <CodePane name={name} text={text} />;
 }

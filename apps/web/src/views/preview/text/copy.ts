@@ -6,17 +6,21 @@ import { saveBytes } from './save';
 const TRIES_MAX = 50;
 
 /** Saves text next to a file, under the first unused name. */
-export async function storeCopy(
-  file: Place,
+export function storeCopy(file: Place, bytes: Uint8Array<ArrayBuffer>, mediaType: string): Promise<Place> {
+  return storeNew((number) => childOf(parentOf(file), copyName(nameOf(file), number)), bytes, mediaType);
+}
+
+/** Saves a file at the first free place of a series that starts with number 1. */
+export async function storeNew(
+  placeFor: (number: number) => Place,
   bytes: Uint8Array<ArrayBuffer>,
   mediaType: string,
-): Promise<{ name: string; place: Place }> {
+): Promise<Place> {
   for (let number = 1; ; number++) {
-    const name = copyName(nameOf(file), number);
-    const place = childOf(parentOf(file), name);
+    const place = placeFor(number);
     try {
       await saveBytes(place, bytes, mediaType, 'new');
-      return { name, place };
+      return place;
     } catch (error) {
       const isTaken = error instanceof Problem && error.code === 'exists';
       if (!isTaken || number === TRIES_MAX) throw error;

@@ -6,6 +6,7 @@ import {
 } from '@codemirror/language';
 import { languages } from '@codemirror/language-data';
 import { Compartment, EditorState, type Extension } from '@codemirror/state';
+import { ViewPlugin } from '@codemirror/view';
 import { basicSetup, EditorView } from 'codemirror';
 
 interface Options {
@@ -15,36 +16,45 @@ interface Options {
   extensions?: Extension;
 }
 
-/**
- * Opens an editor in a shadow root, where it can add styles without violating the Content-Security-Policy.
- */
-export function openEditor(host: HTMLElement, options: Options): EditorView {
-  const root = rootOf(host);
-  const language = new Compartment();
-  const extensions = [extensionsFor(options), language.of([]), options.extensions ?? []];
-  const view = new EditorView({ root, parent: root, doc: options.text, extensions });
-  // Highlighting is optional: the text is readable without it.
-  void LanguageDescription.matchFilename(languages, options.name)
-    ?.load()
-    .then((found) => view.dispatch({ effects: language.reconfigure(found) }))
-    .catch(() => undefined);
-  return view;
-}
-
-function rootOf(host: HTMLElement): ShadowRoot {
-  return host.shadowRoot ?? host.attachShadow({ mode: 'open', delegatesFocus: true });
-}
-
-function extensionsFor({ name, isReadOnly }: Pick<Options, 'name' | 'isReadOnly'>): Extension {
-  return [
+/** Opens an editor for a text that only this user changes. */
+export function openEditor(
+  host: HTMLElement,
+  { name, text, isReadOnly, extensions = [] }: Options,
+): EditorView {
+  return createEditor(host, text, [
     basicSetup,
     // Earlier extensions take precedence.
     isReadOnly ? [EditorState.readOnly.of(true), EditorView.editable.of(false), noActiveLine] : [],
+    EditorView.contentAttributes.of({ 'aria-label': name }),
+    languageOf(name),
+    extensions,
+  ]);
+}
+
+/** Puts an editor in a shadow root, where it can add styles without violating the Content-Security-Policy. */
+export function createEditor(host: HTMLElement, doc: string, own: Extension): EditorView {
+  const root = host.shadowRoot ?? host.attachShadow({ mode: 'open', delegatesFocus: true });
+  const extensions = [
+    own,
     baseTheme,
     syntaxHighlighting(colours),
-    EditorView.contentAttributes.of({ 'aria-label': name, tabindex: '0' }),
-    isProse(name) ? EditorView.lineWrapping : [],
+    EditorView.contentAttributes.of({ tabindex: '0' }),
   ];
+  return new EditorView({ root, parent: root, doc, extensions });
+}
+
+/** Highlights and wraps a file as its name suggests. */
+export function languageOf(name: string): Extension {
+  const language = new Compartment();
+  const loader = ViewPlugin.define((view) => {
+    // Highlighting is optional: the text is readable without it.
+    void LanguageDescription.matchFilename(languages, name)
+      ?.load()
+      .then((found) => view.dispatch({ effects: language.reconfigure(found) }))
+      .catch(() => undefined);
+    return {};
+  });
+  return [language.of([]), loader, isProse(name) ? EditorView.lineWrapping : []];
 }
 
 /** Prose wraps; code does not. */

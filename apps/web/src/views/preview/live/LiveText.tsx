@@ -1,0 +1,115 @@
+import { useQueryClient } from '@tanstack/react-query';
+import { BookOpen } from 'lucide-react';
+import { use, useEffect, useEffectEvent, useRef, useState, useSyncExternalStore } from 'react';
+import type { Entry } from '../../../api/schema';
+import type { Ending } from '../../../collab/closing';
+import type { Generation } from '../../../collab/Generation';
+import { LiveDocument, type LiveState } from '../../../collab/LiveDocument';
+import { ownerOf } from '../../../collab/unsent';
+import type { Place } from '../../../places/place';
+import { keys } from '../../../state/keys';
+import { SessionContext } from '../../../state/session';
+import { Button, IconButton } from '../../../ui/Button';
+import { Failed, Loading } from '../../../ui/States';
+import { t } from '../../../words/words';
+import { MarkdownPane } from '../text/MarkdownPane';
+import { Tools } from '../Tools';
+import { useKeys, useSaveKey } from '../useKeys';
+import { LiveEditor } from './LiveEditor';
+import { Presence, SaveState, Trouble } from './Status';
+import { Toolbar } from './Toolbar';
+import '../text/code.css';
+import '../text/edit.css';
+import './live.css';
+
+interface Props {
+  place: Place;
+  entry: Entry;
+  isMarkdown: boolean;
+  /** The user has asked to edit. */
+  takesFocus: boolean;
+  /** Set if there is another view to return to. */
+  onDone: (() => void) | undefined;
+  onEnd: (ending: Ending) => void;
+}
+
+/** A file's live document. */
+export default function LiveText(props: Props) {
+  const { place, entry } = props;
+  const client = useQueryClient();
+  const owner = ownerOf(use(SessionContext)?.login, place.link);
+  const [live] = useState(() => LiveDocument.of({ owner, link: place.link, id: entry.id, name: entry.name }));
+  const state = useSyncExternalStore(live.subscribe, live.state);
+  const { shown, error, ending } = state;
+  useEffect(() => {
+    live.enter();
+    return () => live.leave();
+  }, [live]);
+  const end = useEffectEvent(props.onEnd);
+  useEffect(() => {
+    if (ending) end(ending);
+  }, [ending]);
+  useEffect(() => {
+    if (error?.code === 'sign_in_needed') void client.invalidateQueries({ queryKey: keys.session });
+  }, [client, error]);
+  // There is nothing to save, and the browser would offer to save the page.
+  useSaveKey(() => undefined);
+  if (shown === undefined) return error?.isTransient ? <Failed error={error} /> : <Loading />;
+  return <Pane {...props} state={state} shown={shown} />;
+}
+
+function Pane(props: Props & { state: LiveState; shown: Generation }) {
+  const { place, isMarkdown, takesFocus, onDone, state, shown } = props;
+  const host = useRef<HTMLDivElement>(null);
+  const editor = useRef<LiveEditor>(undefined);
+  const [isReading, setReading] = useState(false);
+  const isReadOnly = !state.canEdit || state.isLocked;
+  const { link, ns, path } = place;
+  useEffect(() => {
+    if (host.current === null) return undefined;
+    const opened = new LiveEditor(host.current);
+    editor.current = opened;
+    return () => opened.close();
+  }, []);
+  useEffect(() => editor.current?.bind(shown), [shown]);
+  useEffect(() => {
+    editor.current?.configure({ place: { link, ns, path }, isMarkdown, isReadOnly });
+  }, [link, ns, path, isMarkdown, isReadOnly]);
+  useEffect(() => {
+    if (takesFocus) editor.current?.focus();
+  }, [takesFocus]);
+  useKeys(isReadOnly || isReading ? {} : { e: () => editor.current?.focus() });
+  return (
+    <div className="edit">
+      <Tools>
+        <SaveState state={state} />
+        <Presence awareness={shown.awareness} />
+        {isMarkdown && (
+          <IconButton
+            label={t('Reading view')}
+            aria-pressed={isReading}
+            onClick={() => setReading(!isReading)}
+          >
+            <BookOpen />
+          </IconButton>
+        )}
+        {onDone && <Button onClick={onDone}>{t('Done')}</Button>}
+      </Tools>
+      {isMarkdown && state.canEdit && !isReading && <Toolbar editor={editor} />}
+      <Trouble state={state} />
+      <div ref={host} className="code" data-moves hidden={isReading} />
+      {isReading && <Reading place={place} shown={shown} />}
+    </div>
+  );
+}
+
+function Reading({ place, shown: { replica } }: { place: Place; shown: Generation }) {
+  const text = useSyncExternalStore(
+    (listener) => {
+      replica.text.observe(listener);
+      return () => replica.text.unobserve(listener);
+    },
+    () => replica.text.toJSON(),
+  );
+  return <MarkdownPane place={place} text={text} />;
+}

@@ -1,0 +1,57 @@
+import { useEffect } from 'react';
+import { removeStranded, useStranded, type Stranded } from '../../collab/stranded';
+import { abandonedFiles } from '../../collab/unsent';
+import { quoted } from '../../text/text';
+import { Button } from '../../ui/Button';
+import { Dialog } from '../../ui/Dialog';
+import { t } from '../../words/words';
+import { saveText } from '../account/saveText';
+
+/** How often to look for edits of tabs that have been closed since. */
+const PERIOD = 30_000;
+
+const REASONS = {
+  deleted: t('This was deleted, or is no longer shared with you.'),
+  denied: t('You can no longer edit this file. Ask its owner for access.'),
+  large: t('This file is too large to edit here. Download it to edit it.'),
+  binary: t('This file is not plain text, so it cannot be edited here.'),
+  malformed: t('The server could not read your changes.'),
+};
+
+/** Sends the edits that closed tabs have left, and offers the text of those that the server refuses. */
+export function UnsentEdits({ owner }: { owner: string }) {
+  const stranded = useStranded(owner);
+  useEffect(() => {
+    const send = async () => {
+      for (const file of await abandonedFiles(owner))
+        void new (await import('../../collab/LiveDocument')).LiveDocument(file).start();
+    };
+    // The next attempt may find the storage, or the network, available.
+    const attempt = () => void send().catch(() => undefined);
+    const timer = setInterval(attempt, PERIOD);
+    attempt();
+    return () => clearInterval(timer);
+  }, [owner]);
+  return stranded ? <Rescue stranded={stranded} /> : null;
+}
+
+function Rescue({ stranded }: { stranded: Stranded }) {
+  const { file, text, reason, discard } = stranded;
+  const close = () => removeStranded(stranded);
+  return (
+    <Dialog
+      title={t('Your last changes to {name} were not saved', { name: quoted(file.name) })}
+      onClose={close}
+      isWide
+    >
+      <p>{typeof reason === 'string' ? REASONS[reason] : reason.message}</p>
+      <textarea aria-label={t('Your text, to copy')} rows={10} value={text} readOnly data-first />
+      <div className="dialog-footer">
+        <Button onClick={() => void discard().then(close)}>{t('Discard changes')}</Button>
+        <Button variant="main" onClick={() => saveText(file.name, 'text/plain', text)}>
+          {t('Download')}
+        </Button>
+      </div>
+    </Dialog>
+  );
+}

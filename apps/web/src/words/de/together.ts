@@ -1,0 +1,52 @@
+export default {
+  'Saving…': 'Wird gespeichert …',
+  'Reading view': 'Leseansicht',
+  'Also here: {names}': 'Auch hier: {names}',
+  Formatting: 'Formatierung',
+  Heading: 'Überschrift',
+  Bold: 'Fett',
+  Italic: 'Kursiv',
+  'Bulleted list': 'Aufzählung',
+  'Numbered list': 'Nummerierte Liste',
+  'Task list': 'Aufgabenliste',
+  Quotation: 'Zitat',
+  'Source code': 'Quelltext',
+  'Insert link': 'Link einfügen',
+  'Insert table': 'Tabelle einfügen',
+  'Insert image': 'Bild einfügen',
+  'Undo typing': 'Eingabe rückgängig machen',
+  'Redo typing': 'Eingabe wiederherstellen',
+  '{name} was stored beside the file, but not added to the text.':
+    '{name} liegt jetzt neben der Datei, wurde aber nicht in den Text eingefügt.',
+  'Nothing was added: at most {size} can wait to be saved. Add less at a time.':
+    'Nichts eingefügt: Höchstens {size} können auf das Speichern warten. Füge weniger auf einmal ein.',
+  'Nothing was added: the text would be too long to edit here. Put it in another file.':
+    'Nichts eingefügt: Der Text wäre zu lang, um ihn hier zu bearbeiten. Nimm eine weitere Datei.',
+  'Your changes have not reached the server, and this browser cannot keep them. Leave this tab open.':
+    'Deine Änderungen sind nicht beim Server, und dieser Browser kann sie nicht aufbewahren. Lass diesen Tab offen.',
+  'Your changes have not reached the server yet. This browser keeps them and sends them when it can.':
+    'Deine Änderungen sind noch nicht beim Server. Dieser Browser bewahrt sie auf und sendet sie, sobald es geht.',
+  'The changes are kept, but the file has no room for them. Free up space or ask the owner to.':
+    'Die Änderungen bleiben erhalten, aber für die Datei fehlt der Platz. Gib Speicherplatz frei oder bitte den Eigentümer darum.',
+  'The changes are kept, but are not in the file yet: {reason}':
+    'Die Änderungen bleiben erhalten, stehen aber noch nicht in der Datei: {reason}',
+  'Your offline changes to {name} were saved.': 'Deine Offline-Änderungen an {name} wurden gespeichert.',
+  '{name} was changed in the meantime. Your version is kept under “Conflicts”.':
+    '{name} wurde inzwischen geändert. Deine Fassung liegt unter „Konflikte“.',
+  'Live editing is unavailable; a proxy may be blocking it. You can still edit and save this file.':
+    'Gemeinsames Bearbeiten ist nicht möglich, vielleicht wegen eines Proxys. Du kannst die Datei trotzdem bearbeiten und speichern.',
+  'This file is too large to edit here. Download it to edit it.':
+    'Diese Datei ist zu groß, um sie hier zu bearbeiten. Lade sie dafür herunter.',
+  'This file is not plain text, so it cannot be edited here.':
+    'Diese Datei ist kein reiner Text und lässt sich hier nicht bearbeiten.',
+  'You can no longer edit this file. Ask its owner for access.':
+    'Du darfst diese Datei nicht mehr bearbeiten. Bitte den Eigentümer um Zugriff.',
+  'This was deleted, or is no longer shared with you.':
+    'Das wurde gelöscht oder ist nicht mehr mit dir geteilt.',
+  'The server could not read your changes.': 'Der Server konnte deine Änderungen nicht lesen.',
+  'Your last changes to {name} were not saved': 'Deine letzten Änderungen an {name} wurden nicht gespeichert',
+  'Your text, to copy': 'Dein Text, zum Kopieren',
+  'Sign out and lose unsaved changes?': 'Abmelden und ungespeicherte Änderungen verlieren?',
+  'Your changes to {files} have not reached the server. Signing out removes them from this browser.':
+    'Deine Änderungen ({files}) sind noch nicht beim Server. Beim Abmelden werden sie aus diesem Browser entfernt.',
+};
