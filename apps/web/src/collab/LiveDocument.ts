@@ -93,7 +93,7 @@ export class LiveDocument {
     this.#isStarting = true;
     const records = await run.keeper.claim(this.file).catch(() => []);
     this.#isStarting = false;
-    if (run !== this.#run) return;
+    if (run.closed.signal.aborted) return;
     for (const record of records) run.generation.replica.restore(record);
     if (records.length > 0) {
       run.generation.id = records[0]?.generation;

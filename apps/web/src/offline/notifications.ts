@@ -1,15 +1,12 @@
-/** Shows push messages as notifications, and opens the folder when one is clicked. */
+/** Shows push messages as notifications, and opens the folder or comment when one is clicked. */
 import { BASE } from './base';
 import type { NotificationTexts } from './texts';
 
 const worker = self as unknown as ServiceWorkerGlobalScope;
 
-interface Message {
-  type: 'shared' | 'changed';
-  ns: string;
-  name: string | null;
-  by: string | null;
-}
+type Message = { name: string | null; by: string | null } & (
+  { type: 'shared' | 'changed'; ns: string } | { type: 'mentioned'; item: string; thread: string }
+);
 
 worker.addEventListener('push', (event) => {
   if (event.data) event.waitUntil(show(event.data.json() as Message));
@@ -20,15 +17,20 @@ worker.addEventListener('notificationclick', (event) => {
   event.waitUntil(open(event.notification.data as string));
 });
 
-async function show({ type, ns, name, by }: Message) {
+async function show(message: Message) {
+  const { type, name, by } = message;
+  const path =
+    message.type === 'mentioned'
+      ? `/item/${encodeURIComponent(message.item)}?comment=${encodeURIComponent(message.thread)}`
+      : `/shared/${encodeURIComponent(message.ns)}`;
   const stored = await caches.match('/texts', { cacheName: 'notifications' });
   const texts = ((await stored?.json()) ?? {}) as Partial<NotificationTexts>;
   await worker.registration.showNotification(name ?? texts.unnamed ?? 'CloudSync', {
     body: (texts[type] ?? '{who}').replace('{who}', () => by ?? texts.someone ?? ''),
     icon: `${BASE}/icon-512.png`,
-    // Replaces an earlier notification of the same kind for this folder.
-    tag: `${type}:${ns}`,
-    data: `${BASE}/shared/${encodeURIComponent(ns)}`,
+    // Replaces an earlier notification of the same kind for this folder or thread.
+    tag: `${type}:${path}`,
+    data: BASE + path,
   });
 }
 

@@ -13,7 +13,7 @@ export type PlaceView = { view: 'folder'; place: Place } | { view: 'preview'; pl
 export type View =
   | PlaceView
   /** An item wherever it is now. `guess` is where it was for whoever made the URL. */
-  | { view: 'item'; id: string; guess?: PlaceView }
+  | { view: 'item'; id: string; guess?: PlaceView; thread?: string }
   /** A folder as it was at a time, in milliseconds since 1970. */
   | { view: 'past'; place: Place; time: number }
   /** `folder` is the folder that the search can be limited to. */
@@ -49,6 +49,8 @@ export function addressOf(view: View): string {
     case 'preview':
       return join(['look', ...addressOfPlace(view.place)]);
     case 'item':
+      if (view.thread !== undefined)
+        return `${join(['item', view.id])}?comment=${encodeURIComponent(view.thread)}`;
       return view.guess ? addressOf(view.guess) + idQuery(view.id) : join(['item', view.id]);
     case 'past':
       return join(['past', String(view.time), ...addressOfPlace(view.place)]);
@@ -98,8 +100,12 @@ function viewOfPath(pathname: string, query: string): View {
       const file = placeOf(names.slice(1));
       return file === undefined ? { view: 'nothing' } : { view: 'preview', place: file };
     }
-    case 'item':
-      return first === undefined ? { view: 'nothing' } : { view: 'item', id: first };
+    case 'item': {
+      const thread = new URLSearchParams(query).get('comment');
+      return first === undefined
+        ? { view: 'nothing' }
+        : { view: 'item', id: first, ...(thread && { thread }) };
+    }
     case 'past': {
       const [folder, time] = [placeOf(rest), Number(first)];
       return folder === undefined || !Number.isSafeInteger(time)

@@ -57,6 +57,7 @@ export async function saveNotificationTexts(): Promise<void> {
   const texts: NotificationTexts = {
     shared: t('{who} shared this folder with you'),
     changed: t('{who} made changes in this folder'),
+    mentioned: t('{who} mentioned you in a comment'),
     someone: t('Someone'),
     unnamed: t('Shared folder'),
   };

@@ -15,6 +15,7 @@ import { Dialog } from '../../ui/Dialog';
 import { Name } from '../../ui/Name';
 import { Failed, Loading, ProblemLine } from '../../ui/States';
 import { counted, t } from '../../words/words';
+import { Comments } from '../comments/Comments';
 import type { FolderDialogRequest } from '../files/FolderDialogs';
 import { SENTENCES } from '../history/ActivityLine';
 import { formatDayAndClock, formatMoment } from '../history/moment';
@@ -57,6 +58,11 @@ export function DetailsPanel({ place, entry, onOpen }: Props) {
             <Section title={t('Versions')}>
               <VersionLines place={place} />
               {more(t('All versions'), { what: 'versions', place })}
+            </Section>
+          )}
+          {entry.kind === 'file' && (
+            <Section title={t('Comments')}>
+              <Comments topic={{ file: data.id }} />
             </Section>
           )}
           <Section title={t('Activity')}>

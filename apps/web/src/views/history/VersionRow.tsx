@@ -7,6 +7,7 @@ import { formatSize, initialOf } from '../../text/text';
 import { Button, IconButton } from '../../ui/Button';
 import { Name } from '../../ui/Name';
 import { t } from '../../words/words';
+import { useNames } from '../sharing/useNames';
 import { formatDayAndClock, formatMoment } from './moment';
 import { useName } from './useName';
 import './versions.css';
@@ -79,7 +80,9 @@ export function VersionRow(props: Props) {
 
 function VersionDetails({ version, isNewest }: { version: FileVersion; isNewest: boolean }) {
   const { committed, size, pin } = version;
-  const author = useName(version.author);
+  const { contributors = [] }: FileVersion & { contributors?: string[] } = version;
+  const logins = contributors.length > 0 ? contributors : [version.author];
+  const author = [...new Set(logins.map(useNames(logins)))].join(', ');
   return (
     <div className="rows-text">
       <time title={formatMoment(committed)}>{formatDayAndClock(committed)}</time>

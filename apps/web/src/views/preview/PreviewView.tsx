@@ -1,4 +1,4 @@
-import { FileX } from 'lucide-react';
+import { FileX, MessageSquare } from 'lucide-react';
 import { useState, type ReactNode } from 'react';
 import { Problem } from '../../api/problem';
 import type { Entry, Role } from '../../api/schema';
@@ -8,8 +8,11 @@ import { rightsOf } from '../../places/rights';
 import { goTo } from '../../places/router';
 import { useDetails } from '../../state/folder';
 import { useTitle } from '../../state/site';
+import { IconButton } from '../../ui/Button';
 import { Empty, Failed, Loading } from '../../ui/States';
 import { t } from '../../words/words';
+import { Comments } from '../comments/Comments';
+import { DiscussionContext, useDiscussion } from '../comments/discussion';
 import { Frame } from './Frame';
 import { LeaveGuardContext, type LeaveGuard } from './leaving';
 import { viewerOf } from './kind';
@@ -31,6 +34,8 @@ export default function PreviewView({ place, role }: { place: Place; role?: Role
   const entry = siblings.entry ?? details.data;
   const viewer = entry && viewerOf(entry);
   const rights = rightsOf(role ?? details.data?.role ?? 'viewer');
+  const discussion = useDiscussion(place.link === undefined ? entry?.id : undefined);
+  const { file, topic, setTopic } = discussion;
 
   const [guard, setGuard] = useState<LeaveGuard>();
   const go = (view: View) => {
@@ -48,6 +53,15 @@ export default function PreviewView({ place, role }: { place: Place; role?: Role
   return (
     <Frame label={nameOf(place)} isDark={viewer === 'picture' || viewer === 'video'} onLeave={leave}>
       <PreviewBar place={place} entry={entry} siblings={siblings} onShow={show} onLeave={leave} ref={setSlot}>
+        {file !== undefined && (
+          <IconButton
+            label={t('Comments')}
+            aria-expanded={topic !== undefined}
+            onClick={() => setTopic(topic ? undefined : { file })}
+          >
+            <MessageSquare />
+          </IconButton>
+        )}
         {/* The editor would lose its file to a rename or a deletion. */}
         {entry && !guard && (
           <PreviewActions
@@ -58,14 +72,25 @@ export default function PreviewView({ place, role }: { place: Place; role?: Role
           />
         )}
       </PreviewBar>
-      <div className="preview-stage" {...swipeProps}>
-        <LeaveGuardContext value={setGuard}>
-          <ToolsSlot value={slot}>
-            <Content place={place} error={guard ? undefined : details.error} onRetry={details.refetch}>
-              {entry && <Viewer key={place.path} place={place} entry={entry} canChange={rights.canChange} />}
-            </Content>
-          </ToolsSlot>
-        </LeaveGuardContext>
+      <div className="preview-body">
+        <div className="preview-stage" {...swipeProps}>
+          <LeaveGuardContext value={setGuard}>
+            <ToolsSlot value={slot}>
+              <DiscussionContext value={discussion}>
+                <Content place={place} error={guard ? undefined : details.error} onRetry={details.refetch}>
+                  {entry && (
+                    <Viewer key={place.path} place={place} entry={entry} canChange={rights.canChange} />
+                  )}
+                </Content>
+              </DiscussionContext>
+            </ToolsSlot>
+          </LeaveGuardContext>
+        </div>
+        {topic && (
+          <aside className="preview-comments" aria-label={t('Comments')}>
+            <Comments key={file} topic={topic} onTopic={setTopic} />
+          </aside>
+        )}
       </div>
     </Frame>
   );

@@ -3,7 +3,7 @@ import { ROLES } from '../../places/rights';
 import { t } from '../../words/words';
 
 /** The grantable roles, from least to most privileged. */
-export const GRANTABLE_ROLES: readonly Role[] = ['viewer', 'uploader', 'editor', 'manager'];
+export const GRANTABLE_ROLES: readonly Role[] = ['viewer', 'commenter', 'uploader', 'editor', 'manager'];
 
 /** A short description of each role. */
 export const ROLE_DESCRIPTIONS: Record<Role, string> = {

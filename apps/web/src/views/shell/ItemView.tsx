@@ -13,9 +13,10 @@ import { notify } from '../../state/notices';
 import { useTitle } from '../../state/site';
 import { Empty, Failed, Loading } from '../../ui/States';
 import { t } from '../../words/words';
+import { wantThread } from '../comments/discussion';
 
 /** Leads to where an item is for this user. `guess` is where it was for whoever made the address. */
-export function ItemView({ id, guess }: { id: string; guess: PlaceView | undefined }) {
+export function ItemView({ id, guess, thread }: Extract<View, { view: 'item' }>) {
   const { data, error, refetch } = useQuery({
     queryKey: keys.item(id, guess?.place),
     queryFn: () => locate(id, guess),
@@ -25,8 +26,9 @@ export function ItemView({ id, guess }: { id: string; guess: PlaceView | undefin
     if (!data) return;
     if (data.isNamesake)
       notify(t('The item at this address is not available. This is another of the same name.'));
+    if (thread !== undefined) wantThread(id, thread);
     replaceView(data.view);
-  }, [data]);
+  }, [data, id, thread]);
   if (error) return <Failed error={error} onRetry={refetch} />;
   return data === null ? <Unavailable /> : <Loading />;
 }

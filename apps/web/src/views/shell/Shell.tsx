@@ -13,6 +13,7 @@ import { Notices } from '../../ui/Notices';
 import { Loading } from '../../ui/States';
 import { UploadsContext, useNewUploads } from '../../upload/useUploads';
 import { AccountView } from '../account/AccountView';
+import { useMentionNotices } from '../comments/useMentionNotices';
 import { ConflictsView } from '../conflicts/ConflictsView';
 import { FolderView } from '../files/FolderView';
 import { PreviewView } from '../preview/lazy';
@@ -46,6 +47,7 @@ export function Shell() {
   const view = useView();
   useVisits(view);
   useStoredMarks();
+  useMentionNotices();
   useSearchKey(view);
   return (
     <LiveContext value={live}>
@@ -78,7 +80,7 @@ function CurrentView({ view }: { view: View }) {
     case 'preview': // The folder stays mounted beneath the preview.
       return <FolderView place={parentOf(view.place)} />;
     case 'item':
-      return <ItemView id={view.id} guess={view.guess} />;
+      return <ItemView {...view} />;
     case 'past':
       return <PastView place={view.place} time={view.time} />;
     case 'administration':

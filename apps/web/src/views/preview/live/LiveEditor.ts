@@ -5,6 +5,7 @@ import { Compartment, EditorState, Prec, type Extension } from '@codemirror/stat
 import { EditorView, highlightSpecialChars, keymap, lineNumbers } from '@codemirror/view';
 import { yCollab, ySyncAnnotation, yUndoManagerKeymap } from 'y-codemirror.next';
 import * as Y from 'yjs';
+import type { Passage } from '../../../api/comments';
 import type { Generation } from '../../../collab/Generation';
 import { UNSENT_SIZE_MAX } from '../../../collab/limits';
 import { parentOf, nameOf, type Place } from '../../../places/place';
@@ -15,13 +16,20 @@ import { createEditor, languageOf } from '../text/editor';
 import { sharedCursors } from './cursors';
 import { applyFormat, asDocument } from './document';
 import type { Format } from './formatting';
+import { highlights, scrollToPassage, showHighlights, type Highlight } from './highlights';
 import { acceptImages, addImages } from './images';
 import { guardInput, type Excess } from './input';
+import { passageAt } from './passage';
 
 export interface Settings {
   place: Place;
   isMarkdown: boolean;
   isReadOnly: boolean;
+}
+
+export interface Listener {
+  onChooseThread: (thread: string) => void;
+  onComment: () => void;
 }
 
 const EXCESSES: Record<Excess, string> = {
@@ -37,10 +45,16 @@ export class LiveEditor {
   readonly #binding = new Compartment();
   readonly #look = new Compartment();
   readonly #access = new Compartment();
+  readonly #listener: Listener;
   #settings: Settings | undefined;
   #bound: { generation: Generation; history: Y.UndoManager } | undefined;
 
-  constructor(host: HTMLElement) {
+  constructor(host: HTMLElement, listener: Listener) {
+    const comment = () => {
+      listener.onComment();
+      return true;
+    };
+    this.#listener = listener;
     this.#view = createEditor(host, '', [
       guardInput({
         isRemote: (transaction) => transaction.annotation(ySyncAnnotation) !== undefined,
@@ -50,7 +64,7 @@ export class LiveEditor {
       [this.#binding, this.#look, this.#access].map((part) => part.of([])),
       highlightSpecialChars(),
       // Tab is not bound, and so leaves the editor.
-      keymap.of([...searchKeymap, ...defaultKeymap]),
+      keymap.of([{ key: 'Mod-Alt-m', run: comment }, ...searchKeymap, ...defaultKeymap]),
     ]);
   }
 
@@ -67,6 +81,7 @@ export class LiveEditor {
     const binding = [
       yCollab(replica.text, null, { undoManager: history }),
       sharedCursors(replica.text, awareness),
+      highlights(replica.doc, this.#listener.onChooseThread),
     ];
     view.dispatch({ effects: this.#binding.reconfigure(binding) });
   }
@@ -110,6 +125,19 @@ export class LiveEditor {
   addImages(images: File[], at = this.#view.state.selection.main.to) {
     if (this.#bound && this.#settings)
       void addImages(this.#view, this.#bound.generation.replica.text, this.#settings.place, images, at);
+  }
+
+  selectedPassage(): Passage | undefined {
+    const { from, to, empty } = this.#view.state.selection.main;
+    return empty ? undefined : this.#bound && passageAt(this.#bound.generation.replica.text, from, to);
+  }
+
+  highlight(all: readonly Highlight[]) {
+    if (this.#bound) showHighlights(this.#view, this.#bound.generation.replica.doc, all);
+  }
+
+  scrollTo(passage: Passage) {
+    if (this.#bound) scrollToPassage(this.#view, this.#bound.generation.replica.doc, passage);
   }
 
   close() {

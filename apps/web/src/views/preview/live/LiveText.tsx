@@ -1,5 +1,5 @@
 import { useQueryClient } from '@tanstack/react-query';
-import { BookOpen } from 'lucide-react';
+import { BookOpen, MessageSquarePlus } from 'lucide-react';
 import { use, useEffect, useEffectEvent, useRef, useState, useSyncExternalStore } from 'react';
 import type { Entry } from '../../../api/schema';
 import type { Ending } from '../../../collab/closing';
@@ -12,6 +12,7 @@ import { SessionContext } from '../../../state/session';
 import { Button, IconButton } from '../../../ui/Button';
 import { Failed, Loading } from '../../../ui/States';
 import { t } from '../../../words/words';
+import { DiscussionContext } from '../../comments/discussion';
 import { MarkdownPane } from '../text/MarkdownPane';
 import { Tools } from '../Tools';
 import { useKeys, useSaveKey } from '../useKeys';
@@ -65,9 +66,21 @@ function Pane(props: Props & { state: LiveState; shown: Generation }) {
   const [isReading, setReading] = useState(false);
   const isReadOnly = !state.canEdit || state.isLocked;
   const { link, ns, path } = place;
+  const { file, comments, topic, setTopic } = use(DiscussionContext) ?? {};
+  const comment = () => {
+    if (file !== undefined && comments?.can_comment)
+      setTopic?.({ file, passage: editor.current?.selectedPassage() });
+  };
+  const onComment = useEffectEvent(comment);
+  const onChooseThread = useEffectEvent((thread: string) => {
+    if (file !== undefined) setTopic?.({ file, thread });
+  });
   useEffect(() => {
     if (host.current === null) return undefined;
-    const opened = new LiveEditor(host.current);
+    const opened = new LiveEditor(host.current, {
+      onComment: () => onComment(),
+      onChooseThread: (thread) => onChooseThread(thread),
+    });
     editor.current = opened;
     return () => opened.close();
   }, []);
@@ -78,6 +91,18 @@ function Pane(props: Props & { state: LiveState; shown: Generation }) {
   useEffect(() => {
     if (takesFocus) editor.current?.focus();
   }, [takesFocus]);
+  useEffect(() => {
+    const marked = (comments?.threads ?? []).flatMap(({ id, passage, resolved }) =>
+      passage && !resolved ? { thread: id, passage, isCurrent: id === topic?.thread } : [],
+    );
+    editor.current?.highlight(
+      topic?.passage ? [...marked, { passage: topic.passage, isCurrent: true }] : marked,
+    );
+  }, [comments, topic, shown]);
+  const current = comments?.threads.find(({ id }) => id === topic?.thread)?.passage;
+  useEffect(() => {
+    if (current) editor.current?.scrollTo(current);
+  }, [current]);
   useKeys(isReadOnly || isReading ? {} : { e: () => editor.current?.focus() });
   return (
     <div className="edit">
@@ -91,6 +116,15 @@ function Pane(props: Props & { state: LiveState; shown: Generation }) {
             onClick={() => setReading(!isReading)}
           >
             <BookOpen />
+          </IconButton>
+        )}
+        {comments?.can_comment && !isReading && (
+          <IconButton
+            label={t('Comment on the selection')}
+            onMouseDown={(event) => event.preventDefault()}
+            onClick={comment}
+          >
+            <MessageSquarePlus />
           </IconButton>
         )}
         {onDone && <Button onClick={onDone}>{t('Done')}</Button>}

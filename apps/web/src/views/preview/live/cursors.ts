@@ -99,7 +99,7 @@ class Caret implements LayerMarker {
     readonly style: string,
   ) {}
 
-  eq(other: LayerMarker) {
+  eq(other: LayerMarker): boolean {
     return other instanceof Caret && other.name === this.name && other.style === this.style;
   }
 

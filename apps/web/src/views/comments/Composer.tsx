@@ -1,0 +1,107 @@
+import { useMutation, useQuery } from '@tanstack/react-query';
+import { useId, useRef, useState, type KeyboardEvent } from 'react';
+import { findMentionable } from '../../api/comments';
+import { keys } from '../../state/keys';
+import { Button } from '../../ui/Button';
+import { Name } from '../../ui/Name';
+import { ProblemLine } from '../../ui/States';
+import { t } from '../../words/words';
+import { typedMention } from './mentions';
+
+const CHOICE_COUNT_MAX = 6;
+
+interface Props {
+  file: string;
+  label: string;
+  initial?: string;
+  takesFocus?: boolean;
+  onSend: (text: string) => Promise<unknown>;
+  onCancel?: (() => void) | undefined;
+}
+
+/** The field for a comment, which suggests people after an `@`. */
+export function Composer({ file, label, initial = '', takesFocus = false, onSend, onCancel }: Props) {
+  const id = useId();
+  const field = useRef<HTMLTextAreaElement>(null);
+  const [text, setText] = useState(initial);
+  const [typed, setTyped] = useState<string>();
+  const [index, setIndex] = useState(0);
+  const send = useMutation({ mutationFn: onSend, onSuccess: () => setText('') });
+  const found = useQuery({
+    queryKey: keys.mentionable(file, typed),
+    queryFn: () => findMentionable(file, typed ?? ''),
+    enabled: typed !== undefined,
+  });
+  const people = found.data?.slice(0, CHOICE_COUNT_MAX) ?? [];
+  const chosen = people[index];
+  const canSend = text.trim() !== '' && !send.isPending;
+  const choose = (login: string) => {
+    const box = field.current;
+    if (box === null || typed === undefined) return;
+    box.setRangeText(`${login} `, box.selectionEnd - typed.length, box.selectionEnd, 'end');
+    setText(box.value);
+    setTyped(undefined);
+  };
+  const onKeyDown = (event: KeyboardEvent) => {
+    const { key } = event;
+    if (event.nativeEvent.isComposing) return;
+    if (key === 'Enter' && (event.ctrlKey || event.metaKey) && canSend) send.mutate(text.trim());
+    else if (chosen && key === 'Enter') choose(chosen.login);
+    else if (chosen && key === 'ArrowDown') setIndex((index + 1) % people.length);
+    else if (chosen && key === 'ArrowUp') setIndex((index + people.length - 1) % people.length);
+    // Escape would otherwise close the file, and lose the comment.
+    else if (key === 'Escape' && text !== '') setTyped(undefined);
+    else return;
+    event.preventDefault();
+  };
+  return (
+    <div className="composer">
+      <textarea
+        ref={field}
+        aria-label={label}
+        placeholder={label}
+        aria-autocomplete="list"
+        aria-controls={chosen && id}
+        aria-activedescendant={chosen && `${id}-${index}`}
+        rows={2}
+        dir="auto"
+        value={text}
+        readOnly={send.isPending}
+        autoFocus={takesFocus}
+        onKeyDown={onKeyDown}
+        onBlur={() => setTyped(undefined)}
+        onChange={({ target }) => {
+          setText(target.value);
+          setTyped(typedMention(target.value.slice(0, target.selectionEnd)));
+          setIndex(0);
+        }}
+      />
+      {chosen && (
+        <ul id={id} role="listbox" aria-label={t('People')} onMouseDown={(event) => event.preventDefault()}>
+          {people.map(({ login, name }, at) => (
+            <li
+              key={login}
+              id={`${id}-${at}`}
+              role="option"
+              aria-selected={at === index}
+              onClick={() => choose(login)}
+            >
+              <Name>{name}</Name> <span className="soft">{login}</span>
+            </li>
+          ))}
+        </ul>
+      )}
+      <ProblemLine error={send.error} />
+      <div className="dialog-footer">
+        {onCancel && (
+          <Button variant="quiet" onClick={onCancel}>
+            {t('Cancel')}
+          </Button>
+        )}
+        <Button variant="main" disabled={!canSend} onClick={() => send.mutate(text.trim())}>
+          {t('Post')}
+        </Button>
+      </div>
+    </div>
+  );
+}
