@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
+use merge::{Grain, Mergeable, Touching};
 use proto::namespace::{Attributes, Version};
 use types::VersionId;
 
@@ -10,20 +11,15 @@ use crate::git::{GitFile, git_file};
 use crate::ignore::IGNORE_FILE;
 use crate::limits::MERGE_LINE_COUNT_MAX;
 
-/// Formats in which lines stand alone. In code or a table, a clean merge of lines can still be wrong.
-const PROSE_EXTENSIONS: [&str; 8] = ["txt", "text", "md", "markdown", "rst", "org", "adoc", "tex"];
-
 /// Holds the merged version's number and the device. Some clients copy attributes to the next version.
 const MERGED_ATTRIBUTE: &str = "cloudsync.merged";
 
 /// How two edits of a file are combined.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Merge {
-    /// Edits to different lines both apply.
-    Lines,
-    /// The same, if the result is valid TOML.
-    Toml,
-    /// The same, and otherwise the result has every line of either side.
+    /// Edits to different words both apply.
+    Words(Mergeable),
+    /// Edits to different lines both apply, and otherwise the result has every line of either side.
     Union,
     /// The cluster's side stays.
     Theirs,
@@ -34,26 +30,24 @@ impl Merge {
     /// `merges_text`, since dropping a side would upload secrets or lose commits.
     pub fn of(path: &str, merges_text: bool) -> Option<Self> {
         let name = path.rsplit('/').next().unwrap_or(path);
-        let extension = name.rsplit_once('.').map_or("", |(_, extension)| extension).to_ascii_lowercase();
         match git_file(path) {
             Some(GitFile::Log) => Some(Merge::Union),
             Some(GitFile::Object | GitFile::Scratch) => Some(Merge::Theirs),
             Some(GitFile::Branch | GitFile::Other) => None,
             None if name == IGNORE_FILE => Some(Merge::Union),
-            None if merges_text && extension == "toml" => Some(Merge::Toml),
-            None => (merges_text && PROSE_EXTENSIONS.contains(&&*extension)).then_some(Merge::Lines),
+            None => Mergeable::of(name).filter(|_| merges_text).map(Merge::Words),
         }
     }
 
     /// Combines two edits of `base`; `None` if that is not safe.
     pub fn apply(self, base: Option<&[u8]>, mine: &[u8], theirs: &[u8]) -> Option<Vec<u8>> {
-        let is_toml =
-            |bytes: &Vec<u8>| str::from_utf8(bytes).is_ok_and(|text| text.parse::<toml::Table>().is_ok());
+        let base = base.filter(|base| are_compatible(&[base, mine, theirs]));
         match self {
             Merge::Theirs => Some(theirs.to_vec()),
-            Merge::Lines => merge(base?, mine, theirs),
-            Merge::Toml => merge(base?, mine, theirs).filter(is_toml),
-            Merge::Union => base.and_then(|base| merge(base, mine, theirs)).or_else(|| unite(mine, theirs)),
+            Merge::Words(format) => format.merge(base?, [mine, theirs], Touching::Collide),
+            Merge::Union => base
+                .and_then(|base| merge::merge(base, [mine, theirs], Grain::Lines, Touching::Collide))
+                .or_else(|| unite(mine, theirs)),
         }
     }
 }
@@ -68,11 +62,6 @@ pub fn mark_merged(attributes: &mut Attributes, version: VersionId, device: &str
 pub fn merged_on(version: &Version) -> Option<&str> {
     let mark = str::from_utf8(version.attributes.xattrs.get(MERGED_ATTRIBUTE)?).ok()?;
     mark.split_once(' ').filter(|(number, _)| number.parse() == Ok(version.id.0)).map(|(_, device)| device)
-}
-
-/// `None` if the edits overlap. Works on bytes, so any encoding with single-byte line ends is merged and preserved.
-fn merge(base: &[u8], mine: &[u8], theirs: &[u8]) -> Option<Vec<u8>> {
-    are_compatible(&[base, mine, theirs]).then(|| diffy::merge_bytes(base, mine, theirs).ok())?
 }
 
 /// Their lines, then those of mine that they lack.
@@ -117,7 +106,8 @@ mod tests {
             ([b"a\0\nb\0\nc\0", b"A\0\nb\0\nc\0", b"a\0\nb\0\nC\0"], None),
         ];
         for ([base, mine, theirs], want) in cases {
-            assert_eq!(merge(base, mine, theirs).as_deref(), want, "{}", mine.escape_ascii());
+            let merged = Merge::Words(Mergeable::Prose).apply(Some(base), mine, theirs);
+            assert_eq!(merged.as_deref(), want, "{}", mine.escape_ascii());
         }
     }
 
@@ -126,7 +116,10 @@ mod tests {
         for path in ["Makefile", "txt", "a.rs", "a.csv", "a.json", "a.yaml", "Cargo.lock", ".git/a.txt"] {
             assert_eq!(Merge::of(path, true), None, "{path}");
         }
-        assert_eq!([Merge::of("d/notes.MD", true), Merge::of("notes.md", false)], [Some(Merge::Lines), None]);
+        assert_eq!(
+            [Merge::of("d/notes.MD", true), Merge::of("notes.md", false)],
+            [Some(Merge::Words(Mergeable::Prose)), None]
+        );
         assert_eq!(Merge::of("d/.cloudsyncignore", false), Some(Merge::Union));
     }
 
@@ -134,7 +127,11 @@ mod tests {
     fn merged_toml_must_parse() {
         let merge = |last: &str| {
             let (base, mine) = ("a = 1\nb = 2\n", "port = 80\na = 1\nb = 2\n");
-            Merge::Toml.apply(Some(base.as_bytes()), mine.as_bytes(), format!("{base}{last}").as_bytes())
+            Merge::Words(Mergeable::Toml).apply(
+                Some(base.as_bytes()),
+                mine.as_bytes(),
+                format!("{base}{last}").as_bytes(),
+            )
         };
         assert!(merge("host = 1\n").is_some() && merge("port = 443\n").is_none());
     }
