@@ -7,6 +7,7 @@
 
 mod backup_schedule;
 mod balancer;
+mod board;
 mod captures;
 mod clock_trust;
 mod copier;

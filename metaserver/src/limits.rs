@@ -233,3 +233,18 @@ pub const AUDIT_PAUSE_FACTOR: u32 = 10;
 
 /// How long a node keeps its share of indexing without renewing. A killed node's buckets move after this.
 pub const WORKER_LEASE: Duration = Duration::from_secs(5);
+
+/// The longest wait of a poll for news of documents, or for due ones.
+pub const DOCUMENT_WAIT_TIME_MAX: Duration = Duration::from_secs(30);
+/// A document that nobody has followed for this long is forgotten. Longer than a poll.
+pub const BOARD_MEMORY_TIME: Duration = Duration::from_secs(60);
+/// News of further documents wait for the next poll once a response has this size.
+pub const NEWS_SIZE_MAX: u64 = 1024 * KIB as u64;
+/// Maximum size of what one node shares about a document's visitors.
+pub const PRESENCE_SIZE_MAX: usize = 256 * KIB;
+/// Maximum number of due documents per response.
+pub const DUE_PAGE_COUNT_MAX: usize = 256;
+/// How soon a node finds the unsaved documents of a partition that it has begun to lead.
+pub const DUE_CHECK_PERIOD: Duration = Duration::from_secs(2);
+/// The shortest pause between two searches for due documents.
+pub const DUE_CHECK_PAUSE: Duration = Duration::from_millis(50);

@@ -9,6 +9,7 @@ use tree::namespace::{self, NamespaceMachine};
 use tree::{Halt, Machine, Replica};
 use types::{Error, Result};
 
+use crate::board::Board;
 use crate::feed::Feed;
 use crate::polls::Polls;
 
@@ -42,12 +43,13 @@ pub struct NotifyingMachine {
     machine: Replicated<NamespaceMachine>,
     polls: Polls,
     feed: Feed,
+    board: Arc<Board>,
 }
 
 impl NotifyingMachine {
-    /// Reports the changes made by `machine` to `polls` and `feed`.
-    pub fn new(machine: Arc<Replica<NamespaceMachine>>, polls: Polls, feed: Feed) -> Self {
-        Self { machine: Replicated(machine), polls, feed }
+    /// Reports the changes made by `machine` to `polls`, `feed` and `board`.
+    pub fn new(machine: Arc<Replica<NamespaceMachine>>, polls: Polls, feed: Feed, board: Arc<Board>) -> Self {
+        Self { machine: Replicated(machine), polls, feed, board }
     }
 }
 
@@ -64,16 +66,22 @@ impl StateMachine for NotifyingMachine {
         for slot in namespace::moved_slots(changes) {
             self.feed.interrupt(index);
             self.polls.wake_slot(slot);
+            self.board.touch_all();
         }
         let changed = namespace::changed(changes);
         self.feed.note(index, &changed);
         self.polls.wake(&changed);
+        self.board.touch(namespace::changed_files(changes));
+        if namespace::has_due_change(changes) {
+            self.board.due.notify_one();
+        }
     }
 
     fn restored(&self, state: &dyn Read) -> Result<()> {
         self.machine.restored(state)?;
         self.feed.reset();
         self.polls.wake_all();
+        self.board.touch_all();
         Ok(())
     }
 }

@@ -145,11 +145,17 @@ pub enum Mutant {
     ThumbnailUnchecked,
     /// The index does not list a folder that returns from the trash.
     RestoreUnlisted,
+    /// A checkpoint is accepted from an owner whose epoch has passed.
+    CheckpointUnfenced,
+    /// An edit is acknowledged before it is stored.
+    EditAckedEarly,
+    /// A save from outside is merged into a document twice, under different client ids.
+    SaveMergedTwice,
 }
 
 impl Mutant {
     /// All planted bugs.
-    pub const ALL: [Mutant; 70] = [
+    pub const ALL: [Mutant; 73] = [
         Mutant::SkippedSync,
         Mutant::AckAtK,
         Mutant::LostException,
@@ -220,6 +226,9 @@ impl Mutant {
         Mutant::HitsUnchecked,
         Mutant::ThumbnailUnchecked,
         Mutant::RestoreUnlisted,
+        Mutant::CheckpointUnfenced,
+        Mutant::EditAckedEarly,
+        Mutant::SaveMergedTwice,
     ];
 
     /// Its value for [`MUTANT_VARIABLE`].
@@ -295,6 +304,9 @@ impl Mutant {
             Mutant::HitsUnchecked => "hits-unchecked",
             Mutant::ThumbnailUnchecked => "thumbnail-unchecked",
             Mutant::RestoreUnlisted => "restore-unlisted",
+            Mutant::CheckpointUnfenced => "checkpoint-unfenced",
+            Mutant::EditAckedEarly => "edit-acked-early",
+            Mutant::SaveMergedTwice => "save-merged-twice",
         }
     }
 

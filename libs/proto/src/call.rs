@@ -5,10 +5,10 @@ use serde::de::DeserializeOwned;
 
 use crate::map::Role;
 use crate::{
-    accounts, audit, backup, block, buckets, catalog, certificates, cluster, directory, disks, distance,
-    drive, edge, feed, files, gc, groups, hooks, index, indexing, keys, layout, links, marks, namespace,
-    provider, push, quotas, regions, replication, restore, retention, revocations, search, shares,
-    slot_moves, transfer, usage, verify,
+    accounts, audit, backup, block, buckets, catalog, certificates, cluster, comments, directory, disks,
+    distance, documents, drive, edge, feed, files, gc, groups, hooks, index, indexing, keys, layout, links,
+    marks, namespace, provider, push, quotas, regions, replication, restore, retention, revocations, search,
+    shares, slot_moves, transfer, usage, verify,
 };
 
 /// A request from one process to another.
@@ -292,6 +292,19 @@ calls! {
     FetchTenures = 298, META => links::FetchTenures => Vec<Option<types::Millis>>;
     DateMemberships = 299, META => groups::DateMemberships => Vec<(types::GroupName, types::Millis)>;
     WriteTogether = 300, META => drive::WriteTogether => Vec<namespace::Written>;
+
+    FindFile = 310, META => files::FindFile => files::FileAccess;
+    OpenDocument = 311, META => documents::OpenDocument => documents::DocumentOpened;
+    AppendUpdates = 312, META => documents::AppendUpdates => Vec<types::Result<u64>>;
+    FollowDocuments = 313, META => documents::FollowDocuments => Vec<documents::DocumentNews>;
+    SharePresence = 314, META => documents::SharePresence => ();
+    ListDue = 315, META => documents::ListDue => Vec<(types::InodeId, documents::DocumentHead)>;
+    SaveDocument = 316, META => documents::SaveDocument => ();
+    ListComments = 320, META => comments::ListComments => comments::CommentList;
+    ChangeComment = 321, META => comments::ChangeComment => ();
+    FindReaders = 322, META => comments::FindReaders => Vec<types::Login>;
+    ListMentions = 323, META => comments::ListMentions => Vec<comments::Mention>;
+    ChangeMentions = 324, META => comments::ChangeMentions => Option<String>;
 }
 
 const META: Option<Role> = Some(Role::Meta);

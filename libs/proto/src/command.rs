@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
 use bytes::Bytes;
+use chunk::manifest::Manifest;
 use placement::Table;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -18,14 +19,16 @@ use types::{
 
 use crate::certificates::{Grant, Issued, Which};
 use crate::cluster::FilledSlot;
+use crate::comments::{ChangeMentions, CommentCommand};
+use crate::documents::{Append, SaveDocument};
 use crate::encode;
 use crate::gc::{GcChange, Verdict};
 use crate::index::{Amendment, Exception, StoredChunk};
 use crate::keys::KeyRing;
 use crate::layout::LayoutChange;
 pub use crate::level::{
-    LEVEL_BUCKETS, LEVEL_DRIVES, LEVEL_ERROR_CODES, LEVEL_GC, LEVEL_NEWEST, LEVEL_NEXT, LEVEL_PEOPLE,
-    LEVEL_PROVIDERS, LEVEL_PUSH, LEVEL_REGIONS, LEVEL_RESTORE, LEVEL_SHARING, LEVEL_TEAMS,
+    LEVEL_BUCKETS, LEVEL_DOCUMENTS, LEVEL_DRIVES, LEVEL_ERROR_CODES, LEVEL_GC, LEVEL_NEWEST, LEVEL_NEXT,
+    LEVEL_PEOPLE, LEVEL_PROVIDERS, LEVEL_PUSH, LEVEL_REGIONS, LEVEL_RESTORE, LEVEL_SHARING, LEVEL_TEAMS,
 };
 use crate::map::DiskState;
 use crate::namespace::{Op, WriteNamespace};
@@ -405,6 +408,14 @@ pub enum NamespaceCommand {
         /// At least one, applied in order.
         writes: Vec<WriteNamespace>,
     },
+    /// Appends to live documents, each on its own and in any slot. Level 12.
+    Append(Vec<Append<Manifest>>),
+    /// A step in writing a live document to its file. Level 12.
+    SaveDocument(Box<SaveDocument>),
+    /// Changes a file's comments. Level 12.
+    Comment(Box<CommentCommand>),
+    /// Changes an account's notices of mentions. Level 12.
+    Mentions(ChangeMentions),
     /// A no-op that requires the next feature level.
     #[cfg(feature = "next-level")]
     Mark {
@@ -481,6 +492,7 @@ impl Command for NamespaceCommand {
             Self::Retention(_) => LEVEL_GC,
             Self::Replication(..) | Self::Transfer(_) => LEVEL_REGIONS,
             Self::Deposit { .. } | Self::WriteTogether { .. } => LEVEL_TEAMS,
+            Self::Append(_) | Self::SaveDocument(_) | Self::Comment(_) | Self::Mentions(_) => LEVEL_DOCUMENTS,
             #[cfg(feature = "next-level")]
             Self::Mark { .. } => LEVEL_NEXT,
         }

@@ -1,9 +1,9 @@
 //! Requests that address a file by id or by path, so that a reference can survive a rename.
 
 use serde::{Deserialize, Serialize};
-use types::{InodeId, Path, VersionId};
+use types::{InodeId, NamespaceId, Path, VersionId};
 
-use crate::namespace::View;
+use crate::namespace::{Entry, View};
 
 /// A reference to a file, link or directory.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -47,4 +47,29 @@ pub struct ListFileVersions {
     pub before: Option<VersionId>,
     /// Page size, 1 to `HISTORY_PAGE_COUNT_MAX`; clamped.
     pub limit: u32,
+}
+
+/// Finds a file in whichever namespace it is now. `NotFound` if it is in the trash, and `Denied` unless the caller may
+/// read it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FindFile {
+    /// The file's id.
+    pub inode: InodeId,
+    /// The namespace to look in first.
+    pub hint: NamespaceId,
+}
+
+/// Response to [`FindFile`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FileAccess {
+    /// The namespace that holds the file.
+    pub namespace: NamespaceId,
+    /// The file.
+    pub entry: Entry,
+    /// The caller may change it.
+    pub can_edit: bool,
+    /// The caller may write comments.
+    pub can_comment: bool,
+    /// The caller may remove others' comments.
+    pub can_manage: bool,
 }

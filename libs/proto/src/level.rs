@@ -24,7 +24,10 @@ pub const LEVEL_RESTORE: FeatureLevel = FeatureLevel(9);
 pub const LEVEL_DRIVES: FeatureLevel = FeatureLevel(10);
 /// The level that adds the directory, proved addresses, links' terms, marks, and two kinds of write.
 pub const LEVEL_TEAMS: FeatureLevel = FeatureLevel(11);
+/// The level that adds live documents and comments.
+pub const LEVEL_DOCUMENTS: FeatureLevel = FeatureLevel(12);
 /// A future level, for testing mixed-version clusters.
-pub const LEVEL_NEXT: FeatureLevel = FeatureLevel(12);
+pub const LEVEL_NEXT: FeatureLevel = FeatureLevel(13);
 /// The newest feature level that this build supports.
-pub const LEVEL_NEWEST: FeatureLevel = if cfg!(feature = "next-level") { LEVEL_NEXT } else { LEVEL_TEAMS };
+pub const LEVEL_NEWEST: FeatureLevel =
+    if cfg!(feature = "next-level") { LEVEL_NEXT } else { LEVEL_DOCUMENTS };

@@ -3,6 +3,7 @@
 
 mod backup;
 mod disk;
+mod document;
 mod download;
 mod gc;
 mod metadata;
@@ -21,6 +22,7 @@ use std::time::Duration;
 
 pub use backup::*;
 pub use disk::*;
+pub use document::*;
 pub use download::*;
 pub use gc::*;
 pub use metadata::*;

@@ -69,25 +69,9 @@ impl Audience {
         groups: &[GroupName],
         now: Millis,
     ) -> Option<Value> {
-        let identity = Identity::User(login.to_string());
-        let recipient = identity.to_string();
-        let allows = |grant: &AccessGrant, privilege| {
-            let grants = std::slice::from_ref(grant);
-            let facts = NamespaceFacts {
-                namespace: self.folder,
-                owner: "",
-                tenant: self.tenant,
-                grants,
-                above: &[],
-                now,
-            };
-            authorize(&identity, Action::UseNamespace(privilege, facts)).is_ok()
-        };
-        let held = self.grants.iter().filter(|grant| match &grant.who {
-            Principal::User(user) => user == login,
-            Principal::Group(group) => groups.contains(group),
-            Principal::Admin(_) => false,
-        });
+        let recipient = Identity::User(login.to_string()).to_string();
+        let allows = |grant: &AccessGrant, privilege| self.allows(login, grant, privilege, now);
+        let held = self.held_by(login, groups);
         let (kind, author) = match event {
             FolderEvent::Shared(grantees) => {
                 let mut new = held.filter(|grant| grantees.contains(&grant.who) && grant.by != recipient);
@@ -108,6 +92,25 @@ impl Audience {
             _ => None,
         };
         Some(json!({ "type": kind, "ns": self.folder.to_string(), "name": self.name, "by": by }))
+    }
+
+    /// Whether a person may read the folder's files.
+    pub fn may_read(&self, login: &Login, groups: &[GroupName], now: Millis) -> bool {
+        self.held_by(login, groups).any(|grant| self.allows(login, grant, Privilege::Read, now))
+    }
+
+    fn held_by(&self, login: &Login, groups: &[GroupName]) -> impl Iterator<Item = &AccessGrant> {
+        self.grants.iter().filter(move |grant| match &grant.who {
+            Principal::User(user) => user == login,
+            Principal::Group(group) => groups.contains(group),
+            Principal::Admin(_) => false,
+        })
+    }
+
+    fn allows(&self, login: &Login, grant: &AccessGrant, privilege: Privilege, now: Millis) -> bool {
+        let (namespace, tenant, grants) = (self.folder, self.tenant, std::slice::from_ref(grant));
+        let facts = NamespaceFacts { namespace, owner: "", tenant, grants, above: &[], now };
+        authorize(&Identity::User(login.to_string()), Action::UseNamespace(privilege, facts)).is_ok()
     }
 }
 

@@ -23,11 +23,13 @@ use super::bootstrap::bootstrap;
 use super::catalog::Catalog;
 use super::change::MapChanges;
 use super::cluster::Membership;
+use super::comments::Comments;
 use super::copies::RegionCopies;
 use super::core::{CoreConfig, Metaserver};
 use super::detector::FailureDetector;
 use super::digest::Digests;
 use super::directory::index_old_accounts;
+use super::documents::Documents;
 use super::entry::Enrollment;
 use super::expiry::ObjectExpiry;
 use super::feed::Feeds;
@@ -235,6 +237,7 @@ pub(super) struct Data {
     pub traffic: Arc<Traffic>,
     pub writer: Arc<Writer>,
     pub files: Files,
+    pub documents: Documents,
     pub buckets: Buckets,
     pub indexing: Indexing,
     pub replicator: Arc<Replicator>,
@@ -259,6 +262,7 @@ impl Data {
             traffic: Arc::new(Traffic::new(server.clone(), map_changes.clone(), writer.clone(), down_out)),
             writer,
             files: Files::new(server.clone(), keys.clone()),
+            documents: Documents::new(server.clone(), keys.clone(), load.clone(), feeds.board.clone()),
             buckets: Buckets::new(server.clone(), audit_log.clone(), keys.clone(), quotas.clone()),
             indexing: Indexing::new(server.clone(), catalog.clone()),
             replicator: Arc::new(Replicator::new(
@@ -285,6 +289,7 @@ pub(super) struct People {
     pub announcer: Announcer,
     pub webhooks: Arc<Webhooks>,
     pub notifier: Arc<Notifier>,
+    pub comments: Comments,
 }
 
 impl People {
@@ -299,6 +304,13 @@ impl People {
             passwords.clone(),
             provider,
         ));
+        let notifier = Arc::new(Notifier::new(
+            server.clone(),
+            level.clone(),
+            feeds.clone(),
+            push_sender,
+            push_backlog.clone(),
+        ));
         Self {
             accounts: Accounts::new(
                 server.clone(),
@@ -310,16 +322,11 @@ impl People {
             ),
             addresses: Addresses::new(server.clone(), revoker.clone(), passwords.clone()),
             share_links: ShareLinks::new(server.clone(), revoker.clone(), passwords),
-            shares: Shares::new(server.clone(), revoker.clone(), push_backlog.clone()),
+            shares: Shares::new(server.clone(), revoker.clone(), push_backlog),
             announcer: Announcer::new(server.clone()),
             webhooks: Arc::new(Webhooks::new(server.clone(), web)),
-            notifier: Arc::new(Notifier::new(
-                server.clone(),
-                level.clone(),
-                feeds.clone(),
-                push_sender,
-                push_backlog,
-            )),
+            comments: Comments::new(server.clone(), keys.clone(), notifier.clone()),
+            notifier,
             sign_ins,
         }
     }

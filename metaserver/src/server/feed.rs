@@ -17,6 +17,7 @@ use types::limits::JOURNAL_WAIT_MS_MAX;
 use types::{ErrorKind, NamespaceId, PartitionId, Result, Seq};
 
 use super::core::Metaserver;
+use crate::board::Board;
 use crate::feed::{Changes, Feed};
 use crate::machine::NotifyingMachine;
 use crate::polls::Polls;
@@ -28,11 +29,15 @@ pub(super) struct Feeds {
     feeds: Mutex<BTreeMap<PartitionId, Feed>>,
     /// Pending journal long polls.
     polls: Polls,
+    /// The documents that nodes follow.
+    pub board: Arc<Board>,
 }
 
 impl Feeds {
     pub(super) fn new(server: Arc<Metaserver>) -> Self {
-        Self { server, feeds: Mutex::default(), polls: Polls::default() }
+        // Not from the random source, whose draws the simulator's seeds depend on.
+        let board = Arc::new(Board::new(server.env.clock.wall().0 << 20 ^ server.node.0 << 56));
+        Self { server, feeds: Mutex::default(), polls: Polls::default(), board }
     }
 
     /// Begins the feed of a replica. The returned machine reports to it and to the polls.
@@ -43,7 +48,7 @@ impl Feeds {
     ) -> NotifyingMachine {
         let feed = Feed::default();
         self.lock().insert(partition, feed.clone());
-        NotifyingMachine::new(replica, self.polls.clone(), feed)
+        NotifyingMachine::new(replica, self.polls.clone(), feed, self.board.clone())
     }
 
     pub(super) fn detach(&self, partition: PartitionId) {
@@ -127,6 +132,7 @@ impl Feeds {
 
     pub(super) fn wake_all(&self) {
         self.polls.wake_all();
+        self.board.touch_all();
     }
 
     /// Number of pending journal long polls.

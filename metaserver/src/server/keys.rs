@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use access::{Action, acting_node, authorize};
+use bytes::Bytes;
 use chunk::manifest::{Content, Manifest};
 use chunk::sealed::sealed_with;
 use net::Caller;
@@ -22,6 +23,8 @@ use types::{Error, Result, TenantId};
 use super::audit::AuditLog;
 use super::core::Metaserver;
 use crate::keychain::{Keychain, Unlocking};
+
+const SALT_SIZE: usize = 16;
 
 /// The cluster's keys. The unlock key does not leave it, except to a joining meta node.
 #[derive(Debug)]
@@ -125,6 +128,20 @@ impl ClusterKeys {
                 "node {} does not know key {id} of tenant {tenant} yet: ask another voter",
                 self.server.node
             ))),
+        }
+    }
+
+    /// Encrypts the bytes of a row. The salt keeps a few typed letters from being guessed by their hash.
+    pub(super) fn seal_salted(&self, bytes: &[u8], tenant: TenantId) -> Result<Manifest> {
+        let salt: [u8; SALT_SIZE] = self.server.env.random.bytes();
+        Ok(Manifest::inline([&salt, bytes].concat().into()).sealed(self.unlocked()?.current(tenant)?))
+    }
+
+    /// Decrypts the output of [`ClusterKeys::seal_salted`].
+    pub(super) fn open_salted(&self, manifest: Manifest) -> Result<Bytes> {
+        match self.open_content(manifest)?.content {
+            Content::Inline(bytes) if bytes.len() >= SALT_SIZE => Ok(bytes.slice(SALT_SIZE..)),
+            _ => Err(Error::corrupt("a sealed row has no salt")),
         }
     }
 

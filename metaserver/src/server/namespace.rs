@@ -125,7 +125,7 @@ impl Files {
         let (seq, scope, found) = self.server.ask_namespace(caller, Privilege::Read, view, open_all).await?;
         let reader = caller.reader();
         let opened = |(version, manifest)| {
-            let tickets = self.tickets_for(&reader, view.namespace, scope, &manifest);
+            let tickets = tickets_for(&self.server, &reader, view.namespace, scope, &manifest);
             Some(Opened { seq, version, manifest: self.keys.open_content(manifest).ok()?, tickets })
         };
         Ok(found.into_iter().map(|found| found.and_then(opened)).collect())
@@ -168,7 +168,7 @@ impl Files {
         };
         let (seq, scope, version, manifest) =
             self.server.ask_namespace(caller, privilege, view, open).await?;
-        let tickets = self.tickets_for(reader, view.namespace, scope, &manifest);
+        let tickets = tickets_for(&self.server, reader, view.namespace, scope, &manifest);
         Ok(Opened { seq, version, manifest, tickets })
     }
 
@@ -182,19 +182,6 @@ impl Files {
         let holder =
             self.server.read_newest(&group, move |state| namespace::holder_of(state, link.inode)).await?;
         Ok(View { namespace: holder.unwrap_or(view.namespace), freshness: Freshness::Linearizable })
-    }
-
-    /// A ticket for each chunk that a manifest lists directly.
-    fn tickets_for(
-        &self,
-        reader: &str,
-        namespace: NamespaceId,
-        scope: Scope,
-        manifest: &Manifest,
-    ) -> Vec<Ticket> {
-        let now = self.server.env.clock.agreed();
-        let ticket = |(id, _)| self.server.secret.ticket(reader, namespace, &ChunkKey { id, scope }, now);
-        listed_chunks(manifest).into_iter().map(ticket).collect()
     }
 
     /// Renews tickets if the caller can still read the namespace.
@@ -287,6 +274,19 @@ impl Files {
         let (group, who) = (self.server.tree_group(partition)?, principals(caller.who()));
         self.server.read_newest(&group, move |state: &State| namespace::list_shared(state, &who, after)).await
     }
+}
+
+/// A ticket for each chunk that a manifest lists directly.
+pub(super) fn tickets_for(
+    server: &Metaserver,
+    reader: &str,
+    namespace: NamespaceId,
+    scope: Scope,
+    manifest: &Manifest,
+) -> Vec<Ticket> {
+    let now = server.env.clock.agreed();
+    let ticket = |(id, _)| server.secret.ticket(reader, namespace, &ChunkKey { id, scope }, now);
+    listed_chunks(manifest).into_iter().map(ticket).collect()
 }
 
 /// The chunks listed directly in a version row, with the file bytes that each covers.

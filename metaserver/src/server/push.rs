@@ -8,12 +8,15 @@ use futures::{StreamExt, stream};
 use net::Caller;
 use proto::accounts::login_slot;
 use proto::command::LEVEL_PUSH;
+use proto::comments::{FindReaders, Mention};
+use proto::files::FileAccess;
 use proto::groups::{ListMembers, group_slot};
 use proto::people::PeopleChange;
 use proto::push::{
     ChangePush, FetchPush, FindSubscribers, PushChange, PushStatus, Subscriber, SubscriberList,
 };
 use raft::State;
+use serde_json::{Value, json};
 use tokio::sync::Semaphore;
 use tracing::{debug, warn};
 use tree::namespace;
@@ -195,12 +198,50 @@ impl Notifier {
         if self.server.is_retired() {
             return Ok(());
         }
-        let (login, slot) = (&subscriber.login, login_slot(&subscriber.login));
-        let status = self.server.ask_slot(slot, &FetchPush(subscriber.clone())).await?;
+        let login = &subscriber.login;
         let groups = people::groups_of(&self.server, tenant, &Principal::User(login.clone())).await?;
+        match self.audience(folder).await?.message(event, login, &groups, self.server.env.clock.agreed()) {
+            Some(message) => self.send(subscriber, &message).await,
+            None => Ok(()),
+        }
+    }
+
+    /// Pushes a mention in the background, with one attempt per browser.
+    pub(super) fn announce_mention(
+        self: &Arc<Self>,
+        subscribers: Vec<Subscriber>,
+        mention: Mention,
+        by: Login,
+    ) {
+        let notifier = self.clone();
+        env::task::spawn(async move {
+            for subscriber in subscribers.into_iter().filter(|_| notifier.sender.is_enabled()) {
+                if let Err(e) = notifier.notify_mentioned(&subscriber, mention, &by).await {
+                    warn!(login = %subscriber.login, "cannot deliver a push notification: {e}");
+                }
+            }
+        });
+    }
+
+    async fn notify_mentioned(&self, subscriber: &Subscriber, mention: Mention, by: &Login) -> Result<()> {
+        let _connection = self.sender.reserve().await;
+        let (item, slot) = (mention.file.inode, mention.file.inode.slot());
+        let FileAccess { namespace, entry, .. } = self.server.ask_slot(slot, &mention.file).await?;
+        let question = FindReaders { namespace, logins: vec![subscriber.login.clone()] };
+        if self.server.ask_slot(slot, &question).await?.is_empty() {
+            return Ok(());
+        }
+        let (item, thread, by) = (item.to_string(), mention.thread.to_string(), by.to_string());
         let message =
-            self.audience(folder).await?.message(event, login, &groups, self.server.env.clock.agreed());
-        let (Some(subscription), Some(message)) = (status.subscription, message) else { return Ok(()) };
+            json!({ "type": "mentioned", "item": item, "thread": thread, "name": entry.name, "by": by });
+        self.send(subscriber, &message).await
+    }
+
+    /// Sends a message, unless the browser has been signed out.
+    async fn send(&self, subscriber: &Subscriber, message: &Value) -> Result<()> {
+        let slot = login_slot(&subscriber.login);
+        let status = self.server.ask_slot(slot, &FetchPush(subscriber.clone())).await?;
+        let Some(subscription) = status.subscription else { return Ok(()) };
         match self.sender.send(&subscription, message.to_string().as_bytes()).await? {
             Delivery::Accepted => Ok(()),
             Delivery::Expired => {

@@ -8,11 +8,11 @@ use proto::replication::PinLocal;
 use super::assembly::Services;
 use super::usage::list_manifests;
 use super::verify::list_stored;
-use super::{directory, drives, marks, tenure};
+use super::{directory, drives, holder, marks, tenure};
 
 /// All methods that a metaserver serves.
 pub(super) fn routes() -> Routes<Services> {
-    space_routes(people_routes(data_routes(cluster_routes(base_routes(Routes::new())))))
+    document_routes(space_routes(people_routes(data_routes(cluster_routes(base_routes(Routes::new()))))))
 }
 
 fn base_routes(routes: Routes<Services>) -> Routes<Services> {
@@ -193,4 +193,20 @@ fn space_routes(routes: Routes<Services>) -> Routes<Services> {
         .on(|s, caller, request| s.space.pruner.list_pins(caller, request).boxed())
         .on(|s, caller, request| s.space.slot_control.control_slots(caller, request).boxed())
         .on(|s, caller, request| s.space.slot_control.fetch_slot_epoch(caller, request).boxed())
+}
+
+fn document_routes(routes: Routes<Services>) -> Routes<Services> {
+    routes
+        .on(|s, caller, request| holder::find_file(&s.base.server, caller, request).boxed())
+        .on(|s, caller, request| s.data.documents.open_document(caller, request).boxed())
+        .on(|s, caller, request| s.data.documents.append_updates(caller, request).boxed())
+        .on(|s, caller, request| s.data.documents.follow_documents(caller, request).boxed())
+        .on(|s, caller, request| s.data.documents.share_presence(caller, request).boxed())
+        .on(|s, caller, request| s.data.documents.list_due(caller, request).boxed())
+        .on(|s, caller, request| s.data.writer.save_document(caller, request).boxed())
+        .on(|s, caller, request| s.people.comments.list_comments(caller, request).boxed())
+        .on(|s, caller, request| s.people.comments.change_comment(caller, request).boxed())
+        .on(|s, caller, request| s.people.comments.find_readers(caller, request).boxed())
+        .on(|s, caller, request| s.people.comments.list_mentions(caller, request).boxed())
+        .on(|s, caller, request| s.people.comments.change_mentions(caller, request).boxed())
 }

@@ -3,11 +3,12 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use access::Privilege;
+use access::{Action, Privilege, authorize};
 use chunk::manifest::Manifest;
 use env::mutant::Mutant;
 use net::Caller;
 use proto::command::{LEVEL_TEAMS, NamespaceCommand};
+use proto::documents::{Checkpoint, SaveDocument, SaveStep};
 use proto::drive::WriteTogether;
 use proto::namespace::{Expect, Mode, Op, WriteNamespace, Written};
 use proto::replication::Coverage;
@@ -108,6 +109,47 @@ impl Writer {
             self.finish(namespace, written, shares).await?;
         }
         Ok(written)
+    }
+
+    /// Commits a step of a document's owner. A checkpoint's content is checked and encrypted like any write's.
+    pub(super) async fn save_document(&self, caller: &Caller, mut save: SaveDocument) -> Result<()> {
+        authorize(caller.who(), Action::ActAsNode)?;
+        let (inode, slot) = (save.inode, save.inode.slot());
+        let group = self.server.group(self.server.map().tree_partition(slot))?;
+        if Mutant::CheckpointUnfenced.is_planted() {
+            let stored = group.read(|state| namespace::open_document(state, inode))?;
+            save.epoch = stored.map_or(save.epoch, |stored| stored.head.epoch);
+        }
+        let (mut owner, mut more) = (String::new(), 0);
+        if let SaveStep::Checkpoint(checkpoint) = &mut save.step {
+            more = added_bytes(&checkpoint.ops);
+            owner = self.prepare_checkpoint(caller, &group, checkpoint).await?;
+        }
+        self.quotas
+            .propose_with_quota(slot, &owner, more, NamespaceCommand::SaveDocument(Box::new(save)))
+            .await
+    }
+
+    /// Returns the namespace's owner.
+    async fn prepare_checkpoint(
+        &self,
+        caller: &Caller,
+        group: &Group,
+        checkpoint: &mut Checkpoint,
+    ) -> Result<String> {
+        let (namespace, ops) = (checkpoint.namespace, std::mem::take(&mut checkpoint.ops));
+        let write = WriteNamespace { namespace, request: RequestId([0; 16]), mode: Mode::Atomic, ops };
+        let Prepared { write, owner, .. } = self.prepare(caller, write).await?;
+        checkpoint.ops = write.ops;
+        if let Some((snapshot, receipts)) = &mut checkpoint.snapshot {
+            let tenant = group.read(|state| namespace::head(&served(state), namespace))?.tenant;
+            let coverage = self.check_manifest(group, Scope::of(tenant), snapshot, receipts)?;
+            self.copies
+                .ensure_copies(group, namespace, Vec::from_iter(coverage.map(|all| (&*snapshot, all))))
+                .await?;
+            *snapshot = snapshot.clone().sealed(self.keys.unlocked()?.current(tenant)?);
+        }
+        Ok(owner)
     }
 
     /// Authorizes a write, checks its content and encrypts what is inline.

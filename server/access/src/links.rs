@@ -8,11 +8,12 @@ use crate::subject::AuthSubject;
 
 /// Methods for folder links. Excludes the journal, trash and old versions, which reveal authors and deleted
 /// data.
-const FOLDER_LINK_METHODS: [Method; 20] = [
+const FOLDER_LINK_METHODS: [Method; 21] = [
     Method::WriteNamespace,
     Method::WriteTogether,
     Method::Stat,
     Method::StatFile,
+    Method::FindFile,
     Method::ListDir,
     Method::ListVolumes,
     Method::CheckMove,
@@ -32,8 +33,14 @@ const FOLDER_LINK_METHODS: [Method; 20] = [
 ];
 
 /// Methods for file links.
-const FILE_LINK_METHODS: [Method; 5] =
-    [Method::StatFile, Method::OpenFile, Method::FetchThumbnail, Method::RenewTickets, Method::SignIn];
+const FILE_LINK_METHODS: [Method; 6] = [
+    Method::StatFile,
+    Method::FindFile,
+    Method::OpenFile,
+    Method::FetchThumbnail,
+    Method::RenewTickets,
+    Method::SignIn,
+];
 
 pub(crate) fn link_target(who: AuthSubject<'_>) -> Option<&LinkTarget> {
     who.pass.and_then(|pass| pass.bounds.opened.as_ref())

@@ -12,6 +12,8 @@ pub enum Privilege {
     See,
     /// Reads content.
     Read,
+    /// Writes comments.
+    Comment,
     /// Creates new entries.
     Add,
     /// Changes and removes existing entries.
@@ -24,12 +26,14 @@ pub enum Privilege {
 
 impl Privilege {
     /// All privileges.
-    pub const ALL: [Self; 6] = [Self::See, Self::Read, Self::Add, Self::Edit, Self::Manage, Self::Own];
+    pub const ALL: [Self; 7] =
+        [Self::See, Self::Read, Self::Comment, Self::Add, Self::Edit, Self::Manage, Self::Own];
 
     pub(crate) fn verb(self) -> &'static str {
         match self {
             Self::See => "look into",
             Self::Read => "read files in",
+            Self::Comment => "comment on files in",
             Self::Add => "add files to",
             Self::Edit => "change files in",
             Self::Manage => "manage access to",
@@ -58,7 +62,8 @@ pub struct NamespaceFacts<'a> {
 /// Whether a role includes a permission. Multiple roles are additive.
 fn allows(role: AccessRole, privilege: Privilege) -> bool {
     match role {
-        AccessRole::Viewer | AccessRole::Commenter => matches!(privilege, Privilege::See | Privilege::Read),
+        AccessRole::Viewer => matches!(privilege, Privilege::See | Privilege::Read),
+        AccessRole::Commenter => matches!(privilege, Privilege::See | Privilege::Read | Privilege::Comment),
         AccessRole::Uploader => privilege == Privilege::Add,
         AccessRole::Editor => !matches!(privilege, Privilege::Manage | Privilege::Own),
         AccessRole::Manager => privilege != Privilege::Own,

@@ -4,6 +4,7 @@ use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
 use client::{Cluster, Keeper};
+use collab::Rooms;
 use env::Env;
 use front::ConcurrencyLimiter;
 use net::{HttpCounters, RevocationCache};
@@ -12,7 +13,7 @@ use tokio::sync::Semaphore;
 
 use crate::brand::Brand;
 use crate::follower::Follower;
-use crate::limits::{INVITATION_COUNT_MAX, LETTER_COUNT_MAX, LIVE_CLIENT_COUNT_MAX};
+use crate::limits::{INVITATION_COUNT_MAX, LETTER_COUNT_MAX, LIVE_CLIENT_COUNT_MAX, MENTION_MAIL_COUNT_MAX};
 use crate::mail::Mailer;
 use crate::mail_limiter::MailLimiter;
 use crate::person::{Person, SessionCache};
@@ -93,6 +94,10 @@ pub struct App {
     pub invitations: MailLimiter,
     /// Limits password resets and confirmations, by addressee.
     pub letters: MailLimiter,
+    /// Limits emails about mentions, by their author.
+    pub mentions: MailLimiter,
+    /// The documents that are being edited through this node.
+    pub rooms: Rooms,
     /// Limits the number of live connections.
     pub live: Arc<Semaphore>,
 }
@@ -107,6 +112,8 @@ impl App {
         let (invitations, letters) =
             (MailLimiter::new(INVITATION_COUNT_MAX), MailLimiter::new(LETTER_COUNT_MAX));
         Self {
+            mentions: MailLimiter::new(MENTION_MAIL_COUNT_MAX),
+            rooms: Rooms::new(config.cluster.clone()),
             config,
             sessions,
             limiter,

@@ -33,6 +33,8 @@ pub struct FileVersion {
     /// When the version was committed.
     committed: u64,
     author: String,
+    /// Those who typed it in the live editor; empty for any other version.
+    contributors: Vec<String>,
     /// The pin's label, if the version is pinned.
     #[schema(required = true)]
     pin: Option<String>,
@@ -60,6 +62,7 @@ pub async fn versions(visitor: Visitor, QueryParams(params): QueryParams<Before>
         modified: version.attributes.modified.0.div_euclid(1_000_000),
         committed: version.committed.0,
         author: login_of(&version.author),
+        contributors: collab::contributors(&version).into_iter().map(login_of).collect(),
         pin: pins.remove(&version.id),
     };
     Ok(Json(Versions { versions: page.versions.into_iter().map(version).collect(), more: page.more }))

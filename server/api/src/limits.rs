@@ -48,7 +48,9 @@ pub const LIVE_WATCH_COUNT_MAX: usize = 32;
 pub const INVITATION_COUNT_MAX: usize = 50;
 /// Maximum number of password resets and confirmations that are mailed per account and period.
 pub const LETTER_COUNT_MAX: usize = 10;
-/// The period of both limits.
+/// Maximum number of emails that one person's mentions cause per period. Notices in the app are not limited.
+pub const MENTION_MAIL_COUNT_MAX: usize = 500;
+/// The period of these limits.
 pub const MAIL_PERIOD: Duration = Duration::from_secs(24 * 3600);
 /// How long a mailed link can reset a password.
 pub const RESET_LETTER_TIME: Duration = Duration::from_secs(3600);
@@ -74,6 +76,8 @@ pub const LIVE_PAUSE: Duration = Duration::from_millis(100);
 pub const LIVE_POLL_TIME: Duration = Duration::from_secs(30);
 /// A live client that reads nothing for this long is disconnected and must reconnect.
 pub const LIVE_SEND_TIMEOUT: Duration = Duration::from_secs(10);
+/// An editor whose rights cannot be confirmed this soon after a revocation is disconnected.
+pub const REAUTHORIZE_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long a follower waits after an error.
 pub const LIVE_RETRY_PAUSE: Duration = Duration::from_secs(1);
 /// Maximum number of entries in an archive, whose listing stays in memory until the end.

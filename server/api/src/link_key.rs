@@ -48,7 +48,9 @@ pub fn extract_key(head: &mut Parts) {
     let Some((token, rest)) = path.strip_prefix(LINK_PREFIX).and_then(|rest| rest.split_once('/')) else {
         return;
     };
-    if !LINK_ENDPOINTS.contains(&rest) && !rest.starts_with("uploads/") {
+    if !LINK_ENDPOINTS.contains(&rest)
+        && !["uploads/", "collab/"].iter().any(|prefix| rest.starts_with(prefix))
+    {
         return;
     }
     let query = head.uri.query().map(|query| format!("?{query}")).unwrap_or_default();

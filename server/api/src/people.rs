@@ -85,7 +85,7 @@ pub struct PeopleParameters {
 #[derive(Serialize, ToSchema)]
 pub struct People {
     /// Exact matches first.
-    people: Vec<NamedPerson>,
+    pub people: Vec<NamedPerson>,
 }
 
 /// Finds people of your organisation. Those who were invited find only whole logins and addresses.
@@ -111,7 +111,7 @@ pub async fn find(
     Ok(Json(People { people: logins.iter().map(|login| cards.person(login)).collect() }))
 }
 
-async fn suggest(app: &App, visitor: &Visitor, tenant: TenantId, text: &str) -> Result<Vec<PersonCard>> {
+pub async fn suggest(app: &App, visitor: &Visitor, tenant: TenantId, text: &str) -> Result<Vec<PersonCard>> {
     let find = |query| app.config.cluster.find_people(Some(tenant), query);
     let mut cards = find(PeopleQuery::Logins(Login::parse(text).into_iter().collect())).await?;
     if text.contains('@') {

@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use client::Drive;
 use proto::drive::Locate;
-use proto::files::FileRef;
+use proto::files::{FileAccess, FileRef, FindFile};
 use proto::namespace::{Found, Freshness, View};
 use serde::Deserialize;
-use types::{InodeId, NamespaceId, Path};
+use types::{Error, ErrorKind, InodeId, NamespaceId, Path};
 use utoipa::IntoParams;
 
 use crate::app::App;
@@ -43,6 +43,22 @@ impl Person {
         Ok(match self.link_target.filter(|link_target| link_target.is_file) {
             Some(link_target) => space.namespace.find(&FileRef::Inode(link_target.inode)).await?,
             None => space.namespace.describe(&path).await?,
+        })
+    }
+
+    /// The request for a file by the id in a URL.
+    pub fn file(&self, id: &str) -> Result<FindFile> {
+        let missing = |_| Problem::not_found("this file no longer exists: look for it in the trash");
+        Ok(FindFile { inode: InodeId(id.parse().map_err(missing)?), hint: self.home })
+    }
+
+    /// Finds a file wherever it is now, and what this person may do with it.
+    pub async fn find_file(&self, file: FindFile) -> types::Result<FileAccess> {
+        self.cluster.ask(file.inode.slot(), &file).await.map_err(|e| match e.kind() {
+            ErrorKind::Invalid => {
+                Error::not_found("live editing and comments begin when all nodes are updated")
+            }
+            _ => e,
         })
     }
 

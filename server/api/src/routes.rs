@@ -17,9 +17,10 @@ use crate::link_key::BASE;
 use crate::problem::Problem;
 use crate::sub_path::SubPath;
 use crate::{
-    account, accounts, addresses, archive, brand, changes, conflicts, content, devices, entries, groups,
-    history, hooks, invitations, items, jobs, keys, link_page, links, live, maintenance, marks, overview,
-    past, people, provider, push, search, session, shared, sharing, thumbnails, trash, uploads, usage, whole,
+    account, accounts, addresses, archive, brand, changes, comments, conflicts, content, devices, documents,
+    entries, groups, history, hooks, invitations, items, jobs, keys, link_page, links, live, maintenance,
+    marks, mentions, overview, past, people, provider, push, search, session, shared, sharing, thumbnails,
+    trash, uploads, usage, whole,
 };
 
 /// The operations that need no token.
@@ -130,6 +131,11 @@ fn api() -> OpenApiRouter<Arc<App>> {
         .routes(routes!(hooks::remove))
         .routes(routes!(push::show, push::subscribe, push::unsubscribe))
         .routes(routes!(live::connect, live::poll))
+        .routes(routes!(documents::connect, documents::merge))
+        .routes(routes!(comments::list, comments::add))
+        .routes(routes!(comments::change, comments::remove))
+        .routes(routes!(mentions::people))
+        .routes(routes!(mentions::list, mentions::clear))
         .merge(lists());
     let mut router = OpenApiRouter::with_openapi(Document::openapi()).nest(BASE, routes);
     let document = router.get_openapi_mut();

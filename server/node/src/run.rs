@@ -4,6 +4,7 @@ use std::sync::{Arc, Mutex};
 
 use blockserver::Blockserver;
 use client::{Cluster, Endpoints};
+use collab::Saver;
 use env::Env;
 use env::task::{JoinHandle, boxed};
 use env::time::{Duration, Instant};
@@ -218,6 +219,7 @@ impl Node {
             let keeper = Arc::new(self.keeper(&start, spans).await?);
             self.keeper = Some(keeper.clone());
             keeper.start().await?;
+            self.tasks.0.push(env::task::spawn(Saver::new(self.cluster.clone()).run(self.id)));
         }
         let renewal = Renewal {
             env: env.clone(),

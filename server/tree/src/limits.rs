@@ -146,3 +146,20 @@ const DAY: u64 = 24 * 3600;
 
 /// Rows or journal records per batch of content copied between regions. A batch costs a few round trips.
 pub const CONTENT_PAGE_COUNT: usize = 256;
+
+/// A document is written to its file after this long without an edit.
+pub const SAVE_IDLE_TIME: Duration = Duration::from_secs(2);
+/// It is also written this often during typing.
+pub const SAVE_PERIOD: Duration = Duration::from_secs(10);
+/// The longest pause after a failed attempt, such as with a full quota or a file in the trash.
+pub const SAVE_RETRY_TIME_MAX: Duration = Duration::from_secs(300);
+/// Maximum number of a partition's unsaved documents that are looked at.
+pub const UNSAVED_SCAN_COUNT_MAX: usize = 100_000;
+/// What an update counts for beyond its bytes, which bounds the number of a log's rows.
+pub const UPDATE_OVERHEAD_SIZE: u64 = 128;
+/// Maximum number of a file's comments, which are listed together.
+pub const COMMENT_COUNT_MAX: usize = 2_000;
+/// Maximum size of those comments.
+pub const COMMENTS_SIZE_MAX: u64 = 4 << 20;
+/// Number of notices that an account keeps.
+pub const NOTICE_COUNT_MAX: usize = 100;

@@ -8,11 +8,14 @@ mod answers;
 mod canonical;
 mod catalog;
 mod clean;
+mod comments;
 mod content;
 mod custody;
+mod documents;
 mod drive;
 mod fence;
 mod golden;
+mod holder;
 mod key;
 mod listing;
 mod machine;
@@ -36,12 +39,17 @@ mod tree;
 pub mod tests;
 
 pub use catalog::{find_namespace, list_heads, list_namespaces};
+pub use comments::{list_comments, list_mentions};
 pub use content::{ContentPage, audit_page, content_page, path_of_row};
 pub use custody::moved_slots;
+pub use documents::{
+    StoredDocument, changed_files, document_tail, due_in, has_due_change, list_unsaved, open_document,
+};
 pub use drive::{
     closed_below, drive_around, holder_of, is_nested_in, list_discarded, list_volumes, locate_in_drive,
 };
 pub use fence::gc_fence;
+pub use holder::find_file;
 pub(crate) use key::of_id_floor as id_floor_key;
 pub use listing::{list_dir, list_removed};
 pub use machine::NamespaceMachine;

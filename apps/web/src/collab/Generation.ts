@@ -58,14 +58,23 @@ export class Generation {
     switch (message.type) {
       case 'step1':
         this.#isCaughtUp = true;
-        return this.#sendEdits('step2', Y.encodeStateAsUpdate(this.replica.doc, message.bytes));
+        {
+          this.#sendEdits('step2', Y.encodeStateAsUpdate(this.replica.doc, message.bytes));
+          return;
+        }
       case 'step2':
-      case 'update':
-        return this.replica.receive(message.bytes);
-      case 'acknowledgement':
-        return this.replica.acknowledge(message.count);
-      case 'awareness':
-        return applyAwarenessUpdate(this.awareness, message.bytes, this);
+      case 'update': {
+        this.replica.receive(message.bytes);
+        return;
+      }
+      case 'acknowledgement': {
+        this.replica.acknowledge(message.count);
+        return;
+      }
+      case 'awareness': {
+        applyAwarenessUpdate(this.awareness, message.bytes, this);
+        return;
+      }
       case 'query':
         return undefined;
     }

@@ -200,7 +200,10 @@ export class LiveDocument {
       this.#set({ shown: generation, isConnected: true, isLocked: false, error: undefined });
     } else if (message.type === 'acknowledgement') {
       this.#cancel('late');
-      if (!generation.replica.hasUnsent) return this.#onSaved();
+      if (!generation.replica.hasUnsent) {
+        this.#onSaved();
+        return;
+      }
       this.#awaitAcknowledgement();
       this.#set({ saving: 'waiting' });
     }
@@ -236,7 +239,10 @@ export class LiveDocument {
 
   async #obey({ edits, next }: Verdict) {
     const run = this.#run;
-    if (next === 'reconnect') return this.#retry();
+    if (next === 'reconnect') {
+      this.#retry();
+      return;
+    }
     this.#set({ isLocked: true });
     let saving = this.#state.saving;
     if (edits && run?.generation.replica.hasUnsent) {
@@ -245,7 +251,8 @@ export class LiveDocument {
       if (run !== this.#run) return;
       if (outcome === 'later') {
         this.#set({ isLocked: false });
-        return this.#retry();
+        this.#retry();
+        return;
       }
       const [text, discard] = [run.generation.replica.text.toJSON(), () => run.keeper.replace()];
       if (outcome === 'merged') this.#onSaved();

@@ -22,11 +22,17 @@ use proto::certificates::{
 use proto::cluster::{
     ConfirmJoin, FetchDigest, FetchStatus, FinishSync, RegisterDisks, RegisterStore, RemoveNode,
 };
+use proto::comments::{
+    ChangeComment, ChangeMentions, CommentChange, FindReaders, ListComments, ListMentions, MentionChange,
+};
 use proto::directory::{FindPeople, LetterPurpose, PeopleQuery, ProofStep, ProveAddress};
 use proto::disks::{ListLost, RemoveDisk};
+use proto::documents::{
+    AppendUpdates, FollowDocuments, ListDue, OpenDocument, SaveDocument, SaveStep, SharePresence,
+};
 use proto::drive::{CheckMove, ListDiscarded, ListVolumes, Locate, WriteTogether};
 use proto::feed::FollowPartition;
-use proto::files::{FileRef, ListFileVersions, OpenFile, StatFile};
+use proto::files::{FileRef, FindFile, ListFileVersions, OpenFile, StatFile};
 use proto::gc::{Collect, ControlGc, ExplainChunk, GcStep, Mark};
 use proto::groups::{
     ChangeGroup, DateMemberships, FindGroups, FindMemberships, GroupChange, ListGroups, ListMembers,
@@ -43,8 +49,8 @@ use proto::links::{
 use proto::map::Role;
 use proto::marks::{ChangeMarks, FetchMarks, MarkChange};
 use proto::namespace::{
-    FetchNamespace, InspectVersion, ListRemoved, ListTrash, ListVersions, Mode, OpenVersion, PullJournal,
-    RenewTickets, Stat, WriteNamespace,
+    Expect, FetchNamespace, InspectVersion, ListRemoved, ListTrash, ListVersions, Mode, OpenVersion,
+    PullJournal, RenewTickets, Stat, WriteNamespace,
 };
 use proto::provider::{FindSubject, FollowProvider, Subject};
 use proto::push::{ChangePush, FetchPush, FindSubscribers, PushChange, Subscriber};
@@ -75,7 +81,7 @@ use types::{
 };
 
 use super::fixtures::{
-    ANN_HOME, admin, ann, bob, heartbeat, join_with, list, mkdir, newest, p, store, token_for,
+    ANN_HOME, admin, ann, bob, heartbeat, join_with, list, mkdir, newest, p, save, store, token_for,
 };
 use super::world::World;
 
@@ -147,6 +153,7 @@ pub async fn sample_requests(world: &World) -> Vec<Request> {
     .chain(retention_requests())
     .chain(sharing_requests())
     .chain(team_requests())
+    .chain(document_requests(world).await)
     .collect()
 }
 
@@ -263,6 +270,27 @@ fn team_requests() -> Vec<Request> {
         of(FetchTenures { slot: ANN_HOME.slot(), managers: vec![] }),
         of(DateMemberships(FindMemberships { tenant: TenantId::FIRST, who: Principal::User(login) })),
         of(WriteTogether { writes: vec![write] }),
+    ]
+}
+
+/// Requests about a new file of Ann's.
+async fn document_requests(world: &World) -> Vec<Request> {
+    let inode = world.write(vec![save("/notes", Expect::Any, "text")]).await.results.remove(0).unwrap().inode;
+    let (file, partition) = (FindFile { inode, hint: ANN_HOME }, PartitionId(2));
+    let login = Login::parse("ann").unwrap();
+    vec![
+        of(file),
+        of(OpenDocument { inode, hint: ANN_HOME }),
+        of(AppendUpdates { partition, appends: vec![] }),
+        of(FollowDocuments { partition, cursors: vec![], wait_ms: 0 }),
+        of(SharePresence { partition, presence: vec![] }),
+        of(ListDue { wait_ms: 0 }),
+        of(SaveDocument { inode, generation: 1, epoch: 0, step: SaveStep::Close }),
+        of(ListComments(file)),
+        of(ChangeComment { file, id: 1, change: CommentChange::Remove }),
+        of(FindReaders { namespace: ANN_HOME, logins: vec![] }),
+        of(ListMentions { login: login.clone() }),
+        of(ChangeMentions { login, change: MentionChange::Clear(None) }),
     ]
 }
 

@@ -8,6 +8,7 @@ use proto::replication::{ContentCursor, ContentPolicy, Copies, Replication};
 use types::limits::PATH_DEPTH_MAX;
 use types::{InodeId, Millis, NamespaceId, Result, Slot, VersionId};
 
+use super::documents::row::of_snapshot;
 use super::key::{self, table};
 use super::objects::key::{object_of, of_body, parts};
 use super::objects::row::{Body, BodyRow, PartRow};
@@ -54,6 +55,9 @@ pub fn content_page(
                         let record: Record = decode(value)?;
                         seq = record.seq;
                         keys.extend(row_of(id, &record));
+                        if let Change::Versioned { .. } = record.change {
+                            keys.push(of_snapshot(record.inode));
+                        }
                         if let Change::Object { deed: ObjectAction::PartStored, version, .. } = record.change
                         {
                             uploads.entry(version).or_insert_with(BTreeSet::new).insert(record.time);
@@ -64,7 +68,10 @@ pub fn content_page(
                     keys.extend(parts_stored_at(state, (id, upload), &times)?);
                 }
                 for key in keys {
-                    rows.push((key.clone(), references(state, id, &key)?));
+                    let found = references(state, id, &key)?;
+                    if key::table_of(&key) != Some(table::SNAPSHOT) || found != References::default() {
+                        rows.push((key, found));
+                    }
                 }
                 return Ok(Some(ContentPage {
                     rows,

@@ -8,6 +8,7 @@ use proto::accounts::login_slot;
 use serde::{Deserialize, Serialize};
 use types::{Error, FeatureLevel, Login, Slot};
 
+use super::documents::row::unsaved_of;
 use super::key::{split, table, table_of};
 use super::people::key::{device_of, hook_of, last_name, reached};
 use super::row::Pointer;
@@ -15,7 +16,8 @@ use crate::failure::{Failure, Halt, refuse};
 use crate::row::{PARTITION, canonical, decode, load, rows, scan_page};
 
 /// The partition-wide tables whose rows move with a slot, in key order.
-pub const INDEXES: [u8; 5] = [table::DIRECTORY, table::LINKED, table::HOOKED, table::LISTED, table::REACH];
+pub const INDEXES: [u8; 6] =
+    [table::UNSAVED, table::DIRECTORY, table::LINKED, table::HOOKED, table::LISTED, table::REACH];
 
 /// What a partition may do with a slot.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -95,6 +97,7 @@ pub fn slot_of(key: &[u8]) -> Option<Slot> {
         return Some(slot);
     }
     match table_of(key)? {
+        table::UNSAVED => Some(unsaved_of(key)?.slot()),
         table::HOOKED => Some(hook_of(key)?.0.slot()),
         table::LINKED => Some(device_of(key)?.slot()),
         table::LISTED | table::DIRECTORY => Some(login_slot(&Login::parse(last_name(key)?).ok()?)),

@@ -55,6 +55,13 @@ pub mod table {
     pub const STANDING: u8 = b'7';
     pub const LINK_TERMS: u8 = b'8';
     pub const MARKS: u8 = b'9';
+    pub const DOCUMENT: u8 = b'!';
+    pub const UPDATE: u8 = b'#';
+    pub const SNAPSHOT: u8 = b'$';
+    pub const COMMENT: u8 = b'%';
+    pub const MENTIONS: u8 = b'&';
+    /// Partition-wide; sorts after all slots.
+    pub const UNSAVED: u8 = b'*';
     /// Partition-wide; sorts after all slots.
     pub const DIRECTORY: u8 = b'+';
     /// Partition-wide; sorts after all slots.
@@ -211,11 +218,23 @@ pub fn of_version(id: InodeId, version: VersionId) -> Vec<u8> {
     inode(id, table::VERSION, &[&(!version.0).to_be_bytes()])
 }
 
-/// File in the key of a [`super::row::VersionRow`].
+/// File in the key of a [`super::row::VersionRow`], or of its document's snapshot.
 pub fn file_of(key: &[u8]) -> Option<InodeId> {
+    inode_in(key, &[table::VERSION, table::SNAPSHOT])
+}
+
+/// The inode that a key of one of these tables starts with.
+pub fn inode_in(key: &[u8], tables: &[u8]) -> Option<InodeId> {
     let (slot, table, rest) = split(key)?;
-    let count = rest.first_chunk().filter(|_| table == table::VERSION).map(|bytes| number(*bytes))?;
+    let count = rest.first_chunk().filter(|_| tables.contains(&table)).map(|bytes| number(*bytes))?;
     Some(InodeId::new(slot, count))
+}
+
+/// Key range of an inode's rows in one table.
+pub fn rows_of_inode(id: InodeId, table: u8) -> (Vec<u8>, Vec<u8>) {
+    let start = inode(id, table, &[]);
+    let end = kv::prefix_end(&start);
+    (start, end)
 }
 
 /// Version in the key of a [`super::row::VersionRow`], or of its pin.

@@ -3,6 +3,7 @@
 use bytes::Bytes;
 use kv::Read;
 use proto::command::NamespaceCommand;
+use proto::documents::Checkpoint;
 use proto::namespace::{Done, Mode, Op, WriteNamespace, Written};
 use types::limits::BATCH_OP_COUNT_MAX;
 use types::{Error, ErrorCode, FeatureLevel, Result};
@@ -12,7 +13,7 @@ use super::canonical::canonical;
 use super::clean::CleanNamespaces;
 use super::read::namespace_row;
 use super::tree::Tree;
-use super::{catalog, fence, objects, people, replication, retention, transfer};
+use super::{catalog, comments, documents, fence, objects, people, replication, retention, transfer};
 use crate::answer;
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse, split_refusal};
@@ -126,6 +127,23 @@ impl NamespaceMachine {
         Ok(Written { seq, results: refused(count, results.len(), error) })
     }
 
+    /// Applies a checkpoint's changes to the tree. Its epoch keeps them from being applied twice, so no response is cached.
+    fn write_checkpoint(&self, draft: &mut Draft<'_>, checkpoint: &mut Checkpoint) -> Result<(), Failure> {
+        let (namespace, ops) = (checkpoint.namespace, std::mem::take(&mut checkpoint.ops));
+        if ops.is_empty() {
+            return Ok(());
+        }
+        assert_eq!(draft.change_count(), 0, "only the checkpoint is rolled back");
+        let mut tree = Tree::open(draft, namespace, &checkpoint.author, &self.clean)?;
+        match ops.into_iter().try_for_each(|op| tree.apply(op).map(drop)) {
+            Ok(()) => Ok(tree.close().map(drop)?),
+            Err(failure) => {
+                draft.clear();
+                Err(failure)
+            }
+        }
+    }
+
     fn dispatch(&self, draft: &mut Draft<'_>, command: NamespaceCommand) -> Result<Bytes, Halt> {
         match command {
             NamespaceCommand::Create { name, owner, tenant } => {
@@ -163,6 +181,21 @@ impl NamespaceMachine {
             NamespaceCommand::Fence(epoch) => answer::of(fence::raise(draft, epoch)),
             NamespaceCommand::People(command) => answer::of(people::carry_out(draft, *command)),
             NamespaceCommand::Retention(command) => answer::of(retention::carry_out(draft, command)),
+            NamespaceCommand::Append(appends) => {
+                let answers = appends.into_iter().map(|append| {
+                    transfer::admit_to(draft, append.inode.slot(), |draft| {
+                        answer::of(documents::append(draft, append))
+                    })
+                });
+                Ok(answer::encode(&Ok(answers.collect::<Result<Vec<Bytes>, Halt>>()?)))
+            }
+            NamespaceCommand::SaveDocument(save) => {
+                answer::of(documents::save(draft, *save, |draft, checkpoint| {
+                    self.write_checkpoint(draft, checkpoint)
+                }))
+            }
+            NamespaceCommand::Comment(command) => answer::of(comments::change(draft, *command)),
+            NamespaceCommand::Mentions(request) => answer::of(comments::change_mentions(draft, request)),
             #[cfg(feature = "next-level")]
             NamespaceCommand::Mark { namespace } => {
                 let marked = Tree::open(draft, namespace, "", &self.clean).and_then(|tree| Ok(tree.close()?));

@@ -9,6 +9,7 @@ use chunk::manifest::{Content, Manifest};
 use kv::{Order, Read};
 use types::{ChunkId, Result, Slot};
 
+use super::documents::row::SnapshotRow;
 use super::key::{split, start_of, table};
 use super::objects::row::{Body, BodyRow, PartRow};
 use super::row::{VersionContent, VersionRow};
@@ -16,7 +17,7 @@ use crate::failure::Halt;
 use crate::row::{decode, first_key, scan_page};
 
 /// In key order.
-const TABLES: [u8; 3] = [table::BODY, table::PART, table::VERSION];
+const TABLES: [u8; 4] = [table::SNAPSHOT, table::BODY, table::PART, table::VERSION];
 
 /// The references in a page of rows.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -54,6 +55,7 @@ impl References {
                     self.add(&manifest);
                 }
             }
+            table::SNAPSHOT => self.add(&decode::<SnapshotRow>(value)?.0),
             table::PART => self.add(&decode::<PartRow>(value)?.manifest),
             _ => {
                 if let VersionContent::File(manifest) = decode::<VersionRow>(value)?.content {

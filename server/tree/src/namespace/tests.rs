@@ -22,6 +22,7 @@ use crate::{Halt, Replica, answer};
 
 mod catalog;
 mod changes;
+mod documents;
 mod drive;
 mod journal;
 mod listing;

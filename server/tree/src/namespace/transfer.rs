@@ -18,7 +18,7 @@ use super::key::table;
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
 use crate::row::{first_key, load};
-pub use admission::admit;
+pub use admission::{admit, admit_to};
 use page::Page;
 
 /// Applies a step, entirely or not at all.

@@ -8,7 +8,10 @@ use types::{InodeId, NamespaceId, Result, Slot};
 use super::key::{self, PendingErase};
 use crate::draft::Draft;
 use crate::failure::Halt;
-use crate::namespace::key::{dirents, of_inode, of_namespace, rows_of, table, table_range, versions};
+use crate::namespace::documents;
+use crate::namespace::key::{
+    dirents, of_inode, of_namespace, rows_of, rows_of_inode, table, table_range, versions,
+};
 use crate::namespace::objects::row::{ObjectRow, UploadRow};
 use crate::namespace::people::key::{last_name, last_number, of_hooked, of_reach};
 use crate::namespace::released::release;
@@ -87,9 +90,16 @@ fn erase_inode(
     let release_version = |draft: &mut Draft<'_>, _: &[u8], value: &[u8]| {
         release(draft, decode::<VersionRow>(value)?.content.stored())
     };
+    let forget_document = |draft: &mut Draft<'_>, _: &[u8], _: &[u8]| {
+        documents::forget(draft, inode);
+        Ok(())
+    };
     let is_gone = clear(draft, dirents(inode, None), left, queue_entry)?
         && clear(draft, versions(inode, None), left, release_version)?
-        && clear(draft, key::pins(inode), left, |_, _, _| Ok(()))?;
+        && clear(draft, key::pins(inode), left, |_, _, _| Ok(()))?
+        && clear(draft, rows_of_inode(inode, table::COMMENT), left, |_, _, _| Ok(()))?
+        && clear(draft, rows_of_inode(inode, table::DOCUMENT), left, forget_document)?
+        && clear(draft, rows_of_inode(inode, table::UPDATE), left, |_, _, _| Ok(()))?;
     if is_gone {
         draft.delete(of_inode(inode));
     }

@@ -23,18 +23,27 @@ pub fn admit(
     command: NamespaceCommand,
     apply: impl FnOnce(&mut Draft<'_>, NamespaceCommand) -> Result<Bytes, Halt>,
 ) -> Result<Bytes, Halt> {
-    let Some(slot) = slot_of(&command).filter(|_| draft.at.level >= LEVEL_REGIONS) else {
-        return apply(draft, command);
-    };
+    match slot_of(&command).filter(|_| draft.at.level >= LEVEL_REGIONS) {
+        Some(slot) => admit_to(draft, slot, |draft| apply(draft, command)),
+        None => apply(draft, command),
+    }
+}
+
+/// Like [`admit`], for the part of a command that changes this slot.
+pub fn admit_to(
+    draft: &mut Draft<'_>,
+    slot: Slot,
+    apply: impl FnOnce(&mut Draft<'_>) -> Result<Bytes, Halt>,
+) -> Result<Bytes, Halt> {
     let outcome = match custody_of(draft, slot)?.custody {
-        Custody::Serving => return apply(draft, command),
-        Custody::Exporting => split_refusal(export::track(draft, slot, |draft| apply(draft, command)))?,
+        Custody::Serving => return apply(draft),
+        Custody::Exporting => split_refusal(export::track(draft, slot, apply))?,
         _ => Err(not_served(slot)),
     };
     Ok(outcome.unwrap_or_else(|error| answer::encode::<()>(&Err(error))))
 }
 
-/// The one slot that a command changes; `None` for a command to the partition itself.
+/// The one slot that a command changes; `None` for a command to the partition itself, or one that admits its parts.
 fn slot_of(command: &NamespaceCommand) -> Option<Slot> {
     use NamespaceCommand as C;
     use RetentionCommand as R;
@@ -50,7 +59,10 @@ fn slot_of(command: &NamespaceCommand) -> Option<Slot> {
         | C::Retention(R::PurgeDeleted(namespace) | R::CutJournal { namespace, .. }) => namespace.slot(),
         C::Retention(R::Erase { slot, .. }) => *slot,
         C::People(command) => return slot_of_people(&command.change),
-        C::Fence(_) | C::Transfer(_) => return None,
+        C::SaveDocument(save) => save.inode.slot(),
+        C::Comment(command) => command.file.inode.slot(),
+        C::Mentions(request) => login_slot(&request.login),
+        C::Fence(_) | C::Transfer(_) | C::Append(_) => return None,
         #[cfg(feature = "next-level")]
         C::Mark { namespace } => namespace.slot(),
     })

@@ -7,12 +7,12 @@ use types::{Error, Nanos, Path, Result, Seq, VersionId};
 use super::{Tree, check_expect};
 use crate::failure::{Failure, refuse};
 use crate::limits::VERSION_PIN_COUNT_MAX;
-use crate::namespace::key;
 use crate::namespace::new::{next_inode, next_version};
 use crate::namespace::read::missing_version;
 use crate::namespace::retention::key::of_pin;
 use crate::namespace::retention::{PinRow, pins};
 use crate::namespace::row::{DirentRow, VersionContent, VersionRow};
+use crate::namespace::{documents, key};
 use crate::row::load;
 
 impl Tree<'_, '_> {
@@ -61,6 +61,7 @@ impl Tree<'_, '_> {
         let change = match &old {
             Some(old) => {
                 self.update(&at, old, &row);
+                documents::overtake(self.state, inode)?;
                 Change::Versioned { dir, entry, base: old.version }
             }
             None => {

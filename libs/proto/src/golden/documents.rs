@@ -1,0 +1,60 @@
+//! Golden encodings of the commands of feature level 12.
+
+use types::Login;
+
+use super::*;
+use crate::comments::{
+    ChangeMentions, CommentBody, CommentChange, CommentCommand, Mention, MentionChange, Passage,
+};
+use crate::documents::{Append, Checkpoint, DocumentUpdate, SaveDocument, SaveStep};
+use crate::files::FindFile;
+
+#[test]
+fn document_commands_are_frozen() {
+    let (namespace, inode, version) = (NamespaceId(1), InodeId(300), VersionId(2));
+    let (file, login) = (FindFile { inode, hint: namespace }, Login::parse("ann").unwrap());
+    let content = || Manifest::inline(Bytes::from_static(b"u"));
+    let update = Some(DocumentUpdate { authors: vec!["a".into()], content: content() });
+    let append = Append { inode, namespace, generation: 7, base: Some(version), update };
+    let save = |step| {
+        command(
+            "save",
+            NamespaceCommand::SaveDocument(Box::new(SaveDocument { inode, generation: 7, epoch: 3, step })),
+        )
+    };
+    let snapshot = Some((content(), vec![]));
+    let checkpoint = Checkpoint {
+        namespace,
+        version,
+        covered: 9,
+        author: "a".into(),
+        ops: vec![],
+        snapshot,
+        is_merge: true,
+    };
+    let comment = |change| {
+        let comment = CommentCommand { file, id: 5, actor: "a".into(), can_manage: true, change };
+        command("comment", NamespaceCommand::Comment(Box::new(comment)))
+    };
+    let mentions = |change| {
+        command("mentions", NamespaceCommand::Mentions(ChangeMentions { login: login.clone(), change }))
+    };
+    let passage = Some(Passage { quote: "q".into(), start: "s".into(), end: "e".into() });
+    let lines = [
+        command("append", NamespaceCommand::Append(vec![append])),
+        save(SaveStep::Checkpoint(Box::new(checkpoint))),
+        save(SaveStep::Close),
+        save(SaveStep::Stall { is_full: true }),
+        comment(CommentChange::Add(4, content())),
+        comment(CommentChange::Edit(content())),
+        comment(CommentChange::Resolve(true)),
+        comment(CommentChange::Remove),
+        mentions(MentionChange::Add(Mention { file, thread: 4, comment: 5 }, login.clone())),
+        mentions(MentionChange::Clear(Some(inode))),
+        line(
+            "body",
+            &crate::encode(&CommentBody { text: "t".into(), passage, mentions: vec![login.clone()] }),
+        ),
+    ];
+    expect![[r#""#]].assert_eq(&lines.concat());
+}

@@ -1,0 +1,141 @@
+//! Requests about comments and mentions.
+
+use std::sync::Arc;
+
+use access::{Action, authorize};
+use net::Caller;
+use proto::accounts::AccountState;
+use proto::command::NamespaceCommand;
+use proto::comments::{
+    ChangeComment, ChangeMentions, Comment, CommentBody, CommentChange, CommentCommand, CommentList,
+    FindReaders, ListComments, ListMentions, Mention, MentionChange,
+};
+use proto::files::{FileAccess, FindFile};
+use raft::State;
+use tree::namespace;
+use types::limits::{COMMENT_SIZE_MAX, MENTION_COUNT_MAX, QUOTE_SIZE_MAX};
+use types::{Error, Login, Principal, Result};
+
+use super::audit::author;
+use super::core::Metaserver;
+use super::holder::read_file;
+use super::index::check_count;
+use super::keys::ClusterKeys;
+use super::people::groups_of;
+use super::push::Notifier;
+use crate::push::Audience;
+
+/// Keeps comments, and tells people of mentions.
+#[derive(Debug)]
+pub(super) struct Comments {
+    server: Arc<Metaserver>,
+    keys: Arc<ClusterKeys>,
+    notifier: Arc<Notifier>,
+}
+
+impl Comments {
+    pub(super) fn new(server: Arc<Metaserver>, keys: Arc<ClusterKeys>, notifier: Arc<Notifier>) -> Self {
+        Self { server, keys, notifier }
+    }
+
+    pub(super) async fn list_comments(
+        &self,
+        caller: &Caller,
+        ListComments(file): ListComments,
+    ) -> Result<CommentList> {
+        let read = move |state: &State, _: &FileAccess| namespace::list_comments(state, file.inode);
+        let (access, sealed) = read_file(&self.server, caller, file, read).await?;
+        let mut comments = Vec::new();
+        for Comment { id, thread, number, author, created, edited, resolved, body } in sealed {
+            let body = proto::decode(&self.keys.open_salted(body)?)?;
+            comments.push(Comment { id, thread, number, author, created, edited, resolved, body });
+        }
+        Ok(CommentList { access, comments })
+    }
+
+    pub(super) async fn change_comment(&self, caller: &Caller, request: ChangeComment) -> Result<()> {
+        let ChangeComment { file, id, change } = request;
+        let read = |state: &State, access: &FileAccess| namespace::head(state, access.namespace);
+        let (access, head) = read_file(&self.server, caller, file, read).await?;
+        if !access.can_comment {
+            return Err(Error::denied("you may read this file, but not comment on it: ask its owner"));
+        }
+        let seal = |body: CommentBody| {
+            check(&body).and_then(|()| self.keys.seal_salted(&proto::encode(&body), head.tenant))
+        };
+        let change = match change {
+            CommentChange::Add(thread, body) => CommentChange::Add(thread, seal(body)?),
+            CommentChange::Edit(body) => CommentChange::Edit(seal(body)?),
+            CommentChange::Resolve(is_resolved) => CommentChange::Resolve(is_resolved),
+            CommentChange::Remove => CommentChange::Remove,
+        };
+        let file = FindFile { hint: access.namespace, ..file };
+        let command =
+            CommentCommand { file, id, actor: author(caller), can_manage: access.can_manage, change };
+        self.server
+            .propose(self.server.partition_of(file.hint), NamespaceCommand::Comment(Box::new(command)))
+            .await
+    }
+
+    pub(super) async fn find_readers(&self, caller: &Caller, request: FindReaders) -> Result<Vec<Login>> {
+        authorize(caller.who(), Action::ActAsNode)?;
+        let FindReaders { namespace, logins } = request;
+        check_count(logins.len(), MENTION_COUNT_MAX)?;
+        let group = self.server.group(self.server.partition_of(namespace))?;
+        let audience = self.server.read_newest(&group, move |state| Audience::read(state, namespace)).await?;
+        let mut readers = Vec::new();
+        for login in logins {
+            let groups = groups_of(&self.server, audience.tenant, &Principal::User(login.clone())).await?;
+            if audience.may_read(&login, &groups, self.server.env.clock.agreed()) {
+                readers.push(login);
+            }
+        }
+        Ok(readers)
+    }
+
+    pub(super) async fn list_mentions(&self, caller: &Caller, request: ListMentions) -> Result<Vec<Mention>> {
+        authorize(caller.who(), Action::ActForAccount(&request.login))?;
+        let group = self.server.group(self.server.login_partition(&request.login))?;
+        self.server.read_newest(&group, move |state| namespace::list_mentions(state, &request.login)).await
+    }
+
+    pub(super) async fn change_mentions(
+        &self,
+        caller: &Caller,
+        request: ChangeMentions,
+    ) -> Result<Option<String>> {
+        let ChangeMentions { login, change } = request.clone();
+        let is_addition = matches!(change, MentionChange::Add(..));
+        authorize(caller.who(), if is_addition { Action::ActAsNode } else { Action::ActForAccount(&login) })?;
+        let partition = self.server.login_partition(&login);
+        self.server.propose::<_, ()>(partition, NamespaceCommand::Mentions(request)).await?;
+        let MentionChange::Add(mention, by) = change else { return Ok(None) };
+        let read = move |state: &State| {
+            let account = namespace::account(state, &login)?.info;
+            let is_proved =
+                namespace::standing(state, &login)?.is_some_and(|row| row.has_proved(&account.email));
+            let address = (is_proved && account.state == AccountState::Active).then_some(account.email);
+            Ok((address, namespace::find_subscribers(state, &[login])?))
+        };
+        let (address, subscribers) = self.server.read_newest(&self.server.group(partition)?, read).await?;
+        self.notifier.announce_mention(subscribers, mention, by);
+        Ok(address)
+    }
+}
+
+fn check(CommentBody { text, passage, mentions }: &CommentBody) -> Result<()> {
+    let mut parts = passage.iter().flat_map(|passage| [&passage.quote, &passage.start, &passage.end]);
+    Err(Error::invalid(match () {
+        () if text.trim().is_empty() => "a comment cannot be empty".to_owned(),
+        () if text.len() > COMMENT_SIZE_MAX => {
+            format!("a comment is limited to {COMMENT_SIZE_MAX} bytes: split it")
+        }
+        () if parts.any(|part| part.len() > QUOTE_SIZE_MAX) => {
+            format!("a quote is limited to {QUOTE_SIZE_MAX} bytes: select a shorter passage")
+        }
+        () if mentions.len() > MENTION_COUNT_MAX => {
+            format!("a comment can mention {MENTION_COUNT_MAX} people")
+        }
+        () => return Ok(()),
+    }))
+}

@@ -1,0 +1,50 @@
+//! Finds a file by its id alone, and what the caller may do with it.
+
+use access::{Action, Privilege, authorize};
+use net::Caller;
+use proto::command::LEVEL_DOCUMENTS;
+use proto::files::{FileAccess, FileRef, FindFile};
+use raft::State;
+use tree::namespace;
+use types::{Error, Result};
+
+use super::core::Metaserver;
+use super::guests::{check_file, link_of};
+use super::view::{may, permit};
+
+pub(super) async fn find_file(server: &Metaserver, caller: &Caller, file: FindFile) -> Result<FileAccess> {
+    Ok(read_file(server, caller, file, |_, _| Ok(())).await?.0)
+}
+
+/// Authorizes the caller to read a file, and reads more from the same state.
+pub(super) async fn read_file<T: Send + 'static>(
+    server: &Metaserver,
+    caller: &Caller,
+    file: FindFile,
+    more: impl FnOnce(&State, &FileAccess) -> Result<T> + Send + 'static,
+) -> Result<(FileAccess, T)> {
+    authorize(caller.who(), Action::NameFile(Some(file.inode)))?;
+    let group = server.group(server.map().tree_partition(file.inode.slot()))?;
+    let (caller, now) = (caller.clone(), server.env.clock.agreed());
+    let read = move |state: &State| {
+        let (id, entry) = namespace::find_file(state, file)?;
+        permit(state, &caller, id, &namespace::head(state, id)?, Privilege::Read, now)?.allowed?;
+        let is_guest = link_of(&caller).is_some();
+        if is_guest {
+            check_file(state, id, &FileRef::Inode(file.inode))?;
+        }
+        if tree::level(state)? < LEVEL_DOCUMENTS {
+            return Err(Error::not_found("live editing and comments begin when all nodes are updated"));
+        }
+        let may = |privilege| may(state, &caller, id, privilege, now);
+        let access = FileAccess {
+            namespace: id,
+            entry,
+            can_edit: may(Privilege::Edit)?,
+            can_comment: !is_guest && may(Privilege::Comment)?,
+            can_manage: may(Privilege::Manage)?,
+        };
+        more(state, &access).map(|more| (access, more))
+    };
+    server.read_newest(&group, read).await
+}
