@@ -5,8 +5,8 @@
 It writes NAME.tar.xz, and NAME.json with what must be read back. The directory contains inline, chunked, versioned and
 pre-1970 files; directories, links and copies; trash entries; namespaces, one of them split off; rotated keys; a content
 policy; a moved slot; an account with a group, a retention policy, a pinned version and an S3 object; a shared folder
-and one in the trash, links, a file shared with one person, marks, a conflict, a search index, a synced folder and a
-mount. The cluster has been restored from a backup.
+and one in the trash, links, a file shared with one person, marks, a conflict, a search index, a synced folder, a mount,
+and live documents with a comment. The cluster has been restored from a backup.
 
 CLOUDSYNC_BIN selects the program that writes it. It needs FUSE. See docs/internals/formats/README.md.
 """
@@ -27,6 +27,7 @@ from pathlib import Path
 from typing import Any
 
 from harness import Cluster, Program, Sandbox, eventually
+from harness.editor import Editor
 from harness.frozen_node import FROZEN, FrozenNode, content, fixed_ports
 from harness.frozen_state import Inspector
 from harness.web_api import expect
@@ -174,6 +175,18 @@ class Freezer:
         expect(web.post("/links", {"path": "/memo", "role": "viewer", "with": "carl", "message": "Read me"}), 200)
         expect(self.node.browser("carl").post("/shared/seen", {}), 204)
 
+    def add_documents(self, laptop: Program) -> None:
+        """One document is in its file. Another has an edit that its file lacks, because that is in the trash."""
+        web = self.node.browser("laptop")
+        laptop("put", "-", "/photos/caption.txt", stdin="Sunset\r\n")
+        Editor.open(web, "/photos/caption.txt").type("at sea\n" * 1000).wait_for_file().disconnect()
+        comment = {"text": "Where?", "mentions": ["carl"], "passage": {"quote": "sea", "start": "", "end": ""}}
+        expect(web.post(f"/comments/{web.query('/entry', path='/photos/caption.txt')['id']}", comment), 200)
+        laptop("put", "-", "/draft.txt", stdin="A draft")
+        draft = Editor.open(web, "/draft.txt").type(" with an edit").save()
+        web.change({"op": "remove", "path": "/draft.txt"})
+        assert (draft.close_code(), draft.status["version"]) == (4404, 1)
+
     def add_mount(self, laptop: Program) -> None:
         laptop("mkdir", "/drive")
         for name in ("read", "changed", "renamed", "removed"):
@@ -210,6 +223,7 @@ class Freezer:
         self.add_shared_folder(laptop, self.sign_in("carl", "carl"))
         self.add_deleted_share(laptop)
         self.add_marks_and_terms(laptop)
+        self.add_documents(laptop)
         self.add_mount(laptop)
         eventually(self.is_indexed)
         manifest = inspector.describe()
@@ -221,6 +235,7 @@ class Freezer:
         return manifest | {
             "has_drives": True,
             "has_marks": True,
+            "has_documents": True,
             "listen": self.cluster.listen,
             "made_by": self.admin("--version").text.strip(),
             "line": self.cluster.accounts["ann"].cluster,

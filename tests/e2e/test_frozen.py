@@ -12,6 +12,7 @@ import pytest
 
 import freeze
 from harness import eventually
+from harness.editor import Editor
 from harness.frozen_node import FROZEN, FrozenNode, content, fixed_ports
 from harness.frozen_state import TREE_ASPECTS, Inspector, changes, count_shared_folders
 from harness.web_api import Browser, link_prefix
@@ -75,6 +76,8 @@ def check_frozen(cluster, directory, name):
         check_deleted_share(node)
     if manifest.get("has_marks"):
         check_marks_and_terms(node)
+    if manifest.get("has_documents"):
+        check_documents(node)
 
     chunked, inline = os.urandom(150_000), os.urandom(2500)
     (work / "chunked").write_bytes(chunked)
@@ -142,6 +145,17 @@ def check_marks_and_terms(node):
     assert (file["name"], file["is_new"]) == ("memo", False), "a shared file stays shared, and noticed"
     assert carl.query(link_prefix(file["url"]))["message"] == "Read me"
     assert Browser(node.cluster.web).request("GET", link_prefix(file["url"])).status == 401, "it is not public"
+
+
+def check_documents(node):
+    bob, carl = map(node.browser, ("laptop", "carl"))
+    assert [notice["text"] for notice in carl.query("/mentions")["mentions"]] == ["Where?"]
+    caption = Editor.open(carl, "/from-bob/caption.txt").type("The end")
+    node.device("laptop")("restore", "/draft.txt")
+    assert Editor.open(bob, "/draft.txt").text == "A draft with an edit"
+    caption.wait_for_file()
+    assert bob.get("/photos/caption.txt").text == "Sunset\r\n" + "at sea\r\n" * 1000 + "The end"
+    Editor.open(bob, "/draft.txt").type(".").wait_for_file()
 
 
 def check_one_drive(node):

@@ -35,10 +35,15 @@ class Mailbox:
         sandbox.cleanup.callback(server.server_close)
         sandbox.cleanup.callback(server.shutdown)
 
-    def next_link(self, to: str) -> list[str]:
-        """The parts of the fragment of the link in the next email, which must be to this address."""
+    def next_text(self, to: str) -> str:
+        """The text of the next email, which must be to this address."""
         message = email.message_from_bytes(self._received.get(timeout=DEADLINE_SECONDS), policy=email.policy.default)
         assert message["to"] == to, message
-        found = re.search(r"http\S+#(\S+)", message.get_content())
-        assert found, message
+        return str(message.get_content())
+
+    def next_link(self, to: str) -> list[str]:
+        """The parts of the fragment of the link in the next email."""
+        text = self.next_text(to)
+        found = re.search(r"http\S+#(\S+)", text)
+        assert found, text
         return found[1].split(":")

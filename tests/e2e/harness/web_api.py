@@ -4,10 +4,8 @@ import base64
 import contextlib
 import http.client
 import json
-import os
 import socket
 import ssl
-import struct
 import tomllib
 import urllib.parse
 from pathlib import Path
@@ -16,12 +14,12 @@ from typing import Any
 from harness import http2
 from harness.cluster import Cluster
 from harness.waiting import DEADLINE_SECONDS
+from harness.web_socket import PING, PONG, TEXT, WebSocket
 
 BASE = "/api/v1"
 PATCH_HEADERS = {"tus_resumable": "1.0.0", "content_type": "application/offset+octet-stream"}
 # The password that `sign_in` chooses.
 PASSWORD = "another horse"
-TEXT, CLOSE, PING, PONG = 1, 8, 9, 10
 
 Json = dict[str, Any]
 
@@ -205,47 +203,22 @@ class Upload:
             connection.sock.recv(1000)
 
 
-class LiveSocket:
-    """A minimal client of the WebSocket for live updates."""
+class LiveSocket(WebSocket):
+    """The WebSocket for live updates."""
 
     def __init__(self, browser: Browser) -> None:
-        key = base64.b64encode(os.urandom(16)).decode()
-        headers = browser.headers(
-            connection="Upgrade", upgrade="websocket", sec_websocket_version="13", sec_websocket_key=key
-        )
-        self._connection = browser.connect()
-        self._connection.request("GET", f"{browser.base}/live", headers=headers)
-        self._source = self._connection.sock.makefile("rb")
-        self.status = int(self._source.readline().split()[1])
-        while self._source.readline().strip():
-            pass
+        super().__init__(browser.connect(), f"{browser.base}/live", browser.headers())
 
     def send(self, message: Json) -> None:
-        self._send_frame(TEXT, json.dumps(message).encode())
+        self.send_frame(TEXT, json.dumps(message).encode())
 
     def receive(self) -> Json:
         """The next message."""
-        payload = self._receive_frame(TEXT)
+        payload = self.receive_frame(TEXT)
         message: Json = {"closed": True} if payload is None else json.loads(payload)
         return message
 
     def ping(self, payload: bytes) -> bytes | None:
         """The payload of the pong."""
-        self._send_frame(PING, payload)
-        return self._receive_frame(PONG)
-
-    def _send_frame(self, opcode: int, payload: bytes) -> None:
-        size = bytes([0x80 | len(payload)]) if len(payload) < 126 else struct.pack(">BH", 0x80 | 126, len(payload))
-        mask = bytes(4)
-        self._connection.sock.sendall(bytes([0x80 | opcode]) + size + mask + payload)
-
-    def _receive_frame(self, opcode: int) -> bytes | None:
-        """Skips frames of other kinds. None if the connection closes first."""
-        while len(head := self._source.read(2)) == 2 and head[0] & 15 != CLOSE:
-            size = head[1] & 127
-            if size == 126:
-                (size,) = struct.unpack(">H", self._source.read(2))
-            payload: bytes = self._source.read(size)
-            if head[0] & 15 == opcode:
-                return payload
-        return None
+        self.send_frame(PING, payload)
+        return self.receive_frame(PONG)

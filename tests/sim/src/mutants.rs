@@ -33,7 +33,10 @@ const SHARING: [Mutant; 5] = [
 
 /// Bugs that random runs are too short or too gentle to expose, each with its scenario test: crate, target
 /// and name.
-const SCENARIOS: [(Mutant, [&str; 4]); 48] = [
+const SCENARIOS: [(Mutant, [&str; 4]); 51] = [
+    (Mutant::CheckpointUnfenced, ["sim", "--lib", "--", "rival_owners_merge_a_save_once"]),
+    (Mutant::EditAckedEarly, ["sim", "--lib", "--", "an_edit_is_acknowledged_only_once_it_is_stored"]),
+    (Mutant::SaveMergedTwice, ["sim", "--lib", "--", "documents_converge_under_all_faults"]),
     (
         Mutant::EarlyCampaign,
         ["raft", "--test=replicas", "--", "a_former_sole_voter_does_not_lead_with_a_part_of_the_log"],

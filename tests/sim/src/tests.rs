@@ -2,6 +2,7 @@
 //! nodes on simulated time, in one thread.
 
 mod content;
+mod documents;
 mod folders;
 mod life;
 mod regions;
