@@ -6,6 +6,7 @@ import pytest
 
 from harness import eventually
 from harness.mailbox import Mailbox
+from harness.network import free_port
 from harness.twins import Person, done, link, share
 from harness.web_api import Browser, expect
 
@@ -17,9 +18,10 @@ def mailbox(module_cluster):
 
 @pytest.fixture(scope="module")
 def people(module_cluster, mailbox):
-    variables = {**mailbox.variables, "CLOUDSYNC_WEB__ADDRESS": "https://files.example.org"}
+    listen = f"127.0.0.1:{free_port()}"
+    variables = {**mailbox.variables, "CLOUDSYNC_WEB__ADDRESS": f"http://{listen}"}
     module_cluster.cloudsync = module_cluster.cloudsync.with_env(**variables)
-    module_cluster.up()
+    module_cluster.up("--web", listen, "--no-search")
     return [Person.join(module_cluster, login, "--email", f"{login}@example.org") for login in ("ann", "bob", "eve")]
 
 
@@ -97,7 +99,7 @@ def test_a_mention_reaches_only_people_with_access(module_cluster, people, mailb
     (notice,) = eventually(lambda: bob.web.query("/mentions")["mentions"])
     assert (notice["text"], notice["author"]["login"], notice["thread"]) == ("@eve @bob look", "ann", added["id"])
     mail = mailbox.next_text("bob@example.org")
-    assert f"https://files.example.org/item/{notice['item']}?comment={added['id']}" in mail
+    assert f"{module_cluster.web.rstrip('/')}/item/{notice['item']}?comment={added['id']}" in mail
     share(ann, top, "eve", "viewer")
     assert eve.web.query("/mentions")["mentions"] == []
     comment(ann, address, "Now @eve", mentions=["eve"])

@@ -205,7 +205,11 @@ def test_guests_edit_through_a_link_and_see_no_logins(ann, bob, top):
     expect(visitor.request("GET", f"{link(ann, top, 'uploader')}/collab/{file}"), 403)
     expect(visitor.request("GET", f"{link(ann, f'{top}.txt')}/collab/{file}"), 403)
     assert visitor.query(f"{viewing}/collab/{file}") == {"can_edit": False, "can_comment": False}
-    editors = [Editor(ann.web, file).connect(), Editor(bob.web, file).connect(), Editor(visitor, file, editing).connect()]
+    editors = [
+        Editor(ann.web, file).connect(),
+        Editor(bob.web, file).connect(),
+        Editor(visitor, file, editing).connect(),
+    ]
     owner, member, guest = editors
     for editor in editors:
         editor.show_cursor({"user": {"name": "The Boss"}, "cursor": 1})
@@ -228,7 +232,14 @@ def test_bad_updates_close_only_their_sender(ann, top):
     good = edit(ann, f"{top}/notes.txt", b"text")
     mapped, bold = Doc({"map": Map({"key": 1})}), Doc({"content": Text("a")})
     bold["content"].format(0, 1, {"bold": True})
-    for update in [b"", b"\xff" * 40, os.urandom(100), b"\1\1\5\0\x84\5\7\1a\0", mapped.get_update(), bold.get_update()]:
+    for update in [
+        b"",
+        b"\xff" * 40,
+        os.urandom(100),
+        b"\1\1\5\0\x84\5\7\1a\0",
+        mapped.get_update(),
+        bold.get_update(),
+    ]:
         bad = Editor.open(ann.web, f"{top}/notes.txt")
         bad.send(UPDATE, update)
         assert bad.close_code() == 4400, update

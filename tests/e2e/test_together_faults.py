@@ -56,7 +56,10 @@ def test_nothing_is_lost_while_leaders_are_killed_and_paused(cluster):
     nodes = cluster.up_nodes("--nodes", 3, "--zones", 3, "--profile", "1+1")
     ports = {node: free_port() for node in (1, 2, 3)}
     for node, port in ports.items():
-        nodes.config(node).write_text(re.sub(r"(?m)^\[web\]\n(.+\n)*", "", nodes.config(node).read_text()) + f'\n[web]\nlisten = "127.0.0.1:{port}"\n')
+        nodes.config(node).write_text(
+            re.sub(r"(?m)^\[web\]\n(.+\n)*", "", nodes.config(node).read_text())
+            + f'\n[web]\nlisten = "127.0.0.1:{port}"\n'
+        )
     nodes.start(*ports)
     cluster.wait_for_voters()
     ann, token = cluster.user("ann"), token_in(cluster.work / "ann.cred")
@@ -68,7 +71,9 @@ def test_nothing_is_lost_while_leaders_are_killed_and_paused(cluster):
 
     def wait_for_typing(some):
         counts = [len(typist.acknowledged) for typist in some]
-        eventually(lambda: all(len(typist.acknowledged) > count + 2 for typist, count in zip(some, counts, strict=True)))
+        eventually(
+            lambda: all(len(typist.acknowledged) > count + 2 for typist, count in zip(some, counts, strict=True))
+        )
 
     is_over = threading.Event()
     with ThreadPoolExecutor() as pool:
@@ -76,7 +81,9 @@ def test_nothing_is_lost_while_leaders_are_killed_and_paused(cluster):
         try:
             for number in range(int(os.environ.get("KILLS", 4))):
                 wait_for_typing(typists)
-                leader = next(each["leader"] for each in cluster.wait_for_voters()["partitions"] if each["id"] == partition)
+                leader = next(
+                    each["leader"] for each in cluster.wait_for_voters()["partitions"] if each["id"] == partition
+                )
                 if number % 2:
                     elsewhere = [each for each in typists if not each.editor.browser.host.endswith(f":{ports[leader]}")]
                     nodes.send(leader, signal.SIGSTOP)
@@ -90,7 +97,8 @@ def test_nothing_is_lost_while_leaders_are_killed_and_paused(cluster):
             is_over.set()
         for run in runs:
             run.result()
-    print(f"{sum(len(each.acknowledged) for each in typists)} edits, longest wait {max(each.longest_wait for each in typists):.1f} s")
+    edit_count = sum(len(each.acknowledged) for each in typists)
+    print(f"{edit_count} edits, longest wait {max(each.longest_wait for each in typists):.1f} s")
     text = " ".join(["start", *(word for each in typists for word in [*each.acknowledged, f"{each.name}."])])
     assert eventually(lambda: ann("cat", "/notes.txt").text == text), "every edit is in the file, once"
     for typist in typists:
@@ -103,7 +111,7 @@ def test_saves_from_a_synced_folder_meet_typing_without_a_conflict(cluster):
     device = Device(ann.cli, "laptop")
     notes = device.folder / "notes.md"
     write(notes, "saved0 and a. b.\n")
-    device.launch()
+    device.launch(device.folder, "/box")
     device.settle()
     file = ann.web.query("/entry", path="/box/notes.md")["id"]
     typists, is_over = [Typist(name, [ann.web], file) for name in "ab"], threading.Event()

@@ -37,6 +37,8 @@ class WebSocket:
             if size >= 126:
                 size = int.from_bytes(self._source.read(2 if size == 126 else 8))
             payload: bytes = self._source.read(size)
+            if len(payload) < size:
+                break
             if head[0] & 15 == CLOSE:
                 self.close_code = int.from_bytes(payload[:2])
                 break
