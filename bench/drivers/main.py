@@ -17,6 +17,7 @@ import find
 import s3
 import sync
 import thumbnails
+import together
 from harness import ROOT, binary
 from measuring import install, require_postgres
 
@@ -28,6 +29,8 @@ DRIVERS = {
     "drive": drive.run,
     "find": find.run,
     "thumbnails": thumbnails.run,
+    "together": together.run,
+    "together-traces": together.run_traces,
     "s3": s3.run,
     "browser": browser.run,
     "builds": builds.run,

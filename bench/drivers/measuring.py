@@ -91,6 +91,7 @@ def timed(work: Callable[..., object], *arguments: object) -> float:
     return time.monotonic() - started
 
 
-def memory_bytes(process: Process, field: str) -> int:
+def memory_bytes(process: Process | int, field: str) -> int:
     """`VmRSS` is the current use, and `VmHWM` the peak. Children are not included."""
-    return int(Path(f"/proc/{process.pid}/status").read_text().split(f"{field}:")[1].split()[0]) * 1024
+    pid = process if isinstance(process, int) else process.pid
+    return int(Path(f"/proc/{pid}/status").read_text().split(f"{field}:")[1].split()[0]) * 1024
