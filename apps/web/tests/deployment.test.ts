@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { signIn } from './support/browser';
+import { press, waitUntilSaved } from './support/editing';
 import { Nginx } from './support/nginx';
 import { pdf } from './support/pdf';
 import { cluster, files, page, reopen, setUpStage, startOwnCluster } from './support/stage';
@@ -51,16 +52,32 @@ test.for(['with 413', 'by closing the connection'])(
   },
 );
 
-test("the editor saves through a proxy that limits requests, and still notices somebody else's change", async () => {
+async function openBehindLimitingProxy(change: (site: string) => string) {
   const nginx = await Nginx.prepare();
   onTestFinished(() => nginx.remove());
-  await nginx.start(cluster, (site) => site.replace('client_max_body_size 0', 'client_max_body_size 100k'));
+  await nginx.start(cluster, (site) =>
+    change(site.replace('client_max_body_size 0', 'client_max_body_size 100k')),
+  );
   await reopen({ baseURL: nginx.address, ignoreHTTPSErrors: true });
   const { login, home } = await cluster.addPerson('ann');
   const text = randomBytes(150_000).toString('hex').replace(/.{60}/g, '$&\n');
   await home.write('/log.txt', text);
   await page.goto('/look/files/log.txt');
   await signIn(page, login);
+  return { home, text };
+}
+
+test('the live editor works through a proxy that limits requests', async () => {
+  const { home, text } = await openBehindLimitingProxy((site) => site);
+  await press(page, 'Control+Home');
+  await page.keyboard.type('one ');
+  await waitUntilSaved(page);
+  await expect.poll(() => home.text('/log.txt')).toBe(`one ${text}`);
+});
+
+test("the editor saves through a proxy without WebSockets, and notices somebody else's change", async () => {
+  const { home, text } = await openBehindLimitingProxy((site) => site.replace('$http_upgrade;', '"";'));
+  await page.getByText('Live editing is unavailable').waitFor();
   await page.getByRole('button', { name: 'Edit' }).click();
   const save = async (typed: string) => {
     await page.getByRole('textbox', { name: /log/ }).press('Control+Home');

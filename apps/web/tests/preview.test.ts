@@ -2,6 +2,7 @@ import type { BrowserContextOptions } from 'playwright-core';
 import { beforeEach, expect, test } from 'vitest';
 import { expectAccessible, screenshot, signIn } from './support/browser';
 import type { Person } from './support/cluster';
+import { blockLiveEditing, waitUntilSaved } from './support/editing';
 import { LiveLine } from './support/live';
 import { pdf } from './support/pdf';
 import { logRequests, refuseNext } from './support/routes';
@@ -171,7 +172,12 @@ test('Markdown is rendered without active content', async () => {
   await expect.poll(() => image.evaluate((shown: HTMLImageElement) => shown.naturalWidth)).toBe(900);
   await screenshot(page, 'markdown');
   await expectAccessible(page);
+  expect(await view().locator('script, [onerror], [style*=fixed], [href^=javascript]').count()).toBe(0);
+  expect(await view().locator('img[src]').count()).toBe(1);
+  await view().getByRole('button', { name: 'Reading view' }).click();
   const article = view().locator('article');
+  await article.waitFor();
+  await expectAccessible(page);
   expect(
     await article.getByRole('link').evaluateAll((links) => links.map((link) => link.getAttribute('href'))),
   ).toEqual(['/look/files/Plans/map%201.md', 'https://example.org/']);
@@ -285,13 +291,31 @@ test('text is edited in place, and the rest of the file is unchanged', async () 
   await put('notes.txt', Buffer.from('Gr\xfc\xdfe\r\nzwei\r\n', 'latin1'), 'text/plain');
   await open('notes.txt');
   await view().getByText('zwei').waitFor();
+  await page.keyboard.press('e');
+  await page.keyboard.press('Control+End');
+  await page.keyboard.type('drei für 5 €');
+  await waitUntilSaved(page);
+  await screenshot(page, 'edit');
+  await expectAccessible(page);
+  await expect.poll(() => textOf('notes.txt')).toBe('Gr\xfc\xdfe\r\nzwei\r\ndrei f\xfcr 5 \x80');
+  await page.keyboard.type('!');
+  await page.keyboard.press('Escape');
+  await page.getByRole('row', { name: /notes/ }).waitFor();
+  await expect.poll(() => textOf('notes.txt')).toMatch(/\x80!$/);
+});
+
+test('without live editing, the user saves, and the rest of the file is unchanged', async () => {
+  await blockLiveEditing(page);
+  await put('notes.txt', Buffer.from('Gr\xfc\xdfe\r\nzwei\r\n', 'latin1'), 'text/plain');
+  await open('notes.txt');
+  await view().getByText('zwei').waitFor();
   await view().getByRole('button', { name: 'Edit' }).waitFor();
   await page.keyboard.press('e');
   await editor().waitFor();
   await page.keyboard.press('Control+End');
   await page.keyboard.type('drei für 5 €');
   await view().getByText('Not saved yet').waitFor();
-  await screenshot(page, 'edit');
+  await screenshot(page, 'edit-alone');
   await expectAccessible(page);
   await page.keyboard.press('Control+s');
   await view().getByText('Saved', { exact: true }).waitFor();
@@ -306,7 +330,8 @@ test('text is edited in place, and the rest of the file is unchanged', async () 
   expect(await textOf('notes.txt')).toMatch(/€!$|\x80!$/);
 });
 
-test('typed text survives a failure, a reload and an expired session', async () => {
+test('without live editing, typed text survives a failure, a reload and an expired session', async () => {
+  await blockLiveEditing(page);
   const live = await LiveLine.tap(page);
   await put('notes.md', '# Notes\n', 'text/markdown');
   await open('notes.md');
@@ -356,7 +381,8 @@ test('typed text survives a failure, a reload and an expired session', async () 
     .waitFor();
 });
 
-test('two users editing the same file lose nothing', async () => {
+test('without live editing, two users editing the same file lose nothing', async () => {
+  await blockLiveEditing(page);
   await put('notes.txt', 'first\nsecond\nthird\n', 'text/plain');
   await open('notes.txt');
   const type = async (text: string) => {
@@ -406,6 +432,8 @@ test('a read-only user is not offered editing', async () => {
   await signIn(page, ann.login);
   await view().getByText('by Bob').waitFor();
   await page.keyboard.press('e');
+  await view().getByText('Can view').waitFor();
+  expect(await editor().getAttribute('aria-readonly')).toBe('true');
   expect(await view().getByRole('button', { name: 'Edit' }).count()).toBe(0);
 });
 
@@ -419,12 +447,10 @@ test('a link visitor can view, and edit if permitted', async () => {
   await view().getByText('Bring a hat').waitFor();
   // Every load counts as a download.
   expect((await home.links('/Trip'))[0]?.download_count).toBe(1);
-  await view().getByRole('button', { name: 'Edit' }).click();
   await editor().focus();
   await page.keyboard.type('Please: ');
-  await page.keyboard.press('Control+s');
-  await view().getByRole('button', { name: 'Done' }).waitFor();
-  expect(await textOf('Trip/notes.txt')).toBe('Please: Bring a hat');
+  await waitUntilSaved(page);
+  await expect.poll(() => textOf('Trip/notes.txt')).toBe('Please: Bring a hat');
   await view().getByRole('button', { name: 'Back to folder' }).click();
   await page.getByRole('row', { name: /harbour/ }).waitFor();
   expect(new URL(page.url()).pathname).toBe(link);

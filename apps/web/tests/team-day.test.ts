@@ -148,10 +148,8 @@ test('Carol edits the offer, and the link to it shows her text', async () => {
   await button(ann, 'Create a link').click();
   offerLink = await finishLink();
   await link(carol, 'offer.txt').click();
-  await button(carol, 'Edit').click();
   await carol.getByRole('textbox', { name: /offer/ }).press('Control+End');
   await carol.keyboard.type('0');
-  await button(carol, 'Save').click();
   await carol.getByText('Saved', { exact: true }).waitFor();
   await button(carol, 'Back to folder').click();
   await row(bob, 'offer.txt 11 B').waitFor();

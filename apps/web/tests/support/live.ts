@@ -1,15 +1,15 @@
 import type { Page, WebSocketRoute } from 'playwright-core';
 
-/** Sits between a page and the server's live updates, to interrupt them. */
+/** Sits between a page and the server's live updates, or another WebSocket, to interrupt them. */
 export class LiveLine {
   #state: 'open' | 'muted' | 'cut' = 'open';
   readonly #sockets = new Set<WebSocketRoute>();
 
   /** Call it before the page loads. */
-  static async tap(page: Page): Promise<LiveLine> {
+  static async tap(page: Page, address = /\/live$/): Promise<LiveLine> {
     const line = new LiveLine();
-    await page.routeWebSocket(/\/live$/, (socket) => line.#connect(socket));
-    await page.route(/\/live$/, (route) => (line.#state === 'cut' ? route.abort() : route.fallback()));
+    await page.routeWebSocket(address, (socket) => line.#connect(socket));
+    await page.route(address, (route) => (line.#state === 'cut' ? route.abort() : route.fallback()));
     return line;
   }
 

@@ -11,7 +11,7 @@ import type {
   Shareable,
   Versions,
 } from '../../src/api/schema';
-import { requireAll, withQuery, type Api, type Results } from './api';
+import { API, requireAll, withQuery, type Api, type Results } from './api';
 
 export interface FileFacts {
   type?: string;
@@ -45,6 +45,19 @@ export class Tree {
   async write(path: string, content: Buffer | string, { type, modified }: FileFacts = {}) {
     const address = withQuery('/content', { ns: this.ns, path, modified: modified && Math.round(modified) });
     await this.api.send('PUT', address, Buffer.from(content), type ? { 'Content-Type': type } : {});
+  }
+
+  /** Changes a text as a desktop program does. Returns false if somebody else saved it in between. */
+  async rewrite(path: string, change: (text: string) => string): Promise<boolean> {
+    const address = withQuery('/content', { ns: this.ns, path });
+    const old = await this.api.send('GET', address);
+    const { ok, status } = await fetch(this.api.address + API + address, {
+      method: 'PUT',
+      headers: { Cookie: this.api.cookie, 'If-Match': old.headers.get('ETag') ?? '' },
+      body: change(await old.text()),
+    });
+    if (!ok && status !== 412) throw new Error(`PUT ${address}: ${status}`);
+    return ok;
   }
 
   async read(path: string): Promise<Buffer> {
