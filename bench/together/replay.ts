@@ -27,6 +27,9 @@ export async function replay(gateways: Gateway[], document: string, path: string
       Connection.open(gateways[agent % gateways.length], document),
     ),
   );
+  // Yjs orders concurrent insertions at one place by client id, and the final text of `friendsforever`
+  // needs them in the order of the authors.
+  authors.sort((a, b) => a.doc.clientID - b.doc.clientID);
   const settle = (): Promise<unknown> => Promise.all(authors.map((author) => author.settle()));
   const known = authors.map(() => new Set<number>());
   const updates: (Uint8Array | undefined)[] = [];
