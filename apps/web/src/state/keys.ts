@@ -22,6 +22,7 @@ export const keys = {
   mentions: ['mentions'],
   conflicts: ['conflicts'],
   item: (id: string, guess: Place | undefined) => ['item', id, guess],
+  whereabouts: (id: string | undefined, last: Place) => ['whereabouts', id, last],
   allMarks: ['marks'],
   marks: ['marks', 'lists'],
   favourites: ['marks', 'favourite-ids'],

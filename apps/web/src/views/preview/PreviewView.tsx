@@ -21,6 +21,7 @@ import { PreviewBar } from './PreviewBar';
 import { Viewer } from './Viewer';
 import { LostText } from './text/LostText';
 import { ToolsSlot } from './Tools';
+import { useFollowedFile } from './useFollowedFile';
 import { useKeys } from './useKeys';
 import { useSiblings } from './useSiblings';
 import { useSwipe } from './useSwipe';
@@ -31,13 +32,15 @@ export default function PreviewView({ place, role }: { place: Place; role?: Role
   const siblings = useSiblings(place);
   const details = useDetails(place);
   const [slot, setSlot] = useState<HTMLElement | null>(null);
-  const entry = siblings.entry ?? details.data;
+  const [guard, setGuard] = useState<LeaveGuard>();
+  const error = guard ? undefined : details.error;
+  const isMissing = error instanceof Problem && error.code === 'not_found';
+  const { entry, key, isFollowing } = useFollowedFile(place, siblings.entry ?? details.data, isMissing);
   const viewer = entry && viewerOf(entry);
   const rights = rightsOf(role ?? details.data?.role ?? 'viewer');
   const discussion = useDiscussion(place.link === undefined ? entry?.id : undefined);
   const { file, topic, setTopic } = discussion;
 
-  const [guard, setGuard] = useState<LeaveGuard>();
   const go = (view: View) => {
     if (guard === undefined) goTo(view);
     else guard(() => goTo(view));
@@ -77,10 +80,8 @@ export default function PreviewView({ place, role }: { place: Place; role?: Role
           <LeaveGuardContext value={setGuard}>
             <ToolsSlot value={slot}>
               <DiscussionContext value={discussion}>
-                <Content place={place} error={guard ? undefined : details.error} onRetry={details.refetch}>
-                  {entry && (
-                    <Viewer key={place.path} place={place} entry={entry} canChange={rights.canChange} />
-                  )}
+                <Content place={place} error={isFollowing ? undefined : error} onRetry={details.refetch}>
+                  {entry && <Viewer key={key} place={place} entry={entry} canChange={rights.canChange} />}
                 </Content>
               </DiscussionContext>
             </ToolsSlot>

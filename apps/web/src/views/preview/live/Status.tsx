@@ -52,7 +52,7 @@ export function Presence({ awareness }: { awareness: Awareness }) {
   return (
     <span className="presence" role="img" aria-label={label} title={label}>
       {peers.slice(0, FACE_COUNT_MAX).map(([name, color], index) => (
-        <span key={index} style={{ background: `color-mix(in srgb, ${color} 60%, black)` }}>
+        <span key={index} style={{ background: color }}>
           {initialOf(name)}
         </span>
       ))}

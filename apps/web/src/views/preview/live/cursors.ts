@@ -85,8 +85,9 @@ function cursorsIn(awareness: Awareness): Cursor[] {
 }
 
 function selectionsOf(all: readonly Cursor[]) {
+  const tint = (color: string, share: number) => `color-mix(in srgb, ${color} ${share}%, transparent)`;
   const marks = all.flatMap(({ anchor, head, color }) => {
-    const attributes = { style: `background-color: color-mix(in srgb, ${color} 22%, transparent)` };
+    const attributes = { style: `background-color: light-dark(${tint(color, 22)}, ${tint(color, 55)})` };
     const mark = Decoration.mark({ class: 'peer-selection', attributes });
     return anchor === head ? [] : mark.range(Math.min(anchor, head), Math.max(anchor, head));
   });
@@ -140,8 +141,8 @@ const theme = EditorView.theme({
     maxWidth: '120px',
     padding: '0 5px',
     borderRadius: '4px',
-    // Dark enough for white letters, whatever the colour.
-    background: 'color-mix(in srgb, var(--peer) 60%, black)',
+    // The server's colours are dark enough for white letters.
+    background: 'var(--peer)',
     color: 'white',
     font: "600 10.5px/13px 'Hanken Grotesk Variable', system-ui, sans-serif",
     overflow: 'hidden',

@@ -33,6 +33,11 @@ test('the quote finds a passage that was moved, or is in another generation', ()
   expect(find({ quote: 'one', start: '?', end: '' })).toBe('4: one');
 });
 
+test('in another generation, the nearest of several equal passages is chosen', () => {
+  const passage = passageAt(textOf('two, one, two, one, two').text, 10, 13);
+  expect(textOf('a two, one, two, one, two').find(passage)).toBe('12: two');
+});
+
 test('a long quote is cut between characters', () => {
   const { text } = textOf(`a${'😀'.repeat(600)}`);
   expect(passageAt(text, 0, text.length).quote).toBe(`a${'😀'.repeat(499)}`);

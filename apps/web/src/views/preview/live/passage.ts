@@ -16,16 +16,25 @@ export function passageAt(text: Y.Text, from: number, to: number): Passage {
 
 /** Where a passage is now. `plain` returns the text as a string. */
 export function locate(doc: Y.Doc, { quote, start, end }: Passage, plain: () => string) {
-  const [from, to] = [indexOf(doc, start), indexOf(doc, end)];
+  const [first, last] = [decode(doc, start), decode(doc, end)];
+  const [from, to] = [first?.index, last?.index];
   if (from !== undefined && to !== undefined && from < to) return { from, to };
-  const found = quote === '' ? -1 : plain().indexOf(quote);
-  return found < 0 ? undefined : { from: found, to: found + quote.length };
+  if (quote === '') return undefined;
+  // In a text that nobody has edited live, a position's clock is its index.
+  const old = first?.clock ?? 0;
+  const [found] = [plain().lastIndexOf(quote, old), plain().indexOf(quote, old)]
+    .filter((at) => at >= 0)
+    .sort((one, other) => Math.abs(one - old) - Math.abs(other - old));
+  return found === undefined ? undefined : { from: found, to: found + quote.length };
 }
 
-function indexOf(doc: Y.Doc, encoded: string): number | undefined {
+function decode(doc: Y.Doc, encoded: string) {
   try {
-    return Y.createAbsolutePositionFromRelativePosition(Y.decodeRelativePosition(fromBase64(encoded)), doc)
-      ?.index;
+    const position = Y.decodeRelativePosition(fromBase64(encoded));
+    return {
+      index: Y.createAbsolutePositionFromRelativePosition(position, doc)?.index,
+      clock: position.item?.clock,
+    };
   } catch {
     // The server stores whatever a client sends.
     return undefined;
