@@ -30,7 +30,7 @@ export async function press(page: Page, ...keys: string[]) {
 
 /** Opens a text in a new private window, as the session's owner or else as a guest. */
 export async function openText(api: Api | undefined, address: string, options?: BrowserContextOptions) {
-  const page = await openPage(browser, cluster.address, options);
+  const page = await openPage(browser, cluster.address, { reducedMotion: 'reduce', ...options });
   await api?.lendTo(page);
   await page.goto(address);
   await editorIn(page).waitFor();
