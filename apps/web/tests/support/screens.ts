@@ -3,8 +3,10 @@ import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { dropPaths } from './browser';
 import { DAY, lookBackOn } from './clock';
+import { blockLiveEditing } from './editing';
 import type { Household } from './household';
 import { showThreeNodes, takeFirstNodeDown } from './overview';
+import { REGATTA, writeTogether } from './regatta';
 import type { Server } from './server';
 
 interface Scene extends Household {
@@ -152,6 +154,14 @@ export const SCREENS: Screen[] = [
     show: (page) => page.getByRole('img', { name: 'The harbour' }).waitFor(),
   },
   {
+    name: 'together',
+    caption: 'Three people in one document, with a comment',
+    address: '/look/files/Plans/Regatta.md',
+    isChanging: true,
+    prepare: (_, { ann }) => ann.home.write('/Plans/Regatta.md', REGATTA),
+    show: writeTogether,
+  },
+  {
     name: 'code',
     caption: 'Text and code',
     address: '/look/files/greet.ts',
@@ -175,9 +185,10 @@ export const SCREENS: Screen[] = [
   },
   {
     name: 'conflict',
-    caption: 'An edit conflict',
+    caption: 'An edit conflict, where a proxy blocks live editing',
     address: '/look/files/Plans/garden.md',
     isChanging: true,
+    prepare: blockLiveEditing,
     show: async (page, { homeForMira }) => {
       await button(page, 'Edit').click();
       await page.getByRole('textbox', { name: /garden/ }).focus();
