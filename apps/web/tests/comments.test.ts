@@ -46,7 +46,9 @@ const markedLines = (each: Page) =>
   editorIn(each)
     .locator('.cm-line:has(mark)')
     .evaluateAll((lines) =>
-      lines.map(({ innerHTML }) => innerHTML.replace(/<mark.*?>(.*?)<\/mark>/g, '[$1]')),
+      lines.map(({ innerHTML }) =>
+        innerHTML.replace(/<mark.*?>(.*?)<\/mark>/g, '[$1]').replace(/<.*?>/g, ''),
+      ),
     );
 
 test('saves from outside merge with typing, and a comment stays on its passage', async () => {
