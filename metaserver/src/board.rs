@@ -85,7 +85,9 @@ impl Board {
     pub fn touch(&self, files: impl Iterator<Item = InodeId>) {
         let mut notes = self.lock();
         if !notes.files.is_empty() {
-            files.for_each(|file| drop(notes.touch(file)));
+            for file in files {
+                notes.touch(file);
+            }
         }
     }
 

@@ -64,7 +64,7 @@ pub struct FindFile {
 pub struct FileAccess {
     /// The namespace that holds the file.
     pub namespace: NamespaceId,
-    /// The file.
+    /// Its name and newest version.
     pub entry: Entry,
     /// The caller may change it.
     pub can_edit: bool,

@@ -84,14 +84,14 @@ fn the_authorization_matrix_holds() {
         line("stranger", &(Identity::Anonymous, None)),
     ];
     expect![[r#"
-        node         str.vgh..c1.  own SRAEM.  other SRAEM.
-        admin        st.bvghan...  own SRAEMO  other S.....
-        certified    s..bvg..n...  own SRAEMO  other ......
-        signed in    s..bvg..n...  own SRAEMO  other ......
-        other tenant .t.bv.h.....  own SRAEMO  other ......
-        reading      ....vg......  own SR....  other ......
-        elsewhere    s...vg......  own ......  other ......
-        stranger     ............  own ......  other ......
+        node         str.vgh..c1.  own SRCAEM.  other SRCAEM.
+        admin        st.bvghan...  own SRCAEMO  other S......
+        certified    s..bvg..n...  own SRCAEMO  other .......
+        signed in    s..bvg..n...  own SRCAEMO  other .......
+        other tenant .t.bv.h.....  own SRCAEMO  other .......
+        reading      ....vg......  own SR.....  other .......
+        elsewhere    s...vg......  own .......  other .......
+        stranger     ............  own .......  other .......
     "#]]
     .assert_eq(&lines.concat());
 }
@@ -107,19 +107,19 @@ fn each_role_allows_its_actions() {
         })
         .collect();
     expect![[r#"
-        viewer     SR....
-        uploader   ..A...
-        commenter  SR....
-        editor     SRAE..
-        manager    SRAEM.
-        owner      SRAEMO
+        viewer     SR.....
+        uploader   ...A...
+        commenter  SRC....
+        editor     SRCAE..
+        manager    SRCAEM.
+        owner      SRCAEMO
     "#]]
     .assert_eq(&table);
     let used = |grants: &[AccessGrant]| privileges((&ann, pass.as_ref()), facts("user/eve", grants));
     let (viewer, uploader) = (AccessRole::Viewer, AccessRole::Uploader);
-    assert_eq!(used(&[grant("ann", viewer, None), grant("group/design", uploader, None)]), "SRA...");
-    assert_eq!(used(&[grant("ann", viewer, Some(999))]), "......", "the grant has expired");
-    assert_eq!(used(&[grant("ann", viewer, Some(1000))]), "SR....");
+    assert_eq!(used(&[grant("ann", viewer, None), grant("group/design", uploader, None)]), "SR.A...");
+    assert_eq!(used(&[grant("ann", viewer, Some(999))]), ".......", "the grant has expired");
+    assert_eq!(used(&[grant("ann", viewer, Some(1000))]), "SR.....");
 }
 
 /// A link grants access to its target only while its creator can manage that access.
@@ -133,17 +133,17 @@ fn a_link_grants_access_only_to_its_target() {
     fn used(who: &(Identity, Option<SessionToken>), facts: NamespaceFacts<'_>) -> String {
         privileges((&who.0, who.1.as_ref()), facts)
     }
-    assert_eq!(used(&viewer, facts("user/ann", &[])), "SR....");
-    assert_eq!(used(&link(AccessRole::Editor, false), facts("user/ann", &[])), "SRAE..");
-    for (role, want) in [(AccessRole::Manager, "SR...."), (AccessRole::Editor, "......")] {
+    assert_eq!(used(&viewer, facts("user/ann", &[])), "SR.....");
+    assert_eq!(used(&link(AccessRole::Editor, false), facts("user/ann", &[])), "SRCAE..");
+    for (role, want) in [(AccessRole::Manager, "SR....."), (AccessRole::Editor, ".......")] {
         let grants = [grant("ann", role, None)];
         assert_eq!(used(&viewer, facts("user/eve", &grants)), want);
     }
     let elsewhere = NamespaceFacts { namespace: NamespaceId(8), ..facts("user/ann", &[]) };
-    assert_eq!(used(&viewer, elsewhere), "......");
+    assert_eq!(used(&viewer, elsewhere), ".......");
     assert_eq!(
         used(&viewer, NamespaceFacts { above: &[HERE], ..elsewhere }),
-        "SR....",
+        "SR.....",
         "it is nested inside the link's target"
     );
     let is_authorized =
@@ -247,9 +247,9 @@ fn the_administrators_group_manages_only_users() {
         line("elsewhere", &in_group(2, DeviceBounds::default())),
     ];
     expect![[r#"
-        one of them  s..bvghan...  own SRAEMO  other ......
-        limited      ....vg......  own SR....  other ......
-        elsewhere    .t.bv.h.n...  own SRAEMO  other ......
+        one of them  s..bvghan...  own SRCAEMO  other .......
+        limited      ....vg......  own SR.....  other .......
+        elsewhere    .t.bv.h.n...  own SRCAEMO  other .......
     "#]]
     .assert_eq(&lines.concat());
 }

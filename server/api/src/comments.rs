@@ -27,13 +27,13 @@ use crate::visitor::Visitor;
 pub struct CommentPassage {
     /// Its words when the thread began.
     quote: String,
-    /// A Yjs relative position in base64.
+    /// Where it begins: a Yjs relative position in base64.
     start: String,
-    /// Likewise.
+    /// Where it ends, in the same form.
     end: String,
 }
 
-/// A comment.
+/// One contribution to a thread, with what the caller may do to it.
 #[derive(Serialize, ToSchema)]
 pub struct FileComment {
     id: String,

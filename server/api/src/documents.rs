@@ -9,7 +9,7 @@ use axum::extract::ws::rejection::WebSocketUpgradeRejection;
 use axum::extract::ws::{CloseFrame, Message, WebSocket, WebSocketUpgrade};
 use axum::extract::{Path as Address, State};
 use axum::response::{IntoResponse, Response};
-use collab::{Closing, MESSAGE_SIZE_MAX, Rescued, Seat, Visit};
+use collab::{Closing, MESSAGE_SIZE_MAX, Rescued, RoomVisit, Seat};
 use env::time::{sleep, timeout};
 use net::Guest;
 use proto::files::{FileAccess, FindFile};
@@ -72,7 +72,7 @@ pub async fn connect(
         false => Cards::load(&app, vec![author.clone()]).await?.person(&author).name,
     };
     let DocumentParameters { status: wants_status, generation } = params;
-    let visit = Visit { namespace, author, name, is_guest, can_edit, wants_status, generation };
+    let visit = RoomVisit { namespace, author, name, is_guest, can_edit, wants_status, generation };
     let upgrade = upgrade.max_message_size(MESSAGE_SIZE_MAX).read_buffer_size(LIVE_BUFFER_SIZE);
     Ok(upgrade.on_upgrade(move |mut socket| async move {
         let mut seat = app.rooms.enter(file.inode, visit.clone()).await;
@@ -103,7 +103,7 @@ fn register(app: &App, person: &Person) -> Option<Guest> {
 async fn guard(
     (app, person): (&App, &Person),
     mut registration: Guest,
-    (file, visit): (FindFile, &Visit),
+    (file, visit): (FindFile, &RoomVisit),
     traffic: impl Future<Output = Option<Closing>>,
 ) -> Option<Closing> {
     let mut traffic = std::pin::pin!(traffic);

@@ -28,4 +28,4 @@ pub use limits::MESSAGE_SIZE_MAX;
 pub use rescue::{Rescued, rescue};
 pub use rooms::Rooms;
 pub use saver::{Saver, contributors};
-pub use seat::{Seat, Visit};
+pub use seat::{RoomVisit, Seat};

@@ -9,7 +9,7 @@ use serde_json::{Map, Value, json};
 use types::NodeId;
 
 use crate::limits::{CURSOR_COUNT_MAX, CURSOR_LIFETIME, CURSOR_SIZE_MAX};
-use crate::seat::{SeatId, Visit};
+use crate::seat::{RoomVisit, SeatId};
 use crate::wire::{Reader, write_bytes, write_number};
 
 /// Dark enough for white text.
@@ -39,7 +39,7 @@ pub struct Cursors {
 
 impl Cursors {
     /// Takes a client's own state from its message. Stock clients also repeat the others'.
-    pub fn receive(&mut self, seat: SeatId, visit: &Visit, message: &[u8]) -> Option<()> {
+    pub fn receive(&mut self, seat: SeatId, visit: &RoomVisit, message: &[u8]) -> Option<()> {
         let mut reader = Reader(message);
         for _ in 0..reader.number()? {
             let (client, clock, state) = (reader.number()?, reader.number()?, reader.text()?);
@@ -103,7 +103,7 @@ impl Cursors {
 }
 
 /// Sets the name, which a client cannot choose.
-fn stamp(mut state: Map<String, Value>, visit: &Visit, client: u64) -> [String; 2] {
+fn stamp(mut state: Map<String, Value>, visit: &RoomVisit, client: u64) -> [String; 2] {
     let seed = if visit.is_guest {
         client as usize
     } else {

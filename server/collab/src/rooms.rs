@@ -9,7 +9,7 @@ use types::{InodeId, PartitionId};
 
 use crate::limits::ROOM_QUEUE_COUNT_MAX;
 use crate::room;
-use crate::seat::{Seat, SeatEvent, SeatId, Visit};
+use crate::seat::{RoomVisit, Seat, SeatEvent, SeatId};
 use crate::store::DocumentStore;
 use crate::uplink::Uplink;
 
@@ -34,7 +34,7 @@ impl Rooms {
     }
 
     /// Seats an authorized client. If the file cannot be edited, the seat is closed with the reason.
-    pub async fn enter(&self, file: InodeId, visit: Visit) -> Seat {
+    pub async fn enter(&self, file: InodeId, visit: RoomVisit) -> Seat {
         let (id, room) = {
             let mut open = self.open.lock().expect("lock poisoned");
             open.last_seat += 1;
@@ -44,7 +44,7 @@ impl Rooms {
         Seat::take(id, room, visit).await
     }
 
-    fn start(&self, open: &mut OpenRooms, file: InodeId, visit: &Visit) -> mpsc::Sender<SeatEvent> {
+    fn start(&self, open: &mut OpenRooms, file: InodeId, visit: &RoomVisit) -> mpsc::Sender<SeatEvent> {
         let partition = self.store.cluster.map().tree_partition(file.slot());
         let uplink = open.uplinks.get(&partition).and_then(Weak::upgrade);
         let uplink = uplink.unwrap_or_else(|| Uplink::start(self.store.cluster.clone(), partition));

@@ -15,7 +15,7 @@ pub type SeatId = u64;
 
 /// An authorized client.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Visit {
+pub struct RoomVisit {
     /// The namespace in which it was authorized. Its seat is closed when the file leaves that.
     pub namespace: NamespaceId,
     /// Its identity, as versions record it.
@@ -54,7 +54,7 @@ pub struct Seat {
 /// The room's end. Dropping it ends the connection.
 #[derive(Debug)]
 pub struct Occupant {
-    pub visit: Visit,
+    pub visit: RoomVisit,
     /// It has told its state vector, so it may be sent updates.
     pub is_synced: bool,
     /// One of its updates was dropped, and the room has asked for all that it lacks.
@@ -70,7 +70,7 @@ struct Shared {
 }
 
 impl Seat {
-    pub(crate) async fn take(id: SeatId, room: mpsc::Sender<SeatEvent>, visit: Visit) -> Self {
+    pub(crate) async fn take(id: SeatId, room: mpsc::Sender<SeatEvent>, visit: RoomVisit) -> Self {
         let ((sender, messages), shared) = (mpsc::channel(UNREAD_COUNT_MAX), Arc::<Shared>::default());
         let occupant =
             Occupant { visit, is_synced: false, is_asked: false, messages: sender, shared: shared.clone() };

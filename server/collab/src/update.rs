@@ -19,7 +19,7 @@ pub type Clocks = BTreeMap<u64, u32>;
 
 /// What a well-formed update of plain text holds and needs.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub struct Outline {
+pub struct UpdateOutline {
     /// The clocks that follow its items.
     pub ends: Clocks,
     /// The clocks that a document must have reached, with or without this update.
@@ -28,7 +28,7 @@ pub struct Outline {
     starts: Clocks,
 }
 
-impl Outline {
+impl UpdateOutline {
     /// `None` for anything but insertions and deletions in [`ROOT`].
     pub fn read(update: &[u8]) -> Option<Self> {
         let (mut reader, mut outline) = (Reader(update), Self::default());

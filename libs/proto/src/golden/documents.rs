@@ -56,5 +56,18 @@ fn document_commands_are_frozen() {
             &crate::encode(&CommentBody { text: "t".into(), passage, mentions: vec![login.clone()] }),
         ),
     ];
-    expect![[r#""#]].assert_eq(&lines.concat());
+    expect![[r#"
+        append 01010c0000000100010d01ac0201070102010101610101000175
+        save 01010c0000000100010eac020703000102090161000101010001750001
+        save 01010c0000000100010eac02070301
+        save 01010c0000000100010eac0207030201
+        comment 01010c0000000100010fac02010501610100040101000175
+        comment 01010c0000000100010fac020105016101010101000175
+        comment 01010c0000000100010fac0201050161010201
+        comment 01010c0000000100010fac02010501610103
+        mentions 01010c0000000100011003616e6e00ac0201040503616e6e
+        mentions 01010c0000000100011003616e6e0101ac02
+        body 01000174010171017301650103616e6e
+    "#]]
+    .assert_eq(&lines.concat());
 }

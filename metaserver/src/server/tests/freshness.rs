@@ -210,6 +210,18 @@ fn check_data_responses(table: &str) {
         FetchTenures StaleEpoch
         DateMemberships StaleEpoch
         WriteTogether StaleEpoch
+        FindFile StaleEpoch
+        OpenDocument StaleEpoch
+        AppendUpdates StaleEpoch
+        FollowDocuments StaleEpoch
+        SharePresence StaleEpoch
+        ListDue ok
+        SaveDocument Invalid
+        ListComments StaleEpoch
+        ChangeComment StaleEpoch
+        FindReaders StaleEpoch
+        ListMentions Denied
+        ChangeMentions Denied
     "#]]
     .assert_eq(table);
 }
@@ -223,7 +235,7 @@ async fn a_follower_serves_known_positions_and_redirects_the_rest() {
     let (cluster, data) = table.split_at(table.find("CreateBucket").unwrap());
     check_cluster_responses(cluster);
     check_data_responses(data);
-    assert_eq!(stat(&world, 2, at_least(Seq(1)), "/a").await, Ok(Seq(1)));
+    assert_eq!(stat(&world, 2, at_least(Seq(2)), "/a").await, Ok(Seq(2)), "the samples add one file");
 }
 
 #[tokio::test(start_paused = true)]

@@ -60,7 +60,17 @@ fn rows() -> Vec<GoldenRow> {
 
 #[test]
 fn document_rows_are_frozen() {
-    golden::check::<NamespaceMachine>(&rows(), expect![[r#""#]]);
+    golden::check::<NamespaceMachine>(
+        &rows(),
+        expect![[r#"
+        document: 010221000000000005 = 0101000102038780808080808081010405060708090100010a01
+        snapshot: 010224000000000005 = 0101000101000175
+        update: 0102230000000000050000000000000006 = 0101000101610101000175
+        unsaved: ffff2a0102000000000005 = 010100
+        comment: 0102250000000000050000000000000001 = 0101000102030161040105010162060101000175
+        mentions: 007d26616e6e = 010100018580808080808081018780808080808081010201
+    "#]],
+    );
 }
 
 proptest! {

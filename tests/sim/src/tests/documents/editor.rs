@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use collab::{Closing, Rooms, Seat, Visit};
+use collab::{Closing, RoomVisit, Rooms, Seat};
 use types::{InodeId, NamespaceId};
 use yrs::encoding::read::{Cursor, Read};
 use yrs::encoding::write::Write;
@@ -34,7 +34,7 @@ impl Editor {
     }
 
     pub async fn connect(&mut self, rooms: &Arc<Rooms>) -> Result<(), Closing> {
-        let visit = Visit {
+        let visit = RoomVisit {
             namespace: self.file.0,
             author: format!("user/editor{}", self.doc.client_id().get()),
             name: String::new(),
