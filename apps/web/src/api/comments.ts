@@ -1,78 +1,31 @@
-import { API, send, withQuery } from './request';
-import type { NamedPerson } from './schema';
+import { callApi } from './request';
+import type { CommentEdit, Discussion, MentionNotice, NamedPerson, NewComment } from './schema';
 
-export type Author = Pick<NamedPerson, 'login' | 'name'>;
-
-/** `start` and `end` are Yjs relative positions in base64. */
-export interface Passage {
-  quote: string;
-  start: string;
-  end: string;
-}
-
-export interface Comment {
-  id: string;
-  author: Author;
-  text: string;
-  created: number;
-  edited: number | null;
-  can_change: boolean;
-  can_remove: boolean;
-}
-
-export interface Thread {
-  id: string;
-  passage: Passage | null;
-  resolved: { time: number } | null;
-  comments: Comment[];
-}
-
-export interface Mention {
-  item: string;
-  thread: string;
-  comment: string;
-  author: Author;
-  text: string;
-}
-
-async function call(method: string, path: string, json?: object): Promise<Response> {
-  const body = json && { headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(json) };
-  return send(new Request(API + path, { method, ...body }));
-}
-
-export async function fetchComments(file: string) {
-  return (await (await call('GET', `/comments/${file}`)).json()) as {
-    can_comment: boolean;
-    threads: Thread[];
-  };
+export function fetchComments(id: string): Promise<Discussion> {
+  return callApi('get', '/comments/{id}', { params: { path: { id } } });
 }
 
 /** Returns the mentioned logins that have no access. */
-export async function addComment(
-  file: string,
-  comment: { text: string; mentions: string[]; thread?: string; passage?: Passage },
-): Promise<string[]> {
-  const response = await call('POST', `/comments/${file}`, comment);
-  return ((await response.json()) as { without_access: string[] }).without_access;
+export async function addComment(id: string, body: NewComment): Promise<string[]> {
+  return (await callApi('post', '/comments/{id}', { params: { path: { id } }, body })).without_access;
 }
 
-export function changeComment(file: string, id: string, change: { text: string } | { is_resolved: boolean }) {
-  return call('PATCH', `/comments/${file}/${id}`, change);
+export function changeComment(id: string, comment: string, body: CommentEdit): Promise<void> {
+  return callApi('patch', '/comments/{id}/{comment}', { params: { path: { id, comment } }, body });
 }
 
-export function removeComment(file: string, id: string) {
-  return call('DELETE', `/comments/${file}/${id}`);
+export function removeComment(id: string, comment: string): Promise<void> {
+  return callApi('delete', '/comments/{id}/{comment}', { params: { path: { id, comment } } });
 }
 
-export async function findMentionable(file: string, q: string): Promise<Author[]> {
-  const response = await call('GET', withQuery(`/comments/${file}/people`, { q }));
-  return ((await response.json()) as { people: Author[] }).people;
+export async function findMentionable(id: string, q: string): Promise<NamedPerson[]> {
+  return (await callApi('get', '/comments/{id}/people', { params: { path: { id }, query: { q } } })).people;
 }
 
-export async function fetchMentions(): Promise<Mention[]> {
-  return ((await (await call('GET', '/mentions')).json()) as { mentions: Mention[] }).mentions;
+export async function fetchMentions(): Promise<MentionNotice[]> {
+  return (await callApi('get', '/mentions')).mentions;
 }
 
-export function clearMentions(file: string) {
-  return call('DELETE', withQuery('/mentions', { file }));
+export function clearMentions(file: string): Promise<void> {
+  return callApi('delete', '/mentions', { params: { query: { file } } });
 }

@@ -1,15 +1,8 @@
 import { useQueryClient } from '@tanstack/react-query';
 import { Check, Pencil, Reply, RotateCcw, Trash2 } from 'lucide-react';
 import { useEffect, useRef, useState } from 'react';
-import {
-  addComment,
-  changeComment,
-  clearMentions,
-  removeComment,
-  type Comment,
-  type Passage,
-  type Thread,
-} from '../../api/comments';
+import { addComment, changeComment, clearMentions, removeComment } from '../../api/comments';
+import type { CommentPassage, CommentThread, FileComment } from '../../api/schema';
 import { keys } from '../../state/keys';
 import { notify, notifyProblem } from '../../state/notices';
 import { confirm } from '../../state/questions';
@@ -66,7 +59,7 @@ export function Comments({ topic: { file, thread: current, passage }, onTopic }:
 function useWrites(file: string) {
   const client = useQueryClient();
   const refresh = () => client.invalidateQueries({ queryKey: keys.comments(file) });
-  const post = async (text: string, where: { thread?: string; passage?: Passage }) => {
+  const post = async (text: string, where: { thread?: string; passage?: CommentPassage }) => {
     const left = await addComment(file, { text, mentions: mentionsIn(text), ...where });
     if (left.length > 0)
       notify(t('Not notified: {names}. Share the file with them first.', { names: left.join(', ') }));
@@ -77,7 +70,7 @@ function useWrites(file: string) {
 
 function ThreadCard(props: {
   file: string;
-  thread: Thread;
+  thread: CommentThread;
   canComment: boolean;
   isCurrent: boolean;
   onChoose: () => void;
@@ -132,7 +125,7 @@ function ThreadCard(props: {
   );
 }
 
-function CommentLine({ file, comment }: { file: string; comment: Comment }) {
+function CommentLine({ file, comment }: { file: string; comment: FileComment }) {
   const { id, author, text, created, edited, can_change, can_remove } = comment;
   const { refresh } = useWrites(file);
   const [isEditing, setEditing] = useState(false);

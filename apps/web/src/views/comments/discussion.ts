@@ -1,6 +1,7 @@
 import { useQuery } from '@tanstack/react-query';
 import { createContext, useEffect, useState } from 'react';
-import { fetchComments, type Passage } from '../../api/comments';
+import { fetchComments } from '../../api/comments';
+import type { CommentPassage } from '../../api/schema';
 import { keys } from '../../state/keys';
 
 /** Comments have no live updates. */
@@ -19,7 +20,7 @@ export function useComments(file: string | undefined) {
 export interface Topic {
   file: string;
   thread?: string;
-  passage?: Passage;
+  passage?: CommentPassage;
 }
 
 /** The thread that an address or a notice has asked for, until its file is shown. */

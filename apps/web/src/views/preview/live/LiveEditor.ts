@@ -5,7 +5,7 @@ import { Compartment, EditorState, Prec, type Extension } from '@codemirror/stat
 import { EditorView, highlightSpecialChars, keymap, lineNumbers } from '@codemirror/view';
 import { yCollab, ySyncAnnotation, yUndoManagerKeymap } from 'y-codemirror.next';
 import * as Y from 'yjs';
-import type { Passage } from '../../../api/comments';
+import type { CommentPassage } from '../../../api/schema';
 import type { Generation } from '../../../collab/Generation';
 import { UNSENT_SIZE_MAX } from '../../../collab/limits';
 import { parentOf, nameOf, type Place } from '../../../places/place';
@@ -127,7 +127,7 @@ export class LiveEditor {
       void addImages(this.#view, this.#bound.generation.replica.text, this.#settings.place, images, at);
   }
 
-  selectedPassage(): Passage | undefined {
+  selectedPassage(): CommentPassage | undefined {
     const { from, to, empty } = this.#view.state.selection.main;
     return empty ? undefined : this.#bound && passageAt(this.#bound.generation.replica.text, from, to);
   }
@@ -136,7 +136,7 @@ export class LiveEditor {
     if (this.#bound) showHighlights(this.#view, this.#bound.generation.replica.doc, all);
   }
 
-  scrollTo(passage: Passage) {
+  scrollTo(passage: CommentPassage) {
     if (this.#bound) scrollToPassage(this.#view, this.#bound.generation.replica.doc, passage);
   }
 

@@ -2,13 +2,13 @@
 import { StateEffect, StateField, type Extension } from '@codemirror/state';
 import { Decoration, EditorView, ViewPlugin, type DecorationSet } from '@codemirror/view';
 import type * as Y from 'yjs';
-import type { Passage } from '../../../api/comments';
+import type { CommentPassage } from '../../../api/schema';
 import { locate } from './passage';
 
 export interface Highlight {
   /** Absent while the comment is being written. */
   thread?: string;
-  passage: Passage;
+  passage: CommentPassage;
   isCurrent: boolean;
 }
 
@@ -61,7 +61,7 @@ export function showHighlights(view: EditorView, doc: Y.Doc, all: readonly Highl
   view.dispatch({ effects: setMarks.of({ all, marks: Decoration.set(ranges, true) }) });
 }
 
-export function scrollToPassage(view: EditorView, doc: Y.Doc, passage: Passage) {
+export function scrollToPassage(view: EditorView, doc: Y.Doc, passage: CommentPassage) {
   const range = locate(doc, passage, () => view.state.doc.toString());
   if (range) view.dispatch({ effects: EditorView.scrollIntoView(range.from, { y: 'nearest', yMargin: 80 }) });
 }

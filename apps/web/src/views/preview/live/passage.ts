@@ -1,11 +1,11 @@
 /** Ties a comment to a passage of a text. */
 import { fromBase64, toBase64 } from 'lib0/buffer';
 import * as Y from 'yjs';
-import type { Passage } from '../../../api/comments';
+import type { CommentPassage } from '../../../api/schema';
 
 const QUOTE_SIZE_MAX = 2000;
 
-export function passageAt(text: Y.Text, from: number, to: number): Passage {
+export function passageAt(text: Y.Text, from: number, to: number): CommentPassage {
   const encode = (index: number, side: number) =>
     toBase64(Y.encodeRelativePosition(Y.createRelativePositionFromTypeIndex(text, index, side)));
   const whole = text.toJSON().slice(from, to);
@@ -15,7 +15,7 @@ export function passageAt(text: Y.Text, from: number, to: number): Passage {
 }
 
 /** Where a passage is now. `plain` returns the text as a string. */
-export function locate(doc: Y.Doc, { quote, start, end }: Passage, plain: () => string) {
+export function locate(doc: Y.Doc, { quote, start, end }: CommentPassage, plain: () => string) {
   const [first, last] = [decode(doc, start), decode(doc, end)];
   const [from, to] = [first?.index, last?.index];
   if (from !== undefined && to !== undefined && from < to) return { from, to };
