@@ -364,14 +364,7 @@ impl Reporter {
     async fn run(self) {
         let (mut silent, mut last_refusal) = (false, None);
         loop {
-            let (attempt, timeout) = match self.cluster.map().has_regions() {
-                true => (DISTANT_ATTEMPT_TIMEOUT, DISTANT_LEADER_TIMEOUT),
-                false => (NODE_HEARTBEAT_PERIOD * 2, NODE_HEARTBEAT_PERIOD * 4),
-            };
-            let deadline = env::time::now() + timeout;
-            let heartbeat = self.heartbeat();
-            let seen = self.cluster.ask_until(ROOT, &heartbeat, attempt, deadline).await;
-            match seen {
+            match self.send(&self.heartbeat()).await {
                 Ok(HeartbeatSeen { map, level, keys, revoked, wall, refused }) => {
                     self.cluster.env.clock.hear(wall);
                     (silent, last_refusal) = (false, None);
@@ -403,6 +396,23 @@ impl Reporter {
             }
             env::time::sleep(NODE_HEARTBEAT_PERIOD).await;
         }
+    }
+
+    async fn send(&self, heartbeat: &Heartbeat) -> Result<HeartbeatSeen> {
+        let (map, began) = (self.cluster.map(), env::time::now());
+        if !map.has_regions() {
+            let deadline = began + NODE_HEARTBEAT_PERIOD * 4;
+            return self.cluster.ask_until(ROOT, heartbeat, NODE_HEARTBEAT_PERIOD * 2, deadline).await;
+        }
+        // Waiting out two lost ones would make the node look down, so copies follow while there is no answer.
+        let pause = (NODE_HEARTBEAT_PERIOD + map.round_trip_max()) * 2;
+        let copy = async |number: u32| {
+            env::time::sleep(pause * number).await;
+            self.cluster
+                .ask_until(ROOT, heartbeat, DISTANT_ATTEMPT_TIMEOUT, began + DISTANT_LEADER_TIMEOUT)
+                .await
+        };
+        futures::future::select_all([0, 1, 2].map(|number| Box::pin(copy(number)))).await.0
     }
 
     /// Why the cluster refuses this node; `None` if it has now taken it in, or may yet.
