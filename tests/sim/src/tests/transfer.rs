@@ -187,13 +187,18 @@ fn a_download_resumes_and_replaces_whatever_the_target_holds() {
         assert_eq!(reader.fetch(&saved, None, &target).await.unwrap_err().kind(), ErrorKind::Internal);
         reader.before_each_request(|_| Ok(()));
         reader.traffic();
+        // Which of the concurrent reads were complete depends on their order.
+        let partial = bytes_of(&target);
+        let kept_size = partial.iter().zip(&bytes).filter(|(got, byte)| got == byte && **byte != 0).count();
         reader.fetch(&saved, None, &target).await.unwrap();
         assert!(bytes_of(&target) == bytes);
-        assert!(reader.traffic().size() < 6 * MIB, "the bytes already received are kept");
+        let rest_size = reader.traffic().size();
 
         let garbage = file_of(&noise(3, 11 * MIB));
         reader.fetch(&saved, None, &garbage).await.unwrap();
         assert!(bytes_of(&garbage) == bytes);
+        let saved_size = reader.traffic().size() - rest_size;
+        assert!(kept_size > MIB / 4 && saved_size >= kept_size, "{saved_size} of {kept_size} bytes are kept");
     });
 }
 
