@@ -1,13 +1,16 @@
 #!/usr/bin/env bash
-# Fuzzes the gateway's parsers: requests, signatures, signed chunks and documents.
+# Fuzzes the parsers of the S3 gateway and of live documents. Each target has a directory of seeds.
 #
-#   tools/fuzz.sh                  SECONDS_EACH=600 for longer than a minute
+#   tools/fuzz.sh [CRATE]          SECONDS_EACH=600 for longer than a minute
 set -euo pipefail
-cd "$(dirname "$0")/../server/gateway"
+cd "$(dirname "$0")/../server"
 command -v cargo-fuzz >/dev/null || cargo install --quiet --locked cargo-fuzz
 corpus=${CLOUDSYNC_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/cloudsync}/fuzz
 export CARGO_TARGET_DIR=$corpus/target
-for target in request chunks document; do
+for seeds in "$PWD"/*/fuzz/seeds/*; do
+    target=${seeds##*/} crate=${seeds%/fuzz/seeds/*}
+    [ "${1:-${crate##*/}}" = "${crate##*/}" ] || continue
     mkdir -p "$corpus/$target"
-    cargo fuzz run --sanitizer none "$target" "$corpus/$target" "fuzz/seeds/$target" -- -max_total_time="${SECONDS_EACH:-60}" -print_final_stats=1 -verbosity=0
+    (cd "$crate" && cargo fuzz run --sanitizer none "$target" "$corpus/$target" "$seeds" -- \
+        -max_total_time="${SECONDS_EACH:-60}" -print_final_stats=1 -verbosity=0)
 done

@@ -8,6 +8,8 @@
 
 mod checkpoint;
 mod closing;
+#[cfg(any(test, fuzzing))]
+pub mod fuzz;
 mod limits;
 mod message;
 mod presence;

@@ -160,13 +160,13 @@ mod tests {
     }
 
     proptest! {
+        #![proptest_config(ProptestConfig { rng_seed: prop::test_runner::RngSeed::Fixed(1), ..ProptestConfig::default() })]
+
         #[test]
         fn any_text_file_is_written_as_it_was(
             bytes in prop::collection::vec(prop::sample::select(&b"a \r\n\0\xef\xbb\xbf\xff\xfe\x81"[..]), 0..12),
         ) {
-            if let Some(file) = TextFile::decode(&bytes) {
-                prop_assert_eq!(file.encode(&file.text), bytes);
-            }
+            crate::fuzz::file(&bytes);
         }
     }
 }
