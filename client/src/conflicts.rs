@@ -8,6 +8,6 @@ mod list;
 mod record;
 mod resolve;
 
-pub use list::{count_conflicts, list_conflicts};
+pub use list::{count_conflicts, has_conflict, list_conflicts};
 pub use record::{HIDDEN_DIR, SyncConflict, copy_name, record_ops};
 pub use resolve::{Resolution, resolve_conflict};

@@ -5,25 +5,27 @@
 //! Knows nothing of: the caller's identity.
 
 mod cargo;
+mod comments;
 
 use env::mutant::Mutant;
 use futures::stream::{self, StreamExt, TryStreamExt};
 use proto::drive::{CheckMove, Leaving};
 use proto::namespace::{Done, Entry, Expect, Kind, Mode, Op};
 use types::limits::BATCH_OP_COUNT_MAX;
-use types::{Error, ErrorKind, Name, Path, Result, VersionId};
+use types::{Error, ErrorKind, InodeId, Name, Path, Result, VersionId};
 
 use crate::blocks::Blocks;
 use crate::limits::COPY_FILE_COUNT_MAX;
 use crate::namespace::Namespace;
 use cargo::{Cargo, or_none};
+use comments::FileComments;
 
 /// Name prefix of an incomplete copy.
 pub(crate) const MOVING: &str = ".moving-";
 
 impl Namespace {
-    /// Moves an entry from `source` to `target`, provided that the target matches `replace`. Files keep their versions
-    /// and pins.
+    /// Moves an entry from `source` to `target`, provided that the target matches `replace`. Files keep their versions,
+    /// pins and comments.
     ///
     /// Between namespaces of different owners or slots, the entry is copied and the original goes to the trash of
     /// `source`. A concurrent change then returns `Conflict` and leaves the original in place; if it came at the last
@@ -175,24 +177,33 @@ impl Namespace {
             self.apply_all(Mode::PerItem, batch.to_vec()).await?.into_iter().collect::<Result<Vec<_>>>()?;
         }
         let copies = stream::iter(files).map(|(piece, destination)| async move {
-            self.copy_versions(blocks, (&piece.volume, &piece.path, &piece.entry), &destination).await
+            let copy =
+                self.copy_versions(blocks, (&piece.volume, &piece.path, &piece.entry), &destination).await?;
+            Ok::<_, Error>((piece, copy))
         });
-        copies.buffer_unordered(COPY_FILE_COUNT_MAX).try_collect().await
+        let copies: Vec<_> = copies.buffer_unordered(COPY_FILE_COUNT_MAX).try_collect().await?;
+        // Last, to notice typing that began during the copy.
+        let comments = stream::iter(copies).map(|(piece, copy)| async move {
+            FileComments::read(&piece.volume, &piece.path, &piece.entry).await?.add_to(self, copy).await
+        });
+        comments.buffer_unordered(COPY_FILE_COUNT_MAX).try_collect().await
     }
 
-    /// Whether a file has old versions or pins to bring along. A caller who may only add files brings none.
+    /// Whether a file has old versions, pins or comments to bring along. A caller who may only add files brings none.
     async fn takes_history(&self, source: &Self, path: &Path, file: &Entry) -> Result<bool> {
-        let has_history = file.version > VersionId(1) || !or_none(source.list_pins(path).await)?.is_empty();
+        let has_history = !FileComments::read(source, path, file).await?.is_empty()
+            || file.version > VersionId(1)
+            || !or_none(source.list_pins(path).await)?.is_empty();
         Ok(has_history && or_none(self.stat(&Path::root()).await)?.is_some())
     }
 
-    /// Copies a file's versions up to the one in `file`, oldest first, and pins them if the caller may.
+    /// Copies a file's versions up to the one in `file`, oldest first, and pins them if the caller may. Returns the copy.
     async fn copy_versions(
         &self,
         blocks: &Blocks,
         (source, path, file): (&Self, &Path, &Entry),
         target: &Path,
-    ) -> Result<()> {
+    ) -> Result<InodeId> {
         let mut versions = vec![file.version];
         while let Some(before) = versions.last().copied().filter(|oldest| *oldest > VersionId(1)) {
             let older = or_none(source.list_versions(path, Some(before)).await.map(|page| page.versions))?;
@@ -201,14 +212,15 @@ impl Namespace {
             }
             versions.extend(older.into_iter().map(|version| version.id));
         }
-        let (pins, mut expect) = (or_none(source.list_pins(path).await)?, Expect::Absent);
+        let (pins, mut copy) = (or_none(source.list_pins(path).await)?, None);
         for version in versions.into_iter().rev() {
+            let expect = copy.map_or(Expect::Absent, Expect::Inode);
             let done = match self.copy_from(blocks, (source, path, Some(version)), (target, expect)).await {
                 // Retention has just removed it.
                 Err(e) if e.kind() == ErrorKind::NotFound && version != file.version => continue,
                 done => done?,
             };
-            expect = Expect::Inode(done.inode);
+            copy = Some(done.inode);
             if let Some(pin) = pins.iter().find(|pin| pin.version == version) {
                 let op = Op::PinVersion {
                     path: target.clone(),
@@ -218,7 +230,7 @@ impl Namespace {
                 or_none(self.apply_one(op).await.map(drop))?;
             }
         }
-        Ok(())
+        Ok(copy.expect("the newest version is never skipped"))
     }
 
     async fn apply_one(&self, op: Op) -> Result<Done> {

@@ -102,10 +102,35 @@ def test_a_mention_reaches_only_people_with_access(module_cluster, people, mailb
     assert f"{module_cluster.web.rstrip('/')}/item/{notice['item']}?comment={added['id']}" in mail
     share(ann, top, "eve", "viewer")
     assert eve.web.query("/mentions")["mentions"] == []
-    comment(ann, address, "Now @eve", mentions=["eve"])
+    edit = {"text": "Now @eve", "mentions": ["eve", "bob"]}
+    expect(ann.web.request_json("PATCH", f"{address}/{added['id']}", edit), 204)
     assert "Now @eve" in mailbox.next_text("eve@example.org"), "this is the first email to her"
 
     share(ann, top, "group/design", None)
     assert bob.web.query("/mentions")["mentions"] == [], "a notice shows nothing once access has ended"
     expect(eve.web.request("DELETE", f"/mentions?file={notice['item']}"), 204)
     assert eve.web.query("/mentions")["mentions"] == []
+
+
+def test_a_member_is_offered_among_many_namesakes(module_cluster, people, top, address):
+    for number in range(22):
+        module_cluster.create_account(f"kim{number:02}", "--name", "Kim Öz")
+    share(people[0], top, "kim21", "viewer")
+    found = [[each["login"] for each in people[0].web.query(f"{address}/people", q=q)["people"]] for q in ("oz k", "")]
+    assert found == [["kim21"], ["ann", "kim21"]]
+
+
+@pytest.mark.parametrize("moved", ["/photo.png", ""])
+def test_comments_move_to_another_owner(people, top, address, moved):
+    ann, bob, _ = people
+    share(ann, top, "bob", "commenter")
+    thread = comment(bob, address, "Too dark?")["id"]
+    comment(ann, address, "No", thread=thread)
+    expect(ann.web.request_json("PATCH", f"{address}/{thread}", {"is_resolved": True}), 204)
+    before = ann.web.query(address)["threads"]
+    bob.web.mkdir(top)
+    destination = share(bob, top, "ann", "manager")
+    done(ann, {"op": "move", "path": top + moved, "to": moved or "/folder", "to_ns": destination})
+    copy = bob.web.query("/entry", path=top + (moved or "/folder/photo.png"))["id"]
+    assert f"/comments/{copy}" != address
+    assert ann.web.query(f"/comments/{copy}")["threads"] == before

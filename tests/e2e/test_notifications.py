@@ -203,6 +203,9 @@ def test_web_push_reaches_only_those_concerned(cluster, sandbox, certificate, an
     ann("mkdir", "/Trip/a")
     assert service.next_message() == "/bob changed Trip by ann", "a change is announced, but not to its author"
     assert ann("mkdir", "/Trip/b"), "a second change is held back"
+    file = expect(browsers["ann"].put("/Trip/map.png", b"map"), 200).json()["id"]
+    expect(browsers["ann"].post(f"/comments/{file}", {"text": "Look", "mentions": ["carl", "bob"]}), 200)
+    assert service.next_message() == "/bob mentioned map.png by ann", "a mention is not, and needs access"
     share("Plans", "group/staff")
     assert service.next_message() == "/carl shared Plans by ann", "members of nested groups are notified"
     group("remove", "design", "carl")

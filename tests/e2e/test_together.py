@@ -131,14 +131,34 @@ def test_edits_wait_for_room_and_meet_what_was_saved_meanwhile(full):
         binary.connect()
 
 
-def test_edits_to_a_deleted_file_return_with_it(full):
+@pytest.mark.parametrize("is_replaced", [False, True])
+def test_edits_to_a_deleted_file_return_with_it(full, is_replaced):
     person, set_quota = full
+    create(person, "/other.txt", b"other")
     editor = stall(person, set_quota, "/notes.txt", b"one")
-    done(person, {"op": "remove", "path": "/notes.txt"})
+    replace = {"op": "move", "path": "/other.txt", "to": "/notes.txt", "replace": True}
+    done(person, replace if is_replaced else {"op": "remove", "path": "/notes.txt"})
     assert editor.close_code() == 4404
     set_quota("1GB")
+    if is_replaced:
+        person.cli("mv", "/notes.txt", "/other.txt")
     person.cli("restore", "/notes.txt")
     assert eventually(lambda: person.web.get("/notes.txt").text == editor.text)
+
+
+def test_a_move_to_another_owner_leaves_no_edit_behind(full, bob):
+    person, set_quota = full
+    team = f"/team-{uuid.uuid4().hex}"
+    bob.web.mkdir(team)
+    destination = share(bob, team, person.web.query("/session")["login"])
+    move = {"op": "move", "path": "/notes.txt", "to": "/notes.txt", "to_ns": destination}
+    editor = stall(person, set_quota, "/notes.txt", b"one")
+    assert "is being edited, and was not moved" in person.web.change(move)[0]["problem"]["detail"]
+    assert bob.web.names(team) == []
+    set_quota("1GB")
+    editor.wait_for_file()
+    done(person, move)
+    assert (bob.web.get(f"{team}/notes.txt").text, editor.close_code()) == (editor.text, 4404)
 
 
 def test_a_rename_does_not_interrupt_typing(ann, top):
@@ -204,7 +224,7 @@ def test_guests_edit_through_a_link_and_see_no_logins(ann, bob, top):
     expect(visitor.request("GET", f"{editing}/collab/{outside}"), 403)
     expect(visitor.request("GET", f"{link(ann, top, 'uploader')}/collab/{file}"), 403)
     expect(visitor.request("GET", f"{link(ann, f'{top}.txt')}/collab/{file}"), 403)
-    assert visitor.query(f"{viewing}/collab/{file}") == {"can_edit": False, "can_comment": False}
+    assert visitor.query(f"{viewing}/collab/{file}") == {"can_edit": False, "can_comment": False, "has_conflict": False}
     editors = [
         Editor(ann.web, file).connect(),
         Editor(bob.web, file).connect(),
@@ -219,6 +239,7 @@ def test_guests_edit_through_a_link_and_see_no_logins(ann, bob, top):
         return sorted(state["user"]["name"] for state in editor.cursors.values())
 
     assert (names(owner, 3), names(guest, 3)) == (["Ann Miller", "Guest", "bob"], ["Ann Miller", "Guest", "Someone"])
+    assert len({state["user"]["color"] for state in owner.cursors.values()}) == 3
     member.disconnect()
     assert names(owner, 2) == ["Ann Miller", "Guest"]
     guest.type(" by a guest").wait_for_file()

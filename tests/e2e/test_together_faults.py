@@ -1,4 +1,4 @@
-"""Live documents on three nodes that are killed and paused, and beside a synced folder (I-DOC).
+"""Live documents on three nodes that are killed and paused, beside a synced folder and across a restore (I-DOC).
 
 KILLS and SAVES set the length of the runs. `-s` prints the longest wait for an acknowledgement.
 """
@@ -6,6 +6,7 @@ KILLS and SAVES set the length of the runs. `-s` prints the longest wait for an 
 import os
 import random
 import re
+import shutil
 import signal
 import threading
 import time
@@ -19,7 +20,7 @@ from harness.editor import Closed, Editor
 from harness.network import free_port
 from harness.trees import write
 from harness.twins import Person
-from harness.web_api import Browser, token_in
+from harness.web_api import PASSWORD, Browser, expect, token_in
 
 pytestmark = pytest.mark.slow
 
@@ -133,3 +134,22 @@ def test_saves_from_a_synced_folder_meet_typing_without_a_conflict(cluster):
     text = " ".join([f"saved{count}", "and", *words]) + "\n"
     assert eventually(lambda: notes.read_text() == text)
     assert (typists[0].editor.wait_for(text).text, device.conflicts()) == (text, [])
+
+
+def test_an_open_editor_brings_back_what_a_restore_has_lost(cluster, work):
+    cluster.up()
+    ann = Person.join(cluster, "ann")
+    ann.web.put("/notes.txt", b"one")
+    editor = Editor.open(ann.web, "/notes.txt").type(" two").wait_for_file()
+    cluster.admin("admin", "backup", "create", work / "backups")
+    editor.type(" three").wait_for_file()
+    cluster.stop(signal.SIGKILL)
+    shutil.rmtree(cluster.data / "meta")
+    cluster.admin("admin", "backup", "restore", work / "backups", "--data", cluster.data)
+    cluster.up()
+    editor.browser = Browser(cluster.web)
+    expect(editor.browser.open_session("ann", PASSWORD), 200)
+    newcomer = Editor.open(editor.browser, "/notes.txt").type("zero ", 0).save()
+    assert newcomer.text == "zero one two"
+    editor.connect().type(" four").wait_for_file()
+    assert newcomer.wait_for(editor.text).text == editor.browser.get("/notes.txt").text == "zero one two three four"

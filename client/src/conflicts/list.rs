@@ -38,6 +38,12 @@ pub async fn count_conflicts(namespace: &Namespace, top: &Path) -> Result<usize>
     Ok(read_records(namespace).await?.iter().filter(|(label, _)| label.path.is_within(top)).count())
 }
 
+/// Whether the namespace that holds a file records a conflict for it.
+pub async fn has_conflict(namespace: &Namespace, file: InodeId) -> Result<bool> {
+    let records = or_empty(namespace.list_whole_dir(&records_dir()).await)?;
+    Ok(records.iter().filter_map(RecordLabel::of).any(|label| label.inode == file))
+}
+
 /// The conflicts and mounts of one namespace, which is mounted at `top`.
 async fn visit(
     namespace: Arc<Namespace>,

@@ -215,7 +215,7 @@ impl Drive {
         Ok(results)
     }
 
-    /// Moves an entry. A file keeps its versions, and its pins and links where the caller may make those.
+    /// Moves an entry. A file keeps its versions and comments, and its pins and links where the caller may make those.
     pub async fn rename(&self, source: &Path, target: &Path, replace: Expect) -> Result<Done> {
         self.apply(Op::Rename {
             source: source.clone(),

@@ -3,9 +3,10 @@
 
 use chunk::manifest::Manifest;
 use serde::{Deserialize, Serialize};
-use types::{InodeId, Login, Millis, NamespaceId};
+use types::{ChunkId, InodeId, Login, Millis, NamespaceId, Result};
 
 use crate::files::{FileAccess, FindFile};
+use crate::seal::{ClusterSecret, Mac, check};
 
 /// A comment. `T` is its [`CommentBody`], sealed while it is stored.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -26,6 +27,37 @@ pub struct Comment<T> {
     pub resolved: Option<(String, Millis)>,
     /// What it says.
     pub body: T,
+}
+
+impl<T> Comment<T> {
+    /// The same comment with its body in another form.
+    pub fn map_body<U>(self, change: impl FnOnce(T) -> Result<U>) -> Result<Comment<U>> {
+        let Self { id, thread, number, author, created, edited, resolved, body } = self;
+        Ok(Comment { id, thread, number, author, created, edited, resolved, body: change(body)? })
+    }
+}
+
+/// Proof that a file with a certain content has a comment. It lets a copy adopt the comment with its author and times.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CommentProof(#[serde(with = "serde_bytes")] Mac);
+
+impl CommentProof {
+    /// Vouches for a comment.
+    pub fn new(secret: &ClusterSecret, content: ChunkId, comment: &Comment<CommentBody>) -> Self {
+        Self(secret.mac(&[b"comment", &crate::encode_plain(&(content, comment))]))
+    }
+
+    /// `Denied` unless it was made for this content and this comment.
+    pub fn check(
+        self,
+        secret: &ClusterSecret,
+        content: ChunkId,
+        comment: &Comment<CommentBody>,
+    ) -> Result<()> {
+        check(Self::new(secret, content, comment).0, self.0, || {
+            "this comment is about another file".to_owned()
+        })
+    }
 }
 
 /// What a comment says.
@@ -60,7 +92,9 @@ pub struct CommentList {
     /// The file, and what the caller may do.
     pub access: FileAccess,
     /// Oldest first.
-    pub comments: Vec<Comment<CommentBody>>,
+    pub comments: Vec<(Comment<CommentBody>, CommentProof)>,
+    /// The file lacks edits that its live document has stored.
+    pub is_being_edited: bool,
 }
 
 /// Adds, changes or removes a comment.
@@ -85,6 +119,8 @@ pub enum CommentChange<T> {
     Resolve(bool),
     /// Removes it, and the thread that it starts. For its author and for managers.
     Remove,
+    /// Adds it as it was on the original of this file.
+    Adopt(Box<Comment<T>>, CommentProof),
 }
 
 /// An authorized [`ChangeComment`].
@@ -109,6 +145,8 @@ pub struct FindReaders {
     pub namespace: NamespaceId,
     /// At most `MENTION_COUNT_MAX`.
     pub logins: Vec<Login>,
+    /// Also return the owner, and everybody who was given access by name.
+    pub with_members: bool,
 }
 
 /// The notice of a mention. It gives no access, and holds none of the comment's words.

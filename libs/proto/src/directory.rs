@@ -144,3 +144,40 @@ impl ClusterSecret {
         *secret.first_chunk().expect("16 of 32 bytes")
     }
 }
+
+/// Accented letters, and the letters that people type for them.
+const PLAIN_LETTERS: [(&str, char); 13] = [
+    ("àáâãäåāăą", 'a'),
+    ("çćč", 'c'),
+    ("ďđ", 'd'),
+    ("èéêëēėęě", 'e'),
+    ("ğ", 'g'),
+    ("ìíîïīı", 'i'),
+    ("ł", 'l'),
+    ("ñńň", 'n'),
+    ("òóôõöøōő", 'o'),
+    ("śşšș", 's'),
+    ("ùúûüūůű", 'u'),
+    ("ýÿ", 'y'),
+    ("źżž", 'z'),
+];
+
+/// Splits a name into words without case or accents. Replicas must agree, so this uses only the Latin, Greek and Cyrillic
+/// blocks of Unicode's tables, which no longer change (I-DET).
+pub fn words(text: &str) -> Vec<String> {
+    let fold = |letter: char| {
+        let lower = letter.to_lowercase().next().filter(|_| letter < '\u{530}').unwrap_or(letter);
+        PLAIN_LETTERS.iter().find(|(accented, _)| accented.contains(lower)).map_or(lower, |(_, plain)| *plain)
+    };
+    let is_accent = |letter: &char| ('\u{300}'..'\u{370}').contains(letter);
+    let pieces = text
+        .split(|letter: char| (letter.is_ascii() && !letter.is_ascii_alphanumeric()) || letter == '\u{3000}');
+    let words =
+        pieces.map(|piece| piece.chars().filter(|letter| !is_accent(letter)).map(fold).collect::<String>());
+    words.filter(|word| !word.is_empty()).collect()
+}
+
+/// Whether each of the wanted [`words`] begins one of a name's.
+pub fn has_beginnings(name: &[String], wanted: &[String]) -> bool {
+    wanted.iter().all(|start| name.iter().any(|word| word.starts_with(start)))
+}

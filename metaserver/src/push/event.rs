@@ -99,6 +99,15 @@ impl Audience {
         self.held_by(login, groups).any(|grant| self.allows(login, grant, Privilege::Read, now))
     }
 
+    /// Those who may read the folder's files through a grant of their own.
+    pub fn named_readers(&self, now: Millis) -> BTreeSet<Login> {
+        let reader = |grant: &AccessGrant| match &grant.who {
+            Principal::User(login) if self.allows(login, grant, Privilege::Read, now) => Some(login.clone()),
+            _ => None,
+        };
+        self.grants.iter().filter_map(reader).collect()
+    }
+
     fn held_by(&self, login: &Login, groups: &[GroupName]) -> impl Iterator<Item = &AccessGrant> {
         self.grants.iter().filter(move |grant| match &grant.who {
             Principal::User(user) => user == login,

@@ -1,5 +1,6 @@
 //! Requests about comments and mentions.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use access::{Action, authorize};
@@ -7,7 +8,7 @@ use net::Caller;
 use proto::accounts::AccountState;
 use proto::command::NamespaceCommand;
 use proto::comments::{
-    ChangeComment, ChangeMentions, Comment, CommentBody, CommentChange, CommentCommand, CommentList,
+    ChangeComment, ChangeMentions, CommentBody, CommentChange, CommentCommand, CommentList, CommentProof,
     FindReaders, ListComments, ListMentions, Mention, MentionChange,
 };
 use proto::files::{FileAccess, FindFile};
@@ -43,14 +44,17 @@ impl Comments {
         caller: &Caller,
         ListComments(file): ListComments,
     ) -> Result<CommentList> {
-        let read = move |state: &State, _: &FileAccess| namespace::list_comments(state, file.inode);
-        let (access, sealed) = read_file(&self.server, caller, file, read).await?;
+        let read = move |state: &State, _: &FileAccess| {
+            Ok((namespace::list_comments(state, file.inode)?, namespace::is_being_edited(state, file.inode)?))
+        };
+        let (access, (sealed, is_being_edited)) = read_file(&self.server, caller, file, read).await?;
         let mut comments = Vec::new();
-        for Comment { id, thread, number, author, created, edited, resolved, body } in sealed {
-            let body = proto::decode(&self.keys.open_salted(body)?)?;
-            comments.push(Comment { id, thread, number, author, created, edited, resolved, body });
+        for comment in sealed {
+            let comment = comment.map_body(|body| proto::decode(&self.keys.open_salted(body)?))?;
+            let proof = CommentProof::new(&self.server.secret, access.entry.content_root, &comment);
+            comments.push((comment, proof));
         }
-        Ok(CommentList { access, comments })
+        Ok(CommentList { access, comments, is_being_edited })
     }
 
     pub(super) async fn change_comment(&self, caller: &Caller, request: ChangeComment) -> Result<()> {
@@ -68,6 +72,13 @@ impl Comments {
             CommentChange::Edit(body) => CommentChange::Edit(seal(body)?),
             CommentChange::Resolve(is_resolved) => CommentChange::Resolve(is_resolved),
             CommentChange::Remove => CommentChange::Remove,
+            CommentChange::Adopt(original, _) if !access.can_edit || original.id != id => {
+                return Err(Error::denied("only those who may edit a file can bring comments to it"));
+            }
+            CommentChange::Adopt(original, proof) => {
+                proof.check(&self.server.secret, access.entry.content_root, &original)?;
+                CommentChange::Adopt(Box::new(original.map_body(seal)?), proof)
+            }
         };
         let file = FindFile { hint: access.namespace, ..file };
         let command =
@@ -79,18 +90,20 @@ impl Comments {
 
     pub(super) async fn find_readers(&self, caller: &Caller, request: FindReaders) -> Result<Vec<Login>> {
         authorize(caller.who(), Action::ActAsNode)?;
-        let FindReaders { namespace, logins } = request;
+        let FindReaders { namespace, logins, with_members } = request;
         check_count(logins.len(), MENTION_COUNT_MAX)?;
         let group = self.server.group(self.server.partition_of(namespace))?;
         let audience = self.server.read_newest(&group, move |state| Audience::read(state, namespace)).await?;
-        let mut readers = Vec::new();
+        let now = self.server.env.clock.agreed();
+        let mut readers = if with_members { audience.named_readers(now) } else { BTreeSet::new() };
         for login in logins {
-            let groups = groups_of(&self.server, audience.tenant, &Principal::User(login.clone())).await?;
-            if audience.may_read(&login, &groups, self.server.env.clock.agreed()) {
-                readers.push(login);
+            if !readers.contains(&login) {
+                let who = Principal::User(login.clone());
+                let groups = groups_of(&self.server, audience.tenant, &who).await?;
+                readers.extend(audience.may_read(&login, &groups, now).then_some(login));
             }
         }
-        Ok(readers)
+        Ok(readers.into_iter().collect())
     }
 
     pub(super) async fn list_mentions(&self, caller: &Caller, request: ListMentions) -> Result<Vec<Mention>> {

@@ -227,7 +227,7 @@ impl Notifier {
         let _connection = self.sender.reserve().await;
         let (item, slot) = (mention.file.inode, mention.file.inode.slot());
         let FileAccess { namespace, entry, .. } = self.server.ask_slot(slot, &mention.file).await?;
-        let question = FindReaders { namespace, logins: vec![subscriber.login.clone()] };
+        let question = FindReaders { namespace, logins: vec![subscriber.login.clone()], with_members: false };
         if self.server.ask_slot(slot, &question).await?.is_empty() {
             return Ok(());
         }

@@ -7,6 +7,7 @@ mod answers;
 mod authorization;
 mod backup;
 mod cluster;
+mod comments;
 mod damage;
 mod digest;
 mod entry;

@@ -8,7 +8,7 @@ use http::StatusCode;
 use proto::comments::{
     ChangeComment, Comment, CommentBody, CommentChange, CommentList, ListComments, Mention, Passage,
 };
-use proto::files::FindFile;
+use proto::files::{FileAccess, FindFile};
 use serde::{Deserialize, Serialize};
 use types::Login;
 use types::limits::MENTION_COUNT_MAX;
@@ -84,15 +84,15 @@ pub async fn list(
     visitor: Visitor,
     Address(id): Address<String>,
 ) -> Result<Json<Discussion>> {
-    let CommentList { access, comments } = fetch(&visitor, visitor.file(&id)?).await?;
+    let CommentList { access, comments, .. } = fetch(&visitor, visitor.file(&id)?).await?;
     let mut people = std::collections::BTreeSet::new();
-    for comment in &comments {
+    for (comment, _) in &comments {
         people
             .extend([&comment.author].into_iter().chain(comment.resolved.iter().map(|(by, _)| by)).cloned());
         people.extend(comment.body.mentions.iter().map(Login::to_string));
     }
     let (cards, mut threads) = (Cards::load(&app, people.into_iter().collect()).await?, Vec::new());
-    for Comment { id, thread, author, created, edited, resolved, body, .. } in comments {
+    for (Comment { id, thread, author, created, edited, resolved, body, .. }, _) in comments {
         if id == thread {
             let passage =
                 body.passage.map(|Passage { quote, start, end }| CommentPassage { quote, start, end });
@@ -150,13 +150,9 @@ pub async fn add(
     Address(id): Address<String>,
     JsonBody(NewComment { text, thread, passage, mentions }): JsonBody<NewComment>,
 ) -> Result<Json<CommentAdded>> {
-    if mentions.len() > MENTION_COUNT_MAX {
-        return Err(Problem::invalid(format!("a comment can mention {MENTION_COUNT_MAX} people")));
-    }
     let access = visitor.find_file(visitor.file(&id)?).await?;
     let file = FindFile { inode: access.entry.inode, hint: access.namespace };
-    let readers =
-        find_readers(&app, &access, mentions.iter().filter_map(|login| Login::parse(login).ok())).await?;
+    let readers = find_mentioned(&app, &access, &mentions).await?;
     let id = app.config.env.random.u64();
     let thread = thread.map_or(Ok(id), |thread| read_id(&thread))?;
     let passage = passage.map(|CommentPassage { quote, start, end }| Passage { quote, start, end });
@@ -168,11 +164,20 @@ pub async fn add(
     Ok(Json(CommentAdded { id: id.to_string(), without_access }))
 }
 
+async fn find_mentioned(app: &App, access: &FileAccess, mentions: &[String]) -> Result<Vec<Login>> {
+    if mentions.len() > MENTION_COUNT_MAX {
+        return Err(Problem::invalid(format!("a comment can mention {MENTION_COUNT_MAX} people")));
+    }
+    find_readers(app, access, mentions.iter().filter_map(|login| Login::parse(login).ok()), false).await
+}
+
 /// A change to a comment.
 #[derive(Deserialize, ToSchema)]
 pub struct CommentEdit {
     /// The new text of your own comment.
     text: Option<String>,
+    /// The logins that the new text mentions. Those who were not mentioned before are notified.
+    mentions: Option<Vec<String>>,
     /// Resolves or reopens the thread that the comment starts.
     is_resolved: Option<bool>,
 }
@@ -184,20 +189,34 @@ pub struct CommentEdit {
     responses((status = 204), Problem)
 )]
 pub async fn change(
+    State(app): State<Arc<App>>,
     visitor: Visitor,
     Address((file, id)): Address<(String, String)>,
-    JsonBody(CommentEdit { text, is_resolved }): JsonBody<CommentEdit>,
+    JsonBody(CommentEdit { text, mentions, is_resolved }): JsonBody<CommentEdit>,
 ) -> Result<StatusCode> {
     let (file, id) = (visitor.file(&file)?, read_id(&id)?);
-    let change = match (text, is_resolved) {
-        (Some(text), None) => {
-            let old = fetch(&visitor, file).await?.comments.into_iter().find(|comment| comment.id == id);
-            CommentChange::Edit(CommentBody { text, ..old.ok_or_else(missing)?.body })
+    let text = match (text, is_resolved) {
+        (Some(text), None) => text,
+        (None, Some(is_resolved)) => {
+            return apply(&visitor, ChangeComment { file, id, change: CommentChange::Resolve(is_resolved) })
+                .await;
         }
-        (None, Some(is_resolved)) => CommentChange::Resolve(is_resolved),
         _ => return Err(Problem::invalid("send either `text` or `is_resolved`")),
     };
-    apply(&visitor, ChangeComment { file, id, change }).await
+    let CommentList { access, comments, .. } = fetch(&visitor, file).await?;
+    let (old, _) = comments.into_iter().find(|(comment, _)| comment.id == id).ok_or_else(missing)?;
+    let mentions = match mentions {
+        Some(mentions) => find_mentioned(&app, &access, &mentions).await?,
+        None => old.body.mentions.clone(),
+    };
+    let mut body = CommentBody { text, mentions, passage: old.body.passage };
+    let status =
+        apply(&visitor, ChangeComment { file, id, change: CommentChange::Edit(body.clone()) }).await?;
+    body.mentions.retain(|login| !old.body.mentions.contains(login));
+    let mention =
+        Mention { file: FindFile { hint: access.namespace, ..file }, thread: old.thread, comment: id };
+    notify(&app, &visitor.login, (&access.entry.name, mention), body).await;
+    Ok(status)
 }
 
 /// Removes your own comment, or as a manager anybody's. A thread goes with its first comment.

@@ -9,6 +9,7 @@ use axum::extract::ws::rejection::WebSocketUpgradeRejection;
 use axum::extract::ws::{CloseFrame, Message, WebSocket, WebSocketUpgrade};
 use axum::extract::{Path as Address, State};
 use axum::response::{IntoResponse, Response};
+use client::conflicts::has_conflict;
 use collab::{Closing, MESSAGE_SIZE_MAX, Rescued, RoomVisit, Seat};
 use env::time::{sleep, timeout};
 use net::Guest;
@@ -41,6 +42,8 @@ pub struct DocumentParameters {
 pub struct DocumentRights {
     can_edit: bool,
     can_comment: bool,
+    /// Another version of the file waits in the conflict list. Always false for those who cannot resolve it.
+    has_conflict: bool,
 }
 
 /// Edits a text file with others, over a WebSocket that speaks y-protocols. Without an upgrade, returns your rights.
@@ -61,7 +64,10 @@ pub async fn connect(
     let registration = register(&app, &person).ok_or_else(Problem::sign_in)?;
     let FileAccess { namespace, entry, can_edit, can_comment, .. } = person.find_file(file).await?;
     let Ok(upgrade) = upgrade else {
-        return Ok(Json(DocumentRights { can_edit, can_comment }).into_response());
+        let can_resolve = can_edit && person.link_target.is_none();
+        let has_conflict =
+            can_resolve && has_conflict(&visitor.space(namespace).namespace, file.inode).await?;
+        return Ok(Json(DocumentRights { can_edit, can_comment, has_conflict }).into_response());
     };
     let permit = app.live.clone().try_acquire_owned();
     let permit = permit.map_err(|_| Problem::new(Reason::Busy, "this node has too many live connections"))?;

@@ -12,31 +12,33 @@ use proto::accounts::login_slot;
 use proto::comments::{
     ChangeMentions, CommentBody, FindReaders, ListComments, ListMentions, Mention, MentionChange,
 };
+use proto::directory::{has_beginnings, words};
 use proto::files::FileAccess;
 use serde::{Deserialize, Serialize};
 use tracing::warn;
-use types::limits::MENTION_COUNT_MAX;
+use types::limits::{MENTION_COUNT_MAX, SUGGESTION_COUNT_MAX};
 use types::{ErrorKind, Login};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::app::App;
 use crate::input::QueryParams;
-use crate::people::{Cards, NamedPerson, People, suggest};
+use crate::people::{Cards, NamedPerson, People, can_browse, suggest};
 use crate::problem::{Problem, Result};
 use crate::visitor::Visitor;
 
-/// Those of some people who may read a file. Only those who may comment on it are told.
+/// Those of some people who may read a file, and perhaps its other members. Only those who may comment on it are told.
 pub async fn find_readers(
     app: &App,
     access: &FileAccess,
     logins: impl Iterator<Item = Login>,
+    with_members: bool,
 ) -> Result<Vec<Login>> {
     let logins = Vec::from_iter(BTreeSet::from_iter(logins.take(MENTION_COUNT_MAX)));
-    if logins.is_empty() || !access.can_comment {
+    if (logins.is_empty() && !with_members) || !access.can_comment {
         return Ok(Vec::new());
     }
     let namespace = access.namespace;
-    Ok(app.config.cluster.ask(namespace.slot(), &FindReaders { namespace, logins }).await?)
+    Ok(app.config.cluster.ask(namespace.slot(), &FindReaders { namespace, logins, with_members }).await?)
 }
 
 /// Leaves a notice for each mentioned person, and mails them in the background. The comment stands even if that fails.
@@ -94,9 +96,18 @@ pub async fn people(
 ) -> Result<Json<People>> {
     let access = visitor.find_file(visitor.file(&id)?).await?;
     let found = suggest(&app, &visitor, visitor.tenant(), q.trim()).await?;
-    let readers = find_readers(&app, &access, found.into_iter().map(|card| card.login)).await?;
-    let cards = Cards::load(&app, readers.iter().map(Login::to_string).collect()).await?;
-    Ok(Json(People { people: readers.iter().map(|login| cards.person(login.as_str())).collect() }))
+    let found = Vec::from_iter(found.into_iter().map(|card| card.login));
+    // The directory's first suggestions may all be namesakes without access.
+    let with_members = access.can_manage || can_browse(&app, &visitor).await?;
+    let readers = find_readers(&app, &access, found.iter().cloned(), with_members).await?;
+    let (cards, wanted) =
+        (Cards::load(&app, readers.iter().map(Login::to_string).collect()).await?, words(&q));
+    let is_meant = |login: &&Login| {
+        found.contains(login)
+            || has_beginnings(&words(&format!("{} {login}", cards.name(login.as_str()))), &wanted)
+    };
+    let people = readers.iter().filter(is_meant).take(SUGGESTION_COUNT_MAX);
+    Ok(Json(People { people: people.map(|login| cards.person(login.as_str())).collect() }))
 }
 
 /// A comment that mentions you.
@@ -134,7 +145,11 @@ pub async fn list(State(app): State<Arc<App>>, visitor: Visitor) -> Result<Json<
         match visitor.cluster.ask(file.inode.slot(), &ListComments(file)).await {
             Ok(list) => {
                 let is_wanted = |id| notices.iter().any(|notice| notice.comment == id);
-                let wanted = list.comments.into_iter().filter(|comment| is_wanted(comment.id));
+                let wanted = list
+                    .comments
+                    .into_iter()
+                    .map(|(comment, _)| comment)
+                    .filter(|comment| is_wanted(comment.id));
                 comments.extend(wanted.map(|comment| ((file.inode, comment.id), comment)));
             }
             Err(e) if [ErrorKind::Denied, ErrorKind::NotFound].contains(&e.kind()) => {}

@@ -117,14 +117,19 @@ pub async fn suggest(app: &App, visitor: &Visitor, tenant: TenantId, text: &str)
     if text.contains('@') {
         cards.extend(find(PeopleQuery::Address(text.to_owned())).await?);
     }
-    let own = find(PeopleQuery::Logins(vec![visitor.login.clone()])).await?;
-    if app.config.can_browse_people && own.iter().all(|own| own.invited_by.is_none()) {
+    if can_browse(app, visitor).await? {
         cards.extend(find(PeopleQuery::Words(text.to_owned())).await?);
     }
     let mut seen = std::collections::BTreeSet::new();
     cards.retain(|card| seen.insert(card.login.clone()));
     cards.truncate(SUGGESTION_COUNT_MAX);
     Ok(cards)
+}
+
+/// Whether somebody may find people by parts of their names.
+pub async fn can_browse(app: &App, visitor: &Visitor) -> Result<bool> {
+    let own = app.config.cluster.find_people(None, PeopleQuery::Logins(vec![visitor.login.clone()])).await?;
+    Ok(app.config.can_browse_people && own.iter().all(|own| own.invited_by.is_none()))
 }
 
 impl Visitor {

@@ -23,6 +23,8 @@ const ANONYMOUS: &str = "Someone";
 struct CursorState {
     client: u64,
     clock: u64,
+    /// An index of [`COLORS`].
+    color: usize,
     /// As JSON, for members and for guests.
     json: [String; 2],
 }
@@ -55,12 +57,25 @@ impl Cursors {
             }
             match serde_json::from_str::<Map<String, Value>>(state) {
                 Ok(state) => {
-                    self.own.insert(seat, CursorState { client, clock, json: stamp(state, visit, client) })
+                    let color = self.own.get(&seat).map_or_else(|| self.free_color(visit), |own| own.color);
+                    self.own
+                        .insert(seat, CursorState { client, clock, color, json: stamp(state, visit, color) })
                 }
                 Err(_) => self.own.remove(&seat),
             };
         }
         Some(())
+    }
+
+    /// The least used colour, and among those a person's usual one.
+    fn free_color(&self, visit: &RoomVisit) -> usize {
+        let usual = usize::from(blake3::hash(visit.author.as_bytes()).as_bytes()[0]);
+        let use_count = |color: &usize| self.present().filter(|state| state.color == *color).count();
+        (usual..usual + COLORS.len()).map(|color| color % COLORS.len()).min_by_key(use_count).unwrap_or(0)
+    }
+
+    fn present(&self) -> impl Iterator<Item = &CursorState> {
+        self.own.values().chain(self.others.values().flat_map(|(_, states)| states))
     }
 
     pub fn leave(&mut self, seat: SeatId) {
@@ -80,8 +95,7 @@ impl Cursors {
     /// The changes since the last call, for members and for guests; `None` if there are none.
     pub fn take_changes(&mut self, now: Instant) -> Option<[Vec<u8>; 2]> {
         self.others.retain(|_, (heard, _)| now < *heard + CURSOR_LIFETIME);
-        let mut present =
-            Vec::from_iter(self.own.values().chain(self.others.values().flat_map(|(_, states)| states)));
+        let mut present = Vec::from_iter(self.present());
         present.sort_by_key(|state| state.clock);
         let present = BTreeMap::from_iter(present.into_iter().map(|state| (state.client, state.clone())));
         let before = std::mem::replace(&mut self.shown, present);
@@ -103,13 +117,8 @@ impl Cursors {
 }
 
 /// Sets the name, which a client cannot choose.
-fn stamp(mut state: Map<String, Value>, visit: &RoomVisit, client: u64) -> [String; 2] {
-    let seed = if visit.is_guest {
-        client as usize
-    } else {
-        blake3::hash(visit.author.as_bytes()).as_bytes()[0].into()
-    };
-    let color = COLORS[seed % COLORS.len()];
+fn stamp(mut state: Map<String, Value>, visit: &RoomVisit, color: usize) -> [String; 2] {
+    let color = COLORS[color];
     let login = visit.author.strip_prefix("user/").unwrap_or(ANONYMOUS);
     [login, ANONYMOUS].map(|fallback| {
         let name = if visit.name.is_empty() { fallback } else { &visit.name };

@@ -43,7 +43,8 @@ pub use comments::{list_comments, list_mentions};
 pub use content::{ContentPage, audit_page, content_page, path_of_row};
 pub use custody::moved_slots;
 pub use documents::{
-    StoredDocument, changed_files, document_tail, due_in, has_due_change, list_unsaved, open_document,
+    StoredDocument, changed_files, document_tail, due_in, has_due_change, is_being_edited, list_unsaved,
+    open_document,
 };
 pub use drive::{
     closed_below, drive_around, holder_of, is_nested_in, list_discarded, list_volumes, locate_in_drive,

@@ -17,7 +17,7 @@ use super::samples::sample_requests;
 use super::world::World;
 
 /// A signed-in user.
-fn guest(name: &str, tenant: TenantId, role: Option<AccessRole>) -> Caller {
+pub fn guest(name: &str, tenant: TenantId, role: Option<AccessRole>) -> Caller {
     let pass = SessionToken {
         login: Login::parse(name).unwrap(),
         tenant,

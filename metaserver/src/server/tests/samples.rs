@@ -288,7 +288,7 @@ async fn document_requests(world: &World) -> Vec<Request> {
         of(SaveDocument { inode, generation: 1, epoch: 0, step: SaveStep::Close }),
         of(ListComments(file)),
         of(ChangeComment { file, id: 1, change: CommentChange::Remove }),
-        of(FindReaders { namespace: ANN_HOME, logins: vec![] }),
+        of(FindReaders { namespace: ANN_HOME, logins: vec![], with_members: false }),
         of(ListMentions { login: login.clone() }),
         of(ChangeMentions { login, change: MentionChange::Clear(None) }),
     ]

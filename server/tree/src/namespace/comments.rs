@@ -37,7 +37,12 @@ pub fn change(draft: &mut Draft<'_>, command: CommentCommand) -> Result<(), Fail
     let (comments, now) = (all(draft, file.inode)?, draft.at.time);
     let find = |id| comments.iter().find(|comment| comment.id == id).cloned();
     let comment = match (change, find(id)) {
-        (CommentChange::Add(..), Some(_)) | (CommentChange::Remove, None) => return Ok(()),
+        (CommentChange::Add(..) | CommentChange::Adopt(..), Some(_)) | (CommentChange::Remove, None) => {
+            return Ok(());
+        }
+        (CommentChange::Adopt(original, _), None) => {
+            Comment { id, number: comments.last().map_or(1, |last| last.number + 1), ..*original }
+        }
         (CommentChange::Add(thread, body), None) => {
             if thread != id && find(thread).is_none_or(|first| first.thread != thread) {
                 return refuse(Error::not_found("this thread was removed: start a new one"));

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use kv::{Order, Read};
 use proto::accounts::AccountState;
-use proto::directory::{PeopleQuery, PersonCard};
+use proto::directory::{PeopleQuery, PersonCard, has_beginnings, words};
 use types::limits::SUGGESTION_COUNT_MAX;
 use types::{Login, Result, TenantId};
 
@@ -16,38 +16,6 @@ use crate::limits::DIRECTORY_SCAN_COUNT_MAX;
 use crate::namespace::read::client_read;
 use crate::namespace::row::{Pointer, bad_key};
 use crate::row::{load, scan_page};
-
-/// Accented letters, and the letters that people type for them.
-const PLAIN_LETTERS: [(&str, char); 13] = [
-    ("àáâãäåāăą", 'a'),
-    ("çćč", 'c'),
-    ("ďđ", 'd'),
-    ("èéêëēėęě", 'e'),
-    ("ğ", 'g'),
-    ("ìíîïīı", 'i'),
-    ("ł", 'l'),
-    ("ñńň", 'n'),
-    ("òóôõöøōő", 'o'),
-    ("śşšș", 's'),
-    ("ùúûüūůű", 'u'),
-    ("ýÿ", 'y'),
-    ("źżž", 'z'),
-];
-
-/// Splits a name into words without case or accents. Replicas must agree, so this uses only the Latin, Greek and Cyrillic
-/// blocks of Unicode's tables, which no longer change (I-DET).
-fn words(text: &str) -> Vec<String> {
-    let fold = |letter: char| {
-        let lower = letter.to_lowercase().next().filter(|_| letter < '\u{530}').unwrap_or(letter);
-        PLAIN_LETTERS.iter().find(|(accented, _)| accented.contains(lower)).map_or(lower, |(_, plain)| *plain)
-    };
-    let is_accent = |letter: &char| ('\u{300}'..'\u{370}').contains(letter);
-    let pieces = text
-        .split(|letter: char| (letter.is_ascii() && !letter.is_ascii_alphanumeric()) || letter == '\u{3000}');
-    let words =
-        pieces.map(|piece| piece.chars().filter(|letter| !is_accent(letter)).map(fold).collect::<String>());
-    words.filter(|word| !word.is_empty()).collect()
-}
 
 fn words_of(login: &Login, account: &AccountRow) -> Vec<String> {
     words(&format!("{} {login}", account.name))
@@ -117,7 +85,7 @@ pub fn find_people(
             let has = words_of(&login, &account);
             if tenant.is_none_or(|tenant| tenant == account.tenant)
                 && (account.state == AccountState::Active || matches!(query, PeopleQuery::Logins(_)))
-                && wanted.iter().all(|start| has.iter().any(|word| word.starts_with(start)))
+                && has_beginnings(&has, &wanted)
             {
                 cards.push(card(state, login, account)?);
             }
