@@ -14,13 +14,13 @@ command -v cc >/dev/null || missing+=(gcc)
 command -v c++ >/dev/null || missing+=(g++)
 command -v make >/dev/null || missing+=(make)
 if [ "${1:-}" = acceptance ]; then
-    for program in debootstrap lintian s3fs vim; do
+    for program in debootstrap lintian s3fs; do
         command -v "$program" >/dev/null || missing+=("$program")
     done
 fi
 if [ "${1:-}" = slow ] || [ "${1:-}" = acceptance ]; then
     for pair in bindfs:bindfs git:git lowriter:libreoffice-writer mkfs.exfat:exfatprogs mkfs.ext4:e2fsprogs \
-        mkfs.xfs:xfsprogs mount.exfat-fuse:exfat-fuse ntfs-3g:ntfs-3g sqlite3:sqlite3; do
+        mkfs.xfs:xfsprogs mount.exfat-fuse:exfat-fuse ntfs-3g:ntfs-3g sqlite3:sqlite3 vim:vim; do
         PATH=$PATH:/usr/sbin:/sbin command -v "${pair%:*}" >/dev/null || missing+=("${pair#*:}")
     done
 fi

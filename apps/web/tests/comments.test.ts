@@ -2,7 +2,7 @@ import type { Page } from 'playwright-core';
 import { beforeEach, expect, test } from 'vitest';
 import { expectAccessible, screenshot } from './support/browser';
 import type { Person } from './support/cluster';
-import { editorIn, expectShown, openText, press, waitUntilSaved } from './support/editing';
+import { editorIn, expectShown, markedLines, openText, press, waitUntilSaved } from './support/editing';
 import { png } from './support/samples';
 import { cluster, page, setUpStage } from './support/stage';
 
@@ -40,16 +40,6 @@ async function post(each: Page, text: string) {
   await each.keyboard.press('Control+Enter');
   await thread(each).getByRole('paragraph').getByText(text).waitFor();
 }
-
-/** The lines with a comment, whose passage is in brackets. */
-const markedLines = (each: Page) =>
-  editorIn(each)
-    .locator('.cm-line:has(mark)')
-    .evaluateAll((lines) =>
-      lines.map(({ innerHTML }) =>
-        innerHTML.replace(/<mark.*?>(.*?)<\/mark>/g, '[$1]').replace(/<.*?>/g, ''),
-      ),
-    );
 
 test('saves from outside merge with typing, and a comment stays on its passage', async () => {
   const [forAnn, forBob] = [await openAsAnn(), await openAs(bob)];
@@ -136,10 +126,26 @@ test('a mention is offered for, and reaches, only people with access', async () 
   await page.goto('/files');
   const notice = page.locator('.notice', { hasText: 'Ann Lee mentioned you in a comment' });
   await notice.getByRole('button', { name: 'Show' }).click();
-  await thread(page).getByText(`@${bob.login} and`).waitFor();
+  await thread(page).getByText(`@Bob Ray and @${outsider.login}`).waitFor();
   expect(await thread(page).getAttribute('aria-current')).toBe('true');
   await expect.poll(() => markedLines(page)).toEqual(['We meet at [the pier]']);
   await expect.poll(() => bob.api.get('/mentions')).toEqual({ mentions: [] });
+});
+
+test('a draft outlasts its panel, but not its posting', async () => {
+  const forAnn = await openAsAnn();
+  const reopen = async () => {
+    await button(forAnn, 'Comments').click();
+    await field(forAnn).waitFor({ state: 'detached' });
+    await button(forAnn, 'Comments').click();
+  };
+  await button(forAnn, 'Comments').click();
+  await field(forAnn).fill('Half a');
+  await reopen();
+  await field(forAnn).press('End');
+  await post(forAnn, ' thought');
+  await thread(forAnn).getByText('Half a thought').waitFor();
+  await expect.poll(() => field(forAnn).inputValue()).toBe('');
 });
 
 test('a commenter comments but does not edit, and a viewer only reads', async () => {

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import type { Page } from 'playwright-core';
 import { beforeEach, expect, test } from 'vitest';
 import { expectAccessible, screenshot, signIn } from './support/browser';
@@ -227,4 +228,54 @@ test('Markdown is written on a phone, with the toolbar', async () => {
   await expectAccessible(forAnn);
   expect(await forAnn.locator('.preview').evaluate(({ scrollWidth }) => scrollWidth)).toBe(390);
   expect((await forAnn.getByRole('heading', { name: 'plan.md' }).boundingBox())?.width).toBeGreaterThan(100);
+});
+
+test('editors are told when a save from outside could not be merged', async () => {
+  await ann.home.write('/Club/run.py', 'one');
+  const forBob = await openText(bob.api, `/look/shared/${ns}/run.py`);
+  const { id } = await ann.home.entry('/Club/run.py');
+  await ann.api.post(`/collab/${id}`, { base: 'none', text: 'two' });
+  await forBob.getByText('could not be merged').waitFor();
+  await expectAccessible(forBob);
+  await forBob.getByRole('link', { name: 'Compare them' }).click();
+  await forBob.getByRole('heading', { name: 'Conflicts' }).waitFor();
+});
+
+test('undo takes back all of a word from an input method', async () => {
+  const forAnn = await openText(ann.api, `/look/files${FILE}`);
+  const input = await forAnn.context().newCDPSession(forAnn);
+  await press(forAnn, 'Control+End');
+  await input.send('Input.imeSetComposition', { text: 'nihao', selectionStart: 5, selectionEnd: 5 });
+  await expectFile(`${TEXT}nihao`);
+  await input.send('Input.insertText', { text: '你好' });
+  await expectFile(`${TEXT}你好`);
+  await forAnn.keyboard.press('Control+z');
+  await expectFile(TEXT);
+});
+
+test("a download has the text on screen, with the file's line endings", async () => {
+  await ann.home.write(FILE, 'first\r\nsecond');
+  const line = await LiveLine.tap(page, DOCUMENTS);
+  await ann.api.lendTo(page);
+  await page.goto(`/look/files${FILE}`);
+  await expectShown(page, 'first\nsecond');
+  await line.cut();
+  await append(page, '\nthird');
+  const download = page.waitForEvent('download');
+  await page.getByRole('button', { name: /^Download/ }).click();
+  expect(readFileSync(await (await download).path(), 'utf8')).toBe('first\r\nsecond\r\nthird');
+});
+
+test('typing does not go on in a file that is moved over the open one', async () => {
+  await ann.home.write('/Club/other.txt', 'other');
+  const forBob = await openAs(bob);
+  await append(forBob, ' typed');
+  await waitUntilSaved(forBob);
+  await ann.api.post('/changes', {
+    changes: [{ op: 'move', path: '/Club/other.txt', to: FILE, replace: true }],
+  });
+  await forBob.getByText('Another file has replaced this one').waitFor();
+  await forBob.keyboard.type('more');
+  await forBob.getByRole('button', { name: 'Open the new file' }).click();
+  await expectShown(forBob, 'other');
 });

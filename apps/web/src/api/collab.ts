@@ -1,6 +1,7 @@
 import type { Place } from '../places/place';
 import { apiBaseOf } from './files';
 import { callApi, withQuery } from './request';
+import type { DocumentRights } from './schema';
 
 /** A file by its id, and the link through which a guest reaches it. */
 export interface FileId extends Pick<Place, 'link'> {
@@ -18,8 +19,8 @@ export function socketAddress(file: FileId, generation: string | undefined): str
 }
 
 /** Throws the error that a browser hides when it is refused a WebSocket. */
-export async function checkDocument(file: FileId, signal: AbortSignal): Promise<void> {
-  await callApi('get', '/collab/{id}', { ...optionsFor(file), signal });
+export function checkDocument(file: FileId, signal: AbortSignal): Promise<DocumentRights> {
+  return callApi('get', '/collab/{id}', { ...optionsFor(file), signal });
 }
 
 /** Merges the changes from `base` to `text` into the file, or else puts `text` in the conflict list. */

@@ -21,6 +21,7 @@ export const keys = {
   mentionable: (file: string, text: string | undefined) => ['mentionable', file, text],
   mentions: ['mentions'],
   conflicts: ['conflicts'],
+  fileConflict: (file: string) => ['file-conflict', file],
   item: (id: string, guess: Place | undefined) => ['item', id, guess],
   whereabouts: (id: string | undefined, last: Place) => ['whereabouts', id, last],
   allMarks: ['marks'],

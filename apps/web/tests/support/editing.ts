@@ -61,3 +61,13 @@ export async function connectStockClient({ address, cookie }: Api, file: string)
   await expect.poll(() => provider.synced).toBe(true);
   return { text: doc.getText('content'), awareness: provider.awareness };
 }
+
+/** The lines with a comment, whose passage is in brackets. */
+export const markedLines = (each: Page) =>
+  editorIn(each)
+    .locator('.cm-line:has(mark)')
+    .evaluateAll((lines) =>
+      lines.map(({ innerHTML }) =>
+        innerHTML.replace(/<mark.*?>(.*?)<\/mark>/g, '[$1]').replace(/<.*?>/g, ''),
+      ),
+    );

@@ -13,7 +13,7 @@ import { Loading, ProblemLine } from '../../ui/States';
 import { t } from '../../words/words';
 import { Composer } from './Composer';
 import { useComments, type Topic } from './discussion';
-import { mentionsIn } from './mentions';
+import { mentionsIn, splitAtMentions } from './mentions';
 import './comments.css';
 
 interface Props {
@@ -46,6 +46,7 @@ export function Comments({ topic: { file, thread: current, passage }, onTopic }:
         <Composer
           key={passage?.start}
           file={file}
+          slot="new"
           label={t('Write a comment. Type @ to mention someone.')}
           takesFocus={passage !== undefined}
           onSend={(text) => post(text, { passage }).then(() => onTopic?.({ file }))}
@@ -102,6 +103,7 @@ function ThreadCard(props: {
       {isReplying && (
         <Composer
           file={file}
+          slot={`reply ${id}`}
           label={t('Reply')}
           takesFocus
           onSend={(text) => post(text, { thread: id }).then(() => setReplying(false))}
@@ -130,7 +132,7 @@ function CommentLine({ file, comment }: { file: string; comment: FileComment }) 
   const { refresh } = useWrites(file);
   const [isEditing, setEditing] = useState(false);
   const change = async (changed: string) => {
-    await changeComment(file, id, { text: changed }).then(refresh);
+    await changeComment(file, id, { text: changed, mentions: mentionsIn(changed) }).then(refresh);
     setEditing(false);
   };
   const remove = async () => {
@@ -167,6 +169,7 @@ function CommentLine({ file, comment }: { file: string; comment: FileComment }) 
       {isEditing ? (
         <Composer
           file={file}
+          slot={`edit ${id}`}
           label={t('Edit comment')}
           initial={text}
           takesFocus
@@ -174,8 +177,22 @@ function CommentLine({ file, comment }: { file: string; comment: FileComment }) 
           onCancel={() => setEditing(false)}
         />
       ) : (
-        <p dir="auto">{text}</p>
+        <CommentText comment={comment} />
       )}
     </div>
   );
+}
+
+/** Shows the people who were notified by their names. */
+function CommentText({ comment: { text, mentions } }: { comment: FileComment }) {
+  const runs = splitAtMentions(text).map((run, index) => {
+    const person = mentions.find(({ login }) => login === run.login);
+    if (person === undefined) return run.text;
+    return (
+      <bdi key={index} className="mention" title={person.login}>
+        @{person.name || person.login}
+      </bdi>
+    );
+  });
+  return <p dir="auto">{runs}</p>;
 }

@@ -1,7 +1,8 @@
 import { useMutation, useQuery } from '@tanstack/react-query';
-import { useId, useRef, useState, type KeyboardEvent } from 'react';
+import { use, useId, useRef, useState, type KeyboardEvent } from 'react';
 import { findMentionable } from '../../api/comments';
 import { keys } from '../../state/keys';
+import { SessionContext } from '../../state/session';
 import { Button } from '../../ui/Button';
 import { Name } from '../../ui/Name';
 import { ProblemLine } from '../../ui/States';
@@ -10,8 +11,13 @@ import { typedMention } from './mentions';
 
 const CHOICE_COUNT_MAX = 6;
 
+/** What was typed and not sent, until the page is left. */
+const drafts = new Map<string, string>();
+
 interface Props {
   file: string;
+  /** Tells the file's fields apart. */
+  slot: string;
   label: string;
   initial?: string;
   takesFocus?: boolean;
@@ -20,10 +26,17 @@ interface Props {
 }
 
 /** The field for a comment, which suggests people after an `@`. */
-export function Composer({ file, label, initial = '', takesFocus = false, onSend, onCancel }: Props) {
+export function Composer(props: Props) {
+  const { file, slot, label, initial = '', takesFocus = false, onSend, onCancel } = props;
+  const draftKey = JSON.stringify([use(SessionContext)?.login, file, slot]);
   const id = useId();
   const field = useRef<HTMLTextAreaElement>(null);
-  const [text, setText] = useState(initial);
+  const [text, showText] = useState(drafts.get(draftKey) ?? initial);
+  const setText = (changed: string) => {
+    if (changed === '') drafts.delete(draftKey);
+    else drafts.set(draftKey, changed);
+    showText(changed);
+  };
   const [typed, setTyped] = useState<string>();
   const [index, setIndex] = useState(0);
   const send = useMutation({ mutationFn: onSend, onSuccess: () => setText('') });
@@ -94,7 +107,13 @@ export function Composer({ file, label, initial = '', takesFocus = false, onSend
       <ProblemLine error={send.error} />
       <div className="dialog-footer">
         {onCancel && (
-          <Button variant="quiet" onClick={onCancel}>
+          <Button
+            variant="quiet"
+            onClick={() => {
+              setText('');
+              onCancel();
+            }}
+          >
             {t('Cancel')}
           </Button>
         )}

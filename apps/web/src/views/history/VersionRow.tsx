@@ -79,8 +79,7 @@ export function VersionRow(props: Props) {
 }
 
 function VersionDetails({ version, isNewest }: { version: FileVersion; isNewest: boolean }) {
-  const { committed, size, pin } = version;
-  const { contributors = [] }: FileVersion & { contributors?: string[] } = version;
+  const { committed, size, pin, contributors } = version;
   const logins = contributors.length > 0 ? contributors : [version.author];
   const author = [...new Set(logins.map(useNames(logins)))].join(', ');
   return (

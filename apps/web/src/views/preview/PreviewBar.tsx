@@ -2,7 +2,6 @@ import { ChevronLeft, ChevronRight, Download, X } from 'lucide-react';
 import type { ReactNode, Ref } from 'react';
 import type { Entry } from '../../api/schema';
 import { nameOf, type Place } from '../../places/place';
-import { downloadFile } from '../../state/downloads';
 import { formatSize } from '../../text/text';
 import { IconButton } from '../../ui/Button';
 import { Name } from '../../ui/Name';
@@ -16,13 +15,14 @@ interface Props {
   siblings: Siblings;
   onShow: (file: Entry | undefined) => void;
   onLeave: () => void;
+  onDownload: () => unknown;
   /** The slot for the viewer's own buttons. */
   ref: Ref<HTMLDivElement>;
   children: ReactNode;
 }
 
 /** The file's name, its position in the folder, and the actions common to all files. */
-export function PreviewBar({ place, entry, siblings, onShow, onLeave, ref, children }: Props) {
+export function PreviewBar({ place, entry, siblings, onShow, onLeave, onDownload, ref, children }: Props) {
   const { index, count, previous, next } = siblings;
   const position = index < 0 || count === 1 ? '' : t('{index} of {count}', { index: index + 1, count });
   const size = entry && formatSize(entry.size);
@@ -38,7 +38,7 @@ export function PreviewBar({ place, entry, siblings, onShow, onLeave, ref, child
         <p className="soft">{[position, size].filter(Boolean).join(' · ')}</p>
       </div>
       <div ref={ref} className="preview-tools" />
-      <IconButton label={t('Download this file')} onClick={() => downloadFile(place, nameOf(place))}>
+      <IconButton label={t('Download this file')} onClick={onDownload}>
         <Download />
       </IconButton>
       {children}

@@ -1,5 +1,5 @@
 import { FileX, MessageSquare } from 'lucide-react';
-import { useState, type ReactNode } from 'react';
+import { useRef, useState, type ReactNode } from 'react';
 import { Problem } from '../../api/problem';
 import type { Entry, Role } from '../../api/schema';
 import type { View } from '../../places/address';
@@ -13,6 +13,7 @@ import { Empty, Failed, Loading } from '../../ui/States';
 import { t } from '../../words/words';
 import { Comments } from '../comments/Comments';
 import { DiscussionContext, useDiscussion } from '../comments/discussion';
+import { downloadShown, ShownTextContext } from './download';
 import { Frame } from './Frame';
 import { LeaveGuardContext, type LeaveGuard } from './leaving';
 import { viewerOf } from './kind';
@@ -33,6 +34,7 @@ export default function PreviewView({ place, role }: { place: Place; role?: Role
   const details = useDetails(place);
   const [slot, setSlot] = useState<HTMLElement | null>(null);
   const [guard, setGuard] = useState<LeaveGuard>();
+  const shownText = useRef<{ toJSON(): string }>(undefined);
   const error = guard ? undefined : details.error;
   const isMissing = error instanceof Problem && error.code === 'not_found';
   const { entry, key, isFollowing } = useFollowedFile(place, siblings.entry ?? details.data, isMissing);
@@ -55,7 +57,15 @@ export default function PreviewView({ place, role }: { place: Place; role?: Role
 
   return (
     <Frame label={nameOf(place)} isDark={viewer === 'picture' || viewer === 'video'} onLeave={leave}>
-      <PreviewBar place={place} entry={entry} siblings={siblings} onShow={show} onLeave={leave} ref={setSlot}>
+      <PreviewBar
+        place={place}
+        entry={entry}
+        siblings={siblings}
+        onShow={show}
+        onLeave={leave}
+        onDownload={() => downloadShown(place, entry, shownText.current?.toJSON())}
+        ref={setSlot}
+      >
         {file !== undefined && (
           <IconButton
             label={t('Comments')}
@@ -81,7 +91,11 @@ export default function PreviewView({ place, role }: { place: Place; role?: Role
             <ToolsSlot value={slot}>
               <DiscussionContext value={discussion}>
                 <Content place={place} error={isFollowing ? undefined : error} onRetry={details.refetch}>
-                  {entry && <Viewer key={key} place={place} entry={entry} canChange={rights.canChange} />}
+                  {entry && (
+                    <ShownTextContext value={shownText}>
+                      <Viewer key={key} place={place} entry={entry} canChange={rights.canChange} />
+                    </ShownTextContext>
+                  )}
                 </Content>
               </DiscussionContext>
             </ToolsSlot>

@@ -1,4 +1,4 @@
-import { useEffect } from 'react';
+import { useEffect, useState } from 'react';
 import { removeStranded, useStranded, type Stranded } from '../../collab/stranded';
 import { abandonedFiles } from '../../collab/unsent';
 import { quoted } from '../../text/text';
@@ -6,6 +6,7 @@ import { Button } from '../../ui/Button';
 import { Dialog } from '../../ui/Dialog';
 import { t } from '../../words/words';
 import { saveText } from '../account/saveText';
+import { copyText } from '../sharing/copy';
 
 /** How often to look for edits of tabs that have been closed since. */
 const PERIOD = 30_000;
@@ -37,6 +38,7 @@ export function UnsentEdits({ owner }: { owner: string }) {
 
 function Rescue({ stranded }: { stranded: Stranded }) {
   const { file, text, reason, discard } = stranded;
+  const [isCopied, setCopied] = useState(false);
   const close = () => removeStranded(stranded);
   return (
     <Dialog
@@ -48,6 +50,9 @@ function Rescue({ stranded }: { stranded: Stranded }) {
       <textarea aria-label={t('Your text, to copy')} rows={10} value={text} readOnly data-first />
       <div className="dialog-footer">
         <Button onClick={() => void discard().then(close)}>{t('Discard changes')}</Button>
+        <Button onClick={() => void copyText(text).then(setCopied)}>
+          {isCopied ? t('Copied') : t('Copy')}
+        </Button>
         <Button variant="main" onClick={() => saveText(file.name, 'text/plain', text)}>
           {t('Download')}
         </Button>

@@ -16,6 +16,9 @@ export default {
   'Not notified: {names}. Share the file with them first.':
     'Nicht benachrichtigt: {names}. Teile zuerst die Datei mit ihnen.',
   '{who} mentioned you in a comment': '{who} hat dich in einem Kommentar erwähnt',
+  'Two changes to this file could not be merged. The other version is kept.':
+    'Zwei Änderungen an dieser Datei ließen sich nicht zusammenführen. Die andere Version bleibt erhalten.',
+  'Compare them': 'Vergleichen',
   'Saving…': 'Wird gespeichert …',
   'Reading view': 'Leseansicht',
   'Also here: {names}': 'Auch hier: {names}',
@@ -49,8 +52,12 @@ export default {
   'Your offline changes to {name} were saved.': 'Deine Offline-Änderungen an {name} wurden gespeichert.',
   '{name} was changed in the meantime. Your version is kept under “Conflicts”.':
     '{name} wurde inzwischen geändert. Deine Fassung liegt unter „Konflikte“.',
-  'Live editing is unavailable; a proxy may be blocking it. You can still edit and save this file.':
-    'Gemeinsames Bearbeiten ist nicht möglich, vielleicht wegen eines Proxys. Du kannst die Datei trotzdem bearbeiten und speichern.',
+  'Live editing is unavailable; a proxy may be blocking it. Choose “Edit” to change this file alone.':
+    'Gemeinsames Bearbeiten ist nicht verfügbar; vielleicht blockiert es ein Proxy. Wähle „Bearbeiten“, um die Datei allein zu ändern.',
+  'Another file has replaced this one': 'Eine andere Datei hat diese ersetzt',
+  'The one that you had open is in the trash, with all saved changes.':
+    'Die geöffnete liegt mit allen gespeicherten Änderungen im Papierkorb.',
+  'Open the new file': 'Neue Datei öffnen',
   'This file is too large to edit here. Download it to edit it.':
     'Diese Datei ist zu groß, um sie hier zu bearbeiten. Lade sie dafür herunter.',
   'This file is not plain text, so it cannot be edited here.':

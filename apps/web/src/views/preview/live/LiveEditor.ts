@@ -1,5 +1,5 @@
 import { defaultKeymap } from '@codemirror/commands';
-import { bracketMatching } from '@codemirror/language';
+import { bracketMatching, indentOnInput } from '@codemirror/language';
 import { searchKeymap } from '@codemirror/search';
 import { Compartment, EditorState, Prec, type Extension } from '@codemirror/state';
 import { EditorView, highlightSpecialChars, keymap, lineNumbers } from '@codemirror/view';
@@ -80,6 +80,7 @@ export class LiveEditor {
     awareness.setLocalState({});
     const binding = [
       yCollab(replica.text, null, { undoManager: history }),
+      undoWholeCompositions(history),
       sharedCursors(replica.text, awareness),
       highlights(replica.doc, this.#listener.onChooseThread),
     ];
@@ -105,7 +106,7 @@ export class LiveEditor {
           acceptImages((images, at) => this.addImages(images, at)),
           EditorView.lineWrapping,
         ]
-      : [lineNumbers(), bracketMatching(), languageOf(name)];
+      : [lineNumbers(), bracketMatching(), indentOnInput(), languageOf(name)];
     this.#view.dispatch({ effects: this.#look.reconfigure(look) });
   }
 
@@ -150,6 +151,21 @@ export class LiveEditor {
     this.#bound?.history.destroy();
     this.#bound?.generation.awareness.setLocalState(null);
   }
+}
+
+/** An input method's word is one step of the history, however long the user ponders over the candidates. */
+function undoWholeCompositions(history: Y.UndoManager): Extension {
+  const { captureTimeout } = history;
+  const compositionstart = () => {
+    history.stopCapturing();
+    history.captureTimeout = Number.MAX_SAFE_INTEGER;
+  };
+  return [
+    EditorView.domEventObservers({ compositionstart }),
+    EditorView.updateListener.of(({ view, docChanged }) => {
+      if (docChanged && !view.compositionStarted) history.captureTimeout = captureTimeout;
+    }),
+  ];
 }
 
 /** The browser's own Undo command would reach the document without passing the editor. */

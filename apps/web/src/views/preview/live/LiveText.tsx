@@ -1,6 +1,14 @@
 import { useQueryClient } from '@tanstack/react-query';
 import { BookOpen, MessageSquarePlus } from 'lucide-react';
-import { use, useEffect, useEffectEvent, useRef, useState, useSyncExternalStore } from 'react';
+import {
+  use,
+  useEffect,
+  useEffectEvent,
+  useImperativeHandle,
+  useRef,
+  useState,
+  useSyncExternalStore,
+} from 'react';
 import type { Entry } from '../../../api/schema';
 import type { Ending } from '../../../collab/closing';
 import type { Generation } from '../../../collab/Generation';
@@ -13,6 +21,8 @@ import { Button, IconButton } from '../../../ui/Button';
 import { Failed, Loading } from '../../../ui/States';
 import { t } from '../../../words/words';
 import { DiscussionContext } from '../../comments/discussion';
+import { ShownTextContext } from '../download';
+import { ConflictNote } from '../text/ConflictNote';
 import { MarkdownPane } from '../text/MarkdownPane';
 import { Tools } from '../Tools';
 import { useKeys, useSaveKey } from '../useKeys';
@@ -85,6 +95,7 @@ function Pane(props: Props & { state: LiveState; shown: Generation }) {
     return () => opened.close();
   }, []);
   useEffect(() => editor.current?.bind(shown), [shown]);
+  useImperativeHandle(use(ShownTextContext), () => shown.replica.text, [shown]);
   useEffect(() => {
     editor.current?.configure({ place: { link, ns, path }, isMarkdown, isReadOnly });
   }, [link, ns, path, isMarkdown, isReadOnly]);
@@ -99,6 +110,8 @@ function Pane(props: Props & { state: LiveState; shown: Generation }) {
       topic?.passage ? [...marked, { passage: topic.passage, isCurrent: true }] : marked,
     );
   }, [comments, topic, shown]);
+  const isCommenting = topic?.passage !== undefined;
+  useEffect(() => (isCommenting ? () => editor.current?.focus() : undefined), [isCommenting]);
   const current = comments?.threads.find(({ id }) => id === topic?.thread)?.passage;
   useEffect(() => {
     if (current) editor.current?.scrollTo(current);
@@ -107,7 +120,7 @@ function Pane(props: Props & { state: LiveState; shown: Generation }) {
   return (
     <div className="edit">
       <Tools>
-        <SaveState state={state} />
+        <SaveState state={state} canComment={comments?.can_comment === true} />
         <Presence awareness={shown.awareness} />
         {isMarkdown && (
           <IconButton
@@ -131,6 +144,7 @@ function Pane(props: Props & { state: LiveState; shown: Generation }) {
       </Tools>
       {isMarkdown && state.canEdit && !isReading && <Toolbar editor={editor} />}
       <Trouble state={state} />
+      {state.canEdit && link === undefined && <ConflictNote file={props.entry.id} />}
       <div ref={host} className="code" data-moves hidden={isReading} />
       {isReading && <Reading place={place} shown={shown} />}
     </div>

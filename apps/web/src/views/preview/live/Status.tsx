@@ -8,10 +8,12 @@ import { peersIn } from './people';
 const FACE_COUNT_MAX = 3;
 
 /** Changes with every key, so it is not announced. */
-export function SaveState({ state: { saving, problem, canEdit } }: { state: LiveState }) {
+export function SaveState({ state, canComment }: { state: LiveState; canComment: boolean }) {
+  const { saving, problem, canEdit } = state;
+  const role = canComment ? t('Can comment') : t('Can view');
   const saved = problem ? t('Not saved yet') : t('Saved');
   const texts = { untouched: '', waiting: t('Saving…'), late: t('Not saved yet'), saved };
-  return <span className="live-state soft">{canEdit ? texts[saving] : t('Can view')}</span>;
+  return <span className="live-state soft">{canEdit ? texts[saving] : role}</span>;
 }
 
 /** The only live region: it speaks when edits are at risk. */

@@ -1,11 +1,15 @@
 import { useQueryClient } from '@tanstack/react-query';
+import { FileX } from 'lucide-react';
 import { lazy, useEffect, useState } from 'react';
 import type { Entry } from '../../../api/schema';
 import type { Ending } from '../../../collab/closing';
 import type { Place } from '../../../places/place';
 import { refreshFolders } from '../../../state/folder';
+import { Button } from '../../../ui/Button';
+import { Empty } from '../../../ui/States';
 import { t } from '../../../words/words';
 import type { ViewerKind } from '../kind';
+import { ConflictNote } from './ConflictNote';
 import { isNew, markNew, readDraft, useDraftKey } from './drafts';
 import { SIZE_MAX, StoredText } from './StoredText';
 import './edit.css';
@@ -14,7 +18,7 @@ const LiveText = lazy(() => import('../live/LiveText'));
 
 const NOTES: Record<Ending, string> = {
   unavailable: t(
-    'Live editing is unavailable; a proxy may be blocking it. You can still edit and save this file.',
+    'Live editing is unavailable; a proxy may be blocking it. Choose “Edit” to change this file alone.',
   ),
   large: t('This file is too large to edit here. Download it to edit it.'),
   binary: t('This file is not plain text, so it cannot be edited here.'),
@@ -41,6 +45,22 @@ export default function TextView(props: Props) {
   // Another version may be smaller, or be text again.
   const ending = ended?.ending === 'unavailable' || ended?.etag === entry.etag ? ended.ending : undefined;
   const canBeLive = !staysStored && ending === undefined && (place.link === undefined || canChange);
+  const [opened, setOpened] = useState(entry.id);
+  // The user may be typing, and must not go on in another file.
+  if (
+    opened !== entry.id &&
+    canChange &&
+    !staysStored &&
+    ending !== 'unavailable' &&
+    (viewer !== 'table' || isAsked)
+  ) {
+    return (
+      <Empty icon={<FileX />} title={t('Another file has replaced this one')}>
+        {t('The one that you had open is in the trash, with all saved changes.')}
+        <Button onClick={() => setOpened(entry.id)}>{t('Open the new file')}</Button>
+      </Empty>
+    );
+  }
   if (canBeLive && (viewer !== 'table' || isAsked)) {
     const end = (reason: Ending) => {
       setEnded({ ending: reason, etag: entry.etag });
@@ -62,6 +82,7 @@ export default function TextView(props: Props) {
   }
   return (
     <div className="stored-text">
+      {ending === 'binary' && place.link === undefined && <ConflictNote file={entry.id} />}
       {ending && canChange && (
         <p className="edit-note" role="status">
           {NOTES[ending]}
