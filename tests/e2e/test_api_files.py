@@ -1,5 +1,6 @@
 """The web API on a single node: listings, downloads, changes, search and thumbnails."""
 
+import contextlib
 import gzip
 import io
 import json
@@ -91,6 +92,18 @@ def test_downloads_support_ranges_conditions_and_versions(ann):
     assert versions[0]["author"] == "ann"
     assert ann.change({"op": "restore_version", "path": "/film.bin", "version": 1})[0]["ok"]
     assert ann.get("/film.bin").body == content
+
+
+def test_a_condition_holds_until_the_upload_ends(ann):
+    tag = f'"{ann.put("/race.txt", b"one").json()["etag"]}"'
+    with contextlib.closing(ann.connect()) as slow:
+        headers = ann.headers(if_match=tag, content_length="5", expect="100-continue")
+        slow.request("PUT", f"{ann.base}/content?path=/race.txt", headers=headers)
+        assert slow.sock.recv(1000).startswith(b"HTTP/1.1 100")
+        expect(ann.put("/race.txt", b"two"), 200)
+        slow.send(b"three")
+        assert slow.getresponse().status == 412
+    assert ann.get("/race.txt").body == b"two"
 
 
 def test_storage_usage_is_totalled(ann):

@@ -238,7 +238,9 @@ test('editors are told when a save from outside could not be merged', async () =
   await forBob.getByText('could not be merged').waitFor();
   await expectAccessible(forBob);
   await forBob.getByRole('link', { name: 'Compare them' }).click();
-  await forBob.getByRole('heading', { name: 'Conflicts' }).waitFor();
+  await forBob.getByRole('heading', { name: 'Club/run.py' }).waitFor();
+  await forBob.getByRole('button', { name: 'Keep this version' }).last().click();
+  await expect.poll(() => ann.home.text('/Club/run.py')).toBe('two');
 });
 
 test('undo takes back all of a word from an input method', async () => {

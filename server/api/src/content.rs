@@ -225,10 +225,15 @@ pub async fn write(
         media_type: declared_type(&headers),
         size: length_of(&headers),
     };
-    let uploaded = put_bytes(&visitor, (&space, &path), existing, declared, upload_bytes(body)).await?;
-    let name = path.split_last().map(|(_, name)| name.to_string()).unwrap_or_default();
+    let uploaded = put_bytes(&visitor, (&space, &path), existing, declared, upload_bytes(body)).await;
     // An upload-only caller cannot see the existing file.
-    let visible_entry = space.namespace.look_for(&path).await?;
+    let visible_entry = space.namespace.look_for(&path).await;
+    if let (Err(_), Ok(now)) = (&uploaded, &visible_entry) {
+        // Another writer may have come first.
+        check_conditions(&headers, &path, now.as_ref())?;
+    }
+    let (uploaded, visible_entry) = (uploaded?, visible_entry?);
+    let name = path.split_last().map(|(_, name)| name.to_string()).unwrap_or_default();
     Ok(Json(visible_entry.map_or_else(
         || {
             let (version, size) = (uploaded.version, uploaded.size);

@@ -1,8 +1,8 @@
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
 import { Columns2, Download, GitMerge } from 'lucide-react';
 import { useState, type ReactNode } from 'react';
-import { fetchConflicts, resolveConflict } from '../../api/conflicts';
-import type { ConflictSide, FileConflict, KeptSide } from '../../api/schema';
+import { fetchConflicts, resolveConflict, type ListedConflict } from '../../api/conflicts';
+import type { ConflictSide, KeptSide } from '../../api/schema';
 import { nameOf } from '../../places/place';
 import { downloadFile } from '../../state/downloads';
 import { refreshFolders } from '../../state/folder';
@@ -44,7 +44,7 @@ export function ConflictsView() {
   );
 }
 
-function ConflictCard({ conflict }: { conflict: FileConflict }) {
+function ConflictCard({ conflict }: { conflict: ListedConflict }) {
   const client = useQueryClient();
   const { mutate, isPending } = useMutation({
     mutationFn: (keep: KeptSide) => resolveConflict(conflict, keep),
