@@ -1,6 +1,8 @@
 """The servers of live documents that `together` compares, and the load generator in bench/together."""
 
+import contextlib
 import hashlib
+import http.client
 import json
 import os
 import re
@@ -197,6 +199,14 @@ class Hocuspocus(Peer):
 class YSweet(Peer):
     name = "y-sweet"
     path = "d/{}/ws/{}"
+
+    def create(self, name: str) -> str:
+        """Connections that create a document at the same time would each get a copy of their own."""
+        body, headers = json.dumps({"docId": name}).encode(), {"content-type": "application/json"}
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.port)) as connection:
+            connection.request("POST", "/doc/new", body, headers)
+            assert connection.getresponse().status == 200, f"y-sweet creates {name}"
+        return name
 
     def spawn(self) -> Process:
         # By default it logs several lines for each save.

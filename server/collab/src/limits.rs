@@ -35,10 +35,16 @@ pub const CURSOR_SIZE_MAX: usize = 2 * KIB;
 pub const APPEND_COUNT_MAX: usize = 1000;
 /// Maximum size of the updates of several documents in one append.
 pub const APPEND_SIZE_MAX: usize = MIB;
-/// Number of appends in flight per partition. A second hides the round trip to another region.
-pub const APPEND_IN_FLIGHT_MAX: usize = 2;
-/// Number of documents that a node saves at once.
+/// Number of appends in flight per room and, with regions, per partition. They hide the round trips.
+pub const APPEND_IN_FLIGHT_MAX: usize = 5;
+/// Likewise per partition without regions, where fewer and larger commits cost less.
+pub const NEAR_APPEND_IN_FLIGHT_MAX: usize = 1;
+/// A room waits for appends that are larger than this, instead of repeating them in the next.
+pub const REPEATED_SIZE_MAX: usize = 32 * KIB;
+/// Number of documents that a node saves at once, with regions.
 pub const SAVE_IN_FLIGHT_MAX: usize = 16;
+/// Likewise without. On a busy node, more would take the processor from typing.
+pub const NEAR_SAVE_IN_FLIGHT_MAX: usize = 4;
 /// Maximum size of the list of a version's contributors.
 pub const CONTRIBUTORS_SIZE_MAX: usize = KIB;
 /// Attempts to merge a rescued text into a file that keeps changing.
@@ -58,6 +64,8 @@ pub const CURSOR_LIFETIME: Duration = Duration::from_secs(15);
 pub const FOLLOW_WAIT_TIME: Duration = Duration::from_secs(1);
 /// The shortest time between two polls.
 pub const FOLLOW_PAUSE: Duration = Duration::from_millis(10);
+/// What each followed document adds to that, since every poll names them all.
+pub const FOLLOW_PAUSE_PER_DOCUMENT: Duration = Duration::from_micros(25);
 /// A poll is given up for a new room once it is this old: a round trip to another region.
 pub const FOLLOW_RESTART_TIME: Duration = Duration::from_millis(250);
 /// The longest wait of a poll for due documents.

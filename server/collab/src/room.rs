@@ -7,7 +7,9 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use env::time::{Instant, now, sleep_until};
+use env::time::{Duration, Instant, now, sleep_until};
+use futures::future::BoxFuture;
+use futures::stream::{FuturesOrdered, StreamExt};
 use proto::documents::{DocumentCursor, DocumentHead, DocumentNews, DocumentOpened, DocumentTail};
 use serde_json::json;
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
@@ -23,6 +25,7 @@ use crate::text_file::TextFile;
 use crate::update::read_clocks;
 use crate::uplink::Uplink;
 use audience::RoomAudience;
+use round::SentRound;
 
 /// An error ends the room, and is what its clients are told.
 type Result<T> = std::result::Result<T, Closing>;
@@ -43,6 +46,11 @@ struct Room {
     audience: RoomAudience,
     /// Updates and requests for acknowledgement, in the order of their arrival.
     waiting: VecDeque<(SeatId, Message, OwnedSemaphorePermit)>,
+    /// The rounds that are not stored yet, and their appends.
+    sent: VecDeque<SentRound>,
+    appends: FuturesOrdered<BoxFuture<'static, types::Result<u64>>>,
+    /// How long the last one took.
+    append_time: Duration,
     next_round: Instant,
     next_repeat: Instant,
     /// The status and the cursors that were last sent.
@@ -97,6 +105,9 @@ impl Room {
             replica: TextReplica::new(0),
             audience: RoomAudience::new(),
             waiting: VecDeque::new(),
+            sent: VecDeque::new(),
+            appends: FuturesOrdered::new(),
+            append_time: Duration::ZERO,
             next_round: now(),
             next_repeat: now() + REPEAT_PERIOD,
             told: Default::default(),
@@ -133,19 +144,20 @@ impl Room {
             DocumentCursor { inode: self.file, namespace: self.namespace, after, merge_count, stamp: 0 };
         let mut reports = self.uplink.follow(cursor);
         loop {
-            let round = (!self.waiting.is_empty()).then_some(self.next_round);
-            let due = round.into_iter().chain(self.audience.due()).fold(self.next_repeat, Instant::min);
+            let due =
+                self.round_due().into_iter().chain(self.audience.due()).fold(self.next_repeat, Instant::min);
             tokio::select! {
                 biased;
+                Some(head) = self.appends.next() => self.on_stored(head?),
                 news = reports.recv() => Box::pin(self.on_news(news.ok_or(Closing::Again)?)).await?,
                 event = events.recv() => self.on_event(event.ok_or(Closing::Again)?),
                 () = sleep_until(due) => {}
             }
-            if !self.waiting.is_empty() && now() >= self.next_round {
+            if self.round_due().is_some_and(|due| now() >= due) {
                 (0..events.len())
                     .map_while(|_| events.try_recv().ok())
                     .for_each(|event| self.on_event(event));
-                self.round().await?;
+                self.round()?;
             }
             if now() >= self.next_repeat && self.repeat() {
                 return Ok(());
@@ -204,7 +216,7 @@ impl Room {
                     return Err(Closing::OtherGeneration);
                 }
                 occupant.is_synced = true;
-                self.audience.send(seat, kind::STEP_2, &self.replica.state_since(&clocks));
+                self.send_when_stored(seat, kind::STEP_2, self.replica.state_since(&clocks).into());
             }
             Message::Update { .. } if !occupant.visit.can_edit => {
                 // Its edit is not stored, so nothing that follows may be acknowledged.
@@ -245,6 +257,7 @@ impl Room {
             }
             (Some(_), Some(updates)) => {
                 for update in updates {
+                    self.recognise(&update);
                     self.audience.publish(self.replica.apply(&update)?);
                 }
             }
@@ -256,10 +269,13 @@ impl Room {
                 self.load(&opened).await?.into_iter().for_each(|update| self.audience.publish(Some(update)));
             }
             (None, _) if self.heard.1.is_some() => return Err(Closing::OtherGeneration),
-            (None, _) if version == self.heard.0 => return Ok(()),
+            (None, _) if version == self.heard.0 || !self.sent.is_empty() => return Ok(()),
             (None, _) if self.audience.seats.is_empty() => return Err(Closing::OtherGeneration),
             // A save from outside reaches the clients only through a document.
-            (None, _) => return self.append(None).await,
+            (None, _) => {
+                self.append(None, None);
+                return Ok(());
+            }
         }
         (self.base, self.heard) = (None, (version, head));
         self.tell_status();
@@ -282,6 +298,9 @@ impl Room {
 
     /// Sends the status if it has changed.
     fn tell_status(&mut self) {
+        if !self.audience.seats.values().any(|occupant| occupant.visit.wants_status) {
+            return self.told.0.clear();
+        }
         let status = self.status(true);
         if status != self.told.0 {
             let messages =
@@ -306,7 +325,7 @@ impl Room {
             self.uplink.share(self.file, self.told.1.clone());
         }
         self.audience.has_moved = true;
-        self.audience.seats.is_empty()
+        self.audience.seats.is_empty() && self.sent.is_empty()
     }
 
     fn flush(&mut self) -> Result<()> {

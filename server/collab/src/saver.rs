@@ -14,7 +14,9 @@ use types::limits::{AUTOSAVE_SPAN, LEADER_ATTEMPT_TIMEOUT};
 use types::{ChunkId, ErrorCode, ErrorKind, InodeId, Millis, NamespaceId, NodeId, Result};
 
 use crate::checkpoint::{Loser, SavePlan, plan};
-use crate::limits::{CONTRIBUTORS_SIZE_MAX, DUE_WAIT_TIME, RETRY_PAUSE, SAVE_IN_FLIGHT_MAX};
+use crate::limits::{
+    CONTRIBUTORS_SIZE_MAX, DUE_WAIT_TIME, NEAR_SAVE_IN_FLIGHT_MAX, RETRY_PAUSE, SAVE_IN_FLIGHT_MAX,
+};
 use crate::store::DocumentStore;
 
 /// Holds a content's id and its contributors, one per line. Some clients copy attributes to the next version.
@@ -39,7 +41,9 @@ impl Saver {
             match reply.and_then(|reply| reply.answer::<ListDue>()) {
                 Ok(due) => {
                     let save = |(file, head)| Box::pin(self.save_or_stall(file, head));
-                    stream::iter(due).for_each_concurrent(SAVE_IN_FLIGHT_MAX, save).await;
+                    let has_regions = self.0.cluster.map().has_regions();
+                    let count = if has_regions { SAVE_IN_FLIGHT_MAX } else { NEAR_SAVE_IN_FLIGHT_MAX };
+                    stream::iter(due).for_each_concurrent(count, save).await;
                 }
                 Err(_) => env::time::sleep(LEADER_ATTEMPT_TIMEOUT).await,
             }

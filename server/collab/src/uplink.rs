@@ -12,8 +12,9 @@ use types::limits::LEADER_ATTEMPT_TIMEOUT;
 use types::{InodeId, PartitionId, Result};
 
 use crate::limits::{
-    APPEND_COUNT_MAX, APPEND_IN_FLIGHT_MAX, APPEND_SIZE_MAX, CURSOR_PAUSE, FOLLOW_PAUSE, FOLLOW_RESTART_TIME,
-    FOLLOW_WAIT_TIME, NEWS_QUEUE_COUNT_MAX, REPEAT_PERIOD, RETRY_PAUSE,
+    APPEND_COUNT_MAX, APPEND_IN_FLIGHT_MAX, APPEND_SIZE_MAX, CURSOR_PAUSE, FOLLOW_PAUSE,
+    FOLLOW_PAUSE_PER_DOCUMENT, FOLLOW_RESTART_TIME, FOLLOW_WAIT_TIME, NEAR_APPEND_IN_FLIGHT_MAX,
+    NEWS_QUEUE_COUNT_MAX, REPEAT_PERIOD, RETRY_PAUSE,
 };
 
 /// Its tasks end soon after the last room has dropped it.
@@ -44,7 +45,11 @@ impl Uplink {
         let limits = BatchLimits {
             count_max: APPEND_COUNT_MAX,
             size_max: APPEND_SIZE_MAX,
-            in_flight_max: APPEND_IN_FLIGHT_MAX,
+            in_flight_max: if cluster.map().has_regions() {
+                APPEND_IN_FLIGHT_MAX
+            } else {
+                NEAR_APPEND_IN_FLIGHT_MAX
+            },
         };
         let appender = cluster.clone();
         let appends = Batcher::start(limits, move |appends| {
@@ -133,7 +138,8 @@ async fn poll(uplink: Weak<Uplink>, cluster: Arc<Cluster>, partition: PartitionI
             _ = restart => {}
         }
         drop(uplink);
-        sleep_until(began + FOLLOW_PAUSE).await;
+        let crowding = FOLLOW_PAUSE_PER_DOCUMENT * question.cursors.len() as u32;
+        sleep_until(began + FOLLOW_PAUSE + crowding).await;
     }
 }
 

@@ -1,19 +1,24 @@
 //! How a room stores edits.
 //!
-//! The room works in rounds: it applies the waiting edits, appends them, and only then acknowledges them and attends to
-//! anything else. So between rounds its replica holds nothing that the cluster could lose (I-DOC).
+//! The room works in rounds: it applies the waiting edits and appends them. Until that has succeeded, its replica holds
+//! what the cluster could lose, so whatever would show or acknowledge those edits is held back (I-DOC).
+//!
+//! Far from the leader, rounds overlap. Appends may overtake each other, so each repeats those that are on their way.
 
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
 use env::mutant::Mutant;
-use env::time::now;
+use env::time::{Instant, now};
+use futures::FutureExt;
 use proto::documents::{Append, DocumentUpdate};
 use types::limits::{DOCUMENT_LOG_SIZE_MAX, UPDATE_SIZE_MAX};
 
 use super::{Result, Room};
 use crate::closing::Closing;
-use crate::limits::{APPEND_SIZE_MAX, ROUND_TIME, TEXT_LENGTH_MAX};
+use crate::limits::{
+    APPEND_IN_FLIGHT_MAX, APPEND_SIZE_MAX, REPEATED_SIZE_MAX, ROUND_TIME, TEXT_LENGTH_MAX, UNREAD_COUNT_MAX,
+};
 use crate::message::{Message, kind};
 use crate::replica::{has_other_generation, join};
 use crate::seat::SeatId;
@@ -28,15 +33,39 @@ struct Round {
     acknowledgements: Vec<(SeatId, Bytes)>,
 }
 
+/// A round whose append is on its way.
+pub(super) struct SentRound {
+    began: Instant,
+    /// What was appended.
+    entry: Option<DocumentUpdate<Bytes>>,
+    /// Its own edits, until they are published.
+    edits: Option<Vec<u8>>,
+    /// Messages with their kinds, for when it is stored.
+    held: Vec<(SeatId, &'static [u8], Bytes)>,
+}
+
 impl Room {
-    pub(super) async fn round(&mut self) -> Result<()> {
-        let (mut round, began) = (Round::default(), now());
+    /// When the next round begins; `None` until something else has happened.
+    pub(super) fn round_due(&self) -> Option<Instant> {
+        let size = |sent: &SentRound| sent.entry.as_ref().map_or(0, |entry| entry.content.len());
+        // The append that starts a document must be the first.
+        let may_overlap = self.heard.1.is_some()
+            && self.sent.len() < APPEND_IN_FLIGHT_MAX
+            && self.sent.back().is_none_or(|sent| sent.held.len() < UNREAD_COUNT_MAX)
+            && self.sent.iter().map(size).sum::<usize>() <= REPEATED_SIZE_MAX;
+        (!self.waiting.is_empty() && (self.sent.is_empty() || may_overlap)).then_some(self.next_round)
+    }
+
+    pub(super) fn round(&mut self) -> Result<()> {
+        let mut round = Round::default();
         while let Some((seat, message, permit)) = self.waiting.pop_front() {
             match message {
                 Message::Update { ref update, .. }
-                    if round.size > 0 && round.size + update.len() > APPEND_SIZE_MAX =>
+                    if (round.size > 0 || !self.sent.is_empty())
+                        && round.size + update.len() > APPEND_SIZE_MAX =>
                 {
                     self.waiting.push_front((seat, message, permit));
+                    self.next_round = now() + ROUND_TIME;
                     break;
                 }
                 Message::Update { update, is_complete } => {
@@ -50,17 +79,22 @@ impl Room {
                 _ => {}
             }
         }
-        if Mutant::EditAckedEarly.is_planted() {
-            self.acknowledge(std::mem::take(&mut round.acknowledgements));
+        if let Some(edits) = join(round.updates)? {
+            let (mut parts, mut authors) = (Vec::new(), round.authors);
+            for sent in self.sent.iter().filter(|sent| sent.edits.is_some()) {
+                parts.extend(sent.edits.clone());
+                authors.extend(sent.entry.iter().flat_map(|entry| entry.authors.clone()));
+            }
+            parts.push(edits.clone());
+            let (authors, content) = (authors.into_iter().collect(), join(parts)?.unwrap_or_default().into());
+            self.append(Some(DocumentUpdate { authors, content }), Some(edits));
         }
-        if let Some(update) = join(round.updates)? {
-            let authors = round.authors.into_iter().collect();
-            self.append(Some(DocumentUpdate { authors, content: update.clone().into() })).await?;
-            self.next_round = began + ROUND_TIME;
-            self.audience.publish(Some(update));
-            self.tell_status();
+        for (seat, token) in round.acknowledgements {
+            match Mutant::EditAckedEarly.is_planted() {
+                true => self.audience.send(seat, kind::ACKNOWLEDGEMENT, &token),
+                false => self.send_when_stored(seat, kind::ACKNOWLEDGEMENT, token),
+            }
         }
-        self.acknowledge(round.acknowledgements);
         Ok(())
     }
 
@@ -121,16 +155,45 @@ impl Room {
         Ok(outline.follows(&clocks))
     }
 
-    pub(super) async fn append(&mut self, update: Option<DocumentUpdate<Bytes>>) -> Result<()> {
+    pub(super) fn append(&mut self, entry: Option<DocumentUpdate<Bytes>>, edits: Option<Vec<u8>>) {
         let (inode, namespace, generation) = (self.file, self.namespace, self.generation);
-        self.appended = self
-            .uplink
-            .append(Append { inode, namespace, generation, base: self.base.take(), update })
-            .await?;
-        Ok(())
+        let append = Append { inode, namespace, generation, base: self.base.take(), update: entry.clone() };
+        let uplink = self.uplink.clone();
+        self.appends.push_back(async move { uplink.append(append).await }.boxed());
+        self.sent.push_back(SentRound { began: now(), entry, edits, held: Vec::new() });
+        self.next_round = now() + ROUND_TIME.max(self.append_time / APPEND_IN_FLIGHT_MAX as u32);
     }
 
-    fn acknowledge(&mut self, tokens: Vec<(SeatId, Bytes)>) {
-        tokens.into_iter().for_each(|(seat, token)| self.audience.send(seat, kind::ACKNOWLEDGEMENT, &token));
+    /// The oldest append has succeeded, and left the log with this head.
+    pub(super) fn on_stored(&mut self, head: u64) {
+        let Some(SentRound { began, edits, held, .. }) = self.sent.pop_front() else { return };
+        (self.appended, self.append_time) = (head.max(self.appended), began.elapsed());
+        if self.sent.is_empty() {
+            self.next_round = self.next_round.min(began + ROUND_TIME);
+        }
+        self.audience.publish(edits);
+        self.tell_status();
+        held.into_iter().for_each(|(seat, kind, payload)| self.audience.send(seat, kind, &payload));
+    }
+
+    /// Publishes the rounds that an entry of the log shows to be stored, since later entries may build on them.
+    pub(super) fn recognise(&mut self, content: &Bytes) {
+        let is_its = |sent: &SentRound| sent.entry.as_ref().is_some_and(|entry| entry.content == content);
+        let count = self.sent.iter().position(is_its).map_or(0, |at| at + 1);
+        self.sent.iter_mut().take(count).for_each(|sent| self.audience.publish(sent.edits.take()));
+    }
+
+    /// Sends a message once all that the replica holds now is stored.
+    pub(super) fn send_when_stored(&mut self, seat: SeatId, kind: &'static [u8], payload: Bytes) {
+        match self.sent.back_mut() {
+            Some(sent) => {
+                // It may be the whole document, and the newer one serves both requests.
+                if kind == kind::STEP_2 {
+                    sent.held.retain(|(other, other_kind, _)| (*other, *other_kind) != (seat, kind));
+                }
+                sent.held.push((seat, kind, payload));
+            }
+            None => self.audience.send(seat, kind, &payload),
+        }
     }
 }

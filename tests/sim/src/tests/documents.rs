@@ -97,7 +97,11 @@ async fn type_words(
     let mut words = String::new();
     for number in (0..).take_while(|_| !is_over.get()) {
         let word = format!("{name}{number} ");
-        editor.insert(&word, &format!("{name}.")).await;
+        // Key by key, so that a slow append is overlapped by the next.
+        for key in word.chars() {
+            editor.insert(&key.to_string(), &format!("{name}.")).await;
+            time::sleep(Duration::from_millis(random.below(40))).await;
+        }
         if editor.save().await.is_err() || random.below(20) == 0 {
             reconnect(editor, &gateways[random.below(3) as usize]).await;
         }
@@ -188,6 +192,19 @@ fn an_edit_is_acknowledged_only_once_it_is_stored() {
         editor.insert("lost ", "a.").await;
         assert_eq!(editor.save().await, Err(Closing::Again));
         assert_eq!(stage.editor(1).await.text(), FIRST_TEXT);
+    });
+}
+
+#[test]
+fn a_newcomer_is_shown_only_what_is_stored() {
+    env::task::run_simulated(1, async {
+        let stage = Stage::new(1, SHAPE).await;
+        let (mut editor, mut newcomer) = (stage.editor(0).await, Editor::new(9, stage.file));
+        stage.world.network.isolate(World::client_address(2));
+        editor.insert("lost ", "a.").await;
+        time::sleep(Duration::from_millis(100)).await;
+        assert_eq!(newcomer.connect(&stage.gateways[0]).await, Err(Closing::Again));
+        assert_eq!(newcomer.text(), "");
     });
 }
 
