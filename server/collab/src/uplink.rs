@@ -9,7 +9,7 @@ use env::time::{now, sleep, sleep_until};
 use proto::documents::{Append, AppendUpdates, DocumentCursor, DocumentNews, FollowDocuments, SharePresence};
 use tokio::sync::{Notify, mpsc};
 use types::limits::LEADER_ATTEMPT_TIMEOUT;
-use types::{InodeId, PartitionId, Result};
+use types::{ErrorKind, InodeId, PartitionId, Result};
 
 use crate::limits::{
     APPEND_COUNT_MAX, APPEND_IN_FLIGHT_MAX, APPEND_SIZE_MAX, CURSOR_PAUSE, FOLLOW_PAUSE,
@@ -54,7 +54,11 @@ impl Uplink {
         let appender = cluster.clone();
         let appends = Batcher::start(limits, move |appends| {
             let cluster = appender.clone();
-            async move { cluster.ask(partition, &AppendUpdates { partition, appends }).await }
+            async move {
+                let heads = cluster.ask(partition, &AppendUpdates { partition, appends }).await?;
+                notice_moves(&cluster, heads.iter().any(is_stale)).await;
+                Ok(heads)
+            }
         });
         let uplink = Arc::new(Self { appends, state: Mutex::default(), joined: Notify::new() });
         env::task::spawn(poll(Arc::downgrade(&uplink), cluster.clone(), partition));
@@ -119,6 +123,17 @@ impl Uplink {
     }
 }
 
+fn is_stale<T>(answer: &Result<T>) -> bool {
+    answer.as_ref().is_err_and(|e| e.kind() == ErrorKind::StaleEpoch)
+}
+
+/// A file's slot may have moved, and its next room must not ask this partition again.
+async fn notice_moves(cluster: &Cluster, is_any_stale: bool) {
+    if is_any_stale {
+        Box::pin(cluster.refresh_map(cluster.map().epoch)).await;
+    }
+}
+
 async fn poll(uplink: Weak<Uplink>, cluster: Arc<Cluster>, partition: PartitionId) {
     while let Some(uplink) = uplink.upgrade() {
         let (began, cursors) = (now(), uplink.cursors());
@@ -132,7 +147,10 @@ async fn poll(uplink: Weak<Uplink>, cluster: Arc<Cluster>, partition: PartitionI
         tokio::select! {
             biased;
             news = Box::pin(ask) => match news {
-                Ok(news) => uplink.deliver(&question.cursors, news),
+                Ok(news) => {
+                    notice_moves(&cluster, news.iter().any(|news| is_stale(&news.tail))).await;
+                    uplink.deliver(&question.cursors, news);
+                }
                 Err(_) => sleep(RETRY_PAUSE).await,
             },
             _ = restart => {}
