@@ -2,6 +2,7 @@
 
 mod audience;
 mod round;
+mod sent;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -25,7 +26,7 @@ use crate::text_file::TextFile;
 use crate::update::read_clocks;
 use crate::uplink::Uplink;
 use audience::RoomAudience;
-use round::SentRound;
+use sent::SentRound;
 
 /// An error ends the room, and is what its clients are told.
 type Result<T> = std::result::Result<T, Closing>;

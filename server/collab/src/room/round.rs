@@ -14,6 +14,7 @@ use futures::FutureExt;
 use proto::documents::{Append, DocumentUpdate};
 use types::limits::{DOCUMENT_LOG_SIZE_MAX, UPDATE_SIZE_MAX};
 
+use super::sent::SentRound;
 use super::{Result, Room};
 use crate::closing::Closing;
 use crate::limits::{
@@ -31,17 +32,6 @@ struct Round {
     size: usize,
     authors: BTreeSet<String>,
     acknowledgements: Vec<(SeatId, Bytes)>,
-}
-
-/// A round whose append is on its way.
-pub(super) struct SentRound {
-    began: Instant,
-    /// What was appended.
-    entry: Option<DocumentUpdate<Bytes>>,
-    /// Its own edits, until they are published.
-    edits: Option<Vec<u8>>,
-    /// Messages with their kinds, for when it is stored.
-    held: Vec<(SeatId, &'static [u8], Bytes)>,
 }
 
 impl Room {

@@ -1,0 +1,18 @@
+//! What a room remembers of a round until it is stored.
+
+use bytes::Bytes;
+use env::time::Instant;
+use proto::documents::DocumentUpdate;
+
+use crate::seat::SeatId;
+
+/// A round whose append is on its way.
+pub struct SentRound {
+    pub began: Instant,
+    /// What was appended.
+    pub entry: Option<DocumentUpdate<Bytes>>,
+    /// Its own edits, until they are published.
+    pub edits: Option<Vec<u8>>,
+    /// Messages with their kinds, for when it is stored.
+    pub held: Vec<(SeatId, &'static [u8], Bytes)>,
+}
