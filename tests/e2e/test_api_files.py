@@ -11,7 +11,7 @@ import pytest
 
 from harness import eventually
 from harness.pictures import png, size_of
-from harness.web_api import expect, new_user
+from harness.web_api import PASSWORD, Browser, expect, new_user
 
 pytestmark = pytest.mark.both_http_versions
 
@@ -95,15 +95,21 @@ def test_downloads_support_ranges_conditions_and_versions(ann):
 
 
 def test_a_condition_holds_until_the_upload_ends(ann):
-    tag = f'"{ann.put("/race.txt", b"one").json()["etag"]}"'
-    with contextlib.closing(ann.connect()) as slow:
-        headers = ann.headers(if_match=tag, content_length="5", expect="100-continue")
-        slow.request("PUT", f"{ann.base}/content?path=/race.txt", headers=headers)
-        assert slow.sock.recv(1000).startswith(b"HTTP/1.1 100")
-        expect(ann.put("/race.txt", b"two"), 200)
-        slow.send(b"three")
-        assert slow.getresponse().status == 412
+    def status_after(browser, interruption):
+        tag = f'"{browser.put("/race.txt", b"one").json()["etag"]}"'
+        with contextlib.closing(browser.connect()) as slow:
+            headers = browser.headers(if_match=tag, content_length="5", expect="100-continue")
+            slow.request("PUT", f"{browser.base}/content?path=/race.txt", headers=headers)
+            assert slow.sock.recv(1000).startswith(b"HTTP/1.1 100")
+            interruption()
+            slow.send(b"three")
+            return slow.getresponse().status
+
+    assert status_after(ann, lambda: expect(ann.put("/race.txt", b"two"), 200)) == 412
     assert ann.get("/race.txt").body == b"two"
+    other = Browser(ann.url)
+    expect(other.open_session("ann", PASSWORD), 200)
+    assert status_after(other, lambda: expect(other.request("DELETE", "/session"), 204)) == 401, "nothing has changed"
 
 
 def test_storage_usage_is_totalled(ann):

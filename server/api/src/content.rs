@@ -228,9 +228,11 @@ pub async fn write(
     let uploaded = put_bytes(&visitor, (&space, &path), existing, declared, upload_bytes(body)).await;
     // An upload-only caller cannot see the existing file.
     let visible_entry = space.namespace.look_for(&path).await;
-    if let (Err(_), Ok(now)) = (&uploaded, &visible_entry) {
-        // Another writer may have come first.
-        check_conditions(&headers, &path, now.as_ref())?;
+    if let (Err(problem), Ok(Some(now))) = (&uploaded, &visible_entry)
+        && problem.code() == Reason::Conflict
+    {
+        // Another writer has come first.
+        check_conditions(&headers, &path, Some(now))?;
     }
     let (uploaded, visible_entry) = (uploaded?, visible_entry?);
     let name = path.split_last().map(|(_, name)| name.to_string()).unwrap_or_default();
