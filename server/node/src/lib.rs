@@ -15,6 +15,7 @@ mod disks;
 #[cfg(test)]
 mod golden;
 mod health;
+mod heartbeat;
 mod home;
 mod joined;
 mod limits;
