@@ -80,10 +80,13 @@ impl Namespace {
     ) -> Result<Done> {
         let top = &cargo.top;
         let remove_original = || self.remove_original((source, path), top, (target, replace));
-        if !top.is_folder() && replace == Expect::Absent && !self.takes_history(source, path, top).await? {
-            let from = (source, path, Some(top.version));
-            let done = self.copy_from(blocks, from, (target, replace)).await?;
-            return remove_original().await.map(|()| done);
+        if !top.is_folder() && replace == Expect::Absent {
+            let comments = FileComments::read_unless_edited(source, path, top).await?;
+            if !self.takes_history((source, path, top), &comments).await? {
+                let from = (source, path, Some(top.version));
+                let done = self.copy_from(blocks, from, (target, replace)).await?;
+                return remove_original().await.map(|()| done);
+            }
         }
         let temporary = self.copy_to_temporary(blocks, cargo, (target, replace)).await?;
         if cargo.has_changed().await? {
@@ -184,14 +187,21 @@ impl Namespace {
         let copies: Vec<_> = copies.buffer_unordered(COPY_FILE_COUNT_MAX).try_collect().await?;
         // Last, to notice typing that began during the copy.
         let comments = stream::iter(copies).map(|(piece, copy)| async move {
-            FileComments::read(&piece.volume, &piece.path, &piece.entry).await?.add_to(self, copy).await
+            FileComments::read_unless_edited(&piece.volume, &piece.path, &piece.entry)
+                .await?
+                .add_to(self, copy)
+                .await
         });
         comments.buffer_unordered(COPY_FILE_COUNT_MAX).try_collect().await
     }
 
     /// Whether a file has old versions, pins or comments to bring along. A caller who may only add files brings none.
-    async fn takes_history(&self, source: &Self, path: &Path, file: &Entry) -> Result<bool> {
-        let has_history = !FileComments::read(source, path, file).await?.is_empty()
+    async fn takes_history(
+        &self,
+        (source, path, file): (&Self, &Path, &Entry),
+        comments: &FileComments,
+    ) -> Result<bool> {
+        let has_history = !comments.is_empty()
             || file.version > VersionId(1)
             || !or_none(source.list_pins(path).await)?.is_empty();
         Ok(has_history && or_none(self.stat(&Path::root()).await)?.is_some())

@@ -14,7 +14,7 @@ pub struct FileComments(Vec<(Comment<CommentBody>, CommentProof)>);
 
 impl FileComments {
     /// `Conflict` if a copy of that version would lack edits.
-    pub async fn read(volume: &Namespace, path: &Path, entry: &Entry) -> Result<Self> {
+    pub async fn read_unless_edited(volume: &Namespace, path: &Path, entry: &Entry) -> Result<Self> {
         if entry.kind != Kind::File {
             return Ok(Self::default());
         }
