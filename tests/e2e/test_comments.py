@@ -120,8 +120,9 @@ def test_a_member_is_offered_among_many_namesakes(module_cluster, people, top, a
     assert found == [["kim21"], ["ann", "kim21"]]
 
 
+@pytest.mark.parametrize("role", ["editor", "manager"])
 @pytest.mark.parametrize("moved", ["/photo.png", ""])
-def test_comments_move_to_another_owner(people, top, address, moved):
+def test_comments_move_to_another_owner(people, top, address, moved, role):
     ann, bob, _ = people
     share(ann, top, "bob", "commenter")
     thread = comment(bob, address, "Too dark?")["id"]
@@ -129,8 +130,9 @@ def test_comments_move_to_another_owner(people, top, address, moved):
     expect(ann.web.request_json("PATCH", f"{address}/{thread}", {"is_resolved": True}), 204)
     before = ann.web.query(address)["threads"]
     bob.web.mkdir(top)
-    destination = share(bob, top, "ann", "manager")
+    destination = share(bob, top, "ann", role)
     done(ann, {"op": "move", "path": top + moved, "to": moved or "/folder", "to_ns": destination})
     copy = bob.web.query("/entry", path=top + (moved or "/folder/photo.png"))["id"]
+    before[0]["comments"][0]["can_remove"] = role == "manager"
     assert f"/comments/{copy}" != address
     assert ann.web.query(f"/comments/{copy}")["threads"] == before

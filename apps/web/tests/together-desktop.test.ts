@@ -47,7 +47,8 @@ async function saveInVim(path: string, command: string, isInPlace: boolean): Pro
     ...commands,
     path,
   ]);
-  running.child.stdin?.end('n\ncquit\n');
+  // Unless it asks, vim may have ended before the answer is written.
+  running.child.stdin?.on('error', () => undefined).end('n\ncquit\n');
   return running.then(
     () => true,
     () => false,

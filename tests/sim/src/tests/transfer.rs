@@ -182,7 +182,7 @@ fn a_download_resumes_and_replaces_whatever_the_target_holds() {
         reader.before_each_request(move |method| {
             let is_read = usize::from(method == Method::GetDelta);
             let count = reads.fetch_add(is_read, std::sync::atomic::Ordering::Relaxed);
-            if count == 20 { Err(Error::internal("interrupted")) } else { Ok(()) }
+            if count == 22 { Err(Error::internal("interrupted")) } else { Ok(()) }
         });
         assert_eq!(reader.fetch(&saved, None, &target).await.unwrap_err().kind(), ErrorKind::Internal);
         reader.before_each_request(|_| Ok(()));
@@ -193,6 +193,7 @@ fn a_download_resumes_and_replaces_whatever_the_target_holds() {
         reader.fetch(&saved, None, &target).await.unwrap();
         assert!(bytes_of(&target) == bytes);
         let rest_size = reader.traffic().size();
+        assert!(rest_size < 6 * MIB, "the bytes already received are kept");
 
         let garbage = file_of(&noise(3, 11 * MIB));
         reader.fetch(&saved, None, &garbage).await.unwrap();
