@@ -53,6 +53,13 @@ impl Past {
         self.seq
     }
 
+    /// Learns of all changes so far.
+    async fn refresh(&mut self) -> Result<()> {
+        self.drive.top().catch_up().await;
+        self.volumes = self.drive.volumes().await?;
+        self.catch_up().await
+    }
+
     /// Reads the journals up to the volumes' heads.
     async fn catch_up(&mut self) -> Result<()> {
         self.note_purged().await?;
@@ -146,9 +153,7 @@ impl Past {
             }
         }
         if self.cursors.get(&volume.id()).is_none_or(|cursor| *cursor < seq) {
-            self.drive.top().catch_up().await;
-            self.volumes = self.drive.volumes().await?;
-            self.catch_up().await?;
+            self.refresh().await?;
         }
         let now = now.into_iter().map(|entry| one_tree::as_seen(entry, &self.volumes)).collect();
         let previous = self.since.undo(dir, now);
@@ -251,6 +256,10 @@ impl Past {
                     self.clear_target(&target, &entry).await?;
                     self.drive.restore(removed.0, Some(target.clone())).await.map_err(out_of_reach)?;
                     self.since.bring_back(dir, &entry.name, entry.inode);
+                    if entry.is_dir() {
+                        // `dir` may have moved since, so the folder may have returned to another volume.
+                        self.refresh().await?;
+                    }
                 }
                 EntryLocation::Trash(..) => {
                     return Err(Error::conflict(format!(

@@ -478,6 +478,22 @@ def test_the_past_of_a_shared_folder_that_left_the_trash_is_a_folders(ann, bob, 
     assert story(f"{top}/shared", True) == plain
 
 
+@pytest.mark.parametrize("shared", ["", "/team", "/parent", "/parent/sub"])
+def test_a_deleted_folder_is_rewound_after_its_parent_has_moved(ann, bob, top, shared):
+    ann.web.mkdir(f"{top}/parent/sub/deep")
+    expect(ann.web.put(f"{top}/parent/sub/deep/file", b"then"), 200)
+    if shared:
+        share(ann, top + shared, "bob")
+    moment = int(time.time() * 1000)
+    assert eventually(lambda: time.time() * 1000 > moment + 1)
+    expect(ann.web.put(f"{top}/parent/sub/deep/file", b"later"), 200)
+    done(ann, {"op": "remove", "path": f"{top}/parent/sub"})
+    done(ann, {"op": "move", "path": f"{top}/parent", "to": f"{top}/team/moved"})
+    answer = ann.web.post("/past", {"path": f"{top}/parent", "time": moment, "names": ["sub"]}).json()
+    assert [result["ok"] for result in answer["results"]] == [True], answer
+    assert ann.cli("cat", f"{top}/parent/sub/deep/file").text == "then"
+
+
 def test_a_region_policy_reaches_shared_folders(module_cluster, ann):
     local = Person.join(module_cluster, "local")
     local.web.mkdir("/team")
