@@ -3,6 +3,7 @@
 import dataclasses
 import io
 import os
+import shutil
 import time
 import urllib.parse
 import uuid
@@ -369,6 +370,30 @@ def test_a_move_made_by_sync_keeps_the_file(cluster):
     (a.folder / "team/photos").rename(a.folder / "his/photos")
     assert agree(a, b)
     assert bob("cat", "/his/photos/two").text == str(moves), "to another owner, it is copied"
+
+
+def test_changes_below_a_folder_survive_its_move_across_a_share(cluster):
+    a, b = synced_pair(cluster)
+    ann, _ = cluster.sign_in("ann"), cluster.user("bob")
+    for number in range(4):
+        for name in ("edited", "deleted", "renamed", "gone/too", "leaves"):
+            write(a.folder / f"{'team/' * (number % 2)}{number}/{name}", name)
+    assert agree(a, b)
+    assert ann("share", "/box/team", "bob")
+    assert agree(a, b)
+    for number in range(4):
+        source, target = (a.folder / f"{'team/' * (at % 2)}{number}" for at in (number, number + 1))
+        a.sync("pause")
+        source.rename(target)
+        write(target / "edited", "anew")
+        (target / "deleted").unlink()
+        shutil.rmtree(target / "gone")
+        (target / "renamed").rename(target / "other")
+        (target / "leaves").rename(a.folder / f"left{number}")
+        a.sync("resume")
+        assert agree(a, b)
+        assert {path.name: path.read_text() for path in target.iterdir()} == {"edited": "anew", "other": "renamed"}
+        assert a.conflicts() == []
 
 
 def test_activity_shows_no_temporary_names(ann, bob, top):

@@ -170,6 +170,11 @@ impl Schedule {
         self.retries.values().any(|retry| retry.due.is_some() && retry.problem.is_none())
     }
 
+    /// Whether an item keeps failing.
+    pub fn has_problem(&self, id: ItemId) -> bool {
+        self.retries.get(&id).is_some_and(|retry| retry.problem.is_some())
+    }
+
     /// The items that keep failing, with the cause.
     pub fn problems(&self) -> impl Iterator<Item = (ItemId, &str)> {
         self.retries.iter().filter_map(|(id, retry)| Some((*id, retry.problem.as_deref()?)))

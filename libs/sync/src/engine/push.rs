@@ -13,6 +13,7 @@ use crate::commit::BatchPurpose;
 use crate::failure::{StepFailure, StepResult};
 use crate::item::{Data, Item, ItemId, Location, ROOT, Sent, Side, TreeNode};
 use crate::limits::COMMIT_OP_COUNT_MAX;
+use crate::plan::{Plan, Step};
 use crate::rewrite::Rewrite;
 use crate::schedule::WaitReason;
 use crate::status::ActivityKind;
@@ -101,6 +102,9 @@ impl Engine {
         if from.slot() != namespace.slot() {
             return Ok(Rewrite::Detach.apply(&mut self.store, id)?);
         }
+        if let Some(other) = self.change_below(id)? {
+            return Err(StepFailure::After(other));
+        }
         let is_overtaking = self.commits.is_using(from, &source) || self.commits.is_using(namespace, &target);
         if is_overtaking || !self.commits.has_capacity(namespace) {
             return Err(StepFailure::Held(WaitReason::Commit));
@@ -112,6 +116,23 @@ impl Engine {
         self.commits.add(namespace, id, BatchPurpose::Crossing, vec![op], parent);
         self.note_sending(id, ActivityKind::Moved)?;
         Ok(())
+    }
+
+    /// An item below `top` whose change can be sent now. It must go first: a crossing takes the items out of the
+    /// remote tree for a moment, and a deletion would be forgotten with them.
+    fn change_below(&self, top: ItemId) -> Result<Option<ItemId>> {
+        for id in self.store.subtree(Side::Remote, top)?.into_iter().skip(1).rev() {
+            if self.store.item(id)?.is_synced() || self.schedule.has_problem(id) {
+                continue;
+            }
+            let is_sendable = |step: &Step| step.side() != Some(Side::Local);
+            if self.commits.is_busy(id)
+                || matches!(self.plan(id)?, Plan::Take(target, step) if target == id && is_sendable(&step))
+            {
+                return Ok(Some(id));
+            }
+        }
+        Ok(None)
     }
 
     /// Never recursive, so that it cannot delete an edit that this device has not seen.
