@@ -9,5 +9,5 @@ mod record;
 mod resolve;
 
 pub use list::{count_conflicts, has_conflict, list_conflicts};
-pub use record::{HIDDEN_DIR, SyncConflict, copy_name, record_ops};
+pub use record::{HIDDEN_DIR, SyncConflict, copied_name, copy_name, record_ops};
 pub use resolve::{Resolution, resolve_conflict};

@@ -75,6 +75,12 @@ pub fn copy_name(name: &str, device: &str, time: Millis) -> String {
     format!("{}{suffix}", prefix(stem, NAME_SIZE_MAX - suffix.len()))
 }
 
+/// The name of the file that [`copy_name`] has named a copy after. A very long one has lost the end of its stem.
+pub fn copied_name(copy: &str) -> Option<String> {
+    let (stem, rest) = copy.rsplit_once(" (conflict, ")?;
+    Some(format!("{stem}{}", rest.rsplit_once(')')?.1))
+}
+
 /// The conflict details stored in a record.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct RecordLabel {

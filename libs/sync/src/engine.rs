@@ -33,6 +33,7 @@ use crate::activity::{ActivityLog, RunningTransfer};
 use crate::apply::Unsynced;
 use crate::commit::Commits;
 use crate::config::FolderConfig;
+use crate::copies::Copies;
 use crate::deletions::Deletions;
 use crate::doubts::Doubts;
 use crate::failure::{EngineStop, StepResult};
@@ -128,6 +129,7 @@ pub struct Engine {
     torn_reads: BTreeMap<ItemId, u32>,
     /// The items that the cluster has refused to move to another namespace.
     uncrossable: BTreeSet<ItemId>,
+    copies: Copies,
     /// The items whose change was denied once, before the journal was asked whether this device is still signed in.
     denied: BTreeSet<ItemId>,
     /// The files whose time alone may have changed, and where.
@@ -194,6 +196,7 @@ impl Engine {
             staged: Vec::new(),
             torn_reads: BTreeMap::new(),
             uncrossable: BTreeSet::new(),
+            copies: Copies::default(),
             denied: BTreeSet::new(),
             retimed: BTreeMap::new(),
             open_conflicts: BTreeMap::new(),

@@ -8,6 +8,7 @@ mod activity;
 mod apply;
 mod commit;
 mod config;
+mod copies;
 mod database;
 mod deletions;
 mod digest;

@@ -97,6 +97,7 @@ impl Engine {
             self.commits.add(namespace, id, purpose, ops.map_err(StepFailure::Failed)?, None);
             return Ok(self.note_sending(id, ActivityKind::Conflict)?);
         };
+        let name = self.copies.find(&self.store, at, &data_of(&mine))?.unwrap_or(name);
         let (copy, expect) = self.free_location(Location { parent: at.parent, name }, &data_of(&mine))?;
         let op = commit(self.locate(&copy)?.1, expect, mine, attributes);
         self.commits.add(namespace, id, purpose, vec![op], self.parent_of(&copy)?);

@@ -6,6 +6,7 @@ use futures::future::FutureExt;
 use types::Result;
 
 use super::{Engine, Event};
+use crate::copies::Copies;
 use crate::limits::{TRASH_GROWTH_SIZE, TRASH_PURGE_PERIOD};
 use crate::open::FirstSync;
 use crate::schedule::WaitReason;
@@ -23,6 +24,7 @@ impl Engine {
         }
         if is_at_rest && self.schedule.len() == 0 && std::mem::take(&mut self.has_leftovers) {
             self.prepared.clear();
+            self.copies = Copies::default();
             if let Err(error) = self.folder.clear_staging() {
                 tracing::warn!(%error, "cannot clear the staging directory");
             }

@@ -149,6 +149,31 @@ fn a_restored_cluster_is_noticed_even_after_its_journal_has_caught_up() {
 }
 
 #[test]
+fn devices_with_the_same_content_make_one_copy_after_a_restore() {
+    with_pair(Ext4, async |pair| {
+        pair.a.write("f", "old");
+        settle().await;
+        let backup = pair.cloud.tree().clone();
+        pair.a.write("f", "new");
+        settle().await;
+        pair.a.kill().await;
+        pair.b.kill().await;
+        *pair.cloud.tree() = backup;
+        pair.cloud.tree().epoch += 1;
+        for device in [&mut pair.a, &mut pair.b] {
+            device.start().await;
+            assert_eq!(device.folder().flush().await.guard, Some(Guard::ClusterRestored));
+            device.folder().resume(Some(GuardAnswer::Restore)).await;
+            settle().await;
+        }
+        for device in [&pair.a, &pair.b] {
+            let contents = Vec::from_iter(device.snapshot().into_values().map(|(_, bytes)| bytes));
+            assert_eq!(contents, [b"old", b"new"], "{}", device.listing());
+        }
+    });
+}
+
+#[test]
 fn a_full_disk_stops_only_downloads() {
     with_pair(Ext4, async |pair| {
         pair.b.volume.machine().free = 1000;
