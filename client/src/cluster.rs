@@ -183,7 +183,29 @@ impl Cluster {
         attempt: Duration,
         deadline: Instant,
     ) -> Result<Reply> {
-        let (route, started) = (route.into(), env::time::now());
+        self.send_in_rounds(route.into(), request, (attempt, deadline), usize::MAX).await
+    }
+
+    /// Asks each voter at most once.
+    pub(crate) async fn ask_once<Q: Call>(
+        &self,
+        slot: Slot,
+        question: &Q,
+        attempt: Duration,
+    ) -> Result<Q::Answer> {
+        let times = (attempt, self.deadline() + attempt);
+        self.send_in_rounds(slot.into(), Request::of(question, Bytes::new()), times, 1).await?.answer::<Q>()
+    }
+
+    /// Goes through the voters up to `round_count` times.
+    async fn send_in_rounds(
+        &self,
+        route: Route,
+        request: Request,
+        (attempt, deadline): (Duration, Instant),
+        round_count: usize,
+    ) -> Result<Reply> {
+        let started = env::time::now();
         let is_local = self.map().has_regions() && reads::suits_any_replica(&request);
         // Keep the cause across rounds: the last round may report only a timeout.
         let mut reason = None;
@@ -212,7 +234,7 @@ impl Cluster {
             let error = more_informative(reason.take(), error.unwrap_or_else(no_voters));
             reason = Some(error.clone()).filter(|error| error.kind() == ErrorKind::Busy);
             let pause = Duration::from_millis(backoff_ms(round));
-            if env::time::now() + pause >= deadline {
+            if round + 1 == round_count || env::time::now() + pause >= deadline {
                 return Err(error.context(format!("no leader of partition {partition} answered in time")));
             }
             self.pause_and_refresh(pause, deadline).await;

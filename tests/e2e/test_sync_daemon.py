@@ -3,6 +3,7 @@
 import os
 import re
 import shutil
+import signal
 
 import pytest
 
@@ -86,6 +87,17 @@ def test_the_daemon_waits_for_its_cluster(cluster, device):
     cluster.up()
     is_synced = eventually(lambda: device.cloudsync("cat", "/box/offline").text == "offline")
     assert is_synced, "it syncs once the cluster is back"
+    device.quit()
+
+
+@pytest.mark.parametrize("end", [signal.SIGTERM, signal.SIGKILL])
+def test_an_idle_daemon_notices_that_its_cluster_is_gone(cluster, device, end):
+    device.launch("daemon", "--timeout", 3600)
+    device.settle()
+    cluster.stop(end)
+    assert eventually(lambda: device.status()["state"] == "offline"), "it does not wait for its requests' timeout"
+    cluster.up()
+    assert eventually(lambda: device.status()["state"] == "synced")
     device.quit()
 
 

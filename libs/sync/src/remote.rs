@@ -138,7 +138,12 @@ impl Remote for ClusterRemote {
     }
 
     async fn pull_journal(&self, namespace: NamespaceId, after: Seq, wait: Duration) -> Result<JournalPage> {
-        self.namespace(namespace).pull_journal(after, wait).await
+        let namespace = self.namespace(namespace);
+        match wait.is_zero() {
+            true => namespace.pull_journal(after, wait).await,
+            // An idle folder must not go on saying that it is synced.
+            false => namespace.poll_journal(after, wait).await,
+        }
     }
 
     async fn write(&self, namespace: NamespaceId, mode: Mode, ops: Vec<Op>) -> Result<Vec<Result<Done>>> {
