@@ -141,6 +141,31 @@ def test_a_mass_deletion_waits_for_an_answer(ann, sandbox, work):
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize(
+    "command", ["truncate -s 0 *", 'for f in *; do : >"$f"; done', 'for f in *; do touch .new; mv .new "$f"; done']
+)
+def test_a_mass_emptying_waits_for_an_answer(ann, sandbox, work, command):
+    upload(ann, work, "many", map(str, range(60)))
+    mount = Mount(ann, "m").start()
+
+    def empty_count():
+        return sum(entry["size"] == 0 for entry in ann.json("ls", "/many"))
+
+    (mount.path / "team/a").write_text("")
+    assert eventually(lambda: ann.json("stat", "/team/a")["size"] == 0), "one file is emptied unasked"
+    sandbox.run("sh", "-c", f"cd m/many; {command}")
+    assert eventually(lambda: mount.status()["held"] == 60), "most of the files are not"
+    assert {change["change"] for change in mount.status()["changes"]} == {"emptied"}
+    assert mount.status("--restore")["pending"] == 0
+    assert eventually(lambda: all(path.read_text() == path.name for path in (mount.path / "many").iterdir()))
+
+    sandbox.run("sh", "-c", f"cd m/many; {command}")
+    assert (mount.stop(), empty_count()) == (1, 0), "a script that unmounts at once fails"
+    assert mount.status("--delete")["waiting"] == 60
+    assert (mount.start().stop(), empty_count()) == (0, 60), "once confirmed, it is sent"
+
+
+@pytest.mark.slow
 def test_rights_are_checked_when_the_write_happens(ann, bob, sandbox, work):
     ann("share", "/team", "bob", "--role", "viewer")
     mount = Mount(bob, "m").start()

@@ -183,6 +183,12 @@ impl MountInode {
         }
     }
 
+    /// Whether it was cut to nothing here, and has content in the cluster.
+    pub fn is_emptied(&self) -> bool {
+        let had_content = self.remote().is_some_and(|remote| remote.entry.size > 0);
+        self.at.is_some() && self.is_edited() && self.size() == 0 && had_content
+    }
+
     /// Whether the content is a complete save. An office suite opens a document again right after saving it.
     pub fn is_saved(&self) -> bool {
         self.live.writers == 0 || self.live.closed == Some(self.live.stamp)

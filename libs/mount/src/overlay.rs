@@ -369,6 +369,7 @@ impl Overlay {
         let former = self.edit(heir, |inode| std::mem::replace(&mut inode.binding, inherited));
         self.edit(owner, |inode| inode.binding = former);
         self.settle(heir);
+        self.observe_content(heir);
         self.settle(owner);
     }
 }

@@ -46,7 +46,7 @@ pub struct MountStatus {
     pub waiting: u64,
     /// Number of changes that the cluster refuses.
     pub refused: u64,
-    /// Number of deletions that wait for the user.
+    /// Number of deleted or emptied files that wait for the user.
     pub held: u64,
     /// Number of files that are not uploaded because of their names.
     pub local_name: u64,
@@ -81,6 +81,8 @@ pub enum UnsentKind {
     Created,
     /// It has other content.
     Edited,
+    /// It was cut to 0 bytes.
+    Emptied,
     /// It has another name or place.
     Moved,
     /// It has another mode or time.

@@ -63,7 +63,7 @@ pub struct MountArgs {
 /// What `cloudsync mount status` does.
 #[derive(Debug, Args)]
 pub struct MountStatusArgs {
-    /// Exit with 1 if any change is unsent, and with 4 if deletions are held
+    /// Exit with 1 if any change is unsent, and with 4 if changes are held
     #[arg(long, help_heading = STATUS_HEADING)]
     pub strict: bool,
     /// Only list and act on changes at or below this remote path; repeatable
@@ -75,10 +75,10 @@ pub struct MountStatusArgs {
     /// Discard the unsent changes for good, after any export
     #[arg(long, conflicts_with_all = ["delete", "restore"], help_heading = STATUS_HEADING)]
     pub drop: bool,
-    /// Confirm the held deletions
+    /// Confirm the held changes
     #[arg(long, conflicts_with = "restore", help_heading = STATUS_HEADING)]
     pub delete: bool,
-    /// Undo the held deletions
+    /// Undo the held changes
     #[arg(long, help_heading = STATUS_HEADING)]
     pub restore: bool,
 }

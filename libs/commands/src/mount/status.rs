@@ -85,7 +85,7 @@ pub fn advice(status: &MountStatus, state: &Path, is_running: bool) -> Vec<Strin
         lines.push(format!(
             "{} held back: to confirm, run `{command} --delete`{then}; to undo, use `--restore`. \
              Scripts can mount with --no-deletion-guard",
-            counted(status.held, "deletion")
+            counted(status.held, "change")
         ));
     }
     if status.waiting > 0 && !is_running {
@@ -148,8 +148,8 @@ fn describe(
         lines.push(format!("Exported {} to {}.", counted(status.exported, "file"), printable(dir)));
     }
     lines.extend(request.action.map(|action| match action {
-        UnsentAction::Delete => format!("Confirmed {}.", counted(status.affected, "deletion")),
-        UnsentAction::Restore => format!("Undid {}.", counted(status.affected, "deletion")),
+        UnsentAction::Delete => format!("Confirmed {}.", counted(status.affected, "held change")),
+        UnsentAction::Restore => format!("Undid {}.", counted(status.affected, "held change")),
         UnsentAction::Drop => format!("Dropped {}.", counted(status.affected, "change")),
     }));
     let running = if is_running { "mounted" } else { "not mounted" };
@@ -170,6 +170,7 @@ fn cells(change: &UnsentChange) -> [String; 4] {
     let kind = match change.change {
         UnsentKind::Created => "created",
         UnsentKind::Edited => "edited",
+        UnsentKind::Emptied => "emptied",
         UnsentKind::Moved => "moved",
         UnsentKind::Attributes => "attributes",
         UnsentKind::Deleted => "deleted",

@@ -116,7 +116,7 @@ impl MountedDrive {
         });
         if is_newly_held {
             tracing::warn!(
-                "deletions are held back until you confirm or undo them: see `cloudsync mount status`"
+                "changes are held back until you confirm or undo them: see `cloudsync mount status`"
             );
             // An unmount does not wait for them.
             self.changes.send_replace(());

@@ -2,6 +2,7 @@
 //!
 //! Owns: the rule that removing a received folder deletes nothing in it. `rm -r` unlinks entry by entry and names the
 //! folder last, so nothing in it is deleted while a program that entered at its top is still inside.
+//! Emptying a file counts as deleting it.
 //! Deletions are judged in groups: one per received folder, and one for the user's own files, whose key is `TOP`.
 
 use std::collections::BTreeMap;
@@ -11,7 +12,7 @@ use proto::namespace::Kind;
 
 use super::Overlay;
 use super::verdicts::{Burst, HoldReason, Verdicts};
-use crate::inode::{Binding, Ino, TOP};
+use crate::inode::{Binding, Ino, MountInode, TOP};
 use crate::limits::{DELETION_DELAY_MAX, MAJORITY_DELETION_COUNT, MASS_DELETION_COUNT};
 use crate::limits::{RECEIVED_DELETION_DELAY, REVIEW_PAUSE, VACATE_TIME};
 
@@ -75,6 +76,7 @@ impl Overlay {
     pub fn answer(&mut self, ino: Ino, deletes: bool) {
         match self.hold(ino) {
             Some(_) if deletes => drop(self.verdicts.approved.insert(ino)),
+            Some(_) if self.inodes[&ino].is_emptied() => self.drop_changes(vec![ino]),
             Some(_) => self.undo(ino),
             None => {}
         }
@@ -124,9 +126,10 @@ impl Overlay {
         self.remote_ancestors(volume).find(|ino| self.is_received(*ino)).unwrap_or(TOP)
     }
 
-    /// Whether an entry was deleted here, and that may not be sent yet.
+    /// Whether an entry was deleted or emptied here, and that may not be sent yet.
     pub(super) fn is_unjudged(&self, ino: Ino) -> bool {
-        self.get(ino).is_some_and(|inode| inode.at.is_none() && inode.remote().is_some())
+        self.get(ino)
+            .is_some_and(|inode| inode.at.is_none() && inode.remote().is_some() || inode.is_emptied())
             && !self.verdicts.approved.contains(&ino)
     }
 
@@ -138,6 +141,13 @@ impl Overlay {
         let burst = self.guard.bursts.entry(group).or_insert(Burst { first: now, ..Burst::default() });
         (burst.latest, burst.is_from_walk) = (now, burst.is_from_walk || is_walked);
         self.leave(ino);
+    }
+
+    /// Notes that a file has other content, which may be none.
+    pub(super) fn observe_content(&mut self, ino: Ino) {
+        if self.get(ino).is_some_and(MountInode::is_emptied) {
+            self.observe_deletion(ino);
+        }
     }
 
     /// Forgets the contents of a received folder that has been removed, and with them their deletions.
@@ -169,10 +179,12 @@ impl Overlay {
     /// Approves or holds a settled burst. Returns false if that takes the folder's number of files.
     fn judge(&mut self, group: Ino, burst: Burst, deletions: Vec<Ino>) -> bool {
         let count = deletions.iter().filter(|ino| self.counts(**ino)).count();
+        let is_removed = |ino: &&Ino| self.inodes[*ino].at.is_none() && self.counts(**ino);
+        let removed_count = deletions.iter().filter(is_removed).count();
         let is_aimed_at_all = burst.is_from_walk || self.children(group).next().is_none();
         let hold = match burst.file_count {
             _ if self.guard.is_off => None,
-            _ if group != TOP && count > 1 && is_aimed_at_all => Some(HoldReason::Received),
+            _ if group != TOP && removed_count > 1 && is_aimed_at_all => Some(HoldReason::Received),
             _ if count >= MASS_DELETION_COUNT => Some(HoldReason::Mass),
             _ if count < MAJORITY_DELETION_COUNT => None,
             Some(file_count) => (2 * count as u64 > file_count).then_some(HoldReason::Mass),

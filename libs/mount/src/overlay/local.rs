@@ -108,6 +108,7 @@ impl Overlay {
         inode.live.stamp += 1;
         inode.live.prepared = None;
         self.unsaved.insert(ino);
+        self.observe_content(ino);
     }
 
     pub fn set_attributes(&mut self, ino: Ino, mode: Option<u16>, modified: Option<Nanos>) -> CallResult<()> {

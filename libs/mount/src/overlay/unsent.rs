@@ -35,13 +35,14 @@ impl Overlay {
         let change = match (&inode.at, inode.remote()) {
             (None, _) => UnsentKind::Deleted,
             (_, None) => UnsentKind::Created,
+            _ if inode.is_emptied() => UnsentKind::Emptied,
             _ if inode.is_edited() => UnsentKind::Edited,
             (Some(at), Some(remote)) if *at != remote.at => UnsentKind::Moved,
             _ => UnsentKind::Attributes,
         };
         let volume = inode.at.as_ref().and_then(|at| self.volume_of(at.dir));
         let (reason, detail) = match (self.hold(ino), self.verdicts.refused.get(&ino)) {
-            (Some(HoldReason::Mass), _) => (UnsentReason::Held, "many files were deleted at once"),
+            (Some(HoldReason::Mass), _) => (UnsentReason::Held, "many files were deleted or emptied at once"),
             (Some(HoldReason::Received), _) => {
                 (UnsentReason::Held, "this would delete it for every member of the shared folder")
             }
