@@ -55,8 +55,9 @@ pub async fn run(env: &Env, global: &Global, args: MountArgs) -> Result<Outcome>
     let unsent = mount.stop().await?;
     printed?;
     let mut outcome = Outcome::ok(format!("Unmounted {dir}."), event("unmounted", unsent.pending));
+    outcome.warnings = status::advice(&unsent, &config.state_dir, false);
     if unsent.pending > 0 {
-        (outcome.warnings, outcome.exit) = (status::advice(&unsent, &config.state_dir, false), Exit::Error);
+        outcome.exit = Exit::Error;
         outcome.json["advice"] = json!(outcome.warnings);
     }
     Ok(outcome)

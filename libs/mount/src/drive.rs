@@ -1,7 +1,7 @@
 //! The running file system, without the kernel: the overlay with its disk and its connection.
 //!
 //! Owns: locking and saving the overlay. `calls` serves programs, `follow` reads the cluster, `push` writes to it,
-//! `allowance` asks it for rights and quota, and `pin` fills the cache.
+//! `allowance` asks it for rights and quota, `pin` fills the cache, and `rescue` saves what a restore has lost.
 
 mod allowance;
 mod calls;
@@ -9,6 +9,7 @@ mod cross;
 mod follow;
 mod pin;
 mod push;
+mod rescue;
 #[cfg(test)]
 mod tests;
 

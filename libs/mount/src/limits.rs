@@ -55,6 +55,8 @@ pub const KERNEL_CACHE_TIME: Duration = Duration::from_secs(600);
 pub const ROUND_OP_COUNT_MAX: usize = 200;
 /// Maximum number of concurrent uploads.
 pub const STORE_COUNT_MAX: usize = 32;
+/// Maximum number of files that are checked at once after a restore from backup.
+pub const RESCUE_COUNT_MAX: usize = 16;
 /// Maximum number of journal pages that a listing reads to catch up.
 pub const LISTING_ATTEMPT_COUNT_MAX: usize = 1000;
 /// Maximum number of trash pages searched for a rename's source.

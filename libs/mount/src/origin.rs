@@ -104,6 +104,11 @@ impl MountOrigin {
         self.namespaces.lock().expect("lock poisoned").remove(&id);
     }
 
+    /// Likewise for all namespaces.
+    pub fn reset_all(&self) {
+        self.namespaces.lock().expect("lock poisoned").clear();
+    }
+
     /// Consecutive chunks from the one that contains `offset`, at least one.
     pub async fn list_pieces(&self, version: StoredVersion, offset: u64) -> Result<Pieces> {
         let opened = self.open(version).await?;

@@ -151,6 +151,15 @@ impl Overlay {
         places.fold(String::new(), |path, at| format!("/{}{path}", at.name))
     }
 
+    /// The visible files whose content is a version in the cluster, with their paths.
+    pub fn stored_files(&self) -> Vec<(String, StoredVersion)> {
+        let stored = |ino: &Ino| match self.inodes[ino].body {
+            InodeBody::Stored(version) => Some((self.shown_path(*ino), version)),
+            _ => None,
+        };
+        self.visible.values().filter_map(stored).collect()
+    }
+
     pub fn new_spool_id(&mut self) -> SpoolId {
         self.last_id += 1;
         SpoolId(self.last_id)

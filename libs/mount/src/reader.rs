@@ -81,6 +81,20 @@ impl ChunkReader {
         Ok(bytes)
     }
 
+    /// Whether a version can be read without the cluster.
+    pub async fn is_cached(&self, version: StoredVersion) -> Result<bool> {
+        if self.is_one_cached_chunk(version) {
+            return Ok(true);
+        }
+        for index in 0..version.size.div_ceil(PAGE_SIZE) {
+            let page = self.cached_page(page_key(version.root, index)).await?;
+            if !page.is_some_and(|page| page.iter().all(|(_, chunk)| self.cache.contains(chunk.id))) {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
     /// Brings a whole version into the cache and pins it. Once the disk has refused a file, only pins what is there.
     pub async fn pin(&self, version: StoredVersion, pins: &mut PinnedFiles) -> Result<()> {
         let mut pin = |id| {
@@ -197,14 +211,12 @@ impl ChunkReader {
 
     /// The chunks that overlap a page.
     async fn page(&self, version: StoredVersion, index: u64) -> Result<Arc<Vec<PlacedChunk>>> {
-        // A single-chunk file's content root is that chunk's id.
-        if version.size <= CHUNK_SIZE_MAX as u64 && self.cache.contains(version.root) {
+        if self.is_one_cached_chunk(version) {
             return Ok(Arc::new(vec![(0, ChunkRef { id: version.root, size: version.size as u32 })]));
         }
-        let (cache, key) = (self.cache.clone(), page_key(version.root, index));
+        let key = page_key(version.root, index);
         let load = Box::pin(async move {
-            let cached = blocking(move || Ok(cache.get(key, |bytes| decode(bytes).is_some()))).await?;
-            if let Some(page) = cached.and_then(|bytes| decode(&bytes)) {
+            if let Some(page) = self.cached_page(key).await? {
                 return Ok(Arc::new(page));
             }
             let page =
@@ -213,6 +225,17 @@ impl ChunkReader {
             Ok(Arc::new(page))
         });
         self.pages.get(key, load).await
+    }
+
+    /// A single-chunk file's content root is that chunk's id.
+    fn is_one_cached_chunk(&self, version: StoredVersion) -> bool {
+        version.size <= CHUNK_SIZE_MAX as u64 && self.cache.contains(version.root)
+    }
+
+    async fn cached_page(&self, key: ChunkId) -> Result<Option<Vec<PlacedChunk>>> {
+        let cache = self.cache.clone();
+        let cached = blocking(move || Ok(cache.get(key, |bytes| decode(bytes).is_some()))).await?;
+        Ok(cached.and_then(|bytes| decode(&bytes)))
     }
 
     async fn list(&self, version: StoredVersion, range: Range<u64>) -> Result<Vec<PlacedChunk>> {

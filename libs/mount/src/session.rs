@@ -21,7 +21,7 @@ use crate::origin::{MountConnector, MountOrigin};
 use crate::overlay::{Invalidation, Overlay};
 use crate::reader::ChunkReader;
 use crate::state::StateDir;
-use crate::status::{MountRequest, MountStatus, summarize};
+use crate::status::{MountRequest, MountStatus};
 
 /// What to mount, and where.
 #[derive(Clone, Debug)]
@@ -127,7 +127,7 @@ impl Mount {
         self.tasks.shutdown().await;
         self.drive.save(true).await?;
         self.drive.save_verdicts().await?;
-        Ok(self.drive.with(|overlay| summarize(overlay, &[])))
+        self.drive.serve(MountRequest::default()).await
     }
 }
 
@@ -157,6 +157,8 @@ async fn open_drive(env: &Env, config: &MountConfig, connect: MountConnector) ->
         (Ok(id), _) => {
             // An object bucket refuses this now, rather than every listing later.
             origin.namespace(id).await?.look_for(&Path::root()).await?;
+            // Earlier restores do not concern a new mount.
+            state.set_history(origin.connection().await?.0.cluster.fetch_history(id.slot()).await?);
             Overlay::new(id, env.clock.wall().into())
         }
         (Err(error), Some(saved)) if error.is_transient() => {

@@ -122,6 +122,16 @@ impl StateDir {
         self.history.store(history, Ordering::Release);
     }
 
+    /// The file that exists from a restore from backup until the user has acknowledged it.
+    pub fn restored_marker(&self) -> PathBuf {
+        self.dir.join("restored")
+    }
+
+    /// Holds the cached files that restores have lost.
+    pub fn rescue_dir(&self) -> PathBuf {
+        self.dir.join("rescued")
+    }
+
     /// The saved overlay, if there is one. Clears spool files that it does not refer to.
     pub fn load(&self) -> Result<Option<Overlay>> {
         let (deltas, is_intact) = match self.disk.read(&self.dir.join("log")) {

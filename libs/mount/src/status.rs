@@ -23,6 +23,9 @@ pub struct MountRequest {
     pub export: Option<PathBuf>,
     /// What happens to the changes.
     pub action: Option<UnsentAction>,
+    /// Ends the notice of a restore from backup.
+    #[serde(default)]
+    pub acknowledges: bool,
 }
 
 /// A user's decision about unsent changes.
@@ -56,6 +59,12 @@ pub struct MountStatus {
     pub exported: u64,
     /// Number of changes that the request's action applied to.
     pub affected: u64,
+    /// The cluster was restored from a backup, and the user has not acknowledged that.
+    #[serde(default)]
+    pub cluster_restored: bool,
+    /// The directory with the cached files that the restored cluster lacks, if there were any.
+    #[serde(default)]
+    pub rescued: Option<String>,
 }
 
 /// One entry's change.
@@ -165,8 +174,14 @@ pub(crate) fn serve(
         state.save(true, |is_full| lock().take_delta(is_full))?;
         state.save_verdicts(|| StateDir::encode_verdicts(&lock()))?;
     }
+    let marker = state.restored_marker();
+    if request.acknowledges && disk.exists(&marker) {
+        disk.remove_file(&marker)?;
+        disk.sync_dir(marker.parent().expect("it is in the state directory"))?;
+    }
+    let rescued = Some(state.rescue_dir()).filter(|dir| disk.exists(dir)).map(printable);
     let status = summarize(&lock(), &request.only);
-    Ok(MountStatus { exported, affected, ..status })
+    Ok(MountStatus { exported, affected, cluster_restored: disk.exists(&marker), rescued, ..status })
 }
 
 pub(crate) fn summarize(overlay: &Overlay, only: &[String]) -> MountStatus {

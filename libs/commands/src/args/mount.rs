@@ -63,7 +63,7 @@ pub struct MountArgs {
 /// What `cloudsync mount status` does.
 #[derive(Debug, Args)]
 pub struct MountStatusArgs {
-    /// Exit with 1 if any change is unsent, and with 4 if changes are held
+    /// Exit with 1 if any change is unsent, and with 4 if changes are held or the cluster was restored
     #[arg(long, help_heading = STATUS_HEADING)]
     pub strict: bool,
     /// Only list and act on changes at or below this remote path; repeatable
@@ -81,6 +81,9 @@ pub struct MountStatusArgs {
     /// Undo the held changes
     #[arg(long, help_heading = STATUS_HEADING)]
     pub restore: bool,
+    /// End the notice that the cluster was restored from a backup
+    #[arg(long, help_heading = STATUS_HEADING)]
+    pub acknowledge: bool,
 }
 
 impl MountArgs {
@@ -105,6 +108,10 @@ impl MountStatusArgs {
 
     /// Whether any of these options is given.
     pub fn is_given(&self) -> bool {
-        self.strict || !self.only.is_empty() || self.export.is_some() || self.action().is_some()
+        self.strict
+            || self.acknowledge
+            || !self.only.is_empty()
+            || self.export.is_some()
+            || self.action().is_some()
     }
 }

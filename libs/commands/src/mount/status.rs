@@ -22,6 +22,7 @@ pub async fn run(env: &Env, global: &Global, args: MountArgs) -> Result<Outcome>
         only: options.only.iter().map(|only| only.path.to_string()).collect(),
         export: options.export.as_ref().map(absolute).transpose().map_err(Error::from)?,
         action: options.action(),
+        acknowledges: options.acknowledge,
     };
     let states = match args.state {
         Some(state) => vec![absolute(state).map_err(Error::from)?],
@@ -45,8 +46,9 @@ pub async fn run(env: &Env, global: &Global, args: MountArgs) -> Result<Outcome>
         };
         let name = printable(dir.as_ref().unwrap_or(state));
         texts.push(describe(&name, state, &status, is_running, &request));
-        if options.strict && status.pending > 0 {
-            outcome.exit = outcome.exit.max(if status.held > 0 { Exit::Unsafe } else { Exit::Error });
+        let needs_answer = status.held > 0 || status.cluster_restored;
+        if options.strict && (needs_answer || status.pending > 0) {
+            outcome.exit = outcome.exit.max(if needs_answer { Exit::Unsafe } else { Exit::Error });
         }
         let mut mount = json!(status);
         mount["dir"] = json!(dir.map(printable));
@@ -60,7 +62,7 @@ pub async fn run(env: &Env, global: &Global, args: MountArgs) -> Result<Outcome>
     Ok(Outcome { text: texts.join("\n\n"), json, ..outcome })
 }
 
-/// One line for each kind of unsent change, which says what to do about it.
+/// One line for a restore and for each kind of unsent change, which says what to do about it.
 pub fn advice(status: &MountStatus, state: &Path, is_running: bool) -> Vec<String> {
     let command = format!("cloudsync mount status --state {}", quoted(state));
     let rescue = format!("`{command} --export DIR` saves copies, and `--drop` discards the changes");
@@ -70,6 +72,14 @@ pub fn advice(status: &MountStatus, state: &Path, is_running: bool) -> Vec<Strin
         paths.join(", ") + if count > paths.len() as u64 { ", ..." } else { "" }
     };
     let mut lines = Vec::new();
+    if status.cluster_restored {
+        let saved = status.rescued.as_ref().map(|dir| format!(" Those that were cached are saved in {dir}."));
+        lines.push(format!(
+            "The cluster was restored from a backup, so files that were saved after that backup are gone.{} \
+             To end this notice, run `{command} --acknowledge`",
+            saved.unwrap_or_default()
+        ));
+    }
     if status.refused > 0 {
         let (changes, paths) =
             (counted(status.refused, "change"), named(UnsentReason::Refused, status.refused));

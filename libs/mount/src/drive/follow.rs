@@ -115,9 +115,9 @@ impl MountedDrive {
         if *history == current {
             return Ok(());
         }
+        self.origin.reset_all();
+        Box::pin(self.rescue(current)).await?;
         for volume in self.with(|overlay| Vec::from_iter(overlay.volumes())) {
-            let Ok(namespace) = self.namespace(volume).await else { continue };
-            self.origin.reset(namespace.id());
             match self.enter(volume, self.with(|overlay| overlay.cursor(volume))).await {
                 Err(e) if e.is_transient() => return Err(e),
                 Err(_) => self.change(|overlay| overlay.unlist(volume)),
