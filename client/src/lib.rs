@@ -38,6 +38,7 @@ mod namespace;
 mod past;
 mod people;
 mod plan_source;
+pub mod premises;
 mod refer;
 mod regions;
 mod restore;

@@ -51,8 +51,8 @@ pub const CROSSING_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long the kernel may keep names and attributes. Changes invalidate them sooner, and expiry causes no request.
 pub const KERNEL_CACHE_TIME: Duration = Duration::from_secs(600);
 
-/// Maximum number of changes per round. Each may carry an inline file.
-pub const ROUND_OP_COUNT_MAX: usize = 200;
+/// Maximum number of changes per round. Each may carry an inline file, and need two premises.
+pub const ROUND_OP_COUNT_MAX: usize = 170;
 /// Maximum number of concurrent uploads.
 pub const STORE_COUNT_MAX: usize = 32;
 /// Maximum number of files that are checked at once after a restore from backup.
@@ -84,7 +84,7 @@ pub const SEQUENTIAL_GAP_MAX: u64 = MIB as u64;
 /// Minimum cache size. The cache must hold the read-ahead data.
 pub const CACHE_SIZE_MIN: u64 = 32_000_000;
 
-const _: () = assert!(ROUND_OP_COUNT_MAX <= BATCH_OP_COUNT_MAX);
+const _: () = assert!(3 * ROUND_OP_COUNT_MAX <= BATCH_OP_COUNT_MAX);
 const _: () = assert!(JOURNAL_WAIT.as_millis() <= JOURNAL_WAIT_MS_MAX as u128);
 const _: () = assert!(((READ_AHEAD_COUNT + 1) * CHUNK_SIZE_MAX) as u64 <= CACHE_SIZE_MIN);
 const _: () = assert!(READ_AHEAD_COUNT < RECENT_CHUNK_COUNT_MAX);

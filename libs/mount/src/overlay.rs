@@ -8,6 +8,7 @@
 mod guard;
 mod local;
 mod plan;
+mod premises;
 mod remote;
 mod rights;
 #[cfg(test)]

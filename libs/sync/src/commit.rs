@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound::{Excluded, Unbounded};
 
-use proto::namespace::{Done, Expect, Mode, Op};
+use client::premises::{Premises, write_if};
+use proto::namespace::{Done, Mode, Op};
 use types::limits::KIB;
 use types::{InodeId, NamespaceId, Path, Result, Seq};
 
@@ -24,15 +25,12 @@ pub enum BatchPurpose {
     Conflict(Data),
 }
 
-/// The directories that a request puts entries into, with the inodes that their paths must lead to.
-type Parents = BTreeMap<Path, InodeId>;
-
 /// A request that is ready to be sent.
 #[derive(Debug)]
 pub struct Request {
     namespace: NamespaceId,
     mode: Mode,
-    parents: Parents,
+    parents: Premises,
     ops: Vec<Op>,
 }
 
@@ -51,7 +49,8 @@ pub struct Batch {
     ops: Vec<Op>,
     /// The paths that its operations name.
     paths: BTreeSet<Path>,
-    parents: Parents,
+    /// The directories that it puts entries into.
+    parents: Premises,
     size: usize,
 }
 
@@ -155,31 +154,10 @@ impl Batch {
 }
 
 impl Request {
-    /// Sends the operations and returns a result for each.
-    ///
-    /// Operations name paths, and another device may just have given a directory's path to a different one. So they go
-    /// in one atomic batch with a check of each parent's inode: a rename onto itself, which changes nothing.
+    /// Sends the operations, if their directories are the expected ones, and returns a result for each.
     pub async fn send(self, remote: &dyn Remote) -> Result<Vec<Result<Done>>> {
         let Self { namespace, mode, parents, ops } = self;
-        let check = |(path, inode): (Path, InodeId)| Op::Rename {
-            source: path.clone(),
-            expect: Expect::Inode(inode),
-            target: path,
-            replace: Expect::Absent,
-        };
-        let checks: Vec<Op> = parents.into_iter().map(check).collect();
-        if checks.is_empty() {
-            return remote.write(namespace, mode, ops).await;
-        }
-        let results = remote.write(namespace, Mode::Atomic, [&checks[..], &ops].concat()).await?;
-        if results.iter().all(Result::is_ok) {
-            return Ok(results.into_iter().skip(checks.len()).collect());
-        }
-        // If the parents are as expected, one refused operation must not hold up the others.
-        match remote.write(namespace, Mode::PerItem, checks).await?.into_iter().find_map(Result::err) {
-            Some(error) => Ok(vec![Err(error); ops.len()]),
-            None => remote.write(namespace, mode, ops).await,
-        }
+        write_if(parents, mode, ops, |mode, ops| remote.write(namespace, mode, ops)).await
     }
 }
 

@@ -8,11 +8,12 @@ use std::time::Duration;
 use chunk::manifest::content_root;
 use chunk::split::SplitRule;
 use client::conflicts::record_ops;
+use client::premises::{Premises, write_if};
 use client::{Namespace, Previous};
 use env::OpenMode;
 use env::task::JoinSet;
 use env::time::{now, sleep, timeout, timeout_at};
-use proto::namespace::{Mode, Op};
+use proto::namespace::{Done, Mode, Op};
 use types::{Error, ErrorKind, InodeId, NamespaceId, Path, Result, Seq};
 
 use super::MountedDrive;
@@ -71,7 +72,7 @@ impl MountedDrive {
     /// Returns how long to sleep unless something changes.
     async fn round(self: &Arc<Self>, transfers: &mut JoinSet<()>) -> Result<Option<Duration>> {
         let confirmed = self.confirm().await;
-        let round = self.plan(STORE_COUNT_MAX - transfers.len());
+        let mut round = self.plan(STORE_COUNT_MAX - transfers.len());
         // An intent must be durable before its change is sent.
         let saved = self.save(true).await;
         let is_idle = round.steps.is_empty() && round.uncounted.is_empty();
@@ -94,7 +95,7 @@ impl MountedDrive {
         }
         saved?;
         for (volume, batch) in batches {
-            self.send(volume, batch).await;
+            self.send(volume, batch, round.premises.remove(&volume).unwrap_or_default()).await;
         }
         self.save_verdicts().await?;
         for (group, dir) in round.uncounted {
@@ -136,12 +137,12 @@ impl MountedDrive {
         result
     }
 
-    async fn send(&self, volume: Ino, batch: Vec<(Ino, Op)>) {
+    async fn send(&self, volume: Ino, batch: Vec<(Ino, Op)>, premises: Premises) {
         let can_undo =
             |op: &Op| matches!(op, Op::Remove { .. } | Op::Rename { .. } | Op::SetAttributes { .. });
         let (entries, ops): (Vec<_>, Vec<_>) =
             batch.into_iter().map(|(ino, op)| ((ino, can_undo(&op)), op)).unzip();
-        let results = async { self.namespace(volume).await?.apply_all(Mode::PerItem, ops).await }.await;
+        let results = self.write_if(volume, premises, ops).await;
         let results = results.unwrap_or_else(|error| vec![Err(error); entries.len()]);
         for ((ino, can_undo), result) in entries.into_iter().zip(results) {
             let is_denied = result.as_ref().is_err_and(|error| error.kind() == ErrorKind::Denied);
@@ -150,6 +151,11 @@ impl MountedDrive {
                 self.change(|overlay| overlay.undo(ino));
             }
         }
+    }
+
+    async fn write_if(&self, volume: Ino, premises: Premises, ops: Vec<Op>) -> Result<Vec<Result<Done>>> {
+        let namespace = self.namespace(volume).await?;
+        write_if(premises, Mode::PerItem, ops, |mode, ops| namespace.apply_all(mode, ops)).await
     }
 
     fn finished(&self, ino: Ino, result: Result<()>) {

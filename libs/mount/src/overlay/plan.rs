@@ -1,9 +1,10 @@
 //! Derives the requests that bring the cluster up to date. Every change names the state it is based on (I-CAS).
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use chunk::manifest::Manifest;
+use client::premises::Premises;
 use proto::drive::Leaving;
 use proto::namespace::{Attributes, Expect, Kind, NewContent, Op};
 use proto::seal::Receipt;
@@ -36,7 +37,7 @@ pub(crate) enum PushStep {
 #[derive(Debug)]
 pub(crate) enum Crossing {
     /// Send this to the volume `to`.
-    Ready { from: Ino, to: Ino, op: Box<Op> },
+    Ready { from: Ino, to: Ino, op: Box<Op>, premises: Premises },
     /// Other changes have to be sent first.
     Waiting,
     /// The program has to copy it.
@@ -58,6 +59,8 @@ pub(crate) struct LostEdit {
 #[derive(Debug, Default)]
 pub(crate) struct PushRound {
     pub steps: Vec<(Ino, PushStep)>,
+    /// What the changes to each volume depend on.
+    pub premises: BTreeMap<Ino, Premises>,
     /// How long until a postponed change is due.
     pub wait: Option<Duration>,
     /// As in [`Review`].
@@ -70,7 +73,7 @@ impl Overlay {
     pub fn plan(&mut self, mut transfers: usize, is_urgent: bool) -> PushRound {
         let (unconfirmed, copied) = (self.unconfirmed(), self.copy_sources());
         let Review { wait, uncounted } = self.review(is_urgent);
-        let (mut round, mut blocked) = (PushRound { steps: Vec::new(), wait, uncounted }, Vec::new());
+        let (mut round, mut blocked) = (PushRound { wait, uncounted, ..PushRound::default() }, Vec::new());
         for &ino in self.pending.iter().filter(|ino| !self.is_unjudged(**ino)) {
             let MountInode { live, binding, .. } = &self.inodes[&ino];
             let due = if is_urgent { live.retry } else { live.due.max(live.retry) };
@@ -105,7 +108,16 @@ impl Overlay {
         if let Some(index) = round.steps.iter().position(|(_, step)| matches!(step, PushStep::Undo)) {
             round.steps = vec![round.steps.swap_remove(index)];
         }
-        round.steps.iter().for_each(|(ino, step)| self.begin(*ino, step));
+        for (ino, step) in &round.steps {
+            if let PushStep::Send(send) = step {
+                round
+                    .premises
+                    .entry(send.1.volume)
+                    .or_default()
+                    .extend(self.premises(*ino, &send.0, &send.1));
+            }
+            self.begin(*ino, step);
+        }
         round
     }
 
@@ -137,7 +149,8 @@ impl Overlay {
                 target: self.path(target)?,
                 replace: replaced.and_then(|other| self.remote(other)).map_or(Expect::Absent, expect),
             };
-            Some(Crossing::Ready { from, to, op: Box::new(op) })
+            let premises = Premises::from_iter(self.dir_premise(target.dir));
+            Some(Crossing::Ready { from, to, op: Box::new(op), premises })
         };
         plan().filter(|_| !self.pending.iter().any(is_concerned)).unwrap_or(Crossing::Waiting)
     }

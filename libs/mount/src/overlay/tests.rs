@@ -84,6 +84,14 @@ fn renames_keep_history() {
 }
 
 #[test]
+fn a_change_follows_its_directory_through_a_swap() {
+    let (base, swap) = ("mkdir d; mkdir e; write d/in 0; write f 1", "mv d t; mv e d; mv t e");
+    check(base, "write d/new 2", swap, expect!["d/ e/ e/in:0@1 e/new:2@1 f:1@1"]);
+    check(base, "mkdir d/new", swap, expect!["d/ e/ e/in:0@1 e/new/ f:1@1"]);
+    check(base, "mv f d/f", swap, expect!["d/ e/ e/f:1@1 e/in:0@1"]);
+}
+
+#[test]
 fn a_lost_precondition_is_a_conflict() {
     for save in ["write a mine", "write t mine; mv t a", "mv a a~; write a mine; rm a~"] {
         check("write a 1", save, "write a theirs", expect!["a:theirs@2 conflict:mine"]);

@@ -270,7 +270,10 @@ impl Device {
         }
         self.now += Duration::from_secs(60);
         self.overlay.set_time(Nanos(self.now.as_nanos() as i64), self.now);
-        for (ino, step) in self.overlay.plan(usize::MAX, false).steps {
+        let round = self.overlay.plan(usize::MAX, false);
+        let holds = |(path, inode): (&Path, &InodeId)| server.checked(path, Expect::Inode(*inode)).is_some();
+        let are_premises_met = round.premises.values().flatten().all(holds);
+        for (ino, step) in round.steps {
             let text = self.read(server, ino).unwrap_or_default();
             match step {
                 PushStep::List(dir) => self.list(server, dir),
@@ -284,7 +287,7 @@ impl Device {
                     server.conflicts.insert(text_of(&edit.content.0));
                     self.overlay.conflict_recorded(ino, edit.stamp);
                 }
-                PushStep::Send(send) if !is_lost => drop(server.apply(send.0)),
+                PushStep::Send(send) if !is_lost && are_premises_met => drop(server.apply(send.0)),
                 _ => {}
             }
             self.overlay.update_live(ino, |live| live.is_busy = false);
