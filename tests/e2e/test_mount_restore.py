@@ -34,7 +34,7 @@ def test_a_restore_is_reported_and_what_it_lost_is_saved(cluster, is_running):
     cluster.admin("admin", "backup", "restore", "backups", "--data", cluster.data)
     cluster.up()
     assert is_running or mount.start()
-    assert eventually(lambda: sorted(os.listdir(mount.path)) == ["edited", "kept"]), "it shows the restored files"
+    assert eventually(lambda: {path.name for path in mount.path.iterdir()} == {"edited", "kept"}), "the old files show"
     assert eventually(lambda: (mount.path / "edited").read_text() == "old")
     status = ann.attempt("mount", "status", "--state", mount.state, "--strict")
     assert (status.code, "restored from a backup" in status) == (4, True)
