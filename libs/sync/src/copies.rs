@@ -1,6 +1,6 @@
 //! Finds the conflicted copy that another device has made of the same content, as all do after a restore from backup.
 
-use std::collections::BTreeMap;
+use std::collections::btree_map::{BTreeMap, Entry};
 
 use client::conflicts::copied_name;
 use types::Result;
@@ -15,10 +15,11 @@ pub struct Copies(BTreeMap<ItemId, BTreeMap<String, Vec<ItemId>>>);
 impl Copies {
     /// The name of a copy of the file at `at` that holds `data`.
     pub fn find(&mut self, trees: &impl Trees, at: &Location, data: &Data) -> Result<Option<String>> {
-        if !self.0.contains_key(&at.parent) {
-            self.0.insert(at.parent, copies_in(trees, at.parent)?);
-        }
-        for id in self.0[&at.parent].get(&at.name).into_iter().flatten() {
+        let copies = match self.0.entry(at.parent) {
+            Entry::Occupied(known) => known.into_mut(),
+            Entry::Vacant(unknown) => unknown.insert(copies_in(trees, at.parent)?),
+        };
+        for id in copies.get(&at.name).into_iter().flatten() {
             let node = trees.find(*id)?.and_then(|item| item.remote.clone());
             if let Some(node) = node.filter(|node| node.at.parent == at.parent && node.data == *data) {
                 return Ok(Some(node.at.name));
