@@ -1,17 +1,17 @@
 //! Operations on one namespace: batched changes, listings, versions and the journal.
 
+mod journal;
+
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
-use env::time::Instant;
 use proto::Call;
-use proto::drive::KNOWS_ARRIVALS;
 use proto::files::{FileRef, ListFileVersions, OpenFile, StatFile};
 use proto::namespace::{
-    DirRef, Done, Entry, FetchNamespace, Found, Freshness, InspectVersion, JournalPage, ListDir, ListRemoved,
-    ListTrash, ListVersions, Listing, Mode, NamespaceStats, Op, OpenVersion, Opened, OrderBy, PageToken,
-    PullJournal, Record, Stat, TrashPage, Versions, View, WriteNamespace,
+    DirRef, Done, Entry, FetchNamespace, Found, Freshness, InspectVersion, ListDir, ListRemoved, ListTrash,
+    ListVersions, Listing, Mode, NamespaceStats, Op, OpenVersion, Opened, OrderBy, PageToken, Stat,
+    TrashPage, Versions, View, WriteNamespace,
 };
 use proto::retention::{ListPins, VersionPin};
 use proto::usage::{ListManifests, ManifestPage, ManifestPlace, Top};
@@ -24,7 +24,6 @@ use types::{Error, ErrorKind, NamespaceId, NamespaceName, Path, RequestId, Resul
 
 use crate::batch::{BatchLimits, Batcher};
 use crate::cluster::Cluster;
-use crate::limits::POLL_RETRY_TIME;
 use crate::mirror::Mirror;
 
 /// Maximum size of a batch of changes, in bytes. Keeps a batch of inline files well below the command size limit.
@@ -274,48 +273,6 @@ impl Namespace {
         let stats = self.cluster.ask(self.id.slot(), &FetchNamespace { view }).await?;
         self.see(stats.seq);
         Ok(stats)
-    }
-
-    /// The changes after a position; waits up to `wait` for the first.
-    pub async fn pull_journal(&self, after: Seq, wait: Duration) -> Result<JournalPage> {
-        self.pull_until(after, wait, self.cluster.deadline() + wait).await
-    }
-
-    /// Like [`Namespace::pull_journal`], but fails soon after the cluster has stopped answering, however long the wait.
-    /// After a change of leader it may return early, without records.
-    pub async fn poll_journal(&self, after: Seq, wait: Duration) -> Result<JournalPage> {
-        let (question, attempt) = (self.journal_question(after, wait), wait + LEADER_ATTEMPT_TIMEOUT);
-        match self.cluster.ask_once(self.id.slot(), &question, attempt).await {
-            Err(e) if e.is_transient() => {
-                let deadline = self.cluster.deadline().min(env::time::now() + POLL_RETRY_TIME);
-                self.pull_until(after, Duration::ZERO, deadline).await
-            }
-            page => page.inspect(|page| self.see_page(after, page)),
-        }
-    }
-
-    async fn pull_until(&self, after: Seq, wait: Duration, deadline: Instant) -> Result<JournalPage> {
-        let (question, attempt) = (self.journal_question(after, wait), wait + LEADER_ATTEMPT_TIMEOUT);
-        let page = self.cluster.ask_until(self.id.slot(), &question, attempt, deadline).await?;
-        self.see_page(after, &page);
-        Ok(page)
-    }
-
-    fn journal_question(&self, after: Seq, wait: Duration) -> PullJournal {
-        let wait_ms = u32::try_from(wait.as_millis()).unwrap_or(u32::MAX);
-        PullJournal { namespace: self.id, after, limit: KNOWS_ARRIVALS, wait_ms }
-    }
-
-    /// Later reads must reflect the changes that were returned.
-    fn see_page(&self, after: Seq, page: &JournalPage) {
-        self.see(page.records.last().map_or(after, |record| record.seq));
-    }
-
-    /// One record of the journal; `None` if it has been trimmed.
-    pub(crate) async fn record_at(&self, seq: Seq) -> Result<Option<Record>> {
-        let question = PullJournal { namespace: self.id, after: Seq(seq.0 - 1), limit: 1, wait_ms: 0 };
-        let page = self.cluster.ask(self.id.slot(), &question).await?;
-        Ok(page.records.into_iter().next())
     }
 
     /// The most recent trash entries up to a journal position.

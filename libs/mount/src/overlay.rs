@@ -5,6 +5,7 @@
 //! `guard` holds deletions back, `rights` knows what may be written, and `unsent` lists what has not been sent.
 //! Knows nothing of: the kernel, disks, connections. Pure.
 
+mod crossing;
 mod guard;
 mod local;
 mod plan;
@@ -28,7 +29,8 @@ use types::{InodeId, NamespaceId, Nanos, numbered};
 
 use crate::inode::{Binding, Dentry, Ino, InodeBody, Live, MountInode, MountVolume, SpoolId};
 use crate::inode::{StoredVersion, TOP, Upstream};
-pub(crate) use plan::{Crossing, LostEdit, PushRound, PushStep};
+pub(crate) use crossing::Crossing;
+pub(crate) use plan::{LostEdit, PushRound, PushStep};
 pub(crate) use remote::DirSnapshot;
 use verdicts::DeletionGuard;
 pub(crate) use verdicts::Verdicts;

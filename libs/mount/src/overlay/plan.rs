@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use chunk::manifest::Manifest;
 use client::premises::Premises;
-use proto::drive::Leaving;
 use proto::namespace::{Attributes, Expect, Kind, NewContent, Op};
 use proto::seal::Receipt;
 use types::{InodeId, Name, NamespaceId, Path};
@@ -31,17 +30,6 @@ pub(crate) enum PushStep {
     Send(Box<(Op, Intent)>),
     /// Show the cluster's state again, since the change has become impossible. The plan does this itself.
     Undo,
-}
-
-/// How a move to another volume can go on.
-#[derive(Debug)]
-pub(crate) enum Crossing {
-    /// Send this to the volume `to`.
-    Ready { from: Ino, to: Ino, op: Box<Op>, premises: Premises },
-    /// Other changes have to be sent first.
-    Waiting,
-    /// The program has to copy it.
-    Impossible,
 }
 
 /// An edit of a file that was also edited elsewhere.
@@ -119,40 +107,6 @@ impl Overlay {
             self.begin(*ino, step);
         }
         round
-    }
-
-    /// The request that moves an entry to another volume, once nothing on either side is waiting to be sent.
-    pub fn crossing(&self, source: &Dentry, target: &Dentry) -> Crossing {
-        let (Some(ino), replaced) = (self.find(source), self.find(target)) else {
-            return Crossing::Impossible;
-        };
-        let is_inside =
-            |other: &Ino| self.ancestors(*other).any(|above| above == ino || Some(above) == replaced);
-        // A new entry has no history to keep, and an open file would be cut off from its name.
-        let is_open = |(other, inode): (&Ino, &MountInode)| inode.live.opens > 0 && is_inside(other);
-        let Some(remote) = self.remote(ino).filter(|_| !self.inodes.iter().any(is_open)) else {
-            return Crossing::Impossible;
-        };
-        let is_concerned = |other: &Ino| {
-            is_inside(other)
-                || self.remote_ancestors(*other).any(|above| above == ino)
-                || [source.dir, target.dir]
-                    .into_iter()
-                    .any(|dir| self.ancestors(dir).any(|above| above == *other))
-                || self.remote(*other).is_some_and(|remote| remote.at == *target)
-        };
-        let plan = || {
-            let (from, to) = (remote.volume, self.volume_of(target.dir)?);
-            let op = Op::MoveFrom {
-                from: self.volume(from)?.namespace,
-                source: Leaving::Entry(self.path(source)?, Expect::Inode(remote.entry.inode)),
-                target: self.path(target)?,
-                replace: replaced.and_then(|other| self.remote(other)).map_or(Expect::Absent, expect),
-            };
-            let premises = Premises::from_iter(self.dir_premise(target.dir));
-            Some(Crossing::Ready { from, to, op: Box::new(op), premises })
-        };
-        plan().filter(|_| !self.pending.iter().any(is_concerned)).unwrap_or(Crossing::Waiting)
     }
 
     /// The volumes with changes whose outcome is not known yet.
@@ -400,7 +354,7 @@ fn intent_at(remote: &Upstream, at: Dentry) -> Intent {
     Intent { volume: remote.volume, at, root: None, attributes: remote.entry.attributes.clone() }
 }
 
-fn expect(remote: &Upstream) -> Expect {
+pub(super) fn expect(remote: &Upstream) -> Expect {
     match &remote.entry {
         entry if entry.is_dir() => Expect::Inode(entry.inode),
         entry => Expect::Version(entry.inode, entry.version),

@@ -1,0 +1,56 @@
+//! Reads a namespace's journal.
+
+use std::time::Duration;
+
+use env::time::Instant;
+use proto::drive::KNOWS_ARRIVALS;
+use proto::namespace::{JournalPage, PullJournal, Record};
+use types::limits::LEADER_ATTEMPT_TIMEOUT;
+use types::{Result, Seq};
+
+use super::Namespace;
+use crate::limits::POLL_RETRY_TIME;
+
+impl Namespace {
+    /// The changes after a position; waits up to `wait` for the first.
+    pub async fn pull_journal(&self, after: Seq, wait: Duration) -> Result<JournalPage> {
+        self.pull_until(after, wait, self.cluster.deadline() + wait).await
+    }
+
+    /// Like [`Namespace::pull_journal`], but fails soon after the cluster has stopped answering, however long the wait.
+    /// After a change of leader it may return early, without records.
+    pub async fn poll_journal(&self, after: Seq, wait: Duration) -> Result<JournalPage> {
+        let (question, attempt) = (self.journal_question(after, wait), wait + LEADER_ATTEMPT_TIMEOUT);
+        match self.cluster.ask_once(self.id.slot(), &question, attempt).await {
+            Err(e) if e.is_transient() => {
+                let deadline = self.cluster.deadline().min(env::time::now() + POLL_RETRY_TIME);
+                self.pull_until(after, Duration::ZERO, deadline).await
+            }
+            page => page.inspect(|page| self.see_page(after, page)),
+        }
+    }
+
+    async fn pull_until(&self, after: Seq, wait: Duration, deadline: Instant) -> Result<JournalPage> {
+        let (question, attempt) = (self.journal_question(after, wait), wait + LEADER_ATTEMPT_TIMEOUT);
+        let page = self.cluster.ask_until(self.id.slot(), &question, attempt, deadline).await?;
+        self.see_page(after, &page);
+        Ok(page)
+    }
+
+    fn journal_question(&self, after: Seq, wait: Duration) -> PullJournal {
+        let wait_ms = u32::try_from(wait.as_millis()).unwrap_or(u32::MAX);
+        PullJournal { namespace: self.id, after, limit: KNOWS_ARRIVALS, wait_ms }
+    }
+
+    /// Later reads must reflect the changes that were returned.
+    fn see_page(&self, after: Seq, page: &JournalPage) {
+        self.see(page.records.last().map_or(after, |record| record.seq));
+    }
+
+    /// One record of the journal; `None` if it has been trimmed.
+    pub(crate) async fn record_at(&self, seq: Seq) -> Result<Option<Record>> {
+        let question = PullJournal { namespace: self.id, after: Seq(seq.0 - 1), limit: 1, wait_ms: 0 };
+        let page = self.cluster.ask(self.id.slot(), &question).await?;
+        Ok(page.records.into_iter().next())
+    }
+}
