@@ -38,6 +38,8 @@ pub const LISTING_TRY_COUNT_MAX: usize = 8;
 pub const DIGEST_TIMEOUT: Duration = Duration::from_secs(60);
 /// How long a command waits on a full log disk before failing. A voter with free space would lead by then.
 pub const LOG_FULL_TIMEOUT: Duration = Duration::from_secs(3);
+/// The pause after a broken long poll.
+pub const POLL_RETRY_PAUSE: Duration = Duration::from_millis(300);
 /// How long a broken long poll looks for a leader before it fails: enough for an election.
 pub const POLL_RETRY_TIME: Duration = Duration::from_secs(5);
 /// An election takes about a second; by then the second round of voters has an answer.

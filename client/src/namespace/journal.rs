@@ -9,7 +9,7 @@ use types::limits::LEADER_ATTEMPT_TIMEOUT;
 use types::{Result, Seq};
 
 use super::Namespace;
-use crate::limits::POLL_RETRY_TIME;
+use crate::limits::{POLL_RETRY_PAUSE, POLL_RETRY_TIME};
 
 impl Namespace {
     /// The changes after a position; waits up to `wait` for the first.
@@ -23,6 +23,8 @@ impl Namespace {
         let (question, attempt) = (self.journal_question(after, wait), wait + LEADER_ATTEMPT_TIMEOUT);
         match self.cluster.ask_once(self.id.slot(), &question, attempt).await {
             Err(e) if e.is_transient() => {
+                // A node with too many polls refuses each at once, and would be asked again without a pause.
+                env::time::sleep(POLL_RETRY_PAUSE).await;
                 let deadline = self.cluster.deadline().min(env::time::now() + POLL_RETRY_TIME);
                 self.pull_until(after, Duration::ZERO, deadline).await
             }
