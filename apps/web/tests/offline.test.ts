@@ -26,8 +26,10 @@ test('the last view is available offline until sign-out', async () => {
   await page.getByRole('button', { name: /Ann Lee/ }).click();
   await page.getByRole('menuitem', { name: 'Sign out' }).click();
   await page.getByRole('button', { name: 'Sign in' }).waitFor();
-  // A request that is refused meanwhile shows the same button in a dialog, before signing out has finished.
-  await page.waitForFunction(() => document.title.startsWith('Sign in'));
+  // A request that is refused meanwhile shows the same button and title in a dialog, before signing out has finished.
+  await page.waitForFunction(
+    () => document.title.startsWith('Sign in') && document.querySelector('.gate-cover') === null,
+  );
   const left = () => page.evaluate(async () => (await (await caches.open('seen')).keys()).length);
   expect(await left()).toBe(0);
   expect(pageErrors.splice(0).filter((each) => !each.includes('Failed to fetch'))).toEqual([]);
