@@ -90,6 +90,17 @@ def test_the_daemon_waits_for_its_cluster(cluster, device):
     device.quit()
 
 
+def test_a_command_does_not_wait_for_the_next_attempt_to_connect(cluster, device):
+    (device.folder / "videos").mkdir()
+    device.once()
+    assert cluster.stop() == 0
+    device.launch("daemon", "--timeout", 1)
+    assert "connecting to" not in device.sync.refusal("exclude", device.folder / "videos"), "it names the failure"
+    cluster.up()
+    assert device.sync("exclude", device.folder / "videos")
+    device.quit()
+
+
 @pytest.mark.parametrize("end", [signal.SIGTERM, signal.SIGKILL])
 def test_an_idle_daemon_notices_that_its_cluster_is_gone(cluster, device, end):
     device.launch("daemon", "--timeout", 3600)

@@ -119,7 +119,7 @@ impl SyncDaemon {
     pub async fn resume(&self, dir: Option<&Path>, answer: Option<GuardAnswer>) -> Result<()> {
         self.reload(None).await?;
         if let Some((dir, answer)) = dir.zip(answer) {
-            let folder = self.folder(dir)?;
+            let folder = self.connected_folder(dir).await?;
             let shown = folder.status().borrow().guard.clone();
             // A folder that was paused until now has not been scanned yet.
             let guard = if shown.is_some() { shown } else { folder.flush().await.guard };
@@ -143,6 +143,14 @@ impl SyncDaemon {
     pub async fn set_paused(&self, is_paused: bool) -> Result<()> {
         self.profile.edit(|settings| Ok(settings.set_paused(None, is_paused))).await?;
         self.reload(None).await
+    }
+
+    /// Like [`Self::folder`], but makes an attempt to connect first if the folder is waiting for one.
+    pub async fn connected_folder(&self, dir: &Path) -> Result<SyncedFolder> {
+        if self.folder(dir).is_err_and(|e| e.is_transient()) {
+            self.connect().await?;
+        }
+        self.folder(dir)
     }
 
     /// The handle of a running folder.

@@ -107,9 +107,9 @@ async fn handle(daemon: Arc<SyncDaemon>, page: Option<String>, request: ControlR
             json!(DaemonReport { page, ..report })
         }
         ControlRequest::Resume { dir, answer } => json!(daemon.resume(dir.as_deref(), answer).await?),
-        ControlRequest::Why { dir, path } => json!(daemon.folder(&dir)?.why(&path).await),
+        ControlRequest::Why { dir, path } => json!(daemon.connected_folder(&dir).await?.why(&path).await),
         ControlRequest::Exclude { dir, path, is_excluded } => {
-            json!(daemon.folder(&dir)?.set_excluded(&path, is_excluded).await?)
+            json!(daemon.connected_folder(&dir).await?.set_excluded(&path, is_excluded).await?)
         }
     })
 }
