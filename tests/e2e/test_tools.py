@@ -3,6 +3,7 @@
 import os
 import platform
 import re
+import signal
 import subprocess
 
 import pytest
@@ -57,3 +58,12 @@ def test_a_commit_costs_at_most_a_tenth_more_instructions_than_the_baseline(sand
     if (toolchain := f"{version} {platform.machine()}") != TOOLCHAIN:
         pytest.skip(f"{cost} instructions per file; the baseline is for Rust {TOOLCHAIN}, not {toolchain}")
     assert cost <= baseline * 1.1, f"{cost} instructions per file, baseline {baseline}"
+
+
+def test_nodes_are_restarted_while_their_killed_processes_are_still_exiting(cluster):
+    nodes = cluster.up_nodes("--nodes", 3, "--zones", 3, "--profile", "2+1")
+    for _ in range(20):
+        for pid in nodes.pids().values():
+            os.kill(pid, signal.SIGKILL)
+        nodes.start(1, 2, 3)
+        assert cluster.wait_for_voters()

@@ -88,8 +88,19 @@ impl DevCluster {
                 node.number
             )));
         }
+        let deadline = env::time::now() + DEV_STOP_TIMEOUT;
+        while node.pid.is_some_and(|pid| self.is_exiting(pid)) && env::time::now() < deadline {
+            env::time::sleep(PROCESS_POLL_PERIOD).await;
+        }
         node.pid = None;
         Ok(())
+    }
+
+    /// A process loses its command line early in its exit, but keeps its locks and ports until its last thread has gone.
+    fn is_exiting(&self, pid: u32) -> bool {
+        let threads = self.env.disk.read_dir(Path::new(&format!("/proc/{pid}/task"))).unwrap_or_default();
+        command_line(&*self.env.disk, pid).is_some_and(|line| line.is_empty())
+            && (threads.len() > 1 || process::is_running(pid))
     }
 
     /// The node's log so far; empty if it has none.
