@@ -83,7 +83,7 @@ impl Blockserver {
         self.reads_in_flight.join(chunk, start).await
     }
 
-    /// Reads from this region, or else from another and keeps a copy here.
+    /// Reads from this region, or else from another or from the archive, and keeps a copy here.
     pub(crate) async fn read_through(
         &self,
         chunk: ChunkKey,
@@ -93,7 +93,8 @@ impl Blockserver {
         let is_absent =
             |e: &Error| matches!(e.kind(), ErrorKind::NotFound | ErrorKind::Unavailable | ErrorKind::Corrupt);
         let local = match self.read_chunk(chunk, range).await {
-            Err(e) if is_absent(&e) && self.cluster_map().has_regions() => e,
+            // Disks that are only away are waited for, unless another region can step in.
+            Err(e) if is_absent(&e) && (!e.is_transient() || self.cluster_map().has_regions()) => e,
             read => return read,
         };
         match self.import(chunk, kind)?.0.await {

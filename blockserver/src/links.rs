@@ -48,6 +48,10 @@ pub trait ClusterLinks: Send + Sync + 'static {
     async fn amend(&self, amendment: Amendment) -> Result<bool>;
     /// Tells the root partition that slots have all their shards.
     async fn finish_sync(&self, slots: Vec<FilledSlot>) -> Result<()>;
+    /// Reads a chunk from the cluster's archive; `NotFound` without one.
+    async fn fetch_archived(&self, chunk: ChunkKey) -> Result<bytes::Bytes> {
+        Err(types::Error::not_found(format!("chunk {chunk} is in no archive")))
+    }
     /// Requests a newer map; it arrives through the watch.
     async fn refresh_map(&self);
 }

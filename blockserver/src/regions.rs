@@ -43,7 +43,7 @@ impl Blockserver {
         Err(error.context("the policy region-safe needs a second region"))
     }
 
-    /// Fetches a chunk from another region and stores it here. Returns its bytes, and a future that completes
+    /// Fetches a chunk from another region or the archive, and stores it here. Returns its bytes, and a future that completes
     /// with the write. Readers share the bytes until then, so a chunk is transferred to a region only once.
     pub(crate) fn import(
         &self,
@@ -52,7 +52,7 @@ impl Blockserver {
     ) -> Result<(Outcome<Bytes>, Outcome<Receipt>)> {
         let (reader, writer) = (self.handle()?, self.handle()?);
         Ok(self.imports.join(chunk, || {
-            let fetched = async move { reader.fetch_remote(chunk, kind).await }.boxed().shared();
+            let fetched = async move { reader.fetch_elsewhere(chunk, kind).await }.boxed().shared();
             let body = fetched.clone();
             let write = async move { writer.store_once(Incoming::of(chunk, kind, body.await?)?).await };
             (fetched, write)
@@ -73,17 +73,29 @@ impl Blockserver {
         Ok(((), self.read_chunk(chunk, None).await?))
     }
 
+    /// A region that does not answer may have the chunk, so its error outranks the archive's `NotFound`.
+    async fn fetch_elsewhere(&self, chunk: ChunkKey, kind: ChunkKind) -> Result<Bytes> {
+        let remote = match self.fetch_remote(chunk, kind).await {
+            Ok(bytes) => return Ok(bytes),
+            Err(e) => e,
+        };
+        match self.links.fetch_archived(chunk).await {
+            Ok(bytes) if id_of(kind, &bytes) == chunk.id => Ok(bytes),
+            Err(e) if self.cluster_map().epoch.is_restored() && e.kind() != ErrorKind::NotFound => Err(e),
+            _ => Err(remote),
+        }
+    }
+
     /// `NotFound` only if every other region says that it has no readable copy.
     pub(crate) async fn fetch_remote(&self, chunk: ChunkKey, kind: ChunkKind) -> Result<Bytes> {
         let map = self.cluster_map();
         let mut lacking = vec![map.region_of(self.node)];
-        let id_of = |body: &[u8]| if kind == ChunkKind::Data { chunk::chunk_id(body) } else { node_id(body) };
         for (region, node) in self.peers(&map, &chunk.id, |_| true) {
             if lacking.contains(&region) {
                 continue;
             }
             match self.call_region((region, node), Request::of(&GetLocal(chunk), Bytes::new())).await {
-                Ok(reply) if id_of(&reply.body) == chunk.id => return Ok(reply.body),
+                Ok(reply) if id_of(kind, &reply.body) == chunk.id => return Ok(reply.body),
                 Err(e) if matches!(e.kind(), ErrorKind::NotFound | ErrorKind::Corrupt) => {
                     lacking.push(region)
                 }
@@ -125,4 +137,8 @@ impl Blockserver {
         }
         reply
     }
+}
+
+fn id_of(kind: ChunkKind, body: &[u8]) -> ChunkId {
+    if kind == ChunkKind::Data { chunk::chunk_id(body) } else { node_id(body) }
 }

@@ -83,6 +83,13 @@ impl Health {
         self.problems.extend(backup_problem(backups));
     }
 
+    /// Adds findings from the state of the archive.
+    pub fn judge_archive(&mut self, archive: &proto::archive::ArchiveStatus) {
+        self.problems.extend(archive.problems());
+        let fetching = |source| format!("some content is only in the archive {source}, and is being fetched");
+        self.notes.extend(archive.source.as_ref().map(fetching));
+    }
+
     /// Whether no operator action is needed.
     pub fn is_good(&self) -> bool {
         self.problems.is_empty()

@@ -169,6 +169,14 @@ groups:
         annotations:
           summary: "Content has waited {{ $value | humanizeDuration }} for its second region"
           description: "`cloudsync admin region lag` shows the namespaces."
+      - alert: CloudSyncArchiveFailing
+        expr: max(cloudsync_archive_problems) > 0
+        for: 2m
+        labels:
+          severity: page
+        annotations:
+          summary: "The archive is behind, unreachable, or has failed its recovery drill"
+          description: "Writes go on, but would be lost with the site. See `cloudsync admin archive status`."
       - alert: CloudSyncCertificateExpiring
         expr: cloudsync_certificate_expiry_seconds < 7 * 86400
         for: 1h

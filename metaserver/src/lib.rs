@@ -8,6 +8,7 @@
 mod backup_schedule;
 mod balancer;
 mod board;
+mod bursts;
 mod captures;
 mod clock_trust;
 mod copier;
@@ -31,7 +32,7 @@ mod server;
 mod sessions;
 
 pub use keychain::Unlocking;
-pub use links::{Backups, Links};
+pub use links::{Archives, Backups, Links};
 pub use liveness::Liveness;
 pub use provider::ProviderConfig;
 pub use push::PushConfig;

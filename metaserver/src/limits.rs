@@ -248,3 +248,28 @@ pub const DUE_PAGE_COUNT_MAX: usize = 256;
 pub const DUE_CHECK_PERIOD: Duration = Duration::from_secs(2);
 /// The shortest pause between two searches for due documents.
 pub const DUE_CHECK_PAUSE: Duration = Duration::from_millis(50);
+
+/// How often a leader compares its partitions' protection rules with the root's settings. A change is pushed at once.
+pub const PROTECTION_CHECK_PERIOD: Duration = Duration::from_secs(30);
+/// How long a meta node may take to reach a new archive.
+pub const ARCHIVE_CHECK_TIMEOUT: Duration = Duration::from_secs(20);
+/// Rewinds that a node plans at once, since a plan holds all its changes in memory.
+pub const REWIND_PLAN_COUNT_MAX: usize = 2;
+/// A device that harms no file for this long has ended its burst.
+pub const BURST_GAP_MS: u64 = 30_000;
+/// Bursts that a node follows. Each holds its samples, so this is at most about 200 MB.
+pub const BURST_COUNT_MAX: usize = 10_000;
+/// Files that a burst must harm before its content is looked at: more than anybody edits by hand without a pause.
+pub const BURST_VICTIM_COUNT: u64 = 50;
+/// Files that a burst must remove before it can be an alarm, however few are left.
+pub const BURST_REMOVAL_COUNT: i64 = 1_000;
+/// The latest writes of a burst that are looked at.
+pub const BURST_SAMPLE_COUNT: usize = 32;
+/// The most writes between two looks.
+pub const BURST_SAMPLE_SPACING_MAX: usize = 512;
+/// Bytes of a file that are looked at.
+pub const SAMPLE_SIZE: usize = 512;
+/// A person's previews and checks of one file are audited once in this time. Every read of its content is.
+pub const AUDIT_LOOK_PERIOD: Duration = Duration::from_secs(600);
+/// Looks that a node remembers. Beyond that it forgets them all, and audits them again.
+pub const AUDIT_LOOK_COUNT_MAX: usize = 100_000;

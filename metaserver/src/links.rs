@@ -5,10 +5,11 @@ use std::time::Duration;
 use async_trait::async_trait;
 use bytes::Bytes;
 use net::{Reply, Request};
+use proto::archive::{ArchiveLedger, ArchivePlace, ArchiveProgress, ArchiveTask};
 use proto::backup::BackupList;
 use proto::map::ClusterMap;
 use proto::seal::Ticket;
-use types::{ChunkId, Millis, NodeId, PartitionId, Result, Slot};
+use types::{ChunkId, ChunkKey, Millis, NodeId, PartitionId, Result, Slot};
 
 /// Access to other metaservers. Accounts, groups and grants live in different slots (by login, tenant and
 /// namespace), so serving one request may require another.
@@ -24,6 +25,9 @@ pub trait Links: Send + Sync + std::fmt::Debug + 'static {
     async fn call_node(&self, node: NodeId, request: Request, timeout: Duration) -> Result<Reply>;
     /// Reads a manifest node from the block store.
     async fn read_node(&self, id: ChunkId, ticket: Ticket) -> Result<Bytes>;
+
+    /// Reads up to `size` bytes from the start of a chunk of data.
+    async fn read_head(&self, id: ChunkId, ticket: Ticket, size: u32) -> Result<Bytes>;
 }
 
 /// The root leader's destination for metadata backups.
@@ -40,4 +44,26 @@ pub trait Backups: Send + Sync + std::fmt::Debug + 'static {
 
     /// Lists the existing backups.
     async fn list(&self) -> Result<BackupList>;
+}
+
+/// A meta node's access to the continuous archive.
+#[async_trait]
+pub trait Archives: Send + Sync + std::fmt::Debug + 'static {
+    /// Creates an archive for this cluster, or checks that the existing one is this cluster's.
+    async fn prepare(&self, location: &str, variables: Vec<(String, String)>) -> Result<ArchivePlace>;
+
+    /// Checks that this node reaches an archive.
+    async fn check(&self, place: &ArchivePlace) -> Result<()>;
+
+    /// Does the work that the ledger asks of the root leader, and stops it for `None`. Cheap if nothing has changed.
+    fn follow(&self, ledger: Option<&ArchiveLedger>);
+
+    /// The state of that work.
+    fn progress(&self) -> ArchiveProgress;
+
+    /// Starts a task; false if it has been started before. `Busy` during another.
+    fn start(&self, id: u64, task: ArchiveTask) -> Result<bool>;
+
+    /// Reads a chunk from an archive.
+    async fn fetch_chunk(&self, place: &ArchivePlace, chunk: ChunkKey) -> Result<Bytes>;
 }

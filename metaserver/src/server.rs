@@ -8,6 +8,8 @@
 
 mod accounts;
 mod addresses;
+mod alarms;
+mod archive;
 mod assembly;
 mod audit;
 mod backup;
@@ -25,6 +27,7 @@ mod directory;
 mod documents;
 mod drives;
 mod entry;
+mod erasure;
 mod expiry;
 mod feed;
 mod gc;
@@ -45,6 +48,7 @@ mod namespace;
 mod objects;
 mod people;
 mod privilege;
+mod protection;
 mod push;
 mod quotas;
 mod raiser;
@@ -53,6 +57,7 @@ mod replicator;
 mod restore;
 mod retention;
 mod revocations;
+mod rewinds;
 mod routes;
 mod served;
 mod service;
@@ -83,7 +88,7 @@ use raft::Host;
 use types::{FeatureLevel, Millis, Result};
 
 use crate::keychain::Unlocking;
-use crate::links::{Backups, Links};
+use crate::links::{Archives, Backups, Links};
 use crate::provider::ProviderConfig;
 use crate::push::PushConfig;
 
@@ -123,6 +128,10 @@ pub struct Config {
     pub links: Arc<dyn Links>,
     /// Destination of the automatic backups.
     pub backups: Arc<dyn Backups>,
+    /// Access to the continuous archive.
+    pub archives: Option<Arc<dyn Archives>>,
+    /// The protection window that a new cluster begins with.
+    pub first_window: Duration,
     /// The identity provider and its HTTP client.
     pub provider: Option<(ProviderConfig, Arc<dyn Web>)>,
     /// HTTP client for webhooks.

@@ -13,7 +13,7 @@ use crate::label::Last;
 use crate::limits::{LOG_TAILS_SIZE_MAX, WAN_HEARTBEAT_TIMEOUT, WAN_PROMISE, WAN_VOTE_TIMEOUT};
 use crate::span::Spans;
 
-use crate::{Archive, Witness};
+use crate::Witness;
 
 /// Configuration of a host.
 #[derive(Clone, Debug)]
@@ -38,8 +38,6 @@ pub struct HostConfig {
     pub spans: Spans,
     /// How much of a group's log to retain once its state is durable.
     pub log_tail: LogTail,
-    /// Receives log segments before they are deleted.
-    pub archive: Option<Arc<dyn Archive>>,
     /// Observes every applied entry.
     pub witness: Option<Arc<dyn Witness>>,
 }
@@ -69,7 +67,6 @@ impl HostConfig {
             election_ms: 350..700,
             spans: Spans::default(),
             log_tail,
-            archive: None,
             witness: None,
         }
     }

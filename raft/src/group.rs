@@ -1,6 +1,7 @@
 //! The local interface to one replicated state machine.
 
 mod answers;
+mod history;
 mod report;
 mod timers;
 
@@ -35,6 +36,7 @@ use crate::snapshot::Receiver;
 use crate::state::{State, StateStore};
 use crate::ticks::Ticks;
 use crate::{Applied, GroupStatus, Role, error, skip};
+pub use history::{CommandRun, LogPosition};
 
 /// A node within this many entries counts as caught up: it closes the gap faster than a membership change
 /// completes.

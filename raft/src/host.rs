@@ -21,7 +21,7 @@ use crate::recover::{Assignment, survivors};
 use crate::roster::contradiction;
 use crate::shared::Shared;
 use crate::{
-    GroupStatus, Network, StateMachine, StoreFailure, archive, blocking, close, heartbeat, reinstall, state,
+    GroupStatus, Network, StateMachine, StoreFailure, blocking, close, heartbeat, reinstall, state,
     supervise, trim,
 };
 
@@ -43,16 +43,12 @@ impl Host {
     ) -> Result<Self, OpenError> {
         let shared = Arc::new(Shared::open(env, config, kv, network)?);
         let beat = Duration::from_millis(shared.config.heartbeat_ms);
-        let mut upkeep = vec![
+        let upkeep = vec![
             env::task::spawn(trim::run(Arc::downgrade(&shared))),
             env::task::spawn(supervise::run(Arc::downgrade(&shared))),
             env::task::spawn(heartbeat::run(Arc::downgrade(&shared), beat)),
             env::task::spawn(reinstall::run(Arc::downgrade(&shared))),
         ];
-        if let Some(archive) = shared.config.archive.clone() {
-            shared.log.keep_for_archive();
-            upkeep.push(env::task::spawn(archive::run(Arc::downgrade(&shared), archive)));
-        }
         Ok(Self { shared, upkeep })
     }
 

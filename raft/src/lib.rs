@@ -12,7 +12,6 @@
 //! An *index* in this crate's interface counts the commands of a group from 1, without gaps and equal on every node
 //! (elections and membership changes are not counted), so it can serve as version or sequence number.
 
-mod archive;
 mod blocking;
 mod catch_up;
 mod close;
@@ -63,8 +62,6 @@ mod yielding;
 
 use std::collections::BTreeSet;
 use std::fmt::Debug;
-use std::ops::Range;
-use std::path::Path;
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -73,7 +70,7 @@ use types::{Error, NodeId, PartitionId, ReplicaId, Result};
 
 pub use config::{HostConfig, LogTail};
 pub use error::OpenError;
-pub use group::{Group, HeldGroup};
+pub use group::{CommandRun, Group, HeldGroup, LogPosition};
 pub use host::Host;
 pub use label::Last;
 pub use link::StoreFailure;
@@ -114,20 +111,6 @@ pub trait Network: Send + Sync + 'static {
     /// Sends `message` to [`Host::handle`] on `target` and returns the response. Concurrent messages may be
     /// reordered. Fails after `timeout`.
     async fn send(&self, target: NodeId, message: Bytes, timeout: Duration) -> Result<Bytes>;
-}
-
-/// Long-term storage for a node's log segments. Its methods may block.
-///
-/// Segments are numbered without gaps and delivered in order; see `docs/internals/formats/raft-log.md`. One may be
-/// redelivered after an error or restart. A missing number was dropped because the archive lagged too far;
-/// the node reports that unless it exits first.
-pub trait Archive: Send + Sync + Debug + 'static {
-    /// Archives segment `number` from `path`. It must be durable on return, since the file may then be
-    /// deleted.
-    fn take_segment(&self, number: u64, path: &Path) -> Result<()>;
-
-    /// Reports segments that were deleted before being archived.
-    fn report_lost_segments(&self, numbers: Range<u64>) -> Result<()>;
 }
 
 /// Observes the entries that a host applies, so that a simulation can compare replicas (I-LOG).

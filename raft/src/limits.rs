@@ -22,9 +22,8 @@ pub const LOG_TAIL_SIZE_MIN: u64 = 4 * MIB as u64;
 /// Below this total log size, entries are retained for responsive followers that lag or are receiving a
 /// snapshot. Above it they need a newer snapshot: a slow voter must not stall the others.
 pub const LOG_HOLD_SIZE_MAX: u64 = GIB;
-/// Maximum bytes of sealed segments awaiting archival; the oldest are dropped beyond it. A gap in the archive
-/// only loses history, whereas a full log disk loses the node's vote.
-pub const LOG_ARCHIVE_LAG_SIZE_MAX: u64 = 4 * GIB;
+/// Bytes of entries that one read of applied commands returns, unless a single entry is larger.
+pub const LOG_READ_SIZE_MAX: u64 = MIB as u64;
 /// The reserve is 1/N of the log's disk, capped at [`LOG_RESERVE_SIZE_MAX`]. With less free space, ordinary
 /// commands are rejected; below a quarter of it, everything except votes. A full disk would stop the log
 /// permanently.
@@ -94,8 +93,6 @@ pub const GROUP_RESTART_PAUSE_MAX: Duration = Duration::from_secs(30);
 pub const ROSTER_SAVE_PERIOD: Duration = Duration::from_secs(5);
 /// Timeout for asking a voter whether it has disk space, which only reads a cached value.
 pub const HAS_SPACE_TIMEOUT: Duration = Duration::from_secs(1);
-/// How often to look for segments that an archive has not taken.
-pub const LOG_ARCHIVE_PERIOD: Duration = Duration::from_secs(1);
 /// How often the sizes of logs are checked.
 pub const LOG_TRIM_PERIOD: Duration = Duration::from_secs(1);
 

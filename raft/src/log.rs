@@ -9,7 +9,6 @@
 //! commit. A failed write or fdatasync is fatal, since the disk's contents are then unknown: all pending and
 //! later operations fail, and the node must restart.
 
-mod archive;
 mod clean;
 mod commit;
 mod entry;
@@ -23,7 +22,6 @@ mod tests;
 
 use std::collections::BTreeMap;
 use std::io;
-use std::ops::Range;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard};
 
@@ -35,7 +33,6 @@ use types::{Error, ErrorKind, PartitionId, Result};
 
 use crate::limits::LOG_SIZE_TARGET;
 
-pub use archive::ArchiveEvent;
 pub use entry::{EntryId, GroupState, LogEntry, SavedVote};
 pub use headroom::Headroom;
 
@@ -97,8 +94,6 @@ struct LogState {
     moved_from: u64,
     /// Its entries that remain to be copied, in reverse order.
     to_move: Vec<(PartitionId, u64)>,
-    /// `None` without an archive.
-    archive: Option<Archived>,
     /// Number of the commit that `pending` becomes.
     commit: u64,
     /// Number of the last commit that is durable.
@@ -114,15 +109,6 @@ struct Move {
     id: EntryId,
     source: EntryPlace,
     target: EntryPlace,
-}
-
-/// Archiving progress.
-#[derive(Debug)]
-struct Archived {
-    /// All segments before this one have been archived or dropped.
-    next: u64,
-    /// Dropped segments not yet reported to the archive.
-    lost: Range<u64>,
 }
 
 #[derive(Debug, Default)]
@@ -281,6 +267,14 @@ impl Log {
         let state = self.lock();
         let found = state.groups.get(&group)?.find(start, end, size_max);
         found.into_iter().map(|(id, _, body)| Some(LogEntry { id, body: body? })).collect()
+    }
+
+    /// Whether `group` has this entry, or has purged its log exactly up to it.
+    pub fn has_entry(&self, group: PartitionId, id: EntryId) -> bool {
+        let has = |log: &GroupLog| {
+            log.purged == Some(id) || log.place(id.index).is_some_and(|at| at.term == id.term)
+        };
+        self.lock().groups.get(&group).is_some_and(has)
     }
 
     /// Count and total size of the entries of `group` up to `index`.

@@ -15,14 +15,13 @@ use crate::limits::{
     SNAPSHOT_NOTE_TIMEOUT,
 };
 use crate::shared::Shared;
-use crate::{archive, blocking, error, headroom};
+use crate::{blocking, error, headroom};
 
 /// Trims all groups until the host is dropped.
 pub async fn run(host: Weak<Shared>) {
     loop {
         env::time::sleep(LOG_TRIM_PERIOD).await;
         let Some(host) = host.upgrade() else { return };
-        archive::limit(&host);
         headroom::check(&host).await;
         trim_all(&host).await;
     }

@@ -1,5 +1,6 @@
 //! Administration commands: health, nodes, disks, certificates, namespaces and keys.
 
+mod archive;
 mod backup;
 mod bloom;
 mod compare;
@@ -12,6 +13,8 @@ mod keys;
 mod layout;
 mod lost;
 mod namespaces;
+mod offline;
+mod protection;
 mod regions;
 mod repair;
 mod report;
@@ -24,19 +27,23 @@ use std::fmt::Write;
 
 use commands::args::{
     Admin, AdminBloom, AdminCert, AdminCluster, AdminDisk, AdminHeal, AdminKey, AdminLost, AdminMeta,
-    AdminNode,
+    AdminNode, AdminUser, AuditCommand, AuditRequest,
 };
 use commands::exit::{self, Exit, Failure};
 use commands::output::Outcome;
 use commands::people;
 use commands::session::Session;
 use env::Env;
+use proto::archive::ControlArchive;
 use proto::cluster::{ClusterStatus, RemoveNode};
 use serde_json::json;
 use types::{DiskId, NodeId};
 
+pub use archive::lag as archive_lag;
 pub use backup::run as backup;
 pub use heal::status as heal;
+pub use offline::run as offline_archive;
+use report::cluster_with_archive;
 pub use report::{backup_age, cluster, disks, nodes};
 
 /// Whether the command works offline on a stopped node.
@@ -74,7 +81,8 @@ pub async fn run(session: &Session, command: Admin) -> exit::Result<Outcome> {
             // An unresponsive index partition is reported as a health problem.
             let chunks = session.blocks().stats().await.ok();
             let backups = session.cluster.fetch_backup_status().await.ok();
-            Ok(cluster(&status, chunks.as_ref(), backups.as_ref()))
+            let archive = session.cluster.control_archive(ControlArchive::Show).await.ok();
+            Ok(cluster_with_archive(&status, chunks.as_ref(), backups.as_ref(), archive.as_ref()))
         }
         Admin::Node(AdminNode::List) => Ok(nodes(&health(session).await?)),
         Admin::Node(AdminNode::Remove { node, force, yes }) => {
@@ -101,6 +109,13 @@ pub async fn run(session: &Session, command: Admin) -> exit::Result<Outcome> {
         Admin::Bloom(AdminBloom::Status) => Ok(bloom::status(session).await?),
         Admin::Token(command) => Ok(entry::token(session, command).await?),
         Admin::Cert(command) => entry::cert(session, command).await,
+        Admin::Archive(command) => archive::run(session, command).await,
+        Admin::Protection(command) => Ok(protection::run(session, command).await?),
+        Admin::Hold(command) => Ok(protection::hold(session, command).await?),
+        Admin::User(AdminUser::Erase { login, yes }) => protection::erase(session, &login, yes).await,
+        Admin::Audit(AuditRequest { command: Some(AuditCommand::Verify { anchor }), .. }) => {
+            Ok(protection::verify_audit(session, anchor.as_deref()).await?)
+        }
         Admin::User(command) => people::user(session, command).await,
         Admin::Tenant(command) => people::tenant(session, command).await,
         Admin::Audit(request) => people::audit(session, request).await,

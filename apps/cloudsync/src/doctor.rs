@@ -14,11 +14,12 @@ use client::health::{Health, backup_problem};
 use commands::args::Global;
 use commands::credentials::expiry_warning;
 use commands::exit::Exit;
-use commands::output::{Outcome, size, time};
+use commands::output::{Outcome, length, size, time};
 use commands::session::Session;
 use env::Env;
 use extract::{EXTERNAL_TOOLS, ExternalTool};
 use node::config::NodeConfig;
+use proto::archive::{ArchiveStatus, ControlArchive};
 use proto::backup::BackupStatus;
 use proto::cluster::ClusterStatus;
 use proto::command::LEVEL_NEWEST;
@@ -94,6 +95,9 @@ pub async fn run_checks(env: &Env, global: &Global, config: Option<&Path>) -> Ve
     }
     if let (Ok(session), Ok(_)) = (&session, &status) {
         findings.extend(session.cluster.fetch_backup_status().await.ok().as_ref().map(backup));
+        findings.extend(session.cluster.protection_window().await.ok().map(window));
+        findings
+            .extend(session.cluster.control_archive(ControlArchive::Show).await.ok().as_ref().map(archive));
         // Such a webhook may be intended, so this check never fails.
         let private = webhooks::check(&session.cluster).await;
         findings.extend(private.into_iter().map(|found| Finding::good("webhooks", found)));
@@ -200,6 +204,28 @@ fn cluster(status: &ClusterStatus) -> Finding {
                 "see `cloudsync admin cluster status` for details",
             )
         }
+    }
+}
+
+/// An upgrade must not turn a passing check into a failing one, so this only recommends.
+fn window(window_ms: u64) -> Finding {
+    let advice = "no window, so a stolen device can destroy history; recommended: `cloudsync admin protection window 7d`";
+    Finding::good(
+        "protection",
+        if window_ms == 0 { advice.to_owned() } else { format!("a window of {}", length(window_ms)) },
+    )
+}
+
+fn archive(status: &ArchiveStatus) -> Finding {
+    match status.problems().join("; ") {
+        problems if !problems.is_empty() => {
+            Finding::bad("archive", problems, "see `cloudsync admin archive status`")
+        }
+        _ if status.target.is_none() => Finding::good(
+            "archive",
+            "off, so nothing outlives this site; recommended: `cloudsync admin archive set`",
+        ),
+        _ => Finding::good("archive", admin::archive_lag(status)),
     }
 }
 

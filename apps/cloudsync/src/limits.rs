@@ -24,3 +24,7 @@ pub const SUPPORT_LOG_SIZE_MAX: u64 = MIB as u64;
 pub const DOCTOR_REQUEST_COUNT_MAX: usize = 32;
 /// How long `doctor` waits for the name of a webhook's host.
 pub const DOCTOR_LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
+/// Files that are read out of an archive at once, to hide a bucket's latency.
+pub const ARCHIVE_FILES_IN_FLIGHT: usize = 8;
+/// How long `admin archive set` waits for the first copy, which a small cluster has made by then.
+pub const ARCHIVE_START_WAIT: std::time::Duration = std::time::Duration::from_secs(20);

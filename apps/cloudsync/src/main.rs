@@ -18,7 +18,7 @@ mod top;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use commands::args::{Admin, Command, Dev, Support};
+use commands::args::{Admin, AdminArchive, Command, Dev, Support};
 use commands::output::Outcome;
 use commands::{Invocation, Program, exit};
 
@@ -52,6 +52,9 @@ async fn run(invocation: &Invocation, command: Command) -> exit::Result<Outcome>
             admin::on_stopped_node(env, command)?
         }
         Command::Admin(Admin::Backup(command)) => admin::backup(env, command, session).await?,
+        Command::Admin(Admin::Archive(AdminArchive::Offline(command))) => {
+            admin::offline_archive(env, &global.namespace, command).await?
+        }
         Command::Admin(command) => admin::run(&session().await?, command).await?,
         command => commands::run(invocation, command).await?,
     })

@@ -8,11 +8,14 @@ mod examples;
 mod find;
 mod key;
 mod lan;
+mod moment;
 mod mount;
 mod people;
 mod preview;
+mod protection;
 mod regions;
 mod retention;
+mod rewind;
 mod several;
 mod sharing;
 mod slots;
@@ -44,12 +47,14 @@ pub use key::KeyCommand;
 pub use lan::LanArgs;
 pub use mount::MountArgs;
 pub use people::{
-    AccessCommand, AdminTenant, AdminUser, AuditRequest, BreakGlassRequest, CodesCommand, DeviceCommand,
-    DeviceSelector, GroupCommand, LoginRequest, PasswordArgs, Quota, TokenCommand, bytes,
+    AccessCommand, AdminTenant, AdminUser, AuditCommand, AuditRequest, BreakGlassRequest, CodesCommand,
+    DeviceCommand, DeviceSelector, GroupCommand, LoginRequest, PasswordArgs, Quota, TokenCommand, bytes,
 };
 pub use preview::ExtractArgs;
+pub use protection::{AdminArchive, AdminHold, AdminProtection, ArchiveArgs, OfflineArchive, PointArgs};
 pub use regions::{AdminLayout, AdminRegion, Domain, LayoutStage};
 pub use retention::{PolicyArgs, PolicyCommand, RetainCommand, Trash};
+pub use rewind::{AlarmCommand, RewindArgs};
 pub use several::PathList;
 pub use sharing::{LinkCommand, ShareRequest, SharedCommand, UnshareRequest, WebhookCommand};
 pub use slots::{AdminSlot, SlotRef};
@@ -343,6 +348,12 @@ pub enum Command {
         #[arg(value_parser = remote_or_local())]
         path: RemoteOrLocal,
     },
+    /// Undo the changes to a folder since a time
+    #[command(after_help = rewind::REWIND_HELP)]
+    Rewind(Box<RewindArgs>),
+    /// Show alarms about a device that encrypts or deletes many of your files
+    #[command(subcommand)]
+    Alarm(AlarmCommand),
     /// Copy files and directories without transferring content
     #[command(after_help = CP_HELP, override_usage = "cloudsync cp [OPTIONS] <SRC>... <DST>")]
     Cp {
@@ -442,7 +453,7 @@ pub enum Command {
     Logout,
     /// Show the identity that commands run as
     Whoami,
-    /// Export your account data and all files you own to a directory
+    /// Export your account data and all files you own, with versions, trash and comments, to a directory
     ///
     /// Administrators can export any user's account data, but only files they have access to; see `admin break-glass`.
     Export {

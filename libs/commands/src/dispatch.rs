@@ -63,8 +63,14 @@ async fn dispatch(invocation: &Invocation, command: Command) -> exit::Result<Out
                 .await?
         }
         Command::Restore { ago: Some(ago), path, .. } => {
-            sync::at_path(&session().await?, &path, async |s, path| files::rewind(s, path, ago).await).await?
+            sync::at_path(&session().await?, &path, async |s, path| files::restore_past(s, path, ago).await)
+                .await?
         }
+        Command::Rewind(args) => {
+            sync::check_path(env, global, &args.path)?;
+            files::rewind(&session().await?, &args).await?
+        }
+        Command::Alarm(command) => files::alarm(&session().await?, command).await?,
         Command::Cp { recursive, version, paths } => {
             files::cp(&session().await?, &paths, version, recursive).await?
         }

@@ -205,6 +205,14 @@ pub fn file_time(at: Nanos) -> String {
     in_zone(seconds, zone_offset(seconds)).unwrap_or_else(|| at.0.to_string())
 }
 
+/// Formats a length of time in the largest unit that divides it.
+pub fn length(ms: u64) -> String {
+    let units = [(86_400_000, "day"), (3_600_000, "hour"), (60_000, "minute")];
+    let (size, unit) =
+        units.into_iter().find(|(size, _)| ms.is_multiple_of(*size)).unwrap_or((1000, "second"));
+    types::counted(ms / size, unit)
+}
+
 /// Formats only the date, for approximate times.
 pub fn day(at: Millis) -> String {
     let text = in_zone(i64::try_from(at.0 / 1000).unwrap_or(i64::MAX), 0);

@@ -38,7 +38,7 @@ pub struct Session {
     pub format: Format,
     /// The host names in the credential file.
     hosts: Vec<HostName>,
-    name: NamespaceRef,
+    pub(crate) name: NamespaceRef,
     /// The id that `name` turned out to have.
     resolved: Arc<OnceLock<NamespaceId>>,
     /// The signed-in user, if any.

@@ -151,11 +151,21 @@ pub enum Mutant {
     EditAckedEarly,
     /// A save from outside is merged into a document twice, under different client ids.
     SaveMergedTwice,
+    /// What a purge has hidden is released at once.
+    WindowIgnored,
+    /// A point of the archive may show a slot erased at its source before it has arrived at its target.
+    CutBeforeImport,
+    /// The archive reports content as copied before it is.
+    ContentUnawaited,
+    /// A restore to an earlier time brings back revoked access and erased people.
+    RevocationsForgotten,
+    /// The archive continues as if nothing were missing after a log was trimmed.
+    ArchiveGapIgnored,
 }
 
 impl Mutant {
     /// All planted bugs.
-    pub const ALL: [Mutant; 73] = [
+    pub const ALL: [Mutant; 78] = [
         Mutant::SkippedSync,
         Mutant::AckAtK,
         Mutant::LostException,
@@ -229,6 +239,11 @@ impl Mutant {
         Mutant::CheckpointUnfenced,
         Mutant::EditAckedEarly,
         Mutant::SaveMergedTwice,
+        Mutant::WindowIgnored,
+        Mutant::CutBeforeImport,
+        Mutant::ContentUnawaited,
+        Mutant::RevocationsForgotten,
+        Mutant::ArchiveGapIgnored,
     ];
 
     /// Its value for [`MUTANT_VARIABLE`].
@@ -307,6 +322,11 @@ impl Mutant {
             Mutant::CheckpointUnfenced => "checkpoint-unfenced",
             Mutant::EditAckedEarly => "edit-acked-early",
             Mutant::SaveMergedTwice => "save-merged-twice",
+            Mutant::WindowIgnored => "window-ignored",
+            Mutant::CutBeforeImport => "cut-before-import",
+            Mutant::ContentUnawaited => "content-unawaited",
+            Mutant::RevocationsForgotten => "revocations-forgotten",
+            Mutant::ArchiveGapIgnored => "archive-gap-ignored",
         }
     }
 

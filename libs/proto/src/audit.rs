@@ -59,6 +59,19 @@ pub struct Remember {
     pub target: String,
 }
 
+/// Records reads of content in a partition's audit log. Meta nodes only.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NoteReads {
+    /// The partition that holds what was read.
+    pub partition: PartitionId,
+    /// The reader.
+    pub actor: Actor,
+    /// The action, such as `file.read`.
+    pub action: String,
+    /// The target and detail of each read.
+    pub reads: Vec<(String, String)>,
+}
+
 /// Grants an administrator temporary read access to a user's namespace. Always audited.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BreakGlass {

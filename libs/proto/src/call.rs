@@ -5,10 +5,11 @@ use serde::de::DeserializeOwned;
 
 use crate::map::Role;
 use crate::{
-    accounts, audit, backup, block, buckets, catalog, certificates, cluster, comments, directory, disks,
-    distance, documents, drive, edge, feed, files, gc, groups, hooks, index, indexing, keys, layout, links,
-    marks, namespace, provider, push, quotas, regions, replication, restore, retention, revocations, search,
-    shares, slot_moves, transfer, usage, verify,
+    accounts, archive, audit, audit_chain, backup, block, buckets, catalog, certificates, cluster, comments,
+    directory, disks, distance, documents, drive, edge, export, feed, files, gc, groups, hooks, index,
+    indexing, keys, layout, links, marks, namespace, protection, provider, push, quotas, regions,
+    replication, restore, retention, revocations, rewind, search, shares, slot_moves, transfer, usage,
+    verify,
 };
 
 /// A request from one process to another.
@@ -305,6 +306,30 @@ calls! {
     FindReaders = 322, META => comments::FindReaders => Vec<types::Login>;
     ListMentions = 323, META => comments::ListMentions => Vec<comments::Mention>;
     ChangeMentions = 324, META => comments::ChangeMentions => Option<String>;
+
+    ControlProtection = 330, META => protection::ControlProtection => protection::ProtectionSettings;
+    FollowProtection = 331, META => protection::FollowProtection => ();
+    MeasureHidden = 332, META => protection::MeasureHidden => protection::HiddenSpace;
+    UndeleteNamespace = 333, META => protection::UndeleteNamespace => ();
+    SetLegalHold = 334, META => protection::SetLegalHold => ();
+    ListLegalHolds = 335, META => protection::ListLegalHolds => Vec<protection::HeldNamespace>;
+    ListAlarms = 336, META => protection::ListAlarms => Vec<protection::Alarm>;
+    DismissAlarm = 337, META => protection::DismissAlarm => ();
+    ErasePerson = 338, META => protection::ErasePerson => protection::Erasure;
+    FetchAuditChain = 339, META => audit_chain::FetchAuditChain => audit_chain::ChainPage;
+    PreviewRewind = 340, META => rewind::PreviewRewind => rewind::RewindPreview;
+    StartRewind = 341, META => rewind::StartRewind => rewind::RewindJob;
+    ListRewinds = 342, META => rewind::ListRewinds => Vec<rewind::RewindJob>;
+    CountChanges = 343, META => rewind::CountChanges => Vec<u64>;
+    ExportFiles = 344, META => export::ExportFiles => export::ExportPage;
+    NoteReads = 345, META => audit::NoteReads => ();
+
+    ControlArchive = 350, META => archive::ControlArchive => archive::ArchiveStatus;
+    ChangeArchive = 351, META => archive::ArchiveChange => ();
+    CheckArchive = 352, META => archive::CheckArchive => ();
+    FetchArchived = 353, META => archive::FetchArchived => ();
+    ReadLog = 354, META => archive::ReadLog => archive::LogRead;
+    ListReferences = 355, META => archive::ListReferences => archive::ReferencePage;
 }
 
 const META: Option<Role> = Some(Role::Meta);

@@ -12,11 +12,12 @@ use placement::Table;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use types::{
-    ChunkKey, ClusterId, DiskId, DiskUuid, Epoch, Error, FeatureLevel, GcEpoch, Identity, Millis,
+    ChunkKey, ClusterId, DeviceId, DiskId, DiskUuid, Epoch, Error, FeatureLevel, GcEpoch, Identity, Millis,
     NamespaceId, NamespaceName, NodeId, PartitionId, Possession, Profile, RegionId, Result, Serial,
     StoreUuid, TenantId, TokenId,
 };
 
+use crate::archive::ArchiveChange;
 use crate::certificates::{Grant, Issued, Which};
 use crate::cluster::FilledSlot;
 use crate::comments::{ChangeMentions, CommentCommand};
@@ -28,18 +29,21 @@ use crate::keys::KeyRing;
 use crate::layout::LayoutChange;
 pub use crate::level::{
     LEVEL_BUCKETS, LEVEL_DOCUMENTS, LEVEL_DRIVES, LEVEL_ERROR_CODES, LEVEL_GC, LEVEL_NEWEST, LEVEL_NEXT,
-    LEVEL_PEOPLE, LEVEL_PROVIDERS, LEVEL_PUSH, LEVEL_REGIONS, LEVEL_RESTORE, LEVEL_SHARING, LEVEL_TEAMS,
+    LEVEL_PEOPLE, LEVEL_PROVIDERS, LEVEL_PUSH, LEVEL_REGIONS, LEVEL_RESTORE, LEVEL_REWIND, LEVEL_SHARING,
+    LEVEL_TEAMS,
 };
 use crate::map::DiskState;
 use crate::namespace::{Op, WriteNamespace};
 pub use crate::new_node::NewNode;
 use crate::objects::BucketChange;
 use crate::people::PeopleCommand;
+use crate::protection::{PartitionRules, ProtectionSettings};
 use crate::regions::RegionChange;
 use crate::replication::ReplicationChange;
 use crate::restore::Readmit;
 use crate::retention::{Retention, RetentionCommand};
 use crate::revocations::Revocation;
+use crate::rewind::RewindCommand;
 use crate::slot_moves::{SlotChange, SlotCommand};
 
 /// The command type of one kind of partition.
@@ -208,6 +212,10 @@ pub enum RootCommand {
     ChangeRegionalMap(Box<ChangeMap>, BTreeMap<RegionId, Placed>),
     /// Changes the ledger of slot moves. Level 8.
     Slots(SlotChange),
+    /// Replaces the protection settings with their successor; `Conflict` if they changed concurrently. Level 13.
+    Protect(ProtectionSettings),
+    /// Changes the record of the archive. Level 13.
+    Archive(ArchiveChange),
 }
 
 /// A map change and its consequences, computed by the proposer.
@@ -416,6 +424,12 @@ pub enum NamespaceCommand {
     Comment(Box<CommentCommand>),
     /// Changes an account's notices of mentions. Level 12.
     Mentions(ChangeMentions),
+    /// A write that was made on a device, which the journal then remembers. Level 13.
+    OnDevice(DeviceId, Box<NamespaceCommand>),
+    /// Sets the partition's copy of the protection settings, unless it has a later one. Level 13.
+    Protect(PartitionRules),
+    /// Starts, advances or ends a rewind of the drive with this top. Level 13.
+    Rewind(NamespaceId, Box<RewindCommand>),
     /// A no-op that requires the next feature level.
     #[cfg(feature = "next-level")]
     Mark {
@@ -469,6 +483,7 @@ impl Command for RootCommand {
                 LEVEL_REGIONS
             }
             Self::Slots(_) => LEVEL_REGIONS,
+            Self::Protect(_) | Self::Archive(_) => LEVEL_REWIND,
             Self::Collect(_) | Self::SetRetention(_) => LEVEL_GC,
             Self::IssueCertificate { identity, .. }
             | Self::RevokeCertificates { which: Which::Of(identity), .. }
@@ -489,6 +504,10 @@ impl Command for NamespaceCommand {
             Self::CreateBucket { .. } | Self::ChangeBucket { .. } => LEVEL_BUCKETS,
             Self::Fence(_) => LEVEL_GC,
             Self::People(command) => command.change.level(),
+            Self::Retention(RetentionCommand::Release { .. } | RetentionCommand::Undelete(_))
+            | Self::OnDevice(..)
+            | Self::Protect(_)
+            | Self::Rewind(..) => LEVEL_REWIND,
             Self::Retention(_) => LEVEL_GC,
             Self::Replication(..) | Self::Transfer(_) => LEVEL_REGIONS,
             Self::Deposit { .. } | Self::WriteTogether { .. } => LEVEL_TEAMS,

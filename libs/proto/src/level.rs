@@ -26,8 +26,9 @@ pub const LEVEL_DRIVES: FeatureLevel = FeatureLevel(10);
 pub const LEVEL_TEAMS: FeatureLevel = FeatureLevel(11);
 /// The level that adds live documents and comments.
 pub const LEVEL_DOCUMENTS: FeatureLevel = FeatureLevel(12);
+/// The level that adds the protection window, rewinds, the archive, legal holds, erasure and the audit chain.
+pub const LEVEL_REWIND: FeatureLevel = FeatureLevel(13);
 /// A future level, for testing mixed-version clusters.
-pub const LEVEL_NEXT: FeatureLevel = FeatureLevel(13);
+pub const LEVEL_NEXT: FeatureLevel = FeatureLevel(14);
 /// The newest feature level that this build supports.
-pub const LEVEL_NEWEST: FeatureLevel =
-    if cfg!(feature = "next-level") { LEVEL_NEXT } else { LEVEL_DOCUMENTS };
+pub const LEVEL_NEWEST: FeatureLevel = if cfg!(feature = "next-level") { LEVEL_NEXT } else { LEVEL_REWIND };

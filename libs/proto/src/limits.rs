@@ -83,3 +83,16 @@ pub const PLACEHOLDER_COUNT_MAX: usize = 1000;
 
 /// Longest sides of thumbnails in pixels: tile, viewer, zoom. Fixed, so that clients cannot multiply the variants.
 pub const THUMBNAIL_SIZES: [u32; 3] = [256, 1024, 2048];
+
+/// The protection window of a new cluster: long enough to notice an attack after a holiday weekend.
+pub const PROTECTION_WINDOW_DEFAULT: Duration = Duration::from_secs(7 * 24 * 3600);
+/// The longest protection window. A rewind needs the journal, which is kept at least this long.
+pub const PROTECTION_WINDOW_MAX: Duration = Duration::from_secs(90 * 24 * 3600);
+/// How long an alarm keeps its owner's purged history, whatever the window: two weeks of holiday.
+pub const ALARM_HOLD_TIME: Duration = Duration::from_secs(14 * 24 * 3600);
+/// An archive that is further behind is a problem. A burst of uploads or an election takes less.
+pub const ARCHIVE_LAG_MAX: Duration = Duration::from_secs(60);
+/// Drills are daily, so one may fail to run before this age is a problem.
+pub const DRILL_AGE_MAX: Duration = Duration::from_secs(2 * 24 * 3600);
+/// Audit events kept per partition; the oldest are evicted beyond that.
+pub const AUDIT_EVENT_COUNT_MAX: u64 = 1_000_000;

@@ -11,9 +11,12 @@ use crate::accounts::{AccountState, DeviceKind};
 use crate::audit::Actor;
 use crate::groups::GroupChange;
 use crate::hooks::HookChange;
-use crate::level::{LEVEL_BUCKETS, LEVEL_PEOPLE, LEVEL_PROVIDERS, LEVEL_PUSH, LEVEL_SHARING, LEVEL_TEAMS};
+use crate::level::{
+    LEVEL_BUCKETS, LEVEL_PEOPLE, LEVEL_PROVIDERS, LEVEL_PUSH, LEVEL_REWIND, LEVEL_SHARING, LEVEL_TEAMS,
+};
 use crate::links::{LinkEdit, LinkTerms, UseLink};
 use crate::marks::ChangeMarks;
+use crate::protection::{AlarmChange, ErasureStep, SetLegalHold};
 use crate::provider::ProviderChange;
 use crate::push::ChangePush;
 use crate::quotas::QuotaLeaseStep;
@@ -178,6 +181,21 @@ pub enum PeopleChange {
     },
     /// Changes an account's marks. Level 11.
     ChangeMarks(ChangeMarks),
+    /// Places or lifts a legal hold. Level 13.
+    SetLegalHold(SetLegalHold),
+    /// Changes an alarm about an owner's files in a slot. Level 13.
+    ChangeAlarm {
+        /// The slot of the files.
+        slot: Slot,
+        /// Their owner's identity.
+        owner: String,
+        /// The change to apply.
+        change: AlarmChange,
+    },
+    /// Erases part of a person. Level 13.
+    Erase(Login, ErasureStep),
+    /// Records reads of content: their action in the audit log, and each one's target and detail. Level 13.
+    NoteReads(String, Vec<(String, String)>),
 }
 
 impl PeopleChange {
@@ -186,6 +204,9 @@ impl PeopleChange {
         match self {
             Self::Allot { .. } | Self::Provider(_) => LEVEL_PROVIDERS,
             Self::ChangePush(_) => LEVEL_PUSH,
+            Self::SetLegalHold(_) | Self::ChangeAlarm { .. } | Self::Erase(..) | Self::NoteReads(..) => {
+                LEVEL_REWIND
+            }
             Self::ExpireDevice { .. } => LEVEL_BUCKETS,
             Self::AddLink { .. } | Self::UseLink(_) | Self::ChangeHooks { .. } | Self::CloseFolder(_) => {
                 LEVEL_SHARING

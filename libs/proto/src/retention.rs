@@ -99,6 +99,15 @@ pub enum RetentionCommand {
         /// Trim up to this position, by at most `JOURNAL_CUT_COUNT` records.
         floor: Seq,
     },
+    /// Deletes for good what purges have hidden, skipping what is held. Level 13.
+    Release {
+        /// The slot that holds the rows.
+        slot: Slot,
+        /// Their keys, each with the time at which it was hidden.
+        rows: Vec<(bytes::Bytes, Millis)>,
+    },
+    /// Brings back a deleted namespace that has not been purged. Level 13.
+    Undelete(NamespaceId),
 }
 
 /// A change to a namespace's retention settings.

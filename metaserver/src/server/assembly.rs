@@ -16,6 +16,8 @@ use types::Result;
 
 use super::accounts::Accounts;
 use super::addresses::Addresses;
+use super::alarms::Alarms;
+use super::archive::ArchiveKeeper;
 use super::audit::AuditLog;
 use super::backup::BackupSource;
 use super::backup_scheduler::BackupScheduler;
@@ -45,6 +47,7 @@ use super::load::LoadMeter;
 use super::mover::SlotMover;
 use super::namespace::Files;
 use super::objects::Buckets;
+use super::protection::Protector;
 use super::push::Notifier;
 use super::quotas::Quotas;
 use super::raiser::LevelRaiser;
@@ -52,6 +55,7 @@ use super::regions::Regions;
 use super::replicator::Replicator;
 use super::retention::Pruner;
 use super::revocations::{Announcer, Revoker};
+use super::rewinds::Rewinder;
 use super::shares::Shares;
 use super::sharing::ShareLinks;
 use super::sign_in::SignIns;
@@ -65,7 +69,7 @@ use crate::captures::Captures;
 use crate::copier::Copier;
 use crate::gc::Gc;
 use crate::keychain::Unlocking;
-use crate::links::Backups;
+use crate::links::{Archives, Backups};
 use crate::passwords::Passwords;
 use crate::provider::Provider;
 use crate::push::{Backlog, PushSender};
@@ -88,20 +92,20 @@ impl Services {
         let core = CoreConfig { host, secret, links, revocation_cache, level_max: level, known_time };
         let base = Base::new(Arc::new(Metaserver::new(env, core, map)), config.unlocking);
         let cluster = Cluster::new(&base, config.signer, config.down_out, config.leader_stay);
-        let data = Data::new(&base, config.down_out);
         let people = People::new(&base, provider, push_sender, config.web);
+        let data = Data::new(&base, &people.notifier, config.down_out);
         let gc = Arc::new(Gc::new(config.gc_period, config.gc_grace));
-        let space = Space::new(&base, &data.load, gc, config.backups, config.expiry_day);
+        let space = Space::new(&base, &data.load, gc, (config.backups, config.archives), config.expiry_day);
         Self { base, cluster, data, people, space }
     }
 
     /// Opens this node's replicas, and creates the cluster if this is its first node.
-    pub(super) async fn open(&self, first: Option<Bootstrap>) -> Result<()> {
+    pub(super) async fn open(&self, first: Option<(Bootstrap, Duration)>) -> Result<()> {
         self.base.replicas.open_copies().await?;
         self.base.replicas.open_groups().await?;
         self.base.keys.check_unlocking()?;
         match first {
-            Some(first) => bootstrap(&self.base.server, &self.data.catalog, first).await,
+            Some((first, window)) => bootstrap(&self.base.server, &self.data.catalog, first, window).await,
             None => Ok(()),
         }
     }
@@ -129,6 +133,9 @@ impl Services {
         spawn(people.notifier.clone().run_notifications());
         spawn(data.traffic.clone().run());
         spawn(index_old_accounts(base.server.clone()));
+        spawn(space.protector.clone().keep_rules());
+        spawn(space.archive.clone().run());
+        spawn(data.rewinder.clone().run());
     }
 }
 
@@ -241,30 +248,35 @@ pub(super) struct Data {
     pub buckets: Buckets,
     pub indexing: Indexing,
     pub replicator: Arc<Replicator>,
+    pub alarms: Arc<Alarms>,
+    pub rewinder: Arc<Rewinder>,
 }
 
 impl Data {
-    fn new(base: &Base, down_out: Duration) -> Self {
+    fn new(base: &Base, notifier: &Arc<Notifier>, down_out: Duration) -> Self {
         let Base { server, audit_log, keys, map_changes, feeds, indexes, quotas, revoker, copier, .. } = base;
         let catalog =
             Arc::new(Catalog::new(server.clone(), audit_log.clone(), quotas.clone(), revoker.clone()));
         let load = Arc::new(LoadMeter::new(server.clone()));
         let copies = Arc::new(RegionCopies::new(server.clone(), indexes.clone(), copier.clone()));
+        let alarms = Arc::new(Alarms::new(server.clone(), notifier.clone()));
         let writer = Arc::new(Writer::new(
             server.clone(),
             keys.clone(),
             quotas.clone(),
             load.clone(),
             copies.clone(),
-            revoker.clone(),
+            (revoker.clone(), alarms.clone()),
         ));
         Self {
+            rewinder: Arc::new(Rewinder::new(server.clone(), quotas.clone(), revoker.clone())),
+            alarms,
             traffic: Arc::new(Traffic::new(server.clone(), map_changes.clone(), writer.clone(), down_out)),
             writer,
-            files: Files::new(server.clone(), keys.clone()),
+            files: Files::new(server.clone(), audit_log.clone(), keys.clone()),
             documents: Documents::new(server.clone(), keys.clone(), load.clone(), feeds.board.clone()),
             buckets: Buckets::new(server.clone(), audit_log.clone(), keys.clone(), quotas.clone()),
-            indexing: Indexing::new(server.clone(), catalog.clone()),
+            indexing: Indexing::new(server.clone(), audit_log.clone(), catalog.clone()),
             replicator: Arc::new(Replicator::new(
                 server.clone(),
                 audit_log.clone(),
@@ -339,6 +351,8 @@ pub(super) struct Space {
     pub backup_scheduler: Arc<BackupScheduler>,
     pub collector: Arc<Collector>,
     pub gc_steps: GcSteps,
+    pub protector: Arc<Protector>,
+    pub archive: Arc<ArchiveKeeper>,
     pub pruner: Arc<Pruner>,
     pub object_expiry: Arc<ObjectExpiry>,
     pub mover: Arc<SlotMover>,
@@ -351,10 +365,12 @@ impl Space {
         base: &Base,
         load: &Arc<LoadMeter>,
         gc: Arc<Gc>,
-        backups: Arc<dyn Backups>,
+        (backups, archives): (Arc<dyn Backups>, Option<Arc<dyn Archives>>),
         expiry_day: Duration,
     ) -> Self {
-        let Base { server, level, audit_log, keys, map_changes, indexes, copier, .. } = base;
+        let Base { server, level, audit_log, keys, map_changes, indexes, quotas, copier, .. } = base;
+        let protector =
+            Arc::new(Protector::new(server.clone(), audit_log.clone(), quotas.clone(), expiry_day));
         let captures = Arc::new(Captures::default());
         let backup_scheduler = Arc::new(BackupScheduler::new(server.clone(), backups.clone()));
         let collector = Arc::new(Collector::new(
@@ -369,7 +385,9 @@ impl Space {
         Self {
             backup_source: BackupSource::new(server.clone(), keys.clone(), backups, captures),
             gc_steps: GcSteps::new(server.clone(), indexes.clone(), copier.clone(), gc),
-            pruner: Arc::new(Pruner::new(server.clone(), audit_log.clone(), expiry_day)),
+            pruner: Arc::new(Pruner::new(server.clone(), audit_log.clone(), protector.clone(), expiry_day)),
+            archive: Arc::new(ArchiveKeeper::new(server.clone(), audit_log.clone(), archives)),
+            protector,
             object_expiry: Arc::new(ObjectExpiry::new(server.clone(), expiry_day)),
             slot_control: SlotControl::new(
                 server.clone(),

@@ -1,11 +1,13 @@
 //! Creates the cluster and its first namespace.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
-use proto::command::{Bootstrap, RootCommand};
+use proto::command::{Bootstrap, LEVEL_REWIND, Logged, NamespaceCommand, RootCommand};
 use proto::map::ROOT;
+use proto::protection::ProtectionSettings;
 use tracing::info;
-use types::{ClusterId, ErrorKind, NamespaceName, Result};
+use types::{ClusterId, ErrorKind, FeatureLevel, Millis, NamespaceName, Result};
 
 use super::catalog::Catalog;
 use super::core::Metaserver;
@@ -17,7 +19,12 @@ const FIRST_NAMESPACE: &str = "home";
 const FIRST_OWNER: &str = "admin/admin";
 
 /// Creates the cluster on its first node. If the process is killed midway, the next start resumes.
-pub(super) async fn bootstrap(server: &Metaserver, catalog: &Catalog, bootstrap: Bootstrap) -> Result<()> {
+pub(super) async fn bootstrap(
+    server: &Metaserver,
+    catalog: &Catalog,
+    bootstrap: Bootstrap,
+    window: Duration,
+) -> Result<()> {
     for group in server.host.groups() {
         match group.initialize(BTreeSet::from([server.host.replica()])).await {
             Err(e) if e.kind() != ErrorKind::Exists => return Err(e),
@@ -30,7 +37,7 @@ pub(super) async fn bootstrap(server: &Metaserver, catalog: &Catalog, bootstrap:
     }
     let deadline = env::time::now() + BOOTSTRAP_TIMEOUT;
     loop {
-        match propose_bootstrap(server, catalog, &bootstrap).await {
+        match propose_bootstrap(server, catalog, &bootstrap, window).await {
             Err(e) if e.is_transient() && env::time::now() < deadline => {
                 env::time::sleep(NODE_WATCH_PERIOD / 4).await
             }
@@ -39,11 +46,37 @@ pub(super) async fn bootstrap(server: &Metaserver, catalog: &Catalog, bootstrap:
     }
 }
 
-async fn propose_bootstrap(server: &Metaserver, catalog: &Catalog, bootstrap: &Bootstrap) -> Result<()> {
+async fn propose_bootstrap(
+    server: &Metaserver,
+    catalog: &Catalog,
+    bootstrap: &Bootstrap,
+    window: Duration,
+) -> Result<()> {
     let cluster: ClusterId =
         server.propose(ROOT, RootCommand::Bootstrap(Box::new(bootstrap.clone()))).await?;
     let name = NamespaceName::parse(FIRST_NAMESPACE).expect("a valid name");
     catalog.put_namespace(name, FIRST_OWNER.to_owned()).await?;
+    if !window.is_zero() && server.level_max >= LEVEL_REWIND {
+        protect(server, window).await?;
+    }
     info!(%cluster, "the cluster is initialised");
     Ok(())
+}
+
+/// Only a new cluster gets a window unasked. This is its only node, so it need not wait for others to raise the level.
+async fn protect(server: &Metaserver, window: Duration) -> Result<()> {
+    let settings =
+        ProtectionSettings { version: 1, window_ms: window.as_millis() as u64, ..Default::default() };
+    for group in server.host.groups() {
+        let _: FeatureLevel = server.propose_encoded(&group, Logged::set_level(LEVEL_REWIND)).await?;
+        if server.is_tree(&group) {
+            let () =
+                server.propose(group.id(), NamespaceCommand::Protect(settings.rules_at(Millis(0)))).await?;
+        }
+    }
+    match server.propose(ROOT, RootCommand::Protect(settings)).await {
+        // An earlier start came this far.
+        Err(e) if e.kind() == ErrorKind::Conflict => Ok(()),
+        done => done,
+    }
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use access::{Action, authorize};
+use access::{Action, acting_node, authorize};
 use net::Caller;
 use proto::cluster::{FetchDigest, PartitionDigest};
 use raft::State;
@@ -29,7 +29,10 @@ impl Digests {
         caller: &Caller,
         request: FetchDigest,
     ) -> Result<PartitionDigest> {
-        authorize(&caller.identity, Action::AdministerCluster)?;
+        match acting_node(&caller.identity) {
+            Ok(node) => self.server.require_meta_node(node)?,
+            Err(_) => authorize(&caller.identity, Action::AdministerCluster)?,
+        }
         let group = self.server.group(request.partition)?;
         let kind = self.server.map().partition(request.partition)?.kind;
         let busy = |_| Error::busy("this node is already computing a digest", 100);

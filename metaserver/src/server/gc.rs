@@ -110,6 +110,10 @@ impl Collector {
         if !self.level.has_reached(LEVEL_GC) {
             return Ok(());
         }
+        // Marking reads manifest nodes, and the index lacks those that are still only in the archive.
+        if self.server.root()?.read(|state| root::archive_ledger(state))?.source.is_some() {
+            return Ok(());
+        }
         let ledger = self.server.root()?.read(|state| root::gc_ledger(state))?;
         let (is_backing_off, is_dry_run) = {
             let progress = self.gc.progress();

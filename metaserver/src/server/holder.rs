@@ -8,12 +8,22 @@ use raft::State;
 use tree::namespace;
 use types::{Error, Result};
 
+use super::audit::{AuditLog, name_of};
 use super::core::Metaserver;
 use super::guests::{check_file, link_of};
 use super::view::{may, permit};
 
-pub(super) async fn find_file(server: &Metaserver, caller: &Caller, file: FindFile) -> Result<FileAccess> {
-    Ok(read_file(server, caller, file, |_, _| Ok(())).await?.0)
+/// This is how a live document is entered, so it is audited like a read.
+pub(super) async fn find_file(
+    server: &Metaserver,
+    audit_log: &AuditLog,
+    caller: &Caller,
+    file: FindFile,
+) -> Result<FileAccess> {
+    let name = move |state: &State, access: &FileAccess| Ok(name_of(state, access.namespace, file.inode));
+    let (access, name) = read_file(server, caller, file, name).await?;
+    audit_log.note_looks(caller, (access.namespace, "file.open"), vec![name]).await?;
+    Ok(access)
 }
 
 /// Authorizes the caller to read a file, and reads more from the same state.

@@ -16,6 +16,7 @@ use raft::State;
 use tree::namespace::{self, Head};
 use types::{Error, ErrorKind, Identity, InodeId, Millis, NamespaceId, NamespaceName, NodeId, Result};
 
+use super::audit::AuditLog;
 use super::catalog::Catalog;
 use super::core::Metaserver;
 use super::guests::{self, link_of};
@@ -26,13 +27,14 @@ use crate::limits::WORKER_LEASE;
 #[derive(Debug)]
 pub(super) struct Indexing {
     server: Arc<Metaserver>,
+    audit_log: Arc<AuditLog>,
     catalog: Arc<Catalog>,
     leases: Mutex<Leases>,
 }
 
 impl Indexing {
-    pub(super) fn new(server: Arc<Metaserver>, catalog: Arc<Catalog>) -> Self {
-        Self { server, catalog, leases: Mutex::default() }
+    pub(super) fn new(server: Arc<Metaserver>, audit_log: Arc<AuditLog>, catalog: Arc<Catalog>) -> Self {
+        Self { server, audit_log, catalog, leases: Mutex::default() }
     }
 
     pub(super) async fn renew_worker_lease(
@@ -89,9 +91,21 @@ impl Indexing {
     ) -> Result<Vec<Option<VisibleFile>>> {
         let CheckFiles { partition, requestor, files } = request;
         let check = self.check(caller, requestor, files.len())?;
+        let (reader, ids) = (check.caller.clone(), Vec::from_iter(files.iter().map(|(id, _)| *id)));
         let read =
             move |state: &State| files.iter().map(|(id, inode)| check.file(state, *id, *inode)).collect();
-        self.server.read_newest(&self.server.tree_group(partition)?, read).await
+        let found: Vec<Option<VisibleFile>> =
+            self.server.read_newest(&self.server.tree_group(partition)?, read).await?;
+        // What follows is a thumbnail, or a search result with a snippet.
+        let mut shown = BTreeMap::<NamespaceId, Vec<String>>::new();
+        for (id, file) in ids.into_iter().zip(&found) {
+            let file = file.as_ref().filter(|file| file.may_read && !file.entry.is_folder());
+            shown.entry(id).or_default().extend(file.map(|file| file.path.to_string()));
+        }
+        for (id, names) in shown {
+            self.audit_log.note_looks(&reader, (id, "file.preview"), names).await?;
+        }
+        Ok(found)
     }
 
     fn check(&self, node: &Caller, requestor: Requestor, count: usize) -> Result<Check> {

@@ -6,20 +6,23 @@ use access::{Action, Privilege, authorize, principals};
 use bytes::Bytes;
 use chunk::manifest::{Content, Manifest};
 use net::Caller;
+use proto::export::{ExportFiles, ExportPage, ExportedVersion};
 use proto::files::{FileRef, ListFileVersions, OpenFile, StatFile};
 use proto::namespace::{
     FetchNamespace, Found, Freshness, InspectVersion, ListDir, ListRemoved, ListTrash, ListVersions, Listing,
-    NamespaceStats, OpenVersion, Opened, RenewTickets, Stat, TicketsRenewed, Totals, TrashPage, Versions,
-    View,
+    NamespaceStats, OpenVersion, Opened, RenewTickets, Stat, TicketsRenewed, Totals, TrashPage, Version,
+    Versions, View,
 };
 use proto::seal::{Ticket, inspector};
 use proto::shares::{ListMounts, ListShared, MountList, SharedPage};
 use proto::transfer::{OPEN_FILE_COUNT_MAX, OpenFiles};
+use proto::usage::Top;
 use raft::State;
-use tree::namespace;
+use tree::namespace::{self, FoundVersion};
 use types::limits::TICKET_RENEW_COUNT_MAX;
 use types::{ChunkId, ChunkKey, Error, ErrorKind, NamespaceId, Result, Scope, Seq};
 
+use super::audit::{AuditLog, name_of};
 use super::core::Metaserver;
 use super::guests::{self, link_of};
 use super::index::check_count;
@@ -30,12 +33,13 @@ use super::view::may;
 #[derive(Debug)]
 pub(super) struct Files {
     server: Arc<Metaserver>,
+    audit_log: Arc<AuditLog>,
     keys: Arc<ClusterKeys>,
 }
 
 impl Files {
-    pub(super) fn new(server: Arc<Metaserver>, keys: Arc<ClusterKeys>) -> Self {
-        Self { server, keys }
+    pub(super) fn new(server: Arc<Metaserver>, audit_log: Arc<AuditLog>, keys: Arc<ClusterKeys>) -> Self {
+        Self { server, audit_log, keys }
     }
 
     pub(super) async fn stat(&self, caller: &Caller, request: Stat) -> Result<Found> {
@@ -123,6 +127,8 @@ impl Files {
             Ok((seq, scope, files.iter().map(open).collect::<Result<Vec<_>>>()?))
         };
         let (seq, scope, found) = self.server.ask_namespace(caller, Privilege::Read, view, open_all).await?;
+        self.note_reads(caller, view.namespace, found.iter().flatten().map(|(version, _)| version).collect())
+            .await?;
         let reader = caller.reader();
         let opened = |(version, manifest)| {
             let tickets = tickets_for(&self.server, &reader, view.namespace, scope, &manifest);
@@ -168,8 +174,50 @@ impl Files {
         };
         let (seq, scope, version, manifest) =
             self.server.ask_namespace(caller, privilege, view, open).await?;
+        if privilege == Privilege::Read {
+            self.note_reads(caller, view.namespace, vec![&version]).await?;
+        }
         let tickets = tickets_for(&self.server, reader, view.namespace, scope, &manifest);
         Ok(Opened { seq, version, manifest, tickets })
+    }
+
+    async fn note_reads(&self, caller: &Caller, id: NamespaceId, versions: Vec<&Version>) -> Result<()> {
+        let describe = |state: &State, version: &Version| {
+            (name_of(state, id, version.inode), format!("version {}", version.id))
+        };
+        let reads = |state: &State| versions.iter().map(|version| describe(state, version)).collect();
+        self.audit_log.note_reads(caller, (id, "file.read"), reads).await
+    }
+
+    /// Opens a page of all versions in a folder, or in a trash entry. That is for those who could restore it.
+    pub(super) async fn export_files(
+        &self,
+        caller: &Caller,
+        ExportFiles(request): ExportFiles,
+    ) -> Result<ExportPage> {
+        let (view, top) = (request.view, request.top.clone());
+        let list = move |state: &State, seq| {
+            let scope = Scope::of(namespace::head(state, view.namespace)?.tenant);
+            Ok((seq, scope, namespace::list_versions_below(state, &request)?))
+        };
+        let (seq, scope, (found, next)) =
+            self.server.ask_namespace(caller, Privilege::Edit, view, list).await?;
+        let top = match top {
+            Top::Path(path) if path.is_root() => String::new(),
+            Top::Path(path) => path.to_string(),
+            Top::Removed(seq) => format!("trash entry {seq}: "),
+        };
+        let describe =
+            |found: &FoundVersion| (format!("{top}{}", found.path), format!("version {}", found.version.id));
+        self.audit_log
+            .note_reads(caller, (view.namespace, "file.export"), |_| found.iter().map(describe).collect())
+            .await?;
+        let open = |FoundVersion { path, version, is_newest, manifest }| {
+            let tickets = tickets_for(&self.server, &caller.reader(), view.namespace, scope, &manifest);
+            let opened = Opened { seq, version, manifest: self.keys.open_content(manifest)?, tickets };
+            Ok(ExportedVersion { path, is_newest, opened })
+        };
+        Ok(ExportPage { versions: found.into_iter().map(open).collect::<Result<_>>()?, next })
     }
 
     /// For a file link, the namespace that its file is in now.

@@ -109,12 +109,15 @@ impl Buckets {
     }
 
     pub(super) async fn open_object(&self, caller: &Caller, request: OpenObject) -> Result<ObjectOpened> {
-        let view = request.view;
+        let (view, key, has_content) =
+            (request.view, request.key.clone(), request.span != proto::buckets::Span::Nothing);
         let open = move |state: &dyn kv::Read, seq| {
             let scope = Scope::of(namespace::head(state, view.namespace)?.tenant);
             Ok((scope, namespace::open_object(state, &request, seq)?))
         };
         let (scope, mut opened) = self.read_unfolded(caller, Privilege::Read, view, open).await?;
+        let reads = |_: &State| Vec::from_iter(has_content.then(|| (key.to_string(), String::new())));
+        self.audit_log.note_reads(caller, (view.namespace, "object.read"), reads).await?;
         let (reader, now) = (caller.reader(), self.server.env.clock.agreed());
         for piece in &mut opened.pieces {
             let chunks = listed_chunks(&piece.manifest).into_iter();

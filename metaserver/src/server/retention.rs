@@ -22,6 +22,7 @@ use types::{NamespaceId, Result, Seq};
 
 use super::audit::AuditLog;
 use super::core::Metaserver;
+use super::protection::Protector;
 use crate::limits::{ERASE_ROW_COUNT, EXPIRY_PAUSE, EXPIRY_SCAN_COUNT, NODE_WATCH_PERIOD};
 
 /// Manages retention policies and removes versions and trash that have outlived them.
@@ -29,14 +30,26 @@ use crate::limits::{ERASE_ROW_COUNT, EXPIRY_PAUSE, EXPIRY_SCAN_COUNT, NODE_WATCH
 pub(super) struct Pruner {
     server: Arc<Metaserver>,
     audit_log: Arc<AuditLog>,
+    protector: Arc<Protector>,
     expiry_day: Duration,
     /// Set while rows of purged data may remain.
     has_purged: AtomicBool,
 }
 
 impl Pruner {
-    pub(super) fn new(server: Arc<Metaserver>, audit_log: Arc<AuditLog>, expiry_day: Duration) -> Self {
-        Self { server, audit_log, expiry_day, has_purged: AtomicBool::new(true) }
+    pub(super) fn new(
+        server: Arc<Metaserver>,
+        audit_log: Arc<AuditLog>,
+        protector: Arc<Protector>,
+        expiry_day: Duration,
+    ) -> Self {
+        Self { server, audit_log, protector, expiry_day, has_purged: AtomicBool::new(true) }
+    }
+
+    /// Erases the rows of namespaces that were just destroyed, and then what they had hidden.
+    pub(super) fn erase_soon(&self) {
+        self.has_purged.store(true, Ordering::Relaxed);
+        self.protector.wants_release.store(true, Ordering::Relaxed);
     }
 
     /// Purges expired data several times a day, while the clock is trusted.
@@ -47,8 +60,9 @@ impl Pruner {
         while !self.server.is_retired() {
             // Sleep in short steps, so that a retired server releases its store promptly.
             env::time::sleep(NODE_WATCH_PERIOD).await;
-            if self.has_purged.swap(false, Ordering::Relaxed) {
-                self.erase_purged().await;
+            let wants_release = self.protector.wants_release.swap(false, Ordering::Relaxed);
+            if self.has_purged.swap(false, Ordering::Relaxed) || wants_release {
+                self.erase_purged(wants_release).await;
             }
             let now = self.server.clocks();
             if now.0.saturating_sub(last_check) < period {
@@ -76,13 +90,21 @@ impl Pruner {
         let terms = self.terms().await?;
         self.thin_versions(group, terms).await?;
         self.clear_namespaces(group, terms).await?;
+        self.protector.release(group, Some(terms.now)).await?;
         self.erase_in(group).await
     }
 
     /// Erases purged rows promptly, since a user may be waiting for the space.
-    async fn erase_purged(&self) {
+    async fn erase_purged(&self, wants_release: bool) {
         for group in self.server.led_trees() {
-            if let Err(e) = self.erase_in(&group).await {
+            let erase = async {
+                if wants_release {
+                    self.erase_in(&group).await?;
+                    self.protector.release(&group, None).await?;
+                }
+                self.erase_in(&group).await
+            };
+            if let Err(e) = erase.await {
                 warn!(partition = %group.id(), "erasing purged rows will be retried: {e}");
             }
         }
@@ -102,7 +124,8 @@ impl Pruner {
     async fn terms(&self) -> Result<RetentionScanParams> {
         let cluster = self.server.ask_partition(ROOT, &FetchClusterRetention {}).await?;
         let (now, day_ms) = (self.server.env.clock.agreed(), self.expiry_day.as_millis() as u64);
-        Ok(RetentionScanParams { cluster, only: None, instead: None, now, day_ms })
+        let window_ms = self.protector.settings().await?.window_at(now);
+        Ok(RetentionScanParams { cluster, only: None, instead: None, now, day_ms, window_ms })
     }
 
     async fn thin_versions(&self, group: &Arc<Group>, terms: RetentionScanParams) -> Result<()> {

@@ -8,11 +8,20 @@ use proto::replication::PinLocal;
 use super::assembly::Services;
 use super::usage::list_manifests;
 use super::verify::list_stored;
-use super::{directory, drives, holder, marks, tenure};
+use super::{directory, drives, erasure, holder, marks, tenure};
 
 /// All methods that a metaserver serves.
 pub(super) fn routes() -> Routes<Services> {
-    document_routes(space_routes(people_routes(data_routes(cluster_routes(base_routes(Routes::new()))))))
+    let areas = [
+        base_routes,
+        cluster_routes,
+        data_routes,
+        people_routes,
+        space_routes,
+        document_routes,
+        history_routes,
+    ];
+    areas.into_iter().fold(Routes::new(), |routes, area| area(routes))
 }
 
 fn base_routes(routes: Routes<Services>) -> Routes<Services> {
@@ -197,7 +206,9 @@ fn space_routes(routes: Routes<Services>) -> Routes<Services> {
 
 fn document_routes(routes: Routes<Services>) -> Routes<Services> {
     routes
-        .on(|s, caller, request| holder::find_file(&s.base.server, caller, request).boxed())
+        .on(|s, caller, request| {
+            holder::find_file(&s.base.server, &s.base.audit_log, caller, request).boxed()
+        })
         .on(|s, caller, request| s.data.documents.open_document(caller, request).boxed())
         .on(|s, caller, request| s.data.documents.append_updates(caller, request).boxed())
         .on(|s, caller, request| s.data.documents.follow_documents(caller, request).boxed())
@@ -209,4 +220,32 @@ fn document_routes(routes: Routes<Services>) -> Routes<Services> {
         .on(|s, caller, request| s.people.comments.find_readers(caller, request).boxed())
         .on(|s, caller, request| s.people.comments.list_mentions(caller, request).boxed())
         .on(|s, caller, request| s.people.comments.change_mentions(caller, request).boxed())
+}
+
+fn history_routes(routes: Routes<Services>) -> Routes<Services> {
+    routes
+        .on(|s, caller, request| s.base.audit_log.fetch_audit_chain(caller, request).boxed())
+        .on(|s, caller, request| s.base.audit_log.record_reads(caller, request).boxed())
+        .on(|s, caller, request| s.data.alarms.list_alarms(caller, request).boxed())
+        .on(|s, caller, request| s.data.alarms.dismiss_alarm(caller, request).boxed())
+        .on(|s, caller, request| s.data.files.export_files(caller, request).boxed())
+        .on(|s, caller, request| s.data.rewinder.preview_rewind(caller, request).boxed())
+        .on(|s, caller, request| s.data.rewinder.start_rewind(caller, request).boxed())
+        .on(|s, caller, request| s.data.rewinder.list_rewinds(caller, request).boxed())
+        .on(|s, caller, request| s.data.rewinder.count_changes(caller, request).boxed())
+        .on(|s, caller, request| s.space.archive.control_archive(caller, request).boxed())
+        .on(|s, caller, request| s.space.archive.change_archive(caller, request).boxed())
+        .on(|s, caller, request| s.space.archive.check_archive(caller, request).boxed())
+        .on(|s, caller, request| s.space.archive.read_log(caller, request).boxed())
+        .on(|s, caller, request| s.space.archive.list_references(caller, request).boxed())
+        .on(|s, caller, request| s.space.protector.control(caller, request).boxed())
+        .on(|s, caller, request| s.space.protector.follow_protection(caller, request).boxed())
+        .on(|s, caller, request| s.space.protector.measure_hidden(caller, request).boxed())
+        .on(|s, caller, request| s.space.protector.undelete(caller, request).boxed())
+        .on(|s, caller, request| s.space.protector.set_legal_hold(caller, request).boxed())
+        .on(|s, caller, request| s.space.protector.list_legal_holds(caller, request).boxed())
+        .on_with_body(|s, caller, request, _| s.space.archive.fetch_archived(caller, request).boxed())
+        .on(|s, caller, request| {
+            erasure::erase_person((&s.base.server, &s.base.revoker, &s.space.pruner), caller, request).boxed()
+        })
 }

@@ -37,7 +37,7 @@ impl MetaService {
         mut config: Config,
         map: watch::Sender<Arc<ClusterMap>>,
     ) -> Result<Arc<Self>> {
-        let bootstrap = config.bootstrap.take();
+        let bootstrap = config.bootstrap.take().map(|first| (first, config.first_window));
         let service = Arc::new(Self { services: Services::new(env, config, map), routes: routes() });
         if let Err(e) = service.services.open(bootstrap).await {
             // Release the store so that it can be reopened.
@@ -125,6 +125,7 @@ impl MetaService {
         let Services { cluster, data, space, .. } = &self.services;
         Protection {
             backups: space.backup_scheduler.status().ok(),
+            archive: space.archive.status().ok(),
             gc: space.collector.figures().ok(),
             regions: cluster.regions.region_figures(),
             copy_lags: data.replicator.lags(),

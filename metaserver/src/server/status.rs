@@ -15,6 +15,8 @@ use super::core::Metaserver;
 pub struct Protection {
     /// Automatic backups.
     pub backups: Option<BackupStatus>,
+    /// The continuous archive.
+    pub archive: Option<proto::archive::ArchiveStatus>,
     /// Garbage collection.
     pub gc: Option<GcFigures>,
     /// The regions, if the cluster has any.

@@ -7,7 +7,7 @@ use access::{Action, Privilege, authorize};
 use chunk::manifest::Manifest;
 use env::mutant::Mutant;
 use net::Caller;
-use proto::command::{LEVEL_TEAMS, NamespaceCommand};
+use proto::command::{LEVEL_REWIND, LEVEL_TEAMS, NamespaceCommand};
 use proto::documents::{Checkpoint, SaveDocument, SaveStep};
 use proto::drive::WriteTogether;
 use proto::namespace::{Expect, Mode, Op, WriteNamespace, Written};
@@ -16,8 +16,9 @@ use proto::seal::Receipt;
 use raft::{Group, State};
 use tree::namespace::{self, Head};
 use types::limits::BATCH_OP_COUNT_MAX;
-use types::{ChunkKey, Error, ErrorCode, Millis, NamespaceId, Path, RequestId, Result, Scope};
+use types::{ChunkKey, Error, ErrorCode, Millis, NamespaceId, Path, RequestId, Result, Scope, Slot};
 
+use super::alarms::{Alarms, Observed};
 use super::audit::author;
 use super::copies::RegionCopies;
 use super::core::Metaserver;
@@ -31,6 +32,7 @@ use super::restore;
 use super::revocations::Revoker;
 use super::served::served;
 use super::view;
+use crate::bursts::Act;
 
 /// A write that may be proposed.
 struct Prepared {
@@ -38,6 +40,7 @@ struct Prepared {
     owner: String,
     /// The caller may only add files.
     is_deposit: bool,
+    observed: Observed,
 }
 
 /// Turns a batch of operations into a command.
@@ -49,6 +52,7 @@ pub(super) struct Writer {
     load: Arc<LoadMeter>,
     copies: Arc<RegionCopies>,
     revoker: Arc<Revoker>,
+    alarms: Arc<Alarms>,
 }
 
 impl Writer {
@@ -58,14 +62,14 @@ impl Writer {
         quotas: Arc<Quotas>,
         load: Arc<LoadMeter>,
         copies: Arc<RegionCopies>,
-        revoker: Arc<Revoker>,
+        (revoker, alarms): (Arc<Revoker>, Arc<Alarms>),
     ) -> Self {
-        Self { server, keys, quotas, load, copies, revoker }
+        Self { server, keys, quotas, load, copies, revoker, alarms }
     }
 
     pub(super) async fn write_namespace(&self, caller: &Caller, write: WriteNamespace) -> Result<Written> {
         tracing::trace!(target: "commit", "received");
-        let Prepared { write, owner, is_deposit } = self.prepare(caller, write).await?;
+        let Prepared { write, owner, is_deposit, observed } = self.prepare(caller, write).await?;
         let (namespace, more, shares) = (write.namespace, added_bytes(&write.ops), are_shares(&write));
         let author = author(caller);
         let command =
@@ -73,8 +77,10 @@ impl Writer {
                 true => NamespaceCommand::Deposit { author, write },
                 false => NamespaceCommand::Write { author, write },
             };
+        let command = self.on_device(caller, namespace.slot(), command)?;
         let written: Written =
             self.quotas.propose_with_quota(namespace.slot(), &owner, more, command).await?;
+        self.alarms.observe(caller, observed, &written);
         self.finish(namespace, &written, shares).await?;
         tracing::trace!(target: "commit", "answered");
         Ok(written)
@@ -91,7 +97,7 @@ impl Writer {
         let (&[slot], true) = (&Vec::from_iter(slots)[..], count <= BATCH_OP_COUNT_MAX) else {
             return Err(apart());
         };
-        let (mut writes, mut owners) = (Vec::new(), BTreeSet::new());
+        let (mut writes, mut owners, mut observed) = (Vec::new(), BTreeSet::new(), Vec::new());
         for write in request.writes {
             let prepared = self.prepare(caller, WriteNamespace { mode: Mode::Atomic, ..write }).await?;
             if prepared.is_deposit {
@@ -99,16 +105,32 @@ impl Writer {
             }
             owners.insert(prepared.owner);
             writes.push(prepared.write);
+            observed.push(prepared.observed);
         }
         let owner = owners.pop_first().filter(|_| owners.is_empty()).ok_or_else(apart)?;
         let more = writes.iter().map(|write| added_bytes(&write.ops)).fold(0, u64::saturating_add);
         let parts = Vec::from_iter(writes.iter().map(|write| (write.namespace, are_shares(write))));
         let command = NamespaceCommand::WriteTogether { author: author(caller), writes };
+        let command = self.on_device(caller, slot, command)?;
         let written: Vec<Written> = self.quotas.propose_with_quota(slot, &owner, more, command).await?;
+        observed
+            .into_iter()
+            .zip(&written)
+            .for_each(|(observed, written)| self.alarms.observe(caller, observed, written));
         for ((namespace, shares), written) in parts.into_iter().zip(&written) {
             self.finish(namespace, written, shares).await?;
         }
         Ok(written)
+    }
+
+    /// Lets the journal remember the caller's device.
+    fn on_device(&self, caller: &Caller, slot: Slot, command: NamespaceCommand) -> Result<NamespaceCommand> {
+        Ok(match &caller.pass {
+            Some(pass) if self.server.has_level(self.server.map().tree_partition(slot), LEVEL_REWIND)? => {
+                NamespaceCommand::OnDevice(pass.device, Box::new(command))
+            }
+            _ => command,
+        })
     }
 
     /// Commits a step of a document's owner. A checkpoint's content is checked and encrypted like any write's.
@@ -176,9 +198,11 @@ impl Writer {
             content.extend(coverage.map(|coverage| (manifest, coverage)));
         }
         self.copies.ensure_copies(&group, write.namespace, content).await?;
+        let acts = Vec::from_iter(write.ops.iter().filter(|_| caller.pass.is_some()).map(Act::of));
+        let observed = Observed { namespace: write.namespace, time: self.server.env.clock.wall(), acts };
         let mut write = self.mutate(write);
         self.keys.seal_content(&mut write, head.tenant)?;
-        Ok(Prepared { write, owner: head.owner, is_deposit })
+        Ok(Prepared { write, owner: head.owner, is_deposit, observed })
     }
 
     /// Returns once no replica lets anyone into a shared folder that the write has deleted or moved.

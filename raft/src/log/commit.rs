@@ -55,7 +55,6 @@ impl LogState {
             moves: Vec::new(),
             moved_from: 0,
             to_move: Vec::new(),
-            archive: None,
             commit: recovered.commit_next,
             mark: recovered.commit_next - 1,
             closed: false,
@@ -179,7 +178,7 @@ impl LogState {
     }
 
     fn empty_segments(&self) -> Vec<u64> {
-        let older = self.segments.range(..self.archived_before());
+        let older = self.segments.range(..self.current);
         older
             .filter(|(_, segment)| segment.live == 0 && segment.file.is_some())
             .map(|(number, _)| *number)

@@ -3,7 +3,6 @@
 #[path = "../harness/mod.rs"]
 mod harness;
 
-mod archive;
 mod close;
 mod cluster;
 mod headroom;

@@ -1,5 +1,6 @@
 //! Streams files and folders as one archive.
 
+pub mod export;
 mod format;
 
 use std::collections::BTreeSet;
@@ -103,17 +104,9 @@ async fn respond(app: &App, visitor: Visitor, form: &[u8]) -> problem::Result<Re
     }
     let more = if paths.len() > 1 { format!(" and {} more", paths.len() - 1) } else { String::new() };
     visitor.begin_download(&format!("{}{more}", paths[0]), false).await?;
-    let (sender, mut receiver) = mpsc::channel(ARCHIVE_QUEUE_COUNT_MAX);
-    let archive = Archive {
-        drive,
-        blocks: visitor.blocks().clone(),
-        writer: Writer::default(),
-        names: BTreeSet::new(),
-        sender,
-    };
+    let (archive, response) = Archive::begin(&visitor, drive, &name);
     env::task::spawn(archive.run(selection));
-    let bytes = stream::poll_fn(move |context| receiver.poll_recv(context));
-    Ok(attachment(&name, "application/zip", Body::from_stream(bytes)))
+    Ok(response)
 }
 
 struct Archive {
@@ -126,16 +119,32 @@ struct Archive {
 }
 
 impl Archive {
+    /// An empty archive, and the response that streams it.
+    fn begin(visitor: &Visitor, drive: Drive, name: &str) -> (Self, Response) {
+        let (sender, mut receiver) = mpsc::channel(ARCHIVE_QUEUE_COUNT_MAX);
+        let bytes = stream::poll_fn(move |context| receiver.poll_recv(context));
+        let archive = Self {
+            drive,
+            blocks: visitor.blocks().clone(),
+            writer: Writer::default(),
+            names: BTreeSet::new(),
+            sender,
+        };
+        (archive, attachment(name, "application/zip", Body::from_stream(bytes)))
+    }
+
     async fn run(mut self, selection: Vec<(String, DriveEntry)>) {
         for (name, entry) in selection {
             if let Err(e) = self.add_tree(&name, entry).await {
-                // Abort the connection, so that a partial archive does not look complete.
-                let _ = self.sender.send(Err(e)).await;
-                return;
+                return self.finish(Err(e)).await;
             }
         }
-        let end = std::mem::take(&mut self.writer).finish();
-        let _ = self.send(end).await;
+        self.finish(Ok(())).await;
+    }
+
+    /// An error aborts the connection, so that a partial archive does not look complete.
+    async fn finish(self, added: Result<()>) {
+        let _ = self.sender.send(added.map(|()| self.writer.finish().into())).await;
     }
 
     async fn send(&self, bytes: Vec<u8>) -> Result<()> {
@@ -164,7 +173,10 @@ impl Archive {
                     let head = self.writer.folder(&name, modified);
                     self.send(head).await?;
                 }
-                EntryKind::File => self.add_file(&entry, &name, modified).await?,
+                EntryKind::File => {
+                    let opened = entry.volume.open_version(&entry.inner_path, None).await?;
+                    self.add_file(opened, &name, modified).await?;
+                }
                 // Skip symlinks, whose targets are meaningless elsewhere.
                 EntryKind::Symlink => {}
             }
@@ -172,8 +184,7 @@ impl Archive {
         Ok(())
     }
 
-    async fn add_file(&mut self, entry: &DriveEntry, name: &str, modified: i64) -> Result<()> {
-        let opened = entry.volume.open_version(&entry.inner_path, None).await?;
+    async fn add_file(&mut self, opened: proto::namespace::Opened, name: &str, modified: i64) -> Result<()> {
         let size = opened.version.size;
         let (head, mut file) = self.writer.begin(name, modified, size);
         self.send(head).await?;

@@ -48,6 +48,7 @@ mod problem;
 mod provider;
 mod push;
 mod recent_downloads;
+mod rewinds;
 mod routes;
 mod search;
 mod session;

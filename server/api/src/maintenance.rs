@@ -1,6 +1,7 @@
-//! The state of garbage collection and automatic backups, for the administrators' cluster page.
+//! The state of garbage collection, backups and the archive, for the administrators' cluster page.
 
 use axum::Json;
+use proto::archive::{ControlArchive, DrillReport};
 use proto::backup::BackupInfo;
 use proto::gc::GcStatus;
 use serde::Serialize;
@@ -46,6 +47,63 @@ pub async fn show(visitor: Visitor) -> Result<Json<Maintenance>> {
     let gc = visitor.cluster.control_gc(None).await?;
     let lists = visitor.cluster.list_backups().await.into_iter().filter_map(|(_, list)| list.ok());
     Ok(Json(summarize(&gc, lists.flat_map(|list| list.backups))))
+}
+
+/// A recovery drill.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct DrillView {
+    /// When it began, in milliseconds since 1970.
+    time: u64,
+    /// Why it failed; `null` if it passed.
+    #[schema(required = true)]
+    problem: Option<String>,
+    /// How much metadata would have been lost, in milliseconds.
+    metadata_rpo_ms: u64,
+    /// How much content would have been lost.
+    content_rpo_ms: u64,
+    /// How long restoring the metadata took.
+    rto_ms: u64,
+}
+
+/// What protects the cluster's history.
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct ProtectionView {
+    /// The protection window, in milliseconds; 0 without one.
+    window_ms: u64,
+    /// An upper bound on the space that the window costs, in bytes.
+    window_bytes: u64,
+    /// Where the archive is; `null` without one.
+    #[schema(required = true)]
+    archive: Option<String>,
+    /// Age of the newest point that can be restored, in milliseconds; `null` until a full copy is done.
+    #[schema(required = true)]
+    metadata_lag_ms: Option<u64>,
+    /// The same with all its content.
+    #[schema(required = true)]
+    content_lag_ms: Option<u64>,
+    /// The latest drills, newest first.
+    drills: Vec<DrillView>,
+}
+
+/// Returns the protection window and the state of the archive. Administrators only.
+#[utoipa::path(get, path = "/cluster/protection", tag = "administration", responses((status = 200, body = ProtectionView), Problem))]
+pub async fn protection(visitor: Visitor) -> Result<Json<ProtectionView>> {
+    let status = visitor.cluster.control_archive(ControlArchive::Show).await?;
+    let view = |DrillReport { started, problem, metadata_rpo_ms, content_rpo_ms, rto_ms, .. }| DrillView {
+        time: started.0,
+        problem,
+        metadata_rpo_ms,
+        content_rpo_ms,
+        rto_ms,
+    };
+    Ok(Json(ProtectionView {
+        window_ms: visitor.cluster.protection_window().await?,
+        window_bytes: visitor.cluster.measure_hidden().await?.bytes,
+        archive: status.target.map(|(location, _)| location),
+        metadata_lag_ms: status.progress.metadata_lag_ms,
+        content_lag_ms: status.progress.content_lag_ms,
+        drills: status.drills.into_iter().rev().map(view).collect(),
+    }))
 }
 
 fn summarize(status: &GcStatus, backups: impl Iterator<Item = BackupInfo>) -> Maintenance {

@@ -91,6 +91,9 @@ pub async fn show(State(app): State<Arc<App>>, visitor: Visitor) -> Result<Json<
     if let Ok(backups) = app.config.cluster.fetch_backup_status().await {
         health.judge_backups(&backups);
     }
+    if let Ok(archive) = visitor.cluster.control_archive(proto::archive::ControlArchive::Show).await {
+        health.judge_archive(&archive);
+    }
     let map = &status.map;
     let Slots { serving, syncing, offline } = Slots::of(map);
     Ok(Json(Overview {

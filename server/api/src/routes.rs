@@ -19,8 +19,8 @@ use crate::sub_path::SubPath;
 use crate::{
     account, accounts, addresses, archive, brand, changes, comments, conflicts, content, devices, documents,
     entries, groups, history, hooks, invitations, items, jobs, keys, link_page, links, live, maintenance,
-    marks, mentions, overview, past, people, provider, push, search, session, shared, sharing, thumbnails,
-    trash, uploads, usage, whole,
+    marks, mentions, overview, past, people, provider, push, rewinds, search, session, shared, sharing,
+    thumbnails, trash, uploads, usage, whole,
 };
 
 /// The operations that need no token.
@@ -104,6 +104,12 @@ fn api() -> OpenApiRouter<Arc<App>> {
         .routes(routes!(conflicts::list, conflicts::resolve))
         .routes(routes!(past::list, past::restore))
         .routes(routes!(past::activity))
+        .routes(routes!(rewinds::list, rewinds::start))
+        .routes(routes!(rewinds::preview))
+        .routes(routes!(rewinds::chart))
+        .routes(routes!(rewinds::alarms))
+        .routes(routes!(rewinds::dismiss))
+        .routes(routes!(archive::export::download))
         .routes(routes!(items::show))
         .routes(routes!(items::sizes))
         .routes(routes!(marks::list, marks::change))
@@ -125,6 +131,7 @@ fn api() -> OpenApiRouter<Arc<App>> {
         .routes(routes!(accounts::audit))
         .routes(routes!(overview::show))
         .routes(routes!(maintenance::show))
+        .routes(routes!(maintenance::protection))
         .routes(routes!(jobs::show))
         .routes(routes!(jobs::retry))
         .routes(routes!(hooks::create, hooks::list))

@@ -1,100 +1,136 @@
-//! Stores each backup in a subdirectory.
+//! Stores objects as files below a directory.
 
-use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 
 use async_trait::async_trait;
 use bytes::Bytes;
-use env::Env;
+use env::{Disk, Env, OpenMode};
 use types::{Error, Result};
 
 use crate::limits::BACKUP_FILE_SIZE_MAX;
-use crate::location::{BackupLocation, check_name};
-use crate::record::{self, is_backup_name};
+use crate::store::{Folder, ObjectStore, if_found};
 
-/// A backup directory, created with the first backup.
+/// A directory, created with the first object.
 #[derive(Debug)]
 pub struct Directory {
     env: Env,
     path: PathBuf,
+    marker: Option<&'static str>,
 }
 
 impl Directory {
     /// Uses the directory at this path.
     pub fn new(env: &Env, path: &Path) -> Self {
-        Self { env: env.clone(), path: path.to_owned() }
+        Self { env: env.clone(), path: path.to_owned(), marker: None }
     }
 
-    fn path_of(&self, backup: &str) -> Result<PathBuf> {
-        check_name(backup)?;
-        Ok(self.path.join(backup))
+    /// Takes the directory for an empty mount point while this file is missing, unless that is the one asked for.
+    pub fn marked_by(self, marker: Option<&'static str>) -> Self {
+        Self { marker, ..self }
+    }
+
+    async fn at<T: Send + 'static>(
+        &self,
+        name: &str,
+        operation: impl FnOnce(&dyn Disk, &Path) -> io::Result<T> + Send + 'static,
+    ) -> Result<T> {
+        let path = self.path.join(name.trim_end_matches('/'));
+        let marker = self.marker.filter(|marker| *marker != name).map(|marker| self.path.join(marker));
+        let run = move |disk: &dyn Disk| match marker.filter(|marker| !disk.exists(marker)) {
+            Some(marker) => {
+                Err(Error::unavailable(format!("{} is missing: is it mounted?", marker.display())))
+            }
+            None => operation(disk, &path).map_err(|e| Error::from(e).context(path.display())),
+        };
+        self.env.disk.submit(run).await
+    }
+
+    /// Writes under a name that no other writer uses, and lets `publish` move that file into place.
+    async fn stage(
+        &self,
+        name: &str,
+        bytes: Bytes,
+        publish: fn(&dyn Disk, &Path, &Path) -> io::Result<()>,
+    ) -> Result<()> {
+        let temporary = format!(".{:016x}.new", self.env.random.u64());
+        let write = move |disk: &dyn Disk, path: &Path| {
+            let (dir, temporary) = (parent(path), parent(path).join(temporary));
+            if !disk.exists(dir) {
+                disk.create_dir_durably(dir)?;
+            }
+            let file = disk.open(&temporary, OpenMode::CreateNew)?;
+            let written = file.write_at(&[&bytes], 0).and_then(|()| file.sync_data());
+            let published = written.and_then(|()| publish(disk, &temporary, path));
+            if disk.exists(&temporary) {
+                disk.remove_file(&temporary)?;
+            }
+            published.and_then(|()| disk.sync_dir(dir))
+        };
+        self.at(name, write).await
+    }
+}
+
+fn parent(path: &Path) -> &Path {
+    path.parent().unwrap_or(Path::new("."))
+}
+
+/// A file system without hard links leaves a moment in which two writers can both succeed.
+fn link_new(disk: &dyn Disk, temporary: &Path, path: &Path) -> io::Result<()> {
+    match disk.hard_link(temporary, path) {
+        Ok(()) => Ok(()),
+        Err(_) if disk.exists(path) => Err(io::ErrorKind::AlreadyExists.into()),
+        Err(_) => disk.rename(temporary, path),
     }
 }
 
 #[async_trait]
-impl BackupLocation for Directory {
-    async fn put(&self, backup: &str, file: &str, bytes: Bytes) -> Result<()> {
-        let (dir, file) = (self.path_of(backup)?, file.to_owned());
-        let write = move |disk: &dyn env::Disk| {
-            let path = dir.join(file);
-            let written = disk.create_dir_durably(&dir).and_then(|()| disk.write_atomic(&path, &bytes));
-            written.map_err(|e| Error::from(e).context(path.display()))
-        };
-        self.env.disk.submit(write).await
+impl ObjectStore for Directory {
+    async fn write(&self, name: &str, bytes: Bytes) -> Result<()> {
+        self.stage(name, bytes, |disk, temporary, path| disk.rename(temporary, path)).await
     }
 
-    async fn get(&self, backup: &str, file: &str) -> Result<Bytes> {
-        let path = self.path_of(backup)?.join(file);
-        let read = move |disk: &dyn env::Disk| {
-            let with_path = |e: io::Error| Error::from(e).context(path.display());
-            if disk.metadata(&path).map_err(with_path)?.size > BACKUP_FILE_SIZE_MAX as u64 {
-                return Err(Error::corrupt(format!("{} is too large to be a backup file", path.display())));
-            }
-            Ok(disk.read(&path).map_err(with_path)?.into())
-        };
-        self.env.disk.submit(read).await
+    async fn create(&self, name: &str, bytes: Bytes) -> Result<()> {
+        self.stage(name, bytes, link_new).await
     }
 
-    async fn names(&self) -> Result<Vec<String>> {
-        let path = self.path.clone();
-        let read = move |disk: &dyn env::Disk| match disk.read_dir(&path) {
-            Ok(names) => {
-                let names = names.into_iter().filter_map(|name| name.into_string().ok());
-                Ok(names.filter(|name| is_backup_name(name)).collect())
-            }
-            Err(e) if e.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
-            Err(e) => Err(Error::from(e).context(path.display())),
+    async fn read(&self, name: &str) -> Result<Bytes> {
+        let read = |disk: &dyn Disk, path: &Path| {
+            (disk.metadata(path)?.size <= BACKUP_FILE_SIZE_MAX as u64).then(|| disk.read(path)).transpose()
         };
-        self.env.disk.submit(read).await
+        let too_large =
+            || Error::corrupt(format!("{} is too large to be a backup file", self.path.join(name).display()));
+        self.at(name, read).await?.map(Bytes::from).ok_or_else(too_large)
     }
 
-    async fn sizes(&self, backup: &str) -> Result<BTreeMap<String, Option<u64>>> {
-        let dir = self.path_of(backup)?;
-        let read = move |disk: &dyn env::Disk| {
-            let names = disk.read_dir(&dir).map_err(|e| Error::from(e).context(dir.display()))?;
-            let size = |name: String| match disk.metadata(&dir.join(&name)) {
-                Ok(found) => Ok((name, Some(found.size))),
-                Err(e) => Err(Error::from(e).context(dir.join(name).display())),
-            };
-            names.into_iter().filter_map(|name| name.into_string().ok()).map(size).collect()
-        };
-        self.env.disk.submit(read).await
+    async fn has(&self, name: &str) -> Result<bool> {
+        Ok(if_found(self.at(name, |disk, path| disk.metadata(path)).await)?.is_some())
     }
 
-    async fn remove(&self, backup: &str) -> Result<()> {
-        let dir = self.path_of(backup)?;
-        let remove = move |disk: &dyn env::Disk| {
-            let record = dir.join(record::FILE);
-            let remove = || -> io::Result<()> {
-                if disk.exists(&record) {
-                    disk.remove_file(&record)?;
-                    disk.sync_dir(&dir)?;
+    async fn list(&self, folder: &str) -> Result<Folder> {
+        let list = |disk: &dyn Disk, path: &Path| {
+            let mut found = Folder::default();
+            for name in disk.read_dir(path)?.into_iter().filter_map(|name| name.into_string().ok()) {
+                match disk.metadata(&path.join(&name)) {
+                    Ok(entry) if entry.is_file() => drop(found.objects.insert(name, Some(entry.size))),
+                    Ok(_) => found.folders.push(name),
+                    Err(e) if e.kind() == io::ErrorKind::NotFound => {}
+                    Err(e) => return Err(e),
                 }
-                disk.remove_dir_all(&dir)
-            };
-            remove().map_err(|e| Error::from(e).context(dir.display()))
+            }
+            found.folders.sort();
+            Ok(found)
         };
-        self.env.disk.submit(remove).await
+        Ok(if_found(self.at(folder, list).await)?.unwrap_or_default())
+    }
+
+    async fn delete(&self, name: &str) -> Result<()> {
+        let delete =
+            |disk: &dyn Disk, path: &Path| disk.remove_file(path).and_then(|()| disk.sync_dir(parent(path)));
+        if_found(self.at(name, delete).await).map(drop)
+    }
+
+    async fn delete_folder(&self, folder: &str) -> Result<()> {
+        if_found(self.at(folder, |disk, path| disk.remove_dir_all(path)).await).map(drop)
     }
 }

@@ -1,9 +1,10 @@
-//! Metadata backups: a consistent snapshot of all partitions, stored in files (decision 0036).
+//! Metadata backups (decision 0036), and the continuous archive that builds on them (decision 0054).
 //!
-//! Owns: taking a backup online, its file format (docs/internals/formats/backup.md), storage locations and
-//! verification.
-//! Knows nothing of: nodes, restoring a cluster.
+//! Owns: taking a backup online, the formats (docs/internals/formats/backup.md and archive.md), storage locations,
+//! verification, and replaying an archive to a point in time.
+//! Knows nothing of: nodes, starting a restored cluster.
 
+pub mod archive;
 mod dir;
 mod file;
 mod limits;
@@ -12,6 +13,7 @@ mod locations;
 mod make;
 mod record;
 mod s3;
+mod store;
 mod verify;
 
 pub use location::BackupLocation;

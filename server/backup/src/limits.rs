@@ -22,3 +22,48 @@ pub const BACKUP_REQUEST_TIMEOUT: Duration = Duration::from_secs(120);
 pub const BACKUP_SIGNATURE_VALIDITY: Duration = Duration::from_secs(3600);
 /// Maximum number of attempts per object store request.
 pub const BACKUP_REQUEST_COUNT_MAX: usize = 5;
+/// Requests that one job has open at a store. It leaves some of `WEB_REQUEST_COUNT_MAX` to the archive's log.
+pub const OBJECTS_IN_FLIGHT: usize = 12;
+
+/// The archive takes a point at every whole multiple of this.
+pub const ARCHIVE_POINT_PERIOD: Duration = Duration::from_secs(1);
+/// An idle archiver writes this often, which shows that it is alive and costs 17,000 small objects a day.
+pub const ARCHIVE_HEARTBEAT_PERIOD: Duration = Duration::from_secs(5);
+/// An archive whose log does not grow for three heartbeats has no writer.
+pub const ARCHIVE_TAKEOVER_TIME: Duration = Duration::from_secs(15);
+/// Pause after a failure of the archiver; the requests below it have retried already.
+pub const ARCHIVE_RETRY_PAUSE: Duration = Duration::from_secs(1);
+/// Pause after a failed base, which holds all writes for a moment each time that it is tried.
+pub const ARCHIVE_BASE_PAUSE: Duration = Duration::from_secs(10);
+/// A partition that takes longer to answer is asked again with all the others, so that a point stays narrow.
+pub const ARCHIVE_READ_TIMEOUT: Duration = Duration::from_secs(2);
+/// Commands that wait in memory for an unreachable archive. Beyond that, they wait in the Raft logs.
+pub const ARCHIVE_QUEUE_SIZE_MAX: usize = 256 * MIB;
+/// Target size of a segment; the last run may overshoot it by one log entry.
+pub const SEGMENT_SIZE_TARGET: usize = 8 * MIB;
+/// Segments in one folder: one page of a bucket's listing.
+pub const SEGMENT_FOLDER_COUNT: u64 = 1000;
+/// Unreadable segments that a restore steps over to find the end of the log.
+pub const SEGMENT_SKIP_COUNT_MAX: usize = 1000;
+/// Chunks that the cluster cannot read now, and that are put aside so that the others are archived.
+pub const STRAGGLER_COUNT_MAX: usize = 100_000;
+/// How often some of those are tried again.
+pub const STRAGGLER_PERIOD: Duration = Duration::from_secs(10);
+/// A month of the archive's retention, in days.
+pub const MONTH_DAY_COUNT: u64 = 30;
+/// A drill reads this many chunks, and so all of a small archive, at a cost of under a gigabyte a day.
+pub const DRILL_CHUNK_COUNT: usize = 1000;
+/// It also loads other bases than the one that it restores, up to this size.
+pub const DRILL_BASE_SIZE_MAX: u64 = 256 * MIB as u64;
+/// How long a drill waits for the log to reach the state whose digests the leaders gave.
+pub const DRILL_CATCH_UP_TIMEOUT: Duration = Duration::from_secs(60);
+/// Rows that are handled at once when a restored partition is read.
+pub const RESTORED_PAGE_COUNT: usize = 20_000;
+/// Files that a recovery uploads at once; small ones then share commits.
+pub const RECOVERED_FILES_IN_FLIGHT: usize = 32;
+/// Chunks of one such file that are read ahead.
+pub const RECOVERED_CHUNKS_IN_FLIGHT: usize = 4;
+/// Entries of a past folder that are listed at once.
+pub const RECOVERED_PAGE_COUNT: u32 = 1000;
+/// How long a drill waits for the newest content, which is one heartbeat more than it usually takes.
+pub const DRILL_CONTENT_WAIT: Duration = Duration::from_secs(10);

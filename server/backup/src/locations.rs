@@ -1,7 +1,6 @@
 //! Opens backup locations, and lists and prunes their backups.
 
 use std::collections::BTreeMap;
-use std::path::Path;
 use std::sync::Arc;
 
 use env::Env;
@@ -9,11 +8,10 @@ use proto::backup::BackupInfo;
 use tracing::warn;
 use types::{ClusterId, Error, ErrorKind, Millis, Result};
 
-use crate::dir::Directory;
 use crate::file;
 use crate::location::BackupLocation;
 use crate::record::{self, BackupRecord};
-use crate::s3::S3Location;
+use crate::store::{StoredBackups, open_store};
 
 /// Opens a directory or `s3://BUCKET/PREFIX`. A bucket is configured by the standard `variables`:
 /// `AWS_ENDPOINT_URL`, `AWS_ACCESS_KEY_ID` and so on.
@@ -22,10 +20,7 @@ pub fn open_location(
     name: &str,
     variables: &[(String, String)],
 ) -> Result<Arc<dyn BackupLocation>> {
-    match name.strip_prefix("s3://") {
-        Some(location) => Ok(Arc::new(S3Location::open(env, location, variables)?)),
-        None => Ok(Arc::new(Directory::new(env, Path::new(name)))),
-    }
+    Ok(Arc::new(StoredBackups(open_store(env, name, variables, None)?)))
 }
 
 /// Loads a backup's record; `NotFound` if the backup is incomplete.
@@ -166,6 +161,8 @@ pub async fn make_room(location: &dyn BackupLocation, pruning: Pruning, now: Mil
 
 #[cfg(test)]
 mod tests {
+    use std::path::Path;
+
     use bytes::Bytes;
     use proto::map::PartitionKind;
     use types::{Epoch, FeatureLevel, GcEpoch, PartitionId};
@@ -219,8 +216,8 @@ mod tests {
         Pruning { cluster: ClusterId([1; 16]), count, spacing_ms: DAY_MS }
     }
 
-    fn location() -> Directory {
-        Directory::new(&Env::simulated(1), Path::new("/backups"))
+    fn location() -> StoredBackups {
+        StoredBackups(open_store(&Env::simulated(1), "/backups", &[], None).unwrap())
     }
 
     async fn names(location: &dyn BackupLocation) -> Vec<String> {
@@ -297,7 +294,7 @@ mod tests {
     #[tokio::test]
     async fn a_backup_with_a_missing_or_short_file_is_damaged_and_displaces_no_other() {
         let env = Env::simulated(1);
-        let location = Directory::new(&env, Path::new("/backups"));
+        let location = StoredBackups(open_store(&env, "/backups", &[], None).unwrap());
         let mut all = Vec::new();
         for day in [1, 2, 3] {
             all.push(put(&location, 1, day, day, day).await);

@@ -67,26 +67,57 @@ impl CopiedPartition {
         backup: &str,
         mut on_page: impl FnMut(Rows) -> Result<ControlFlow<()>>,
     ) -> Result<()> {
-        let (mut digest, mut row_count) = (Digest::default(), 0);
-        for number in 0..self.files.len() {
-            let name = record::rows_file(self.id, number);
-            let with_context = |e: Error| e.context(format!("{name} of backup {backup}"));
-            let pages = location.get(backup, &name).await.and_then(file::unwrap).and_then(file::pages);
-            for rows in pages.map_err(with_context)? {
-                let pairs = rows.iter().map(|(key, value)| (&key[..], &value[..]));
-                digest = digest.plus(tree::digest_rows(self.kind, self.level, pairs).map_err(with_context)?);
-                row_count += rows.len() as u64;
+        let mut reader = self.reader(location, backup);
+        while let Some(pages) = reader.next().await? {
+            for rows in pages {
                 if on_page(rows)?.is_break() {
                     return Ok(());
                 }
             }
         }
-        if (row_count, digest.to_bytes()) != (self.row_count, self.digest) {
+        Ok(())
+    }
+
+    /// Like [`CopiedPartition::read`], file by file.
+    pub(crate) fn reader<'a>(&'a self, location: &'a dyn BackupLocation, backup: &'a str) -> RowReader<'a> {
+        RowReader { partition: self, location, backup, number: 0, digest: Digest::default(), row_count: 0 }
+    }
+}
+
+/// A position in a partition's files.
+pub struct RowReader<'a> {
+    partition: &'a CopiedPartition,
+    location: &'a dyn BackupLocation,
+    backup: &'a str,
+    number: usize,
+    digest: Digest,
+    row_count: u64,
+}
+
+impl RowReader<'_> {
+    /// The pages of the next file; `None` once all are read and verified.
+    pub async fn next(&mut self) -> Result<Option<Vec<Rows>>> {
+        let Self { partition: &CopiedPartition { id, kind, level, .. }, backup, row_count, .. } = *self;
+        if self.number < self.partition.files.len() {
+            let name = record::rows_file(id, self.number);
+            let with_context = |e: Error| e.context(format!("{name} of backup {backup}"));
+            let bytes = self.location.get(backup, &name).await.map_err(with_context)?;
+            let decode = move || {
+                let pages = file::pages(file::unwrap(bytes)?)?;
+                let pairs = pages.iter().flatten().map(|(key, value)| (&key[..], &value[..]));
+                Ok((tree::digest_rows(kind, level, pairs)?, pages))
+            };
+            let (digest, pages) = env::task::blocking(decode).await.map_err(with_context)?;
+            self.digest = self.digest.plus(digest);
+            self.row_count += pages.iter().map(|rows| rows.len() as u64).sum::<u64>();
+            self.number += 1;
+            return Ok(Some(pages));
+        }
+        if (row_count, self.digest.to_bytes()) != (self.partition.row_count, self.partition.digest) {
             return Err(Error::corrupt(format!(
-                "partition {} in backup {backup} has {row_count} rows whose digest does not match the leader's",
-                self.id
+                "partition {id} in backup {backup} has {row_count} rows whose digest does not match the leader's"
             )));
         }
-        Ok(())
+        Ok(None)
     }
 }

@@ -267,7 +267,15 @@ mod tests {
         let regions =
             RegionFigures { are_up: [("west".into(), false)].into(), missing: 2, ..Default::default() };
         let (backups, gc, regions) = (Some(backups), Some(gc), Some(regions));
-        Protection { backups, gc, regions, copy_lags: vec![Duration::from_secs(3), Duration::from_secs(7)] }
+        let progress = proto::archive::ArchiveProgress { metadata_lag_ms: Some(900), ..Default::default() };
+        let archive = Some(proto::archive::ArchiveStatus { progress, ..Default::default() });
+        Protection {
+            backups,
+            archive,
+            gc,
+            regions,
+            copy_lags: vec![Duration::from_secs(3), Duration::from_secs(7)],
+        }
     }
 
     fn healthy() -> Health {

@@ -10,6 +10,7 @@ use client::{BatchLimits, Batcher, Blocks, Cluster, Wanted};
 use env::time::Instant;
 use net::{Dial, Reply, Request, Target};
 use proto::Method;
+use proto::archive::FetchArchived;
 use proto::cluster::{FilledSlot, FinishSync};
 use proto::index::{
     Amend, Amendment, ChunkList, KnownChunk, ListChunks, LookUp, Pin, Register, Registration,
@@ -19,7 +20,10 @@ use proto::map::ROOT;
 use proto::replication::{Copies, PinLocal};
 use proto::seal::{Receipt, Ticket};
 use tracing::{info, warn};
-use types::limits::{BATCH_OP_COUNT_MAX, LEADER_ATTEMPT_TIMEOUT, LEADER_WAIT_TIMEOUT, LOG_REMINDER_PERIOD};
+use types::limits::{
+    BATCH_OP_COUNT_MAX, CHUNK_ATTEMPT_TIMEOUT, LEADER_ATTEMPT_TIMEOUT, LEADER_WAIT_TIMEOUT,
+    LOG_REMINDER_PERIOD,
+};
 use types::{
     ChunkId, ChunkKey, Epoch, Error, ErrorKind, NodeId, PartitionId, Possession, Result, Scope, Slot,
 };
@@ -158,6 +162,11 @@ impl metaserver::Links for MetaLinks {
             .await
             .map(|(bytes, _)| bytes)
             .map_err(mask_node_rejection)
+    }
+
+    async fn read_head(&self, id: ChunkId, ticket: Ticket, size: u32) -> Result<Bytes> {
+        let read = self.blocks.get_chunk(id, Wanted::Excerpt((0, size)), ticket).await;
+        read.map(|(bytes, _)| bytes).map_err(mask_node_rejection)
     }
 }
 
@@ -313,6 +322,16 @@ impl blockserver::ClusterLinks for BlockLinks {
 
     async fn finish_sync(&self, slots: Vec<FilledSlot>) -> Result<()> {
         self.cluster.ask_root(&FinishSync { slots }).await
+    }
+
+    async fn fetch_archived(&self, chunk: ChunkKey) -> Result<Bytes> {
+        let (request, deadline) =
+            (Request::of(&FetchArchived(chunk), Bytes::new()), env::time::now() + CHUNK_ATTEMPT_TIMEOUT);
+        match self.cluster.send_until(ROOT, request, CHUNK_ATTEMPT_TIMEOUT, deadline).await {
+            // During a rolling upgrade, the leader may lack this method.
+            Err(e) if e.kind() == ErrorKind::Invalid => Err(Error::not_found(e.message())),
+            reply => Ok(reply.map_err(mask_node_rejection)?.body),
+        }
     }
 
     async fn refresh_map(&self) {

@@ -25,6 +25,7 @@ use tree::root::{self, is_same_history};
 use types::limits::{LEADER_ATTEMPT_TIMEOUT, LEADER_TENURE_MIN};
 use types::{Epoch, Error, ErrorKind, Result, StoreUuid};
 
+use crate::archives::OwnArchives;
 use crate::backups::OwnBackups;
 use crate::config::NodeConfig;
 use crate::home::{Home, Membership};
@@ -371,6 +372,8 @@ impl MetaKeeper {
             revocation_cache: self.service.revocation_cache.clone(),
             links: Arc::new(MetaLinks::new(self.cluster.clone())),
             backups: Arc::new(OwnBackups::new(self.cluster.clone(), &self.config)),
+            archives: Some(Arc::new(OwnArchives::new(self))),
+            first_window: self.config.cluster.protection_window,
             provider: self.provider.clone(),
             web: self.web.clone(),
             push: self.push.clone(),

@@ -24,7 +24,7 @@ use raft::{HostConfig, OpenError};
 use tree::restore::{Rewrites, rewrites};
 use tree::root::{self, Restorer, Secrets};
 use types::limits::{CONNECT_MS_MAX, HANDSHAKE_MS_MAX, LOCAL_CERTIFICATE_VALIDITY};
-use types::{Epoch, Error, Identity, NodeId, Result, StoreUuid};
+use types::{ClusterId, Epoch, Error, Identity, NodeId, Result, StoreUuid};
 
 use crate::config::NodeConfig;
 use crate::home::{Home, Membership};
@@ -152,6 +152,19 @@ fn recreate_home(
     let first = map.nodes.keys().copied().find(|node| map.replica(*node).is_some());
     let node = from.node.or(first).ok_or_else(|| Error::corrupt("no node of the backup holds metadata"))?;
     let unlocking = unlock::find(env, home, config, from.key, record.derivation)?;
+    let membership =
+        new_membership(env, platform, (config, home), (rows, &unlocking), (record.cluster, node))?;
+    Ok((membership, unlocking))
+}
+
+/// Issues a node's identity from the secrets in the root's rows, and saves credentials for an administrator.
+pub(crate) fn new_membership(
+    env: &Env,
+    platform: &dyn Platform,
+    (config, home): (&NodeConfig, &Home),
+    (rows, unlocking): (&dyn kv::Read, &Unlocking),
+    (cluster, node): (ClusterId, NodeId),
+) -> Result<Membership> {
     let Secrets { authority, secret } = Secrets::open(&root::secrets(rows)?, &unlocking.key)?;
     let issue = |identity: Identity| {
         platform.issue(&authority, &Terms::uncounted(&identity, LOCAL_CERTIFICATE_VALIDITY, env))
@@ -160,8 +173,7 @@ fn recreate_home(
     CredentialFile { endpoints: vec![config.announced(config.native)], identity: admin, token: None }
         .save(&*env.disk, &home.join(ADMIN_FILE))?;
     let credentials = issue(Identity::Node(node))?;
-    let cluster = record.cluster;
-    Ok((Membership { cluster, node, secret, credentials, bootstrap: None }, unlocking))
+    Ok(Membership { cluster, node, secret, credentials, bootstrap: None })
 }
 
 fn check_home(
@@ -229,11 +241,7 @@ async fn fill(
     (store, node, map): (&StoreRecord, NodeId, &ClusterMap),
     mut root: Rewrites,
 ) -> Result<()> {
-    let kv: Arc<dyn Kv> = platform.open_kv(&store.state_dir(home))?;
-    let replica = store.replica(node).expect("the store is registered");
-    let start = store.next_start(env.random.u64());
-    let config = HostConfig::new(replica, start, store.last(), store.log_dir(home));
-    let new = NewStore::open(env, &config, kv).map_err(OpenError::into_error)?;
+    let new = open_new_store(env, platform, home, (store, node))?;
     for partition in &record.partitions {
         let copy = new.begin(partition.id)?;
         let mut rewrites = rewrites(map.partition(partition.id)?.kind, partition.level, map.epoch);
@@ -253,8 +261,21 @@ async fn fill(
     new.finish(&Vec::from_iter(others.filter_map(|id| map.replica(*id))))
 }
 
+pub(crate) fn open_new_store(
+    env: &Env,
+    platform: &dyn Platform,
+    home: &Home,
+    (store, node): (&StoreRecord, NodeId),
+) -> Result<NewStore> {
+    let kv: Arc<dyn Kv> = platform.open_kv(&store.state_dir(home))?;
+    let replica = store.replica(node).expect("the store is registered");
+    let start = store.next_start(env.random.u64());
+    let config = HostConfig::new(replica, start, store.last(), store.log_dir(home));
+    NewStore::open(env, &config, kv).map_err(OpenError::into_error)
+}
+
 /// Applies the rewrites up to a page's last key, and leaves the others.
-fn rewritten(mut page: backup::Rows, rewrites: &mut Rewrites) -> backup::Rows {
+pub(crate) fn rewritten(mut page: backup::Rows, rewrites: &mut Rewrites) -> backup::Rows {
     let Some((last, _)) = page.last() else { return page };
     let later = rewrites.split_off(&[&last[..], &[0]].concat());
     let due = std::mem::replace(rewrites, later);
@@ -264,6 +285,6 @@ fn rewritten(mut page: backup::Rows, rewrites: &mut Rewrites) -> backup::Rows {
     page
 }
 
-fn present(rewrites: Rewrites) -> impl Iterator<Item = (Bytes, Bytes)> {
+pub(crate) fn present(rewrites: Rewrites) -> impl Iterator<Item = (Bytes, Bytes)> {
     rewrites.into_iter().filter_map(|(key, value)| Some((key.into(), value?)))
 }

@@ -86,18 +86,29 @@ pub fn find(
     copy: Option<&Path>,
     derivation: Option<Derivation>,
 ) -> Result<Unlocking> {
+    let from_home = || {
+        let hint =
+            |e: Error| Error::invalid(format!("{}: name a copy of the unlock key with --key", e.message()));
+        load(env, home, config).map_err(hint)
+    };
+    from_copy(env, config, copy, derivation)?.map_or_else(from_home, Ok)
+}
+
+/// The key from the passphrase if the cluster has one, or else from a copy of its file if there is one.
+pub fn from_copy(
+    env: &Env,
+    config: &NodeConfig,
+    copy: Option<&Path>,
+    derivation: Option<Derivation>,
+) -> Result<Option<Unlocking>> {
     if let Some(derivation) = derivation {
         let key = derive(&passphrase(env, config)?, &derivation)?;
-        return Ok(Unlocking { key, how: Unlock::Passphrase(derivation) });
+        return Ok(Some(Unlocking { key, how: Unlock::Passphrase(derivation) }));
     }
-    let Some(path) = copy else {
-        return load(env, home, config).map_err(|e| {
-            Error::invalid(format!("{}: name a copy of the unlock key with --key", e.message()))
-        });
-    };
+    let Some(path) = copy else { return Ok(None) };
     let key = parse(&read(env, path)?);
     let key = key.ok_or_else(|| Error::invalid(format!("{} is not an unlock key", path.display())))?;
-    Ok(Unlocking { how: Unlock::File(key.clone()), key })
+    Ok(Some(Unlocking { how: Unlock::File(key.clone()), key }))
 }
 
 fn parse(bytes: &[u8]) -> Option<UnlockKey> {

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use kv::{Changes, Order, Overlay, Read, Visit};
-use types::{FeatureLevel, Millis, Result};
+use types::{DeviceId, FeatureLevel, Millis, Result};
 
 use crate::row::{self, Row};
 
@@ -23,17 +23,19 @@ pub struct Draft<'a> {
     rows: Overlay<'a>,
     /// The command's context.
     pub at: At,
+    /// The device that the command came from, if it says so.
+    pub device: Option<DeviceId>,
 }
 
 impl<'a> Draft<'a> {
     /// Creates a draft without changes.
     pub fn new(state: &'a dyn Read, at: At) -> Self {
-        Self { rows: Overlay::new(state), at }
+        Self { rows: Overlay::new(state), at, device: None }
     }
 
     /// Starts a nested draft, for work that may be rolled back.
     pub fn attempt(&self) -> Draft<'_> {
-        Draft::new(self, self.at)
+        Draft { device: self.device, ..Draft::new(self, self.at) }
     }
 
     /// Merges the changes of a nested draft.

@@ -27,6 +27,7 @@ use crate::row::{decode, first_key, load, scan_page};
 pub use filter::{Filters, Round};
 pub use judge::{GcCandidate, explain, list_candidates};
 pub use row::Touch;
+pub(crate) use row::epoch_key;
 use row::{ChunkRow, FlagRow, TotalsRow};
 
 /// The result of a pin or registration; `None` means that the chunk must be uploaded.
@@ -281,6 +282,12 @@ pub fn list_chunks(state: &dyn Read, after: Option<ChunkKey>) -> Result<(Vec<Chu
     });
     let more = more.map_err(Halt::into_error)?;
     Ok((chunks, last.filter(|_| more)))
+}
+
+/// The chunk that a row describes; `None` for a row of another table.
+pub fn chunk_in_row(key: &[u8], value: &[u8]) -> Result<Option<(ChunkKey, proto::block::ChunkKind)>> {
+    let kind = |chunk| decode::<ChunkRow>(value).map(|row| (chunk, row.kind)).map_err(Halt::into_error);
+    row::chunk_of_key(key).map(kind).transpose()
 }
 
 impl Machine for IndexMachine {

@@ -116,8 +116,6 @@ pub const ACCOUNT_PAGE_COUNT_MAX: usize = 500;
 pub const GROUP_PAGE_COUNT_MAX: usize = 1_000;
 /// Entries per page of a user's accessible namespaces.
 pub const REACH_PAGE_COUNT_MAX: usize = 1_000;
-/// Maximum number of audit events a partition retains.
-pub const AUDIT_EVENT_COUNT_MAX: u64 = 1_000_000;
 /// Maximum number of revocations retained. Beyond it, session tokens must be renewed early.
 pub const REVOCATION_COUNT_MAX: u64 = 100_000;
 /// Maximum number of revocations one command prunes: more than it adds, so the backlog shrinks.
@@ -163,3 +161,30 @@ pub const COMMENT_COUNT_MAX: usize = 2_000;
 pub const COMMENTS_SIZE_MAX: u64 = 4 << 20;
 /// Number of notices that an account keeps.
 pub const NOTICE_COUNT_MAX: usize = 100;
+
+/// Alarms about one owner's files in a slot. One is enough for the hold, so further ones are dropped.
+pub const ALARM_COUNT_MAX: usize = 64;
+/// Hidden rows that one scan reads, and about as many rows as one release deletes.
+pub const HIDDEN_PAGE_ROW_COUNT: usize = 512;
+/// Comments that one page of an erasure reads.
+pub const ERASURE_SCAN_COUNT: usize = 10_000;
+/// Versions in a page of an export. Each can have a long path, inline content and attributes.
+pub const EXPORT_PAGE_COUNT: usize = 128;
+/// Drills whose reports are kept: a month of daily ones.
+pub const DRILL_COUNT_MAX: usize = 31;
+/// Journal records that one rewind may undo. Its plan takes a few hundred bytes of memory for each.
+pub const REWIND_RECORD_COUNT_MAX: u64 = 3_000_000;
+/// Records before a rewind's time that are searched for attributes set on an existing version.
+pub const REWIND_LOOK_BACK_COUNT: u64 = 20_000;
+/// A longer way to the root is a cycle: twice the deepest path, since moves can take an entry beyond that.
+pub const REWIND_DEPTH_MAX: usize = 2 * types::limits::PATH_DEPTH_MAX;
+/// Entries that a preview lists for each action.
+pub const REWIND_ITEM_COUNT: u64 = 100;
+/// Skipped entries that a job lists.
+pub const REWIND_SKIP_COUNT: usize = 20;
+/// Rewinds that a namespace remembers, and so can undo.
+pub const REWIND_JOB_COUNT: usize = 20;
+/// Periods in one chart of changes.
+pub const CHANGE_PERIOD_COUNT_MAX: u32 = 240;
+
+const _: () = assert!(proto::protection::PROTECTION_WINDOW_MAX.as_secs() <= JOURNAL_AGE.as_secs());

@@ -10,24 +10,27 @@ mod catalog;
 mod clean;
 mod comments;
 mod content;
-mod custody;
+pub(crate) mod custody;
 mod documents;
 mod drive;
 mod fence;
 mod golden;
 mod holder;
-mod key;
+pub(crate) mod key;
 mod listing;
 mod machine;
 mod manifests;
 mod new;
 mod objects;
+mod origin;
 mod people;
+mod protection;
 mod read;
 mod references;
 mod released;
 mod replication;
 mod retention;
+mod rewind;
 mod row;
 mod served;
 mod sharing;
@@ -38,7 +41,7 @@ mod tree;
 #[cfg(test)]
 pub mod tests;
 
-pub use catalog::{find_namespace, list_heads, list_namespaces};
+pub use catalog::{count_files, find_namespace, last_owner, list_heads, list_namespaces};
 pub use comments::{list_comments, list_mentions};
 pub use content::{ContentPage, audit_page, content_page, path_of_row};
 pub use custody::moved_slots;
@@ -47,18 +50,20 @@ pub use documents::{
     open_document,
 };
 pub use drive::{
-    closed_below, drive_around, holder_of, is_nested_in, list_discarded, list_volumes, locate_in_drive,
+    closed_below, drive_around, file_count_below, holder_of, is_nested_in, list_discarded, list_volumes,
+    locate_in_drive,
 };
 pub use fence::gc_fence;
 pub use holder::find_file;
 pub(crate) use key::of_id_floor as id_floor_key;
 pub use listing::{list_dir, list_removed};
 pub use machine::NamespaceMachine;
-pub use manifests::{FoundManifest, list_manifests};
+pub use manifests::{FoundManifest, FoundVersion, list_manifests, list_versions_below};
 pub use objects::{
     ExpiryAction, KeySweepState, fate, fetch_bucket, list_checksums, list_objects, list_parts, list_uploads,
     next_expiring, open_object,
 };
+pub(crate) use people::{AUDIT_TABLES, carry};
 pub use people::{
     Account, Device, DueHook, HookId, LinkRow, LinkTermsRow, QuotaLeaseRow, SharedLinkRow, StandingRow,
     account, allotted, are_members, collect_links, device, due_hooks, find_groups, find_people, find_subject,
@@ -67,17 +72,22 @@ pub use people::{
     list_reach, marks, membership_dates, memberships, push_subscription, quota_lease, remaining_quota,
     shared_link, standing,
 };
+pub use people::{Trees, erasure_steps, fetch_audit_chain, is_erased};
+pub use protection::{
+    HiddenPage, expired_alarms, list_alarms, list_legal_holds, partition_rules, scan_hidden,
+};
 pub use read::{
     Head, changed, fetch_namespace, head, list_file_versions, list_trash, list_versions, locate, open_file,
     open_version, pull_journal, stat, stat_file,
 };
-pub use references::{References, list_references};
+pub use references::{References, list_references, list_slot_references};
 pub use released::released;
 pub use replication::{content_policy, lag, list_lag};
 pub use retention::{
     ExpiredVersions, RetentionScanParams, expired_trash, list_pins, next_slot_to_erase, old_versions,
     overdue, retention,
 };
+pub use rewind::{RewindPlan, count_changes, list_rewinds, plan_rewind, rewind_scope, running_rewinds};
 pub use served::ServedSlots;
 pub use sharing::row::TrashedRow;
 pub use sharing::trashed::trashed;

@@ -32,3 +32,9 @@ pub fn rewrites(kind: PartitionKind, level: FeatureLevel, epoch: Epoch) -> Rewri
 pub(crate) fn id_floor(epoch: Epoch) -> u64 {
     epoch.history().saturating_mul(RESTORE_IDS_PER_STEP)
 }
+
+/// The rows of an index partition that has no chunks yet, in a cluster whose garbage collection is at `epoch`.
+pub fn empty_index(level: FeatureLevel, epoch: types::GcEpoch) -> Rewrites {
+    let rows = [(LEVEL.to_vec(), encode(&level, level)), (crate::index::epoch_key(), encode(&epoch, level))];
+    rows.into_iter().map(|(key, value)| (key, Some(value))).collect()
+}

@@ -7,7 +7,9 @@ mod golden;
 mod keys;
 mod layout;
 mod plan;
+mod protection;
 mod readmit;
+mod rebuild;
 mod regions;
 mod restore;
 mod revocations;
@@ -53,7 +55,9 @@ pub use keys::{
     rotate_ring,
 };
 pub use layout::plan_layout;
+pub use protection::{archive_ledger, protection};
 pub use readmit::would_readmit;
+pub use rebuild::{NewSite, rebuilt_root};
 pub use regions::{change_regions, check_region};
 pub use restore::{Restorer, is_same_history, restored_epoch, restored_root};
 pub use revocations::revocations_after;
@@ -229,6 +233,8 @@ impl Machine for RootMachine {
             RootCommand::Slots(change) => {
                 answer::of(registry(draft).and_then(|known| slots::change(draft, known.map, change)))
             }
+            RootCommand::Protect(settings) => answer::of(protection::protect(draft, settings)),
+            RootCommand::Archive(change) => answer::of(protection::change_archive(draft, change)),
             RootCommand::Collect(change) => answer::of(gc::change(draft, change)),
             RootCommand::SetRetention(retention) => answer::of(
                 retention.check().map_err(Failure::Refused).map(|()| draft.put(row::RETENTION, &retention)),

@@ -37,6 +37,11 @@ pub async fn run(session: &Session, command: AdminNamespace) -> exit::Result<Out
             let json = json!({ "name": name.as_str(), "namespace": id.0 });
             Ok(Outcome::ok(format!("deleted namespace {name}"), json))
         }
+        AdminNamespace::Undelete { id } => {
+            let id = types::NamespaceId(id);
+            cluster.ask(id.slot(), &proto::protection::UndeleteNamespace(id)).await?;
+            Ok(Outcome::ok(format!("namespace id:{id} is back"), json!({ "namespace": id.0 })))
+        }
         AdminNamespace::Split { path } => Ok(split(session, path.path).await?),
     }
 }

@@ -19,8 +19,19 @@ pub fn cluster(
     chunks: Option<&IndexStats>,
     backups: Option<&BackupStatus>,
 ) -> Outcome {
+    cluster_with_archive(status, chunks, backups, None)
+}
+
+/// The same, with the state of the archive if that is known.
+pub fn cluster_with_archive(
+    status: &ClusterStatus,
+    chunks: Option<&IndexStats>,
+    backups: Option<&BackupStatus>,
+    archive: Option<&proto::archive::ArchiveStatus>,
+) -> Outcome {
     let map = &status.map;
     let mut health = Health::of(status);
+    archive.into_iter().for_each(|archive| health.judge_archive(archive));
     chunks.into_iter().for_each(|chunks| health.judge_chunks(chunks));
     backups.into_iter().for_each(|backups| health.judge_backups(backups));
     let (state, exit) = if health.is_good() { ("healthy", Exit::Ok) } else { ("degraded", Exit::Degraded) };
@@ -40,6 +51,7 @@ pub fn cluster(
         ),
     ];
     facts.extend(backups.map(|backups| ("backup", backup_age(backups))));
+    facts.extend(archive.map(|archive| ("archive", super::archive::lag(archive))));
     let mut text = describe(&facts);
     text.push_str(&format!("\n{}", partitions(status)));
     health.problems.iter().for_each(|problem| text.push_str(&format!("! {problem}\n")));
@@ -66,6 +78,7 @@ pub fn cluster(
             "failures": backups.failure_count,
             "problem": backups.problem,
         })),
+        "archive": archive.map(|archive| super::archive::status(archive).json),
         "storm": map.is_storm(),
         "has_table": map.has_tables(),
         "relaxed": map.stores().map(|store| map.within(store.region).relaxed_count).sum::<u32>(),

@@ -10,6 +10,7 @@ use types::{ChunkId, Identity, NamespaceName, TokenId};
 
 use super::backup::AdminBackup;
 use super::people::{AdminTenant, AdminUser, AuditRequest, BreakGlassRequest};
+use super::protection::{AdminArchive, AdminHold, AdminProtection};
 use super::regions::{AdminLayout, AdminRegion};
 use super::slots::AdminSlot;
 use super::values::{Remote, chunk, duration, holder, namespace, remote, token_id, which};
@@ -63,6 +64,15 @@ pub enum Admin {
     /// Back up and restore metadata
     #[command(subcommand)]
     Backup(AdminBackup),
+    /// Archive everything continuously, and restore from the archive
+    #[command(subcommand)]
+    Archive(AdminArchive),
+    /// Set the protection window and the audit of reads
+    #[command(subcommand)]
+    Protection(AdminProtection),
+    /// Manage legal holds, which only administrators can lift
+    #[command(subcommand)]
+    Hold(AdminHold),
     /// Inspect the chunk index's Bloom filters
     #[command(subcommand)]
     Bloom(AdminBloom),
@@ -383,6 +393,11 @@ pub enum AdminNamespace {
         /// Delete the namespace even if it is not empty
         #[arg(long)]
         yes: bool,
+    },
+    /// Bring back a namespace or bucket that was deleted within the protection window
+    Undelete {
+        /// Its id, from `cloudsync admin audit`
+        id: u64,
     },
     /// Turn a directory into a separate namespace
     Split {

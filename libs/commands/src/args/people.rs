@@ -315,6 +315,15 @@ pub enum AdminUser {
         #[arg(long)]
         yes: bool,
     },
+    /// Erase a person for good, with their files, comments and search entries; no restore brings them back
+    Erase {
+        /// Login name
+        #[arg(value_parser = login)]
+        login: Login,
+        /// Apply the change; by default, only preview it
+        #[arg(long)]
+        yes: bool,
+    },
     /// Generate a new password, turn off two-factor authentication and sign out all devices
     Reset {
         /// Login name
@@ -366,13 +375,28 @@ pub enum AdminTenant {
 
 /// Arguments of `admin audit`.
 #[derive(Clone, Debug, Args)]
+#[command(args_conflicts_with_subcommands = true)]
 pub struct AuditRequest {
+    /// Subcommand; by default, list the entries
+    #[command(subcommand)]
+    pub command: Option<AuditCommand>,
     /// Show only entries newer than this, such as 2h or 30d
     #[arg(long, value_parser = duration)]
     pub since: Option<Duration>,
     /// Show only actions by this identity, such as user/ann
     #[arg(long, value_name = "WHO")]
     pub actor: Option<String>,
+}
+
+/// Commands of `admin audit`.
+#[derive(Clone, Debug, Subcommand)]
+pub enum AuditCommand {
+    /// Check that no entry was altered or removed; exit code 3 if one was
+    Verify {
+        /// File that records where the log ended at the last check, which also exposes a log that was rewritten whole
+        #[arg(long, value_name = "FILE")]
+        anchor: Option<PathBuf>,
+    },
 }
 
 /// Arguments of `admin break-glass`.

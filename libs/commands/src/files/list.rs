@@ -64,7 +64,7 @@ fn time_ago(session: &Session, ago: Duration) -> Millis {
 }
 
 /// Restores a path to its state from `ago` in the past.
-pub async fn rewind(session: &Session, path: &Path, ago: Duration) -> Result<Outcome> {
+pub async fn restore_past(session: &Session, path: &Path, ago: Duration) -> Result<Outcome> {
     let (parent, name) = path.split_last().unzip();
     let drive = session.drive().await?;
     let (mut past, parent) = drive.past(&parent.unwrap_or_default(), time_ago(session, ago)).await?;

@@ -8,7 +8,7 @@ use types::{Path, Result, counted, printable};
 use super::{SHARED, entry_json, kind_word};
 use crate::args::Trash;
 use crate::exit::{self, Exit, Failure};
-use crate::output::{Outcome, Table, size, time};
+use crate::output::{Outcome, Table, length, size, time};
 use crate::session::Session;
 
 /// Runs a `trash` subcommand.
@@ -17,7 +17,7 @@ pub async fn run(session: &Session, command: Trash) -> exit::Result<Outcome> {
     match command {
         Trash::List { path } => Ok(listing(&drive.trash(&path.path, None, usize::MAX).await?.rows)),
         Trash::Restore { id, path } => Ok(restore(&drive, id, path.map(|path| path.path)).await?),
-        Trash::Empty { path, yes } => empty(&drive, &path.path, yes).await,
+        Trash::Empty { path, yes } => empty(session, &drive, &path.path, yes).await,
     }
 }
 
@@ -57,7 +57,7 @@ async fn restore(drive: &Drive, id: u64, target: Option<Path>) -> Result<Outcome
 }
 
 /// Purges the entries listed now, but neither entries deleted concurrently nor those of other people's folders.
-async fn empty(drive: &Drive, under: &Path, yes: bool) -> exit::Result<Outcome> {
+async fn empty(session: &Session, drive: &Drive, under: &Path, yes: bool) -> exit::Result<Outcome> {
     let mut removed = drive.trash(under, None, usize::MAX).await?.rows;
     removed.retain(|row| !row.is_received);
     let sum = removed.iter().map(TrashRow::bytes).sum();
@@ -71,9 +71,12 @@ async fn empty(drive: &Drive, under: &Path, yes: bool) -> exit::Result<Outcome> 
         failed.map(|(one, e)| format!("{}: {}", printable(one.path.to_string()), e.message())).collect();
     let json = json!({ "removed": removed.len() - warnings.len(), "bytes": sum, "failures": warnings });
     let exit = if warnings.is_empty() { Exit::Ok } else { Exit::Error };
-    let text = match removed.len() {
-        0 => "the trash is empty".to_owned(),
-        _ => format!("removed {what}: garbage collection will free the space"),
+    let text = match (removed.len(), session.cluster.protection_window().await.unwrap_or(0)) {
+        (0, _) => "the trash is empty".to_owned(),
+        (_, 0) => format!("removed {what}: garbage collection will free the space"),
+        (_, window_ms) => {
+            format!("removed {what}: `cloudsync rewind` can undo this for {}", length(window_ms))
+        }
     };
     Ok(Outcome { text, json, warnings, exit })
 }

@@ -66,6 +66,7 @@ pub async fn user(session: &Session, command: AdminUser) -> exit::Result<Outcome
         AdminUser::Enable { login } => {
             change(&login, AccountChange::Enable, format!("{login} can sign in again")).await
         }
+        AdminUser::Erase { .. } => unreachable!("the full program erases people"),
         AdminUser::Delete { login, yes: false } => {
             cluster.fetch_account(&login).await?;
             Err(Failure::refused(format!(

@@ -3,7 +3,10 @@
 use std::path::Path as LocalPath;
 use std::sync::Arc;
 
-use client::{Downloader, Namespace, Progress, TransferOptions, TreeReport};
+use client::{
+    Downloader, Export, ExportContent, ExportItem, Namespace, Progress, TransferOptions, TreeReport,
+    download_file,
+};
 use proto::audit::AuditEvent;
 use proto::groups::GroupMember;
 use proto::shares::ReachedNamespace;
@@ -63,12 +66,48 @@ pub async fn export(session: &Session, dir: &LocalPath, user: Option<Login>) -> 
     for namespace in reached.iter().filter(|namespace| namespace.owner == who.to_string()) {
         report.add(files(session, namespace, &dir.join("files")).await);
     }
+    warnings.extend(history(session, &login, dir, &mut report).await?);
     let mut outcome =
         download_outcome(&report, false, session.received_bytes(), start.elapsed().as_secs_f64());
     let documents = counted(documents.len() as u64, "file");
     outcome.text = format!("exported {login}: account data in {documents}; {}", outcome.text);
     outcome.warnings.extend(warnings);
     Ok(outcome)
+}
+
+/// Downloads older versions, the trash and comments. Returns a warning for each namespace that is left out.
+async fn history(
+    session: &Session,
+    login: &Login,
+    dir: &LocalPath,
+    report: &mut TreeReport,
+) -> Result<Vec<String>> {
+    let (disk, blocks, progress) = (&session.env.disk, session.blocks(), Progress::default());
+    let mut export = match Export::of(&session.cluster, login).await {
+        Err(e) if e.kind() == ErrorKind::Denied => {
+            return Ok(vec![format!("versions, trash and comments: {}", e.message())]);
+        }
+        export => export?,
+    };
+    while let Some(ExportItem { names, content }) = export.next().await? {
+        let path = names.iter().fold(dir.to_owned(), |path, name| path.join(name));
+        let save = async {
+            disk.create_dir_all(path.parent().unwrap_or(dir))?;
+            match content {
+                ExportContent::Text(text) => Ok(disk.write_atomic(&path, text.as_bytes())?),
+                ExportContent::File(_) if disk.exists(&path) => Ok(()),
+                ExportContent::File(opened) => {
+                    download_file(disk.clone(), blocks.clone(), *opened, &path, &progress).await.map(drop)
+                }
+            }
+        };
+        if names[0] != "files"
+            && let Err(e) = save.await
+        {
+            report.fail(path, e);
+        }
+    }
+    Ok(export.omitted.iter().map(|what| format!("no versions, trash or comments of {what}")).collect())
 }
 
 /// Whether the user is the actor or a subject. Details name users as `user/ann` or `user/ann=viewer`.

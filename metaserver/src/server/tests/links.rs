@@ -241,6 +241,10 @@ impl crate::Links for Line {
         let found = self.links.lock().manifest_nodes.get(&id).cloned();
         found.ok_or_else(|| Error::unavailable("no disk has it"))
     }
+
+    async fn read_head(&self, _: ChunkId, _: Ticket, _: u32) -> Result<Bytes> {
+        Err(Error::unavailable("no disk has it"))
+    }
 }
 
 #[async_trait]

@@ -232,6 +232,8 @@ impl World {
             revocation_cache: machine.revocation_cache.clone(),
             links: self.net.links_of(id),
             backups: self.backups.clone(),
+            archives: None,
+            first_window: Duration::ZERO,
             provider: self.provider.clone(),
             web: self.webhook_receiver.clone(),
             push: crate::PushConfig { services: vec!["push.test".into()], web: self.push_service.clone() },

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use proto::location::is_domain_name;
 use proto::map::Role;
+use proto::protection::PROTECTION_WINDOW_MAX;
 use types::limits::{PARTITION_COUNT_MAX, PG_COUNT_MAX};
 use types::{Error, Profile, Result};
 
@@ -125,6 +126,17 @@ pub(super) const KEYS: &[Key] = &[
         allowed: "the path of a file, or \"\" for a key file in the data directory",
         set: |config, raw| store(&mut config.cluster.passphrase_file, raw.optional_path()),
         show: |config| text(config.cluster.passphrase_file.as_deref().unwrap_or(Path::new("")).display()),
+    },
+    Key {
+        name: "cluster.protection_window",
+        allowed: "a number of seconds from 0 to 7776000",
+        set: |config, raw| {
+            store(
+                &mut config.cluster.protection_window,
+                raw.seconds(&(0..=PROTECTION_WINDOW_MAX.as_secs() as u32)),
+            )
+        },
+        show: |config| number(config.cluster.protection_window.as_secs() as i64),
     },
     Key {
         name: "meta.down_out",

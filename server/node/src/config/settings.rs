@@ -89,6 +89,8 @@ pub struct ClusterConfig {
     /// File on each meta node whose first line unlocks the cluster's keys. Without it, a key file in the data
     /// directory is used.
     pub passphrase_file: Option<PathBuf>,
+    /// The protection window that it begins with; zero for none.
+    pub protection_window: Duration,
 }
 
 /// Identity provider settings. An empty `issuer` disables single sign-on.
@@ -284,6 +286,7 @@ impl Default for ClusterConfig {
             tree_partitions: 4,
             index_partitions: 4,
             passphrase_file: None,
+            protection_window: proto::protection::PROTECTION_WINDOW_DEFAULT,
         }
     }
 }

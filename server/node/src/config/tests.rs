@@ -57,6 +57,7 @@ fn every_key_is_read() {
         tree_partitions = 3
         index_partitions = 256
         passphrase_file = "phrase"
+        protection_window = 90
         [meta]
         down_out = 30
         expiry_day = 60
@@ -105,6 +106,7 @@ fn every_key_is_read() {
             tree_partitions: 3,
             index_partitions: 256,
             passphrase_file: Some(PathBuf::from("/etc/phrase")),
+            protection_window: Duration::from_secs(90),
         },
         meta_down_out: Duration::from_secs(30),
         meta_expiry_day: Duration::from_secs(60),

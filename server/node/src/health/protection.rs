@@ -1,9 +1,10 @@
-//! Metrics for backups, garbage collection, regions and certificates.
+//! Metrics for backups, the archive, garbage collection, regions and certificates.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use metaserver::{GcFigures, Protection, RegionFigures};
+use proto::archive::ArchiveStatus;
 use proto::backup::BackupStatus;
 
 use super::text::Metrics;
@@ -16,6 +17,30 @@ const BACKUPS: [Gauge<BackupStatus>; 4] = [
     ("backup_outdated", "1 if the layout has changed since that backup", |b| Some(b.is_outdated.into())),
     ("backup_overdue_seconds", "How long the next backup has been due", |b| Some(b.overdue_ms / 1000)),
     ("backup_failures", "Failed attempts since the last backup", |b| Some(b.failure_count.into())),
+];
+
+const ARCHIVE: [Gauge<ArchiveStatus>; 9] = [
+    ("archive_enabled", "1 if the cluster has a continuous archive", |a| Some(a.target.is_some().into())),
+    ("archive_problems", "Problems that `admin archive status` reports", |a| Some(a.problems().len() as u64)),
+    ("archive_metadata_lag_milliseconds", "Age of the newest point that can be restored", |a| {
+        a.progress.metadata_lag_ms
+    }),
+    ("archive_content_lag_milliseconds", "Age of the newest point with all its content", |a| {
+        a.progress.content_lag_ms
+    }),
+    ("archive_refilling", "1 while a restored cluster fetches its content", |a| {
+        Some(a.source.is_some().into())
+    }),
+    ("drill_age_seconds", "Time since a recovery drill passed", |a| Some(a.drill_age_ms? / 1000)),
+    ("drill_metadata_rpo_milliseconds", "Largest metadata lag that it found", |a| {
+        Some(a.last_passed()?.metadata_rpo_ms)
+    }),
+    ("drill_content_rpo_milliseconds", "Largest content lag that it found", |a| {
+        Some(a.last_passed()?.content_rpo_ms)
+    }),
+    ("drill_rto_milliseconds", "How long that drill took to restore the metadata", |a| {
+        Some(a.last_passed()?.rto_ms)
+    }),
 ];
 
 const GC: [Gauge<GcFigures>; 5] = [
@@ -34,8 +59,9 @@ const REGIONS: [Gauge<RegionFigures>; 3] = [
 
 /// Adds the root leader's metrics, and the copy lag of the namespaces that this node leads.
 pub fn add(text: &mut Metrics, protection: &Protection) {
-    let Protection { backups, gc, regions, copy_lags } = protection;
+    let Protection { backups, archive, gc, regions, copy_lags } = protection;
     add_gauges(text, backups.as_ref(), &BACKUPS);
+    add_gauges(text, archive.as_ref(), &ARCHIVE);
     add_gauges(text, gc.as_ref(), &GC);
     add_gauges(text, regions.as_ref(), &REGIONS);
     text.family("region_up", "gauge", "1 while a region's index and disks respond");

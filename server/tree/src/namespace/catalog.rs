@@ -8,14 +8,15 @@ use types::{Error, NamespaceId, NamespaceName, Result, Slot, TenantId};
 
 use super::new::add_namespace;
 use super::people::quota_lease;
-use super::read::{below, client_read, first_in_table, namespace_row, page};
-use super::retention::must_not_be_held;
-use super::row::NamespaceRow;
+use super::read::{below, client_read, each_in_table, first_in_table, namespace_row, page};
+use super::retention::key::{PendingErase, of_pending_erase, of_retention};
+use super::retention::{must_not_be_held, queue_erase};
+use super::row::{NamespaceRow, Pointer};
 use super::sharing::trashed::counted_bytes;
 use super::{key, people, sharing};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
-use crate::row::load;
+use crate::row::{decode, load};
 
 /// A namespace's id; `NotFound` when there is none of that name.
 pub fn find_namespace(state: &dyn Read, name: &NamespaceName) -> Result<NamespaceId> {
@@ -75,6 +76,10 @@ pub fn delete(draft: &mut Draft<'_>, id: NamespaceId, force: bool) -> Result<(),
         )));
     }
     must_not_be_held(draft, id)?;
+    mark_deleted(draft, id, row)
+}
+
+fn mark_deleted(draft: &mut Draft<'_>, id: NamespaceId, row: NamespaceRow) -> Result<(), Failure> {
     if let Ok(name) = NamespaceName::parse(&row.name) {
         draft.delete(key::of_name(name_slot(&name), &name));
     }
@@ -83,6 +88,56 @@ pub fn delete(draft: &mut Draft<'_>, id: NamespaceId, force: bool) -> Result<(),
     let deleted = Some(draft.at.time);
     draft.put(key::of_namespace(id), &NamespaceRow { deleted, ..row });
     Ok(())
+}
+
+/// The owner of a namespace, also of a deleted one.
+pub fn last_owner(state: &dyn Read, id: NamespaceId) -> Result<String> {
+    let row: Option<NamespaceRow> = load(state, &key::of_namespace(id)).map_err(Halt::into_error)?;
+    row.map(|row| row.owner)
+        .ok_or_else(|| Error::not_found(format!("namespace {id} does not exist, or was purged")))
+}
+
+/// Brings back a deleted namespace that has not been purged.
+pub fn undelete(draft: &mut Draft<'_>, id: NamespaceId) -> Result<(), Failure> {
+    let row = load::<NamespaceRow>(draft, &key::of_namespace(id))?;
+    let is_purged = load::<Pointer>(draft, &of_pending_erase(PendingErase::Namespace(id)))?.is_some();
+    let Some(row) = row.filter(|_| !is_purged) else {
+        return refuse(Error::not_found(format!("namespace {id} does not exist, or was purged")));
+    };
+    if row.deleted.is_none() {
+        return Ok(());
+    }
+    let name_key = NamespaceName::parse(&row.name).ok().map(|name| key::of_name(name_slot(&name), &name));
+    if name_key.as_ref().map(|key| load::<NamespaceId>(draft, key)).transpose()?.flatten().is_some() {
+        return refuse(Error::exists(format!(
+            "another namespace is called {} now: delete that first",
+            row.name
+        )));
+    }
+    let bytes = counted_bytes(draft, id, &row)?;
+    quota_lease::charge(draft, id.slot(), &row.owner, bytes)?;
+    name_key.into_iter().for_each(|key| draft.put(key, &id));
+    draft.put(key::of_namespace(id), &NamespaceRow { deleted: None, ..row });
+    Ok(())
+}
+
+/// Deletes a namespace and queues its rows for erasure, whatever its owner has set.
+pub(super) fn destroy(draft: &mut Draft<'_>, id: NamespaceId, row: NamespaceRow) -> Result<(), Failure> {
+    queue_erase(draft, PendingErase::Namespace(id));
+    queue_erase(draft, PendingErase::Inode(row.root));
+    draft.delete(of_retention(id));
+    if row.deleted.is_none() { mark_deleted(draft, id, row) } else { Ok(()) }
+}
+
+/// The number of files and objects in all namespaces of a partition.
+pub fn count_files(state: &dyn Read) -> Result<u64> {
+    let mut count = 0;
+    let read = each_in_table(state, key::table::NAMESPACE, |_, value| {
+        let row: NamespaceRow = decode(value)?;
+        count += if row.deleted.is_none() { below(state, row.root)?.contents.totals.files } else { 0 };
+        Ok(())
+    });
+    read.map(|()| count).map_err(Halt::into_error)
 }
 
 /// Scans up to `limit` namespaces and returns them, optionally filtered by owner.

@@ -20,7 +20,7 @@ pub fn list_comments(state: &dyn Read, file: InodeId) -> Result<Vec<Comment<Mani
     client_read(|| Ok(all(state, file)?))
 }
 
-fn all(state: &dyn Read, file: InodeId) -> Result<Vec<Comment<Manifest>>, Halt> {
+pub(super) fn all(state: &dyn Read, file: InodeId) -> Result<Vec<Comment<Manifest>>, Halt> {
     let ((start, end), mut comments) = (rows_of_inode(file, table::COMMENT), Vec::<Comment<Manifest>>::new());
     scan_page(state, (&start, &end, Order::Forward), COMMENT_COUNT_MAX, |_, value| {
         comments.push(decode(value)?);

@@ -195,6 +195,7 @@ fn references(state: &dyn Read, id: NamespaceId, key: &[u8]) -> Result<Reference
 fn owner(state: &dyn Read, key: &[u8]) -> Result<Option<Owner>, Halt> {
     Ok(match key::file_of(key) {
         Some(file) => root_above(state, file)?.map(Owner::Root),
+        None if key::table_of(key) == Some(table::HIDDEN) => None,
         None => key::owner_of(key).map(Owner::Id),
     })
 }

@@ -16,8 +16,15 @@ use crate::failure::{Failure, Halt, refuse};
 use crate::row::{PARTITION, canonical, decode, load, rows, scan_page};
 
 /// The partition-wide tables whose rows move with a slot, in key order.
-pub const INDEXES: [u8; 6] =
-    [table::UNSAVED, table::DIRECTORY, table::LINKED, table::HOOKED, table::LISTED, table::REACH];
+pub const INDEXES: [u8; 7] = [
+    table::UNSAVED,
+    table::DIRECTORY,
+    table::REWINDING,
+    table::LINKED,
+    table::HOOKED,
+    table::LISTED,
+    table::REACH,
+];
 
 /// What a partition may do with a slot.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -91,6 +98,16 @@ pub fn custody_of(state: &dyn Read, slot: Slot) -> Result<CustodyRow, Halt> {
     Ok(load(state, &key_of(table::CUSTODY, slot))?.unwrap_or_default())
 }
 
+/// The custody of every slot that has moved in or out.
+pub fn all(state: &dyn Read) -> Result<Vec<(Slot, CustodyRow)>, Halt> {
+    let (start, mut found) = ([PARTITION[0], PARTITION[1], table::CUSTODY], Vec::new());
+    scan_page(state, (&start, &kv::prefix_end(&start), Order::Forward), usize::MAX, |key, value| {
+        found.push((custody_slot(key).ok_or_else(super::row::bad_key::<CustodyRow>)?, decode(value)?));
+        Ok(())
+    })?;
+    Ok(found)
+}
+
 /// The slot that a row moves with; `None` for a row that stays with its partition.
 pub fn slot_of(key: &[u8]) -> Option<Slot> {
     if let Some((slot, ..)) = split(key) {
@@ -98,7 +115,7 @@ pub fn slot_of(key: &[u8]) -> Option<Slot> {
     }
     match table_of(key)? {
         table::UNSAVED => Some(unsaved_of(key)?.slot()),
-        table::HOOKED => Some(hook_of(key)?.0.slot()),
+        table::HOOKED | table::REWINDING => Some(hook_of(key)?.0.slot()),
         table::LINKED => Some(device_of(key)?.slot()),
         table::LISTED | table::DIRECTORY => Some(login_slot(&Login::parse(last_name(key)?).ok()?)),
         table::REACH => Some(reached(key)?.slot()),

@@ -179,6 +179,31 @@ pub fn drive_around(state: &dyn Read, id: NamespaceId) -> Result<Vec<NamespaceId
     })
 }
 
+/// A namespace, then the shared folders that are nested in it or lie in its trash, at any depth.
+pub(super) fn volumes_within(state: &dyn Read, id: NamespaceId) -> Result<Vec<NamespaceId>, Failure> {
+    let root = namespace_row(state, id)?.root;
+    let mounts = mounts_below(state, (id, root), &Path::root(), &origins(state, id, root)?)?;
+    let nested = mounts.into_iter().filter(|mount| mount.nested.is_some()).map(|mount| mount.target);
+    let mut found = Vec::from_iter([id].into_iter().chain(nested));
+    let (mut seen, mut next) = (BTreeSet::from_iter(found.clone()), 0);
+    while let Some(holder) = found.get(next).copied() {
+        found.extend(
+            trashed::held_by(state, holder, None)?
+                .into_iter()
+                .map(|(id, ..)| id)
+                .filter(|id| seen.insert(*id)),
+        );
+        next += 1;
+    }
+    Ok(found)
+}
+
+/// The number of files below a directory in its own namespace, also in the trash; `None` for any other entry.
+pub fn file_count_below(state: &dyn Read, inode: InodeId) -> Result<Option<u64>> {
+    let row = client_read(|| Ok(load::<super::row::InodeRow>(state, &key::of_inode(inode))?))?;
+    Ok(row.and_then(|row| row.below).map(|below| below.contents.totals.files))
+}
+
 /// Whether a shared folder is nested in a namespace, at any depth.
 pub fn is_nested_in(state: &dyn Read, inner: NamespaceId, outer: NamespaceId) -> Result<bool> {
     client_read(|| {

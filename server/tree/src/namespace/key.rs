@@ -60,6 +60,20 @@ pub mod table {
     pub const SNAPSHOT: u8 = b'$';
     pub const COMMENT: u8 = b'%';
     pub const MENTIONS: u8 = b'&';
+    pub const HIDDEN: u8 = b'(';
+    pub const ALARM: u8 = b')';
+    pub const LEGAL_HOLD: u8 = b':';
+    pub const ERASED: u8 = b';';
+    pub const ORIGIN: u8 = b'<';
+    pub const REWIND: u8 = b'=';
+    /// Partition-wide; sorts after all slots.
+    pub const REWINDING: u8 = b',';
+    /// Partition-wide; sorts after all slots.
+    pub const RULES: u8 = b'>';
+    /// Partition-wide; sorts after all slots.
+    pub const AUDIT_HASH: u8 = b'.';
+    /// Partition-wide; sorts after all slots.
+    pub const AUDIT_CHAIN: u8 = b'/';
     /// Partition-wide; sorts after all slots.
     pub const UNSAVED: u8 = b'*';
     /// Partition-wide; sorts after all slots.

@@ -13,7 +13,10 @@ use super::canonical::canonical;
 use super::clean::CleanNamespaces;
 use super::read::namespace_row;
 use super::tree::Tree;
-use super::{catalog, comments, documents, fence, objects, people, replication, retention, transfer};
+use super::{
+    catalog, comments, documents, fence, objects, people, protection, replication, retention, rewind,
+    transfer,
+};
 use crate::answer;
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse, split_refusal};
@@ -196,6 +199,17 @@ impl NamespaceMachine {
             }
             NamespaceCommand::Comment(command) => answer::of(comments::change(draft, *command)),
             NamespaceCommand::Mentions(request) => answer::of(comments::change_mentions(draft, request)),
+            NamespaceCommand::OnDevice(device, command) => {
+                draft.device = Some(device);
+                self.dispatch(draft, *command)
+            }
+            NamespaceCommand::Protect(rules) => answer::of(protection::set_rules(draft, rules)),
+            NamespaceCommand::Rewind(namespace, command) => {
+                let answer = rewind::carry_out(draft, namespace, *command, &self.clean);
+                // A refused step may have been the one that removed orphaned parts.
+                self.clean.clear();
+                answer
+            }
             #[cfg(feature = "next-level")]
             NamespaceCommand::Mark { namespace } => {
                 let marked = Tree::open(draft, namespace, "", &self.clean).and_then(|tree| Ok(tree.close()?));

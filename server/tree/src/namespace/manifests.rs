@@ -36,6 +36,42 @@ pub(super) fn list(
     request: &ListManifests,
     (version_max, entry_max): (usize, usize),
 ) -> Result<(Vec<FoundManifest>, Option<ManifestPlace>)> {
+    let (found, next) = list_rows(state, request, (version_max, entry_max))?;
+    let without_content = |FoundVersion { version, is_newest, mut manifest, .. }| {
+        if matches!(manifest.content, Content::Inline(_) | Content::Sealed { .. }) {
+            manifest.content = Content::Inline(bytes::Bytes::new());
+        }
+        (version.id, is_newest, manifest)
+    };
+    Ok((found.into_iter().map(without_content).collect(), next))
+}
+
+/// A version with its content.
+#[derive(Clone, Debug)]
+pub struct FoundVersion {
+    /// Its file's path below the top of the listing.
+    pub path: Path,
+    /// Its description.
+    pub version: proto::namespace::Version,
+    /// Whether it is the current one.
+    pub is_newest: bool,
+    /// Its content.
+    pub manifest: Manifest,
+}
+
+/// Like [`list_manifests`], with paths and inline content, and so in smaller pages.
+pub fn list_versions_below(
+    state: &dyn Read,
+    request: &ListManifests,
+) -> Result<(Vec<FoundVersion>, Option<ManifestPlace>)> {
+    list_rows(state, request, (crate::limits::EXPORT_PAGE_COUNT, MANIFEST_ENTRY_COUNT_MAX))
+}
+
+fn list_rows(
+    state: &dyn Read,
+    request: &ListManifests,
+    (version_max, entry_max): (usize, usize),
+) -> Result<(Vec<FoundVersion>, Option<ManifestPlace>)> {
     client_read(|| {
         let namespace = request.view.namespace;
         let top = match &request.top {
@@ -58,7 +94,7 @@ pub(super) fn list(
 struct Page {
     version_max: usize,
     entry_max: usize,
-    found: Vec<FoundManifest>,
+    found: Vec<FoundVersion>,
     entry_count: usize,
     next: Option<ManifestPlace>,
 }
@@ -139,11 +175,10 @@ impl Page {
         let more = scan_page(state, (&start, &end, Order::Forward), remaining, |key, value| {
             let version = key::version_of(key).ok_or_else(bad_key::<VersionRow>)?;
             last = Some(version);
-            if let VersionContent::File(mut manifest) = decode::<VersionRow>(value)?.content {
-                if matches!(manifest.content, Content::Inline(_) | Content::Sealed { .. }) {
-                    manifest.content = Content::Inline(bytes::Bytes::new());
-                }
-                self.found.push((version, version == row.version, manifest));
+            let found: VersionRow = decode(value)?;
+            let (is_newest, version) = (version == row.version, found.describe(row.inode, version));
+            if let VersionContent::File(manifest) = found.content {
+                self.found.push(FoundVersion { path: at.clone(), version, is_newest, manifest });
             }
             Ok(())
         })?;

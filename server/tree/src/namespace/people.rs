@@ -6,9 +6,12 @@
 
 pub(super) mod access;
 mod account;
+mod audit;
+mod carry;
 mod device;
 mod device_id;
 mod directory;
+pub(super) mod erasure;
 mod group;
 mod hook;
 pub(super) mod key;
@@ -22,25 +25,27 @@ mod shared_link;
 #[cfg(test)]
 mod tests;
 
-use kv::{Order, Read};
-use proto::audit::{AuditEvent, AuditPage};
+use proto::audit::{Actor, AuditEvent};
 use proto::command::LEVEL_TEAMS;
 use proto::hooks::HookChange;
 use proto::people::{NewSharedLink, PeopleChange, PeopleChanged, PeopleCommand};
-use types::limits::AUDIT_PAGE_COUNT_MAX;
+use proto::protection::{AlarmChange, ErasureStep};
 use types::{Login, NamespaceId, Result};
 
-use super::read::{client_read, namespace_row};
+use super::protection::{alarm, legal_hold};
+use super::read::namespace_row;
 use super::sharing;
 use crate::draft::Draft;
-use crate::failure::{Failure, Halt};
-use crate::limits::AUDIT_EVENT_COUNT_MAX;
-use crate::row::{load, scan_page};
+use crate::failure::Failure;
 pub(super) use access::{copy_access, move_reach};
 pub use access::{grants, list_access, list_reach, quota, remaining_quota};
 pub use account::{Account, account, find_tenant, list_accounts};
+pub use audit::{AUDIT_TABLES, append_audit_event, fetch_audit_chain, list_audit_events};
+pub use carry::{Trees, carry};
 pub use device::{Device, device, list_devices};
+pub(super) use device_id::next_device;
 pub use directory::{find_people, standing};
+pub use erasure::{erasure_steps, is_erased};
 pub use group::{
     are_members, find_groups, is_manager, list_groups, list_members, membership_dates, memberships,
 };
@@ -50,7 +55,6 @@ pub use marks::marks;
 pub use provider::{find_subject, link};
 pub use push::{find_subscribers, push_subscription};
 pub use quota_lease::{allotted, quota_lease};
-use row::AuditRangeRow;
 pub use row::{LinkTermsRow, QuotaLeaseRow, SharedLinkRow, StandingRow};
 pub use shared_link::{collect_links, link_terms, list_link_uses, list_links, shared_link};
 
@@ -83,9 +87,11 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
         | PeopleChange::Allot { .. }
         | PeopleChange::IndexAccount { .. }
         | PeopleChange::ChangeMarks(_)
-        | PeopleChange::ChangePush(_) => {
-            unreachable!("it was applied above")
-        }
+        | PeopleChange::ChangePush(_) => unreachable!("it was applied above"),
+        change @ (PeopleChange::SetLegalHold(_)
+        | PeopleChange::ChangeAlarm { .. }
+        | PeopleChange::Erase(..)
+        | PeopleChange::NoteReads(..)) => return apply_control(draft, &actor, change),
         PeopleChange::CloseFolder(request) => {
             let action = if request.is_closed { "access.close" } else { "access.open" };
             sharing::close(&mut attempt, request)?;
@@ -155,6 +161,47 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
     Ok(PeopleChanged { index, ..changed })
 }
 
+/// Applies a change for compliance or protection, which has any number of audit events.
+fn apply_control(
+    draft: &mut Draft<'_>,
+    actor: &Actor,
+    change: PeopleChange,
+) -> Result<PeopleChanged, Failure> {
+    let (mut attempt, mut changed) = (draft.attempt(), PeopleChanged::default());
+    let (action, events) = match change {
+        PeopleChange::SetLegalHold(request) => {
+            let target = format!("{} (id:{})", audited_name(&attempt, request.namespace)?, request.namespace);
+            let (action, reason) =
+                request.reason.clone().map_or(("hold.lift", String::new()), |why| ("hold.place", why));
+            legal_hold::set(&mut attempt, request, &actor.who)?;
+            (action.to_owned(), vec![(target, reason)])
+        }
+        PeopleChange::ChangeAlarm { slot, owner, change } => {
+            let detail = match &change {
+                AlarmChange::Raise(alarm) => {
+                    format!("device {} of {}: {} files", alarm.device, alarm.author, alarm.count)
+                }
+                AlarmChange::Dismiss(device) | AlarmChange::End(device) => format!("device {device}"),
+            };
+            (alarm::change(&mut attempt, slot, &owner, change)?.to_owned(), vec![(owner, detail)])
+        }
+        PeopleChange::Erase(login, step) => {
+            changed = erasure::apply(&mut attempt, &login, &step)?;
+            let event = (step == ErasureStep::Account).then(|| (login.to_string(), String::new()));
+            ("account.erase".to_owned(), Vec::from_iter(event))
+        }
+        PeopleChange::NoteReads(action, reads) => (action, reads),
+        _ => unreachable!("the caller passes only these"),
+    };
+    for (target, detail) in events {
+        let (time, actor, action) = (attempt.at.time, actor.clone(), action.clone());
+        append_audit_event(&mut attempt, AuditEvent { time, actor, action, target, detail })?;
+    }
+    let changes = attempt.into_changes();
+    draft.absorb(changes);
+    Ok(PeopleChanged { index: draft.at.index, ..changed })
+}
+
 /// Creates a link, and returns its audit action, target and detail too.
 fn add_link(
     draft: &mut Draft<'_>,
@@ -196,38 +243,4 @@ fn apply_unaudited(
         other => return Ok(Some(other)),
     }
     Ok(None)
-}
-
-/// Appends to the audit log, evicting the oldest event when it is full.
-fn append_audit_event(draft: &mut Draft<'_>, event: AuditEvent) -> Result<(), Halt> {
-    let mut events: AuditRangeRow = load(draft, &key::of_audit_range())?.unwrap_or_default();
-    draft.put(key::of_audit_event(events.next), &event);
-    events.next += 1;
-    if events.next - events.first > AUDIT_EVENT_COUNT_MAX {
-        draft.delete(key::of_audit_event(events.first));
-        events.first += 1;
-    }
-    draft.put(key::of_audit_range(), &events);
-    Ok(())
-}
-
-/// Lists audit events after a position, or the newest page for `u64::MAX`.
-pub fn list_audit_events(state: &dyn Read, after: u64) -> Result<AuditPage> {
-    client_read(|| {
-        let is_newest = after == u64::MAX;
-        let (start, end) =
-            (key::of_audit_event(if is_newest { 0 } else { after }), key::of_audit_event(u64::MAX));
-        let order = if is_newest { Order::Backward } else { Order::Forward };
-        let mut events = Vec::new();
-        let more = scan_page(state, (&start, &end, order), AUDIT_PAGE_COUNT_MAX, |key, value| {
-            let number = key::last_number(key).ok_or_else(super::row::bad_key::<AuditEvent>)?;
-            // The cursor that resumes after this event.
-            events.push((number + 1, crate::row::decode(value)?));
-            Ok(())
-        })?;
-        if is_newest {
-            events.reverse();
-        }
-        Ok(AuditPage { events, more: more && !is_newest })
-    })
 }

@@ -388,6 +388,20 @@ pub fn first_in_table(state: &dyn Read, mut start: Vec<u8>, table: u8) -> Result
     }
 }
 
+/// Visits every row of a table, in all slots.
+pub fn each_in_table(
+    state: &dyn Read,
+    table: u8,
+    mut visit: impl FnMut(&[u8], &[u8]) -> Result<(), Halt>,
+) -> Result<(), Halt> {
+    let mut start = key::start_of(Slot::default(), table);
+    while let Some(first) = first_in_table(state, start, table)? {
+        start = kv::prefix_end(&first[..key::HEAD]);
+        scan_page(state, (&first, &start, Order::Forward), usize::MAX, &mut visit)?;
+    }
+    Ok(())
+}
+
 /// The error for a missing version.
 pub fn missing_version(path: &Path, version: VersionId) -> Failure {
     Failure::Refused(Error::not_found(format!("{path} has no version {version}: see its history")))

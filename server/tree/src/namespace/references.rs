@@ -7,17 +7,19 @@
 
 use chunk::manifest::{Content, Manifest};
 use kv::{Order, Read};
+use proto::archive::ReferencePage;
 use types::{ChunkId, Result, Slot};
 
 use super::documents::row::SnapshotRow;
-use super::key::{split, start_of, table};
+use super::key::{split, start_of, table, table_range};
 use super::objects::row::{Body, BodyRow, PartRow};
-use super::row::{VersionContent, VersionRow};
+use super::protection::hidden::HiddenRow;
+use super::row::{NamespaceRow, VersionContent, VersionRow};
 use crate::failure::Halt;
 use crate::row::{decode, first_key, scan_page};
 
 /// In key order.
-const TABLES: [u8; 4] = [table::SNAPSHOT, table::BODY, table::PART, table::VERSION];
+const TABLES: [u8; 5] = [table::SNAPSHOT, table::HIDDEN, table::BODY, table::PART, table::VERSION];
 
 /// The references in a page of rows.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -56,6 +58,9 @@ impl References {
                 }
             }
             table::SNAPSHOT => self.add(&decode::<SnapshotRow>(value)?.0),
+            table::HIDDEN => {
+                decode::<HiddenRow>(value)?.item.manifest().into_iter().for_each(|found| self.add(found))
+            }
             table::PART => self.add(&decode::<PartRow>(value)?.manifest),
             _ => {
                 if let VersionContent::File(manifest) = decode::<VersionRow>(value)?.content {
@@ -75,6 +80,26 @@ pub fn list_references(state: &dyn Read, from: &[u8], limit: usize) -> Result<Re
         found.read(at, value)
     });
     Ok(References { next: next.map_err(Halt::into_error)?, ..found })
+}
+
+/// Like [`list_references`], but for at most one slot, whose tenants tell the scopes that its chunks can be in.
+pub fn list_slot_references(state: &dyn Read, from: &[u8], limit: usize) -> Result<ReferencePage> {
+    let list = || {
+        let Some((slot, ..)) = first_key(state, from, b"")?.as_deref().and_then(split) else {
+            return Ok(ReferencePage::default());
+        };
+        let (mut found, end) = (References::default(), kv::prefix_end(&slot.to_bytes()));
+        let next = scan(state, (from, &end), limit, |at, _, value| found.read(at, value))?;
+        let ((start, stop), mut tenants) =
+            (table_range(slot, table::NAMESPACE), std::collections::BTreeSet::new());
+        scan_page(state, (&start, &stop, Order::Forward), usize::MAX, |_, value| {
+            tenants.insert(decode::<NamespaceRow>(value)?.tenant);
+            Ok(())
+        })?;
+        let (tenants, next) = (Vec::from_iter(tenants), Some(next.unwrap_or(end).into()));
+        Ok(ReferencePage { tenants, chunks: found.chunks, nodes: found.nodes, next })
+    };
+    list().map_err(Halt::into_error)
 }
 
 /// Visits the table, key and value of up to `limit` rows that hold manifests, until a slot boundary. Returns the key to

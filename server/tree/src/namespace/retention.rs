@@ -12,6 +12,7 @@ mod scan;
 mod thin;
 
 use kv::{Order, Read};
+use proto::namespace::Kind;
 use proto::retention::{
     PinList, PurgeItem, Purged, Retention, RetentionChange, RetentionCommand, VersionPin,
 };
@@ -19,15 +20,19 @@ use types::limits::PURGE_COUNT_MAX;
 use types::{Error, InodeId, NamespaceId, Path, Result, Seq, VersionId};
 
 use super::key::{of_namespace, of_record, of_removed, of_removed_path, of_version, version_of, versions};
-use super::read::{client_read, namespace_row, resolve_file, root_above};
+use super::protection::hidden::{self, Hidden};
+use super::protection::{is_protected, legal_hold};
+use super::read::{below, client_read, namespace_row, resolve_file, root_above};
 use super::released::release;
 use super::row::{NamespaceRow, RemovedRow, VersionRow, bad_key};
 use super::sharing::trashed;
+use super::{catalog, origin};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse, split_refusal};
 use crate::limits::{JOURNAL_CUT_COUNT, VERSION_PIN_COUNT_MAX};
 use crate::row::{decode, first_key, load, scan_page};
-use erase::{erase, queue_erase};
+use erase::erase;
+pub(super) use erase::queue_erase;
 pub use row::{PinRow, RetentionRow};
 pub use scan::{
     ExpiredVersions, RetentionScanParams, expired_trash, next_slot_to_erase, old_versions, overdue,
@@ -42,6 +47,8 @@ pub fn carry_out(draft: &mut Draft<'_>, command: RetentionCommand) -> Result<Pur
         RetentionCommand::PurgeDeleted(namespace) => purge_deleted(draft, namespace)?,
         RetentionCommand::Erase { slot, count } => erase(draft, slot, count)?,
         RetentionCommand::CutJournal { namespace, floor } => cut_journal(draft, namespace, floor)?,
+        RetentionCommand::Release { slot, rows } => hidden::release_rows(draft, slot, rows)?,
+        RetentionCommand::Undelete(namespace) => catalog::undelete(draft, namespace)?,
     }
     Ok(Purged { results })
 }
@@ -65,6 +72,7 @@ pub fn list_pins(state: &dyn Read, namespace: NamespaceId, path: &Path) -> Resul
 
 /// Refuses to purge from a namespace on hold.
 pub fn must_not_be_held(state: &dyn Read, namespace: NamespaceId) -> Result<(), Failure> {
+    legal_hold::must_not_apply(state, namespace)?;
     if !row_of(state, namespace)?.is_held {
         return Ok(());
     }
@@ -78,6 +86,7 @@ pub fn must_not_be_held(state: &dyn Read, namespace: NamespaceId) -> Result<(), 
 pub fn copy_retention(draft: &mut Draft<'_>, from: NamespaceId, to: NamespaceId) -> Result<(), Halt> {
     let row = row_of(draft, from)?;
     put(draft, to, &row);
+    legal_hold::of(draft, from)?.into_iter().for_each(|hold| draft.put(legal_hold::key_of(to), &hold));
     Ok(())
 }
 
@@ -103,7 +112,11 @@ fn put(draft: &mut Draft<'_>, namespace: NamespaceId, row: &RetentionRow) {
     if *row == RetentionRow::default() { draft.delete(key) } else { draft.put(key, row) }
 }
 
-fn set(draft: &mut Draft<'_>, namespace: NamespaceId, change: RetentionChange) -> Result<(), Failure> {
+pub(super) fn set(
+    draft: &mut Draft<'_>,
+    namespace: NamespaceId,
+    change: RetentionChange,
+) -> Result<(), Failure> {
     namespace_row(draft, namespace)?;
     let row = row_of(draft, namespace)?;
     let row = match change {
@@ -127,11 +140,13 @@ fn purge(
     if items.len() > PURGE_COUNT_MAX {
         return refuse(Error::invalid(format!("at most {PURGE_COUNT_MAX} items can be purged at once")));
     }
-    let mut results = Vec::with_capacity(items.len());
+    let (mut results, hides) = (Vec::with_capacity(items.len()), is_protected(draft, namespace)?);
     for item in items {
         results.push(split_refusal(match item {
-            PurgeItem::Version(inode, version) => purge_version(draft, root, inode, version),
-            PurgeItem::Removed(seq) => purge_removed(draft, namespace, seq),
+            PurgeItem::Version(inode, version) => {
+                purge_version(draft, (namespace, root), (inode, version), hides)
+            }
+            PurgeItem::Removed(seq) => purge_removed(draft, namespace, seq, hides),
         })?);
     }
     Ok(results)
@@ -139,9 +154,9 @@ fn purge(
 
 fn purge_version(
     draft: &mut Draft<'_>,
-    root: InodeId,
-    inode: InodeId,
-    version: VersionId,
+    (namespace, root): (NamespaceId, InodeId),
+    (inode, version): (InodeId, VersionId),
+    hides: bool,
 ) -> Result<(), Failure> {
     let at = of_version(inode, version);
     let Some(row) = load::<VersionRow>(draft, &at)? else {
@@ -158,23 +173,58 @@ fn purge_version(
         return refuse(Error::conflict(format!("version {version} is pinned: unpin it first")));
     }
     draft.delete(at);
+    if hides {
+        hidden::hide(draft, namespace, row.content.stored(), Hidden::Version(inode, version, row));
+        return Ok(());
+    }
     Ok(release(draft, row.content.stored())?)
 }
 
-/// Makes a trash entry invisible and unrecoverable.
-fn purge_removed(draft: &mut Draft<'_>, namespace: NamespaceId, seq: Seq) -> Result<(), Failure> {
+/// Makes a trash entry invisible, and unless it only `hides` it, unrecoverable.
+fn purge_removed(
+    draft: &mut Draft<'_>,
+    namespace: NamespaceId,
+    seq: Seq,
+    hides: bool,
+) -> Result<(), Failure> {
     let at = of_removed(namespace, seq);
     let Some(removed) = load::<RemovedRow>(draft, &at)? else {
         return refuse(Error::not_found(format!("the trash has no entry removed at position {seq}")));
     };
+    let by_path = of_removed_path(namespace, &removed.path, seq);
+    if hides {
+        let is_dir = removed.dirent.kind == Kind::Dir;
+        let mut bytes = if is_dir {
+            below(draft, removed.dirent.inode)?.contents.totals.bytes
+        } else {
+            removed.dirent.size
+        };
+        for (id, row, _) in trashed::held_by(draft, namespace, Some(seq))? {
+            must_not_be_held(draft, id)?;
+            bytes += below(draft, row.root)?.contents.totals.bytes;
+        }
+        hidden::hide(draft, namespace, bytes, Hidden::Removed(seq, removed));
+    } else {
+        discard_removed(draft, namespace, seq, &removed)?;
+    }
+    draft.delete(at);
+    draft.delete(by_path);
+    Ok(())
+}
+
+/// Queues what a trash entry holds for erasure, with the shared folders in it.
+pub(super) fn discard_removed(
+    draft: &mut Draft<'_>,
+    namespace: NamespaceId,
+    seq: Seq,
+    removed: &RemovedRow,
+) -> Result<(), Failure> {
     let folders = trashed::held_by(draft, namespace, Some(seq))?;
     folders.iter().try_for_each(|(id, ..)| must_not_be_held(draft, *id))?;
     for (id, row, found) in folders {
         queue_erase(draft, key::PendingErase::Inode(row.root));
         trashed::purge(draft, id, row, found)?;
     }
-    draft.delete(at);
-    draft.delete(of_removed_path(namespace, &removed.path, seq));
     queue_erase(draft, key::PendingErase::Inode(removed.dirent.inode));
     Ok(())
 }
@@ -208,6 +258,7 @@ fn cut_journal(draft: &mut Draft<'_>, namespace: NamespaceId, floor: Seq) -> Res
     for seq in row.floor.0 + 1..=floor.0 {
         draft.delete(of_record(namespace, Seq(seq)));
     }
+    origin::trim(draft, namespace, floor)?;
     draft.put(of_namespace(namespace), &NamespaceRow { floor, ..row });
     Ok(())
 }

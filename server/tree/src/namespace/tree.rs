@@ -26,7 +26,7 @@ use super::read::{below, namespace_row, not_a_directory};
 use super::row::{Below, DirentRow, InodeRow, NamespaceRow, VersionContent};
 use super::sharing::nesting::MountBelow;
 use super::sharing::trashed;
-use super::{fence, key, people};
+use super::{fence, key, origin, people};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse};
 pub use across::can_move;
@@ -125,6 +125,9 @@ impl<'a, 'b> Tree<'a, 'b> {
         self.sums.flush(self.state)?;
         let grown = self.row.seq.0 - self.opened.0;
         assert_eq!(grown, self.recorded, "the journal grows by a position per record (I-JRN)");
+        if grown > 0 && self.state.at.level >= proto::command::LEVEL_REWIND {
+            origin::note(self.state, self.namespace, self.opened.next())?;
+        }
         if let Some(lease) = &self.lease {
             let row = lease.at(below(self.state, self.row.root)?.contents.totals.bytes);
             if row != lease.row {

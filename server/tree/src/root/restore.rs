@@ -57,9 +57,7 @@ pub fn restored_root(
     restorer: &Restorer,
     saved: Option<&ClusterMap>,
 ) -> Result<(ClusterMap, Rewrites)> {
-    if id_floor(restorer.epoch) > RESTORE_ID_FLOOR_MAX {
-        return Err(Error::invalid("the clock of this machine is decades ahead: set it first"));
-    }
+    check_epoch(restorer.epoch)?;
     let mut registry = super::registry(backup).map_err(Failure::into_error)?;
     skip_ids(&mut registry, saved.filter(|saved| saved.nodes.contains_key(&restorer.node)));
     hand_over(&mut registry.map, restorer)?;
@@ -73,8 +71,18 @@ pub fn restored_root(
     draft.put(row::DISK_COUNT, &registry.disk_count);
     draft.put(row::UNCLAIMED, &registry.unclaimed.unwrap_or_default());
     skip_versions(&mut draft, id_floor(restorer.epoch)).map_err(Halt::into_error)?;
-    let rewrites = draft.changed_keys().map(|key| Ok((key.to_vec(), draft.get(key)?)));
-    Ok((registry.map, rewrites.collect::<Result<_>>()?))
+    Ok((registry.map, rewrites_of(&draft)?))
+}
+
+pub(super) fn check_epoch(epoch: Epoch) -> Result<()> {
+    if id_floor(epoch) > RESTORE_ID_FLOOR_MAX {
+        return Err(Error::invalid("the clock of this machine is decades ahead: set it first"));
+    }
+    Ok(())
+}
+
+pub(super) fn rewrites_of(draft: &Draft<'_>) -> Result<Rewrites> {
+    draft.changed_keys().map(|key| Ok((key.to_vec(), draft.get(key)?))).collect()
 }
 
 /// Moves the node and disk counters on, and takes the layout from a map that is newer than the backup's, since the disks
@@ -152,7 +160,7 @@ fn distrust_slots(map: &mut ClusterMap) {
 }
 
 /// Moves the counters that nodes and certificates remember on, at least to `floor`.
-fn skip_versions(draft: &mut Draft<'_>, floor: u64) -> Result<(), Halt> {
+pub(super) fn skip_versions(draft: &mut Draft<'_>, floor: u64) -> Result<(), Halt> {
     let later = |count: u64| count.max(floor) + RESTORE_VERSION_GAP;
     for key in [row::CERTIFICATE_COUNT, row::REVOKED_VERSION] {
         let count = later(load(draft, key)?.unwrap_or(0));

@@ -3,11 +3,13 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
+use proto::archive::ArchiveLedger;
 use proto::certificates::Grant;
 use proto::gc::GcLedger;
 use proto::keys::KeyRing;
 use proto::layout::ClusterLayout;
 use proto::map::ClusterMap;
+use proto::protection::ProtectionSettings;
 use proto::retention::Retention;
 use proto::revocations::Revocation;
 use proto::slot_moves::SlotLedger;
@@ -49,6 +51,10 @@ pub const REVOCATIONS: &[u8] = b"n";
 pub const RETENTION: &[u8] = b"h";
 /// Key of the operator's layout.
 pub const LAYOUT: &[u8] = b"l";
+/// Key of the protection settings.
+pub const PROTECTION: &[u8] = b"w";
+/// Key of the record of the archive.
+pub const ARCHIVE: &[u8] = b"a";
 /// Key prefix of tokens.
 pub const TOKENS: &[u8] = b"t";
 /// Key of the [`UnclaimedRow`].
@@ -139,6 +145,8 @@ rows! {
     "slot moves" = SlotLedger;
     "policy" = Retention;
     "layout" = ClusterLayout;
+    "protection" = ProtectionSettings;
+    "archive" = ArchiveLedger;
     "unclaimed ids" = UnclaimedRow;
 }
 
@@ -155,6 +163,8 @@ pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Result<Vec
         SLOT_LEDGER => canonical::<SlotLedger>,
         RETENTION => canonical::<Retention>,
         LAYOUT => canonical::<ClusterLayout>,
+        PROTECTION => canonical::<ProtectionSettings>,
+        ARCHIVE => canonical::<ArchiveLedger>,
         UNCLAIMED => canonical::<UnclaimedRow>,
         [b'n', ..] => canonical::<RevocationRow>,
         [b't', ..] => canonical::<TokenRow>,

@@ -70,6 +70,7 @@ impl SimNode {
             cluster: ClusterConfig {
                 profile: shape.profile,
                 pg_count: shape.pg_count,
+                protection_window: std::time::Duration::ZERO,
                 ..ClusterConfig::default()
             },
             ..NodeConfig::default()

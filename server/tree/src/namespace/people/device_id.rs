@@ -8,6 +8,6 @@ use crate::failure::Halt;
 use crate::namespace::new::next;
 
 /// Assigns the next id of a slot, to a device or to a link.
-pub(super) fn next_device(draft: &mut Draft<'_>, slot: Slot) -> Result<DeviceId, Halt> {
+pub fn next_device(draft: &mut Draft<'_>, slot: Slot) -> Result<DeviceId, Halt> {
     Ok(DeviceId::new(slot, next(draft, key::of_device_count(slot))?))
 }

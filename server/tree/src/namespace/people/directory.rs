@@ -54,6 +54,11 @@ pub(super) fn enter(
     }
 }
 
+/// Removes an account's standing and its entries.
+pub(super) fn leave(draft: &mut Draft<'_>, login: &Login, old: (&AccountRow, &StandingRow)) {
+    entries(login, old).into_iter().chain([key::of_standing(login)]).for_each(|key| draft.delete(key));
+}
+
 /// Finds people in this partition. A search finds only those who can sign in.
 pub fn find_people(
     state: &dyn Read,

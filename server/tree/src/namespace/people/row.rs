@@ -248,6 +248,7 @@ pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Option<Res
         | table::SHARED_LINK_OF
         | table::DIRECTORY
         | table::LINKED
+        | table::ERASED
         | table::HOOKED => canonical::<Pointer>,
         table::QUOTA_LEASE => canonical::<QuotaLeaseRow>,
         table::ALLOTTED => canonical::<QuotaLease>,
@@ -258,6 +259,8 @@ pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Option<Res
         table::LINK_USES => canonical::<Vec<LinkUse>>,
         table::SUBJECT => canonical::<SubjectRow>,
         table::AUDIT_EVENT => canonical::<AuditEvent>,
+        table::AUDIT_HASH => canonical::<super::audit::AuditHashRow>,
+        table::AUDIT_CHAIN => canonical::<proto::audit_chain::ChainEnds>,
         table::AUDIT_RANGE => canonical::<AuditRangeRow>,
         _ => return None,
     };

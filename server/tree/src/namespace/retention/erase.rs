@@ -21,7 +21,9 @@ use crate::namespace::sharing::trashed;
 use crate::row::{decode, load, scan_page};
 
 /// Namespace tables whose rows need no further cleanup.
-const PLAIN: [u8; 11] = [
+const PLAIN: [u8; 13] = [
+    table::ORIGIN,
+    table::REWIND,
     table::JOURNAL,
     table::TRASH_PATH,
     table::BODY,

@@ -16,6 +16,7 @@ use crate::failure::Halt;
 use crate::limits::{JOURNAL_AGE, JOURNAL_CUT_COUNT, JOURNAL_KEPT_COUNT, VERSION_SCAN_COUNT};
 use crate::namespace::catalog::next_after;
 use crate::namespace::key::{self, table};
+use crate::namespace::protection::{is_alarmed, legal_hold};
 use crate::namespace::read::{client_read, first_in_table, root_above};
 use crate::namespace::row::{NamespaceRow, Pointer, RemovedRow, VersionRow, bad_key};
 use crate::namespace::sharing::trashed;
@@ -34,6 +35,8 @@ pub struct RetentionScanParams {
     pub now: Millis,
     /// How long a day lasts, in milliseconds.
     pub day_ms: u64,
+    /// The protection window, for which a deleted namespace stays at least.
+    pub window_ms: u64,
 }
 
 /// A page of expired versions.
@@ -53,6 +56,7 @@ impl RetentionScanParams {
     /// A namespace's effective policy; `None` if nothing may be purged.
     fn policy(&self, state: &dyn Read, id: NamespaceId) -> Result<Option<Retention>, Halt> {
         let RetentionRow { own, is_held } = row_of(state, id)?;
+        let is_held = is_held || legal_hold::of(state, id)?.is_some();
         let applies = self.only.is_none_or(|only| only == id) && !(is_held && self.instead.is_none());
         Ok(applies.then(|| self.instead.or(own).unwrap_or(self.cluster)))
     }
@@ -62,7 +66,7 @@ impl RetentionScanParams {
     }
 
     /// Whether an item has reached the given age.
-    fn is_over(&self, since: Millis, age_ms: Option<u64>) -> bool {
+    pub fn is_over(&self, since: Millis, age_ms: Option<u64>) -> bool {
         age_ms.is_some_and(|age| self.time(since).plus(age) <= self.time(self.now))
     }
 }
@@ -215,7 +219,8 @@ pub fn overdue(
             if let Some(deleted) = row.deleted {
                 let is_queued =
                     load::<Pointer>(state, &of_pending_erase(PendingErase::Namespace(id)))?.is_some();
-                if terms.is_over(deleted, policy.trash_ms) && !is_queued {
+                let age_ms = policy.trash_ms.map(|age_ms| age_ms.max(terms.window_ms));
+                if terms.is_over(deleted, age_ms) && !is_queued && !is_alarmed(state, id)? {
                     commands.push(RetentionCommand::PurgeDeleted(id));
                 }
                 continue;

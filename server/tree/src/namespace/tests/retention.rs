@@ -38,7 +38,14 @@ fn versions(bench: &Bench, path: &str) -> Vec<u64> {
 
 fn terms(days: u64) -> RetentionScanParams {
     let cluster = Retention { newest_count: 2, ..Retention::default() };
-    RetentionScanParams { cluster, only: None, instead: None, now: Millis(days * DAY), day_ms: DAY }
+    RetentionScanParams {
+        cluster,
+        only: None,
+        instead: None,
+        now: Millis(days * DAY),
+        day_ms: DAY,
+        window_ms: 0,
+    }
 }
 
 /// Erases everything queued for purging, a few rows at a time.

@@ -57,12 +57,14 @@ fn slot_of(command: &NamespaceCommand) -> Option<Slot> {
         | C::Replication(namespace, _)
         | C::Retention(R::Set { namespace, .. } | R::Purge { namespace, .. })
         | C::Retention(R::PurgeDeleted(namespace) | R::CutJournal { namespace, .. }) => namespace.slot(),
-        C::Retention(R::Erase { slot, .. }) => *slot,
+        C::Retention(R::Erase { slot, .. } | R::Release { slot, .. }) => *slot,
+        C::Retention(R::Undelete(namespace)) | C::Rewind(namespace, _) => namespace.slot(),
+        C::OnDevice(_, command) => return slot_of(command),
         C::People(command) => return slot_of_people(&command.change),
         C::SaveDocument(save) => save.inode.slot(),
         C::Comment(command) => command.file.inode.slot(),
         C::Mentions(request) => login_slot(&request.login),
-        C::Fence(_) | C::Transfer(_) | C::Append(_) => return None,
+        C::Fence(_) | C::Transfer(_) | C::Append(_) | C::Protect(_) => return None,
         #[cfg(feature = "next-level")]
         C::Mark { namespace } => namespace.slot(),
     })
@@ -96,6 +98,9 @@ fn slot_of_people(change: &PeopleChange) -> Option<Slot> {
         | C::SetQuota { namespace, .. }
         | C::ChangeHooks { namespace, .. } => namespace.slot(),
         C::CloseFolder(request) => request.namespace.slot(),
-        C::Note { .. } => return None,
+        C::SetLegalHold(request) => request.namespace.slot(),
+        C::ChangeAlarm { slot, .. } => *slot,
+        C::Erase(login, step) => crate::namespace::people::erasure::slot_of(login, step),
+        C::Note { .. } | C::NoteReads(..) => return None,
     })
 }

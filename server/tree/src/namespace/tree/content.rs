@@ -124,6 +124,24 @@ impl Tree<'_, '_> {
         self.commit_version(path, Expect::Version(row.inode, row.version), content, attributes)
     }
 
+    /// Commits a version again with the attributes that it had, or changes only those if it is the newest.
+    pub fn revert(
+        &mut self,
+        path: &Path,
+        (inode, newest): (types::InodeId, VersionId),
+        version: VersionId,
+        attributes: Option<Attributes>,
+    ) -> Result<Done, Failure> {
+        let expect = Expect::Version(inode, newest);
+        let (_, row) = self.expect_entry(path, expect)?;
+        let old = self.version(path, &row, Some(version))?;
+        let attributes = attributes.unwrap_or(old.attributes);
+        match version == newest {
+            true => self.set_attributes(path, expect, attributes),
+            false => self.commit_version(path, expect, old.content, attributes),
+        }
+    }
+
     /// Pins do not change the tree and are not journaled.
     pub(super) fn pin_version(
         &mut self,

@@ -18,6 +18,8 @@ use crate::namespace::new::id_floor;
 use crate::namespace::objects::key;
 use crate::namespace::objects::read::{body, find, newest};
 use crate::namespace::objects::row::{Body, BodyRow, BucketRow, ObjectRow};
+use crate::namespace::protection::hidden::{self, Hidden};
+use crate::namespace::protection::is_protected;
 use crate::namespace::released::release;
 use crate::namespace::retention::must_not_be_held;
 use crate::namespace::row::{Pointer, bad_key};
@@ -118,7 +120,16 @@ impl Tree<'_, '_> {
         body: Option<&BodyRow>,
         action: ObjectAction,
     ) -> Result<Done, Halt> {
-        let version = self.next_object_id()?;
+        Ok(self.put_version(key, (self.next_object_id()?, row), body, action))
+    }
+
+    fn put_version(
+        &mut self,
+        key: &ObjectKey,
+        (version, row): Found,
+        body: Option<&BodyRow>,
+        action: ObjectAction,
+    ) -> Done {
         let at = key::of_object(self.namespace, key.as_str(), version);
         self.sums.count(self.row.root, &ObjectTotals::object(&at, &row));
         self.state.put(at, &row);
@@ -126,7 +137,7 @@ impl Tree<'_, '_> {
             self.state.put(key::of_body(self.namespace, key.as_str(), version), body);
         }
         self.record_object(key, action, version, (row.size, row.etag));
-        Ok(self.done_object(self.shown(version, row.is_null)))
+        self.done_object(self.shown(version, row.is_null))
     }
 
     pub(super) fn shown(&self, version: VersionId, is_null: bool) -> Option<VersionId> {
@@ -137,6 +148,18 @@ impl Tree<'_, '_> {
     /// anything.
     fn drop_version(&mut self, key: &ObjectKey, (version, row): Found) -> Result<(), Failure> {
         must_not_be_held(self.state, self.namespace)?;
+        let has_history = self.bucket.is_some_and(|bucket| bucket.versioning != Versioning::Never);
+        if has_history && !row.is_marker && is_protected(self.state, self.namespace)? {
+            let body = body(self.state, self.namespace, key, version)?;
+            self.delete_rows(key, version, &row);
+            hidden::hide(
+                self.state,
+                self.namespace,
+                row.size,
+                Hidden::Object(key.clone(), version, row, body),
+            );
+            return Ok(());
+        }
         if !row.is_marker
             && let Body::Parts { upload, .. } = body(self.state, self.namespace, key, version)?.content
         {
@@ -144,6 +167,18 @@ impl Tree<'_, '_> {
         }
         self.delete_rows(key, version, &row);
         Ok(release(self.state, row.size)?)
+    }
+
+    /// Stores a purged version under its old id. A null version gets that id too, since there may be another by now.
+    pub fn put_back(
+        &mut self,
+        key: &ObjectKey,
+        (version, row): Found,
+        body: &BodyRow,
+    ) -> Result<Done, Failure> {
+        self.check_quota(row.size, 0)?;
+        let row = ObjectRow { is_null: false, ..row };
+        Ok(self.put_version(key, (version, row), Some(body), ObjectAction::Stored))
     }
 
     fn delete_rows(&mut self, key: &ObjectKey, version: VersionId, row: &ObjectRow) {

@@ -1,0 +1,197 @@
+//! `admin protection`, `admin hold`, `admin user erase` and `admin audit verify`.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use commands::args::{AdminHold, AdminProtection, NamespaceRef, Switch};
+use commands::exit::{self, Exit, Failure};
+use commands::output::{Outcome, Table, describe, length, size, time};
+use commands::session::Session;
+use proto::archive::ControlArchive;
+use proto::audit_chain::AuditHash;
+use proto::protection::{ControlProtection, Erasure, HeldNamespace};
+use serde_json::{Value, json};
+use types::{ChunkId, Error, Login, NamespaceId, PartitionId, Principal, Result, counted, hex};
+
+/// Shows or changes the protection settings.
+pub async fn run(session: &Session, command: AdminProtection) -> Result<Outcome> {
+    let request = match command {
+        AdminProtection::Show => ControlProtection::Show,
+        AdminProtection::Window { length, now } => {
+            ControlProtection::Window { window_ms: length.as_millis() as u64, at_once: now }
+        }
+        AdminProtection::AuditReads { switch } => ControlProtection::AuditReads(switch == Switch::On),
+    };
+    let (settings, now) = (session.cluster.control_protection(request).await?, session.env.clock.agreed());
+    let hidden = session.cluster.measure_hidden().await?;
+    let (window_ms, until) =
+        (settings.window_at(now), settings.earlier.map(|(_, until)| until).filter(|until| now < *until));
+    let shown = |ms| if ms == 0 { "off".to_owned() } else { length(ms) };
+    let later = until
+        .map(|until| format!(" until {}, then {}", time(until), shown(settings.window_ms)))
+        .unwrap_or_default();
+    let text = describe(&[
+        ("window", shown(window_ms) + &later),
+        ("keeps", format!("{}, at most {}", counted(hidden.count, "purged item"), size(hidden.bytes))),
+        ("audit of reads", if settings.audits_reads { "on" } else { "off" }.to_owned()),
+    ]);
+    let json = json!({
+        "window_ms": window_ms,
+        "next_window_ms": until.map(|_| settings.window_ms),
+        "until_ms": until.map(|until| until.0),
+        "kept": hidden.count,
+        "kept_bytes": hidden.bytes,
+        "audit_reads": settings.audits_reads,
+    });
+    Ok(Outcome::ok(text, json))
+}
+
+/// Places, lifts or lists legal holds.
+pub async fn hold(session: &Session, command: AdminHold) -> Result<Outcome> {
+    let (what, reason) = match command {
+        AdminHold::List => return Ok(holds(&session.cluster.list_legal_holds().await?)),
+        AdminHold::Set { what, reason } => (what, Some(reason)),
+        AdminHold::Lift { what } => (what, None),
+    };
+    let mut ids = vec![session.find_existing(&what).await?];
+    if let NamespaceRef::Home(login) = &what {
+        let (who, home) = (Principal::User(login.clone()), ids[0]);
+        let owned = session
+            .cluster
+            .list_reach(&who)
+            .await?
+            .into_iter()
+            .filter(|found| found.owner == who.to_string());
+        ids.extend(owned.map(|found| found.id).filter(|id| *id != home));
+    }
+    if reason.is_none() {
+        let held = session.cluster.list_legal_holds().await?;
+        ids.retain(|id| held.iter().any(|held| held.id == *id));
+        if ids.is_empty() {
+            return Err(Error::not_found(format!(
+                "{what} has no legal hold of its own: see `cloudsync admin hold list`"
+            )));
+        }
+    }
+    for id in &ids {
+        session.cluster.set_legal_hold(*id, reason.clone()).await?;
+    }
+    let text = if reason.is_some() {
+        format!("{what} is under a legal hold")
+    } else {
+        format!("lifted the legal hold on {what}")
+    };
+    Ok(Outcome::ok(
+        text,
+        json!({ "held": reason.is_some(), "namespaces": Vec::from_iter(ids.iter().map(|id| id.0)) }),
+    ))
+}
+
+fn holds(all: &[HeldNamespace]) -> Outcome {
+    let mut table = Table::new(&["id", "name", "owner", "since", "by", "reason"]);
+    for HeldNamespace { id, name, owner, hold } in all {
+        table.row([
+            id.to_string(),
+            name.clone(),
+            owner.clone(),
+            time(hold.since),
+            hold.by.clone(),
+            hold.reason.clone(),
+        ]);
+    }
+    let as_json = |HeldNamespace { id, name, owner, hold }: &HeldNamespace| json!({ "namespace": id.0, "name": name, "owner": owner, "since_ms": hold.since.0, "by": hold.by, "reason": hold.reason });
+    Outcome::ok(table.render(), all.iter().map(as_json).collect())
+}
+
+/// Erases a person, or previews that.
+pub async fn erase(session: &Session, login: &Login, yes: bool) -> exit::Result<Outcome> {
+    let tenant = session.cluster.fetch_account(login).await?.tenant;
+    let Erasure { namespaces, comments, held, .. } =
+        session.cluster.erase_person(login, tenant, !yes).await?;
+    if !held.is_empty() {
+        let ids = Vec::from_iter(held.iter().map(|id: &NamespaceId| format!("id:{id}"))).join(", ");
+        return Err(Failure::refused(format!(
+            "{login} has files under a legal hold ({ids}): see `cloudsync admin hold list`"
+        )));
+    }
+    let what =
+        format!("{login}, with {} and {}", counted(namespaces, "namespace"), counted(comments, "comment"));
+    if !yes {
+        return Err(Failure::refused(format!(
+            "this would erase {what}, beyond any restore: add --yes to do it"
+        )));
+    }
+    let archive = session.cluster.control_archive(ControlArchive::Show).await?.target;
+    let days = archive.map(|(_, kept)| kept.days.max(kept.daily).max(kept.years * 366));
+    let mut text = format!(
+        "erased {what}.\nGarbage collection will free their content. Backups hold their metadata until they are pruned.\n"
+    );
+    if let Some(days) = days {
+        text += &format!(
+            "The archive holds their data for up to {}, and no restore from it brings them back.\n",
+            counted(days.into(), "more day")
+        );
+    }
+    Ok(Outcome::ok(
+        text,
+        json!({ "login": login.as_str(), "namespaces": namespaces, "comments": comments, "archive_days": days }),
+    ))
+}
+
+/// Checks the audit log's hash chains, and moves the anchor on if they hold.
+pub async fn verify_audit(session: &Session, anchor: Option<&Path>) -> Result<Outcome> {
+    let disk = &*session.env.disk;
+    let at = |path: &Path, e: std::io::Error| Error::from(e).context(path.display());
+    let anchors = match anchor.filter(|path| disk.exists(path)) {
+        Some(path) => {
+            let anchors = read_anchors(&String::from_utf8_lossy(&disk.read(path).map_err(|e| at(path, e))?));
+            anchors.ok_or_else(|| {
+                Error::invalid(format!("{} was not written by this command", path.display()))
+            })?
+        }
+        None => BTreeMap::new(),
+    };
+    let checks = session.cluster.verify_audit(&anchors).await?;
+    let problems = Vec::from_iter(
+        checks
+            .iter()
+            .filter_map(|(id, check)| Some(format!("partition {id}: {}", check.as_ref().err()?.message()))),
+    );
+    let good = Vec::from_iter(checks.iter().filter_map(|(id, check)| Some((id, check.as_ref().ok()?))));
+    let (entries, unchained) = good
+        .iter()
+        .fold((0, 0), |(all, old), (_, check)| (all + check.next - check.start, old + check.unchained));
+    let json = json!({ "intact": problems.is_empty(), "entries": entries, "unchained": unchained, "problems": Value::from(problems.clone()) });
+    if !problems.is_empty() {
+        return Ok(Outcome {
+            exit: Exit::Degraded,
+            ..Outcome::ok(format!("the audit log is damaged:\n{}", problems.join("\n")), json)
+        });
+    }
+    if let Some(path) = anchor {
+        let lines = String::from_iter(
+            good.iter().map(|(id, check)| format!("{id} {} {}\n", check.next, hex(check.hash))),
+        );
+        disk.write_atomic(path, lines.as_bytes()).map_err(|e| at(path, e))?;
+    }
+    let older = if unchained > 0 {
+        format!("; {unchained} are older than the chain and cannot be checked")
+    } else {
+        String::new()
+    };
+    Ok(Outcome::ok(
+        format!("the audit log is intact: {} in the chain{older}", counted(entries, "event")),
+        json,
+    ))
+}
+
+/// One line for each partition: its id, the number of its entries, and their hash.
+fn read_anchors(text: &str) -> Option<BTreeMap<PartitionId, (u64, AuditHash)>> {
+    let read = |line: &str| match Vec::from_iter(line.split_whitespace())[..] {
+        [id, count, hash] => {
+            Some((PartitionId(id.parse().ok()?), (count.parse().ok()?, ChunkId::parse(hash).ok()?.0)))
+        }
+        _ => None,
+    };
+    text.lines().filter(|line| !line.trim().is_empty()).map(read).collect()
+}

@@ -1,0 +1,189 @@
+//! Lists everything that a person owns: files, their older versions, the trash and comments.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use futures::future::try_join_all;
+use proto::comments::{Comment, CommentBody, ListComments};
+use proto::export::{ExportFiles, ExportedVersion};
+use proto::files::FindFile;
+use proto::namespace::{HIDDEN_DIR, Opened};
+use proto::usage::{ListManifests, ManifestPlace, Top};
+use serde_json::{Value, json};
+use types::{ErrorKind, Login, Path, Principal, Result, Seq};
+
+use crate::cluster::Cluster;
+use crate::drive::Drive;
+use crate::namespace::Namespace;
+
+/// A file of an export.
+#[derive(Debug)]
+pub struct ExportItem {
+    /// Its path in the export, which begins with `files`, `versions`, `trash` or `comments`.
+    pub names: Vec<String>,
+    /// What it holds.
+    pub content: ExportContent,
+}
+
+/// The content of an [`ExportItem`].
+#[derive(Debug)]
+pub enum ExportContent {
+    /// A version of a file.
+    File(Box<Opened>),
+    /// JSON.
+    Text(String),
+}
+
+/// An export in progress.
+#[derive(Debug)]
+pub struct Export {
+    todo: Vec<(Source, Part)>,
+    ready: VecDeque<ExportItem>,
+    /// The namespaces that it leaves out, each with the reason.
+    pub omitted: Vec<String>,
+}
+
+/// A namespace, and its path in the export.
+type Source = (Arc<Namespace>, Vec<String>);
+
+#[derive(Debug)]
+enum Part {
+    Files(Option<ManifestPlace>),
+    Trash(Option<Seq>),
+    /// A trash entry, with the path that it had.
+    Removed(Seq, Path, Option<ManifestPlace>),
+}
+
+impl Export {
+    /// Finds the namespaces that a person owns.
+    pub async fn of(cluster: &Arc<Cluster>, login: &Login) -> Result<Self> {
+        let (who, home) = (Principal::User(login.clone()), cluster.fetch_account(login).await?.home);
+        let nested = Drive::of(Arc::new(Namespace::of(cluster.clone(), home))).shared_folders().await?;
+        let mut todo = Vec::new();
+        for owned in
+            cluster.list_reach(&who).await?.into_iter().rev().filter(|found| found.owner == who.to_string())
+        {
+            let names = match nested.iter().find(|folder| folder.id == owned.id) {
+                Some(folder) => joined(&["home".to_owned()], &folder.path),
+                None if owned.id == home => vec!["home".to_owned()],
+                None => {
+                    vec![format!("{}-{}", if owned.name.is_empty() { "id" } else { &owned.name }, owned.id)]
+                }
+            };
+            todo.push(((Arc::new(Namespace::of(cluster.clone(), owned.id)), names), Part::Files(None)));
+        }
+        Ok(Self { todo, ready: VecDeque::new(), omitted: Vec::new() })
+    }
+
+    /// The next file.
+    pub async fn next(&mut self) -> Result<Option<ExportItem>> {
+        while self.ready.is_empty() {
+            let Some((source, part)) = self.todo.pop() else { break };
+            match self.read(&source, part).await {
+                // A bucket has no files, and an administrator may not read a person's.
+                Err(e) if matches!(e.kind(), ErrorKind::Invalid | ErrorKind::Denied) => {
+                    self.omitted.push(format!("{}: {}", source.1.join("/"), e.message()));
+                }
+                // It was deleted meanwhile.
+                Err(e) if e.kind() == ErrorKind::NotFound => {}
+                read => read?,
+            }
+        }
+        Ok(self.ready.pop_front())
+    }
+
+    async fn read(&mut self, source: &Source, part: Part) -> Result<()> {
+        let (namespace, top) = source;
+        let list = |top: Top, from: Option<ManifestPlace>| {
+            namespace
+                .read(move |view| ExportFiles(ListManifests { view, top: top.clone(), from: from.clone() }))
+        };
+        let under = |folder: &[String], path: &Path| joined(&[folder, top].concat(), path);
+        match part {
+            Part::Files(from) => {
+                let mut page = list(Top::Path(Path::root()), from).await?;
+                page.versions.retain(|found| {
+                    found.path.names().first().is_none_or(|name| name.as_str() != HIDDEN_DIR)
+                });
+                self.todo.push((
+                    source.clone(),
+                    page.next.map_or(Part::Trash(None), |next| Part::Files(Some(next))),
+                ));
+                let newest = Vec::from_iter(page.versions.iter().filter(|found| found.is_newest));
+                let texts =
+                    try_join_all(Vec::from_iter(newest.iter().map(|found| comments(namespace, found))))
+                        .await?;
+                for (found, text) in newest.iter().zip(texts) {
+                    let names =
+                        [under(&["comments".into()], &found.path), vec!["comments.json".into()]].concat();
+                    self.ready
+                        .extend(text.map(|text| ExportItem { names, content: ExportContent::Text(text) }));
+                }
+                for found in page.versions {
+                    let folder = if found.is_newest { "files" } else { "versions" };
+                    self.ready.push_back(item(under(&[folder.into()], &found.path), found));
+                }
+            }
+            Part::Trash(before) => {
+                let page = namespace.list_trash(&Path::root(), before).await?;
+                self.todo.extend(page.next.map(|next| (source.clone(), Part::Trash(Some(next)))));
+                for removed in page.removed {
+                    self.todo.push((
+                        source.clone(),
+                        Part::Removed(removed.seq, Path::parse(&removed.path)?, None),
+                    ));
+                }
+            }
+            Part::Removed(seq, path, from) => {
+                let page = list(Top::Removed(seq), from).await?;
+                self.todo.extend(
+                    page.next.map(|next| (source.clone(), Part::Removed(seq, path.clone(), Some(next)))),
+                );
+                for found in page.versions {
+                    let folder = [
+                        if found.is_newest { "trash" } else { "versions" }.to_owned(),
+                        format!("deleted-{}-{seq}", namespace.id()),
+                    ];
+                    self.ready.push_back(item(joined(&under(&folder, &path), &found.path), found));
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+fn joined(top: &[String], path: &Path) -> Vec<String> {
+    top.iter().cloned().chain(path.names().iter().map(ToString::to_string)).collect()
+}
+
+/// Older versions are numbered files in a folder with the file's name.
+fn item(mut names: Vec<String>, found: ExportedVersion) -> ExportItem {
+    if !found.is_newest {
+        let extension =
+            names.last().and_then(|name| name.rsplit_once('.')).filter(|(_, end)| end.len() <= 16);
+        names.push(format!(
+            "{}{}",
+            found.opened.version.id,
+            extension.map_or(String::new(), |(_, end)| format!(".{end}"))
+        ));
+    }
+    ExportItem { names, content: ExportContent::File(Box::new(found.opened)) }
+}
+
+async fn comments(namespace: &Namespace, found: &ExportedVersion) -> Result<Option<String>> {
+    let file = FindFile { inode: found.opened.version.inode, hint: namespace.id() };
+    let list = match namespace.cluster().ask(file.inode.slot(), &ListComments(file)).await {
+        Err(e) if e.kind() == ErrorKind::NotFound => return Ok(None),
+        list => list?.comments,
+    };
+    let as_json = |(comment, _): &(Comment<CommentBody>, _)| {
+        json!({
+            "thread": comment.thread.to_string(),
+            "author": comment.author,
+            "created_ms": comment.created.0,
+            "resolved": comment.resolved.is_some(),
+            "text": comment.body.text,
+        })
+    };
+    Ok((!list.is_empty()).then(|| format!("{:#}\n", Value::from_iter(list.iter().map(as_json)))))
+}

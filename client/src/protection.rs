@@ -1,0 +1,159 @@
+//! The protection window, alarms, legal holds, erasure, the audit chain and the archive.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use proto::archive::{ArchiveStatus, ArchiveTask, ArchiveTaskDone, ControlArchive};
+use proto::audit_chain::{AuditHash, ChainCheck, FetchAuditChain};
+use proto::map::ROOT;
+use proto::protection::{
+    Alarm, ControlProtection, DismissAlarm, ErasePerson, Erasure, HeldNamespace, HiddenSpace, ListAlarms,
+    ListLegalHolds, MeasureHidden, ProtectionSettings, SetLegalHold,
+};
+use types::{DeviceId, Error, ErrorKind, Login, NamespaceId, PartitionId, Result, TenantId};
+
+use crate::cluster::Cluster;
+use crate::limits::{JOB_POLL_PERIOD, SLOW_REQUEST_TIMEOUT};
+
+impl Cluster {
+    /// Shows or changes the protection settings.
+    pub async fn control_protection(&self, request: ControlProtection) -> Result<ProtectionSettings> {
+        self.ask(ROOT, &request).await
+    }
+
+    /// The protection window that applies now, in milliseconds; 0 for a cluster that is too old to have one.
+    pub async fn protection_window(&self) -> Result<u64> {
+        match self.control_protection(ControlProtection::Show).await {
+            Err(e) if e.kind() == ErrorKind::Invalid => Ok(0),
+            settings => Ok(settings?.window_at(self.env.clock.agreed())),
+        }
+    }
+
+    /// What the cluster keeps only because of the window. Administrators only.
+    pub async fn measure_hidden(&self) -> Result<HiddenSpace> {
+        let mut sum = HiddenSpace::default();
+        for partition in self.trees() {
+            let mut next = Some(Bytes::new());
+            while let Some(from) = next {
+                let page = self.ask(partition, &MeasureHidden { partition, from }).await?;
+                (sum.count, sum.bytes, next) = (sum.count + page.count, sum.bytes + page.bytes, page.next);
+            }
+        }
+        Ok(sum)
+    }
+
+    /// The alarms about the files of a namespace's owner.
+    pub async fn list_alarms(&self, namespace: NamespaceId) -> Result<Vec<Alarm>> {
+        self.ask(namespace.slot(), &ListAlarms(namespace)).await
+    }
+
+    /// Marks an alarm as dealt with.
+    pub async fn dismiss_alarm(&self, namespace: NamespaceId, device: DeviceId) -> Result<()> {
+        self.ask(namespace.slot(), &DismissAlarm { namespace, device }).await
+    }
+
+    /// Places a legal hold, or lifts it without a reason. Administrators only.
+    pub async fn set_legal_hold(&self, namespace: NamespaceId, reason: Option<String>) -> Result<()> {
+        self.ask(namespace.slot(), &SetLegalHold { namespace, reason }).await
+    }
+
+    /// All legal holds. Administrators only.
+    pub async fn list_legal_holds(&self) -> Result<Vec<HeldNamespace>> {
+        let list = || async {
+            let mut found = Vec::new();
+            for partition in self.trees() {
+                found.extend(self.ask(partition, &ListLegalHolds(partition)).await?);
+            }
+            Ok(found)
+        };
+        self.list_between_moves(list).await
+    }
+
+    /// Erases a person, or only counts what would go. Nothing is erased while any of their files are held.
+    pub async fn erase_person(&self, login: &Login, tenant: TenantId, dry_run: bool) -> Result<Erasure> {
+        let found = self.list_between_moves(|| self.erase_once(login, tenant, true)).await?;
+        if dry_run || !found.held.is_empty() {
+            return Ok(found);
+        }
+        let held = self.list_between_moves(|| self.erase_once(login, tenant, false)).await?.held;
+        Ok(Erasure { held, ..found })
+    }
+
+    async fn erase_once(&self, login: &Login, tenant: TenantId, dry_run: bool) -> Result<Erasure> {
+        // The account goes first, so that the person cannot add anything behind the erasure.
+        let (mut partitions, own) =
+            (self.trees(), self.map().tree_partition(proto::accounts::login_slot(login)));
+        partitions.sort_by_key(|partition| *partition != own);
+        let mut sum = Erasure::default();
+        for partition in partitions {
+            let mut next = Some(Bytes::new());
+            while let Some(from) = next {
+                let request = ErasePerson { partition, login: login.clone(), tenant, dry_run, from };
+                let page = self.ask_slowly(partition, &request).await?;
+                (sum.namespaces, sum.comments, next) =
+                    (sum.namespaces + page.namespaces, sum.comments + page.comments, page.next);
+                sum.held.extend(page.held);
+            }
+        }
+        Ok(sum)
+    }
+
+    /// Checks each partition's audit chain, also against where an earlier check found it. Administrators only.
+    pub async fn verify_audit(
+        &self,
+        anchors: &BTreeMap<PartitionId, (u64, AuditHash)>,
+    ) -> Result<BTreeMap<PartitionId, Result<ChainCheck>>> {
+        let mut checks = BTreeMap::new();
+        for partition in self.trees() {
+            let mut page = self.ask(partition, &FetchAuditChain { partition, from: 0 }).await?;
+            let mut check = ChainCheck::begin(&page, anchors.get(&partition).copied());
+            while let Ok(state) = &mut check {
+                match state.add(&page) {
+                    Err(e) => check = Err(e),
+                    Ok(()) if page.more => {
+                        page = self.ask(partition, &FetchAuditChain { partition, from: state.next }).await?
+                    }
+                    Ok(()) => break,
+                }
+            }
+            checks.insert(partition, check);
+        }
+        Ok(checks)
+    }
+
+    /// Shows or controls the archive. Administrators only.
+    pub async fn control_archive(&self, request: ControlArchive) -> Result<ArchiveStatus> {
+        match request {
+            ControlArchive::Show => self.ask(ROOT, &request).await,
+            _ => self.ask_slowly(ROOT, &request).await,
+        }
+    }
+
+    /// Runs a task on the root leader, and waits for its result.
+    pub async fn run_archive_task(&self, task: ArchiveTask) -> Result<ArchiveTaskDone> {
+        let id = self.env.random.u64();
+        let mut status = self.control_archive(ControlArchive::Start(id, task)).await?;
+        loop {
+            match status.progress.task {
+                Some((known, Some(done))) if known == id => return done,
+                Some((known, None)) if known == id => env::time::sleep(JOB_POLL_PERIOD).await,
+                _ => {
+                    return Err(Error::unavailable(
+                        "it was cut short by a change of leader or settings: run it again",
+                    ));
+                }
+            }
+            status = self.control_archive(ControlArchive::Show).await?;
+        }
+    }
+
+    /// For a request that may take the server many seconds.
+    pub(crate) async fn ask_slowly<Q: proto::Call>(
+        &self,
+        route: impl Into<crate::Route>,
+        request: &Q,
+    ) -> Result<Q::Answer> {
+        let deadline = self.deadline().max(env::time::now() + SLOW_REQUEST_TIMEOUT);
+        self.ask_until(route, request, SLOW_REQUEST_TIMEOUT, deadline).await
+    }
+}

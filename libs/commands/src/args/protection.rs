@@ -1,0 +1,185 @@
+//! Arguments for `admin protection`, `admin hold` and `admin archive`.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::{Args, Subcommand};
+
+use super::moment::{MomentArgs, span};
+use super::sync::Switch;
+use super::values::{NamespaceRef, Remote, namespace_ref, remote};
+
+/// Commands of `admin protection`.
+#[derive(Debug, Subcommand)]
+pub enum AdminProtection {
+    /// Show the protection window and the space that it costs
+    Show,
+    /// Set for how long purged history can still be brought back
+    ///
+    /// A shorter window applies once the present one has passed.
+    Window {
+        /// Such as 7d, at most 90d, or `off`
+        #[arg(value_parser = window)]
+        length: Duration,
+        /// Apply a shorter window at once, which destroys the history that it no longer covers
+        #[arg(long)]
+        now: bool,
+    },
+    /// Record every read of content in the audit log
+    AuditReads {
+        /// Whether to record them
+        #[arg(value_enum)]
+        switch: Switch,
+    },
+}
+
+fn window(text: &str) -> Result<Duration, String> {
+    if matches!(text, "off" | "0") { Ok(Duration::ZERO) } else { span(text) }
+}
+
+/// Commands of `admin hold`.
+#[derive(Debug, Subcommand)]
+pub enum AdminHold {
+    /// Keep all history until an administrator lifts the hold
+    Set {
+        /// ~LOGIN for all that a person owns, a namespace's name, or id:NUMBER for a shared folder
+        #[arg(value_parser = namespace_ref)]
+        what: NamespaceRef,
+        /// Why, such as a case number
+        #[arg(long)]
+        reason: String,
+    },
+    /// Lift a legal hold
+    Lift {
+        /// As for `set`
+        #[arg(value_parser = namespace_ref)]
+        what: NamespaceRef,
+    },
+    /// List the legal holds
+    List,
+}
+
+/// Commands of `admin archive`. S3 access uses the standard variables, such as AWS_ENDPOINT_URL and AWS_ACCESS_KEY_ID.
+#[derive(Debug, Subcommand)]
+pub enum AdminArchive {
+    /// Archive all metadata and content continuously, encrypted with the unlock key
+    ///
+    /// The cluster keeps this command's AWS_ variables, encrypted. Run it again to change them.
+    Set {
+        /// s3://BUCKET/PREFIX, or a directory that every meta node has at this path
+        place: String,
+        /// Keep every second of this many days; defaults to the protection window, and at least 7
+        #[arg(long, value_parser = clap::value_parser!(u32).range(1..=3660))]
+        days: Option<u32>,
+        /// Keep one point of each of this many days; defaults to 35
+        #[arg(long, value_name = "DAYS", value_parser = clap::value_parser!(u32).range(0..=3660))]
+        daily: Option<u32>,
+        /// Keep one point of each month of this many years; defaults to 7
+        #[arg(long, value_parser = clap::value_parser!(u32).range(0..=100))]
+        years: Option<u32>,
+    },
+    /// Stop archiving, and leave the archive as it is
+    Off {
+        /// Apply the change; by default, only preview it
+        #[arg(long)]
+        yes: bool,
+    },
+    /// Show how far behind the archive is; exit code 3 if it needs attention
+    Status,
+    /// Restore a random second into scratch space and check it; exit code 3 if that fails
+    Drill {
+        /// Read every object instead of a sample
+        #[arg(long)]
+        full: bool,
+    },
+    /// List the latest drills with their measured recovery point and time
+    Report,
+    /// Copy files as they were into a new folder of the namespace given with --namespace
+    Recover {
+        /// The file or folder at that time
+        #[arg(value_parser = remote(), default_value = "/")]
+        path: Remote,
+        /// The time.
+        #[command(flatten)]
+        moment: MomentArgs,
+    },
+    /// Commands that need no cluster.
+    #[command(flatten)]
+    Offline(OfflineArchive),
+}
+
+/// Commands of `admin archive` that need only the archive and the key.
+#[derive(Debug, Subcommand)]
+pub enum OfflineArchive {
+    /// Rebuild the whole cluster, beginning with one node on an empty machine
+    ///
+    /// Without a time, it takes the newest point whose content is archived. Revocations, holds and erasures since the
+    /// time stay in force. It can be run again after an interruption.
+    Restore {
+        /// The archive.
+        #[command(flatten)]
+        archive: ArchiveArgs,
+        /// The point.
+        #[command(flatten)]
+        point: PointArgs,
+        /// Data directory for `cloudsync up`
+        #[arg(long, value_name = "DIR", default_value = "./cloudsync-data", conflicts_with = "config")]
+        data: PathBuf,
+        /// Never write to the archive, as for a trial while the original cluster runs
+        #[arg(long)]
+        read_only: bool,
+    },
+    /// Read files out of the archive, from the namespace given with --namespace
+    Get {
+        /// The archive.
+        #[command(flatten)]
+        archive: ArchiveArgs,
+        /// The file or folder at that time; in a bucket, the start of the keys
+        #[arg(value_parser = remote())]
+        path: Remote,
+        /// Local directory, in which no file is replaced
+        dest: PathBuf,
+        /// The point.
+        #[command(flatten)]
+        point: PointArgs,
+    },
+    /// List the times that can be restored
+    Points {
+        /// The archive.
+        #[command(flatten)]
+        archive: ArchiveArgs,
+    },
+    /// Read and check every object; exit code 3 if one is damaged
+    Verify {
+        /// The archive.
+        #[command(flatten)]
+        archive: ArchiveArgs,
+    },
+}
+
+/// An archive and its key.
+#[derive(Debug, Args)]
+pub struct ArchiveArgs {
+    /// Directory, or s3://BUCKET/PREFIX
+    pub place: String,
+    /// Copy of keys/cluster.key
+    #[arg(long, value_name = "FILE")]
+    pub key: Option<PathBuf>,
+    /// Node configuration file (TOML), which also names the passphrase of a cluster that has one
+    #[arg(long, value_name = "FILE")]
+    pub config: Option<PathBuf>,
+}
+
+/// The point to read.
+#[derive(Clone, Copy, Debug, Args)]
+pub struct PointArgs {
+    /// The time.
+    #[command(flatten)]
+    pub moment: MomentArgs,
+    /// Also take the last changes whose content has not reached the archive; those files cannot be read
+    #[arg(long)]
+    pub accept_missing_content: bool,
+    /// Take what can be read of a damaged archive, which may be older and lack later revocations
+    #[arg(long)]
+    pub accept_damage: bool,
+}

@@ -1,0 +1,197 @@
+//! The metaserver's side of the archive: it keeps the settings, runs the archiver on the root leader, and lets it read
+//! each partition's log (decision 0054).
+
+use std::sync::Arc;
+
+use access::{Action, acting_node, authorize};
+use bytes::Bytes;
+use futures::future::try_join_all;
+use net::{Caller, Request};
+use proto::archive::{
+    ArchiveChange, ArchiveLedger, ArchivePlace, ArchiveRetention, ArchiveStatus, CheckArchive,
+    ControlArchive, FetchArchived, ListReferences, LogCursor, LogRead, ReadLog, ReferencePage,
+};
+use proto::command::{LEVEL_REWIND, RootCommand};
+use proto::map::{ROOT, Role};
+use raft::{CommandRun, LogPosition};
+use tree::{namespace, root};
+use types::limits::GC_ROW_COUNT;
+use types::{Error, Result};
+
+use super::audit::AuditLog;
+use super::core::Metaserver;
+use crate::limits::{ARCHIVE_CHECK_TIMEOUT, NODE_WATCH_PERIOD};
+use crate::links::Archives;
+
+/// Serves the requests of [`proto::archive`].
+#[derive(Debug)]
+pub(super) struct ArchiveKeeper {
+    server: Arc<Metaserver>,
+    audit_log: Arc<AuditLog>,
+    archives: Option<Arc<dyn Archives>>,
+}
+
+impl ArchiveKeeper {
+    pub(super) fn new(
+        server: Arc<Metaserver>,
+        audit_log: Arc<AuditLog>,
+        archives: Option<Arc<dyn Archives>>,
+    ) -> Self {
+        Self { server, audit_log, archives }
+    }
+
+    /// Runs the archiver while this node leads the root partition, and starts it anew when the settings change.
+    pub(super) async fn run(self: Arc<Self>) {
+        let Some(archives) = &self.archives else { return };
+        while !self.server.is_retired() {
+            archives.follow(self.ledger_if_leader().ok().as_ref());
+            env::time::sleep(NODE_WATCH_PERIOD).await;
+        }
+        archives.follow(None);
+    }
+
+    fn ledger_if_leader(&self) -> Result<ArchiveLedger> {
+        self.server.require_root_leader()?;
+        self.server.root()?.read(|state| root::archive_ledger(state))
+    }
+
+    /// The archive's state; `StaleEpoch` unless this node leads the root partition.
+    pub(super) fn status(&self) -> Result<ArchiveStatus> {
+        let (ledger, archives) = (self.ledger_if_leader()?, self.archives()?);
+        archives.follow(Some(&ledger));
+        let ArchiveLedger { target, source, drills } = ledger;
+        let passed = drills.iter().rfind(|drill| drill.problem.is_none());
+        Ok(ArchiveStatus {
+            target: target.map(|(place, retention)| (place.location, retention)),
+            source: source.map(|place| place.location),
+            drill_age_ms: passed.map(|drill| self.server.env.clock.agreed().since(drill.started)),
+            drills,
+            progress: archives.progress(),
+        })
+    }
+
+    pub(super) async fn control_archive(
+        &self,
+        caller: &Caller,
+        request: ControlArchive,
+    ) -> Result<ArchiveStatus> {
+        // Members of the administrators' group may view the status; the rest needs an administrator's certificate.
+        let session = caller.pass.as_deref().filter(|_| request == ControlArchive::Show);
+        authorize((&caller.identity, session), Action::AdministerCluster)?;
+        self.server.root()?.linearize().await?;
+        match request {
+            ControlArchive::Show => {}
+            ControlArchive::Set { location, variables, retention } => {
+                self.set(&location, variables, retention).await?;
+                self.audit_log.note(caller, "archive.set", &location);
+            }
+            ControlArchive::Off => {
+                let () = self.server.propose(ROOT, RootCommand::Archive(ArchiveChange::Target(None))).await?;
+                self.audit_log.note(caller, "archive.off", "");
+            }
+            ControlArchive::Start(id, task) => {
+                self.status()?;
+                if self.archives()?.start(id, task.clone())? {
+                    let (action, target) = match task {
+                        proto::archive::ArchiveTask::Drill { .. } => ("archive.drill", String::new()),
+                        proto::archive::ArchiveTask::Recover { namespace, path, .. } => {
+                            ("archive.recover", format!("id:{namespace} {path}"))
+                        }
+                    };
+                    self.audit_log.note(caller, action, &target);
+                }
+            }
+        }
+        self.status()
+    }
+
+    /// Any meta node may lead later, so each has to reach the archive.
+    async fn set(
+        &self,
+        location: &str,
+        variables: Vec<(String, String)>,
+        retention: ArchiveRetention,
+    ) -> Result<()> {
+        if !self.server.has_level(ROOT, LEVEL_REWIND)? {
+            return Err(Error::invalid("the archive needs a newer feature level: update all nodes"));
+        }
+        let place = self.archives()?.prepare(location, variables).await?;
+        let (map, request) = (self.server.map(), Request::of(&CheckArchive(place.clone()), Bytes::new()));
+        let nodes = map.nodes.iter().filter(|(_, node)| node.up && node.roles.contains(&Role::Meta));
+        let check = |id| {
+            let reply = self.server.links.call_node(id, request.clone(), ARCHIVE_CHECK_TIMEOUT);
+            async move {
+                reply.await.map_err(|e| Error::invalid(format!("node {id} cannot use it: {}", e.message())))
+            }
+        };
+        try_join_all(Vec::from_iter(nodes.map(|(id, _)| check(*id)))).await?;
+        self.server.propose(ROOT, RootCommand::Archive(ArchiveChange::Target(Some((place, retention))))).await
+    }
+
+    pub(super) async fn check_archive(
+        &self,
+        caller: &Caller,
+        CheckArchive(place): CheckArchive,
+    ) -> Result<()> {
+        self.server.require_meta_node(acting_node(&caller.identity)?)?;
+        self.archives()?.check(&place).await
+    }
+
+    pub(super) async fn change_archive(&self, caller: &Caller, change: ArchiveChange) -> Result<()> {
+        self.server.require_meta_node(acting_node(&caller.identity)?)?;
+        self.server.propose(ROOT, RootCommand::Archive(change)).await
+    }
+
+    /// Also serves a chunk whose shards are lost.
+    pub(super) async fn fetch_archived(
+        &self,
+        caller: &Caller,
+        request: FetchArchived,
+    ) -> Result<((), Bytes)> {
+        self.server.require_block_node(acting_node(&caller.identity)?)?;
+        let ArchiveLedger { target, source, .. } =
+            self.server.root()?.read(|state| root::archive_ledger(state))?;
+        let place: Option<ArchivePlace> = source.or(target.map(|(place, _)| place));
+        let place = place.ok_or_else(|| Error::not_found("the cluster has no archive"))?;
+        Ok(((), self.archives()?.fetch_chunk(&place, request.0).await?))
+    }
+
+    pub(super) async fn read_log(
+        &self,
+        caller: &Caller,
+        ReadLog { partition, after }: ReadLog,
+    ) -> Result<LogRead> {
+        self.server.require_meta_node(acting_node(&caller.identity)?)?;
+        let group = self.server.group(partition)?;
+        group.linearize().await?;
+        let applied = group.applied_position();
+        let after = after.map(|LogCursor { term, entry, commands }| LogPosition { term, entry, commands });
+        let run = match after {
+            Some(after) if after == applied => Some(CommandRun { commands: Vec::new(), end: after }),
+            Some(after) => self.server.readers.run(move || group.commands_between(after, applied)).await?,
+            None => None,
+        };
+        let end @ LogPosition { term, entry, commands } = run.as_ref().map_or(applied, |run| run.end);
+        Ok(LogRead {
+            commands: run.map(|run| run.commands),
+            cursor: LogCursor { term, entry, commands },
+            more: end != applied,
+        })
+    }
+
+    pub(super) async fn list_references(
+        &self,
+        caller: &Caller,
+        request: ListReferences,
+    ) -> Result<ReferencePage> {
+        self.server.require_meta_node(acting_node(&caller.identity)?)?;
+        let (group, from) = (self.server.tree_group(request.partition)?, request.from);
+        self.server
+            .read_newest(&group, move |state| namespace::list_slot_references(state, &from, GC_ROW_COUNT))
+            .await
+    }
+
+    fn archives(&self) -> Result<&dyn Archives> {
+        self.archives.as_deref().ok_or_else(|| Error::not_found("this node has no access to archives"))
+    }
+}

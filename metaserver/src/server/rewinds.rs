@@ -1,0 +1,195 @@
+//! Previews and starts rewinds, and carries out those of the partitions that this node leads (I-REWIND).
+
+use std::collections::BTreeSet;
+use std::sync::{Arc, Mutex};
+
+use access::{Action, Privilege, authorize};
+use net::Caller;
+use proto::command::NamespaceCommand;
+use proto::namespace::{Freshness, View};
+use proto::rewind::{
+    CountChanges, ListRewinds, PreviewRewind, RewindAction, RewindCommand, RewindItem, RewindJob,
+    RewindPreview, RewindRequest, RewindScope, StartRewind,
+};
+use raft::{Group, State};
+use tokio::sync::{Notify, Semaphore};
+use tracing::{debug, info};
+use tree::namespace::{self, RewindPlan};
+use types::limits::BATCH_OP_COUNT_MAX;
+use types::{Error, NamespaceId, Result};
+
+use super::audit::actor;
+use super::core::Metaserver;
+use super::quotas::Quotas;
+use super::revocations::Revoker;
+use super::served::served;
+use super::view::may;
+use crate::limits::{NODE_WATCH_PERIOD, REWIND_PLAN_COUNT_MAX};
+
+/// Serves and runs rewinds.
+#[derive(Debug)]
+pub(super) struct Rewinder {
+    server: Arc<Metaserver>,
+    quotas: Arc<Quotas>,
+    revoker: Arc<Revoker>,
+    /// The jobs that have a task here.
+    running: Mutex<BTreeSet<u64>>,
+    planning: Semaphore,
+    started: Notify,
+}
+
+impl Rewinder {
+    pub(super) fn new(server: Arc<Metaserver>, quotas: Arc<Quotas>, revoker: Arc<Revoker>) -> Self {
+        let (running, planning) = (Mutex::default(), Semaphore::new(REWIND_PLAN_COUNT_MAX));
+        Self { server, quotas, revoker, running, planning, started: Notify::new() }
+    }
+
+    pub(super) async fn preview_rewind(
+        &self,
+        caller: &Caller,
+        request: PreviewRewind,
+    ) -> Result<RewindPreview> {
+        Ok(self.plan(self.scope(caller, request.0).await?, None).await?.preview)
+    }
+
+    pub(super) async fn start_rewind(
+        &self,
+        caller: &Caller,
+        StartRewind(rewind, request): StartRewind,
+    ) -> Result<RewindJob> {
+        let (id, scope) = (rewind.namespace, self.scope(caller, rewind).await?);
+        let job = self.propose(id, RewindCommand::Begin { scope, request, by: actor(caller) }).await?;
+        self.started.notify_one();
+        Ok(job)
+    }
+
+    /// A job names its folder and some entries, which may be in a folder that is closed to the caller, so only its
+    /// author sees them.
+    pub(super) async fn list_rewinds(
+        &self,
+        caller: &Caller,
+        ListRewinds(id): ListRewinds,
+    ) -> Result<Vec<RewindJob>> {
+        let view = View { namespace: id, freshness: Freshness::Linearizable };
+        let list = move |state: &State, _| namespace::list_rewinds(state, id);
+        let mut jobs = self.server.ask_namespace(caller, Privilege::See, view, list).await?;
+        for job in jobs.iter_mut().filter(|job| job.by != caller.identity.to_string()) {
+            (job.scope.request.path, job.skipped) = Default::default();
+        }
+        Ok(jobs)
+    }
+
+    pub(super) async fn count_changes(&self, caller: &Caller, request: CountChanges) -> Result<Vec<u64>> {
+        let view = View { namespace: request.namespace, freshness: Freshness::Linearizable };
+        let (who, now) = (caller.clone(), self.server.env.clock.agreed());
+        let count = move |state: &State, _| {
+            namespace::count_changes(state, request, &|id| may(state, &who, id, Privilege::See, now))
+        };
+        self.server.ask_namespace(caller, Privilege::See, view, count).await
+    }
+
+    /// An administrator may rewind anybody's files. That is audited, and shows no content.
+    async fn scope(&self, caller: &Caller, request: RewindRequest) -> Result<RewindScope> {
+        let (id, now) = (request.namespace, self.server.env.clock.agreed());
+        if request.time > now {
+            return Err(Error::invalid("that time is in the future: choose an earlier one"));
+        }
+        let (own, is_for_owner) = match self.server.authorize_newest(caller, id, Privilege::Edit).await {
+            Ok(_) => (caller.identity.to_string(), false),
+            Err(e) if e.is_transient() || authorize(caller.who(), Action::AdministerCluster).is_err() => {
+                return Err(e);
+            }
+            Err(_) => (self.server.authorize_newest(caller, id, Privilege::See).await?.owner, true),
+        };
+        let caller = caller.clone();
+        let read = move |state: &State| {
+            let may = |id, privilege| Ok(is_for_owner || may(state, &caller, id, privilege, now)?);
+            namespace::rewind_scope(state, (request, own), &|id| may(id, Privilege::Edit), &|id| {
+                may(id, Privilege::Manage)
+            })
+        };
+        self.server.read_newest(&self.group_of(id)?, read).await
+    }
+
+    /// A large plan takes seconds, so it must not occupy one of the threads that serve reads.
+    async fn plan(&self, scope: RewindScope, job: Option<u64>) -> Result<RewindPlan> {
+        let _turn = self.planning.acquire().await;
+        let state = served(&self.group_of(scope.request.namespace)?.snapshot()?);
+        env::task::blocking(move || namespace::plan_rewind(&state, &scope, job)).await
+    }
+
+    /// Gives every job that has not ended a task, also one that another leader began.
+    pub(super) async fn run(self: Arc<Self>) {
+        while !self.server.is_retired() {
+            let _ = env::time::timeout(NODE_WATCH_PERIOD, self.started.notified()).await;
+            let jobs = |group: &Arc<Group>| {
+                group.read(|state| namespace::running_rewinds(state)).unwrap_or_default()
+            };
+            for (namespace, id) in Vec::from_iter(self.server.led_trees().iter().flat_map(jobs)) {
+                if !self.running.lock().expect("lock poisoned").insert(id) {
+                    continue;
+                }
+                let rewinder = self.clone();
+                env::task::spawn(async move {
+                    if let Err(e) = rewinder.finish(namespace, id).await {
+                        debug!(%namespace, id, "a rewind will be continued: {e}");
+                    }
+                    rewinder.running.lock().expect("lock poisoned").remove(&id);
+                });
+            }
+        }
+    }
+
+    async fn finish(&self, namespace: NamespaceId, id: u64) -> Result<()> {
+        let left = match self.advance(namespace, id).await {
+            Err(e) if e.is_transient() => return Err(e),
+            Err(e) => {
+                let (action, detail) = (RewindAction::Skip, format!("the rewind stopped: {}", e.message()));
+                let mut preview = RewindPreview::default();
+                preview.tally.add(action);
+                preview.items.push(RewindItem { action, path: String::new(), detail });
+                preview
+            }
+            Ok(left) => left,
+        };
+        info!(%namespace, id, "a rewind has ended");
+        self.propose(namespace, RewindCommand::End(id, left)).await
+    }
+
+    /// Applies all steps, and returns what the plan keeps or skips.
+    async fn advance(&self, top: NamespaceId, id: u64) -> Result<RewindPreview> {
+        let read = move |state: &State| {
+            Ok((namespace::list_rewinds(state, top)?, namespace::head(state, top)?.owner))
+        };
+        let (jobs, owner) = self.server.read_newest(&self.group_of(top)?, read).await?;
+        let job = jobs.into_iter().find(|job| job.id == id && job.ended.is_none());
+        let Some(job) = job else { return Ok(RewindPreview::default()) };
+        let RewindPlan { steps, mut preview } = self.plan(job.scope, Some(id)).await?;
+        let mut left = steps.len() as u64;
+        for steps in steps.chunks(BATCH_OP_COUNT_MAX) {
+            left -= steps.len() as u64;
+            let command = RewindCommand::Advance { id, steps: steps.to_vec(), left };
+            let command = NamespaceCommand::Rewind(top, Box::new(command));
+            if self.quotas.propose_with_quota(top.slot(), &owner, u64::MAX, command).await? {
+                self.revoker.fence_replicas(self.server.partition_of(top)).await?;
+            }
+        }
+        preview.tally.0[..RewindAction::Keep as usize].fill(0);
+        preview.items.retain(|item| item.action == RewindAction::Skip);
+        Ok(preview)
+    }
+
+    async fn propose<T: serde::de::DeserializeOwned>(
+        &self,
+        top: NamespaceId,
+        command: RewindCommand,
+    ) -> Result<T> {
+        self.server
+            .propose(self.server.partition_of(top), NamespaceCommand::Rewind(top, Box::new(command)))
+            .await
+    }
+
+    fn group_of(&self, id: NamespaceId) -> Result<Arc<Group>> {
+        self.server.group(self.server.partition_of(id))
+    }
+}

@@ -1,0 +1,35 @@
+//! The continuous archive: daily bases, a hash-chained log of committed commands, and one object per chunk.
+//!
+//! [`Archiver`] writes it on the root leader. [`Timeline`] reads it, and needs no cluster.
+
+mod archiver;
+mod chunks;
+mod copy;
+mod drill;
+mod files;
+mod follow;
+mod inventory;
+mod objects;
+mod recover;
+mod recovery;
+mod refill;
+mod replay;
+mod retention;
+mod scratch;
+mod segment;
+mod session;
+mod ship;
+#[cfg(test)]
+mod tests;
+mod timeline;
+mod upkeep;
+mod verify;
+
+pub use archiver::{Archiver, ArchiverSite};
+pub use files::{ArchivedEntry, ArchivedFiles};
+pub use objects::{Archive, ArchiveHeader, ArchiveKey};
+pub use recovery::{Recovery, RecoveryGoal};
+pub use replay::PastState;
+pub use scratch::{OpenKv, ScratchSpace};
+pub use timeline::{ArchiveSpan, Timeline};
+pub use verify::verify_archive;

@@ -1,0 +1,89 @@
+//! A drill: verifies the archive against the running cluster, and records the result in the root partition.
+
+use proto::archive::{ArchiveChange, DrillReport};
+use proto::map::PartitionKind;
+use tracing::{error, info, warn};
+use types::{Error, Result};
+
+use super::objects::{damaged, is_damage, missing};
+use super::segment::segment_name;
+use super::session::Session;
+use super::timeline::Timeline;
+use super::verify::{Check, Digests};
+use crate::limits::{DRILL_CATCH_UP_TIMEOUT, DRILL_CONTENT_WAIT};
+
+impl Session {
+    pub async fn drill(&self, is_full: bool) -> DrillReport {
+        let _alone = self.reading.lock().await;
+        let mut report = DrillReport { started: self.now(), ..DrillReport::default() };
+        match self.check(is_full, &mut report).await {
+            Ok(()) => info!(files = report.files, rto_ms = report.rto_ms, "a recovery drill has passed"),
+            Err(e) => {
+                error!("a recovery drill has failed: {e}");
+                self.state.send_modify(|state| state.is_suspect |= is_damage(&e));
+                report.problem = Some(e.message().to_owned());
+            }
+        }
+        if let Err(e) = self.site.cluster.ask_root(&ArchiveChange::Drilled(report.clone())).await {
+            warn!("the result of a drill cannot be recorded: {e}");
+        }
+        report
+    }
+
+    async fn check(&self, is_full: bool, report: &mut DrillReport) -> Result<()> {
+        self.archive.check_header().await?;
+        let live = Some(self.live_digests().await?);
+        self.state.send_modify(|state| {
+            (report.metadata_rpo_ms, report.content_rpo_ms) = std::mem::take(&mut state.worst_lags)
+        });
+        let (next, hash) = self.state.borrow().next;
+        let timeline = Timeline::open(&self.archive).await?;
+        // Only the writer can tell that the end of the log is gone.
+        if timeline.last + 1 < next {
+            return Err(missing(&segment_name(timeline.last + 1)));
+        }
+        if self.archive.read_segment(next - 1).await?.1 != hash {
+            return Err(damaged(&segment_name(next - 1)));
+        }
+        Check { env: &self.site.cluster.env, timeline: &timeline, scratch: &self.site.scratch, is_full, live }
+            .run(report)
+            .await
+    }
+
+    /// The digests of the partitions, once the log and the content have reached the state that they describe.
+    async fn live_digests(&self) -> Result<Digests> {
+        let (cluster, mut digests) = (&self.site.cluster, Digests::new());
+        let floor = self.state.borrow().published.bases.last().map(|base| base.name.clone());
+        let floor = crate::locations::load_record(&self.archive.bases(), &floor.unwrap_or_default())
+            .await?
+            .partitions;
+        for partition in floor.iter().filter(|partition| partition.kind != PartitionKind::Index) {
+            let mut found = Err(Error::unavailable("none of its voters has caught up"));
+            for voter in cluster.map().voters(partition.id).to_vec() {
+                match cluster.fetch_digest(voter, partition.id).await {
+                    Ok(digest) if digest.applied < partition.commands => {}
+                    answer => found = answer,
+                }
+                if found.is_ok() {
+                    break;
+                }
+            }
+            let found = found.map_err(|e| {
+                Error::unavailable(format!("partition {} gives no digest: {}", partition.id, e.message()))
+            })?;
+            digests.insert(partition.id, (found.applied, found.digest));
+        }
+        let now = Some(self.now());
+        let caught_up = async {
+            self.until(|state| state.metadata_time > now).await;
+            let listed = self.state.borrow().listed;
+            // A backlog of content only narrows what is checked.
+            let _ =
+                env::time::timeout(DRILL_CONTENT_WAIT, self.until(|state| state.published_copied >= listed))
+                    .await;
+        };
+        let late = |_| Error::unavailable("the archive does not catch up with the cluster");
+        env::time::timeout(DRILL_CATCH_UP_TIMEOUT, caught_up).await.map_err(late)?;
+        Ok(digests)
+    }
+}

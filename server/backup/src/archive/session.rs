@@ -1,0 +1,167 @@
+//! One writer's turn at an archive: how it takes over the log, and the state that its jobs share.
+
+use std::collections::{BTreeSet, VecDeque};
+use std::sync::{Arc, Mutex};
+
+use proto::archive::ArchiveRetention;
+use tokio::sync::{RwLock, watch};
+use types::{Error, Millis, Result};
+
+use super::archiver::{ArchiverSite, Problems};
+use super::objects::Archive;
+use super::segment::{Catalog, Cursors, LogItem, SegmentHash};
+use super::timeline::Timeline;
+use crate::limits::ARCHIVE_TAKEOVER_TIME;
+
+/// The jobs of a writer: [`Session::follow`], [`Session::ship`], [`Session::copy`] and [`Session::keep_up`].
+#[derive(Debug)]
+pub struct Session {
+    pub site: Arc<ArchiverSite>,
+    pub archive: Archive,
+    pub problems: Problems,
+    pub terms: SessionTerms,
+    pub state: watch::Sender<SessionState>,
+    /// Held for reading while a chunk is copied, and for writing while some are deleted.
+    pub content: RwLock<()>,
+    /// During a sweep: the tags of the chunks that were copied since it began.
+    pub spared: Mutex<Option<BTreeSet<u128>>>,
+    /// Held by a drill and by pruning, which would take objects from under it.
+    pub reading: tokio::sync::Mutex<()>,
+}
+
+/// What the ledger asks of a writer.
+#[derive(Clone, Copy, Debug)]
+pub struct SessionTerms {
+    pub retention: ArchiveRetention,
+    /// The cluster is still fetching its content from this archive.
+    pub is_refilling: bool,
+    /// It is still fetching it from another one, so this one cannot be complete.
+    pub awaits_content: bool,
+}
+
+/// What has been read, written and copied.
+#[derive(Debug, Default)]
+pub struct SessionState {
+    /// Items that await a segment, each with its size and the cursors that it moves.
+    pub queue: VecDeque<(LogItem, usize, Cursors)>,
+    pub queued_size: usize,
+    /// The stretch that is being read, once that is certain.
+    pub stretch: Option<u64>,
+    /// The number of the next segment, and the hash of the last.
+    pub next: (u64, SegmentHash),
+    /// The catalog in the archive.
+    pub published: Catalog,
+    /// The catalog that the next segment is to carry.
+    pub catalog: Catalog,
+    /// The segments from this number on list no chunks.
+    pub listed: u64,
+    /// See [`super::segment::Segment::copied`].
+    pub copied: u64,
+    /// That number in the newest segment.
+    pub published_copied: u64,
+    /// Everything that was acknowledged before this time is in the log.
+    pub metadata_time: Option<Millis>,
+    /// The same for content.
+    pub content_time: Option<Millis>,
+    /// The largest lags since the last drill.
+    pub worst_lags: (u64, u64),
+    /// A drill has failed, so the next base is due, and has to be checked for missing content.
+    pub is_suspect: bool,
+}
+
+/// Where the log of an earlier writer ends.
+#[derive(Debug, Default)]
+pub struct LogEnd {
+    pub stretch: u64,
+    /// Empty if this writer cannot continue there.
+    pub cursors: Cursors,
+    /// The segment that has the catalog, if it is intact.
+    pub catalog_at: Option<u64>,
+}
+
+impl SessionState {
+    /// Whether the newest point can be restored.
+    pub fn has_base(&self) -> bool {
+        self.published.bases.last().is_some_and(|base| Some(base.stretch) == self.stretch)
+    }
+}
+
+impl Session {
+    /// Takes over the log. `Conflict` while another cluster writes to it, which `is_contested` suspects.
+    pub async fn begin(
+        (site, problems): (Arc<ArchiverSite>, Problems),
+        archive: Archive,
+        terms: SessionTerms,
+        is_contested: bool,
+    ) -> Result<(Arc<Self>, LogEnd)> {
+        let (mut state, mut end) = (SessionState::default(), LogEnd::default());
+        if let Some(Timeline { head: (_, head, hash), last, catalog, damage, .. }) =
+            Timeline::find(&archive).await?
+        {
+            let history = site.cluster.map().epoch.history();
+            if head.history > history {
+                return Err(Error::conflict(
+                    "a cluster that was restored from it has taken it over: set another location",
+                ));
+            }
+            if head.history != history || is_contested {
+                env::time::sleep(ARCHIVE_TAKEOVER_TIME).await;
+                if archive.last_segment().await? != Some(last) {
+                    return Err(Error::conflict(
+                        "another copy of this cluster writes to it: stop that, or set another location",
+                    ));
+                }
+            }
+            (state.next, state.listed, state.copied) = ((last + 1, hash), last + 1, head.copied);
+            (state.published, state.catalog, end.stretch) = (catalog.clone(), catalog, head.last_stretch());
+            if head.history == history && damage.is_empty() {
+                (end.cursors, end.catalog_at) = (head.cursors, Some(head.catalog_at));
+            } else {
+                state
+                    .catalog
+                    .bases
+                    .iter_mut()
+                    .for_each(|base| base.copied = base.copied.or(Some(head.copied)));
+                state.copied = last + 1;
+            }
+        }
+        let (content, spared, reading) = Default::default();
+        let session = Self {
+            site,
+            archive,
+            problems,
+            terms,
+            state: watch::Sender::new(state),
+            content,
+            spared,
+            reading,
+        };
+        Ok((Arc::new(session), end))
+    }
+
+    /// Waits until the state has some property.
+    pub async fn until(&self, is_met: impl FnMut(&SessionState) -> bool) {
+        let _ = self.state.subscribe().wait_for(is_met).await;
+    }
+
+    pub fn now(&self) -> Millis {
+        self.site.cluster.env.clock.agreed()
+    }
+
+    /// To be called just before a lag shrinks.
+    pub fn note_lags(&self) {
+        let (metadata, content) = self.lags();
+        self.state.send_if_modified(|SessionState { worst_lags: worst, .. }| {
+            *worst = (worst.0.max(metadata.unwrap_or(0)), worst.1.max(content.unwrap_or(0)));
+            false
+        });
+    }
+
+    /// The age of the newest point that can be restored, and of the newest one with its content.
+    pub fn lags(&self) -> (Option<u64>, Option<u64>) {
+        let (state, now) = (self.state.borrow(), self.now());
+        let content = if state.copied >= state.listed { state.metadata_time } else { state.content_time };
+        let lag = |time: Option<Millis>| time.filter(|_| state.has_base()).map(|time| now.since(time));
+        (lag(state.metadata_time), lag(content))
+    }
+}

@@ -1,0 +1,106 @@
+//! Writes queued items to the archive as segments. Only one writer can create a segment, which fences the others.
+
+use bytes::Bytes;
+use env::time::Instant;
+use types::{Error, ErrorKind, Result};
+
+use super::segment::{LogItem, Segment, segment_name};
+use super::session::{LogEnd, Session};
+use crate::limits::{ARCHIVE_HEARTBEAT_PERIOD, ARCHIVE_RETRY_PAUSE, SEGMENT_SIZE_TARGET};
+
+impl Session {
+    /// Returns once another writer has come first.
+    pub async fn ship(&self, mut end: LogEnd) -> Error {
+        // When the log last ended in a point.
+        let mut written = None::<Instant>;
+        // The last point that was not written. It shows later that nothing had changed until then.
+        let mut idle = None;
+        loop {
+            self.until(|state| !state.queue.is_empty()).await;
+            let (number, mut segment) = self.take_segment(&mut end);
+            let (point, ends_in_point) =
+                (segment.last_point(), matches!(segment.items.last(), Some(LogItem::Point(_))));
+            let has_news = segment.catalog.is_some()
+                || !segment.items.iter().all(|item| matches!(item, LogItem::Point(_)));
+            if has_news || written.is_none_or(|at| (env::time::now() - at) >= ARCHIVE_HEARTBEAT_PERIOD) {
+                segment.items.splice(..0, idle.take().map(LogItem::Point));
+                let plain = Bytes::from(proto::encode_plain(&segment));
+                if let Err(e) = self.write(number, plain.clone()).await {
+                    return e;
+                }
+                (written, end.catalog_at) = (ends_in_point.then(env::time::now), Some(segment.catalog_at));
+                self.state.send_modify(|state| {
+                    if segment.chunks().next().is_some() {
+                        state.content_time = if state.copied >= state.listed {
+                            state.metadata_time
+                        } else {
+                            state.content_time
+                        };
+                        state.listed = number + 1;
+                    } else if state.copied == number {
+                        state.copied += 1;
+                    }
+                    (state.next, state.published_copied) =
+                        ((number + 1, *blake3::hash(&plain).as_bytes()), segment.copied);
+                    segment.catalog.into_iter().for_each(|catalog| state.published = catalog);
+                });
+            } else {
+                idle = point;
+            }
+            self.note_lags();
+            self.state.send_modify(|state| {
+                state.metadata_time = point.map(|point| point.from).or(state.metadata_time)
+            });
+        }
+    }
+
+    fn take_segment(&self, end: &mut LogEnd) -> (u64, Segment) {
+        let history = self.site.cluster.map().epoch.history();
+        let (mut number, mut segment) = (0, Segment { history, stretch: end.stretch, ..Segment::default() });
+        self.state.send_modify(|state| {
+            let mut taken = 0;
+            while taken < SEGMENT_SIZE_TARGET
+                && let Some((item, size, cursors)) = state.queue.pop_front()
+            {
+                if matches!(item, LogItem::Gap(_)) {
+                    end.cursors.clear();
+                }
+                end.cursors.extend(cursors);
+                segment.items.push(item);
+                taken += size;
+            }
+            state.queued_size -= taken;
+            (number, segment.previous) = state.next;
+            let unchanged = end.catalog_at.filter(|_| state.catalog == state.published);
+            (segment.copied, segment.catalog_at) = (state.copied, unchanged.unwrap_or(number));
+            segment.catalog = unchanged.is_none().then(|| state.catalog.clone());
+        });
+        (segment.cursors, end.stretch) = (end.cursors.clone(), segment.last_stretch());
+        (number, segment)
+    }
+
+    /// Tries until the segment exists. `Conflict` if it is another one.
+    async fn write(&self, number: u64, plain: Bytes) -> Result<()> {
+        let name = segment_name(number);
+        let attempt = async || match self
+            .archive
+            .store
+            .create(&name, self.archive.seal(&name, plain.clone()).await?)
+            .await
+        {
+            // The answer to an earlier attempt may have been lost.
+            Err(e) if e.kind() == ErrorKind::Exists => match self.archive.read(&name).await {
+                Err(e) if e.kind() == ErrorKind::Corrupt => Ok(false),
+                found => Ok(found? == plain),
+            },
+            created => created.map(|()| true),
+        };
+        loop {
+            match self.problems.note("log", attempt().await) {
+                Some(true) => return Ok(()),
+                Some(false) => return Err(Error::conflict(format!("another writer has created {name}"))),
+                None => env::time::sleep(ARCHIVE_RETRY_PAUSE).await,
+            }
+        }
+    }
+}

@@ -1,0 +1,97 @@
+//! A meta node's access to the continuous archive, and its archiver while it leads.
+
+use std::sync::{Arc, Mutex, MutexGuard};
+
+use async_trait::async_trait;
+use backup::archive::{Archive, Archiver, ArchiverSite, ScratchSpace};
+use bytes::Bytes;
+use proto::archive::{ArchiveLedger, ArchivePlace, ArchiveProgress, ArchiveTask};
+use proto::keys::{Derivation, Unlock};
+use types::{ChunkKey, Error, Result};
+
+use crate::meta::MetaKeeper;
+use crate::platform::Platform;
+
+/// The directory below the data directory in which an archive is replayed.
+pub const SCRATCH: &str = "scratch";
+
+/// Scratch space in a directory that nothing else uses.
+pub fn scratch_space(env: &env::Env, platform: Arc<dyn Platform>, dir: std::path::PathBuf) -> ScratchSpace {
+    ScratchSpace::new(env, dir, Arc::new(move |path| platform.open_kv(path)))
+}
+
+#[derive(Debug)]
+pub struct OwnArchives {
+    site: Arc<ArchiverSite>,
+    derivation: Option<Derivation>,
+    archiver: Mutex<Option<Archiver>>,
+    /// The archive that chunks were last fetched from.
+    source: tokio::sync::Mutex<Option<(ArchivePlace, Archive)>>,
+}
+
+impl OwnArchives {
+    pub fn new(keeper: &MetaKeeper) -> Self {
+        let ca_file =
+            keeper.config.ca_file.iter().map(|path| ("AWS_CA_BUNDLE".to_owned(), path.display().to_string()));
+        let site = ArchiverSite {
+            cluster: keeper.cluster.clone(),
+            unlock: keeper.unlocking.key.clone(),
+            scratch: scratch_space(&keeper.env, keeper.platform.clone(), keeper.home.join(SCRATCH)),
+            day: keeper.config.meta_expiry_day,
+            variables: ca_file.collect(),
+        };
+        let derivation =
+            if let Unlock::Passphrase(derivation) = keeper.unlocking.how { Some(derivation) } else { None };
+        Self { site: Arc::new(site), derivation, archiver: Mutex::default(), source: Default::default() }
+    }
+
+    fn archiver(&self) -> MutexGuard<'_, Option<Archiver>> {
+        self.archiver.lock().expect("lock poisoned")
+    }
+}
+
+#[async_trait]
+impl metaserver::Archives for OwnArchives {
+    async fn prepare(&self, location: &str, variables: Vec<(String, String)>) -> Result<ArchivePlace> {
+        if !location.starts_with("s3://") && !std::path::Path::new(location).is_absolute() {
+            return Err(Error::invalid(format!(
+                "{location} is neither an absolute path nor s3://BUCKET/PREFIX"
+            )));
+        }
+        let (key, all) = (self.site.key(), [&variables[..], &self.site.variables].concat());
+        Archive::create(&self.site.cluster.env, (location, &all), &key, self.derivation).await?;
+        Ok(key.place(location, &variables))
+    }
+
+    async fn check(&self, place: &ArchivePlace) -> Result<()> {
+        self.site.open(place).await.map(drop)
+    }
+
+    fn follow(&self, ledger: Option<&ArchiveLedger>) {
+        let mut archiver = self.archiver();
+        if archiver.as_ref().zip(ledger).is_none_or(|(archiver, ledger)| !archiver.serves(ledger)) {
+            *archiver = ledger.map(|ledger| Archiver::start(self.site.clone(), ledger));
+        }
+    }
+
+    fn progress(&self) -> ArchiveProgress {
+        self.archiver().as_ref().map(Archiver::progress).unwrap_or_default()
+    }
+
+    fn start(&self, id: u64, task: ArchiveTask) -> Result<bool> {
+        let deposed = || Error::stale_epoch("this node no longer leads the root partition");
+        self.archiver().as_mut().ok_or_else(deposed)?.start_task(id, task)
+    }
+
+    async fn fetch_chunk(&self, place: &ArchivePlace, chunk: ChunkKey) -> Result<Bytes> {
+        let mut source = self.source.lock().await;
+        if source.as_ref().is_none_or(|(known, _)| known != place) {
+            // An archive that cannot be opened may still have the chunk.
+            let opened = self.site.open(place).await.map_err(|e| Error::unavailable(e.message()))?;
+            *source = Some((place.clone(), opened));
+        }
+        let (_, archive) = source.clone().expect("it was just opened");
+        drop(source);
+        archive.read_chunk(chunk).await
+    }
+}

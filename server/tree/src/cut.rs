@@ -1,0 +1,151 @@
+//! Turns the tree partitions, as they were at one point of the archive, into those of a cluster (I-CUT). Pure.
+//!
+//! A point may fall inside a slot move, so the custody rows decide which partition has each slot.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use bytes::Bytes;
+use kv::{Changes, Order, Read};
+use proto::block::ChunkKind;
+use proto::command::{IndexCommand, Logged, NamespaceCommand, Stamped};
+use proto::documents::SaveStep;
+use proto::slot_moves::SlotStep;
+use proto::slots::SlotMap;
+use types::{ChunkKey, Error, Millis, PartitionId, Result, Slot};
+
+use crate::draft::{At, Draft};
+use crate::failure::Halt;
+pub use crate::namespace::Trees;
+use crate::namespace::custody::{self, Custody, CustodyRow, INDEXES};
+use crate::namespace::key::table;
+use crate::namespace::{AUDIT_TABLES, References, carry};
+use crate::row::{PARTITION, scan_page};
+
+/// The owner of each slot. `earlier` is from any map up to that point, and decides for slots that have never moved.
+pub fn slot_owners(earlier: &SlotMap, states: &BTreeMap<PartitionId, &dyn Read>) -> Result<SlotMap> {
+    let mut moved = BTreeMap::<Slot, BTreeMap<PartitionId, CustodyRow>>::new();
+    for (partition, state) in states {
+        for (slot, row) in custody::all(*state).map_err(Halt::into_error)? {
+            moved.entry(slot).or_default().insert(*partition, row);
+        }
+    }
+    let mut owners = earlier.clone();
+    for (slot, mut rows) in moved {
+        rows.entry(earlier.partition(slot)).or_default();
+        let rank = |(partition, row): (PartitionId, CustodyRow)| match row.custody {
+            Custody::Importing | Custody::Gone => None,
+            Custody::Verified => Some((row.id, 0, partition)),
+            Custody::Exporting | Custody::Frozen => Some((row.id, 1, partition)),
+            Custody::Serving => Some((row.id, 2, partition)),
+        };
+        let best = rows.into_iter().filter_map(rank).max();
+        let (.., owner) =
+            best.ok_or_else(|| Error::corrupt(format!("no partition has all of slot {slot}")))?;
+        owners.assign(slot, owner);
+    }
+    Ok(owners)
+}
+
+/// Ends any move: drops the rows of slots that a partition does not own, and its record of moves.
+pub fn settle(state: &dyn Read, partition: PartitionId, owners: &SlotMap) -> Result<Changes> {
+    changing(state, |draft| {
+        let moved = custody::all(state)?.into_iter().map(|(slot, _)| slot);
+        let strays = BTreeSet::from_iter(moved.filter(|slot| owners.partition(*slot) != partition));
+        let mut delete = |prefix: &[u8], is_stray: &dyn Fn(&[u8]) -> bool| {
+            scan_page(state, (prefix, &kv::prefix_end(prefix), Order::Forward), usize::MAX, |key, _| {
+                is_stray(key).then(|| draft.delete(key)).map_or(Ok(()), Ok)
+            })
+        };
+        for slot in &strays {
+            delete(&slot.to_bytes(), &|_| true)?;
+        }
+        for table in INDEXES.into_iter().filter(|_| !strays.is_empty()) {
+            delete(&whole(table), &|key| custody::slot_of(key).is_some_and(|slot| strays.contains(&slot)))?;
+        }
+        for table in [table::CUSTODY, table::PROGRESS, table::SENT, table::DIRTY] {
+            delete(&whole(table), &|_| true)?;
+        }
+        Ok(())
+    })
+}
+
+/// The changes that keep later revocations, holds and erasures in force in one partition.
+pub fn carry_forward(
+    partition: PartitionId,
+    then: &Trees<'_>,
+    later: &Trees<'_>,
+    now: Millis,
+) -> Result<Changes> {
+    changing(then.states[&partition], |draft| {
+        draft.at.time = now;
+        carry(draft, (partition, then), later)
+    })
+}
+
+/// The key prefixes of a partition's audit log, which a restore takes from the newest state.
+pub fn audit_prefixes() -> [Vec<u8>; 4] {
+    AUDIT_TABLES.map(whole)
+}
+
+fn whole(table: u8) -> Vec<u8> {
+    [&PARTITION[..], &[table]].concat()
+}
+
+fn changing(state: &dyn Read, change: impl FnOnce(&mut Draft<'_>) -> Result<(), Halt>) -> Result<Changes> {
+    let mut draft = Draft::new(state, At { index: 0, time: Millis(0), level: crate::level(state)? });
+    change(&mut draft).map_err(Halt::into_error)?;
+    Ok(draft.into_changes())
+}
+
+/// A logged command; `None` for a change of level, or one that was skipped.
+fn command<C: serde::de::DeserializeOwned>(logged: &[u8]) -> Option<C> {
+    let Ok(Logged::Command { body, .. }) = Logged::read(logged) else { return None };
+    proto::decode::<Stamped<C>>(body).ok().map(|stamped| stamped.command)
+}
+
+/// The chunks that a command of an index partition registers.
+pub fn registered(logged: &[u8]) -> Vec<(ChunkKey, ChunkKind)> {
+    match command(logged) {
+        Some(IndexCommand::Register { chunks, .. }) => {
+            chunks.iter().map(|(new, _)| (new.chunk, new.kind)).collect()
+        }
+        _ => Vec::new(),
+    }
+}
+
+/// The id of the move whose rows a command of a tree partition erases. The other partition has them all by then.
+pub fn erasing_move(logged: &Bytes) -> Option<u64> {
+    // Only commands of that level are worth decoding.
+    let Ok(Logged::Command { level: proto::command::LEVEL_REGIONS, .. }) = Logged::read(logged) else {
+        return None;
+    };
+    match command(logged)? {
+        NamespaceCommand::Transfer(step) if step.step == SlotStep::Erase => Some(step.id),
+        _ => None,
+    }
+}
+
+/// The content that a command of a tree partition adds.
+pub fn added_content(logged: &[u8]) -> References {
+    let (mut found, mut next) = (References::default(), command(logged));
+    while let Some(command) = next.take() {
+        let ops = match command {
+            NamespaceCommand::OnDevice(_, inner) => {
+                next = Some(*inner);
+                continue;
+            }
+            NamespaceCommand::Write { write, .. } | NamespaceCommand::Deposit { write, .. } => write.ops,
+            NamespaceCommand::WriteTogether { writes, .. } => {
+                writes.into_iter().flat_map(|write| write.ops).collect()
+            }
+            NamespaceCommand::SaveDocument(save) => {
+                let SaveStep::Checkpoint(checkpoint) = save.step else { continue };
+                checkpoint.snapshot.iter().for_each(|(manifest, _)| found.add(manifest));
+                checkpoint.ops
+            }
+            _ => continue,
+        };
+        ops.iter().filter_map(|op| op.content()).for_each(|(manifest, _)| found.add(manifest));
+    }
+    found
+}

@@ -1,0 +1,96 @@
+//! A partition's audit log, chained by hash from level 13 on (I-AUDIT).
+
+use kv::{Order, Read};
+use proto::audit::{AuditEvent, AuditPage};
+use proto::audit_chain::{AUDIT_EVENT_COUNT_MAX, AuditHash, ChainEnds, ChainPage, chained};
+use proto::command::LEVEL_REWIND;
+use serde::{Deserialize, Serialize};
+use types::Result;
+use types::limits::AUDIT_PAGE_COUNT_MAX;
+
+use super::key;
+use super::row::AuditRangeRow;
+use crate::draft::Draft;
+use crate::failure::Halt;
+use crate::namespace::key::table;
+use crate::namespace::read::client_read;
+use crate::namespace::row::bad_key;
+use crate::row::{PARTITION, decode, load, rows, scan_page};
+
+/// The tables that make up the log.
+pub const AUDIT_TABLES: [u8; 4] =
+    [table::AUDIT_HASH, table::AUDIT_CHAIN, table::AUDIT_EVENT, table::AUDIT_RANGE];
+
+const CHAIN: [u8; 3] = [PARTITION[0], PARTITION[1], table::AUDIT_CHAIN];
+
+/// The hash of the chain up to an event.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AuditHashRow(AuditHash);
+
+rows! {
+    "audit hashes" = AuditHashRow;
+    "audit chain" = ChainEnds;
+}
+
+fn hash_key(number: u64) -> Vec<u8> {
+    [&PARTITION[..], &[table::AUDIT_HASH], &number.to_be_bytes()].concat()
+}
+
+/// Appends to the audit log, evicting the oldest event when it is full.
+pub fn append_audit_event(draft: &mut Draft<'_>, event: AuditEvent) -> Result<(), Halt> {
+    let mut events: AuditRangeRow = load(draft, &key::of_audit_range())?.unwrap_or_default();
+    let is_full = events.next - events.first >= AUDIT_EVENT_COUNT_MAX;
+    if draft.at.level >= LEVEL_REWIND {
+        let mut ends =
+            load(draft, &CHAIN)?.unwrap_or(ChainEnds { start: events.next, ..ChainEnds::default() });
+        ends.head = chained(&ends.head, events.next, &event);
+        draft.put(hash_key(events.next), &AuditHashRow(ends.head));
+        if is_full && let Some(AuditHashRow(base)) = load(draft, &hash_key(events.first))? {
+            (ends.start, ends.base) = (events.first + 1, base);
+            draft.delete(hash_key(events.first));
+        }
+        draft.put(CHAIN, &ends);
+    }
+    draft.put(key::of_audit_event(events.next), &event);
+    events.next += 1;
+    if is_full {
+        draft.delete(key::of_audit_event(events.first));
+        events.first += 1;
+    }
+    draft.put(key::of_audit_range(), &events);
+    Ok(())
+}
+
+/// Lists audit events after a position, or the newest page for `u64::MAX`.
+pub fn list_audit_events(state: &dyn Read, after: u64) -> Result<AuditPage> {
+    client_read(|| {
+        let is_newest = after == u64::MAX;
+        let (start, end) =
+            (key::of_audit_event(if is_newest { 0 } else { after }), key::of_audit_event(u64::MAX));
+        let order = if is_newest { Order::Backward } else { Order::Forward };
+        let mut events = Vec::new();
+        let more = scan_page(state, (&start, &end, order), AUDIT_PAGE_COUNT_MAX, |key, value| {
+            let number = key::last_number(key).ok_or_else(bad_key::<AuditEvent>)?;
+            // The cursor that resumes after this event.
+            events.push((number + 1, decode(value)?));
+            Ok(())
+        })?;
+        if is_newest {
+            events.reverse();
+        }
+        Ok(AuditPage { events, more: more && !is_newest })
+    })
+}
+
+/// A page of events with their hashes, from a number on.
+pub fn fetch_audit_chain(state: &dyn Read, from: u64) -> Result<ChainPage> {
+    let AuditPage { events, more } = list_audit_events(state, from.min(u64::MAX - 1))?;
+    client_read(|| {
+        let AuditRangeRow { first, next } = load(state, &key::of_audit_range())?.unwrap_or_default();
+        let with_hash = |(cursor, event): (u64, AuditEvent)| {
+            Ok((cursor - 1, event, load(state, &hash_key(cursor - 1))?.map(|AuditHashRow(hash)| hash)))
+        };
+        let events = events.into_iter().map(with_hash).collect::<Result<_, Halt>>()?;
+        Ok(ChainPage { range: (first, next), ends: load(state, &CHAIN)?, events, more })
+    })
+}

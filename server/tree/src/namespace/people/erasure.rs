@@ -1,0 +1,164 @@
+//! Erases a person: their account, what they own, their access and their comments (I-ERASE).
+//!
+//! Their login remains, as the author in other people's history and in the audit log.
+
+use bytes::Bytes;
+use chunk::manifest::Manifest;
+use kv::{Order, Read};
+use proto::accounts::{AccountState, login_slot};
+use proto::comments::Comment;
+use proto::groups::{GroupChange, group_slot};
+use proto::people::PeopleChanged;
+use proto::protection::{Erasure, ErasureStep};
+use proto::revocations::About;
+use types::{InodeId, Login, Millis, NamespaceId, Principal, Result, Slot, TenantId};
+
+use super::row::{AccountRow, StandingRow};
+use super::{access, device, directory, group, key, link};
+use crate::draft::Draft;
+use crate::failure::{Failure, Halt, split_refusal};
+use crate::limits::ERASURE_SCAN_COUNT;
+use crate::namespace::documents::row::{of_comment, of_mentions};
+use crate::namespace::key::{inode_in, of_namespace, split, start_of, table, table_range};
+use crate::namespace::protection::{alarm, legal_hold};
+use crate::namespace::read::{client_read, first_in_table};
+use crate::namespace::row::{NamespaceRow, Pointer, bad_key};
+use crate::namespace::{catalog, comments, drive};
+use crate::row::{decode, first_key, load, scan_page};
+
+/// Key of the row that marks a person as erased, so that a restore erases them again.
+pub fn of_erased(login: &Login) -> Vec<u8> {
+    crate::namespace::key::key(login_slot(login), table::ERASED, &[&[0], login.as_str().as_bytes()])
+}
+
+/// The slot that a step changes.
+pub fn slot_of(login: &Login, step: &ErasureStep) -> Slot {
+    match step {
+        ErasureStep::Account => login_slot(login),
+        ErasureStep::Namespace(id) => id.slot(),
+        ErasureStep::Memberships(tenant) => group_slot(*tenant),
+        ErasureStep::Comments(file) => file.slot(),
+    }
+}
+
+/// A page of the steps that erase a person in a partition. `has_slot` tells which slots it serves.
+pub fn erasure_steps(
+    state: &dyn Read,
+    (login, tenant): (&Login, TenantId),
+    from: &[u8],
+    has_slot: impl Fn(Slot) -> bool,
+) -> Result<(Vec<ErasureStep>, Erasure)> {
+    client_read(|| {
+        let (who, mut steps, mut found) =
+            (Principal::User(login.clone()).to_string(), Vec::new(), Erasure::default());
+        if from.is_empty() {
+            let own = [ErasureStep::Account, ErasureStep::Memberships(tenant)];
+            steps.extend(own.into_iter().filter(|step| has_slot(slot_of(login, step))));
+            let (start, end) = key::reach(&who, None);
+            scan_page(state, (&start, &end, Order::Forward), usize::MAX, |key, _| {
+                let id = key::reached(key).ok_or_else(bad_key::<Pointer>)?;
+                if load::<NamespaceRow>(state, &of_namespace(id))?.is_some_and(|row| row.owner == who) {
+                    found.namespaces += 1;
+                    found.held.extend(legal_hold::of(state, id)?.map(|_| id));
+                }
+                steps.push(ErasureStep::Namespace(id));
+                Ok(())
+            })?;
+        }
+        let start = from.to_vec().max(start_of(Slot::default(), table::COMMENT));
+        let first = first_in_table(state, start, table::COMMENT)?;
+        let Some((slot, first)) = first.and_then(|first| Some((split(&first)?.0, first))) else {
+            return Ok((steps, found));
+        };
+        let end = table_range(slot, table::COMMENT).1;
+        scan_page(state, (&first, &end, Order::Forward), ERASURE_SCAN_COUNT, |key, value| {
+            if decode::<Comment<Manifest>>(value)?.author == who {
+                found.comments += 1;
+                steps.extend(inode_in(key, &[table::COMMENT]).map(ErasureStep::Comments));
+            }
+            found.next = Some(Bytes::from([key, &[0]].concat()));
+            Ok(())
+        })?;
+        steps.dedup();
+        Ok((steps, found))
+    })
+}
+
+/// Applies a step.
+pub fn apply(draft: &mut Draft<'_>, login: &Login, step: &ErasureStep) -> Result<PeopleChanged, Failure> {
+    let who = Principal::User(login.clone());
+    match *step {
+        ErasureStep::Account => return erase_account(draft, login),
+        ErasureStep::Namespace(id) => return erase_namespace(draft, who, id),
+        ErasureStep::Memberships(tenant) => {
+            for name in group::direct(draft, tenant, &who)? {
+                drop(split_refusal(group::change(
+                    draft,
+                    tenant,
+                    &name,
+                    GroupChange::Remove(vec![who.clone()]),
+                    "",
+                ))?);
+            }
+        }
+        ErasureStep::Comments(file) => erase_comments(draft, &who.to_string(), file)?,
+    }
+    Ok(PeopleChanged::default())
+}
+
+fn erase_account(draft: &mut Draft<'_>, login: &Login) -> Result<PeopleChanged, Failure> {
+    draft.put(of_erased(login), &Pointer);
+    let Some(row) = load::<AccountRow>(draft, &key::of_account(login))? else {
+        return Ok(PeopleChanged::default());
+    };
+    let about = device::remove_others(draft, login, None)?;
+    if let Some(standing) = load::<StandingRow>(draft, &key::of_standing(login))? {
+        directory::leave(draft, login, (&row, &standing));
+    }
+    for key in [key::of_listed(login), key::of_marks(login), of_mentions(login), link::of_link(login)] {
+        draft.delete(key);
+    }
+    let (name, email, password) = (String::new(), String::new(), String::new());
+    let state = AccountState::Deleted(Millis(0));
+    draft.put(
+        key::of_account(login),
+        &AccountRow { name, email, password, state, codes: None, signed_in: None, ..row },
+    );
+    Ok(PeopleChanged { about, ..PeopleChanged::default() })
+}
+
+fn erase_namespace(draft: &mut Draft<'_>, who: Principal, id: NamespaceId) -> Result<PeopleChanged, Failure> {
+    let Some(row) = load::<NamespaceRow>(draft, &of_namespace(id))? else {
+        return Ok(PeopleChanged::default());
+    };
+    if row.owner != who.to_string() {
+        return Ok(split_refusal(access::change(draft, id, vec![(who, None)], None, ""))?.unwrap_or_default());
+    }
+    legal_hold::must_not_apply(draft, id)?;
+    for found in alarm::all(draft, id.slot(), &row.owner)? {
+        alarm::change(draft, id.slot(), &row.owner, proto::protection::AlarmChange::End(found.device))?;
+    }
+    catalog::destroy(draft, id, row)?;
+    // Members must not read it from a replica that lags.
+    Ok(PeopleChanged { about: vec![About::SLOT_MOVE], ..PeopleChanged::default() })
+}
+
+/// A thread goes with its first comment, as it does when its author removes that.
+fn erase_comments(draft: &mut Draft<'_>, who: &str, file: InodeId) -> Result<(), Halt> {
+    if let Some(id) = drive::holder_of(draft, file).map_err(Halt::new)?
+        && legal_hold::of(draft, id)?.is_some()
+    {
+        return Ok(());
+    }
+    let all = comments::all(draft, file)?;
+    let is_theirs = |id| all.iter().any(|comment| comment.id == id && comment.author == who);
+    let gone = all.iter().filter(|comment| is_theirs(comment.id) || is_theirs(comment.thread));
+    gone.for_each(|comment| draft.delete(of_comment(file, comment.id)));
+    Ok(())
+}
+
+/// Whether a person was erased.
+pub fn is_erased(state: &dyn Read, login: &Login) -> Result<bool> {
+    let key = of_erased(login);
+    first_key(state, &key, &[&key[..], &[0]].concat()).map(|found| found.is_some()).map_err(Halt::into_error)
+}

@@ -1,0 +1,211 @@
+//! What a purge has hidden. Its rows move to a table that only rewinds and garbage collection read, until the window has
+//! passed.
+
+use bytes::Bytes;
+use chunk::manifest::Manifest;
+use kv::{Order, Read};
+use serde::{Deserialize, Serialize};
+use types::{Error, InodeId, Millis, NamespaceId, ObjectKey, Result, Seq, Slot, VersionId};
+
+use super::is_alarmed;
+use crate::draft::Draft;
+use crate::failure::{Failure, Halt, refuse, split_refusal};
+use crate::limits::HIDDEN_PAGE_ROW_COUNT;
+use crate::namespace::drive::holder_of;
+use crate::namespace::key::{self, table};
+use crate::namespace::objects::key::of_part;
+use crate::namespace::objects::row::{Body, BodyRow, ObjectRow};
+use crate::namespace::read::{client_read, first_in_table};
+use crate::namespace::released::release;
+use crate::namespace::retention::{discard_removed, must_not_be_held};
+use crate::namespace::row::{InodeRow, Pointer, RemovedRow, VersionContent, VersionRow};
+use crate::row::{decode, load, rows, scan_page};
+
+/// Something that was purged.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HiddenRow {
+    /// When it was purged.
+    pub since: Millis,
+    /// The namespace that it was in.
+    pub namespace: NamespaceId,
+    /// Its size.
+    pub bytes: u64,
+    /// Its former rows.
+    pub item: Hidden,
+}
+
+/// The former rows of something that was purged.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Hidden {
+    /// An old version of a file or link.
+    Version(InodeId, VersionId, VersionRow),
+    /// A trash entry. The rows below it stay where they are.
+    Removed(Seq, RemovedRow),
+    /// A version of an object. Its parts stay where they are.
+    Object(ObjectKey, VersionId, ObjectRow, BodyRow),
+}
+
+rows! { "purged items" = HiddenRow; }
+
+impl Hidden {
+    /// The manifest that is in the row itself.
+    pub fn manifest(&self) -> Option<&Manifest> {
+        match self {
+            Self::Version(.., VersionRow { content: VersionContent::File(manifest), .. })
+            | Self::Object(.., BodyRow { content: Body::Whole(manifest), .. }) => Some(manifest),
+            _ => None,
+        }
+    }
+
+    /// About how many rows its release deletes.
+    fn row_count(&self) -> usize {
+        match self {
+            Self::Object(.., BodyRow { content: Body::Parts { parts, .. }, .. }) => 1 + parts.len(),
+            _ => 1,
+        }
+    }
+}
+
+/// Key of a hidden version.
+pub fn of_version(file: InodeId, version: VersionId) -> Vec<u8> {
+    key::key(file.slot(), table::HIDDEN, &[&[0], &key::without_slot(file.0), &version.0.to_be_bytes()])
+}
+
+/// Key of a hidden trash entry.
+pub fn of_removed(id: NamespaceId, seq: Seq) -> Vec<u8> {
+    key::key(id.slot(), table::HIDDEN, &[&[1], &key::without_slot(id.0), &seq.0.to_be_bytes()])
+}
+
+/// Stores the rows that the caller has taken out of their tables.
+pub fn hide(draft: &mut Draft<'_>, namespace: NamespaceId, bytes: u64, item: Hidden) {
+    let key = match &item {
+        Hidden::Version(file, version, _) => of_version(*file, *version),
+        Hidden::Removed(seq, _) => of_removed(namespace, *seq),
+        Hidden::Object(_, version, ..) => {
+            let id = key::without_slot(namespace.0);
+            key::key(namespace.slot(), table::HIDDEN, &[&[2], &id, &version.0.to_be_bytes()])
+        }
+    };
+    draft.put(key, &HiddenRow { since: draft.at.time, namespace, bytes, item });
+}
+
+/// The hidden row with a key that comes from a command; `None` unless it is one in this slot.
+pub fn find(state: &dyn Read, slot: Slot, key: &[u8]) -> Result<Option<HiddenRow>, Halt> {
+    if key.starts_with(&key::start_of(slot, table::HIDDEN)) { load(state, key) } else { Ok(None) }
+}
+
+/// Puts a version or trash entry back. Objects count in their bucket's totals, so they are returned to the caller.
+pub fn reveal(draft: &mut Draft<'_>, key: &[u8], row: HiddenRow) -> Result<Option<Hidden>, Failure> {
+    match row.item {
+        Hidden::Version(file, ..) if load::<InodeRow>(draft, &key::of_inode(file))?.is_none() => {
+            return refuse(Error::not_found("its file was deleted for good"));
+        }
+        Hidden::Version(file, version, found) => draft.put(key::of_version(file, version), &found),
+        Hidden::Removed(seq, found) => {
+            draft.put(key::of_removed_path(row.namespace, &found.path, seq), &Pointer);
+            draft.put(key::of_removed(row.namespace, seq), &found);
+        }
+        object @ Hidden::Object(..) => {
+            draft.delete(key);
+            return Ok(Some(object));
+        }
+    }
+    draft.delete(key);
+    Ok(None)
+}
+
+/// Deletes hidden rows for good, unless they were hidden again since, or are held.
+pub fn release_rows(draft: &mut Draft<'_>, slot: Slot, rows: Vec<(Bytes, Millis)>) -> Result<(), Halt> {
+    for (key, since) in rows {
+        let Some(row) = find(draft, slot, &key)?.filter(|row| row.since == since) else { continue };
+        if is_held(draft, &row)? {
+            continue;
+        }
+        match row.item {
+            Hidden::Version(..) => release(draft, row.bytes)?,
+            Hidden::Removed(seq, found) => {
+                if split_refusal(discard_removed(draft, row.namespace, seq, &found))?.is_err() {
+                    continue;
+                }
+            }
+            Hidden::Object(.., body) => {
+                if let Body::Parts { upload, parts } = body.content {
+                    parts
+                        .into_iter()
+                        .for_each(|(number, _)| draft.delete(of_part(row.namespace, upload, number)));
+                }
+                release(draft, row.bytes)?;
+            }
+        }
+        draft.delete(key);
+    }
+    Ok(())
+}
+
+fn is_held(state: &dyn Read, row: &HiddenRow) -> Result<bool, Halt> {
+    let holder = match row.item {
+        Hidden::Version(file, ..) => holder_of(state, file).map_err(Halt::new)?,
+        _ => None,
+    };
+    for id in holder.into_iter().chain([row.namespace]) {
+        if split_refusal(must_not_be_held(state, id))?.is_err() || is_alarmed(state, id)? {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+/// Visits all hidden rows of a slot.
+pub fn each_in_slot(
+    state: &dyn Read,
+    slot: Slot,
+    mut visit: impl FnMut(&[u8], HiddenRow) -> Result<(), Halt>,
+) -> Result<(), Halt> {
+    let (start, end) = key::table_range(slot, table::HIDDEN);
+    scan_page(state, (&start, &end, Order::Forward), usize::MAX, |key, value| visit(key, decode(value)?))
+        .map(drop)
+}
+
+/// Some hidden rows of one slot.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct HiddenPage {
+    /// Their slot.
+    pub slot: Slot,
+    /// How many there are.
+    pub count: u64,
+    /// Their size.
+    pub bytes: u64,
+    /// Those that may be released, each with the time at which it was hidden.
+    pub expired: Vec<(Bytes, Millis)>,
+    /// Where to continue; `None` at the end.
+    pub next: Option<Bytes>,
+}
+
+/// Scans a page of hidden rows from a key on. A row has expired if its time `is_over`, or its namespace was erased.
+pub fn scan_hidden(state: &dyn Read, from: &[u8], is_over: impl Fn(Millis) -> bool) -> Result<HiddenPage> {
+    client_read(|| {
+        let start = from.to_vec().max(key::start_of(Slot::default(), table::HIDDEN));
+        let first = first_in_table(state, start, table::HIDDEN)?;
+        let Some((slot, first)) = first.and_then(|first| Some((key::split(&first)?.0, first))) else {
+            return Ok(HiddenPage::default());
+        };
+        let (end, mut weight) = (key::table_range(slot, table::HIDDEN).1, 0);
+        let mut page = HiddenPage { slot, ..HiddenPage::default() };
+        scan_page(state, (&first, &end, Order::Forward), HIDDEN_PAGE_ROW_COUNT, |key, value| {
+            if weight >= HIDDEN_PAGE_ROW_COUNT {
+                return Ok(());
+            }
+            let row: HiddenRow = decode(value)?;
+            (page.count, page.bytes) = (page.count + 1, page.bytes + row.bytes);
+            let is_erased =
+                || Ok::<_, Halt>(state.get(&key::of_namespace(row.namespace)).map_err(Halt::new)?.is_none());
+            if (is_over(row.since) || is_erased()?) && !is_held(state, &row)? {
+                weight += row.item.row_count();
+                page.expired.push((Bytes::copy_from_slice(key), row.since));
+            }
+            page.next = Some([key, &[0]].concat().into());
+            Ok(())
+        })?;
+        Ok(page)
+    })
+}

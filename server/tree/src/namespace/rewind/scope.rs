@@ -1,0 +1,95 @@
+//! Finds the namespaces of a drive and where their journals were at a time.
+
+use kv::Read;
+use proto::namespace::Record;
+use proto::rewind::{CountChanges, RewindRequest, RewindScope, RewindVolume, Undoing};
+use types::{Error, Millis, NamespaceId, Result, Seq};
+
+use super::job;
+use crate::failure::{Failure, Halt};
+use crate::limits::{CHANGE_PERIOD_COUNT_MAX, REWIND_RECORD_COUNT_MAX};
+use crate::namespace::drive::{MaySee, volumes_within};
+use crate::namespace::key::of_record;
+use crate::namespace::read::{client_read, namespace_row};
+use crate::namespace::row::NamespaceRow;
+use crate::row::load;
+
+/// What a rewind covers now. `own` is the identity that [`Undoing::Own`] means.
+pub fn rewind_scope(
+    state: &dyn Read,
+    (mut request, own): (RewindRequest, String),
+    may_edit: MaySee<'_>,
+    may_recover: MaySee<'_>,
+) -> Result<RewindScope> {
+    let earlier = match request.undoing {
+        Undoing::Rewind(id) => Some(client_read(|| job::find(state, request.namespace, id))?),
+        _ => None,
+    };
+    request.time = earlier.as_ref().map_or(request.time, |job| job.started);
+    let mut volumes = Vec::new();
+    for id in client_read(|| volumes_within(state, request.namespace))? {
+        if id != request.namespace && !may_edit(id)? {
+            continue;
+        }
+        let row = client_read(|| namespace_row(state, id))?;
+        let before = earlier.iter().flat_map(|job| &job.scope.volumes).find(|volume| volume.id == id);
+        let after = match before {
+            Some(volume) => volume.head,
+            None => client_read(|| Ok(last_until(state, id, &row, request.time)?))?,
+        };
+        if after <= row.floor && row.floor > Seq(0) {
+            return Err(Error::not_found("history does not reach back to that time: choose a later one"));
+        }
+        volumes.push(RewindVolume { id, after, head: row.seq, may_recover: may_recover(id)? });
+    }
+    if volumes.iter().map(|volume| volume.head.0 - volume.after.0).sum::<u64>() > REWIND_RECORD_COUNT_MAX {
+        return Err(Error::invalid(format!(
+            "more than {REWIND_RECORD_COUNT_MAX} changes were made since then: choose a later time, or ask an \
+             administrator to recover the files from the archive"
+        )));
+    }
+    Ok(RewindScope { request, own, volumes })
+}
+
+/// The number of changes in each period, in the namespaces of a drive that the caller may see.
+pub fn count_changes(state: &dyn Read, request: CountChanges, may_see: MaySee<'_>) -> Result<Vec<u64>> {
+    let CountChanges { namespace, from, period_ms, count } = request;
+    if count > CHANGE_PERIOD_COUNT_MAX {
+        return Err(Error::invalid(format!("ask for at most {CHANGE_PERIOD_COUNT_MAX} periods")));
+    }
+    let mut counts = vec![0; count as usize];
+    for id in client_read(|| volumes_within(state, namespace))? {
+        if !may_see(id)? {
+            continue;
+        }
+        client_read(|| -> Result<(), Failure> {
+            let row = namespace_row(state, id)?;
+            let mut floor = last_until(state, id, &row, from)?;
+            for (number, count) in (1u64..).zip(&mut counts) {
+                let end = Millis(from.0.saturating_add(number.saturating_mul(period_ms)));
+                let last = last_until(state, id, &NamespaceRow { floor, ..row.clone() }, end)?;
+                *count += last.0 - floor.0;
+                floor = last;
+            }
+            Ok(())
+        })?;
+    }
+    Ok(counts)
+}
+
+/// The last record at or before a time, or else the floor.
+fn last_until(state: &dyn Read, id: NamespaceId, row: &NamespaceRow, time: Millis) -> Result<Seq, Halt> {
+    let is_later = |seq| {
+        Ok::<_, Halt>(load::<Record>(state, &of_record(id, Seq(seq)))?.is_some_and(|found| found.time > time))
+    };
+    let (mut low, mut high) = (row.floor.0, row.seq.0);
+    // Most periods of a chart are empty.
+    if low == high || is_later(low + 1)? {
+        return Ok(row.floor);
+    }
+    while low < high {
+        let middle = low + (high - low).div_ceil(2);
+        if is_later(middle)? { high = middle - 1 } else { low = middle }
+    }
+    Ok(Seq(low))
+}

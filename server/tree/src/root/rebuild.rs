@@ -1,0 +1,101 @@
+//! Rewrites the root partition for a cluster that is rebuilt from its archive, on machines that hold nothing.
+//!
+//! The keys, the certificates of people and the settings stay. The nodes, disks and regions do not.
+
+use std::collections::BTreeMap;
+
+use kv::Read;
+use proto::archive::{ArchiveLedger, ArchivePlace};
+use proto::command::NewNode;
+use proto::map::{ClusterMap, NodeInfo, Partition, PartitionKind};
+use proto::slot_moves::SlotLedger;
+use proto::slots::SlotMap;
+use types::{Epoch, Identity, Millis, NodeId, PartitionId, Profile, Result};
+
+use super::restore::{check_epoch, rewrites_of, skip_versions};
+use super::{certificates, change, row};
+use crate::draft::{At, Draft};
+use crate::failure::Failure;
+use crate::limits::RESTORE_ID_GAP;
+use crate::restore::{Rewrites, id_floor};
+use crate::row::load;
+
+/// What the rebuilt cluster begins with.
+#[derive(Clone, Debug)]
+pub struct NewSite {
+    /// Its first node.
+    pub node: NewNode,
+    /// See [`super::restored_epoch`].
+    pub epoch: Epoch,
+    /// Redundancy of every chunk. All content is stored anew, so it may differ from before.
+    pub profile: Profile,
+    /// Number of placement groups.
+    pub pg_count: u16,
+    /// The owners of the tree slots.
+    pub tree: SlotMap,
+    /// The archive that it comes from.
+    pub source: ArchivePlace,
+    /// Whether it goes on archiving there.
+    pub is_archiving: bool,
+    /// The time of the restore.
+    pub now: Millis,
+}
+
+/// The rebuilt cluster's map, and the changes to the root's rows.
+pub fn rebuilt_root(newest: &dyn Read, site: NewSite) -> Result<(ClusterMap, Rewrites)> {
+    check_epoch(site.epoch)?;
+    let mut draft = Draft::new(newest, At { index: 0, time: site.now, level: crate::level(newest)? });
+    let map = rewrite(&mut draft, site).map_err(Failure::into_error)?;
+    map.check()?;
+    Ok((map, rewrites_of(&draft)?))
+}
+
+fn rewrite(draft: &mut Draft<'_>, site: NewSite) -> Result<ClusterMap, Failure> {
+    let old = super::registry(draft)?;
+    for node in old.map.nodes.keys() {
+        certificates::revoke_all_of(draft, &Identity::Node(*node))?;
+    }
+    let node = NodeId(old.node_count + RESTORE_ID_GAP + 1);
+    let map = new_map(&old.map, node, &site);
+    draft.put(row::MAP, &map);
+    draft.put(row::NODE_COUNT, &node.0);
+    draft.put(row::DISK_COUNT, &(old.disk_count + RESTORE_ID_GAP));
+    [row::UNCLAIMED, row::LAYOUT, row::GC_LEDGER].into_iter().for_each(|key| draft.delete(key));
+    let moves: SlotLedger = load(draft, row::SLOT_LEDGER)?.unwrap_or_default();
+    draft.put(row::SLOT_LEDGER, &SlotLedger { current: None, failure: None, switched: site.epoch, ..moves });
+    let ledger: ArchiveLedger = load(draft, row::ARCHIVE)?.unwrap_or_default();
+    let retention = ledger.target.map(|(_, retention)| retention).unwrap_or_default();
+    let target = site.is_archiving.then(|| (site.source.clone(), retention));
+    draft.put(row::ARCHIVE, &ArchiveLedger { target, source: Some(site.source), drills: Vec::new() });
+    skip_versions(draft, id_floor(site.epoch))?;
+    Ok(map)
+}
+
+/// The root and the tree partitions keep their ids, which come first. The index has as many as one region had.
+fn new_map(old: &ClusterMap, node: NodeId, site: &NewSite) -> ClusterMap {
+    let index_count = old.stores().next().map_or(1, |store| store.partitions().len());
+    let kinds =
+        old.partitions.iter().map(|partition| partition.kind).filter(|kind| *kind != PartitionKind::Index);
+    let kinds = kinds.chain(std::iter::repeat_n(PartitionKind::Index, index_count));
+    let partitions = Vec::from_iter((0..).zip(kinds).map(|(id, kind)| Partition {
+        id: PartitionId(id),
+        kind,
+        voters: vec![node],
+    }));
+    let index =
+        Vec::from_iter(partitions[partitions.len() - index_count..].iter().map(|partition| partition.id));
+    ClusterMap {
+        epoch: site.epoch,
+        profile: site.profile,
+        pg_count: site.pg_count,
+        nodes: BTreeMap::from([(node, NodeInfo { up: true, confirmed: true, ..change::node(&site.node) })]),
+        disks: BTreeMap::new(),
+        table: None,
+        relaxed_count: 0,
+        regions: Default::default(),
+        tree: site.tree.clone(),
+        index: SlotMap::shared_out(&index),
+        partitions,
+        ..*old
+    }
+}
