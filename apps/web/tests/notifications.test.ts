@@ -100,6 +100,14 @@ test('a push message becomes a notification that opens the folder', async () => 
   expect(opened).toBe('/shared/42');
 });
 
+test('an alarm becomes a notification', async () => {
+  await openAccount();
+  await turn('on');
+  expect(await deliver({ type: 'alarm', count: 50, by: 'bob' })).toEqual([
+    'Files may be in danger: A device of bob seems to have encrypted or deleted at least 50 files',
+  ]);
+});
+
 test('notifications use the chosen language and replace earlier ones', async () => {
   await openAccount(`localStorage.setItem('cloudsync.language', 'de');`);
   await page.getByRole('button', { name: 'Benachrichtigungen einschalten' }).click();

@@ -13,6 +13,9 @@ import type {
   Usage,
 } from './schema';
 
+/** Where all of the user's data is downloaded as a ZIP archive. */
+export const EXPORT_ADDRESS = `${API}/export`;
+
 /** The current session; `null` if signed out. */
 export async function fetchSession(signal?: AbortSignal): Promise<Session | null> {
   try {

@@ -13,6 +13,7 @@ import type {
   MembersChanged,
   NewAccount,
   Overview,
+  ProtectionView,
 } from './schema';
 
 export function fetchCluster(): Promise<Overview> {
@@ -21,6 +22,10 @@ export function fetchCluster(): Promise<Overview> {
 
 export function fetchMaintenance(): Promise<Maintenance> {
   return callApi('get', '/cluster/maintenance');
+}
+
+export function fetchProtection(): Promise<ProtectionView> {
+  return callApi('get', '/cluster/protection');
 }
 
 export function fetchJobs(): Promise<JobReport> {

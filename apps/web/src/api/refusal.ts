@@ -42,6 +42,14 @@ const DETAILS: [RegExp, Words][] = [
   [/^the folder (?<name>.+) is closed to you/s, 'You have no access to {name}. Ask its owner to delete it.'],
   [/^this shared folder was deleted/, 'This folder was deleted. Ask its owner to restore it.'],
   [/^what this link led to was deleted/, 'What this link led to was deleted. Ask the sender.'],
+  [/^history does not reach back/, 'The history does not go back that far. Choose a later time.'],
+  [/^that time is in the future/, 'This time is in the future. Choose an earlier one.'],
+  [
+    /^more than \d+ changes were made since/,
+    'Too much has changed since then. Choose a later time, or ask an administrator.',
+  ],
+  [/^another rewind of these files is running/, 'Another rewind is running. Wait until it has finished.'],
+  [/^the alarm is about this device/, 'This alarm is about this browser. Dismiss it on another device.'],
   [/ is on hold: /, 'Nothing here can be deleted forever while it is on hold.'],
   [
     / cannot be restored to .* in another shared folder/s,

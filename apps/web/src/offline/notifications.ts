@@ -8,8 +8,16 @@ type Message = { name: string | null; by: string | null } & (
   { type: 'shared' | 'changed'; ns: string } | { type: 'mentioned'; item: string; thread: string }
 );
 
+interface AlarmMessage {
+  type: 'alarm';
+  count: number;
+  by: string | null;
+}
+
 worker.addEventListener('push', (event) => {
-  if (event.data) event.waitUntil(show(event.data.json() as Message));
+  if (!event.data) return;
+  const message = event.data.json() as Message | AlarmMessage;
+  event.waitUntil(message.type === 'alarm' ? showAlarm(message) : show(message));
 });
 
 worker.addEventListener('notificationclick', (event) => {
@@ -23,8 +31,7 @@ async function show(message: Message) {
     message.type === 'mentioned'
       ? `/item/${encodeURIComponent(message.item)}?comment=${encodeURIComponent(message.thread)}`
       : `/shared/${encodeURIComponent(message.ns)}`;
-  const stored = await caches.match('/texts', { cacheName: 'notifications' });
-  const texts = ((await stored?.json()) ?? {}) as Partial<NotificationTexts>;
+  const texts = await readTexts();
   await worker.registration.showNotification(name ?? texts.unnamed ?? 'CloudSync', {
     body: (texts[type] ?? '{who}').replace('{who}', () => by ?? texts.someone ?? ''),
     icon: `${BASE}/icon-512.png`,
@@ -32,6 +39,24 @@ async function show(message: Message) {
     tag: `${type}:${path}`,
     data: BASE + path,
   });
+}
+
+/** The worker can be newer than the stored texts, and an alarm must be understood even then. */
+async function showAlarm({ count, by }: AlarmMessage) {
+  const texts = await readTexts();
+  await worker.registration.showNotification(texts.alarmTitle ?? 'Files may be in danger', {
+    body: (texts.alarm ?? '')
+      .replace('{count}', String(count))
+      .replace('{who}', () => by ?? texts.unknown ?? ''),
+    icon: `${BASE}/icon-512.png`,
+    requireInteraction: true,
+    data: `${BASE}/files`,
+  });
+}
+
+async function readTexts(): Promise<Partial<NotificationTexts>> {
+  const stored = await caches.match('/texts', { cacheName: 'notifications' });
+  return ((await stored?.json()) ?? {}) as Partial<NotificationTexts>;
 }
 
 /** Never navigates an open tab, which may be uploading or hold unsaved text. */

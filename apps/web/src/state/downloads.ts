@@ -1,11 +1,12 @@
 /** Downloads. A browser reports a refused download without a reason, or not at all, so the page asks first. */
+import { EXPORT_ADDRESS } from '../api/account';
 import { contentAddress, fetchEntry, zipRequest, type Source } from '../api/files';
 import { Problem } from '../api/problem';
 import { USED_UP } from '../api/refusal';
 import { send } from '../api/request';
 import type { Entry } from '../api/schema';
 import { fetchLinkTarget } from '../api/sharing';
-import { childOf, type Place } from '../places/place';
+import { childOf, HOME, type Place } from '../places/place';
 import { t } from '../words/words';
 import { notifyProblem } from './notices';
 
@@ -18,6 +19,10 @@ export function downloadFile(file: Place, name: string, version?: number): Promi
 export function downloadArchive(folder: Place, name: string, entries?: readonly Entry[]): Promise<void> {
   const paths = entries?.map((entry) => childOf(folder, entry.name).path) ?? [folder.path];
   return deliver(folder, zipRequest(folder, paths, name)).catch(notifyProblem);
+}
+
+export function downloadExport(): Promise<void> {
+  return deliver(HOME, { address: EXPORT_ADDRESS }).catch(notifyProblem);
 }
 
 /** Throws the reason why the server refuses to send this content, if it does. */

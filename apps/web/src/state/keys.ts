@@ -1,3 +1,5 @@
+import type { Periods } from '../api/rewinds';
+import type { RewindOrder } from '../api/schema';
 import type { Place } from '../places/place';
 
 /** The keys of the query cache. Keys match by prefix, so each `all…` key covers the one after it. */
@@ -36,6 +38,11 @@ export const keys = {
   past: ({ ns, path }: Place, time: number) => ['past', ns, path, time],
   allSteps: ['past', 'steps'],
   steps: ({ ns, path }: Place, seq: number | undefined) => ['past', 'steps', ns, path, seq],
+  rewinds: ({ ns, path }: Place) => ['rewinds', ns, path],
+  rewindPreview: (order: RewindOrder) => ['rewind-preview', order],
+  changeCounts: ({ ns, path }: Place, periods: Periods) => ['change-counts', ns, path, periods],
+  protectionWindow: ['protection-window'],
+  alarms: ['alarms'],
 
   shared: ['shared'],
   /** Invalidated along with `shared`. */
@@ -62,4 +69,5 @@ export const keys = {
   cluster: ['cluster'],
   jobs: ['jobs'],
   maintenance: ['maintenance'],
+  protection: ['protection'],
 } as const;

@@ -58,6 +58,9 @@ export async function saveNotificationTexts(): Promise<void> {
     shared: t('{who} shared this folder with you'),
     changed: t('{who} made changes in this folder'),
     mentioned: t('{who} mentioned you in a comment'),
+    alarmTitle: t('Files may be in danger'),
+    alarm: t('A device of {who} seems to have encrypted or deleted at least {count} files'),
+    unknown: t('an unknown person'),
     someone: t('Someone'),
     unnamed: t('Shared folder'),
   };

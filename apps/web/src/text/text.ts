@@ -37,6 +37,25 @@ export function formatDuration(seconds: number): string {
   return seconds < 5400 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3600)} h`;
 }
 
+const SPANS = [
+  ['day', 86_400_000],
+  ['hour', 3_600_000],
+  ['minute', 60_000],
+  ['second', 1000],
+] as const;
+
+/** Formats a length of time in words: `0.25 seconds`, `1.5 hours`, `7 days`. */
+export function formatSpan(ms: number): string {
+  const [unit, size] = SPANS.find(([, each]) => ms >= each) ?? SPANS[3];
+  const maximumFractionDigits = ms < 1000 ? 3 : 1;
+  return (ms / size).toLocaleString(language(), {
+    style: 'unit',
+    unit,
+    unitDisplay: 'long',
+    maximumFractionDigits,
+  });
+}
+
 /** Quotes a name for use in a sentence, removing bidirectional overrides. */
 export function quoted(name: string): string {
   const [open, close] = language() === 'de' ? '„“' : '“”';

@@ -5,6 +5,7 @@ import { Name } from '../../ui/Name';
 import { t } from '../../words/words';
 import { Codes } from './Codes';
 import { Devices } from './Devices';
+import { Export } from './Export';
 import { Keys } from './Keys';
 import { LanguageChoice } from './LanguageChoice';
 import { Notifications } from './Notifications';
@@ -33,6 +34,7 @@ export function AccountView() {
       <Codes />
       <Devices />
       <Keys />
+      <Export />
       <p className="account-foot soft">
         <a href={`${BASE}/licences.txt`}>{t('Third-party licences')}</a>
       </p>

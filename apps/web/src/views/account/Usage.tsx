@@ -3,7 +3,8 @@ import { fetchUsage } from '../../api/account';
 import { HOME } from '../../places/place';
 import { ViewLink } from '../../places/router';
 import { keys } from '../../state/keys';
-import { formatSize } from '../../text/text';
+import { protectionWindowQuery } from '../../state/protection';
+import { formatSize, formatSpan } from '../../text/text';
 import { ProblemLine } from '../../ui/States';
 import { t } from '../../words/words';
 import './usage.css';
@@ -11,6 +12,7 @@ import './usage.css';
 /** A breakdown of storage usage. Computed on demand, which takes seconds for many files. */
 export function Usage() {
   const usage = useQuery({ queryKey: keys.usage, queryFn: fetchUsage, refetchOnWindowFocus: false });
+  const { data: windowMs = 0 } = useQuery(protectionWindowQuery);
   if (usage.error) return <ProblemLine error={usage.error} />;
   if (usage.data === undefined) {
     return (
@@ -47,6 +49,8 @@ export function Usage() {
           {t('Removing old versions and emptying the trash would free up {size}.', {
             size: formatSize(purgeable),
           })}{' '}
+          {windowMs > 0 &&
+            `${t('The server keeps them for another {span}, so that a rewind can bring them back.', { span: formatSpan(windowMs) })} `}
           <ViewLink to={{ view: 'trash', place: HOME }}>{t('View trash')}</ViewLink>
         </p>
       )}

@@ -10,6 +10,7 @@ import { QueryResult } from './QueryResult';
 import { countSpareDrives, drivesOf } from './drives';
 import { Jobs } from './Jobs';
 import { NodeCard } from './NodeCard';
+import { Protection } from './Protection';
 import { trafficHistory, type Sample, type Traffic } from './traffic';
 import './cluster.css';
 
@@ -56,6 +57,7 @@ function Dashboard({ overview, time }: Sample) {
           <Zones nodes={nodes} traffic={traffic} />
         </section>
       ))}
+      <Protection />
     </>
   );
 }

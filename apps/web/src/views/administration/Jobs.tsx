@@ -51,7 +51,7 @@ export function Jobs({ inPlace }: { inPlace: number }) {
   );
 }
 
-function Job({ name, state, children }: { name: string; state: string; children: ReactNode }) {
+export function Job({ name, state, children }: { name: string; state: ReactNode; children?: ReactNode }) {
   return (
     <div>
       <dt>{name}</dt>

@@ -6,6 +6,7 @@ import { quoted } from '../../text/text';
 import { DetailsPanel } from '../details/DetailsPanel';
 import { ActivityDialog } from '../history/ActivityDialog';
 import { markNew } from '../preview/text/drafts';
+import { RewindDialog } from '../rewind/RewindDialog';
 import { ShareDialog } from '../sharing/ShareDialog';
 import { FolderChooser } from './FolderChooser';
 import { NameDialog } from './NameDialog';
@@ -19,6 +20,7 @@ export type FolderDialogRequest =
   | { what: 'move'; entries: readonly Entry[] }
   | { what: 'copy'; entries: readonly Entry[] }
   | { what: 'activity'; place: Place }
+  | { what: 'rewind'; place: Place }
   | { what: 'versions'; place: Place }
   | { what: 'share' | 'details'; place: Place; entry: Pick<Entry, 'name' | 'kind' | 'ns'> };
 
@@ -110,6 +112,8 @@ export function FolderDialogs({ folder, dialog, onOpen, onCreated, onRenamed }: 
     }
     case 'activity':
       return <ActivityDialog place={dialog.place} onClose={onClose} />;
+    case 'rewind':
+      return <RewindDialog place={dialog.place} onClose={onClose} />;
     case 'versions':
       return <VersionsDialog file={dialog.place} onClose={onClose} />;
     case 'details':

@@ -1,5 +1,5 @@
 import { useQuery } from '@tanstack/react-query';
-import { CalendarClock, EllipsisVertical, Info, ScrollText, Share2 } from 'lucide-react';
+import { CalendarClock, EllipsisVertical, Info, Rewind, ScrollText, Share2 } from 'lucide-react';
 import { useState } from 'react';
 import { fetchShared } from '../../api/sharing';
 import { withPath, nameOf, type Place } from '../../places/place';
@@ -38,6 +38,11 @@ export function FolderView({ place }: { place: Place }) {
       notifyProblem(error);
     }
   };
+  const rewind = {
+    label: t('Rewind this folder…'),
+    icon: Rewind,
+    run: () => openDialog({ what: 'rewind', place }),
+  };
   const more = [
     { label: t('Details'), icon: Info, run: () => open('details') },
     { label: t('Activity'), icon: ScrollText, run: () => openDialog({ what: 'activity', place }) },
@@ -46,6 +51,7 @@ export function FolderView({ place }: { place: Place }) {
       icon: CalendarClock,
       run: () => goTo({ view: 'past', place, time: Date.now() }),
     },
+    ...(rightsOf(role).canChange ? [rewind] : []),
   ];
   const shareIt = {
     label: t('Share this folder'),

@@ -1,5 +1,5 @@
 import { useQuery } from '@tanstack/react-query';
-import { ScrollText, CalendarClock, Download, FolderOpen, RotateCcw, Undo2 } from 'lucide-react';
+import { ScrollText, CalendarClock, Download, FolderOpen, Rewind, RotateCcw, Undo2 } from 'lucide-react';
 import { useMemo, useState, type ReactNode } from 'react';
 import { Problem } from '../../api/problem';
 import { fetchShared } from '../../api/sharing';
@@ -20,6 +20,7 @@ import { counted, t } from '../../words/words';
 import { Crumbs, type Crumb } from '../files/Crumbs';
 import { SelectionBar } from '../files/SelectionBar';
 import { useOrder } from '../files/useOrder';
+import { RewindDialog } from '../rewind/RewindDialog';
 import { ActivityDialog } from './ActivityDialog';
 import { MomentBar } from './MomentBar';
 import { pastColumns } from './pastColumns';
@@ -41,6 +42,7 @@ function PastPane({ place, time }: { place: Place; time: number }) {
   const [picked, select] = useState(NO_SELECTION);
   const [restored, setRestored] = useState<Restored>();
   const [isActivityOpen, setActivityOpen] = useState(false);
+  const [isRewindOpen, setRewindOpen] = useState(false);
   const restoreEntries = useRestoreEntries(place, time, setRestored);
 
   const entries = useMemo(() => sorted(folder.data?.entries ?? [], order), [folder.data, order]);
@@ -64,6 +66,12 @@ function PastPane({ place, time }: { place: Place; time: number }) {
             <ScrollText aria-hidden />
             <span className="wide-only">{t('Activity')}</span>
           </Button>
+          {canChange && (
+            <Button onClick={() => setRewindOpen(true)} aria-label={t('Rewind to this time…')}>
+              <Rewind aria-hidden />
+              <span className="wide-only">{t('Rewind to this time…')}</span>
+            </Button>
+          )}
           <Button variant="main" onClick={() => goTo({ view: 'folder', place })}>
             <Undo2 aria-hidden />
             {t('Back to today')}
@@ -111,6 +119,7 @@ function PastPane({ place, time }: { place: Place; time: number }) {
         }
       />
       {isActivityOpen && <ActivityDialog place={place} onClose={() => setActivityOpen(false)} />}
+      {isRewindOpen && <RewindDialog place={place} time={time} onClose={() => setRewindOpen(false)} />}
       {restored && <RefusedDialog restored={restored} onClose={() => setRestored(undefined)} />}
     </section>
   );

@@ -60,9 +60,11 @@ export function quickMoments(now = Date.now()): { label: string; time: number }[
 }
 
 /** Formats a time for a date and time input, in the local time zone. */
-export function toField(time: number): string {
+export function toField(time: number, precision: 'minute' | 'second' = 'minute'): string {
   const date = new Date(time);
-  return new Date(time - date.getTimezoneOffset() * MINUTE).toISOString().slice(0, 16);
+  return new Date(time - date.getTimezoneOffset() * MINUTE)
+    .toISOString()
+    .slice(0, precision === 'second' ? 19 : 16);
 }
 
 /**

@@ -19,6 +19,7 @@ import { FolderView } from '../files/FolderView';
 import { PreviewView } from '../preview/lazy';
 import { MarksView } from '../marks/MarksView';
 import { PaletteKey } from '../palette/Palette';
+import { Alarms } from '../rewind/Alarms';
 import { SearchView } from '../search/SearchView';
 import { useSearchKey } from '../search/useSearchKey';
 import { LinksView } from '../sharing/LinksView';
@@ -56,6 +57,7 @@ export function Shell() {
           <Sidebar view={view} />
           <main className="shell-main">
             <OfflineBanner />
+            <Alarms />
             <Suspense fallback={<Loading />}>
               <CurrentView view={view} />
             </Suspense>

@@ -1,4 +1,4 @@
-import { useQuery } from '@tanstack/react-query';
+import { useQuery, useQueryClient } from '@tanstack/react-query';
 import { FolderInput, RotateCcw, Trash2 } from 'lucide-react';
 import { useMemo, useState } from 'react';
 import { emptyTrash, fetchEntry, makeChanges } from '../../api/files';
@@ -9,10 +9,11 @@ import { rightsOf } from '../../places/rights';
 import { useChanges } from '../../state/changes';
 import { keys } from '../../state/keys';
 import { notifyProblem } from '../../state/notices';
+import { protectionWindowQuery } from '../../state/protection';
 import { confirm } from '../../state/questions';
 import { keep, NO_SELECTION } from '../../state/selection';
 import { useTitle } from '../../state/site';
-import { formatFullTime, formatSize, formatTime, quoted } from '../../text/text';
+import { formatFullTime, formatSize, formatSpan, formatTime, quoted } from '../../text/text';
 import { Button } from '../../ui/Button';
 import { Grid, type Column } from '../../ui/grid/Grid';
 import { EntryIcon } from '../../ui/Icons';
@@ -41,6 +42,7 @@ const COLUMNS: Column<TrashRow>[] = [
 
 /** Deleted entries, newest first. They are restored to their original path, or elsewhere if it is taken. */
 export function TrashView({ tree }: { tree: Place }) {
+  const client = useQueryClient();
   const changes = useChanges();
   const [picked, select] = useState(NO_SELECTION);
   const [displaced, setDisplaced] = useState<TrashRow>();
@@ -67,12 +69,12 @@ export function TrashView({ tree }: { tree: Place }) {
     }
   };
   const purge = async (what: string, work: () => Promise<ProblemBody | undefined>, note = '') => {
-    const question = {
-      title: t('Delete {what} forever?', { what }),
-      text: `${t('This cannot be undone.')} ${note}`,
-    };
-    if (!(await confirm({ ...question, submit: t('Delete forever') }))) return;
     try {
+      const question = {
+        title: t('Delete {what} forever?', { what }),
+        text: `${describeFinality(await client.query(protectionWindowQuery))} ${note}`,
+      };
+      if (!(await confirm({ ...question, submit: t('Delete forever') }))) return;
       const problem = await work();
       if (problem) throw new Problem(problem);
     } catch (error) {
@@ -164,6 +166,13 @@ export function TrashView({ tree }: { tree: Place }) {
       )}
     </section>
   );
+}
+
+function describeFinality(windowMs: number): string {
+  if (windowMs === 0) return t('This cannot be undone.');
+  return t('For {span}, a rewind can still bring it back. After that, this cannot be undone.', {
+    span: formatSpan(windowMs),
+  });
 }
 
 function idOf({ source, removed, path }: TrashRow): string {

@@ -185,4 +185,9 @@ export default {
     'Noch nicht bestätigt. Bitte die Verwaltung darum, damit dich andere unter dieser Adresse finden.',
   'The email could not be sent. Check the address, or ask an administrator.':
     'Die E-Mail konnte nicht gesendet werden. Prüfe die Adresse oder wende dich an die Verwaltung.',
+  // Export
+  'Your data': 'Deine Daten',
+  'A ZIP archive with your account data, files, older versions, trash and comments.':
+    'Ein ZIP-Archiv mit deinen Kontodaten, Dateien, älteren Versionen, dem Papierkorb und Kommentaren.',
+  'Download all your data': 'Alle deine Daten herunterladen',
 };

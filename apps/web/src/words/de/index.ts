@@ -4,6 +4,7 @@ import files from './files';
 import preview from './preview';
 import history from './history';
 import refusals from './refusals';
+import rewind from './rewind';
 import search from './search';
 import sharing from './sharing';
 import shell from './shell';
@@ -18,6 +19,7 @@ export default {
   ...preview,
   ...together,
   ...history,
+  ...rewind,
   ...account,
   ...administration,
   ...refusals,

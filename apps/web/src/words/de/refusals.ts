@@ -104,4 +104,14 @@ export default {
     'Wegen einer Speichergrenze lässt sich dieser Ordner nicht teilen. Wende dich an die Verwaltung.',
   'The server sent an unexpected response. Reload the page.':
     'Der Server hat unerwartet geantwortet. Lade die Seite neu.',
+  'The history does not go back that far. Choose a later time.':
+    'So weit reicht der Verlauf nicht zurück. Wähle einen späteren Zeitpunkt.',
+  'This time is in the future. Choose an earlier one.':
+    'Dieser Zeitpunkt liegt in der Zukunft. Wähle einen früheren.',
+  'Too much has changed since then. Choose a later time, or ask an administrator.':
+    'Seitdem hat sich zu viel geändert. Wähle einen späteren Zeitpunkt, oder frag die Verwaltung.',
+  'Another rewind is running. Wait until it has finished.':
+    'Hier wird gerade schon zurückgespult. Warte, bis das fertig ist.',
+  'This alarm is about this browser. Dismiss it on another device.':
+    'Dieser Alarm betrifft diesen Browser. Schließe ihn auf einem anderen Gerät.',
 };

@@ -1,0 +1,49 @@
+import { useQuery } from '@tanstack/react-query';
+import { fetchDevices } from '../../api/account';
+import type { Device, RewindOrder } from '../../api/schema';
+import { keys } from '../../state/keys';
+import { formatTime, quoted } from '../../text/text';
+import { Choice } from '../../ui/Field';
+import { t } from '../../words/words';
+
+export type Whose = 'own' | 'everyone' | `device:${string}`;
+
+export function orderOf(whose: Whose): RewindOrder {
+  if (whose === 'own') return {};
+  return whose === 'everyone' ? { everyone: true } : { device: whose.slice('device:'.length) };
+}
+
+interface Props {
+  value: Whose;
+  /** The device of an alarm, which may be signed out or someone else's. */
+  suspect: string | undefined;
+  onChoose: (whose: Whose) => void;
+}
+
+/** Chooses whose changes a rewind undoes. */
+export function WhoseChoice({ value, suspect, onChoose }: Props) {
+  const { data: devices = [] } = useQuery({ queryKey: keys.devices, queryFn: fetchDevices });
+  const choices: [Whose, string][] = [
+    ['own', t('My changes and anyone’s deletions')],
+    ['everyone', t('Everyone’s changes')],
+    ...devices.map((device): [Whose, string] => [`device:${device.id}`, describe(device)]),
+  ];
+  if (suspect !== undefined && !devices.some(({ id }) => id === suspect))
+    choices.push([`device:${suspect}`, t('Only the device that caused the alarm')]);
+  return (
+    <div className="field">
+      <Choice label={t('Changes to undo')} value={value} choices={choices} onChoose={onChoose} />
+      <p className="field-note">
+        {value === 'own' && t('Other people’s edits stay.')}
+        {value === 'everyone' && t('Other people’s edits are undone too.')}
+        {value.startsWith('device:') && t('Changes from other devices stay.')}
+      </p>
+    </div>
+  );
+}
+
+/** Several browsers can have the same name, so the time tells them apart. */
+function describe({ name, created, is_this }: Device): string {
+  if (is_this) return t('Only this browser');
+  return t('Only {name} (added {time})', { name: quoted(name), time: formatTime(created) });
+}
