@@ -14,6 +14,7 @@ import builds
 import drive
 import files
 import find
+import recovery
 import s3
 import sync
 import thumbnails
@@ -27,6 +28,8 @@ DRIVERS = {
     "sync-scale": sync.run_at_scale,
     "sync-rescan": sync.run_rescan,
     "drive": drive.run,
+    "recovery": recovery.run,
+    "rewind": recovery.run_rewind,
     "find": find.run,
     "thumbnails": thumbnails.run,
     "together": together.run,

@@ -30,7 +30,7 @@ pub struct ExportItem {
 pub enum ExportContent {
     /// A version of a file.
     File(Box<Opened>),
-    /// JSON.
+    /// A document in JSON, ready to be saved.
     Text(String),
 }
 

@@ -37,7 +37,7 @@ pub enum Act {
     Write(String, Option<Sample>),
     /// A new name for the first one.
     Rename(String, String),
-    /// A deletion.
+    /// A file or folder goes to the trash.
     Remove(String),
 }
 

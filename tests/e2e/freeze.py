@@ -6,7 +6,8 @@ It writes NAME.tar.xz, and NAME.json with what must be read back. The directory 
 pre-1970 files; directories, links and copies; trash entries; namespaces, one of them split off; rotated keys; a content
 policy; a moved slot; an account with a group, a retention policy, a pinned version and an S3 object; a shared folder
 and one in the trash, links, a file shared with one person, marks, a conflict, a search index, a synced folder, a mount,
-and live documents with a comment. The cluster has been restored from a backup.
+live documents with a comment, a rewind, a hidden file, a legal hold, an erased person and an archive.
+The cluster has been restored from a backup.
 
 CLOUDSYNC_BIN selects the program that writes it. It needs FUSE. See docs/internals/formats/README.md.
 """
@@ -187,6 +188,23 @@ class Freezer:
         web.change({"op": "remove", "path": "/draft.txt"})
         assert (draft.close_code(), draft.status["version"]) == (4404, 1)
 
+    def add_protection(self, laptop: Program) -> str:
+        """Returns a time at which /vault/purged and /vault/rewound were there."""
+        laptop("mkdir", "/vault")
+        for name in ("purged", "rewound"):
+            laptop("put", "-", f"/vault/{name}", stdin=content(name))
+        time = str(laptop.json("stat", "/vault/rewound")["changed_ms"])
+        laptop("rm", "/vault/purged", "/vault/rewound")
+        laptop("trash", "empty", "/vault", "--yes")
+        laptop("rewind", "/vault/rewound", "--to", time, "--yes")
+        self.cluster.create_account("eve")
+        self.admin("admin", "user", "erase", "eve", "--yes")
+        self.admin("admin", "hold", "set", "~carl", "--reason", "case 7")
+        self.admin("admin", "archive", "set", "archive")
+        self.admin("admin", "archive", "drill")
+        self.admin("admin", "archive", "off", "--yes")
+        return time
+
     def add_mount(self, laptop: Program) -> None:
         laptop("mkdir", "/drive")
         for name in ("read", "changed", "renamed", "removed"):
@@ -210,7 +228,7 @@ class Freezer:
         return not any(node["namespaces_behind"] + node["running"] + sum(node["waiting"].values()) for node in nodes)
 
     def fill(self) -> dict[str, Any]:
-        """Leaves `data` and `devices` to be packed, and returns the manifest."""
+        """Leaves `data`, `devices` and `archive` to be packed, and returns the manifest."""
         devices = self.node.devices
         devices.mkdir()
         self.start_from_backup()
@@ -224,6 +242,7 @@ class Freezer:
         self.add_deleted_share(laptop)
         self.add_marks_and_terms(laptop)
         self.add_documents(laptop)
+        vault_time = self.add_protection(laptop)
         self.add_mount(laptop)
         eventually(self.is_indexed)
         manifest = inspector.describe()
@@ -236,6 +255,7 @@ class Freezer:
             "has_drives": True,
             "has_marks": True,
             "has_documents": True,
+            "vault_time": vault_time,
             "listen": self.cluster.listen,
             "made_by": self.admin("--version").text.strip(),
             "line": self.cluster.accounts["ann"].cluster,
@@ -260,7 +280,7 @@ def take(name: str, directory: Path) -> None:
         (work / f"{name}.json").write_text(json.dumps(manifest, indent=1, sort_keys=True) + "\n")
         # Preallocated space is beyond the end of a file, so it does not enlarge the archive.
         with tarfile.open(work / f"{name}.tar.xz", "w:xz", preset=9) as archive:
-            for member in ("data", "devices"):
+            for member in ("data", "devices", "archive"):
                 archive.add(work / member, member, filter=without_owner)
         directory.mkdir(parents=True, exist_ok=True)
         for file in (f"{name}.json", f"{name}.tar.xz"):

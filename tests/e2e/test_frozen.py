@@ -78,6 +78,8 @@ def check_frozen(cluster, directory, name):
         check_marks_and_terms(node)
     if manifest.get("has_documents"):
         check_documents(node)
+    if "vault_time" in manifest:
+        check_protection(node)
 
     chunked, inline = os.urandom(150_000), os.urandom(2500)
     (work / "chunked").write_bytes(chunked)
@@ -114,6 +116,20 @@ def has(device, path, text):
 
 def names_in(device, path):
     return device("ls", path).text.split()
+
+
+def check_protection(node):
+    """The window may have passed since the directory was frozen, so the hidden file is not checked."""
+    laptop, admin, work = node.device("laptop"), node.cluster.admin, node.cluster.work
+    assert has(laptop, "/vault/rewound", "rewound"), "a rewound file is there"
+    assert [job["path"] for job in laptop.json("rewind", "--list")] == ["/vault/rewound"], "and its rewind is listed"
+    assert [hold["reason"] for hold in admin.json("admin", "hold", "list")] == ["case 7"], "a legal hold stays"
+    assert admin.refusal("admin", "user", "create", "eve"), "an erased person's login is not given out"
+    assert admin.json("admin", "audit", "verify")["entries"] > 0, "the audit chain holds"
+    archive = ("archive", "--key", "data/keys/cluster.key")
+    assert admin("admin", "archive", "verify", *archive), "the archive is intact"
+    admin("--namespace", "~bob", "admin", "archive", "get", *archive, "/vault", "vault")
+    assert (work / "vault/rewound").read_bytes() == content("rewound"), "and its files can be read"
 
 
 def check_sharing(node):

@@ -103,12 +103,7 @@ impl Drive {
 /// `None` for a folder that is gone, or that the caller may not change.
 fn unless_closed<T>(result: Result<T>) -> Result<Option<T>> {
     match result {
-        Err(e)
-            if e.kind() == ErrorKind::Denied
-                || (e.kind() == ErrorKind::NotFound && !e.message().contains("history")) =>
-        {
-            Ok(None)
-        }
+        Err(e) if matches!(e.kind(), ErrorKind::Denied | ErrorKind::NotFound) => Ok(None),
         result => result.map(Some),
     }
 }

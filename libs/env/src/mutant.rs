@@ -155,7 +155,7 @@ pub enum Mutant {
     WindowIgnored,
     /// A point of the archive may show a slot erased at its source before it has arrived at its target.
     CutBeforeImport,
-    /// The archive reports content as copied before it is.
+    /// A restore takes changes whose content has not reached the archive.
     ContentUnawaited,
     /// A restore to an earlier time brings back revoked access and erased people.
     RevocationsForgotten,

@@ -117,7 +117,7 @@ pub enum ArchiveTask {
         namespace: NamespaceId,
         /// A file or folder at that time.
         path: Path,
-        /// The time.
+        /// The last point at or before this time is used.
         time: Millis,
     },
 }
@@ -217,7 +217,7 @@ pub struct FetchArchived(pub ChunkKey);
 pub struct LogCursor {
     /// The term of the last entry.
     pub term: u64,
-    /// Its position.
+    /// The index of that entry, which may hold several commands.
     pub entry: u64,
     /// The number of commands up to it.
     pub commands: u64,
@@ -226,7 +226,7 @@ pub struct LogCursor {
 /// Reads the commands that a partition has applied. Meta nodes only.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReadLog {
-    /// The partition.
+    /// Any partition; its leader answers.
     pub partition: PartitionId,
     /// Where the last read ended; `None` to learn only where the log ends.
     pub after: Option<LogCursor>,
@@ -247,7 +247,7 @@ pub struct LogRead {
 /// Lists a page of the chunks that a tree partition references. Meta nodes only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListReferences {
-    /// The partition.
+    /// Its leader answers.
     pub partition: PartitionId,
     /// Where to continue; empty to begin.
     pub from: Bytes,

@@ -64,7 +64,7 @@ pub struct Remember {
 pub struct NoteReads {
     /// The partition that holds what was read.
     pub partition: PartitionId,
-    /// The reader.
+    /// Who has read it, and from which address.
     pub actor: Actor,
     /// The action, such as `file.read`.
     pub action: String,

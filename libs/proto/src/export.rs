@@ -26,6 +26,6 @@ pub struct ExportedVersion {
     pub path: Path,
     /// Whether this is the current version.
     pub is_newest: bool,
-    /// Its content.
+    /// Its manifest, with tickets to read the chunks.
     pub opened: Opened,
 }

@@ -10,6 +10,7 @@ mod push;
 mod regions;
 mod restore;
 mod retention;
+mod rewind;
 mod search;
 mod sharing;
 mod slot_moves;

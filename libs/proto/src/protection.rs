@@ -103,7 +103,7 @@ pub struct UndeleteNamespace(pub NamespaceId);
 /// Places or lifts a legal hold on a namespace and the shared folders in it. Administrators only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SetLegalHold {
-    /// The namespace.
+    /// The hold also covers the shared folders nested in this one.
     pub namespace: NamespaceId,
     /// Why it is held; `None` lifts the hold.
     pub reason: Option<String>,
@@ -127,7 +127,7 @@ pub struct ListLegalHolds(pub PartitionId);
 /// A namespace under a legal hold.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HeldNamespace {
-    /// Its id.
+    /// As `admin hold lift id:NUMBER` takes it.
     pub id: NamespaceId,
     /// Its name, or that of its folder.
     pub name: String,
@@ -198,7 +198,7 @@ pub enum AlarmChange {
 pub struct ErasePerson {
     /// A tree partition.
     pub partition: PartitionId,
-    /// The person.
+    /// Whom to erase.
     pub login: Login,
     /// Their tenant.
     pub tenant: TenantId,

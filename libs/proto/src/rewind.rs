@@ -149,7 +149,7 @@ pub struct RewindPreview {
 /// A namespace that a rewind may change, and the part of its journal to undo.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RewindVolume {
-    /// The namespace.
+    /// The top of the drive, or a shared folder nested in it.
     pub id: NamespaceId,
     /// The last position that stays.
     pub after: Seq,
@@ -231,7 +231,7 @@ pub enum RewindCommand {
     },
     /// Applies steps of a running job.
     Advance {
-        /// The job.
+        /// As in [`RewindJob::id`].
         id: u64,
         /// Each with what it counts as; nothing for one that only makes way for another.
         steps: Vec<(RewindStep, Option<RewindAction>)>,

@@ -1,3 +1,5 @@
+//! Which bursts of changes are suspected, and which content counts as scrambled.
+
 use base64::Engine;
 
 use super::scramble::is_scrambled;

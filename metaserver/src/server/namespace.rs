@@ -18,7 +18,7 @@ use proto::shares::{ListMounts, ListShared, MountList, SharedPage};
 use proto::transfer::{OPEN_FILE_COUNT_MAX, OpenFiles};
 use proto::usage::Top;
 use raft::State;
-use tree::namespace::{self, FoundVersion};
+use tree::namespace::{self, VersionBelow};
 use types::limits::TICKET_RENEW_COUNT_MAX;
 use types::{ChunkId, ChunkKey, Error, ErrorKind, NamespaceId, Result, Scope, Seq};
 
@@ -208,11 +208,11 @@ impl Files {
             Top::Removed(seq) => format!("trash entry {seq}: "),
         };
         let describe =
-            |found: &FoundVersion| (format!("{top}{}", found.path), format!("version {}", found.version.id));
+            |found: &VersionBelow| (format!("{top}{}", found.path), format!("version {}", found.version.id));
         self.audit_log
             .note_reads(caller, (view.namespace, "file.export"), |_| found.iter().map(describe).collect())
             .await?;
-        let open = |FoundVersion { path, version, is_newest, manifest }| {
+        let open = |VersionBelow { path, version, is_newest, manifest }| {
             let tickets = tickets_for(&self.server, &caller.reader(), view.namespace, scope, &manifest);
             let opened = Opened { seq, version, manifest: self.keys.open_content(manifest)?, tickets };
             Ok(ExportedVersion { path, is_newest, opened })

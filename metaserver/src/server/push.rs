@@ -223,13 +223,13 @@ impl Notifier {
         });
     }
 
-    /// Tells the owner of the files, and the person whose device it is.
+    /// Tells the owner of the files.
     pub(super) async fn announce_alarm(&self, owner: &str, alarm: &proto::protection::Alarm) -> Result<()> {
         let login = |who: &str| match Principal::parse(who) {
             Ok(Principal::User(login)) if self.sender.is_enabled() => Some(login),
             _ => None,
         };
-        let logins = BTreeSet::from_iter([owner, &alarm.author].into_iter().filter_map(login));
+        let logins = BTreeSet::from_iter(login(owner));
         let message = json!({ "type": "alarm", "count": alarm.count, "by": login(&alarm.author).map(|by| by.to_string()) });
         for subscriber in self.subscribers_among(Vec::from_iter(logins)).await? {
             let _connection = self.sender.reserve().await;

@@ -15,7 +15,7 @@ use crate::log::EntryId;
 pub struct LogPosition {
     /// The term of the last entry.
     pub term: u64,
-    /// Its position.
+    /// The index of that entry, which may hold several commands.
     pub entry: u64,
     /// The number of commands up to it.
     pub commands: u64,

@@ -104,12 +104,12 @@ async fn respond(app: &App, visitor: Visitor, form: &[u8]) -> problem::Result<Re
     }
     let more = if paths.len() > 1 { format!(" and {} more", paths.len() - 1) } else { String::new() };
     visitor.begin_download(&format!("{}{more}", paths[0]), false).await?;
-    let (archive, response) = Archive::begin(&visitor, drive, &name);
+    let (archive, response) = ZipStream::begin(&visitor, drive, &name);
     env::task::spawn(archive.run(selection));
     Ok(response)
 }
 
-struct Archive {
+struct ZipStream {
     drive: Drive,
     blocks: Arc<Blocks>,
     writer: Writer,
@@ -118,7 +118,7 @@ struct Archive {
     sender: mpsc::Sender<Result<Bytes>>,
 }
 
-impl Archive {
+impl ZipStream {
     /// An empty archive, and the response that streams it.
     fn begin(visitor: &Visitor, drive: Drive, name: &str) -> (Self, Response) {
         let (sender, mut receiver) = mpsc::channel(ARCHIVE_QUEUE_COUNT_MAX);

@@ -19,17 +19,19 @@ mod scratch;
 mod segment;
 mod session;
 mod ship;
+mod site;
 #[cfg(test)]
 mod tests;
 mod timeline;
 mod upkeep;
 mod verify;
 
-pub use archiver::{Archiver, ArchiverSite};
+pub use archiver::Archiver;
 pub use files::{ArchivedEntry, ArchivedFiles};
-pub use objects::{Archive, ArchiveHeader, ArchiveKey};
+pub use objects::{Archive, ArchiveHeader, ArchiveKey, is_damage};
 pub use recovery::{Recovery, RecoveryGoal};
 pub use replay::PastState;
 pub use scratch::{OpenKv, ScratchSpace};
+pub use site::ArchiverSite;
 pub use timeline::{ArchiveSpan, Timeline};
 pub use verify::verify_archive;

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use backup::archive::{Archive, ArchiveHeader, ArchiveKey, Recovery, RecoveryGoal, Timeline};
+use backup::archive::{Archive, ArchiveHeader, ArchiveKey, Recovery, RecoveryGoal, Timeline, is_damage};
 use env::Env;
 use env::task::boxed;
 use metaserver::Unlocking;
@@ -81,8 +81,9 @@ pub async fn rebuild(
     let timeline = Timeline::open(&archive).await?;
     let home = Home::lock(env, &config.data)?;
     let uuid = claim(env, &home)?;
-    let recovery =
-        Recovery::of(&timeline, &scratch_space(env, platform.clone(), home.join(SCRATCH)), goal).await?;
+    let recovery = Recovery::of(&timeline, &scratch_space(env, platform.clone(), home.join(SCRATCH)), goal)
+        .await
+        .map_err(advised)?;
     let (newest, now) = (recovery.newest.root(), env.clock.wall());
     let old = root::map(newest)?.ok_or_else(|| Error::corrupt("the archive has no cluster map"))?;
     let site = NewSite {
@@ -108,6 +109,12 @@ pub async fn rebuild(
     })?;
     home.remove(REBUILDING)?;
     Ok(Rebuilt { node, time: recovery.then.time, newest: recovery.newest.time, damage: recovery.damage })
+}
+
+/// Adds what to do to an error about a damaged object.
+pub fn advised(error: Error) -> Error {
+    let advice = format!("{}: put it back, or add --accept-damage to take what can be read", error.message());
+    if is_damage(&error) { error.reworded(advice) } else { error }
 }
 
 /// Chooses the new store, and removes that of an interrupted attempt.

@@ -58,7 +58,7 @@ pub use holder::find_file;
 pub(crate) use key::of_id_floor as id_floor_key;
 pub use listing::{list_dir, list_removed};
 pub use machine::NamespaceMachine;
-pub use manifests::{FoundManifest, FoundVersion, list_manifests, list_versions_below};
+pub use manifests::{FoundManifest, VersionBelow, list_manifests, list_versions_below};
 pub use objects::{
     ExpiryAction, KeySweepState, fate, fetch_bucket, list_checksums, list_objects, list_parts, list_uploads,
     next_expiring, open_object,

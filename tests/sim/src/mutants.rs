@@ -33,7 +33,18 @@ const SHARING: [Mutant; 5] = [
 
 /// Bugs that random runs are too short or too gentle to expose, each with its scenario test: crate, target
 /// and name.
-const SCENARIOS: [(Mutant, [&str; 4]); 51] = [
+const SCENARIOS: [(Mutant, [&str; 4]); 56] = [
+    (Mutant::WindowIgnored, ["sim", "--lib", "--", "what_is_purged_comes_back_within_the_window"]),
+    (
+        Mutant::CutBeforeImport,
+        ["backup", "--lib", "--", "no_point_shows_a_slot_leave_before_it_can_have_arrived"],
+    ),
+    (Mutant::ContentUnawaited, ["sim", "--lib", "--", "a_restore_takes_no_file_whose_content_is_missing"]),
+    (
+        Mutant::RevocationsForgotten,
+        ["sim", "--lib", "--", "later_revocations_holds_and_erasures_stay_in_force"],
+    ),
+    (Mutant::ArchiveGapIgnored, ["sim", "--lib", "--", "a_gap_is_followed_by_a_new_base"]),
     (Mutant::CheckpointUnfenced, ["sim", "--lib", "--", "rival_owners_merge_a_save_once"]),
     (Mutant::EditAckedEarly, ["sim", "--lib", "--", "an_edit_is_acknowledged_only_once_it_is_stored"]),
     (Mutant::SaveMergedTwice, ["sim", "--lib", "--", "documents_converge_under_all_faults"]),

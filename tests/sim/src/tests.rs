@@ -1,6 +1,7 @@
 //! Goal: a cluster bootstraps and survives node crashes and pauses, deterministically per seed. Method: full
 //! nodes on simulated time, in one thread.
 
+mod archive;
 mod content;
 mod documents;
 mod folders;

@@ -1,9 +1,11 @@
 //! The simulated world: nodes with their disks, stores, clocks and processes, clients, and the network between them.
 
+mod archive;
 mod fleet;
 mod machine;
 pub mod regions;
 mod shape;
+pub mod share;
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use backup::archive::{
-    ArchivedEntry, ArchivedFiles, Recovery, RecoveryGoal, ScratchSpace, Timeline, verify_archive,
+    ArchivedEntry, ArchivedFiles, Recovery, RecoveryGoal, ScratchSpace, Timeline, is_damage, verify_archive,
 };
 use commands::args::{ArchiveArgs, NamespaceRef, OfflineArchive, PointArgs};
 use commands::exit::{self, Exit, Failure};
@@ -13,7 +13,7 @@ use env::{Env, OpenMode};
 use futures::stream::{self, StreamExt, TryStreamExt};
 use node::RealPlatform;
 use node::config::{NodeConfig, UpFlags, variables};
-use node::rebuild::{ArchiveAccess, Rebuilt, rebuild, scratch_space};
+use node::rebuild::{ArchiveAccess, Rebuilt, advised, rebuild, scratch_space};
 use proto::namespace::Kind;
 use serde_json::json;
 use types::{Error, ErrorKind, Millis, Name, Result, counted, printable};
@@ -37,7 +37,7 @@ pub async fn run(env: &Env, namespace: &NamespaceRef, command: OfflineArchive) -
             if error.kind() == ErrorKind::Exists {
                 Failure { exit: Exit::Unsafe, error }
             } else {
-                advised(error).into()
+                error.into()
             }
         };
         return Ok(restored(&done.map_err(refusal)?, goal, args, data));
@@ -93,15 +93,6 @@ fn goal(env: &Env, point: &PointArgs) -> Result<RecoveryGoal> {
         accepts_missing_content: accept_missing_content,
         accepts_damage: accept_damage,
     })
-}
-
-fn is_damage(error: &Error) -> bool {
-    matches!(error.kind(), ErrorKind::Corrupt | ErrorKind::NotFound)
-}
-
-fn advised(error: Error) -> Error {
-    let advice = format!("{}: put it back, or add --accept-damage to take what can be read", error.message());
-    if is_damage(&error) && error.message().contains("object") { error.reworded(advice) } else { error }
 }
 
 /// Scratch space in the system's temporary directory.

@@ -39,7 +39,7 @@ pub enum Moment {
 /// The day of a [`Moment`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Day {
-    /// A date.
+    /// A day of the calendar, in the same zone as the time.
     On(Date),
     /// This many days before today.
     Before(u8),

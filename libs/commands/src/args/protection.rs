@@ -99,7 +99,7 @@ pub enum AdminArchive {
         /// The file or folder at that time
         #[arg(value_parser = remote(), default_value = "/")]
         path: Remote,
-        /// The time.
+        /// `--ago` or `--to`.
         #[command(flatten)]
         moment: MomentArgs,
     },
@@ -116,10 +116,10 @@ pub enum OfflineArchive {
     /// Without a time, it takes the newest point whose content is archived. Revocations, holds and erasures since the
     /// time stay in force. It can be run again after an interruption.
     Restore {
-        /// The archive.
+        /// Where it is, and what opens it.
         #[command(flatten)]
         archive: ArchiveArgs,
-        /// The point.
+        /// Which second to take.
         #[command(flatten)]
         point: PointArgs,
         /// Data directory for `cloudsync up`
@@ -131,7 +131,7 @@ pub enum OfflineArchive {
     },
     /// Read files out of the archive, from the namespace given with --namespace
     Get {
-        /// The archive.
+        /// Where it is, and what opens it.
         #[command(flatten)]
         archive: ArchiveArgs,
         /// The file or folder at that time; in a bucket, the start of the keys
@@ -139,19 +139,19 @@ pub enum OfflineArchive {
         path: Remote,
         /// Local directory, in which no file is replaced
         dest: PathBuf,
-        /// The point.
+        /// Which second to take.
         #[command(flatten)]
         point: PointArgs,
     },
     /// List the times that can be restored
     Points {
-        /// The archive.
+        /// Where it is, and what opens it.
         #[command(flatten)]
         archive: ArchiveArgs,
     },
     /// Read and check every object; exit code 3 if one is damaged
     Verify {
-        /// The archive.
+        /// Where it is, and what opens it.
         #[command(flatten)]
         archive: ArchiveArgs,
     },
@@ -173,7 +173,7 @@ pub struct ArchiveArgs {
 /// The point to read.
 #[derive(Clone, Copy, Debug, Args)]
 pub struct PointArgs {
-    /// The time.
+    /// `--ago` or `--to`.
     #[command(flatten)]
     pub moment: MomentArgs,
     /// Also take the last changes whose content has not reached the archive; those files cannot be read

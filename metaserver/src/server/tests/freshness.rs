@@ -56,7 +56,7 @@ fn check_cluster_responses(table: &str) {
         RegisterStore StaleEpoch
         RemoveNode Denied
         RemoveDisk Denied
-        FetchDigest Denied
+        FetchDigest ok
         ListTokens Denied
         RevokeToken Denied
         RenewCertificate StaleEpoch
@@ -124,6 +124,34 @@ fn check_cluster_responses(table: &str) {
         BeginSignIn Unavailable
         FindSubject StaleEpoch
         FollowProvider Invalid
+    "#]]
+    .assert_eq(table);
+}
+
+fn check_history_responses(table: &str) {
+    expect![[r#"
+        ControlProtection Denied
+        FollowProtection Invalid
+        MeasureHidden Denied
+        UndeleteNamespace Denied
+        SetLegalHold Denied
+        ListLegalHolds Denied
+        ListAlarms StaleEpoch
+        DismissAlarm StaleEpoch
+        ErasePerson Denied
+        FetchAuditChain Denied
+        NoteReads Invalid
+        PreviewRewind StaleEpoch
+        StartRewind StaleEpoch
+        ListRewinds StaleEpoch
+        CountChanges StaleEpoch
+        ExportFiles StaleEpoch
+        ControlArchive Denied
+        ChangeArchive Invalid
+        CheckArchive NotFound
+        FetchArchived NotFound
+        ReadLog StaleEpoch
+        ListReferences Invalid
     "#]]
     .assert_eq(table);
 }
@@ -234,7 +262,9 @@ async fn a_follower_serves_known_positions_and_redirects_the_rest() {
     let table = response_table(&world, 2).await;
     let (cluster, data) = table.split_at(table.find("CreateBucket").unwrap());
     check_cluster_responses(cluster);
+    let (data, history) = data.split_at(data.find("ControlProtection").unwrap());
     check_data_responses(data);
+    check_history_responses(history);
     assert_eq!(stat(&world, 2, at_least(Seq(2)), "/a").await, Ok(Seq(2)), "the samples add one file");
 }
 

@@ -154,6 +154,7 @@ pub async fn sample_requests(world: &World) -> Vec<Request> {
     .chain(sharing_requests())
     .chain(team_requests())
     .chain(document_requests(world).await)
+    .chain(history_requests())
     .collect()
 }
 
@@ -295,6 +296,53 @@ async fn document_requests(world: &World) -> Vec<Request> {
 }
 
 /// Requests about the retention policy of Ann's namespace and the default policy.
+fn history_requests() -> Vec<Request> {
+    use proto::{archive, audit, audit_chain, export, protection, rewind, usage};
+    let (namespace, partition, from) = (ANN_HOME, PartitionId(3), Bytes::new);
+    let request = || rewind::RewindRequest {
+        namespace,
+        path: p("/none"),
+        time: types::Millis(1),
+        undoing: rewind::Undoing::Own,
+    };
+    let (login, actor) = (Login::parse("nobody").unwrap(), Actor { who: "a".into(), from: None });
+    let place = archive::ArchivePlace { location: "/archive".into(), variables: from() };
+    vec![
+        of(protection::ControlProtection::AuditReads(false)),
+        of(protection::FollowProtection(partition)),
+        of(protection::MeasureHidden { partition, from: from() }),
+        of(protection::UndeleteNamespace(namespace)),
+        of(protection::SetLegalHold { namespace, reason: None }),
+        of(protection::ListLegalHolds(partition)),
+        of(protection::ListAlarms(namespace)),
+        of(protection::DismissAlarm { namespace, device: types::DeviceId(9) }),
+        of(protection::ErasePerson {
+            partition,
+            login,
+            tenant: TenantId::FIRST,
+            dry_run: true,
+            from: from(),
+        }),
+        of(audit_chain::FetchAuditChain { partition, from: 0 }),
+        of(audit::NoteReads { partition, actor, action: "a".into(), reads: vec![] }),
+        of(rewind::PreviewRewind(request())),
+        of(rewind::StartRewind(request(), types::RequestId([7; 16]))),
+        of(rewind::ListRewinds(namespace)),
+        of(rewind::CountChanges { namespace, from: types::Millis(0), period_ms: 1, count: 1 }),
+        of(export::ExportFiles(usage::ListManifests {
+            view: newest(),
+            top: usage::Top::Path(p("/")),
+            from: None,
+        })),
+        of(archive::ControlArchive::Off),
+        of(archive::ArchiveChange::Refilled),
+        of(archive::CheckArchive(place)),
+        of(archive::FetchArchived(types::ChunkKey::default())),
+        of(archive::ReadLog { partition, after: None }),
+        of(archive::ListReferences { partition, from: from() }),
+    ]
+}
+
 fn retention_requests() -> Vec<Request> {
     vec![
         of(FetchRetention { namespace: ANN_HOME }),

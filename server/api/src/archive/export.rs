@@ -5,7 +5,7 @@ use client::{Export, ExportContent};
 use serde_json::{Value, json};
 use types::{Principal, Result};
 
-use super::{Archive, sanitize};
+use super::{ZipStream, sanitize};
 use crate::problem::{self, Problem};
 use crate::visitor::Visitor;
 
@@ -18,7 +18,7 @@ pub async fn download(visitor: Visitor) -> problem::Result<Response> {
     let (account, export) = (account(&visitor).await?, Export::of(&visitor.cluster, &visitor.login).await?);
     let now = (visitor.cluster.env.clock.wall().0 / 1000) as i64;
     let (mut archive, response) =
-        Archive::begin(&visitor, visitor.drive(None)?, &format!("cloudsync-{}.zip", visitor.login));
+        ZipStream::begin(&visitor, visitor.drive(None)?, &format!("cloudsync-{}.zip", visitor.login));
     env::task::spawn(async move {
         let added = archive.add_export(export, &account, now).await;
         archive.finish(added).await;
@@ -47,7 +47,7 @@ async fn account(visitor: &Visitor) -> Result<Value> {
     }))
 }
 
-impl Archive {
+impl ZipStream {
     async fn add_export(&mut self, mut export: Export, account: &Value, now: i64) -> Result<()> {
         self.add_text("account.json", now, &format!("{account:#}\n")).await?;
         while let Some(item) = export.next().await? {

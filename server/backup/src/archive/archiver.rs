@@ -1,74 +1,21 @@
 //! The root leader's work for one state of the [`ArchiveLedger`]. Dropping it stops that work.
 
-use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
 
-use client::Cluster;
 use env::task::JoinSet;
 use env::time::{Instant, sleep};
 use proto::archive::{
     ArchiveChange, ArchiveLedger, ArchivePlace, ArchiveProgress, ArchiveRetention, ArchiveTask,
     ArchiveTaskDone,
 };
-use proto::keys::UnlockKey;
 use tokio::sync::watch;
-use tracing::{info, warn};
+use tracing::info;
 use types::{Error, Result};
 
-use super::objects::{Archive, ArchiveKey};
-use super::scratch::ScratchSpace;
 use super::session::{Session, SessionState, SessionTerms};
+use super::site::{ArchiverSite, Problems};
 use crate::limits::{ARCHIVE_RETRY_PAUSE, ARCHIVE_TAKEOVER_TIME, DRILL_CATCH_UP_TIMEOUT};
-
-/// What a meta node gives its archiver.
-#[derive(Debug)]
-pub struct ArchiverSite {
-    /// The node's own connections.
-    pub cluster: Arc<Cluster>,
-    /// The cluster's unlock key.
-    pub unlock: UnlockKey,
-    /// Where drills and recoveries put their rows.
-    pub scratch: ScratchSpace,
-    /// The time from one base to the next, which is a day except in tests.
-    pub day: Duration,
-    /// Variables that apply where an archive's own do not say.
-    pub variables: Vec<(String, String)>,
-}
-
-impl ArchiverSite {
-    /// The key of this cluster's archives.
-    pub fn key(&self) -> ArchiveKey {
-        ArchiveKey::new(&self.unlock, self.cluster.map().cluster)
-    }
-
-    /// Opens an archive of this cluster.
-    pub async fn open(&self, place: &ArchivePlace) -> Result<Archive> {
-        let (key, env) = (self.key(), &self.cluster.env);
-        Archive::open(env, &place.location, &[key.variables(place)?, self.variables.clone()].concat(), &key)
-            .await
-    }
-}
-
-/// The last failure of each job.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Problems(Arc<Mutex<BTreeMap<&'static str, String>>>);
-
-impl Problems {
-    /// Records the outcome of a job's attempt, and logs a change.
-    pub fn note<T>(&self, job: &'static str, outcome: Result<T>) -> Option<T> {
-        let mut all = self.0.lock().expect("lock poisoned");
-        match &outcome {
-            Ok(_) if all.remove(job).is_some() => info!(job, "the archiver works again"),
-            Err(e) if all.insert(job, e.message().to_owned()).is_none() => {
-                warn!(job, "the archiver fails: {e}")
-            }
-            _ => {}
-        }
-        outcome.ok()
-    }
-}
 
 /// Writes to the ledger's target, and refills the cluster from its source.
 #[derive(Debug)]
@@ -125,7 +72,7 @@ impl Archiver {
             metadata_lag_ms,
             content_lag_ms,
             running_ms: (env::time::now() - self.started).as_millis() as u64,
-            problem: problems.0.lock().expect("lock poisoned").values().next().cloned(),
+            problem: problems.first(),
             refilled: refilled.load(Ordering::Relaxed),
             task: task.lock().expect("lock poisoned").clone(),
         }

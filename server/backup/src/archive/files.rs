@@ -10,7 +10,7 @@ use proto::buckets::{ListObjects, Listed, ObjectEntry, ObjectMark, OpenObject, S
 use proto::keys::{Keys, UnlockKey};
 use proto::namespace::{Attributes, DirRef, Entry, Freshness, Kind, ListDir, OrderBy, PageToken, View};
 use tree::namespace;
-use types::{ChunkId, Error, Identity, Login, Name, NamespaceId, NamespaceName, Path, Result, Scope, Seq};
+use types::{ChunkId, Error, Login, Name, NamespaceId, NamespaceName, Path, Principal, Result, Scope, Seq};
 
 use super::objects::Archive;
 use super::recovery::Recovery;
@@ -36,7 +36,7 @@ pub struct ArchivedEntry {
     pub size: u64,
     /// The target of a link.
     pub target: String,
-    /// Its attributes.
+    /// For an object, only the time of its last change.
     pub attributes: Attributes,
     manifests: Vec<Manifest>,
     scope: Scope,
@@ -155,8 +155,7 @@ impl ArchivedFiles {
     fn owner(&self, id: NamespaceId) -> Result<String> {
         let head = namespace::head(self.rows(id)?, id)?;
         self.keys.current(head.tenant)?;
-        if let Ok(Identity::User(name)) = Identity::parse(&head.owner)
-            && let Ok(login) = Login::parse(&name)
+        if let Ok(Principal::User(login)) = Principal::parse(&head.owner)
             && namespace::is_erased(
                 self.recovery.newest.of_slot(proto::accounts::login_slot(&login))?,
                 &login,

@@ -7,18 +7,21 @@ use std::time::Duration;
 use env::mutant::Mutant;
 use futures::future::try_join_all;
 use proto::archive::{LogRead, ReadLog};
-use proto::map::{PartitionKind, ROOT};
+use proto::map::{Partition, PartitionKind, ROOT};
 use tree::cut;
 use types::{PartitionId, Result};
 
-use super::segment::{Cursors, LogItem, LogPoint};
+use super::segment::{Cursors, LogItem, LogPoint, Queued};
 use super::session::Session;
 use crate::limits::{ARCHIVE_POINT_PERIOD, ARCHIVE_QUEUE_SIZE_MAX, ARCHIVE_READ_TIMEOUT};
 
-/// A position in all logs.
-struct Follower<'a> {
-    session: &'a Session,
-    stretch: u64,
+/// One answer of each partition.
+type Reading = Vec<(PartitionId, PartitionKind, LogRead)>;
+
+/// A position in all logs. Pure.
+#[derive(Debug, Default)]
+pub struct Follower {
+    pub stretch: u64,
     cursors: Cursors,
     /// The moves whose rows have been seen to leave their source.
     erasing: BTreeSet<u64>,
@@ -27,15 +30,14 @@ struct Follower<'a> {
 impl Session {
     /// Queues the items that follow the cursors.
     pub async fn follow(&self, stretch: u64, cursors: Cursors) -> Infallible {
-        let mut follower = Follower { session: self, stretch, cursors, erasing: BTreeSet::new() };
+        let mut follower = Follower { stretch, cursors, erasing: BTreeSet::new() };
         loop {
             self.until(|state| state.queued_size < ARCHIVE_QUEUE_SIZE_MAX).await;
             let started = env::time::now();
-            let read = follower.read().await;
             // Only a long silence is worth reporting, which the lag does.
-            let is_done = read.unwrap_or_else(|e| {
+            let is_done = self.read(&mut follower).await.unwrap_or_else(|e| {
                 tracing::debug!("the archiver cannot read the logs: {e}");
-                (env::time::now() - started) < ARCHIVE_POINT_PERIOD
+                env::time::now() - started < ARCHIVE_POINT_PERIOD
             });
             if is_done {
                 let period = ARCHIVE_POINT_PERIOD.as_millis() as u64;
@@ -43,35 +45,66 @@ impl Session {
             }
         }
     }
+
+    /// Reads each log once. Returns whether that has made a point.
+    async fn read(&self, follower: &mut Follower) -> Result<bool> {
+        let (map, from) = (self.site.cluster.map(), self.now());
+        let trees = map.partitions.iter().filter(|partition| partition.kind == PartitionKind::Tree);
+        let mut reads = self.read_all(trees.collect(), &follower.cursors).await?;
+        let point = LogPoint { from, until: self.now() };
+        // Chunks and keys exist before the files that use them, so reading them later misses none.
+        let is_up =
+            |id| id == ROOT || !map.has_regions() || map.store_of(id).is_ok_and(|store| store.has_quorum());
+        let others = map
+            .partitions
+            .iter()
+            .filter(|partition| partition.kind != PartitionKind::Tree && is_up(partition.id));
+        reads.extend(self.read_all(others.collect(), &follower.cursors).await?);
+        let items = follower.take(reads, point, self.site.cluster.env.random.u64());
+        let is_point = matches!(items.last(), Some((LogItem::Point(_), ..)));
+        self.state.send_modify(|state| {
+            state.queued_size += items.iter().map(|(_, size, _)| size).sum::<usize>();
+            state.queue.extend(items);
+            state.stretch = Some(follower.stretch);
+        });
+        Ok(is_point)
+    }
+
+    async fn read_all(&self, partitions: Vec<&Partition>, cursors: &Cursors) -> Result<Reading> {
+        let (cluster, deadline) = (&self.site.cluster, env::time::now() + ARCHIVE_READ_TIMEOUT);
+        let read = |(partition, kind)| async move {
+            let request = ReadLog { partition, after: cursors.get(&partition).copied() };
+            Ok((
+                partition,
+                kind,
+                cluster.ask_until(partition, &request, ARCHIVE_READ_TIMEOUT, deadline).await?,
+            ))
+        };
+        try_join_all(
+            Vec::from_iter(partitions.iter().map(|partition| (partition.id, partition.kind)))
+                .into_iter()
+                .map(read),
+        )
+        .await
+    }
 }
 
-impl Follower<'_> {
-    /// Reads each log once. Returns whether that has made a point.
-    async fn read(&mut self) -> Result<bool> {
-        let (map, from) = (self.session.site.cluster.map(), self.session.now());
-        let trees = self.read_all(map.of_kind(PartitionKind::Tree).collect()).await?;
-        let until = self.session.now();
-        // Chunks and keys exist before the files that use them, so reading them later misses none.
-        let indexes = map
-            .stores()
-            .filter(|store| !map.has_regions() || store.has_quorum())
-            .flat_map(|store| store.partitions());
-        let others = self.read_all(indexes.chain([ROOT]).collect()).await?;
-        let reads = Vec::from_iter(trees.into_iter().chain(others));
+impl Follower {
+    /// The items for a reading, which end in its point if that is sound. A gap begins the stretch `fresh`.
+    pub fn take(&mut self, reads: Reading, point: LogPoint, fresh: u64) -> Vec<Queued> {
         let is_overlooked = |id| Mutant::ArchiveGapIgnored.is_planted() && self.cursors.contains_key(id);
-        let has_gap = reads.iter().any(|(id, read)| read.commands.is_none() && !is_overlooked(id));
+        let has_gap = reads.iter().any(|(id, _, read)| read.commands.is_none() && !is_overlooked(id));
         let (mut items, mut is_point) = (Vec::new(), !has_gap);
         if has_gap {
-            self.stretch = self.session.site.cluster.env.random.u64();
-            self.cursors = reads.iter().map(|(id, read)| (*id, read.cursor)).collect();
+            self.stretch = fresh;
+            self.cursors = reads.iter().map(|(id, _, read)| (*id, read.cursor)).collect();
             items.push((LogItem::Gap(self.stretch), 0, self.cursors.clone()));
         }
-        for (id, LogRead { commands, cursor, more }) in reads {
+        for (id, kind, LogRead { commands, cursor, more }) in reads {
             is_point &= !more;
             let commands = commands.unwrap_or_default();
             let has_moved = self.cursors.insert(id, cursor) != Some(cursor);
             let size = commands.iter().map(|command| command.len()).sum();
-            let kind = map.partition(id)?.kind;
             // The target may have been read before it had the whole slot, but will not be in the next reading.
             for id in commands.iter().filter(|_| kind == PartitionKind::Tree).filter_map(cut::erasing_move) {
                 is_point &= !self.erasing.insert(id) || Mutant::CutBeforeImport.is_planted();
@@ -85,24 +118,7 @@ impl Follower<'_> {
             };
             items.extend((has_moved || size > 0).then(|| (item, size, Cursors::from([(id, cursor)]))));
         }
-        items.extend(
-            is_point
-                .then(|| (LogItem::Point(LogPoint { from, until }), size_of::<LogItem>(), Cursors::new())),
-        );
-        self.session.state.send_modify(|state| {
-            state.queued_size += items.iter().map(|(_, size, _)| size).sum::<usize>();
-            state.queue.extend(items);
-            state.stretch = Some(self.stretch);
-        });
-        Ok(is_point)
-    }
-
-    async fn read_all(&self, partitions: Vec<PartitionId>) -> Result<Vec<(PartitionId, LogRead)>> {
-        let (cluster, deadline) = (&self.session.site.cluster, env::time::now() + ARCHIVE_READ_TIMEOUT);
-        let read = |partition| async move {
-            let request = ReadLog { partition, after: self.cursors.get(&partition).copied() };
-            Ok((partition, cluster.ask_until(partition, &request, ARCHIVE_READ_TIMEOUT, deadline).await?))
-        };
-        try_join_all(partitions.into_iter().map(read)).await
+        items.extend(is_point.then(|| (LogItem::Point(point), size_of::<LogItem>(), Cursors::new())));
+        items
     }
 }

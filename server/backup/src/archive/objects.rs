@@ -239,7 +239,7 @@ pub(super) fn damaged(name: &str) -> Error {
 }
 
 /// Whether an error is about the archive's contents rather than the way to it.
-pub(super) fn is_damage(error: &Error) -> bool {
+pub fn is_damage(error: &Error) -> bool {
     matches!(error.kind(), ErrorKind::NotFound | ErrorKind::Corrupt)
 }
 

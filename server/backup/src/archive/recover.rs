@@ -8,10 +8,10 @@ use proto::archive::ArchiveTaskDone;
 use proto::namespace::{Attributes, Expect, Kind, NewContent, Op};
 use types::{Error, Millis, Name, NamespaceId, Path, Result};
 
-use super::archiver::ArchiverSite;
 use super::files::{ArchivedEntry, ArchivedFiles};
 use super::objects::Archive;
 use super::recovery::{Recovery, RecoveryGoal};
+use super::site::ArchiverSite;
 use super::timeline::Timeline;
 use crate::limits::RECOVERED_FILES_IN_FLIGHT;
 

@@ -16,7 +16,7 @@ use types::{ChunkId, Error, Millis, PartitionId, Result, Scope};
 use super::objects::{Archive, is_damage};
 use super::replay::{PastState, Replay, Step, Steps};
 use super::scratch::ScratchSpace;
-use super::segment::Base;
+use super::segment::ArchiveBase;
 use super::timeline::Timeline;
 use crate::limits::{OBJECTS_IN_FLIGHT, RESTORED_PAGE_COUNT};
 use crate::verify::Rows;
@@ -138,7 +138,7 @@ pub(super) struct Search<'a> {
 
 impl<'a> Search<'a> {
     /// Replays from the newest base before the goal up to the goal.
-    pub async fn reach(&mut self) -> Result<(Replay, Steps, &'a Base)> {
+    pub async fn reach(&mut self) -> Result<(Replay, Steps, &'a ArchiveBase)> {
         let (timeline, goal) = (self.timeline, self.goal);
         for base in timeline.catalog.bases.iter().rev().filter(|base| goal.includes(base.made)) {
             match Replay::load(timeline, base, self.scratch).await {
@@ -151,13 +151,13 @@ impl<'a> Search<'a> {
             }
         }
         let none = || {
-            Error::not_found("the archive does not reach that far back: see `cloudsync admin archive points`")
+            Error::invalid("the archive does not reach that far back: see `cloudsync admin archive points`")
         };
         Err(self.damage.pop().unwrap_or_else(none))
     }
 
     /// Applies steps up to the goal, and leaves the first one that it does not take in `steps`.
-    async fn advance(&mut self, replay: &mut Replay, steps: &mut Steps, base: &Base) -> Result<()> {
+    async fn advance(&mut self, replay: &mut Replay, steps: &mut Steps, base: &ArchiveBase) -> Result<()> {
         let copied = base.copied.unwrap_or(self.timeline.head.1.copied);
         let mut recent = RecentContent {
             archive: &self.timeline.archive,

@@ -15,7 +15,7 @@ use tree::{Halt, Replica};
 use types::{ChunkKey, Error, Millis, PartitionId, Result};
 
 use super::scratch::{ScratchDir, ScratchSpace};
-use super::segment::{Base, LogItem, LogPoint, Segment, SegmentHash, segment_name};
+use super::segment::{ArchiveBase, LogItem, LogPoint, LogSegment, SegmentHash, segment_name};
 use super::timeline::Timeline;
 use crate::locations::load_record;
 
@@ -32,7 +32,7 @@ pub struct Step {
 
 /// The steps that follow a base, to the end of its stretch.
 pub struct Steps {
-    segments: BoxStream<'static, Result<(u64, Segment, SegmentHash)>>,
+    segments: BoxStream<'static, Result<(u64, LogSegment, SegmentHash)>>,
     /// The items that are left of the current segment, and its number.
     items: (VecDeque<LogItem>, u64),
     wanted: u64,
@@ -43,7 +43,7 @@ pub struct Steps {
 }
 
 impl Steps {
-    pub fn after(timeline: &Timeline, base: &Base) -> Self {
+    pub fn after(timeline: &Timeline, base: &ArchiveBase) -> Self {
         let (segments, has_ended) =
             (timeline.archive.segments(base.first..=timeline.head.0), !timeline.has_log(base));
         Self {
@@ -119,7 +119,7 @@ fn prefix(partition: PartitionId) -> Vec<u8> {
 }
 
 impl Replay {
-    pub async fn load(timeline: &Timeline, base: &Base, scratch: &ScratchSpace) -> Result<Self> {
+    pub async fn load(timeline: &Timeline, base: &ArchiveBase, scratch: &ScratchSpace) -> Result<Self> {
         let bases = timeline.archive.bases();
         let record = load_record(&bases, &base.name).await?;
         let ((kv, dir), mut applied) = (scratch.create().await?, BTreeMap::new());

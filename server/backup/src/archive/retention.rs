@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use proto::archive::ArchiveRetention;
 
-use super::segment::{Base, Catalog};
+use super::segment::{ArchiveBase, Catalog};
 use crate::limits::MONTH_DAY_COUNT;
 
 /// The catalog after pruning, where a day lasts `day_ms`.
@@ -26,7 +26,7 @@ pub fn pruned(catalog: &Catalog, retention: ArchiveRetention, day_ms: u64) -> Ca
 }
 
 /// The first base of each of the latest periods that have one, newest first.
-fn firsts<'a>(bases: &[&'a Base], period_ms: u64, count: u64) -> Vec<&'a Base> {
+fn firsts<'a>(bases: &[&'a ArchiveBase], period_ms: u64, count: u64) -> Vec<&'a ArchiveBase> {
     let periods = bases.chunk_by(|a, b| a.made.0 / period_ms == b.made.0 / period_ms);
     periods.rev().take(count as usize).map(|bases| bases[0]).collect()
 }
@@ -43,11 +43,11 @@ mod tests {
     fn after(times: impl IntoIterator<Item = u64>) -> Catalog {
         let mut catalog = Catalog::default();
         for (first, made) in (0..).zip(times) {
-            catalog.bases.push(Base {
+            catalog.bases.push(ArchiveBase {
                 name: first.to_string(),
                 made: Millis(made),
                 first,
-                ..Base::default()
+                ..ArchiveBase::default()
             });
             catalog = pruned(&catalog, ArchiveRetention::default(), DAY);
         }
@@ -82,7 +82,7 @@ mod tests {
     fn a_partial_base_is_kept_only_with_its_log() {
         let mut catalog = after((0..9).map(|day| day * DAY));
         catalog.bases[0].is_partial = true;
-        catalog.bases.push(Base { made: Millis(9 * DAY), first: 9, ..Base::default() });
+        catalog.bases.push(ArchiveBase { made: Millis(9 * DAY), first: 9, ..ArchiveBase::default() });
         assert_eq!(days(&pruned(&catalog, ArchiveRetention::default(), DAY)), Vec::from_iter(1..=9));
     }
 }

@@ -19,9 +19,12 @@ pub type SegmentHash = [u8; 32];
 /// How far each partition's log has been read.
 pub type Cursors = BTreeMap<PartitionId, LogCursor>;
 
+/// An item for the log, with its size and the cursors that it moves.
+pub type Queued = (LogItem, usize, Cursors);
+
 /// One object of the log.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Segment {
+pub struct LogSegment {
     /// The hash of the segment before.
     pub previous: SegmentHash,
     /// Which restore of the cluster wrote it.
@@ -40,7 +43,7 @@ pub struct Segment {
     pub items: Vec<LogItem>,
 }
 
-/// A part of a [`Segment`].
+/// A part of a [`LogSegment`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum LogItem {
     /// Commands are missing here. A new stretch with this id begins, which needs a base of its own.
@@ -68,12 +71,12 @@ pub struct Catalog {
     /// The number of the oldest segment.
     pub first: u64,
     /// The bases whose content is archived, oldest first.
-    pub bases: Vec<Base>,
+    pub bases: Vec<ArchiveBase>,
 }
 
 /// A backup that the log can be replayed onto.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Base {
+pub struct ArchiveBase {
     /// The backup's name.
     pub name: String,
     /// When it was made.
@@ -82,13 +85,13 @@ pub struct Base {
     pub stretch: u64,
     /// No earlier segment has commands that it lacks.
     pub first: u64,
-    /// Once another history has taken over the log: [`Segment::copied`] at that time.
+    /// Once another history has taken over the log: [`LogSegment::copied`] at that time.
     pub copied: Option<u64>,
     /// Its index lacks chunks, since the cluster was still fetching them after a restore.
     pub is_partial: bool,
 }
 
-impl Segment {
+impl LogSegment {
     /// The stretch that the next segment begins in.
     pub fn last_stretch(&self) -> u64 {
         let gap = |item: &LogItem| if let LogItem::Gap(id) = item { Some(*id) } else { None };
@@ -121,7 +124,7 @@ pub fn segment_folder(folder: u64) -> String {
 }
 
 impl Archive {
-    pub(super) async fn read_segment(&self, number: u64) -> Result<(Segment, SegmentHash)> {
+    pub(super) async fn read_segment(&self, number: u64) -> Result<(LogSegment, SegmentHash)> {
         let name = segment_name(number);
         let plain = self.read(&name).await?;
         Ok((proto::decode_plain(&plain).map_err(|_| damaged(&name))?, *blake3::hash(&plain).as_bytes()))
@@ -131,13 +134,13 @@ impl Archive {
     pub(super) fn segments(
         &self,
         numbers: RangeInclusive<u64>,
-    ) -> BoxStream<'static, Result<(u64, Segment, SegmentHash)>> {
+    ) -> BoxStream<'static, Result<(u64, LogSegment, SegmentHash)>> {
         let (archive, mut previous) = (self.clone(), None);
         let read = move |number| {
             let archive = archive.clone();
             async move { Ok((number, archive.read_segment(number).await?)) }
         };
-        let check = move |read: Result<(u64, (Segment, SegmentHash))>| {
+        let check = move |read: Result<(u64, (LogSegment, SegmentHash))>| {
             let (number, (segment, hash)) = read?;
             if previous.replace(hash).is_some_and(|previous| previous != segment.previous) {
                 let (name, before) = (segment_name(number), segment_name(number - 1));

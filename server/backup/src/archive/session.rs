@@ -7,9 +7,9 @@ use proto::archive::ArchiveRetention;
 use tokio::sync::{RwLock, watch};
 use types::{Error, Millis, Result};
 
-use super::archiver::{ArchiverSite, Problems};
 use super::objects::Archive;
-use super::segment::{Catalog, Cursors, LogItem, SegmentHash};
+use super::segment::{Catalog, Cursors, Queued, SegmentHash};
+use super::site::{ArchiverSite, Problems};
 use super::timeline::Timeline;
 use crate::limits::ARCHIVE_TAKEOVER_TIME;
 
@@ -42,8 +42,8 @@ pub struct SessionTerms {
 /// What has been read, written and copied.
 #[derive(Debug, Default)]
 pub struct SessionState {
-    /// Items that await a segment, each with its size and the cursors that it moves.
-    pub queue: VecDeque<(LogItem, usize, Cursors)>,
+    /// Items that await a segment.
+    pub queue: VecDeque<Queued>,
     pub queued_size: usize,
     /// The stretch that is being read, once that is certain.
     pub stretch: Option<u64>,
@@ -55,7 +55,7 @@ pub struct SessionState {
     pub catalog: Catalog,
     /// The segments from this number on list no chunks.
     pub listed: u64,
-    /// See [`super::segment::Segment::copied`].
+    /// See [`super::segment::LogSegment::copied`].
     pub copied: u64,
     /// That number in the newest segment.
     pub published_copied: u64,

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use env::time::Instant;
 use types::{Error, ErrorKind, Result};
 
-use super::segment::{LogItem, Segment, segment_name};
+use super::segment::{LogItem, LogSegment, segment_name};
 use super::session::{LogEnd, Session};
 use crate::limits::{ARCHIVE_HEARTBEAT_PERIOD, ARCHIVE_RETRY_PAUSE, SEGMENT_SIZE_TARGET};
 
@@ -54,9 +54,10 @@ impl Session {
         }
     }
 
-    fn take_segment(&self, end: &mut LogEnd) -> (u64, Segment) {
+    fn take_segment(&self, end: &mut LogEnd) -> (u64, LogSegment) {
         let history = self.site.cluster.map().epoch.history();
-        let (mut number, mut segment) = (0, Segment { history, stretch: end.stretch, ..Segment::default() });
+        let (mut number, mut segment) =
+            (0, LogSegment { history, stretch: end.stretch, ..LogSegment::default() });
         self.state.send_modify(|state| {
             let mut taken = 0;
             while taken < SEGMENT_SIZE_TARGET

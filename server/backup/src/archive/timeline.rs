@@ -3,7 +3,7 @@
 use types::{Epoch, Error, Millis, Result};
 
 use super::objects::{Archive, is_damage};
-use super::segment::{Base, Catalog, Segment, SegmentHash};
+use super::segment::{ArchiveBase, Catalog, LogSegment, SegmentHash};
 use crate::limits::SEGMENT_SKIP_COUNT_MAX;
 
 /// An archive at the time when it was opened.
@@ -11,7 +11,7 @@ use crate::limits::SEGMENT_SKIP_COUNT_MAX;
 pub struct Timeline {
     pub(super) archive: Archive,
     /// The newest readable segment, with its number and hash.
-    pub(super) head: (u64, Segment, SegmentHash),
+    pub(super) head: (u64, LogSegment, SegmentHash),
     /// The number of the newest segment, readable or not.
     pub(super) last: u64,
     pub(super) catalog: Catalog,
@@ -71,7 +71,7 @@ impl Timeline {
     }
 
     /// Whether the log after a base is still kept.
-    pub(super) fn has_log(&self, base: &Base) -> bool {
+    pub(super) fn has_log(&self, base: &ArchiveBase) -> bool {
         base.first >= self.catalog.first
     }
 
@@ -87,7 +87,7 @@ impl Timeline {
     }
 
     /// The time of the last point in a base's stretch, by bisection.
-    async fn end_of(&self, base: &Base) -> Result<Option<Millis>> {
+    async fn end_of(&self, base: &ArchiveBase) -> Result<Option<Millis>> {
         let (mut low, mut high, mut end) = (base.first, self.head.0 + 1, None);
         while low < high {
             let middle = low.midpoint(high);

@@ -12,7 +12,7 @@ use types::{ChunkKey, Result};
 
 use super::inventory::Inventory;
 use super::retention::pruned;
-use super::segment::{Base, Catalog, segment_folder, segment_name};
+use super::segment::{ArchiveBase, Catalog, segment_folder, segment_name};
 use super::session::{Session, SessionState};
 use crate::limits::{ARCHIVE_BASE_PAUSE, ARCHIVE_POINT_PERIOD, OBJECTS_IN_FLIGHT, SEGMENT_FOLDER_COUNT};
 use crate::location::BackupLocation;
@@ -55,7 +55,7 @@ impl Session {
         let bases = self.archive.bases();
         let info = crate::make(&self.site.cluster, &bases).await?;
         let made_by = self.now();
-        let base = Base {
+        let base = ArchiveBase {
             name: info.name,
             made: info.made,
             stretch,
@@ -79,7 +79,7 @@ impl Session {
     }
 
     /// Copies the chunks of a base that the log does not account for.
-    async fn fill(&self, base: &Base) -> Result<()> {
+    async fn fill(&self, base: &ArchiveBase) -> Result<()> {
         let inventory = Inventory::list(&self.archive).await?;
         let bases = self.archive.bases();
         let mut unread = None;

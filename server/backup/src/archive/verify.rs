@@ -16,7 +16,7 @@ use super::inventory::Inventory;
 use super::recovery::{RecoveryGoal, Search};
 use super::replay::{PastState, Replay, Steps};
 use super::scratch::ScratchSpace;
-use super::segment::{Base, LogItem, segment_name};
+use super::segment::{ArchiveBase, LogItem, segment_name};
 use super::timeline::Timeline;
 use crate::limits::{DRILL_BASE_SIZE_MAX, DRILL_CHUNK_COUNT, OBJECTS_IN_FLIGHT};
 use crate::location::BackupLocation;
@@ -121,7 +121,7 @@ impl Check<'_> {
         Ok(())
     }
 
-    async fn digests_after(&self, base: &Base) -> Result<Option<Digests>> {
+    async fn digests_after(&self, base: &ArchiveBase) -> Result<Option<Digests>> {
         let Timeline { archive, catalog, head, .. } = self.timeline;
         let mut later = catalog.bases.iter().skip_while(|other| *other != base).skip(1);
         let Some(next) = later.next().filter(|next| next.stretch == base.stretch) else {
@@ -137,7 +137,7 @@ impl Check<'_> {
     }
 
     /// The restored second may be past the digests, so this starts from the base again.
-    async fn compare(&self, base: &Base, digests: &Digests) -> Result<()> {
+    async fn compare(&self, base: &ArchiveBase, digests: &Digests) -> Result<()> {
         let (mut replay, mut steps) =
             (Replay::load(self.timeline, base, self.scratch).await?, Steps::after(self.timeline, base));
         let limits = BTreeMap::from_iter(digests.iter().map(|(id, (commands, _))| (*id, *commands)));

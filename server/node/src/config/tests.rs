@@ -36,58 +36,56 @@ fn an_empty_file_is_a_complete_configuration() {
     assert_eq!(config.cluster, ClusterConfig::default());
 }
 
+const EVERY_KEY: &str = r#"
+    data = "/srv/a"
+    zone = "z-2.b_"
+    region = "europe"
+    rack = "r7"
+    roles = ["block"]
+    native = "10.0.0.5:1"
+    control = "[::1]:2"
+    advertise = "fd00::5"
+    admin = "127.0.0.1:3"
+    disks = ["/mnt/1", "two"]
+    ca_file = "all.pem"
+    [cluster]
+    profile = "6+3"
+    pg_count = 64
+    tree_partitions = 3
+    index_partitions = 256
+    passphrase_file = "phrase"
+    protection_window = 90
+    [meta]
+    down_out = 30
+    expiry_day = 60
+    [gc]
+    period = 600
+    grace = 0
+    [sign_in]
+    issuer = "https://id.example.org"
+    client_id = "cloudsync"
+    client_secret_file = "secret"
+    login_claim = "upn"
+    groups_claim = ""
+    scopes = []
+    create = true
+    tenant = 2
+    ca_file = "/etc/ca.pem"
+    [s3]
+    listen = "10.0.0.5:4"
+    region = "eu-1"
+    domain = "s3.example.org"
+    web_domain = "web.example.org"
+    webhook = "https://example.org/events"
+    log_period = 300
+    certificate_file = "s3.pem"
+    key_file = "/etc/s3.key"
+    proxies = ["10.0.0.2", "fd00::2"]
+    "#;
+
 #[test]
 fn every_key_is_read() {
-    let config = load(
-        r#"
-        data = "/srv/a"
-        zone = "z-2.b_"
-        region = "europe"
-        rack = "r7"
-        roles = ["block"]
-        native = "10.0.0.5:1"
-        control = "[::1]:2"
-        advertise = "fd00::5"
-        admin = "127.0.0.1:3"
-        disks = ["/mnt/1", "two"]
-        ca_file = "all.pem"
-        [cluster]
-        profile = "6+3"
-        pg_count = 64
-        tree_partitions = 3
-        index_partitions = 256
-        passphrase_file = "phrase"
-        protection_window = 90
-        [meta]
-        down_out = 30
-        expiry_day = 60
-        [gc]
-        period = 600
-        grace = 0
-        [sign_in]
-        issuer = "https://id.example.org"
-        client_id = "cloudsync"
-        client_secret_file = "secret"
-        login_claim = "upn"
-        groups_claim = ""
-        scopes = []
-        create = true
-        tenant = 2
-        ca_file = "/etc/ca.pem"
-        [s3]
-        listen = "10.0.0.5:4"
-        region = "eu-1"
-        domain = "s3.example.org"
-        web_domain = "web.example.org"
-        webhook = "https://example.org/events"
-        log_period = 300
-        certificate_file = "s3.pem"
-        key_file = "/etc/s3.key"
-        proxies = ["10.0.0.2", "fd00::2"]
-        "#,
-        &[],
-    )
-    .unwrap();
+    let config = load(EVERY_KEY, &[]).unwrap();
     let want = NodeConfig {
         data: PathBuf::from("/srv/a"),
         zone: "z-2.b_".to_owned(),

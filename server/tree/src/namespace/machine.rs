@@ -5,6 +5,7 @@ use kv::Read;
 use proto::command::NamespaceCommand;
 use proto::documents::Checkpoint;
 use proto::namespace::{Done, Mode, Op, WriteNamespace, Written};
+use proto::retention::{Purged, RetentionCommand};
 use types::limits::BATCH_OP_COUNT_MAX;
 use types::{Error, ErrorCode, FeatureLevel, Result};
 
@@ -183,6 +184,9 @@ impl NamespaceMachine {
             }
             NamespaceCommand::Fence(epoch) => answer::of(fence::raise(draft, epoch)),
             NamespaceCommand::People(command) => answer::of(people::carry_out(draft, *command)),
+            NamespaceCommand::Retention(RetentionCommand::Undelete(id)) => {
+                answer::of(catalog::undelete(draft, id).map(|()| Purged { results: Vec::new() }))
+            }
             NamespaceCommand::Retention(command) => answer::of(retention::carry_out(draft, command)),
             NamespaceCommand::Append(appends) => {
                 let answers = appends.into_iter().map(|append| {

@@ -37,7 +37,7 @@ pub(super) fn list(
     (version_max, entry_max): (usize, usize),
 ) -> Result<(Vec<FoundManifest>, Option<ManifestPlace>)> {
     let (found, next) = list_rows(state, request, (version_max, entry_max))?;
-    let without_content = |FoundVersion { version, is_newest, mut manifest, .. }| {
+    let without_content = |VersionBelow { version, is_newest, mut manifest, .. }| {
         if matches!(manifest.content, Content::Inline(_) | Content::Sealed { .. }) {
             manifest.content = Content::Inline(bytes::Bytes::new());
         }
@@ -48,14 +48,14 @@ pub(super) fn list(
 
 /// A version with its content.
 #[derive(Clone, Debug)]
-pub struct FoundVersion {
+pub struct VersionBelow {
     /// Its file's path below the top of the listing.
     pub path: Path,
-    /// Its description.
+    /// Its number, author and attributes.
     pub version: proto::namespace::Version,
     /// Whether it is the current one.
     pub is_newest: bool,
-    /// Its content.
+    /// Inline content is still encrypted.
     pub manifest: Manifest,
 }
 
@@ -63,7 +63,7 @@ pub struct FoundVersion {
 pub fn list_versions_below(
     state: &dyn Read,
     request: &ListManifests,
-) -> Result<(Vec<FoundVersion>, Option<ManifestPlace>)> {
+) -> Result<(Vec<VersionBelow>, Option<ManifestPlace>)> {
     list_rows(state, request, (crate::limits::EXPORT_PAGE_COUNT, MANIFEST_ENTRY_COUNT_MAX))
 }
 
@@ -71,7 +71,7 @@ fn list_rows(
     state: &dyn Read,
     request: &ListManifests,
     (version_max, entry_max): (usize, usize),
-) -> Result<(Vec<FoundVersion>, Option<ManifestPlace>)> {
+) -> Result<(Vec<VersionBelow>, Option<ManifestPlace>)> {
     client_read(|| {
         let namespace = request.view.namespace;
         let top = match &request.top {
@@ -94,7 +94,7 @@ fn list_rows(
 struct Page {
     version_max: usize,
     entry_max: usize,
-    found: Vec<FoundVersion>,
+    found: Vec<VersionBelow>,
     entry_count: usize,
     next: Option<ManifestPlace>,
 }
@@ -178,7 +178,7 @@ impl Page {
             let found: VersionRow = decode(value)?;
             let (is_newest, version) = (version == row.version, found.describe(row.inode, version));
             if let VersionContent::File(manifest) = found.content {
-                self.found.push(FoundVersion { path: at.clone(), version, is_newest, manifest });
+                self.found.push(VersionBelow { path: at.clone(), version, is_newest, manifest });
             }
             Ok(())
         })?;

@@ -120,10 +120,8 @@ pub fn carry_out(draft: &mut Draft<'_>, command: PeopleCommand) -> Result<People
         }
         PeopleChange::RemoveDevice { login, device } => {
             let detail = device.map_or("all".to_owned(), |id| id.to_string());
-            (
-                device::remove(&mut attempt, &login, device)?,
-                ("device.remove".to_owned(), login.to_string(), detail),
-            )
+            let event = ("device.remove".to_owned(), login.to_string(), detail);
+            (device::remove(&mut attempt, &login, device)?, event)
         }
         PeopleChange::ChangeGroup { tenant, group, change } => {
             let event = (change.name().to_owned(), format!("group/{group}"), group::detail(&change));

@@ -11,12 +11,12 @@ use kv::Read;
 use proto::protection::{Alarm, LegalHold, PartitionRules};
 use types::{FeatureLevel, NamespaceId, Result};
 
-use super::key::{of_namespace, table, table_of};
+use super::key::{table, table_of};
 use super::read::client_read;
-use super::row::NamespaceRow;
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt};
 use crate::row::{PARTITION, canonical, load, rows};
+pub(super) use alarm::is_alarmed;
 pub use alarm::{expired_alarms, list_alarms};
 pub use hidden::{HiddenPage, scan_hidden};
 pub use legal_hold::list_legal_holds;
@@ -48,12 +48,6 @@ pub(super) fn set_rules(draft: &mut Draft<'_>, new: PartitionRules) -> Result<()
 /// Whether a purge in this namespace only hides.
 pub(super) fn is_protected(state: &dyn Read, id: NamespaceId) -> Result<bool, Halt> {
     Ok(rules(state)?.is_protected || is_alarmed(state, id)?)
-}
-
-/// Whether there is an alarm about the files of the namespace's owner.
-pub(super) fn is_alarmed(state: &dyn Read, id: NamespaceId) -> Result<bool, Halt> {
-    let row: Option<NamespaceRow> = load(state, &of_namespace(id))?;
-    row.map_or(Ok(false), |row| alarm::has_any(state, id.slot(), &row.owner))
 }
 
 /// The canonical encoding of a row at this feature level; `None` for other tables.

@@ -20,13 +20,13 @@ use types::limits::PURGE_COUNT_MAX;
 use types::{Error, InodeId, NamespaceId, Path, Result, Seq, VersionId};
 
 use super::key::{of_namespace, of_record, of_removed, of_removed_path, of_version, version_of, versions};
+use super::origin;
 use super::protection::hidden::{self, Hidden};
 use super::protection::{is_protected, legal_hold};
 use super::read::{below, client_read, namespace_row, resolve_file, root_above};
 use super::released::release;
 use super::row::{NamespaceRow, RemovedRow, VersionRow, bad_key};
 use super::sharing::trashed;
-use super::{catalog, origin};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse, split_refusal};
 use crate::limits::{JOURNAL_CUT_COUNT, VERSION_PIN_COUNT_MAX};
@@ -48,7 +48,7 @@ pub fn carry_out(draft: &mut Draft<'_>, command: RetentionCommand) -> Result<Pur
         RetentionCommand::Erase { slot, count } => erase(draft, slot, count)?,
         RetentionCommand::CutJournal { namespace, floor } => cut_journal(draft, namespace, floor)?,
         RetentionCommand::Release { slot, rows } => hidden::release_rows(draft, slot, rows)?,
-        RetentionCommand::Undelete(namespace) => catalog::undelete(draft, namespace)?,
+        RetentionCommand::Undelete(_) => unreachable!("the catalog applies it"),
     }
     Ok(Purged { results })
 }

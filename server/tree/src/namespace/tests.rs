@@ -31,6 +31,7 @@ pub mod references;
 mod replication;
 mod restore;
 pub mod retention;
+mod rewind;
 mod rows;
 mod sharing;
 mod stored;

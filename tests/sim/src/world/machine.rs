@@ -16,6 +16,7 @@ use tokio::sync::oneshot;
 use types::{Error, NodeId, RegionId, Result, limits};
 
 use super::shape::Shape;
+use super::share::{Mounted, Share};
 use crate::plan::MetadataDamage;
 use crate::platform::{SimPlatform, StoreImages};
 use crate::witness::AppliedEntries;
@@ -30,6 +31,8 @@ pub struct SimNode {
     pub config: NodeConfig,
     pub env: Env,
     pub disk: SimDisk,
+    /// What it has mounted for the archive.
+    pub share: Option<Share>,
     pub platform: Arc<SimPlatform>,
     process_count: u64,
     /// An earlier image of its data directory.
@@ -91,6 +94,7 @@ impl SimNode {
             config,
             env,
             disk,
+            share: None,
             platform,
             process_count: 0,
             copy: None,
@@ -118,7 +122,10 @@ impl SimNode {
     fn new_owner(&mut self) -> Owner {
         self.process_count += 1;
         self.disk = self.disk.reopen();
-        self.env.disk = Arc::new(self.disk.clone());
+        self.env.disk = match &self.share {
+            Some(share) => Arc::new(Mounted(self.disk.clone(), share.clone())),
+            None => Arc::new(self.disk.clone()),
+        };
         Owner::new(format!("node{}.{}", self.id, self.process_count), Random::seeded(self.env.random.u64()))
     }
 

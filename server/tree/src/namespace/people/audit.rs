@@ -2,35 +2,25 @@
 
 use kv::{Order, Read};
 use proto::audit::{AuditEvent, AuditPage};
-use proto::audit_chain::{AUDIT_EVENT_COUNT_MAX, AuditHash, ChainEnds, ChainPage, chained};
+use proto::audit_chain::{AUDIT_EVENT_COUNT_MAX, ChainEnds, ChainPage, chained};
 use proto::command::LEVEL_REWIND;
-use serde::{Deserialize, Serialize};
 use types::Result;
 use types::limits::AUDIT_PAGE_COUNT_MAX;
 
 use super::key;
-use super::row::AuditRangeRow;
+use super::row::{AuditHashRow, AuditRangeRow};
 use crate::draft::Draft;
 use crate::failure::Halt;
 use crate::namespace::key::table;
 use crate::namespace::read::client_read;
 use crate::namespace::row::bad_key;
-use crate::row::{PARTITION, decode, load, rows, scan_page};
+use crate::row::{PARTITION, decode, load, scan_page};
 
 /// The tables that make up the log.
 pub const AUDIT_TABLES: [u8; 4] =
     [table::AUDIT_HASH, table::AUDIT_CHAIN, table::AUDIT_EVENT, table::AUDIT_RANGE];
 
 const CHAIN: [u8; 3] = [PARTITION[0], PARTITION[1], table::AUDIT_CHAIN];
-
-/// The hash of the chain up to an event.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct AuditHashRow(AuditHash);
-
-rows! {
-    "audit hashes" = AuditHashRow;
-    "audit chain" = ChainEnds;
-}
 
 fn hash_key(number: u64) -> Vec<u8> {
     [&PARTITION[..], &[table::AUDIT_HASH], &number.to_be_bytes()].concat()

@@ -118,7 +118,7 @@ fn carry_person(
         table::GROUP => {
             if let Some(GroupRow { deleted, .. }) = later.load(key)? {
                 let row: GroupRow = decode(value)?;
-                put_if_changed(draft, key, &row, GroupRow { deleted, ..row.clone() });
+                put_if_changed(draft, key, &row, GroupRow { deleted, ..row });
             }
         }
         _ => match (decode::<MemberRow>(value)?, later.load::<MemberRow>(key)?) {

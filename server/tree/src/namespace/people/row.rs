@@ -203,6 +203,15 @@ pub struct QuotaLeaseRow {
     pub stamp: u64,
 }
 
+/// The hash of the chain up to an event.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AuditHashRow(pub proto::audit_chain::AuditHash);
+
+rows! {
+    "audit hashes" = AuditHashRow;
+    "audit chain" = proto::audit_chain::ChainEnds;
+}
+
 /// Bounds of the audit log, whose events are numbered without gaps.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AuditRangeRow {
@@ -259,7 +268,7 @@ pub fn canonical_of(key: &[u8], value: &[u8], level: FeatureLevel) -> Option<Res
         table::LINK_USES => canonical::<Vec<LinkUse>>,
         table::SUBJECT => canonical::<SubjectRow>,
         table::AUDIT_EVENT => canonical::<AuditEvent>,
-        table::AUDIT_HASH => canonical::<super::audit::AuditHashRow>,
+        table::AUDIT_HASH => canonical::<AuditHashRow>,
         table::AUDIT_CHAIN => canonical::<proto::audit_chain::ChainEnds>,
         table::AUDIT_RANGE => canonical::<AuditRangeRow>,
         _ => return None,

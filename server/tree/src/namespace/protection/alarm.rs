@@ -91,3 +91,9 @@ pub fn change(
         }
     }
 }
+
+/// Whether there is an alarm about the files of the namespace's owner.
+pub fn is_alarmed(state: &dyn Read, id: NamespaceId) -> Result<bool, Halt> {
+    let row: Option<crate::namespace::row::NamespaceRow> = load(state, &key::of_namespace(id))?;
+    row.map_or(Ok(false), |row| has_any(state, id.slot(), &row.owner))
+}

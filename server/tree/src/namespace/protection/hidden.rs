@@ -7,7 +7,7 @@ use kv::{Order, Read};
 use serde::{Deserialize, Serialize};
 use types::{Error, InodeId, Millis, NamespaceId, ObjectKey, Result, Seq, Slot, VersionId};
 
-use super::is_alarmed;
+use super::alarm::is_alarmed;
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, refuse, split_refusal};
 use crate::limits::HIDDEN_PAGE_ROW_COUNT;
@@ -28,7 +28,7 @@ pub struct HiddenRow {
     pub since: Millis,
     /// The namespace that it was in.
     pub namespace: NamespaceId,
-    /// Its size.
+    /// The length of its content; for a folder, of all files in it.
     pub bytes: u64,
     /// Its former rows.
     pub item: Hidden,

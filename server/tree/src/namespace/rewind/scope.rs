@@ -38,7 +38,7 @@ pub fn rewind_scope(
             None => client_read(|| Ok(last_until(state, id, &row, request.time)?))?,
         };
         if after <= row.floor && row.floor > Seq(0) {
-            return Err(Error::not_found("history does not reach back to that time: choose a later one"));
+            return Err(Error::invalid("history does not reach back to that time: choose a later one"));
         }
         volumes.push(RewindVolume { id, after, head: row.seq, may_recover: may_recover(id)? });
     }

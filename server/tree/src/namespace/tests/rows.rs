@@ -8,6 +8,7 @@ use proto::namespace::{Contents, Kind, Place, Record, Totals};
 use types::{InodeId, Name, NamespaceId, Seq, VersionId};
 
 use super::super::key::{self, table};
+use super::super::protection::hidden::{Hidden, HiddenRow};
 use super::super::retention::key::{PendingErase, pending_erase_of};
 use super::super::row::{
     AnswerRow, AnswersRow, DirentRow, InodeRow, NamespaceRow, Reach, RemovedRow, VersionRow, trash_of,
@@ -119,7 +120,17 @@ impl<'a> Rows<'a> {
     }
 
     fn check_reachable(&self, mut dir: InodeId) {
-        let removed: BTreeSet<InodeId> = self.trash.iter().map(|(_, _, row)| row.dirent.inode).collect();
+        let hidden =
+            table(self.state, table::HIDDEN).into_iter().filter_map(|(_, value)| match decode::<HiddenRow>(
+                &value,
+            )
+            .item
+            {
+                Hidden::Removed(_, row) => Some(row.dirent.inode),
+                _ => None,
+            });
+        let removed: BTreeSet<InodeId> =
+            self.trash.iter().map(|(_, _, row)| row.dirent.inode).chain(hidden).collect();
         let roots: BTreeSet<InodeId> = self.namespaces.values().map(|row| row.root).collect();
         for _ in 0..=self.inodes.len() {
             if roots.contains(&dir)

@@ -1,0 +1,47 @@
+//! Gives a world an archive, and rebuilds one from it.
+
+use std::path::Path;
+
+use backup::archive::RecoveryGoal;
+use env::Disk;
+use node::rebuild::{ArchiveAccess, Rebuilt, rebuild};
+use types::{NodeId, Result};
+
+use super::World;
+use super::share::{ARCHIVE, Share};
+
+const KEY: &str = "/data/keys/cluster.key";
+
+impl World {
+    /// Mounts a share on all machines, from their next start on.
+    pub fn mount(&mut self, share: &Share) {
+        self.nodes.iter_mut().for_each(|node| node.share = Some(share.clone()));
+    }
+
+    /// The copy of the unlock key that an operator keeps.
+    pub fn unlock_key(&self) -> Result<Vec<u8>> {
+        Ok(self.nodes[0].disk.read(Path::new(KEY))?)
+    }
+
+    /// Sets a clock to the first machine's. Simulated clocks count from their creation.
+    pub fn set_clock(&self, clock: &env::Clock) {
+        clock.jump(self.nodes[0].env.clock.wall().0 as i64 - clock.wall().0 as i64);
+    }
+
+    /// Sets all clocks by a world that has been running.
+    pub fn set_clocks_by(&self, other: &World) {
+        self.nodes.iter().for_each(|node| other.set_clock(&node.env.clock));
+    }
+
+    /// Runs `admin archive restore` on the first machine, and starts it.
+    pub async fn rebuild(&mut self, key: Vec<u8>, options: (RecoveryGoal, bool)) -> Result<Rebuilt> {
+        let step = move |env: env::Env, platform, config| async move {
+            env.disk.write_atomic(Path::new("/key"), &key)?;
+            let access = ArchiveAccess { location: ARCHIVE, variables: &[], key: Some(Path::new("/key")) };
+            rebuild(&env, (platform, &config), &access, options).await
+        };
+        let rebuilt = self.nodes[0].run_setup_step(step).await?;
+        self.nodes[0].member = rebuilt.node;
+        self.start(NodeId(1)).await.map(|()| rebuilt)
+    }
+}

@@ -1,0 +1,88 @@
+//! A directory that every machine has mounted, and that outlives them all.
+
+use std::ffi::OsString;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use env::disk::SimDisk;
+use env::{Disk, File, Metadata, OpenMode, Space};
+
+/// Where it is mounted.
+pub const ARCHIVE: &str = "/archive";
+
+/// The file system behind [`ARCHIVE`].
+#[derive(Clone, Debug)]
+pub struct Share {
+    /// For looking at it, and damaging it.
+    pub disk: SimDisk,
+    down: Arc<Mutex<Option<PathBuf>>>,
+}
+
+impl Share {
+    /// An empty one.
+    pub fn new(seed: u64) -> Self {
+        Self { disk: SimDisk::new(seed), down: Arc::default() }
+    }
+
+    /// Makes everything below a path fail, or nothing.
+    pub fn fail(&self, path: Option<&str>) {
+        *self.down.lock().expect("lock poisoned") = path.map(PathBuf::from);
+    }
+}
+
+/// A machine's disk with the share mounted.
+#[derive(Debug)]
+pub struct Mounted(pub SimDisk, pub Share);
+
+impl Mounted {
+    fn at(&self, path: &Path) -> io::Result<&SimDisk> {
+        if self.1.down.lock().expect("lock poisoned").as_ref().is_some_and(|down| path.starts_with(down)) {
+            return Err(io::ErrorKind::TimedOut.into());
+        }
+        Ok(if path.starts_with(ARCHIVE) { &self.1.disk } else { &self.0 })
+    }
+}
+
+impl Disk for Mounted {
+    fn open(&self, path: &Path, mode: OpenMode) -> io::Result<Arc<dyn File>> {
+        self.at(path)?.open(path, mode)
+    }
+
+    fn metadata(&self, path: &Path) -> io::Result<Metadata> {
+        self.at(path)?.metadata(path)
+    }
+
+    fn read_dir(&self, path: &Path) -> io::Result<Vec<OsString>> {
+        self.at(path)?.read_dir(path)
+    }
+
+    fn create_dir_all(&self, path: &Path) -> io::Result<()> {
+        self.at(path)?.create_dir_all(path)
+    }
+
+    fn rename(&self, source: &Path, target: &Path) -> io::Result<()> {
+        self.at(source)?.rename(source, target)
+    }
+
+    fn remove_file(&self, path: &Path) -> io::Result<()> {
+        self.at(path)?.remove_file(path)
+    }
+
+    fn remove_dir_all(&self, path: &Path) -> io::Result<()> {
+        self.at(path)?.remove_dir_all(path)
+    }
+
+    fn sync_dir(&self, path: &Path) -> io::Result<()> {
+        self.at(path)?.sync_dir(path)
+    }
+
+    fn space(&self, path: &Path) -> io::Result<Space> {
+        self.at(path)?.space(path)
+    }
+
+    fn delay(&self) -> Option<Duration> {
+        self.0.delay()
+    }
+}
