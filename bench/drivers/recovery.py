@@ -187,6 +187,8 @@ def run_rewind() -> None:
     print_load()
     with private_network(), scratch() as sandbox:
         cluster = Cluster(sandbox)
+        # Retention runs 24 times a day.
+        cluster.cloudsync = cluster.cloudsync.with_env(CLOUDSYNC_META__EXPIRY_DAY=600)
         cluster.up("--no-search")
         phone, laptop = cluster.user("ann"), Device.join(cluster, "ann", "laptop")
         write_documents(laptop.folder, DOCUMENTS)
@@ -203,9 +205,10 @@ def run_rewind() -> None:
         laptop.quit()
         ages = [word for age in ("--every", "--hourly", "--daily", "--weekly") for word in (age, "0h")]
         laptop.cloudsync("policy", "set", *ages, "--newest", 1, "--yes")
-        laptop.cloudsync("trash", "empty", "--yes")
         until(lambda: cluster.admin.json("admin", "protection", "show")["kept"] >= DOCUMENTS // 2, 1)
-        (alarm,) = phone.attempt("-o", "json", "alarm", "list").json()
+        laptop.cloudsync("rm", "-r", "/box")
+        laptop.cloudsync("trash", "empty", "--yes")
+        alarm, *_ = phone.attempt("-o", "json", "alarm", "list").json()
         print(f"{DOCUMENTS:,} files are rewound in {timed(phone, *alarm['rewind'].split()[1:]):.1f} s", flush=True)
         phone("get", "/box", "after")
         assert contents(sandbox.directory / "after") == before

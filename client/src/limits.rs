@@ -225,3 +225,5 @@ pub const TRASH_TREE_PAUSE_MS_MAX: u64 = 120_000;
 pub const JOB_POLL_PERIOD: Duration = Duration::from_millis(200);
 /// Timeout of a request that plans a large rewind, erases a page of a person's data, or reaches a remote bucket.
 pub const SLOW_REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
+/// Shared folders whose rewinds are listed at once.
+pub const REWIND_LISTS_IN_FLIGHT: usize = 16;

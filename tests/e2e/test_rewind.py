@@ -139,6 +139,12 @@ def test_a_rewind_crosses_shared_folders_and_keeps_colleagues_edits(cluster):
     ann("rewind", "--undo", job["id"], "--yes")
     assert texts(ann, "/office") == after, "the rewind is undone, also in the received folder"
 
+    bobs = bob.json("rewind", "/team", "--to", then, "--by", "bob", "--yes")["id"]
+    assert ann.json("rewind", "--list")[0]["id"] == bobs, "the owner sees a member's rewind"
+    ann("rewind", "--undo", bobs, "--yes")
+    assert texts(ann, "/office") == after
+    assert ann.refusal("rewind", "--by", "nobody", "--to", then)
+
     cluster.admin("--namespace", "~ann", "rewind", "/office/team", "--to", then, "--everyone", "--yes")
     assert ann("cat", "/office/team/both").text == "1", "an administrator rewinds a person's files"
     assert "future" in ann.refusal("rewind", "/", "--to", "2099-01-01", "--yes")
@@ -204,3 +210,17 @@ def test_deleting_most_files_raises_an_alarm(cluster, work):
     shutil.move(work / "documents", work / "originals")
     ann("get", "/documents", "documents")
     assert contents(work / "documents") == contents(work / "originals")
+
+
+def test_a_purged_shared_folder_comes_back_with_its_members(cluster):
+    cluster.up("--no-search")
+    ann, bob = cluster.user("ann"), cluster.user("bob")
+    ann("mkdir", "/team")
+    put(ann, team_plan="1")
+    team = ("--namespace", f"id:{ann.json('share', '/team', 'bob')['namespace']}")
+    then = now()
+    ann("rm", "-r", "/team")
+    ann("trash", "empty", "--yes")
+    assert ann.refusal(*team, "cat", "/plan"), "it is hidden at once"
+    ann("rewind", "--to", then, "--yes")
+    assert bob(*team, "cat", "/plan").text == "1"

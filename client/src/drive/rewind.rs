@@ -1,5 +1,6 @@
 //! Rewinds part of a drive: one job for the drive's own volumes, and one for each folder that was received.
 
+use futures::stream::{self, StreamExt, TryStreamExt};
 use proto::rewind::{
     ListRewinds, PreviewRewind, RewindAction, RewindItem, RewindJob, RewindPreview, RewindRequest,
     StartRewind, Undoing,
@@ -9,7 +10,7 @@ use types::{Error, ErrorKind, Millis, NamespaceId, Path, RequestId, Result};
 use super::Drive;
 use super::paths::above;
 use crate::cluster::Cluster;
-use crate::limits::JOB_POLL_PERIOD;
+use crate::limits::{JOB_POLL_PERIOD, REWIND_LISTS_IN_FLIGHT};
 
 /// A rewind that can be previewed and started.
 #[derive(Debug)]
@@ -23,6 +24,17 @@ pub struct DriveRewind<'a> {
 #[derive(Clone, Debug)]
 pub struct RewindJobs(pub Vec<(Path, RewindJob)>);
 
+/// The namespaces that a rewind of a path concerns, each with its path in the caller's drive.
+struct Reach {
+    /// The top of the drive that holds the path, and the path there.
+    top: NamespaceId,
+    rest: Path,
+    /// That drive's own shared folders.
+    nested: Vec<(Path, NamespaceId)>,
+    /// Other people's folders below the path.
+    received: Vec<(Path, NamespaceId)>,
+}
+
 impl Drive {
     /// Undoes changes at and below a path. In other people's folders below it, it undoes only those of `me`, or of the
     /// person or device that is named.
@@ -33,45 +45,50 @@ impl Drive {
         undoing: Undoing,
         me: &str,
     ) -> Result<DriveRewind<'_>> {
-        let (cluster, (top, rest, received)) = (self.top.cluster(), self.split_at_received(path).await?);
+        let cluster = self.top.cluster();
+        if let Undoing::Rewind(id) = undoing {
+            let undo = |(top, job): (Path, RewindJob)| {
+                (top, RewindRequest { undoing: Undoing::Rewind(job.id), ..job.scope.request })
+            };
+            return Ok(DriveRewind {
+                cluster,
+                parts: self.rewind_jobs(path, id).await?.0.into_iter().map(undo).collect(),
+            });
+        }
+        let Reach { top, rest, received, .. } = self.reach(path).await?;
         let mut parts = vec![(
             above(path, &rest),
             RewindRequest { namespace: top, path: rest, time, undoing: undoing.clone() },
         )];
-        let earlier = match undoing {
-            Undoing::Rewind(id) => Some(self.rewind_jobs(path, id).await?),
-            _ => None,
+        let undoing = if matches!(undoing, Undoing::Own | Undoing::Everyone) {
+            Undoing::Person(me.to_owned())
+        } else {
+            undoing
         };
         for (at, namespace) in received {
-            let undoing = match (&undoing, &earlier) {
-                (_, Some(RewindJobs(jobs))) => {
-                    match jobs.iter().find(|(_, job)| job.scope.request.namespace == namespace) {
-                        Some((_, job)) => Undoing::Rewind(job.id),
-                        None => continue,
-                    }
-                }
-                (Undoing::Own | Undoing::Everyone, _) => Undoing::Person(me.to_owned()),
-                _ => undoing.clone(),
-            };
-            parts.push((at, RewindRequest { namespace, path: Path::root(), time, undoing }));
+            parts.push((at, RewindRequest { namespace, path: Path::root(), time, undoing: undoing.clone() }));
         }
         Ok(DriveRewind { cluster, parts })
     }
 
-    /// The latest rewinds of the drive that holds a path, newest first.
+    /// The latest rewinds of the drive that holds a path, with those that members have made of its shared folders, newest
+    /// first.
     pub async fn list_rewinds(&self, path: &Path) -> Result<Vec<RewindJobs>> {
-        let (cluster, (top, rest, received)) = (self.top.cluster(), self.split_at_received(path).await?);
-        let jobs = cluster.ask(top.slot(), &ListRewinds(top)).await?.into_iter();
-        let mut all = Vec::from_iter(jobs.map(|job| RewindJobs(vec![(above(path, &rest), job)])));
-        for (at, id) in received.into_iter().filter(|_| !all.is_empty()).collect::<Vec<_>>() {
-            for job in unless_closed(cluster.ask(id.slot(), &ListRewinds(id)).await)?.unwrap_or_default() {
-                if let Some(RewindJobs(jobs)) =
-                    all.iter_mut().find(|jobs| jobs.first().request == job.request)
-                {
-                    jobs.push((at.clone(), job));
-                }
-            }
+        let (cluster, Reach { top, rest, nested, received }) = (self.top.cluster(), self.reach(path).await?);
+        let list = |(at, id): (Path, NamespaceId)| async move {
+            let jobs = cluster.ask(id.slot(), &ListRewinds(id)).await;
+            let jobs = if id == top { jobs? } else { unless_closed(jobs)?.unwrap_or_default() };
+            Ok::<_, Error>(Vec::from_iter(jobs.into_iter().map(|job| (at.clone(), job))))
+        };
+        let list_all =
+            |volumes: Vec<_>| stream::iter(volumes).map(list).buffered(REWIND_LISTS_IN_FLIGHT).try_concat();
+        let own = list_all([(above(path, &rest), top)].into_iter().chain(nested).collect()).await?;
+        let mut all = Vec::from_iter(own.into_iter().map(|part| RewindJobs(vec![part])));
+        for (at, job) in list_all(received).await? {
+            let whole = all.iter_mut().find(|jobs| jobs.first().request == job.request);
+            whole.into_iter().for_each(|RewindJobs(jobs)| jobs.push((at.clone(), job.clone())));
         }
+        all.sort_by_key(|jobs| std::cmp::Reverse(jobs.first().started));
         Ok(all)
     }
 
@@ -81,11 +98,17 @@ impl Drive {
         found.ok_or_else(|| Error::not_found(format!("rewind {id} is not among the latest of {path}")))
     }
 
-    /// The top of the drive that holds a path, the path there, and the received folders below it.
-    async fn split_at_received(&self, path: &Path) -> Result<(NamespaceId, Path, Vec<(Path, NamespaceId)>)> {
+    async fn reach(&self, path: &Path) -> Result<Reach> {
         let (drive, volumes, rest) = match self.drive_of(path).await {
             // A bucket has no folders.
-            Err(e) if e.kind() == ErrorKind::Invalid => return Ok((self.top.id(), path.clone(), Vec::new())),
+            Err(e) if e.kind() == ErrorKind::Invalid => {
+                return Ok(Reach {
+                    top: self.top.id(),
+                    rest: path.clone(),
+                    nested: Vec::new(),
+                    received: Vec::new(),
+                });
+            }
             found => found?,
         };
         let (top, mut received) = (above(path, &rest), Vec::new());
@@ -96,7 +119,8 @@ impl Drive {
                 received.push((top.concat(&mount.path)?, mount.target));
             }
         }
-        Ok((drive.top.id(), rest, received))
+        let nested = volumes.iter().skip(1).map(|volume| Ok((top.concat(&volume.path)?, volume.id)));
+        Ok(Reach { top: drive.top.id(), nested: nested.collect::<Result<_>>()?, rest, received })
     }
 }
 

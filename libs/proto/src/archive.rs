@@ -184,6 +184,8 @@ impl ArchiveStatus {
         let ArchiveProgress { metadata_lag_ms, content_lag_ms, running_ms, problem, .. } = &self.progress;
         let mut problems =
             Vec::from_iter(problem.iter().map(|why| format!("the archive is not working: {why}")));
+        let failed = self.drills.last().and_then(|drill| drill.problem.as_ref());
+        problems.extend(failed.map(|why| format!("the last check of the archive failed: {why}")));
         if self.target.is_none() {
             return problems;
         }
@@ -191,14 +193,12 @@ impl ArchiveStatus {
         if problem.is_none() && u128::from(lag_ms) > ARCHIVE_LAG_MAX.as_millis() {
             problems.push(format!("the archive is {} s behind: check the way to it", lag_ms / 1000));
         }
-        match self.drills.last().and_then(|drill| drill.problem.as_ref()) {
-            Some(why) => problems.push(format!("the last recovery drill failed: {why}")),
-            None if self.drill_age_ms.is_some_and(|age| u128::from(age) > DRILL_AGE_MAX.as_millis()) => {
-                problems.push(
-                    "no recovery drill has passed for two days: run `cloudsync admin archive drill`".into(),
-                );
-            }
-            None => {}
+        if failed.is_none()
+            && self.drill_age_ms.is_some_and(|age| u128::from(age) > DRILL_AGE_MAX.as_millis())
+        {
+            problems.push(
+                "no recovery drill has passed for two days: run `cloudsync admin archive drill`".into(),
+            );
         }
         problems
     }

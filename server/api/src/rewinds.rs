@@ -6,6 +6,7 @@ use http::StatusCode;
 use proto::protection::AlarmKind;
 use proto::rewind::{CountChanges, RewindAction, RewindPreview, Undoing};
 use serde::{Deserialize, Serialize};
+use types::limits::CLOCK_MIN;
 use types::{DeviceId, Login, Millis, Principal};
 use utoipa::{IntoParams, ToSchema};
 
@@ -146,11 +147,11 @@ impl RewindOrder {
         drive: &'a client::Drive,
     ) -> Result<client::drive::DriveRewind<'a>> {
         let id = |text: &str| text.parse().map_err(|_| Problem::invalid(format!("{text:?} is not an id")));
-        let (mut path, mut time) = (read_path(self.path.as_deref())?, self.time.map(Millis));
+        let (path, mut time) = (read_path(self.path.as_deref())?, self.time.map(Millis));
         let undoing = match (&self.undo, &self.device, &self.by) {
             (Some(undo), None, None) => {
                 let earlier = drive.rewind_jobs(&path, id(undo)?).await?;
-                (path, time) = (earlier.path(), Some(earlier.first().started));
+                time = Some(earlier.first().started);
                 Undoing::Rewind(earlier.first().id)
             }
             (None, Some(device), None) => Undoing::Device(DeviceId(id(device)?)),
@@ -159,7 +160,9 @@ impl RewindOrder {
             (None, None, None) => Undoing::Own,
             _ => return Err(Problem::invalid("name only one of 'undo', 'device' and 'by'")),
         };
-        let time = time.ok_or_else(|| Problem::invalid("name the 'time' to go back to"))?;
+        let time = time
+            .filter(|time| *time >= CLOCK_MIN)
+            .ok_or_else(|| Problem::invalid("name the 'time' to go back to, in milliseconds"))?;
         Ok(drive.rewind(&path, time, undoing, &Principal::User(visitor.login.clone()).to_string()).await?)
     }
 }

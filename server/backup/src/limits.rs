@@ -67,3 +67,5 @@ pub const RECOVERED_CHUNKS_IN_FLIGHT: usize = 4;
 pub const RECOVERED_PAGE_COUNT: u32 = 1000;
 /// How long a drill waits for the newest content, which is one heartbeat more than it usually takes.
 pub const DRILL_CONTENT_WAIT: Duration = Duration::from_secs(10);
+/// An upper bound on what one file adds to a commit: its inline content, or the receipts of its chunks.
+pub const COMMIT_WEIGHT_MAX: u64 = 32 * 1024;

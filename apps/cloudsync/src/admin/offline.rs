@@ -127,6 +127,9 @@ fn restored(rebuilt: &Rebuilt, goal: RecoveryGoal, args: &ArchiveArgs, data: &Pa
             time(*newest)
         );
     }
+    if goal.time.is_some_and(|goal| goal.0 / 1000 > at.0 / 1000) {
+        text += "That is the last point before the time that you named; `cloudsync admin archive points` lists them.\n";
+    }
     text += &match &args.config {
         Some(path) => format!(
             "Start it with `cloudsync node --config {}`, and add the other nodes with join tokens.\n",

@@ -78,6 +78,9 @@ impl Moment {
 /// Parses a length of time: numbers with units, such as `2h`, `1h30m` or `3 days`.
 pub fn span(text: &str) -> Result<Duration, String> {
     let bad = || "it must be a number and one of s m h d w y, such as 2h, at most 100y".to_owned();
+    if text.ends_with('M') {
+        return Err("write m for minutes; for months, count days, such as 30d".to_owned());
+    }
     let text = text.to_lowercase().replace(' ', "");
     let (mut rest, mut seconds) = (text.as_str(), 0.0);
     loop {
@@ -266,7 +269,7 @@ mod tests {
         {
             assert_eq!(span(text), Ok(Duration::from_secs(seconds)), "{text}");
         }
-        ["", "5", "h", "-1d", "101y", "1ö", "1h30"]
+        ["", "5", "h", "-1d", "101y", "1ö", "1h30", "1M"]
             .into_iter()
             .for_each(|text| assert!(span(text).is_err(), "{text}"));
     }

@@ -28,6 +28,10 @@ pub async fn rewind(session: &Session, args: &RewindArgs) -> exit::Result<Outcom
     let outcome =
         crate::sync::at_path(session, &args.path, async |session, path| run(session, path, args).await)
             .await?;
+    // Somebody who has left can still have made changes, so only a name without any is looked up.
+    if let Some(login) = args.by.clone().filter(|_| outcome.json["changes"] == 0) {
+        session.grantees(vec![Principal::User(login)]).await?;
+    }
     if args.list || args.dry_run || args.yes || outcome.json["changes"] == 0 {
         return Ok(outcome);
     }
@@ -40,11 +44,12 @@ async fn run(session: &Session, path: &Path, args: &RewindArgs) -> Result<Outcom
         return Ok(listing(&drive.list_rewinds(path).await?));
     }
     let login = person(session);
-    let (mut path, mut at) = (path.clone(), args.moment.time(session.env.clock.agreed()).unwrap_or_default());
+    let (mut shown, mut at) =
+        (path.clone(), args.moment.time(session.env.clock.agreed()).unwrap_or_default());
     let undoing = match (args.undo, &args.device, &args.by) {
         (Some(id), ..) => {
-            let earlier = drive.rewind_jobs(&path, id).await?;
-            (path, at) = (earlier.path(), earlier.first().started);
+            let earlier = drive.rewind_jobs(path, id).await?;
+            (shown, at) = (earlier.path(), earlier.first().started);
             Undoing::Rewind(id)
         }
         (_, Some(name), _) => Undoing::Device(device(session, login.as_ref(), name).await?),
@@ -53,7 +58,7 @@ async fn run(session: &Session, path: &Path, args: &RewindArgs) -> Result<Outcom
         _ => Undoing::Own,
     };
     let me = login.map_or_else(|| session.principal(), |login| Ok(Principal::User(login)))?;
-    let rewind = drive.rewind(&path, at, undoing, &me.to_string()).await?;
+    let (rewind, path) = (drive.rewind(path, at, undoing, &me.to_string()).await?, shown);
     if args.dry_run || !args.yes {
         let preview = rewind.preview().await?;
         let title = format!(

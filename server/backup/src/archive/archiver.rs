@@ -7,11 +7,11 @@ use env::task::JoinSet;
 use env::time::{Instant, sleep};
 use proto::archive::{
     ArchiveChange, ArchiveLedger, ArchivePlace, ArchiveProgress, ArchiveRetention, ArchiveTask,
-    ArchiveTaskDone,
+    ArchiveTaskDone, DrillReport,
 };
 use tokio::sync::watch;
 use tracing::info;
-use types::{Error, Result};
+use types::{Error, Result, counted};
 
 use super::session::{Session, SessionState, SessionTerms};
 use super::site::{ArchiverSite, Problems};
@@ -128,19 +128,45 @@ impl Shared {
 
     async fn refill(self: Arc<Self>, place: ArchivePlace) {
         let attempt = async || {
-            super::refill::refill(&self.site.cluster, &self.refilled).await?;
+            let missing = super::refill::refill(&self.site.cluster, &self.refilled).await? as u64;
             // An archive that has gone away would look as if it had nothing more to give.
             self.site.open(&place).await?;
+            if missing > 0 {
+                let chunks = counted(missing, "chunk");
+                let problem = Some(format!(
+                    "the restore found {chunks} missing or damaged: `cloudsync admin verify` lists the files"
+                ));
+                let report = DrillReport {
+                    started: self.site.cluster.env.clock.agreed(),
+                    problem,
+                    ..DrillReport::default()
+                };
+                self.site.cluster.ask_root(&ArchiveChange::Drilled(report)).await?;
+            }
             self.site.cluster.ask_root(&ArchiveChange::Refilled).await
         };
-        while self
-            .problems
-            .note("refill", attempt().await.map_err(|e| e.context("fetching the content")))
-            .is_none()
-        {
+        // A pass can take days, so progress is what ends a problem.
+        let watch = async || loop {
+            let before = self.refilled.load(Ordering::Relaxed);
+            sleep(ARCHIVE_RETRY_PAUSE).await;
+            if self.refilled.load(Ordering::Relaxed) > before {
+                self.problems.note("refill", Ok(()));
+            }
+        };
+        // The cluster's own status says that it lacks disks.
+        let _ = self.site.cluster.watch_map().wait_for(|map| map.has_tables()).await;
+        loop {
+            let done = tokio::select! {
+                biased;
+                done = attempt() => done,
+                never = watch() => never,
+            };
+            if self.problems.note("refill", done.map_err(|e| e.context("fetching the content"))).is_some() {
+                break;
+            }
             sleep(ARCHIVE_RETRY_PAUSE).await;
         }
-        info!("all content is back from the archive");
+        info!("the restore has fetched all that the archive has");
     }
 
     async fn carry_out(&self, place: &ArchivePlace, task: ArchiveTask) -> Result<ArchiveTaskDone> {

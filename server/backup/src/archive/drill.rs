@@ -33,6 +33,9 @@ impl Session {
     async fn check(&self, is_full: bool, report: &mut DrillReport) -> Result<()> {
         self.archive.check_header().await?;
         let live = Some(self.live_digests().await?);
+        if let Some(why) = self.problems.of("content") {
+            return Err(Error::unavailable(format!("the newest files cannot be restored: {why}")));
+        }
         self.state.send_modify(|state| {
             (report.metadata_rpo_ms, report.content_rpo_ms) = std::mem::take(&mut state.worst_lags)
         });

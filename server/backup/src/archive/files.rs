@@ -244,8 +244,8 @@ impl ArchivedFiles {
                         manifests.push(namespace::open_file(self.rows(id)?, id, &file, None)?.1);
                     }
                 }
-                let (Entry { size, target, attributes, .. }, path) =
-                    (*entry, path.to_string()[1..].to_owned());
+                let size = if kind == Kind::File { entry.size } else { 0 };
+                let (Entry { target, attributes, .. }, path) = (*entry, path.to_string()[1..].to_owned());
                 return Ok(Some(ArchivedEntry {
                     path,
                     kind,

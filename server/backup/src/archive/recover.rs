@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
-use client::{Blocks, FileState, Namespace, Uploader};
+use client::{Blocks, Namespace, Uploader};
 use futures::stream::{self, StreamExt, TryStreamExt};
 use proto::archive::ArchiveTaskDone;
 use proto::namespace::{Attributes, Expect, Kind, NewContent, Op};
+use proto::quotas::FetchQuota;
 use types::{Error, Millis, Name, NamespaceId, Path, Result};
 
 use super::files::{ArchivedEntry, ArchivedFiles};
@@ -13,7 +14,7 @@ use super::objects::Archive;
 use super::recovery::{Recovery, RecoveryGoal};
 use super::site::ArchiverSite;
 use super::timeline::Timeline;
-use crate::limits::RECOVERED_FILES_IN_FLIGHT;
+use crate::limits::{COMMIT_WEIGHT_MAX, RECOVERED_FILES_IN_FLIGHT};
 
 pub async fn recover(
     site: &ArchiverSite,
@@ -30,7 +31,21 @@ pub async fn recover(
             "this is a bucket: read its objects out with `cloudsync admin archive get`",
         ));
     }
-    let entries = files.walk(id, path)?;
+    let (entries, measured) = (files.walk(id, path)?, files.walk(id, path)?);
+    let wanted =
+        env::task::blocking(move || measured.map(|entry| entry.map(|entry| entry.size)).sum()).await?;
+    if let Some(left) = site
+        .cluster
+        .ask(id.slot(), &FetchQuota { namespace: id, wanted })
+        .await?
+        .bytes
+        .filter(|left| *left < wanted)
+    {
+        let advice = "raise it with `cloudsync admin user quota`, or recover less";
+        return Err(Error::conflict(format!(
+            "this needs {wanted} bytes, and the quota has {left} left: {advice}"
+        )));
+    }
     let folder = free_folder(&target, time).await?;
     let attributes = Attributes::at(site.cluster.env.clock.agreed().into());
     target.apply(Op::Mkdir { path: folder.clone(), parents: false, attributes }, 0).await?;
@@ -99,13 +114,16 @@ impl Copy {
                 self.target.apply(op, entry.path.len()).await.map(|_| None)
             }
             Kind::File => {
-                let uploaded = self.uploader.upload_stream(
-                    self.files.read(&entry),
-                    &path,
-                    &FileState::Absent,
+                let stored = self.uploader.store_stream(entry.size, self.files.read(&entry)).await;
+                let (manifest, receipts) = stored.map_err(|e| e.context(&entry.path))?;
+                let op = Op::CommitVersion {
+                    path,
+                    expect: Expect::Absent,
+                    content: NewContent::File { manifest, receipts },
                     attributes,
-                );
-                Ok(Some(uploaded.await.map_err(|e| e.context(&entry.path))?.size))
+                };
+                let weight = entry.path.len() + entry.size.min(COMMIT_WEIGHT_MAX) as usize;
+                self.target.apply(op, weight).await.map(|_| Some(entry.size))
             }
         }
     }

@@ -38,6 +38,8 @@ pub struct Recovery {
     pub then: Arc<PastState>,
     /// The newest state, which has the keys, and the later revocations, holds and erasures.
     pub newest: Arc<PastState>,
+    /// The last state of each history since then.
+    ends: Vec<Arc<PastState>>,
     /// The damage that was accepted.
     pub damage: Vec<Error>,
 }
@@ -50,12 +52,19 @@ impl Recovery {
         let (mut replay, mut steps, base) = search.reach().await?;
         let then = Arc::new(replay.freeze()?);
         search.goal = RecoveryGoal { time: None, accepts_missing_content: true, ..goal };
-        if Some(base) == timeline.catalog.bases.last() {
-            search.advance(&mut replay, &mut steps, base).await?;
-        } else {
-            (replay, ..) = search.reach().await?;
+        let (bases, mut ends) = (&timeline.catalog.bases, Vec::new());
+        // Each restore has begun a history, which knows nothing of what the one before did after the restored second.
+        let is_end = |at: &usize| bases.get(at + 1).is_none_or(|next| next.copied != bases[*at].copied);
+        for end in (0..bases.len()).skip_while(|at| bases[*at] != *base).filter(is_end) {
+            if bases[end] == *base {
+                search.advance(&mut replay, &mut steps, base).await?;
+            } else {
+                (replay, ..) = search.reach_from(&bases[..=end]).await?;
+            }
+            ends.push(Arc::new(replay.freeze()?));
         }
-        Ok(Self { then, newest: Arc::new(replay.freeze()?), damage: search.damage })
+        let newest = ends.last().expect("the last base ends a history").clone();
+        Ok(Self { then, newest, ends, damage: search.damage })
     }
 
     /// Yields the rows that each tree partition begins with, in pages and in key order. Blocks.
@@ -64,22 +73,25 @@ impl Recovery {
         now: Millis,
         mut on_page: impl FnMut(PartitionId, Rows) -> Result<()>,
     ) -> Result<()> {
-        let (settled, newest) = (self.then.settled()?, self.newest.settled()?);
-        let (then, later) = (trees(&self.then, &settled), trees(&self.newest, &newest));
-        for (partition, rows) in &then.states {
-            let mut carried = Overlay::new(*rows);
-            if !Mutant::RevocationsForgotten.is_planted() {
-                carried.absorb(cut::carry_forward(*partition, &then, &later, now)?);
-            }
+        let mut restored = self.then.settled()?;
+        for end in self.ends.iter().filter(|_| !Mutant::RevocationsForgotten.is_planted()) {
+            let settled = end.settled()?;
+            let (then, later) = (trees(&self.then, &restored), trees(end, &settled));
+            let changes =
+                then.states.keys().map(|partition| cut::carry_forward(*partition, &then, &later, now));
+            let changes = changes.collect::<Result<Vec<_>>>()?;
+            restored.values_mut().zip(changes).for_each(|(rows, changes)| rows.absorb(changes));
+        }
+        for (partition, carried) in &restored {
             let (mut start, mut prefixes) = (Vec::new(), cut::audit_prefixes());
             prefixes.sort();
             let mut on_page = |rows| on_page(*partition, rows);
             for prefix in prefixes {
-                read_range(&carried, &start, &prefix, &mut on_page)?;
+                read_range(carried, &start, &prefix, &mut on_page)?;
                 start = kv::prefix_end(&prefix);
-                read_range(later.states[partition], &prefix, &start, &mut on_page)?;
+                read_range(&self.newest.partitions[partition].0, &prefix, &start, &mut on_page)?;
             }
-            read_range(&carried, &start, b"", &mut on_page)?;
+            read_range(carried, &start, b"", &mut on_page)?;
         }
         Ok(())
     }
@@ -139,8 +151,12 @@ pub(super) struct Search<'a> {
 impl<'a> Search<'a> {
     /// Replays from the newest base before the goal up to the goal.
     pub async fn reach(&mut self) -> Result<(Replay, Steps, &'a ArchiveBase)> {
+        self.reach_from(&self.timeline.catalog.bases).await
+    }
+
+    async fn reach_from(&mut self, bases: &'a [ArchiveBase]) -> Result<(Replay, Steps, &'a ArchiveBase)> {
         let (timeline, goal) = (self.timeline, self.goal);
-        for base in timeline.catalog.bases.iter().rev().filter(|base| goal.includes(base.made)) {
+        for base in bases.iter().rev().filter(|base| goal.includes(base.made)) {
             match Replay::load(timeline, base, self.scratch).await {
                 Ok(mut replay) => {
                     let mut steps = Steps::after(timeline, base);

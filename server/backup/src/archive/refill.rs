@@ -11,7 +11,6 @@ use proto::archive::{ListReferences, ReferencePage};
 use proto::block::ChunkKind;
 use proto::map::PartitionKind;
 use proto::replication::LocateChunks;
-use tracing::warn;
 use types::limits::PIN_COUNT_MAX;
 use types::{ChunkId, ChunkKey, PartitionId, Result, Scope};
 
@@ -19,8 +18,8 @@ use super::chunks::{import, read_stored};
 use crate::limits::OBJECTS_IN_FLIGHT;
 
 /// Imports all referenced content, and counts the chunks. A file that moves meanwhile can evade a pass, so it ends only
-/// with a pass that finds nothing to do.
-pub async fn refill(cluster: &Cluster, count: &AtomicU64) -> Result<()> {
+/// with a pass that finds nothing to do. Returns the number of chunks that the archive lacks.
+pub async fn refill(cluster: &Cluster, count: &AtomicU64) -> Result<usize> {
     loop {
         let mut pass = Pass { cluster, count, missing: 0 };
         let before = (count.load(Ordering::Relaxed), cluster.map().tree.clone());
@@ -33,13 +32,7 @@ pub async fn refill(cluster: &Cluster, count: &AtomicU64) -> Result<()> {
             }
         }
         if before == (count.load(Ordering::Relaxed), cluster.map().tree.clone()) {
-            if pass.missing > 0 {
-                warn!(
-                    count = pass.missing,
-                    "the archive lacks chunks: `cloudsync admin verify` lists the files"
-                );
-            }
-            return Ok(());
+            return Ok(pass.missing);
         }
     }
 }

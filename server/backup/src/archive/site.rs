@@ -47,6 +47,10 @@ impl ArchiverSite {
 pub(super) struct Problems(Arc<Mutex<BTreeMap<&'static str, String>>>);
 
 impl Problems {
+    pub fn of(&self, job: &str) -> Option<String> {
+        self.0.lock().expect("lock poisoned").get(job).cloned()
+    }
+
     pub fn first(&self) -> Option<String> {
         self.0.lock().expect("lock poisoned").values().next().cloned()
     }

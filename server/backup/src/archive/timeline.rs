@@ -86,9 +86,10 @@ impl Timeline {
         Ok(spans)
     }
 
-    /// The time of the last point in a base's stretch, by bisection.
+    /// The time of about the last point in a base's stretch that has its content, by bisection.
     async fn end_of(&self, base: &ArchiveBase) -> Result<Option<Millis>> {
-        let (mut low, mut high, mut end) = (base.first, self.head.0 + 1, None);
+        let copied = base.copied.unwrap_or(self.head.1.copied);
+        let (mut low, mut high, mut end) = (base.first, copied.min(self.head.0) + 1, None);
         while low < high {
             let middle = low.midpoint(high);
             let (segment, _) = self.archive.read_segment(middle).await?;

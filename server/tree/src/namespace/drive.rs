@@ -103,7 +103,12 @@ fn volume(
             (last.map_or(row.created, |last| last.time), first_key(state, &start, &end)?.is_some());
         history = VolumeHistory { floor: row.floor, head: row.seq, changed, has_trash };
     }
-    Ok(VolumeStats { root: row.root, contents: below(state, row.root)?.contents, history })
+    let contents = if super::read::is_hidden(state, id)? {
+        Default::default()
+    } else {
+        below(state, row.root)?.contents
+    };
+    Ok(VolumeStats { root: row.root, contents, history })
 }
 
 /// A page of a volume's trash.

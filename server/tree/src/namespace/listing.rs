@@ -37,6 +37,9 @@ pub fn list_dir(state: &dyn Read, request: &ListDir) -> Result<Listing> {
                 *dir
             }
         };
+        if super::read::is_hidden(state, request.view.namespace)? {
+            return Ok(Listing { seq, entries: Vec::new(), count: 0, next: None });
+        }
         let count = below(state, dir)?.contents.entries;
         let (entries, more) = match request.order {
             OrderBy::Name => {

@@ -75,6 +75,7 @@ fn list_rows(
     client_read(|| {
         let namespace = request.view.namespace;
         let top = match &request.top {
+            Top::Path(_) if super::read::is_hidden(state, namespace)? => return Ok((Vec::new(), None)),
             Top::Path(path) => resolve(state, namespace, path)?,
             Top::Removed(seq) => {
                 tree_row(state, namespace)?;

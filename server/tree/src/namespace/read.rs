@@ -13,6 +13,8 @@ use super::key;
 use super::objects::key::of_bucket;
 use super::objects::row::BucketRow;
 use super::row::{Below, DirentRow, InodeRow, NamespaceRow, RemovedRow, VersionContent, VersionRow, bad_key};
+use super::sharing::key::of_trashed;
+use super::sharing::row::TrashedRow;
 use crate::failure::{Failure, Halt, refuse};
 use crate::row::{damaged, decode, first_key, load, scan_page};
 
@@ -53,7 +55,11 @@ pub fn fetch_namespace(state: &dyn Read, namespace: NamespaceId) -> Result<Names
             floor,
             root,
             scope: Scope::of(tenant),
-            totals: below(state, root)?.contents.totals,
+            totals: if is_hidden(state, namespace)? {
+                Default::default()
+            } else {
+                below(state, root)?.contents.totals
+            },
         })
     })
 }
@@ -117,6 +123,9 @@ fn entry_of(
     inode: InodeId,
 ) -> Result<(DirentRow, String), Failure> {
     let root = tree_row(state, namespace)?.root;
+    if inode != root && is_hidden(state, namespace)? {
+        return refuse(Error::not_found("this shared folder was deleted"));
+    }
     if inode == root {
         return Ok((entry_of_root(root), String::new()));
     }
@@ -302,7 +311,9 @@ pub fn resolve_below(state: &dyn Read, top: DirentRow, path: &Path) -> Result<Op
 
 pub(super) fn resolve(state: &dyn Read, namespace: NamespaceId, path: &Path) -> Result<DirentRow, Failure> {
     let root = tree_row(state, namespace)?.root;
+    let is_shown = path.is_root() || !is_hidden(state, namespace)?;
     resolve_below(state, entry_of_root(root), path)?
+        .filter(|_| is_shown)
         .ok_or_else(|| Failure::Refused(Error::not_found(format!("{path} does not exist"))))
 }
 
@@ -386,6 +397,14 @@ pub fn first_in_table(state: &dyn Read, mut start: Vec<u8>, table: u8) -> Result
         let Some(slot) = slot else { return Ok(None) };
         start = key::start_of(slot, table);
     }
+}
+
+/// Whether this is a shared folder whose trash entry a purge has hidden. It then looks empty, like one that is purged.
+pub(super) fn is_hidden(state: &dyn Read, id: NamespaceId) -> Result<bool, Halt> {
+    let Some(row) = load::<TrashedRow>(state, &of_trashed(id))?.filter(|row| !row.is_purged) else {
+        return Ok(false);
+    };
+    Ok(load::<RemovedRow>(state, &key::of_removed(row.holder, row.removed))?.is_none())
 }
 
 /// Visits every row of a table, in all slots.

@@ -39,7 +39,7 @@ pub(super) fn change_archive(draft: &mut Draft<'_>, change: ArchiveChange) -> Re
             let before = location(&ledger);
             ledger.target = target;
             // A drill says nothing about another archive, and new credentials also serve a running restore.
-            if location(&ledger) != before {
+            if before.is_none() || location(&ledger) != before {
                 ledger.drills.clear();
             }
             if let Some((source, (place, _))) = ledger.source.as_mut().zip(ledger.target.as_ref())

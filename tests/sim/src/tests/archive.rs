@@ -236,6 +236,10 @@ fn a_restore_takes_no_file_whose_content_is_missing() {
             .await
             .unwrap();
         assert_eq!(read_all(&newest.home().await, "/").await.unwrap_err().kind(), ErrorKind::NotFound);
+        let is_reported = |status: &ArchiveStatus| {
+            status.problems().iter().any(|problem| problem.contains("1 chunk missing"))
+        };
+        until_status(&newest.admin, "the loss is reported", is_reported).await;
     });
 }
 
@@ -330,7 +334,10 @@ fn later_revocations_holds_and_erasures_stay_in_force() {
         let eve = Person::new(&site.world, 4, "eve").await;
         change(&eve.home(), super::sharing::note("/diary")).await;
         set_role(&ann.cluster, ann.signed.home, "user/bob", Some(AccessRole::Editor)).await;
+        let name = NamespaceName::parse("team").unwrap();
+        let team = site.admin.create_namespace(&name, Some("user/bob".into())).await.unwrap();
         let then = site.mark().await;
+        site.admin.set_owner(team, "user/ann".into()).await.unwrap();
         set_role(&ann.cluster, ann.signed.home, "user/bob", None).await;
         site.admin.remove_device(&ann.signed.login, None).await.unwrap();
         site.admin.set_legal_hold(bob.signed.home, Some("case 7".into())).await.unwrap();
@@ -343,9 +350,13 @@ fn later_revocations_holds_and_erasures_stay_in_force() {
             Person::sign_in(&new.world, 5, Proof::Token(person.signed.token.unwrap())).await
         };
         assert!(sign_in(&ann).await.is_err() && sign_in(&eve).await.is_err());
-        let denied =
-            sign_in(&bob).await.unwrap().namespace(ann.signed.home).list_whole_dir(&Path::root()).await;
-        assert_eq!(denied.unwrap_err().kind(), ErrorKind::Denied);
+        let bobs = sign_in(&bob).await.unwrap();
+        for id in [ann.signed.home, team] {
+            assert_eq!(
+                bobs.namespace(id).list_whole_dir(&Path::root()).await.unwrap_err().kind(),
+                ErrorKind::Denied
+            );
+        }
         assert_eq!(
             Vec::from_iter(new.admin.list_legal_holds().await.unwrap().iter().map(|held| held.id)),
             [bob.signed.home]
@@ -400,5 +411,26 @@ fn a_file_that_was_deleted_400_days_ago_is_recovered() {
                 .iter()
                 .all(|drill| drill.problem.is_none())
         );
+    });
+}
+
+#[test]
+fn a_second_restore_keeps_the_revocations_of_an_abandoned_history() {
+    scenario(|mut site| async move {
+        let early = site.mark().await;
+        let (ann, bob) = (Person::new(&site.world, 2, "ann").await, Person::new(&site.world, 3, "bob").await);
+        set_role(&ann.cluster, ann.signed.home, "user/bob", Some(AccessRole::Editor)).await;
+        let late = site.mark().await;
+        set_role(&ann.cluster, ann.signed.home, "user/bob", None).await;
+        site.catch_up().await;
+        site.burn();
+        let (mut first, _) =
+            site.restored(RecoveryGoal { time: Some(early), ..Default::default() }, true).await.unwrap();
+        first.catch_up().await;
+        first.burn();
+
+        let second = first.restored_at(Some(late)).await;
+        let reached = second.admin.list_reach(&types::Principal::User(bob.signed.login)).await.unwrap();
+        assert_eq!(Vec::from_iter(reached.iter().map(|namespace| namespace.id)), [bob.signed.home]);
     });
 }

@@ -10,11 +10,12 @@ use proto::accounts::AccountState;
 use proto::groups::GroupChange;
 use proto::hooks::HookChange;
 use proto::protection::{LegalHold, SetLegalHold};
+use proto::shares::LinkTarget;
 use proto::slots::SlotMap;
 use types::{Error, GroupName, Login, NamespaceId, PartitionId, Principal, TenantId};
 
-use super::row::{AccessRow, AccountRow, DeviceRow, GroupRow, MemberRow, SharedLinkRow};
-use super::{access, device, erasure, group, hook, key, shared_link};
+use super::row::{AccessRow, AccountRow, DeviceRow, GroupRow, MemberRow, QuotaLeaseRow, SharedLinkRow};
+use super::{access, device, erasure, group, hook, key, quota_lease, shared_link};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, split_refusal};
 use crate::namespace::key::{inode_in, of_namespace, owner_of, split, table};
@@ -62,6 +63,9 @@ pub fn carry(
             ignoring_refusal(carry_access(draft, later, (table, key, value)))
         })?;
     }
+    each_in_table(state, table::NAMESPACE, |key, value| {
+        ignoring_refusal(carry_owner(draft, later, key, value))
+    })?;
     let has_slot = |slot| then.owners.partition(slot) == partition;
     for state in later.states.values() {
         each_in_table(*state, table::ERASED, |key, _| erase(draft, then, key, has_slot))?;
@@ -112,8 +116,12 @@ fn carry_person(
             }
         },
         table::SHARED_LINK => match (decode::<SharedLinkRow>(value)?, later.load::<SharedLinkRow>(key)?) {
-            (row, Some(now)) if now.target == row.target => put_if_changed(draft, key, &row, now),
-            (row, _) => drop(shared_link::remove(draft, &row.login, device()?)?),
+            // The target may have moved into another namespace since.
+            (row, Some(now)) => {
+                let target = LinkTarget { role: now.target.role, ..row.target };
+                put_if_changed(draft, key, &row, SharedLinkRow { target, ..now });
+            }
+            (row, None) => drop(shared_link::remove(draft, &row.login, device()?)?),
         },
         table::GROUP => {
             if let Some(GroupRow { deleted, .. }) = later.load(key)? {
@@ -168,6 +176,24 @@ fn carry_access(
         }
     }
     Ok(())
+}
+
+/// Giving a namespace away revokes its former owner's access, so no quota may prevent it.
+fn carry_owner(draft: &mut Draft<'_>, later: &Trees<'_>, key: &[u8], value: &[u8]) -> Result<(), Failure> {
+    let (id, then) = (owner_of(key).ok_or_else(bad_key::<NamespaceRow>)?, decode::<NamespaceRow>(value)?);
+    let Some(owner) =
+        later.load::<NamespaceRow>(key)?.map(|row| row.owner).filter(|owner| *owner != then.owner)
+    else {
+        return Ok(());
+    };
+    let set_limit = |draft: &mut Draft<'_>, limit| {
+        let Some((row, _)) = quota_lease::of_owner(draft, id.slot(), &owner)? else { return Ok(limit) };
+        quota_lease::set_used(draft, id.slot(), &owner, QuotaLeaseRow { limit, ..row }).map(|()| row.limit)
+    };
+    let limit = set_limit(draft, u64::MAX)?;
+    let given = crate::namespace::catalog::set_owner(draft, id, owner.clone());
+    set_limit(draft, limit)?;
+    given
 }
 
 /// A folder that was shared later is still part of the namespace around it, which is then held instead.
