@@ -138,13 +138,17 @@ def measure_cost() -> None:
         seconds: dict[bool, list[float]] = {False: [], True: []}
         for number, is_on in enumerate([False, True, True, False] * 3):
             cluster = new_cluster(sandbox)
-            if is_on:
-                cluster.admin("admin", "archive", "set", f"s3://locked/cost-{number}")
-                cluster.admin("admin", "archive", "drill")
+            # A cluster is busy just after its start, so both kinds get the same time to settle.
+            cluster.admin("admin", "archive", "set", f"s3://locked/cost-{number}")
+            cluster.admin("admin", "archive", "drill")
+            if not is_on:
+                cluster.admin("admin", "archive", "off", "--yes")
             seconds[is_on].append(timed(cluster.admin, "put", "files", "/files"))
             burn(cluster)
         off, on = (COMMITS / statistics.median(seconds[is_on]) for is_on in (False, True))
         print(f"files per second: {off:,.0f} without the archive, {on:,.0f} with it ({on / off - 1:+.1%})", flush=True)
+        for is_on, times in seconds.items():
+            print(f"  runs {'with' if is_on else 'without'}: {min(times):.2f} to {max(times):.2f} s", flush=True)
 
 
 def measure_restore() -> None:
@@ -187,8 +191,6 @@ def run_rewind() -> None:
     print_load()
     with private_network(), scratch() as sandbox:
         cluster = Cluster(sandbox)
-        # Retention runs 24 times a day.
-        cluster.cloudsync = cluster.cloudsync.with_env(CLOUDSYNC_META__EXPIRY_DAY=600)
         cluster.up("--no-search")
         phone, laptop = cluster.user("ann"), Device.join(cluster, "ann", "laptop")
         write_documents(laptop.folder, DOCUMENTS)
@@ -205,11 +207,11 @@ def run_rewind() -> None:
         laptop.quit()
         ages = [word for age in ("--every", "--hourly", "--daily", "--weekly") for word in (age, "0h")]
         laptop.cloudsync("policy", "set", *ages, "--newest", 1, "--yes")
-        until(lambda: cluster.admin.json("admin", "protection", "show")["kept"] >= DOCUMENTS // 2, 1)
         laptop.cloudsync("rm", "-r", "/box")
         laptop.cloudsync("trash", "empty", "--yes")
         alarm, *_ = phone.attempt("-o", "json", "alarm", "list").json()
         print(f"{DOCUMENTS:,} files are rewound in {timed(phone, *alarm['rewind'].split()[1:]):.1f} s", flush=True)
         phone("get", "/box", "after")
-        assert contents(sandbox.directory / "after") == before
+        differences = set(contents(sandbox.directory / "after").items()) ^ set(before.items())
+        assert not differences, sorted(path for path, _ in differences)[:10]
         print("all are as they were")

@@ -150,7 +150,10 @@ impl Bursts {
             }
             let Some(burst) = &mut current else { continue };
             if victim.is_some() {
-                (burst.victims, burst.last) = (burst.victims + effect.file_count.unwrap_or(1), now);
+                burst.victims += effect.file_count.unwrap_or(1);
+                // Concurrent writes are answered in any order.
+                (burst.since, burst.last) =
+                    (burst.since.min(Millis(now.0.saturating_sub(1))), burst.last.max(now));
             }
             burst.add(victim.is_some(), act, effect);
         }

@@ -91,3 +91,11 @@ fn the_time_to_rewind_to_is_that_of_the_burst() {
         bursts.note(KEY, later, (0..60).map(|n| write(format!("{n}.txt"), noise(n, 99), true))).unwrap();
     assert_eq!((found.since.plus(1), found.count, &found.example[..]), (later, 60, "0.txt"));
 }
+
+#[test]
+fn a_burst_begins_with_its_earliest_write_whichever_is_answered_first() {
+    let mut bursts = Bursts::default();
+    let mut note = |time, n| bursts.note(KEY, Millis(time), [write(format!("{n}.txt"), noise(n, 200), true)]);
+    assert_eq!((note(20, 0), note(10, 1)), (None, None));
+    assert_eq!((2..100).find_map(|n| note(30, n)).unwrap().since, Millis(9));
+}

@@ -35,6 +35,19 @@ impl<'a> Stepper<'a> {
 
     /// Returns whether a shared folder went to the trash or moved. After a refusal, the draft must be dropped.
     pub fn apply(&self, draft: &mut Draft<'_>, step: RewindStep) -> Result<bool, Failure> {
+        // What the step needs may have been purged since it was planned.
+        let needed = match step {
+            RewindStep::Revert { inode, version, .. } => {
+                Some((inode.slot(), hidden::of_version(inode, version)))
+            }
+            RewindStep::Restore(from, removed, _) => Some((from.slot(), hidden::of_removed(from, removed))),
+            _ => None,
+        };
+        if let Some((slot, key)) = needed
+            && let Some(row) = hidden::find(draft, slot, &key)?
+        {
+            hidden::reveal(draft, &key, row)?;
+        }
         let (id, op) = match step {
             RewindStep::Recover(key) => return self.recover(draft, &key).map(|()| false),
             RewindStep::Revert { inode, newest, version, attributes } => {

@@ -248,6 +248,33 @@ fn a_purged_version_is_hidden_at_once_and_still_rewound_to() {
 }
 
 #[test]
+fn a_purge_during_a_rewind_does_not_defeat_it() {
+    let mut drive = Timed::new();
+    ["/changed", "/removed"].into_iter().for_each(|path| drive.write(ANN, save(path, Expect::Any, "1")));
+    let request =
+        RewindRequest { namespace: NS, path: Path::root(), time: drive.now(), undoing: Undoing::Own };
+    drive.write(ANN, save("/changed", Expect::Any, "22"));
+    drive.write(ANN, rm("/removed", false));
+    let scope = rewind_scope(&drive.0.kv, (request, ANN.0.into()), &|_| Ok(true), &|_| Ok(true)).unwrap();
+    let begin = RewindCommand::Begin {
+        scope: scope.clone(),
+        request: drive.request(),
+        by: Actor { who: ANN.0.into(), from: None },
+    };
+    let RewindJob { id, .. } = drive.ask(NamespaceCommand::Rewind(NS, Box::new(begin))).unwrap();
+    let steps = plan_rewind(&drive.0.kv, &scope, Some(id)).unwrap().steps;
+    let items = vec![PurgeItem::Version(drive.0.entry("/changed").inode, VersionId(1))];
+    drive
+        .ask::<Purged>(NamespaceCommand::Retention(RetentionCommand::Purge { namespace: NS, items }))
+        .unwrap();
+    drive.purge_all(NS);
+    drive
+        .ask::<bool>(NamespaceCommand::Rewind(NS, Box::new(RewindCommand::Advance { id, steps, left: 0 })))
+        .unwrap();
+    assert_eq!(drive.show(), "/changed=1 /removed=1");
+}
+
+#[test]
 fn rewind_rows_are_frozen() {
     let (mut drive, time) = damaged();
     let (slot, login) = (NS.slot(), types::Login::parse("eve").unwrap());
