@@ -41,6 +41,7 @@ def test_collection_loses_nothing_acknowledged_and_leaves_no_garbage(cluster, sa
     nodes.start(*NODES)
     assert nodes.dev("up"), "GC runs every three seconds"
     assert cluster.wait_for_voters(), "every partition has its voters"
+    admin("admin", "protection", "window", "off", "--now")
     contents = list(random_files(work / "contents", SIZES * 3).iterdir())
     racers = [Racer(admin, number, contents) for number in range(6)]
     loads, end = [Repeating(sandbox, racer.step) for racer in racers], time.monotonic() + SECONDS

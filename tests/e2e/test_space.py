@@ -49,6 +49,7 @@ def is_swept(admin):
 def test_purged_files_give_their_space_back(cluster, work, megabytes):
     admin, tree, large, small = cluster.admin, work / "tree", megabytes * 400_000, megabytes * 100_000
     cluster.up()
+    admin("admin", "protection", "window", "off", "--now")
     assert cluster.stop() == 0
     assert cluster.serve(*SETTINGS), "a node starts with no GC grace period"
     for side in ("kept", "gone"):

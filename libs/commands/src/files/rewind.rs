@@ -28,10 +28,6 @@ pub async fn rewind(session: &Session, args: &RewindArgs) -> exit::Result<Outcom
     let outcome =
         crate::sync::at_path(session, &args.path, async |session, path| run(session, path, args).await)
             .await?;
-    // Somebody who has left can still have made changes, so only a name without any is looked up.
-    if let Some(login) = args.by.clone().filter(|_| outcome.json["changes"] == 0) {
-        session.grantees(vec![Principal::User(login)]).await?;
-    }
     if args.list || args.dry_run || args.yes || outcome.json["changes"] == 0 {
         return Ok(outcome);
     }
