@@ -143,7 +143,7 @@ def test_a_rewind_crosses_shared_folders_and_keeps_colleagues_edits(cluster):
     assert ann.json("rewind", "--list")[0]["id"] == bobs, "the owner sees a member's rewind"
     ann("rewind", "--undo", bobs, "--yes")
     assert texts(ann, "/office") == after
-    assert ann.json("rewind", "--by", "nobody", "--to", then)["changes"] == 0
+    assert "no account has that login" in ann.refusal("rewind", "--by", "nobody", "--to", then)
 
     cluster.admin("--namespace", "~ann", "rewind", "/office/team", "--to", then, "--everyone", "--yes")
     assert ann("cat", "/office/team/both").text == "1", "an administrator rewinds a person's files"

@@ -1,6 +1,7 @@
 //! `rewind` and `alarm`: undoes changes since a time, and shows the alarms that suggest it.
 
 use client::drive::RewindJobs;
+use proto::directory::PeopleQuery;
 use proto::protection::{Alarm, AlarmKind};
 use proto::rewind::{RewindAction, RewindPreview, RewindTally, Undoing};
 use serde_json::{Value, json};
@@ -28,6 +29,14 @@ pub async fn rewind(session: &Session, args: &RewindArgs) -> exit::Result<Outcom
     let outcome =
         crate::sync::at_path(session, &args.path, async |session, path| run(session, path, args).await)
             .await?;
+    // Somebody who has left can still have made changes, so only a login without any is looked up.
+    if let Some(login) = args.by.as_ref().filter(|_| outcome.json["changes"] == 0)
+        && session.cluster.find_people(None, PeopleQuery::Logins(vec![login.clone()])).await?.is_empty()
+    {
+        let why =
+            format!("{login} has changed nothing here, and no account has that login: check its spelling");
+        return Err(Error::not_found(why).into());
+    }
     if args.list || args.dry_run || args.yes || outcome.json["changes"] == 0 {
         return Ok(outcome);
     }

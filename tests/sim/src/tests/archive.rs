@@ -352,10 +352,8 @@ fn later_revocations_holds_and_erasures_stay_in_force() {
         assert!(sign_in(&ann).await.is_err() && sign_in(&eve).await.is_err());
         let bobs = sign_in(&bob).await.unwrap();
         for id in [ann.signed.home, team] {
-            assert_eq!(
-                bobs.namespace(id).list_whole_dir(&Path::root()).await.unwrap_err().kind(),
-                ErrorKind::Denied
-            );
+            let listed = bobs.namespace(id).list_whole_dir(&Path::root()).await;
+            assert_eq!(listed.map_err(|error| error.kind()), Err(ErrorKind::Denied), "{id}");
         }
         assert_eq!(
             Vec::from_iter(new.admin.list_legal_holds().await.unwrap().iter().map(|held| held.id)),

@@ -14,7 +14,7 @@ use proto::shares::LinkTarget;
 use proto::slots::SlotMap;
 use types::{Error, GroupName, Login, NamespaceId, PartitionId, Principal, TenantId};
 
-use super::row::{AccessRow, AccountRow, DeviceRow, GroupRow, MemberRow, QuotaLeaseRow, SharedLinkRow};
+use super::row::{AccessRow, AccountRow, DeviceRow, GroupRow, MemberRow, SharedLinkRow};
 use super::{access, device, erasure, group, hook, key, quota_lease, shared_link};
 use crate::draft::Draft;
 use crate::failure::{Failure, Halt, split_refusal};
@@ -186,14 +186,8 @@ fn carry_owner(draft: &mut Draft<'_>, later: &Trees<'_>, key: &[u8], value: &[u8
     else {
         return Ok(());
     };
-    let set_limit = |draft: &mut Draft<'_>, limit| {
-        let Some((row, _)) = quota_lease::of_owner(draft, id.slot(), &owner)? else { return Ok(limit) };
-        quota_lease::set_used(draft, id.slot(), &owner, QuotaLeaseRow { limit, ..row }).map(|()| row.limit)
-    };
-    let limit = set_limit(draft, u64::MAX)?;
-    let given = crate::namespace::catalog::set_owner(draft, id, owner.clone());
-    set_limit(draft, limit)?;
-    given
+    let give = |draft: &mut Draft<'_>| crate::namespace::catalog::set_owner(draft, id, owner.clone());
+    quota_lease::without_limit(draft, id.slot(), &owner, give)
 }
 
 /// A folder that was shared later is still part of the namespace around it, which is then held instead.

@@ -106,6 +106,26 @@ pub(in crate::namespace) fn charge(
     }
 }
 
+/// Makes a change that is charged to an owner, but that no quota may refuse. Where the owner has no lease yet, they get
+/// an empty one, so that their next write asks for more.
+pub(super) fn without_limit(
+    draft: &mut Draft<'_>,
+    slot: Slot,
+    owner: &str,
+    change: impl FnOnce(&mut Draft<'_>) -> Result<(), Failure>,
+) -> Result<(), Failure> {
+    let is_foreign = account_of(owner).is_some_and(|login| login_slot(&login) != slot);
+    let lease = of_owner(draft, slot, owner)?.map(|(row, _)| row);
+    let Some(before) = lease.or_else(|| is_foreign.then(QuotaLeaseRow::default)) else {
+        return change(draft);
+    };
+    set_used(draft, slot, owner, QuotaLeaseRow { limit: u64::MAX, ..before })?;
+    let changed = change(draft);
+    let used = of_owner(draft, slot, owner)?.map_or(before.used, |(row, _)| row.used);
+    set_used(draft, slot, owner, QuotaLeaseRow { used, ..before })?;
+    changed
+}
+
 /// Credits bytes in a slot back to an owner.
 pub(in crate::namespace) fn credit(
     draft: &mut Draft<'_>,

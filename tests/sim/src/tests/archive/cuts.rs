@@ -81,6 +81,8 @@ async fn cut(seed: u64) -> u64 {
     for (id, writer) in writers {
         histories.push((id, writer.await.unwrap()));
     }
+    // A change of the root's leader would cut the drill short.
+    site.world.settle().await.unwrap();
     site.catch_up().await;
     assert_eq!(site.drill().await.problem, None, "seed {seed}");
     assert!(site.admin.control_gc(None).await.unwrap().ledger.cycles.len() > 1, "garbage was collected");
