@@ -13,7 +13,7 @@ use std::path::Path;
 use client::health::{Health, backup_problem};
 use commands::args::Global;
 use commands::credentials::expiry_warning;
-use commands::exit::Exit;
+use commands::doctor::{Finding, connection, report};
 use commands::output::{Outcome, length, size, time};
 use commands::session::Session;
 use env::Env;
@@ -23,9 +23,8 @@ use proto::archive::{ArchiveStatus, ControlArchive};
 use proto::backup::BackupStatus;
 use proto::cluster::ClusterStatus;
 use proto::command::LEVEL_NEWEST;
-use serde_json::{Value, json};
 use types::limits::CLOCK_SKEW_WARNING_MS;
-use types::{Error, Millis, counted};
+use types::{Millis, counted};
 
 use crate::admin;
 use crate::limits::{DESCRIPTOR_COUNT_MIN, FREE_SIZE_WARN};
@@ -33,32 +32,6 @@ use crate::serve;
 
 /// 2026-01-01. This predates the program, so a clock that reads earlier is wrong.
 const PLAUSIBLE_TIME: Millis = Millis(1_767_225_600_000);
-
-/// The result of one check.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Finding {
-    /// What was checked.
-    pub subject: &'static str,
-    /// What was found.
-    pub found: String,
-    /// The suggested fix; `None` if the check passed.
-    pub remedy: Option<String>,
-}
-
-impl Finding {
-    fn good(subject: &'static str, found: impl Into<String>) -> Self {
-        Self { subject, found: found.into(), remedy: None }
-    }
-
-    fn bad(subject: &'static str, found: impl Into<String>, remedy: impl Into<String>) -> Self {
-        Self { subject, found: found.into(), remedy: Some(remedy.into()) }
-    }
-
-    /// A finding with the error's message, whatever its kind.
-    fn error(subject: &'static str, error: &Error, remedy: &str) -> Self {
-        Self::bad(subject, error.message(), remedy)
-    }
-}
 
 /// Checks this machine and the cluster, and the local node if its configuration is given.
 pub async fn doctor(env: &Env, global: &Global, config: Option<&Path>) -> Outcome {
@@ -75,6 +48,7 @@ pub async fn run_checks(env: &Env, global: &Global, config: Option<&Path>) -> Ve
         None => Finding::good("credentials", format!("{}, until {}", own.identity(), time(own.expires()))),
         Some(warning) => Finding::bad("credentials", warning, "renew them before they expire"),
     }));
+    findings.extend(session.as_ref().ok().map(connection));
     let status = match &session {
         Ok(session) => session.cluster.fetch_status().await,
         Err(e) => Err(e.clone()),
@@ -273,23 +247,4 @@ fn port(address: SocketAddr) -> Finding {
         }
         Err(e) => Finding::bad("port", format!("{address}: {e}"), "choose one of this machine's addresses"),
     }
-}
-
-/// Prints each finding with its fix below it. Exits with code 3 if any check failed.
-pub fn report(findings: &[Finding]) -> Outcome {
-    let width = findings.iter().map(|finding| finding.subject.len()).max().unwrap_or_default();
-    let mut text = String::new();
-    for Finding { subject, found, remedy } in findings {
-        let mark = if remedy.is_some() { '!' } else { ' ' };
-        text.push_str(&format!("{mark} {subject:<width$}  {}\n", types::escape_control_chars(found)));
-        remedy.iter().for_each(|remedy| text.push_str(&format!("  {:<width$}  -> {remedy}\n", "")));
-    }
-    let wrong = findings.iter().filter(|finding| finding.remedy.is_some()).count();
-    let exit = if wrong == 0 { Exit::Ok } else { Exit::Degraded };
-    Outcome { text, json: values(findings), warnings: Vec::new(), exit }
-}
-
-fn values(findings: &[Finding]) -> Value {
-    let value = |Finding { subject, found, remedy }: &Finding| json!({ "subject": subject, "found": found, "good": remedy.is_none(), "remedy": remedy });
-    findings.iter().map(value).collect()
 }

@@ -41,7 +41,7 @@ async fn run(invocation: &Invocation, command: Command) -> exit::Result<Outcome>
         Command::Join { config, token } => serve::join(env, &config, &token).await?,
         Command::Renew { config, token } => serve::renew(env, &config, token.as_deref()).await?,
         Command::Dev(Dev::Cluster { dir, command }) => dev::run(env, global, &dir, command).await?,
-        Command::Doctor { config } => doctor::doctor(env, global, config.as_deref()).await,
+        Command::Doctor { config, filesystem: None } => doctor::doctor(env, global, config.as_deref()).await,
         Command::Extract(args) => preview::run(env, &args).await,
         Command::Support(Support::Bundle(request)) => support::bundle(env, global, &request).await?,
         Command::Top { period, count } => {

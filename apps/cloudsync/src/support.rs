@@ -24,7 +24,8 @@ const SENSITIVE_FIELDS: [&str; 10] =
 
 /// Collects and writes the bundle, recording an error for each source that fails.
 pub async fn bundle(env: &Env, global: &Global, request: &BundleRequest) -> Result<Outcome> {
-    let findings = doctor::report(&doctor::run_checks(env, global, request.config.as_deref()).await).json;
+    let findings =
+        commands::doctor::report(&doctor::run_checks(env, global, request.config.as_deref()).await).json;
     let mut bundle = json!({
         "made": time(env.clock.wall()),
         "version": env!("CARGO_PKG_VERSION"),

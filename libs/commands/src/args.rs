@@ -429,6 +429,9 @@ pub enum Command {
         /// Also check the local node that uses this configuration file
         #[arg(long, value_name = "FILE")]
         config: Option<PathBuf>,
+        /// Check only that the file system of this directory can be synced safely
+        #[arg(long, value_name = "DIR", conflicts_with = "config")]
+        filesystem: Option<PathBuf>,
     },
     /// Print the text that search would index for local files, or make their thumbnails
     #[command(hide = true)]

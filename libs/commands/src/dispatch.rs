@@ -10,7 +10,7 @@ use crate::exit::{self, Failure};
 use crate::interrupt::until_stopped;
 use crate::invocation::Invocation;
 use crate::output::Outcome;
-use crate::{files, manual, mount, people, sync};
+use crate::{doctor, files, manual, mount, people, sync};
 
 /// Runs a command that the desktop client has too.
 pub fn run(invocation: &Invocation, command: Command) -> LocalBoxFuture<'_, exit::Result<Outcome>> {
@@ -81,6 +81,12 @@ async fn dispatch(invocation: &Invocation, command: Command) -> exit::Result<Out
             files::watch(&session().await?, watch, global.format).await?
         }
         Command::Du { quick, path, read } => files::du(&reader(read).await?, &path.path, quick).await?,
+        Command::Doctor { config: Some(_), .. } => {
+            return Err(Failure::usage(Error::invalid(
+                "--config checks a node: install the full cloudsync program",
+            )));
+        }
+        Command::Doctor { filesystem, .. } => Box::pin(doctor::run(env, global, filesystem.as_deref())).await,
         Command::Login(request) => people::login(env, global, request).await?,
         Command::Completions { shell } => manual::completions(program.offered(), program.name(), shell)?,
         Command::Man { dir } => manual::pages(env, program.offered(), &dir)?,

@@ -14,8 +14,8 @@ use crate::output::Outcome;
 use crate::session::Session;
 
 /// The commands that only the full program has, by name.
-const SERVER_COMMANDS: [&str; 12] =
-    ["up", "node", "edge", "init", "join", "renew", "dev", "top", "doctor", "extract", "support", "admin"];
+const SERVER_COMMANDS: [&str; 11] =
+    ["up", "node", "edge", "init", "join", "renew", "dev", "top", "extract", "support", "admin"];
 const DESKTOP: &str = "cloudsync-desktop";
 
 /// What tells the full program from the desktop client.

@@ -5,6 +5,7 @@
 
 pub mod args;
 pub mod credentials;
+pub mod doctor;
 pub mod exit;
 pub mod log;
 pub mod output;

@@ -1,0 +1,86 @@
+//! `doctor` on a user's machine: the sign-in, the path to the cluster, and a file system.
+//!
+//! Owns: those checks, and how findings are shown.
+//! Knows nothing of: checking a server, which the full program adds.
+
+mod filesystem;
+
+use std::path::Path;
+
+use env::Env;
+use serde_json::{Value, json};
+use types::Error;
+
+use crate::args::Global;
+use crate::exit::Exit;
+use crate::output::Outcome;
+use crate::session::Session;
+
+/// The result of one check.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Finding {
+    /// What was checked.
+    pub subject: &'static str,
+    /// What was found.
+    pub found: String,
+    /// The suggested fix; `None` if the check passed.
+    pub remedy: Option<String>,
+}
+
+impl Finding {
+    /// A check that passed.
+    pub fn good(subject: &'static str, found: impl Into<String>) -> Self {
+        Self { subject, found: found.into(), remedy: None }
+    }
+
+    /// A check that failed.
+    pub fn bad(subject: &'static str, found: impl Into<String>, remedy: impl Into<String>) -> Self {
+        Self { subject, found: found.into(), remedy: Some(remedy.into()) }
+    }
+
+    /// A finding with the error's message, whatever its kind.
+    pub fn error(subject: &'static str, error: &Error, remedy: &str) -> Self {
+        Self::bad(subject, error.message(), remedy)
+    }
+}
+
+/// Checks the file system of a directory if one is given, and otherwise the connection.
+pub(crate) async fn run(env: &Env, global: &Global, dir: Option<&Path>) -> Outcome {
+    if let Some(dir) = dir {
+        return report(&filesystem::check(env, dir).await);
+    }
+    report(&match Session::open(env, global, false).await {
+        Ok(session) => {
+            let who = session.principal().map(|who| Finding::good("sign-in", who.to_string()));
+            Vec::from_iter(who.into_iter().chain([connection(&session)]))
+        }
+        Err(e) if e.is_transient() => {
+            vec![Finding::error("connection", &e, "check the network, and HTTPS_PROXY if it needs a proxy")]
+        }
+        Err(e) => vec![Finding::error("sign-in", &e, "run `cloudsync login` with the web app's address")],
+    })
+}
+
+/// Says how the session reaches the cluster.
+pub fn connection(_session: &Session) -> Finding {
+    Finding::good("connection", "QUIC")
+}
+
+/// Prints each finding with its fix below it. Exits with code 3 if any check failed.
+pub fn report(findings: &[Finding]) -> Outcome {
+    let width = findings.iter().map(|finding| finding.subject.len()).max().unwrap_or_default();
+    let mut text = String::new();
+    for Finding { subject, found, remedy } in findings {
+        let mark = if remedy.is_some() { '!' } else { ' ' };
+        text.push_str(&format!("{mark} {subject:<width$}  {}\n", types::escape_control_chars(found)));
+        remedy.iter().for_each(|remedy| text.push_str(&format!("  {:<width$}  -> {remedy}\n", "")));
+    }
+    let wrong = findings.iter().filter(|finding| finding.remedy.is_some()).count();
+    let exit = if wrong == 0 { Exit::Ok } else { Exit::Degraded };
+    Outcome { text, json: values(findings), warnings: Vec::new(), exit }
+}
+
+fn values(findings: &[Finding]) -> Value {
+    let value = |Finding { subject, found, remedy }: &Finding| json!({ "subject": subject, "found": found, "good": remedy.is_none(), "remedy": remedy });
+    findings.iter().map(value).collect()
+}
