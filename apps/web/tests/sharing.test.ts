@@ -115,14 +115,6 @@ test('a new share is announced on an open page, and counted until it has been se
   await page.getByRole('link', { name: 'Shared', exact: true }).waitFor();
 });
 
-test('the sidebar says how to sync', async () => {
-  await ann.api.lendTo(page);
-  await page.goto('/files');
-  await button('Sync with your computer').click();
-  await dialog().getByText(`cloudsync login ${ann.login}`).waitFor();
-  await screenshot(page, 'sync');
-});
-
 test('the title and the links stay in view beside a long list of people', async () => {
   const logins = Array.from({ length: 12 }, (_, number) => cluster.unique(`p${number}`));
   await cluster.importAccounts(logins);

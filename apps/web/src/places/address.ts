@@ -14,6 +14,8 @@ export type View =
   | PlaceView
   /** An item wherever it is now. `guess` is where it was for whoever made the URL. */
   | { view: 'item'; id: string; guess?: PlaceView; thread?: string }
+  /** The versions of a file, wherever it is now. */
+  | { view: 'versions'; id: string }
   /** A folder as it was at a time, in milliseconds since 1970. */
   | { view: 'past'; place: Place; time: number }
   /** `folder` is the folder that the search can be limited to. */
@@ -25,6 +27,9 @@ export type View =
   | { view: 'trash'; place: Place }
   | { view: 'conflicts' }
   | { view: 'account' }
+  | { view: 'desktop' }
+  /** The approval of a device's sign-in. An empty `code` asks for one. */
+  | { view: 'device'; code: string }
   | { view: 'administration'; page: AdministrationPage }
   | { view: 'join' }
   | { view: 'reset' }
@@ -52,6 +57,10 @@ export function addressOf(view: View): string {
       if (view.thread !== undefined)
         return `${join(['item', view.id])}?comment=${encodeURIComponent(view.thread)}`;
       return view.guess ? addressOf(view.guess) + idQuery(view.id) : join(['item', view.id]);
+    case 'versions':
+      return join(['versions', view.id]);
+    case 'device':
+      return join(['device']) + (view.code && `?code=${encodeURIComponent(view.code)}`);
     case 'past':
       return join(['past', String(view.time), ...addressOfPlace(view.place)]);
     case 'search':
@@ -106,6 +115,10 @@ function viewOfPath(pathname: string, query: string): View {
         ? { view: 'nothing' }
         : { view: 'item', id: first, ...(thread && { thread }) };
     }
+    case 'versions':
+      return first === undefined ? { view: 'nothing' } : { view: 'versions', id: first };
+    case 'device':
+      return { view: 'device', code: new URLSearchParams(query).get('code') ?? '' };
     case 'past': {
       const [folder, time] = [placeOf(rest), Number(first)];
       return folder === undefined || !Number.isSafeInteger(time)
@@ -127,6 +140,7 @@ function viewOfPath(pathname: string, query: string): View {
     case 'account':
     case 'confirm':
     case 'conflicts':
+    case 'desktop':
     case 'favourites':
     case 'join':
     case 'links':

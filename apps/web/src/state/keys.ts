@@ -8,6 +8,8 @@ export const keys = {
   signInMethods: ['ways-in'],
   codes: ['codes'],
   devices: ['devices'],
+  approval: (code: string) => ['approval', code],
+  desktop: ['desktop'],
   push: ['push'],
   usage: ['usage'],
 
@@ -25,6 +27,7 @@ export const keys = {
   conflicts: ['conflicts'],
   fileConflict: (file: string) => ['file-conflict', file],
   item: (id: string, guess: Place | undefined) => ['item', id, guess],
+  versioned: (id: string) => ['versioned', id],
   whereabouts: (id: string | undefined, last: Place) => ['whereabouts', id, last],
   allMarks: ['marks'],
   marks: ['marks', 'lists'],

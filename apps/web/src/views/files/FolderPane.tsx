@@ -4,7 +4,7 @@ import { Problem } from '../../api/problem';
 import type { Entry, Role } from '../../api/schema';
 import { childOf, HOME, isSame, type Place } from '../../places/place';
 import { rightsOf } from '../../places/rights';
-import { goTo } from '../../places/router';
+import { goTo, ViewLink } from '../../places/router';
 import { NO_TERMS } from '../../places/terms';
 import { useChanges } from '../../state/changes';
 import { useFolder } from '../../state/folder';
@@ -234,7 +234,7 @@ function Content({ data, error, refetch, canAdd, isHome, isEmpty, list }: Conten
       {canAdd && t('Drop files and folders here, or use the button above.')}
       {isHome && (
         <p>
-          {t('To keep a folder on your computer in sync, use the program:')} <code>cloudsync sync</code>
+          <ViewLink to={{ view: 'desktop' }}>{t('Get the desktop app')}</ViewLink>
         </p>
       )}
     </Empty>

@@ -15,7 +15,9 @@ import { UploadsContext, useNewUploads } from '../../upload/useUploads';
 import { AccountView } from '../account/AccountView';
 import { useMentionNotices } from '../comments/useMentionNotices';
 import { ConflictsView } from '../conflicts/ConflictsView';
+import { DesktopView } from '../desktop/DesktopView';
 import { FolderView } from '../files/FolderView';
+import { VersionsView } from '../history/VersionsView';
 import { PreviewView } from '../preview/lazy';
 import { MarksView } from '../marks/MarksView';
 import { PaletteKey } from '../palette/Palette';
@@ -83,6 +85,8 @@ function CurrentView({ view }: { view: View }) {
       return <FolderView place={parentOf(view.place)} />;
     case 'item':
       return <ItemView {...view} />;
+    case 'versions':
+      return <VersionsView id={view.id} />;
     case 'past':
       return <PastView place={view.place} time={view.time} />;
     case 'administration':
@@ -102,9 +106,12 @@ function CurrentView({ view }: { view: View }) {
       return <ConflictsView />;
     case 'account':
       return <AccountView />;
+    case 'desktop':
+      return <DesktopView />;
     case 'join': // These have pages of their own.
     case 'reset':
     case 'confirm':
+    case 'device':
     case 'nothing':
       return <Nothing />;
   }

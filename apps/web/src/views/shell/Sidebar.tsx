@@ -14,7 +14,6 @@ import {
   Users,
   type LucideIcon,
 } from 'lucide-react';
-import { useState } from 'react';
 import { fetchConflicts } from '../../api/conflicts';
 import { searchFrom, type View } from '../../places/address';
 import { HOME } from '../../places/place';
@@ -26,7 +25,6 @@ import { Menu } from '../../ui/Menu';
 import { formatSize, initialOf } from '../../text/text';
 import { t } from '../../words/words';
 import { useShareNotices } from '../sharing/useReceived';
-import { SyncDialog } from './SyncDialog';
 import './sidebar.css';
 
 interface Link {
@@ -121,7 +119,6 @@ export function Sidebar({ view }: { view: View }) {
   const unseen = useShareNotices(view.view === 'shared');
   const main = LINKS.map((link) => (link.to.view === 'shared' ? { ...link, count: unseen } : link));
   const links = [search, ...main, ...others];
-  const [isSyncShown, setSyncShown] = useState(false);
   return (
     <aside className="sidebar">
       <ViewLink className="sidebar-brand" to={{ view: 'folder', place: HOME }}>
@@ -140,11 +137,10 @@ export function Sidebar({ view }: { view: View }) {
           </ViewLink>
         ))}
       </nav>
-      <button type="button" className="sidebar-sync" onClick={() => setSyncShown(true)}>
+      <ViewLink className="sidebar-sync" to={{ view: 'desktop' }}>
         <MonitorDown aria-hidden />
-        {t('Sync with your computer')}
-      </button>
-      {isSyncShown && <SyncDialog onClose={() => setSyncShown(false)} />}
+        {t('Get the desktop app')}
+      </ViewLink>
       <Quota />
       <UserMenu links={others} />
     </aside>
@@ -180,6 +176,7 @@ function UserMenu({ links }: { links: readonly Link[] }) {
       icon,
       run: () => goTo(to),
     })),
+    { label: t('Get the desktop app'), icon: MonitorDown, run: () => goTo({ view: 'desktop' }) },
     { label: t('Account'), icon: CircleUserRound, run: () => goTo({ view: 'account' }) },
     { label: t('Sign out'), icon: LogOut, run: signOut },
   ];

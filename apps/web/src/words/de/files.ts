@@ -102,8 +102,6 @@ export default {
   'Upload a folder': 'Ordner hochladen',
   'Drop files and folders here, or use the button above.':
     'Ziehe Dateien und Ordner hierher oder nutze die Schaltfläche oben.',
-  'To keep a folder on your computer in sync, use the program:':
-    'Einen Ordner auf deinem Computer synchronisierst du mit dem Programm:',
   Sort: 'Sortieren',
   'Name, A to Z': 'Name, A bis Z',
   'Name, Z to A': 'Name, Z bis A',

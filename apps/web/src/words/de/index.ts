@@ -1,5 +1,6 @@
 import administration from './administration';
 import account from './account';
+import desktop from './desktop';
 import files from './files';
 import preview from './preview';
 import history from './history';
@@ -21,6 +22,7 @@ export default {
   ...history,
   ...rewind,
   ...account,
+  ...desktop,
   ...administration,
   ...refusals,
 };

@@ -40,9 +40,6 @@ export default {
     'Das wurde gelöscht oder nicht mit dir geteilt. Frag die Person, die dir den Link geschickt hat.',
   'The item at this address is not available. This is another of the same name.':
     'Das Element unter dieser Adresse ist nicht verfügbar. Du siehst ein anderes mit demselben Namen.',
-  'Sync with your computer': 'Computer synchronisieren',
-  'The program “cloudsync” keeps a folder on a Linux computer identical to your files, and works offline. Ask an administrator for the program and for the text that follows --cluster.':
-    'Das Programm „cloudsync“ hält einen Ordner auf einem Linux-Computer mit deinen Dateien synchron und funktioniert auch offline. Das Programm und den Text nach --cluster bekommst du von der Verwaltung.',
   'Remove from this list': 'Aus dieser Liste nehmen',
   'Quick actions': 'Schnellaktionen',
   'What are you looking for?': 'Was suchst du?',
