@@ -43,6 +43,19 @@ pub fn load(env: &Env, global: &Global, path: &Path) -> Result<StoredCredentials
     StoredCredentials::load(&*env.disk, path)
 }
 
+/// Saves this user's own sign-in, creating the file's directory.
+pub fn save(env: &Env, stored: &StoredCredentials, path: &Path) -> Result<()> {
+    if let Some(dir) = path.parent() {
+        env.disk.create_dir_all(dir).map_err(|e| Error::from(e).context(printable(dir)))?;
+    }
+    stored.save(&*env.disk, path)
+}
+
+/// Removes what [`save`] has written.
+pub fn remove(env: &Env, path: &Path) -> Result<()> {
+    env.disk.remove_file(path).map_err(|e| Error::from(e).context(printable(path)))
+}
+
 /// The nodes last seen with the credentials at `path`.
 pub fn known_nodes(env: &Env, stored: &StoredCredentials, path: &Path) -> KnownNodes {
     stored.known_nodes(env, path, state_dir().map(|dir| dir.join("nodes")).as_deref())

@@ -13,6 +13,7 @@ pub mod people;
 pub mod progress;
 pub mod service;
 pub mod session;
+pub mod system;
 
 mod dispatch;
 mod files;

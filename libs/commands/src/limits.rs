@@ -65,3 +65,6 @@ pub const SYNC_DISPLAY_PAUSE: Duration = Duration::from_millis(500);
 pub const SYNC_CLICK_COUNT_MAX: usize = 8;
 /// How long a one-time address of the status page is valid: enough for a browser to start.
 pub const SYNC_TICKET_LIFE: Duration = Duration::from_secs(60);
+
+/// How long a desktop may take to accept a notification.
+pub const NOTIFY_TIMEOUT: Duration = Duration::from_secs(10);

@@ -10,7 +10,7 @@ use ::sync::GuardAnswer;
 use env::time;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
+use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader};
 use tokio::net::{UnixListener, UnixStream};
 use types::{Error, Result, printable};
 
@@ -67,11 +67,21 @@ pub async fn ask<T: DeserializeOwned>(profile: &SyncProfile, request: &ControlRe
 /// How to start the daemon.
 pub const START_HINT: &str = "run `cloudsync sync daemon` or `systemctl --user enable --now cloudsync-sync`";
 
+/// The daemon's end of the socket.
+pub struct ControlListener(UnixListener);
+
+impl ControlListener {
+    /// Waits for a connection. Cancel safe.
+    pub async fn accept(&mut self) -> io::Result<UnixStream> {
+        Ok(self.0.accept().await?.0)
+    }
+}
+
 /// Listens on the socket, replacing one left by a crash. The caller must hold the daemon's lock.
-pub fn listen(profile: &SyncProfile) -> Result<UnixListener> {
+pub fn listen(profile: &SyncProfile) -> Result<ControlListener> {
     let (path, _handle) = profile.socket()?;
     let _ = profile.env.disk.remove_file(&path); // Binding reports a real failure.
-    UnixListener::bind(&path).map_err(|e| Error::from(e).context(printable(&path)))
+    UnixListener::bind(&path).map(ControlListener).map_err(|e| Error::from(e).context(printable(&path)))
 }
 
 /// Serves one connection. If the client goes away, a change still runs to completion, so that it is never
@@ -93,13 +103,13 @@ where
     let _ = time::timeout(SYNC_CONTROL_TIMEOUT, send(&mut stream, &answer)).await; // The client may be gone.
 }
 
-pub(crate) async fn send(stream: &mut UnixStream, message: &impl Serialize) -> Result<()> {
+pub(crate) async fn send(stream: &mut (impl AsyncWrite + Unpin), message: &impl Serialize) -> Result<()> {
     let mut line = serde_json::to_vec(message).map_err(|e| Error::invalid(e.to_string()))?;
     line.push(b'\n');
     Ok(stream.write_all(&line).await?)
 }
 
-pub(crate) async fn receive<T: DeserializeOwned>(stream: &mut UnixStream) -> Result<T> {
+pub(crate) async fn receive<T: DeserializeOwned>(stream: &mut (impl AsyncRead + Unpin)) -> Result<T> {
     let mut line = Vec::new();
     BufReader::new(stream.take(SYNC_CONTROL_SIZE_MAX)).read_until(b'\n', &mut line).await?;
     if line.is_empty() {

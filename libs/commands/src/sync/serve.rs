@@ -10,12 +10,11 @@ use env::supervisor::SupervisorEvent;
 use env::task::JoinSet;
 use env::{Stop, time};
 use serde_json::{Value, json};
-use tokio::net::UnixListener;
 use tracing::{info, warn};
 use types::limits::STOP_TIMEOUT;
 use types::{Error, Result, printable};
 
-use super::control::{self, ControlRequest};
+use super::control::{self, ControlListener, ControlRequest};
 use super::daemon::SyncDaemon;
 use super::profile::SyncProfile;
 use super::report::{DaemonReport, StatusView};
@@ -79,12 +78,12 @@ pub async fn run(profile: &SyncProfile, global: &Global, options: DaemonOptions)
     outcome
 }
 
-async fn accept(listener: UnixListener, daemon: Arc<SyncDaemon>, page: Option<String>) {
+async fn accept(mut listener: ControlListener, daemon: Arc<SyncDaemon>, page: Option<String>) {
     let mut connections = JoinSet::new();
     loop {
         tokio::select! {
             accepted = listener.accept(), if connections.len() < SYNC_CONTROL_COUNT_MAX => match accepted {
-                Ok((stream, _)) => {
+                Ok(stream) => {
                     let (daemon, page) = (daemon.clone(), page.clone());
                     connections.spawn(control::serve(stream, |request| handle(daemon, page, request)));
                 }
